@@ -10,8 +10,8 @@ import (
 
 const maxAnswer = 4096
 
-// Ask prints a question and returns the answer, and reports whether an answer was given. It reads
-// exactly one line, without buffering, so that later prompts still get their input.
+// Ask prints a question, returns the answer, and reports whether an answer was given. It
+// reads exactly one line, without buffering, so that later prompts still get their input.
 func (i *IO) Ask(ctx context.Context, question string) (string, bool) {
 	i.Printf("%s", question)
 	answer := make(chan string, 1)

@@ -29,7 +29,7 @@ func Build() string {
 
 // origin returns the tag and commit that the go command recorded in the build information.
 func origin(info *debug.BuildInfo) (tag, commit string) {
-	const inVersion, shown = 12, 7 // length of a commit hash in a pseudo-version, and in our output
+	const inVersion, shown = 12, 7 // the length of a commit hash in a Go pseudo-version and in our output
 	version, dirty := strings.CutSuffix(info.Main.Version, "+dirty")
 	if parts := strings.Split(version, "-"); len(parts) > 2 && len(parts[len(parts)-1]) == inVersion {
 		commit = parts[len(parts)-1]

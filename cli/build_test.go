@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestOriginIsReadFromBuildInfo(t *testing.T) {
+func TestTagAndCommitAreReadFromBuildInfo(t *testing.T) {
 	for _, c := range []struct{ version, revision, tag, commit string }{
 		{"(devel)", "", "", ""},
 		{"v0.2.0", "", "v0.2.0", ""},

@@ -18,13 +18,14 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// These are the versions that the tools report. Clients parse the Pacemaker version to learn which
-// flags and output to expect, so it names the release that the tools are compatible with.
+// These are the versions that the tools report. Clients parse the Pacemaker version to
+// learn which flags and output to expect, so that version is the Pacemaker release with
+// which the tools are compatible.
 const (
 	PacemakerVersion = "2.1.5"
 	CorosyncVersion  = "3.1.7"
 	FeatureSet       = "3.16.1"
-	// Release is our own version.
+	// Release is the version of Quorate.
 	Release = "0.1.0"
 )
 
@@ -36,17 +37,18 @@ type Tool struct {
 	// directory for operator tools, [NoLink] installs no link, and any other value is a directory
 	// under /usr.
 	Dir string
-	// Computes is true if the tool does not watch its context while it computes, so a signal must
-	// terminate the process immediately.
+	// Computes is true if the tool runs long computations without checking its context. A
+	// signal must then terminate the process immediately.
 	Computes bool
-	// Brief is true if the tool usually finishes within milliseconds on a live cluster and can be
-	// terminated by a signal without leaving a change half applied.
+	// Brief is true if the tool usually finishes within milliseconds on a live cluster,
+	// and if killing it with a signal cannot leave a change half applied.
 	Brief bool
 	// Run runs the tool and returns its exit code. The arguments do not include the tool's name.
 	Run func(ctx context.Context, io *IO, args []string) int
 }
 
-// NoLink is the Dir of a tool that is available only as a subcommand of quorate.
+// NoLink is the value of [Tool.Dir] for a tool that is available only as a subcommand of
+// quorate.
 const NoLink = "-"
 
 // An IO holds the streams, environment and paths of a tool. Tools use it instead of package os, so

@@ -35,7 +35,7 @@ const (
 type machine struct {
 	stack, cib, record string
 	stopped            bool
-	failAt             string // a verb that fails once
+	failAt             string // the node.sh command that fails the first time it is run
 	staleDisk, dies    bool
 	verbs              []string
 }
@@ -115,7 +115,7 @@ func (m *machine) adopt(t *testing.T, from, to string) (said string, err error) 
 	return said, err
 }
 
-func TestAFailedRunIsResumedInEitherDirection(t *testing.T) {
+func TestFailedMigrationCanBeContinuedOrReversed(t *testing.T) {
 	for _, verb := range []string{"prepare", "stop-ring", "switch", "start"} {
 		for from, to := range map[string]string{theirs: ours, ours: theirs} {
 			m := &machine{stack: theirs, cib: sample, failAt: verb}
@@ -129,7 +129,7 @@ func TestAFailedRunIsResumedInEitherDirection(t *testing.T) {
 	}
 }
 
-func TestMaintenanceModeStaysOnIfUnsafeOrPreviouslySet(t *testing.T) {
+func TestMaintenanceModeStaysOnIfItWasOnBeforeOrIsStillNeeded(t *testing.T) {
 	m := &machine{stack: theirs, cib: sample, dies: true}
 	if _, err := m.adopt(t, theirs, ours); !errors.Is(err, errHeld) || !strings.Contains(m.cib, frozen) {
 		t.Errorf("where the probes miss a service: %v\n%s", err, m.cib)
@@ -147,7 +147,7 @@ func TestNothingStopsBeforeMaintenanceModeIsOnDisk(t *testing.T) {
 	}
 }
 
-func TestObstaclesChangeNothing(t *testing.T) {
+func TestBlockedMigrationLeavesTheClusterUnchanged(t *testing.T) {
 	for _, c := range []struct{ from, to, want string }{
 		{"Dummy", "controld", "lock manager"},
 		{`granted="true"`, `granted="true" expires="1"`, "ticket site may expire"},

@@ -39,7 +39,7 @@ func (s step) run(ctx context.Context) error {
 	return remote.Each(s.nodes, func(_ int, node string) error { return s.do(ctx, node) })
 }
 
-// remaining returns the nodes that are left for another run.
+// remaining returns the nodes that this run of the command does not migrate.
 func (j *job) remaining() []string { return without(without(j.nodes, j.done), j.chosen) }
 
 func (j *job) plan() []step {
@@ -48,8 +48,8 @@ func (j *job) plan() []step {
 	if j.fresh {
 		steps = append(steps, step{"record the status and set maintenance mode", one, j.freeze})
 	}
-	// Stop the resource managers on all nodes before any messaging layer, so that no manager sees a
-	// node disappear.
+	// Stop the resource managers on all nodes before stopping the messaging layer on any
+	// node. Otherwise a resource manager that is still running would see a node disappear.
 	steps = append(steps,
 		step{"check that maintenance mode is on disk", j.nodes, j.awaitFrozen},
 		step{"stop " + j.from + "; the services keep running", j.old, j.verb("stop-manager")},
@@ -73,7 +73,8 @@ func (j *job) verb(verb string) func(context.Context, string) error {
 	}
 }
 
-// commands runs commands on a node in order, and stops at the first failure.
+// The commands method runs the given commands on a node in order, and stops at the first
+// failure.
 func (j *job) commands(ctx context.Context, node string, list ...[]string) error {
 	for _, argv := range list {
 		if _, err := j.fleet.Output(ctx, node, argv...); err != nil {
@@ -90,7 +91,7 @@ func maintenance(value string) []string {
 }
 
 func (j *job) freeze(ctx context.Context, node string) error {
-	now, err := j.live(ctx) // read it again, because the confirmation prompt may have taken a while
+	now, err := j.live(ctx) // read the CIB again; it may have changed during the confirmation prompt
 	if err != nil {
 		return err
 	}
@@ -105,7 +106,8 @@ func (j *job) freeze(ctx context.Context, node string) error {
 	if err != nil {
 		return err
 	}
-	// In some Pacemaker releases, a resource's own setting overrides maintenance-mode.
+	// Check that no resource is still managed. In some Pacemaker releases, a resource's
+	// own meta attributes override maintenance-mode.
 	view, err := j.fleet.Output(ctx, node, "crm_mon", "--output-as=xml", "--inactive")
 	if err == nil && strings.Contains(view, ` managed="true"`) {
 		return errors.New("crm_mon shows resources that are still managed: delete their is-managed and maintenance attributes")
@@ -113,8 +115,9 @@ func (j *job) freeze(ctx context.Context, node string) error {
 	return err
 }
 
-// awaitFrozen waits until maintenance mode is in the CIB on a node's disk. Without it, stopping the
-// stack would stop the services, and a restarted node would fence the nodes that are not back yet.
+// awaitFrozen waits until a node has written maintenance-mode=true to the CIB on its disk.
+// Without that setting, stopping the stack would stop the services, and a restarted node
+// would fence the nodes that are not back yet.
 func (j *job) awaitFrozen(ctx context.Context, node string) error {
 	return await(ctx, func() error {
 		s, err := j.stored(ctx, node, cibFile)
@@ -129,7 +132,7 @@ func (j *job) restore(ctx context.Context, node string) error {
 	var now *handover.State
 	err := await(ctx, func() (err error) {
 		if now, err = j.live(ctx); err == nil && len(now.Absent(j.nodes)) > 0 {
-			return fmt.Errorf("not online: %s; see the journal there", strings.Join(now.Absent(j.nodes), ", "))
+			return fmt.Errorf("these nodes are not online: %s; check the journal on those nodes", strings.Join(now.Absent(j.nodes), ", "))
 		}
 		return err
 	})
@@ -162,17 +165,18 @@ func (j *job) thaw(ctx context.Context, node string) error {
 	switch {
 	case err != nil:
 	case len(now.Actions()) > 0:
-		err = fmt.Errorf("without it the cluster would\n  %s", strings.Join(now.Actions(), "\n  "))
+		err = fmt.Errorf("without maintenance mode, the cluster would\n  %s", strings.Join(now.Actions(), "\n  "))
 	default:
 		err = j.commands(ctx, node, maintenance("false"))
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w\nTo end it: %s", errHeld, err, strings.Join(maintenance("false"), " "))
+		return fmt.Errorf("%w: %w\nTo turn off maintenance mode, run: %s", errHeld, err, strings.Join(maintenance("false"), " "))
 	}
 	return nil
 }
 
-// await repeats a check until it passes, and returns its last error if it never does.
+// await repeats a check until it passes. If the check never passes, await returns the
+// check's last error.
 func await(ctx context.Context, check func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()

@@ -23,7 +23,7 @@ import (
 //go:embed node.sh
 var nodeScript string
 
-// These are the names of the stacks in node.sh.
+// These are the names that the script node.sh uses for the cluster stacks.
 const (
 	ours   = "Quorate"
 	theirs = "Pacemaker"
@@ -43,7 +43,7 @@ type fleet interface {
 	WriteFile(ctx context.Context, node, path, text string, mode fs.FileMode) error
 }
 
-// A job is one run of the command.
+// A job holds the state of one run of quorate adopt.
 type job struct {
 	fleet    fleet
 	program  string // the path of this program, which must be the same on all nodes
@@ -52,9 +52,9 @@ type job struct {
 	chosen   []string // the nodes to change in this run
 
 	// The remaining fields are set by survey.
-	old, done          []string        // the nodes that do not have the new stack yet, and those that already run it
-	fresh              bool            // the old stack runs everywhere
-	before             *handover.State // nil if there is nothing to do
+	old, done          []string        // old nodes do not have the new stack yet; done nodes already run it
+	fresh              bool            // all nodes still run the old stack
+	before             *handover.State // the state before the migration; nil if there is nothing to migrate
 	obstacles, remarks []string
 }
 
@@ -62,7 +62,7 @@ func (j *job) script(ctx context.Context, node, verb string, args ...string) (st
 	return j.fleet.Output(ctx, node, remote.Script(nodeScript, append([]string{verb, j.program, j.to}, args...)...)...)
 }
 
-// askAll runs a verb of node.sh on each node and returns the outputs.
+// askAll runs one command of the script node.sh on each node and returns the outputs.
 func (j *job) askAll(ctx context.Context, nodes []string, verb string, args ...string) ([]string, error) {
 	answers := make([]string, len(nodes))
 	return answers, remote.Each(nodes, func(i int, node string) (err error) {
@@ -117,12 +117,13 @@ func (j *job) survey(ctx context.Context) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	case len(j.old) > 0:
-		return fmt.Errorf("%s does not run on %s: start it there, or take those nodes out of the cluster", j.from, strings.Join(idle, ", "))
+		return fmt.Errorf("%s does not run on %s: start it on those nodes, or remove them from the cluster", j.from, strings.Join(idle, ", "))
 	}
 	return nil
 }
 
-// note parses a node's output for the verb "look" and records its obstacles and remarks.
+// note parses a node's output for the command "node.sh look". It records the problems that
+// prevent the migration and the remarks for the user.
 func (j *job) note(node, answer string) (stack string, runs bool) {
 	for line := range strings.Lines(answer) {
 		switch key, text, _ := strings.Cut(strings.TrimSpace(line), " "); key {

@@ -50,7 +50,7 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 
 func (o options) newJob(io *cli.IO, chosen []string) (*job, error) {
 	if io.Paths.Root != "" || os.Geteuid() != 0 {
-		return nil, errors.New("this command changes whole machines: run it as root, without QUORATE_ROOT")
+		return nil, errors.New("this command makes system-wide changes: run it as root, without QUORATE_ROOT")
 	}
 	text, err := os.ReadFile(io.Paths.CorosyncConf())
 	if err != nil {
@@ -104,7 +104,7 @@ func (o options) execute(ctx context.Context, io *cli.IO, j *job) error {
 			return fmt.Errorf("all nodes run %s, but %w", j.to, err)
 		} else if err != nil {
 			return fmt.Errorf("%w\n"+
-				"The services were left alone, but may not be monitored. Run 'quorate adopt' to continue to "+
+				"The services were not stopped, but may not be monitored. Run 'quorate adopt' to continue to "+
 				"Quorate, or 'quorate adopt --back' to return to Pacemaker", err)
 		}
 	}

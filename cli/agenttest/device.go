@@ -19,7 +19,7 @@ func (t *testRun) device(ctx context.Context, class *fence.Class) error {
 		return exit.Errorf(exit.Usage, "%v", err)
 	}
 	if self, _ := os.Hostname(); t.powerCycle && strings.EqualFold(strings.Split(self, ".")[0], strings.Split(t.node, ".")[0]) {
-		return exit.Errorf(exit.Unsafe, "%s is this machine, and nothing would turn it on again: test from another", t.node)
+		return exit.Errorf(exit.Unsafe, "%s is this machine, which could not turn itself on again: run the test from another machine", t.node)
 	}
 	t.defaultTimeout = time.Minute
 	t.call = func(ctx context.Context, s step, limit time.Duration) agents.Result {
@@ -29,12 +29,13 @@ func (t *testRun) device(ctx context.Context, class *fence.Class) error {
 		}
 		return class.Call(ctx, call)
 	}
-	monitor := step{action: "monitor"} // starting a fence device only runs a monitor too
+	monitor := step{action: "monitor"} // the cluster starts a fence device by running this action
 	if !t.steps(ctx, monitor) {
 		return nil
 	}
 	t.ifOffered(ctx, step{action: "list"})
-	// Some devices allow only one session, and keep the session of a killed agent open.
+	// Check that the device still works after a timeout. Some devices allow only one
+	// session, and keep the session of a killed agent open.
 	if t.forceTimeout(ctx, monitor, func() {}) {
 		t.steps(ctx, step{action: "monitor", when: "after the timeout"})
 	}
@@ -56,6 +57,6 @@ func (t *testRun) cycle(ctx context.Context) {
 	}
 	if !t.steps(context.WithoutCancel(ctx), step{action: "on"}) || !t.ifOffered(ctx, step{action: "status", when: "after on"}) ||
 		!t.ifOffered(ctx, step{action: "reboot"}) || !t.ifOffered(ctx, step{action: "status", when: "at the end"}) {
-		t.io.Errorf("%s may be off: check, and turn it on by hand\n", t.node)
+		t.io.Errorf("%s may be powered off: check the node and turn it on manually\n", t.node)
 	}
 }

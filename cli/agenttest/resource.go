@@ -30,12 +30,12 @@ var (
 func (t *testRun) resource(ctx context.Context) error {
 	t.call, t.defaultTimeout = t.callResource, status.DefaultTimeoutMS*time.Millisecond
 	if id := t.findDuplicate(ctx); id != "" {
-		return exit.Errorf(exit.Unsafe, "the cluster runs this as %s, and it would run twice: crm resource stop %[1]s, or test with other parameters", id)
+		return exit.Errorf(exit.Unsafe, "the cluster already runs this service as %s, so the test would start it twice: run crm resource stop %[1]s, or test with other parameters", id)
 	}
 	found := t.do(ctx, probe)
 	if start.passed(found) || (step{want: agents.RunningPromoted}).passed(found) {
-		return exit.Errorf(exit.Unsafe, "%s says that it runs already, and the test would stop it: stop it first, "+
-			"or fix its monitor", t.spec)
+		return exit.Errorf(exit.Unsafe, "%s reports that the service is already running, and the test would stop it: stop the service first, "+
+			"or fix the agent's monitor action", t.spec)
 	}
 	if !t.judge(probe, found) || t.agent.Class == "ocf" && !t.validate(ctx) {
 		return nil
@@ -51,8 +51,8 @@ func (t *testRun) resource(ctx context.Context) error {
 	return nil
 }
 
-// validate runs validate-all regardless of the metadata, because many agents advertise the action
-// without implementing it, or the reverse.
+// validate runs the validate-all action whether or not the metadata lists it. Many agents
+// list the action without implementing it, or implement it without listing it.
 func (t *testRun) validate(ctx context.Context) bool {
 	s := step{action: "validate-all"}
 	r := t.do(ctx, s)
@@ -67,7 +67,7 @@ func (t *testRun) validate(ctx context.Context) bool {
 func (t *testRun) shutDown(ctx context.Context, s step) bool {
 	ok := t.steps(context.WithoutCancel(ctx), s, probe)
 	if !ok {
-		t.io.Errorf("%s may still be running: check, and stop it by hand\n", t.spec)
+		t.io.Errorf("%s may still be running: check the service and stop it manually\n", t.spec)
 	}
 	return ok
 }
@@ -110,9 +110,9 @@ func (t *testRun) callResource(ctx context.Context, s step, limit time.Duration)
 	return t.class.Run(ctx, req)
 }
 
-// findDuplicate returns the ID of a running cluster resource that the test could interfere with, or
-// "". Such a resource has the same agent, and also the test's name, the same parameters, or the
-// same value for a unique parameter.
+// findDuplicate returns the ID of a running cluster resource that the test could interfere
+// with, or "". Such a resource uses the same agent as the tested resource. It also has the
+// same name, the same parameters, or the same value for a unique parameter.
 func (t *testRun) findDuplicate(ctx context.Context) string {
 	root, err := cibsource.Load(ctx, t.io)
 	if err != nil {
@@ -134,8 +134,8 @@ func (t *testRun) findDuplicate(ctx context.Context) string {
 
 func (t *testRun) overlaps(params map[string]string) bool {
 	return maps.Equal(params, t.params) || slices.ContainsFunc(t.meta.Parameters, func(p metadata.Parameter) bool {
-		// The Filesystem agent does not mark device as unique, but mounting a device twice corrupts
-		// it.
+		// Treat the "device" parameter as unique. The Filesystem agent does not mark it as
+		// unique, but mounting a device twice corrupts the file system.
 		return (p.Unique || p.Name == "device") && params[p.Name] != "" && params[p.Name] == t.params[p.Name]
 	})
 }

@@ -72,16 +72,16 @@ func (t *testRun) parse(words []string) error {
 	}
 	switch {
 	case t.agent.Type == "":
-		return exit.Errorf(exit.Usage, "%q is not an agent: expected one like ocf:heartbeat:nginx, systemd:nginx "+
+		return exit.Errorf(exit.Usage, "%q is not an agent: expected a name such as ocf:heartbeat:nginx, systemd:nginx "+
 			"or stonith:fence_ipmilan", t.spec)
 	case t.timeout < 0:
-		return exit.Errorf(exit.Usage, "--timeout is negative")
+		return exit.Errorf(exit.Usage, "--timeout must not be negative")
 	case t.powerCycle && t.node == "":
 		return exit.Errorf(exit.Usage, "--power-cycle needs --node")
 	case t.node != "" && t.agent.Class != "stonith":
-		return exit.Errorf(exit.Usage, "--node is for fence agents; others run on this machine")
+		return exit.Errorf(exit.Usage, "--node applies only to fence agents; other agents are tested on this machine")
 	case t.promotable && t.agent.Class != "ocf":
-		return exit.Errorf(exit.Usage, "--promotable is for OCF agents")
+		return exit.Errorf(exit.Usage, "--promotable applies only to OCF agents")
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func (t *testRun) checkParameters() error {
 		if near := nearest.Word(name, known); near != "" {
 			return exit.Errorf(exit.Usage, "%s has no parameter %s; did you mean %s?", t.spec, name, near)
 		}
-		return exit.Errorf(exit.Usage, "%s has no parameter %s; crm ra info %[1]s lists them", t.spec, name)
+		return exit.Errorf(exit.Usage, "%s has no parameter %s; crm ra info %[1]s lists its parameters", t.spec, name)
 	}
 	return nil
 }

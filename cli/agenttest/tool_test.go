@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// double is a fake that acts as both a resource agent and a fence agent. The file $s exists while
-// the resource is running or the node is off. Each test case injects its bug ahead of the correct
-// behavior.
+// The script in the constant double is a fake that acts as both a resource agent and a
+// fence agent. The file $s exists while the resource is running or the node is off. Each
+// test case inserts buggy code that runs before the script's correct code.
 const double = `#!/bin/sh
 s=$QUORATE_ROOT/state
 case ${1:-$(sed -n 's/^action=//p')} in
@@ -55,8 +55,8 @@ func TestBugsInAgentsAreDetected(t *testing.T) {
 		{"ocf:t:a -p", "promote) ;;", "FAIL +monitor when promoted", exit.Error},
 		{"ocf:t:a -t 2s", "start) : >$s; sleep 60 ;;", "FAIL +start +Timed Out", exit.Error},
 		{"ocf:t:a", "start) : >$s.lock; sleep 1; mv $s.lock $s ;; stop) rm -f $s; [ ! -e $s.lock ] ;;", "FAIL +stop after the timeout", exit.Error},
-		{"ocf:t:a", "monitor) ;; stop) : >$s ;;", "runs already", exit.Unsafe},
-		{"ocf:t:a port=80", "", "the cluster runs this as web", exit.Unsafe},
+		{"ocf:t:a", "monitor) ;; stop) : >$s ;;", "is already running", exit.Unsafe},
+		{"ocf:t:a port=80", "", "the cluster already runs this service as web", exit.Unsafe},
 		{"ocf:t:a prot=80", "", "has no parameter prot", exit.Usage},
 		{"ocf:t", "", "is not an agent", exit.Usage},
 		{"nagios:a", "", "is not supported", exit.NotInstalled},

@@ -28,7 +28,7 @@ type testRun struct {
 	params map[string]string
 	meta   metadata.Agent
 	class  classes.Class
-	// call runs a step with a timeout.
+	// call runs the agent action of a step with the given timeout.
 	call func(context.Context, step, time.Duration) agents.Result
 	// defaultTimeout applies to actions for which the agent advises no timeout.
 	defaultTimeout time.Duration
@@ -37,8 +37,8 @@ type testRun struct {
 	took           map[step]time.Duration
 }
 
-// A step is an action, a description of the state in which it runs, and the exit code that a
-// cluster expects.
+// A step is one check of an agent. It consists of an action, a description of the state in
+// which the action runs, and the exit code that a cluster expects.
 type step struct {
 	action, when string
 	want         agents.ExitCode
@@ -51,7 +51,7 @@ func (s step) passed(r agents.Result) bool {
 	return r.Status == agents.StatusDone && (r.Exit == s.want || degraded)
 }
 
-// steps runs steps until one fails, and reports whether all passed.
+// The steps method runs the given steps until one fails, and reports whether all passed.
 func (t *testRun) steps(ctx context.Context, list ...step) bool {
 	for _, s := range list {
 		if ctx.Err() != nil || !t.judge(s, t.do(ctx, s)) {
@@ -61,8 +61,8 @@ func (t *testRun) steps(ctx context.Context, list ...step) bool {
 	return true
 }
 
-// ifOffered runs a step for an optional action, followed by the steps in then. It skips them all if
-// the agent does not advertise the action.
+// ifOffered runs a step for an optional action, followed by the steps in the argument
+// then. It skips them all if the agent does not advertise the action.
 func (t *testRun) ifOffered(ctx context.Context, s step, then ...step) bool {
 	if !t.meta.Supports(s.action) {
 		t.line("skip", s.String(), "the agent does not offer it")
@@ -122,8 +122,9 @@ func (t *testRun) verdict(ok bool, what, text string) {
 
 func (t *testRun) line(word, what, text string) { t.io.Printf("%-4s  %-26s  %s\n", word, what, text) }
 
-// forceTimeout reruns a step with half the time that it took before, and reports whether it timed
-// out. If the step finishes in time, forceTimeout calls undo and tries again with a shorter limit.
+// forceTimeout tries to make a step time out, and reports whether it succeeded. It reruns
+// the step with a timeout of half the step's previous duration. If the step still
+// finishes, forceTimeout calls undo and tries again with a shorter timeout.
 func (t *testRun) forceTimeout(ctx context.Context, s step, undo func()) bool {
 	what := s.action + " that times out"
 	for limit := t.took[s] / 2; limit >= time.Millisecond && ctx.Err() == nil; limit /= 2 {

@@ -18,8 +18,9 @@ func Tools() []cli.Tool {
 	}
 }
 
-// ocf runs a built-in agent. It is called by wrapper scripts in the agent directories, and as the
-// interpreter of files that start with #!/usr/sbin/quorate ocf. It returns the agent's exit code.
+// ocf runs a built-in agent and returns the agent's exit code. Wrapper scripts in the
+// agent directories call it. It is also the interpreter for files that start with
+// "#!/usr/sbin/quorate ocf".
 func ocf(ctx context.Context, io *cli.IO, args []string) int {
 	if len(args) == 0 {
 		io.Errorf("usage: quorate ocf NAME ACTION; NAME is one of %s\n", strings.Join(shipped.Names(), ", "))

@@ -16,7 +16,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// discarded runs the commands for configurations that this node saved when a merge replaced them.
+// discarded runs the subcommands that deal with discarded configurations. A node saves its
+// configuration as discarded when partitions merge and another partition's configuration
+// replaces it.
 func (c *call) discarded(ctx context.Context, command string, args []string) error {
 	list, err := disk.ListDiscarded(c.io.Paths.CIBDir())
 	if err != nil {

@@ -88,7 +88,8 @@ func (c *call) run(ctx context.Context, args []string) error {
 
 func (c *call) changes() history.Changes { return disk.Changes(c.io.Paths.CIBDir()) }
 
-// log lists the changes, newest first. If only is not zero, it lists just the change that produced that version.
+// log lists the configuration changes, newest first. If the argument only is not zero, log
+// lists just the change that produced that CIB version.
 func (c *call) log(only cib.Version) error {
 	n := 0
 	for ch, err := range c.changes() {
@@ -174,8 +175,9 @@ func (c *call) undo(ctx context.Context, store cib.Store, version cib.Version) e
 	}
 }
 
-// reversal returns the patchset that undoes a change, or nil if there is nothing to undo. The patchset
-// applies only to the current version, and has no target version so that the cluster assigns one.
+// reversal returns the patchset that undoes a change, or nil if there is nothing to undo.
+// The patchset applies only to the current version of the CIB. It has no target version,
+// so the cluster assigns the next version.
 func (c *call) reversal(now *etree.Element, version cib.Version) (*etree.Element, error) {
 	before, after, err := history.Around(now, c.changes(), version)
 	if err != nil {

@@ -28,11 +28,12 @@ const (
 	maxUpdate = 64 << 20
 )
 
-// An update is the set of changes that one node sends to another.
+// An update is a set of changes to the secrets that one node sends to another node.
 type update struct {
 	Set  []item       `json:"set,omitempty"`
 	Gone []secret.Key `json:"gone,omitempty"`
-	// Whole is true if secrets that are not in Set must be deleted.
+	// Whole is true if the receiver must delete all secrets that the field Set does not
+	// list.
 	Whole bool `json:"whole,omitempty"`
 }
 
@@ -81,7 +82,7 @@ func (c *call) sync(ctx context.Context) error {
 	for _, k := range keys {
 		value, err := c.store.Get(k)
 		if err != nil {
-			return exit.Errorf(exit.Digest, "ERROR: %s of %s is damaged here, so nothing is copied: %w", k.Param, k.Resource, err)
+			return exit.Errorf(exit.Digest, "ERROR: secret %s of %s is damaged on this node, so nothing was copied: %w", k.Param, k.Resource, err)
 		}
 		p.Set = append(p.Set, item{k, value})
 	}

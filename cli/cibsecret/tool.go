@@ -93,8 +93,8 @@ func (c *call) run(ctx context.Context, args []string) error {
 	case "unstash":
 		return c.unstash(ctx)
 	}
-	// Remove the reference first. The configuration must never refer to a secret that does not
-	// exist.
+	// Remove the reference from the configuration before deleting the secret. The
+	// configuration must never refer to a secret that does not exist.
 	if err := c.configure(ctx, "-d", c.key.Param); err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (c *call) set(ctx context.Context, given []string) error {
 		c.io.Printf("Enter value: ")
 		line, err := bufio.NewReader(c.io.Stdin).ReadString('\n')
 		if err != nil && line == "" {
-			return exit.Errorf(exit.NoInput, "cibsecret: no value: %w", err)
+			return exit.Errorf(exit.NoInput, "cibsecret: cannot read the value: %w", err)
 		}
 		value = strings.TrimRight(line, "\r\n")
 	}

@@ -29,13 +29,13 @@ import (
 // maxFile is the maximum size of a CIB file.
 const maxFile = 64 << 20
 
-// A file is a CIB in a file.
+// A file is a cib.Store that keeps the CIB in a file.
 type file struct {
 	path string
 	mode fs.FileMode
 	user acl.User // the user named by CIB_user; the zero value has all permissions
-	// packed is true if the file is compressed with bzip2, like a saved scheduler input. It is
-	// compressed again when it is written.
+	// packed is true if the file is compressed with bzip2, as saved scheduler inputs are.
+	// Such a file is compressed again when it is written.
 	packed bool
 	mu     sync.Mutex
 	root   *etree.Element // guarded by mu; never changed in place
@@ -84,7 +84,7 @@ func parse(r io.Reader) (*etree.Element, error) {
 func read(r io.Reader) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, maxFile+1))
 	if err == nil && len(data) > maxFile {
-		err = fmt.Errorf("larger than %d bytes", maxFile)
+		err = fmt.Errorf("the file is larger than %d bytes", maxFile)
 	}
 	return data, err
 }
@@ -214,7 +214,7 @@ func (w *fileWatch) Next(ctx context.Context) (cib.Change, error) {
 		return *c, nil
 	}
 	<-ctx.Done()
-	return cib.Change{}, fmt.Errorf("watch of a file: %w", ctx.Err())
+	return cib.Change{}, fmt.Errorf("watch the CIB file: %w", ctx.Err())
 }
 
 func (w *fileWatch) Close() error { return nil }

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// File returns the file that the environment selects instead of the cluster, or "". As in
-// Pacemaker, CIB_shadow takes precedence over CIB_file.
+// File returns the CIB file that environment variables select instead of the live cluster,
+// or "". As in Pacemaker, CIB_shadow takes precedence over CIB_file.
 func File(io *cli.IO) string {
 	if name := io.Env("CIB_shadow"); name != "" {
 		return Shadow(io, name)
@@ -35,8 +35,8 @@ func Shadow(io *cli.IO, name string) string {
 	return filepath.Join(dir, "shadow."+filepath.Base(name))
 }
 
-// Administrator reports whether the tool runs as root or as the daemon user, to whom ACLs do not
-// apply.
+// Administrator reports whether the tool runs as root or as the daemon user. ACLs do not
+// apply to these two users.
 func Administrator() bool {
 	id := os.Geteuid()
 	if id == 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 )
 
-func TestEnvironmentSelectsTheFile(t *testing.T) {
+func TestEnvironmentVariablesSelectTheCIBFile(t *testing.T) {
 	for _, c := range []struct {
 		env        map[string]string
 		file, real string

@@ -19,8 +19,9 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// Open opens the CIB to work on. If CIB_user is set, requests are made on behalf of that user,
-// which the daemon allows only for root and the daemon user.
+// Open opens the CIB that the tool works on. If CIB_user is set, requests are made on
+// behalf of that user. The CIB daemon allows only root and the daemon user to act for
+// another user.
 func Open(io *cli.IO) (cib.Store, error) {
 	if path := File(io); path != "" {
 		return openFile(io, path, io.Env("CIB_user"))

@@ -24,17 +24,17 @@ import (
 // otherwise.
 var accessModes = []string{"auto", "color", "text", "namespace"}
 
-// accessNames holds the presentation of each acl.Right: its word in XML namespaces, its banner in
-// text output, and its terminal color.
+// accessNames describes how each acl.Right is shown: the word used in XML namespaces, the
+// banner used in text output, and the terminal color.
 var accessNames = [3]struct{ word, banner, colour string }{
 	acl.None:  {"denied", "~DENIED~", "\x1b[31m"},
 	acl.Read:  {"readable", "READABLE", "\x1b[34m"},
 	acl.Write: {"writable", "WRITABLE", "\x1b[32m"},
 }
 
-// mayShowAccess validates the options for --show-access. A user who is subject to ACLs may not see
-// the whole CIB, and in particular not the ACLs, so the result could be wrong. Such a user must
-// pass --force.
+// mayShowAccess validates the options for --show-access. If ACLs apply to the caller, they
+// may hide parts of the CIB, including the ACLs themselves. The permissions shown could
+// then be wrong, so such a caller must pass --force.
 func (f *adminFlags) mayShowAccess(io *cli.IO) error {
 	switch {
 	case f.access == "":
@@ -119,10 +119,11 @@ func (a *accessPrinter) element(e *etree.Element, depth, above int) {
 	a.line(depth, before+"</"+shown.FullTag()+">"+after)
 }
 
-// accessPrefix is the common start of the namespace prefixes.
+// accessPrefix is the start of every XML namespace prefix that marks a permission.
 const accessPrefix = "pcmk-access-"
 
-// declare declares the namespaces that a document uses on its root element.
+// declare adds to a document's root element the declarations of the namespaces that the
+// document uses.
 func (a *accessPrinter) declare(shown, root *etree.Element) {
 	used := map[acl.Right]bool{}
 	for e := range document.All(root, "") {

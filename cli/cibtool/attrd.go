@@ -99,8 +99,8 @@ func shellQuote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`").Replace(s) + `"`
 }
 
-// waitUsage describes --wait. Once a majority of the nodes has a change, it survives a crash of the
-// others.
+// waitUsage is the help text of --wait. A change that has reached a majority of the nodes
+// survives a crash of the remaining nodes.
 const waitUsage = "How long to wait: no or local (until this node and a majority of the nodes have the change), or " +
 	"cluster (until all nodes have it)"
 
@@ -168,14 +168,15 @@ func (f *attrdFlags) work(ctx context.Context, io *cli.IO) ([]cib.Attr, error) {
 	return nil, attrdFailed(store.SetAttr(ctx, up))
 }
 
-// isNew reports whether no node has an attribute.
+// isNew reports whether an attribute is not yet set on any node.
 func isNew(ctx context.Context, store cib.Store, name string) bool {
 	have, err := store.Attrs(ctx, name, "")
 	return err == nil && len(have) == 0
 }
 
-// ask queries the attribute on the named node, or on the node for which an agent is running. If
-// there is neither, it queries all nodes.
+// ask queries the attribute on the named node. If no node is named, it uses the node on
+// whose behalf the calling resource agent runs. If the caller is not an agent either, it
+// queries all nodes.
 func (f *attrdFlags) ask(ctx context.Context, io *cli.IO, store cib.Store) ([]cib.Attr, error) {
 	list, err := store.Attrs(ctx, f.name, "")
 	if err != nil {

@@ -49,8 +49,8 @@ func crmAttribute(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, joinOptional(args, "-p", "--promotion"))
 }
 
-// joinOptional lets an option with an optional value take the next word as its
-// value, unless that is an option itself.
+// joinOptional makes an option with an optional value take the next word as its value,
+// unless that word is another option.
 func joinOptional(args []string, short, long string) []string {
 	var out []string
 	for i := 0; i < len(args); i++ {
@@ -277,7 +277,8 @@ func (f *attrFlags) place(ctx context.Context, io *cli.IO, root *etree.Element) 
 	return p, nil
 }
 
-// match returns the name-value pairs at a place, or those whose names match the pattern.
+// match returns the name-value pairs that the options select, by name or by pattern, at
+// the given location in the CIB.
 func (f *attrFlags) match(root *etree.Element, place attrs.Place) ([]*etree.Element, error) {
 	if f.pattern == "" {
 		return attrs.Find(root, place), nil
@@ -292,7 +293,7 @@ func (f *attrFlags) match(root *etree.Element, place attrs.Place) ([]*etree.Elem
 	}), nil
 }
 
-// section returns the section of the CIB that contains a place.
+// section returns the section of the CIB that contains the given attribute location.
 func section(place attrs.Place) string {
 	if place.Scope == attrs.ScopeUtilization {
 		return "nodes"
@@ -374,8 +375,8 @@ func (f *attrFlags) updateError(io *cli.IO, place attrs.Place, err error) error 
 	return failed("crm_attribute", err)
 }
 
-// unconditional drops the pairs whose set has a rule. An update must not go there, because it would
-// apply only while the rule is true.
+// unconditional drops the name-value pairs that are in a set with a rule. Such a pair must
+// not be updated, because the new value would apply only while the rule is true.
 func unconditional(pairs []*etree.Element) []*etree.Element {
 	return slices.DeleteFunc(slices.Clone(pairs), func(nv *etree.Element) bool { return !attrs.Always(nv.Parent()) })
 }
@@ -393,8 +394,8 @@ func (f *attrFlags) single(pairs []*etree.Element) error {
 		"Multiple attributes match name=%s%s", f.name, b.String())
 }
 
-// warn prints a warning if an option that was just set will not have the expected effect. It skips
-// expressions such as value++, which always yield a number.
+// warn prints a warning if an option that was just set will not have the expected effect.
+// It does not check increment expressions such as "value++", which always yield a number.
 func (f *attrFlags) warn(io *cli.IO, name string) {
 	kinds := map[string][]options.Kind{
 		"crm_config": {options.OfCluster}, "rsc_defaults": settings.OfResource, "op_defaults": {options.OfOperation},
@@ -416,7 +417,7 @@ func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, roo
 		if err := store.SetAttr(ctx, f.attrUpdate(place)); err != nil {
 			return failed("crm_attribute", err)
 		}
-		if cibsource.File(io) != "" { // on a live cluster the deletion is asynchronous
+		if cibsource.File(io) != "" { // a live cluster deletes asynchronously, so report only for files
 			f.deleted(io, pairs)
 		}
 		return nil

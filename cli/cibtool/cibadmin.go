@@ -30,9 +30,9 @@ type adminFlags struct {
 	upgrade, query, erase, bump, create, modify, patch, replace, remove, removeAll bool
 	empty, md5, md5Versioned, feature                                              bool
 	force, sync, local, allowCreate, noChildren, nodePath, score, pipe             bool
-	// --no-bcast: do not send the change to the other nodes
+	// alone is set by --no-bcast, which asks not to send the change to the other nodes.
 	alone bool
-	// print a digest without its label
+	// quiet selects printing a digest without its label.
 	quiet                                        bool
 	timeout, verbose                             int
 	user, text, file, scope, xpath, node, access string
@@ -140,7 +140,7 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 	op := f.op()
 	switch {
 	case op == "":
-		return exit.Errorf(exit.Usage, "cibadmin: no command is given, such as --query; see --help")
+		return exit.Errorf(exit.Usage, "cibadmin: specify a command, such as --query; see --help")
 	case !f.force && (f.alone || op == cib.OpErase || op == cib.OpUpgrade || op == cib.OpDeleteAll):
 		return exit.Errorf(exit.Unsafe, "%s", dangerous)
 	case f.alone && op != cib.OpQuery && cibsource.File(io) == "":
@@ -148,7 +148,8 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 			"change cannot be limited to one node: use crm_shadow to try changes on a copy")
 	}
 	if _, ok := document.SectionPath(f.scope); !ok && op == cib.OpQuery {
-		// rather than silently returning the whole CIB
+		// Reject an unknown section. Otherwise the query would silently return the whole
+		// CIB.
 		return exit.Errorf(exit.Config, "Call %s failed: unknown section %q", op, f.scope)
 	}
 	if op != cib.OpQuery {
@@ -264,8 +265,9 @@ func noConnection(err error) error {
 	return err
 }
 
-// knownNode returns an error unless the named node is in the CIB or is this host. All nodes have
-// the same CIB, so the local node can answer for any of them.
+// knownNode returns an error unless the named node is in the CIB or is this host. All
+// nodes have the same CIB, so the local node can answer a request that is addressed to any
+// node.
 func knownNode(ctx context.Context, store cib.Store, name string) error {
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {
@@ -276,7 +278,7 @@ func knownNode(ctx context.Context, store cib.Store, name string) error {
 		if err == nil && strings.EqualFold(host, name) {
 			return nil
 		}
-		return exit.Errorf(exit.Timeout, "cibadmin: node %q is not known to the cluster and does not answer", name)
+		return exit.Errorf(exit.Timeout, "cibadmin: node %q is not known to the cluster", name)
 	}
 	return nil
 }

@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// look returns the attribute's place and as much of the CIB as the command needs. Agents call
-// crm_attribute on every monitor, so it avoids fetching the whole document if it can.
+// look returns the attribute's location and as much of the CIB as the command needs.
+// Agents call crm_attribute on every monitor, so look avoids fetching the whole document
+// if possible.
 func (f *attrFlags) look(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, error) {
 	if root, place, ok := f.excerpt(ctx, io, store); ok {
 		return root, place, nil
@@ -31,9 +32,9 @@ func (f *attrFlags) look(ctx context.Context, io *cli.IO, store cib.Store) (*etr
 	return root, place, err
 }
 
-// excerpt returns a partial CIB that contains only the attribute's place, and reports whether that
-// is sufficient. In unusual cases, including errors, it reports false, and the caller reads the
-// whole document.
+// excerpt returns a partial CIB that contains only the attribute's location, and reports
+// whether the partial CIB is enough for the command. In unusual cases, including errors,
+// it reports false, and the caller reads the whole document.
 func (f *attrFlags) excerpt(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, bool) {
 	fetch := func(into *etree.Element, tag string, req cib.Request) bool {
 		req.Op = cib.OpQuery
@@ -70,6 +71,7 @@ func (f *attrFlags) excerpt(ctx context.Context, io *cli.IO, store cib.Store) (*
 			return nil, place, false
 		}
 	}
-	// A new value may need a new set, and choosing a unique ID for it requires the whole CIB.
+	// A new value may need a new attribute set, and choosing a unique ID for the set
+	// requires the whole CIB.
 	return root, place, !sets || len(unconditional(attrs.Find(root, place))) > 0
 }

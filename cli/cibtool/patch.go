@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/cli/patchset"
 )
 
-// native converts a patchset from crm_diff, ours or Pacemaker's, into the format that the CIB
-// accepts. It returns nil if there is nothing to change.
+// native converts a patchset written by our crm_diff or by Pacemaker's into the format
+// that the CIB accepts. It returns nil if there is nothing to change.
 func native(ctx context.Context, store cib.Store, data []byte) ([]byte, error) {
 	diff, err := document.Parse(data)
 	if err != nil || diff.Tag != "diff" || document.Get(diff, "format") != "2" {
-		return data, nil //nolint:nilerr // the CIB says what is wrong with it
+		return data, nil //nolint:nilerr // let the CIB report what is wrong with the patchset
 	}
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {

@@ -54,7 +54,8 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// exits runs a command and checks its exit code: exits 105 cibadmin -Q …
+// exits is a script command that runs a tool and checks its exit code, as in "exits 105
+// cibadmin -Q".
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exits CODE COMMAND [ARGUMENT…]")

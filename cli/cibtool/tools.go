@@ -67,7 +67,8 @@ func readFile(sys *cli.IO, path string) ([]byte, error) {
 	return readAll(f)
 }
 
-// parse parses XML. An error names the source, as in Pacemaker's tools.
+// parse parses XML. As in Pacemaker's tools, the error message says where the XML came
+// from.
 func parse(text []byte, err error, source string) (*etree.Element, error) {
 	if err == nil {
 		var root *etree.Element
@@ -78,8 +79,8 @@ func parse(text []byte, err error, source string) (*etree.Element, error) {
 	return nil, exit.Errorf(exit.Config, "Couldn't parse input from %s.\n  %w", source, err)
 }
 
-// withTimeout returns a context that expires after the given number of seconds, or never if that is
-// not positive.
+// withTimeout returns a context that expires after the given number of seconds. If the
+// number is not positive, the context never expires.
 func withTimeout(ctx context.Context, seconds int) (context.Context, context.CancelFunc) {
 	if seconds <= 0 {
 		return context.WithCancel(ctx)

@@ -164,8 +164,8 @@ func (f *verifyFlags) check(ctx context.Context, io *cli.IO) ([]string, error) {
 	return messages, nil
 }
 
-// opinion returns the problems that schema validation does not find: those from [schema.Advise] and
-// from the scheduler.
+// opinion returns the problems that [schema.Advise] and the scheduler find in addition to
+// schema validation.
 func (f *verifyFlags) opinion(root *etree.Element, lines document.Lines) (problems, hints []string) {
 	if f.schedule != nil {
 		problems, hints = f.schedule(root)
@@ -176,10 +176,12 @@ func (f *verifyFlags) opinion(root *etree.Element, lines document.Lines) (proble
 	return problems, hints
 }
 
-// advice lists settings that are valid but probably unintended. Pacemaker's crm_verify accepts
-// them, so they do not affect the exit code. Cluster shells run crm_verify before each change, with
-// -p, -VVV or XML output, and treat every line as a problem. In those modes only clear mistakes are
-// listed, not settings that may be deliberate.
+// advice lists settings that are valid but probably unintended. Pacemaker's crm_verify
+// accepts them, so they do not affect the exit code.
+//
+// Cluster shells run crm_verify before each change, with -p, -VVV or XML output, and treat
+// every line as a problem. With those options, advice therefore lists only clear mistakes
+// and omits settings that may be deliberate.
 func (f *verifyFlags) advice(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []string {
 	hints := advice.Check(root, lines, time.Now())
 	if f.pipe || f.verbose > 2 || f.as == string(output.XML) {
@@ -195,9 +197,9 @@ func (f *verifyFlags) advice(ctx context.Context, io *cli.IO, root *etree.Elemen
 	return notes
 }
 
-// notesOn lists settings that do not have the effect they appear to have, except those already in
-// problems. Pacemaker's crm_verify does not treat them as errors, so they do not affect the exit
-// code.
+// notesOn lists settings that do not have the effect they appear to have. It omits those
+// that the argument problems already lists. Pacemaker's crm_verify does not treat such
+// settings as errors, so they do not affect the exit code.
 func notesOn(root *etree.Element, problems []string) []string {
 	var notes []string
 	for _, p := range options.Problems(root, time.Now()) {

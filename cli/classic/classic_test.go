@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// seenFromA returns node a's view of a converted two-node cluster, in which a is the home node of
-// web and b is the home node of mail. Each argument lists the services that one node runs. A node
-// without an argument is down.
+// seenFromA returns a converted two-node cluster as seen from node "a". The service "web"
+// prefers node "a", and the service "mail" prefers node "b". Each argument lists the
+// services that one node runs. A node without an argument is down.
 func seenFromA(t *testing.T, runs ...string) view {
 	t.Helper()
 	dir := fstest.MapFS{"ha.cf": {Data: []byte("node a b\nbcast eth0\n")}, "haresources": {Data: []byte("a web\nb mail\n")}}
@@ -42,7 +42,7 @@ func seenFromA(t *testing.T, runs ...string) view {
 	return view{state, "a", true}
 }
 
-func TestRscstatusSaysWhoseServicesRunHere(t *testing.T) {
+func TestRscstatusReportsWhetherLocalOrForeignServicesRun(t *testing.T) {
 	for want, runs := range map[string][]string{"local": {"web", "mail"}, "foreign": {"mail", "web"}, "all": {"web mail"}, "none": {"", "web mail"}} {
 		if got := seenFromA(t, runs...).holds(); got != want {
 			t.Errorf("%q: %s, want %s", runs, got, want)
@@ -50,7 +50,7 @@ func TestRscstatusSaysWhoseServicesRunHere(t *testing.T) {
 	}
 }
 
-func TestHandOverTouchesOnlyTheServicesThatWereNamed(t *testing.T) {
+func TestHandoverMovesOnlyTheSelectedServices(t *testing.T) {
 	for _, c := range []struct {
 		which string
 		give  bool

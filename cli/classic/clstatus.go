@@ -92,7 +92,7 @@ func parameter(io *cli.IO, name string) error {
 	return nil
 }
 
-// A peer is a member or a ping node.
+// A peer is a cluster member or a heartbeat ping node.
 type peer struct{ name, id, kind, state string }
 
 func (v view) peers() []peer {
@@ -107,8 +107,9 @@ func (v view) peers() []peer {
 		peers = append(peers, p)
 	}
 	for e := range document.All(document.Section(v.Root, "resources"), "primitive") {
-		// The conversion stores heartbeat's name for the ping node in the description, and gives
-		// the node attribute the same name as the resource.
+		// quorate convert turns each ping node into a resource. The resource's description
+		// holds heartbeat's name for the ping node, and the resource's ID is also the name
+		// of the node attribute that it sets.
 		if name := document.Get(e, "description"); name != "" && document.Get(e, "type") == "ping" {
 			p := peer{name: name, kind: "ping", state: "dead"}
 			if n := v.FindNode(v.self); n != nil && cmp.Or(n.Attrs[document.ID(e)], "0") != "0" {
@@ -120,7 +121,7 @@ func (v view) peers() []peer {
 	return peers
 }
 
-// describe answers a query about a node, or about one of its links or clients.
+// describe answers a query about a node, or about one of the node's links or clients.
 func (c *cluster) describe(ctx context.Context, question, node, detail string) error {
 	peers := c.peers()
 	i := slices.IndexFunc(peers, func(p peer) bool { return strings.EqualFold(p.name, node) })

@@ -167,7 +167,7 @@ func (v view) state(s *status.Resource) string {
 	return "started"
 }
 
-// lastOwner returns the node that stopped the service last.
+// lastOwner returns the node on which the service was most recently stopped.
 func (v view) lastOwner(s *status.Resource) string {
 	name, latest := "none", int64(-1)
 	for _, n := range v.Nodes {

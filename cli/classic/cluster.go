@@ -38,7 +38,8 @@ type view struct {
 	idle bool
 }
 
-// A cluster holds the connections to the local daemons and the latest view.
+// A cluster holds the connections to the local daemons and the latest snapshot of the
+// cluster status.
 type cluster struct {
 	view
 	io         *cli.IO
@@ -46,13 +47,13 @@ type cluster struct {
 	controller crmd.Controller
 }
 
-// withCluster connects to the daemons, reads the cluster status and calls do, all within the time
-// limit.
+// withCluster connects to the daemons, reads the cluster status and calls the function do,
+// all within the time limit.
 func withCluster(ctx context.Context, io *cli.IO, limit time.Duration, do func(context.Context, *cluster) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	down := func(err error) error {
-		return fmt.Errorf("%s: the cluster does not answer on this machine (is it started?): %w", io.Tool, err)
+		return fmt.Errorf("%s: cannot reach the cluster on this machine (is it started?): %w", io.Tool, err)
 	}
 	c := &cluster{io: io}
 	var err error
@@ -92,7 +93,7 @@ func (v view) services() []*status.Resource {
 	})
 }
 
-// ready returns the nodes that can take services now.
+// ready returns the nodes that can currently run services.
 func (v view) ready() []string {
 	var names []string
 	for _, n := range v.Nodes {

@@ -25,14 +25,16 @@ import (
 
 const (
 	clusvcadmShort = "enable, disable and move services, as under rgmanager"
-	// moveTimeout is longer than a stop plus a start with the timeouts of a converted service.
+	// moveTimeout limits the wait for a service to move. It exceeds the sum of the stop
+	// and start timeouts that quorate convert gives a service.
 	moveTimeout  = 30 * time.Minute
 	pollInterval = 100 * time.Millisecond
-	// giveUpAfter is how long the cluster must be idle before a request counts as refused.
+	// giveUpAfter is how long the cluster may stay idle without carrying out a request
+	// before the request counts as refused.
 	giveUpAfter = 3 * time.Second
 )
 
-var errNotDone = errors.New("the cluster did not do it; crm_mon -1 and crm_resource --why say why")
+var errNotDone = errors.New("the cluster did not perform the request; run crm_mon -1 and crm_resource --why to find the reason")
 
 // An order is one invocation of clusvcadm.
 type order struct {
@@ -79,12 +81,12 @@ func (o *order) run(ctx context.Context, c *cluster) error {
 	}
 	s := o.service(o.name)
 	if s == nil {
-		return fmt.Errorf("clusvcadm: Service does not exist: %s; clustat lists them", o.name)
+		return fmt.Errorf("clusvcadm: Service does not exist: %s; run clustat to list the services", o.name)
 	}
 	if o.name = s.ID; o.member != "" {
 		n := o.FindNode(o.member)
 		if n == nil || !slices.Contains(o.ready(), n.Name) {
-			return fmt.Errorf("clusvcadm: member %s cannot take services; these can: %s", o.member, strings.Join(o.ready(), ", "))
+			return fmt.Errorf("clusvcadm: member %s cannot run services; the available members are: %s", o.member, strings.Join(o.ready(), ", "))
 		}
 		o.member = n.Name
 	}
@@ -122,7 +124,7 @@ func (o *order) execute(ctx context.Context, s *status.Resource) error {
 	case o.verb == "disable" || o.verb == "stop":
 		return o.disable(ctx)
 	case s.Disabled():
-		return errors.New("the service is disabled: -e starts it")
+		return errors.New("the service is disabled: use -e to start it")
 	case o.verb == "restart":
 		return o.tool(ctx, "crm_resource", "--restart", "-r", o.name)
 	}
@@ -164,7 +166,7 @@ func (o *order) relocate(ctx context.Context, from string) error {
 		targets = slices.DeleteFunc(o.ready(), func(n string) bool { return n == from })
 	}
 	if len(targets) == 0 {
-		return errors.New("no other member can take it")
+		return errors.New("no other member can run the service")
 	}
 	for _, to := range targets {
 		if err := errors.Join(o.pin(ctx, to), o.clearFailures(ctx, to)); err != nil {
@@ -202,8 +204,8 @@ func (o *order) pin(ctx context.Context, node string) error {
 	return err
 }
 
-// clearFailures clears the service's failures on one node or, if node is empty, on all. rgmanager
-// did not remember failures.
+// clearFailures clears the service's failures on one node or, if node is empty, on all
+// nodes. This imitates rgmanager, which did not remember failures.
 func (o *order) clearFailures(ctx context.Context, node string) error {
 	for _, r := range members(o.service(o.name)) {
 		if err := o.controller.Cleanup(ctx, crmd.CleanupRequest{Resource: r.ID, Node: node, FailuresOnly: true}); err != nil {
@@ -238,7 +240,8 @@ func (o *order) setMeta(ctx context.Context, name, value string) error {
 	return o.tool(ctx, "crm_resource", "-r", o.name, "--meta", "-p", name, "-v", value)
 }
 
-// tool runs another tool. Its output is used only in the error if it fails.
+// tool runs another tool. If that tool fails, its output becomes part of the error.
+// Otherwise the output is discarded.
 func (o *order) tool(ctx context.Context, name string, args ...string) error {
 	var output bytes.Buffer
 	io := *o.io

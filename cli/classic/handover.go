@@ -27,7 +27,7 @@ func handOverTool(name, short string, give bool) cli.Tool {
 			if len(args) > 1 || !slices.Contains([]string{"all", "foreign", "local", "failback"}, which) {
 				return errors.New("usage: " + cmd.Use)
 			}
-			if which == "failback" { // services return to their home nodes, whichever node runs the command
+			if which == "failback" { // services return to their preferred nodes, wherever the command runs
 				which = either(give, "foreign", "local")
 			}
 			return withCluster(cmd.Context(), io, requestTimeout, func(ctx context.Context, c *cluster) error {
@@ -48,7 +48,7 @@ func handOverTool(name, short string, give bool) cli.Tool {
 	}}
 }
 
-// homes returns the home node of each service that came from haresources.
+// homes returns the preferred node of each service that was converted from haresources.
 func (v view) homes() map[string]string {
 	homes := map[string]string{}
 	for location := range document.Children(document.Section(v.Root, "constraints"), "rsc_location") {
@@ -61,12 +61,13 @@ func (v view) homes() map[string]string {
 	return homes
 }
 
-// handOver returns the attribute updates that move the selected services (all, local or foreign)
-// away from this node if give is true, and to this node otherwise.
+// handOver returns the attribute updates that move the selected services (all, local or
+// foreign). If the argument give is true, the services move away from this node. Otherwise
+// they move to this node.
 func (v view) handOver(which string, give bool) ([]cib.AttrUpdate, error) {
 	homes := slices.Compact(slices.Sorted(maps.Values(v.homes())))
 	if len(homes) == 0 {
-		return nil, errors.New("no service came from haresources: use crm resource move or crm node standby")
+		return nil, errors.New("no service was converted from haresources: use crm resource move or crm node standby")
 	}
 	takes := func(node string) bool { return (node == v.self) != give }
 	if !slices.ContainsFunc(v.ready(), takes) {
@@ -88,7 +89,8 @@ func (v view) handOver(which string, give bool) ([]cib.AttrUpdate, error) {
 	return updates, nil
 }
 
-// holds returns heartbeat's term for the set of services that this node runs.
+// The holds method returns heartbeat's term for the set of services that this node runs,
+// such as "local" or "all".
 func (v view) holds() string {
 	if !v.idle {
 		return "transition"

@@ -21,8 +21,9 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// converted converts the files of an archive on a machine with two networks. On the host "west",
-// the host name resolves to a loopback address, as it does on Debian.
+// converted returns the result of converting the files in an archive on a simulated
+// machine with two networks. On the host "west", the host name resolves to a loopback
+// address, as it does on Debian.
 func converted(archive, host string) *plan.Plan {
 	dir := fstest.MapFS{
 		"ha.cf":       {Data: []byte("node east west\nbcast eth0\nauto_failback on\n")},
@@ -107,8 +108,9 @@ func show(t *testing.T, b *strings.Builder, p *plan.Plan, what string) {
 	}
 }
 
-// Nodes that are converted by different releases must still be able to communicate.
-func TestKeyDependsOnTheChosenSecretAlone(t *testing.T) {
+// Nodes that are converted by different Quorate releases must derive the same key.
+// Otherwise they could not communicate.
+func TestDerivedKeyDependsOnlyOnTheSelectedSecret(t *testing.T) {
 	key := converted("-- authkeys --\n1 md5 old\nauth 2\n2  SHA1\tnew # since May\n", "").Key
 	if got, want := fmt.Sprintf("%.8x", key), "230e8b11678cd7f1"; got != want {
 		t.Errorf("the key begins with %s, want %s", got, want)

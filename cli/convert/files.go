@@ -23,8 +23,9 @@ type file struct {
 	mode fs.FileMode
 }
 
-// keyFile returns the key file to install. It uses the plan's key if there is one, then an existing
-// key at path, which may have been copied from another node, and otherwise a random key.
+// keyFile returns the key file to install. It prefers the plan's key. If the plan has no
+// key, it uses the existing key at path, which may have been copied from another node. If
+// that file does not exist either, it generates a random key.
 func keyFile(p *plan.Plan, path string) (file, error) {
 	f := file{path, p.Key, 0o400}
 	var err error

@@ -26,11 +26,12 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// cibTimeout limits loading the CIB into a running cluster.
+// cibTimeout limits the time to load the CIB into a running cluster.
 const cibTimeout = time.Minute
 
-// digest returns a file of checksums that records which source files were applied. Only root may
-// read it, because other users could use it to test guesses of the secret.
+// digest returns a file with the checksums of the source files that were converted. Only
+// root may read the file, because other users could use a checksum to brute-force
+// heartbeat's secret.
 func (c *conversion) digest() file {
 	var sums []byte
 	for _, name := range []string{"ha.cf", "authkeys", "haresources", "cluster.conf"} {
@@ -90,20 +91,21 @@ func (c *conversion) mayInstall(p *plan.Plan) error {
 	if p.Obstacle != "" {
 		return errors.New(p.Obstacle)
 	}
-	// If each node generated its own random key, the nodes could not communicate and each would run
-	// all services.
+	// A conversion at startup must not generate a random key. If each node generated its
+	// own key, the nodes could not communicate, and each node would run all services.
 	if _, err := os.Stat(c.io.Paths.Authkey()); err != nil && c.atStart && p.Key == nil {
-		return fmt.Errorf("the files hold no secret: run corosync-keygen on one node, copy %s to the others, and start again", c.io.Paths.Authkey())
+		return fmt.Errorf("the source files contain no secret: run corosync-keygen on one node, copy %s to the other nodes, and start the cluster again", c.io.Paths.Authkey())
 	}
 	return c.oldStackStopped()
 }
 
 func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	path := filepath.Join(c.io.Paths.CIBDir(), "cib.xml")
-	// A first conversion gets a low version, so that it does not override a cluster that is already
-	// running. A conversion that replaces a CIB gets a higher admin_epoch, so that it overrides the
-	// other nodes' copies. With --at-start, a CIB without resources is ignored, because it was only
-	// left by a daemon that ran unconfigured.
+	// Choose the version of the new CIB. A first conversion gets a low version, so that it
+	// does not override a cluster that is already running. A conversion that replaces a
+	// CIB gets a higher admin_epoch, so that it overrides the other nodes' copies. With
+	// --at-start, an existing CIB without resources is ignored, because a daemon that ran
+	// without a configuration left it behind.
 	if data, err := os.ReadFile(path); err == nil {
 		if old, err := document.Parse(data); err == nil && (!c.atStart || hasResources(old)) {
 			admin, _, _ := document.Versions(old)
@@ -113,7 +115,8 @@ func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	if err := c.backUp(nil); err != nil {
 		return err
 	}
-	// Write corosync.conf last. If the machine crashes before that, the next start converts again.
+	// Write corosync.conf last. If the machine crashes before the file exists, the
+	// conversion runs again at the next start.
 	return replace([]file{{path, document.Format(root), 0o600}}, func() error {
 		if err := chownLikeDir(path); err != nil {
 			return err
@@ -175,8 +178,8 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 	return nil
 }
 
-// backUp saves the files that an installation replaces. It saves the running CIB if one is given,
-// and otherwise the stored CIB with its change logs.
+// backUp saves the files that an installation replaces. If the argument running is not
+// nil, backUp saves it as the CIB. Otherwise it saves the CIB on disk and its change logs.
 func (c *conversion) backUp(running *etree.Element) error {
 	paths, kept := []string{c.io.Paths.CorosyncConf(), c.io.Paths.Authkey()}, map[string][]byte{}
 	if running != nil {

@@ -66,8 +66,8 @@ func Devices() (map[string][]netip.Prefix, error) {
 	return devices, nil
 }
 
-// oldStackStopped returns an error if heartbeat or cman is running. Two cluster managers would each
-// start every service.
+// oldStackStopped returns an error if heartbeat or cman is running. If two cluster
+// managers ran at once, each would start every service.
 func (c *conversion) oldStackStopped() error {
 	for _, name := range []string{"heartbeat", "rgmanager", "fenced", "qdiskd"} {
 		text, _ := os.ReadFile(c.io.Paths.Abs("/run/" + name + ".pid")) // a missing file fails to parse below
@@ -76,7 +76,7 @@ func (c *conversion) oldStackStopped() error {
 			continue
 		}
 		if program, err := os.ReadFile(c.io.Paths.Abs(fmt.Sprintf("/proc/%d/comm", pid))); err == nil && strings.HasPrefix(string(program), name) {
-			return fmt.Errorf("%s still runs (process %d): stop it on all nodes first", name, pid)
+			return fmt.Errorf("%s is still running (process %d): stop it on all nodes first", name, pid)
 		}
 	}
 	return nil

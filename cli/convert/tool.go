@@ -43,7 +43,7 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dirs := map[string]string{"heartbeat": "/etc/ha.d", "cman": "/etc/cluster"}
 			if len(args) != 1 || dirs[args[0]] == "" {
-				return exit.Errorf(exit.Usage, "quorate convert: say what to convert: heartbeat or cman")
+				return exit.Errorf(exit.Usage, "quorate convert: specify what to convert: heartbeat or cman")
 			}
 			c.stack, c.from = args[0], cmp.Or(c.from, io.Paths.Abs(dirs[args[0]]))
 			if err := c.run(cmd.Context()); err != nil {

@@ -55,8 +55,9 @@ func runBlackbox(ctx context.Context, io *cli.IO, args []string) int {
 	return printRecording(io, file, replay)
 }
 
-// dumped asks the daemon to save its recording and returns the file's path. If the daemon is not
-// running, it returns newest, the last recording that was saved.
+// dumped asks messagingd to save its flight recording and returns the file's path. If the
+// daemon is not running, dumped returns the argument newest, which is the path of the last
+// saved recording.
 func dumped(ctx context.Context, io *cli.IO, newest string) (file string, code int) {
 	bus, _, err := dial(ctx, io)
 	if err != nil {
@@ -109,7 +110,7 @@ func printRecording(io *cli.IO, file string, replay bool) int {
 	}
 	report, err := new(tape.Player).Replay(rec)
 	if err != nil {
-		io.Errorf("The replay is not what was recorded: %s\n", err)
+		io.Errorf("The replay differs from the recording: %s\n", err)
 		return exitError
 	}
 	io.Printf("The replay of %d events did what was recorded\n", report.Events)

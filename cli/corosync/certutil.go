@@ -105,7 +105,7 @@ func (c *certutil) named() bool {
 		c.io.Errorf("You have to specify cluster name\n")
 	}
 	if strings.ContainsAny(c.cluster, "'/") {
-		c.io.Errorf("A cluster name with ' or / cannot be used\n")
+		c.io.Errorf("The cluster name must not contain ' or /\n")
 		return false
 	}
 	return c.cluster != ""

@@ -115,7 +115,7 @@ func (c *cfgtool) protocol() string {
 	return ""
 }
 
-// numbers returns the link numbers. A node without peers has only link 0.
+// numbers returns the numbers of this node's links. A node without peers has only link 0.
 func (c *cfgtool) numbers() []int {
 	out := []int{}
 	for _, l := range c.status.Links {
@@ -237,8 +237,8 @@ func (c *cfgtool) reload(ctx context.Context) int {
 		for r := range strings.Lines(reasons) {
 			c.io.Printf("ERROR from reload: %s - see syslog for more information\n", strings.TrimSpace(r))
 		}
-		// corosync's tool prints the reasons to standard output, which crmsh discards, so repeat
-		// the first one on standard error.
+		// Repeat the first reason on standard error. corosync's tool prints the reasons
+		// only to standard output, which crmsh discards.
 		first, _, _ := strings.Cut(reasons, "\n")
 		c.io.Errorf("Nothing was changed on any node: fix corosync.conf, then reload again (%s)\n", strings.TrimSpace(first))
 		return exitError

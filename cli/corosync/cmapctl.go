@@ -78,7 +78,7 @@ Track changes on keys with key prefix:
 
 `
 
-// cmapTypes are the types that a key may be set to.
+// cmapTypes lists the value types that a cmap key can have.
 const cmapTypes = " i8 u8 i16 u16 i32 u32 i64 u64 flt dbl str bin "
 
 func runCmapctl(ctx context.Context, tool *cli.IO, args []string) int {
@@ -117,7 +117,8 @@ type cmapctl struct {
 	binary bool
 }
 
-// option handles one option. If done is true, the tool must exit with code.
+// option handles one command-line option. If the result done is true, the tool must exit
+// with the returned code.
 func (c *cmapctl) option(o option) (done bool, code int) {
 	switch o.name {
 	case "m":
@@ -179,7 +180,7 @@ func (c *cmapctl) run(ctx context.Context, operands []string) int {
 	return c.list(ctx, operands)
 }
 
-// each calls f for each key and stops at the first failure.
+// The each method calls f for every key and stops at the first failure.
 func (c *cmapctl) each(keys []string, f func(string) int) int {
 	for _, k := range keys {
 		if code := f(k); code != exitOK {
@@ -308,7 +309,7 @@ func (c *cmapctl) set(ctx context.Context, key, typ, word string) int {
 	var why string
 	switch _, clears := strings.CutPrefix(key, "stats.clear."); {
 	case cmap.CheckKey(key) != nil:
-		why = "CS_ERR_NAME_TOO_LONG" // reported for any invalid name
+		why = "CS_ERR_NAME_TOO_LONG" // corosync reports this error for any invalid name
 	case typ == "bin" && value == "":
 		why = "CS_ERR_INVALID_PARAM"
 	default:
@@ -362,8 +363,8 @@ func (c *cmapctl) removePrefix(ctx context.Context, prefix string) int {
 	return exitOK
 }
 
-// track prints changes of keys until standard input ends or has a line that
-// begins with q.
+// track prints changes to the keys. It stops at the end of standard input, or at an input
+// line that begins with "q".
 func (c *cmapctl) track(ctx context.Context, keys []string, prefix bool) int {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -423,7 +424,8 @@ func follow(ctx context.Context, w messaging.CmapWatch, changes chan<- []messagi
 	}
 }
 
-// load applies the lines of a file. Like corosync's tool, it fails only if a line is incomplete.
+// load applies the cmap changes listed in a file, one per line. Like corosync's tool, it
+// fails only if a line is incomplete.
 func (c *cmapctl) load(ctx context.Context, path string) int {
 	b, err := c.file(path)
 	if err != nil {

@@ -73,8 +73,9 @@ func testConfig(ctx context.Context, io *cli.IO, file string) int {
 	return exitOK
 }
 
-// Obstacle describes the problem in this node's files that prevents it from joining a cluster, and
-// how to fix it. It returns "" if there is no such problem or if the user may not read the files.
+// Obstacle checks whether a problem in this node's files prevents the node from joining a
+// cluster. It returns a description of the problem and its fix. It returns "" if there is
+// no such problem or if the user may not read the files.
 func Obstacle(ctx context.Context, io *cli.IO) string {
 	file := io.Paths.CorosyncConf()
 	if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) {

@@ -71,7 +71,8 @@ func (k cmapKeys) moment(key string) string {
 	return time.UnixMilli(k.millis(key).Milliseconds()).Format(time.DateTime)
 }
 
-// longest returns the key prefix and value of the longest of the numbered delays under prefix.
+// longest finds the longest of the delays stored in the keys PREFIX0.delay, PREFIX1.delay
+// and so on. It returns that delay, and its key without the word "delay".
 func (k cmapKeys) longest(prefix string) (found string, delay time.Duration) {
 	for i := 0; k[fmt.Sprintf("%s%d.delay", prefix, i)] != ""; i++ {
 		key := fmt.Sprintf("%s%d.", prefix, i)
@@ -107,7 +108,8 @@ func tokenAdvice(k cmapKeys) string {
 		p("  It fits: %d ms or more leave room for worse, twice the longest time.", least.Milliseconds())
 		return b.String()
 	}
-	// totem.token is the timeout for two nodes. The effective timeout grows with each further node.
+	// totem.token is the token timeout for a cluster of two nodes. The effective timeout
+	// grows with each additional node.
 	file := k.millis("totem.token")
 	if file == 0 {
 		file = conf.DefaultToken
@@ -121,7 +123,8 @@ func tokenAdvice(k cmapKeys) string {
 // unreachedKey is the cmap key that lists the nodes that multicast does not reach.
 const unreachedKey = "runtime.totem.multicast.unreached"
 
-// multicastAdvice describes which nodes this node's multicast does not reach.
+// multicastAdvice returns a message about the nodes that do not receive this node's
+// multicast packets.
 func multicastAdvice(k cmapKeys) string {
 	who := k[unreachedKey]
 	if who == "" {

@@ -27,8 +27,8 @@ func TestDoctorRecommendsATokenTimeout(t *testing.T) {
 			[]string{"1970-01-01", ": 200 ms, until ", "last 24 hours: 195 ms", "It fits: 400 ms or more"},
 			"totem.token",
 		},
-		// An effective 2000 ms for three nodes means 1900 in the file, which does not set the token
-		// yet.
+		// With three nodes, totem.token must be 1900 to give an effective timeout of 2000
+		// ms. In this test case, corosync.conf does not set totem.token yet.
 		{"a late token", cmapKeys{"stats.token_gap.worst.delay": "1000.000000"}, []string{"too short: 2000 ms", "Set totem.token to 1900 "}, "fits"},
 		{"a value in the file", cmapKeys{"stats.token_gap.worst.delay": "1000.000000", "totem.token": "700"}, []string{"Set totem.token to 1800 "}, "fits"},
 		{
@@ -52,17 +52,17 @@ func TestDoctorRecommendsATokenTimeout(t *testing.T) {
 	}
 }
 
-func TestDoctorNamesNodesThatMulticastDoesNotReach(t *testing.T) {
+func TestDoctorListsNodesUnreachableByMulticast(t *testing.T) {
 	if got := multicastAdvice(cmapKeys{unreachedKey: "node3 (link 0, 239.192.0.1:5405)"}); !strings.Contains(got, "does not reach node3 (link 0, 239.192.0.1:5405)\n") {
 		t.Error(got)
 	}
 }
 
-func TestDoctorAsksTheDaemon(t *testing.T) {
+func TestDoctorReadsStatisticsFromTheRunningDaemon(t *testing.T) {
 	_, root := serveTuned(t, "udp", func(c *engine.Config) { c.Links[0].Group = netip.MustParseAddrPort("239.192.0.1:5405") })
 	want := regexp.MustCompile(`^Token timeout: \d+ ms\n  Longest time without the token since .*\n(?s:.*)\nMulticast: reaches all nodes that are heard.\n$`)
 	out, errs, code := run(t, root, "doctor")
-	// until a token has arrived
+	// Retry until the daemon has received a token.
 	for begin := time.Now(); !want.MatchString(out) && time.Since(begin) < 30*time.Second; {
 		out, errs, code = run(t, root, "doctor")
 	}

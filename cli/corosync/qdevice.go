@@ -52,7 +52,7 @@ func runQdeviceTool(ctx context.Context, io *cli.IO, args []string) int {
 		return exitError
 	}
 	if what == "H" {
-		io.Errorf("Error: the device is part of messagingd: remove quorum.device from corosync.conf and run " +
+		io.Errorf("Error: the quorum device runs inside messagingd: to stop it, remove quorum.device from corosync.conf and run " +
 			"corosync-cfgtool -R\n")
 		return exitError
 	}
@@ -79,7 +79,7 @@ func runQdeviceTool(ctx context.Context, io *cli.IO, args []string) int {
 // exitNoDaemon is the exit code if the tool's daemon is not running.
 const exitNoDaemon = 3
 
-// A layout writes labels and values, aligning the values with tabs.
+// A layout writes labels and values, and uses tabs to align the values.
 type layout struct {
 	strings.Builder
 	verbose bool

@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// yes is a fake quorum device that votes for every membership.
+// The type yes is a fake quorum device that votes for every membership.
 type yes struct{ rings chan engine.ArbiterView }
 
 func (y *yes) Observe(v engine.ArbiterView) {
@@ -82,7 +82,7 @@ func tool(t *testing.T, root, line string) (string, int) {
 	return "", 0
 }
 
-func TestADeviceIsShownAndUnregistered(t *testing.T) {
+func TestQuorumDeviceCanBeShownAndUnregistered(t *testing.T) {
 	_, root := serveTuned(t, "knet", func(c *engine.Config) {
 		c.Quorum.Device = quorum.Device{Name: "Qdevice", Votes: 1}
 		c.Quorum.ExpectedVotes = 3
@@ -131,7 +131,8 @@ Membership information
 	}
 }
 
-// until runs a tool repeatedly, a bounded number of times, until it prints want.
+// The until function reruns a tool until the tool prints the wanted text. The number of
+// attempts is limited.
 func until(t *testing.T, root, line, want string) (got string) {
 	for range 200 {
 		if got, _ = tool(t, root, line); got == want {
@@ -188,7 +189,7 @@ func TestCertificateSetupFollowsCorosyncsProcedure(t *testing.T) {
 }
 
 // In this test, ssh and scp are scripts that log their arguments.
-func TestQuickStartUsesPrivateDirectories(t *testing.T) {
+func TestCertificateQuickStartUsesPrivateDirectories(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
 	for name, text := range map[string]string{

@@ -25,16 +25,16 @@ const (
 	serverCertutil = "corosync-qnetd-certutil"
 )
 
-// A quickStart creates the certificates of a cluster and its server over a remote shell. Files in
-// transit are kept in directories that only root can access, because anyone who could replace them
-// could choose whom the cluster trusts.
+// A quickStart uses a remote shell to create the certificates for a cluster and its qnetd
+// server. Files in transit are kept in directories that only root can access, because
+// anyone who could replace the files could choose whom the cluster trusts.
 type quickStart struct {
 	*certutil
 	here     string            // the temporary directory on this machine
 	tempDirs map[string]string // the temporary directories on the other machines, by host
 }
 
-// quick runs all the steps of the quick start.
+// quick runs all the steps that create and distribute the certificates.
 func (c *certutil) quick(ctx context.Context) error {
 	tmp, err := os.MkdirTemp("", "certutil")
 	if err != nil {
@@ -69,8 +69,9 @@ func (q *quickStart) all(ctx context.Context, server, first string, others []str
 	if err := q.remote(ctx, first, nodeCertutil+" -r -n "+name); err != nil {
 		return err
 	}
-	// Copy the certificate to a fixed name. Its own name contains the cluster name, and some copy
-	// programs pass file names to a shell.
+	// Copy the certificate to a file with a fixed name. The original file name contains
+	// the cluster name, which is unsafe because some copy programs pass file names to a
+	// shell.
 	signed := path.Join(cert.ServerDir, "cluster-"+q.cluster+".crt")
 	request, out, in := path.Join(q.tempDirs[server], cert.Request), path.Join(q.tempDirs[server], "cluster.crt"), path.Join(q.tempDirs[first], "cluster.crt")
 	if err := q.step(ctx, first, path.Join(cert.NodeDir, cert.Request), server, request,
@@ -95,7 +96,7 @@ var plainPath = lazy.Regexp(`^(/[A-Za-z0-9_.-]+)+$`)
 // room creates a temporary directory on a host.
 func (q *quickStart) room(ctx context.Context, host string) error {
 	if q.tempDirs[host] != "" {
-		return nil // the server may also be a node
+		return nil // the directory exists already, because the qnetd server may also be a node
 	}
 	var out bytes.Buffer
 	if err := q.run(ctx, &out, q.shell, "root@"+host, "mktemp -d"); err != nil {

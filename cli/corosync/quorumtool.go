@@ -83,7 +83,8 @@ func runQuorumtool(ctx context.Context, io *cli.IO, args []string) int {
 	return q.run(ctx, status.View)
 }
 
-// option handles one option. If done is true, the tool must exit with code.
+// option handles one command-line option. If the result done is true, the tool must exit
+// with the returned code.
 func (q *quorumtool) option(o option) (done bool, code int) {
 	number := func(what string, least, most uint64) (uint32, bool) {
 		n, err := strconv.ParseUint(o.arg, 0, 64)
@@ -170,8 +171,8 @@ func (q *quorumtool) run(ctx context.Context, v messaging.QuorumView) int {
 	return exitOK
 }
 
-// usesVotequorum reports whether votes are counted. They are not if corosync.conf has neither a
-// quorum provider nor a nodelist.
+// usesVotequorum reports whether the cluster counts votes. It does so if corosync.conf has
+// a quorum provider or a nodelist.
 func (q *quorumtool) usesVotequorum(ctx context.Context) bool {
 	for _, prefix := range []string{"quorum.provider", "nodelist.node."} {
 		if es, err := q.bus.Cmap(ctx, prefix); err != nil || len(es) > 0 {
@@ -277,10 +278,10 @@ func (q *quorumtool) id(id messaging.NodeID) string {
 	return strconv.FormatUint(uint64(id), 10)
 }
 
-// votequorum is the cmap prefix of the results of the vote count.
+// votequorum is the prefix of the cmap keys that hold the results of the vote count.
 const votequorum = "runtime.votequorum."
 
-// device prints the row of the arbitration device.
+// device prints the quorum device's row in the membership table.
 func (q *quorumtool) device(votes map[string]string) {
 	id, cast := fmt.Sprintf("%10d ", 0), votes["qdevice.votes"]
 	if q.hex {
@@ -347,7 +348,8 @@ func (q *quorumtool) name(n messaging.Node) string {
 	return n.Name
 }
 
-// names returns a node's name and, with -a, the addresses of its other links.
+// The names method returns a node's name. With the option -a, it also returns the
+// addresses of the node's other links.
 func (q *quorumtool) names(ctx context.Context, v messaging.QuorumView, n messaging.Node) string {
 	out := []string{q.name(n)}
 	if all := addresses(ctx, q.bus, v, n.ID); q.all && len(all) > 1 {

@@ -47,7 +47,8 @@ const (
 	exitNotQuorate = 2
 )
 
-// dial connects to the daemon and requests its status, which verifies that it is running.
+// dial connects to messagingd and requests its status to verify that the daemon is
+// running.
 func dial(ctx context.Context, io *cli.IO) (*client.Bus, messaging.Status, error) {
 	bus, err := client.Dial(io.Socket("messagingd"))
 	if err != nil {
@@ -90,8 +91,8 @@ func csError(err error) string {
 	return err.Error()
 }
 
-// addresses returns a node's addresses in link order. For a member they are the addresses in use.
-// For any other node they come from the nodelist.
+// addresses returns a node's addresses in link order. For a current member, it returns the
+// addresses in use. For any other node, it returns the addresses in the nodelist.
 func addresses(ctx context.Context, bus *client.Bus, v messaging.QuorumView, id messaging.NodeID) []string {
 	var out []string
 	if es, err := bus.Cmap(ctx, fmt.Sprintf("runtime.members.%d.ip", id)); err == nil && len(es) == 1 {

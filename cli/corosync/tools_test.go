@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/messaging/server"
 )
 
-// serve runs two engines and returns the root directory of the first.
+// serve starts two messaging engines and returns the root directory of the first engine.
 func serve(t *testing.T, transport string) string {
 	t.Helper()
 	_, root := serveTuned(t, transport, func(*engine.Config) {})
@@ -82,8 +82,8 @@ var volatile = []struct{ re, with string }{
 	{`Ring ID:          1\.[0-9a-f]+`, "Ring ID:          1.SEQ"},
 }
 
-// TestTools runs the commands of testdata: "run [down] [udpu]" with one command
-// line each.
+// TestTools runs the test cases in testdata. Each case consists of the directive "run
+// [down] [udpu]" and one command line.
 func TestTools(t *testing.T) {
 	up := map[string]string{"knet": serve(t, "knet"), "udpu": serve(t, "udpu")}
 	tools := map[string]cli.Tool{}
@@ -118,7 +118,7 @@ func TestTools(t *testing.T) {
 	})
 }
 
-func TestKeygenMakesAKeyThatOnlyTheOwnerReads(t *testing.T) {
+func TestKeygenCreatesAKeyReadableOnlyByItsOwner(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "k")
 	var out, errs bytes.Buffer
 	io := &cli.IO{Stdout: &out, Stderr: &errs, Env: func(string) string { return "" }}
@@ -156,7 +156,7 @@ func TestGetopt(t *testing.T) {
 	}
 }
 
-func TestValuesAreReadAsSscanfReadsThem(t *testing.T) {
+func TestCmapValuesAreParsedLikeSscanf(t *testing.T) {
 	for _, tc := range []struct{ typ, word, want string }{
 		{"u8", "255", "255 <nil>"},
 		{"u8", "256", " 256 is not valid u8 integer"},

@@ -46,7 +46,7 @@ func (b *agentCache) classes() *classes.Table {
 
 // provider returns the provider of an OCF agent for which the user gave only the type.
 func (b *agentCache) provider(ctx context.Context, typ string) string {
-	found, _ := b.classes().Providers(ctx, typ) //nolint:errcheck // without agents all are heartbeat's
+	found, _ := b.classes().Providers(ctx, typ) //nolint:errcheck // if no agent is found, the provider is heartbeat
 	for _, p := range []string{"heartbeat", "pacemaker"} {
 		if slices.Contains(found, p) {
 			return p

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// checked marks commands so that the shell validates their arguments against their usage lines
-// before it runs them. Their handlers can then assume that the required arguments are present.
+// checked marks commands so that the shell validates each command's arguments against its
+// usage line before running it. The command's handler can then assume that the required
+// arguments are present.
 func checked(commands []command) []command {
 	for i := range commands {
 		commands[i].checked = true
@@ -54,7 +55,8 @@ func eitherOf(list []string) string {
 	return argument(list, 0)
 }
 
-// qualified prefixes a word with the names of the current levels, as in "configure.show".
+// qualified prefixes a word with the names of the shell levels that have been entered, as
+// in "configure.show".
 func (sh *shell) qualified(word string) string {
 	return strings.Join(append(sh.levelNames(), word), ".")
 }
@@ -91,8 +93,8 @@ func atWord(word, format string, args ...any) error {
 func (e *wordError) Error() string { return e.text }
 func (e *wordError) Word() string  { return e.word }
 
-// marked appends the command line to an error about one of its words, with that word underlined. It
-// returns other errors unchanged.
+// marked extends an error about one word of a command: it appends the command line with
+// that word underlined. It returns other errors unchanged.
 func marked(err error, list []string) error {
 	var about interface{ Word() string }
 	if !errors.As(err, &about) || len(list) < 2 {

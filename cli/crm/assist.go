@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// assistAlone returns the assist level as entered from the top level. Outside configure, the level
-// has to open and commit a configuration session itself.
+// assistAlone returns the "assist" level for use outside the "configure" level. This
+// variant has to open and commit a configuration session itself.
 func assistAlone() *level {
 	l := assistLevel()
 	l.enter, l.leave = (*shell).beginConfigure, (*shell).endConfigure

@@ -26,7 +26,7 @@ import (
 // findings holds the errors and warnings from checking a configuration.
 type findings struct{ errors, warnings []string }
 
-// without returns the findings that do not appear in other.
+// The without method returns the findings in f that do not appear in the argument other.
 func (f findings) without(other findings) findings {
 	known := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
 	return findings{
@@ -127,8 +127,8 @@ func (f findings) with(other findings) findings {
 func verify(ctx context.Context, sh *shell, _ []string) error {
 	conf := sh.session.conf
 	f := inspect(conf.Root()).with(sh.checkAgents(ctx, conf, conf.ChangedIDs()))
-	// Errors that were committed earlier with force are only warnings here, so that scripts that
-	// call verify do not fail because of them.
+	// Errors that were already committed with "force" are reported only as warnings, so
+	// that they do not break scripts that call "verify".
 	old := sh.checkAgents(ctx, conf, sh.ids(ctx, aPrimitive)).without(f)
 	for _, w := range slices.Concat(f.warnings, old.errors, old.warnings) {
 		sh.warn("%s", w)

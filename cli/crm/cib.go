@@ -49,11 +49,12 @@ func cibLevel() *level {
 	})}
 }
 
-// live reports whether commands act on the live cluster rather than on a file or a shadow copy.
+// The live method reports whether commands act on the live cluster rather than on a file
+// or a shadow copy.
 func (sh *shell) live() bool { return cibsource.File(sh.io) == "" }
 
 func (sh *shell) shadows() []string {
-	// if the directory does not exist, there are no copies
+	// If the directory does not exist, there are no shadow copies.
 	entries, _ := os.ReadDir(filepath.Dir(cibsource.Shadow(sh.io, "any")))
 	var out []string
 	for _, e := range entries {
@@ -91,8 +92,8 @@ func (sh *shell) useShadow(ctx context.Context, name string) error {
 	return sh.switchTo(ctx, name, sh.beginConfigure)
 }
 
-// switchTo changes the CIB in use. If a configure session is open, it calls follow to move the
-// session to the new CIB.
+// switchTo changes the CIB in use. If a configure session is open, switchTo calls the
+// function follow to move the session to the new CIB.
 func (sh *shell) switchTo(ctx context.Context, shadow string, follow func(context.Context) error) error {
 	before := sh.io
 	sh.environment("CIB_shadow", shadow)
@@ -106,7 +107,8 @@ func (sh *shell) switchTo(ctx context.Context, shadow string, follow func(contex
 	return nil
 }
 
-// shadowTool runs crm_shadow in batch mode and discards its instructions for setting up a shell.
+// shadowTool runs crm_shadow in batch mode and discards the instructions that crm_shadow
+// prints for setting up a shell.
 func (sh *shell) shadowTool(ctx context.Context, args ...string) error {
 	if output, err := sh.silently(ctx, "crm_shadow", append([]string{"-b"}, args...)...); err != nil {
 		return errors.New(output)
@@ -185,8 +187,9 @@ func readDocument(file string) (*etree.Element, error) {
 	return root, nil
 }
 
-// commitShadow commits a shadow copy to the cluster, with the same preview and confirmation as any
-// commit. Errors do not block it, because each change was checked when it was made to the copy.
+// commitShadow commits a shadow copy to the cluster, with the same preview and
+// confirmation as any commit. Configuration errors do not block the commit, because each
+// change was already checked when it was made to the copy.
 func commitShadow(ctx context.Context, sh *shell, args []string) error {
 	name, err := sh.shadowNamed(argument(args, 0))
 	if err != nil {

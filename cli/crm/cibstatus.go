@@ -92,7 +92,8 @@ func (sh *shell) loadStatus(ctx context.Context, origin string) (err error) {
 	return nil
 }
 
-// into returns a copy of root whose status section is replaced by the simulated one.
+// The into method returns a copy of root in which the status section is replaced by the
+// simulated status.
 func (w *whatIf) into(root *etree.Element) *etree.Element {
 	root = document.Clone(root)
 	if old := document.Child(root, "status"); old != nil {
@@ -109,8 +110,9 @@ func (w *whatIf) section() *etree.Element {
 	return cmp.Or(document.Child(w.root, "status"), document.New("status"))
 }
 
-// whatIfDocument returns a document that combines the pending configuration with the simulated
-// status. If only one of the two exists, its document supplies both sections.
+// whatIfDocument returns a CIB that combines the uncommitted configuration with the
+// simulated status. If only one of them exists, both sections come from the CIB that it
+// belongs to.
 func (sh *shell) whatIfDocument() *etree.Element {
 	switch {
 	case sh.whatIf == nil:
@@ -203,7 +205,8 @@ func injectTicket(root *etree.Element, _ *status.Cluster, args []string) error {
 var (
 	// exitNames holds the names of the agent exit codes, indexed by code.
 	exitNames = []string{"success", "generic", "args", "unimplemented", "perm", "installed", "configured", "not_running", "master", "failed_master"}
-	// opStates holds the names of the op-status values, starting at -1.
+	// opStates holds the names of the op-status values. The first entry is for the value
+	// -1.
 	opStates = []string{"pending", "done", "cancelled", "timeout", "notsupported", "error"}
 )
 

@@ -37,13 +37,13 @@ type commitMode struct {
 	force   bool          // commit despite errors and conflicts
 	replace bool          // replace concurrent changes instead of merging with them
 	dry     bool          // show the changes without sending them
-	confirm time.Duration // the cluster rolls the commit back unless it is confirmed within this time
+	confirm time.Duration // the cluster rolls back the commit unless it is confirmed within this time
 	undoes  bool          // this commit reverts another one and is not added to the undo stack
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
-	// Set held before anything can fail. Otherwise a script with a mistyped --dry-run would commit
-	// its changes when it ends.
+	// Set session.held before anything can fail. Otherwise a script with a mistyped
+	// --dry-run would commit its changes when the script ends.
 	careful, _ := takeWord(args, "force", "--force", "replace", "--replace")
 	sh.session.held = len(careful) > 0 && sh.pending()
 	args, err := sh.checkArguments(&command{name: "commit", usage: commitUsage}, args)
@@ -125,13 +125,13 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 	return nil, errConcurrentChange
 }
 
-// merged rebases the changes onto the current document, now. Conflicts are errors unless the commit
-// is forced.
+// merged rebases the changes onto the current CIB, which is passed as the argument now.
+// Conflicts are errors unless the commit is forced.
 func (sh *shell) merged(conf *config.Config, now *etree.Element, mode commitMode) (*config.Config, error) {
 	force := mode.force || sh.force
 	if mode.replace && !sameConfiguration(conf.Base(), now) {
 		if !force {
-			return nil, errors.New("the configuration was changed by somebody else in the meantime; commit without replace keeps both changes")
+			return nil, errors.New("the configuration was changed by somebody else in the meantime; run commit without 'replace' to keep both changes")
 		}
 		conf = config.Between(now, conf.Root())
 	}
@@ -144,7 +144,7 @@ func (sh *shell) merged(conf *config.Config, now *etree.Element, mode commitMode
 				"  theirs: "+cmp.Or(config.View(now).Line(c.Object, sh.obscured), "(deleted)"),
 				"  yours:  "+cmp.Or(conf.Line(c.Object, sh.obscured), "(deleted)"))
 		case c.Gone:
-			sh.warn("%s: one side changed what the other deleted; it stays deleted", c)
+			sh.warn("%s: one user changed this object while another deleted it; it stays deleted", c)
 		default:
 			sh.warn("%s: overriding somebody else's change", c)
 		}
@@ -198,9 +198,9 @@ func (sh *shell) admit(ctx context.Context, conf *config.Config, mode commitMode
 	return nil
 }
 
-// deliver sends the patch that turns the document now into next. It returns errConcurrentChange if
-// the configuration has changed since now was read, for example while the user was answering a
-// question.
+// deliver sends the patch between two CIBs: the current one (now) and the desired one
+// (next). It returns errConcurrentChange if the configuration has changed since the
+// current CIB was read, for example while the user was answering a question.
 func (sh *shell) deliver(ctx context.Context, now, next *etree.Element) error {
 	diff := patch.Make(now, next)
 	if diff == nil {
@@ -218,8 +218,8 @@ func (sh *shell) deliver(ctx context.Context, now, next *etree.Element) error {
 	if !sameConfiguration(now, newer) {
 		return errConcurrentChange
 	}
-	// Only the status has changed. On a busy cluster it changes all the time, so send the patch
-	// again without a version.
+	// Only the status section has changed since the CIB was read. On a busy cluster the
+	// status changes all the time, so send the patch again without a version.
 	patch.WithoutVersions(diff)
 	return sh.sendPatch(ctx, diff)
 }

@@ -37,8 +37,9 @@ func typedSoFar(line string) (list []string, begun string) {
 	return list, line[at:]
 }
 
-// complete returns the completions of the last word of a line. Some are also returned with a
-// description, as in "ip= (string) The address", which the user sees after pressing Tab again.
+// complete returns the completions of the last word of a line. Some completions are
+// returned a second time with a description, as in "ip= (string) The address". The user
+// sees the descriptions after pressing Tab again.
 func (sh *shell) complete(ctx context.Context, line string) []string {
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
@@ -78,8 +79,8 @@ func isKind(name string) bool {
 	return ok
 }
 
-// matching returns the sorted words that start with the prefix begun, except those already used on
-// the line.
+// matching returns the sorted words that start with the partial word typed so far. It
+// omits words that are already on the line.
 func matching(list []string, begun string, used []string) []string {
 	var out []string
 	for _, w := range list {
@@ -137,7 +138,8 @@ func (sh *shell) ids(ctx context.Context, fits picker) []string {
 
 func ofKind(name string) picker { return func(o grammar.Object) bool { return o.Kind.Name == name } }
 
-// arguments lists the candidates for a command's next argument, based on its usage line.
+// The arguments method lists the candidates for a command's next argument, based on the
+// command's usage line.
 func (sh *shell) arguments(ctx context.Context, c *command, args []string, begun string) []string {
 	var out []string
 	for _, term := range synopsis.Next(c.usage, args) {
@@ -223,8 +225,8 @@ func parameterNames(list []metadata.Parameter) []string {
 	return out
 }
 
-// resourceWords lists the resource IDs for a command. For start it omits running resources, and for
-// stop it omits disabled ones.
+// resourceWords lists the resource IDs to offer for a command. It omits running resources
+// for "start", and disabled resources for "stop".
 func (sh *shell) resourceWords(ctx context.Context, command string) []string {
 	ids := sh.ids(ctx, anyResource)
 	if command != "start" && command != "stop" {

@@ -49,7 +49,8 @@ func (sh *shell) objectWords(ctx context.Context, kind string, args []string, be
 	return matching(found, begun, used)
 }
 
-// headWords lists the candidates for the nth word of an object, before its first clause.
+// headWords lists the completions for the nth word of an object's definition, in the part
+// before the first clause.
 func (sh *shell) headWords(ctx context.Context, kind string, n int, begun string) []string {
 	// pick returns the nth list. The last list also applies to all later positions.
 	pick := func(lists ...[]string) []string { return lists[min(n, len(lists)-1)] }
@@ -99,8 +100,8 @@ func framed(before string, list []string, behind string) []string {
 	return out
 }
 
-// primitiveWords lists the candidates for the next word in a clause of a primitive. The words
-// already in that clause are in sofar.
+// primitiveWords lists the completions for the next word in a clause of a primitive. The
+// argument sofar holds the words already typed in that clause.
 func (sh *shell) primitiveWords(ctx context.Context, args []string, clause string, sofar []string, begun string) []string {
 	switch {
 	case len(args) == 0:
@@ -134,8 +135,9 @@ func (sh *shell) primitiveWords(ctx context.Context, args []string, clause strin
 	return slices.Concat(out, clauseWords, matching(optionWords(options.OfOperation, begun), begun, out))
 }
 
-// metadataByName returns the metadata of the named agent or, for @ID, of that object's agent. The
-// metadata is empty if the agent is unknown.
+// metadataByName returns the metadata of the named agent. If the name has the form @ID, it
+// returns the metadata of that object's agent. The metadata is empty if the agent is
+// unknown.
 func (sh *shell) metadataByName(ctx context.Context, name string) *metadata.Agent {
 	var a lrmd.Agent
 	if id, ok := strings.CutPrefix(name, "@"); ok {
@@ -153,9 +155,9 @@ func optionWords(kind options.Kind, begun string) []string {
 	return assignments(asParameters(options.Of(kind)), begun)
 }
 
-// assignments lists each parameter twice: as "NAME=", and as "NAME=" followed by its description.
-// If the user has started to type the value of a boolean or an enumeration, it also lists the
-// possible values.
+// assignments returns two completions for each parameter: "NAME=" alone, and "NAME="
+// followed by the parameter's description. If the user has started to type the value of a
+// boolean or an enumeration, it also returns the possible values.
 func assignments(list []metadata.Parameter, begun string) []string {
 	var out []string
 	name, val, _ := strings.Cut(begun, "=")

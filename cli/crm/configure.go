@@ -26,8 +26,8 @@ type session struct {
 	// held is true if a commit with --dry-run or --confirm has left changes pending. A script must
 	// not commit such changes unconditionally when it ends.
 	held bool
-	// onTrial is true if the copy includes an unconfirmed commit, which the cluster may roll back
-	// at any time.
+	// onTrial is true if the session's configuration includes a commit that awaits
+	// confirmation. The cluster may roll that commit back at any time.
 	onTrial bool
 }
 
@@ -81,8 +81,9 @@ func configureLevel() *level {
 	return l
 }
 
-// beginConfigure reads the configuration and starts a session. The rollback record of an
-// unconfirmed commit is hidden from the session, so that it cannot be shown, saved or deleted.
+// beginConfigure reads the configuration and starts a session. If a commit awaits
+// confirmation, the CIB holds a record of how to roll it back. That record is hidden from
+// the session, so that the user cannot show, save or delete it.
 func (sh *shell) beginConfigure(ctx context.Context) error {
 	root, err := sh.loadCIB(ctx)
 	if err != nil {
@@ -111,8 +112,8 @@ func (sh *shell) catchUp(ctx context.Context) error {
 	return nil
 }
 
-// rebased returns the changes rebased onto a newer document. If there are conflicts, it returns the
-// changes on their old base, so that a later commit reports the conflicts.
+// rebased returns the changes rebased onto a newer document. If there are conflicts, it
+// returns the changes without rebasing them, so that a later commit reports the conflicts.
 func rebased(conf *config.Config, now *etree.Element) *config.Config {
 	if next, conflicts := conf.Rebase(trial.Without(now)); len(conflicts) == 0 {
 		return next
@@ -120,8 +121,9 @@ func rebased(conf *config.Config, now *etree.Element) *config.Config {
 	return conf
 }
 
-// endConfigure commits the pending changes when the configure level is left. An interactive user is
-// asked first, and stays in the level unless the answer is to commit or discard.
+// endConfigure commits the pending changes when the user leaves the configure level. An
+// interactive user is asked first, and stays in the level unless the answer is to commit
+// or discard.
 func (sh *shell) endConfigure(ctx context.Context) error {
 	if !sh.session.conf.Changed() {
 		return nil
@@ -166,8 +168,8 @@ func changing(change func(*config.Config, []string) error) handler {
 	}
 }
 
-// notes prints the side effects of the last change, such as constraints that were deleted with a
-// resource.
+// The notes method prints the side effects of the last change, such as constraints that
+// were deleted with a resource.
 func (sh *shell) notes() {
 	for _, n := range sh.session.conf.Notes() {
 		sh.info("%s", n)
@@ -199,7 +201,7 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 	if !ok && sh.force {
 		return nil
 	}
-	// the members of a deleted group or clone keep running
+	// Deleting a group or a clone stops nothing, because its members remain configured.
 	stops := ok && (o.Kind.Name == "primitive" || o.Kind.Name == "bundle")
 	if stops && active {
 		if !force {
@@ -213,8 +215,8 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 	return sh.session.conf.Delete(id)
 }
 
-// runningNow returns the IDs among ids that are active according to the most recent status
-// available.
+// runningNow returns those of the given resources that are active according to the most
+// recent status available.
 func (sh *shell) runningNow(ctx context.Context, ids []string) []string {
 	conf := sh.session.conf
 	ran := running(conf.Base(), conf, ids)
@@ -223,7 +225,7 @@ func (sh *shell) runningNow(ctx context.Context, ids []string) []string {
 		return ran
 	}
 	runs := running(now, conf, ids)
-	if len(runs) < len(ran) { // the resource was stopped so that this command could run; that must not cause a conflict
+	if len(runs) < len(ran) { // the user has just stopped a resource; rebase to avoid a conflict with that change
 		sh.session.conf = rebased(conf, now)
 	}
 	return runs

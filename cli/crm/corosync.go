@@ -72,7 +72,8 @@ func ringValue(ctx context.Context, sh *shell, args []string) error {
 	return sh.tool(ctx, "corosync-cmapctl", "-g", key)
 }
 
-// ringEdit returns a handler that edits corosync.conf and takes between least and most arguments.
+// ringEdit returns a handler that edits corosync.conf. The parameters least and most are
+// the minimum and maximum number of arguments of the command.
 func ringEdit(usage string, least, most int, edit func(*ringconf.File, []string)) func(context.Context, *shell, []string) error {
 	return onMachines(func(e *hostCommand, ctx context.Context, args []string) error {
 		if len(args) < least || len(args) > most {
@@ -92,8 +93,8 @@ func ringEdit(usage string, least, most int, edit func(*ringconf.File, []string)
 	})
 }
 
-// saveRing validates the text after and writes it to this node's corosync.conf. It shows only the
-// warnings that the text before did not cause.
+// saveRing validates the edited text and writes it to this node's corosync.conf. It shows
+// only the warnings that the edit introduced.
 func (e *hostCommand) saveRing(ctx context.Context, before, after string) error {
 	if after == before {
 		return nil

@@ -22,8 +22,8 @@ import (
 
 // Options holds the shell's dependencies on the program that contains it.
 type Options struct {
-	// Find returns one of the program's tools by name. The shell implements most commands by
-	// running another tool, so that both give the same results.
+	// Find returns one of the program's tools by name. The shell implements most commands
+	// by running another tool, so that the command and the tool give the same results.
 	Find func(name string) (cli.Tool, bool)
 }
 
@@ -64,7 +64,7 @@ type call struct {
 	rest                   []string
 }
 
-// options parses the options that precede the first command word.
+// The options method parses the options that precede the first command word.
 func (sh *shell) options(args []string) (call, error) {
 	var c call
 	flags := pflag.NewFlagSet("crm", pflag.ContinueOnError)
@@ -96,7 +96,7 @@ func (sh *shell) options(args []string) (call, error) {
 	flags.Func("timeout", "", sets("wait-timeout"))
 	flags.FuncP("opt", "o", "", func(text string) error {
 		name, v, _ := strings.Cut(text, "=")
-		if _, err := optionNamed(name); err != nil { // only warn, because it may be a crmsh option that we do not have
+		if _, err := optionNamed(name); err != nil { // only warn: the option may exist in crmsh but not in this shell
 			sh.io.Errorf("WARNING: %s\n", err)
 			return nil
 		}

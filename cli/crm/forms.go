@@ -18,10 +18,10 @@ import (
 	"github.com/quorate/quorate/cli/crm/recipe"
 )
 
-// forms implements the template level. A form is a file in the user's configuration directory that
-// holds the parameters of a service.
+// The forms type implements the shell's "template" level. A form is a file in the user's
+// configuration directory that holds the parameters of a service.
 type forms struct {
-	current string // the form used by commands that do not name one
+	current string // the form to use if a command does not name one
 }
 
 func (f *forms) level() *level {
@@ -50,8 +50,8 @@ func (sh *shell) formsDir() string {
 	return filepath.Join(cmp.Or(sh.io.Env("XDG_CONFIG_HOME"), filepath.Join(sh.io.Env("HOME"), ".config")), "crm", "forms")
 }
 
-// with returns a handler that calls run with the path of the named form, or of the current form if
-// none is named.
+// The with method returns a handler that passes the path of a form to the function run.
+// The handler uses the named form, or the current form if none is named.
 func (f *forms) with(run func(ctx context.Context, sh *shell, path string) error) func(context.Context, *shell, []string) error {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		name := cmp.Or(strings.Join(args, " "), f.current)

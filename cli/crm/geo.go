@@ -16,8 +16,8 @@ const (
 	geoJoinUsage = `[-y] -c HOST -s "NAME=ADDRESS…"`
 )
 
-// boothGroup is the configuration that runs booth on a site's address. It uses the same IDs as
-// crmsh.
+// boothGroup is the resource group that runs booth on a site's IP address. It uses the
+// same IDs as crmsh.
 const boothGroup = `primitive booth-ip ocf:heartbeat:IPaddr2 params ip=%s op monitor interval=10s
 primitive booth-site ocf:pacemaker:booth-site op monitor interval=10s meta resource-stickiness=INFINITY
 group g-booth booth-ip booth-site

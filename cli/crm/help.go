@@ -53,9 +53,9 @@ func topicNames() []string {
 	return out
 }
 
-// lookAhead resolves a list of words through the levels without entering them. It returns a shell
-// positioned at the last level, and the command found there with its arguments. The command is nil
-// if all the words are levels.
+// lookAhead finds the command that a list of words names, without entering any levels. It
+// returns a shell positioned at the last level named, the command, and the command's
+// arguments. The command is nil if all the words are levels.
 func (sh *shell) lookAhead(list []string) (there *shell, c *command, args []string, err error) {
 	there = &shell{io: sh.io, levels: slices.Clone(sh.levels), session: sh.session, prefs: sh.prefs, agents: sh.cachedAgents()}
 	for i, w := range list {

@@ -26,8 +26,8 @@ func top() *level {
 	}, operatingLevels()...)}
 }
 
-// passOn returns a handler that runs another tool, with the arguments first followed by the
-// command's own.
+// passOn returns a handler that runs another tool. The tool receives the fixed arguments
+// given here, followed by the arguments that the user typed.
 func passOn(tool string, first ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		return sh.tool(ctx, tool, append(slices.Clone(first), args...)...)

@@ -146,7 +146,7 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 			return nil
 		}
 		tagLines(sh.io.Stderr, "ERROR", err.Error())
-		// with force, answering yes every time would loop forever
+		// With --force, every question is answered with yes, so asking would loop forever.
 		if sh.force || !sh.confirm("Edit again (no discards the changes)") {
 			return errors.New("the edit was discarded")
 		}
@@ -159,7 +159,7 @@ func (sh *shell) editor(ctx context.Context, file string) error {
 	if strings.TrimSpace(command) == "" {
 		command = "vi"
 	}
-	cmd := exec.CommandContext(ctx, "sh", "-c", command+` "$1"`, "sh", file) //nolint:gosec // the user's own editor
+	cmd := exec.CommandContext(ctx, "sh", "-c", command+` "$1"`, "sh", file) //nolint:gosec // runs the editor that the user chose
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = sh.io.Stdin, sh.io.Stdout, sh.io.Stderr
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("editor %s: %w", command, err)
@@ -186,7 +186,7 @@ func filter(ctx context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, "sh", "-c", args[0]) //nolint:gosec // the user's own program
+	cmd := exec.CommandContext(ctx, "sh", "-c", args[0]) //nolint:gosec // runs the program that the user chose
 	cmd.Stdin = strings.NewReader(sh.write(c, grammar.Style{IDs: true, OneLine: true}))
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, sh.io.Stderr

@@ -66,15 +66,15 @@ func (e *hostCommand) chosen(ctx context.Context, names []string) ([]string, err
 	return e.sh.nodes(ctx, c, []string{"--all"})
 }
 
-// others returns nodes without the local node.
+// The others method returns the given nodes except the local node.
 func (e *hostCommand) others(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return n == e.Fleet.Self })
 }
 
 var errDeclined = errors.New("nothing was done; use -y to proceed without confirmation")
 
-// agree asks for confirmation and returns errDeclined if it is refused. Without a terminal, the
-// parameter unattended is used as the answer.
+// agree asks for confirmation and returns errDeclined if the user refuses. If there is no
+// terminal, the argument unattended is used as the answer.
 func (e *hostCommand) agree(question string, unattended bool) error {
 	ok := unattended
 	switch sh := e.sh; {
@@ -94,7 +94,7 @@ func (e *hostCommand) agree(question string, unattended bool) error {
 	return nil
 }
 
-// confirmRemote asks for confirmation if nodes includes a machine other than this one.
+// confirmRemote asks for confirmation if any of the given nodes is not this machine.
 func (e *hostCommand) confirmRemote(what string, nodes []string) error {
 	if len(e.others(nodes)) == 0 {
 		return nil

@@ -32,7 +32,8 @@ func maintenanceLevel() *level {
 
 func forceAction(ctx context.Context, sh *shell, args []string) error {
 	id, action := args[0], args[1]
-	// check the live CIB; maintenance mode in a shadow copy has no effect
+	// Check the live CIB, because maintenance mode in a shadow copy has no effect on the
+	// cluster.
 	root, err := (&shell{io: cibsource.Real(sh.io)}).loadCIB(ctx)
 	if err != nil {
 		return err

@@ -44,7 +44,8 @@ func nodeLevel() *level {
 	})}
 }
 
-// cluster reads and unpacks the CIB. If state is false, the operation history is not unpacked.
+// cluster reads and unpacks the CIB. If the argument state is false, the operation history
+// is not unpacked.
 func (sh *shell) cluster(ctx context.Context, state bool) (*status.Cluster, error) {
 	root, err := sh.loadCIB(ctx)
 	if err != nil {
@@ -79,7 +80,8 @@ func nodeNamed(c *status.Cluster, name string) (*status.Node, error) {
 	return nil, atWord(name, "node %s is not known to the cluster%s", name, didYouMean(name, namesOfNodes(c)))
 }
 
-// nodes validates the named nodes and returns their names. It defaults to the local node.
+// The nodes method validates the named nodes and returns their names. If no node is named,
+// it returns the local node.
 func (sh *shell) nodes(ctx context.Context, c *status.Cluster, args []string) ([]string, error) {
 	if slices.Contains(args, "--all") {
 		return namesOfNodes(c), nil
@@ -110,10 +112,10 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// setNode returns a handler that sets an attribute on nodes. The permanent values of all the nodes
-// are written in one change, so that no resource moves to a node that is about to enter standby
-// too. Turning an attribute off without a lifetime clears both its permanent and its transient
-// value.
+// setNode returns a handler that sets an attribute on nodes. The permanent values of all
+// the nodes are written in one change, so that no resource moves to a node that is about
+// to enter standby too. If the user turns an attribute off without giving a lifetime, both
+// its permanent and its transient value are cleared.
 func setNode(verb, name, val string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		args, reboot := takeWord(args, "reboot")
@@ -135,7 +137,8 @@ func setNode(verb, name, val string) handler {
 			return err
 		}
 		for _, n := range nodes {
-			// A transient value overrides the permanent one, so remove it if it could conflict.
+			// A transient value overrides the permanent value, so remove the transient
+			// value if the two could conflict.
 			transient := attrs.Find(c.Root, attrs.Place{Scope: attrs.ScopeStatus, NodeID: string(c.FindNode(n).ID), Name: name})
 			if reboot || len(transient) > 0 && (!forever || val != "off") {
 				if err := sh.setTransient(ctx, cib.AttrUpdate{Node: n, Name: name, Value: val, Delete: !reboot}); err != nil {

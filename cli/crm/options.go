@@ -50,8 +50,10 @@ func optionsLevel() *level {
 	return &level{name: "options", short: "settings of the shell", commands: checked(commands)}
 }
 
-// userFile returns the path of a per-user file of the shell. The file is under the XDG directory
-// named by variable or, if that is unset, under $HOME/usual. It returns "" if HOME is unset too.
+// userFile returns the path of one of the shell's per-user files. The argument variable
+// names the XDG environment variable that holds the directory. If that variable is unset,
+// the directory is the argument usual, relative to $HOME. userFile returns "" if HOME is
+// unset too.
 func (sh *shell) userFile(variable, usual, name string) string {
 	switch dir, home := sh.io.Env(variable), sh.io.Env("HOME"); {
 	case dir != "":
@@ -127,8 +129,9 @@ func setOption(ctx context.Context, sh *shell, args []string) error {
 	return sh.optionsChanged(ctx)
 }
 
-// optionsChanged saves the options if the command came from the command line, where the change
-// would otherwise be lost when the shell exits.
+// optionsChanged saves the shell's options if they were changed by a command given on the
+// command line. The shell exits after such a command, so the change would otherwise be
+// lost.
 func (sh *shell) optionsChanged(ctx context.Context) error {
 	if !sh.single {
 		return nil
@@ -203,7 +206,7 @@ func (sh *shell) rows() int {
 func (sh *shell) page(ctx context.Context, text string) {
 	pager := cmp.Or(sh.prefs.Get("pager"), sh.io.Env("PAGER"))
 	if rows := sh.rows(); sh.interactive && pager != "" && rows > 0 && strings.Count(text, "\n") >= rows {
-		cmd := exec.CommandContext(context.WithoutCancel(ctx), "sh", "-c", pager) //nolint:gosec // the user's own pager, and Ctrl-C is for it
+		cmd := exec.CommandContext(context.WithoutCancel(ctx), "sh", "-c", pager) //nolint:gosec // the user chose the pager, and the pager handles Ctrl-C itself
 		cmd.Env = append([]string{"LESS=R"}, os.Environ()...)
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(text), sh.io.Stdout, sh.io.Stderr
 		if cmd.Run() == nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/forecast"
 )
 
-// briefWait is how long an interactive commit waits, so that it can report a start that fails
-// immediately.
+// briefWait is how long an interactive commit waits, so that it can report a resource that
+// immediately fails to start.
 const briefWait = "2s"
 
 // printForecast prints what the cluster will do as a result of the changes, and reports whether
@@ -28,16 +28,17 @@ func (sh *shell) printForecast(conf *config.Config) (disturbs bool) {
 		sh.info("The cluster will then:\n  %s", strings.Join(f.Actions, "\n  "))
 	}
 	if len(f.Lost) > 0 {
-		sh.warn("These will run nowhere: %s", strings.Join(f.Lost, " "))
+		sh.warn("These resources will run nowhere: %s", strings.Join(f.Lost, " "))
 	}
 	if len(f.Unmanaged) > 0 {
-		sh.warn("These will not be recovered if they fail: %s", strings.Join(f.Unmanaged, " "))
+		sh.warn("These resources will not be recovered if they fail: %s", strings.Join(f.Unmanaged, " "))
 	}
 	return f.Disturbs
 }
 
-// followUp runs after objects were changed. It waits for the cluster if the user asked for that,
-// and then explains why any of the affected resources that should be running are not.
+// followUp runs after objects were changed. It waits for the cluster if the user asked it
+// to wait. If an affected resource should be running but is not, followUp then explains
+// why.
 func (sh *shell) followUp(ctx context.Context, ids []string) error {
 	err := sh.await(ctx)
 	conf := sh.configuration(ctx)
@@ -45,7 +46,7 @@ func (sh *shell) followUp(ctx context.Context, ids []string) error {
 		return err
 	}
 	if sh.interactive && !sh.wait && sh.live() {
-		// a timeout is not an error; the start may just be slow
+		// A timeout is not an error, because a resource may just be slow to start.
 		_, _ = sh.silently(ctx, "crm_resource", "--wait", "--timeout", briefWait)
 	}
 	if now, err := sh.loadCIB(ctx); err == nil {
@@ -64,7 +65,7 @@ func (sh *shell) whyStopped(conf *config.Config, ids []string) {
 	}
 }
 
-// await waits until the cluster is idle, if the wait option is set.
+// await waits until the cluster is idle, but only if the shell's "wait" option is set.
 func (sh *shell) await(ctx context.Context) error {
 	if !sh.wait {
 		return nil

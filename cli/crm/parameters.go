@@ -118,8 +118,9 @@ func ofType(typ, text string) bool {
 	return ok || text == "" || text == "lrm://" // lrm:// marks a secret that is stored outside the CIB
 }
 
-// checkUnique warns if another resource with the same agent has the same values for all the
-// parameters that the agent marks as unique, such as an IP address.
+// checkUnique warns if another resource with the same agent has the same values for all
+// unique parameters. These are the parameters, such as an IP address, that the agent's
+// metadata marks as unique.
 func checkUnique(conf *config.Config, o grammar.Object, m *metadata.Agent) []string {
 	identity := func(e *etree.Element) map[string]string {
 		out := map[string]string{}
@@ -144,9 +145,10 @@ func checkUnique(conf *config.Config, o grammar.Object, m *metadata.Agent) []str
 	return nil
 }
 
-// checkRequired returns an error for each required parameter that is missing. Fence agents mark
-// both the deprecated and the current name of a parameter as required but accept either. Such pairs
-// are recognized by their identical descriptions.
+// checkRequired returns an error for each required parameter that is missing. Fence agents
+// mark both the deprecated and the current name of a parameter as required, but accept
+// either name. checkRequired treats two parameters with identical descriptions as such a
+// pair.
 func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []error {
 	given, foreign := parametersOf(conf, o.Element)
 	if foreign || !aPrimitive(o) {
@@ -162,8 +164,9 @@ func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []e
 	return wrong
 }
 
-// parametersOf returns the names of the parameters set on a resource, including those inherited
-// from its template and its parents. The result foreign is true if an id-ref may supply more.
+// parametersOf returns the names of the parameters set on a resource, including those
+// inherited from its template and its parents. The second result is true if an id-ref may
+// supply more parameters.
 func parametersOf(conf *config.Config, e *etree.Element) (given map[string]bool, foreign bool) {
 	given = map[string]bool{}
 	from := []*etree.Element{e}

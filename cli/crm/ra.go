@@ -65,8 +65,8 @@ func raProviders(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// agentNamed parses an agent name. If the class or the provider is omitted, it searches for one
-// that has an agent of that type.
+// agentNamed parses an agent name. If the name omits the class or the provider, agentNamed
+// searches for a class or provider that has an agent of that type.
 func (sh *shell) agentNamed(ctx context.Context, spec string) lrmd.Agent {
 	parts := strings.Split(spec, ":")
 	a := lrmd.Agent{Class: parts[0], Type: parts[len(parts)-1]}
@@ -91,7 +91,7 @@ func (sh *shell) agentNamed(ctx context.Context, spec string) lrmd.Agent {
 }
 
 func raInfo(ctx context.Context, sh *shell, args []string) error {
-	// this also accepts the form: meta TYPE CLASS [PROVIDER]
+	// Reorder the words, so that the form "meta TYPE CLASS [PROVIDER]" is accepted too.
 	name := strings.Join(append(slices.Clone(args[1:]), args[0]), ":")
 	m := daemonOptions(name)
 	if m == nil {

@@ -17,7 +17,8 @@ import (
 
 const (
 	reportUsage = "[-f FROM] [-t TO] [-n NODES] [-E FILE]… [-p PATTERN]… [-S] [-Q] [-M] [-d] [-u USER] [-X SSH-OPTIONS] [DEST]"
-	// defaultLookback is how far back reports and the history level go by default.
+	// defaultLookback is the default length of the period that "crm report" and "crm
+	// history" cover.
 	defaultLookback = "12H"
 )
 

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// valueUsage describes the arguments that follow the resource or node in the commands that show,
-// set or delete one value.
+// valueUsage is the syntax of the commands that show, set or delete one value. It covers
+// the arguments after the resource or node.
 const valueUsage = "{show NAME|set NAME VALUE|delete NAME}"
 
 func resourceLevel() *level {
@@ -280,8 +280,8 @@ func resourceSecret(ctx context.Context, sh *shell, args []string) error {
 	return sh.tool(ctx, "cibsecret", append([]string{verb, args[0], args[2]}, args[3:]...)...)
 }
 
-// running returns the IDs among ids that are, or contain, a primitive that is active according to
-// root.
+// running returns those of the given resources that are active according to the CIB. A
+// group or clone is active if any of its primitives is active.
 func running(root *etree.Element, conf *config.Config, ids []string) []string {
 	c, err := status.Unpack(root, status.Settings{Now: time.Now(), Sanitized: true})
 	if err != nil {

@@ -129,8 +129,8 @@ func primitivesOf(conf *config.Config, ids []string) ([]string, error) {
 	return out, err
 }
 
-// rsctest tests resources on one node after another. It stops at the first failure, because the
-// resources might then still be running on that node.
+// rsctest tests resources on one node after another. It ends at the first failure, because
+// the resources might still be running on the node where the test failed.
 func rsctest(ctx context.Context, sh *shell, args []string) error {
 	b, err := sh.newAgentRunner(ctx, sh.session.conf.Root())
 	if err != nil {
@@ -147,7 +147,7 @@ func rsctest(ctx context.Context, sh *shell, args []string) error {
 		return err
 	}
 	if len(ids) == 0 || len(nodes) == 0 {
-		return errors.New("configure.rsctest: expected a resource, and a configuration with nodes")
+		return errors.New("configure.rsctest: specify a resource; the configuration must also contain at least one node")
 	}
 	if err := b.ensureStopped(ctx, ids, nodes); err != nil {
 		return fmt.Errorf("configure.rsctest: nothing was started: %w", err)

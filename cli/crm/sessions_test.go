@@ -70,7 +70,8 @@ func (d *fixture) must(err error) {
 	}
 }
 
-// typeIn types lines at the prompt. If a command asks a question, the next line is the answer.
+// typeIn simulates typing lines at the prompt. If a command asks a question, the next line
+// is the answer.
 func (d *fixture) typeIn(lines ...string) {
 	d.sh.ask = func(prompt string) string {
 		line := argument(lines, 0)
@@ -151,7 +152,7 @@ func (d *fixture) step(verb, input string) {
 	}
 }
 
-func TestRsctestStopsWhatItStartedInReverse(t *testing.T) {
+func TestRsctestStopsResourcesInReverseOrder(t *testing.T) {
 	d := newFixture(t)
 	here, err := os.Hostname()
 	d.must(err)
@@ -179,7 +180,7 @@ func TestChangeMadeDuringConfirmationPromptIsNotOverwritten(t *testing.T) {
 	}
 }
 
-func TestUnconfirmedCommitSurvivesLaterCommitsAndStaysHidden(t *testing.T) {
+func TestRollbackRecordIsHiddenAndSurvivesLaterCommits(t *testing.T) {
 	d := newFixture(t)
 	d.typeIn("configure", "primitive tried ocf:test:svc port=1")
 	d.must(d.sh.commitAs(t.Context(), commitMode{confirm: time.Minute}))

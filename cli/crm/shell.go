@@ -37,8 +37,8 @@ type command struct {
 	level func() *level
 }
 
-// A level is a set of commands. The optional hooks enter and leave run when the level is entered
-// and left.
+// A level is a set of commands. It has two optional hooks, which run when the user enters
+// and leaves the level.
 type level struct {
 	name     string
 	short    string
@@ -62,9 +62,9 @@ type shell struct {
 	session     *session                     // the configure level's session; nil outside that level
 
 	prefs   prefs.Values     // the options in effect
-	chosen  prefs.Values     // the options to save, which exclude system-wide and command-line ones
+	chosen  prefs.Values     // the options to save; excludes those set system-wide or on the command line
 	agents  *agentCache      // nil until first used
-	undos   []*config.Config // the inverse of each commit to the CIB in use, oldest first
+	undos   []*config.Config // the changes that would undo each commit to the current CIB, oldest first
 	whatIf  *whatIf          // the cibstatus level's simulated status; nil until first used
 	scratch string           // the path of a temporary shadow copy to delete on exit
 }
@@ -105,8 +105,8 @@ func (sh *shell) confirm(format string, args ...any) bool {
 	return strings.HasPrefix(strings.ToLower(sh.ask(question+" (y/n)? ")), "y")
 }
 
-// do runs one command at the current level. Any levels named before the command are entered first
-// and left afterwards.
+// The do method runs one command at the current level. If the command is preceded by level
+// names, the shell enters those levels first and leaves them afterwards.
 func (sh *shell) do(ctx context.Context, list []string) error {
 	if topic, ok := sh.asksForHelp(list); ok { // entering a level may need the cluster, but help must work without one
 		return help(ctx, sh, topic)
@@ -157,8 +157,9 @@ func (sh *shell) enter(ctx context.Context, l *level) error {
 // errStay keeps the shell in its current level because the user has unfinished work there.
 var errStay = errors.New("")
 
-// back leaves levels until depth levels remain. If err is not nil, their pending changes are
-// discarded. If leaving a level fails in an interactive session, the shell stays in that level.
+// The back method leaves levels until only the given number of levels remains. If err is
+// not nil, the pending changes of those levels are discarded. If leaving a level fails in
+// an interactive session, the shell stays in that level.
 func (sh *shell) back(ctx context.Context, depth int, err error) error {
 	for len(sh.levels) > depth {
 		l := sh.here()
@@ -261,7 +262,7 @@ func (sh *shell) report(err error) {
 func (sh *shell) tool(ctx context.Context, name string, args ...string) error {
 	t, ok := sh.find(name)
 	if !ok {
-		return fmt.Errorf("%s is not part of this program", name)
+		return fmt.Errorf("the tool %s is not included in this program", name)
 	}
 	if sh.prefs.Get("debug") == "yes" {
 		sh.io.Errorf(".EXT %s %s\n", name, words.Join(args))
@@ -280,7 +281,7 @@ func (sh *shell) toolAndWait(ctx context.Context, name string, args ...string) e
 	return sh.await(ctx)
 }
 
-// silently runs a tool and returns its output instead of printing it.
+// The silently method runs a tool and returns the tool's output instead of printing it.
 func (sh *shell) silently(ctx context.Context, name string, args ...string) (string, error) {
 	var output strings.Builder
 	quiet := &shell{io: as(sh.io, name), find: sh.find}
@@ -298,7 +299,7 @@ func (sh *shell) loadCIB(ctx context.Context) (*etree.Element, error) {
 	return root, nil
 }
 
-// as returns a copy of io for running the named tool.
+// The as function returns a copy of io for running the named tool.
 func as(io *cli.IO, tool string) *cli.IO {
 	other := *io
 	other.Tool = tool

@@ -42,7 +42,7 @@ func newTestShell(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) 
 	return &shell{io: io, find: find, levels: []*level{top()}}, out, calls
 }
 
-func TestLeavingConfigureAsksAboutPendingChanges(t *testing.T) {
+func TestShellAsksAboutPendingChangesWhenLeavingConfigureLevel(t *testing.T) {
 	for answer, want := range map[string]struct{ left, kept bool }{
 		"c": {true, true}, "d": {true, false}, "": {false, false}, "what?": {false, false},
 	} {
@@ -186,7 +186,7 @@ func TestEditReplacesTheSelectedObjects(t *testing.T) {
 	}
 }
 
-func TestConcurrentEditsMergeOrConflict(t *testing.T) {
+func TestConcurrentEditsAreMergedOrReportedAsConflicts(t *testing.T) {
 	for line, want := range map[string]string{
 		"set o.stonith-enabled no":  "somebody else changed o.stonith-enabled in the meantime",
 		"delete web":                "somebody else changed web in the meantime",

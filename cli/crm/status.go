@@ -50,9 +50,9 @@ func showStatus(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// remind prints things that users tend to forget: an unconfirmed commit, and constraints left by
-// move and ban. It only supplements the status, so it prints nothing if the user may not read the
-// configuration.
+// remind prints things that users tend to forget: an unconfirmed commit, and constraints
+// left by "move" and "ban". These reminders are optional, so remind prints nothing if the
+// user may not read the configuration.
 func (sh *shell) remind(ctx context.Context) {
 	store, err := cibsource.Open(as(sh.io, "crm"))
 	if err != nil {

@@ -14,11 +14,11 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// survivalTimeout limits how long simulating failures may delay a commit.
+// survivalTimeout limits how long a commit may be delayed by the simulation of failures.
 const survivalTimeout = time.Second
 
-// warnOfRegressions warns about failures that resources survive now but would not survive after the
-// changes.
+// warnOfRegressions warns if the changes would make a resource vulnerable to a failure
+// that it currently survives.
 func (sh *shell) warnOfRegressions(ctx context.Context, changed *config.Config) {
 	ctx, cancel := context.WithTimeout(ctx, survivalTimeout)
 	defer cancel()

@@ -89,8 +89,8 @@ func (sh *shell) interruptible(ctx context.Context, text string) {
 	sh.line(ctx, text)
 }
 
-// A prompter reads lines from the terminal. Between lines it restores the original terminal mode,
-// which editors, pagers and ssh expect.
+// A prompter reads lines from the terminal. After each line it restores the original
+// terminal mode, because editors, pagers and ssh expect that mode.
 type prompter struct {
 	*liner.State
 
@@ -114,12 +114,12 @@ func (p *prompter) line(prompt string) (string, error) {
 		defer func() { _ = p.plain.ApplyMode() }()
 	}
 	text, err := p.Prompt(prompt)
-	if errors.Is(err, liner.ErrNotTerminalOutput) { // as in crm | tee
+	if errors.Is(err, liner.ErrNotTerminalOutput) { // output is redirected, as in "crm | tee"
 		fmt.Fprint(os.Stderr, prompt)
 		if p.plain != nil {
 			_ = p.plain.ApplyMode()
 		}
-		// a terminal delivers one line per read, so nothing is left in the buffer
+		// A terminal delivers one line per read, so a temporary buffer loses no input.
 		text, err = bufio.NewReader(os.Stdin).ReadString('\n')
 	}
 	return strings.TrimSuffix(text, "\n"), err

@@ -55,9 +55,9 @@ func untraceResource(ctx context.Context, sh *shell, args []string) error {
 	})
 }
 
-// onOperations applies a change to each primitive selected by RESOURCE [OPERATION [INTERVAL]]. It
-// goes through the normal commit checks, because changing the parameters of a start operation
-// restarts the resource.
+// onOperations applies a change to each primitive selected by RESOURCE [OPERATION
+// [INTERVAL]]. The change goes through the normal commit checks, because changing the
+// parameters of a start operation restarts the resource.
 func (sh *shell) onOperations(ctx context.Context, args []string, change func(conf *config.Config, p *etree.Element, name, interval string) error) error {
 	name, interval := withoutProbe(argument(args, 1), argument(args, 2))
 	if name != "" && !slices.Contains(operationNames, name) {

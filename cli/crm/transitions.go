@@ -161,7 +161,8 @@ func (r historyView) cibAt(ctx context.Context, name string) (*etree.Element, er
 	return tr.Input()
 }
 
-// textAt returns the configuration at a transition or, if state is true, the cluster status.
+// textAt returns the configuration at the time of a transition. If the argument state is
+// true, it returns the cluster status instead.
 func (r historyView) textAt(ctx context.Context, name string, state bool) (string, error) {
 	root, err := r.cibAt(ctx, name)
 	if err != nil {

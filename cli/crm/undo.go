@@ -25,7 +25,8 @@ import (
 const (
 	// maxUndos limits the number of commits that a session can undo.
 	maxUndos = 20
-	// maxSkipped limits how many of the cluster's own changes undo skips to find a user's change.
+	// maxSkipped limits how many automatic changes the "undo" command skips while it
+	// searches for a change made by a user.
 	maxSkipped = 100
 )
 
@@ -34,8 +35,9 @@ func (sh *shell) remember(done *config.Config) {
 	sh.undos = append(sh.undos[max(0, len(sh.undos)-maxUndos+1):], config.Between(done.Root(), done.Base()))
 }
 
-// withTrial returns the document to send. If span is positive, the document gets a rollback record
-// for this commit. Otherwise it keeps the rollback record of any earlier unconfirmed commit.
+// withTrial returns the CIB that a commit should write. If span is positive, the commit
+// must be confirmed within that time, and the CIB gets a record of how to roll the commit
+// back. Otherwise the CIB keeps the rollback record of any earlier unconfirmed commit.
 func (sh *shell) withTrial(now *etree.Element, merged *config.Config, span time.Duration) (*etree.Element, error) {
 	_, pending := trial.Pending(now)
 	switch {
@@ -49,7 +51,7 @@ func (sh *shell) withTrial(now *etree.Element, merged *config.Config, span time.
 		}
 		return trial.Begin(now, merged.Root(), time.Now(), span)
 	case pending:
-		merged, _ = merged.Rebase(now) // now differs from the base only by the rollback record
+		merged, _ = merged.Rebase(now) // the current CIB differs from the base only by the rollback record
 	}
 	return merged.Root(), nil
 }
@@ -163,8 +165,8 @@ func (sh *shell) undoLogged(ctx context.Context, now *etree.Element, args []stri
 	return sh.revert(ctx, config.Between(trial.Without(after), trial.Without(before)))
 }
 
-// lastUserChange returns the version of the newest change that was not made by the controller and
-// is not a confirmation.
+// lastUserChange returns the CIB version of the newest change by a user. It skips the
+// controller's changes and the confirmations of commits.
 func lastUserChange(now *etree.Element, changes history.Changes) (cib.Version, error) {
 	skipped := 0
 	for ch, err := range changes {

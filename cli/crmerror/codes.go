@@ -15,24 +15,25 @@ import (
 // A meaning holds a code's name in Pacemaker's headers and its description.
 type meaning struct{ name, text string }
 
-// A family is a range of codes within which each number has one meaning.
+// A family is one numbering scheme for codes. Within a family, each number has one
+// meaning.
 type family struct {
 	from, to int
-	// find returns the meaning of a code. The result known is false if the code has no name.
+	// find returns the meaning of a code, and reports whether the code has a name.
 	find func(code int) (m meaning, known bool)
 }
 
 var (
-	// exits are the exit codes of the tools.
+	// The exits family holds the exit codes of the tools.
 	exits = family{int(exit.OK), int(exit.Max), func(code int) (meaning, bool) {
 		c := exit.Code(code)
 		return meaning{c.Name(), c.String()}, c.Known()
 	}}
-	// returns are the return codes of library functions. Positive codes are errno values, and
-	// negative codes are Pacemaker's own.
+	// The returns family holds the return codes of library functions. Positive codes are
+	// errno values, and negative codes are Pacemaker's own.
 	returns = family{firstReturn - len(own) + 1, lastErrno, returned}
-	// legacies are the return codes of older functions, in which Pacemaker's own errors share a
-	// range with errno values. The sign is ignored.
+	// The legacies family holds the return codes of older functions, in which Pacemaker's
+	// own errors share a range with errno values. The sign is ignored.
 	legacies = family{0, lastErrno, func(code int) (meaning, bool) {
 		code = max(code, -code)
 		for i, row := range own {
@@ -52,7 +53,8 @@ const (
 	lastErrno   = 256   // the upper limit of errno values
 )
 
-// own lists Pacemaker's own errors, each with its legacy code, or -1 if it has none.
+// The own table lists the errors that Pacemaker defines itself. Each entry has the error's
+// legacy code, or -1 if there is no legacy code.
 var own = [...]struct {
 	name, text string
 	legacy     int
@@ -102,7 +104,7 @@ var own = [...]struct {
 	{"digest_mismatch", "Digest does not match expected value", -1},
 }
 
-// returned returns the meaning of a return code.
+// The function returned looks up the meaning of a return code.
 func returned(code int) (meaning, bool) {
 	if i := firstReturn - code; i >= 0 && i < len(own) {
 		return meaning{"pcmk_rc_" + own[i].name, own[i].text}, true
@@ -122,7 +124,7 @@ func systemError(code syscall.Errno) (meaning, bool) {
 	switch {
 	case name == "":
 		return meaning{"Unknown", fmt.Sprintf("Unknown error %d", int(code))}, false
-	case code == unix.EOPNOTSUPP: // these numbers have two names; use Pacemaker's
+	case code == unix.EOPNOTSUPP: // this errno value has two names; use the one that Pacemaker prints
 		name = "EOPNOTSUPP"
 	case code == unix.EDEADLOCK:
 		name = "EDEADLOCK"

@@ -73,7 +73,8 @@ func explain(out *output.Report, f *family, codes []string, names bool) error {
 	return nil
 }
 
-// show prints the meaning of a code. Lists and -V use columns.
+// show prints the meaning of a code. The output is in columns if the tool prints a list or
+// if -V is given.
 func show(out *output.Report, code int, m meaning, name, columns bool) {
 	switch {
 	case columns && name:

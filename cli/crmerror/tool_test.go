@@ -25,7 +25,7 @@ func call(t *testing.T, args string) (stdout, stderr string, code exit.Code) {
 	return out.String(), complaints.String(), exit.Code(got)
 }
 
-func TestCodesAreExplained(t *testing.T) {
+func TestToolPrintsTheMeaningOfEachCode(t *testing.T) {
 	for args, want := range map[string]string{
 		"-X 102":           "Not connected\n",
 		"-n --exit 78 114": "CRM_EX_CONFIG - Invalid configuration\nCRM_EX_NO_DC - DC is not yet elected\n",
@@ -56,7 +56,7 @@ func TestNonNumericCodeIsRejected(t *testing.T) {
 
 // Each list must contain every named code once, in order, with the same text that the tool prints
 // for that code alone.
-func TestListsHoldAllNamedCodes(t *testing.T) {
+func TestCodeListsContainEveryNamedCode(t *testing.T) {
 	for _, c := range []struct {
 		option  string
 		first   int

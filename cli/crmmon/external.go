@@ -31,7 +31,7 @@ import (
 
 const (
 	agentTimeout = 30 * time.Second
-	fencingPoll  = time.Second // polled because a failed fencing does not change the CIB
+	fencingPoll  = time.Second // the fencing history is polled, because failed fencing does not change the CIB
 )
 
 // A notice is one event that is passed to the external agent.
@@ -90,7 +90,7 @@ func (o *options) callAgent(ctx context.Context, io *cli.IO, n notice) {
 	}
 }
 
-// results extracts operation results from a stream of CIB changes.
+// The results type extracts operation results from a stream of CIB changes.
 type results struct {
 	root   *etree.Element
 	notify func(notice)
@@ -120,7 +120,8 @@ func (r *results) apply(c cib.Change) (*etree.Element, error) {
 }
 
 func (r *results) compare(next *etree.Element) {
-	// A failure is recorded twice and a record may be rewritten, so deduplicate the notices.
+	// The CIB records a failure twice and may rewrite a record, so remove duplicate
+	// notifications.
 	type record struct {
 		notice
 		call string
@@ -172,7 +173,7 @@ func resultOf(above document.Trail, e *etree.Element) (n notice, ok bool) {
 }
 
 func watchFencing(ctx context.Context, control crmd.Controller, notify func(notice)) {
-	var known map[string]bool // nil until the first reply, whose events are old and not reported
+	var known map[string]bool // nil until the first reply; the events in that reply are old and are not reported
 	for going := true; going; going = pause(ctx, nil, fencingPoll) {
 		ask, cancel := context.WithTimeout(ctx, controlTimeout)
 		events, err := control.FenceHistory(ask, "*")

@@ -100,8 +100,8 @@ func (s *source) askController(ctx context.Context, v *statusview.View) {
 	v.Fencing, v.FencingUnknown = events, err != nil
 }
 
-// advice explains why this node is not part of a cluster. It returns "" if the node is a member or is
-// merely still joining.
+// advice explains why this node is not part of a cluster. It returns "" if the node is a
+// member or is still joining.
 func (s *source) advice(ctx context.Context, io *cli.IO, v *statusview.View, err error) string {
 	switch {
 	case !s.cluster:

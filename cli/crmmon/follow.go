@@ -24,8 +24,9 @@ const (
 	reconnectTime = 500 * time.Millisecond
 )
 
-// follow calls show with the current status at the start, after each change, and at each interval. It keeps
-// running while the cluster is unreachable, and stops when show returns an error or ctx ends.
+// follow passes the current status to the callback show: at the start, after each change,
+// and at each interval. It keeps running while the cluster is unreachable, and stops when
+// the callback returns an error or ctx ends.
 func (o *options) follow(ctx context.Context, io *cli.IO, show func(*statusview.View, error) error) error {
 	src, err := open(io)
 	if err != nil {
@@ -81,8 +82,8 @@ func pause(ctx context.Context, changed <-chan struct{}, interval time.Duration)
 	}
 }
 
-// watch calls take for each change of the CIB until ctx ends. If the connection or take fails, it starts a
-// new watch, which begins with a snapshot.
+// watch passes each change of the CIB to the callback take until ctx ends. If the
+// connection or the callback fails, it starts a new watch, which begins with a snapshot.
 func watch(ctx context.Context, store cib.Store, take func(cib.Change) error) {
 	for ctx.Err() == nil {
 		w, err := store.Watch(ctx)

@@ -46,7 +46,7 @@ func send(m model, msgs ...tea.Msg) (model, string) {
 
 func press(k string) tea.Msg { return tea.KeyPressMsg{Text: k, Code: rune(k[0])} }
 
-func TestScreenFollowsStateAndKeys(t *testing.T) {
+func TestScreenUpdatesOnStatusChangesAndKeyPresses(t *testing.T) {
 	m := model{show: statusview.Options{Sections: statusview.SecNodes | statusview.SecResources}}
 	m, text := send(m)
 	if text != "Waiting for CIB …" {

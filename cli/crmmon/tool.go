@@ -42,7 +42,7 @@ type options struct {
 	interval                  time.Duration
 	fencing                   string
 	changes                   []sectionChange
-	force                     statusview.Section // sections that their own flags enable
+	force                     statusview.Section // sections that were enabled by a dedicated flag
 	hideHeaders, watchFencing bool
 	noCurses, fancy, pending  bool
 	intervalText, bans, file  string
@@ -160,7 +160,7 @@ func (f *sectionSwitch) Set(v string) error {
 	return nil
 }
 
-// changes collects the --include and --exclude options in order.
+// The changes type collects the --include and --exclude options in order.
 type changes struct {
 	o       *options
 	exclude bool
@@ -289,7 +289,7 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	}
 	return o.follow(ctx, io, func(v *statusview.View, err error) error {
 		if o.daemonize && (err != nil || o.to == "") {
-			return nil // nobody sees errors in the background, and the cluster may return
+			return nil // keep running: nobody would see the error, and the cluster may come back
 		}
 		return o.emit(io, v, err)
 	})

@@ -197,7 +197,7 @@ func (o *adminOptions) nodes(ctx context.Context, io *cli.IO) error {
 	return nil
 }
 
-// A node is one that the configuration names.
+// A node is a node that appears in the configuration.
 type node struct{ kind, name, id string }
 
 // configured lists the nodes in the configuration, grouped by kind. It omits the nodes that bundles

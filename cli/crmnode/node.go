@@ -82,7 +82,7 @@ func (o *nodeOptions) answer(ctx context.Context, io *cli.IO, args []string) err
 func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 	switch o.verb {
 	case "":
-		return exit.Errorf(exit.Usage, "crm_node: give one of -i, -l, -n, -p, -q, -N, -R; crm_node --help explains them")
+		return exit.Errorf(exit.Usage, "crm_node: specify one of -i, -l, -n, -p, -q, -N, -R; see crm_node --help")
 	case "remove":
 		if !o.force {
 			return exit.Errorf(exit.Usage, "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, "+

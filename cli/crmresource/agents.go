@@ -18,7 +18,8 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// answer prints names one per line or, for XML output, adds them to the element list.
+// answer prints names, one per line. For XML output, it adds them to the given list
+// element instead.
 func (k *call) answer(list *etree.Element, item string, names []string) {
 	if k.o.as != "xml" {
 		for _, n := range names {
@@ -32,7 +33,8 @@ func (k *call) answer(list *etree.Element, item string, names []string) {
 	k.body = []*etree.Element{list}
 }
 
-// plainList returns the generic list element, for lists that have no dedicated one.
+// plainList returns a generic <list> element, for lists that have no dedicated XML
+// element.
 func plainList(name string, names []string) *etree.Element {
 	return document.New("list", "name", name, "count", strconv.Itoa(len(names)))
 }
@@ -44,7 +46,7 @@ func (k *call) listStandards() error {
 	return nil
 }
 
-// listProviders lists the OCF providers, of one agent or of all.
+// listProviders lists the OCF providers of one agent or of all agents.
 func (k *call) listProviders() error {
 	names, err := classes.Local(k.io.Paths).Providers(k.ctx, k.o.arg)
 	if err != nil {

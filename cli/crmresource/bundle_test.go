@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// withBundle returns a fixture with the bundle box, of which one container runs, on alpha.
+// withBundle returns a fixture with a bundle named "box". One of the bundle's containers
+// is running, on the node alpha.
 func withBundle(t *testing.T) fixture {
 	t.Helper()
 	b := newFixture(t)
@@ -58,7 +59,7 @@ func TestBundlePrimitiveIsCleanedUpInEachReplica(t *testing.T) {
 	}
 }
 
-func TestRestartInBundleChoosesWhatToStop(t *testing.T) {
+func TestRestartInABundleStopsTheRightResource(t *testing.T) {
 	b := withBundle(t)
 	for _, row := range [][3]string{
 		{"inner", "", "box everywhere"},

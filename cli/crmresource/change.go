@@ -62,7 +62,8 @@ func (k *call) setElement(remove bool) error {
 	return nil
 }
 
-// nvpairs returns the pairs with the given name in the resource's own sets that have the given tag.
+// nvpairs returns the name-value pairs with the given name. It searches only the
+// resource's own attribute sets that have the given tag.
 func (k *call) nvpairs(r *status.Resource, tag, name string) []*etree.Element {
 	var out []*etree.Element
 	for set := range document.Children(k.configXML(r), tag) {
@@ -78,8 +79,8 @@ func (k *call) nvpairs(r *status.Resource, tag, name string) []*etree.Element {
 	return out
 }
 
-// printMatches lists the pairs with the requested name in a resource and its descendants, if there
-// are several and the request is therefore ambiguous.
+// printMatches warns about an ambiguous request. If a resource and its descendants have
+// several pairs with the requested name, it lists those pairs.
 func (k *call) printMatches(r *status.Resource) {
 	var found []*etree.Element
 	for nv := range document.All(k.configXML(r), "nvpair") {
@@ -97,9 +98,10 @@ func (k *call) printMatches(r *status.Resource) {
 	k.inform("")
 }
 
-// owners returns the resources that a change of a value applies to. A clone and its child share one
-// value, which is the child's if the child has one. Group members that have their own value are
-// changed together with the group.
+// owners returns the resources in which an attribute must be changed. A clone and its
+// child share one value, which is stored in the child if the child already has the
+// attribute. Group members that set the attribute themselves are changed together with the
+// group.
 func (k *call) owners(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
 	switch {
@@ -126,7 +128,8 @@ func (k *call) owners(r *status.Resource, verb string) []*status.Resource {
 	return list
 }
 
-// holders returns the descendants of a resource that have their own value.
+// holders returns the descendants of a resource that set the requested attribute
+// themselves.
 func (k *call) holders(r *status.Resource, tag string) []*status.Resource {
 	var out []*status.Resource
 	for _, c := range r.Children {
@@ -195,7 +198,7 @@ func (k *call) notMeta() error {
 	return exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
 }
 
-// change sets one value in several resources.
+// A change sets one value in several resources.
 type change struct {
 	k    *call
 	tag  string

@@ -24,15 +24,16 @@ const (
 	cleanupTimeout = 60 * time.Second
 	waitDefault    = time.Hour
 	idlePoll       = 100 * time.Millisecond
-	// idleFor is how long the cluster must stay idle before it counts as settled. A change that was
-	// just written takes a moment to reach the controller that acts on it.
+	// idleFor is how long the cluster must stay idle before it counts as settled. The
+	// delay is needed because a change that was just written takes a moment to reach the
+	// DC.
 	idleFor = 300 * time.Millisecond
 )
 
 // control connects to the local controller and calls f.
 func (k *call) control(f func(crmd.Controller) error) error {
 	if cibsource.File(k.io) != "" {
-		return exit.Errorf(exit.UnimplementFeature, "crm_resource: this needs a running cluster, not CIB_file")
+		return exit.Errorf(exit.UnimplementFeature, "crm_resource: this command needs a running cluster and does not work with CIB_file")
 	}
 	c, err := cibsource.Controller(k.io)
 	if err == nil {
@@ -91,8 +92,9 @@ func (k *call) cleanup() error {
 	return nil
 }
 
-// cleanupName returns the name under which the controller finds a resource in the configuration.
-// The implicit clone of a bundle does not appear there, so its primitive's name is used.
+// cleanupName returns the name under which the controller finds a resource in the
+// configuration. The implicit clone of a bundle is not in the configuration, so the name
+// of the bundle's primitive is used instead.
 func cleanupName(r *status.Resource) string {
 	if impliedClone(r) && len(r.Children) > 0 {
 		return r.Children[0].XMLID()
@@ -103,8 +105,9 @@ func cleanupName(r *status.Resource) string {
 // impliedClone reports whether r is the implicit clone of a bundle's primitive.
 func impliedClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
 
-// belongsOn reports whether a primitive can have history on a node. A primitive in a bundle replica
-// has history only on that replica's node, and no other primitive has history there.
+// belongsOn reports whether a primitive can have operation history on a node. A primitive
+// in a bundle replica has history only on that replica's bundle node, and no other
+// primitive has history on a bundle node.
 func belongsOn(p *status.Resource, n *status.Node) bool {
 	if n.Connection == nil || n.Connection.Parent == nil || n.Connection.Parent.Bundle == nil {
 		return !impliedClone(p.Top(false))
@@ -155,8 +158,8 @@ func (k *call) wait() error {
 	})
 }
 
-// awaitIdle waits until the controllers are idle and done, if it is not nil, returns true. It
-// checks again after each change to the CIB.
+// awaitIdle waits until the controllers are idle. If the callback done is not nil, it must
+// also return true. awaitIdle checks again after each change to the CIB.
 func (k *call) awaitIdle(ctx context.Context, c crmd.Controller, done func() bool) error {
 	changed := make(chan struct{}, 1)
 	w, err := k.store.Watch(ctx)

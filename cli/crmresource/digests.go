@@ -16,13 +16,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// digests shows the digests that the cluster uses to detect parameter changes.
+// The digests method shows the digests that the cluster uses to detect parameter changes.
 func (k *call) digests() error {
 	if k.n == nil {
 		return exit.Errorf(exit.Usage, "crm_resource: Must supply a node name with -N/--node")
 	}
 	if k.r.Variant != status.Primitive {
-		return exit.Errorf(exit.UnimplementFeature, "crm_resource: %s has no digests of its own: name a primitive", k.r.ID)
+		return exit.Errorf(exit.UnimplementFeature, "crm_resource: %s has no digests of its own: specify a primitive", k.r.ID)
 	}
 	list := k.c.Digests(k.r, k.n, k.o.overrides)
 	if k.o.as == "xml" {

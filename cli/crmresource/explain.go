@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// explain asks the scheduler why a resource is on its node, or is not on a given node, and what
-// would change that.
+// explain asks the scheduler why a resource is on its current node, or why it is not on a
+// given node. It also shows which changes would alter the placement.
 func (k *call) explain() error {
 	q := explain.Question{Resource: k.r.ID}
 	if k.n != nil {

@@ -20,7 +20,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// bans lists the constraints that keep a resource, or one of its parents, off nodes.
+// The bans method lists the constraints that ban a resource, or one of its parents, from
+// any node.
 func (k *call) bans(r *status.Resource) []statusview.Ban {
 	return slices.DeleteFunc(statusview.Bans(k.c), func(b statusview.Ban) bool {
 		for p := r; p != nil; p = p.Parent {
@@ -32,12 +33,13 @@ func (k *call) bans(r *status.Resource) []statusview.Ban {
 	})
 }
 
-// subject returns the resource ID to use in a constraint: the one from the command line, without an
-// instance number.
+// subject returns the resource ID to use in a constraint. It is the ID from the command
+// line, without an instance number.
 func (k *call) subject() string { return k.r.XMLID() }
 
-// move makes a resource prefer the given node or, if none is given, bans it from its current node.
-// With a node and --force it does both.
+// move makes a resource prefer the given node. If no node is given, it bans the resource
+// from its current node. If both a node and --force are given, it adds the preference and
+// the ban.
 func (k *call) move() error {
 	if k.n == nil {
 		return k.ban()
@@ -54,7 +56,7 @@ func (k *call) move() error {
 	case there && !k.o.force:
 		return exit.Errorf(exit.Exists, "crm_resource: Error performing operation: %s", exit.Exists)
 	}
-	if _, err := k.lifetime(); err != nil { // validate before the existing preference is removed
+	if _, err := k.lifetime(); err != nil { // validate the lifetime before removing the existing preference
 		return err
 	}
 	if err := k.removeOwn(k.n, false); err != nil {
@@ -73,8 +75,9 @@ func (k *call) promotable() bool {
 	return slices.ContainsFunc(parts(k.r.Top(true)), func(p *status.Resource) bool { return p.Top(false).Is(status.Promotable) })
 }
 
-// places returns the nodes that a move would leave: those where the resource is promoted or, if
-// there are none, those where it is active.
+// The places method returns the nodes that a resource would be moved away from. These are
+// the nodes where it is promoted or, if it is not promoted anywhere, the nodes where it is
+// active.
 func (k *call) places() []*status.Node {
 	var active, promoted []*status.Node
 	for _, p := range k.allInstances() {
@@ -128,7 +131,7 @@ type ruleIDs struct{ rule, node, end string }
 // constrain writes the location constraint for a move or a ban, with the requested lifetime.
 func (k *call) constrain(id, score string, n *status.Node, ids ruleIDs) error {
 	if top := k.r.Top(false); impliedClone(top) && !top.Parent.Bundle.HasNode(n) {
-		k.complain("WARNING: %s runs where the containers of %s do: name the bundle to move them", k.subject(), top.Parent.ID)
+		k.complain("WARNING: %s runs inside the containers of %s: to move the containers, specify the bundle instead", k.subject(), top.Parent.ID)
 	}
 	role := "Started"
 	if k.o.promoted {
@@ -149,7 +152,7 @@ func (k *call) constrain(id, score string, n *status.Node, ids ruleIDs) error {
 	}
 	req := cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(loc), CanCreate: true}
 	if document.ByID(document.Section(k.root, "constraints"), "rsc_location", id) != nil && !slices.Contains(k.removed, id) {
-		req.Op = cib.OpReplace // replace it, because the old constraint may differ in having a rule
+		req.Op = cib.OpReplace // a modification could not add or remove the constraint's rule
 	}
 	return k.write(req)
 }
@@ -177,7 +180,7 @@ func (k *call) lifetimeEnd() (string, error) {
 	return end, nil
 }
 
-// clear removes the constraints that move and ban made.
+// clear removes the constraints that --move and --ban created.
 func (k *call) clear() error { return k.removeOwn(k.n, !k.o.quiet) }
 
 func (k *call) removeOwn(n *status.Node, tell bool) error {
@@ -197,8 +200,8 @@ func (k *call) removeOwn(n *status.Node, tell bool) error {
 	return nil
 }
 
-// own reports whether this tool created the constraint for the resource and, if n is not nil, for
-// that node.
+// The own method reports whether crm_resource created the constraint for the resource. If
+// n is not nil, the constraint must also be for that node.
 func (k *call) own(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
 	if k.r == nil { // --clear --expired without a resource

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// running returns a fixture with db on alpha, web on both nodes, and store on both nodes and
-// promoted on beta.
+// running returns a fixture with three running resources. "db" runs on alpha, "web" runs
+// on both nodes, and "store" runs on both nodes and is promoted on beta.
 func running(t *testing.T) fixture {
 	t.Helper()
 	history := func(node string, last ...string) string {

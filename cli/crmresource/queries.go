@@ -66,7 +66,7 @@ func (k *call) primitives() func(func(*status.Resource) bool) {
 	}
 }
 
-// parts lists the primitives at or below a resource.
+// parts lists the primitives in a resource, or the resource itself if it is a primitive.
 func parts(r *status.Resource) []*status.Resource {
 	if r.Variant == status.Primitive {
 		return []*status.Resource{r}
@@ -109,7 +109,7 @@ func (k *call) listOperations() error {
 
 func (k *call) showOperation(list *etree.Element, r *status.Resource, n *status.Node, op *etree.Element) {
 	code, _ := strconv.Atoi(document.Get(op, "op-status"))
-	key := cmp.Or(document.Get(op, "operation_key"), document.ID(op)) // old records have the key as their ID
+	key := cmp.Or(document.Get(op, "operation_key"), document.ID(op)) // old history entries use the operation key as their ID
 	call, rc, state := document.Get(op, "call-id"), document.Get(op, "rc-code"), outcome.Status(code).Label()
 	changed, took := "", document.Get(op, "exec-time")
 	if sec, err := strconv.ParseInt(document.Get(op, "last-rc-change"), 10, 64); err == nil && sec > 0 {

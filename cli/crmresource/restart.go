@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// writeTimeout limits a write that Ctrl-C cannot interrupt.
+// writeTimeout limits the duration of a CIB write that Ctrl-C cannot interrupt.
 const writeTimeout = 30 * time.Second
 
 // restartTarget returns the resource that a restart must stop, and the node that the restart is
@@ -29,7 +29,7 @@ func (k *call) restartTarget() (*status.Resource, *status.Node, error) {
 	}
 	switch {
 	case top.Parent != nil && top.Parent.Bundle != nil:
-		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a part of the bundle %s: restart that, with --node for one host", top.ID, top.Parent.ID)
+		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a part of the bundle %s: restart the bundle instead, and add --node to restart it on one host only", top.ID, top.Parent.ID)
 	case !top.Active(false):
 		return nil, nil, exit.Errorf(exit.NoSuch, "crm_resource: %s is not running anywhere and so cannot be restarted", k.o.resource)
 	case !top.Is(status.Managed):
@@ -39,7 +39,7 @@ func (k *call) restartTarget() (*status.Resource, *status.Node, error) {
 	case k.n == nil || top.Variant != status.Clone && top.Bundle == nil:
 		return top, nil, nil
 	case top.Bundle != nil && top.Bundle.HasNode(k.n):
-		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a replica of %s: name its host with --node", k.n.Name, top.ID)
+		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a replica of %s: specify its host with --node", k.n.Name, top.ID)
 	}
 	return top, k.n, nil
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// An interrupting is a CIB store that simulates Ctrl-C after the first write. Like a real client,
-// it rejects requests whose context is canceled.
+// The interrupting type is a CIB store that simulates Ctrl-C after the first write. Like a
+// real client, it rejects requests whose context is canceled.
 type interrupting struct {
 	cib.Store
 	interrupt func()
@@ -38,7 +38,7 @@ type busy struct{ crmd.Controller }
 
 func (busy) Status(context.Context) (crmd.Status, error) { return crmd.Status{}, nil }
 
-func TestAnInterruptedRestartLeavesNothingStopped(t *testing.T) {
+func TestInterruptedRestartLeavesNoResourceStopped(t *testing.T) {
 	for name, restart := range map[string]func(k *call) error{
 		"everywhere":  func(k *call) error { return k.restartAll(k.ctx, busy{}, k.find("box")) },
 		"on one node": func(k *call) error { return k.restartOn(k.ctx, busy{}, "box", "alpha") },

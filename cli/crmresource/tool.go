@@ -30,15 +30,17 @@ func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_resource", Short: "query and manage resources", Run: Run}}
 }
 
-// A verb is a command of the tool. The CIB is loaded before it runs, unless offline is set.
+// A verb is one of the tool's commands. The CIB is loaded before the command runs, unless
+// the field offline is set.
 type verb struct {
 	run     func(*call) error
 	needRsc bool // --resource is required
 	offline bool // works without a CIB
 	whole   bool // cannot be applied to a single clone instance
 	agent   bool // accepts name=value arguments that override the configured parameters
-	// anyInstance is true if all instances of a clone give the same answer. The ID from the
-	// configuration is then accepted even for a globally unique clone.
+	// anyInstance is true if it does not matter which instance of a clone the command is
+	// applied to. The command then accepts an ID without an instance number, even for a
+	// globally unique clone.
 	anyInstance bool
 }
 
@@ -46,16 +48,17 @@ type verb struct {
 type call struct {
 	o     *options
 	io    *cli.IO
-	ctx   context.Context //nolint:containedctx // a call lives as long as its context
+	ctx   context.Context //nolint:containedctx // a call lives only as long as its context
 	store cib.Store
 	root  *etree.Element
 	c     *status.Cluster
 	r     *status.Resource // the resource named by --resource, or nil
 	n     *status.Node     // the node named by --node, or nil
 	body  []*etree.Element // the body of the XML result
-	// errors holds nonfatal problems to include in the XML result.
+	// The errors field holds nonfatal problems to include in the XML result.
 	errors []string
-	// removed holds the IDs of constraints that this call has removed but that root still contains.
+	// removed holds the IDs of constraints that this call has deleted from the cluster but
+	// that are still in its copy of the CIB.
 	removed []string
 }
 
@@ -309,7 +312,8 @@ func notFound(format, what string) error {
 	return exit.Errorf(exit.NoSuch, "crm_resource: "+format+"\nError performing operation: %s", what, exit.NoSuch)
 }
 
-// find finds a resource by ID. The ID of a clone's child finds the clone's first instance.
+// find looks up a resource by ID. For the ID of a clone's child, it returns the clone's
+// first instance.
 func (k *call) find(id string) *status.Resource {
 	if r := k.c.FindResource(id, status.MatchExact); r != nil {
 		return r

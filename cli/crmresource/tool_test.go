@@ -87,7 +87,7 @@ func (b fixture) value(rsc, name string) (value, set string) {
 	return value, set
 }
 
-func TestChangingACloneUpdatesItsChildsValue(t *testing.T) {
+func TestSettingACloneAttributeUpdatesTheValueInItsChild(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web --meta -p is-managed -v false --force")
 	b.must("-r web-clone --meta -p is-managed -v true")
@@ -96,7 +96,7 @@ func TestChangingACloneUpdatesItsChildsValue(t *testing.T) {
 	}
 }
 
-func TestRecursiveAlsoChangesDependentResources(t *testing.T) {
+func TestRecursiveOptionAlsoChangesDependentResources(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web-clone --meta -p target-role -v Stopped --recursive")
 	if v, _ := b.value("db", "target-role"); v != "Stopped" {
@@ -130,7 +130,7 @@ func TestSecondMoveReplacesTheFirst(t *testing.T) {
 	}
 }
 
-func TestOneInstanceCannotBeMoved(t *testing.T) {
+func TestSingleCloneInstanceCannotBeMoved(t *testing.T) {
 	b := newFixture(t)
 	if _, code := b.call("-r web:0 -M -N alpha"); code != exit.InvalidParam {
 		t.Errorf("exit code %d", code)

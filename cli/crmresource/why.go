@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// why shows which resources are running, and why the others are not.
+// The why method implements --why. It shows which resources are running, and why the
+// others are not.
 func (k *call) why() error {
 	if k.o.as == "xml" {
 		k.body = []*etree.Element{k.whyXML()}
@@ -78,8 +79,8 @@ func (k *call) whyXML() *etree.Element {
 	return reason
 }
 
-// checks returns an element that lists the settings that prevent a resource from running or being
-// promoted.
+// The checks method returns an XML element that lists the settings that prevent a resource
+// from running or being promoted.
 func (k *call) checks(r *status.Resource) *etree.Element {
 	e := document.New("check", "id", r.Top(false).ID)
 	switch role := status.ParseRole(r.Meta["target-role"]); {

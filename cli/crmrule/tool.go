@@ -64,7 +64,7 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	now := time.Now()
 	if o.date != "" {
 		var err error
-		if now, err = iso8601.ParseTime(o.date, time.Local, now); err != nil { //nolint:gosmopolitan // the user's clock is local
+		if now, err = iso8601.ParseTime(o.date, time.Local, now); err != nil { //nolint:gosmopolitan // the user enters dates in local time
 			return exit.Errorf(exit.DataErr, "Invalid date specified: '%s'", o.date)
 		}
 	}

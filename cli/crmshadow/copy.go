@@ -33,7 +33,7 @@ func system(err error) exit.Code {
 	return exit.Error
 }
 
-// exists returns an error if the copy's file does not exist.
+// exists returns an error if the shadow copy's file does not exist.
 func (c *call) exists() error {
 	if _, err := os.Stat(c.file()); err != nil {
 		return exit.Errorf(system(err), "Could not access shadow instance '%s': %s", c.name, exit.Reason(err))
@@ -41,7 +41,7 @@ func (c *call) exists() error {
 	return nil
 }
 
-// read returns the document of the copy.
+// read returns the CIB in the shadow copy.
 func (c *call) read() (*etree.Element, error) {
 	if err := c.exists(); err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (c *call) read() (*etree.Element, error) {
 	return root, nil
 }
 
-// show prints the name, the path or the contents of the active copy.
+// show prints the name, the path or the contents of the active shadow copy.
 func (c *call) show() error {
 	e := document.New("shadow", "instance", c.name)
 	switch c.verb {
@@ -105,7 +105,7 @@ func (c *call) diff(ctx context.Context) error {
 	return exit.Silent(exit.Error) // this exit code means that there are differences
 }
 
-// cluster returns the real CIB, from which copies are made.
+// cluster returns the real CIB, from which shadow copies are made.
 func (c *call) cluster(ctx context.Context) (*etree.Element, error) {
 	root, err := cibsource.Load(ctx, c.real)
 	if err != nil {
@@ -114,7 +114,7 @@ func (c *call) cluster(ctx context.Context) (*etree.Element, error) {
 	return root, nil
 }
 
-// create creates a copy, or resets an existing one.
+// create creates a shadow copy, or resets an existing one.
 func (c *call) create(ctx context.Context) error {
 	if !c.force {
 		if c.verb == "reset" {
@@ -149,8 +149,8 @@ func (c *call) create(ctx context.Context) error {
 	return c.enter("A new shadow instance was created. To begin using it")
 }
 
-// write saves the copy so that only its owner can read it, because it contains the configuration's
-// secrets.
+// write saves the shadow copy. Only the owner may read the file, because it contains the
+// configuration's secrets.
 func (c *call) write(root *etree.Element) error {
 	if dir := filepath.Dir(c.file()); filepath.Base(dir) == ".cib" {
 		if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -160,7 +160,7 @@ func (c *call) write(root *etree.Element) error {
 	return atomicfile.WriteFile(c.file(), document.Format(root), 0o600)
 }
 
-// commit replaces the cluster's configuration with the copy's.
+// commit replaces the cluster's configuration with that of the shadow copy.
 func (c *call) commit(ctx context.Context) error {
 	if !c.force {
 		return c.dangerous(exit.Usage, c.mismatch("The commit command overwrites the active cluster configuration"), "cluster")
@@ -191,7 +191,7 @@ func (c *call) commit(ctx context.Context) error {
 	return nil
 }
 
-// delete removes the copy. It is not an error if the copy does not exist.
+// delete removes the shadow copy. It is not an error if the copy does not exist.
 func (c *call) delete() error {
 	if !c.force {
 		return c.dangerous(exit.Usage, c.mismatch("The delete command removes the specified shadow file"), "shadow file")

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// prompt returns the prompt of a shell that works on the copy.
+// prompt returns the prompt of a shell that works on the shadow copy.
 func (c *call) prompt() string { return "shadow[" + c.name[:min(len(c.name), 40)] + "] # " }
 
 // instruct prints an instruction for the user.
@@ -26,12 +26,13 @@ func (c *call) instruct(text string) {
 	c.out.Add(e)
 }
 
-// enter starts a shell that works on the copy, or prints instructions for setting one up.
+// enter starts a shell that works on the shadow copy, or prints instructions for setting
+// up such a shell.
 func (c *call) enter(how string) error {
 	shell := c.io.Env("SHELL")
 	switch {
 	case c.active == c.name && c.io.Env("PS1") == c.prompt():
-		return nil // already inside such a shell
+		return nil // the current shell already works on the shadow copy
 	case c.batch || shell == "" || c.out.XML():
 		c.instruct(how + ", enter the following into your shell:\n\texport CIB_shadow=" + quote.Shell(c.name))
 		return nil
@@ -46,7 +47,7 @@ func (c *call) enter(how string) error {
 	return c.interact(cmd, "Failed to launch shell '"+shell+"'")
 }
 
-// leave reminds the user if the deleted copy is still the active one.
+// leave prints a reminder if CIB_shadow still names the shadow copy that was deleted.
 func (c *call) leave() {
 	switch {
 	case c.active != c.name:

@@ -101,7 +101,7 @@ func (c *call) run(ctx context.Context) error {
 	return c.create(ctx)
 }
 
-// file returns the path of the copy.
+// file returns the path of the shadow copy.
 func (c *call) file() string { return cibsource.Shadow(c.io, c.name) }
 
 // dangerous returns the error for a command that requires --force.
@@ -109,7 +109,8 @@ func (c *call) dangerous(code exit.Code, reason, victim string) error {
 	return exit.Errorf(code, "%s.\nTo prevent accidental destruction of the %s, the --force flag is required in order to proceed.", reason, victim)
 }
 
-// mismatch appends a note to reason if a different copy is active.
+// mismatch appends a note to the given message if the active shadow copy is not the one
+// that the command names.
 func (c *call) mismatch(reason string) string {
 	if c.active == "" || c.active == c.name {
 		return reason

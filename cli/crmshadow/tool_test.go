@@ -73,7 +73,7 @@ func (b *fixture) call(args string) (stdout, stderr string, code exit.Code) {
 	return out.String(), errOut.String(), exit.Code(got)
 }
 
-func TestCopyIsMadeChangedAndCommitted(t *testing.T) {
+func TestShadowCopyCanBeCreatedChangedAndCommitted(t *testing.T) {
 	b := newFixture(t)
 	out, errOut, code := b.call("--create trial")
 	if code != exit.OK || !strings.HasSuffix(out, "\n\texport CIB_shadow=trial\n") {
@@ -127,7 +127,7 @@ func TestNothingIsOverwrittenWithoutForce(t *testing.T) {
 	}
 }
 
-func TestEmptyCopy(t *testing.T) {
+func TestEmptyShadowCopyCanBeCreated(t *testing.T) {
 	b := newFixture(t)
 	if out, errOut, code := b.call("-b -e blank -v pacemaker-3.0"); code != exit.OK || !strings.HasPrefix(out, "Created new pacemaker-3.0 configuration\n") {
 		t.Fatal(code, out, errOut)
@@ -140,7 +140,7 @@ func TestEmptyCopy(t *testing.T) {
 	}
 }
 
-func TestActiveCopyIsShown(t *testing.T) {
+func TestActiveShadowCopyIsShown(t *testing.T) {
 	b := newFixture(t)
 	b.env["CIB_shadow"] = "trial"
 	b.put("shadow.trial", "<cib><!-- ]]> --><configuration/></cib>")
@@ -160,7 +160,7 @@ func TestActiveCopyIsShown(t *testing.T) {
 	}
 }
 
-func TestMissingCopyAndInvalidNameAreReported(t *testing.T) {
+func TestMissingShadowCopyAndInvalidNameAreReported(t *testing.T) {
 	b := newFixture(t)
 	for args, want := range map[string]exit.Code{
 		"": exit.Usage, "--which": exit.NoSuch, "--diff": exit.NoSuch, "--edit": exit.NoSuch, "--switch gone": exit.NoSuch, "--commit gone -f": exit.NoSuch,
@@ -180,7 +180,7 @@ func TestMissingCopyAndInvalidNameAreReported(t *testing.T) {
 	}
 }
 
-func TestShellWorksOnTheCopy(t *testing.T) {
+func TestSpawnedShellUsesTheShadowCopy(t *testing.T) {
 	b := newFixture(t)
 	b.env["SHELL"] = "/bin/sh"
 	b.stdin = "echo \"$PS1$CIB_shadow\"; exit 3\n"

@@ -87,7 +87,7 @@ func (w *changes) grants() bool {
 func (c *call) change(ctx context.Context) error {
 	if !c.force && c.state.dangerous() {
 		if c.state.grants() {
-			c.out.Complain("Another site may hold '%s': this command does not check. Use --force to grant it anyway.", c.ticket)
+			c.out.Complain("Another site may hold '%s', and this command does not check other sites. Use --force to grant it anyway.", c.ticket)
 		} else {
 			c.warnOfLoss()
 		}
@@ -118,9 +118,9 @@ func (c *call) change(ctx context.Context) error {
 
 // warnOfLoss explains the consequences of losing a ticket.
 func (c *call) warnOfLoss() {
-	c.out.Complain("Without '%[1]s' the resources that depend on it are treated as their loss-policy says: "+
+	c.out.Complain("Without '%[1]s' the resources that depend on it are handled according to their loss-policy: "+
 		"stopped, demoted, frozen, or their nodes fenced.\n"+
-		"crm_ticket --ticket %[1]s --constraints shows them; crm_ticket --ticket %[1]s --standby stops them in "+
+		"crm_ticket --ticket %[1]s --constraints lists those resources; crm_ticket --ticket %[1]s --standby stops them in "+
 		"an orderly way first.\n"+
 		"Use --force to proceed anyway.", c.ticket)
 }

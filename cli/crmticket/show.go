@@ -18,8 +18,9 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// states returns the ticket_state of every ticket, or of the one that --ticket names, sorted by ID.
-// A ticket that appears only in constraints gets an element with just an ID.
+// The states method returns the ticket_state elements of all tickets, sorted by ID, or
+// only that of the ticket named by --ticket. A ticket that appears only in constraints
+// gets an element with just an ID.
 func (c *call) states() []*etree.Element {
 	var all []*etree.Element
 	add := func(id string, e *etree.Element) {
@@ -114,7 +115,7 @@ func formatTime(s string) string {
 	return time.Unix(n, 0).Format(time.ANSIC)
 }
 
-// summary describes a ticket as an element.
+// summary returns an XML element that describes a ticket.
 func summary(e *etree.Element) *etree.Element {
 	out := document.New("ticket", "id", document.ID(e), "status", status(e),
 		"standby", strconv.FormatBool(value.True(document.Get(e, "standby"))))

@@ -75,7 +75,8 @@ func (c *call) flags(fs *pflag.FlagSet) {
 	c.out.Flags(fs)
 }
 
-// verbs maps each command to its implementation. The empty command changes attributes.
+// verbs maps each command to its implementation. The entry for "", used if no command is
+// given, changes ticket attributes.
 var verbs = map[string]struct {
 	run      func(*call, context.Context) error
 	noTicket exit.Code // the exit code if --ticket is required but missing

@@ -92,7 +92,7 @@ func TestTicketsAreShown(t *testing.T) {
 	}
 }
 
-func TestConstraintsInXMLNameEachResourceOnce(t *testing.T) {
+func TestXMLConstraintListIncludesEachResourceOnce(t *testing.T) {
 	out, _, code := newFixture(t).call("-c --output-as=xml")
 	root, err := document.Parse([]byte(out))
 	if err != nil || code != exit.OK {
@@ -123,7 +123,8 @@ func TestGrantAndRevokeRequireForce(t *testing.T) {
 	}
 }
 
-// An arbitrator grants a ticket with its own attributes in one call.
+// A ticket manager such as booth grants a ticket and sets its own attributes in a single
+// call.
 func TestTicketIsGrantedWithAttributes(t *testing.T) {
 	b := newFixture(t)
 	before := time.Now().Unix()

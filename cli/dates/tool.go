@@ -38,7 +38,7 @@ type options struct {
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	o := &options{
 		out: output.NewReport("iso8601", args), clock: time.Now(),
-		zone: time.Local, //nolint:gosmopolitan // the user's clock is local
+		zone: time.Local, //nolint:gosmopolitan // the user enters dates in local time
 	}
 	cmd := &cobra.Command{
 		Use: "iso8601", Short: "display and parse ISO 8601 dates, times, durations and intervals", Args: cobra.NoArgs,
@@ -66,7 +66,7 @@ func (o *options) flags(fs *pflag.FlagSet) {
 func (o *options) run() error {
 	hasDate, hasDuration := o.now || o.given("date"), o.given("duration")
 	if !hasDate && !hasDuration && !o.given("period") {
-		return exit.Errorf(exit.Usage, "nothing to show: give a --date, --duration or --period, or --now")
+		return exit.Errorf(exit.Usage, "nothing to show: specify --date, --duration, --period or --now")
 	}
 	var at time.Time
 	var length iso8601.Duration

@@ -18,7 +18,7 @@ type Code int
 // These are the exit codes. They include the exit codes of OCF agents.
 const (
 	OK                 Code = Code(outcome.OK)               // success
-	Error              Code = Code(outcome.GenericError)     // a generic error; for crm_diff, differences
+	Error              Code = Code(outcome.GenericError)     // a generic error; for crm_diff, the documents differ
 	InvalidParam       Code = Code(outcome.InvalidParam)     // an OCF agent was given a bad parameter
 	UnimplementFeature Code = Code(outcome.Unimplemented)    // the action is not implemented
 	InsufficientPriv   Code = Code(outcome.InsufficientPriv) // the caller lacks permission
@@ -112,7 +112,7 @@ var names = map[Code]struct{ name, text string }{
 	Degraded:           {"CRM_EX_DEGRADED", outcome.Degraded.String()},
 	DegradedPromoted:   {"CRM_EX_DEGRADED_PROMOTED", outcome.DegradedPromoted.String()},
 	None:               {"CRM_EX_NONE", outcome.NoExitCode.String()},
-	Max:                {unnamed, outcome.ExitCode(255).String()}, // only a limit; no tool returns it deliberately
+	Max:                {unnamed, outcome.ExitCode(255).String()}, // only an upper limit; no tool returns this code deliberately
 }
 
 // String returns the text that the tools print for the code.
@@ -157,7 +157,8 @@ func Errorf(c Code, format string, args ...any) error {
 // Silent returns an error that sets the exit code and prints nothing.
 func Silent(c Code) error { return &ErrorCode{Code: c} }
 
-// Of returns the exit code of an error: OK for nil, and Error if it carries no code.
+// Of returns the exit code for an error. It returns [OK] for nil, and the code [Error] for
+// an error that carries no code.
 func Of(err error) Code {
 	var e *ErrorCode
 	switch {
@@ -169,7 +170,7 @@ func Of(err error) Code {
 	return Error
 }
 
-// Reason returns the text of a system error as the C library words it, such as "No such file or
+// Reason returns the C library's text for a system error, such as "No such file or
 // directory".
 func Reason(err error) string {
 	if no, ok := errors.AsType[syscall.Errno](err); ok {

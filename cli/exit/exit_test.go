@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-func TestTextsMatchPacemaker(t *testing.T) {
+func TestExitCodeTextsMatchPacemaker(t *testing.T) {
 	for code, want := range map[Code]string{
 		0: "OK", 1: "Error occurred", 64: "Incorrect usage", 102: "Not connected",
 		105: "No such object", 108: "Requested item already exists", 124: "Timeout occurred", 99: "Unknown exit status",
@@ -25,7 +25,7 @@ func TestTextsMatchPacemaker(t *testing.T) {
 	}
 }
 
-func TestCodeSurvivesWrapping(t *testing.T) {
+func TestWrappedErrorKeepsItsExitCode(t *testing.T) {
 	err := fmt.Errorf("query: %w", Errorf(NoSuch, "no resource %q: %w", "web", io.EOF))
 	if Of(err) != NoSuch || !errors.Is(err, io.EOF) {
 		t.Errorf("code %d of %v", Of(err), err)
@@ -35,7 +35,7 @@ func TestCodeSurvivesWrapping(t *testing.T) {
 	}
 }
 
-func TestReasonUsesTheCLibraryWording(t *testing.T) {
+func TestSystemErrorsUseTheCLibraryWording(t *testing.T) {
 	_, err := os.Open("/nowhere")
 	for err, want := range map[error]string{fmt.Errorf("read: %w", err): "No such file or directory", io.EOF: "EOF"} {
 		if got := Reason(err); got != want {

@@ -65,7 +65,7 @@ func (o *options) run(ctx context.Context, io *cli.IO, find Finder) error {
 	for _, line := range [][]string{setUp, {"crm_mon", "--one-shot"}} {
 		tool, ok := find(line[0])
 		if !ok {
-			return exit.Errorf(exit.Error, "quorate init: this program has no %s", line[0])
+			return exit.Errorf(exit.Error, "quorate init: this program does not include the tool %s", line[0])
 		}
 		if code := tool.Run(ctx, io, line[1:]); code != 0 {
 			return exit.Silent(exit.Code(code))
@@ -95,5 +95,5 @@ func ask(ctx context.Context, io *cli.IO, question string) (string, error) {
 	if line, ok := io.Ask(ctx, question); ok {
 		return line, nil
 	}
-	return "", exit.Errorf(exit.Usage, "\nquorate init: no answer, nothing was changed; use --yes to skip the questions")
+	return "", exit.Errorf(exit.Usage, "\nquorate init: no answer was given, so nothing was changed; use --yes to skip the questions")
 }

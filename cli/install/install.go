@@ -59,7 +59,8 @@ func (in installer) mode() string {
 }
 
 func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
-	// The prefix is written into systemd units without quoting.
+	// Allow only simple characters, because the prefix is written into systemd units
+	// without quoting.
 	if !regexp.MustCompile(`^/[\w./+-]*$`).MatchString(in.prefix) {
 		return fmt.Errorf("--prefix %q is not an absolute path of letters, digits and ._+-", in.prefix)
 	}
@@ -68,7 +69,7 @@ func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
 			return err
 		}
 	} else if !in.list && (os.Geteuid() != 0 || io.Paths.Root != "") {
-		return errors.New("this command changes the machine: run it as root without QUORATE_ROOT, or name an image " +
+		return errors.New("this command makes system-wide changes: run it as root without QUORATE_ROOT, or name an image " +
 			"with --destdir")
 	}
 	tree, err := os.MkdirTemp("", "quorate-install-")
@@ -83,7 +84,7 @@ func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
 	cmd.Env = append(os.Environ(), "BIN=bin", "DESTDIR="+in.destdir, "PREFIX="+filepath.Clean(in.prefix))
 	cmd.Stdout, cmd.Stderr = io.Stdout, io.Stderr
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("not completed (%w)", err)
+		return fmt.Errorf("the installation did not complete (%w)", err)
 	}
 	if in.mode() == "install" && in.destdir == "" {
 		io.Printf("Installed %s. quorate init makes a cluster.\n", cli.Build())
@@ -91,8 +92,8 @@ func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
 	return nil
 }
 
-// unpack creates what looks like a built source tree, in which each program is a link to the
-// running one.
+// unpack creates a directory that looks like a source tree after a build. Each program in
+// it is a link to the running program.
 func (in installer) unpack(tree string) error {
 	self, err := os.Executable()
 	if err != nil {

@@ -31,7 +31,8 @@ func Tools() []cli.Tool {
 	return tools
 }
 
-// A program stands in for a Pacemaker daemon that provides metadata for some of the options.
+// A program stands in for one Pacemaker daemon and prints the metadata of the cluster
+// options that the daemon reads.
 type program struct {
 	name, short string
 	documents   options.Daemon
@@ -44,13 +45,13 @@ var daemons = []program{
 	{"pacemaker-fenced", "Parameters that every fence device has", options.Fenced},
 }
 
-// build replaces Pacemaker's commit hash in version strings.
+// build is printed in version strings where Pacemaker prints its commit hash.
 const build = "quorate-" + cli.Release
 
 func (p program) run(io *cli.IO, args []string) int {
 	if len(args) == 0 {
-		io.Errorf("%s: the daemons of this stack are units of their own (systemctl status quorate.target); "+
-			"this name answers version and metadata\n", p.name)
+		io.Errorf("%s: Quorate's daemons run as separate systemd units (systemctl status quorate.target); "+
+			"this program supports only the commands version and metadata\n", p.name)
 		return int(exit.Usage)
 	}
 	switch strings.TrimLeft(args[0], "-") {
@@ -61,7 +62,7 @@ func (p program) run(io *cli.IO, args []string) int {
 		io.Printf("<?xml version=\"1.0\"?>\n%s", document.Format(settings.Metadata(p.documents, p.name, p.short)))
 		return 0
 	}
-	io.Errorf("%s: unknown argument %q; it answers version and metadata\n", p.name, args[0])
+	io.Errorf("%s: unknown argument %q; expected version or metadata\n", p.name, args[0])
 	return int(exit.Usage)
 }
 

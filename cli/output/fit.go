@@ -19,8 +19,8 @@ import (
 // such as pcs validate each result against them and reject unknown attributes.
 const schemaDir = "/usr/share/pacemaker/api"
 
-// addedIn lists the attributes that are newer than API version 2.25 (Pacemaker 2.1.5), by element,
-// with the minor version that introduced each.
+// addedIn lists, for each XML element, the attributes that are newer than API version 2.25
+// (Pacemaker 2.1.5). It maps each attribute to the minor version that introduced it.
 var addedIn = map[string]map[string]int{
 	"resource":         {"maintenance": 28, "description": 29, "removed": 41},
 	"group":            {"maintenance": 28, "description": 29},
@@ -30,8 +30,9 @@ var addedIn = map[string]map[string]int{
 	"cluster_options":  {"fencing-enabled": 42, "fencing-timeout-ms": 42},
 }
 
-// newest returns the highest minor version of the schemas in a directory. If there are no schemas,
-// clients cannot validate, so it returns a version that allows every attribute.
+// newest returns the highest minor version of the schemas in a directory. If there are no
+// schemas, clients cannot validate the output, so newest returns a version that allows
+// every attribute.
 func newest(dir string) int {
 	files, _ := filepath.Glob(filepath.Join(dir, "*.rng")) // the pattern is valid
 	schemaName := regexp.MustCompile(`-2\.(\d+)\.rng$`)

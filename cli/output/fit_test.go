@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestFitRemovesAttributesNewerThanInstalledSchemas(t *testing.T) {
+func TestOutputOmitsAttributesUnknownToInstalledSchemas(t *testing.T) {
 	const full = `<resources><clone id="c" maintenance="false"><resource id="r" orphaned="false" removed="false" description="d"/></clone></resources>`
 	for files, want := range map[string]string{
 		"":                   full,

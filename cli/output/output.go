@@ -21,7 +21,7 @@ const APIVersion = "2.25"
 // A Format is an output format, as selected by --output-as.
 type Format string
 
-// The formats.
+// These are the output formats.
 const (
 	Text Format = "text"
 	XML  Format = "xml"
@@ -29,7 +29,8 @@ const (
 	None Format = "none"
 )
 
-// ParseFormat parses the value of --output-as. The tool supports the formats in allowed.
+// ParseFormat parses the value of --output-as. The remaining arguments list the formats
+// that the tool supports.
 func ParseFormat(s string, allowed ...Format) (Format, error) {
 	if s == "" {
 		return Text, nil
@@ -39,7 +40,7 @@ func ParseFormat(s string, allowed ...Format) (Format, error) {
 			return f, nil
 		}
 	}
-	return "", fmt.Errorf("Invalid output format: %s", s) //nolint:staticcheck // shown as it is
+	return "", fmt.Errorf("Invalid output format: %s", s) //nolint:staticcheck // the text is shown to the user unchanged
 }
 
 // A Result is the XML output of one run of a tool.

@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// A Report collects a tool's output in the format that the command line selects: lines of text, or
-// elements in the XML envelope. The tool supplies both, and the Report writes only the selected
-// one.
+// A Report collects a tool's output in the format that the command line selects: lines of
+// text, or elements in the XML result. The tool supplies its output in both formats, and
+// the Report writes only the selected format.
 type Report struct {
 	tool    string
 	args    []string
@@ -55,7 +55,7 @@ func (r *Report) Printf(format string, args ...any) {
 	}
 }
 
-// Add puts elements into the envelope.
+// Add adds elements to the XML result.
 func (r *Report) Add(e ...*etree.Element) {
 	if r.format == XML {
 		r.body = append(r.body, e...)
@@ -78,8 +78,9 @@ func (r *Report) Log(level, format string, args ...any) {
 	fmt.Fprintf(r.stderr, "%s \t%s: %s\n", r.tool, level, fmt.Sprintf(format, args...))
 }
 
-// Run calls work and then completes the report with the exit code of its error. If the error has a
-// text, that is reported last, prefixed with the tool's name.
+// Run calls the function work and then completes the report with the exit code for the
+// returned error. If the error has a message, the message is reported last, prefixed with
+// the tool's name.
 func (r *Report) Run(sys *cli.IO, work func() error) error {
 	var err error
 	if r.format, err = ParseFormat(r.as, Text, XML, None); err != nil {

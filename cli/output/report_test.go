@@ -65,7 +65,7 @@ func TestReportUsesTheRequestedFormat(t *testing.T) {
 	}
 }
 
-func TestReportGoesToItsFile(t *testing.T) {
+func TestReportIsWrittenToTheRequestedFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "answer")
 	stdout, _, err := report(t, "--output-to="+path)
 	if exit.Of(err) != exit.NoSuch || stdout != "" {

@@ -4,7 +4,7 @@
 package patchset
 
 import (
-	"crypto/md5" //nolint:gosec // the format of the field; nothing secret depends on it
+	"crypto/md5" //nolint:gosec // the patchset format requires MD5; it protects no secret
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -21,7 +21,7 @@ import (
 )
 
 // ErrMismatch is returned if a patchset does not apply to the document.
-var ErrMismatch = errors.New("Application of update diff failed") //nolint:staticcheck // Pacemaker's text, shown as it is
+var ErrMismatch = errors.New("Application of update diff failed") //nolint:staticcheck // Pacemaker's text, which is shown unchanged
 
 // Apply applies a patchset and returns the new document. If the patchset has a digest, the result
 // must match it.
@@ -70,8 +70,9 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	return result, nil
 }
 
-// sequential reports whether a patchset is in the format of cib/patch, which earlier versions of
-// our crm_diff wrote. Only that format can have a deletion after another kind of change.
+// sequential reports whether a patchset is in the format of package cib/patch, which
+// earlier versions of our crm_diff wrote. It looks for a deletion that follows another
+// kind of change, which can occur only in that format.
 func sequential(diff *etree.Element) bool {
 	other := false
 	for change := range document.Children(diff, "change") {
@@ -84,7 +85,7 @@ func sequential(diff *etree.Element) bool {
 	return false
 }
 
-// A placement is the final position of a created or moved node.
+// A placement is the final position of a created or moved XML node.
 type placement struct {
 	parent   *etree.Element
 	position int
@@ -118,7 +119,7 @@ func applyChange(top, change *etree.Element) (placement, error) {
 	case "move":
 		parent := target.Parent()
 		parent.RemoveChildAt(target.Index())
-		parent.AddChild(target) // for now, after the siblings that do not move
+		parent.AddChild(target) // temporarily place it after the siblings that do not move
 		return placement{parent, max(position, 0), target}, nil
 	case "create":
 		if what := nodes(change); isElement && len(what) > 0 {
@@ -136,8 +137,8 @@ func applyChange(top, change *etree.Element) (placement, error) {
 	return placement{}, ErrMismatch
 }
 
-// find returns the first node that matches a path of tags and IDs. If commentAt is not negative, it
-// selects a comment by its position.
+// find returns the first XML node that matches a path of tags and IDs. If commentAt is not
+// negative, find returns the comment at that position.
 func find(top *etree.Element, path string, commentAt int) etree.Token {
 	var found etree.Token = top
 	for rest := strings.TrimPrefix(path, "/"); ; {
@@ -188,8 +189,9 @@ func fits(t etree.Token, want string) bool {
 // notCounted lists the attributes that record the last writer. They are excluded from the digest.
 var notCounted = []string{"crm-debug-origin", "cib-last-written", "update-origin", "update-client", "update-user"}
 
-// Digest returns a document's digest for use in a patchset. It escapes attribute values like the
-// Pacemaker release that the document's feature set indicates.
+// Digest returns a document's digest for use in a patchset. Pacemaker releases escape
+// attribute values differently, so Digest follows the release that matches the document's
+// feature set.
 func Digest(root *etree.Element) string {
 	ways := opdigest.Escapes()
 	if version := document.Get(root, "crm_feature_set"); version != "" && rule.CompareVersions(version, "3.19.5") < 0 {
@@ -227,7 +229,7 @@ func write(b *strings.Builder, e *etree.Element, escape escaper) {
 		if c, ok := n.it.(*etree.Comment); ok {
 			b.WriteString("<!--" + c.Data + "-->")
 		} else {
-			write(b, n.it.(*etree.Element), escape) //nolint:forcetypeassert // nodes returns only elements and comments
+			write(b, n.it.(*etree.Element), escape) //nolint:forcetypeassert // the function nodes returns only elements and comments
 		}
 	}
 	b.WriteString("</" + e.FullTag() + ">")

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Make returns the patchset that turns a into b, or nil if they are equal. The order of attributes
-// counts as a difference unless anyOrder is set.
+// Make returns the patchset that turns the first document into the second, or nil if they
+// are equal. The order of attributes counts as a difference unless anyOrder is set.
 func Make(a, b *etree.Element, anyOrder bool) *etree.Element {
 	m := maker{anyOrder: anyOrder, modified: map[*etree.Element]*etree.Element{}, state: map[etree.Token]state{}}
 	m.compare(a, b, step("", b))
@@ -90,9 +90,9 @@ func position[T any](list []item[T], i int) int {
 	return n
 }
 
-// shifted reports whether an item's position differs between the old and the new list. If so, the
-// item with the higher position is skipped from then on, so that one move does not make all the
-// others appear moved too.
+// shifted reports whether an item's position differs between the old and the new list. If
+// so, the copy of the item with the higher position is marked as skipped. Otherwise one
+// moved item would make all its siblings appear moved too.
 func shifted[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	from, to := position(old, i), position(now, j)
 	if from > to {
@@ -103,7 +103,8 @@ func shifted[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	return from != to
 }
 
-// nodes returns an element's child elements and comments. Other nodes are not significant in a CIB.
+// The nodes function returns an element's child elements and comments. Other XML nodes are
+// not significant in a CIB.
 func nodes(e *etree.Element) []item[etree.Token] {
 	var out []item[etree.Token]
 	for _, t := range e.Child {
@@ -133,7 +134,7 @@ func (m *maker) compare(a, b *etree.Element, path string) {
 			m.deletes = append(m.deletes, change)
 			old[i].skip = true
 		} else if e, ok := t.(*etree.Element); ok {
-			m.compare(e, now[partner[i]].it.(*etree.Element), step(path, e)) //nolint:forcetypeassert // pair joins like with like
+			m.compare(e, now[partner[i]].it.(*etree.Element), step(path, e)) //nolint:forcetypeassert // the function pair matches an element only with an element
 		}
 	}
 	for j := range now {
@@ -238,5 +239,5 @@ func copied(t etree.Token) etree.Token {
 	if c, ok := t.(*etree.Comment); ok {
 		return etree.NewComment(c.Data)
 	}
-	return document.Clone(t.(*etree.Element)) //nolint:forcetypeassert // nodes returns only elements and comments
+	return document.Clone(t.(*etree.Element)) //nolint:forcetypeassert // the function nodes returns only elements and comments
 }

@@ -45,7 +45,7 @@ const foreign = `<diff format="2"><version><source admin_epoch="0" epoch="1" num
 <change operation="create" path="/cib/group[@id='g']" position="2"><primitive id="d"/></change>
 <change operation="move" path="/cib/group[@id='g']/primitive[@id='b']" position="3"/></diff>`
 
-func TestPositionsReferToTheFinalDocument(t *testing.T) {
+func TestPatchsetPositionsReferToTheFinalDocument(t *testing.T) {
 	got, err := Apply(parsed(t, group("bac")), parsed(t, foreign))
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestPositionsReferToTheFinalDocument(t *testing.T) {
 	}
 }
 
-func TestNativePatchsetGivesTheSameResult(t *testing.T) {
+func TestPatchsetGivesTheSameResultAfterConversionToNativeFormat(t *testing.T) {
 	root := parsed(t, group("bac"))
 	own, err := Native(root, parsed(t, foreign))
 	if err != nil {
@@ -70,7 +70,7 @@ func TestNativePatchsetGivesTheSameResult(t *testing.T) {
 	}
 }
 
-func TestDigestMustMatch(t *testing.T) {
+func TestPatchsetWithWrongDigestIsRejected(t *testing.T) {
 	a, b := parsed(t, group("ab")), parsed(t, group("abc"))
 	diff := Make(a, b, true)
 	document.Set(diff, "digest", Digest(b))
@@ -82,7 +82,8 @@ func TestDigestMustMatch(t *testing.T) {
 	}
 }
 
-// The digest is the one that Pacemaker 2.1.5 computes, which escapes an apostrophe as &apos;.
+// The digest in this test comes from Pacemaker 2.1.5, which escapes an apostrophe as
+// &apos;.
 func TestDigestFromAnotherReleaseIsAccepted(t *testing.T) {
 	a, b := parsed(t, `<cib epoch="1"/>`), parsed(t, `<cib epoch="1" motto="it's"/>`)
 	diff := Make(a, b, true)
@@ -93,14 +94,14 @@ func TestDigestFromAnotherReleaseIsAccepted(t *testing.T) {
 	}
 }
 
-func TestDigestIgnoresTheLastWriter(t *testing.T) {
+func TestDigestIgnoresWhoLastWroteTheCIB(t *testing.T) {
 	a, b := parsed(t, `<cib epoch="1"/>`), parsed(t, `<cib epoch="1" update-user="root" cib-last-written="today"/>`)
 	if Digest(a) != Digest(b) {
 		t.Error("the digests differ")
 	}
 }
 
-func TestApplyOfMakeReproducesTheTarget(t *testing.T) {
+func TestGeneratedPatchsetReproducesTheTargetDocument(t *testing.T) {
 	members := rapid.Custom(func(t *rapid.T) string {
 		return string(rapid.Permutation([]rune("abcdef*")).Draw(t, "order"))[:rapid.IntRange(0, 7).Draw(t, "length")]
 	})

@@ -15,9 +15,10 @@ func gcPercent() uint64 {
 	return sample[0].Value.Uint64()
 }
 
-// A long-running tool, such as crm_mon, must not keep growing its heap ninefold between
+// The GC percentage must return to normal after the first collection. Otherwise a
+// long-running tool, such as crm_mon, would let its heap grow ninefold between
 // collections.
-func TestOnlyTheFirstCollectionIsLate(t *testing.T) {
+func TestOnlyTheFirstGarbageCollectionIsDelayed(t *testing.T) {
 	t.Setenv("GOGC", "")
 	usual := gcPercent()
 	runtime.GC() // so that no collection is imminent

@@ -47,11 +47,11 @@ func (f Fleet) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 	}
 	var err error
 	if node == f.Self {
-		cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // what the administrator asks for
+		cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // runs the command that the administrator requested
 		cmd.Env = append(os.Environ(), "QUORATE_ROOT="+f.Root)
 		err = f.Shell.finish(cmd, node, in, out)
 	} else if err = f.Shell.Run(ctx, node, in, out, argv...); exitCode(err) == exitUnreachable {
-		return fmt.Errorf("%w; \"ssh %s\" must work without a question, see ssh-copy-id(1)", err, node)
+		return fmt.Errorf("%w; \"ssh %s\" must work without prompting; see ssh-copy-id(1)", err, node)
 	}
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("%s: %s: %w", node, argv[0], ctx.Err())
@@ -85,7 +85,8 @@ func (f Fleet) ReadFile(ctx context.Context, node, path string) (string, error) 
 	return text, err
 }
 
-// writeScript checks the size because a lost connection looks like the end of the input.
+// writeScript writes its standard input to a file. It checks the size of the data, because
+// a lost connection looks like the end of the input.
 const writeScript = `f=$(realpath -m "$QUORATE_ROOT$1")
 mkdir -p "${f%/*}/"
 t=$(mktemp "$f.XXXXXX")
@@ -102,7 +103,8 @@ func (f Fleet) WriteFile(ctx context.Context, node, path, text string, mode fs.F
 	return f.Run(ctx, node, strings.NewReader(text), nil, Script(writeScript, path, fmt.Sprintf("%o", mode.Perm()), fmt.Sprint(len(text)))...)
 }
 
-// Each calls do for all nodes concurrently, and returns their errors in the nodes' order.
+// Each calls the given function for all nodes concurrently, and returns the errors in the
+// order of the nodes.
 func Each(nodes []string, do func(i int, node string) error) error {
 	var g errgroup.Group
 	g.SetLimit(maxParallel)

@@ -48,7 +48,7 @@ func (s Shell) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 	for i, a := range argv {
 		words[i] = quote.Shell(a)
 	}
-	cmd := exec.CommandContext(ctx, command[0], append(command[1:], node, "--", strings.Join(words, " "))...) //nolint:gosec // the user's own command
+	cmd := exec.CommandContext(ctx, command[0], append(command[1:], node, "--", strings.Join(words, " "))...) //nolint:gosec // runs the remote shell that the user chose
 	return s.finish(cmd, node, in, out)
 }
 
@@ -70,7 +70,7 @@ func (s Shell) finish(cmd *exec.Cmd, node string, in io.Reader, out io.Writer) e
 	return fmt.Errorf("%s: %w", node, err)
 }
 
-// tail keeps the end of what is written to it.
+// A tail is a writer that keeps only the last bytes written to it.
 type tail struct{ b []byte }
 
 func (t *tail) Write(p []byte) (int, error) {

@@ -119,7 +119,7 @@ func (c *collector) tool(ctx context.Context, name string, argv ...string) {
 	c.put(name, out, c.now)
 }
 
-// own runs a tool of this program and returns its output.
+// The own function runs one of the tools built into this program and returns its output.
 func own(ctx context.Context, argv ...string) ([]byte, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -133,7 +133,7 @@ func own(ctx context.Context, argv ...string) ([]byte, error) {
 func output(ctx context.Context, program string, argv ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, program) //nolint:gosec // a fixed list
+	cmd := exec.CommandContext(ctx, program) //nolint:gosec // the programs come from a fixed list
 	cmd.Args, cmd.WaitDelay = argv, time.Second
 	return cmd.CombinedOutput()
 }
@@ -164,7 +164,8 @@ func (c *collector) state(ctx context.Context, live *etree.Element) {
 	c.metrics(ctx)
 }
 
-// files adds the configuration files, and the state files that were written during the time range.
+// The files method adds the configuration files to the archive. It also adds the state
+// files that were written during the report's time range.
 func (c *collector) files(live *etree.Element) {
 	p := c.io.Paths
 	if live != nil {
@@ -188,7 +189,8 @@ func (c *collector) files(live *etree.Element) {
 	}
 }
 
-// file adds a file. If timed is true, it skips a file that was last modified before the time range.
+// file adds a file to the archive. If the argument timed is true, it skips a file that was
+// last modified before the report's time range.
 func (c *collector) file(name, path string, timed bool) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && (!info.Mode().IsRegular() || timed && info.ModTime().Before(c.span.from)) {

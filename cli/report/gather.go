@@ -27,7 +27,7 @@ const (
 	ending = ".tar.gz"
 	// nodeTimeout limits the time to collect all data from one node.
 	nodeTimeout = 10 * time.Minute
-	// maxParallel limits how many nodes collect at the same time.
+	// maxParallel limits how many nodes collect data at the same time.
 	maxParallel = 16
 	// maxNode limits the number of bytes accepted from one node.
 	maxNode = 4 << 30
@@ -54,14 +54,14 @@ func (c *call) self(ctx context.Context) string {
 	return name
 }
 
-// gather collects from all nodes, each into a directory named after the node, and returns how many
-// succeeded.
+// gather collects data from all nodes and returns the number of nodes that succeeded. Each
+// node's data goes into a directory named after the node.
 func (c *call) gather(ctx context.Context, base, self string, nodes []string) int {
 	var wait sync.WaitGroup
 	errs := make([]error, len(nodes))
 	slots := make(chan struct{}, maxParallel)
 	if c.rsh != remote.Default {
-		slots = make(chan struct{}, 1) // a custom remote shell may prompt for passwords
+		slots = make(chan struct{}, 1) // one node at a time, because a custom remote shell may prompt for passwords
 	}
 	for i, node := range nodes {
 		wait.Go(func() {
@@ -77,7 +77,7 @@ func (c *call) gather(ctx context.Context, base, self string, nodes []string) in
 			got++
 			continue
 		}
-		c.io.Errorf("WARNING: %s is missing in the report: %v\n  collect there by hand: crm_report --single-node --from %q\n", node, errs[i], c.from)
+		c.io.Errorf("WARNING: %s is missing from the report: %v\n  to collect its data manually, run this on that node: crm_report --single-node --from %q\n", node, errs[i], c.from)
 	}
 	return got
 }
@@ -108,7 +108,7 @@ func (c *call) fetch(ctx context.Context, dir, node string, here bool) error {
 		w.CloseWithError(remote.Shell{Command: c.rsh, User: c.user}.Run(ctx, node, nil, w, argv...))
 	}()
 	err := unpack(io.LimitReader(r, maxNode), dir)
-	_ = r.CloseWithError(errors.New("no more is read")) // stops the sender if unpacking failed
+	_ = r.CloseWithError(errors.New("the receiver stopped reading the archive")) // stops the sender if unpacking failed
 	return err
 }
 
@@ -170,7 +170,7 @@ func write(root *os.Root, head *tar.Header, from io.Reader) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(f, from) //nolint:gosec // the node's archive is bounded as a whole
+	_, err = io.Copy(f, from) //nolint:gosec // the total size of the node's archive is limited
 	return errors.Join(err, f.Close(), root.Chtimes(head.Name, head.ModTime, head.ModTime))
 }
 

@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// journals adds the logs for the time range.
+// journals adds the systemd journal entries for the report's time range to the archive.
 func (c *collector) journals(ctx context.Context) {
 	since, until := fmt.Sprintf("--since=@%d", c.span.from.Unix()), fmt.Sprintf("--until=@%d", c.span.to.Unix()+1)
 	argv := []string{"journalctl", "--no-pager", "--quiet", "--output=short-iso-precise", since, until}
@@ -45,8 +45,9 @@ func (c *collector) journals(ctx context.Context) {
 	}
 }
 
-// changes adds the configuration changes in the time range. They are formatted like journal lines,
-// so that both can be merged into one log.
+// The changes method adds the configuration changes in the report's time range to the
+// archive. They are formatted like journal lines, so that they can be merged with the
+// journal.
 func (c *collector) changes() {
 	var lines []string
 	for ch, err := range disk.Changes(c.io.Paths.CIBDir()) {
@@ -68,7 +69,7 @@ func (c *collector) changes() {
 	c.put("changes.log", []byte(strings.Join(lines, "")), c.now)
 }
 
-// logFiles returns the log files that corosync.conf names, and Pacemaker's default ones.
+// logFiles returns the log files named in corosync.conf and Pacemaker's default log files.
 func (c *collector) logFiles() []string {
 	found, _ := filepath.Glob(filepath.Join(c.io.Paths.LogDir(), "*.log")) // fails only for a bad pattern
 	text, err := os.ReadFile(c.io.Paths.CorosyncConf())

@@ -32,15 +32,16 @@ type mask struct {
 	values secret.Blanker
 }
 
-// These match a variable and its value in a configuration file or a log, such as passwd=x or
-// "passwd": "x".
+// These patterns match a variable and its value in a configuration file or a log, such as
+// passwd=x or "passwd": "x".
 var (
 	variable = lazy.Regexp(`([\w.-]+)["']?\s*[=:]\s*`)
 	value    = lazy.Regexp(`^(?:"[^"\n]*"|'[^'\n]*'|[^\s"',;]+)`)
 )
 
-// newMask collects a node's secrets from the current configuration (live, which may be nil), from
-// its older versions, and from cibsecret's files.
+// newMask collects a node's secrets from the current configuration, from older versions of
+// the configuration, and from cibsecret's files. The argument live is the current
+// configuration and may be nil.
 func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, error) {
 	names, err := regexp.Compile(`(?i)^(?:` + strings.Join(patterns, "|") + `)$`)
 	if err != nil {
@@ -78,7 +79,7 @@ func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, e
 	return m, nil
 }
 
-// text returns text with its secrets masked.
+// The text method returns its argument with all secrets masked.
 func (m *mask) text(text []byte) []byte {
 	text = m.values.Blank(text)
 	var out []byte

@@ -23,7 +23,7 @@ var (
 	today = []string{"15:04:05", "15:04"}
 )
 
-// ago matches a relative time such as 12H or -30M, using crmsh's units.
+// The ago pattern matches a relative time such as 12H or -30M, using crmsh's units.
 var ago = lazy.Regexp(`^-?(\d{1,5})([YmdHhM])$`)
 
 // ParseTime parses a time given by a user. A time without a date refers to today.

@@ -104,7 +104,7 @@ func (c *call) run(ctx context.Context) error {
 		c.span.to = c.now
 	}
 	if !c.span.from.Before(c.span.to) {
-		return exit.Errorf(exit.Usage, "crm_report: the time ends before it begins: %s to %s", c.from, c.to)
+		return exit.Errorf(exit.Usage, "crm_report: the time range ends before it begins: %s to %s", c.from, c.to)
 	}
 	if len(c.secrets) == 0 || !c.collect {
 		c.secrets = append([]string{"passw.*"}, c.secrets...)
@@ -129,7 +129,7 @@ func (c *call) run(ctx context.Context) error {
 	result := base
 	if !c.asIs {
 		if result, err = pack(base); err != nil {
-			return exit.Errorf(exit.CantCreat, "crm_report: %w; what was collected is in %s", err, base)
+			return exit.Errorf(exit.CantCreat, "crm_report: %w; the data collected so far is in %s", err, base)
 		}
 	}
 	c.io.Printf("Collected results are available in %s\n", result)

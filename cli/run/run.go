@@ -20,8 +20,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// order lists the daemons in start order, each with the offset of its metrics port from the base port. The
-// controller uses the base port itself, because ha_cluster_exporter dashboards scrape that one.
+// The order table lists the daemons in the order in which they start. Each entry has the
+// offset of the daemon's metrics port from the base port. The controller uses the base
+// port itself, because ha_cluster_exporter dashboards scrape that port.
 var order = []struct {
 	name   string
 	metric int
@@ -98,8 +99,8 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	return s.run(ctx)
 }
 
-// makeDirs creates the state and runtime directories, including those that agents write to. Under systemd,
-// tmpfiles creates them.
+// makeDirs creates the state and runtime directories, including those that agents write
+// to. Under systemd, systemd-tmpfiles creates them instead.
 func makeDirs(p paths.Tree) error {
 	for _, d := range []struct {
 		path string

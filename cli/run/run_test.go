@@ -40,8 +40,8 @@ func TestMain(m *testing.M) {
 	note("stop")
 }
 
-// note appends a line to a file that all fake daemons share. Their standard output would not preserve the
-// order of events.
+// note appends a line to a file that all fake daemons share. A shared file preserves the
+// order of events, whereas the daemons' standard output would not.
 func note(word string) {
 	f, err := os.OpenFile(os.Getenv("RUN_TEST_NOTES"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -63,8 +63,8 @@ func dieOnce(name string) {
 	}
 }
 
-// runNode runs a node of fake daemons until all have started, and then stops it. It returns the output, the
-// daemons' notes and the exit code.
+// runNode runs a node with fake daemons until all daemons have started, and then stops the
+// node. It returns the output, the lines that the daemons recorded, and the exit code.
 func runNode(t *testing.T, args ...string) (lines, notes []string, code int) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "notes")
@@ -101,7 +101,7 @@ func runNode(t *testing.T, args ...string) (lines, notes []string, code int) {
 	return lines, strings.Split(strings.TrimSpace(string(text)), "\n"), code
 }
 
-// daemonsThatNoted returns the daemons that noted the given word, in order.
+// daemonsThatNoted returns the daemons that recorded the given word, in order.
 func daemonsThatNoted(lines []string, word string) []string {
 	var names []string
 	for _, l := range lines {
@@ -165,7 +165,7 @@ func TestMissingDaemonsAreReported(t *testing.T) {
 	}
 }
 
-func TestMetricsPortsAreOffsetsFromBase(t *testing.T) {
+func TestMetricsPortsAreDerivedFromTheBasePort(t *testing.T) {
 	if got, err := nextPort("127.0.0.1:9664", 3); err != nil || got != "127.0.0.1:9667" {
 		t.Errorf("got %q, %v", got, err)
 	}

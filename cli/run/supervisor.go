@@ -20,15 +20,15 @@ import (
 
 // Timeouts of the supervisor.
 const (
-	readyWait    = 10 * time.Second       // after this, the next daemon starts anyway
+	readyWait    = 10 * time.Second       // if a daemon is not ready by then, the next one starts anyway
 	firstBackoff = 100 * time.Millisecond // delay before the first restart
 	lastBackoff  = 5 * time.Second
-	steadyAfter  = 10 * time.Second // running this long resets the backoff
+	steadyAfter  = 10 * time.Second // the backoff is reset once a daemon has run this long
 	hangLimit    = 15 * time.Second // a daemon that sends no watchdog ping for this long is killed
 	killGrace    = 10 * time.Second // time to stop after SIGTERM, for all daemons but the controller
 )
 
-// A supervisor runs children in order and stops them in reverse.
+// A supervisor starts the daemons in order and stops them in reverse order.
 type supervisor struct {
 	children    []*child
 	log         *prefixer
@@ -36,7 +36,8 @@ type supervisor struct {
 	runDir      string
 }
 
-// A child is one daemon, which is restarted until it is told to stop.
+// A child is one supervised daemon. It is restarted whenever it exits, until the
+// supervisor stops it.
 type child struct {
 	name, path  string
 	args        []string
@@ -114,7 +115,8 @@ func (c *child) awaitReady(ctx context.Context) bool {
 // daemon.ExitFinal.
 func (c *child) supervise() {
 	defer close(c.done)
-	// The kernel sends the parent-death signal when the forking thread exits, so keep that thread alive.
+	// Lock the goroutine to its thread to keep the thread alive. The kernel sends the
+	// parent-death signal to the child as soon as the thread that forked it exits.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	wait := firstBackoff
@@ -145,7 +147,8 @@ func (c *child) supervise() {
 	}
 }
 
-// once runs the child until it exits. It terminates the child on request or if it hangs.
+// The once method runs the child until it exits. It terminates the child if asked to, or
+// if the child hangs.
 func (c *child) once() error {
 	cmd := exec.Command(c.path, c.args...)
 	out := c.log.writer(c.name)
@@ -153,7 +156,8 @@ func (c *child) once() error {
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+c.notify.path, "WATCHDOG_PID=",
 		"WATCHDOG_USEC="+strconv.FormatInt(c.hangLimit.Microseconds(), 10))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	// Agents inherit the pipe and may outlive the daemon.
+	// Do not wait long for the output pipe to close, because agents inherit the pipe and
+	// may outlive the daemon.
 	cmd.WaitDelay = 100 * time.Millisecond
 	if err := cmd.Start(); err != nil {
 		return err

@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package sbdtool implements quorate sbd, which formats and inspects the disks of package
-// agents/sbd and sends messages through them. Its options and output match those of sbd.
+// Package sbdtool implements quorate sbd, which formats and inspects SBD disks (see
+// package agents/sbd) and sends messages to nodes through them. Its options and output
+// match those of sbd.
 package sbdtool
 
 import (
@@ -25,8 +26,8 @@ import (
 const (
 	short = "manage the shared disks that SBD uses to fence nodes"
 	verbs = "create | dump | list | allocate NODE | message NODE MESSAGE | beside"
-	// failUnit is the exit code with which ExecCondition fails a unit. Exit code 1 only skips the
-	// unit.
+	// failUnit is the exit code with which an ExecCondition command makes systemd mark a
+	// unit as failed. Exit code 1 would only skip the unit.
 	failUnit = 255
 )
 
@@ -149,8 +150,8 @@ func (t *tool) list(_ string, table sbd.Table) {
 	}
 }
 
-// beside implements the ExecCondition of sbd.service, which decides whether sbd may run alongside
-// Quorate.
+// The beside method implements the ExecCondition of sbd.service. It decides whether sbd
+// may run alongside Quorate.
 func (t *tool) beside() error {
 	its, err1 := disks.Theirs(t.Paths)
 	ours, err2 := disks.Ours(t.Paths)

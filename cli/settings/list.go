@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// A List is what --list-options=NAME prints.
+// A List is a list of options that --list-options=NAME prints.
 type List struct {
 	Name string // cluster, fencing or primitive
 	kind options.Kind
@@ -50,7 +50,8 @@ func Doubt(name, value string, kinds ...options.Kind) string {
 	return ""
 }
 
-// Text formats the list for users. It includes the advanced options if all is true.
+// Text formats the list for users. It includes the advanced options if the argument all is
+// true.
 func (l List) Text(all bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n%s\n", l.title, l.text)
@@ -138,7 +139,8 @@ func digit(on bool) string {
 	return "0"
 }
 
-// agent returns the skeleton of agent metadata, and the element to add parameters to.
+// agent returns an empty agent metadata document and the element to which parameters
+// should be added.
 func agent(name, short, long string) (root, params *etree.Element) {
 	root = document.New("resource-agent", "name", name, "version", cli.PacemakerVersion)
 	document.Add(root, "version").SetText("1.1")
@@ -172,7 +174,7 @@ func Metadata(daemon options.Daemon, name, short string) *etree.Element {
 			p := document.Add(params, "parameter", "name", o.Name)
 			text := o.Text
 			if o.Advanced {
-				text = "*** Advanced Use Only *** " + text // clients look for this
+				text = "*** Advanced Use Only *** " + text // clients search for this marker
 			}
 			long := strings.TrimSpace(text + ". " + remarks(o))
 			if len(o.Values) > 0 {

@@ -24,7 +24,8 @@ var chapters = []struct {
 	{"Parameters of fence devices", options.OfDevice},
 }
 
-// Page returns a Markdown page that consists of head followed by tables of all options.
+// Page returns a Markdown page that consists of the given introduction followed by tables
+// of all options.
 func Page(head string) string {
 	var b strings.Builder
 	b.WriteString(head)
@@ -61,7 +62,8 @@ func cell(o *options.Option) string {
 	return text
 }
 
-// takes describes the values that an option accepts. Literal values are enclosed in quote.
+// The takes function describes the values that an option accepts. It encloses literal
+// values in the given quote string.
 func takes(o *options.Option, quote string) string {
 	switch {
 	case len(o.Values) > 0:

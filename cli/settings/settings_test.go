@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/options"
 )
 
-func TestListsHaveEveryOption(t *testing.T) {
+func TestOptionListsIncludeEveryOption(t *testing.T) {
 	for _, l := range []List{Cluster, Fencing, Primitive} {
 		short, all, params := l.Text(false), l.Text(true), document.Child(l.Element(), "parameters")
 		for _, o := range options.Of(l.kind) {
@@ -28,9 +28,9 @@ func TestListsHaveEveryOption(t *testing.T) {
 	}
 }
 
-// TestDaemonsDocumentWhatClientsLookFor checks some of the option names that crmsh and pcs expect
+// TestDaemonMetadataListsTheOptionsThatClientsExpect checks some of the option names that crmsh and pcs expect
 // from each daemon.
-func TestDaemonsDocumentWhatClientsLookFor(t *testing.T) {
+func TestDaemonMetadataListsTheOptionsThatClientsExpect(t *testing.T) {
 	for daemon, names := range map[options.Daemon][]string{
 		options.Controld:   {"dc-version", "cluster-infrastructure", "load-threshold", "stonith-watchdog-timeout", "stonith-max-attempts"},
 		options.Schedulerd: {"no-quorum-policy", "stonith-enabled", "stop-orphan-actions", "placement-strategy", "node-health-red"},

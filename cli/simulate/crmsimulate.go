@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// apiVersion is the version of the XML output. It matches the version of Pacemaker that the
-// scheduler follows, from July 2026.
+// apiVersion is the version of the XML output. It is the API version of Pacemaker as of
+// July 2026, whose behavior the scheduler follows.
 const apiVersion = "2.42"
 
 // Tools lists the tools of this package.
@@ -40,7 +40,7 @@ type flags struct {
 	run, inPlace    bool
 	allActions      bool
 	live            bool           // read the live cluster
-	file            string         // otherwise read this file; "-" is standard input
+	file            string         // the file to read instead of the live cluster; "-" is standard input
 	inputFile       string         // the path of the shadow copy that replaces the live cluster
 	given           *etree.Element // the CIB as it was read
 	date            string
@@ -169,7 +169,7 @@ func (f *flags) defaults() {
 	f.o.Now, f.o.Date = f.o.Clock, f.date
 	if f.date != "" {
 		// An invalid date is ignored, as in Pacemaker's crm_simulate.
-		if at, err := iso8601.ParseTime(f.date, time.Local, f.o.Now); err == nil { //nolint:gosmopolitan // the user's clock is local
+		if at, err := iso8601.ParseTime(f.date, time.Local, f.o.Now); err == nil { //nolint:gosmopolitan // the user enters dates in local time
 			f.o.Now = at
 		}
 	}
@@ -178,7 +178,7 @@ func (f *flags) defaults() {
 	f.o.Pending, f.o.Sanitized = true, !f.live
 }
 
-// answer runs either the profile or the simulation.
+// answer either profiles the scheduler or runs the simulation, depending on the options.
 func (f *flags) answer(ctx context.Context, stdio *cli.IO) error {
 	if f.profile != "" {
 		return f.profileDir(stdio)

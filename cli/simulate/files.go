@@ -35,8 +35,8 @@ type textOutput struct {
 	out, err io.Writer
 }
 
-// Error implements [simulate.Output]. As in Pacemaker's crm_simulate, a header that has no items
-// yet is printed after the error.
+// Error implements [simulate.Output]. If a list header is still waiting for its first
+// item, the error is printed before the header, as in Pacemaker's crm_simulate.
 func (t *textOutput) Error(line string) {
 	_, _ = io.WriteString(t.out, t.TakeItems())
 	_, _ = io.WriteString(t.err, quote.Line(line)+"\n")
@@ -140,9 +140,9 @@ func writeCIB(path string, root *etree.Element) error {
 	return cibsource.Overwrite(path, text)
 }
 
-// asGiven returns the document to save. The scheduler works on a configuration that was upgraded to
-// the newest schema, but the saved file keeps the original configuration, so that older tools and
-// nodes can still read it.
+// asGiven returns the document to save. The scheduler works on a configuration that was
+// upgraded to the newest schema. The saved file keeps the original configuration, so that
+// older tools and nodes can still read it.
 func (f *flags) asGiven(root *etree.Element) *etree.Element {
 	if f.given == nil || document.Get(f.given, "validate-with") == document.Get(root, "validate-with") || f.o.Inject.Watchdog != "" {
 		return root
@@ -166,7 +166,7 @@ func (f *flags) asGiven(root *etree.Element) *etree.Element {
 		parent.AddChild(document.Clone(by))
 	}
 	replace(out, document.Child(root, "status"))
-	// the simulation may have added nodes
+	// Copy the nodes section, because the simulation may have added nodes.
 	replace(document.Child(out, "configuration"), document.Section(root, "nodes"))
 	return out
 }
@@ -185,7 +185,7 @@ func (f *flags) saveResult(res *sched.Result) error {
 		if path == "" {
 			return nil
 		}
-		if err := os.WriteFile(path, data(), 0o644); err != nil { //nolint:gosec // as the classic tool does
+		if err := os.WriteFile(path, data(), 0o644); err != nil { //nolint:gosec // the same mode as in Pacemaker's crm_simulate
 			return exit.Errorf(exit.IOErr, "crm_simulate: Could not create '%s': %s", path, reason(err))
 		}
 		return nil

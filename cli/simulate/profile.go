@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// profileDir times the scheduling of each file of a directory.
+// profileDir measures how long the scheduler takes for each file in a directory.
 func (f *flags) profileDir(stdio *cli.IO) error {
 	entries, err := os.ReadDir(f.profile)
 	if err != nil {
@@ -42,7 +42,8 @@ func (f *flags) profileDir(stdio *cli.IO) error {
 	return nil
 }
 
-// profileFile times one file. A file that cannot be read is reported and skipped.
+// profileFile measures how long the scheduler takes for one file. A file that cannot be
+// read is reported and skipped.
 func (f *flags) profileFile(stdio *cli.IO, path string) {
 	begin := time.Now()
 	text, err := ReadFile(path)

@@ -25,8 +25,9 @@ func Verify(root *etree.Element) (errors, warnings []string) {
 	if err != nil {
 		return []string{err.Error()}, nil
 	}
-	// Drop the note about ACLs. They apply to the stored document, not the upgraded one, and crmsh
-	// refuses to commit while there is a warning.
+	// Drop the schema upgrade's note about ACLs. The note is irrelevant, because ACLs are
+	// applied to the stored document rather than the upgraded one. It would also do harm,
+	// because crmsh refuses to commit while there is a warning.
 	notes := slices.DeleteFunc(up.Notes, func(note string) bool { return note == schema.ACLNote })
 	return r.Errors, slices.Concat(notes, r.Warnings, fencing.Problems(up.CIB, now))
 }

@@ -18,7 +18,8 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// questions declares --why, which Pacemaker's crm_simulate does not have.
+// The questions method declares the option --why, which Pacemaker's crm_simulate does not
+// have.
 func (f *flags) questions(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&f.why, "why", nil, "Explain why a resource is on its node, is not on a given node, stops, "+
 		"moves or restarts, and what would change that (`RESOURCE[@NODE]`)")

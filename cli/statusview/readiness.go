@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// readiness lists the nodes that cannot be fenced, or all nodes if details were requested.
+// readiness shows whether nodes can be fenced. It lists only the nodes that cannot be
+// fenced, unless details were requested.
 func (v *View) readiness(s sink) {
 	if !fencing.Checked(v.Cluster) {
 		return

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/pengine/status/show"
 )
 
-// A sink renders nested lists with headers, as text or as HTML. Headers and items contain names and values
-// from the configuration, so a sink escapes each to keep it on one line. A top-level list is a section.
+// A sink renders nested lists with headers, as text or as HTML. Headers and items contain
+// names and values from the configuration, so a sink escapes each header and item to keep
+// it on one line. A top-level list is a section.
 type sink interface {
 	show.List
 

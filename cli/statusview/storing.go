@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// storing lists the nodes that cannot store the CIB, with advice. Such nodes keep working, so the problem
-// would otherwise go unnoticed until they restart with an outdated CIB.
+// storing lists the nodes that cannot write the CIB to disk, with advice. Such nodes keep
+// working, so the problem would otherwise go unnoticed until they restart with an outdated
+// CIB.
 func (v *View) storing(s sink) {
 	chosen := v.shown().Nodes
 	var items []string
@@ -39,7 +40,8 @@ func storageAdvice(why string) string {
 	return "see the cibd log on that node"
 }
 
-// discarded lists the nodes that have saved a configuration whose changes were lost in a merge.
+// discarded lists the nodes whose configuration changes were lost when partitions merged,
+// and that have saved the lost configuration.
 func (v *View) discarded(s sink) {
 	var items []string
 	for _, n := range v.Cluster.Nodes {

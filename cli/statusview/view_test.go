@@ -154,7 +154,7 @@ func TestNamesAndValuesAreEscapedToOneLine(t *testing.T) {
 	}
 }
 
-func TestBansIncludeOnlyRulesInEffect(t *testing.T) {
+func TestBanListIncludesOnlyRulesThatAreInEffect(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.8" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/>
 <nodes><node id="1" uname="alpha"/><node id="2" uname="beta"/></nodes><resources><primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/></resources>
 <constraints><rsc_location id="this-year" rsc="db"><rule id="r1" score="-INFINITY" boolean-op="and"><expression id="e1" attribute="#uname" operation="eq" value="beta"/>

@@ -30,8 +30,8 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// targets lists the nodes that a device can fence. It uses the configured list if there is one, and
-// otherwise asks the device from this node.
+// The targets method lists the nodes that a device can fence. It uses the configured list
+// if there is one. Otherwise it runs the agent on this node to ask the device.
 func (o *options) targets(ctx context.Context, io *cli.IO) error {
 	d, err := o.device(ctx, io)
 	if err != nil {
@@ -78,7 +78,7 @@ func (o *options) device(ctx context.Context, io *cli.IO) (fencing.Device, error
 	return fencing.Device{}, err
 }
 
-// query checks from this node that a device works.
+// query runs the fence agent on this node to check that a device works.
 func (o *options) query(ctx context.Context, io *cli.IO) error {
 	d, err := o.device(ctx, io)
 	if err != nil || d.Agent == fencing.WatchdogAgent { // the watchdog has no agent to run
@@ -93,8 +93,8 @@ func (o *options) query(ctx context.Context, io *cli.IO) error {
 // maxConcurrentQueries is the maximum number of devices that are queried at once.
 const maxConcurrentQueries = 8
 
-// confirmTargets queries those of the named devices that have no static target list, and returns names
-// without the devices that do not confirm that they can fence the node.
+// confirmTargets filters a list of device names. It asks each device that has no static
+// target list whether it can fence the node, and drops the devices that do not confirm it.
 func (o *options) confirmTargets(ctx context.Context, io *cli.IO, names []string, node string) ([]string, error) {
 	devices, err := localDevices(ctx, io)
 	f, faults := localFencer(io), make([]error, len(devices))
@@ -145,7 +145,7 @@ func (o *options) validate(ctx context.Context, io *cli.IO) error {
 	}
 	res := localAgents(io).Call(ctx, fence.Call{
 		Agent: o.agent, Params: params, Action: "validate-all", Timeout: o.agentTimeout(),
-		Target: "node1", // agents require a plug, which the cluster supplies when it fences
+		Target: "node1", // agents require a target; the cluster supplies the real one when it fences
 	})
 	valid := res.Status == agents.StatusDone && res.Exit == agents.OK
 	if o.as == "xml" {

@@ -120,7 +120,7 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 	switch o.verb {
 	case "":
 		return exit.Errorf(exit.Usage,
-			"stonith_admin: give a command, such as --history or --reboot; run stonith_admin --help for a list")
+			"stonith_admin: specify a command, such as --history or --reboot; run stonith_admin --help for a list")
 	case "readiness":
 		return o.readiness(ctx, io)
 	case "list-installed":
@@ -209,7 +209,7 @@ func (o *options) fence(ctx context.Context, c crmd.Controller, action string) e
 		why, code = "Timer expired", exit.Timeout
 	case ok && failed.Cause != "":
 		code = codeOf(fencing.Cause(failed.Cause))
-	case ok && strings.Contains(why, "no fence device"): // a DC with an older release does not report a cause
+	case ok && strings.Contains(why, "no fence device"): // a DC that runs an older release reports the cause only as text
 		code = exit.NoSuch
 	}
 	return &exit.ErrorCode{Code: code, Err: err, Msg: "stonith_admin: Couldn't " + verb + " " + o.arg + ": " + why}
@@ -230,7 +230,7 @@ func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action 
 	events, err := c.FenceHistory(ctx, o.arg)
 	for _, e := range events {
 		if e.State == "success" && (e.Action == "on") != (action == "on") {
-			break // an opposite action has undone all earlier events
+			break // the opposite action happened later, so earlier events no longer count
 		}
 		if e.State == "success" && e.Action == action && time.Since(e.Completed) < time.Duration(o.tolerance)*time.Second {
 			return true, nil
@@ -239,7 +239,8 @@ func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action 
 	return false, err
 }
 
-// devices lists the registered devices, or only those that can fence node if it is not "".
+// The devices method lists the registered fence devices. If node is not "", it lists only
+// the devices that can fence that node.
 func (o *options) devices(ctx context.Context, io *cli.IO, c crmd.Controller, node string) error {
 	names, err := c.FenceDevices(ctx, node)
 	if err == nil && node != "" {
@@ -291,7 +292,7 @@ func (o *options) nodeName(ctx context.Context, c crmd.Controller) (string, erro
 	return o.arg, err
 }
 
-// last shows when a node was last fenced.
+// The last method shows when a node was most recently fenced.
 func (o *options) last(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	node, err := o.nodeName(ctx, c)
 	if err != nil {
@@ -361,7 +362,8 @@ func (o *options) history(ctx context.Context, io *cli.IO, c crmd.Controller) er
 	return nil
 }
 
-// shown returns the latest successful event, or all events with --verbose. events must be sorted newest first.
+// shown returns the latest successful event, or all events with --verbose. The given
+// events must be sorted newest first.
 func (o *options) shown(events []crmd.FenceEvent) []crmd.FenceEvent {
 	if o.verbose > 0 {
 		return events

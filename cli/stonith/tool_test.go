@@ -24,7 +24,7 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// double is a fake controller with a fencing history.
+// A double is a fake controller with a fencing history.
 type double struct {
 	crmd.Controller
 	events []crmd.FenceEvent

@@ -68,7 +68,7 @@ func (o *options) run(ctx context.Context, io *cli.IO, ids []string) error {
 	case errors.Is(err, explain.ErrUnknownResource):
 		return exit.Errorf(exit.NoSuch, "%s", strings.TrimPrefix(err.Error(), "explain: "))
 	case errors.Is(err, survival.ErrNoNodes):
-		return exit.Errorf(exit.Config, "no node is online in this CIB: save it with its status, by cibadmin --query")
+		return exit.Errorf(exit.Config, "no node is online in this CIB: use cibadmin --query to save the CIB with its status section")
 	case err != nil:
 		return exit.Errorf(exit.Config, "%v", err)
 	}
@@ -85,9 +85,9 @@ func (o *options) run(ctx context.Context, io *cli.IO, ids []string) error {
 func (o *options) loadRing(io *cli.IO) (*conf.Config, error) {
 	if o.ring == "" && io.Env("CIB_file") != "" {
 		if slices.Contains(o.require, string(survival.Link)) || slices.Contains(o.require, string(survival.Arbiter)) {
-			return nil, exit.Errorf(exit.Usage, "a saved CIB knows neither links nor an arbiter: name its corosync.conf with --config")
+			return nil, exit.Errorf(exit.Usage, "a saved CIB does not describe links or an arbiter: specify the cluster's corosync.conf with --config")
 		}
-		io.Errorf("Without --config: one vote for each node, two_node for two, and no links.\n")
+		io.Errorf("Without --config, the analysis assumes one vote per node and two_node for two nodes, and ignores links.\n")
 		return nil, nil
 	}
 	ring, err := conf.Load(cmp.Or(o.ring, io.Paths.CorosyncConf()))

@@ -20,13 +20,13 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A State is a cluster as its CIB shows it.
+// A State is the state of a cluster according to its CIB.
 type State struct {
 	Text        string // the CIB as XML
 	Maintenance bool
 
 	root   *etree.Element
-	result *sched.Result // as if maintenance mode were off
+	result *sched.Result // the scheduler's result, computed as if maintenance mode were off
 }
 
 // Read validates a CIB and runs the scheduler on it.
@@ -56,7 +56,7 @@ func Read(text string, now time.Time) (*State, error) {
 // Schema returns the name of the document's schema.
 func (s *State) Schema() string { return document.Get(s.root, "validate-with") }
 
-// Absent returns the given nodes that have not joined the cluster.
+// Absent returns those of the given nodes that have not joined the cluster.
 func (s *State) Absent(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		n := s.result.Cluster.FindNode(name)
@@ -64,8 +64,9 @@ func (s *State) Absent(nodes []string) []string {
 	})
 }
 
-// Actions lists what the cluster would do without maintenance mode. It omits fence devices, which
-// exist only in the stack's memory and always restart with it.
+// Actions lists what the cluster would do if maintenance mode were off. It omits actions
+// on fence devices. A started fence device exists only in the memory of the cluster
+// daemons, so it always has to be started again after a migration.
 func (s *State) Actions() []string {
 	devices := map[string]bool{}
 	for _, r := range s.primitives() {
@@ -90,7 +91,8 @@ func (s *State) Agents() map[string][]string {
 	return agents
 }
 
-// Obstacles lists what would not survive a change of the stack.
+// Obstacles lists the problems that prevent the cluster from being migrated to the other
+// stack.
 func (s *State) Obstacles() []string {
 	var out []string
 	for _, r := range s.primitives() {
@@ -127,9 +129,10 @@ func (s *State) Remarks() []string {
 	return out
 }
 
-// Restore returns the commands that restore the parts of an earlier status that probes cannot
-// rediscover: tickets, promotion scores, fail counts and other transient attributes. Values that
-// have been set since then are kept.
+// Restore returns the commands that restore the parts of an earlier status that probes
+// cannot rediscover: tickets, promotion scores, fail counts and other transient
+// attributes. The commands do not overwrite values that were set after the earlier status
+// was saved.
 func (s *State) Restore(earlier *State) [][]string {
 	var commands [][]string
 	now, then := s.transient(), earlier.transient()
@@ -147,7 +150,8 @@ func (s *State) Restore(earlier *State) [][]string {
 	return commands
 }
 
-// stackAttributes describe one run of the stack rather than the node, so they are not restored.
+// stackAttributes are the node attributes that are valid only until the cluster daemons
+// stop. They are not restored after a migration.
 var stackAttributes = []string{"#feature-set", "shutdown", "terminate", "probe_complete"}
 
 // transient returns the transient attributes by node and name.

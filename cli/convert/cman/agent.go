@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// counterparts maps each rgmanager resource type to an OCF agent, followed by its parameters as
-// attribute=parameter. An exclamation mark indicates a required attribute.
+// counterparts maps each rgmanager resource type to a list of words. The first word is the
+// equivalent OCF agent. Each further word maps an XML attribute to an agent parameter, as
+// ATTRIBUTE=PARAMETER. An exclamation mark indicates a required attribute.
 func counterparts() map[string]string {
 	const mount = " !mountpoint=directory fstype options"
 	return map[string]string{
@@ -46,11 +47,11 @@ func (c *converter) agent(e *etree.Element, in scope) *plan.Resource {
 	case "script":
 		dir, name := path.Split(c.required(e, "file"))
 		if dir != "/etc/init.d/" && dir != "/etc/rc.d/init.d/" {
-			c.Warnf(c.at(e), "scripts are run from /etc/init.d: on each node, ln -s %s%s /etc/init.d/%[2]s", dir, name)
+			c.Warnf(c.at(e), "scripts must be in /etc/init.d: on each node, run ln -s %s%s /etc/init.d/%[2]s", dir, name)
 		}
 		return &plan.Resource{Class: "lsb", Type: name}
 	case "smb", "samba":
-		c.Warnf(c.at(e), "<%s> becomes /etc/init.d/smb with the machine's smb.conf: bind it to the service's address there", e.Tag)
+		c.Warnf(c.at(e), "<%s> becomes /etc/init.d/smb with the machine's smb.conf: in that file, bind Samba to the service's address", e.Tag)
 		return &plan.Resource{Class: "lsb", Type: "smb"}
 	case "nfsexport":
 		c.Notef(c.at(e), "each nfsclient becomes an export; the NFS server must run on each node")
@@ -75,7 +76,8 @@ func (c *converter) agent(e *etree.Element, in scope) *plan.Resource {
 	return r
 }
 
-// complete sets the parameters that need more than renaming an attribute.
+// complete sets the agent parameters that cannot be copied directly from an attribute in
+// cluster.conf.
 func (c *converter) complete(r *plan.Resource, e *etree.Element, in scope) {
 	switch r.Type {
 	case "Filesystem":
@@ -96,7 +98,7 @@ func (c *converter) complete(r *plan.Resource, e *etree.Element, in scope) {
 		}
 	case "exportfs":
 		if in.path == "" {
-			c.Errorf(c.at(e), "<nfsclient> needs a path, or a file system around it")
+			c.Errorf(c.at(e), "<nfsclient> needs a path attribute or an enclosing file system resource")
 		}
 		r.Params.Set("directory", in.path, "")
 		r.Params.Set("fsid", cmp.Or(in.fsid, strconv.Itoa(int(crc32.ChecksumIEEE([]byte(in.path))>>2)+1)), "the same on each node, or clients get stale handles")

@@ -26,10 +26,11 @@ type converter struct {
 	root   *etree.Element
 	lines  document.Lines
 	read   map[*etree.Element]map[string]bool // the attributes that the conversion has read
-	usedBy map[*etree.Element]string          // the service of each shared resource
+	usedBy map[*etree.Element]string          // the service that uses each shared resource
 }
 
-// Convert converts the cluster.conf in dir. If that is not possible, the plan's messages say why.
+// Convert converts the cluster.conf in dir. If the conversion fails, the messages in the
+// returned plan say why.
 func Convert(dir fs.FS) *plan.Plan {
 	c := &converter{Plan: &plan.Plan{}, read: map[*etree.Element]map[string]bool{}, usedBy: map[*etree.Element]string{}}
 	if c.parse(dir) {
@@ -55,7 +56,7 @@ func (c *converter) parse(dir fs.FS) bool {
 	case malformed:
 		c.Errorf(plan.Place{File: file, Line: fault.Line}, "%s", fault.Msg)
 	case err != nil:
-		c.Errorf(c.at(nil), "cannot %v: copy it from a node, or name its directory with --from", err)
+		c.Errorf(c.at(nil), "cannot %v: copy the file from a node, or specify its directory with --from", err)
 	case c.root.Tag != "cluster":
 		c.Errorf(c.at(c.root), "the outermost element is <%s>, not <cluster>", c.root.Tag)
 	}
@@ -66,7 +67,7 @@ func (c *converter) parse(dir fs.FS) bool {
 func (c *converter) warnUnused(e *etree.Element) {
 	read, visited := c.read[e]
 	if !visited {
-		c.Warnf(c.at(e), "<%s> has no effect: nothing uses it, or it has no counterpart", e.Tag)
+		c.Warnf(c.at(e), "<%s> is ignored: it is unused, or Quorate has no equivalent", e.Tag)
 		return
 	}
 	for _, a := range e.Attr {
@@ -166,7 +167,7 @@ func (c *converter) duration(e *etree.Element, name string) time.Duration {
 	text := c.text(e, name)
 	d, ok := value.Duration(text)
 	if !ok && text != "" {
-		c.Errorf(c.at(e), "%s=%q of <%s> is not a time: give seconds", name, text, e.Tag)
+		c.Errorf(c.at(e), "%s=%q of <%s> is not a valid time: specify a number of seconds", name, text, e.Tag)
 	}
 	return d
 }

@@ -37,7 +37,7 @@ func (c *converter) fencing() {
 	}
 	if c.flag(daemon, "clean_start", false) {
 		c.Options.Set("startup-fencing", false, c.why(daemon, "clean_start"))
-		c.Warnf(c.at(daemon), "clean_start becomes startup-fencing=false: a node that is not seen at the start counts as off, although it may run services")
+		c.Warnf(c.at(daemon), "clean_start becomes startup-fencing=false: a node that is absent at startup is assumed to be off, although it may be running services")
 	}
 	for _, e := range c.all(c.root, "fencedevices", "fencedevice") {
 		if manual(e) {
@@ -52,12 +52,12 @@ func (c *converter) fencing() {
 	}
 	c.Options.Set("stonith-enabled", len(c.Fences) > 0, "whether cluster.conf has a fence device")
 	if len(c.Fences) == 0 {
-		c.Warnf(c.at(nil), "no fence device, so fencing is off: a lost node's services start elsewhere at once, where cman waited for a person. Shared disks are not protected")
+		c.Warnf(c.at(nil), "there is no fence device, so fencing is disabled: a lost node's services start elsewhere immediately, whereas cman waited for an administrator. Shared disks are not protected")
 		c.blockInsteadOfFencing()
 		return
 	}
 	for _, e := range unfenced {
-		c.Warnf(c.at(e), "no fence device for %s: when it is lost, its services wait for stonith_admin --confirm %[1]s", c.text(e, "name"))
+		c.Warnf(c.at(e), "no fence device for %s: if that node is lost, its services are not recovered until you run stonith_admin --confirm %[1]s", c.text(e, "name"))
 	}
 }
 
@@ -74,7 +74,7 @@ func (c *converter) blockInsteadOfFencing() {
 
 func manual(e *etree.Element) bool { return e.SelectAttrValue("agent", "") == "fence_manual" }
 
-// node converts a node's methods and reports whether it can be fenced.
+// node converts a node's fence methods and reports whether the node can be fenced.
 func (f *fencer) node(e *etree.Element) bool {
 	var levels []plan.FenceLevel
 	name := f.text(e, "name")
@@ -113,7 +113,8 @@ func (f *fencer) action(e *etree.Element) string {
 	return strings.ToLower(cmp.Or(f.text(e, "action"), f.text(e, "option")))
 }
 
-// attributes returns all attributes of the elements; later ones win.
+// attributes merges the attributes of the given elements. A later element overrides an
+// earlier one.
 func (f *fencer) attributes(elements ...*etree.Element) (all plan.Settings) {
 	for _, e := range elements {
 		for _, a := range e.Attr {
@@ -124,8 +125,8 @@ func (f *fencer) attributes(elements ...*etree.Element) (all plan.Settings) {
 	return all
 }
 
-// use adds a node to the device that a <device> element refers to. It returns nil if there is no
-// such device, or if it is fence_manual.
+// The use method adds a node to the targets of the fence device that a <device> element
+// refers to. It returns nil if there is no such device, or if the device is fence_manual.
 func (f *fencer) use(node string, use *etree.Element, cycles bool) *device {
 	name := f.required(use, "name")
 	source := find(f.all(f.root, "fencedevices", "fencedevice"), "name", name)
@@ -168,7 +169,8 @@ func (f *fencer) device(source *etree.Element, params plan.Settings) *device {
 	return d
 }
 
-// finish adds the parameters that depend on all of the device's nodes.
+// finish adds the parameters that can be computed only once all of the device's target
+// nodes are known.
 func (d *device) finish() *plan.Fence {
 	var ports, delays []string
 	first, same := d.delays[d.targets[0]], true

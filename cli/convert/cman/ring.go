@@ -57,14 +57,14 @@ func (c *converter) totem() {
 		c.markRead(m, "addr", "ttl")
 		c.Port = c.number(m, "port", c.Port)
 	}
-	c.Notef(c.at(nil), "there is no secret in this file: a random authkey is made, which you must copy to the other nodes")
+	c.Notef(c.at(nil), "this file contains no secret, so a random authkey is generated: copy it to the other nodes")
 }
 
 func (c *converter) quorum() {
 	e := c.section("cman")
 	two, expected := c.flag(e, "two_node", false), c.number(e, "expected_votes", 0)
 	if two && len(c.Nodes) > 2 {
-		c.Errorf(c.at(e), "two_node is set, but there are %d nodes: remove it", len(c.Nodes))
+		c.Errorf(c.at(e), "two_node is set, but there are %d nodes: remove two_node", len(c.Nodes))
 	}
 	if disks := c.all(c.root, "quorumd"); len(disks) > 0 {
 		c.disk(disks[0])
@@ -84,17 +84,17 @@ func (c *converter) disk(e *etree.Element) {
 		c.Obstacle = c.why(e, `the quorum disk has no path: add device="…" to <quorumd>`)
 		c.Warnf(c.at(e), `the label %q names no path: add device="…" to <quorumd>; mkqdisk -L shows it`, label)
 	}
-	c.Notef(c.at(e), "once qdiskd has stopped on all nodes, fill the first 2 MB of the quorum disk with zeros: its format differs")
+	c.Notef(c.at(e), "once qdiskd has stopped on all nodes, fill the first 2 MB of the quorum disk with zeros, because Quorate uses a different disk format")
 	interval, misses := c.number(e, "interval", 1)*second, max(c.number(e, "tko", 10), 1)
 	lease := interval * misses
-	misses = max(misses, 4) // the minimum that the device accepts
+	misses = max(misses, 4) // the minimum that the quorum device accepts
 	c.Ring.Set("quorum.device.model", "disk", c.why(e, "quorumd"))
 	c.Ring.Set("quorum.device.votes", c.number(e, "votes", max(len(c.Nodes)-1, 1)), "")
 	c.Ring.Set("quorum.device.sync_timeout", max(4*lease, 30*second), "longer than another node takes to win the disk")
 	c.Ring.Set("quorum.device.disk.path", path, "")
 	c.Ring.Set("quorum.device.disk.interval", lease/misses, "interval and tko")
 	c.Ring.Set("quorum.device.disk.misses", misses, "")
-	c.markRead(e, "master_wins") // the node that holds the disk always wins
+	c.markRead(e, "master_wins") // ignored: the node that holds the quorum disk always wins
 	c.heuristics(e)
 }
 
@@ -117,7 +117,7 @@ func (c *converter) heuristics(disk *etree.Element) {
 	c.Ring.Set("quorum.device.heuristics.mode", "on", "")
 	c.Ring.Set("quorum.device.heuristics.interval", max(slices.Min(periods), 1)*second, "interval times tko, since the first failure counts")
 	if needed <= total-slices.Min(scores) {
-		c.Warnf(c.at(disk), "min_score has no effect: all heuristics must pass; join those of which one is enough with ||")
+		c.Warnf(c.at(disk), "min_score has no effect: all heuristics must pass; to require only one of several commands, join them with ||")
 	}
 }
 

@@ -16,13 +16,13 @@ import (
 const (
 	memberScore  = 50000
 	priorityStep = 400
-	lastPriority = 101 // lower than the valid priorities, 1 to 100
+	lastPriority = 101 // ranks below all valid priorities, which are 1 to 100
 	noFailback   = memberScore + 1
 )
 
 func (c *converter) services() {
 	rm := c.section("rm")
-	c.all(rm, "resources", "ip") // mark the lists as read, so that an unused entry gets its own warning
+	c.all(rm, "resources", "ip") // mark the parent elements as read, so that each unused child gets its own warning
 	c.all(rm, "failoverdomains", "failoverdomain")
 	elements := slices.DeleteFunc(rm.ChildElements(), func(e *etree.Element) bool { return e.Tag != "service" && e.Tag != "vm" })
 	// Assign the services' IDs first, so that they keep the names that users know.
@@ -34,7 +34,7 @@ func (c *converter) services() {
 		}
 		s := &plan.Service{ID: c.ID(name), Why: c.why(e, "its resources in the order in which rgmanager started them")}
 		if s.ID != name && name != "" {
-			c.Warnf(c.at(e), "%q cannot be an id: the %s is now named %s", name, e.Tag, s.ID)
+			c.Warnf(c.at(e), "%q is not a valid ID: the %s is now named %s", name, e.Tag, s.ID)
 		}
 		named[e.Tag+":"+name], c.Services = s, append(c.Services, s)
 	}
@@ -47,7 +47,7 @@ func (c *converter) services() {
 	c.exclusive(elements)
 	c.Services = slices.DeleteFunc(c.Services, func(s *plan.Service) bool { return len(s.Members) == 0 })
 	if len(c.Services) > 0 {
-		c.Notef(c.at(rm), "a start, stop or status may take %v, where rgmanager had no limit without __enforce_timeouts", timeout)
+		c.Notef(c.at(rm), "start, stop and status operations now time out after %v, whereas rgmanager had no limit without __enforce_timeouts", timeout)
 	}
 }
 
@@ -87,7 +87,7 @@ func (c *converter) recovery(s *plan.Service, e *etree.Element) {
 		s.Meta.Set("migration-threshold", 1, "recovery=relocate; clusvcadm -e or -r lets it back onto a node where it failed")
 	case "disable":
 	default:
-		c.Errorf(c.at(e), "recovery=%q: give restart, relocate, disable or restart-disable", policy)
+		c.Errorf(c.at(e), "recovery=%q: expected restart, relocate, disable or restart-disable", policy)
 	}
 	for _, r := range s.Members {
 		if strings.HasSuffix(policy, "disable") {
@@ -112,7 +112,7 @@ func (c *converter) domain(s *plan.Service, domain *etree.Element) {
 		}
 		i := slices.IndexFunc(outside, same)
 		if i < 0 {
-			c.Warnf(c.at(e), "%s is in domain %s twice: the list ends here, as for rgmanager", node, name)
+			c.Warnf(c.at(e), "%s is in domain %s twice: the rest of the domain is ignored, as in rgmanager", node, name)
 			break
 		}
 		if ordered {
@@ -151,14 +151,15 @@ func (c *converter) depend(s *plan.Service, e *etree.Element, named map[string]*
 		name = "service:" + name
 	}
 	if first := named[name]; first == nil || first == s {
-		c.Errorf(c.at(e), "depend=%q names no other service", name)
+		c.Errorf(c.at(e), "depend=%q does not name another service", name)
 	} else if len(first.Members) > 0 {
 		s.After = first.ID
 	}
 }
 
-// exclusive implements exclusive services with utilization, because a negative colocation could
-// evict the service that was on the node first.
+// The exclusive method converts rgmanager's exclusive services to utilization attributes.
+// It does not use a negative colocation, which could evict the service that was on the
+// node first.
 func (c *converter) exclusive(elements []*etree.Element) {
 	for i, e := range elements {
 		if c.flag(e, "exclusive", false) {

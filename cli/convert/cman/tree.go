@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// timeout is generous because rgmanager had none.
+// timeout is the operation timeout of converted resources. It is long because rgmanager
+// had no timeout.
 const timeout = 10 * time.Minute
 
 // These are the values of __independent_subtree.
@@ -121,7 +122,7 @@ func (c *converter) definition(e *etree.Element, service string) *etree.Element 
 	case other == "" || e.Tag == "nfsexport" || e.Tag == "nfsclient":
 		c.usedBy[def] = service
 	case e.Tag == "ip" || e.Tag == "fs":
-		c.Errorf(c.at(e), "%s %s is used by %s too, and cannot be on two nodes", e.Tag, ref, other)
+		c.Errorf(c.at(e), "%s %s is used by %s too, but cannot be active on two nodes", e.Tag, ref, other)
 	default:
 		c.Warnf(c.at(e), "%s %s is used by %s too: each service will mistake the other's instance for its own and "+
 			"stop it; make it a clone", e.Tag, ref, other)

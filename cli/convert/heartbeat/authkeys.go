@@ -22,7 +22,7 @@ const (
 	keyLabel = "quorate authkey from heartbeat authkeys"
 )
 
-// A secret is a numbered line of authkeys.
+// A secret is one numbered key in heartbeat's authkeys file.
 type secret struct {
 	at           plan.Place
 	method, text string
@@ -61,15 +61,16 @@ func (c *converter) key() {
 	}
 }
 
-// keyNumber parses a key number and returns -1 if it is invalid. The message does not quote a word
-// that is not a number, because it may be a secret that ended up on a line of its own.
+// keyNumber parses a key number and returns -1 if it is invalid. If the word is not a
+// number, the error message does not quote it, because it may be a secret that ended up on
+// a line of its own.
 func (c *converter) keyNumber(at plan.Place, word string) int {
 	word, _, _ = strings.Cut(word, "#")
 	switch n, err := strconv.ParseInt(word, 10, 16); {
 	case err != nil:
-		c.Errorf(at, "a line is `auth NUMBER` or `NUMBER METHOD KEY`")
+		c.Errorf(at, "each line must be `auth NUMBER` or `NUMBER METHOD KEY`")
 	case n < 0 || n > maxKeyNumber:
-		c.Errorf(at, "invalid authnum %d: give 0 to %d", n, maxKeyNumber)
+		c.Errorf(at, "invalid authnum %d: expected a number from 0 to %d", n, maxKeyNumber)
 	default:
 		return int(n)
 	}
@@ -83,24 +84,24 @@ func (c *converter) secret(at plan.Place, method string, words []string) secret 
 	case !known && text == "":
 		c.Errorf(at, "the method is missing: write `NUMBER sha1 KEY`")
 	case !known:
-		c.Errorf(at, "invalid authtype %q: give sha1, md5 or crc", method)
+		c.Errorf(at, "invalid authtype %q: expected sha1, md5 or crc", method)
 	case method == "crc" && text != "":
-		c.Errorf(at, "crc takes no key: write sha1 to use it")
+		c.Errorf(at, "crc takes no key: change crc to sha1 to use this key")
 	case method != "crc" && text == "":
-		c.Errorf(at, "%s requires a key behind it", method)
+		c.Errorf(at, "%s must be followed by a key", method)
 	}
 	return secret{at, method, text}
 }
 
 func (c *converter) derive(s secret) {
 	if s.method == "crc" {
-		c.Warnf(s.at, "crc has no secret: a random authkey is made, which you must copy to the other nodes; with sha1 and a key nothing needs copying")
+		c.Warnf(s.at, "crc has no secret, so a random authkey is generated: copy it to the other nodes, or use sha1 with a key to avoid copying")
 	}
 	if s.text == "" {
 		return
 	}
 	if len(s.text) < shortSecret {
-		c.Warnf(s.at, "the %s key is short (below %d characters), and whoever guesses it controls the cluster: choose a long random one", s.method, shortSecret)
+		c.Warnf(s.at, "the %s key is short (below %d characters), and anyone who guesses it can control the cluster: choose a long random key", s.method, shortSecret)
 	}
 	var err error
 	if c.Key, err = hkdf.Key(sha256.New, []byte(s.text), nil, keyLabel, keySize); err != nil {

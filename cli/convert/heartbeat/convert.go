@@ -28,12 +28,13 @@ const (
 type Input struct {
 	Dir  fs.FS // /etc/ha.d
 	Root fs.FS // the machine's root directory, for finding init scripts and units
-	// Hostname determines whether the machine is one of the nodes. Devices and Resolve are used
-	// only if it is, to find the addresses that the files omit.
+	// Hostname determines whether this machine is one of the cluster's nodes. Only on a
+	// node are Devices and Resolve used to find the addresses that the files omit.
 	Hostname string
 	Devices  map[string][]netip.Prefix
 	Resolve  func(name string) []netip.Addr
-	// Ping makes ping nodes affect placement even if ipfail is not configured.
+	// If Ping is true, heartbeat's ping nodes affect the placement of services even if
+	// ipfail is not configured.
 	Ping bool
 }
 
@@ -44,7 +45,8 @@ type converter struct {
 	self   int // this machine's index in Nodes, or -1
 }
 
-// Convert converts heartbeat's files. If that is not possible, the plan's messages say why.
+// Convert converts heartbeat's files. If the conversion fails, the messages in the
+// returned plan say why.
 func Convert(in Input) *plan.Plan {
 	c := &converter{Plan: &plan.Plan{}, in: in, self: -1}
 	if !c.readConfig() {
@@ -68,10 +70,10 @@ func Convert(in Input) *plan.Plan {
 // keepCIB reuses the CIB of a heartbeat cluster that ran Pacemaker.
 func (c *converter) keepCIB(crm directive) {
 	if _, err := fs.Stat(c.in.Dir, resourcesFile); err == nil {
-		c.Warnf(plan.Place{File: resourcesFile}, "haresources is not used, because %s turns the crm on", crm.at)
+		c.Warnf(plan.Place{File: resourcesFile}, "haresources is not used, because %s enables Pacemaker", crm.at)
 	}
 	for _, d := range c.config.all("stonith", "stonith_host", "ping", "ping6", "ping_group") {
-		c.Warnf(d.at, "%s has no effect with a crm: configure it as a resource", d.name)
+		c.Warnf(d.at, "%s has no effect when Pacemaker is enabled: configure it as a resource", d.name)
 	}
 	at := plan.Place{File: "cib.xml"}
 	data, err := fs.ReadFile(c.in.Dir, at.File)
@@ -82,7 +84,7 @@ func (c *converter) keepCIB(crm directive) {
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		c.Warnf(crm.at, "the crm's configuration was not found, so there are no services: put /%s beside ha.cf", oldCIB)
+		c.Warnf(crm.at, "Pacemaker's configuration was not found, so there are no services: put /%s beside ha.cf", oldCIB)
 		return
 	}
 	if err == nil {
@@ -100,7 +102,7 @@ func (c *converter) upgrade(at plan.Place, data []byte) error {
 	}
 	up, err := schema.Upgrade(root, schema.Target(schema.Of(root)))
 	if err != nil {
-		return fmt.Errorf("%w; crm_verify -V -x on the file has the details", err)
+		return fmt.Errorf("%w; run crm_verify -V -x on the file for details", err)
 	}
 	for _, note := range up.Notes {
 		c.Notef(at, "%s", note)

@@ -26,7 +26,8 @@ const (
 		crmd_spawns_pengine record_config_changes record_pengine_inputs enable_config_writes`
 )
 
-// A directive is a line of ha.cf. A directive with an empty name stands for one that is absent.
+// A directive is a line of ha.cf. A directive with an empty name means that ha.cf has no
+// such line.
 type directive struct {
 	at   plan.Place
 	name string
@@ -77,11 +78,11 @@ func parseConfig(lines []string) directives {
 	return ds
 }
 
-// read returns the lines of one of the three files.
+// read returns the lines of ha.cf, authkeys or haresources.
 func (c *converter) read(name string) ([]string, bool) {
 	data, err := fs.ReadFile(c.in.Dir, name)
 	if err != nil {
-		c.Errorf(plan.Place{File: name}, "cannot %v: copy it from another node, or name its directory with --from", err)
+		c.Errorf(plan.Place{File: name}, "cannot %v: copy the file from another node, or specify its directory with --from", err)
 	}
 	return lines(data), err == nil
 }
@@ -104,8 +105,8 @@ func (c *converter) readConfig() bool {
 
 const on, off = "on", "off"
 
-// choice parses a directive's value as on, off or one of the words in others. An absent directive
-// is off.
+// choice parses a directive's value, which must be "on", "off" or one of the additional
+// words given. An absent directive counts as "off".
 func (c *converter) choice(d directive, others ...string) string {
 	word := strings.ToLower(d.value())
 	switch yes, ok := value.Bool(word); {
@@ -114,12 +115,13 @@ func (c *converter) choice(d directive, others ...string) string {
 	case yes:
 		return on
 	case !ok && d.name != "":
-		c.Errorf(d.at, "%s cannot be %q: give one of %s", d.name, d.value(), strings.Join(append([]string{on, off}, others...), ", "))
+		c.Errorf(d.at, "%s cannot be %q: expected one of %s", d.name, d.value(), strings.Join(append([]string{on, off}, others...), ", "))
 	}
 	return off
 }
 
-// duration parses a directive's value as seconds, optionally with a fraction, or as milliseconds.
+// duration parses a directive's value as a duration. The value is in seconds, optionally
+// with a fraction, or in milliseconds.
 func (c *converter) duration(name string, absent time.Duration) (time.Duration, directive) {
 	d := c.config.last(name)
 	if d.name == "" {
@@ -132,11 +134,11 @@ func (c *converter) duration(name string, absent time.Duration) (time.Duration, 
 	}
 	t, err := time.ParseDuration(number + unit)
 	if err != nil || strings.Trim(number, "0123456789.") != "" || t < time.Millisecond || t > 24*time.Hour {
-		c.Errorf(d.at, "%s %q is not a time: give seconds without a unit (2, 0.5) or milliseconds (500ms), up to a day", name, d.value())
+		c.Errorf(d.at, "%s %q is not a valid time: specify seconds without a unit (2, 0.5) or milliseconds (500ms), up to a day", name, d.value())
 		return absent, d
 	}
 	if len(d.args) > 1 {
-		c.Notef(d.at, "%s %q counts as %v: what follows the first number is ignored", name, d.rest, t)
+		c.Notef(d.at, "%s %q counts as %v: the text after the first number is ignored", name, d.rest, t)
 	}
 	return t, d
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// A word is one field of haresources: a home node or a resource.
+// A word is one field of haresources: a service's preferred node or a resource.
 type word struct {
 	at   plan.Place
 	text string
@@ -44,7 +44,7 @@ func (c *converter) services(failback bool, pings []plan.Location) {
 	for _, words := range c.groups(text) {
 		at, home := words[0].at, strings.ToLower(words[0].text)
 		if len(c.Nodes) > 0 && !slices.Contains(c.Names(), home) {
-			c.Errorf(at, "bad nodename %q%s: a line begins with a node of ha.cf", words[0].text, plan.Meant(home, c.Names()))
+			c.Errorf(at, "bad nodename %q%s: each line must begin with a node listed in ha.cf", words[0].text, plan.Meant(home, c.Names()))
 			continue
 		}
 		if len(words) == 1 {
@@ -72,7 +72,7 @@ func (c *converter) services(failback bool, pings []plan.Location) {
 		c.Services = append(c.Services, s)
 	}
 	if at := (plan.Place{File: resourcesFile}); len(c.Services) > 0 {
-		c.Notef(at, "resources are now monitored and restarted, which heartbeat did not do; a start or stop may take %v", timeout)
+		c.Notef(at, "resources are now monitored and restarted, which heartbeat did not do; start and stop operations time out after %v", timeout)
 	} else if ok && !c.Refused() {
 		c.Warnf(at, "no resources: the cluster will be empty")
 	}

@@ -16,18 +16,19 @@ const defaultPort = 694
 
 // A medium is a network device that heartbeat used.
 type medium struct {
-	directive // the first directive that names it
+	directive // the first directive that names the device
 	device    string
 	peers     []string // the addresses from its ucast lines
 }
 
-// links gives each node an address on each device. Heartbeat needed no addresses for broadcast, and
-// only the peer's for unicast, so the missing ones are derived from this machine's networks.
+// The links method gives each node an address on each network device. ha.cf lists no
+// addresses for broadcast, and only the peer's address for unicast. The missing addresses
+// are derived from this machine's networks.
 func (c *converter) links() {
 	media := c.media()
 	if len(media) == 0 {
 		at := c.config.last("serial", "rds", "tipc").at
-		c.Errorf(at, "no heartbeat media defined that can be used (serial, rds and tipc cannot): add a bcast, mcast or ucast line")
+		c.Errorf(at, "no heartbeat media defined that can be used (serial, rds and tipc are not supported): add a bcast, mcast or ucast line")
 	}
 	if len(media) == 0 || len(c.Nodes) == 0 {
 		return
@@ -43,7 +44,7 @@ func (c *converter) links() {
 			named = true
 			c.addLink(m, c.Names())
 			if len(m.peers) > 0 {
-				c.Warnf(m.at, "ucast %s %s is not one address for each node, so their names are used: list all, or convert on a node", m.device, strings.Join(m.peers, " "))
+				c.Warnf(m.at, "ucast %s %s does not give an address for every node, so the node names are used: list all addresses, or convert on a cluster node", m.device, strings.Join(m.peers, " "))
 			}
 		default:
 			for i, n := range c.Nodes {
@@ -58,11 +59,12 @@ func (c *converter) links() {
 	}
 }
 
-// linkByNames is the fallback: it uses the node names as addresses.
+// linkByNames uses the node names as link addresses. It is the fallback if the real
+// addresses are unknown.
 func (c *converter) linkByNames(at plan.Place) {
 	for i, name := range c.Names() {
 		if !slices.ContainsFunc(c.resolve(name), netip.Addr.IsGlobalUnicast) {
-			c.Errorf(at, "node %s has no address that others can reach: put it into /etc/hosts, or add a ucast line for each node", name)
+			c.Errorf(at, "node %s has no address that other nodes can reach: add its address to /etc/hosts, or add a ucast line for each node", name)
 		}
 		c.Nodes[i].AddLink(name, "no device of ha.cf has known addresses, so the name is used")
 	}
@@ -76,7 +78,7 @@ func linkName(node, device string) string {
 
 func (c *converter) addLink(m *medium, addrs []string) {
 	if slices.ContainsFunc(c.Nodes[0].Links, func(s plan.Setting) bool { return s.Value == addrs[0] }) {
-		c.Warnf(m.at, "%s is left out: it has the addresses of another link", m.device)
+		c.Warnf(m.at, "%s is left out because it has the same addresses as another link", m.device)
 		return
 	}
 	for i, a := range addrs {
@@ -84,7 +86,8 @@ func (c *converter) addLink(m *medium, addrs []string) {
 	}
 }
 
-// addresses returns each node's address on a medium, with "" for unknown addresses.
+// addresses returns each node's address on a network device, with "" for unknown
+// addresses.
 func (c *converter) addresses(m *medium) []string {
 	addrs := make([]string, len(c.Nodes))
 	var unclaimed []string
@@ -125,7 +128,8 @@ func (c *converter) owner(m *medium, peer string) int {
 	return slices.Index(c.Names(), strings.ToLower(peer))
 }
 
-// onDevice returns an address of the node's name that is in one of the device's networks.
+// onDevice resolves the node's name and returns an address that is in one of the device's
+// networks.
 func (c *converter) onDevice(device, node string, own bool) string {
 	for _, name := range []string{node, linkName(node, device)} {
 		for _, a := range c.resolve(name) {
@@ -138,9 +142,9 @@ func (c *converter) onDevice(device, node string, own bool) string {
 	return ""
 }
 
-// ownAddress returns the device's first address in the peer's network or, failing that, its first
-// address of the same family. The first is used because floating addresses are listed after the
-// machine's own.
+// ownAddress returns the device's first address in the peer's network or, failing that,
+// its first address of the same family as the peer's. It takes the first address because
+// floating addresses are listed after the machine's own addresses.
 func (c *converter) ownAddress(device, peer string) string {
 	routed := ""
 	for _, a := range c.resolve(peer) {
@@ -174,7 +178,7 @@ func (c *converter) media() []*medium {
 			return media[i]
 		}
 		if _, ok := c.in.Devices[device]; !ok && c.self >= 0 {
-			c.Errorf(d.at, "IP interface [%s] does not exist: `ip link` lists those of this machine", device)
+			c.Errorf(d.at, "IP interface [%s] does not exist: run `ip link` to list this machine's interfaces", device)
 		}
 		media = append(media, &medium{directive: d, device: device})
 		return media[len(media)-1]
@@ -197,11 +201,11 @@ func (c *converter) media() []*medium {
 		case "udpport":
 			c.port(d, d.value())
 		case "serial", "rds", "tipc", "baud", "hopfudge":
-			c.Warnf(d.at, "%s %s has no effect: all links are UDP; for a second path add a second network", d.name, d.rest)
+			c.Warnf(d.at, "%s %s has no effect: all links use UDP; for a redundant link, add a second network", d.name, d.rest)
 		}
 	}
 	if c.Port == 0 && len(media) > 0 {
-		c.Notef(media[0].at, "a firewall must let UDP port 5405 through, and the next port for each further link, in place of %d", defaultPort)
+		c.Notef(media[0].at, "firewalls must allow UDP port 5405, plus the next port for each additional link, instead of port %d", defaultPort)
 	}
 	return media
 }
@@ -232,7 +236,7 @@ func (c *converter) multicast(d directive) {
 func (c *converter) port(d directive, word string) {
 	switch n, err := strconv.ParseUint(word, 10, 16); {
 	case err != nil || n == 0:
-		c.Errorf(d.at, "%s: %q is not a port: give 1 to 65535", d.name, word)
+		c.Errorf(d.at, "%s: %q is not a valid port: expected a number from 1 to 65535", d.name, word)
 	case n != defaultPort:
 		c.Port = int(n)
 	}

@@ -10,29 +10,32 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// Each score outweighs the sum of those before it.
+// These scores determine where services run. Each score is greater than the sum of the
+// scores listed before it.
 const (
 	homeScore     = "100"
 	stickiness    = 1000 // for each member of a service
 	handOverScore = "50000"
 	pingScore     = "100000"
-	maxPings      = 9 // more would add up to INFINITY
+	maxPings      = 9 // the scores of more ping nodes would add up to INFINITY
 )
 
-// hb_standby and hb_takeover move services with transient node attributes. There is one attribute
-// for the services of each home node.
+// hb_standby and hb_takeover move services with transient node attributes. All services
+// that prefer the same node, their home node, share one attribute.
 const (
-	// HandOver is the prefix of the attribute's name. The name of the home node follows it.
+	// HandOver is the prefix of the node attribute that hb_standby and hb_takeover set.
+	// The rest of the attribute's name is the node that the services prefer.
 	HandOver = "heartbeat-"
-	// Gives is the attribute's value on the node that gives the services up.
+	// Gives is the value of a [HandOver] attribute on the node that gives the services up.
 	Gives = "gives"
-	// Takes is the attribute's value on the node that takes the services over.
+	// Takes is the value of a [HandOver] attribute on the node that takes the services
+	// over.
 	Takes = "takes"
 )
 
 func (c *converter) failback() bool {
 	for _, d := range c.config.all("nice_failback") {
-		c.Warnf(d.at, "nice_failback is obsolete: heartbeat 1 did not fail back with it on, heartbeat 3 does; say which you mean with auto_failback on or off")
+		c.Warnf(d.at, "nice_failback is obsolete: it prevents failback in heartbeat 1 but not in heartbeat 3; set auto_failback to on or off instead")
 	}
 	d := c.config.last("auto_failback")
 	choice := c.choice(d, "legacy")
@@ -45,9 +48,10 @@ func (c *converter) failback() bool {
 
 // place adds the constraints that make a service prefer its home node.
 //
-// The handover rule only adds to scores, because a node with a negative score could not take over
-// if its peer died. A handover lasts until a node restarts: the giving node if services fail back,
-// and the taking node if they do not.
+// The rule for hb_standby and hb_takeover only raises scores, because a node with a
+// negative score could not take over if its peer died. If services fail back, a handover
+// lasts until the node that gave them up restarts. Otherwise it lasts until the node that
+// took them restarts.
 func place(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {
@@ -62,7 +66,8 @@ func place(s *plan.Service, home string, failback bool) {
 	s.Locations = []plan.Location{{Score: homeScore, Node: home, Why: "the first word of its line"}, handOver}
 }
 
-// pings adds a clone for each ping node and returns the location rules to add to every service.
+// The pings method adds a clone for each ping node and returns the location rules to add
+// to every service.
 func (c *converter) pings(ipfail directive, deadping time.Duration) []plan.Location {
 	var rules []plan.Location
 	seen := map[string]bool{}
@@ -77,7 +82,7 @@ func (c *converter) pings(ipfail directive, deadping time.Duration) []plan.Locat
 		case d.name == "ping_group" && len(d.args) < 2:
 			c.Errorf(d.at, "ping_group needs a name and at least one address")
 		case ipfail.name == "" && !c.in.Ping:
-			c.Warnf(d.at, "%s moves nothing without ipfail, as under heartbeat: add `respawn hacluster ipfail`, or give --ping", d.name)
+			c.Warnf(d.at, "%s does not move services without ipfail, as under heartbeat: add `respawn hacluster ipfail`, or use --ping", d.name)
 		case d.name == "ping_group":
 			add(d, d.args[0], d.args[1:]...)
 		default:
@@ -98,18 +103,19 @@ func (c *converter) pings(ipfail directive, deadping time.Duration) []plan.Locat
 func (c *converter) ping(d directive, name string, hosts []string, deadping time.Duration) plan.Location {
 	for _, host := range hosts {
 		if c.host(d, host) && c.self >= 0 && len(c.resolve(host)) == 0 {
-			c.Errorf(d.at, "ping node %q does not resolve: give its address", host)
+			c.Errorf(d.at, "ping node %q does not resolve: specify its address", host)
 		}
 	}
-	const attempts = 2 // each takes one second
+	const attempts = 2 // each ping attempt takes one second
 	interval := max(deadping/4, time.Second).Truncate(time.Second)
 	r := &plan.Resource{ID: c.ID("ping", name), Class: "ocf", Provider: "pacemaker", Type: "ping", Description: name, Why: d.why("a ping node")}
 	r.Params.Set("name", r.ID, "")
 	r.Params.Set("host_list", strings.Join(hosts, " "), "")
 	r.Params.Set("attempts", attempts, "")
 	r.Params.Set("timeout", 1, "")
-	// Every node must notice a dead router before the first report takes effect. Otherwise services
-	// would move to a node that merely checks later.
+	// Every node must notice a dead router before the first node's attribute change takes
+	// effect. Otherwise services would move to a node that has merely not pinged the
+	// router yet.
 	round := interval + attempts*time.Second
 	r.Params.Set("dampen", max(deadping-attempts*time.Second, round+time.Second), "with the attempts it adds up to deadping, but is at least one round of all nodes")
 	r.Watch(interval, time.Minute)

@@ -19,17 +19,19 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// timeout is generous because heartbeat had none.
+// timeout is the operation timeout of converted resources. It is long because heartbeat
+// had no timeout.
 const timeout = 2 * time.Minute
 
-// packaged lists services that distributions ship. On a machine that is not a node, it is normal
-// for their scripts to be missing, whereas any other missing name suggests a script that was not
-// copied.
+// packaged lists services that Linux distributions ship. It is normal for their scripts to
+// be missing on a machine that is not a cluster node. If any other script is missing, the
+// user probably forgot to copy it.
 const packaged = `apache2 bind9 cron crond dhcpd dovecot exim4 haproxy httpd lighttpd mariadb memcached mysql mysqld named nfs
 	nfs-kernel-server nfs-server nfslock nginx nmb openvpn postfix postgresql proftpd redis samba sendmail slapd smb smbd squid tomcat vsftpd`
 
-// agentParameters returns the parameters of the OCF agent that heartbeat's script of the same name
-// wrapped, in the order of the script's arguments. It also returns how many are required.
+// agentParameters describes a heartbeat resource script that wraps an OCF agent of the
+// same name. It returns the agent's parameters in the order of the script's arguments, and
+// the number of required parameters.
 func agentParameters(name string) (params []string, required int) {
 	needed, optional, _ := strings.Cut(map[string]string{
 		"Filesystem": "device directory | fstype options", "LVM": "volgrpname", "MailTo": "email | subject",
@@ -124,7 +126,7 @@ func address(text string) (*plan.Resource, error) {
 // units.
 func (c *converter) script(at plan.Place, name string, args []string) (*plan.Resource, error) {
 	if strings.Trim(strings.ToLower(name), hostCharacters+"@+") != "" || strings.Trim(name, ".") == "" {
-		return nil, fmt.Errorf("%+q cannot name a script: give a file of resource.d or /etc/init.d, and :: in front of each argument", name)
+		return nil, fmt.Errorf("%+q is not a valid script name: specify a file in resource.d or /etc/init.d, and put :: before each argument", name)
 	}
 	if len(args) > scripts.MaxArguments {
 		return nil, fmt.Errorf("a script takes at most %d arguments", scripts.MaxArguments)
@@ -137,17 +139,17 @@ func (c *converter) script(at plan.Place, name string, args []string) (*plan.Res
 	switch st, err := fs.Stat(c.in.Dir, "resource.d/"+name); {
 	case err == nil:
 		if st.Mode()&0o111 == 0 {
-			c.Warnf(at, "resource.d/%s is not executable, so it will not start: chmod +x it", name)
+			c.Warnf(at, "resource.d/%s is not executable, so it will not start: run chmod +x on the file", name)
 		}
 	case len(args) > 0:
-		c.Warnf(at, "cannot locate resource script %s: one with arguments must be in /etc/ha.d/resource.d on each node, if only as a link", name)
+		c.Warnf(at, "cannot locate resource script %s: a script with arguments must be in /etc/ha.d/resource.d on each node (a link is enough)", name)
 	case exists(c.in.Root, "etc/init.d/"+name):
 		r.Class = "lsb"
 	case slices.ContainsFunc([]string{"etc", "usr/lib", "lib"}, hasUnit):
 		r.Class = "systemd"
 	case c.self < 0 && slices.Contains(strings.Fields(packaged), name):
-		r.Class = "service" // an init script or a unit, whichever the nodes have
-		c.Notef(at, "%s is not on this machine; each node needs its init script or unit", name)
+		r.Class = "service" // an init script or a systemd unit, whichever the nodes have
+		c.Notef(at, "%s is not installed on this machine; its init script or systemd unit must exist on each node", name)
 	default:
 		r.Class = "lsb"
 		c.Warnf(at, "cannot locate resource script %s in resource.d, in /etc/init.d or as a unit: install it on each node and convert again", name)

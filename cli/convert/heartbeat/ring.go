@@ -48,18 +48,18 @@ func (c *converter) node(d directive, name string) {
 	switch {
 	case slices.Contains(c.Names(), name):
 	case strings.Trim(name, hostCharacters) != "":
-		c.Errorf(d.at, "node %+q is not a host name: give what `uname -n` prints, without quotes", name)
+		c.Errorf(d.at, "node %+q is not a host name: use the output of `uname -n`, without quotes", name)
 	case len(c.Nodes) == conf.MaxNodes:
-		c.Errorf(d.at, "more than %d nodes are not possible", conf.MaxNodes)
+		c.Errorf(d.at, "a cluster cannot have more than %d nodes", conf.MaxNodes)
 	default:
 		c.Nodes = append(c.Nodes, plan.Node{Name: name, ID: len(c.Nodes) + 1, Votes: 1, Why: d.why("nodes are numbered in the order of the file")})
 		if len(c.Nodes) == 3 {
-			c.Warnf(d.at, "more than two nodes: a part without the majority now stops its services, where heartbeat ran them on both sides")
+			c.Warnf(d.at, "the cluster has more than two nodes: a partition without a majority now stops its services, whereas heartbeat ran them in both partitions")
 		}
 	}
 }
 
-// timers converts the timeouts and returns deadping.
+// timers converts heartbeat's timeouts and returns the value of the deadping directive.
 func (c *converter) timers() time.Duration {
 	keep, keepLine := c.duration("keepalive", time.Second)
 	dead, deadLine := c.duration("deadtime", 30*time.Second)
@@ -67,7 +67,7 @@ func (c *converter) timers() time.Duration {
 		at := plan.Place{File: configFile, Line: cmp.Or(deadLine.at.Line, keepLine.at.Line)}
 		c.Errorf(at, "deadtime %v is too small: it must be more than twice keepalive %v", dead, keep)
 	}
-	consensus := dead * 12 / 22 // 1.2 times the token, which is the default ratio
+	consensus := dead * 12 / 22 // 1.2 times the token timeout, which is corosync's default ratio
 	if len(c.Nodes) <= 2 {
 		consensus = min(max(dead/6, 200*time.Millisecond), 2*time.Second, dead/2)
 	}
@@ -79,7 +79,7 @@ func (c *converter) timers() time.Duration {
 
 	warn, warnLine := c.duration("warntime", dead/2)
 	if warn > dead {
-		c.Warnf(warnLine.at, "warntime %v is above deadtime %v, so a node was dead before it was late: lower it", warn, dead)
+		c.Warnf(warnLine.at, "warntime %v is above deadtime %v, so a node would be declared dead before the warning: lower warntime", warn, dead)
 	}
 	c.Ring.Set("totem.token_warning", min(max(int64(100*warn/token), 1), 100), warnLine.why("warntime, in per cent of the token"))
 
@@ -89,7 +89,7 @@ func (c *converter) timers() time.Duration {
 	}
 	first, firstLine := c.duration("initdead", usual)
 	if first < dead {
-		c.Errorf(firstLine.at, "initdead %v is smaller than deadtime %v: raise it", first, dead)
+		c.Errorf(firstLine.at, "initdead %v is smaller than deadtime %v: raise initdead", first, dead)
 	}
 	c.Options.Set("dc-deadtime", first, firstLine.why("initdead, how long a node that starts alone waits for the others"))
 	deadping, _ := c.duration("deadping", dead)
@@ -134,7 +134,7 @@ func (c *converter) programs() (ipfail directive) {
 		switch path.Base(d.args[1]) {
 		case "ipfail":
 			ipfail = d
-		case "ccm": // membership is built in
+		case "ccm": // ccm is not needed, because messagingd tracks membership
 		case "dopd":
 			c.Warnf(d.at, "dopd is not run, so DRBD's drbd-peer-outdater has no effect: use ocf:linbit:drbd with crm-fence-peer.sh")
 		default:
@@ -146,7 +146,7 @@ func (c *converter) programs() (ipfail directive) {
 		c.Warnf(d.at, "watchdog %s has no effect: systemd restarts a daemon that dies or hangs; to reset a machine that hangs, set RuntimeWatchdogSec= in system.conf", d.value())
 	}
 	if d := c.config.last("compression"); d.name != "" && d.value() != "zlib" && d.value() != "bz2" {
-		c.Warnf(d.at, "compression %q is neither zlib nor bz2; nothing here depends on it", d.value())
+		c.Warnf(d.at, "compression %q is neither zlib nor bz2; the setting is ignored", d.value())
 	}
 	for _, d := range c.config.all("hbaping", "quorum_server") {
 		c.Warnf(d.at, "%s has no effect: a quorum device with heuristics can take its place", d.name)

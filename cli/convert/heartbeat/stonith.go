@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// pluginParameters returns the names of a plugin's parameters in the order of ha.cf.
+// pluginParameters returns the names of a stonith plugin's parameters, in the order in
+// which ha.cf lists their values.
 func pluginParameters(plugin string) []string {
 	return strings.Fields(map[string]string{
 		"apcmaster": "ipaddr login password", "baytech": "ipaddr login password", "apcmastersnmp": "ipaddr port community",
@@ -48,12 +49,12 @@ func (c *converter) fencing() {
 		return
 	}
 	c.Options.Set("stonith-enabled", false, "ha.cf has no STONITH device")
-	c.Notef(plan.Place{File: configFile}, "No STONITH device configured. Shared disks are not protected: nodes that lose all links each run everything. "+
-		"A service that does not stop is blocked, where heartbeat rebooted")
+	c.Notef(plan.Place{File: configFile}, "No STONITH device configured. Shared disks are not protected: if the nodes lose all links, each node runs all services. "+
+		"A service that fails to stop is blocked, whereas heartbeat rebooted the node")
 }
 
-// stonithFile returns the words of a device's parameter file. It also looks for the file next to
-// ha.cf, where it may have been copied.
+// stonithFile returns the words of a fence device's parameter file. It also looks for the
+// file in the directory of ha.cf, in case the user copied it there.
 func (c *converter) stonithFile(d directive, name string) []string {
 	data, err := fs.ReadFile(c.in.Root, path.Clean("/" + name)[1:])
 	for _, beside := range []string{strings.TrimPrefix(name, "/etc/ha.d/"), path.Base(name)} {
@@ -75,7 +76,7 @@ func (c *converter) stonithFile(d directive, name string) []string {
 
 func (c *converter) fence(d directive, from, plugin string, words []string) {
 	if from != "*" && !slices.Contains(c.Names(), from) {
-		c.Errorf(d.at, "stonith_host: %q is not a node%s: name the one that uses the device, or *", from, plan.Meant(from, c.Names()))
+		c.Errorf(d.at, "stonith_host: %q is not a node%s: specify the node that uses the device, or *", from, plan.Meant(from, c.Names()))
 	}
 	f := &plan.Fence{Resource: plan.Resource{Class: "stonith", Type: plugin, Why: d.why(d.name), Params: c.fenceParameters(d, plugin, words)}}
 	targets := strings.Fields(strings.ToLower(strings.ReplaceAll(f.Params.Get("hostname")+" "+f.Params.Get("hostlist"), ",", " ")))
@@ -94,7 +95,7 @@ func (c *converter) fence(d directive, from, plugin string, words []string) {
 		}
 	}
 	c.Fences = append(c.Fences, f)
-	c.Notef(d.at, "the plugin %s needs the package cluster-glue; try it with stonith_admin --reboot", plugin)
+	c.Notef(d.at, "the plugin %s needs the package cluster-glue; test the device with stonith_admin --reboot", plugin)
 }
 
 func (c *converter) fenceParameters(d directive, plugin string, words []string) (params plan.Settings) {

@@ -24,7 +24,7 @@ func Address(ip, mask string) (*Resource, error) {
 		}
 	}
 	if n, err := strconv.Atoi(mask); mask != "" && (err != nil || n < 1 || n > addr.BitLen()) {
-		return nil, fmt.Errorf("%q is not a netmask for %s: give 1 to %d bits", mask, ip, addr.BitLen())
+		return nil, fmt.Errorf("%q is not a netmask for %s: expected 1 to %d bits", mask, ip, addr.BitLen())
 	}
 	r := OCF("IPaddr2")
 	r.Params.Set("ip", ip, "")

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// CIB returns the validated CIB. If explain is true, the reasons for the settings are included as
-// comments.
+// CIB returns the validated CIB. If the argument explain is true, the reasons for the
+// settings are included as XML comments.
 func (p *Plan) CIB(explain bool) (*etree.Element, error) {
 	root := p.Existing
 	if root == nil {
@@ -69,7 +69,8 @@ func (w *cibWriter) plan(p *Plan) {
 
 func (w *cibWriter) section(name string) *etree.Element { return document.Section(w.root, name) }
 
-// add appends an element, preceded by a comment with its reason. Empty attributes are omitted.
+// add appends an element, preceded by an XML comment that explains why the element is
+// there. Empty attributes are omitted.
 func (w *cibWriter) add(parent *etree.Element, why, tag string, attrs ...string) *etree.Element {
 	if w.explain && why != "" {
 		for strings.Contains(why, "--") { // "--" is not allowed in an XML comment

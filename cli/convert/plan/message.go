@@ -31,18 +31,18 @@ type Level string
 // These are the levels of messages.
 const (
 	Note    Level = "note"    // for information only
-	Warning Level = "warning" // the cluster differs from what the files ask for
+	Warning Level = "warning" // the converted cluster differs from what the source files specify
 	Error   Level = "error"   // the files cannot be converted
 )
 
-// A Message is one remark about the files.
+// A Message is a note, warning or error about the files being converted.
 type Message struct {
 	At    Place
 	Level Level
 	Text  string
 }
 
-// String returns the message as a compiler would print it.
+// String formats the message like a compiler diagnostic.
 func (m Message) String() string { return fmt.Sprintf("%s: %s: %s", m.At, m.Level, m.Text) }
 
 // Notef adds a note.

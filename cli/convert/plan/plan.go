@@ -12,7 +12,7 @@ import (
 	"github.com/beevik/etree"
 )
 
-// A Plan is a converted cluster. The zero value is ready to be filled.
+// A Plan describes a converted cluster. The zero value is ready to be filled in.
 type Plan struct {
 	Messages []Message
 	// Obstacle, if not empty, explains why the result can be inspected but not installed on this
@@ -29,17 +29,18 @@ type Plan struct {
 	Clones   []*Resource
 	Fences   []*Fence
 	Levels   []FenceLevel
-	Slots    int // each node's capacity for services; 0 means unlimited
-	// Existing, if not nil, is a CIB to use instead of generating one from the fields above.
+	Slots    int // the number of services that each node can run; 0 means unlimited
+	// If the field Existing is not nil, it is used as the CIB, and no CIB is generated
+	// from the fields above.
 	Existing *etree.Element
 
 	ids idSet
 }
 
-// A Setting is a name, its value, and the reason for it.
+// A Setting holds a name, a value, and the reason why the conversion chose that value.
 type Setting struct{ Name, Value, Why string }
 
-// Settings are kept in the order in which they were first set.
+// Settings is a list of settings in the order in which they were first set.
 type Settings []Setting
 
 // Set adds or replaces a setting. It does nothing if the value is empty.
@@ -119,12 +120,12 @@ type Service struct {
 	Meta      Settings
 	Locations []Location
 	After     string // the id of a service that starts first
-	Soft      bool   // this service keeps running if the After service stops
+	Soft      bool   // this service keeps running if the service named in After stops
 	Slots     int
 }
 
-// A Location is a score for one node or, if Node is empty, for the nodes on which an attribute
-// comparison is true.
+// A Location is a location constraint. Its score applies to one node or, if Node is empty,
+// to the nodes on which an attribute comparison is true.
 type Location struct {
 	Score, Why                  string
 	Node                        string

@@ -22,9 +22,9 @@ const (
 
 const (
 	minVoters = 3
-	// These lease lengths are in seconds. Booth requires all retries to fit into half a lease. Its
-	// default retries fit if the lease is at least longLease. For a shorter lease, down to
-	// minLease, Text configures faster retries.
+	// These lease lengths are in seconds. Booth requires all retries to fit into half a
+	// lease. Its default retries fit if the lease is at least longLease. For leases
+	// between minLease and longLease, [Config.Text] configures faster retries.
 	minLease, longLease = 20, 120
 )
 
@@ -63,8 +63,8 @@ type Config struct {
 	Sites      []Site
 	Arbitrator string // an IP address, or empty
 	Tickets    []string
-	// Expire is the length of a lease. AcquireAfter is the time that a lost site has to stop its
-	// services after the lease expires. Both are in seconds.
+	// Expire is the length of a ticket's lease. AcquireAfter is how long a lost site is
+	// given to stop its services after the lease expires. Both are in seconds.
 	Expire, AcquireAfter uint16
 }
 
@@ -104,15 +104,15 @@ func (c Config) validate() error {
 			"two and an arbitrator"))
 	}
 	if len(c.Tickets) == 0 {
-		wrong = append(wrong, errors.New("there is nothing to arbitrate: name a ticket"))
+		wrong = append(wrong, errors.New("there is nothing to arbitrate: specify at least one ticket"))
 	}
 	for i, t := range c.Tickets {
 		if !ticketName().MatchString(t) || slices.Contains(c.Tickets[:i], t) {
-			wrong = append(wrong, fmt.Errorf("ticket %q needs a name of its own: a letter, then up to 62 letters, digits, - and _", t))
+			wrong = append(wrong, fmt.Errorf("ticket %q needs a unique name: a letter, then up to 62 letters, digits, - and _", t))
 		}
 	}
 	if c.Expire < minLease {
-		wrong = append(wrong, fmt.Errorf("a ticket that expires after %d s cannot be renewed in time: allow %d or more", c.Expire, minLease))
+		wrong = append(wrong, fmt.Errorf("a ticket that expires after %d s cannot be renewed in time: use an expiry of %d or more", c.Expire, minLease))
 	}
 	return errors.Join(wrong...)
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestTextRejectsConfigurationsThatCannotArbitrate(t *testing.T) {
+func TestInvalidBoothConfigurationsAreRejected(t *testing.T) {
 	const two = "east=192.0.2.1, west=192.0.2.2"
 	for _, row := range []struct {
 		sites, arbitrator, tickets string
@@ -22,10 +22,10 @@ func TestTextRejectsConfigurationsThatCannotArbitrate(t *testing.T) {
 		{two, "", "a", 600, "no majority"},
 		{two, "192.0.2.2", "a", 600, "the arbitrator needs"},
 		{two, "192.0.2.3\nport = 1", "a", 600, "the arbitrator needs"},
-		{two, "192.0.2.3", "", 600, "name a ticket"},
-		{two, "192.0.2.3", "a a", 600, "a name of its own"},
-		{two, "192.0.2.3", "it's", 600, "a name of its own"},
-		{two, "192.0.2.3", "a", 19, "allow 20"},
+		{two, "192.0.2.3", "", 600, "specify at least one ticket"},
+		{two, "192.0.2.3", "a a", 600, "a unique name: a letter"},
+		{two, "192.0.2.3", "it's", 600, "a unique name: a letter"},
+		{two, "192.0.2.3", "a", 19, "an expiry of 20"},
 		{two + " east=192.0.2.3", "", "a", 600, "each site needs"},
 		{"east", "", "a", 600, "as in east="},
 	} {
@@ -40,7 +40,7 @@ func TestTextRejectsConfigurationsThatCannotArbitrate(t *testing.T) {
 	}
 }
 
-func TestValuesReadsAHandWrittenFile(t *testing.T) {
+func TestHandWrittenBoothConfIsParsed(t *testing.T) {
 	got := Values("# site = 192.0.2.9\nsite=\"192.0.2.1\" # east\n\tsite = 192.0.2.2\nsite-user = nobody", "site")
 	if !slices.Equal(got, []string{"192.0.2.1", "192.0.2.2"}) {
 		t.Error(got)

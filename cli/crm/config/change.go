@@ -18,8 +18,9 @@ import (
 func splitComma(s string) []string   { return strings.Split(s, ",") }
 func joinComma(list []string) string { return strings.Join(list, ",") }
 
-// ModifyGroup adds a resource to a group or removes it, as selected by verb. If near is set, the
-// resource is inserted before or after that member, as selected by side.
+// ModifyGroup adds a resource to a group or removes it, depending on whether verb is "add"
+// or "remove". If the argument near names a member, the resource is inserted next to that
+// member, and side must be "before" or "after".
 func (c *Config) ModifyGroup(group, verb, rsc, side, near string) error {
 	g, ok := c.Find(group)
 	switch {
@@ -167,8 +168,8 @@ func operationOf(o grammar.Object, name string, interval []string) (*etree.Eleme
 		o.ID, name, o.ID, name, document.Get(found[0], "interval"))
 }
 
-// MakeTemplate creates a template for the agent that the primitives share, and makes them use it.
-// The primitives keep their other settings.
+// MakeTemplate creates a resource template for the agent that the given primitives share,
+// and makes the primitives use the template. The primitives keep their other settings.
 func (c *Config) MakeTemplate(ids []string) error {
 	var list []*etree.Element
 	for _, id := range ids {

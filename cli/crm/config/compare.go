@@ -19,12 +19,12 @@ func View(root *etree.Element) *Config {
 	return &Config{base: root, root: root}
 }
 
-// Between returns a Config that represents the change from base to root. It may only be read or
-// rebased.
+// Between returns a Config that represents the change from the document base to the
+// document root. The Config may be read or rebased, but not edited.
 func Between(base, root *etree.Element) *Config { return &Config{base: base, root: root} }
 
-// Rebase applies the same changes to a newer document and returns the result and any conflicts. In
-// a conflict, the change in c wins.
+// Rebase applies the changes in c to a newer document and returns the result and any
+// conflicts. In a conflict, the change in c wins.
 func (c *Config) Rebase(now *etree.Element) (*Config, []merge.Conflict) {
 	next := New(now, c.provider)
 	if theirs := next.configuration(); document.Equal(View(c.base).configuration(), theirs) {
@@ -88,7 +88,8 @@ func (c *Config) Diff(hide func(string) bool) []string {
 	return out
 }
 
-// Concerned returns the top-level resources that the given objects are, belong to or refer to.
+// Concerned returns the top-level resources that the given objects affect. An object
+// affects a resource if it is that resource, is part of it, or refers to it.
 func (c *Config) Concerned(ids []string) []string {
 	var out []string
 	for _, id := range ids {

@@ -88,13 +88,14 @@ func oldACL(name string) bool {
 	return schema.Known(name) && len(name) > len("pacemaker-0") && name[len("pacemaker-")] < '2' && name != "none"
 }
 
-// order is the order of the sections in a configuration.
+// The variable order lists the sections of a configuration in document order.
 var order = []string{
 	"crm_config", "nodes", "resources", "constraints", "tags", "fencing-topology", "rsc_defaults", "op_defaults", "acls", "alerts",
 }
 
-// section returns a section of the configuration. If the section is missing, it returns an empty
-// element, which is added to the configuration only if create is true.
+// section returns a section of the configuration. If the section is missing, it returns an
+// empty element. That element is added to the configuration only if the argument create is
+// true.
 func (c *Config) section(name string, create bool) *etree.Element {
 	conf := c.configuration()
 	if e := document.Child(conf, name); e != nil {
@@ -136,8 +137,9 @@ func Sort(list []grammar.Object) {
 	})
 }
 
-// Document returns a CIB that contains only the listed objects. A nested resource brings its
-// outermost parent with it. If all is true, the whole configuration is included.
+// Document returns a CIB that contains only the listed objects. For a nested resource, it
+// includes the whole top-level resource. If the argument all is true, the whole
+// configuration is included.
 func (c *Config) Document(list []grammar.Object, all bool) *etree.Element {
 	root := document.New("cib")
 	root.Attr = slices.Clone(c.root.Attr)
@@ -185,8 +187,8 @@ func (c *Config) Refs() map[string]bool {
 	return out
 }
 
-// Find returns the object with the given ID. A node can also be found by its name. A remote node
-// has the same ID as its connection resource, and Find returns the resource.
+// Find returns the object with the given ID. A node can also be found by its name. If a
+// remote node and its connection resource share the ID, Find returns the resource.
 func (c *Config) Find(id string) (grammar.Object, bool) {
 	if c.objects == nil {
 		c.objects = map[string]*etree.Element{}
@@ -202,8 +204,8 @@ func (c *Config) Find(id string) (grammar.Object, bool) {
 	return c.findNode(id)
 }
 
-// findLike returns the object in c that corresponds to o. A node matches only a node, and any other
-// object never matches a node.
+// findLike returns the object in c that corresponds to o. It finds a node by its name. It
+// finds any other object by its ID, and never returns a node for such an object.
 func (c *Config) findLike(o grammar.Object) (grammar.Object, bool) {
 	if o.Kind.Name == "node" {
 		return c.findNode(document.Get(o.Element, "uname"))
@@ -221,7 +223,7 @@ func (c *Config) findNode(name string) (grammar.Object, bool) {
 	return grammar.Object{}, false
 }
 
-// A Missing is the error for a reference to an object that does not exist.
+// Missing is the type of the error for a reference to an object that does not exist.
 type Missing struct {
 	ID, Nearest string
 	Kind        string // the kind of object expected, or "" for any
@@ -240,10 +242,10 @@ func (m *Missing) Error() string {
 	return text
 }
 
-// Word returns the name as it was typed.
+// Word returns the name of the missing object as the user typed it.
 func (m *Missing) Word() string { return m.ID }
 
-// Missing returns the error that reports that no object has the given ID.
+// Missing returns an error saying that no object has the given ID.
 func (c *Config) Missing(id string) error { return c.missing(id, "") }
 
 func (c *Config) missing(id, by string) *Missing {
@@ -269,8 +271,8 @@ func (c *Config) taken(id string) bool {
 	return c.ids[id]
 }
 
-// isReference reports whether an element's id attribute refers to another element instead of
-// identifying this one.
+// isReference reports whether an element's id attribute refers to another element instead
+// of identifying the element itself.
 func isReference(e *etree.Element) bool {
 	switch e.Tag {
 	case "resource_ref", "obj_ref", "role_ref", grammar.Member:
@@ -281,7 +283,8 @@ func isReference(e *etree.Element) bool {
 	return false
 }
 
-// name assigns IDs to the parts of an object that is being added to the configuration.
+// The name method assigns IDs to the child elements of an object that is being added to
+// the configuration.
 func (c *Config) name(e, old *etree.Element) {
 	c.taken("")
 	if id := document.ID(e); id != "" {

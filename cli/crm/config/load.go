@@ -42,7 +42,7 @@ func (c *Config) ReadText(r io.Reader) ([]grammar.Object, error) {
 			o.Element.InsertChildAt(i, etree.NewComment(text))
 		}
 		if name := document.Get(o.Element, "uname"); name != "" && !slices.Contains(ctx.Nodes, name) {
-			ctx.Nodes = append(ctx.Nodes, name) // a later fencing topology for all nodes includes this node
+			ctx.Nodes = append(ctx.Nodes, name) // so that a fencing topology later in the text includes this node
 		}
 		out = append(out, o)
 	}
@@ -73,8 +73,8 @@ func ReadXML(r io.Reader) ([]grammar.Object, error) {
 // nodes are merged instead of replaced. If Update fails, the configuration is unchanged.
 func (c *Config) Update(list []grammar.Object) error { return c.apply(list, true) }
 
-// apply adds or replaces objects. If merge is true, option sets and nodes keep the values that the
-// new objects do not mention.
+// apply adds or replaces objects. If the argument merge is true, option sets and nodes
+// keep the values that the new objects do not mention.
 func (c *Config) apply(list []grammar.Object, merge bool) error {
 	before := document.Clone(c.root)
 	list = flatten(list)
@@ -179,10 +179,10 @@ func (c *Config) Replace(list []grammar.Object) error {
 	return nil
 }
 
-// Push makes the configuration consist of exactly the listed objects. Unchanged objects are not
-// touched, so they keep running, and option sets keep the values that the list does not mention.
-// Unlisted nodes are deleted only if nodes is true, because the cluster would add them again
-// without their attributes.
+// Push makes the configuration consist of exactly the listed objects. Unchanged objects
+// are not touched, so they keep running, and option sets keep the values that the list
+// does not mention. Unlisted nodes are deleted only if the argument nodes is true, because
+// the cluster would add them again without their attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before := document.Clone(c.root)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
@@ -197,7 +197,7 @@ func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	return nil
 }
 
-// reduce deletes the objects in old that are not in list.
+// reduce deletes each object that appears in the old list but not in the new list.
 func (c *Config) reduce(old, list []grammar.Object) error {
 	keep := map[*etree.Element]bool{}
 	for _, o := range list {
@@ -206,7 +206,7 @@ func (c *Config) reduce(old, list []grammar.Object) error {
 		}
 	}
 	for _, o := range old {
-		now, ok := c.findLike(o) // it may have been deleted together with another object
+		now, ok := c.findLike(o) // the object may already have been deleted along with another one
 		if !ok || keep[now.Element] {
 			continue
 		}
@@ -220,8 +220,8 @@ func (c *Config) reduce(old, list []grammar.Object) error {
 	return nil
 }
 
-// Exchange replaces the objects in old with those in list, as returned by an editor or a filter.
-// Objects that are missing from list are deleted.
+// Exchange replaces the old objects with the new list that an editor or a filter returned.
+// Old objects that are missing from the new list are deleted.
 func (c *Config) Exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
 	if err := c.apply(list, false); err != nil {

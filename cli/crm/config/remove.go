@@ -13,11 +13,11 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// resourceAttributes lists the constraint attributes that name a resource, each with the attributes
-// that qualify that resource.
+// resourceAttributes lists the constraint attributes that name a resource. Each entry also
+// lists the related attributes, such as rsc-role, that apply to that resource.
 var resourceAttributes = []struct {
 	tag, attr string
-	more      []struct{ set, attr string } // the qualifier's name on a resource set and on the constraint
+	more      []struct{ set, attr string } // each related attribute's name in a resource set and in the constraint
 }{
 	{"rsc_location", "rsc", nil},
 	{"rsc_ticket", "rsc", []struct{ set, attr string }{{"role", "rsc-role"}}},
@@ -27,7 +27,8 @@ var resourceAttributes = []struct {
 	{"rsc_order", "then", []struct{ set, attr string }{{"action", "then-action"}}},
 }
 
-// transferConstraints makes the constraints on one resource refer to another.
+// transferConstraints changes the constraints on one resource so that they refer to
+// another resource.
 func (c *Config) transferConstraints(from, to string) {
 	for _, con := range c.section("constraints", false).ChildElements() {
 		touched := false
@@ -49,9 +50,9 @@ func (c *Config) transferConstraints(from, to string) {
 	}
 }
 
-// tidy removes duplicate resources from a constraint, and deletes the constraint if too few remain.
-// If the remaining resources fit the simple form of the constraint, it converts the resource sets
-// to that form.
+// tidy removes duplicate resources from a constraint, and deletes the constraint if too
+// few resources remain. If the constraint no longer needs resource sets, tidy rewrites it
+// without them.
 func (c *Config) tidy(con *etree.Element) {
 	seen := map[string]bool{}
 	var refs []*etree.Element
@@ -76,7 +77,7 @@ func (c *Config) tidy(con *etree.Element) {
 			ends++
 		}
 	}
-	// the constraint names resources only in sets
+	// hanging is true if the constraint names resources only in resource sets.
 	hanging := first == "" && second == "" && document.Get(con, "rsc-pattern") == ""
 	switch {
 	case hanging && len(refs) >= ends && len(refs) > 0:
@@ -88,7 +89,8 @@ func (c *Config) tidy(con *etree.Element) {
 	}
 }
 
-// parallel reports whether the first two references are in the same non-sequential set.
+// parallel reports whether the first two resource references are in the same
+// non-sequential set.
 func parallel(refs []*etree.Element) bool {
 	return len(refs) > 1 && refs[0].Parent() == refs[1].Parent() && document.Get(refs[0].Parent(), "sequential") == "false"
 }
@@ -115,7 +117,8 @@ func (c *Config) withoutSets(con *etree.Element, refs []*etree.Element) {
 	c.invalidate()
 }
 
-// drop deletes an object that has lost what it referred to, and adds a note about it.
+// drop deletes an object whose referenced resources are gone, and records a note for the
+// user.
 func (c *Config) drop(e *etree.Element) {
 	o := grammar.ObjectOf(e, "")
 	e.Parent().RemoveChild(e)
@@ -134,9 +137,9 @@ func (c *Config) Notes() []string {
 	return notes
 }
 
-// Delete removes an object. Its member resources remain, and the first of them inherits its
-// constraints. Deleting the last member of a group deletes the group, and deleting a template
-// deletes the primitives that use it.
+// Delete removes an object. If the object has member resources, they remain, and the first
+// member inherits the object's constraints. Deleting the last member of a group deletes
+// the group, and deleting a template deletes the primitives that use it.
 func (c *Config) Delete(id string) error {
 	o, ok := c.Find(id)
 	if !ok {
@@ -222,7 +225,8 @@ func (c *Config) untag(id string) {
 	}
 }
 
-// Erase removes all objects except the nodes or, if nodes is true, only the nodes.
+// Erase removes all objects except the nodes. If the argument nodes is true, it removes
+// only the nodes instead.
 func (c *Config) Erase(nodes bool) {
 	for _, s := range c.configuration().ChildElements() {
 		if (s.Tag == "nodes") != nodes {
@@ -239,7 +243,8 @@ func (c *Config) Erase(nodes bool) {
 	c.invalidate()
 }
 
-// references maps each element name to its attributes that refer to an object by ID.
+// The references table lists, for each XML element, the attributes that refer to an object
+// by ID.
 var references = map[string][]string{
 	"resource_ref": {"id"}, "obj_ref": {"id"}, "role_ref": {"id"}, "role": {"id"},
 	"primitive": {"template"}, "acl_permission": {"reference"}, "read": {"ref"}, "write": {"ref"}, "deny": {"ref"},

@@ -39,8 +39,9 @@ func (c *Config) Resources(ids []string) ([]*etree.Element, error) {
 	return out, nil
 }
 
-// SetMeta sets a meta attribute of a resource. If a nested resource sets the same attribute, that
-// setting is removed if it has the same value or if overrule returns true.
+// SetMeta sets a meta attribute of a resource. If a nested resource sets the same
+// attribute, the nested setting is removed in two cases: it has the same value, or the
+// callback overrule returns true.
 func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(id, has string) bool) {
 	c.setPair(rsc, "meta_attributes", "", name, value)
 	for _, inner := range slices.Collect(document.All(rsc, "")) {
@@ -55,8 +56,8 @@ func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(i
 	}
 }
 
-// SetNodeAttribute sets a permanent attribute of a node. A node that has no entry must be a remote
-// node, and an entry is created for it.
+// SetNodeAttribute sets a permanent attribute of a node. If the nodes section has no entry
+// for the node, the node must be a remote node, and SetNodeAttribute creates the entry.
 func (c *Config) SetNodeAttribute(node, name, value string) {
 	nodes := c.section("nodes", true)
 	e := document.ChildWith(nodes, "node", "uname", node)
@@ -134,9 +135,11 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 	return out
 }
 
-// setPair sets a value in every plain set that already has it, or else in the element's first plain
-// set. If a set must be created, it gets the ID setID if that is free. It is placed before the sets
-// with rules or references, so that it takes precedence.
+// setPair sets a name-value pair in the element's plain sets, which are those without a
+// rule or an id-ref. It updates every plain set that has the name, or else adds the pair
+// to the first plain set. If a set must be created, the new set gets the ID setID if that
+// ID is free. The new set is placed before the sets with rules or references, so that it
+// takes precedence.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	if found := pairs(e, tag, name); len(found) > 0 {
 		for _, nv := range found {

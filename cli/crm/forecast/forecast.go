@@ -24,8 +24,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Forecast lists the consequences of a change. It omits actions that the cluster would take
-// without the change.
+// A Forecast lists the consequences of a configuration change. It omits actions that the
+// cluster would take even without the change.
 type Forecast struct {
 	Actions []string // a line for each start, stop, move, restart, promotion and fencing
 	// Disturbs is true if an action affects a node or a running resource.
@@ -34,7 +34,8 @@ type Forecast struct {
 	Unmanaged []string // running resources that will not be recovered any more
 }
 
-// Of compares the scheduler's decisions for two documents that have the same status.
+// Of returns the forecast for a change. It compares the scheduler's decisions for the CIBs
+// before and after the change, which must have the same status section.
 func Of(before, after *etree.Element, now time.Time) (Forecast, error) {
 	var f Forecast
 	if !hasStatus(after) {
@@ -45,7 +46,7 @@ func Of(before, after *etree.Element, now time.Time) (Forecast, error) {
 		return f, err
 	}
 	anyway := map[sched.Change]bool{}
-	// the old configuration may be broken, and the change may be the fix
+	// Ignore errors in the old configuration, because the change may be meant to fix them.
 	if old, err := decide(before, now); err == nil {
 		for _, c := range old.Changes {
 			c.Reason = ""
@@ -74,8 +75,8 @@ func (f *Forecast) compare(old, next map[string]outcome) {
 	}
 }
 
-// maxExplained limits how many resources WhyStopped explains, because each takes several scheduler
-// runs.
+// maxExplained limits how many resources WhyStopped explains, because each explanation
+// takes several scheduler runs.
 const maxExplained = 3
 
 // WhyStopped explains why the given top-level resources will be wholly or partly stopped although
@@ -133,8 +134,9 @@ func ExitReasons(c *status.Cluster, id string) string {
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
-// Answered returns the document as it will be after the DC has set have-watchdog in response to a
-// new stonith-watchdog-timeout. Without that, the cluster would appear to have no means of fencing.
+// Answered anticipates the DC's reaction to a new stonith-watchdog-timeout. It returns the
+// CIB as it will be after the DC has set have-watchdog. Without have-watchdog, the
+// forecast would assume that the cluster cannot fence.
 func Answered(root *etree.Element, now time.Time) *etree.Element {
 	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
 		return root
@@ -156,8 +158,8 @@ func input(root *etree.Element, now time.Time) (sched.Input, error) {
 	if err != nil {
 		return sched.Input{}, err
 	}
-	// Sanitized is not set, because changing a password restarts a resource like any other
-	// parameter.
+	// Input.Sanitized stays false, because a changed password restarts a resource just as
+	// any other changed parameter does.
 	return sched.Input{CIB: up.CIB, Now: now}, nil
 }
 
@@ -169,7 +171,8 @@ func decide(root *etree.Element, now time.Time) (*sched.Result, error) {
 	return sched.Schedule(in)
 }
 
-// An outcome summarizes a primitive. Each field is true if it holds for at least one instance.
+// An outcome summarizes the scheduler's result for a primitive. Each field is true if it
+// applies to at least one instance of the primitive.
 type outcome struct{ active, willRun, managed bool }
 
 func outcomes(r *sched.Result) map[string]outcome {

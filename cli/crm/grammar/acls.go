@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// A shortcut is an abbreviation for an XPath expression in an ACL. In path, an @ before a quote is
-// a placeholder for a name that the user types after a colon. The suffix more is appended if the
-// user types one more name than path needs.
+// A shortcut is an abbreviation for an XPath expression in an ACL. In the field path, an @
+// before a quote is a placeholder for a name that the user types after a colon. If the
+// user types one extra name, the field more is appended to the path.
 type shortcut struct{ word, path, more string }
 
 const pairNamed = "/nvpair[@name='@']"
@@ -33,8 +33,8 @@ var shortcuts = []shortcut{
 	{"utilization", "//primitive[@id='@']/utilization", ""},
 }
 
-// place is the placeholder in the patterns above. It cannot be confused with XPath's own @, which
-// is followed by a letter.
+// place is the placeholder in the paths of the shortcuts. It cannot be confused with
+// XPath's own @, which is followed by a letter.
 const place = "@'"
 
 // expand returns the XPath expression that a shortcut stands for.
@@ -126,8 +126,9 @@ func (r *reader) permissions(e *etree.Element) error {
 	return nil
 }
 
-// specs lists the keywords that select the target of a permission. Each maps to an XML attribute:
-// attr from schema 2.0 on, and old before that.
+// specs lists the keywords that select the target of a permission. Each keyword maps to an
+// XML attribute. The field attr holds the attribute's name in schema 2.0 and later, and
+// the field old holds its name in earlier schemas.
 var specs = []struct{ word, attr, old string }{
 	{"xpath", "xpath", "xpath"},
 	{"ref", "reference", "ref"},
@@ -165,7 +166,7 @@ func (r *reader) spec(p *etree.Element) error {
 		return r.fail("expected the target of the permission: xpath:PATH, ref:ID, type:ELEMENT, %s…", shortcuts[0].word)
 	}
 	if document.Get(p, "attribute") != "" && document.Get(p, "object-type")+document.Get(p, "tag") == "" {
-		return r.fail("expected type:ELEMENT, which attribute requires")
+		return r.fail("expected type:ELEMENT, which is required together with 'attribute'")
 	}
 	return nil
 }

@@ -58,8 +58,8 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// Split splits a command into words. The XML after the keyword xml is one word even without quotes,
-// so that the output of Text can be parsed again.
+// Split splits a command into words. Everything after the keyword "xml" counts as one word
+// even without quotes, so that the output of [Text] can be parsed again.
 func Split(text string) ([]string, error) {
 	if rest, ok := strings.CutPrefix(text, "xml"); ok && strings.HasPrefix(strings.TrimSpace(rest), "<") {
 		return []string{"xml", strings.TrimSpace(rest)}, nil

@@ -18,7 +18,7 @@ type Kind struct {
 	Aliases []string
 	Usage   string // the syntax of the arguments
 	Short   string // a one-line description for the help
-	Section string // the section that contains it, or "" if it is a section itself
+	Section string // the CIB section that holds such objects; "" if the object is itself a section
 	// Rank is the sort key of the kind in listings. Kinds of equal rank are interleaved.
 	Rank int
 
@@ -32,7 +32,8 @@ type Kind struct {
 // resourceWords are the keywords that end an attribute set in a resource definition.
 var resourceWords = []string{"params", "meta", "utilization", "operations", "op", "op_params", "op_meta"}
 
-// kinds defines the language. Its order is the order in which objects are shown.
+// The kinds table defines the configuration language. Objects are shown in the order of
+// this table.
 var kinds = []*Kind{
 	{
 		Name: "node", Section: "nodes", Short: "define a cluster node and its attributes",
@@ -158,9 +159,9 @@ func Names() []string {
 	return out
 }
 
-// ObjectOf returns the object that an element represents. Its Kind is nil if the element is not an
-// object. The section distinguishes resource defaults from operation defaults, and defaults to the
-// name of the element's parent.
+// ObjectOf returns the object that an element represents. The object's Kind is nil if the
+// element is not an object. The argument section distinguishes rsc_defaults from
+// op_defaults. If it is empty, the name of the element's parent is used.
 func ObjectOf(e *etree.Element, section string) Object {
 	if section == "" && e.Parent() != nil {
 		section = e.Parent().Tag

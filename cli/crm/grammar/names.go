@@ -11,10 +11,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Name assigns an ID to every part of e that needs one and has none. It reuses the ID of the
-// corresponding part of old, if old is not nil, and otherwise derives one from the enclosing
-// elements. The callback taken reports whether an ID is in use, and give is called with each
-// assigned ID so that the caller can record it.
+// Name assigns an ID to e's descendants that need an ID and have none. If the previous
+// version of the element (old) is not nil, Name reuses the corresponding IDs from it.
+// Otherwise it derives each ID from the enclosing elements. The callback taken reports
+// whether an ID is in use. The callback give receives each assigned ID so that the caller
+// can record it.
 func Name(e, old *etree.Element, taken func(string) bool, give func(string)) {
 	n := namer{taken: taken, give: give}
 	owner := document.ID(e)
@@ -85,7 +86,7 @@ func idBase(e *etree.Element, owner string) (base string, needs bool) {
 	case "op":
 		return owner + "-" + document.Get(e, "name") + "-" + document.Get(e, "interval"), true
 	case "resource_set", "acl_permission", "attribute", "fencing-level":
-		return owner, true // the owner's ID is already taken, so these get a numeric suffix
+		return owner, true // the owner's ID is already taken, so the element gets a numeric suffix
 	}
 	return "", false
 }

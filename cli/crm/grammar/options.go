@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// defaultSets holds the ID of the set that receives options if the user does not name a set.
+// defaultSets maps each command that sets options to the ID of the attribute set that it
+// uses if the user does not name one.
 var defaultSets = map[string]string{"property": "cib-bootstrap-options", "rsc_defaults": "rsc-options", "op_defaults": "op-options"}
 
 // readProperties parses [$id=SET|SET:] [rule …] NAME=VALUE….
@@ -138,7 +139,7 @@ func writeTopology(w *writer, e *etree.Element) {
 	}
 }
 
-// same reports whether every node has the same levels and there are no other targets.
+// same reports whether every node has the same fencing levels and all targets are nodes.
 func same(order []target, levels map[target][]string, nodes []string) bool {
 	if len(order) == 0 || len(order) != len(nodes) {
 		return false

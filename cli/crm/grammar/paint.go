@@ -13,7 +13,7 @@ import (
 // A Part is a syntactic category of word, used for highlighting.
 type Part int
 
-// These are the parts, in the order of crmsh's colorscheme option.
+// These are the syntactic categories, in the order of crmsh's colorscheme option.
 const (
 	Keyword Part = iota
 	Identifier

@@ -40,7 +40,8 @@ func (r *reader) take() string {
 	return w
 }
 
-// is consumes the next word if it is the given keyword, and reports whether it did.
+// The is method consumes the next word if that word is the given keyword, and reports
+// whether it did so.
 func (r *reader) is(keyword string) bool {
 	if r.more() && strings.EqualFold(r.word(), keyword) {
 		r.at++
@@ -95,8 +96,8 @@ func (r *reader) description(e *etree.Element) {
 	}
 }
 
-// attributes consumes assignments and sets them as attributes of e. If known is not nil, only the
-// names in it are allowed.
+// The attributes method consumes assignments and sets them as XML attributes of e. If the
+// list known is not nil, only the names in that list are allowed.
 func (r *reader) attributes(e *etree.Element, known []string) error {
 	for r.more() {
 		name, value, ok := strings.Cut(r.word(), "=")
@@ -146,9 +147,9 @@ func score(word string) (text string, ok bool) {
 	return word, digits
 }
 
-// takeScore consumes "SCORE:" and sets the score attribute. If the word is not a score, it is taken
-// as the name of a node attribute and sets score-attribute instead. The schema decides later
-// whether that is allowed.
+// takeScore consumes "SCORE:" and sets the score attribute. If the word is not a score,
+// takeScore treats it as the name of a node attribute and sets score-attribute instead.
+// Schema validation later checks whether score-attribute is allowed.
 func (r *reader) takeScore(e *etree.Element) bool {
 	w, ok := strings.CutSuffix(r.word(), ":")
 	if !ok || w == "" || strings.ContainsAny(w, "=$") {

@@ -13,16 +13,17 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// plainSet is a keyword that forces resource sets for a constraint that would otherwise use the
-// simple form.
+// plainSet is a keyword that makes a constraint use resource sets even if it could name
+// its resources in attributes.
 const plainSet = "_rsc_set_"
 
-// refs describes how a kind of constraint refers to resources: which suffixes a resource name may
-// have, and which attributes the simple form uses.
+// The refs type describes how a kind of constraint refers to resources. It lists the
+// suffixes that a resource name may have, and the attributes that name the resources if
+// the constraint has no resource sets.
 type refs struct {
 	suffix string   // the resource set attribute that the suffix sets: role or action
 	values []string // the allowed suffixes
-	simple []string // the attributes that name resources in the simple form, such as rsc and with-rsc
+	simple []string // the attributes that name resources outside sets, such as rsc and with-rsc
 	tail   func(attr, suffix string) string
 	// options maps each constraint attribute that may appear among the resources to its allowed
 	// values. A nil list allows any value.
@@ -77,7 +78,8 @@ type refReader struct {
 	n          int
 }
 
-// resources parses the resources of a constraint, up to the word end or the end of the command.
+// resources parses the resources of a constraint. It stops at the keyword given in the
+// argument end, or at the end of the command.
 func (r *reader) resources(constraint *etree.Element, as refs, end string) error {
 	s := refReader{reader: r, refs: as, constraint: constraint, sealed: true, forced: as.simple == nil}
 	for r.more() && (end == "" || r.word() != end) {
@@ -220,7 +222,7 @@ func (s *refReader) begin() {
 	s.sets, s.sealed = append(s.sets, set), false
 }
 
-// plain stores the resources in the simple form, as attributes of the constraint.
+// plain stores the resources as attributes of the constraint, without resource sets.
 func (s *refReader) plain() error {
 	i := 0
 	for _, set := range s.sets {

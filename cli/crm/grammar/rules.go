@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// comparisons are the operators of attribute expressions. One of the types may precede an operator.
+// comparisons are the operators of attribute expressions. An operator may be prefixed with
+// a value type.
 var (
 	comparisons = []string{"lt", "gt", "lte", "gte", "eq", "ne"}
 	types       = []string{"string", "integer", "number", "version"}
@@ -23,7 +24,8 @@ var (
 	dateWords = map[string]string{"lt": "lt", "gt": "gt", "in": "in_range", "in_range": "in_range", "spec": "date_spec", "date_spec": "date_spec"}
 	// dateFields are the fields of durations and of date specifications.
 	dateFields = []string{"seconds", "minutes", "hours", "monthdays", "weekdays", "yearsdays", "yeardays", "months", "weeks", "years", "weekyears", "moon", "days"}
-	// sources matches a value with an explicit value-source, such as param{name}.
+	// The sources pattern matches a value with an explicit value-source, such as
+	// param{name}.
 	sources = lazy.Regexp(`^(literal|param|meta)\{(.*)\}$`)
 )
 
@@ -158,7 +160,7 @@ func (r *reader) date(rule *etree.Element) error {
 	return nil
 }
 
-// fields consumes assignments to known names and returns their number.
+// The fields method consumes assignments to known names and returns how many it consumed.
 func (r *reader) fields(e *etree.Element, known []string) int {
 	n := 0
 	for r.more() {
@@ -243,7 +245,8 @@ func dateText(e *etree.Element) []string {
 	return line
 }
 
-// assignments formats the attributes of an element as NAME=VALUE, except those listed in without.
+// assignments formats the attributes of an element as NAME=VALUE. It omits the attributes
+// named in the argument without.
 func assignments(e *etree.Element, without ...string) []string {
 	var out []string
 	for _, a := range e.Attr {

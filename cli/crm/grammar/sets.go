@@ -23,13 +23,13 @@ var (
 	operationSets = []clause{{"op_params", "instance_attributes"}, {"op_meta", "meta_attributes"}}
 )
 
-// keyword reports whether the next word ends a set.
+// keyword reports whether the next word is a keyword that ends an attribute set.
 func (r *reader) keyword() bool {
 	return slices.ContainsFunc(r.kind.ends, func(k string) bool { return strings.EqualFold(r.word(), k) })
 }
 
-// sets parses zero or more attribute sets. If implicit is true, the keyword of the first kind of
-// set may be omitted.
+// The sets method parses zero or more attribute sets. If the argument implicit is true,
+// the user may omit the keyword for the first kind of set in list.
 func (r *reader) sets(parent *etree.Element, list []clause, implicit bool) error {
 	if implicit && r.more() && !r.keyword() {
 		if err := r.set(parent, list[0].tag); err != nil {
@@ -50,7 +50,8 @@ func (r *reader) sets(parent *etree.Element, list []clause, implicit bool) error
 	return nil
 }
 
-// set parses one set: [$id=ID] [SCORE:] [rule …]… [NAME[=VALUE]]…, or $id-ref=ID.
+// The set method parses one attribute set: [$id=ID] [SCORE:] [rule …]… [NAME[=VALUE]]…, or
+// $id-ref=ID.
 func (r *reader) set(parent *etree.Element, tag string) error {
 	e := document.Add(parent, tag)
 	if ref, ok := r.variable("id-ref", false); ok {
@@ -106,7 +107,7 @@ func (r *reader) pair(set *etree.Element) error {
 	return nil
 }
 
-// set formats an attribute set, preceded by its keyword.
+// The set method formats an attribute set, preceded by its keyword.
 func (w *writer) set(word string, e *etree.Element) {
 	line := []string{word}
 	if ref := document.Get(e, "id-ref"); ref != "" {
@@ -150,8 +151,8 @@ func (w *writer) pair(nv *etree.Element) string {
 	return id + name + "=" + words.Quote(value)
 }
 
-// sets formats a child element if it is one of the listed kinds of attribute set, and reports
-// whether it was.
+// The sets method formats a child element if it is one of the listed kinds of attribute
+// set, and reports whether it did so.
 func (w *writer) sets(e *etree.Element, list []clause) bool {
 	for _, c := range list {
 		if e.Tag == c.tag {

@@ -23,8 +23,9 @@ type Style struct {
 	Hide func(name string) bool
 	// Refs is the set of IDs that are the target of an id-ref in the configuration.
 	Refs map[string]bool
-	// IDs includes the IDs of sets and pairs that are the target of an id-ref. crmsh omits them,
-	// which breaks those references when the text is loaded elsewhere.
+	// If IDs is true, the text includes the IDs of sets and pairs that are the target of
+	// an id-ref. crmsh omits these IDs, which breaks the references when the text is
+	// loaded elsewhere.
 	IDs bool
 	// OneLine separates clauses with spaces instead of line breaks.
 	OneLine bool
@@ -119,9 +120,9 @@ func isDefault(tag string, a etree.Attr) bool {
 	return false
 }
 
-// Alike reports whether e is equivalent to read, an element parsed from text. It ignores what the
-// text does not record: most IDs, and the position of a group's members relative to its attribute
-// sets.
+// Alike reports whether e is equivalent to the second argument, an element that was parsed
+// from text. It ignores what the text does not record: most IDs, and the position of a
+// group's members relative to its attribute sets.
 func Alike(e, read *etree.Element) bool {
 	n := 0
 	for _, a := range e.Attr {
@@ -145,9 +146,9 @@ func Alike(e, read *etree.Element) bool {
 		slices.EqualFunc(members, readMembers, func(a, b *etree.Element) bool { return document.ID(a) == document.ID(b) })
 }
 
-// parts splits an element's children into nested resources and others. A comment below the top
-// level of an object cannot be expressed in text, so it is returned as a dummy element that never
-// matches.
+// parts splits an element's children into nested resources and all other children. The crm
+// language cannot express an XML comment below the top level of an object, so such a
+// comment is returned as a dummy element that matches nothing.
 func parts(e *etree.Element) (members, others []*etree.Element) {
 	for _, c := range e.Child {
 		switch c := c.(type) {
@@ -169,7 +170,7 @@ func parts(e *etree.Element) (members, others []*etree.Element) {
 	return members, others
 }
 
-// rules returns a sort key that puts rules before other elements.
+// The rules function returns a sort key that puts rules before other elements.
 func rules(e *etree.Element) int {
 	if e.Tag == "rule" {
 		return 0
@@ -180,7 +181,7 @@ func rules(e *etree.Element) int {
 // rawText formats an object as an xml command.
 func rawText(e *etree.Element, style Style) string {
 	shown := Shown(e, style.Hide)
-	// without the wrapper it would be parsed as rsc_defaults
+	// Wrap the set in <op_defaults>. Otherwise it would be parsed as part of rsc_defaults.
 	if style.IDs && e.Parent() != nil && e.Parent().Tag == "op_defaults" {
 		above := document.New("op_defaults")
 		above.AddChild(shown)

@@ -28,8 +28,8 @@ const (
 	fullDisk = 95              // percent
 )
 
-// An Answer holds the output of [Script] on a node, and the times of the request and the reply by
-// the caller's clock.
+// An Answer holds the output of [Script] on a node. It also holds the times of the request
+// and the reply, measured with the caller's clock.
 type Answer struct {
 	Node, Text      string
 	Err             error
@@ -95,7 +95,7 @@ func (f *Findings) addMachine(a Answer) {
 	}
 	clock := time.Unix(a.number("clock"), 0)
 	if skew := max(a.Asked.Sub(clock), clock.Sub(a.Answered)); skew > maxSkew {
-		f.warn("%s: the clock is %s off this machine's; run a time service on all nodes", a.Node, skew.Round(time.Second))
+		f.warn("%s: the clock is %s off from this machine's clock; run a time service on all nodes", a.Node, skew.Round(time.Second))
 	}
 }
 
@@ -108,7 +108,7 @@ func (f *Findings) addDifferences(first, a Answer) {
 		f.warn("%s: corosync.conf differs from that of %s; see crm corosync diff", a.Node, first.Node)
 	}
 	if a.fact("release") != first.fact("release") {
-		f.warn("%s has %q, %s has %q; finish the upgrade", a.Node, a.fact("release"), first.Node, first.fact("release"))
+		f.warn("%s runs %q, but %s runs %q; finish the upgrade", a.Node, a.fact("release"), first.Node, first.fact("release"))
 	}
 }
 

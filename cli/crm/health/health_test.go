@@ -34,7 +34,7 @@ func TestEachProblemProducesOneFinding(t *testing.T) {
 	}
 }
 
-func TestAddClusterReportsOfflineNodesAndMissingFencing(t *testing.T) {
+func TestHealthCheckReportsOfflineNodesAndMissingFencing(t *testing.T) {
 	var f Findings
 	f.AddCluster(&status.Cluster{Quorate: true, Nodes: []*status.Node{{Name: "a", Online: true}, {Name: "b"}}})
 	if !only(f.Errors, "b is offline") || !only(f.Warnings, "no fencing") {

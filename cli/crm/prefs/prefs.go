@@ -82,7 +82,7 @@ func (o Option) Parse(text string) (string, error) {
 	case o.Name == "wait-timeout" && d <= 0:
 		return "", fmt.Errorf("%s: expected a time such as 90s, not %q", o.Name, text)
 	case o.Name == "colorscheme" && Colors(text) == nil:
-		return "", fmt.Errorf("%s: expected six of %s, separated by commas", o.Name, strings.Join(slices.Sorted(maps.Keys(ansi)), ", "))
+		return "", fmt.Errorf("%s: expected six colors out of %s, separated by commas", o.Name, strings.Join(slices.Sorted(maps.Keys(ansi)), ", "))
 	case strings.Contains(text, "\n"):
 		return "", fmt.Errorf("%s: expected one line", o.Name)
 	}
@@ -124,8 +124,8 @@ func (v Values) Read(text string) {
 	})
 }
 
-// Write returns the text of a crm.conf that contains these options and keeps all unrelated lines of
-// old.
+// Write returns the text of a crm.conf that contains these options. It keeps all unrelated
+// lines of the old text.
 func (v Values) Write(old string) string {
 	var lines []string
 	eachLine(old, func(line, key, _ string) {

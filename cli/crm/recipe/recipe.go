@@ -22,16 +22,16 @@ type Recipe struct {
 	Name, Short string
 	Needs       string // what must be set up on the nodes beforehand
 	parts       []part // the service itself, followed by its auxiliary resources
-	// tie writes the groups, clones and constraints that connect the parts. It is nil for a single
-	// resource.
+	// tie writes the groups, clones and constraints that connect the recipe's primitives.
+	// It is nil if the recipe has only one primitive.
 	tie func(*builder)
 }
 
-// A part is one primitive.
+// A part is one of the primitives that a recipe creates.
 type part struct {
 	name     string // the prefix of its parameters; "" for the service itself
 	suffix   string // appended to the service's ID to form this part's ID
-	optional bool   // it is left out unless one of its parameters is given
+	optional bool   // the part is omitted unless the user gives one of its parameters
 	agent    string
 	params   []Param
 	derived  func(*builder) []string // computes additional parameters, as name=value
@@ -180,7 +180,8 @@ func check(p part, param Param, value string) error {
 	return nil
 }
 
-// grouped returns a tie function that puts the named parts into a group, in order.
+// grouped returns a value for Recipe.tie that puts the named primitives into a group, in
+// order.
 func grouped(parts ...string) func(*builder) {
 	return func(b *builder) {
 		var members []string
@@ -193,8 +194,8 @@ func grouped(parts ...string) func(*builder) {
 	}
 }
 
-// promoted returns a tie function that makes the service a promotable clone and colocates the part
-// follower with its promoted instance.
+// promoted returns a value for Recipe.tie that makes the service a promotable clone. The
+// primitive named by follower is colocated with the promoted instance.
 func promoted(meta, follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s meta promotable=true notify=true %s", b.ids[""], meta)
@@ -205,8 +206,8 @@ func promoted(meta, follower string) func(*builder) {
 	}
 }
 
-// cloned returns a tie function that clones the service and colocates the part follower with a
-// running instance.
+// cloned returns a value for Recipe.tie that clones the service. The primitive named by
+// follower is colocated with a running instance.
 func cloned(follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s", b.ids[""])

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// These are the names of the parts that several services share.
+// These are the names of the auxiliary resources that several recipes share.
 const (
 	itself = ""
 	vip    = "virtual-ip"
@@ -88,8 +88,8 @@ func ops(start, stop, monitor int) string {
 	return fmt.Sprintf("op start timeout=%ds op stop timeout=%ds op monitor interval=10s timeout=%ds", start, stop, monitor)
 }
 
-// roleOps is appended to the result of ops for a promotable resource. The two monitors must have
-// different intervals.
+// roleOps holds the monitor settings that a promotable resource needs in addition to those
+// from the function ops. The monitors of the two roles must have different intervals.
 const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 
 func address() part {
@@ -190,8 +190,8 @@ func iscsiDisk() part {
 			{Name: "lun", Short: "the logical unit number on the target", Default: "1"},
 		},
 		derived: func(b *builder) []string {
-			// Bypass the cache, because an initiator does not resend writes that were lost in a
-			// failed node's cache.
+			// Bypass the write cache, because an iSCSI initiator does not resend writes
+			// that were lost in a failed node's cache.
 			return []string{"implementation=tgt", "tgt_bsoflags=direct", "target_iqn=" + words.Quote(b.values["iqn"])}
 		},
 	}

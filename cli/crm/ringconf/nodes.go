@@ -16,10 +16,10 @@ import (
 // A Node is an entry of the node list.
 type Node struct {
 	Name  string   // the node's name, or its first address if it has none
-	Addrs []string // by link number, "" for a link that is not used
+	Addrs []string // indexed by link number; "" for an unused link
 }
 
-// New returns the file of a cluster that has no nodes yet.
+// New returns the corosync.conf of a cluster that has no nodes yet.
 func New(name string, transport conf.Transport) *File {
 	f := Edit("# The same on all nodes; see corosync.conf(5).")
 	f.Set("totem.version", "2")
@@ -79,7 +79,7 @@ func (f *File) AddNode(n Node) {
 	}
 	highest := 0
 	for _, text := range f.Get("nodelist.node.nodeid") {
-		id, _ := strconv.Atoi(text) // an ID that is not a number is reported later, by Text
+		id, _ := strconv.Atoi(text) // File.Text later reports an ID that is not a number
 		highest = max(highest, id)
 	}
 	path := nodePath(len(f.Nodes()))

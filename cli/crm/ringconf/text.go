@@ -87,7 +87,7 @@ func (f *File) Delete(path string) {
 		}
 		f.splice(from, to)
 		if _, last := split(path); isPosition(last) {
-			return // stop, because the next section now has that index
+			return // stop, because the deleted section's index now refers to the next section
 		}
 	}
 }
@@ -152,7 +152,7 @@ func (f *File) ensure(steps []string) *conf.Section {
 	case len(found) == 1:
 		return found[0]
 	case len(found) > 1:
-		f.fail("there are %d sections %s: choose one by its position, as in %[2]s.0", len(found), path)
+		f.fail("there are %d sections named %s: choose one by its position, as in %[2]s.0", len(found), path)
 	case isPosition(steps[len(steps)-1]):
 		f.fail("there is no section %s", path)
 	default:

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// Remove returns a plan that removes a node from the cluster. Force is required to remove the last
-// node, an unreachable node, or a node without which the cluster would lose quorum.
+// Remove returns a plan that removes a node from the cluster. The force option is required
+// if the node is the last one, if it is unreachable, or if the cluster would lose quorum
+// without it.
 func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {
@@ -49,7 +50,7 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 		return nil, err
 	}
 	if left := len(r.hosts) - len(r.stopped); running && len(r.stopped) > 0 && 2*left <= len(r.hosts)+1 && !force {
-		return nil, fmt.Errorf("without %s no majority would run: start %s first, or use --force", name, strings.Join(r.stopped, ", "))
+		return nil, fmt.Errorf("without %s the cluster would lose quorum: start %s first, or use --force", name, strings.Join(r.stopped, ", "))
 	}
 	drop, err := c.rewrite(r, via, "remove "+name, func(f *ringconf.File) { f.RemoveNode(name) })
 	forget := Step{what: "remove " + name + " from the CIB", nodes: []string{via}, final: true, do: c.command("crm_node", "--force", "--remove", name)}
@@ -137,7 +138,8 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 	return append(plan, serve, write), nil
 }
 
-// certify returns the steps that get a certificate for the nodes signed by the arbitration server.
+// certify returns the steps that have the arbitration server sign a certificate for the
+// nodes.
 func (c Cluster) certify(cluster, server string, hosts []string) Plan {
 	const dir = `d=$QUORATE_ROOT/etc/corosync/qdevice/net/nssdb; `
 	return Plan{{

@@ -38,13 +38,14 @@ func (c Cluster) NewBooth(ctx context.Context, cfg boothconf.Config) (Booth, err
 // FetchBooth reads the booth files from a host.
 func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err error) {
 	if b.conf, err = c.Fleet.ReadFile(ctx, host, boothconf.Path); errors.Is(err, fs.ErrNotExist) {
-		return b, fmt.Errorf("%s has no %s: run crm cluster geo_init there first", host, boothconf.Path)
+		return b, fmt.Errorf("%s has no %s: run crm cluster geo_init on that host first", host, boothconf.Path)
 	}
 	keys := boothconf.Values(b.conf, "authfile")
 	if err != nil || len(keys) == 0 {
 		return b, err
 	}
-	// Do not let another site choose where root writes on this machine.
+	// Restrict the key's path. It comes from another site, which must not be able to
+	// choose where root writes on this machine.
 	if b.keyPath = path.Clean(keys[0]); path.Dir(b.keyPath) != path.Dir(boothconf.Path) {
 		return b, fmt.Errorf("%s has booth's key in %s: move it to %s", host, b.keyPath, path.Dir(boothconf.Path))
 	}
@@ -52,8 +53,8 @@ func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err erro
 	return b, err
 }
 
-// has reports whether addr is listed in booth.conf as the given kind of member, "site" or
-// "arbitrator".
+// The has method reports whether booth.conf lists addr as the given kind of member, "site"
+// or "arbitrator".
 func (b Booth) has(kind string, addr netip.Addr) bool {
 	return slices.ContainsFunc(boothconf.Values(b.conf, kind), func(v string) bool {
 		a, err := netip.ParseAddr(v)
@@ -61,8 +62,8 @@ func (b Booth) has(kind string, addr netip.Addr) bool {
 	})
 }
 
-// Site returns a plan that installs the booth files on all nodes, and this cluster's address from
-// sites.
+// Site returns a plan that installs the booth files on all nodes. It also returns this
+// cluster's address, which it looks up in the list of sites.
 func (c Cluster) Site(ctx context.Context, b Booth, sites []boothconf.Site) (plan Plan, addr netip.Addr, err error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {
@@ -113,8 +114,9 @@ const (
 esac`
 )
 
-// installBooth returns a plan that writes the booth files to the hosts that lack them. It never
-// replaces a file, because members that disagree about the membership could form two majorities.
+// installBooth returns a plan that writes the booth files to the hosts that lack them. It
+// never replaces a file, because booth members with different lists of members could form
+// two majorities.
 func (c Cluster) installBooth(ctx context.Context, b Booth, hosts []string, program, pkg string) (Plan, error) {
 	if err := (Step{nodes: hosts}).each(ctx, c.command(remote.Script(needProgram, program, pkg)...)); err != nil {
 		return nil, err
@@ -140,7 +142,7 @@ func (c Cluster) installBooth(ctx context.Context, b Booth, hosts []string, prog
 			case err != nil:
 				return nil, err
 			case text != file.text:
-				return nil, fmt.Errorf("%s has another %s: if that is not in use, move it away", host, file.path)
+				return nil, fmt.Errorf("%s has a different %s: if that file is not in use, remove or rename it", host, file.path)
 			}
 		}
 		if write.nodes != nil {

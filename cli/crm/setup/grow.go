@@ -37,10 +37,11 @@ func (c Cluster) Init(ctx context.Context, o Options) (Plan, error) {
 	if machines[0].running {
 		return c.grow(ctx, machines[0], machines[1:], o)
 	}
-	// A repeated provisioning run must not overwrite a node whose cluster is merely stopped.
+	// Refuse to initialize a node that belongs to a stopped cluster. Otherwise a
+	// provisioning script that runs twice would overwrite the node's configuration.
 	if f, err := c.conf(ctx, c.Fleet.Self); err == nil && f.Index(c.Fleet.Self) >= 0 {
 		if _, err := c.Fleet.ReadFile(ctx, c.Fleet.Self, "/var/lib/pacemaker/cib/cib.xml"); err == nil {
-			return nil, fmt.Errorf("%s is a node of the cluster %q: start it with crm cluster start, or move %s away to begin again",
+			return nil, fmt.Errorf("%s is a node of the cluster %q: start it with crm cluster start, or move %s away to create a new cluster",
 				c.Fleet.Self, f.Value("totem.cluster_name"), ringconf.Path)
 		}
 	}
@@ -77,7 +78,7 @@ func (c Cluster) selfAnd(ctx context.Context, hosts []string) ([]machine, error)
 		if i < 0 {
 			machines = append(machines, m)
 		} else if !slices.Equal(machines[i].addrs, m.addrs) {
-			return nil, fmt.Errorf("%s and %s both have the host name %s: change one", machines[i].host, m.host, m.name)
+			return nil, fmt.Errorf("%s and %s both have the host name %s: rename one of them", machines[i].host, m.host, m.name)
 		}
 	}
 	return machines, nil
@@ -92,7 +93,7 @@ func (c Cluster) conf(ctx context.Context, host string) (*ringconf.File, error) 
 // entry returns the node list entry for a machine that is to be added to f.
 func (c Cluster) entry(f *ringconf.File, m machine, o Options) (ringconf.Node, error) {
 	if m.running {
-		return ringconf.Node{}, fmt.Errorf("%s runs another cluster: crm cluster stop there first", m.host)
+		return ringconf.Node{}, fmt.Errorf("%s is running another cluster: run crm cluster stop on that host first", m.host)
 	}
 	var wanted, peer []string
 	if m.host == c.Fleet.Self {
@@ -146,11 +147,11 @@ func (c Cluster) start(hosts []string) Step {
 	return Step{what: "start the cluster, now and at boot", nodes: hosts, do: c.switchOn, undo: c.switchOff}
 }
 
-// grow returns a plan that adds machines to member's cluster. It adds them one at a time, so that
-// the cluster keeps quorum.
+// grow returns a plan that adds machines to the cluster that the given member belongs to.
+// It adds them one at a time, so that the cluster keeps quorum.
 func (c Cluster) grow(ctx context.Context, member machine, machines []machine, o Options) (Plan, error) {
 	if !member.running {
-		return nil, fmt.Errorf("no cluster runs on %s: run crm cluster init or crm cluster start there", member.host)
+		return nil, fmt.Errorf("no cluster runs on %s: run crm cluster init or crm cluster start on that host", member.host)
 	}
 	f, err := c.conf(ctx, member.host)
 	if err != nil {
@@ -193,7 +194,7 @@ func (c Cluster) admit(r *ring, f *ringconf.File, via string, m machine, o Optio
 	var announce Plan
 	if i := f.Index(m.name); i >= 0 {
 		if addr := cmp.Or(f.Nodes()[i].Addrs...); m.lacks(addr) {
-			return nil, fmt.Errorf("the cluster has another %s, at %s: remove that node, or change the host name of this one", m.name, addr)
+			return nil, fmt.Errorf("the cluster already has a node named %s, at %s: remove that node, or change the host name of the new machine", m.name, addr)
 		}
 	} else {
 		n, err := c.entry(f, m, o)

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// A machine holds the facts that probe collects about a host.
+// A machine holds the facts that the probe function collects about a host.
 type machine struct {
 	host    string // the name or address used to reach it
 	name    string // its own host name
@@ -71,8 +71,9 @@ func (m machine) lacks(addr string) bool {
 	return err == nil && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
 }
 
-// pick chooses the machine's address for one link. The parameter wanted is an interface or address
-// that the user specified, and peer is another node's address on that link. Either may be empty.
+// pick chooses the machine's address for one link. The argument wanted is an interface or
+// address that the user specified. The argument peer is another node's address on that
+// link. Either argument may be empty.
 func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
 	other, err := netip.ParseAddr(peer)
 	if err == nil {
@@ -94,10 +95,11 @@ func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
 	for _, a := range m.addrs {
 		has = append(has, a.device+" "+a.prefix.String())
 	}
-	return "", fmt.Errorf("%s: choose an interface or address with -i; it has [%s]", m.host, strings.Join(has, ", "))
+	return "", fmt.Errorf("%s: choose an interface or address with -i; the machine has [%s]", m.host, strings.Join(has, ", "))
 }
 
-// links chooses the machine's address for each link, matching a peer's networks if a peer is given.
+// The links method chooses the machine's address for each link. If a peer's addresses are
+// given, it chooses addresses in the same networks.
 func (m machine) links(wanted, peer []string, ipv6 bool) ([]string, error) {
 	if len(peer) > 0 && len(wanted) > len(peer) {
 		return nil, fmt.Errorf("%s: %d interfaces were given, but the cluster has only %d link(s)", m.host, len(wanted), len(peer))
@@ -110,7 +112,7 @@ func (m machine) links(wanted, peer []string, ipv6 bool) ([]string, error) {
 			return nil, err
 		}
 		if slices.Contains(addrs, a) {
-			return nil, fmt.Errorf("%s: link %d needs an address of its own, %s is taken; choose one with -i", m.host, i, a)
+			return nil, fmt.Errorf("%s: link %d needs its own address, but %s is already in use; choose another with -i", m.host, i, a)
 		}
 		addrs[i] = a
 	}

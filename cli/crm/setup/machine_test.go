@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestLinksChoosesAnAddressForEachLink(t *testing.T) {
+func TestSetupChoosesAnAddressForEachLink(t *testing.T) {
 	m := parseMachine("b", `default via 203.0.113.1 dev eth1
 2: eth0    inet 192.0.2.2/24 scope global eth0
 2: eth0    inet 192.0.2.77/24 scope global secondary eth0
@@ -21,7 +21,7 @@ func TestLinksChoosesAnAddressForEachLink(t *testing.T) {
 		{"eth0 eth1", "", "[192.0.2.2 203.0.113.2]"},
 		{"192.0.2.77", "", "[192.0.2.77]"},
 		{"", "192.0.2.1 2001:db8::1", "[192.0.2.2 2001:db8::2]"},
-		{"", "203.0.113.5 198.51.100.5", "link 1 needs an address of its own"},
+		{"", "203.0.113.5 198.51.100.5", "link 1 needs its own address"},
 		{"eth0 eth1", "192.0.2.1", "2 interfaces were given"},
 	} {
 		if got := fmt.Sprint(m.links(strings.Fields(c.wanted), strings.Fields(c.peer), false)); !strings.Contains(got, c.want) {

@@ -21,8 +21,8 @@ type Step struct {
 	what  string
 	nodes []string
 	do    action
-	undo  action // may be nil; also runs on the nodes on which do failed
-	final bool   // once this step has started, a failure no longer undoes anything
+	undo  action // may be nil; also runs on the nodes where the step itself failed
+	final bool   // once this step has started, a failure no longer causes a rollback
 }
 
 // String says what the step does, and where.
@@ -38,12 +38,14 @@ func (s Step) each(ctx context.Context, a action) error {
 // A Plan is a list of steps. An empty plan means that nothing needs to change.
 type Plan []Step
 
-// Run runs the steps in order, calling begin before each. If a step fails, Run undoes the plan.
+// Run runs the steps in order, and calls the function begin before each step. If a step
+// fails, Run undoes the plan.
 func (p Plan) Run(ctx context.Context, begin func(Step)) error {
 	for i, s := range p {
 		begin(s)
 		if err := s.each(ctx, s.do); err != nil {
-			// Undo an interrupted plan too. Each command has its own timeout.
+			// Undo the plan even if the user interrupted it. Ignoring the cancellation is
+			// safe, because each command has its own timeout.
 			return errors.Join(fmt.Errorf("%s: %w", s.what, err), p[:i+1].undo(context.WithoutCancel(ctx)))
 		}
 	}

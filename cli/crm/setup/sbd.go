@@ -29,7 +29,8 @@ if systemctl --quiet is-active sbd.service; then fail "sbd runs and holds the wa
 touch "$f"; cp -p "$f" "$f.$1"
 printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\' "$f"; printf '%s\n' "$line" >>"$f"; done`
 	unsetVariables = defaultsFile + `[ ! -e "$f.$1" ] || mv "$f.$1" "$f"`
-	// SBD_OPTS is omitted because it names a particular node's slot.
+	// showVariables prints the SBD settings to copy to another node. It omits SBD_OPTS,
+	// which names the disk slot of one particular node.
 	showVariables = defaultsFile + `grep -sE '^(SBD_|WATCHDOG_DEVICE=)' "$f" | grep -v ^SBD_OPTS || true`
 	restartLRM    = "\nsystemctl restart quorate-lrmd.service"
 )
@@ -98,13 +99,13 @@ func (c Cluster) format(path, via string, hosts []string) Plan {
 			if err := errors.Join(err1, err2); err != nil || got == want {
 				return err
 			}
-			return fmt.Errorf("%s has another disk at that path: name it by /dev/disk/by-id", node)
+			return fmt.Errorf("%s has another disk at that path: use a path under /dev/disk/by-id", node)
 		},
 	}}
 }
 
-// copySBD copies a member's SBD and watchdog settings to new nodes, which could not be fenced
-// without them.
+// copySBD copies a member's SBD and watchdog settings to new nodes. Without these
+// settings, the new nodes could not be fenced.
 func (c Cluster) copySBD(from string, hosts []string) Step {
 	return Step{
 		what: "copy any settings for SBD and the watchdog from " + from, nodes: hosts,

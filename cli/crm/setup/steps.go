@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// Unit starts and stops the whole stack on a node.
+	// Unit is the systemd unit that starts and stops all cluster daemons on a node.
 	Unit = "quorate.target"
 	// StopPatience is the timeout for stopping a node. It is longer than the default
 	// shutdown-escalation.
@@ -39,13 +39,14 @@ func (c Cluster) command(argv ...string) action {
 	return func(ctx context.Context, node string) error { return c.Fleet.Run(ctx, node, nil, nil, argv...) }
 }
 
-// Stop stops the stack on the given nodes. All of them stop their resources before any leaves the
-// membership, so that the last nodes do not lose quorum partway through.
+// Stop stops the cluster daemons on the given nodes. All nodes stop their resources before
+// any node leaves the membership, so that the last nodes do not lose quorum partway
+// through.
 func (c Cluster) Stop(ctx context.Context, nodes ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, StopPatience)
 	defer cancel()
 	drained := make([]error, len(nodes))
-	_ = remote.Each(nodes, func(i int, node string) error { // reported below
+	_ = remote.Each(nodes, func(i int, node string) error { // errors are reported below
 		drained[i] = c.command("systemctl", "stop", "pacemaker.service")(ctx, node)
 		return nil
 	})
@@ -91,7 +92,7 @@ func (c Cluster) AwaitOnline(ctx context.Context, host string, names []string, l
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%s did not come online within %s: see journalctl -u 'quorate-*' there, and let UDP port 5405 through the firewalls",
+			return fmt.Errorf("%s did not come online within %s: see journalctl -u 'quorate-*' on that node, and make sure that firewalls allow UDP port 5405",
 				strings.Join(missing, ", "), limit)
 		case <-time.After(pollPeriod):
 		}
@@ -104,7 +105,7 @@ func (c Cluster) await(host string, names []string) Step {
 	}}
 }
 
-// These scripts move a node's cluster files to the directory $1, and back.
+// These scripts move a node's cluster files to the directory $1 and restore them from it.
 const (
 	nodeFiles = `etc/corosync/corosync.conf etc/corosync/authkey etc/corosync/qdevice var/lib/corosync/ev_tracking var/lib/pacemaker/cib/* var/lib/pacemaker/lrm/secrets`
 	moveFiles = `move() {
@@ -171,8 +172,9 @@ func (c Cluster) readRing(ctx context.Context, hosts []string) (*ring, error) {
 	})
 }
 
-// rewrite returns a step that applies the same edit to every member's file, and records the result
-// in r. Unless via is empty, the step then reloads the configuration through that node.
+// rewrite returns a step that applies the same edit to every member's corosync.conf, and
+// records the result in r. If the argument via names a node, the step then reloads the
+// configuration through that node.
 func (c Cluster) rewrite(r *ring, via, what string, edit func(*ringconf.File)) (Step, error) {
 	hosts, before, after := r.hosts, r.texts, make([]string, len(r.texts))
 	for i, text := range before {

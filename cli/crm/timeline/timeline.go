@@ -65,7 +65,7 @@ func (t *Timeline) addLog(text string, changes map[string]bool) {
 	}
 }
 
-// link sets the exact start and end time of each transition from the log.
+// link uses the log to set the exact start and end time of each transition.
 func (t *Timeline) link() {
 	byName := map[string][]*Transition{}
 	for _, tr := range t.Transitions {
@@ -77,7 +77,8 @@ func (t *Timeline) link() {
 			continue
 		}
 		for _, tr := range byName[path.Base(before)] {
-			// Input names are reused when the sequence wraps, and each node has its own sequence.
+			// The name of a scheduler input does not identify a transition by itself. Each
+			// node numbers its inputs separately, and the numbers wrap around.
 			if e.At.Before(tr.At) || !tr.End.IsZero() || len(byName[tr.Name]) > 1 && !sameHost(e.Node, tr.Node) {
 				continue
 			}
@@ -106,8 +107,10 @@ func (t *Timeline) Within(from, to time.Time) *Timeline {
 	}
 }
 
-// Find returns a transition by the number or name of its input, optionally prefixed with NODE/, or
-// by a negative index, where -1 is the last. If several match, it returns the latest.
+// Find returns the transition with the given name. The name is the number or the file name
+// of the transition's input, optionally prefixed with NODE/. It may also be a negative
+// index, where -1 is the last transition. If several transitions match, Find returns the
+// latest.
 func (t *Timeline) Find(name string) (*Transition, error) {
 	n, err := strconv.Atoi(name)
 	name = strings.TrimSuffix(name, ".bz2")
@@ -131,15 +134,16 @@ func (t *Timeline) Latest(resources ...string) (*Transition, error) {
 	return nil, errors.New("no such transition in this period; use 'history limit' to choose a longer period")
 }
 
-// Around returns the log entries between the previous transition and tr, which include its causes,
-// and the entries logged while tr ran.
+// Around returns two lists of log entries. The first list covers the time between the
+// previous transition and tr, and so includes the causes of tr. The second list covers the
+// time while tr ran.
 func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 	i := slices.Index(t.Transitions, tr)
 	var since time.Time
 	if i > 0 {
 		since = t.Transitions[i-1].At
 		if end := t.Transitions[i-1].End; !end.IsZero() && tr.At.Sub(end) > time.Second {
-			since = end // the previous transition had finished, so its results did not cause this one
+			since = end // the previous transition had finished, so its results did not trigger tr
 		}
 	}
 	end := tr.End

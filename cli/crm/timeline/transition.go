@@ -47,7 +47,7 @@ func (t *Timeline) addInput(node, file string, packed []byte) error {
 	date, _, _ = strings.Cut(date, `"`)
 	seconds, err := strconv.ParseInt(date, 10, 64)
 	if err != nil {
-		return errors.New("the input has no execution-date")
+		return errors.New("the scheduler input has no execution-date attribute")
 	}
 	tr.At = time.Unix(seconds, 0)
 	t.Transitions = append(t.Transitions, tr)
@@ -116,8 +116,8 @@ func (t *Transition) number() int {
 	return n
 }
 
-// Members returns ids plus the IDs of the primitives that those resources contain, according to the
-// last input.
+// Members returns the given resource IDs and the IDs of the primitives inside those
+// resources, according to the last scheduler input.
 func (t *Timeline) Members(ids []string) []string {
 	all := slices.Clone(ids)
 	if len(t.Transitions) == 0 {

@@ -57,12 +57,14 @@ type Joiner struct {
 // More reports whether the current command continues on the next line.
 func (j *Joiner) More() bool { return j.more }
 
-// Begun returns the text so far of an unfinished command.
+// Begun returns the text of the unfinished command that has been read so far.
 func (j *Joiner) Begun() string { return j.cmd.Text }
 
-// Add adds the next line and returns the commands that it completes. Commenting out the last clause
-// of a command leaves a backslash on the line before, so a comment can either end a command or
-// appear in the middle of one. The indentation of the following line decides which.
+// Add adds the next line and returns the commands that the line completes.
+//
+// A comment after a trailing backslash is ambiguous. It may be in the middle of a command,
+// or it may be the command's last clause, commented out. The command continues only if the
+// line after the comment is indented.
 func (j *Joiner) Add(line string) []Command {
 	j.line++
 	text := strings.TrimSpace(line)

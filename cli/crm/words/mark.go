@@ -8,11 +8,13 @@ import (
 	"unicode/utf8"
 )
 
-// around is how many words Mark shows on each side, so that its lines do not wrap.
+// The constant around is the number of words that Mark shows on each side of the marked
+// word. The limit keeps the lines from wrapping.
 const around = 5
 
-// Mark returns two lines: the words, and carets under the word at index at. If at is len(list), the
-// caret follows the last word.
+// Mark returns two lines of text. The first line shows the words, and the second has
+// carets under the word with the given index. If the index is len(list), the caret follows
+// the last word.
 func Mark(list []string, at int) string {
 	at = max(0, min(at, len(list)))
 	first, end := max(0, at-around), min(len(list), at+around)

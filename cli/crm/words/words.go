@@ -105,7 +105,7 @@ func Quote(s string) string {
 	return b.String()
 }
 
-// Join joins words into a line that Split splits into the same words.
+// Join joins words into a line. It is the inverse of [Split].
 func Join(list []string) string {
 	out := make([]string, len(list))
 	for i, w := range list {
