@@ -28,7 +28,7 @@ import (
 )
 
 const (
-	lifetime = 397 * 24 * time.Hour // the longest that browsers accept
+	lifetime = 397 * 24 * time.Hour // the longest certificate lifetime that browsers accept
 	renewal  = 30 * 24 * time.Hour
 	recheck  = 5 * time.Second
 )
@@ -38,8 +38,9 @@ type Keeper struct {
 	Given string   // the directory in which the administrator may put cert.pem and key.pem
 	State string   // the directory of the self-signed certificate
 	Names []string // the host names and addresses that the certificate must cover
-	// Addresses are also added to a new certificate. A change to them does not trigger a renewal,
-	// because floating addresses come and go with their services.
+	// Addresses holds further IP addresses to add to a new certificate. A change to them
+	// does not trigger a renewal, because floating addresses come and go with their
+	// services.
 	Addresses []string
 	Now       func() time.Time
 	Log       *slog.Logger
@@ -49,8 +50,8 @@ type Keeper struct {
 	checked time.Time
 }
 
-// Get implements [tls.Config.GetCertificate]. While the files are only partly replaced, it returns
-// the last valid pair.
+// Get implements [tls.Config.GetCertificate]. If only one of the certificate and key files
+// has been replaced so far, Get returns the last valid pair.
 func (k *Keeper) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -34,11 +34,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Cluster is a fake for the daemons of one node. Set its fields before the calls that they
+// A Cluster simulates the daemons of one node. Set its fields before the calls that they
 // affect.
 type Cluster struct {
 	Failures    []string     // operations that fail, as RSC_OP_INTERVAL@NODE=RC
-	Frozen      bool         // the scheduler does not react to writes
+	Frozen      bool         // if true, the scheduler does not react to writes
 	BeforeWrite func()       // called once, just before the next write
 	Calls       atomic.Int32 // the number of calls that asked the controller to act
 	Open        atomic.Int32 // the number of open backends

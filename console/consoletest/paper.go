@@ -27,11 +27,12 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// Secret is a password in [Shop].
+// Secret is a password that appears in the [Shop] configuration.
 const Secret = "hush-0815"
 
-// Shop is a small configuration. db is promoted on node1, where report also runs, import runs on
-// node2, and shop runs on node3. The users are named after their permissions.
+// Shop is a small example configuration. The resource "db" is promoted on node1. The
+// resource "report" runs on node1, "import" on node2, and "shop" on node3. The users are
+// named after their permissions.
 const Shop = `
 primitive power stonith:fence_x params pcmk_host_check=none
 primitive postgres ocf:x:y op monitor interval=10s role=Promoted op monitor interval=11s
@@ -99,7 +100,7 @@ func settle(root *etree.Element, failures []string) error {
 	return nil
 }
 
-// Scene returns the named user's view of a CIB from node2.
+// Scene returns the cluster as the named user would see it in the console on node2.
 func Scene(t testing.TB, root *etree.Element, name string) *view.Scene {
 	seen, err := operation.View(root, acl.User{Name: name})
 	if err != nil {

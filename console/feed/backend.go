@@ -39,7 +39,7 @@ type Backend struct {
 	Agents     lrmd.Executor
 	// Collect returns this node's part of a report, as a tar archive.
 	Collect func(from time.Time) (io.ReadCloser, error)
-	Alive   func() bool // reports whether it can still connect
+	Alive   func() bool // reports whether the backend can still connect to the daemons
 	Close   func()
 }
 

@@ -20,14 +20,15 @@ import (
 
 const (
 	pollPeriod = 500 * time.Millisecond
-	slowPolls  = 10 // the slower checks run once in this many polls
+	slowPolls  = 10 // the slow checks run only once every slowPolls polls
 	askTimeout = 3 * time.Second
-	// maxBacklog limits the number of queued patchsets. Each new version costs a copy of the
-	// document, so patchsets are applied only when a reader asks or when the cluster is idle.
+	// maxBacklog limits the number of queued CIB patchsets. Applying patchsets requires a
+	// copy of the document, so they are queued until a reader asks for the CIB or the
+	// cluster is idle.
 	maxBacklog = 500
 )
 
-// A Feed is the cluster as one user sees it. It is safe for concurrent use.
+// A Feed tracks the cluster's state as one user sees it. It is safe for concurrent use.
 type Feed struct {
 	Backend
 	shelf *Shelf
@@ -80,8 +81,8 @@ func (f *Feed) Run(ctx context.Context) {
 	}
 }
 
-// Pause waits until d has passed, signal is ready or ctx is done. The signal may be nil. It reports
-// whether ctx is still active.
+// Pause waits until the duration d has passed, the channel signal delivers a value, or ctx
+// is done. The channel may be nil. Pause reports whether ctx is still active.
 func Pause(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
 	select {
 	case <-ctx.Done():
@@ -126,7 +127,8 @@ func (f *Feed) Refresh() {
 	}
 }
 
-// update runs change under the lock, and wakes the readers if it returns true.
+// update calls the given function with the lock held. If the function returns true, update
+// wakes the readers.
 func (f *Feed) update(change func() bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -34,7 +34,8 @@ type past struct {
 	moments map[records.Input]*view.Moment // nil for an input that is not a valid CIB
 }
 
-// Inputs lists the saved inputs, oldest first, and the nodes that answered.
+// Inputs returns the saved scheduler inputs, oldest first, and the nodes that answered the
+// request for them.
 func (f *Feed) Inputs(ctx context.Context) ([]records.Input, []string, error) {
 	p := &f.past
 	p.mu.Lock()
@@ -53,7 +54,8 @@ func (f *Feed) Inputs(ctx context.Context) ([]records.Input, []string, error) {
 	return inputs, nodes, nil
 }
 
-// Past returns the scene of a saved input, named NODE/NAME.
+// Past returns the cluster state recorded in a saved scheduler input, whose name has the
+// form NODE/NAME.
 func (f *Feed) Past(ctx context.Context, input string) (*view.Scene, error) {
 	node, name, _ := strings.Cut(input, "/")
 	data, err := f.Records.Read(ctx, node, name)
@@ -73,8 +75,8 @@ func (f *Feed) Past(ctx context.Context, input string) (*view.Scene, error) {
 	now := f.facts
 	f.mu.Unlock()
 	s := &view.Scene{Picture: picture, Paper: true, Facts: view.Facts{Self: node, Changes: now.Changes, Access: now.Access}}
-	// A saved input does not record votes. Use the current votes of the nodes that were online at
-	// that time.
+	// A saved scheduler input does not record quorum votes. Use the current votes of the
+	// nodes that were online when the input was saved.
 	votes := &s.Ring.View
 	votes.Quorum, votes.TotalVotes = now.Ring.View.Quorum, now.Ring.View.TotalVotes
 	for _, m := range now.Ring.View.Nodes {
@@ -91,8 +93,9 @@ func (f *Feed) Past(ctx context.Context, input string) (*view.Scene, error) {
 	return s, nil
 }
 
-// Moments returns the summaries of the given inputs that have been loaded, and the number that are
-// still missing. It waits briefly for missing ones.
+// Moments returns the summaries of the given scheduler inputs. It waits briefly for inputs
+// that have not been loaded yet, and also returns the number of inputs that are still
+// missing.
 func (f *Feed) Moments(ctx context.Context, inputs []records.Input) (list []*view.Moment, missing int) {
 	changed := f.Changed()
 	list, wanted := f.past.lookUp(inputs)
@@ -121,8 +124,9 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 	return list, wanted
 }
 
-// recall loads requested inputs in the background, newest first. It works for only a short time per
-// request, so it continues only as long as a page keeps asking.
+// recall loads the requested scheduler inputs in the background, newest first. Each
+// request keeps it working for only a short time, so loading stops when no page asks for
+// the inputs anymore.
 func (f *Feed) recall(ctx context.Context) {
 	for {
 		select {

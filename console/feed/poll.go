@@ -16,16 +16,16 @@ import (
 	"github.com/quorate/quorate/console/view"
 )
 
-// A poller collects the facts from the daemons. If a daemon does not answer, its last facts are
-// kept.
+// A poller collects status information from the daemons. If a daemon does not answer, the
+// poller keeps that daemon's last answer.
 type poller struct {
 	*Feed
 	view.Facts
 	round       int
 	lastVersion cib.Version
-	epoch       uint64 // the epoch at which Access was read
-	known       bool   // Access has been read
-	retries     int    // attempts left to find that epoch in the change log, which is written slightly later
+	epoch       uint64 // the CIB epoch at which the user's permissions were read
+	known       bool   // the user's permissions have been read
+	retries     int    // remaining attempts to find the epoch in the change log, which lags behind the CIB
 	fencesAt    time.Time
 }
 
@@ -45,7 +45,7 @@ func (p *poller) poll(ctx context.Context) {
 	if wg.Wait(); errCIB == nil {
 		p.round++
 	}
-	p.Ring.Rotation = 0 // differs on every poll, and would always count as a change
+	p.Ring.Rotation = 0 // ignore the rotation time, or every poll would count as a change
 	p.Self = cmp.Or(p.Ring.Name, p.Self)
 	p.Denied, p.Silent = errors.Is(errCIB, cib.ErrDenied), nil
 	for i, err := range []error{errRing, errCIB, errController} {
@@ -59,7 +59,7 @@ func (p *poller) poll(ctx context.Context) {
 		if p.facts = p.Facts; p.Denied && !same {
 			p.edition, p.backlog = emptyEdition(), nil
 		}
-		if p.version == p.lastVersion { // the cluster is idle, so all feeds can share the same edition
+		if p.version == p.lastVersion { // the cluster is idle, so all feeds can share one copy of the CIB
 			p.catchUpLocked()
 		}
 		p.lastVersion = p.version
@@ -67,7 +67,8 @@ func (p *poller) poll(ctx context.Context) {
 	})
 }
 
-// keep returns a function that stores a result in *to unless it comes with an error.
+// keep returns a function that takes a value and an error. The function stores the value
+// in *to only if the error is nil.
 func keep[T any](to *T) func(T, error) error {
 	return func(v T, err error) error {
 		if err == nil {
@@ -82,10 +83,10 @@ func (p *poller) askController(ctx context.Context, epoch uint64) error {
 	if err := keep(&p.Facts.Controller)(controller.Status(ctx)); err != nil {
 		return err
 	}
-	// The fencing history is more expensive than the status, so poll it often only while something
-	// is happening.
+	// Fetching the fencing history is more expensive than fetching the status, so poll the
+	// history frequently only while the cluster is busy.
 	stirring := !before.Idle || before != p.Facts.Controller
-	for _, since := range p.Seen { // such as the loss of a node
+	for _, since := range p.Seen { // a recent event, such as the loss of a node, also counts as activity
 		stirring = stirring || time.Since(since) < time.Minute
 	}
 	if age := time.Since(p.fencesAt); age >= 4*pollPeriod || age >= pollPeriod && stirring {
@@ -106,8 +107,8 @@ func (p *poller) askController(ctx context.Context, epoch uint64) error {
 	return nil
 }
 
-// remember records when each condition began. The time is left zero for conditions that already
-// held at the first poll.
+// remember records when each condition, such as a missing node, was first observed. The
+// time is left zero for conditions that already existed at the first poll.
 func (p *poller) remember(now time.Time) {
 	keys := slices.Clone(p.Silent)
 	for _, e := range p.Fences {

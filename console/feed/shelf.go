@@ -27,16 +27,17 @@ func newEdition(root *etree.Element) *edition {
 
 func emptyEdition() *edition { return newEdition(document.Empty(document.DefaultSchema)) }
 
-// A Shelf is a cache through which feeds share documents, which make up most of the console's
-// memory use. A feed receives a shared document only if it equals the one that the feed read
-// itself, so no user sees another user's view. The zero value is ready to use.
+// A Shelf is a cache through which feeds share CIB documents, which account for most of
+// the console's memory use. A feed receives a shared document only if it equals the
+// document that the feed read itself. A user therefore never sees data that only another
+// user may read. The zero value is ready to use.
 type Shelf struct {
 	mu       sync.Mutex
 	editions []weak.Pointer[edition] // guarded by mu
 }
 
-// share calls build and returns the shared edition of the resulting document. Only one document is
-// built at a time, to limit memory use.
+// share calls the function build to create a document, and returns the shared copy of that
+// document. Only one document is built at a time, to limit memory use.
 func (s *Shelf) share(build func() (*etree.Element, error)) (*edition, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -24,7 +24,7 @@ const (
 type question struct {
 	explain.Question
 	state string    // the service's state and location
-	past  time.Time // the time of the saved input, if the question is about one
+	past  time.Time // the time of the saved scheduler input, if the question is about the past
 }
 
 type answer struct {
@@ -91,7 +91,7 @@ func (f *Feed) explain(ctx context.Context) {
 			}
 			cancel()
 			if found != nil {
-				found.Fates = nil // free them, because they reference the whole scheduler result
+				found.Fates = nil // drop the placements, which keep the whole scheduler result in memory
 			}
 			f.update(func() bool {
 				close(in.into.pending)

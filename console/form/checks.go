@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// expect returns a check whose error describes the expected value.
+// expect returns a validation function whose error describes the expected value.
 func expect(what string, ok func(string) bool) func(string) error {
 	return func(v string) error {
 		if ok(v) || v == secret.Placeholder {
@@ -57,7 +57,7 @@ func parameterField(agent string, p metadata.Parameter) *Field {
 	f := &Field{
 		Name: "p:" + p.Name, Label: p.Name, Help: strings.TrimSpace(cmp.Or(p.Long, p.Short)), Default: p.Default,
 		Required: p.Required && p.Default == "" && !p.Deprecated,
-		Secret:   p.Private && p.Name != "user", // user is private only for the purpose of digests
+		Secret:   p.Private && p.Name != "user", // "user" is marked private only to keep it out of digests
 	}
 	switch p.Type {
 	case "integer":
@@ -71,8 +71,8 @@ func parameterField(agent string, p metadata.Parameter) *Field {
 	return f
 }
 
-// addressCheck returns the check for a parameter of the IP address agents, whose metadata declares
-// every parameter as a string.
+// addressCheck returns the validation function for a parameter of the IP address agents.
+// Their metadata cannot be used for this, because it declares every parameter as a string.
 func addressCheck(name string) func(string) error {
 	switch name {
 	case "ip":

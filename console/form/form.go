@@ -50,7 +50,7 @@ type Form struct {
 	Creates      bool   // the form adds a permanent object
 	Groups       []Group
 
-	root   *etree.Element // the copy that it edits
+	root   *etree.Element // the copy of the configuration that the form edits
 	finish func() error
 }
 
@@ -114,7 +114,7 @@ func (f *Field) fill(q url.Values, creates bool) {
 	case !f.Lines:
 		f.Value = quote.Line(f.Value)
 	}
-	if f.Choices != nil && !slices.Contains(f.Choices, f.Value) { // such as "on" for "true"
+	if f.Choices != nil && !slices.Contains(f.Choices, f.Value) { // keep an unlisted current value, such as "on" for "true"
 		f.Choices = append([]string{f.Value}, f.Choices...)
 	}
 	was := f.Value
@@ -147,8 +147,8 @@ func (f *Field) fill(q url.Values, creates bool) {
 	}
 }
 
-// pair binds a field to a name-value pair of an element. It ignores sets with rules, which can be
-// changed only in the text editor.
+// pair binds a field to a name-value pair of an element. It ignores attribute sets with
+// rules, which can be changed only in the text editor.
 func (f *Form) pair(field *Field, owner *etree.Element, tag string, names ...string) *Field {
 	var nv *etree.Element
 	for _, set := range plainSets(owner, tag) {
@@ -186,7 +186,8 @@ func plainSets(owner *etree.Element, tag string) []*etree.Element {
 	})
 }
 
-// others appends a field for each of the element's pairs that no field in known covers.
+// The others method adds a field for each of the element's name-value pairs that has no
+// field yet.
 func (f *Form) others(known []*Field, prefix string, owner *etree.Element, tag string) []*Field {
 	for _, set := range plainSets(owner, tag) {
 		for nv := range document.Children(set, "nvpair") {

@@ -120,7 +120,8 @@ func (f *Form) resourceFields(e *etree.Element, agent string, about metadata.Age
 		params = append(params, f.optionFields("p:", e, "instance_attributes", options.OfDevice)...)
 	}
 	shown, rest := split(f.others(params, "p:", e, "instance_attributes"))
-	// Most devices need these parameters, although agents do not mark them as required.
+	// Most fence devices need these parameters, although agents do not mark them as
+	// required.
 	usual := func(p *Field) bool {
 		return device && slices.Contains([]string{"pcmk_host_list", "pcmk_host_map", "ip", "username", "password"}, p.Label)
 	}
@@ -137,7 +138,7 @@ func (f *Form) resourceFields(e *etree.Element, agent string, about metadata.Age
 		Group{Title: "More parameters", Folded: true, Fields: slices.DeleteFunc(rest, usual)}, Group{Title: "More settings", Folded: true, Fields: unset})
 }
 
-// attribute binds a field to the XML attribute that its label names.
+// attribute binds a field to the XML attribute whose name is the field's label.
 func attribute(field *Field, e *etree.Element) *Field {
 	field.Value = document.Get(e, field.Label)
 	field.set = func(v string) {

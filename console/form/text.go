@@ -67,8 +67,9 @@ func (f *Form) xml(src Source, q url.Values) error {
 	return nil
 }
 
-// editor makes f a form with a single text field. The difference between the displayed and the
-// edited document is merged into the real document, so masked secrets are preserved.
+// editor turns f into a form with a single text field. Only the user's edits to the
+// displayed text are merged into the real configuration, so secrets that were masked in
+// the text are preserved.
 func (f *Form) editor(q url.Values, shown *etree.Element, label, text string, read func(string) (*etree.Element, error)) {
 	f.Intro += "Objects that you remove from the text are deleted. Secrets are shown as " + records.Hidden + " and keep their values unless you replace them."
 	unix := strings.NewReplacer("\r\n", "\n").Replace

@@ -22,10 +22,12 @@ import (
 
 const (
 	tick = 200 * time.Millisecond
-	// stepTimeout is how long the console waits for one step. After that time the cluster itself
-	// rolls back the temporary change of a move or a restart, in case this node has died.
+	// stepTimeout is how long the console waits for one step. A move or a restart changes
+	// the configuration temporarily. The cluster itself rolls that change back after
+	// stepTimeout, in case this node has died.
 	stepTimeout = 30 * time.Minute
-	// grace is how long the cluster must be idle before a missing move counts as a failure.
+	// grace is how long the cluster must be idle before a planned action that has not
+	// happened counts as a failure.
 	grace = 5 * time.Second
 )
 
@@ -40,12 +42,12 @@ type Progress struct {
 type Job struct {
 	ID    string
 	Plan  *plan.Plan
-	Trial string // the ID of the job's confirmed commit, if it started one
+	Trial string // the ID of the job's commit, if that commit must be confirmed
 
 	feed    *feed.Feed
 	before  *view.Scene // the scene at the start of the current step
 	epoch   uint64      // the epoch that the next write expects
-	fenced  bool        // a node was fenced, and its return may have changed the configuration
+	fenced  bool        // the job fenced a node, which may have changed the configuration when it rejoined
 	written bool        // Begin has already run the first step
 	moves   map[*plan.Move]view.Mark
 
@@ -53,11 +55,11 @@ type Job struct {
 	progress Progress // guarded by mu
 }
 
-// Begin starts a job and makes the plan's first write, if the plan starts with one. If timer is
-// set, the cluster rolls that write back unless it is confirmed in time. [Job.Run] runs the
-// remaining steps.
+// Begin starts a job. If the plan starts with a write, Begin performs that write. If a
+// timer is given, the cluster rolls the write back unless it is confirmed in time.
+// [Job.Run] runs the remaining steps.
 func Begin(ctx context.Context, f *feed.Feed, s *view.Scene, p *plan.Plan, timer time.Duration) (*Job, error) {
-	p.After = nil // free it, because it holds a whole CIB
+	p.After = nil // drop the resulting CIB to save memory
 	j := &Job{ID: rand.Text(), Plan: p, feed: f, before: s, epoch: p.Epoch, moves: map[*plan.Move]view.Mark{}}
 	j.publish(view.Mark{Tone: view.Busy, Word: "Running.", Since: time.Now()}, false)
 	first := p.Steps[0]
@@ -131,7 +133,7 @@ func (j *Job) revert(ctx context.Context, step plan.Step) (err error) {
 	return err
 }
 
-// follow waits until the moves of a step have happened and the cluster is idle.
+// follow waits until the planned actions of a step have happened and the cluster is idle.
 func (j *Job) follow(ctx context.Context, step int) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
@@ -160,7 +162,8 @@ func (j *Job) follow(ctx context.Context, step int) error {
 	return ctx.Err()
 }
 
-// observe updates the moves of a step, and returns the rows that are not done.
+// observe updates the progress of a step's planned actions, and returns the rows of the
+// plan that are not done.
 func (j *Job) observe(s *view.Scene, step int) (open []string, failure error) {
 	for _, row := range j.Plan.Rows {
 		for i := range row.Moves {
@@ -209,8 +212,8 @@ func (j *Job) publish(m view.Mark, ended bool) {
 
 var done = view.Mark{Tone: view.Good, Word: "done"}
 
-// stateOf compares two scenes to determine the progress of a move. It returns the zero value if the
-// move has not started.
+// stateOf determines the progress of a planned action by comparing the cluster's earlier
+// and current state. It returns the zero value if the action has not started.
 func stateOf(m *plan.Move, before, now *view.Scene) view.Mark {
 	is, was, node := now.Service(m.Resource), before.Service(m.Resource), cmp.Or(m.To, m.From)
 	reached := m.Blocked || is == nil && m.Verb == "Stop"
@@ -238,7 +241,7 @@ func stateOf(m *plan.Move, before, now *view.Scene) view.Mark {
 			reached = promoted
 		case "Start", "Move", "Migrate":
 			reached = active
-		default: // the resource ends in the same state, so look for a new operation
+		default: // the action leaves the state unchanged, so look for a new operation in the history
 			reached = active && (was == nil || was.Last(node) != is.Last(node)) && (promoted || m.Next != status.RolePromoted)
 		}
 	}

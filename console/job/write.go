@@ -25,7 +25,7 @@ import (
 	"github.com/quorate/quorate/pengine/explain"
 )
 
-// Client is the update-client of the console's writes.
+// Client is the name that the CIB records in update-client for the console's writes.
 const Client = "console"
 
 const writeTries = 50
@@ -72,8 +72,8 @@ func read(ctx context.Context, store cib.Store, headOnly bool) (*etree.Element, 
 	return document.Parse(res.Output)
 }
 
-// do retries a write as long as its outcome is unknown. The request ID prevents it from being
-// applied twice.
+// The do function retries a write as long as its outcome is unknown. The request ID
+// prevents the write from being applied twice.
 func do(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, err error) {
 	req.ID, req.Client = rand.Text(), Client
 	for range writeTries {
@@ -88,9 +88,10 @@ func do(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, 
 	return res, fmt.Errorf("the change may or may not have been applied; check the History page: %w", err)
 }
 
-// swap changes the configuration from that of root to that of next, unless it was changed
-// concurrently. A patchset applies to exactly one version, and status updates also change the
-// version. In that case swap updates the patchset's version and retries.
+// swap replaces the old configuration (root) with the new one (next), unless the
+// configuration was changed concurrently. A patchset applies to exactly one CIB version,
+// but status updates also change the version. If only the status has changed, swap updates
+// the patchset's version and retries.
 func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoch uint64, err error) {
 	was := operation.VersionOf(root)
 	diff := patch.Make(root, next)

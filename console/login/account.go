@@ -20,8 +20,8 @@ import (
 	"syscall"
 )
 
-// These names duplicate constants of package ipc, which is not imported because it would link gRPC
-// into the helper.
+// These names duplicate constants of package ipc. Importing that package would link gRPC
+// into the login helper.
 const (
 	daemonUser    = "hacluster"
 	operatorGroup = "haclient"
@@ -43,7 +43,8 @@ func Shadow(ctx context.Context, name string, password []byte) error {
 	if err := check.Run(); err != nil {
 		return fmt.Errorf("wrong password, or the account is locked or unknown (unix_chkpwd: %w)", err)
 	}
-	// The first call accepts an account that has expired.
+	// Check for expiry separately, because the password check above accepts an expired
+	// account.
 	if err := exec.CommandContext(ctx, "/sbin/unix_chkpwd", name, "chkexpiry").Run(); err != nil {
 		return fmt.Errorf("the account or its password has expired (unix_chkpwd: %w)", err)
 	}
@@ -101,7 +102,8 @@ func Become(ctx context.Context, name string) (string, error) {
 	return fmt.Sprint(name, uid, groups), nil
 }
 
-// ids runs id(1), which supports directory services. Without cgo, Go reads only the local files.
+// ids looks up a user's IDs by running id(1), which supports directory services such as
+// LDAP. Without cgo, Go itself reads only the local account files.
 func ids(ctx context.Context, which, name string) ([]int, error) {
 	out, err := exec.CommandContext(ctx, "/usr/bin/id", which, "--", name).Output()
 	var list []int

@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// A Session is a connection to a helper that runs as a logged-in user. It is safe for concurrent
-// use.
+// A Session is a connection to a login helper process that runs as a logged-in user. It is
+// safe for concurrent use.
 type Session struct {
 	// Identity is the same for sessions with the same user and groups.
 	Identity string
@@ -24,7 +24,8 @@ type Session struct {
 	conn *net.UnixConn
 }
 
-// Open logs in. It returns [ErrRefused] for every failure except a failure of the helper itself.
+// Open logs a user in. It returns [ErrRefused] for every failure, unless the login helper
+// itself is broken.
 func Open(socket, name, password string) (*Session, error) {
 	if len(name)+len(password) > maxPacket/16 {
 		return nil, ErrRefused
@@ -58,7 +59,7 @@ func Summary(socket string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(out, maxPacket))
 }
 
-// Connect returns a connection, made as the user, to the named daemon, such as "cibd".
+// Connect connects to the named daemon, such as "cibd", with the user's credentials.
 func (s *Session) Connect(_ context.Context, daemon string) (net.Conn, error) {
 	_, file, err := s.call(request{Op: opConnect, Daemon: daemon})
 	if err != nil {
@@ -68,7 +69,7 @@ func (s *Session) Connect(_ context.Context, daemon string) (net.Conn, error) {
 	return net.FileConn(file)
 }
 
-// Report returns the tar archive that crm_report collects on this node, as the user.
+// Report runs crm_report on this node as the user and returns the resulting tar archive.
 func (s *Session) Report(from time.Time) (io.ReadCloser, error) {
 	_, file, err := s.call(request{Op: opReport, From: from.Unix()})
 	if err != nil {
@@ -83,7 +84,7 @@ func (s *Session) Alive() bool {
 	return r.Error != ""
 }
 
-// Close ends the helper.
+// Close closes the connection, which makes the login helper exit.
 func (s *Session) Close() error { return s.conn.Close() }
 
 func dial(socket string) (*Session, error) {

@@ -20,14 +20,15 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// A Helper serves one connection of consoled.
+// A Helper is the login helper's server. It serves one connection from consoled.
 type Helper struct {
 	Paths   paths.Tree
 	Libexec string // the directory that contains consoled
 	Log     io.Writer
 	// Verify checks a password; see [Shadow] and [Saslauthd].
 	Verify func(ctx context.Context, name string, password []byte) error
-	// Become switches this process to a user and returns the identity; see [Become].
+	// Become switches this process to a user and returns a string that identifies the user
+	// and the user's groups; see [Become].
 	Become func(ctx context.Context, name string) (string, error)
 }
 
@@ -121,6 +122,6 @@ func (h Helper) run(ctx context.Context, name string, args ...string) (*os.File,
 	if err := cmd.Start(); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	go func() { _ = cmd.Wait() }() // the reader detects truncated output
+	go func() { _ = cmd.Wait() }() // ignore the exit status; the reader detects truncated output
 	return r, nil
 }

@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// Socket is where systemd listens for the helper.
+// Socket is the path on which systemd accepts connections for the login helper.
 const Socket = "/run/quorate-console-login.sock"
 
-// ErrRefused is returned for a wrong name, a wrong password and an account that may not log in, so
-// that they cannot be told apart.
+// ErrRefused is returned for a wrong name, a wrong password and an account that may not
+// log in. Using one error keeps a client from telling these cases apart.
 var ErrRefused = errors.New("login: refused")
 
 const (

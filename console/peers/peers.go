@@ -111,9 +111,10 @@ func ask(ctx context.Context, base, pin, token string) (s Summary, err error) {
 		return s, err
 	}
 	req.Header.Set("Authorization", "Bearer "+token)
-	// A bare transport follows no redirects and uses no proxy.
+	// Use the transport directly, without an http.Client, so that no redirect is followed.
+	// This transport uses no proxy either.
 	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{
-		MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, // the pin replaces chain verification
+		MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, // the pinned key is checked instead of the certificate chain
 		VerifyConnection: func(c tls.ConnectionState) error {
 			if cert.Pin(c.PeerCertificates[0]) != pin {
 				return errors.New("the server's key does not match the pinned key; if the key was replaced, run quorate console share on that cluster again")

@@ -40,7 +40,8 @@ type Move struct {
 	Text string
 }
 
-// Lines describes the moves. A move that all members of a service make is listed once.
+// Lines describes the row's actions. An action that applies to all members of a service is
+// listed once.
 func (r Row) Lines() []string {
 	var lines []string
 	for i, m := range r.Moves {
@@ -172,7 +173,8 @@ func (b *builder) compare() {
 	}
 }
 
-// regressions names the single failures that services survive now and would not afterwards.
+// regressions lists the single failures that services survive now but would not survive
+// after the plan is applied.
 func (b *builder) regressions() {
 	list, err := survival.Regressions(survival.Input{CIB: b.start, Now: b.Now, Canceled: b.Hurried}, b.paper)
 	if err != nil && !errors.Is(err, survival.ErrNoNodes) {
@@ -190,8 +192,8 @@ func (b *builder) regressions() {
 	}
 }
 
-// outage estimates a service's downtime from the most recent durations of the operations that
-// interrupt it.
+// outage estimates a service's downtime. It uses the time that each of the interrupting
+// operations took when it last ran.
 func (b *builder) outage(s *view.Service, moves []Move) string {
 	var total time.Duration
 	interrupted, known := false, true

@@ -44,8 +44,8 @@ func (b *builder) maintenance(verb, v string) error {
 	return err
 }
 
-// next performs one round of a rolling update: it takes this node out of standby and drains the
-// next one.
+// The next method plans one round of a rolling update. It takes the given node out of
+// standby and puts the next healthy node into standby.
 func (b *builder) next(n *view.Node) error {
 	rest := b.Scene.Nodes[slices.Index(b.Scene.Nodes, n)+1:]
 	i := slices.IndexFunc(rest, func(o *view.Node) bool { return o.Tone == view.Good })
@@ -87,7 +87,8 @@ func (b *builder) powerOff(kind Kind, n *view.Node, text string) error {
 	return cmp.Or(b.inject(simulate.Injections{Down: []string{n.Name}}), b.step(Step{Kind: kind, Name: n.Name}))
 }
 
-// drill tests fencing on a node after draining it.
+// drill plans a fencing test, which moves the resources off a node and then fences the
+// node.
 func (b *builder) drill(n *view.Node) (err error) {
 	if off := b.Scene.Drill(n).Off; off != "" {
 		return errors.New(off)

@@ -31,7 +31,7 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// A Plan is an action with its consequences.
+// A Plan describes a console action and its predicted consequences.
 type Plan struct {
 	Title                string
 	Choices              []form.Field // the options that the dialog offers
@@ -44,10 +44,10 @@ type Plan struct {
 	After                *view.Scene
 
 	Off     string        // if not empty, why the plan cannot be applied
-	Final   bool          // it cannot be undone
+	Final   bool          // the action cannot be undone
 	Confirm string        // a name that the user must type to confirm
-	Timed   bool          // the cluster can roll it back unless it is confirmed
-	NoTimer string        // why a rollback timer is unavailable, if one would be expected
+	Timed   bool          // the action can be set to roll back automatically unless it is confirmed
+	NoTimer string        // why automatic rollback is unavailable, for actions that normally offer it
 	Timer   time.Duration // the default time until the rollback; 0 means none
 
 	Epoch   uint64
@@ -56,20 +56,20 @@ type Plan struct {
 	Back    string       // the request that undoes the plan, if Reverse cannot
 }
 
-// A Kind is what a step does.
+// A Kind is the type of a plan step.
 type Kind int
 
 // These are the kinds of step.
 const (
 	Write      Kind = iota // apply Change
-	Borrow                 // apply Change temporarily, until a Return step
-	Return                 // apply Change, which reverts the last Borrow
+	Borrow                 // apply Change temporarily, until a step of kind Return
+	Return                 // apply Change, which reverts the last step of kind Borrow
 	TakeBack               // roll back the unconfirmed commit
 	Status                 // apply Edit, which changes the status section
-	Revoke                 // revoke the ticket Name
-	Fence                  // fence the node Name
-	ConfirmOff             // confirm that the node Name is off
-	AwaitNode              // wait for the node Name to join
+	Revoke                 // revoke the ticket given in Name
+	Fence                  // fence the node given in Name
+	ConfirmOff             // confirm that the node given in Name is off
+	AwaitNode              // wait for the node given in Name to join
 )
 
 // A Step is one action of a plan. The next step starts only when the cluster is idle.
@@ -85,10 +85,12 @@ type Input struct {
 	Scene    *view.Scene
 	Now      time.Time
 	Describe func(agent string) (metadata.Agent, error)
-	// Undo returns the title and the reverse of the change that a request with do=undo names.
+	// Undo looks up the change that a request with do=undo refers to. It returns that
+	// change's title and its inverse.
 	Undo func(url.Values) (string, merge.Change, error)
-	// If Canceled returns an error, planning stops with that error. If Hurried does, only the
-	// analysis of later failures stops. Both may be nil.
+	// If the callback Canceled returns an error, planning stops with that error. If the
+	// callback Hurried returns an error, planning continues but skips the analysis of
+	// later failures. Both may be nil.
 	Canceled, Hurried func() error
 }
 
@@ -111,13 +113,14 @@ func Make(in Input, q url.Values) (*Plan, error) {
 	return b.Plan, nil
 }
 
-// A builder holds the simulated cluster as it is after the steps so far.
+// A builder builds a plan. It holds the state of the simulated cluster after the steps
+// that have been added so far.
 type builder struct {
 	*Plan
 	Input
 	q            url.Values
 	first, conf  *etree.Element // the initial and the current configuration
-	start, paper *etree.Element // the same two with their status, ready for the scheduler
+	start, paper *etree.Element // the initial and the current CIB with their status, ready for the scheduler
 	baseline     *sched.Result
 	votes        uint32
 }
@@ -152,14 +155,14 @@ func (b *builder) edit(kind Kind, change func(*config.Config) error) error {
 	return b.write(kind, c.Root())
 }
 
-// write adds a step that changes the configuration to next.
+// write adds a step that replaces the configuration with the given one.
 func (b *builder) write(kind Kind, next *etree.Element) error {
 	change := merge.Diff(b.conf, next)
 	if change.Empty() && kind != TakeBack {
 		return nil
 	}
-	// A view that ACLs have filtered may be invalid already. In that case, leave validation to the
-	// CIB daemon.
+	// If ACLs hide parts of the CIB from the user, the visible part may have been invalid
+	// even before the change. In that case, leave validation to the CIB daemon.
 	if faults := schema.Validate(next, nil); len(faults) > 0 && len(schema.Validate(b.first, nil)) == 0 {
 		return fmt.Errorf("the configuration would not be valid: %s: %s", strings.TrimPrefix(faults[0].Path, "/cib/configuration/"), faults[0].Msg)
 	}
@@ -168,7 +171,7 @@ func (b *builder) write(kind Kind, next *etree.Element) error {
 	return b.step(Step{Kind: kind, Change: change})
 }
 
-// configure replaces the configuration section of root with that of from.
+// configure replaces the configuration section of the first CIB with that of the second.
 func configure(root, from *etree.Element) {
 	root.RemoveChild(document.Child(root, "configuration"))
 	root.InsertChildAt(0, document.Clone(document.Child(schema.Current(from), "configuration")))
@@ -194,8 +197,8 @@ func (b *builder) conclude() error {
 	if len(b.Steps) == 0 {
 		b.Off = cmp.Or(b.Off, "There is nothing to change.")
 	}
-	// The request and the epoch determine the steps. Their content is not hashed, because it may
-	// contain secrets.
+	// Hash the request and the CIB epoch, which together determine the steps. The content
+	// of the steps is not hashed, because it may contain secrets.
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%d %q %q %q", b.Epoch, b.Title, b.Diff, b.Commands)
 	for _, row := range b.Rows {
@@ -219,7 +222,8 @@ func (b *builder) timer() {
 	b.Timer = 0
 }
 
-// MayTry reports whether a user may make a change that is rolled back unless it is confirmed.
+// MayTry reports whether a user is allowed to make a change with automatic rollback, that
+// is, a change that must be confirmed.
 func MayTry(a records.Access) bool { return !a.Hides && len(a.ReadOnly) == 0 }
 
 // describe shows the change of the configuration, without secrets.

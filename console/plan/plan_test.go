@@ -26,9 +26,9 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// TestScripts runs the files in testdata. The command "cluster" starts from consoletest.Shop with
-// additional objects, lost nodes and failed operations, and prints the status. The command "plan"
-// takes a request with one name-value pair per line.
+// TestScripts runs the files in testdata. The command "cluster" creates a cluster from
+// consoletest.Shop, adds objects, lost nodes and failed operations, and prints the status.
+// The command "plan" takes a request with one name-value pair per line.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var root *etree.Element
@@ -109,8 +109,8 @@ func planText(p *Plan) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestEveryInputOfTheCorpusCanBeShownAndPlanned checks that third-party CIBs do not cause panics.
-func TestEveryInputOfTheCorpusCanBeShownAndPlanned(t *testing.T) {
+// TestConsoleCanShowAndPlanEveryCIBInTheCorpus checks that third-party CIBs do not cause panics.
+func TestConsoleCanShowAndPlanEveryCIBInTheCorpus(t *testing.T) {
 	inputs, _ := filepath.Glob(cmp.Or(os.Getenv("CONSOLE_CORPUS"), "../../pengine/explain/testdata/*.xml"))
 	shown := 0
 	for _, file := range inputs {

@@ -77,7 +77,8 @@ func home(s *view.Service) []string {
 	return s.On
 }
 
-// target asks for a node, listing first those that the service could move to.
+// target adds a choice of node to the dialog. The nodes that the service could move to are
+// listed first.
 func (b *builder) target(s *view.Service) (string, error) {
 	var likely, rest []string
 	for i, n := range b.Scene.Nodes {
@@ -101,7 +102,7 @@ func locate(id string, s *view.Service, node, score string) func(*config.Config)
 		e := document.Add(document.Section(c.Root(), "constraints"), "rsc_location", "id", id, "rsc", s.ID, "node", node, "score", score)
 		if s.Promotable {
 			if document.Set(e, "role", "Promoted"); len(schema.Validate(c.Root(), nil)) > 0 {
-				document.Set(e, "role", "Master") // before schema 3.7
+				document.Set(e, "role", "Master") // the role's name before schema 3.7
 			}
 		}
 		return nil
@@ -168,7 +169,8 @@ func (b *builder) servesOn(s *view.Service, node string) bool {
 	return err == nil && p.Service(s.ID) != nil && slices.Contains(home(p.Service(s.ID)), node)
 }
 
-// prefer changes a service's strongest location preference to a node, or creates a preference.
+// prefer makes a service's strongest location preference point to the chosen node. If the
+// service has no preference, prefer creates one.
 func (b *builder) prefer(s *view.Service) error {
 	s = s.Top
 	node, err := b.target(s)

@@ -24,8 +24,8 @@ import (
 )
 
 // editTimer is the default time after which an unconfirmed edit is rolled back. Standby,
-// maintenance, start and stop have no timer, because a node that left standby in the middle of a
-// repair could do harm.
+// maintenance, start and stop are never rolled back automatically, because a node that
+// left standby in the middle of a repair could do harm.
 const editTimer = 5 * time.Minute
 
 func verbs() map[string]func(*builder) error {
@@ -83,7 +83,8 @@ func (b *builder) remedy() error {
 	return b.edits(edits...)
 }
 
-// edits applies all configuration edits in one write, and then the status edits one at a time.
+// The edits method applies all configuration edits in one write, and then applies the
+// status edits one at a time.
 func (b *builder) edits(edits ...explain.Edit) error {
 	b.Title = view.Labels(edits)
 	next := document.Clone(b.conf)
@@ -170,8 +171,8 @@ func (b *builder) form() error {
 	return b.write(Write, next)
 }
 
-// remove deletes an object. It stops a running resource first, while its constraints still order
-// the stop.
+// remove deletes an object. A running resource is stopped first, so that its ordering
+// constraints still apply to the stop.
 func (b *builder) remove() error {
 	id := b.q.Get("id")
 	o, ok := config.View(b.conf).Find(id)

@@ -20,8 +20,8 @@ import (
 
 const maxEvents = 32
 
-// An Event is something that can be simulated. It has a value of the form KIND:NAME and a
-// description.
+// An Event is an event that the user can simulate. Value has the form KIND:NAME, and Text
+// describes the event.
 type Event struct{ Value, Text string }
 
 // Events lists the events that a what-if simulation offers.
@@ -52,7 +52,8 @@ func Events(p *view.Picture) []Event {
 	return list
 }
 
-// whatIf applies the edit, then each action in turn, and then all failures simultaneously.
+// whatIf simulates the requested events. It applies the configuration edit first, then
+// each action in turn, and finally all failures at once.
 func (b *builder) whatIf() error {
 	asked, known := b.q["e"], Events(b.Scene.Picture)
 	if len(asked) > maxEvents {

@@ -36,7 +36,8 @@ const (
 	settingsDir    = "/etc/quorate/console"
 	stateDir       = "/var/lib/quorate-console"
 	maxConnections = 1024
-	// gcPercent trades processor time for memory: the heap is mostly copies of the CIB.
+	// gcPercent is low, which saves memory at the cost of processor time. The heap
+	// consists mostly of copies of the CIB.
 	gcPercent = 50
 )
 
@@ -94,8 +95,8 @@ func serve(ctx context.Context, env *daemon.Env, host string, lis net.Listener, 
 	return nil
 }
 
-// quietHandshakes drops the log message that every browser causes before it accepts a self-signed
-// certificate.
+// quietHandshakes drops the TLS handshake error that is logged whenever a browser has not
+// yet accepted the self-signed certificate.
 type quietHandshakes struct{ slog.Handler }
 
 func (h quietHandshakes) Handle(ctx context.Context, r slog.Record) error {
@@ -116,8 +117,8 @@ func addresses() []string {
 	return list
 }
 
-// holder describes the process that listens on a port. Without root, only its user can be
-// determined.
+// holder describes the process that listens on a port. Without root privileges, it can
+// determine only the user who owns the process.
 func holder(address string) string {
 	_, port, _ := net.SplitHostPort(address)
 	port = cmp.Or(port, defaultPort)

@@ -78,7 +78,8 @@ func Write(ctx context.Context, to io.Writer, f *feed.Feed, from time.Time, prog
 	return gaps, errors.Join(t.Close(), z.Close())
 }
 
-// Export returns a CIB as text with its secrets masked, including copies of them in other values.
+// Export returns a CIB as text with its secrets masked. A secret is also masked where it
+// appears inside other values.
 func Export(root *etree.Element) []byte {
 	masked := document.Clone(root)
 	records.Mask(masked)
@@ -88,8 +89,8 @@ func Export(root *etree.Element) []byte {
 			values = append(values, document.Get(nv, "value"))
 		}
 	}
-	// Do not mask names and IDs, even if a password equals one. The scheduler could not read the
-	// result.
+	// Do not mask names and IDs, even if one of them equals a password. Otherwise the
+	// scheduler could not read the exported CIB.
 	blanker := secret.Of(values)
 	for e := range document.All(masked, "") {
 		for i, a := range e.Attr {
@@ -101,7 +102,8 @@ func Export(root *etree.Element) []byte {
 	return document.Format(masked)
 }
 
-// local copies this node's part into the archive, and reports whether it contains journal lines.
+// local copies this node's part of the report into the archive, and reports whether that
+// part contains journal lines.
 func local(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from time.Time) (journal bool, err error) {
 	part, err := f.Collect(from)
 	if err != nil {
@@ -117,10 +119,11 @@ func local(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from t
 			return false, errors.New("crm_report produced no output; see journalctl -u 'quorate-console-login@*'")
 		case errors.Is(err, io.EOF):
 			return journal, nil
-		case err == nil && !strings.HasPrefix(head.Name, "pengine/"): // the inputs are added later, with the other nodes'
+		case err == nil && !strings.HasPrefix(head.Name, "pengine/"): // the scheduler inputs of all nodes are added later
 			data := bufio.NewReader(r)
 			if start, _ := data.Peek(len(time.DateOnly)); head.Name == "journal.log" {
-				// otherwise the file holds journalctl's error message
+				// A file that does not start with a date holds an error message from
+				// journalctl instead of journal lines.
 				_, errDate := time.Parse(time.DateOnly, string(start))
 				journal = errDate == nil
 			}

@@ -20,8 +20,8 @@ import (
 // A Constraint is a constraint described both as a sentence and in the crm language.
 type Constraint struct{ ID, Sentence, Text string }
 
-// Constraints lists the constraints that refer to a service or one of its parts. If of is nil, it
-// lists all constraints.
+// Constraints lists the constraints that refer to a service or one of its members. If the
+// service is nil, it lists all constraints.
 func (p *Picture) Constraints(of *Service) []Constraint {
 	conf := config.View(p.Root)
 	var list []Constraint

@@ -37,7 +37,8 @@ func (p *Picture) watchdog() bool {
 	return p.Options.Bool("have-watchdog") && p.Options.Duration("stonith-watchdog-timeout") != 0
 }
 
-// Proofs lists the devices for a node in the order in which they are tried.
+// Proofs returns the evidence for each device that can fence a node, in the order in which
+// the devices are tried.
 func (s *Scene) Proofs(node string) []Proof {
 	var list []Proof
 	for i, level := range s.levels[node] {
@@ -69,8 +70,8 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 		}
 	}
 	for _, e := range s.Fences {
-		// A success names one device of the level that worked. A failure names none, and means that
-		// all levels failed.
+		// A successful fencing event names one device of the fencing level that worked. A
+		// failed event names no device, and means that all levels failed.
 		switch {
 		case e.Target != node || e.Action == "on":
 		case e.State == fencing.StateSuccess && slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == e.Device }):
@@ -85,7 +86,7 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 	return Proof{Mark: Mark{Tone: Warn, Word: "untested"}}
 }
 
-// Drill returns the button for a fencing drill.
+// Drill returns the button that tests fencing on a node.
 func (s *Scene) Drill(n *Node) Action {
 	a := s.FenceAct("Drill", "drill", n.Name)
 	switch {

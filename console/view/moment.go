@@ -18,7 +18,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Moment is the summary of a saved scheduler input. It does not reference the document.
+// A Moment is the summary of a saved scheduler input. It holds no reference to the input's
+// CIB.
 type Moment struct {
 	records.Input
 	At       time.Time
@@ -28,7 +29,8 @@ type Moment struct {
 	Names    []string // the services and nodes that the decisions affect
 	Nodes    map[string]string
 	Failures []string
-	// After holds each service's placement once the decisions have been executed.
+	// The field After holds each service's placement once the scheduler's decisions have
+	// been executed.
 	After map[string][]Place
 }
 
@@ -45,7 +47,8 @@ func Recall(in records.Input, s *Scene) (*Moment, error) {
 		return nil, err
 	}
 	m := &Moment{Input: in, At: s.At, Epoch: s.Epoch(), Quorate: s.Quorate, Nodes: map[string]string{}, After: map[string][]Place{}}
-	// Copy all strings. They are slices of the document's whole text, and would keep it in memory.
+	// Copy all strings. They are substrings of the CIB's text, and would otherwise keep
+	// the whole text in memory.
 	for _, n := range s.Nodes {
 		m.Nodes[own(n.Name)] = n.Word
 	}
@@ -84,7 +87,8 @@ func (m *Moment) add(c sched.Change, of *Service, text string) {
 	}
 }
 
-// Outcome uses a later picture to determine whether the decisions were executed.
+// Outcome uses a later state of the cluster to determine whether the scheduler's decisions
+// were executed.
 func (m *Moment) Outcome(later *Picture) Mark {
 	var missed []string
 	end := m.At
@@ -116,19 +120,22 @@ func (m *Moment) Outcome(later *Picture) Mark {
 	return Mark{Tone: Good, Word: fmt.Sprintf("all actions, in about %.0f s", max(1, end.Sub(m.At).Seconds()))}
 }
 
-// A Chapter is a moment together with its causes and results.
+// A Chapter is one entry on the History page: a scheduler run together with its causes and
+// results.
 type Chapter struct {
 	*Moment
 	Tone     Tone
 	Happened []string
 	Changed  []records.Change
-	Fenced   []crmd.FenceEvent // the fencing that this moment's decisions requested
+	Fenced   []crmd.FenceEvent // the fencing that this scheduler run requested
 	Undoable bool
 }
 
-// Story converts moments, given oldest first, into chapters, newest first. It omits moments that
-// add nothing new, except the chosen one. A configuration change that caused no action has no saved
-// input, and gets an unnamed chapter. If toNow is true, changes after the last moment are included.
+// Story converts summaries of scheduler runs into entries for the History page. It takes
+// the runs oldest first and returns the entries newest first. It omits runs that add
+// nothing new, except the chosen run. A configuration change that caused no action has no
+// saved scheduler input, so it gets an entry without a name. If toNow is true, changes
+// after the last run are included.
 func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	var story []Chapter
 	changes := s.Recent(len(s.Changes))
@@ -139,7 +146,7 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	for i, m := range moments {
 		before := moments[max(0, i-1)]
 		c := Chapter{Moment: m, Tone: Good, Undoable: undoable}
-		if i == 0 { // the earlier inputs may be on a DC that has died
+		if i == 0 { // there is no earlier input to compare with; it may be on a DC that has died
 			before = &Moment{Epoch: m.Epoch, Quorate: m.Quorate, Failures: m.Failures, Nodes: maps.Clone(m.Nodes)}
 			maps.DeleteFunc(before.Nodes, func(_, state string) bool { return state == "lost" && m.Quorate })
 		}
@@ -171,7 +178,8 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	return story
 }
 
-// fenceWindow is the longest time between a decision and the end of its fencing.
+// fenceWindow is the longest time between the scheduler's decision to fence a node and the
+// end of that fencing.
 const fenceWindow = 30 * time.Minute
 
 func (c *Chapter) asksFor(e crmd.FenceEvent) bool {

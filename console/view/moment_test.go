@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/crmd/records"
 )
 
-func TestStoryReportsEachEventOnce(t *testing.T) {
+func TestHistoryReportsEachEventOnce(t *testing.T) {
 	at := func(s int64) time.Time { return time.Unix(s, 0) }
 	moment := func(s int64, epoch uint64, state string, decided ...string) *Moment {
 		return &Moment{At: at(s), Epoch: epoch, Quorate: true, Nodes: map[string]string{"n3": state}, Decided: decided}

@@ -123,7 +123,8 @@ func (s *Scene) fencingOf(n *Node) []Notice {
 	return []Notice{out}
 }
 
-// waiting names the services that cannot be recovered before a node is fenced.
+// waiting returns the names of the services that cannot be recovered until the given node
+// is fenced.
 func (s *Scene) waiting(n *Node) string {
 	column := slices.Index(s.Nodes, n)
 	ids := IDs(slices.DeleteFunc(s.Down(), func(v *Service) bool { return v.Cells[column].Tone != Bad }))

@@ -40,9 +40,10 @@ func Shown(root *etree.Element) *etree.Element {
 	return out
 }
 
-// Decidable returns the CIB to pass to the scheduler. The caller must not modify it. If a
-// resource's parameters are hidden from the user, its history lacks digests, which the scheduler
-// would treat as a parameter change. Decidable fills them in from the visible parameters.
+// Decidable returns the CIB to pass to the scheduler. The caller must not modify it. If
+// ACLs hide a resource's parameters from the user, the resource's operation history lacks
+// digests. The scheduler would treat the missing digests as a parameter change, so
+// Decidable computes them from the visible parameters.
 func (s *Scene) Decidable() *etree.Element {
 	root := schema.Current(s.Root)
 	if !s.Access.Hides {

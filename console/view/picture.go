@@ -36,7 +36,7 @@ const (
 	Off  Tone = "off"
 )
 
-// A Mark is a state, with its tone and a description.
+// A Mark is a state as the console displays it, with a [Tone] and a description.
 type Mark struct {
 	Tone  Tone
 	Word  string
@@ -52,8 +52,8 @@ type Node struct {
 	Attrs                                             map[string]string
 }
 
-// Is reports whether n is the same node as m. The messaging layer may not know a node's name, in
-// which case the IDs are compared.
+// The Is method reports whether n is the same node as m. If the messaging layer does not
+// know the node's name, the IDs are compared.
 func (n *Node) Is(m messaging.Node) bool {
 	return m.Name == n.Name || m.Name == "" && fmt.Sprint(m.ID) == n.ID
 }
@@ -76,7 +76,7 @@ type Picture struct {
 	Tickets  []*status.Ticket
 	Options  status.Options
 	Quorate  bool
-	CanFence bool // there is a device or a watchdog
+	CanFence bool // the cluster has a fence device or a watchdog
 
 	byID     map[string]*Service
 	unfenced []string // the nodes that no device can fence
@@ -94,7 +94,7 @@ func Draw(root *etree.Element, now time.Time) (*Picture, error) {
 	d := drawer{p: p, c: c, ops: lastOps(root), banned: bans(c), column: map[*status.Node]int{}}
 	for _, n := range c.Nodes {
 		if n.IsGuest() && n.Connection.InBundle() {
-			continue // shown on its host
+			continue // the node is shown as part of its host
 		}
 		d.column[n] = len(p.Nodes)
 		p.Nodes = append(p.Nodes, nodeOf(n))
@@ -136,8 +136,8 @@ func (p *Picture) Node(name string) *Node {
 	return nil
 }
 
-// Down lists the services that should be running but are not. Those with no action in progress come
-// first.
+// Down lists the services that should be running but are not. Services on which the
+// cluster is not currently acting come first.
 func (p *Picture) Down() []*Service {
 	var stuck, coming []*Service
 	for _, s := range p.Services {

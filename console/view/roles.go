@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Grant is a role with its permissions, or a user or group with its roles.
+// A Grant is one entry of the ACLs. It is either a role with its permissions, or a user or
+// group with its roles.
 type Grant struct {
 	ID, Kind string
 	Has      []string

@@ -17,36 +17,38 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Facts holds what the serving node knows in addition to the CIB.
+// Facts holds what the node that serves the console knows in addition to the CIB.
 type Facts struct {
 	Self       string
 	Ring       messaging.Status
 	Controller crmd.Status
 	Silent     []string // daemons that do not answer
-	Denied     bool     // the user may read nothing
+	Denied     bool     // the user may not read any part of the CIB
 	Fences     []crmd.FenceEvent
 	Changes    []records.Change
 	Access     records.Access
-	// Seen holds the time at which the console first observed a condition for which the cluster
-	// records no time. The keys are the names of unresponsive daemons and missing nodes, the IDs of
-	// pending fencing operations, and the special keys [NoDC] and [Joined].
+	// Seen maps each current condition to the time at which the console first observed it.
+	// It covers only conditions for which the cluster records no time. The keys are the
+	// names of unresponsive daemons and missing nodes, the IDs of pending fencing
+	// operations, and the special keys [NoDC] and [Joined].
 	Seen map[string]time.Time
 }
 
 // These are the special keys of [Facts.Seen].
 const (
 	NoDC   = "#no-dc"   // there is no DC
-	Joined = "#joined " // the prefix of a member's name
+	Joined = "#joined " // a node has joined; the node's name follows this prefix
 )
 
-// A Scene is a picture as one user sees it on one node.
+// A Scene is the state of the cluster as one user sees it on one node. It extends a
+// [Picture].
 type Scene struct {
 	*Picture
 	Facts
 	Paper bool // the scene is historical or simulated, so no action is possible
 }
 
-// An Action is a button that opens a plan.
+// An Action is a button that opens the preview dialog for a change.
 type Action struct {
 	Label, Query string
 	Off          string // if not empty, why the button is disabled
@@ -59,7 +61,8 @@ func (s *Scene) Act(label, section string, query ...string) Action {
 
 var sectionWords = map[string]string{"crm_config": "options", "acls": "roles", "status": "the cluster's state"}
 
-// Refusal returns the reason why a section cannot be changed now, or "" if it can.
+// Refusal returns the reason why a section of the CIB cannot be changed now, or "" if the
+// section can be changed.
 func (s *Scene) Refusal(section string) string {
 	role := strings.TrimSpace("Your role " + List(s.Access.Roles))
 	switch {
@@ -79,8 +82,8 @@ func (s *Scene) Refusal(section string) string {
 	return ""
 }
 
-// HasQuorum reports whether the partition has quorum. For a live scene it asks the messaging layer,
-// which knows sooner than the CIB.
+// HasQuorum reports whether the partition has quorum. For the live cluster it uses the
+// messaging layer's answer, which changes sooner than the CIB does.
 func (s *Scene) HasQuorum() bool {
 	if s.Paper {
 		return s.Quorate
@@ -127,7 +130,8 @@ func (s *Scene) noQuorum() string {
 	}[s.Options.NoQuorum] + " (no-quorum-policy)."
 }
 
-// concerns lists the problems that exist although all services are up, most severe first.
+// The concerns method lists the problems that exist even though all services are up, most
+// severe first.
 func (s *Scene) concerns() []string {
 	var list, away, failed, unmanaged []string
 	add := func(holds bool, text string) {
@@ -181,9 +185,10 @@ func (s *Scene) Author(id, name string) *records.Change {
 	return nil
 }
 
-// Since returns when a node entered its current state, or zero if that is unknown.
+// Since returns the time at which a node entered its current state, or the zero time if it
+// is unknown.
 func (s *Scene) Since(n *Node) time.Time {
-	if by := s.Author(n.ID, n.Word); by != nil { // standby, maintenance
+	if by := s.Author(n.ID, n.Word); by != nil { // a user put the node into standby or maintenance
 		return by.At
 	}
 	return cmp.Or(s.Seen[n.Name], s.Seen[Joined+n.Name])

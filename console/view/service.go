@@ -17,14 +17,15 @@ type Cell struct {
 	Active bool
 }
 
-// A Service is a top-level resource, or one primitive of it with all its instances.
+// A Service is a top-level resource. It can also stand for one primitive inside such a
+// resource, with all of the primitive's instances.
 type Service struct {
 	Mark
 	ID, Kind, Description         string
 	Up                            bool
 	Stopped                       bool // the parts that are not running were stopped deliberately
 	Promotable, Cloned, Unmanaged bool
-	Cells                         []Cell   // one for each node of the picture
+	Cells                         []Cell   // one for each node in Picture.Nodes
 	On, Promoted                  []string // node names
 	Members                       []*Service
 	Top                           *Service
@@ -39,8 +40,9 @@ func (s *Service) Parts() []*Service {
 	return []*Service{s}
 }
 
-// Subject returns the resource to explain: the first member that is down if the service is partly
-// running, and otherwise the service itself.
+// Subject returns the resource whose state the console should explain. If the service is
+// partly running, that is the first member that is down. Otherwise it is the service
+// itself.
 func (s *Service) Subject() string {
 	if i := slices.IndexFunc(s.Members, func(m *Service) bool { return !m.Up }); i > 0 {
 		return s.Members[i].ID
@@ -109,7 +111,7 @@ func (d drawer) service(r *status.Resource) *Service {
 		m.settle(d.p.Nodes)
 	}
 	if id := document.ID(r.ChildXML); id != "" && d.p.byID[id] == nil {
-		d.p.byID[id] = s // a cloned group
+		d.p.byID[id] = s // the ID of a cloned group refers to its clone
 	}
 	for _, name := range s.On {
 		n := d.p.Node(name)
@@ -175,8 +177,8 @@ func cellOf(r *status.Resource, n *status.Node, last Op) Cell {
 	return Cell{Mark{Tone: Good, Word: "running"}, true}
 }
 
-// urgency orders the tones by precedence. A cell that summarizes several members shows the last of
-// their tones in this list.
+// urgency lists the tones from lowest to highest precedence. A cell that summarizes
+// several members shows the tone with the highest precedence.
 var urgency = []Tone{"", Off, Warn, Good, Lead, Busy, Bad}
 
 func (d drawer) collection(r *status.Resource, members []*Service) *Service {
@@ -186,7 +188,7 @@ func (d drawer) collection(r *status.Resource, members []*Service) *Service {
 	}
 	for _, m := range members {
 		if s.Up && !m.Up {
-			s.Up, s.Stopped, s.Since = false, m.Stopped, m.Since // later members are down only because this one is
+			s.Up, s.Stopped, s.Since = false, m.Stopped, m.Since // later members are down only because this member is down
 		}
 		if s.Up && m.Since.After(s.Since) {
 			s.Since = m.Since
@@ -201,7 +203,7 @@ func (d drawer) collection(r *status.Resource, members []*Service) *Service {
 	if s.Promotable {
 		s.Kind = "promotable " + s.Kind
 	}
-	if b := r.Bundle; b != nil { // a bundle is up if at least one replica is
+	if b := r.Bundle; b != nil { // a bundle is up if at least one of its replicas is up
 		s.Up = slices.ContainsFunc(b.Replicas, func(rep *status.BundleReplica) bool {
 			id := cmp.Or(rep.Child, rep.Container).XMLID()
 			return slices.ContainsFunc(members, func(m *Service) bool { return m.ID == id && m.Up })
@@ -217,7 +219,7 @@ func (d drawer) collection(r *status.Resource, members []*Service) *Service {
 	return s
 }
 
-// settle derives the state of the whole service from its cells.
+// settle derives the state of the whole service from its state on each node.
 func (s *Service) settle(nodes []*Node) {
 	s.On, s.Promoted = nil, nil
 	busy, broken := "", false

@@ -15,29 +15,31 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Why is an answer of pengine/explain, arranged for a page.
+// A Why is an explanation from package pengine/explain, arranged for display on a page.
 type Why struct {
 	Outcome            string
 	Causes, MoreCauses []Cause
 	Remedies           []Remedy
 	Trials             int
-	Waits              string // the resource whose action this one is waiting for
+	Waits              string // the resource whose action must finish before this resource's action can run
 }
 
-// A Cause is one reason, with the change that caused it if the change log has one.
+// A Cause is one reason for a resource's placement. It includes the responsible
+// configuration change if the change log has it.
 type Cause struct {
 	Text string
 	By   *records.Change
 }
 
-// A Remedy is a change that was tested on a copy of the CIB. If its Query is empty, the console
-// cannot apply it.
+// A Remedy is a suggested fix that was tested on a copy of the CIB. If its Query is empty,
+// the console cannot apply it.
 type Remedy struct {
 	Action
 	Effect string
 }
 
-// Question returns the question that explains the service, on the given node if that is not empty.
+// Question returns the query for package explain that asks about the service's placement.
+// If node is not empty, the query is about that node.
 func (s *Service) Question(node string) explain.Question {
 	return explain.Question{Resource: s.Subject(), Node: node, Promoted: s.Promotable && (!s.Up || node != "")}
 }
@@ -45,8 +47,8 @@ func (s *Service) Question(node string) explain.Question {
 // leadingCauses is how many causes are shown without expanding the list.
 const leadingCauses = 2
 
-// Why arranges an answer for display. Unless the question is about a node, it drops the changes
-// that would only move or demote the service.
+// Why arranges an explanation for display. Unless the question is about a specific node,
+// it drops the suggested changes that would only move or demote the service.
 func (s *Scene) Why(a *explain.Answer) *Why {
 	w := &Why{Outcome: a.Outcome, Trials: a.Trials}
 	for _, c := range a.Causes {
@@ -59,7 +61,8 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 		case c.Kind == explain.KindAction:
 			w.Waits = cmp.Or(w.Waits, status.StripInstance(c.With))
 		}
-		// Do not lead with "the clone has all its instances", which is true of nearly every clone.
+		// Do not show "the clone has all its instances" among the first causes, because it
+		// is true of nearly every clone.
 		if len(w.Causes) == 0 || len(w.Causes) < leadingCauses && c.Kind != string(sched.CauseInstances) || c.Kind == string(sched.CauseTargetRole) {
 			w.Causes = append(w.Causes, cause)
 		} else {
@@ -75,8 +78,9 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 	return w
 }
 
-// Unsafe reports whether an edit removes a safeguard against running a service twice, or overrides
-// an agent's decision about which copy of the data may be promoted.
+// Unsafe reports whether an edit is dangerous. An edit is dangerous if it removes a
+// safeguard against running a service twice, or if it overrides an agent's decision about
+// which copy of the data may be promoted.
 func Unsafe(e explain.Edit) bool {
 	return e.Kind == explain.SetMeta && (e.Name == "requires" || e.Name == "promoted-max") ||
 		e.Kind == explain.SetNodeAttr && strings.HasPrefix(e.Name, "master-") ||

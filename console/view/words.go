@@ -61,8 +61,8 @@ func Query(pairs ...string) string {
 	return q.Encode()
 }
 
-// Decision describes one action of a transition, without naming its subject. It returns "" if
-// nothing happens.
+// Decision describes one action of a transition, without naming the resource that it
+// affects. It returns "" if nothing happens.
 func Decision(cluster *status.Cluster, c sched.Change) string {
 	from := cluster.FindNode(c.From)
 	lost := from != nil && !from.Online

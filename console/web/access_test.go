@@ -51,7 +51,7 @@ func TestEachRouteRejectsRequestsWithoutCredentials(t *testing.T) {
 	})
 }
 
-func TestPagesChangeNothingAndShowNoSecret(t *testing.T) {
+func TestViewingPagesChangesNothingAndRevealsNoSecret(t *testing.T) {
 	for _, name := range []string{"hacluster", "writer", "reader", "blind", "unlisted"} {
 		shop(t, func(c client) {
 			c.configure("primitive import ocf:x:y params password=" + consoletest.Secret + "2 meta target-role=Stopped")
@@ -92,7 +92,7 @@ func TestEachActionRequiresItsPermission(t *testing.T) {
 	}
 }
 
-func TestTheKeyExpiresBeforeTheSession(t *testing.T) {
+func TestActionKeyExpiresBeforeTheSessionDoes(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("hacluster")
 		pass(idleLimit - time.Second)
@@ -105,7 +105,7 @@ func TestTheKeyExpiresBeforeTheSession(t *testing.T) {
 		c.key = key
 		c.expect("POST /active", "", http.StatusOK)
 		if testing.Short() {
-			return // eight hours of polling are slow under the race detector
+			return // simulating eight hours of polling is too slow under the race detector
 		}
 		pass(sessionLife - idleLimit)
 		if c.expect("GET /", "", http.StatusUnauthorized); c.Open.Load() != 0 {
@@ -153,7 +153,7 @@ func TestOneUserCannotTakeAllSessions(t *testing.T) {
 	})
 }
 
-func TestDocumentIsSharedOnlyBetweenUsersWithTheSameView(t *testing.T) {
+func TestCachedCIBIsSharedOnlyBetweenUsersWithTheSameView(t *testing.T) {
 	shop(t, func(c client) {
 		root := func(name string) *etree.Element {
 			c.as(name)
@@ -182,7 +182,7 @@ func TestLoginRedirectsOnlyWithinThisConsole(t *testing.T) {
 	})
 }
 
-func TestAnotherClusterNeedsThePinAndTheToken(t *testing.T) {
+func TestQueryingAnotherClusterRequiresPinnedKeyAndToken(t *testing.T) {
 	c := serve(t, document.Empty(document.DefaultSchema))
 	far := httptest.NewUnstartedServer(c.server)
 	far.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, 0)

@@ -82,7 +82,8 @@ func (c *call) showPlan() error {
 
 var errChanged = refusal{http.StatusConflict, "Nothing was applied, because the cluster changed in the meantime. This is the new plan."}
 
-// apply recomputes the plan, and executes it if it still matches the one that was shown.
+// apply recomputes the plan, and executes it if it still matches the plan that the user
+// saw.
 func (c *call) apply() error {
 	p, err := c.makePlan(c.scene, c.r.Form, 0)
 	if err != nil {
@@ -176,7 +177,8 @@ func (c *call) showJob() error {
 	return c.render(http.StatusOK, "job", c.viewJob(j))
 }
 
-// keep confirms the pending commit, if one is named, and dismisses a finished job.
+// keep confirms the pending commit, if the request names one, and dismisses a finished
+// job.
 func (c *call) keep() error {
 	id := c.get("trial")
 	if id != "" {

@@ -38,7 +38,7 @@ func TestPlanIsRejectedAfterTheConfigurationChanges(t *testing.T) {
 	})
 }
 
-func TestAMoveLeavesNoConstraintHoweverItEnds(t *testing.T) {
+func TestMoveAlwaysRemovesItsTemporaryConstraint(t *testing.T) {
 	const move = "do=move&id=shop&node=node2"
 	for name, run := range map[string]func(client){
 		"done": func(c client) { c.apply(move, "Done.") },
@@ -65,7 +65,7 @@ func TestAMoveLeavesNoConstraintHoweverItEnds(t *testing.T) {
 	}
 }
 
-func TestUndoLeavesLaterChangesAlone(t *testing.T) {
+func TestUndoPreservesLaterChanges(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("hacluster")
 		id := c.apply("do=prefer&id=db&node=node2", "Done.")
@@ -101,7 +101,7 @@ func TestAnyAdministratorCanConfirmOrRollBackAChange(t *testing.T) {
 	})
 }
 
-func TestTextEditsKeepSecrets(t *testing.T) {
+func TestEditingTheConfigurationAsTextPreservesSecrets(t *testing.T) {
 	for _, kind := range []string{"text", "xml"} {
 		shop(t, func(c client) {
 			c = c.as("hacluster")

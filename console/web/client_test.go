@@ -42,7 +42,7 @@ func serve(t testing.TB, root *etree.Element) client {
 	return client{TB: t, Cluster: cluster, server: s, from: "192.0.2.1:1"}
 }
 
-// shop runs a test against consoletest.Shop with a fake clock.
+// shop runs a test against the example cluster consoletest.Shop, with a fake clock.
 func shop(t *testing.T, test func(c client)) {
 	synctest.Test(t, func(t *testing.T) { test(serve(t, consoletest.CIB(t, 3, consoletest.Shop))) })
 }
@@ -86,7 +86,7 @@ func between(text, from, to string) string {
 	return text
 }
 
-// planned adds the digest of its plan to a request.
+// planned returns a request with the digest of the request's plan added.
 func (c client) planned(q string) string {
 	return q + "&digest=" + between(c.do("POST /plan", q).Body.String(), `digest="`, `"`)
 }

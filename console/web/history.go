@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/crmd/records"
 )
 
-// storyInputs is how many saved inputs one page describes. The slider can reach all of them.
+// storyInputs is the number of saved scheduler inputs that one History page describes. The
+// page's slider can reach the other inputs too.
 const storyInputs = 60
 
 type historyView struct {
@@ -86,7 +87,8 @@ func nameAt(inputs []records.Input, i int) string {
 	return inputs[i].String()
 }
 
-// slider returns a view whose slider has one position for each input, and one more for the present.
+// slider returns the data for the History page's slider, which has one position for each
+// saved scheduler input and one more for the present.
 func slider(inputs []records.Input, at string) *historyView {
 	h := &historyView{Count: len(inputs), Index: len(inputs)}
 	var times, names []string

@@ -24,7 +24,7 @@ const (
 	maxFailures      = 5 // per user and address within failureWindow
 	failureWindow    = time.Minute
 	checksAtOnce     = 20
-	checksPerAddress = 5 // so that one address cannot use all the slots
+	checksPerAddress = 5 // concurrent password checks; one address must not be able to block all logins
 )
 
 type attempt struct {
@@ -32,15 +32,17 @@ type attempt struct {
 	from netip.Addr
 }
 
-// A guard limits the rate of password guesses, without locking a user out at other addresses. Its
-// memory use is bounded by the number of attempts that can be checked in failureWindow.
+// A guard limits the rate of password guesses. Failed guesses from one address do not lock
+// the user out at other addresses. The guard's memory use is bounded by the number of
+// attempts that can be checked in failureWindow.
 type guard struct {
 	mu      sync.Mutex
-	tries   map[attempt][]time.Time // tries and running are guarded by mu
+	tries   map[attempt][]time.Time // the fields tries and running are guarded by mu
 	running []netip.Addr
 }
 
-// enter starts an attempt. It counts as a failure unless leave reports success.
+// enter starts a login attempt. The attempt counts as a failure unless the method leave is
+// later told that it succeeded.
 func (g *guard) enter(a attempt) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -88,8 +90,9 @@ func (c *call) verify(name string) (feed.Backend, error) {
 	return b, refuse(http.StatusServiceUnavailable, "The login service is unavailable. On "+c.cfg.Node+", run systemctl status quorate-console-login.socket")
 }
 
-// login logs a user in. A request from the script receives the action key. A plain form submission
-// receives only the cookie, which allows reading.
+// login logs a user in. A request from the page's script receives the action key, which
+// allows changes. A plain form submission receives only the session cookie, which allows
+// reading.
 func (c *call) login() error {
 	name, key := strings.TrimSpace(c.r.PostFormValue("user")), ""
 	b, err := c.verify(name)
@@ -116,13 +119,14 @@ func (c *call) login() error {
 var localPath = regexp.MustCompile(`^/[a-z]*(\?[!-~]*)?$`)
 
 func (c *call) loginPage(code int, problem, next string) error {
-	// A link from another site is requested without the cookie. Reloading once from this site sends
-	// it.
+	// When the user follows a link from another site, the browser omits the session
+	// cookie. Reload the page once, so that the browser sends the cookie.
 	reload := c.r.Header.Get("Sec-Fetch-Site") == "cross-site"
 	return c.render(code, "login", map[string]any{"Node": c.cfg.Node, "Problem": problem, "Next": next, "Reload": reload})
 }
 
-// unlock checks the user's password again and gives the session a new action key.
+// unlock checks the user's password again and gives the session a new action key, which
+// allows changes.
 func (c *call) unlock() error {
 	b, err := c.verify(c.user)
 	if err != nil {

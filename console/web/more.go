@@ -34,7 +34,7 @@ func (c *call) openForm(q url.Values) (*form.Form, error) {
 }
 
 func (c *call) formPage() error {
-	// A link may select a form but must not fill it in.
+	// The query of a link may select a form, but it must not fill in the form's fields.
 	maps.DeleteFunc(c.r.Form, func(name string, _ []string) bool {
 		return !slices.Contains([]string{"form", "id", "agent", "recipe", "kind"}, name)
 	})
@@ -157,7 +157,7 @@ func (c *call) reportFile() error {
 	if r.Tone != view.Good {
 		return refuse(http.StatusNotFound, "No report is ready.")
 	}
-	// on an error, the default deadline applies
+	// If the deadline cannot be extended, the default deadline applies.
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(reportTimeout))
 	c.attachment("report-"+r.Since.Format("20060102-150405")+".tar.gz", "application/gzip")
 	http.ServeContent(c.w, c.r, "", r.Since, io.NewSectionReader(r.file, 0, r.size))
@@ -182,7 +182,7 @@ func (c *call) beginReport() error {
 		if err != nil {
 			return nil, err
 		}
-		_ = os.Remove(file.Name()) // on an error, it is removed with the unit's private /tmp
+		_ = os.Remove(file.Name()) // on an error, the file is removed later with the systemd unit's private /tmp
 		r := &report{Mark: view.Mark{Tone: view.Busy, Word: "Running.", Since: time.Now()}, file: file}
 		c.report.discard()
 		c.report = r

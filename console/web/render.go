@@ -37,7 +37,7 @@ type page struct {
 	Now               time.Time
 	Consoles          []link // links to the other nodes' consoles
 	Jobs              []jobView
-	OnTrial           *trial.Trial // the unconfirmed commit, unless one of the jobs shows it
+	OnTrial           *trial.Trial // the unconfirmed commit; nil if one of the jobs already displays it
 	Data              any
 }
 
@@ -64,8 +64,9 @@ func address(path string, pairs ...string) string {
 	return strings.TrimSuffix(path+"?"+view.Query(pairs...), "?")
 }
 
-// timeTag formats a time in the node's time zone. Depending on as, the script replaces it with the
-// browser's local time ("at"), the time elapsed ("since") or a countdown ("until").
+// timeTag formats a time in the node's time zone. The page's script replaces the text
+// according to the first argument: "at" selects the browser's local time, "since" the time
+// elapsed, and "until" a countdown.
 func timeTag(as string, t time.Time) template.HTML {
 	if t.IsZero() {
 		return ""
@@ -81,7 +82,7 @@ func (c *call) page(title string, data any) *page {
 		if p.OnTrial != nil && p.OnTrial.ID == j.Trial {
 			p.OnTrial = nil
 		}
-		// hide jobs that have succeeded and offer no action
+		// Hide jobs that have succeeded and offer no further action.
 		if v.State.Tone != view.Good || v.Undo != nil || v.OnTrial != nil {
 			p.Jobs = append(p.Jobs, v)
 		}
@@ -90,8 +91,9 @@ func (c *call) page(title string, data any) *page {
 	return p
 }
 
-// consoles returns links to the other nodes' consoles. It addresses them the way the browser
-// addressed this node: by IP address, or by name in the same domain.
+// consoles returns links to the other nodes' consoles. If the browser reached this node by
+// IP address, the links use IP addresses. Otherwise they use host names in the same
+// domain.
 func (c *call) consoles() []link {
 	here := url.URL{Host: c.r.Host}
 	_, errAddress := netip.ParseAddr(here.Hostname())
@@ -111,7 +113,7 @@ func (c *call) consoles() []link {
 	return list
 }
 
-// With returns the address of this page with some values of its query replaced.
+// The With method returns the URL of this page with some query values replaced.
 func (p *page) With(pairs ...string) string { return with(p.Path, p.Query, pairs...) }
 
 func with(path string, q url.Values, pairs ...string) string {

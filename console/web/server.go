@@ -40,7 +40,8 @@ type Config struct {
 	// Login checks a password and returns the user's connections to the daemons, or
 	// login.ErrRefused.
 	Login func(name, password string) (feed.Backend, error)
-	// LoginTime is the minimum duration of a login, so that its timing reveals nothing.
+	// LoginTime is the minimum duration of a login attempt, so that the response time does
+	// not reveal why a login failed.
 	LoginTime time.Duration
 	Summary   func() ([]byte, error) // a peers.Summary as JSON
 	Settings  string                 // the directory that contains the files "clusters" and "tokens"
@@ -107,8 +108,8 @@ func routes() []route {
 		{"GET /report.tar.gz", cookie, (*call).reportFile},
 		{"GET /job", cookie, (*call).showJob},
 		{"GET /", cookie, func(*call) error { return refuse(http.StatusNotFound, "There is no such page.") }},
-		// These two routes change nothing. They use POST because forms are large and contain
-		// secrets.
+		// These two routes change nothing. They use POST only because the submitted forms
+		// are large and contain secrets.
 		{"POST /check", cookie, heavy((*call).checkForm)},
 		{"POST /plan", cookie, heavy((*call).showPlan)},
 		{"POST /apply", cookieAndKey, heavy((*call).apply)},
@@ -218,7 +219,7 @@ func heavy(serve func(*call) error) func(*call) error {
 		ctx, cancel := context.WithTimeout(c.r.Context(), planTimeout)
 		defer cancel()
 		c.r = c.r.WithContext(ctx)
-		if c.scene, err = c.feed.Scene(ctx); err != nil { // get a new scene, because the request may have been queued
+		if c.scene, err = c.feed.Scene(ctx); err != nil { // fetch the cluster state again, because the request may have waited in the queue
 			return err
 		}
 		return serve(c)

@@ -38,7 +38,8 @@ var (
 	errLocked    = refusal{http.StatusLocked, "Enter your password to make changes."}
 )
 
-// An account is what the sessions of one user share: one helper and one feed.
+// An account holds what the sessions of one user share: a login helper process and a feed
+// of the cluster's state.
 type account struct {
 	feed     *feed.Feed
 	end      func()
@@ -51,7 +52,7 @@ type account struct {
 
 type session struct {
 	*account
-	id, key [sha256.Size]byte // digests of the two secrets
+	id, key [sha256.Size]byte // digests of the session cookie and the action key
 	user    string
 	active  time.Time
 	streams int
@@ -95,7 +96,8 @@ func (c *call) setCookie(v string, maxAge int) {
 	http.SetCookie(c.w, &http.Cookie{Name: cookieName, Value: v, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode})
 }
 
-// begin creates a session and returns its action key. It takes ownership of the backend.
+// begin creates a session and returns its action key, the secret that allows changes. It
+// takes ownership of the backend.
 func (c *call) begin(name string, b feed.Backend) (string, error) {
 	c.mu.Lock()
 	a := c.accounts[b.Identity]
@@ -167,8 +169,9 @@ func (s *Server) releaseLocked(a *account) {
 	maps.DeleteFunc(s.accounts, func(_ string, other *account) bool { return other == a })
 }
 
-// spawn calls start and runs the function that it returns in the background. Logging out does not
-// cancel that function, because a move must still remove its constraint.
+// spawn calls the function start, which returns a task, and runs the task in the
+// background. Logging out does not cancel the task, because a resource move must still
+// remove its temporary constraint.
 func (c *call) spawn(start func() (func(context.Context), error)) error {
 	s, a, room := c.Server, c.account, false
 	s.locked(func() {
@@ -199,8 +202,8 @@ func (c *call) spawn(start func() (func(context.Context), error)) error {
 	return err
 }
 
-// events streams notifications that tell a browser tab to fetch its page again. Every event carries
-// the node's time.
+// The events handler streams notifications that tell a browser tab to fetch its page
+// again. Every event carries the node's time.
 func (c *call) events() error {
 	open := 0
 	c.scene = nil // do not keep the scene in memory, because a stream lasts for hours

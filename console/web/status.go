@@ -24,17 +24,18 @@ const (
 	maxRows     = 40
 	maxColumns  = 8
 	maxProblems = 5
-	// whyWait is how long a page waits for explanations. Those that take longer appear in a later
-	// update.
+	// whyWait is how long a page waits for explanations of resource placement. Slower
+	// explanations appear in a later update of the page.
 	whyWait     = 30 * time.Millisecond
 	stripSpan   = 24 * time.Hour
 	stripInputs = 200
 )
 
-// A board holds the problem list and the status grid of a scene.
+// A board holds the data for the status page: the list of problems and the grid of
+// services and nodes.
 type board struct {
 	*view.Scene
-	Input        string // the saved input that it shows
+	Input        string // the saved scheduler input that the board shows
 	Problems     []problem
 	Trouble      []view.Failure
 	MoreProblems int
@@ -78,8 +79,8 @@ func (c *call) board(s *view.Scene) *board {
 	return b
 }
 
-// grid lists the services that match the filter. In a large cluster, the services in first are
-// listed first.
+// grid lists the services that match the filter. In a large cluster, the services passed
+// as the second argument come before all others.
 func (c *call) grid(s *view.Scene, first []*view.Service) *board {
 	b := &board{Scene: s, Input: c.get("at"), Narrow: len(s.Nodes) > maxColumns}
 	list := slices.Clone(s.Services)
@@ -115,8 +116,8 @@ func (c *call) statusPage() error { return c.show("status", "Status", c.board(c.
 
 func (c *call) servicesPage() error { return c.show("services", "Services", c.grid(c.scene, nil)) }
 
-// chosen returns the scene of the saved input that the request names or, by default, the current
-// scene.
+// chosen returns the cluster state from the saved scheduler input that the request names.
+// If the request names no input, it returns the current state.
 func (c *call) chosen() (*view.Scene, error) {
 	if c.get("at") == "" {
 		return c.scene, nil
@@ -128,7 +129,7 @@ type serviceView struct {
 	problem
 	Board  *board
 	Text   string
-	Strips [][]view.Span // one strip for each node
+	Strips [][]view.Span // the service's placement over time, with one list for each node
 	From   time.Time
 }
 
@@ -159,8 +160,8 @@ func (c *call) servicePage() error {
 	return c.show("service", v.ID, d)
 }
 
-// strips returns a service's recent placement on each node. It returns nothing if that takes too
-// long to load.
+// The strips method returns the recent periods during which a service ran on each node. It
+// returns nothing if the history takes too long to load.
 func (c *call) strips(v *view.Service) (from time.Time, strips [][]view.Span) {
 	ctx, cancel := context.WithTimeout(c.r.Context(), 10*whyWait)
 	defer cancel()

@@ -77,7 +77,8 @@ function shortcut(event) {
   event.preventDefault();
 }
 
-// The action key expires after 15 minutes without user input. Live updates do not extend it.
+// The action key, which allows changes, expires after 15 minutes without user input.
+// Automatic page updates do not extend its lifetime.
 let reported = 0;
 
 function active() {

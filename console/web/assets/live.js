@@ -15,7 +15,8 @@ export const refresh = serial(async () => {
   behind = !answer.html;
   if (behind || url !== location.href) return;
   const fresh = parse(answer.text);
-  // A normal page and an error page cannot be merged, so reload, unless that would discard the user's input.
+  // A normal page and an error page cannot be merged. Reload the page instead,
+  // unless reloading would discard the user's input.
   if (!$("#failed") !== !$("#failed", fresh) && !$("#editor, dialog[open]")) return location.reload();
   document.title = fresh.title;
   for (const part of $$("[data-live]")) {
@@ -25,7 +26,8 @@ export const refresh = serial(async () => {
   shown = url;
 });
 
-// go switches to another view of the same page, and preserves the focus and the scroll position.
+// The go function switches to another view of the same page, and preserves the focus and
+// the scroll position.
 export function go(changes, base = location.href) {
   const url = new URL(base);
   for (const [name, value] of changes) value ? url.searchParams.set(name, value) : url.searchParams.delete(name);

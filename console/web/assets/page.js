@@ -79,7 +79,7 @@ export function showTimes(root = document) {
   }
 }
 
-// Only the server's own HTML goes through this policy.
+// Only HTML from the console's own server goes through this Trusted Types policy.
 const trusted = window.trustedTypes?.createPolicy("parts", { createHTML: (html) => html });
 
 export function parse(html) {
@@ -93,7 +93,8 @@ function words(element) {
   return $$("time", element).reduce((text, t) => text.replace(t.textContent, ""), element.textContent);
 }
 
-// merge updates part to match fresh, but preserves what the user has expanded, selected or typed.
+// merge updates a part of the page to match a freshly fetched copy. It preserves what the
+// user has expanded, selected or typed.
 export function merge(part, fresh, flash = true) {
   const before = new Map($$("[data-flash]", part).map((e) => [e, words(e)]));
   Idiomorph.morph(part, fresh, {

@@ -8,7 +8,7 @@ import { refresh } from "./live.js";
 
 const dialog = $("#plan");
 const form = () => $("form", dialog);
-const hold = 2000; // how long, in milliseconds, a plan cannot be applied after it changed unexpectedly
+const hold = 2000; // milliseconds for which a plan cannot be applied after it changes unexpectedly
 let query, shownFor, heldUntil = 0, applying = false, leave = false;
 
 function tell(text) {
@@ -102,7 +102,8 @@ dialog?.addEventListener("close", () => {
   else if (!document.activeElement.closest("main")) $("#main").focus(); // the button that opened the dialog no longer exists
 });
 
-// check shows validation errors next to the fields that the user has edited or, if all is set, next to every field.
+// check shows validation errors next to the fields that the user has edited. If the
+// argument all is true, it shows them next to every field.
 const touched = new Set();
 let checks = 0, typing;
 
