@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Command console-login verifies one password for consoled and then acts as that user.
-// systemd starts it with the connection as its standard input. See package console/login.
+// Command console-login verifies a user's password for consoled and then runs with that
+// user's permissions. systemd starts it with the connection from consoled as its standard
+// input. See package console/login.
 package main
 
 import (

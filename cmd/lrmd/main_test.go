@@ -44,9 +44,9 @@ type node struct {
 	ctx    context.Context //nolint:containedctx // lives only as long as one test
 }
 
-// agent is the test's resource agent. Its start action writes three PIDs to a FIFO (its
-// own, its child's and that of a service in a separate session) and then hangs. Its
-// monitor action writes a line to the FIFO.
+// agent is the test's resource agent. Its start action writes three PIDs to a FIFO and
+// then hangs. The PIDs are those of the agent, its child, and a service in a separate
+// session. The monitor action writes a line to the FIFO.
 const agent = `#!/bin/sh
 case "$1" in
 start) sleep 1000 & child=$!
@@ -210,9 +210,9 @@ func died(fd, ms int) bool {
 	}
 }
 
-// TestCleanStopLeavesNoHistory simulates a cluster restart in maintenance mode. Resources
-// may be changed manually in the meantime, so the next daemon must start without any
-// history.
+// TestCleanStopLeavesNoHistory simulates a cluster restart in maintenance mode. An
+// administrator may start or stop resources while the cluster is down, so the restarted
+// daemon must have no operation history.
 func TestCleanStopLeavesNoHistory(t *testing.T) {
 	n := newNode(t)
 	w := n.watch()
@@ -297,8 +297,8 @@ func BenchmarkOperation(b *testing.B) {
 	}
 }
 
-// A fence agent is killed when its daemon stops or, after a crash, when the next daemon
-// starts. The controller then runs the agent again.
+// A running fence agent is killed when lrmd stops. If lrmd crashes, the agent is killed
+// when lrmd next starts. The controller then runs the agent again.
 func TestFenceAgentsDoNotOutliveTheirDaemon(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		n := newNode(t)
@@ -338,7 +338,7 @@ func TestFenceAgentsDoNotOutliveTheirDaemon(t *testing.T) {
 		_ = unix.Close(fd)
 		cancel()
 		<-ended
-		_ = n.cmd.Process.Signal(syscall.SIGTERM) // kills the last agent
+		_ = n.cmd.Process.Signal(syscall.SIGTERM) // stopping the daemon kills the remaining agent
 		_ = n.cmd.Wait()
 	}
 }

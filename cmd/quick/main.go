@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 
 // Command quick is a multi-call program for the tools that scripts call frequently. Each
-// tool is run through a link with its name. Under its own name, quick lists the tools for
-// "make install".
+// tool is run through a symbolic link with the tool's name. When run as "quick", the
+// program lists the tools for "make install".
 package main
 
 import (
@@ -37,8 +37,8 @@ func main() {
 }
 
 // interruptible returns a context that is canceled by SIGTERM or SIGINT. Catching signals
-// costs three threads, so a short-lived tool starts catching them only after it has run
-// for a while. Until then, a signal kills the process.
+// requires three extra threads, so a short-lived tool starts catching them only after it
+// has run for a while. Until then, a signal kills the process.
 func interruptible(brief bool) context.Context {
 	const long = 50 * time.Millisecond
 	ctx, cancel := context.WithCancel(context.Background())

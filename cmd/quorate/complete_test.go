@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/cli/quick"
 )
 
-// The completion scripts may query only tools that support completion. Any other tool
-// might treat the query as a command.
+// The shell completion scripts must ask for completions only from tools that support them.
+// Any other tool might treat the request as a command.
 func TestCompletionScriptsListOnlySupportedTools(t *testing.T) {
 	zsh, err := os.ReadFile("../../dist/completions/_quorate")
 	if err != nil {
@@ -39,7 +39,7 @@ func TestCompletionScriptsListOnlySupportedTools(t *testing.T) {
 			continue
 		}
 		if name == "crm" || strings.HasPrefix(name, "corosync") {
-			continue // these use a different protocol; see completion.txtar
+			continue // these tools use a different completion protocol; see completion.txtar
 		}
 		var out, errs bytes.Buffer
 		stdio := &cli.IO{Stdout: &out, Stderr: &errs, Env: func(string) string { return "" }, Tool: name}

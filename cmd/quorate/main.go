@@ -27,8 +27,8 @@ func main() {
 	os.Exit(code)
 }
 
-// dispatch runs the tool named by argv[0] or, if that is not a tool, by the first
-// argument.
+// dispatch runs the tool named by argv[0]. If argv[0] is not a tool, it runs the tool
+// named by the first argument.
 func dispatch(ctx context.Context, argv []string) int {
 	name, args := filepath.Base(argv[0]), argv[1:]
 	if tool, ok := find(name); ok {
@@ -83,7 +83,8 @@ func list(w io.Writer) {
 	}
 }
 
-// links prints the install directory and name of each tool, for "make install".
+// The links function prints the installation directory and the name of each tool, for
+// "make install".
 func links(w io.Writer) {
 	for _, t := range tools() {
 		dir := t.Dir

@@ -31,8 +31,8 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// tools returns all tools in the program. There is one line for each package under cli,
-// except those that quick.Tools already includes.
+// tools returns all tools in the program. It calls the Tools function of each package
+// under cli, except for the packages that quick.Tools already includes.
 func tools() []cli.Tool {
 	return slices.Concat(
 		run.Tools(),

@@ -16,29 +16,29 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// gcPercent is the garbage collection target if GOGC is not set. The extra memory is
-// released when the daemon is idle.
+// gcPercent is the garbage collection target if GOGC is not set. It lets the heap grow
+// more than the default does, but the extra memory is released when the daemon is idle.
 const gcPercent = 200
 
-// If no garbage collection has run for releaseInterval, and the heap holds at least
-// minRelease bytes more than its live data, the excess is returned to the operating
-// system.
+// Unused heap memory is returned to the operating system under two conditions: no garbage
+// collection has run for releaseInterval, and at least minRelease bytes are unused.
 const (
 	releaseInterval = 4 * time.Second
 	minRelease      = 8 << 20
 )
 
-// lockMemory locks the daemon's pages in memory, because swapping them in could block on
-// a hung disk. Pages are locked on first use, since the runtime never touches most of
-// what it reserves. If the amount of locked memory is limited, nothing is locked, because
-// reaching the limit would crash the daemon. lockMemory reports whether memory is locked.
+// lockMemory locks the daemon's pages in memory, because swapping them in could block on a
+// hung disk. Pages are locked on first use, since the runtime never touches most of the
+// memory that it reserves. If the process has a limit on locked memory, nothing is locked,
+// because reaching the limit would crash the daemon. lockMemory reports whether memory is
+// locked.
 func lockMemory(log *slog.Logger) bool {
 	err := unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY})
 	if err == nil || mayLock() {
 		err = lockPages()
 	}
 	if err != nil {
-		log.Warn("memory not locked: a machine short of memory may delay the ring", "error", fmt.Errorf("mlockall: %w", err),
+		log.Warn("cannot lock memory; cluster messages may be delayed if the machine runs low on memory", "error", fmt.Errorf("mlockall: %w", err),
 			"remedy", "start the daemon through its systemd unit, which allows unlimited locked memory")
 	}
 	return err == nil

@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// prioritize sets all threads to the priority that corosync.conf requests. The
-// ring depends on timely packets, and the runtime's own threads can delay them just as
-// much as the threads that send them. New threads inherit the priority. If real-time
-// scheduling is denied, prioritize falls back to the nice value.
+// prioritize sets all threads to the priority that corosync.conf requests. The totem ring
+// depends on timely packets. A stalled thread of the Go runtime can delay a packet just as
+// much as a stalled sending thread, so every thread needs the priority. New threads
+// inherit it. If real-time scheduling is denied, prioritize sets the nice value instead.
 func prioritize(log *slog.Logger, u conf.Urgency) {
 	if u.RealTime > 0 {
 		err := eachThread(func(tid int) error {

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// A setting builds the engine's configuration from this machine's files, at startup and
-// on each reload.
+// The setting type builds the messaging engine's configuration from this machine's files,
+// at startup and on each reload.
 type setting struct {
 	source  node.Source
 	classic *node.ClassicLog
