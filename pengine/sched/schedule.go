@@ -83,6 +83,7 @@ func runStages(in Input, set status.Settings) (*scheduler, error) {
 		s.awaitUnknownGuests,
 		s.connectBeforeUnfencing,
 		s.applyOrderings,
+		s.awaitPendingStarts,
 		s.awaitRelatedProbes,
 		s.makeGraph,
 	} {
