@@ -71,14 +71,14 @@ func (r *rsc) unrelatedToGuest(n *node) bool {
 	return r.neverInGuest() && r.s.ownHistory()
 }
 
-// awaitUnknownGuests keeps resources from starting while they may be running in a guest whose
-// history is missing. A guest that can be connected is probed instead.
+// awaitUnknownGuests keeps resources from starting while they may be running in a guest that
+// has no history of them. A guest that can be connected is probed instead.
 func (s *scheduler) awaitUnknownGuests() {
 	for _, n := range s.nodes {
 		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.ownHistory() {
 			continue
 		}
-		if !n.GuestHistoryMissing(s.c) {
+		if n.RemoteFenced {
 			continue
 		}
 		proofs := s.proofsOfEmptyGuest(n)
@@ -128,7 +128,7 @@ func startsOfPossibleTenants(list []*rsc, guest *node, starts []*action) []*acti
 			starts = startsOfPossibleTenants(r.children, guest, starts)
 			continue
 		}
-		if len(r.ActiveOn) > 0 || r.neverInGuest() || r.InBundle() {
+		if len(r.ActiveOn) > 0 || r.knownOn(guest) || r.neverInGuest() || r.InBundle() {
 			continue
 		}
 		if a := r.allowed.get(guest); a != nil && a.probe != status.ProbeNever {
@@ -138,9 +138,9 @@ func startsOfPossibleTenants(list []*rsc, guest *node, starts []*action) []*acti
 	return starts
 }
 
-// reconnectsGuests reports whether the graph connects every reconnecting guest, and leaves its
-// container running.
-func (s *scheduler) reconnectsGuests() bool {
+// reconnectsAll reports whether the graph connects every reconnecting node, and leaves the
+// containers of such guests running.
+func (s *scheduler) reconnectsAll() bool {
 	for _, n := range s.nodes {
 		if !n.Reconnecting {
 			continue
@@ -148,6 +148,9 @@ func (s *scheduler) reconnectsGuests() bool {
 		conn := s.of[n.Connection]
 		if start := conn.latest("", taskStart, nil); start == nil || !start.is(inGraph) {
 			return false
+		}
+		if conn.launcher == nil {
+			continue
 		}
 		if stop := conn.launcher.latest("", taskStop, nil); stop != nil && !stop.is(optional) {
 			return false

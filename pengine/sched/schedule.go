@@ -50,8 +50,8 @@ type Result struct {
 func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
 	s, err := runStages(in, set)
-	if err == nil && !s.reconnectsGuests() {
-		// The resources in a guest that stays disconnected can be stopped only with its container.
+	if err == nil && !s.reconnectsAll() {
+		// A node that stays disconnected has to be recovered like a lost one.
 		set.NoReconnect = true
 		s, err = runStages(in, set)
 	}

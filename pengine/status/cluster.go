@@ -132,7 +132,7 @@ type Settings struct {
 	// LocationOnly skips the status section, for callers that need only the configuration.
 	LocationOnly bool
 	Sanitized    bool
-	// NoReconnect treats a disconnected guest as lost even if it could be connected again.
+	// NoReconnect treats a disconnected remote or guest node as lost even if it could be connected again.
 	NoReconnect bool
 }
 

@@ -40,8 +40,8 @@ type Node struct {
 	RemoteMaintenance bool
 	// RemoteTracked is set if the node's state has the absent attribute, which only Quorate writes.
 	RemoteTracked bool
-	// Reconnecting is set for a guest that counts as online because its connection is about to be
-	// started again.
+	// Reconnecting is set for a remote or guest node that counts as online because its connection
+	// is about to be started again.
 	Reconnecting bool
 	// MigrationPending is set while a migrate_to with this node as its target is running.
 	MigrationPending   bool

@@ -42,18 +42,6 @@ func (n *Node) HistoryLost(c *Cluster) bool {
 	return false
 }
 
-// GuestHistoryMissing reports whether Running may be incomplete for a guest node: the guest is not
-// recorded as fenced, and its history is either absent or was not unpacked.
-func (n *Node) GuestHistoryMissing(c *Cluster) bool {
-	if !n.IsGuest() || n.RemoteFenced {
-		return false
-	}
-	if document.Child(document.ChildWith(c.statusXML, "node_state", "uname", n.Name), "lrm") == nil {
-		return true
-	}
-	return !n.unpacked && n.hasActiveHistory(c)
-}
-
 // hasActiveHistory reports whether a resource may be active on a remote node whose history
 // has not been unpacked yet.
 func (n *Node) hasActiveHistory(c *Cluster) bool {

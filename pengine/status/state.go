@@ -28,6 +28,7 @@ func (c *Cluster) unpackStatus() {
 	}
 	for pass := 0; pass <= len(c.Nodes) && c.unpackHistories(false); pass++ {
 	}
+	c.markReconnecting()
 	c.unpackHistories(c.Options.FencingEnabled)
 	for _, r := range c.stopNeeded {
 		if n := r.CurrentNode(); n != nil {
@@ -265,7 +266,7 @@ func (c *Cluster) remoteOnline(n *Node) {
 		}
 	}
 	switch {
-	case c.canReconnect(n):
+	case n.Reconnecting || c.canReconnect(n):
 		n.Online, n.Reconnecting = true, true
 	case l != nil && l.Is(Failed):
 		n.Online, n.RemoteReset = false, true
@@ -335,7 +336,7 @@ func (c *Cluster) historyReady(n *Node) bool {
 	case n.IsGuest():
 		return r.Role == RoleStarted && r.Launcher.Role == RoleStarted
 	case n.IsRemote():
-		return r != nil && (c.Options.ShutdownLock || r.Role == RoleStarted)
+		return r != nil && (c.Options.ShutdownLock || r.Role == RoleStarted || n.Reconnecting)
 	}
 	return c.Options.FencingEnabled || c.Options.ShutdownLock || n.Online
 }
