@@ -246,6 +246,11 @@ func (s *scheduler) orderInGuest(a *action, conn *rsc) {
 			beforeStop(a, conn, 0)
 		}
 	default:
+		if a.isProbe() && conn.CurrentNode() != nil && s.remoteState(a.node) == remoteStopped && s.ownHistory() {
+			// The resource may be running, and this is the last chance to find out.
+			beforeStop(a, conn, relUnrunnableFirstBlocks)
+			return
+		}
 		if a.intervalMS() == 0 {
 			afterStart(conn, a, 0)
 			return
