@@ -30,7 +30,7 @@ func TestOverwriteTouchesNoOtherFile(t *testing.T) {
 	wantContent(t, path, "short")
 	wantContent(t, path+".new", "a draft")
 	if left, err := os.ReadDir(dir); len(left) != 2 {
-		t.Errorf("the folder has %v (%v), want the two files", left, err)
+		t.Errorf("the directory has %v (%v), want the two files", left, err)
 	}
 }
 

@@ -29,7 +29,7 @@ const (
 	// and start timeouts that quorate convert gives a service.
 	moveTimeout  = 30 * time.Minute
 	pollInterval = 100 * time.Millisecond
-	// giveUpAfter is how long the cluster may stay idle without carrying out a request
+	// giveUpAfter is how long the cluster may stay idle without executing a request
 	// before the request counts as refused.
 	giveUpAfter = 3 * time.Second
 )

@@ -130,7 +130,7 @@ func hasResources(root *etree.Element) bool {
 	return resources != nil && len(resources.ChildElements()) > 0
 }
 
-// chownLikeDir gives a file the same owner as its directory, which belongs to the daemon user.
+// chownLikeDir changes the owner of a file to the owner of its directory, the daemon user.
 func chownLikeDir(path string) error {
 	st, err := os.Stat(filepath.Dir(path))
 	if err != nil {
