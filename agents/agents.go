@@ -35,7 +35,7 @@ const (
 // A Status describes how an action ended. The values are Pacemaker's.
 type Status = outcome.Status
 
-// The statuses that a class returns.
+// The execution statuses that an agent class, such as ocf or systemd, can return.
 const (
 	StatusDone         = outcome.Done
 	StatusCancelled    = outcome.Cancelled
@@ -60,8 +60,8 @@ type Request struct {
 	Params map[string]string
 	// Env holds KEY=value entries that are added unchanged to the agent's environment.
 	Env []string
-	// Started is called once for each process that is started for the request, before the
-	// process is waited for.
+	// Started is a callback that receives each process of the request, right after the
+	// process starts and before the class waits for it.
 	Started func(Process)
 }
 
@@ -105,8 +105,8 @@ func NoSuchName(action, format string, args ...any) Result {
 	return Failed(NotInstalled, StatusNotInstalled, format, args...)
 }
 
-// Readable formats a duration as the status displays do, for example 20s, 1m40s, 500ms or
-// 1.500s.
+// Readable formats a duration in the style of cluster status output, for example 20s,
+// 1m40s, 500ms or 1.500s.
 func Readable(d time.Duration) string {
 	ms := d.Milliseconds()
 	if ms <= 0 {

@@ -14,7 +14,7 @@ func TestNonStandardExitCodesBecomeGenericError(t *testing.T) {
 		189: GenericError, 190: Degraded, 191: DegradedPromoted, 193: GenericError, 255: GenericError, -1: GenericError,
 	} {
 		if got := code.Known(); got != want {
-			t.Errorf("%d becomes %d, not %d", code, got, want)
+			t.Errorf("exit code %d was mapped to %d, want %d", code, got, want)
 		}
 	}
 }
@@ -26,7 +26,7 @@ func TestReadableFormatsDurations(t *testing.T) {
 		25*time.Hour + time.Second: "1d1h1s",
 	} {
 		if got := Readable(d); got != want {
-			t.Errorf("%v is %q, not %q", d, got, want)
+			t.Errorf("%v was formatted as %q, want %q", d, got, want)
 		}
 	}
 }

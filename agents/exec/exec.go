@@ -45,23 +45,24 @@ type Command struct {
 	// Keep is the number of bytes kept from the end of each output stream. The default is
 	// [KeepOutput].
 	Keep int
-	// Started is called with the new process before it is waited for.
+	// Started is a callback that receives the new process before Run waits for it.
 	Started func(agents.Process)
 }
 
 // An Outcome describes how a program ended. At most one of Err, Signal, TimedOut and
-// Cancelled is set. If none is, the program exited normally with Code.
+// Cancelled is set. If none of them is set, the program exited normally and Code is its
+// exit code.
 type Outcome struct {
 	Code   int            // exit code, if the program exited normally
-	Signal syscall.Signal // signal that killed the program, unless Run sent it
+	Signal syscall.Signal // signal that killed the program; not set if Run itself sent the signal
 	// Err is the reason why the program could not be started. If the system is short of
 	// memory, processes or file descriptors, Run first retries for half of the timeout.
 	Err error
 	// TimedOut and Cancelled report that the process group was killed because the timeout
 	// expired or the context was canceled.
 	TimedOut, Cancelled bool
-	// Stuck is set if the process or one of its children was still running
-	// UnkillableAfter after it was killed.
+	// Stuck is set if the process or one of its children survived SIGKILL for longer than
+	// [UnkillableAfter].
 	Stuck          bool
 	Stdout, Stderr []byte
 	Started, Ended time.Time
@@ -190,7 +191,7 @@ const groupPollMillis = 20
 
 func (w *waiter) recordExit(out *Outcome) {
 	if w.state == nil {
-		out.Err = errors.New("exec: process was reaped elsewhere")
+		out.Err = errors.New("exec: the exit status is unknown because another caller reaped the process")
 		return
 	}
 	ws, ok := w.state.Sys().(syscall.WaitStatus)
@@ -207,7 +208,7 @@ type streams struct {
 	in             *os.File // write end of stdin; nil if there is no input
 	stdout, stderr *capture
 	readers        sync.WaitGroup
-	waited         time.Duration // time spent retrying the start
+	waited         time.Duration // time spent retrying to start the program
 }
 
 func openStreams(c Command) (*streams, error) {
@@ -267,8 +268,8 @@ func (s *streams) abandon() {
 func (s *streams) pump(stdin []byte) {
 	if s.in != nil {
 		s.readers.Go(func() {
-			// A program need not read its input, so the error (EPIPE, or the deadline
-			// that finish sets) is ignored.
+			// A program need not read its input, so a write error is ignored. The error is
+			// EPIPE, or a timeout from the deadline that the finish method sets.
 			_, _ = s.in.Write(stdin)
 			_ = s.in.Close()
 		})
@@ -320,7 +321,7 @@ func (c *capture) drain() {
 	}
 }
 
-// rest reads the data that is currently in the pipe and then closes the pipe.
+// rest reads the data that remains in the pipe and then closes the pipe.
 func (c *capture) rest() {
 	defer func() { _ = c.pipe.Close() }()
 	if c.pipe.SetReadDeadline(time.Time{}) != nil {

@@ -76,7 +76,7 @@ func pidfd(t *testing.T, pid string) (died func() bool) {
 	}
 }
 
-func TestExitCodeOutputAndInput(t *testing.T) {
+func TestRunPassesInputAndReturnsOutputAndExitCode(t *testing.T) {
 	c := sh("cat; echo err >&2; exit 7")
 	c.Stdin = []byte("action=off\n")
 	o := Runner{}.Run(t.Context(), c)
@@ -84,7 +84,7 @@ func TestExitCodeOutputAndInput(t *testing.T) {
 		t.Errorf("%+v", o)
 	}
 	if o.Ended.Before(o.Started) {
-		t.Errorf("ended %v before it started %v", o.Ended, o.Started)
+		t.Errorf("the program's end time %v is before its start time %v", o.Ended, o.Started)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestProgramMayIgnoreItsInput(t *testing.T) {
 	}
 }
 
-func TestProgramHasItsOwnSessionAndDevNull(t *testing.T) {
+func TestProgramHasOwnSessionAndReadsFromDevNull(t *testing.T) {
 	gate := filepath.Join(t.TempDir(), "gate")
 	if err := syscall.Mkfifo(gate, 0o600); err != nil {
 		t.Fatal(err)
@@ -115,12 +115,12 @@ func TestProgramHasItsOwnSessionAndDevNull(t *testing.T) {
 		t.Errorf("got %q, want %q", o.Stdout, want)
 	}
 	if p.Start == 0 {
-		t.Error("no start time")
+		t.Error("the process has no start time")
 	}
 }
 
 func TestProgramInheritsNoDescriptorsOrSignalState(t *testing.T) {
-	r, w, err := os.Pipe() // must not be inherited
+	r, w, err := os.Pipe() // the program must not inherit this pipe
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,9 +128,9 @@ func TestProgramInheritsNoDescriptorsOrSignalState(t *testing.T) {
 	c := sh("ls /proc/self/fd; cat /proc/self/oom_score_adj; grep -E 'Sig(Blk|Ign)' /proc/self/status")
 	c.Dir = "/"
 	o := Runner{}.Run(t.Context(), c)
-	// Descriptor 3 is the directory that ls is reading. Signals 32 and 33 are reserved by
-	// the C library, so their disposition is inherited from the test's parent and cannot
-	// be changed.
+	// Descriptor 3 is expected, because ls opens the directory that it lists. The test
+	// also ignores the state of signals 32 and 33: the C library reserves them, so the
+	// test inherits their disposition and cannot change it.
 	got := regexp.MustCompile(`SigIgn:\t0000000[0-3]80000000|SigIgn:\t0000000[0-3]00000000`).ReplaceAllString(string(o.Stdout), "SigIgn: none")
 	want := "0\n1\n2\n3\n0\nSigBlk:\t0000000000000000\nSigIgn: none\n"
 	if got != want {
@@ -138,13 +138,13 @@ func TestProgramInheritsNoDescriptorsOrSignalState(t *testing.T) {
 	}
 }
 
-func TestDeathBySignal(t *testing.T) {
+func TestSignalThatKilledProgramIsReported(t *testing.T) {
 	if o := (Runner{}).Run(t.Context(), sh("kill -SEGV $$")); o.Signal != syscall.SIGSEGV || o.TimedOut {
 		t.Errorf("%+v", o)
 	}
 }
 
-func TestStartErrors(t *testing.T) {
+func TestFailureToStartProgramIsReported(t *testing.T) {
 	plain := filepath.Join(t.TempDir(), "plain")
 	if err := os.WriteFile(plain, []byte("#!/bin/sh\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -163,7 +163,8 @@ func TestStartErrors(t *testing.T) {
 	}
 }
 
-// recoveringClock restores the file descriptor limit when a timer is created.
+// A recoveringClock is a clock that restores the file descriptor limit when a timer is
+// created, which simulates the end of a descriptor shortage.
 type recoveringClock struct {
 	clock.Clock
 	restoreLimit func()
@@ -214,7 +215,7 @@ func TestIOErrorIsNotReportedAsMissingAgent(t *testing.T) {
 	}
 }
 
-// triggeredClock fires one-minute timers when the test closes due.
+// A triggeredClock fires its one-minute timers when the test closes the channel named due.
 type triggeredClock struct {
 	clock.Clock
 	due chan struct{}
@@ -242,7 +243,7 @@ func TestTimeoutKillsTheWholeGroupEvenIfItIgnoresSIGTERM(t *testing.T) {
 	}
 }
 
-func TestCancelKillsTheGroup(t *testing.T) {
+func TestCancelKillsTheProcessGroup(t *testing.T) {
 	path, line := fifo(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan Outcome, 1)
@@ -288,7 +289,7 @@ func TestRunEndsEvenIfDaemonKeepsPipesOpen(t *testing.T) {
 func TestLargeOutputIsDrainedAndTruncated(t *testing.T) {
 	o := Runner{}.Run(t.Context(), sh("head -c 104857600 /dev/zero; echo -n end; echo ocf-exit-reason:late >&2"))
 	if o.Code != 0 || len(o.Stdout) != KeepOutput || !bytes.HasSuffix(o.Stdout, []byte("end")) {
-		t.Errorf("code %d, %d bytes kept", o.Code, len(o.Stdout))
+		t.Errorf("got exit code %d and %d bytes of output", o.Code, len(o.Stdout))
 	}
 	if string(o.Stderr) != "ocf-exit-reason:late\n" {
 		t.Errorf("stderr %q", o.Stderr)
@@ -303,7 +304,7 @@ func TestBufferedOutputIsReadAfterExit(t *testing.T) {
 	}
 }
 
-func TestKillLeftOverChecksTheStartTime(t *testing.T) {
+func TestLeftoverProcessIsKilledOnlyIfStartTimeMatches(t *testing.T) {
 	path, line := fifo(t)
 	started := make(chan agents.Process, 1)
 	c := sh("sleep 1000 & echo $! >$1; wait", path)
@@ -315,14 +316,14 @@ func TestKillLeftOverChecksTheStartTime(t *testing.T) {
 		t.Error("killed a process with a different start time")
 	}
 	if !KillLeftOver(p) || !died() {
-		t.Error("left-over group not killed")
+		t.Error("the leftover process group was not killed")
 	}
 	if o := <-done; o.Signal != syscall.SIGKILL {
 		t.Errorf("%+v", o)
 	}
 }
 
-func TestFindMarkedFindsTheProgramButNotItsDaemon(t *testing.T) {
+func TestSearchByEnvironmentFindsProgramButNotItsDaemon(t *testing.T) {
 	path, line := fifo(t)
 	agent := filepath.Join(t.TempDir(), "agent")
 	script := "#!/bin/sh\nsetsid sleep 1000 & echo $! >" + path + "\nwait\n"
@@ -346,7 +347,7 @@ func TestFindMarkedFindsTheProgramButNotItsDaemon(t *testing.T) {
 	_ = syscall.Kill(daemon, syscall.SIGKILL)
 }
 
-func TestTailKeepsTheEnd(t *testing.T) {
+func TestTailBufferKeepsLastBytes(t *testing.T) {
 	for _, chunk := range []int{1, 3, 7, 10, 11, 64} {
 		tl := tail{keep: 10}
 		var all []byte
@@ -368,7 +369,7 @@ func FuzzParseStat(f *testing.F) {
 	f.Add([]byte("1 (a) b) c) S 1 1 1"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if s, ok := parseStat(b); ok && s.state == 0 {
-			t.Errorf("no state in %q", b)
+			t.Errorf("no process state was found in %q", b)
 		}
 	})
 }

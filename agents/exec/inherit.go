@@ -19,7 +19,8 @@ import (
 // already close-on-exec.
 var preventInheritance = sync.OnceFunc(func() {
 	const firstOther = 3
-	// On a kernel without close_range, the descriptors are still inherited.
+	// The error is ignored. On a kernel without close_range, children still inherit the
+	// descriptors.
 	_ = unix.CloseRange(firstOther, math.MaxInt32, unix.CLOSE_RANGE_CLOEXEC)
 	// An ignored signal stays ignored across exec, but a handled signal is reset to its
 	// default. So install a no-op handler for signals that were ignored at startup, for

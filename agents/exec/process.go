@@ -93,10 +93,10 @@ func KillLeftOver(p agents.Process) bool {
 	}
 }
 
-// FindMarked returns the session leaders whose environment contains the entry mark
-// (KEY=value) and for which match returns true. It finds processes that a previous
-// instance of this program started but did not record. Daemons started by those processes
-// inherit the mark, so match must exclude them.
+// FindMarked finds processes that a previous instance of this program started but did not
+// record. It returns the session leaders that have mark, a KEY=value entry, in their
+// environment and that the match function accepts. Daemons started by those processes
+// inherit the entry, so the match function must reject such daemons.
 func FindMarked(mark string, match func(args, env []string) bool) []agents.Process {
 	names, err := os.ReadDir("/proc")
 	if err != nil {
@@ -141,8 +141,9 @@ func Errno(err error) (syscall.Errno, bool) {
 }
 
 // awaitExit waits for a child to exit by using a pidfd and the runtime's network poller,
-// which needs Linux 5.10. A thread that blocks in a system call keeps Go's sysmon thread
-// busy, which cost a quarter of the executor's CPU time per monitor.
+// which needs Linux 5.10. It avoids a blocking system call, because such a call keeps Go's
+// sysmon thread busy. That overhead was a quarter of the CPU time that the executor spent
+// on each monitor operation.
 func awaitExit(pid int) {
 	fd, err := unix.PidfdOpen(pid, unix.PIDFD_NONBLOCK)
 	if err != nil {
@@ -158,8 +159,8 @@ func awaitExit(pid int) {
 	}
 }
 
-// GroupSurvives reports whether the process group that p led has a member that was sent
-// SIGKILL but has not exited, usually because it is blocked on a device.
+// GroupSurvives reports whether a member of p's process group is still alive after
+// SIGKILL, which usually means that the member is blocked on a device.
 func GroupSurvives(p agents.Process) bool {
 	if p.PID <= 1 || errors.Is(syscall.Kill(-p.PID, 0), syscall.ESRCH) {
 		return false

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Result converts a program's outcome to the result of an action. kind ("Resource agent"
-// or "Fence agent") and name are used in the reason, and code maps the program's exit
-// code to an OCF code.
+// Result converts a program's outcome to the result of an action. The arguments kind
+// ("Resource agent" or "Fence agent") and name appear in the exit reason. The function
+// code maps the program's exit code to an OCF code.
 func (o Outcome) Result(kind, name string, timeout time.Duration, code func(int) agents.ExitCode) agents.Result {
 	r := agents.Result{
 		Exit: agents.GenericError, Status: agents.StatusError,
@@ -53,8 +53,8 @@ func startError(r *agents.Result, name string, err error) {
 	}
 }
 
-// errText returns the error text as the C library words it, because other tools compare
-// it.
+// errText returns the C library's wording of an error, because other tools match that
+// exact text.
 func errText(err error) string {
 	errno, ok := Errno(err)
 	if !ok {

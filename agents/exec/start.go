@@ -18,8 +18,7 @@ const (
 	// If the system is temporarily short of resources, starting a program is retried with
 	// exponential backoff.
 	minBackoff, maxBackoff = 20 * time.Millisecond, time.Second
-	// defaultRetryLimit is how long starting a program is retried if the program has no
-	// timeout.
+	// defaultRetryLimit is how long to keep trying to start a program that has no timeout.
 	defaultRetryLimit = 10 * time.Second
 )
 

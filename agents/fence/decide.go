@@ -21,12 +21,12 @@ type Info struct {
 	Target string
 	// Actions lists the actions that the agent supports.
 	Actions []string
-	// OnAutomatic and OnTarget are attributes of the "on" action. OnAutomatic means that
-	// a node must be unfenced when it joins, and OnTarget that the node must run the
-	// action itself.
+	// OnAutomatic and OnTarget come from the metadata of the "on" (unfence) action.
+	// OnAutomatic means that a node must be unfenced when it joins. OnTarget means that
+	// the action must run on the node that is being unfenced.
 	OnAutomatic, OnTarget bool
-	// Undescribed is set if the agent's metadata is unavailable. The target is then
-	// passed as both plug and port.
+	// Undescribed is set if the agent's metadata is unavailable. The node to fence is then
+	// passed in both the "plug" and the "port" parameter.
 	Undescribed bool
 }
 
@@ -78,7 +78,7 @@ func (o Options) Port(node string) string {
 // Hosts returns the sorted names of the nodes in the host list and the host map.
 func (o Options) Hosts() []string {
 	names := slices.Clone(o.HostList)
-	for node := range o.HostMap { // sorted below
+	for node := range o.HostMap { // the order does not matter, because the result is sorted below
 		if !containsFold(names, node) {
 			names = append(names, node)
 		}
@@ -106,7 +106,8 @@ func containsFold(list []string, s string) bool {
 }
 
 // Answers reports whether the result of a status action shows that the device can fence
-// the node. That is the case if the node is on (exit code 0) or off (exit code 2).
+// the node. The device can do so if it reports the node as powered on (exit code 0) or
+// powered off (exit code 2).
 func Answers(r agents.Result) bool {
 	return r.Status == agents.StatusDone && (r.Exit == agents.OK || r.Exit == agents.InvalidParam)
 }
@@ -128,9 +129,9 @@ func (o Options) Verb(action string) string {
 	return action
 }
 
-// Timeout returns the timeout of an action on this device, or def if none is configured.
-// If reboot has no timeout of its own, it gets at least the timeout of off, because it
-// may be remapped to off.
+// Timeout returns the timeout of an action on this device, or def if no timeout is
+// configured. A reboot without a configured timeout gets at least the timeout of the "off"
+// action, because a reboot may be replaced by "off".
 func (o Options) Timeout(action string, def time.Duration) time.Duration {
 	if d := o.timeouts[action]; d > 0 {
 		return d
@@ -149,8 +150,8 @@ func (o Options) Retries(action string) int {
 	return DefaultRetries
 }
 
-// Delay returns the minimum and maximum time to wait before this device fences a node.
-// The caller picks a delay in that range. Only off and reboot are delayed.
+// Delay returns the minimum and maximum time to wait before this device fences a node. The
+// caller picks a delay in that range. Only the "off" and "reboot" actions are delayed.
 func (o Options) Delay(action, node string) (base, most time.Duration) {
 	if action != "off" && action != "reboot" {
 		return 0, 0
@@ -166,9 +167,8 @@ func (o Options) Delay(action, node string) (base, most time.Duration) {
 	return min(base, most), most
 }
 
-// MayRetry reports whether a failed action should be retried. That requires that the
-// action did not time out, that attempts remain and that at least 30% of the time is
-// left.
+// MayRetry reports whether a failed action should be retried. An action is retried if it
+// did not time out, it has attempts left, and at least 30% of its timeout remains.
 func MayRetry(tried, tries int, left, total time.Duration, last agents.Result) bool {
 	if last.Status == agents.StatusDone && last.Exit == agents.OK {
 		return false

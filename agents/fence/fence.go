@@ -71,10 +71,10 @@ type Call struct {
 	Device string
 	Agent  string            // such as fence_ipmilan
 	Params map[string]string // all parameters of the device
-	// Action is on, off, reboot, status, list or monitor.
+	// Action is "on", "off", "reboot", "status", "list" or "monitor".
 	Action string
-	// Target is the node to fence, or "" for list and monitor. NodeID is its ID, if
-	// known.
+	// Target is the node to fence. It is empty for the "list" and "monitor" actions.
+	// NodeID is the target's node ID, if known.
 	Target  string
 	NodeID  uint32
 	Timeout time.Duration
@@ -96,7 +96,7 @@ func (c *Class) Find(agent string) (string, error) {
 			return p, nil
 		}
 		if !exec.Absent(err) {
-			return "", fmt.Errorf("fence: look for %s: %w", agent, err)
+			return "", fmt.Errorf("fence: cannot look up agent %s: %w", agent, err)
 		}
 	}
 	return "", fmt.Errorf("%w: %s (looked in %s)", ErrNotFound, agent, strings.Join(c.cfg.Dirs, ", "))
@@ -126,7 +126,7 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	cmd.Keep = 1 << 20 // a device may list thousands of nodes
 	o := c.cfg.Exec.Run(ctx, cmd)
 	o.Stderr = secrets.Blank(o.Stderr)
-	if call.Action != "list" { // the list is parsed, and a node name may equal a password
+	if call.Action != "list" { // do not redact the node list: a node name may equal a password
 		o.Stdout = secrets.Blank(o.Stdout)
 	}
 	r := o.Result("Fence agent", path, call.Timeout, func(code int) agents.ExitCode {
@@ -144,7 +144,7 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	return r
 }
 
-// command returns the command, including its input, that executes a call.
+// command returns the command line and the standard input for a call to a fence agent.
 func (c *Class) command(ctx context.Context, path string, call Call) (exec.Command, error) {
 	// Invalid options are reported when the device is registered. Here they are ignored.
 	opts, _ := ParseOptions(call.Params)
@@ -203,7 +203,7 @@ func (c *Class) Info(ctx context.Context, agent string) (Info, error) {
 	}
 	a, err := metadata.Parse([]byte(text))
 	if err != nil {
-		return Info{}, fmt.Errorf("fence: metadata of %s: %w", agent, err)
+		return Info{}, fmt.Errorf("fence: cannot get the metadata of %s: %w", agent, err)
 	}
 	return InfoOf(a), nil
 }
@@ -229,7 +229,7 @@ func (c *Class) metadata(ctx context.Context, agent string) (string, error) {
 		}
 		runner, err := exec.Find(c.cfg.Dirs, pluginRunner)
 		if err != nil {
-			return "", fmt.Errorf("fence: metadata of %s: %w", agent, err)
+			return "", fmt.Errorf("fence: cannot get the metadata of %s: %w", agent, err)
 		}
 		text, err := c.describe(ctx, path, exec.Command{Path: runner, Args: []string{"-t", agent, "-m"}})
 		return withPluginActions(text), err
@@ -241,10 +241,10 @@ func (c *Class) describe(ctx context.Context, path string, cmd exec.Command) (st
 	o := c.cfg.Exec.Run(ctx, cmd)
 	r := o.Result("Fence agent", path, MetadataTimeout, func(code int) agents.ExitCode { return agents.ExitCode(code).Known() })
 	if r.Status != agents.StatusDone || r.Exit != agents.OK {
-		return "", fmt.Errorf("fence: metadata of %s: %s %s", path, r.Exit.Word(), r.Reason)
+		return "", fmt.Errorf("fence: cannot get the metadata of %s: %s %s", path, r.Exit.Word(), r.Reason)
 	}
 	if _, err := metadata.Parse(o.Stdout); err != nil {
-		return "", fmt.Errorf("fence: metadata of %s: %w", path, err)
+		return "", fmt.Errorf("fence: cannot get the metadata of %s: %w", path, err)
 	}
 	return string(o.Stdout), nil
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-func TestInputFormat(t *testing.T) {
+func TestFenceAgentInputHasExpectedFormat(t *testing.T) {
 	plug := Info{Target: "plug"}
 	for name, c := range map[string]struct {
 		call Call
@@ -92,7 +92,7 @@ func TestOptions(t *testing.T) {
 		t.Error("timeouts")
 	}
 	if o.Retries("reboot") != 4 || o.Retries("off") != DefaultRetries || o.Verb("off") != "cut" || o.Verb("on") != "on" {
-		t.Error("retries or verbs")
+		t.Error("the retry counts or action names were parsed incorrectly")
 	}
 	for _, c := range []struct {
 		action, node string
@@ -104,12 +104,12 @@ func TestOptions(t *testing.T) {
 		{"on", "node1", 0, 0},
 	} {
 		if base, most := o.Delay(c.action, c.node); base != c.base || most != c.most {
-			t.Errorf("%s of %s waits from %v to %v", c.action, c.node, base, most)
+			t.Errorf("the delay for %s of %s ranges from %v to %v", c.action, c.node, base, most)
 		}
 	}
 }
 
-func TestInvalidOptionsAreReportedAndValidOnesUsed(t *testing.T) {
+func TestInvalidOptionIsReportedAndDoesNotAffectOthers(t *testing.T) {
 	o, err := ParseOptions(map[string]string{
 		"pcmk_host_map": "a;b:", "pcmk_host_check": "perhaps", "pcmk_action_limit": "0", "pcmk_off_timeout": "soon",
 		"pcmk_off_retries": "-1", "pcmk_delay_max": "x", "pcmk_delay_base": "y z", "pcmk_host_list": "n",
@@ -122,7 +122,7 @@ func TestInvalidOptionsAreReportedAndValidOnesUsed(t *testing.T) {
 	}
 }
 
-func TestHostCheckSelection(t *testing.T) {
+func TestHostCheckMethodIsDerivedFromOptions(t *testing.T) {
 	list, status := Info{Actions: []string{"list", "status"}}, Info{Actions: []string{"status"}}
 	for _, c := range []struct {
 		params map[string]string
@@ -167,7 +167,7 @@ func TestParseHosts(t *testing.T) {
 
 // An agent that does not support reboot gets an off action instead, so reboot must allow
 // the time configured for off.
-func TestRebootTimeoutFallsBackToOffTimeout(t *testing.T) {
+func TestRebootTimeoutDefaultsToPowerOffTimeout(t *testing.T) {
 	for want, params := range map[time.Duration]map[string]string{
 		time.Minute:      {},
 		3 * time.Minute:  {"pcmk_off_timeout": "3min"},
@@ -242,7 +242,7 @@ func TestCallFetchesMetadataOnce(t *testing.T) {
 
 // On an overloaded machine, an agent's metadata action may fail even though fencing still
 // works.
-func TestAgentWithoutMetadataGetsTargetAsPlugAndPort(t *testing.T) {
+func TestTargetIsPassedInBothParametersIfMetadataIsMissing(t *testing.T) {
 	c, log := agent(t, "exit 0")
 	path, err := c.Find("fence_x")
 	if err != nil {
@@ -265,7 +265,7 @@ func TestAgentWithoutMetadataGetsTargetAsPlugAndPort(t *testing.T) {
 	}
 }
 
-func TestFailedCallsCarryTheReason(t *testing.T) {
+func TestFailedFenceAgentReportsExitReason(t *testing.T) {
 	c, _ := agent(t, "echo first >&2; echo 'Connection timed out' >&2; exit 3")
 	if r := c.Call(t.Context(), Call{Agent: "fence_x", Action: "monitor", Timeout: time.Minute}); r.Exit != agents.GenericError || r.Reason != "Connection timed out" {
 		t.Errorf("%+v", r)
@@ -290,18 +290,18 @@ func TestSecretsAreRedactedFromFenceAgentOutput(t *testing.T) {
 	}
 }
 
-func TestStonithResourceRetriesMonitorAndRemembersStart(t *testing.T) {
+func TestStonithResourceRetriesMonitorAndTracksStartedState(t *testing.T) {
 	c, log := agent(t, "exit 1")
 	req := agents.Request{Type: "fence_x", Instance: "st", Action: "start", Timeout: time.Minute}
 	if r := c.Run(t.Context(), req); r.Exit != agents.GenericError {
 		t.Errorf("%+v", r)
 	}
 	if n := strings.Count(log(), "action=monitor"); n != DefaultRetries {
-		t.Errorf("tried %d times", n)
+		t.Errorf("the agent was run %d times", n)
 	}
 	req.Action = "monitor"
 	if r := c.Run(t.Context(), req); r.Exit != agents.NotRunning {
-		t.Errorf("probe after a failed start: %+v", r)
+		t.Errorf("the probe after a failed start returned %+v", r)
 	}
 	good, _ := agent(t, "exit 0")
 	for _, s := range []struct {
@@ -316,7 +316,7 @@ func TestStonithResourceRetriesMonitorAndRemembersStart(t *testing.T) {
 	}
 }
 
-func TestMetadataIsCompletedForDisplay(t *testing.T) {
+func TestFenceMetadataIsExtendedForConfigurationTools(t *testing.T) {
 	c, _ := agent(t, "")
 	text, err := c.Metadata(t.Context(), "", "fence_x")
 	if err != nil {
@@ -324,7 +324,7 @@ func TestMetadataIsCompletedForDisplay(t *testing.T) {
 	}
 	for _, want := range []string{`<action name="stop" timeout="20s"/>`, `<action name="start" timeout="20s"/>`, `<parameter name="port" required="0"/>`} {
 		if !strings.Contains(text, want) {
-			t.Errorf("no %s in %s", want, text)
+			t.Errorf("%s is missing from %s", want, text)
 		}
 	}
 	names, err := c.List(t.Context(), "")
@@ -373,7 +373,7 @@ func storeSecret(t *testing.T, dir, device, name, value string) {
 	}
 }
 
-func TestFencingLogsInWithTheStoredSecret(t *testing.T) {
+func TestFenceAgentReceivesStoredPassword(t *testing.T) {
 	c, log := agent(t, "exit 0")
 	c.cfg.Secrets = t.TempDir()
 	storeSecret(t, c.cfg.Secrets, "ipmi-1", "passwd", "geheim")

@@ -34,7 +34,7 @@ func withPlugins(t *testing.T) *Class {
 	return New(Config{Dirs: []string{filepath.Join(usr, "sbin")}})
 }
 
-func TestPluginsAreListedAndAskedForTheirNodes(t *testing.T) {
+func TestPluginsAreListedAndReportNodesTheyCanFence(t *testing.T) {
 	c := withPlugins(t)
 	if got, err := c.List(t.Context(), ""); err != nil || !slices.Equal(got, []string{"external/pdu", "null"}) {
 		t.Errorf("list: %q, %v", got, err)
@@ -63,9 +63,9 @@ func TestPluginParametersArePassedInEnvironment(t *testing.T) {
 	}
 	// Exit code 2 from a plugin is a failure and does not mean that the node is off.
 	if r := c.Call(t.Context(), Call{Agent: "null", Action: "status", Target: "a"}); r.Exit != agents.GenericError || r.Reason != "login refused" {
-		t.Errorf("without a password: %+v", r)
+		t.Errorf("a call without a password returned %+v", r)
 	}
 	if r := c.Call(t.Context(), Call{Agent: "null", Action: "off", Target: "-l", Params: params}); r.Status != agents.StatusInvalid {
-		t.Errorf("an option as the target: %+v", r)
+		t.Errorf("a call whose target looks like an option returned %+v", r)
 	}
 }

@@ -30,7 +30,7 @@ type Config struct {
 // A Class runs Heartbeat scripts. It is safe for concurrent use.
 type Class struct {
 	cfg     Config
-	scripts *lsb.Class // provides listing and metadata, as for init scripts
+	scripts *lsb.Class // lists the scripts and generates their metadata
 }
 
 // New returns a Class with the given configuration.
@@ -49,7 +49,7 @@ func (c *Class) List(ctx context.Context, _ string) ([]string, error) { return c
 func (c *Class) Metadata(ctx context.Context, _, name string) (string, error) {
 	text, err := c.scripts.Metadata(ctx, "", name)
 	if err != nil {
-		return "", fmt.Errorf("heartbeat: script in %s: %w", c.cfg.Dir, err)
+		return "", fmt.Errorf("heartbeat: cannot look up the script in %s: %w", c.cfg.Dir, err)
 	}
 	var params strings.Builder
 	for i := 1; i <= MaxArguments; i++ {

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-func TestScriptCallsAndResultsMatchHeartbeat(t *testing.T) {
+func TestScriptsAreRunTheSameWayAsInHeartbeat(t *testing.T) {
 	dir := t.TempDir()
 	const text = "#!/bin/sh\nprintf '%s,' \"$@\" >>\"$LOG\"\necho \"$SAYS\"\nexit $CODE\n"
 	if err := os.WriteFile(filepath.Join(dir, "pump"), []byte(text), 0o755); err != nil {
@@ -46,7 +46,7 @@ func TestScriptCallsAndResultsMatchHeartbeat(t *testing.T) {
 		}
 	}
 	if r := class.Run(t.Context(), agents.Request{Type: "absent", Action: "start"}); r.Exit != agents.NotInstalled {
-		t.Errorf("a missing script: %+v", r)
+		t.Errorf("running a missing script returned %+v", r)
 	}
 	described, err := class.Metadata(t.Context(), "", "pump")
 	if err != nil {

@@ -42,8 +42,8 @@ func New(cfg Config) *Class {
 	return &Class{cfg: cfg}
 }
 
-// Has reports whether the named script exists. It also returns true if an I/O error
-// leaves that unknown, so that [Class.Run] reports the error.
+// Has reports whether the named script exists. If an I/O error prevents the check, Has
+// returns true, so that the caller goes on to [Class.Run], which reports the error.
 func (c *Class) Has(name string) bool {
 	_, err := c.find(name)
 	return err == nil || !errors.Is(err, ErrNotFound) && !exec.Absent(err)
@@ -111,12 +111,12 @@ func (c *Class) Metadata(_ context.Context, _, name string) (string, error) {
 	}
 	f, err := os.Open(filepath.Join(c.cfg.Dir, name))
 	if err != nil {
-		return "", fmt.Errorf("lsb: metadata of %s: %w", name, err)
+		return "", fmt.Errorf("lsb: cannot get the metadata of %s: %w", name, err)
 	}
 	defer func() { _ = f.Close() }()
 	b, err := io.ReadAll(io.LimitReader(f, maxScript))
 	if err != nil {
-		return "", fmt.Errorf("lsb: metadata of %s: %w", name, err)
+		return "", fmt.Errorf("lsb: cannot get the metadata of %s: %w", name, err)
 	}
 	return metadata.LSB(name, b), nil
 }

@@ -39,7 +39,7 @@ func TestStatusExitCodesAreTranslated(t *testing.T) {
 	}
 }
 
-func TestExitCodesOfOtherActions(t *testing.T) {
+func TestStartAndStopExitCodesAreTranslated(t *testing.T) {
 	for script, want := range map[string]agents.ExitCode{
 		"exit 0": agents.OK, "exit 5": agents.NotInstalled, "exit 6": agents.NotConfigured, "exit 7": agents.NotRunning, "exit 8": agents.GenericError,
 	} {
@@ -51,11 +51,11 @@ func TestExitCodesOfOtherActions(t *testing.T) {
 		t.Errorf("promote: %+v", r)
 	}
 	if r := New(Config{Dir: t.TempDir()}).Run(t.Context(), agents.Request{Type: "../web", Action: "start"}); r.Exit != agents.NotInstalled {
-		t.Errorf("by a path: %+v", r)
+		t.Errorf("running a script by its path returned %+v", r)
 	}
 }
 
-func TestListAndMetadata(t *testing.T) {
+func TestInitScriptsAreListedWithMetadata(t *testing.T) {
 	c := class(t, "### BEGIN INIT INFO\n# Short-Description: web server\n### END INIT INFO")
 	if err := os.WriteFile(filepath.Join(c.cfg.Dir, "README"), nil, 0o644); err != nil {
 		t.Fatal(err)

@@ -16,8 +16,8 @@ import (
 const (
 	// maxCached is the maximum number of agents in a cache.
 	maxCached = 4096
-	// askAgainAfter is how long a failure to get metadata is cached. Without it, an agent
-	// that hangs would be started again for every caller.
+	// askAgainAfter is how long a failure to get metadata is cached. If failures were not
+	// cached, an agent that hangs would be started again for every caller.
 	askAgainAfter = time.Minute
 )
 
@@ -48,8 +48,8 @@ func NewCache(ck clock.Clock) *Cache {
 	return &Cache{clock: ck, files: map[string]*entry{}}
 }
 
-// Get returns the metadata of the agent at path. It calls ask if the metadata is not
-// cached.
+// Get returns the metadata of the agent at path. If the metadata is not cached, Get calls
+// the function ask to fetch it.
 func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) (string, error)) (string, error) {
 	st, err := os.Stat(path)
 	if err != nil {
@@ -71,7 +71,7 @@ func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) 
 	}
 	text, err := ask(ctx)
 	if ctx.Err() != nil {
-		return text, err // not cached: the caller gave up, and the agent may be fine
+		return text, err // do not cache the error: the caller gave up, and the agent may be fine
 	}
 	e.mod, e.size, e.text, e.err, e.at = st.ModTime(), st.Size(), text, err, c.clock.Now()
 	return text, err

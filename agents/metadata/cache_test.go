@@ -31,14 +31,14 @@ func TestMetadataIsCachedUntilFileChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := c.Get(t.Context(), path, ask); err != nil || asked != 2 {
-		t.Errorf("asked %d times: %v", asked, err)
+		t.Errorf("the metadata was fetched %d times: %v", asked, err)
 	}
 	if _, err := c.Get(t.Context(), path+"x", ask); err == nil {
-		t.Error("metadata of a file that is not there")
+		t.Error("got metadata for a file that does not exist")
 	}
 }
 
-func TestFailureIsCachedTemporarily(t *testing.T) {
+func TestMetadataErrorIsCachedTemporarily(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "agent")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -53,11 +53,11 @@ func TestFailureIsCachedTemporarily(t *testing.T) {
 		}
 	}
 	if asked != 1 {
-		t.Errorf("asked %d times at once", asked)
+		t.Errorf("the metadata was fetched %d times in quick succession", asked)
 	}
 	ck.Advance(askAgainAfter)
 	if _, err := c.Get(t.Context(), path, ask); !errors.Is(err, broken) || asked != 2 {
-		t.Errorf("asked %d times: %v", asked, err)
+		t.Errorf("the metadata was fetched %d times: %v", asked, err)
 	}
 }
 

@@ -49,7 +49,7 @@ type Parameter struct {
 	Required   bool
 	Unique     bool // also set if the parameter is in a unique group
 	Reloadable bool
-	Private    bool // holds a secret; guessed from the name if the agent marks none
+	Private    bool // holds a secret; guessed from the name if no parameter is marked private
 	Deprecated bool
 }
 
@@ -98,7 +98,7 @@ type xmlAgent struct {
 		Depth     string `xml:"depth,attr"`
 		Timeout   string `xml:"timeout,attr"`
 		Interval  string `xml:"interval,attr"`
-		Required  string `xml:"required,attr"` // the old name of automatic
+		Required  string `xml:"required,attr"` // older name of the "automatic" attribute
 		Automatic string `xml:"automatic,attr"`
 		OnTarget  string `xml:"on_target,attr"`
 	} `xml:"actions>action"`
@@ -206,8 +206,9 @@ func (x xmlAgent) agent() Agent {
 func (a Agent) Modern() bool { return a.OCFVersion >= "1.1" }
 
 // ReloadAction returns the action that makes the agent apply changed parameters without a
-// restart, or "" if there is none. Before OCF 1.1, that action was reload. Since OCF 1.1,
-// reload means that the service rereads its own configuration.
+// restart, or "" if the agent has no such action. Before OCF 1.1, the action was called
+// "reload". Since OCF 1.1, it is called "reload-agent", and "reload" makes the service
+// reread its own configuration.
 func (a Agent) ReloadAction() string {
 	switch {
 	case a.Supports("reload-agent"):

@@ -50,11 +50,11 @@ func TestParse(t *testing.T) {
 		t.Error(d)
 	}
 	if !got.Supports("on") || got.Supports("off") || !got.HasParameter("ip") || got.HasParameter("port") {
-		t.Error("look-ups")
+		t.Error("looking up an action or a parameter returned the wrong result")
 	}
 }
 
-func TestParametersArePrivateIfMarkedOrByName(t *testing.T) {
+func TestParameterIsPrivateIfMarkedOrNamedLikeASecret(t *testing.T) {
 	const usual = `<parameter name="passwd"/><parameter name="password"/><parameter name="user"/><parameter name="ip" private="0"/>`
 	for text, want := range map[string]string{
 		`<version>1.0</version><parameters>` + usual + `</parameters>`:                                    "passwd password user",
@@ -88,10 +88,10 @@ func TestBadMetadataIsAnError(t *testing.T) {
 		}
 	}
 	if _, err := Parse(make([]byte, MaxSize+1)); !errors.Is(err, ErrTooBig) {
-		t.Errorf("too big: %v", err)
+		t.Errorf("parsing oversized metadata returned %v", err)
 	}
 	if _, err := Parse([]byte("<a/>")); !errors.Is(err, ErrNotMetadata) {
-		t.Errorf("another element: %v", err)
+		t.Errorf("parsing a document with the wrong root element returned %v", err)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestLSBMetadataComesFromInitInfo(t *testing.T) {
 	}
 	for _, want := range []string{"<Provides>web httpd</Provides>", "<Required-Start>$remote_fs</Required-Start>", "<Default-Stop>0 1 6</Default-Stop>"} {
 		if !strings.Contains(text, want) {
-			t.Errorf("no %s in %s", want, text)
+			t.Errorf("%s is missing from %s", want, text)
 		}
 	}
 	if a, err := Parse([]byte(LSB("bare", []byte("#!/bin/sh\n")))); err != nil || a.Short != "bare" {
@@ -128,7 +128,7 @@ func TestParseDuration(t *testing.T) {
 		"": 0, "x": 0, "5 parsecs": 0, "999999999999": value.MaxDuration,
 	} {
 		if got := parseDuration(in); got != want {
-			t.Errorf("%q is %v, not %v", in, got, want)
+			t.Errorf("%q was parsed as %v, want %v", in, got, want)
 		}
 	}
 }

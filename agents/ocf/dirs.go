@@ -17,9 +17,9 @@ const (
 )
 
 // Dirs returns the directories to search for agents on a node with the given root
-// directory ("" means /). If agentPath is set, its colon-separated directories replace
-// the distribution's directory, as OCF_RA_PATH does. A node with its own root directory
-// also falls back to the machine's agents.
+// directory ("" means /). If agentPath is set, its colon-separated directories replace the
+// distribution's directory, as OCF_RA_PATH does. If the root is not /, the result also
+// includes the agent directories of the host machine as a fallback.
 func Dirs(root, agentPath string) []string {
 	var dirs []string
 	if agentPath != "" {

@@ -68,9 +68,10 @@ const (
 	maxParams = 1 << 20
 )
 
-// passableParams returns the parameters that can be passed in the environment, and the
-// names of those that cannot because of their value. Parameters whose names are not valid
-// variable names are dropped silently, because no agent could read them.
+// passableParams returns the parameters that can be passed to an agent as environment
+// variables. It also returns the names of the parameters whose values cannot be passed
+// that way. Parameters whose names are not valid variable names are dropped silently,
+// because no agent could read them.
 func passableParams(params map[string]string) (kept map[string]string, left []string) {
 	kept = make(map[string]string, len(params))
 	total := 0

@@ -45,8 +45,9 @@ var (
 type Config struct {
 	// Dirs are the resource.d directories, in order of preference.
 	Dirs []string
-	// Root is the OCF_ROOT for agents that have no shell library next to their resource.d
-	// directory. If Root has no library either, /usr/lib/ocf is used.
+	// Root is the fallback value of OCF_ROOT. It is used for agents that have no OCF shell
+	// library next to their resource.d directory. If Root does not contain the library
+	// either, /usr/lib/ocf is used.
 	Root string
 	// Env is the base environment of every agent. See [BaseEnv].
 	Env []string
@@ -88,7 +89,7 @@ func (c *Class) Find(provider, typ string) (string, error) {
 	case exec.Absent(err):
 		return "", fmt.Errorf("%w: ocf:%s:%s (looked in %s)", ErrNotFound, provider, typ, strings.Join(c.cfg.Dirs, ", "))
 	}
-	return "", fmt.Errorf("ocf: look for ocf:%s:%s: %w", provider, typ, err)
+	return "", fmt.Errorf("ocf: cannot look up agent ocf:%s:%s: %w", provider, typ, err)
 }
 
 // Run runs an action of an agent and waits for it to finish.
@@ -111,8 +112,8 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	secrets := secret.Among(req.Params, params)
 	var left []string
 	if req.Params, left = passableParams(params); len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
-		// The resource can never have started with these parameters, so probes and stops
-		// can safely run without them.
+		// Fail the action. Probes and stops are exempt and run without the invalid
+		// parameters, which is safe because the resource can never have started with them.
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid,
 			"cannot pass %s to the agent: the value contains a NUL byte or is too long", strings.Join(left, ", "))
 	}
@@ -146,10 +147,10 @@ func (c *Class) verb(ctx context.Context, req agents.Request) string {
 	return req.Action
 }
 
-// root returns the OCF_ROOT for the agent at path. It is the parent of the agent's
-// resource.d directory if that contains a shell library. The value can differ between
-// agents, because a node with its own root directory runs both its own agents and the
-// machine's.
+// root returns the OCF_ROOT for the agent at path. That is the parent of the agent's
+// resource.d directory, provided that the parent contains the OCF shell library. The value
+// can differ between agents, because a node with its own root directory runs agents both
+// from that directory and from the host machine.
 func (c *Class) root(path string) string {
 	own := filepath.Dir(filepath.Dir(filepath.Dir(path)))
 	if hasLibrary(own) {
@@ -236,10 +237,10 @@ func (c *Class) fetchMetadata(ctx context.Context, path, provider, typ string) (
 	})
 	r := o.Result("Metadata action", path, MetadataTimeout, func(code int) agents.ExitCode { return agents.ExitCode(code).Known() })
 	if r.Status != agents.StatusDone || r.Exit != agents.OK {
-		return "", fmt.Errorf("ocf: meta-data of %s: %s %s", path, r.Exit.Word(), r.Reason)
+		return "", fmt.Errorf("ocf: cannot get the meta-data of %s: %s %s", path, r.Exit.Word(), r.Reason)
 	}
 	if _, err := metadata.Parse(o.Stdout); err != nil {
-		return "", fmt.Errorf("ocf: meta-data of %s: %w", path, err)
+		return "", fmt.Errorf("ocf: cannot get the meta-data of %s: %w", path, err)
 	}
 	return string(o.Stdout), nil
 }

@@ -83,7 +83,7 @@ X=y
 	}
 }
 
-func TestAgentsFindTheirOwnLibrary(t *testing.T) {
+func TestAgentsFindTheirOwnShellLibrary(t *testing.T) {
 	own, bare := t.TempDir(), t.TempDir()
 	if err := os.MkdirAll(filepath.Join(own, "lib/heartbeat"), 0o755); err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func TestProbesHaveNoInterval(t *testing.T) {
 	}
 }
 
-func TestExitCodesAndReasons(t *testing.T) {
+func TestAgentExitCodeAndReasonAreReported(t *testing.T) {
 	for name, c := range map[string]struct {
 		script string
 		want   agents.Result
@@ -145,7 +145,7 @@ func TestTimeoutReasonMatchesPacemaker(t *testing.T) {
 	}
 }
 
-func TestAgentsThatCannotRun(t *testing.T) {
+func TestAgentThatCannotRunIsReportedAsFailure(t *testing.T) {
 	dir := t.TempDir()
 	c := New(Config{Dirs: []string{dir}})
 	for name, want := range map[string]agents.Result{
@@ -236,7 +236,7 @@ func TestAgentsRunIfWorkingDirectoryIsMissing(t *testing.T) {
 	}
 }
 
-func TestAgentsBeforeOCF11AreAskedToReload(t *testing.T) {
+func TestOldAgentsGetReloadInsteadOfReloadAgent(t *testing.T) {
 	for actions, want := range map[string]string{
 		`<version>1.0</version><actions><action name="reload"/></actions>`:                              "reload",
 		`<actions><action name="reload"/></actions>`:                                                    "reload",
@@ -247,7 +247,7 @@ func TestAgentsBeforeOCF11AreAskedToReload(t *testing.T) {
 		write(t, dir, "p", "T", "#!/bin/sh\n[ $1 = meta-data ] && echo '<resource-agent name=\"T\">"+actions+"</resource-agent>' || echo $1\n")
 		r := New(Config{Dirs: []string{dir}}).Run(t.Context(), request("reload-agent"))
 		if got := strings.TrimSpace(string(r.Stdout)); got != want || r.Exit != agents.OK {
-			t.Errorf("asked for %q, not %q, with %s", got, want, actions)
+			t.Errorf("the agent was called with action %q, want %q; metadata: %s", got, want, actions)
 		}
 	}
 }
@@ -348,7 +348,8 @@ func TestMissingSecretFailsEveryActionExceptStop(t *testing.T) {
 	}
 }
 
-// Agent output is visible to more users than the configuration is.
+// Secrets must be redacted because more users can see an agent's output than can see the
+// configuration.
 func TestSecretsAreRedactedFromAgentOutput(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "p", "T", "#!/bin/sh\necho out $OCF_RESKEY_passwd\necho \"ocf-exit-reason:login with $OCF_RESKEY_passwd failed\" >&2\nexit 1")

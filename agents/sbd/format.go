@@ -23,8 +23,8 @@ const (
 	magic   = "SBD_SBD_"
 	version = 2
 	maxName = 63
-	// stampAt is the offset of the stamp in a mailbox, after all the fields that sbd
-	// reads.
+	// stampAt is the offset of the stamp, a value that tells otherwise identical messages
+	// apart. It comes after all mailbox fields that the sbd program reads.
 	stampAt    = 72
 	maxTimeout = time.Hour
 )
@@ -35,7 +35,8 @@ var ErrNoHeader = errors.New("the disk has no SBD header; format it with quorate
 // A Message is the command in a mailbox.
 type Message byte
 
-// The messages. Their values are stored on the disk.
+// The messages that a mailbox can hold. Their numeric values are part of the on-disk
+// format.
 const (
 	Clear Message = iota
 	Test
@@ -70,8 +71,8 @@ func (m Message) Pill() bool { return m == Reset || m == Off || m == Crashdump }
 type Timeouts struct {
 	Watchdog time.Duration // time from the last feeding of the watchdog to the reset
 	Allocate time.Duration // time to wait for a competing claim to a slot
-	Loop     time.Duration // maximum time between two readings
-	MsgWait  time.Duration // time from writing a pill until the node counts as fenced
+	Loop     time.Duration // maximum time between two reads of a disk
+	MsgWait  time.Duration // time from writing a poison pill until the node counts as fenced
 }
 
 // DefaultTimeouts returns the same default timeouts that sbd uses.
@@ -84,22 +85,23 @@ func DefaultTimeouts() Timeouts {
 func (t Timeouts) Check() error {
 	switch {
 	case t.Watchdog < 2*time.Second || t.Loop < time.Second || max(t.Watchdog, t.Allocate, t.Loop, t.MsgWait) > maxTimeout:
-		return errors.New("the watchdog timeout must be at least 2s, loop at least 1s, and no timeout more than an hour")
+		return errors.New("the watchdog timeout must be at least 2s, the loop timeout must be at least 1s, and no timeout may exceed an hour")
 	case t.MsgWait < t.Watchdog+2*time.Second:
 		return fmt.Errorf("msgwait (%v) must exceed the watchdog timeout (%v) by at least 2s: make it twice as long", t.MsgWait, t.Watchdog)
 	}
 	return nil
 }
 
-// fresh returns how long after a reading the watchdog may still be fed. A quarter of the
-// available time is kept as a margin for a late watchdog and for clock drift.
+// fresh returns how long the watchdog may still be fed after the mailbox was last read. A
+// quarter of the available time is kept as a margin for a late watchdog and for clock
+// drift.
 func (t Timeouts) fresh() time.Duration { return (t.MsgWait - t.Watchdog) * 3 / 4 }
 
 // A Header describes a disk.
 type Header struct {
 	Timeouts
 	Slots, SectorSize int
-	Minor             byte // minor version; the UUID exists from 1 on
+	Minor             byte // minor version; only versions 1 and later have a UUID
 	UUID              [16]byte
 }
 
@@ -134,11 +136,12 @@ type Slot struct {
 	Node    string
 	Message Message
 	From    string
-	// stamp distinguishes otherwise identical messages. The sbd program leaves it 0.
+	// stamp distinguishes otherwise identical messages. The sbd program does not use it
+	// and writes 0.
 	stamp uint64
 }
 
-// A Table is the part of a disk that has been read.
+// A Table holds the header and the slots that were read from an SBD disk.
 type Table struct {
 	Header Header
 	Slots  []Slot
@@ -194,8 +197,8 @@ type Write struct {
 	Data   []byte
 }
 
-// Claim returns the write that assigns the first free slot to a node and clears its
-// mailbox.
+// Claim returns a disk write that assigns the first free slot to a node and clears the
+// slot's mailbox.
 func (t Table) Claim(node string) (*Write, error) {
 	free := slices.IndexFunc(t.Slots, func(s Slot) bool { return !s.Used })
 	if free < 0 {
@@ -216,9 +219,9 @@ func (t Table) post(slot int, m Message, from string, stamp uint64) *Write {
 	return w
 }
 
-// A Reading is the result of reading one disk up to the relevant node's slot, or
-// completely if the node has no slot. The next reading of a disk starts only after any
-// write that this reading caused.
+// A Reading is the result of reading one disk. It covers the slots up to that of the node
+// in question, or all slots if the node has no slot. If a Reading causes a write, the disk
+// is not read again until that write has finished.
 type Reading struct {
 	Table
 	Disk         int // index in the list of devices

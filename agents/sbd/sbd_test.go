@@ -28,7 +28,7 @@ func wantError(t *testing.T, err error, text string) {
 	}
 }
 
-func TestWhichDiskFailuresNodeSurvives(t *testing.T) {
+func TestNodeSurvivesOnlyTolerableDiskFailures(t *testing.T) {
 	for _, c := range []struct {
 		disks, bad int
 		how        path
@@ -50,7 +50,7 @@ func TestWhichDiskFailuresNodeSurvives(t *testing.T) {
 			n.paths[i], n.healthy = c.how, c.healthy
 		}
 		if w.pass(time.Minute); n.runs != c.runs {
-			t.Errorf("%+v: it ended by %v", c, n.ends)
+			t.Errorf("%+v: the node has the wrong state; its self-fencing record is %v", c, n.ends)
 		}
 	}
 }
@@ -83,11 +83,11 @@ func TestConcurrentSendersDoNotDelayEachOther(t *testing.T) {
 	}
 }
 
-func TestTestMessageDetectsRunningWatcher(t *testing.T) {
+func TestSBDTestMessageShowsWhetherWatcherIsRunning(t *testing.T) {
 	w := newWorld(1, 3)
 	wantError(t, w.deliver(Test), "")
 	wantError(t, w.deliver(Off), "")
-	for range 2 { // the first test must not remove the pill
+	for range 2 { // the first test message must not remove the poison pill
 		wantError(t, w.deliver(Test), ErrPill.Error())
 	}
 	wantError(t, w.deliver(Clear), "")
@@ -106,7 +106,7 @@ func TestQuicklyRebootedNodeWaitsForFencingToFinish(t *testing.T) {
 	}
 }
 
-func TestStalePillOnRecoveredDiskDoesNotResetNode(t *testing.T) {
+func TestStalePoisonPillOnRecoveredDiskDoesNotResetNode(t *testing.T) {
 	w := newWorld(1, 3)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
@@ -119,7 +119,7 @@ func TestStalePillOnRecoveredDiskDoesNotResetNode(t *testing.T) {
 	}
 }
 
-func TestCleanStartWaitsForClearAndThenForDelay(t *testing.T) {
+func TestCleanStartModeWaitsForEmptyMailboxAndStartDelay(t *testing.T) {
 	w := newWorld(1, 2)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
@@ -183,7 +183,7 @@ func FuzzVariables(f *testing.F) {
 	f.Add("SBD_DEVICE=/a\nSBD_OPTS=-n a -d/b")
 	f.Fuzz(func(t *testing.T, text string) {
 		if s, err := ParseVariables(text).Settings("host"); err == nil && !s.OnTimeout.Pill() {
-			t.Errorf("%+v would not fence its node", s)
+			t.Errorf("the settings %+v were accepted although their timeout action would not fence the node", s)
 		}
 	})
 }

@@ -15,12 +15,12 @@ import (
 var ErrPill = errors.New("the node's mailbox holds a poison pill")
 
 var (
-	errUnanswered  = errors.New("the node does not answer: does it watch this disk?")
-	errOverwritten = errors.New("the message keeps being overwritten in the mailbox")
+	errUnanswered  = errors.New("the node does not answer; check that it monitors this SBD disk")
+	errOverwritten = errors.New("another writer keeps overwriting the message in the node's mailbox")
 )
 
-// maxWaits limits the duration of a delivery, in multiples of msgwait. A delivery can
-// take longer than msgwait because a pill that is removed is sent again.
+// maxWaits limits the duration of a delivery, in multiples of msgwait. A delivery can take
+// longer than one msgwait, because the sender starts over if its poison pill is removed.
 const maxWaits = 3
 
 // A Sender delivers one message to one node.
@@ -35,16 +35,17 @@ type Sender struct {
 }
 
 type delivery struct {
-	fault   error         // nil once a test has been answered or the mailbox cleared
+	fault   error         // nil once the node has answered a test message or its mailbox is cleared
 	reached time.Duration // when the mailbox was last read
 	sent    bool
-	// The poison pill was seen in the slot with index at throughout [since, until].
+	// The fields below record a poison pill, the index of the slot that held it, and the
+	// period during which every read found it there.
 	pill         Slot
 	at           int
 	since, until time.Duration
 }
 
-// NewSender returns a Sender. random must be different for every Sender.
+// NewSender returns a Sender. The argument random must be different for every Sender.
 func NewSender(s Settings, to string, m Message, random uint64, now time.Duration) *Sender {
 	disks := make([]delivery, len(s.Devices))
 	for i := range disks {
@@ -53,7 +54,8 @@ func NewSender(s Settings, to string, m Message, random uint64, now time.Duratio
 	return &Sender{settings: s, to: to, message: m, stamp: random, began: now, disks: disks}
 }
 
-// Read processes a reading and returns the data to write to that disk, or nil.
+// Read processes the result of reading a disk. It returns the data to write to that disk,
+// or nil.
 func (s *Sender) Read(r Reading) *Write {
 	d, at := &s.disks[r.Disk], r.Find(s.to)
 	err := cmp.Or(r.Err, r.Header.Check())
@@ -99,15 +101,15 @@ func (d *delivery) needsWrite(m Message, r Reading, at int) bool {
 		return true
 	case slot == d.pill && at == d.at:
 		d.until = r.Began
-	default: // accept another sender's pill too, so that senders do not restart each other's wait
+	default: // another sender's pill counts too; overwriting it would restart that sender's wait
 		d.pill, d.at, d.since, d.until = slot, at, r.Ended, r.Began
 	}
 	return false
 }
 
 // Done reports whether the delivery has finished, and returns an error if it failed. A
-// poison pill is delivered once its node can no longer be running. A test message is
-// delivered once the node has answered it.
+// poison pill counts as delivered once the target node can no longer be running. A test
+// message counts as delivered once the target node has answered it.
 func (s *Sender) Done(now time.Duration) (bool, error) {
 	t, need := cmp.Or(s.timeouts, DefaultTimeouts()), Majority(len(s.disks))
 	limit := t.MsgWait
@@ -134,8 +136,8 @@ func (s *Sender) Done(now time.Duration) (bool, error) {
 	}
 	switch {
 	case done >= need:
-		// Clear all reachable disks, because a pill left on a minority would block a
-		// clean start.
+		// A Clear message waits for all reachable disks, not only for a majority. A poison
+		// pill left on any disk would block a node with SBD_STARTMODE=clean from starting.
 		return s.message != Clear || reached == 0 || now >= s.began+limit, nil
 	case done+reached >= need && now < s.began+limit:
 		return false, nil
@@ -143,8 +145,8 @@ func (s *Sender) Done(now time.Duration) (bool, error) {
 	return true, fmt.Errorf("%s for %s: %w", s.message, s.to, Describe(s.settings.Devices, faults))
 }
 
-// heldFrom returns the number of disks that held a pill for a full msgwait starting at
-// from.
+// heldFrom returns the number of disks that held a poison pill for a full msgwait after
+// the given time.
 func (s *Sender) heldFrom(from time.Duration) (n int) {
 	for _, d := range s.disks {
 		if d.pill.Used && d.since <= from && d.until >= from+s.timeouts.MsgWait {

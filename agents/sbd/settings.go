@@ -126,8 +126,8 @@ func (v Variables) Idle() (lines []string) {
 	for _, row := range [][2]string{
 		{"SBD_WATCHDOG_DEV", "use WATCHDOG_DEVICE"},
 		{"SBD_WATCHDOG_TIMEOUT", "the timeout is stored on the disks"},
-		{"SBD_SYNC_RESOURCE_STARTUP", "resources always wait until the disks are watched"},
-		{"SBD_MOVE_TO_ROOT_CGROUP", "the watcher is a part of lrmd"},
+		{"SBD_SYNC_RESOURCE_STARTUP", "resources never start before the SBD disks are being monitored"},
+		{"SBD_MOVE_TO_ROOT_CGROUP", "lrmd monitors the SBD disks itself"},
 	} {
 		if v[row[0]] != "" {
 			lines = append(lines, row[0]+" has no effect: "+row[1])
@@ -139,9 +139,10 @@ func (v Variables) Idle() (lines []string) {
 	return lines
 }
 
-// Beside reports whether the sbd daemon should run alongside Quorate, given the variables
-// of sbd (its) and of Quorate (ours). It also returns warnings for the administrator,
-// most of which arise because sbd cannot communicate with Quorate's daemons.
+// Beside reports whether the sbd daemon should run alongside Quorate. The argument its
+// holds the variables of the sbd daemon, and the argument ours holds those of Quorate.
+// Beside also returns warnings for the administrator. Most of them arise because sbd
+// cannot communicate with Quorate's daemons.
 func Beside(its, ours Variables) (runs bool, remarks []string) {
 	say := func(when bool, text string) {
 		if when {
@@ -156,12 +157,12 @@ func Beside(its, ours Variables) (runs bool, remarks []string) {
 	case len(its.Devices()) == 0:
 		say(true, "sbd is not started: without SBD_DEVICE (diskless mode) it needs to monitor the cluster, which it cannot do with Quorate; "+
 			"set the cluster option stonith-watchdog-timeout instead")
-		say(its["SBD_WATCHDOG_TIMEOUT"] != "", "SBD_WATCHDOG_TIMEOUT has no effect: the watchdog gets half of stonith-watchdog-timeout, and 5s if that is negative")
+		say(its["SBD_WATCHDOG_TIMEOUT"] != "", "SBD_WATCHDOG_TIMEOUT has no effect: the watchdog timeout is half of stonith-watchdog-timeout, or 5s if that option is negative")
 	default:
 		say(unlessNo("SBD_PACEMAKER"), "SBD_PACEMAKER=yes has no effect: sbd cannot see this cluster, and resets even a healthy node that loses its disks; "+
 			"to avoid that, set SBD_DEVICE in /etc/default/quorate so that lrmd watches the disks instead")
 		say(unlessNo("SBD_SYNC_RESOURCE_STARTUP"), "SBD_SYNC_RESOURCE_STARTUP=yes has no effect: systemd delays resources until sbd is running; "+
-			"set it to no together with SBD_PACEMAKER")
+			"set both this variable and SBD_PACEMAKER to no")
 		say(dog == "/dev/null", "SBD_WATCHDOG_DEV=/dev/null: without a watchdog, a hung node counts as fenced although it may keep running")
 		return true, remarks
 	}

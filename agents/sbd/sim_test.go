@@ -20,7 +20,7 @@ const (
 	sector = 512
 )
 
-// A world simulates three nodes with watchdogs that share virtual disks.
+// A world simulates three nodes that share virtual disks. Each node has a watchdog.
 type world struct {
 	*sim.World
 	disks [][]byte
@@ -216,7 +216,7 @@ func TestRunningNodeIsNeverConsideredFenced(t *testing.T) {
 	for seed := range *seeds {
 		w := newWorld(uint64(seed), 1+seed%3)
 		w.injectFaults()
-		for range 3 { // let deliveries finish, and then let nodes clear the remaining pills
+		for range 3 { // let the deliveries finish, and then let the nodes clear leftover poison pills
 			w.pass(30 * second)
 			for _, n := range w.nodes {
 				n.boot()
@@ -228,7 +228,7 @@ func TestRunningNodeIsNeverConsideredFenced(t *testing.T) {
 		}
 		for _, n := range w.nodes {
 			if !n.runs {
-				t.Fatalf("seed %d: %s does not come back: %v", seed, n.settings.Node, n.watcher.Faults(n.Now()))
+				t.Fatalf("seed %d: %s did not rejoin: %v", seed, n.settings.Node, n.watcher.Faults(n.Now()))
 			}
 		}
 	}
@@ -261,7 +261,7 @@ func TestCheckerDetectsInjectedBugs(t *testing.T) {
 			}
 		}
 		if !found {
-			t.Errorf("not found: %s", name)
+			t.Errorf("the checker did not detect the injected bug: %s", name)
 		}
 	}
 }

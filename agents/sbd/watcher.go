@@ -14,22 +14,23 @@ const (
 	// Tick is the interval at which the caller polls a Watcher or Sender for its next
 	// action.
 	Tick = 250 * time.Millisecond
-	// senderGrace is the extra time after msgwait for which a stale pill is kept, so that
-	// its sender can still read it back.
+	// senderGrace is how long after msgwait a node keeps a stale poison pill in its
+	// mailbox, so that the sender can still read the pill back.
 	senderGrace = 2 * time.Second
 )
 
 var (
 	// ErrSilent is the error for a disk that hangs or is too slow.
 	ErrSilent   = errors.New("the disk does not answer in time")
-	errClaiming = errors.New("a slot is being claimed")
-	errStale    = errors.New("the disk holds a poison pill from before this start; it will be cleared after msgwait")
+	errClaiming = errors.New("this node is still claiming a slot on the disk")
+	errStale    = errors.New("the disk holds a poison pill that was written before this node started; the pill will be cleared after msgwait")
 	// ErrUnclean means that the node was fenced and may not start until an administrator
 	// clears its mailbox.
 	ErrUnclean = errors.New("this node was fenced, and SBD_STARTMODE is clean: to let it rejoin, run quorate sbd message LOCAL clear")
 )
 
-// A Watcher decides from disk readings whether its node may keep running.
+// A Watcher decides whether its node may keep running, based on what it reads from the SBD
+// disks.
 type Watcher struct {
 	settings Settings
 	timeouts Timeouts // taken from the first usable disk
@@ -42,10 +43,10 @@ type Watcher struct {
 
 type watched struct {
 	fault   error         // error from the last reading
-	until   time.Duration // the last reading justifies feeding the watchdog until this time
-	settled time.Duration // when a competing claim to the slot would have become visible
-	// live is set once the mailbox has been seen empty since startup, so any pill in it
-	// is new.
+	until   time.Duration // the watchdog may be fed until this time without another successful read
+	settled time.Duration // by this time, another node's claim to the same slot would be visible
+	// live is set once the mailbox has been seen empty since startup. Any poison pill
+	// found after that is new.
 	live       bool
 	stale      Slot
 	staleSince time.Duration
@@ -56,8 +57,8 @@ type Order struct {
 	// Feed is the timeout with which to feed the watchdog, or 0 if it must not be fed. No
 	// resource may run on the node before the watchdog is first fed.
 	Feed time.Duration
-	// End is a poison pill if the machine must fence itself immediately. Why gives the
-	// reason.
+	// End is the poison pill to act on if the machine must fence itself immediately. The
+	// field Why then holds the reason.
 	End Message
 	Why string
 }
@@ -67,8 +68,9 @@ func NewWatcher(s Settings, now time.Duration) *Watcher {
 	return &Watcher{settings: s, disks: make([]watched, len(s.Devices)), began: now}
 }
 
-// Resume makes a new Watcher take over from one that stopped while the node may have been
-// running resources. From then on, every pill is obeyed and none is treated as stale.
+// Resume makes a new Watcher take over from an earlier Watcher that stopped while the node
+// may have been running resources. After Resume, the Watcher obeys every poison pill
+// instead of treating some as stale.
 func (w *Watcher) Resume(t Timeouts) {
 	w.timeouts, w.started, w.fed = t, true, w.began
 	for i := range w.disks {
@@ -91,7 +93,8 @@ func (w *Watcher) Delay() time.Duration {
 	return w.settings.Delay
 }
 
-// Read processes a reading and returns the data to write to that disk, or nil.
+// Read processes the result of reading a disk. It returns the data to write to that disk,
+// or nil.
 func (w *Watcher) Read(r Reading) (write *Write) {
 	d := &w.disks[r.Disk]
 	write, d.fault = w.read(d, r)
@@ -123,14 +126,15 @@ func (w *Watcher) read(d *watched, r Reading) (*Write, error) {
 	if r.Slots[at].Message == Clear {
 		return nil, nil
 	}
-	// Clearing the mailbox answers a test message. An exit message is cleared too,
-	// because obeying it would leave a running node unmonitored.
+	// Clearing the mailbox is how a node answers a test message. An exit message is
+	// cleared without being obeyed, because nothing would monitor the node if the watcher
+	// exited.
 	return r.post(at, Clear, "", 0), nil
 }
 
-// pill handles a poison pill in the mailbox. A new pill is obeyed. A pill from before
-// startup is left in place until its sender has finished, so that the node is not
-// declared fenced right after it has rejoined the cluster.
+// pill handles a poison pill in the mailbox. A new pill is obeyed. A pill that was written
+// before startup stays in the mailbox until its sender has finished waiting. Otherwise the
+// sender could declare the node fenced right after the node has rejoined the cluster.
 func (w *Watcher) pill(d *watched, r Reading, at int) (*Write, error) {
 	slot := r.Slots[at]
 	d.until = 0
@@ -148,9 +152,9 @@ func (w *Watcher) pill(d *watched, r Reading, at int) (*Write, error) {
 	return nil, errStale
 }
 
-// Order returns the action to take now. healthy means that the cluster has just confirmed
-// that the node is not being fenced, in which case the node survives the loss of its
-// disks.
+// Order returns the action to take now. The argument healthy means that the cluster has
+// just confirmed that the node is not being fenced. A healthy node survives the loss of
+// its disks.
 func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	free := 0
 	for _, d := range w.disks {
@@ -171,8 +175,8 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	case enough || healthy && !w.settings.DisksOnly:
 		w.fed = now
 		return Order{Feed: w.timeouts.Watchdog}
-	case now >= w.fed+w.timeouts.Watchdog-2*Tick: // act before the watchdog fires, since it can only reset
-		w.end = Order{End: w.settings.OnTimeout, Why: fmt.Sprintf("too many disks are lost: %v", w.Faults(now))}
+	case now >= w.fed+w.timeouts.Watchdog-2*Tick: // act first, because the watchdog cannot do anything other than reset
+		w.end = Order{End: w.settings.OnTimeout, Why: fmt.Sprintf("too many SBD disks are unavailable: %v", w.Faults(now))}
 	}
 	return w.end
 }

@@ -15,8 +15,8 @@ import (
 const (
 	// blank replaces a secret in an agent's output.
 	blank = "***"
-	// minBlank is the minimum length in bytes of a value that is redacted. A shorter
-	// value is too weak to hide, and redacting it would garble the text.
+	// minBlank is the minimum length in bytes of a value that is redacted. A shorter value
+	// is too weak a secret to be worth hiding, and redacting it would garble the text.
 	minBlank = 3
 	// minAnywhere is the minimum length of a value that is redacted even inside a longer
 	// word.
@@ -42,9 +42,10 @@ func Named(name string) bool {
 // A Blanker redacts secrets from text.
 type Blanker struct{ values [][]byte }
 
-// Among returns a Blanker for the secrets among an agent's parameters. given holds the
-// parameters as configured, and whole holds them with the secrets substituted. A
-// parameter is secret if its name suggests so or if it is configured as the placeholder.
+// Among returns a Blanker for the secrets among an agent's parameters. The map named given
+// holds the parameters as configured. The map named whole holds the same parameters with
+// the secrets filled in. A parameter is secret if its name suggests so, or if its
+// configured value is the placeholder "lrm://".
 func Among(given, whole map[string]string) Blanker {
 	var values []string
 	for name, value := range whole {

@@ -28,7 +28,7 @@ func TestSecretsAreRedacted(t *testing.T) {
 		"größe4711größe ü4711ü (4711)":         "größe4711größe ü4711ü (***)",
 	} {
 		if got := string(b.Blank([]byte(text))); got != want {
-			t.Errorf("%q became %q, not %q", text, got, want)
+			t.Errorf("%q was redacted to %q, want %q", text, got, want)
 		}
 	}
 }

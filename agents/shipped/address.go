@@ -18,8 +18,8 @@ import (
 // An address holds the parsed parameters of the IPaddr2 agent.
 type address struct {
 	ip              netip.Addr
-	nic             string // if empty, the interface that has a route to ip
-	bits            int    // prefix length; -1 takes it from the route
+	nic             string // interface name; if empty, use the interface with a route to the address
+	bits            int    // prefix length; if -1, use the prefix length of the route
 	broadcast       string // an address, "+" (host bits set; the default) or "-" (host bits clear)
 	label           string
 	noDAD           bool
@@ -37,8 +37,8 @@ type address struct {
 // forever is Linux's value for an infinite address lifetime.
 const forever = int(^uint32(0))
 
-// address parses the parameters. It returns the IP address and the interface even if
-// other parameters are invalid.
+// address parses the parameters of IPaddr2. It returns the IP address and the interface
+// even if other parameters are invalid.
 func (c *Call) address() (address, error) {
 	a := address{bits: -1, preferred: forever, addrLabel: -1}
 	text := c.param("ip", "")
@@ -100,15 +100,15 @@ func (a *address) flags(c *Call) error {
 	a.arpCount, a.refresh, a.preferred = min(a.arpCount, maxAnnounce), min(a.refresh, maxAnnounce), min(a.preferred, forever)
 	switch {
 	case a.lvs && a.ip.Is6():
-		return errors.New("parameter lvs_support is for IPv4: use lvs_ipv6_addrlabel")
+		return errors.New("parameter lvs_support applies only to IPv4 addresses: use lvs_ipv6_addrlabel")
 	case a.addrLabel >= 0 && a.ip.Is4():
-		return errors.New("parameter lvs_ipv6_addrlabel is for IPv6: use lvs_support")
+		return errors.New("parameter lvs_ipv6_addrlabel applies only to IPv6 addresses: use lvs_support")
 	}
 	return nil
 }
 
-// ofInstance returns the address of this clone instance. With unique_clone_address, the
-// instance number is added to the last byte of ip.
+// ofInstance returns the IP address of this clone instance. If unique_clone_address is
+// set, the instance number is added to the last byte of the configured address.
 func (c *Call) ofInstance(ip netip.Addr) (netip.Addr, error) {
 	if !c.flag("unique_clone_address", false) {
 		return ip, nil

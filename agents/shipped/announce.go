@@ -27,9 +27,9 @@ import (
 const maxAnnounce = 100
 
 // announce informs the network that the address has moved to this node. It sends one
-// announcement before the start finishes, so that traffic moves immediately. Because
-// announcements can be lost, it then repeats them, in a background process if arp_bg
-// allows that.
+// announcement before the start action returns, so that traffic moves immediately.
+// Announcements can be lost, so it then repeats them. The repeats run in a background
+// process if the arp_bg parameter allows that.
 func (c *Call) announce(ctx context.Context, a address, link netlink.Link) {
 	attrs := link.Attrs()
 	if a.arpCount == 0 || attrs.Flags&net.FlagLoopback != 0 || len(attrs.HardwareAddr) != macLen {
@@ -76,8 +76,8 @@ func addressAnnounce(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// repeat repeats the announcement as long as this node has the address. Announcing it
-// after it has moved would draw traffic away from its new node.
+// repeat repeats the announcement as long as this node has the address. Announcing an
+// address that has moved elsewhere would draw traffic away from its new node.
 func (c *Call) repeat(ctx context.Context, a address, index int, mac net.HardwareAddr) {
 	t := time.NewTicker(max(a.arpInterval, time.Millisecond))
 	defer t.Stop()

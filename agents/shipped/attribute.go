@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// attributeActions returns the actions of the attribute agent. It sets a node attribute
-// that shows whether the resource is running, so that rules can depend on it.
+// attributeActions returns the actions of the resource agent named "attribute". The agent
+// sets a node attribute that shows whether the resource is running, so that rules can
+// depend on that state.
 func attributeActions() map[string]action {
 	return map[string]action{
 		"start": attributeStart, "stop": attributeStop, "monitor": attributeMonitor, "validate-all": attributeValidate,

@@ -26,7 +26,8 @@ func (c *Call) clusterMonFile(kind string) string {
 }
 
 // clusterMonPID returns the PID of the running crm_mon, or 0. Any user could have written
-// the PID file, so the process must also name that file in its arguments.
+// the PID file, so the PID is trusted only if that process has the file's path among its
+// arguments.
 func (c *Call) clusterMonPID() int {
 	file := c.clusterMonFile("pid")
 	pid, _ := strconv.Atoi(readText(file))

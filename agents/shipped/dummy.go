@@ -24,9 +24,10 @@ func dummyActions() map[string]action {
 	}
 }
 
-// dummyState returns the path of the state file. As ocf:pacemaker:Dummy, the agent uses
-// the same path as Pacemaker's agent, because users delete that file to simulate a
-// failure. A file at the path that earlier releases used takes precedence.
+// dummyState returns the path of the state file. When the agent runs as
+// ocf:pacemaker:Dummy, it uses the same path as Pacemaker's agent, because users delete
+// that file to simulate a failure. If a state file exists at the path that earlier
+// releases used, that path is returned instead.
 func (c *Call) dummyState() string {
 	file := c.stateFile("state")
 	if c.Getenv("OCF_RESOURCE_PROVIDER") == "pacemaker" && c.Getenv("HA_RSCTMP") == "" {
@@ -72,7 +73,7 @@ func (c *Call) dummySleep(ctx context.Context) {
 func dummyStart(ctx context.Context, c *Call) agents.ExitCode {
 	host, _ := os.Hostname()
 	if c.action == "start" && c.param("fail_start_on", "") == host && host != "" {
-		return c.fail(agents.GenericError, "start fails on %s because of fail_start_on", host)
+		return c.fail(agents.GenericError, "start fails on node %s because parameter fail_start_on names that node", host)
 	}
 	c.dummySleep(ctx)
 	if err := writeFile(c.dummyState(), nil); err != nil {

@@ -30,8 +30,9 @@ type filesystem struct {
 	device, dir, fstype, options string
 }
 
-// filesystem parses the parameters. An error means that nothing can have been mounted
-// with them. Even then, dir is valid if it is not empty.
+// filesystem parses the parameters of the Filesystem agent. An error means that the
+// parameters are invalid, so no earlier start can have mounted anything. Even after an
+// error, the dir field is usable unless it is empty.
 func (c *Call) filesystem() (filesystem, error) {
 	f := filesystem{device: source(c.param("device", "")), fstype: c.param("fstype", ""), options: c.param("options", "")}
 	dir := strings.TrimRight(c.param("directory", ""), "/")
@@ -92,7 +93,8 @@ func (f filesystem) network() bool {
 	return false
 }
 
-// virtual reports whether the device is just a name rather than a path.
+// virtual reports whether the file system has no real device, so that the device parameter
+// is only a name and not a path.
 func (f filesystem) virtual() bool {
 	switch f.fstype {
 	case "tmpfs", "overlay", "overlayfs", "none", "proc", "sysfs", "zfs", "lustre":
@@ -141,7 +143,7 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 		return agents.OK
 	}
 	if hidden := below(list, f.dir); len(hidden) > 0 {
-		return c.fail(agents.GenericError, "%s is already mounted, and mounting %s would hide it: order this resource to start first", hidden[0].dir, f.dir)
+		return c.fail(agents.GenericError, "%s is already mounted, and mounting %s would hide it: add an ordering constraint that starts this resource first", hidden[0].dir, f.dir)
 	}
 	f.await(ctx)
 	if rc := filesystemValidate(ctx, c); rc != agents.OK {
@@ -162,7 +164,8 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 // deviceWait is how many seconds to wait for a newly attached device to appear.
 const deviceWait = "10"
 
-// await waits for udev to process new devices if the device to mount does not exist yet.
+// await waits for udev to process new devices, but only if the device to be mounted does
+// not exist yet.
 func (f filesystem) await(ctx context.Context) {
 	file := f.link()
 	if file == "" {

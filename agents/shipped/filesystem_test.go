@@ -66,11 +66,11 @@ func disk(t *testing.T, dir string) string {
 		t.Fatal(err)
 	}
 	if out, err := osexec.CommandContext(t.Context(), "mkfs.ext2", "-q", "-F", image).CombinedOutput(); err != nil {
-		t.Skipf("no mkfs.ext2: %v: %s", err, out)
+		t.Skipf("mkfs.ext2 is not available: %v: %s", err, out)
 	}
 	out, err := osexec.CommandContext(t.Context(), "losetup", "--show", "-f", image).Output()
 	if err != nil {
-		t.Skipf("no loop device: %v", err)
+		t.Skipf("cannot create a loop device: %v", err)
 	}
 	loop := string(bytes.TrimSpace(out))
 	t.Cleanup(func() { _ = osexec.Command("losetup", "-d", loop).Run() })
@@ -79,7 +79,7 @@ func disk(t *testing.T, dir string) string {
 
 // The write test must detect a disk that rejects writes, even though the page cache would
 // accept them.
-func TestFilesystemWriteTestReachesTheDisk(t *testing.T) {
+func TestFilesystemWriteCheckBypassesPageCache(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -97,7 +97,7 @@ func TestFilesystemWriteTestReachesTheDisk(t *testing.T) {
 	r.want("stop", agents.OK)
 }
 
-func TestFilesystemOnABlockDevice(t *testing.T) {
+func TestFilesystemAgentMountsBlockDevice(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -173,7 +173,7 @@ func TestFilesystemRefusesToHideExistingSubmount(t *testing.T) {
 	r.want("start", agents.GenericError)
 }
 
-func TestViewsFindsBindMounts(t *testing.T) {
+func TestBindMountsOfAFilesystemAreFound(t *testing.T) {
 	infos, err := mountinfo.GetMountsFromReader(strings.NewReader(`21 1 8:1 / / rw - ext4 /dev/sda1 rw
 30 21 8:1 / /early rw - ext4 /dev/sda1 rw
 31 21 8:2 / /data rw - ext4 /dev/sdb1 rw
@@ -195,12 +195,12 @@ func TestViewsFindsBindMounts(t *testing.T) {
 			dirs = append(dirs, v.dir)
 		}
 		if got := fmt.Sprint(dirs); got != want {
-			t.Errorf("views of %s: %s, not %s", dir, got, want)
+			t.Errorf("the bind mounts of %s are %s, want %s", dir, got, want)
 		}
 	}
 }
 
-func TestFilesystemStopKillsUsersAndUnmountsSubmounts(t *testing.T) {
+func TestFilesystemStopKillsProcessesAndUnmountsSubmounts(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -240,7 +240,7 @@ func TestFilesystemStopKillsUsersAndUnmountsSubmounts(t *testing.T) {
 	}
 }
 
-func TestFilesystemStopSparesOtherNamespaces(t *testing.T) {
+func TestFilesystemStopSparesProcessesInOtherNamespaces(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -267,7 +267,7 @@ func TestFilesystemStopSparesOtherNamespaces(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := usersOf(dir, os.Getpid()); len(got) != 1 || got[0] != mine.Process.Pid {
-		t.Errorf("users %v; mine is %d, the container's %d", got, mine.Process.Pid, other.Process.Pid)
+		t.Errorf("the processes that use the mount are %v; the test's process is %d and the container's is %d", got, mine.Process.Pid, other.Process.Pid)
 	}
 	_ = mine.Process.Kill()
 	_ = mine.Wait()

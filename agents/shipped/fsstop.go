@@ -14,11 +14,12 @@ import (
 )
 
 const (
-	// evictRound is the interval at which processes that use a mount are signaled again.
+	// evictRound is the interval between signals to the processes that keep a mount busy.
 	evictRound = time.Second
 	retryEvery = 50 * time.Millisecond
 	// fastStop is the time that processes get to release the mount if fast_stop is set.
-	// They get SIGTERM in the first half and SIGKILL in the second.
+	// They get SIGTERM during the first half of that time and SIGKILL during the second
+	// half.
 	fastStop = 6 * time.Second
 	// defaultStop is the time allowed for a stop that has no timeout. stopMargin is the
 	// part of the timeout that is reserved for reporting a failure.
@@ -61,9 +62,9 @@ func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 	}
 }
 
-// unmountAll unmounts everything at and below the mount point, as well as any bind mounts
-// of the same files, which would keep the disk busy. left is the first mount point that
-// could not be unmounted, and out is the error from umount.
+// unmountAll unmounts everything at and below the mount point. It also unmounts bind
+// mounts of the same files, because they would keep the disk busy. On failure, it returns
+// the first mount point that could not be unmounted and the error message of umount.
 func (c *Call) unmountAll(ctx context.Context, f filesystem) (out, left string, err error) {
 	list, err := mounts()
 	if err != nil {
@@ -90,8 +91,8 @@ func (c *Call) unmountAll(ctx context.Context, f filesystem) (out, left string, 
 	return "", "", nil
 }
 
-// evict signals the processes that use a mount, and waits until they are gone or the
-// round is over. It returns false if ctx is done.
+// evict signals the processes that use a mount, and waits up to evictRound for them to
+// exit. It returns false if ctx is done.
 func (c *Call) evict(ctx context.Context, dir string, sig syscall.Signal) bool {
 	users := usersOf(dir, os.Getpid())
 	if strings.EqualFold(c.param("force_unmount", ""), "safe") || c.flag("force_unmount", true) {

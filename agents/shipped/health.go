@@ -48,8 +48,8 @@ func (c *Call) limits(into map[string]*int) (err error) {
 	return nil
 }
 
-// Columns of the first line of /proc/stat. The columns after the eighth are already
-// included in the others.
+// The columns of the first line of /proc/stat. Only the first eight are used, because the
+// times in later columns are already included in those eight.
 const (
 	idleColumn   = 3
 	ioWaitColumn = 4
@@ -128,7 +128,7 @@ func smartHealth() sensor {
 				drives: strings.Fields(c.param("drives", "/dev/sda")), types: strings.Fields(c.param("devices", "")),
 			}
 			if len(s.types) > 0 && len(s.types) != len(s.drives) {
-				return nil, fmt.Errorf("parameter devices has %d types for %d drives", len(s.types), len(s.drives))
+				return nil, fmt.Errorf("the \"devices\" parameter lists %d device types, but there are %d drives", len(s.types), len(s.drives))
 			}
 			return s.measure, c.limits(map[string]*int{"temp_lower_limit": &s.low, "temp_upper_limit": &s.high, "temp_warning": &s.margin})
 		},

@@ -19,7 +19,7 @@ func interfaceSpeed() sensor {
 		iface, weight := c.param("iface", ""), 1000
 		a, err := c.address()
 		if iface == "" && err != nil {
-			return nil, errors.Join(errors.New("parameter iface is not set, and the interface cannot be derived from ip"), err)
+			return nil, errors.Join(errors.New("parameter iface is not set, and the interface cannot be derived from parameter ip"), err)
 		}
 		return func(context.Context) (map[string]string, error) {
 			if iface == "" {
@@ -45,8 +45,8 @@ type interfaces struct {
 	uplinks []string // uplink ports of a bridge; "detect" selects the ports that lead to the root bridge
 }
 
-// bondEfficiency is the percentage of its ports' combined speed that a load-balancing
-// bond is assumed to reach.
+// bondEfficiency is the assumed speed of a load-balancing bond, as a percentage of the
+// combined speed of its ports.
 const bondEfficiency = 80
 
 // speed returns the speed of an interface in Mbit/s. For a bond, bridge or VLAN, it is

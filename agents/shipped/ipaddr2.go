@@ -82,9 +82,9 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// holders returns the instances of the address on the configured interface or, if none is
-// configured, on any interface except lo. An address on lo serves load balancing or
-// routing and does not belong to the resource.
+// holders returns the kernel's entries for the IP address on the configured interface. If
+// no interface is configured, it searches all interfaces except lo. An address on lo is
+// there for load balancing or routing and does not belong to the resource.
 func (a address) holders() ([]netlink.Addr, error) {
 	list, err := netlink.AddrList(nil, a.family())
 	if err != nil {
@@ -107,8 +107,8 @@ func (a address) holders() ([]netlink.Addr, error) {
 	return found, nil
 }
 
-// matchesLink reports whether the address belongs to the resource if it is on the
-// interface with this index.
+// matchesLink reports whether an address on the interface with the given index belongs to
+// the resource.
 func (a address) matchesLink(index int) (bool, error) {
 	var link netlink.Link
 	var err error
@@ -188,7 +188,7 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	}
 	if a.detect && a.ip.Is4() && len(link.Attrs().HardwareAddr) == macLen {
 		if other, err := probeOwner(ctx, link.Attrs(), a.ip); err != nil {
-			return c.system(err, "look for another machine with "+a.ip.String())
+			return c.system(err, "check whether another machine already has "+a.ip.String())
 		} else if other != "" {
 			return c.fail(agents.GenericError, "another machine has %s: %s", a.ip, other)
 		}
@@ -244,7 +244,7 @@ func (a address) place() (netlink.Link, int, error) {
 	}
 	if link == nil {
 		if index == 0 {
-			return nil, 0, fmt.Errorf("no interface has a network with %s: set parameter nic", a.ip)
+			return nil, 0, fmt.Errorf("no interface is on a network that contains %s: set parameter nic", a.ip)
 		}
 		if link, err = netlink.LinkByIndex(index); err != nil {
 			return nil, 0, fmt.Errorf("interface %d: %w", index, err)
@@ -303,7 +303,7 @@ func (a address) awaitUnique(ctx context.Context, link netlink.Link) error {
 		case err != nil:
 			return err
 		case len(found) == 0:
-			return fmt.Errorf("%s vanished from %s", a.ip, link.Attrs().Name)
+			return fmt.Errorf("address %s has disappeared from interface %s", a.ip, link.Attrs().Name)
 		case found[0].Flags&unix.IFA_F_DADFAILED != 0:
 			return fmt.Errorf("another machine has %s: duplicate address detection failed", a.ip)
 		case found[0].Flags&unix.IFA_F_TENTATIVE == 0:
@@ -361,8 +361,8 @@ func (a address) remove(index int) error {
 }
 
 // prepare makes the changes that LVS load balancing needs before the address is added. A
-// real server has the address on lo, and must remove it from there while it acts as the
-// load balancer.
+// backend server (an LVS "real server") keeps the address on lo. When that server becomes
+// the load balancer, the address must be removed from lo.
 func (c *Call) prepare(ctx context.Context, a address) error {
 	if a.addrLabel >= 0 {
 		c.addrLabel(ctx, "add", a)
@@ -385,8 +385,8 @@ func (c *Call) prepare(ctx context.Context, a address) error {
 	return nil
 }
 
-// restore undoes prepare. Errors are only logged, because the resource is stopped either
-// way.
+// restore undoes the LVS changes that the prepare method made. Errors are only logged,
+// because the resource is stopped either way.
 func (c *Call) restore(ctx context.Context, a address) {
 	if a.addrLabel >= 0 {
 		c.addrLabel(ctx, "del", a)
@@ -400,7 +400,7 @@ func (c *Call) restore(ctx context.Context, a address) {
 		err = address{ip: a.ip, preferred: forever}.add(lo, a.ip.BitLen())
 	}
 	if err != nil {
-		c.log("put %s back on lo: %v", a.ip, err)
+		c.log("cannot restore address %s on the loopback interface: %v", a.ip, err)
 		return
 	}
 	_ = os.Remove(note)

@@ -52,7 +52,7 @@ func (c *Call) labRequest(ctx context.Context, method, verb string, withNode boo
 	if withNode {
 		node := c.plug()
 		if node == "" {
-			return "", errors.New("parameter plug is not set: give the node")
+			return "", errors.New("parameter plug is not set: give the name of the node to fence")
 		}
 		u += "?node=" + url.QueryEscape(node)
 	}

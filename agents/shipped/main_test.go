@@ -54,14 +54,14 @@ func inNamespace(t *testing.T) bool {
 		return true
 	}
 	if os.Geteuid() != 0 {
-		t.Skip("needs root for namespaces")
+		t.Skip("this test needs root to create namespaces")
 	}
 	cmd := osexec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=60s")
 	cmd.Env = append(os.Environ(), inside+"=1")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Errorf("in namespaces: %v\n%s", err, out)
+		t.Errorf("the test failed in the new namespaces: %v\n%s", err, out)
 	} else if testing.Verbose() {
 		t.Logf("%s", out)
 	}

@@ -46,7 +46,7 @@ func toMounts(infos []*mountinfo.Info) []mount {
 	return list
 }
 
-// at returns the topmost mount on dir.
+// at returns the topmost of the file systems that are mounted on dir.
 func at(list []mount, dir string) (mount, bool) {
 	for _, m := range slices.Backward(list) {
 		if m.dir == dir {
@@ -61,9 +61,9 @@ func under(path, dir string) bool {
 	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// views returns the bind mounts that expose m's files elsewhere, including their
-// submounts, in the order in which to unmount them. Mounts that are older than m cannot
-// derive from it and are ignored.
+// views returns the bind mounts that expose m's files elsewhere, together with their
+// submounts. The result is in the order in which to unmount them. Mounts that are older
+// than m cannot be bind mounts of m and are ignored.
 func views(list []mount, m mount) []mount {
 	var found []mount
 	after := list[slices.IndexFunc(list, func(o mount) bool { return o.id == m.id })+1:]
@@ -86,11 +86,13 @@ func below(list []mount, dir string) []mount {
 	return found
 }
 
-// usersOf returns the processes that have a path at or below dir open, mapped, or as
-// their working or root directory. It compares paths, because comparing devices would
-// match all users of the file system behind a bind mount. In another mount namespace,
-// such as a container, the same path may be a different directory, so there the device
-// must match too.
+// usersOf returns the processes that use a path at or below dir as an open file, a mapped
+// file, or their working or root directory.
+//
+// It compares paths instead of devices. If dir is a bind mount, comparing devices would
+// match every user of the underlying file system. For a process in another mount
+// namespace, such as a container, the device must match as well, because the same path may
+// name a different directory in that namespace.
 func usersOf(dir string, self int) []int {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {

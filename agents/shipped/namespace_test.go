@@ -86,14 +86,15 @@ func TestIPaddr2ReportsInvalidParameters(t *testing.T) {
 		`parameter ip: "300.1.1.1" is not an address`:                                                                                   {agents.NotConfigured, map[string]string{"ip": "300.1.1.1"}},
 		"parameter cidr_netmask: 33 is not between 0 and 32":                                                                            {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "cidr_netmask": "33"}},
 		"parameter nic must be set for the link-local address fe80::7":                                                                  {agents.NotConfigured, map[string]string{"ip": "fe80::7"}},
-		"parameter lvs_support is for IPv4: use lvs_ipv6_addrlabel":                                                                     {agents.NotConfigured, map[string]string{"ip": "2001:db8::7", "lvs_support": "1"}},
+		"parameter lvs_support applies only to IPv4 addresses: use lvs_ipv6_addrlabel":                                                  {agents.NotConfigured, map[string]string{"ip": "2001:db8::7", "lvs_support": "1"}},
 		"parameter unique_clone_address needs a clone with globally-unique=true":                                                        {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "unique_clone_address": "1"}},
 		"label eth0:averylonglabel is longer than 15 characters":                                                                        {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "iflabel": "averylonglabel"}},
 		"parameter clusterip_hash: nodes cannot share one address: Linux no longer supports CLUSTERIP; use a load balancer such as LVS": {agents.NotConfigured, map[string]string{"ip": "192.0.2.9", "clusterip_hash": "sourceip"}},
-		// These fail only on this node, so another node may still run the address.
-		"no interface has a network with 203.0.113.77: set parameter nic": {agents.GenericError, map[string]string{"ip": "203.0.113.77"}},
-		"interface nope: Link not found":                                  {agents.NotInstalled, map[string]string{"ip": "192.0.2.9", "nic": "nope"}},
-		"network namespace nope is not on this node":                      {agents.NotInstalled, map[string]string{"ip": "192.0.2.9", "network_namespace": "nope"}},
+		// These parameters fail only on this node, so another node may still run the
+		// resource.
+		"no interface is on a network that contains 203.0.113.77: set parameter nic": {agents.GenericError, map[string]string{"ip": "203.0.113.77"}},
+		"interface nope: Link not found":                                             {agents.NotInstalled, map[string]string{"ip": "192.0.2.9", "nic": "nope"}},
+		"network namespace nope is not on this node":                                 {agents.NotInstalled, map[string]string{"ip": "192.0.2.9", "network_namespace": "nope"}},
 	} {
 		r := newResource(t, shippedScript, "heartbeat", "IPaddr2", c.params)
 		if rc := r.run("start", 0); rc != c.code || r.reason != text {
@@ -116,7 +117,7 @@ func TestIPaddr2CloneInstancesDoNotShareAnAddress(t *testing.T) {
 	r.lifecycle()
 	r.want("start", agents.OK)
 	if a := addressesOf(t, "eth0", netlink.FAMILY_V4); a[len(a)-1].IP.String() != "192.0.2.11" {
-		t.Errorf("instance 1 has %v", a)
+		t.Errorf("clone instance 1 has the addresses %v", a)
 	}
 	r.want("stop", agents.OK)
 }
@@ -146,18 +147,19 @@ func TestIPaddr2SetsPreferredLifetime(t *testing.T) {
 			if a.IP.String() == "2001:db8::10" {
 				found = true
 				if a.PreferedLft != want || a.ValidLft != forever {
-					t.Errorf("preferred_lft=%s: preferred for %d, valid for %d", lifetime, a.PreferedLft, a.ValidLft)
+					t.Errorf("preferred_lft=%s: the preferred lifetime is %d and the valid lifetime is %d", lifetime, a.PreferedLft, a.ValidLft)
 				}
 			}
 		}
 		if !found {
-			t.Error("the address is not there")
+			t.Error("the address was not added to the interface")
 		}
 		r.want("stop", agents.OK)
 	}
 }
 
-// Real servers behind a load balancer have the balancer's address on lo.
+// The backend servers of an LVS load balancer keep the balancer's address on lo. That
+// address does not mean that the resource is running.
 func TestIPaddr2IgnoresAddressOnLoopback(t *testing.T) {
 	if !inNamespace(t) {
 		return
@@ -193,7 +195,7 @@ func TestIPaddr2AcceptsAlternativeInterfaceName(t *testing.T) {
 		return
 	}
 	if out, err := osexec.CommandContext(t.Context(), "ip", "link", "property", "add", "dev", "eth0", "altname", "uplink").CombinedOutput(); err != nil {
-		t.Skipf("no other names: %v: %s", err, out)
+		t.Skipf("cannot add an alternative interface name: %v: %s", err, out)
 	}
 	newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "192.0.2.10", "nic": "uplink"}).lifecycle()
 }
@@ -232,12 +234,12 @@ func TestIPaddr2DetectsDuplicateIPv4Address(t *testing.T) {
 	r.want("monitor", agents.NotRunning)
 }
 
-func TestIPaddr2InAnotherNetworkNamespace(t *testing.T) {
+func TestIPaddr2WorksInAnotherNetworkNamespace(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
 	if out, err := osexec.CommandContext(t.Context(), "ip", "netns", "add", "qtest").CombinedOutput(); err != nil {
-		t.Skipf("no ip netns: %v: %s", err, out)
+		t.Skipf("ip netns is not available: %v: %s", err, out)
 	}
 	t.Cleanup(func() { _ = osexec.Command("ip", "netns", "del", "qtest").Run() })
 	r := newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "203.0.113.5", "nic": "lo", "network_namespace": "qtest"})
@@ -315,7 +317,7 @@ func TestIPaddr2RepeatsGratuitousARP(t *testing.T) {
 	r.want("stop", agents.OK)
 }
 
-func TestIPaddr2AnnouncesByNeighbourAdvertisement(t *testing.T) {
+func TestIPaddr2SendsNeighborAdvertisementForIPv6(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -328,7 +330,7 @@ func TestIPaddr2AnnouncesByNeighbourAdvertisement(t *testing.T) {
 	for {
 		n, _, err := unix.Recvfrom(fd, buf, 0)
 		if err != nil {
-			t.Fatal("no advertisement: ", err)
+			t.Fatal("no neighbor advertisement was received: ", err)
 		}
 		if n < 72 || buf[6] != unix.IPPROTO_ICMPV6 || buf[40] != 136 || buf[44] != 0x20 {
 			continue
@@ -342,7 +344,7 @@ func TestIPaddr2AnnouncesByNeighbourAdvertisement(t *testing.T) {
 
 func TestDebianNginxLifecycle(t *testing.T) {
 	if _, err := osexec.LookPath("nginx"); err != nil {
-		t.Skip("needs nginx")
+		t.Skip("this test needs nginx")
 	}
 	if !inNamespace(t) {
 		return

@@ -132,8 +132,8 @@ func (c *Call) pingUpdate(ctx context.Context, p pinger) agents.ExitCode {
 	return agents.OK
 }
 
-// attrd updates a transient attribute. A failure is only logged, because it does not mean
-// that the resource has failed.
+// attrd updates a transient node attribute. A failed update is only logged, because the
+// resource itself has not failed.
 func (c *Call) attrd(ctx context.Context, args ...string) {
 	if err := updateAttribute(ctx, args...); err != nil {
 		c.log("%v", err)
@@ -181,7 +181,7 @@ func (p pinger) reach(ctx context.Context, host string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("no answer to %d requests", p.attempts)
+	return fmt.Errorf("the host did not answer %d echo requests", p.attempts)
 }
 
 // awaitReply reads until the echo reply arrives or the deadline passes. The reply is

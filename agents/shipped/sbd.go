@@ -22,8 +22,9 @@ import (
 )
 
 // sbdActions returns the actions of fence_quorate_sbd. The disk I/O runs in a child
-// process that is never waited for. A process cannot exit while one of its threads is
-// blocked on a disk, and one hung disk out of three must not delay fencing.
+// process, and the agent does not wait for that child to exit. The reason is that a
+// process cannot exit while one of its threads is blocked on a disk, and one hung disk out
+// of three must not delay fencing.
 func sbdActions() map[string]action {
 	actions := map[string]action{"child": sbdChild}
 	for _, name := range []string{"on", "off", "reboot", "status", "list", "monitor", "validate-all"} {
@@ -45,7 +46,7 @@ func sbdParent(ctx context.Context, c *Call) agents.ExitCode {
 	case err != nil:
 		return c.fenceFail(fmt.Errorf("disk I/O process: %w", err))
 	case v.Off:
-		return agents.InvalidParam // the exit code of status for a node that is off
+		return agents.InvalidParam // the status action exits with this code if the node is powered off
 	case v.Fault != "":
 		return c.fenceFail(errors.New(v.Fault))
 	case c.action == "list":

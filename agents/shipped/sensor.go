@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// A sensor is an agent that manages no service. While it is started, each monitor takes a
-// measurement and stores it in node attributes.
+// A sensor is an agent that manages no service. While the resource is started, each
+// monitor action takes a measurement and stores it in node attributes.
 type sensor struct {
 	// state returns the path of the file that records that the resource is started.
 	state func(*Call) string
@@ -28,8 +28,8 @@ type sensor struct {
 	// prepare validates the parameters and returns the function that takes the
 	// measurement.
 	prepare func(*Call) (measurement, error)
-	// cleared returns the attribute to delete on stop. If it is nil, the last values are
-	// kept.
+	// cleared returns the name of the node attribute to delete on stop. If cleared is nil,
+	// the attributes keep their last values.
 	cleared func(*Call) string
 }
 
@@ -100,9 +100,9 @@ func updateAttribute(ctx context.Context, args ...string) error {
 	return nil
 }
 
-// stateIn returns a function that computes the path of a state file. The path comes from
-// the given parameter and defaults to the one that Pacemaker's agent uses, so that a
-// resource started by that agent is found running.
+// stateIn returns a function that computes the path of a state file from the given
+// parameter. The default path is the same as in Pacemaker's agent, so that this agent
+// recognizes a resource that Pacemaker's agent started.
 func stateIn(param, format string) func(*Call) string {
 	return func(c *Call) string {
 		name := fmt.Sprintf(format, c.instance())

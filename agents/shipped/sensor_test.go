@@ -13,8 +13,8 @@ import (
 )
 
 // fakeTools adds fake versions of two tools to PATH and returns their directory. The fake
-// attrd_updater stores each attribute as a file. The fake smartctl takes its result from
-// drive names of the form PASSED,TEMPERATURE.
+// attrd_updater stores each attribute as a file. The fake smartctl reads its result from
+// the drive name, which has the form PASSED,TEMPERATURE.
 func fakeTools(t *testing.T) string {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
@@ -29,7 +29,7 @@ func fakeTools(t *testing.T) string {
 	return dir
 }
 
-func TestSensorsSetTheirAttributes(t *testing.T) {
+func TestSensorAgentsSetNodeAttributes(t *testing.T) {
 	for _, row := range []struct {
 		agent, params, attribute, want string
 		code                           agents.ExitCode
@@ -68,7 +68,7 @@ func TestSensorsSetTheirAttributes(t *testing.T) {
 	}
 }
 
-func TestAttributeFollowsItsResource(t *testing.T) {
+func TestAttributeAgentReflectsResourceState(t *testing.T) {
 	file := filepath.Join(fakeTools(t), "opa-r1")
 	r := newResource(t, shippedScript, "pacemaker", "attribute", nil)
 	r.lifecycle()
@@ -91,7 +91,7 @@ func TestCPUPercentageIsComputedBetweenTwoReadings(t *testing.T) {
 	}
 }
 
-func TestSpeedOfStackedInterfaces(t *testing.T) {
+func TestSpeedOfBondsAndBridgesIsDerivedFromPorts(t *testing.T) {
 	dir := t.TempDir()
 	for _, row := range []struct {
 		name, files string

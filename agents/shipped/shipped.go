@@ -28,7 +28,8 @@ type Call struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 
-	// Args holds the command-line arguments of a fence agent, which also accepts options.
+	// Args holds the command-line arguments of a fence agent, which accepts its parameters
+	// as options as well as on standard input.
 	Args []string
 
 	name, action string
@@ -207,7 +208,8 @@ func (c *Call) misconfigured(format string, args ...any) agents.ExitCode {
 	return c.nothingRuns(agents.NotConfigured, format, args...)
 }
 
-// absent is like misconfigured, but for a requirement that is missing only on this node.
+// absent returns the exit code for a requirement that is missing only on this node. As in
+// the misconfigured method, a stop succeeds and a probe reports "not running".
 func (c *Call) absent(format string, args ...any) agents.ExitCode {
 	return c.nothingRuns(agents.NotInstalled, format, args...)
 }

@@ -51,7 +51,7 @@ func TestMetadataMatchesImplementedActions(t *testing.T) {
 	}
 }
 
-func TestUnknownAgentsAndActions(t *testing.T) {
+func TestUnknownAgentsAndActionsAreRejected(t *testing.T) {
 	var errs bytes.Buffer
 	c := &Call{Getenv: func(string) string { return "" }, Stdout: &bytes.Buffer{}, Stderr: &errs}
 	if rc := c.Run(t.Context(), "nginx", "start"); rc != agents.NotInstalled || !strings.Contains(errs.String(), "webdemo") {
@@ -62,7 +62,7 @@ func TestUnknownAgentsAndActions(t *testing.T) {
 	}
 }
 
-func TestEachScriptRunsItsAgent(t *testing.T) {
+func TestEachWrapperScriptRunsItsAgent(t *testing.T) {
 	names := map[string]bool{}
 	for _, n := range Names() {
 		names[n] = true
@@ -97,7 +97,7 @@ func TestDebianDummyLifecycle(t *testing.T) {
 	newResource(t, debianAgents, "heartbeat", "Dummy", nil).lifecycle()
 }
 
-func TestDummyFailsOnConfiguredNode(t *testing.T) {
+func TestDummyAgentFailsToStartOnConfiguredNode(t *testing.T) {
 	host, _ := os.Hostname()
 	r := newResource(t, shippedScript, "pacemaker", "Dummy", map[string]string{"fail_start_on": host})
 	r.want("start", agents.GenericError)
@@ -107,7 +107,7 @@ func TestDummyFailsOnConfiguredNode(t *testing.T) {
 	r.want("monitor", agents.NotRunning)
 }
 
-func TestStatefulRoles(t *testing.T) {
+func TestStatefulAgentChangesRoles(t *testing.T) {
 	r := newResource(t, shippedScript, "pacemaker", "Stateful", nil)
 	r.lifecycle()
 	r.want("promote", agents.NotRunning)
@@ -138,7 +138,7 @@ func TestStatefulProbeRestoresPromotionScore(t *testing.T) {
 		}
 		r.run("monitor", time.Second)
 		if _, err := os.Stat(log); err == nil {
-			t.Error("a recurring monitor sets the score")
+			t.Error("a recurring monitor set the promotion score, but only a probe should")
 		}
 		r.run("monitor", 0)
 		if b, err := os.ReadFile(log); err != nil || string(b) != "--promotion -l reboot -v "+c.score+"\n" {
@@ -234,13 +234,13 @@ func TestLabFenceAgent(t *testing.T) {
 		return r.Exit
 	}
 	if rc := call("status", "alpha"); rc != agents.OK {
-		t.Errorf("status of a node that is on: %v", rc)
+		t.Errorf("the status action for a powered-on node returned %v", rc)
 	}
 	if rc := call("off", "alpha"); rc != agents.OK || !off["node1"] {
-		t.Errorf("off: %v, nodes off: %v", rc, off)
+		t.Errorf("the off action returned %v; the powered-off nodes are %v", rc, off)
 	}
 	if rc := call("status", "alpha"); rc != agents.InvalidParam {
-		t.Errorf("status of a node that is off: %v", rc)
+		t.Errorf("the status action for a powered-off node returned %v", rc)
 	}
 	hosts, _ := f.Hosts(context.Background(), fence.Call{Agent: "fence_quorate_lab", Params: params, Timeout: 20 * time.Second})
 	if strings.Join(hosts, " ") != "node1 node2" {

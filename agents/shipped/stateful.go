@@ -43,7 +43,7 @@ func (c *Call) role() (state, role string, rc agents.ExitCode) {
 	case "unpromoted":
 		return state, role, agents.OK
 	}
-	return state, role, c.fail(agents.GenericError, "state file %s holds %q", state, role)
+	return state, role, c.fail(agents.GenericError, "state file %s has the unexpected content %q", state, role)
 }
 
 func (c *Call) setRole(ctx context.Context, state, role, score string) agents.ExitCode {
@@ -73,7 +73,7 @@ func statefulStart(ctx context.Context, c *Call) agents.ExitCode {
 	case agents.OK:
 		return agents.OK
 	case agents.RunningPromoted:
-		return c.fail(agents.GenericError, "started while promoted")
+		return c.fail(agents.GenericError, "cannot start the instance because it is already promoted")
 	case agents.NotRunning:
 		c.dummySleep(ctx)
 		return c.setRole(ctx, state, "unpromoted", unpromotedScore)
@@ -104,7 +104,7 @@ func statefulMonitor(ctx context.Context, c *Call) agents.ExitCode {
 func statefulPromote(ctx context.Context, c *Call) agents.ExitCode {
 	state, _, rc := c.role()
 	if rc == agents.NotRunning {
-		return c.fail(rc, "promoted while not running")
+		return c.fail(rc, "cannot promote the instance because it is not running")
 	}
 	if rc != agents.OK && rc != agents.RunningPromoted {
 		return rc
@@ -115,7 +115,7 @@ func statefulPromote(ctx context.Context, c *Call) agents.ExitCode {
 func statefulDemote(ctx context.Context, c *Call) agents.ExitCode {
 	state, _, rc := c.role()
 	if rc == agents.NotRunning {
-		return c.fail(rc, "demoted while not running")
+		return c.fail(rc, "cannot demote the instance because it is not running")
 	}
 	if rc != agents.OK && rc != agents.RunningPromoted {
 		return rc

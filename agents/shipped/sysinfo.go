@@ -62,8 +62,8 @@ func bytesOf(text string, unit float64) (float64, bool) {
 	return n * unit, err == nil
 }
 
-// memoryStep is the granularity of memory attributes in MiB. Rounding up keeps them from
-// changing with every monitor.
+// memoryStep is the granularity of memory attributes in MiB. Values are rounded up to a
+// multiple of it, so that the attributes do not change with every monitor action.
 const memoryStep = 50
 
 // machineFacts returns the system information attributes, omitting those that are

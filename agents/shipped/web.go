@@ -91,8 +91,9 @@ func webStart(ctx context.Context, c *Call) agents.ExitCode {
 	if p.PID != 0 {
 		return agents.OK
 	}
-	// Open the port here and pass it to the server. That way, a port that is in use fails
-	// the start, and the server accepts connections as soon as the start has finished.
+	// Open the listening socket here and pass it to the server. That way, the start action
+	// fails if the port is in use, and the server accepts connections as soon as the
+	// action has finished.
 	lis, err := (&net.ListenConfig{}).Listen(ctx, "tcp", addr)
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
@@ -210,7 +211,7 @@ func webMonitor(ctx context.Context, c *Call) agents.ExitCode {
 func webServe(ctx context.Context, c *Call) agents.ExitCode {
 	lis, err := net.FileListener(os.NewFile(3, "listener"))
 	if err != nil {
-		return c.fail(agents.GenericError, "the serve action may only be run by start: %v", err)
+		return c.fail(agents.GenericError, "the serve action is internal, and only the start action may run it: %v", err)
 	}
 	srv := &http.Server{Handler: webHandler(c), ReadHeaderTimeout: webTimeout}
 	go func() {

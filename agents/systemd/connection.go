@@ -33,7 +33,7 @@ const connectTimeout = 5 * time.Second
 // A connection is a D-Bus connection to systemd.
 type connection struct {
 	*sd.Conn
-	ended  []<-chan struct{} // closed when the method-call or the signal connection ends
+	ended  []<-chan struct{} // one channel each for the method-call and signal connections; closed on disconnect
 	cancel context.CancelFunc
 }
 
@@ -61,10 +61,11 @@ func connect(ctx context.Context) (*connection, error) {
 	return nil, fmt.Errorf("%w: %w", errLost, err)
 }
 
-// dialWith connects using dial. hello must be set when connecting to a bus.
+// dialWith connects to systemd with the given dial function. The argument hello must be
+// true for a connection to a message bus.
 func dialWith(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, error), hello bool) (*connection, error) {
-	// The connection outlives the request that created it, but the attempt to connect is
-	// canceled by ctx or the timeout.
+	// The connection must outlive the request that created it, so it gets its own context.
+	// Only the attempt to connect is canceled by ctx or by the timeout.
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	c := &connection{cancel: cancel}
 	late := time.AfterFunc(connectTimeout, cancel)

@@ -70,7 +70,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	}
 	p, err := conn.GetUnitPropertiesContext(ctx, name)
 	if err != nil {
-		return unit{}, fmt.Errorf("systemd: properties of %s: %w", name, conn.classify(err))
+		return unit{}, fmt.Errorf("systemd: cannot read the properties of %s: %w", name, conn.classify(err))
 	}
 	var u unit
 	var ok bool
@@ -85,7 +85,8 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	return u, nil
 }
 
-// jobPollInterval is how often a job is polled in case its completion signal was missed.
+// jobPollInterval is how often to check whether a job has finished, in case its completion
+// signal was missed.
 const jobPollInterval = 5 * time.Second
 
 func (b *bus) job(ctx context.Context, verb, name string) (string, error) {
@@ -135,7 +136,7 @@ func (b *bus) busy(ctx context.Context, name string) (bool, error) {
 	}
 	p, err := conn.GetUnitPropertyContext(ctx, name, "Job")
 	if err != nil {
-		return false, fmt.Errorf("systemd: job of %s: %w", name, conn.classify(err))
+		return false, fmt.Errorf("systemd: cannot read the current job of %s: %w", name, conn.classify(err))
 	}
 	// The property is a pair of job ID and object path. ID 0 means that there is no job.
 	if job, ok := p.Value.Value().([]any); ok && len(job) > 0 {

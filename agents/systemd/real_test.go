@@ -19,7 +19,7 @@ import (
 // TestRealSystemd manages real units. It needs root and a running systemd.
 func TestRealSystemd(t *testing.T) {
 	if _, err := os.Stat("/run/systemd/private"); err != nil || os.Geteuid() != 0 {
-		t.Skip("needs root and a running systemd")
+		t.Skip("this test needs root and a running systemd")
 	}
 	c := New(Config{Clock: clock.Boottime(), Log: slog.New(slog.DiscardHandler)})
 	if !c.Available(t.Context()) {
@@ -65,7 +65,7 @@ func TestRealSystemd(t *testing.T) {
 	run("quoratetest-good", "start", plenty, agents.OK, 0)
 	out, err := osexec.CommandContext(t.Context(), "systemctl", "show", "-p", "Restart,DropInPaths", "quoratetest-good").Output()
 	if err != nil || !strings.Contains(string(out), "Restart=no") || !strings.Contains(string(out), dropInName) {
-		t.Errorf("drop-in is not in force: %s %v", out, err)
+		t.Errorf("systemd has not applied the drop-in file: %s %v", out, err)
 	}
 	if err := osexec.CommandContext(t.Context(), "systemctl", "kill", "-s", "KILL", "quoratetest-good").Run(); err != nil {
 		t.Error(err)

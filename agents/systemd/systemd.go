@@ -25,7 +25,7 @@ var ErrNotFound = errors.New("systemd: no such unit")
 const (
 	// queryTimeout limits a request that has no timeout of its own.
 	queryTimeout = 10 * time.Second
-	// availableTimeout limits the check whether systemd is running.
+	// availableTimeout is the timeout for checking whether systemd is running.
 	availableTimeout = time.Second
 	// minPoll and maxPoll are the limits of the exponential backoff for retrying a
 	// request and for polling a unit that is still changing state.
@@ -60,7 +60,8 @@ var suffixes = []string{
 	".target", ".snapshot", ".slice", ".scope",
 }
 
-// listed is the number of leading entries in suffixes that [Class.List] includes.
+// listed is the number of unit types that [Class.List] includes. They are the first
+// entries of the suffixes slice.
 const listed = 5
 
 // UnitName returns the unit name for a resource type. It appends ".service" unless the
@@ -199,13 +200,13 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
 		return err == nil && leaving
 	}) {
-		// The cluster service is being stopped. With the drop-in active, the unit's stop
-		// job would wait for that service, which in turn is waiting for this stop. Remove
-		// the drop-in first to avoid the deadlock.
+		// systemd is stopping the cluster's own service, which waits for this resource to
+		// stop. The drop-in would make the unit's stop job wait for the cluster's service
+		// in turn. Remove the drop-in first to avoid that deadlock.
 		c.removeDropIn(ctx, name)()
 	} else {
-		// The reload may continue after the result is returned, because nothing depends
-		// on it.
+		// Do not wait for systemd to reload, because the result does not depend on the
+		// reload.
 		defer func() { c.removeDropIn(ctx, name) }()
 	}
 	result, err := c.job(ctx, "stop", name)
@@ -296,12 +297,14 @@ func (c *Class) List(ctx context.Context, _ string) ([]string, error) {
 
 const (
 	dropInName = "50-pacemaker.conf"
-	// managerUnits are the cluster's own units. A drop-in orders its unit before them.
+	// managerUnits are the cluster's own systemd units. The drop-in of a resource's unit
+	// names them in Before=.
 	managerUnits = "pacemaker.service pacemaker_remote.service"
 )
 
-// dropIn returns the text of the drop-in that prevents systemd from stopping a unit at
-// shutdown before the cluster does, and from restarting a service on its own.
+// dropIn returns the text of a unit's drop-in file. The file keeps systemd from restarting
+// a service on its own, and from stopping the unit at shutdown before the cluster has
+// stopped it.
 func dropIn(name string) string {
 	title, service := strings.CutSuffix(name, ".service")
 	if strings.HasSuffix(title, "\\") {
@@ -328,7 +331,7 @@ func (c *Class) installDropIn(ctx context.Context, name string) error {
 	}
 	u, err := c.unitState(ctx, name)
 	if err == nil && !u.stale && slices.Contains(u.dropIns, path) {
-		return nil // already loaded; a reload would cost more than the start itself
+		return nil // the drop-in is already loaded, and a reload costs more than the start itself
 	}
 	return c.reload(ctx)
 }

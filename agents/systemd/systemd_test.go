@@ -20,14 +20,14 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A fake is a manager that has a single unit.
+// A fake is a fake systemd that has a single unit.
 type fake struct {
 	u       unit
 	job1    string        // result of a job
 	after   []string      // successive states that the unit reports, one per query
 	takes   time.Duration // duration of a job
 	err     error
-	leaving bool // pacemaker.service has a job
+	leaving bool // systemd is stopping pacemaker.service
 	log     []string
 	reloads chan struct{}
 }
@@ -112,15 +112,15 @@ func TestResultDependsOnUnitState(t *testing.T) {
 					t.Errorf("%+v", r)
 				}
 				if c.status != 0 && r.Reason == "" {
-					t.Error("no reason")
+					t.Error("the result has no exit reason")
 				}
 			})
 		})
 	}
 }
 
-// reexecuting is a manager that loses replies, as systemd does while it re-executes
-// itself.
+// reexecuting is a fake systemd that loses replies, as the real one does while it
+// re-executes itself.
 type reexecuting struct {
 	*fake
 	lost  int  // number of replies still to lose
@@ -180,7 +180,7 @@ func TestActionsSurviveSystemdReexec(t *testing.T) {
 					cl := class(t, m.fake)
 					cl.mgr, cl.cfg.DropInDir, cl.cfg.Clock = m, dir, clock.Runtime()
 					if r := run(t, cl, c.action); r.Exit != agents.OK || r.Status != agents.StatusDone || m.u.active != c.after {
-						t.Errorf("%s with %d answers lost: %+v, unit %s", c.action, lost, r, m.u.active)
+						t.Errorf("%s with %d lost replies returned %+v; the unit is %s", c.action, lost, r, m.u.active)
 					}
 					synctest.Wait()
 				})
@@ -189,7 +189,7 @@ func TestActionsSurviveSystemdReexec(t *testing.T) {
 	}
 }
 
-func TestLostJobResultIsDerivedFromUnitState(t *testing.T) {
+func TestUnitStateIsUsedIfJobResultIsLost(t *testing.T) {
 	for takes, want := range map[bool]int{true: 1, false: 2} {
 		synctest.Test(t, func(t *testing.T) {
 			m := &reexecuting{fake: &fake{u: unit{load: "loaded", active: "inactive"}}, lost: 1, takes: takes}
@@ -201,7 +201,7 @@ func TestLostJobResultIsDerivedFromUnitState(t *testing.T) {
 	}
 }
 
-func TestUnresponsiveSystemdIsNamedInTimeoutReason(t *testing.T) {
+func TestTimeoutReasonSaysThatSystemdDoesNotAnswer(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		m := &reexecuting{fake: &fake{u: unit{load: "loaded", active: "active"}}, lost: 1 << 30}
@@ -237,7 +237,7 @@ func TestValidAndInvalidUnitNames(t *testing.T) {
 	}
 }
 
-func TestDropInForEachUnitType(t *testing.T) {
+func TestDropInFileMatchesUnitType(t *testing.T) {
 	for name, want := range map[string]string{
 		"web.service":          "[Unit]\nDescription=Cluster Controlled web\nBefore=pacemaker.service pacemaker_remote.service\n\n[Service]\nRestart=no\n",
 		`srv-my\x2ddata.mount`: "[Unit]\nDescription=Cluster Controlled srv-my\\x2ddata.mount\nBefore=pacemaker.service pacemaker_remote.service\n",
@@ -257,9 +257,9 @@ func TestDropInForEachUnitType(t *testing.T) {
 }
 
 // "systemctl stop pacemaker" waits for the cluster to stop its resources. The drop-in
-// orders a resource's unit before pacemaker.service, so systemd would make the unit's
-// stop job wait for that of pacemaker.service. The drop-in must therefore be removed
-// first.
+// orders a resource's unit before pacemaker.service, so systemd would not stop the unit
+// until pacemaker.service has stopped. To avoid this deadlock, the stop action must remove
+// the drop-in first.
 func TestStopDoesNotDeadlockWithPacemakerShutdown(t *testing.T) {
 	f := &fake{u: unit{load: "loaded", active: "active"}, job1: "done", leaving: true}
 	c := class(t, f)
@@ -278,7 +278,7 @@ func TestStopDoesNotDeadlockWithPacemakerShutdown(t *testing.T) {
 	}
 }
 
-// hooked is a fake that calls a function when a job begins.
+// hooked is a fake systemd that calls a function when a job begins.
 type hooked struct {
 	*fake
 	begins func()
@@ -289,7 +289,7 @@ func (h *hooked) job(ctx context.Context, verb, name string) (string, error) {
 	return h.fake.job(ctx, verb, name)
 }
 
-func TestDropInExistsWhileUnitIsStarted(t *testing.T) {
+func TestDropInFileExistsWhileUnitIsStarted(t *testing.T) {
 	f := &fake{u: unit{load: "loaded", active: "active"}, job1: "done"}
 	c := class(t, f)
 	path := filepath.Join(c.cfg.DropInDir, "web.service.d", "50-pacemaker.conf")
@@ -304,7 +304,7 @@ func TestDropInExistsWhileUnitIsStarted(t *testing.T) {
 	<-f.reloads
 	f.u.dropIns = []string{path}
 	if r := run(t, c, "start"); r.Exit != agents.OK || len(f.reloads) != 0 {
-		t.Errorf("reloaded again: %+v", r)
+		t.Errorf("systemd was reloaded a second time: %+v", r)
 	}
 	f.u.active = "inactive"
 	if r := run(t, c, "stop"); r.Exit != agents.OK {
@@ -312,14 +312,14 @@ func TestDropInExistsWhileUnitIsStarted(t *testing.T) {
 	}
 	<-f.reloads
 	if _, err := os.Stat(filepath.Dir(path)); !os.IsNotExist(err) {
-		t.Errorf("left behind: %v", err)
+		t.Errorf("the drop-in file was left behind: %v", err)
 	}
 	if want := []string{"start web.service", "start web.service", "stop web.service"}; !slices.Equal(f.log, want) {
 		t.Errorf("%v", f.log)
 	}
 }
 
-func TestNamesListAndMetadata(t *testing.T) {
+func TestUnitsAreNamedListedAndDescribed(t *testing.T) {
 	for in, want := range map[string]string{"web": "web.service", "web.service": "web.service", "x.socket": "x.socket", "a.b": "a.b.service", "t@i": "t@i.service"} {
 		if got := UnitName(in); got != want {
 			t.Errorf("%s is %s, not %s", in, got, want)
@@ -335,6 +335,6 @@ func TestNamesListAndMetadata(t *testing.T) {
 		t.Error(text, err)
 	}
 	if _, err := class(t, &fake{u: unit{load: "not-found"}}).Metadata(t.Context(), "", "none"); !errors.Is(err, ErrNotFound) {
-		t.Errorf("metadata of a missing unit: %v", err)
+		t.Errorf("getting the metadata of a missing unit returned %v", err)
 	}
 }

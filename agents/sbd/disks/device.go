@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/agents/sbd"
 )
 
-// The magic string and the size of a quorum disk. They are repeated here because this
-// layer may not import the quorum disk package.
+// The magic string and the size of a quorum disk. They are copied from the quorum disk
+// package, which this layer may not import.
 const (
 	quorumMagic = "QUORATE-QDISK\n"
 	quorumSize  = 386 * 4096
@@ -39,10 +39,10 @@ type device struct {
 func open(path string, mode int) (*device, error) {
 	st, err := os.Stat(path)
 	if err != nil {
-		return nil, errors.Unwrap(err) // the caller adds the path
+		return nil, errors.Unwrap(err) // strip the path from the error, because the caller adds it
 	}
 	block := st.Mode().Type() == fs.ModeDevice
-	if !block && !st.Mode().IsRegular() { // opening a watchdog device by mistake would arm it
+	if !block && !st.Mode().IsRegular() { // reject other files: opening a watchdog device by mistake would arm it
 		return nil, errors.New("not a block device or a regular file")
 	}
 	f, err := os.OpenFile(path, mode|unix.O_DIRECT|unix.O_DSYNC, 0)
@@ -111,8 +111,8 @@ func write(path string, w sbd.Write) error {
 	return errors.Join(d.write(w), d.Close())
 }
 
-// Create formats a disk. Unless force is set, it refuses to overwrite anything other than
-// zeros.
+// Create formats a disk. Unless force is set, it refuses to overwrite an area that
+// contains nonzero bytes.
 func Create(path string, t sbd.Timeouts, force bool) error {
 	if err := t.Check(); err != nil {
 		return err

@@ -26,6 +26,6 @@ func TestSlotsDoNotOverwriteQuorumDisk(t *testing.T) {
 	}
 	after, _ := os.ReadFile(path)
 	if table, err := sbd.Parse(after[size:], fileSector); table.Find("one") != 0 || !bytes.Equal(after[:size], before[:size]) {
-		t.Errorf("the mailboxes are not behind the quorum disk: %v", err)
+		t.Errorf("the mailboxes are not stored after the quorum data: %v", err)
 	}
 }

@@ -5,8 +5,9 @@
 // in a shared file system, and always bypasses the page cache.
 //
 // The SBD data normally starts at the first byte of a disk, where the sbd program expects
-// it. On a quorum disk, it follows the quorum blocks, where only Quorate can find it.
+// it. On a quorum disk, the SBD data comes after the quorum data, so only Quorate can find
+// it.
 //
-// I/O on a disk can hang forever, so each disk has its own goroutine, which is never
-// waited for.
+// I/O on a disk can hang forever, so each disk has its own goroutine, and no caller waits
+// for that goroutine to exit.
 package disks

@@ -23,8 +23,8 @@ const (
 	maxClaims = 8
 )
 
-// A Turn is one reading of a disk. The disk's goroutine waits until [Turn.Then] is
-// called.
+// A Turn holds the result of reading a disk once. The disk's goroutine does not read again
+// until [Turn.Then] is called.
 type Turn struct {
 	sbd.Reading
 	next chan<- next
@@ -35,13 +35,13 @@ type next struct {
 	pause time.Duration
 }
 
-// Then makes the disk's goroutine write w, if it is not nil, and read the disk
-// again after the pause.
+// Then resumes the disk's goroutine. The goroutine writes w unless w is nil, sleeps for
+// the given pause, and reads the disk again.
 func (t Turn) Then(w *sbd.Write, pause time.Duration) { t.next <- next{w, pause} }
 
 // Poll repeatedly reads a node's slot on each device until ctx is done.
 func Poll(ctx context.Context, c clock.Clock, devices []string, node string) <-chan Turn {
-	turns := make(chan Turn, len(devices)) // each disk has at most one outstanding turn
+	turns := make(chan Turn, len(devices)) // each disk sends one Turn at a time
 	for i, path := range devices {
 		go poll(ctx, c, i, path, node, turns)
 	}
@@ -142,5 +142,5 @@ func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 		}
 		pause(ctx, c, t.Header.Allocate)
 	}
-	return errors.New("other nodes kept taking the claimed slot; try again")
+	return errors.New("cannot allocate an SBD slot because other nodes kept claiming the same slot; try again")
 }

@@ -21,7 +21,7 @@ func Theirs(node paths.Tree) (sbd.Variables, error) {
 	return variables(node, "/etc/default/sbd", "/etc/sysconfig/sbd")
 }
 
-// variables reads the first of the files that exists.
+// variables parses the SBD variables in the first configuration file that exists.
 func variables(node paths.Tree, files ...string) (sbd.Variables, error) {
 	for _, file := range files {
 		text, err := os.ReadFile(node.Abs(file))
@@ -43,7 +43,7 @@ func Configured(node paths.Tree, devices []string) (sbd.Settings, error) {
 	if err = errors.Join(err, hostErr); err != nil {
 		return sbd.Settings{}, fmt.Errorf("read the SBD settings: %w", err)
 	}
-	s, _ := v.Settings(host) // errors in watcher-only settings must not prevent fencing
+	s, _ := v.Settings(host) // an invalid setting that only the watcher uses must not prevent fencing
 	if len(devices) > 0 {
 		s.Devices = devices
 	}
