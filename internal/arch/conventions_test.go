@@ -77,8 +77,8 @@ func uncommented(d ast.Decl) []string {
 	return bare
 }
 
-// onExported reports whether d needs a comment. That is the case for functions, and for
-// methods of exported types that do not implement a well-known interface.
+// onExported reports whether d needs a doc comment. Functions need a comment. Methods of
+// exported types also need one, unless the method implements a well-known interface.
 func onExported(d *ast.FuncDecl) bool {
 	if d.Recv == nil {
 		return true
@@ -124,7 +124,7 @@ func TestNoInitFunctions(t *testing.T) {
 		}
 		for _, d := range s.ast.Decls {
 			if f, ok := d.(*ast.FuncDecl); ok && f.Recv == nil && f.Name.Name == "init" {
-				t.Errorf("%s has an init function: register in an explicit table", s.path)
+				t.Errorf("%s has an init function: use an explicit table instead of registering at startup", s.path)
 			}
 		}
 	}

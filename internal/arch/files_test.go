@@ -13,15 +13,15 @@ import (
 	"testing"
 )
 
-// oneWay lists the packages in which no two files may call each other. That makes it easy
-// to see which files a change can affect.
+// oneWay lists the packages in which calls between any two files must go in one direction
+// only. That makes it easy to see which files a change can affect.
 var oneWay = []string{"crmd/core", "crmd/dc", "crmd/local", "crmd/calls"}
 
-func TestFilesDoNotCallEachOther(t *testing.T) {
+func TestFilesInAPackageHaveNoMutualCalls(t *testing.T) {
 	for _, dir := range oneWay {
 		calls := callsOf(t, filepath.Join(root, dir))
 		if len(calls) == 0 {
-			t.Errorf("%s: no file calls another", dir)
+			t.Errorf("%s: found no calls between files, so the test checks nothing", dir)
 		}
 		for _, pair := range slices.SortedFunc(keysOf(calls), comparePairs) {
 			if back, both := calls[[2]string{pair[1], pair[0]}]; both && pair[0] < pair[1] {

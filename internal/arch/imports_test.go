@@ -10,14 +10,15 @@ import (
 	"testing"
 )
 
-// A layer is a directory and the directories that its packages may import. A package
-// belongs to the first layer that contains it.
+// A layer is a directory together with the directories that its packages may import. A
+// package belongs to the first layer in the list whose directory contains the package.
 type layer struct {
 	prefix string
 	may    []string
 }
 
-// everything lists the layers that programs and whole-system tests may import.
+// The variable everything lists the layers that programs and whole-system tests may
+// import.
 var everything = []string{"proto", "internal", "messaging", "agents", "cib", "lrmd", "transition", "pengine", "crmd"}
 
 var layers = []layer{
@@ -35,7 +36,7 @@ var layers = []layer{
 	{"crmd", everything},
 	{"cli", append([]string{"cli"}, everything...)},
 	{"console", append([]string{"console", "cli/crm"}, everything...)},
-	{"cmd/consoled", []string{"console", "internal"}}, // no tools, which would slow its startup
+	{"cmd/consoled", []string{"console", "internal"}}, // importing the command-line tools would slow down its startup
 	{"cmd/console-login", []string{"console/login", "internal/paths"}},
 	{"cmd", append([]string{"cli", "cmd/internal"}, everything...)},
 	{"test", append([]string{"test", "cli"}, everything...)},
@@ -106,8 +107,8 @@ func TestOnlyServersAndClientsImportProtobuf(t *testing.T) {
 	}
 }
 
-// cores lists the pure packages, which take events and the time as input and return
-// outputs. Subdirectories are not included unless they are listed too.
+// cores lists the packages that are pure state machines: they take events and the time as
+// input, and return outputs. Subdirectories are not included unless they are listed too.
 var cores = []string{
 	"messaging/totem", "messaging/protocol", "messaging/link", "messaging/cpg", "messaging/quorum", "messaging/qnet", "messaging/qnetd", "messaging/qdevice", "messaging/qdevice/disk",
 	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs", "cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/merge", "cib/trial",
@@ -122,15 +123,16 @@ var cores = []string{
 	"cli/adopt/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
 }
 
-// impure lists the imports that a core may not use. A math/rand/v2 generator seeded by
-// the caller is allowed, and the linter forbids that package's global functions.
+// impure lists the packages that a pure state machine may not import. math/rand/v2 is not
+// listed, because a generator that the caller seeds is deterministic. The linter forbids
+// the global functions of math/rand/v2.
 var impure = []string{"os", "os/exec", "net", "log", "log/slog", "math/rand", "crypto/rand", "syscall"}
 
-func TestCoresStayPure(t *testing.T) {
+func TestStateMachinesImportNoIOPackages(t *testing.T) {
 	files := tree(t)
 	for _, name := range slices.Concat(cores, pureCIB) {
 		if !slices.ContainsFunc(files, func(s *source) bool { return s.dir == name }) {
-			t.Errorf("%s is listed as a core and does not exist", name)
+			t.Errorf("%s is listed as a pure state machine but does not exist", name)
 		}
 	}
 	for _, s := range files {
@@ -139,7 +141,7 @@ func TestCoresStayPure(t *testing.T) {
 		}
 		for _, imp := range s.imports {
 			if slices.Contains(impure, imp) || within(imp, module+"/internal/clock") {
-				t.Errorf("%s is a core and imports %s", s.path, imp)
+				t.Errorf("%s is a pure state machine and may not import %s", s.path, imp)
 			}
 		}
 	}

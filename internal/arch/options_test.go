@@ -18,11 +18,11 @@ import (
 // validates them.
 var acting = []string{"pengine", "crmd", "agents", "lrmd", "transition"}
 
-// TestEachOptionIsUsedOrWarnedOf checks the table in cib/options against the code. Every
-// directory in an option's UsedBy must mention the option, and an option marked Idle must
-// not be mentioned by code that could act on it. When you implement an option, remove
-// Idle from its row and fill in UsedBy.
-func TestEachOptionIsUsedOrWarnedOf(t *testing.T) {
+// TestEachOptionIsImplementedOrMarkedAsIgnored checks the table in cib/options against the code. Every
+// directory in an option's UsedBy field must mention the option. An option that is marked
+// Idle (accepted but without effect) must not be mentioned by code that could act on it.
+// When you implement an option, remove Idle from its row and fill in UsedBy.
+func TestEachOptionIsImplementedOrMarkedAsIgnored(t *testing.T) {
 	files := tree(t)
 	names := func(prefix string, o *options.Option) bool {
 		for _, s := range files {
@@ -51,7 +51,7 @@ func TestEachOptionIsUsedOrWarnedOf(t *testing.T) {
 					}
 				}
 			case len(o.UsedBy) == 0:
-				t.Errorf("nothing uses %s, and nobody is warned: fill in UsedBy or Idle", o.Name)
+				t.Errorf("option %s is neither used nor marked as ignored: fill in UsedBy or Idle", o.Name)
 			}
 			for _, prefix := range o.UsedBy {
 				if !names(prefix, o) && !perAction(o.Name) {
@@ -69,8 +69,9 @@ func perAction(name string) bool {
 		(strings.HasSuffix(name, "_action") || strings.HasSuffix(name, "_timeout") || strings.HasSuffix(name, "_retries"))
 }
 
-// TestOptionPagesAreUpToDate is in this package because a developer who changes the
-// options table runs these tests, but not those of the tools.
+// TestOptionPagesAreUpToDate checks the generated documentation of the options. It is in
+// this package because a developer who changes the options table runs these tests, but may
+// not run the tests of the command-line tools.
 func TestOptionPagesAreUpToDate(t *testing.T) {
 	read := func(name string) string {
 		text, err := os.ReadFile(filepath.Join(root, "docs", name))

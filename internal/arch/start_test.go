@@ -30,7 +30,7 @@ func TestNoRegexpIsCompiledAtStartup(t *testing.T) {
 	}
 }
 
-func TestLazyExpressionsCompile(t *testing.T) {
+func TestLazyRegexpsAreValid(t *testing.T) {
 	for _, s := range tree(t) {
 		for n := range ast.Preorder(s.ast) {
 			call, ok := n.(*ast.CallExpr)

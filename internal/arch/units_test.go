@@ -49,7 +49,7 @@ func TestClusterUnitsHonorNoclusterBootOption(t *testing.T) {
 
 // According to systemd.special(7), ordering after network-online.target has an effect
 // only if some unit also wants that target.
-func TestUnitsAfterNetworkOnlineAlsoWantIt(t *testing.T) {
+func TestUnitsThatWaitForNetworkOnlineAlsoPullItIn(t *testing.T) {
 	waiting := 0
 	for name, u := range units(t) {
 		if !slices.Contains(u["After"], "network-online.target") {
@@ -66,7 +66,7 @@ func TestUnitsAfterNetworkOnlineAlsoWantIt(t *testing.T) {
 
 // According to systemd.kill(5), a unit with SendSIGKILL=no and the default kill mode
 // cannot be restarted while any of its processes remain.
-func TestUnitsWithoutSIGKILLUseProcessKillMode(t *testing.T) {
+func TestUnitsThatDisableSIGKILLSetKillModeToProcess(t *testing.T) {
 	for name, u := range units(t) {
 		if slices.Contains(u["SendSIGKILL"], "no") && !slices.Contains(u["KillMode"], "process") {
 			t.Errorf("%s has SendSIGKILL=no and KillMode=%v", name, u["KillMode"])
@@ -74,12 +74,13 @@ func TestUnitsWithoutSIGKILLUseProcessKillMode(t *testing.T) {
 	}
 }
 
-// According to systemd.exec(5), a runtime directory and all its contents are handed to
-// the unit's user.
+// According to systemd.exec(5), systemd makes a unit's user the owner of its
+// RuntimeDirectory and of everything in it. No unit may therefore claim the socket
+// directory, which the daemons share.
 func TestNoUnitOwnsSocketDirectory(t *testing.T) {
 	for name, u := range units(t) {
 		if slices.Contains(u["RuntimeDirectory"], "quorate") {
-			t.Errorf("%s takes /run/quorate from the other daemons", name)
+			t.Errorf("%s would take ownership of /run/quorate, which the other daemons share", name)
 		}
 	}
 }
@@ -113,8 +114,9 @@ func generated(t *testing.T, conf, capabilities string) string {
 	return string(all)
 }
 
-// messagingd parses packets from the network, so it may access only the configured quorum
-// disk, and runs as root only if its configuration requires that.
+// messagingd parses packets from the network, so it gets minimal privileges. It may access
+// no device other than the configured quorum disk, and it runs as root only if its
+// configuration requires that.
 func TestGeneratorGrantsMessagingdOnlyRequiredPrivileges(t *testing.T) {
 	const (
 		every  = "000001ffffffffff"
@@ -146,16 +148,16 @@ func TestGeneratorGrantsMessagingdOnlyRequiredPrivileges(t *testing.T) {
 }
 
 // exposures holds the highest exposure level that "systemd-analyze security" may report
-// for each unit, in tenths. messagingd's limit is higher because it reads root's files,
-// tunes its sockets, has real-time priority, writes its log wherever corosync.conf says
-// and inspects its clients' processes.
+// for each unit, in tenths. The limit for messagingd is higher because that daemon needs
+// more privileges. It reads root's files, tunes its sockets, has real-time priority,
+// writes its log to any path in corosync.conf and inspects its clients' processes.
 var exposures = map[string]int{
 	"corosync-qnetd.service": 20, "quorate-cibd.service": 20, "quorate-crmd.service": 20, "quorate-pengined.service": 20,
 	"quorate-transitiond.service": 20, "quorate-messagingd.service": 25, "quorate-console.service": 20,
 }
 
 // All daemons are sandboxed except the executor, which runs agents as root.
-func TestUnitsStayWithinExposureLimits(t *testing.T) {
+func TestSystemdSecurityScoresStayWithinLimits(t *testing.T) {
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip(err)
@@ -167,7 +169,7 @@ func TestUnitsStayWithinExposureLimits(t *testing.T) {
 		}
 		most, ok := exposures[name]
 		if !ok {
-			t.Errorf("%s: no entry in exposures", name)
+			t.Errorf("unit %s has no limit in the exposures table", name)
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(root, "dist/systemd", name))

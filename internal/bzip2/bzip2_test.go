@@ -15,7 +15,7 @@ import (
 func check(t interface{ Fatalf(string, ...any) }, data []byte) {
 	got, err := io.ReadAll(bzip2.NewReader(bytes.NewReader(Compress(data))))
 	if err != nil || !bytes.Equal(got, data) {
-		t.Fatalf("%d bytes became %d, %v", len(data), len(got), err)
+		t.Fatalf("%d bytes became %d bytes after a round trip: %v", len(data), len(got), err)
 	}
 }
 

@@ -16,9 +16,11 @@ import (
 )
 
 // alarms implements a daemon's timers on a single timerfd, which the runtime polls like a
-// socket. Go's own timers keep the sysmon thread spinning from the moment a timer is due
-// until the network poller, which has millisecond resolution, wakes up. That accounted
-// for most of an idle daemon's CPU time.
+// socket.
+//
+// Go's own timers are avoided because of their CPU cost. The network poller wakes up as
+// much as a millisecond after a timer is due, and the sysmon thread spins until then. That
+// spinning accounted for most of an idle daemon's CPU time.
 type alarms struct {
 	start   time.Time
 	file    syscall.RawConn
@@ -31,7 +33,8 @@ type alarms struct {
 	fd    uintptr
 }
 
-// An alarm is one timer. Its fields are guarded by of.mu.
+// An alarm is one timer. Its fields are guarded by the mutex of the alarms value that owns
+// it.
 type alarm struct {
 	of    *alarms
 	f     func()
@@ -39,7 +42,7 @@ type alarm struct {
 	index int           // index in the queue, or -1 if not queued
 }
 
-// never is a time later than any alarm.
+// The constant never is a time that is later than any alarm.
 const never = time.Duration(1<<63 - 1)
 
 // newAlarms creates the timerfd. It fails if the process has run out of file descriptors.
@@ -90,8 +93,9 @@ func (a *alarms) call(f func()) {
 	}
 }
 
-// expired reports whether the timerfd's deadline has passed. If not, the runtime waits
-// for the descriptor. The expiration count is not needed, so it is never read.
+// expired reports whether the timerfd's deadline has passed. If it returns false, the
+// runtime waits for the descriptor to become readable. The timerfd itself is never read,
+// because its expiration count is not needed.
 func (a *alarms) expired(uintptr) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -111,8 +115,8 @@ func (a *alarms) due() []func() {
 	return fs
 }
 
-// armLocked rearms the timerfd if the first alarm is earlier than its current deadline. A
-// deadline that is too early only causes an extra wakeup.
+// armLocked rearms the timerfd if the next alarm is due before the timerfd would fire. It
+// does not postpone the timerfd, because firing too early only causes an extra wakeup.
 func (a *alarms) armLocked() {
 	if len(a.queue) == 0 || a.queue[0].at >= a.armed {
 		return

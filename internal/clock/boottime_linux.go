@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/internal/invariant"
 )
 
-// Boottime returns the production clock, which is based on CLOCK_BOOTTIME and so includes
-// the time that the machine was suspended. Now reflects a suspend within offsetInterval
-// after the machine resumes. Timers use the monotonic clock, so a suspend delays them,
-// which the caller can detect with Now.
+// Boottime returns the production clock. It is based on CLOCK_BOOTTIME, so it includes the
+// time during which the machine was suspended. After the machine resumes, the Now method
+// includes that time within offsetInterval. Timers use the monotonic clock, so a suspend
+// delays them. The caller can detect such a delay by calling Now.
 func Boottime() Clock {
 	b := &boottime{start: time.Now(), alarms: sync.OnceValue(func() *alarms {
 		a, _ := newAlarms() // on error, fall back to Go's timers
@@ -28,7 +28,8 @@ func Boottime() Clock {
 }
 
 // Reading CLOCK_BOOTTIME costs a system call, whereas reading Go's monotonic clock does
-// not. The two differ only by the time spent suspended, so Now caches that offset.
+// not. The two clocks differ only by the time spent suspended, so the Now method caches
+// the offset between them.
 const (
 	// offsetInterval is how often the offset is refreshed.
 	offsetInterval = 2 * time.Millisecond
@@ -73,7 +74,7 @@ func readBoottime() time.Duration {
 	// The call does not block, so use RawSyscall. Notifying the scheduler would wake the
 	// sysmon thread.
 	_, _, errno := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&ts)), 0) //nolint:gosec // the system call takes a pointer
-	invariant.Check(errno == 0, "CLOCK_BOOTTIME is readable: %v", errno)
+	invariant.Check(errno == 0, "CLOCK_BOOTTIME must be readable: %v", errno)
 	return time.Duration(ts.Nano())
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestBoottimeNeverGoesBack(t *testing.T) {
+func TestBoottimeClockNeverGoesBackward(t *testing.T) {
 	c := Boottime()
 	last := c.Now()
 	for range 1000 {
@@ -33,7 +33,7 @@ func TestBoottimeTimersFireOnceAndNeverEarly(t *testing.T) {
 	set := func(i int, d time.Duration) Timer {
 		return c.AfterFunc(d, func() {
 			if early := d - (c.Now() - began); early > 0 {
-				t.Errorf("call %d came %v early", i, early)
+				t.Errorf("timer %d fired %v early", i, early)
 			}
 			got <- i
 		})
@@ -44,7 +44,7 @@ func TestBoottimeTimersFireOnceAndNeverEarly(t *testing.T) {
 	set(1, 20*time.Millisecond)
 	set(2, 40*time.Millisecond)
 	if !stopped.Stop() || stopped.Stop() {
-		t.Error("Stop must report true once")
+		t.Error("Stop must return true the first time only")
 	}
 	moved.Reset(80 * time.Millisecond)
 	calls := map[int]int{}
@@ -64,12 +64,12 @@ func TestRuntimeClockUsesSynctestTime(t *testing.T) {
 		c := Runtime()
 		<-c.NewTimer(3 * time.Second).C()
 		if got := c.Now(); got != 3*time.Second {
-			t.Errorf("Now is %v after a timer of 3s", got)
+			t.Errorf("the clock shows %v after a 3s timer fired", got)
 		}
 	})
 }
 
-func TestManualFiresTimersInOrder(t *testing.T) {
+func TestManualClockFiresTimersInOrder(t *testing.T) {
 	m := NewManual(time.Unix(0, 0))
 	var got []time.Duration
 	note := func() { got = append(got, m.Now()) }
@@ -77,7 +77,7 @@ func TestManualFiresTimersInOrder(t *testing.T) {
 	m.AfterFunc(time.Second, func() { note(); m.AfterFunc(time.Second, note) })
 	stopped := m.AfterFunc(2500*time.Millisecond, note)
 	if !stopped.Stop() || stopped.Stop() {
-		t.Error("Stop must report true once")
+		t.Error("Stop must return true the first time only")
 	}
 	m.Advance(10 * time.Second)
 	want := []time.Duration{time.Second, 2 * time.Second, 3 * time.Second}
@@ -96,13 +96,13 @@ func TestManualTimerHasNoStaleValue(t *testing.T) {
 	tm.Reset(time.Second)
 	select {
 	case <-tm.C():
-		t.Error("a value from before Reset")
+		t.Error("the channel still holds a value from before Reset")
 	default:
 	}
 	m.Advance(time.Second)
 	select {
 	case <-tm.C():
 	default:
-		t.Error("no value after the timer ran out")
+		t.Error("the channel holds no value although the timer expired")
 	}
 }

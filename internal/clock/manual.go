@@ -14,11 +14,11 @@ import (
 type Manual struct {
 	mu     sync.Mutex
 	now    time.Duration // guarded by mu
-	wall   time.Time     // calendar time when now is 0
+	wall   time.Time     // calendar time at which the clock reads 0
 	timers []*manualTimer
 }
 
-// NewManual returns a clock whose Now is 0 and whose calendar time is wall.
+// NewManual returns a clock that reads 0 and shows the given calendar time.
 func NewManual(wall time.Time) *Manual { return &Manual{wall: wall} }
 
 // Now implements Clock.

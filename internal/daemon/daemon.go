@@ -34,9 +34,9 @@ type Env struct {
 	Clock   clock.Clock
 	// Ready tells systemd that the daemon is ready. Only the first call has an effect.
 	Ready func()
-	// Stopping tells systemd what a stopping daemon is still waiting for, which
-	// "systemctl status" displays. It also extends the stop timeout by [StopExtension].
-	// Call it again before that time is up.
+	// Stopping tells systemd what the daemon is still waiting for during shutdown.
+	// "systemctl status" displays that text. Each call also extends the stop timeout by
+	// [StopExtension], so call Stopping again before the extension runs out.
 	Stopping func(waitsFor string)
 
 	mu     sync.Mutex
@@ -44,8 +44,8 @@ type Env struct {
 }
 
 // SetHealth registers the health check for the systemd watchdog. The check must return
-// before its context's deadline, and return nil if the daemon is healthy. It should go
-// through the goroutine that owns the daemon's core, so that it detects a hang.
+// before its context's deadline, and return nil if the daemon is healthy. To detect a
+// hang, the check should involve the goroutine that runs the daemon's state machine.
 func (e *Env) SetHealth(check func(context.Context) error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -65,8 +65,8 @@ func (e *Env) healthy(ctx context.Context) error {
 // A Body runs a daemon until ctx is done.
 type Body func(ctx context.Context, env *Env) error
 
-// Main runs a daemon and exits the process. setup declares the daemon's flags and returns
-// the function that runs once the flags have been parsed.
+// Main runs a daemon and exits the process. The setup function declares the daemon's flags
+// and returns the [Body] to run once the flags have been parsed.
 func Main(name string, setup func(fs *flag.FlagSet) func(ctx context.Context, env *Env) error) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	p := process{name: name, args: os.Args[1:], stderr: os.Stderr, getenv: os.Getenv}

@@ -56,7 +56,7 @@ func TestFlagsArePassedToDaemon(t *testing.T) {
 	}
 }
 
-func TestRootFromTheEnvironment(t *testing.T) {
+func TestRootDirectoryIsReadFromEnvironment(t *testing.T) {
 	getenv := func(k string) string { return map[string]string{RootVariable: "/n1"}[k] }
 	var root string
 	run(t.Context(), process{getenv: getenv}, func(_ context.Context, e *Env) error {
@@ -132,11 +132,11 @@ func TestMetricsAreServed(t *testing.T) {
 			defer resp.Body.Close()
 			text, err := io.ReadAll(resp.Body)
 			if err == nil && !bytes.Contains(text, []byte("go_goroutines")) {
-				return errors.New("no metrics in the answer")
+				return errors.New("the response contains no metrics")
 			}
 			return err
 		}
-		return errors.New("never answered")
+		return errors.New("the metrics server never answered")
 	})
 	if code != 0 {
 		t.Errorf("code %d: %s", code, stderr)
@@ -182,7 +182,7 @@ func TestMetricsRequireConfiguredPassword(t *testing.T) {
 			}
 			return nil
 		}
-		return errors.New("never answered")
+		return errors.New("the metrics server never answered")
 	})
 	if code != 0 {
 		t.Errorf("code %d: %s", code, stderr)
@@ -225,7 +225,7 @@ func TestJournalIsDetectedByDeviceAndInode(t *testing.T) {
 	st := fi.Sys().(*syscall.Stat_t)
 	stream := fmt.Sprintf("%d:%d", st.Dev, st.Ino)
 	if !isJournal(f, stream) {
-		t.Error("the stream is not recognized")
+		t.Error("the journal stream was not recognized")
 	}
 	if isJournal(f, "8:1") || isJournal(f, "") || isJournal(io.Discard, stream) {
 		t.Error("another stream was mistaken for the journal")

@@ -69,6 +69,6 @@ func listenAndServeMetrics(ctx context.Context, addr, config string, mux http.Ha
 	}
 	defer func() { _ = lis.Close() }()
 	log.Debug("serving metrics", "address", lis.Addr().String())
-	quiet := slog.New(slog.DiscardHandler) // the library would log a message at every start
+	quiet := slog.New(slog.DiscardHandler) // otherwise the library would log a message at every start
 	return web.Serve(lis, srv, &web.FlagConfig{WebConfigFile: &config}, quiet)
 }

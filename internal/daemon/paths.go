@@ -8,5 +8,6 @@ import "github.com/quorate/quorate/internal/paths"
 // Paths locates the files of a node.
 type Paths = paths.Tree
 
-// RootVariable is the environment variable that sets the root of [Paths] if no flag does.
+// RootVariable is the environment variable that sets the root of [Paths] if the root is
+// not given as a flag.
 const RootVariable = paths.RootVariable

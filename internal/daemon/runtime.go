@@ -11,9 +11,10 @@ import (
 // maxProcessors is the maximum GOMAXPROCS that LimitProcessors sets.
 const maxProcessors = 4
 
-// LimitProcessors sets GOMAXPROCS to half of the CPUs, unless the environment sets it. It
-// is meant for daemons in which one goroutine does most of the work. On a two-CPU
-// machine, passing small tasks between CPUs costs such a daemon a quarter of its time.
+// LimitProcessors sets GOMAXPROCS to half the number of CPUs, unless GOMAXPROCS is set in
+// the environment. It is meant for daemons in which one goroutine does most of the work.
+// Without the limit, such a daemon spends a quarter of its time on a two-CPU machine
+// passing small tasks between the CPUs.
 func LimitProcessors() {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(min(max(runtime.GOMAXPROCS(0)/2, 1), maxProcessors))
@@ -24,9 +25,9 @@ func LimitProcessors() {
 // touched.
 var ballast []byte
 
-// CollectRarely lets 8 MiB more garbage accumulate between collections. Otherwise a
-// daemon with a small heap and many requests would collect dozens of times per second,
-// because Go has no setting for a minimum heap size.
+// CollectRarely lets an extra 8 MiB of garbage accumulate between collections. Otherwise a
+// daemon with a small heap and many requests would run the garbage collector dozens of
+// times per second. Go has no setting for a minimum heap size that would prevent this.
 func CollectRarely() {
 	if ballast == nil {
 		ballast = make([]byte, 8<<20)

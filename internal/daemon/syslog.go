@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// Silent is a level above all others. Setting it disables an output.
+// Silent is a log level above all others. An output that is set to this level logs
+// nothing.
 const Silent = slog.Level(math.MaxInt32)
 
 // A Syslog sends log messages to the local syslog daemon, in addition to standard error.

@@ -14,12 +14,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The packages are built from the image that dist/install.sh fills. That image must contain
-// every page and picture of the manual, and each link must lead to an installed file or heading.
+// The distribution packages are built from the directory tree that dist/install.sh
+// creates. That tree must contain every page and picture of the manual, and each link must
+// lead to an installed file or heading.
 func TestInstalledManualIsCompleteAndItsLinksWork(t *testing.T) {
 	const top = "../.."
 	image, bin := t.TempDir(), t.TempDir()
-	// The script asks this program only for the list of tools, which may be empty.
+	// A stub is enough for the quorate program, because install.sh only asks it for the
+	// list of tools, and that list may be empty.
 	if err := os.WriteFile(filepath.Join(bin, "quorate"), []byte("#!/bin/sh\necho - none\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}

@@ -64,7 +64,7 @@ func words(n ast.Node, source []byte) string {
 }
 
 // newAnchor returns the anchor for a heading. It uses the same scheme as code hosting
-// sites, so that links work there too.
+// sites, so that the same links work when the manual is read on such a site.
 func (p *page) newAnchor(heading string) string {
 	base := strings.Map(func(r rune) rune {
 		switch {

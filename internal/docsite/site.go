@@ -112,8 +112,8 @@ func (s *site) addIndexPages() {
 	maps.Copy(s.pages, lists)
 }
 
-// checkLink verifies a link. If the target is not a page, such as an image, it is added
-// to files.
+// checkLink verifies a link. If the link points to an image or another file that is not a
+// page, checkLink adds that file to the site.
 func (s *site) checkLink(l link, files map[string][]byte) (err error) {
 	switch p := s.pages[l.Target]; {
 	case p == nil && published(l.Target) != l.Target:

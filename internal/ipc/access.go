@@ -16,39 +16,40 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Access is what a method needs of its caller.
+// Access is the level of permission that a caller needs to call a method.
 type Access int
 
-// The kinds of access. The zero value is none: no caller has it.
+// The access levels. The zero value denies access to all callers.
 const (
 	accessNone Access = iota
-	// AccessRead is for methods that only look: root, the daemons' user, the user
-	// this daemon runs as, and members of group haclient.
+	// AccessRead is for read-only methods. It is granted to root, to [UserName], to the
+	// user that this daemon runs as, and to members of the haclient group.
 	AccessRead
-	// AccessWrite is for methods that change something and are open to the same
-	// callers; finer rules (CIB ACLs) are the layer's business.
+	// AccessWrite is for methods that change state. It is granted to the same callers as
+	// AccessRead. Each daemon enforces any finer rules, such as CIB ACLs, itself.
 	AccessWrite
-	// AccessAdmin is for root and the daemons' user only.
+	// AccessAdmin is granted only to root and to the user that the daemons run as.
 	AccessAdmin
 )
 
-// The accounts of the field: daemons may run as UserName, operators are members
-// of GroupName.
+// The account names that Pacemaker installations use. Daemons may run as the user
+// UserName, and operators are members of the group GroupName.
 const (
 	UserName  = "hacluster"
 	GroupName = "haclient"
 )
 
-// A MethodTable gives the access that each method needs, by full name
-// ("/cib.v1.Store/Do"). What is not in it is refused.
+// A MethodTable maps the full name of each method, such as "/cib.v1.Store/Do", to the
+// access level that it requires. Calls to methods that are not in the table are denied.
 type MethodTable map[string]Access
 
-// PingMethod is the method that the controller calls to check that a daemon is alive. No daemon
-// implements it, and any answer will do. The guard does not log these calls as refused.
+// PingMethod is the method that the controller calls to check that a daemon is alive. No
+// daemon implements it, because even an error reply proves that the daemon is alive. The
+// server does not log these calls as denied.
 const PingMethod = "/quorate.Ping/Ping"
 
-// A guard decides on calls. Ids are looked up once: no name service is asked
-// while a daemon serves.
+// A guard decides whether a caller may call a method. It looks up user and group IDs once
+// at startup, so that serving a request never depends on a name service.
 type guard struct {
 	methods  MethodTable
 	log      *slog.Logger
@@ -57,14 +58,15 @@ type guard struct {
 	hasGroup bool
 	daemons  uint32 // uid of UserName
 	hasUser  bool
-	allowed  func(Cred) bool // besides; nil for nobody
+	allowed  func(Cred) bool // reports whether to admit an additional caller; may be nil
 }
 
-// An Option tunes a server.
+// An Option configures a server.
 type Option func(*guard)
 
-// AllowCallers gives callers of whom f says so the access of members of the
-// operators' group. It is asked at each call and must not wait.
+// AllowCallers grants additional callers the same access as members of the haclient group.
+// A caller is admitted if f returns true for its credentials. f is called for each request
+// and must not block.
 func AllowCallers(f func(Cred) bool) Option { return func(g *guard) { g.allowed = f } }
 
 func newGuard(methods MethodTable, log *slog.Logger) *guard {
@@ -74,7 +76,7 @@ func newGuard(methods MethodTable, log *slog.Logger) *guard {
 	return g
 }
 
-// check returns nil where the caller of ctx may call the method.
+// check returns nil if the client that sent the request in ctx may call the method.
 func (g *guard) check(ctx context.Context, method string) error {
 	if method == PingMethod {
 		return status.Error(codes.Unimplemented, "ipc: alive")
@@ -82,7 +84,7 @@ func (g *guard) check(ctx context.Context, method string) error {
 	need := g.methods[method]
 	cred, ok := PeerCred(ctx)
 	if !ok {
-		return status.Error(codes.PermissionDenied, "ipc: caller without credentials")
+		return status.Error(codes.PermissionDenied, "ipc: the caller's credentials are unknown")
 	}
 	if need != accessNone && g.permits(cred, need) {
 		return nil
@@ -91,8 +93,9 @@ func (g *guard) check(ctx context.Context, method string) error {
 	return status.Errorf(codes.PermissionDenied, "ipc: uid %d may not call %s", cred.UID, method)
 }
 
-// Administers reports whether the caller of ctx has [AccessAdmin]: for methods that
-// are open to more callers, but not with all arguments.
+// Administers reports whether the client that sent the request in ctx has [AccessAdmin].
+// It is meant for methods that other users may call too, but that restrict some arguments
+// to administrators.
 func (s *Server) Administers(ctx context.Context) bool {
 	cred, ok := PeerCred(ctx)
 	return ok && s.guard.permits(cred, AccessAdmin)

@@ -26,9 +26,9 @@ const groupFile = "/etc/group"
 // daemonsUser returns the UID of UserName.
 var daemonsUser = sync.OnceValues(func() (uint32, bool) { return lookupUser(UserName) })
 
-// CallerOf returns the user on whose behalf the request in ctx is made. That is the user
-// at the other end of the socket, except that root and the daemons' user may act as the
-// named user. Users and groups that are not in the local passwd and group files are
+// CallerOf returns the user on whose behalf the request in ctx is made. Normally that is
+// the user at the other end of the socket. Root and [UserName] may instead name another
+// user to act as. Users and groups that are not in the local passwd and group files are
 // identified by number.
 func CallerOf(ctx context.Context, named string) Caller {
 	cred, ok := PeerCred(ctx)
@@ -41,7 +41,7 @@ func CallerOf(ctx context.Context, named string) Caller {
 	case cred.UID == 0:
 		own = "root"
 	case known && cred.UID == daemons, cred.UID == uint32(os.Geteuid()):
-		own = UserName // also if an ordinary user runs all the daemons
+		own = UserName // applies even if an ordinary user runs all the daemons
 	}
 	switch {
 	case own != "" && named != "":

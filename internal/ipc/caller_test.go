@@ -17,7 +17,7 @@ func calling(c Cred) context.Context {
 	return peer.NewContext(context.Background(), &peer.Peer{AuthInfo: authInfo{Cred: c}})
 }
 
-func TestCallerComesFromPeerCredentials(t *testing.T) {
+func TestCallerIsIdentifiedByPeerCredentials(t *testing.T) {
 	const stranger = 4_000_000_001 // not in the passwd or group file
 	for _, tt := range []struct {
 		ctx         context.Context
@@ -42,7 +42,7 @@ func TestCallerComesFromPeerCredentials(t *testing.T) {
 	}
 }
 
-func TestUnnamedGroupsAreNumeric(t *testing.T) {
+func TestGroupsWithoutNameAreReportedByID(t *testing.T) {
 	const file = "root:x:0:\nhaclient:x:189:alice,bob\nops:x:1001:alice\nbad line\ntwin:x:1001:\n"
 	got := namesIn(file, []uint32{189, 1001, 5000, 189})
 	if want := []string{"5000", "haclient", "ops"}; !slices.Equal(got, want) {

@@ -14,8 +14,9 @@ import (
 // Root and the daemons' user are exempt.
 const maxPerUser = 256
 
-// callers is a listener that counts connections per user. A connection counts from the
-// moment it is accepted, so idle connections and direct streams are included.
+// The callers type is a listener that counts connections per user. A connection counts
+// from the moment it is accepted, so the count includes idle connections and those that
+// bypass gRPC.
 type callers struct {
 	net.Listener
 	log    *slog.Logger
@@ -23,7 +24,7 @@ type callers struct {
 
 	mu      sync.Mutex
 	open    map[uint32]int  // guarded by mu
-	refused map[uint32]bool // guarded by mu; a refusal was logged since the user last had no connections
+	refused map[uint32]bool // guarded by mu; users whose refusal is logged; reset when they have no connections
 }
 
 func newCallers(lis net.Listener, log *slog.Logger, exempt func(Cred) bool) *callers {

@@ -41,13 +41,13 @@ func TestOneUserCannotLockOutOthers(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := s.RecvMsg(&healthpb.HealthCheckRequest{}); err != nil {
-				t.Errorf("another user: %v", err)
+				t.Errorf("the call of another user failed: %v", err)
 			}
 		})
 	}
 }
 
-func TestClosingConnectionFreesOneSlot(t *testing.T) {
+func TestClosedConnectionNoLongerCountsTowardUserLimit(t *testing.T) {
 	l := newCallers(nil, slog.New(slog.DiscardHandler), nil)
 	for range maxPerUser {
 		l.admit(1000)

@@ -30,8 +30,9 @@ type opener = func(ctx context.Context, path string) (net.Conn, error)
 // A DialOption configures a client.
 type DialOption func(*opener)
 
-// Through makes a client use open to connect to the socket. The daemon sees the
-// credentials of the process that made the connection, which may be a different process.
+// Through makes a client connect to the socket with the given function. The function may
+// have another process make the connection, in which case the daemon sees the credentials
+// of that process.
 func Through(open func(ctx context.Context, path string) (net.Conn, error)) DialOption {
 	return func(o *opener) { *o = open }
 }

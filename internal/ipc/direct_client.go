@@ -19,8 +19,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// maxDirect limits the direct connections of one client, because each uses a file
-// descriptor on both sides. Further streams share the gRPC connection.
+// maxDirect limits how many streams of one client get their own socket, because each
+// socket uses a file descriptor on both sides. Further streams share the gRPC connection.
 const maxDirect = 32
 
 // A DirectConn is a client connection that gives each bidirectional stream its own
@@ -55,7 +55,8 @@ func (c *DirectConn) shared() (conn *grpc.ClientConn, err error) {
 	return c.conn, err
 }
 
-// Close cancels the gRPC calls in progress. Direct streams end when their contexts do.
+// Close cancels the gRPC calls in progress. It does not affect direct streams, which end
+// when their contexts are done.
 func (c *DirectConn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -100,8 +101,8 @@ func (c *DirectConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, metho
 	return s, nil
 }
 
-// affectsStream reports whether a call option changes a stream's behavior. Generated code
-// always passes StaticMethod, which does not.
+// affectsStream reports whether a call option changes a stream's behavior. The
+// StaticMethod option, which generated code always passes, has no such effect.
 func affectsStream(o grpc.CallOption) bool {
 	_, hint := o.(grpc.StaticMethodCallOption)
 	return !hint

@@ -153,7 +153,7 @@ func peek(c net.Conn) (byte, error) {
 	return b[0], u.SetReadDeadline(time.Time{})
 }
 
-// enter registers a direct connection, and leave unregisters it.
+// The enter method registers a direct connection, and the leave method unregisters it.
 func (s *Server) enter(c net.Conn) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -175,8 +175,8 @@ func (s *Server) leave(c net.Conn) {
 	s.wg.Done()
 }
 
-// endDirect waits up to grace for the direct streams to end, and then closes their
-// connections.
+// endDirect gives the direct streams the specified grace period to end, and then closes
+// their connections.
 func (s *Server) endDirect(grace time.Duration) {
 	s.mu.Lock()
 	s.ended = true

@@ -103,7 +103,7 @@ func TestDirectStreamKeepsOrderAndContents(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	s := open(t, path)
 	if _, ok := s.(*DirectStream); !ok {
-		t.Fatalf("%T is not direct", s)
+		t.Fatalf("%T is not a direct stream", s)
 	}
 	var texts []string
 	for i := range 2000 {
@@ -127,11 +127,11 @@ func TestDirectStreamKeepsOrderAndContents(t *testing.T) {
 		}
 	}
 	if err := s.RecvMsg(&got); err != io.EOF { //nolint:errorlint // must be exactly io.EOF
-		t.Fatalf("after the last: %v", err)
+		t.Fatalf("receiving after the last message returned %v", err)
 	}
 }
 
-func TestDirectStreamHasTheSameErrorsAndAccess(t *testing.T) {
+func TestDirectStreamReportsErrorsAndChecksAccessLikeGRPC(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	s := open(t, path)
 	if err := s.SendMsg(say("missing")); err != nil {
@@ -139,16 +139,16 @@ func TestDirectStreamHasTheSameErrorsAndAccess(t *testing.T) {
 	}
 	err := testErrors.FromStatus(s.RecvMsg(say("")))
 	if !errors.Is(err, errMissing) {
-		t.Errorf("not the layer's error: %v", err)
+		t.Errorf("the error does not match the server's sentinel error: %v", err)
 	}
 	path, _ = serveEcho(t, MethodTable{}) // an empty table denies every method
 	err = open(t, path).RecvMsg(say(""))
 	if status.Code(err) != codes.PermissionDenied {
-		t.Errorf("not denied: %v", err)
+		t.Errorf("the call was not denied: %v", err)
 	}
 }
 
-func TestDirectStreamEndsWithItsContextAndItsServer(t *testing.T) {
+func TestDirectStreamEndsIfContextIsCanceledOrServerStops(t *testing.T) {
 	path, stop := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	conn, err := DialDirect(path)
 	if err != nil {
@@ -162,10 +162,10 @@ func TestDirectStreamEndsWithItsContextAndItsServer(t *testing.T) {
 	}
 	cancel()
 	if err := s.RecvMsg(say("")); status.Code(err) != codes.Canceled {
-		t.Errorf("after cancel: %v", err)
+		t.Errorf("the canceled stream returned %v", err)
 	}
 	if n := conn.open.Load(); n != 0 {
-		t.Errorf("%d streams count as open", n)
+		t.Errorf("%d streams are still counted as open", n)
 	}
 	s = open(t, path)
 	if err := s.SendMsg(say("x")); err != nil {
@@ -177,19 +177,19 @@ func TestDirectStreamEndsWithItsContextAndItsServer(t *testing.T) {
 	stop()
 	err = testErrors.FromStatus(s.RecvMsg(say("")))
 	if !errors.Is(err, ErrUnavailable) && !errors.Is(err, context.Canceled) {
-		t.Errorf("after the server ended: %v", err)
+		t.Errorf("the stream returned %v after the server stopped", err)
 	}
 	if err := s.SendMsg(say("x")); err != io.EOF { //nolint:errorlint // gRPC returns io.EOF unwrapped
-		t.Errorf("send after the end: %v", err)
+		t.Errorf("sending on an ended stream returned %v", err)
 	}
 }
 
 // If the peer does not read, a sender blocks, but only until its context is done.
-func TestDirectSendIsBounded(t *testing.T) {
+func TestBlockedSendEndsWhenContextIsDone(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	s, ok := open(t, path).(*DirectStream)
 	if !ok {
-		t.Fatal("not direct")
+		t.Fatal("the stream is not a direct stream")
 	}
 	part := say(strings.Repeat("x", 256<<10))
 	done, cancel := context.WithCancel(t.Context())
@@ -209,7 +209,7 @@ func TestDirectSendIsBounded(t *testing.T) {
 	t.Errorf("%d messages were accepted although the peer is not reading", most)
 }
 
-func TestStreamsBeyondLimitShareGRPCConnection(t *testing.T) {
+func TestExcessStreamsFallBackToSharedGRPCConnection(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	conn, err := DialDirect(path)
 	if err != nil {
@@ -239,7 +239,7 @@ func TestStreamsBeyondLimitShareGRPCConnection(t *testing.T) {
 }
 
 // An invalid greeting ends its own connection and does not affect the server.
-func TestBadGreetings(t *testing.T) {
+func TestInvalidGreetingClosesOnlyItsConnection(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	for _, g := range []string{"QRT1\x00\x05/none", "QRT1\xff\xffx", "QXXX\x00\x00", "Q"} {
 		c, err := net.Dial("unix", path)

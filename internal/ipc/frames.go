@@ -44,8 +44,8 @@ const (
 	// maxPending limits the bytes that are queued while a write is in progress. The limit
 	// can be exceeded by one message.
 	maxPending = 1 << 20
-	// maxKept is the largest buffer that is kept for reuse. It allows for maxPending plus
-	// room to grow.
+	// maxKept is the capacity of the largest buffer that is kept for reuse. It is larger
+	// than maxPending because a buffer that grows gets spare capacity.
 	maxKept = 3 * maxPending
 	// burst is the maximum gap between two messages that are batched into one write.
 	burst = 20 * time.Microsecond
@@ -75,16 +75,16 @@ func readGreeting(r io.Reader) (string, error) {
 	return string(name), nil
 }
 
-// A Framed message encodes and decodes itself. Its encoding must match that of the
-// method's protobuf message. Direct streams accept it in place of that message.
+// A Framed is a message that encodes and decodes itself. A direct stream accepts it in
+// place of the method's protobuf message, so both must have the same wire encoding.
 type Framed interface {
 	AppendFrame(b []byte) ([]byte, error)
 	// ParseFrame decodes b. The message may retain b.
 	ParseFrame(b []byte) error
 }
 
-// A Lender is a [Framed] message that supplies the buffer into which its frame is read,
-// usually by embedding a [Memory].
+// A Lender is a [Framed] message that supplies its own receive buffer, usually by
+// embedding a [Memory].
 type Lender interface {
 	Framed
 	// FrameMemory returns a buffer of the given size.
@@ -249,7 +249,7 @@ type frameWriter struct {
 	stop chan struct{} // closed when the connection ends
 
 	mu      sync.Mutex
-	partial *partial  // guarded by mu; written before pending
+	partial *partial  // guarded by mu; is sent before the pending buffer
 	pending []byte    // guarded by mu
 	spare   []byte    // guarded by mu; the previous pending buffer, for reuse
 	writing bool      // guarded by mu; a write is in progress or scheduled
@@ -374,8 +374,9 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
-		// A high-priority reader can preempt this write. That time must not count as a
-		// gap between messages.
+		// Record the time again after the write, because a high-priority reader can
+		// preempt the write. That delay must not be mistaken for a gap between two
+		// messages.
 		w.last = time.Now()
 	}
 	defer w.mu.Unlock()

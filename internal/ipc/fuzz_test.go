@@ -50,7 +50,7 @@ func FuzzFrames(f *testing.F) {
 				t.Fatalf("%v became %v: %v", &m, &back, err)
 			}
 		}
-		t.Fatal("more frames than bytes")
+		t.Fatal("the reader returned more frames than the input has bytes")
 	})
 }
 
@@ -66,7 +66,7 @@ func FuzzGreeting(f *testing.F) {
 			return
 		}
 		if want := greet(method); !bytes.HasPrefix(data, want) || r.Len() != len(data)-len(want) || len(method) > maxMethod {
-			t.Fatalf("%q is read as %q, %d bytes are left", data, method, r.Len())
+			t.Fatalf("greeting %q was read as %q, with %d bytes left over", data, method, r.Len())
 		}
 	})
 }

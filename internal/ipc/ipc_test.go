@@ -24,7 +24,7 @@ var errMissing = errors.New("layer: no such object")
 
 var testErrors = ErrorTable{{Err: errMissing, Code: codes.NotFound, Reason: "NO_SUCH_OBJECT"}}
 
-// healthServer stands in for a layer's service. It has one unary and one streaming
+// healthServer stands in for a daemon's gRPC service. It has one unary and one streaming
 // method.
 type healthServer struct {
 	healthpb.UnimplementedHealthServer
@@ -74,31 +74,31 @@ func serve(t *testing.T, path string, methods MethodTable) (*healthServer, healt
 	return h, healthpb.NewHealthClient(conn)
 }
 
-func TestServerKnowsItsCaller(t *testing.T) {
+func TestServerIdentifiesItsCaller(t *testing.T) {
 	h, c := serve(t, filepath.Join(t.TempDir(), "x.sock"), MethodTable{checkMethod: AccessAdmin})
 	if _, err := c.Check(t.Context(), &healthpb.HealthCheckRequest{}); err != nil {
 		t.Fatal(err)
 	}
 	if h.cred.UID != uint32(os.Geteuid()) || h.cred.PID != int32(os.Getpid()) {
-		t.Errorf("server saw uid %d pid %d, we are %d and %d", h.cred.UID, h.cred.PID, os.Geteuid(), os.Getpid())
+		t.Errorf("the server saw UID %d and PID %d, want %d and %d", h.cred.UID, h.cred.PID, os.Geteuid(), os.Getpid())
 	}
 }
 
-func TestMethodOutsideTheTableIsRefused(t *testing.T) {
+func TestMethodWithoutAccessRuleIsDenied(t *testing.T) {
 	_, c := serve(t, filepath.Join(t.TempDir(), "x.sock"), MethodTable{checkMethod: AccessRead})
 	stream, err := c.Watch(t.Context(), &healthpb.HealthCheckRequest{})
 	if err == nil {
 		_, err = stream.Recv()
 	}
 	if status.Code(err) != codes.PermissionDenied {
-		t.Errorf("a stream outside the table gave %v", err)
+		t.Errorf("a stream that is not in the method table returned %v", err)
 	}
 	if err := testErrors.FromStatus(err); !errors.Is(err, ErrDenied) {
-		t.Errorf("translated to %v", err)
+		t.Errorf("the status was converted to the error %v", err)
 	}
 }
 
-func TestAccessByRoleOfTheCaller(t *testing.T) {
+func TestAccessDependsOnCallerRole(t *testing.T) {
 	g := &guard{ownUID: 117, haclient: 120, hasGroup: true, daemons: 118, hasUser: true}
 	noGroup := &guard{ownUID: 117}
 	listed := &guard{ownUID: 117}
@@ -135,19 +135,19 @@ func TestSentinelErrorsSurviveRoundTrip(t *testing.T) {
 		return testErrors.FromStatus(err)
 	}
 	if err := ask(t.Context(), "missing"); !errors.Is(err, errMissing) || err.Error() != `look up "x": layer: no such object` {
-		t.Errorf("sentinel came back as %v", err)
+		t.Errorf("the client received the sentinel error as %v", err)
 	}
 	if err := ask(t.Context(), "plain"); err == nil || err.Error() != "layer: something else" || errors.Is(err, errMissing) {
-		t.Errorf("plain error came back as %v", err)
+		t.Errorf("the client received the plain error as %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := ask(ctx, ""); !errors.Is(err, context.Canceled) {
-		t.Errorf("cancelled call came back as %v", err)
+		t.Errorf("the canceled call returned %v", err)
 	}
 }
 
-func TestAbsentDaemonIsUnavailable(t *testing.T) {
+func TestCallToStoppedDaemonReturnsUnavailable(t *testing.T) {
 	conn, err := Dial(filepath.Join(t.TempDir(), "nobody.sock"))
 	if err != nil {
 		t.Fatal(err)
@@ -173,23 +173,23 @@ func TestUntrustedServerIsRefused(t *testing.T) {
 	}
 }
 
-func TestListenReplacesDeadSocketAndRefusesLiveOne(t *testing.T) {
+func TestListenReplacesStaleSocketButNotSocketInUse(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "run", "x.sock")
 	first, err := Listen(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Listen(path); err == nil || !strings.Contains(err.Error(), "already listens") {
-		t.Errorf("second listener on a live socket: %v", err)
+		t.Errorf("listening on a socket that is in use returned %v", err)
 	}
 	// A daemon killed with SIGKILL leaves its socket behind.
 	first.(*unlinkListener).Listener.Close()
 	if _, err := os.Lstat(path); err != nil {
-		t.Fatalf("the test needs a socket left behind: %v", err)
+		t.Fatalf("the test needs a stale socket file: %v", err)
 	}
 	second, err := Listen(path)
 	if err != nil {
-		t.Fatalf("dead socket was not replaced: %v", err)
+		t.Fatalf("the stale socket was not replaced: %v", err)
 	}
 	fi, _ := os.Stat(path)
 	if fi.Mode().Perm() != 0o660 {
@@ -197,17 +197,17 @@ func TestListenReplacesDeadSocketAndRefusesLiveOne(t *testing.T) {
 	}
 	second.Close()
 	if _, err := os.Lstat(path); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("socket is there after Close: %v", err)
+		t.Errorf("the socket file still exists after Close: %v", err)
 	}
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Listen(path); err == nil || !strings.Contains(err.Error(), "not a socket") {
-		t.Errorf("ordinary file in the way: %v", err)
+		t.Errorf("listening at the path of a regular file returned %v", err)
 	}
 }
 
-func TestLongSocketPath(t *testing.T) {
+func TestLongSocketPathIsSupported(t *testing.T) {
 	path := filepath.Join(t.TempDir(), strings.Repeat("deep", 40), "x.sock")
 	_, c := serve(t, path, MethodTable{checkMethod: AccessRead})
 	if _, err := c.Check(t.Context(), &healthpb.HealthCheckRequest{}); err != nil {
@@ -215,7 +215,7 @@ func TestLongSocketPath(t *testing.T) {
 	}
 }
 
-func TestStatusCarriesValues(t *testing.T) {
+func TestStatusErrorCarriesKeyValuePairs(t *testing.T) {
 	err := StatusError(codes.FailedPrecondition, "REFUSED", "no", map[string]string{"code": "103"})
 	reason, values, ok := ErrorInfo(err)
 	if !ok || reason != "REFUSED" || values["code"] != "103" {

@@ -11,12 +11,12 @@ import (
 // The smallest and largest pooled buffer sizes, as powers of two.
 const (
 	minShift = 9  // 512 bytes
-	maxShift = 21 // 2 MiB: the largest part of a multicast plus overhead
+	maxShift = 21 // 2 MiB: the largest fragment of a multicast message, plus overhead
 )
 
-// buffers is the pool of buffers for reading and writing messages. gRPC's own pool has
-// few size classes and clears every buffer, which for large messages costs as much as
-// encrypting them.
+// buffers is the pool of buffers for reading and writing messages. gRPC's own pool is not
+// used, because it has few size classes and zeroes every buffer. Zeroing a large message
+// costs as much as encrypting it.
 var buffers bufferPool
 
 // A bufferPool is a pool of buffers whose capacities are powers of two. It is safe for

@@ -11,7 +11,7 @@ func TestPooledBuffersHaveRequestedLength(t *testing.T) {
 		for range 2 { // the second buffer may be a reused one
 			b := p.Get(n)
 			if len(*b) != n || n > 0 && n <= 1<<maxShift && cap(*b) >= 2*max(n, 1<<minShift) {
-				t.Errorf("asked for %d, got %d of %d", n, len(*b), cap(*b))
+				t.Errorf("requested %d bytes, got length %d and capacity %d", n, len(*b), cap(*b))
 			}
 			*b = (*b)[:n/2] // gRPC may return a shortened slice
 			p.Put(b)
@@ -20,6 +20,6 @@ func TestPooledBuffersHaveRequestedLength(t *testing.T) {
 	odd := make([]byte, 1000)
 	p.Put(&odd)
 	if b := p.Get(600); cap(*b) != 1024 {
-		t.Errorf("a buffer of %d came back", cap(*b))
+		t.Errorf("the pool returned a buffer of capacity %d", cap(*b))
 	}
 }

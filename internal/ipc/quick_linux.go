@@ -14,19 +14,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A quickConn reads and writes a Unix socket with non-blocking system calls. Short
-// transfers use raw system calls that bypass the Go scheduler, because the first ordinary
-// call after an idle period wakes the sysmon thread, which costs more than sending a
-// short message. If the socket is not ready, the runtime's poller waits for it. One
-// goroutine may read while another writes.
+// A quickConn reads and writes a Unix socket with non-blocking system calls. One goroutine
+// may read while another writes.
+//
+// Short transfers use raw system calls, which bypass the Go scheduler. An ordinary system
+// call after an idle period would wake the sysmon thread, and that costs more than sending
+// a short message. If the socket is not ready, the runtime's poller waits for it.
 type quickConn struct {
 	raw      syscall.RawConn
 	rd, wr   transfer
 	blocking bool // the current write waits until the socket has room
 }
 
-// short is the largest transfer that uses a raw system call. For reads, the size of the
-// previous read serves as the estimate.
+// The constant short is the size of the largest transfer that uses a raw system call. The
+// size of a read is not known in advance, so it is estimated from the previous read.
 const short = 16 << 10
 
 // A transfer is a read or write in progress.
@@ -52,7 +53,7 @@ func newQuickConn(c net.Conn) (*quickConn, error) {
 	return q, nil
 }
 
-// move makes one system call for the rest of the buffer.
+// move makes one system call to read or write the rest of the buffer.
 func (t *transfer) move(trap, fd, flags uintptr) {
 	b := t.buf[t.n:]
 	start, size := unsafe.Pointer(unsafe.SliceData(b)), uintptr(len(b)) //nolint:gosec // the system call takes a pointer

@@ -28,15 +28,16 @@ const MaxMessage = 65 << 20
 // Limits of a server.
 const (
 	maxStreams  = 1024
-	workers     = 24 // reused goroutines, which keep their grown stacks; further calls get new ones
+	workers     = 24 // number of reused goroutines; calls beyond that number start new goroutines
 	windowBytes = 1 << 20
 	bufferBytes = 128 << 10 // size of the read and write buffers
 	stopGrace   = 300 * time.Millisecond
 )
 
-// NewServer returns a gRPC server that identifies its callers, checks their access
-// against methods and converts errors using errs. A panic in a handler is not recovered,
-// because the daemon must not keep serving after an invariant has been violated.
+// NewServer returns a gRPC server that identifies its callers, checks their access against
+// the method table and converts errors with the error table. A panic in a handler is not
+// recovered, because the daemon must not keep serving after an invariant has been
+// violated.
 func NewServer(methods MethodTable, errs ErrorTable, log *slog.Logger, options ...Option) *Server {
 	g := newGuard(methods, log)
 	for _, o := range options {
@@ -125,8 +126,8 @@ func Listen(path string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ipc: listen on %s: %w", path, err)
 	}
-	// The address may be a temporary path through /proc, so it cannot be used for
-	// unlinking.
+	// The address may be a temporary path through /proc, so the listener must not use it
+	// to remove the socket file.
 	lis.SetUnlinkOnClose(false)
 	if err := os.Chmod(path, 0o660); err != nil {
 		return nil, errors.Join(fmt.Errorf("ipc: set mode of socket: %w", err), lis.Close())
@@ -149,8 +150,9 @@ func (l *unlinkListener) Close() error {
 	return errors.Join(rm, l.Listener.Close())
 }
 
-// giveToGroup sets the group of path to haclient. If the group does not exist or the
-// process is not root, the group stays unchanged, which grants less access.
+// giveToGroup sets the group of path to haclient. If that group does not exist or the
+// process is not root, the file keeps its group. That is safe, because fewer users then
+// have access.
 func giveToGroup(path string) {
 	if gid, ok := lookupGroup(GroupName); ok && os.Geteuid() == 0 {
 		_ = os.Chown(path, -1, int(gid))
@@ -181,9 +183,10 @@ func removeStale(path string) error {
 // maxSunPath is the longest path that fits in a sockaddr_un.
 const maxSunPath = len(unix.RawSockaddrUnix{}.Path) - 1
 
-// sockAddr returns a socket address for path. If path is too long, as it can be for a
-// node with its own root directory, the address goes through /proc/self/fd and an open
-// descriptor of the directory. Call done to close that descriptor.
+// sockAddr returns a socket address for path. The path can be too long for a socket
+// address if the node has its own root directory. In that case, sockAddr opens the
+// socket's directory and returns an address under /proc/self/fd. The returned function
+// closes the directory.
 func sockAddr(path string) (addr *net.UnixAddr, done func(), err error) {
 	if len(path) <= maxSunPath {
 		return &net.UnixAddr{Name: path, Net: "unix"}, func() {}, nil

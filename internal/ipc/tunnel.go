@@ -9,9 +9,9 @@ import (
 	"sync"
 )
 
-// A tunneled connection has a peer that was authenticated by other means. The peer is
-// treated as this process's own user, so its access is limited only by the methods that
-// the server offers.
+// A tunneled is a connection whose peer was authenticated by the caller instead of by
+// socket credentials. The peer is treated as this process's own user, so it may call every
+// method that the server offers.
 type tunneled struct{ net.Conn }
 
 // A Tunnel serves gRPC on connections that do not come from a Unix socket. The caller
@@ -70,7 +70,7 @@ func (l tunnelListener) Close() error {
 
 func (tunnelListener) Addr() net.Addr { return &net.UnixAddr{Name: "tunnel", Net: "unix"} }
 
-// ThroughTunnel makes a client use open to connect to a [Tunnel].
+// ThroughTunnel makes a client connect to a [Tunnel] with the given function.
 func ThroughTunnel(open func(context.Context) (net.Conn, error)) DialOption {
 	return Through(func(ctx context.Context, _ string) (net.Conn, error) {
 		c, err := open(ctx)

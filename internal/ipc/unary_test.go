@@ -24,8 +24,8 @@ import (
 
 const sayMethod = "/test.Parrot/Say"
 
-// serveUnary serves one unary method that is implemented by say. It returns a function
-// that stops the server.
+// serveUnary serves one unary method, with the given function as its handler. It returns a
+// function that stops the server.
 func serveUnary(t *testing.T, path string, say func(context.Context, string) (string, error)) (stop func()) {
 	t.Helper()
 	lis, err := Listen(path)
@@ -123,7 +123,7 @@ func TestClientReconnectsAfterServerRestart(t *testing.T) {
 	}
 }
 
-func TestCallWithoutServerHasNoPeer(t *testing.T) {
+func TestCallToMissingServerReportsNoPeer(t *testing.T) {
 	c, _ := dialEcho(t)
 	var server peer.Peer
 	if _, err := callSay(t.Context(), c, "", grpc.Peer(&server)); status.Code(err) != codes.Unavailable || server.Addr != nil {

@@ -29,7 +29,8 @@ func (d Duration) Milliseconds() int64 {
 	return int64(min(max((days*86400+float64(d.Clock()))*1000, -1<<60), 1<<60))
 }
 
-// Clock returns the hours, minutes and seconds of d in seconds, clamped to ±(1<<50).
+// Clock returns the hours, minutes and seconds of d as a total number of seconds, clamped
+// to ±(1<<50).
 func (d Duration) Clock() int64 {
 	seconds := float64(d.Hours)*3600 + float64(d.Minutes)*60 + float64(d.Seconds)
 	return int64(min(max(seconds, -1<<50), 1<<50))
@@ -126,8 +127,8 @@ func (d *Duration) field(unit byte, inTime bool) *int {
 	return nil
 }
 
-// ParseTime parses a date, a time of day or both. A time without a date is on the day of
-// ref, a time without a zone is in loc, and a date without a time is at midnight.
+// ParseTime parses a date, a time of day or both. The date defaults to that of ref, the
+// zone defaults to loc, and the time of day defaults to midnight.
 func ParseTime(s string, loc *time.Location, ref time.Time) (time.Time, error) {
 	s = strings.TrimSpace(s)
 	if s == "" || len(s) > maxText {

@@ -45,8 +45,8 @@ func Decode(b []byte, v any) (err error) {
 	return nil
 }
 
-// decoders holds one pool of decoders per handle. Decoders are reused because each is
-// larger than most messages.
+// decoders holds one pool of decoders for each codec handle. Decoders are reused because a
+// decoder takes more memory than most messages.
 var decoders [bits.UintSize]sync.Pool
 
 // handles holds one codec handle per power-of-two input size. Handles are reused because
@@ -59,8 +59,8 @@ func handleFor(size int) *codec.MsgpackHandle {
 	h := handles[class].Load()
 	if h == nil {
 		h = &codec.MsgpackHandle{}
-		// The codec preallocates at most this many bytes or elements. Beyond that, it
-		// would repeatedly grow and copy its buffer.
+		// MaxInitLen limits how many bytes or elements the codec preallocates. If it were
+		// smaller than the input, the codec would repeatedly grow and copy its buffer.
 		h.MaxInitLen = 1 << class
 		h.MaxDepth = maxDepth
 		handles[class].Store(h)
@@ -84,8 +84,8 @@ func complete(b []byte) bool {
 }
 
 // shape parses the header of the value at the start of b. It returns the length of the
-// header, the length of the payload and the number of nested values that follow. head is
-// 0 if b does not start with a valid header.
+// header, the length of the payload and the number of nested values that follow. The
+// header length is 0 if b does not start with a valid header.
 func shape(b []byte) (head, size, values uint64) {
 	if len(b) == 0 {
 		return 0, 0, 0

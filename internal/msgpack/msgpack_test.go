@@ -46,7 +46,7 @@ func encode(t testing.TB, typed bool, v any) []byte {
 
 // Everything that the codec writes, in either of its formats, must be decoded unchanged,
 // and any truncated prefix must be rejected.
-func TestRoundTripAndTruncation(t *testing.T) {
+func TestCompleteInputIsDecodedAndTruncatedInputIsRejected(t *testing.T) {
 	text := rapid.SampledFrom([]string{"", "a", strings.Repeat("b", 31), strings.Repeat("c", 32), strings.Repeat("d", 255), strings.Repeat("e", 256), strings.Repeat("f", 70_000)})
 	rapid.Check(t, func(rt *rapid.T) {
 		one := func(most int) body {
@@ -75,7 +75,7 @@ func TestRoundTripAndTruncation(t *testing.T) {
 			rt.Fatal(err)
 		}
 		if !reflect.DeepEqual(got, want) {
-			rt.Fatal("the decoded value differs")
+			rt.Fatal("the decoded value differs from the original")
 		}
 		if cut := b[:rapid.IntRange(0, len(b)-1).Draw(rt, "cut")]; !errors.Is(Decode(cut, &got), ErrMalformed) {
 			rt.Fatalf("a prefix of %d out of %d bytes was accepted", len(cut), len(b))
@@ -121,7 +121,7 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var v body
 		if got := testkit.Allocated(func() { _ = Decode(b, &v) }); got > 64<<10+1000*uint64(len(b)) {
-			t.Errorf("%d bytes allocated for %d", got, len(b))
+			t.Errorf("%d bytes were allocated for an input of %d bytes", got, len(b))
 		}
 	})
 }

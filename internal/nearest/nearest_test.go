@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestMisspelledWordsAreFound(t *testing.T) {
+func TestCorrectionIsSuggestedForMisspelledWord(t *testing.T) {
 	words := []string{"stonith-enabled", "stonith-action", "on", "off", strings.Repeat("a", maxLength)}
 	for name, want := range map[string]string{
 		"stonith-enbled": "stonith-enabled", "stonith-eanbled": "stonith-enabled", "sthonit-action": "stonith-action",

@@ -11,7 +11,7 @@ func TestNonStandardExitCodesBecomeGenericError(t *testing.T) {
 		189: GenericError, Degraded: Degraded, DegradedPromoted: DegradedPromoted, 192: GenericError, NoExitCode: GenericError, -1: GenericError,
 	} {
 		if got := code.Known(); got != want {
-			t.Errorf("%d counts as %d, not %d", code, got, want)
+			t.Errorf("exit code %d was mapped to %d, want %d", code, got, want)
 		}
 	}
 }
@@ -22,7 +22,7 @@ func TestEveryCodeHasDescription(t *testing.T) {
 		NoExitCode: "unknown: No exit status available", 42: "unknown: Unknown exit status",
 	} {
 		if got := code.Word() + ": " + code.String(); got != want {
-			t.Errorf("%d is %q, not %q", int(code), got, want)
+			t.Errorf("the description of %d is %q, want %q", int(code), got, want)
 		}
 	}
 	for s := Pending; s <= NoSecrets; s++ {

@@ -14,7 +14,8 @@ type Tree struct {
 	Root string
 }
 
-// RootVariable is the environment variable that sets Root if no flag does.
+// RootVariable is the environment variable that sets Root if the root is not given as a
+// flag.
 const RootVariable = "QUORATE_ROOT"
 
 // Abs returns the given absolute path prefixed with the node's root.
@@ -28,7 +29,7 @@ func (p Tree) Abs(path string) string {
 // CorosyncConf returns the path of the messaging layer's configuration file.
 func (p Tree) CorosyncConf() string { return p.Abs("/etc/corosync/corosync.conf") }
 
-// Authkey returns the path of the ring's secret key.
+// Authkey returns the path of the secret key for cluster communication.
 func (p Tree) Authkey() string { return p.Abs("/etc/corosync/authkey") }
 
 // StateDir returns the directory for the messaging layer's persistent state, such as ring

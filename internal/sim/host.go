@@ -22,7 +22,7 @@ type Host struct {
 	clock       Clock
 }
 
-// A waiting is an event that is queued for a paused host.
+// The waiting type is an event that is queued for a paused host.
 type waiting struct {
 	timer bool
 	run   func()
@@ -35,15 +35,15 @@ type Clock struct {
 	Drift int64
 }
 
-// read converts world time to the clock's time.
+// read converts the simulation's global time to the time that this clock shows.
 func (c Clock) read(now time.Duration) time.Duration {
 	return c.Origin + now + now/1e6*time.Duration(c.Drift)
 }
 
-// wait converts a duration on the clock to world time.
+// wait converts a duration on this clock to a duration in the simulation's global time.
 func (c Clock) wait(d time.Duration) time.Duration { return d - d/1e6*time.Duration(c.Drift) }
 
-// SetClock sets the host's clock. The zero Clock shows world time.
+// SetClock sets the host's clock. The zero Clock shows the simulation's global time.
 func (h *Host) SetClock(c Clock) { h.clock = c }
 
 // Now returns the time on the host's clock.
@@ -73,8 +73,8 @@ func (h *Host) Pause() { h.paused = h.up }
 // Resume unpauses the host and runs its queued events in order.
 func (h *Host) Resume() { h.resume(false) }
 
-// ResumeTimersFirst is like Resume, but runs expired timers before other events, as a
-// program does that polls its sockets last.
+// ResumeTimersFirst is like Resume, but runs expired timers before other events. It
+// simulates a program that checks its timers before its sockets.
 func (h *Host) ResumeTimersFirst() { h.resume(true) }
 
 func (h *Host) resume(timersFirst bool) {

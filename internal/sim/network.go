@@ -35,8 +35,8 @@ type Network struct {
 	busy   []time.Duration // the time until which each host's link is busy
 	// Recv is called on the receiving host for each packet.
 	Recv func(from, to int, packet []byte)
-	// Drop, if set, is called for each packet and drops the packet by returning true. It
-	// allows targeted faults.
+	// Drop, if set, is called for each packet. If it returns true, the packet is dropped.
+	// Tests use it to drop specific packets.
 	Drop func(from, to int, packet []byte) bool
 	// Sent and Lost count the packets that were sent and dropped.
 	Sent, Lost uint64

@@ -12,7 +12,7 @@ import (
 
 const ms = time.Millisecond
 
-func TestEventsRunByTimeThenBySchedulingOrder(t *testing.T) {
+func TestEventsAreOrderedByTimeAndThenByCreation(t *testing.T) {
 	w := New(1)
 	var got []int
 	for i, d := range []time.Duration{3 * ms, ms, 2 * ms, ms, -ms} {
@@ -87,7 +87,7 @@ func TestCrashDropsScheduledEvents(t *testing.T) {
 	}
 }
 
-func TestAPausedHostCatchesUpInOrder(t *testing.T) {
+func TestResumedHostRunsQueuedEventsInOrder(t *testing.T) {
 	w := New(1)
 	h := NewHost(w)
 	h.Start()
@@ -104,7 +104,7 @@ func TestAPausedHostCatchesUpInOrder(t *testing.T) {
 	h.Crash()
 	h.Pause()
 	if h.Paused() || h.Up() {
-		t.Error("a crashed host is paused")
+		t.Error("a crashed host still counts as paused")
 	}
 }
 
@@ -204,11 +204,11 @@ func TestHostClockHasOriginAndDrift(t *testing.T) {
 	h.After(100*ms, func() { at = w.Now() })
 	w.Run(time.Second, nil)
 	if h.Now() != time.Hour+1100*ms || at != 90*ms {
-		t.Errorf("it shows %v, a timer of 100 ms took %v", h.Now(), at)
+		t.Errorf("the host's clock shows %v, and a 100 ms timer took %v", h.Now(), at)
 	}
 }
 
-func TestCorruptionSizeLimitAndRateLimit(t *testing.T) {
+func TestNetworkCorruptsPacketsAndLimitsSizeAndRate(t *testing.T) {
 	w := New(1)
 	hosts := []*Host{NewHost(w), NewHost(w)}
 	hosts[1].Start()
@@ -228,7 +228,7 @@ func TestCorruptionSizeLimitAndRateLimit(t *testing.T) {
 	}
 	w.Run(time.Second, nil)
 	if changed < 400 || intact < 400 || !bytes.Equal(packet, bytes.Repeat([]byte{7}, 100)) {
-		t.Errorf("%d changed, %d intact", changed, intact)
+		t.Errorf("%d packets were corrupted and %d were intact", changed, intact)
 	}
 	n.SetFaults(Faults{MaxSize: 99})
 	n.Send(0, 1, packet)
@@ -239,6 +239,6 @@ func TestCorruptionSizeLimitAndRateLimit(t *testing.T) {
 	}
 	w.Run(2*time.Second, nil)
 	if intact < 10 || intact > 12 {
-		t.Errorf("%d packets passed a link that can queue ten", intact)
+		t.Errorf("%d packets passed through a link that can queue only ten", intact)
 	}
 }

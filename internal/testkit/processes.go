@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Instances returns those of the PIDs that run the named program, excluding its forks. A
-// child process has its parent's name until it calls exec.
+// Instances returns those of the given PIDs that run the named program. It excludes the
+// program's own children, which have their parent's name until they call exec.
 func Instances(pids []int, name string) []int {
 	parents := map[int]int{}
 	for _, pid := range pids {

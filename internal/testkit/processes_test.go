@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-func TestInstancesLeaveOutForks(t *testing.T) {
+func TestProcessListExcludesForkedChildren(t *testing.T) {
 	cmd := exec.Command("sh", "-c", "exec 3<&0; (read -r line <&3) & echo $!; wait")
 	in, err := cmd.StdinPipe()
 	if err != nil {

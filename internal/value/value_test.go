@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestBooleansInAnyLetterCase(t *testing.T) {
+func TestBooleansAreParsedInAnyLetterCase(t *testing.T) {
 	for want, words := range map[bool][]string{
 		true:  {"true", "True", "TRUE", "on", "On", "yes", "YES", "y", "Y", "1"},
 		false: {"false", "False", "FALSE", "off", "OFF", "no", "No", "n", "N", "0"},
@@ -26,7 +26,7 @@ func TestBooleansInAnyLetterCase(t *testing.T) {
 	}
 }
 
-func TestDurationsAsPacemakerReadsThem(t *testing.T) {
+func TestDurationsAreParsedAsInPacemaker(t *testing.T) {
 	const day = 24 * time.Hour
 	for s, want := range map[string]time.Duration{
 		"0": 0, "10": 10 * time.Second, "+10": 10 * time.Second, "30s": 30 * time.Second, "30S": 30 * time.Second, "30seconds": 30 * time.Second,

@@ -3,8 +3,9 @@
 
 // Package ping checks whether a local daemon answers on its socket.
 //
-// A ping calls a method that no daemon has. The refusal proves that the process is alive and
-// scheduled, costs almost nothing, and works with the daemons of every release.
+// A ping calls a method that no daemon implements. The daemon's error reply proves that
+// the process is alive and gets CPU time. This check costs almost nothing and works with
+// the daemons of every release.
 package ping
 
 import (
