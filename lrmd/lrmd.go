@@ -64,7 +64,8 @@ type Op struct {
 	// UserData is returned with each result. The controller stores the transition key in
 	// it.
 	UserData string
-	// Every requests all results of a recurring operation instead of only the changes.
+	// If the Every field is set, each result of a recurring operation is reported, not
+	// only the results that differ from the previous one.
 	Every bool
 }
 
@@ -93,17 +94,17 @@ type Executor interface {
 	// delivered through Watch. A recurring operation replaces any operation with the same
 	// resource, action and interval, and the replaced operation is reported as canceled.
 	//
-	// It is safe to retry Execute if the reply was lost. A request with the same
-	// UserData, resource, action and interval as an earlier one runs nothing and returns
-	// the earlier call ID. If the earlier operation has finished, its result is delivered
-	// through Watch again, unless later operations on the resource have followed it. The
-	// executor remembers the last few thousand finished operations. Operations without
-	// UserData are never treated as retries.
+	// It is safe to retry Execute if the reply was lost. A request counts as a retry if it
+	// has the same UserData, resource, action and interval as an earlier request. A retry
+	// runs nothing and returns the earlier call ID. If the earlier operation has finished,
+	// its result is delivered through Watch again, unless the resource has had later
+	// operations. The executor remembers the last few thousand finished operations.
+	// Operations without UserData are never treated as retries.
 	Execute(ctx context.Context, op Op) (callID int, err error)
 	// Cancel cancels a recurring operation, or a one-shot operation that has not started.
-	// If the recurring operation is running, its agent is killed and waited for. The
-	// operation is reported as canceled even if it has had no result yet. known is false
-	// if there is no such operation, including one that has already been canceled.
+	// If the recurring operation is running, Cancel kills its agent and waits for it. The
+	// operation is reported as canceled even if it has had no result yet. The result named
+	// known is false if the operation does not exist or has already been canceled.
 	Cancel(ctx context.Context, resource, action string, interval time.Duration) (known bool, err error)
 	// Forget cancels all recurring operations of a resource, reports them as canceled and
 	// deletes the resource's history. An empty name selects all resources. Forget is
@@ -116,9 +117,9 @@ type Executor interface {
 	Watch(ctx context.Context) (Watch, error)
 	// Metadata returns an agent's metadata as XML.
 	Metadata(ctx context.Context, a Agent) (string, error)
-	// Agents lists the agent types of a class and provider. Providers lists the OCF
-	// providers of a type, or all providers if typ is "". Classes lists the available
-	// classes.
+	// The Agents method lists the agent types of a class and provider. The Providers
+	// method lists the OCF providers of a type, or all providers if typ is "". The Classes
+	// method lists the available classes.
 	Agents(ctx context.Context, class, provider string) ([]string, error)
 	Providers(ctx context.Context, typ string) ([]string, error)
 	Classes(ctx context.Context) ([]string, error)
@@ -138,7 +139,8 @@ type Snapshot struct {
 	Results   []Result // latest result for each resource, action and interval
 	Recurring []Op
 	InFlight  []Op
-	// Strays lists the resources that may have been running when a previous executor
-	// stopped during the current boot of the machine, and that have had no result since.
+	// Strays lists the resources whose state is unknown. They may have been running when a
+	// previous executor stopped, and no operation has reported on them since. A reboot
+	// empties the list.
 	Strays []string
 }

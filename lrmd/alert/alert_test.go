@@ -39,7 +39,7 @@ func script(t *testing.T, text string) string {
 	return path
 }
 
-func TestAgentReceivesEventAndFailureIsLogged(t *testing.T) {
+func TestAlertAgentReceivesEventAndItsFailureIsLogged(t *testing.T) {
 	log := make(lines, 10)
 	r := New([]string{"PATH=/bin:/usr/bin"}, clock.Runtime(), slog.New(slog.NewTextHandler(log, nil)))
 	r.user = func() (*syscall.Credential, error) { return nil, nil }
@@ -78,7 +78,7 @@ func TestAlertQueueIsBounded(t *testing.T) {
 		}
 	}
 	if err := r.Start(a); !errors.Is(err, lrmd.ErrBusy) {
-		t.Errorf("alert beyond the queue limit: %v", err)
+		t.Errorf("starting an alert with a full queue returned %v", err)
 	}
 	var end sync.WaitGroup
 	end.Go(func() {

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// Names of the operation parameters that carry a certificate.
+// The names of the operation parameters that carry a start certificate, which is the
+// evidence that a resource is not running on other nodes.
 const (
 	// Param holds the certificate in the format of [Certificate.String].
 	Param = "CRM_meta_start_certificate"
@@ -25,9 +26,10 @@ const (
 // A Kind is a reason to believe that a resource is not running on a node.
 type Kind string
 
-// The kinds of reason. Each comment describes the evidence that goes with the kind.
+// The kinds of reason. The comment on each constant says what the certificate cites as
+// evidence.
 const (
-	Stopped  Kind = "stopped"        // the call that stopped the resource or migrated it away
+	Stopped  Kind = "stopped"        // the call ID of the operation that stopped or migrated the resource
 	Probed   Kind = "probe-negative" // the probe that found the resource stopped
 	Fenced   Kind = "fenced"         // the fencing operation, if known
 	NeverRan Kind = "never-ran"      // the node has no history for the resource
@@ -40,8 +42,9 @@ const (
 	// Unpromoted means that the node's history shows no promoted instance. It justifies
 	// only promotions.
 	Unpromoted Kind = "unpromoted"
-	// MayRun means that the resource may be running on the node, so it justifies nothing.
-	// Its evidence is the operation that left the resource in that state.
+	// MayRun means that the resource may be running on the node, so it does not justify a
+	// start or a promotion. The evidence is the operation that may have left the resource
+	// running.
 	MayRun Kind = "may-run"
 )
 
@@ -52,7 +55,8 @@ type Ground struct {
 	Evidence string
 }
 
-// A Certificate lists, for one resource, what is known about each other node.
+// A Certificate is the evidence that a resource can safely be started or promoted. It
+// lists what is known about the resource on each other node.
 type Certificate struct {
 	Resource string
 	Grounds  []Ground
@@ -74,13 +78,13 @@ func Of(op lrmd.Op) Certificate {
 	for word := range strings.FieldsSeq(rest) {
 		node, ground, _ := strings.Cut(word, "=")
 		kind, evidence, _ := strings.Cut(ground, ":")
-		node, _ = url.QueryUnescape(node) // an error yields "", which matches no node
+		node, _ = url.QueryUnescape(node) // an error yields "", which is not the name of any node
 		c.Grounds = append(c.Grounds, Ground{node, Kind(kind), evidence})
 	}
 	return c
 }
 
-// Rivals formats nodes as the value of [RivalsParam].
+// Rivals formats a list of node names as the value of [RivalsParam].
 func Rivals(nodes []string) string {
 	words := make([]string, len(nodes))
 	for i, n := range nodes {
@@ -89,8 +93,8 @@ func Rivals(nodes []string) string {
 	return strings.Join(words, " ")
 }
 
-// Check returns an error if the operation's certificate does not show that it is safe to
-// run.
+// Check returns an error unless the operation's certificate shows that the operation is
+// safe to run.
 func Check(op lrmd.Op) error {
 	rivals, needed := op.Params[RivalsParam]
 	if !needed || !slices.Contains([]string{"start", "promote", "migrate_to", "migrate_from"}, op.Action) {
@@ -101,7 +105,7 @@ func Check(op lrmd.Op) error {
 		return fmt.Errorf("%s refused: no certificate shows that %s is stopped on all other nodes", op.Action, op.Resource)
 	}
 	grounds := []Kind{Stopped, Probed, Fenced, NeverRan, LeaseExpired, Waived}
-	others, state := 0, "run" // others is how many other nodes may be in that state
+	others, state := 0, "run" // how many other nodes may have the resource in the named state
 	if op.Action == "promote" {
 		limit, _ := strconv.Atoi(op.Params["CRM_meta_promoted_max"])
 		grounds, others, state = append(grounds, Unpromoted), max(limit-1, 0), "be promoted"

@@ -29,7 +29,7 @@ func program(t *testing.T, path, text string) {
 	}
 }
 
-func TestAgentsAreFoundUnderNodeRoot(t *testing.T) {
+func TestAgentsAreFoundUnderNodeRootDirectory(t *testing.T) {
 	root := t.TempDir()
 	program(t, filepath.Join(root, "usr/lib/ocf/resource.d/mine/A"), "#!/bin/sh\necho '<resource-agent name=\"A\"/>'\n")
 	program(t, filepath.Join(root, "usr/lib/quorate/ocf/other/B"), "#!/bin/sh\n")
@@ -44,7 +44,7 @@ func TestAgentsAreFoundUnderNodeRoot(t *testing.T) {
 		"mine":       func() ([]string, error) { return tab.Providers(t.Context(), "A") },
 	} {
 		if names, err := f(); err != nil || !slices.Contains(names, what) {
-			t.Errorf("no %s among %v: %v", what, names, err)
+			t.Errorf("%s is missing from %v: %v", what, names, err)
 		}
 	}
 	for _, a := range []lrmd.Agent{{Class: "ocf", Provider: "mine", Type: "A"}, {Class: "stonith", Type: "fence_mine"}, {Class: "lsb", Type: "web"}} {
@@ -66,7 +66,7 @@ func TestAgentStateDirectoryIsUnderNodeRoot(t *testing.T) {
 	_, cfg := table(t, "/n1")
 	for _, want := range []string{"HA_RSCTMP=/n1/run/resource-agents", "QUORATE_ROOT=/n1"} {
 		if env := Env(cfg); !slices.Contains(env, want) {
-			t.Errorf("no %s in %v", want, env)
+			t.Errorf("%s is missing from %v", want, env)
 		}
 	}
 	_, cfg = table(t, "")

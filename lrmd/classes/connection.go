@@ -16,16 +16,18 @@ import (
 	"github.com/quorate/quorate/lrmd/link"
 )
 
-// releaseTimeout limits how long a stop tries to notify the remote node. The stop
-// succeeds even without a reply, because a dead node is fenced only after the stop.
+// releaseTimeout limits how long a stop action tries to notify the remote node. The stop
+// must succeed even without a reply, because the cluster cannot fence a dead remote node
+// until the connection has been stopped.
 const releaseTimeout = time.Second
 
-// connections implements the agent ocf:pacemaker:remote. It makes this cluster node the
-// holder of a remote node and monitors the connection. The controller then attaches to
+// The connections type implements the agent ocf:pacemaker:remote. Its start action makes
+// this cluster node the holder of a remote node, that is, the one cluster node that may
+// control it. Its monitor action checks the connection. The controller opens a session to
 // every remote node that this node holds.
 type connections struct {
 	dialer link.Dialer
-	dir    string // contains a hold file for each connection started on this node
+	dir    string // contains one file for each connection that is started on this node
 	guests *awaitedGuests
 }
 
@@ -68,8 +70,8 @@ func (c connections) run(ctx context.Context, req agents.Request) agents.Result 
 			return agents.Result{Exit: agents.NotRunning}
 		}
 		if errors.Is(err, link.ErrTaken) {
-			// The remote node is healthy and must not be fenced. The controller releases
-			// it.
+			// Report success, because the remote node is healthy and must not be fenced.
+			// The controller will release the remote node.
 			err = nil
 		}
 	case "migrate_to", "reload", "reload-agent", "validate-all":

@@ -11,15 +11,16 @@ import (
 
 var errGuestDown = errors.New("the guest has stopped")
 
-// awaitedGuests tracks the guests that a starting connection is waiting for. A guest is
-// recovered only after that start has ended, so the wait is canceled as soon as a monitor
-// finds the guest stopped.
+// awaitedGuests tracks the guest nodes for which the start of a connection resource is
+// waiting. The cluster cannot recover a failed guest until that start action has ended.
+// The wait is therefore canceled as soon as a monitor finds that the guest has stopped.
 type awaitedGuests struct {
 	waits sync.Map // maps a guest's resource ID to a context.CancelCauseFunc
 }
 
 // await returns a context that is canceled with errGuestDown when the guest is found
-// stopped. container is "" for a remote node, which is not a guest.
+// stopped. The argument container names the resource that runs the guest. It is empty for
+// a remote node that is not a guest.
 func (g *awaitedGuests) await(ctx context.Context, container string) (_ context.Context, done func()) {
 	if container == "" {
 		return ctx, func() {}

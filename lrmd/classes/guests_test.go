@@ -26,7 +26,7 @@ func guestHost(t *testing.T, agent, script string) (class ocfClass, key string) 
 	return c.(ocfClass), filepath.Join(root, "etc/pacemaker/authkey")
 }
 
-func TestConnectionStartFailsWhenGuestStops(t *testing.T) {
+func TestConnectingToGuestFailsWhenGuestStops(t *testing.T) {
 	class, key := guestHost(t, "vm", "exit 7")
 	program(t, key, strings.Repeat("k", 32))
 	monitors := []string{"other", "vm1"} // one monitor runs during each connection attempt
@@ -46,16 +46,16 @@ func TestConnectionStartFailsWhenGuestStops(t *testing.T) {
 	}
 }
 
-func TestBundleReplicaRequiresKeyAndMountsHostPrograms(t *testing.T) {
+func TestBundleContainerNeedsAuthkeyAndGetsHostPrograms(t *testing.T) {
 	const options = " -e PCMK_remote_port=3121 -v /etc/pacemaker/authkey:/etc/pacemaker/authkey -v /own:/b"
 	class, key := guestHost(t, "docker", `[ "$OCF_RESKEY_run_opts" = "`+options+` -v /lent:/a:ro" ]`)
 	class.bundleMounts = func() [][2]string { return [][2]string{{"/lent", "/a"}, {"/lent", "/b"}} }
 	start := agents.Request{Provider: "mine", Type: "docker", Instance: "box", Action: "start", Timeout: time.Minute, Params: map[string]string{"run_opts": options}}
 	if res := class.Run(t.Context(), start); res.Exit != agents.NotInstalled {
-		t.Errorf("without a key: %+v", res)
+		t.Errorf("starting the container without a key returned %+v", res)
 	}
 	program(t, key, strings.Repeat("k", 32))
 	if res := class.Run(t.Context(), start); res.Exit != 0 {
-		t.Errorf("with a key: %+v", res)
+		t.Errorf("starting the container with a key returned %+v", res)
 	}
 }

@@ -44,7 +44,7 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 		}
 		req.Params = maps.Clone(req.Params)
 		for _, m := range c.bundleMounts() {
-			if !strings.Contains(req.Params["run_opts"], ":"+m[1]) { // unless a storage mapping already mounts it
+			if !strings.Contains(req.Params["run_opts"], ":"+m[1]) { // skip the mount if a storage mapping already provides it
 				req.Params["run_opts"] += " -v " + m[0] + ":" + m[1] + ":ro"
 			}
 		}
@@ -68,8 +68,9 @@ func isConnection(provider, typ string) bool {
 	return lrmd.Agent{Class: "ocf", Provider: provider, Type: typ}.IsConnection()
 }
 
-// isBundleGuestStart reports whether req starts the container of a bundle that has a
-// primitive. It recognizes the container by the options that the scheduler sets.
+// isBundleGuestStart reports whether req starts the container of a bundle that runs a
+// primitive resource inside. It recognizes such a container by the options that the
+// scheduler sets for it.
 func isBundleGuestStart(req agents.Request) bool {
 	options := req.Params["run_opts"]
 	return req.Action == "start" && (req.Type == "podman" || req.Type == "docker") &&
@@ -79,9 +80,10 @@ func isBundleGuestStart(req agents.Request) bool {
 // bundleTools are the tools that agents may call from inside a bundle.
 var bundleTools = []string{"quorate", "attrd_updater", "cibadmin", "crm_attribute", "crm_failcount", "crm_master", "crm_mon", "crm_node", "crm_resource", "crmadmin"}
 
-// installedPrograms returns the mounts for this installation's remote daemon, tools and
-// agents. They are statically linked, so they run in any image. They replace any
-// Pacemaker programs in the image, which cannot talk to this cluster.
+// installedPrograms returns the mounts that make this installation's remote daemon, tools
+// and agents available in a container. The programs are statically linked, so they run in
+// any image. They replace any Pacemaker programs in the image, because those cannot talk
+// to this cluster.
 func installedPrograms() [][2]string {
 	self, _ := os.Executable()
 	list := [][2]string{{filepath.Join(filepath.Dir(self), "remoted"), "/usr/sbin/pacemaker-remoted"}, {"/usr/lib/quorate/ocf", "/usr/lib/quorate/ocf"}}

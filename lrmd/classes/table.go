@@ -31,8 +31,9 @@ type Table struct{ rows []Row }
 // Of returns a table with the given rows.
 func Of(rows ...Row) *Table { return &Table{rows} }
 
-// Gated returns a table whose classes call gate before running an agent. If gate returns
-// an error, the run is canceled. Use the returned table only to run agents.
+// Gated returns a copy of the table that calls the function gate before it runs any agent.
+// If that function returns an error, the run is canceled. Use the returned table only to
+// run agents.
 func (t *Table) Gated(gate func(context.Context, agents.Request) error) *Table {
 	rows := slices.Clone(t.rows)
 	for i, r := range rows {
@@ -62,8 +63,7 @@ func (t *Table) Class(name string) (Class, error) {
 	return t.rows[i].Class, nil
 }
 
-// Names returns the names of the classes, except those that report that they are
-// unavailable on this machine.
+// Names returns the names of the agent classes that are available on this machine.
 func (t *Table) Names(ctx context.Context) []string {
 	type available interface {
 		Available(ctx context.Context) bool

@@ -65,9 +65,9 @@ func TestWatchEndsWhenDaemonStops(t *testing.T) {
 	}
 	stop()
 	if _, err := w.Next(t.Context()); err == nil || errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("watch of a dead daemon: %v", err)
+		t.Errorf("the watch returned %v after the daemon stopped", err)
 	}
 	if _, err := c.Classes(t.Context()); !errors.Is(err, ipc.ErrUnavailable) {
-		t.Errorf("call of a dead daemon: %v", err)
+		t.Errorf("a call returned %v after the daemon stopped", err)
 	}
 }

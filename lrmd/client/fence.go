@@ -25,8 +25,8 @@ import (
 )
 
 const (
-	// executorTimeout is how long fencing waits for an unresponsive executor. It is
-	// longer than a restart of the daemon takes.
+	// executorTimeout is how long fencing waits for an unresponsive executor. It is long
+	// enough for the executor to restart.
 	executorTimeout = 5 * time.Second
 	// pingTimeout limits a single check of whether the executor responds.
 	pingTimeout  = 2 * time.Second
@@ -34,7 +34,8 @@ const (
 	// killTime is the extra time that the executor may need to kill an agent that has
 	// timed out.
 	killTime = 3 * time.Second
-	// maxAttempts limits how often a fence agent is started if the executor keeps dying.
+	// maxAttempts limits how many times a fence agent is started if the executor keeps
+	// dying.
 	maxAttempts = 3
 )
 
@@ -44,10 +45,11 @@ type Devices struct {
 	Client *Client
 	Clock  clock.Clock
 	Log    *slog.Logger
-	// Own runs fence agents in this process if the executor does not respond or is too
-	// old to run them, as it is between installing a new release and restarting the node.
-	// The agents then have only this process's privileges, which are enough for network
-	// devices. Without this fallback, the cluster could neither fence nor recover.
+	// Own is the fallback that runs fence agents in this process. It is used if the
+	// executor does not respond, or if the executor is too old to run fence agents. The
+	// executor can be too old after a new release is installed and before the node is
+	// restarted. The agents then have only this process's privileges, which are enough for
+	// network devices. Without this fallback, the cluster could neither fence nor recover.
 	Own *fence.Class
 
 	mu           sync.Mutex
@@ -74,7 +76,7 @@ func (d *Devices) Info(ctx context.Context, agent string) (fence.Info, error) {
 	}
 	a, err := metadata.Parse([]byte(text))
 	if err != nil {
-		return fence.Info{}, fmt.Errorf("client: metadata of %s: %w", agent, err)
+		return fence.Info{}, fmt.Errorf("client: cannot get the metadata of %s: %w", agent, err)
 	}
 	return fence.InfoOf(a), nil
 }
@@ -93,8 +95,8 @@ func (d *Devices) Hosts(ctx context.Context, call fence.Call) ([]string, agents.
 }
 
 // run runs a fence agent through the executor. If the executor dies, the agent dies with
-// it and run starts the agent again. All attempts together must fit in the action's
-// timeout, because the target node may have rejoined after that.
+// it and is started again. All attempts together must fit in the action's timeout, because
+// a later attempt could fence a node that has already rejoined.
 func (d *Devices) run(ctx context.Context, call fence.Call) (r agents.Result, hosts []string) {
 	end := d.Clock.Now() + call.Timeout
 	for tried := 1; ; tried++ {
@@ -112,8 +114,8 @@ func (d *Devices) run(ctx context.Context, call fence.Call) (r agents.Result, ho
 	}
 }
 
-// runOnce asks the executor to run the agent. lost reports whether the executor died or
-// was stopped during the call.
+// runOnce asks the executor to run the fence agent. The result named lost is true if the
+// executor died or was stopped during the call.
 func (d *Devices) runOnce(ctx context.Context, call fence.Call) (r agents.Result, hosts []string, lost bool) {
 	ctx, cancel := context.WithTimeout(ctx, call.Timeout+killTime)
 	defer cancel()
@@ -186,8 +188,9 @@ func (d *Devices) await(ctx context.Context) error {
 	}
 }
 
-// silence returns how long the executor has been unresponsive. The time includes recent
-// earlier calls, so that a fencing operation with several steps waits only once.
+// silence returns how long the executor has been unresponsive. The time carries over from
+// recent calls, so that a fencing operation with several steps waits for the executor only
+// once.
 func (d *Devices) silence(answered bool) time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -221,9 +224,9 @@ func (c *Client) Feed(ctx context.Context, timeout time.Duration) (string, error
 	return resp.GetName(), c.errs.FromStatus(err)
 }
 
-// Vouch reports the node's health to the executor. It returns a description of the SBD
-// disk watcher, or "" if there is none. With an executor of an older release, it returns
-// [errors.ErrUnsupported].
+// Vouch reports the node's health to the executor. It returns the name of the program that
+// monitors the node's SBD disks, or "" if no program does. If the executor is from an
+// older release, Vouch returns [errors.ErrUnsupported].
 func (c *Client) Vouch(ctx context.Context, s lrmd.Standing) (string, error) {
 	resp, err := c.api.Vouch(ctx, &lrmdv1.VouchRequest{Sound: s.Sound, Left: s.Left})
 	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {

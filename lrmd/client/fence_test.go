@@ -50,8 +50,8 @@ func (d metadataExecutor) Metadata(ctx context.Context, a lrmd.Agent) (string, e
 	return d.class.Metadata(ctx, "", a.Type)
 }
 
-// fencing returns a client and a function that starts the server. That function returns a
-// function that kills the server.
+// fencing returns a client and a function that starts the server. Starting the server
+// returns another function, which kills the server.
 func fencing(t *testing.T, reset func() error) (d *Devices, dir string, start func() (kill func())) {
 	t.Helper()
 	dir = t.TempDir()
@@ -103,7 +103,7 @@ func TestExecutorRunsFenceAgents(t *testing.T) {
 	}
 	call.Action = "status"
 	if r := d.Call(t.Context(), call); !fence.Answers(r) || r.Exit == agents.OK {
-		t.Errorf("a node that is off: %+v", r)
+		t.Errorf("the call for a powered-off node returned %+v", r)
 	}
 	call.Action = "dance"
 	if r := d.Call(t.Context(), call); r.Exit != agents.GenericError || r.Reason != "no such action" {
@@ -159,8 +159,9 @@ func TestFencingIsRetriedAfterExecutorRestart(t *testing.T) {
 	}
 }
 
-// Without an executor, the client waits for it once and then runs the agents itself.
-func TestFencingWithoutAnExecutor(t *testing.T) {
+// If no executor is running, the client waits for one the first time, and from then on
+// runs the fence agents itself.
+func TestFencingWorksWithoutAnExecutor(t *testing.T) {
 	d, dir, _ := fencing(t, nil)
 	ck := &fastClock{Clock: d.Clock}
 	d.Clock = ck
@@ -181,7 +182,7 @@ func TestFencingWithoutAnExecutor(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	if waited := ck.now - began; waited > executorTimeout {
-		t.Errorf("it waited %v again", waited)
+		t.Errorf("the client waited for the executor again, for %v", waited)
 	}
 }
 
@@ -195,7 +196,7 @@ func (h *fastClock) Now() time.Duration { h.now += time.Second / 2; return h.now
 
 // An executor of the first release denies unknown methods, so the client runs the agents
 // itself until the executor is restarted.
-func TestFencingWithAnOlderExecutor(t *testing.T) {
+func TestFencingWorksWithAnOlderExecutor(t *testing.T) {
 	d, dir, _ := fencing(t, nil)
 	lis, err := ipc.Listen(filepath.Join(t.TempDir(), "lrmd.sock"))
 	if err != nil {

@@ -28,8 +28,8 @@ type watch struct {
 	err     error // set before results is closed
 }
 
-// Watch implements [lrmd.Executor]. ctx applies only to starting the watch, which then
-// lasts until it is closed.
+// Watch implements [lrmd.Executor]. The context applies only while the watch is being set
+// up. After that, the watch lasts until it is closed.
 func (c *Client) Watch(ctx context.Context) (lrmd.Watch, error) {
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	unhook := context.AfterFunc(ctx, stop)

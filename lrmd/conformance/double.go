@@ -30,7 +30,7 @@ func NewDouble() *Double {
 	return &Double{Runs: make(chan *Run, 64), auto: map[string]agents.Result{}}
 }
 
-// Answer makes all further runs of the action return r immediately.
+// Answer makes all further runs of the action return the given result immediately.
 func (d *Double) Answer(action string, r agents.Result) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -59,7 +59,7 @@ func (d *Double) Run(ctx context.Context, req agents.Request) agents.Result {
 	}
 }
 
-// Metadata returns metadata for the agent type T, and an error for any other type.
+// Metadata returns metadata for the agent type named "T", and an error for any other type.
 func (d *Double) Metadata(_ context.Context, _, typ string) (string, error) {
 	if typ != "T" {
 		return "", fmt.Errorf("double: no agent %q", typ)

@@ -35,7 +35,7 @@ type Subject struct {
 	Double   *Double
 }
 
-// Test runs the suite. It calls open to create a new Subject for each test.
+// Test runs the suite. It calls the given function to create a new Subject for each test.
 func Test(t *testing.T, open func(t *testing.T) Subject) {
 	for name, f := range map[string]func(*testing.T, *session){
 		"WatchDeliversResult":                  resultThroughWatch,
@@ -103,7 +103,7 @@ func (s *session) run() *Run {
 	case r := <-s.Double.Runs:
 		return r
 	case <-s.ctx.Done():
-		s.t.Fatal("no run")
+		s.t.Fatal("the agent was not run")
 		return nil
 	}
 }
@@ -114,7 +114,7 @@ func resultThroughWatch(t *testing.T, s *session) {
 	w := s.watch()
 	op := Op("web", "start", 0)
 	if call := s.execute(op); call != 1 {
-		t.Errorf("first call id is %d", call)
+		t.Errorf("the first call ID is %d", call)
 	}
 	run := s.run()
 	if d := cmp.Diff(op.Params, run.Req.Params); d != "" {
@@ -142,7 +142,7 @@ func resultThroughWatch(t *testing.T, s *session) {
 		t.Errorf("from %v to %v", r.Started, r.Ended)
 	}
 	if call := s.execute(Op("web", "stop", 0)); call != 2 {
-		t.Errorf("second call id is %d", call)
+		t.Errorf("the second call ID is %d", call)
 	}
 }
 
@@ -183,20 +183,20 @@ func executeTwice(_ *testing.T, s *session) {
 	for i, op := range []lrmd.Op{start, monitor, stop} {
 		for range 2 {
 			if call := s.execute(op); call != i+1 {
-				s.t.Errorf("%s is call %d, not %d", op.Action, call, i+1)
+				s.t.Errorf("%s has call ID %d, want %d", op.Action, call, i+1)
 			}
 		}
 		run := s.run()
 		runs = append(runs, run.Req.Action)
 		run.End(done(agents.ExitCode(i)))
 		s.next(w)
-		// Repeating a finished request reports its result again, because the caller may
-		// have missed it.
+		// If a finished request is repeated, the executor must report its result again,
+		// because the caller may have missed the first report.
 		if call := s.execute(op); call != i+1 {
-			s.t.Errorf("%s is call %d after its end, not %d", op.Action, call, i+1)
+			s.t.Errorf("retrying %s after it finished returned call ID %d, want %d", op.Action, call, i+1)
 		}
 		if r := s.next(w); r.CallID != i+1 || int(r.ExitCode) != i {
-			s.t.Errorf("reported again: %+v", r)
+			s.t.Errorf("the result that was reported again is %+v", r)
 		}
 	}
 	if d := cmp.Diff([]string{"start", "monitor", "stop"}, runs); d != "" {
@@ -204,10 +204,10 @@ func executeTwice(_ *testing.T, s *session) {
 	}
 	start.UserData = "4:1:0:web"
 	if call := s.execute(start); call != 4 {
-		s.t.Errorf("another request is call %d", call)
+		s.t.Errorf("a different request got call ID %d", call)
 	}
 	if run := s.run(); run.Req.Action != "start" {
-		s.t.Errorf("%s runs twice", run.Req.Action)
+		s.t.Errorf("%s was run twice", run.Req.Action)
 	}
 }
 
@@ -316,7 +316,7 @@ func snapshotFirst(t *testing.T, s *session) {
 	late := s.watch()
 	snap := late.Snapshot()
 	if snap.Boot == "" || snap.Boot != w.Snapshot().Boot {
-		t.Errorf("boot %q, then %q", w.Snapshot().Boot, snap.Boot)
+		t.Errorf("the executor's boot ID changed from %q to %q", w.Snapshot().Boot, snap.Boot)
 	}
 	if len(snap.Results) != 1 || snap.Results[0].ExitCode != 8 || len(snap.Recurring) != 1 || len(snap.InFlight) != 1 || snap.InFlight[0].Action != "promote" {
 		t.Errorf("%+v", snap)
@@ -329,13 +329,13 @@ func snapshotFirst(t *testing.T, s *session) {
 
 func errorIdentity(t *testing.T, s *session) {
 	if _, err := s.Executor.Execute(s.ctx, lrmd.Op{}); !errors.Is(err, lrmd.ErrInvalid) {
-		t.Errorf("empty operation: %v", err)
+		t.Errorf("executing an empty operation returned %v", err)
 	}
 	if _, err := s.Executor.Metadata(s.ctx, lrmd.Agent{Class: "ocf", Type: "none"}); !errors.Is(err, lrmd.ErrNoAgent) {
-		t.Errorf("metadata of no agent: %v", err)
+		t.Errorf("getting the metadata of an unknown agent returned %v", err)
 	}
 	if _, err := s.Executor.Agents(s.ctx, "none", ""); !errors.Is(err, lrmd.ErrNoAgent) {
-		t.Errorf("agents of no class: %v", err)
+		t.Errorf("listing the agents of an unknown class returned %v", err)
 	}
 }
 
@@ -361,13 +361,13 @@ func watchEnds(t *testing.T, s *session) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	cancel()
 	if _, err := w.Next(ctx); !errors.Is(err, context.Canceled) {
-		t.Errorf("ended context: %v", err)
+		t.Errorf("a call with a canceled context returned %v", err)
 	}
 	if err := w.Close(); err != nil {
 		t.Error(err)
 	}
 	if _, err := w.Next(s.ctx); !errors.Is(err, lrmd.ErrClosed) {
-		t.Errorf("closed watch: %v", err)
+		t.Errorf("reading from a closed watch returned %v", err)
 	}
 }
 
@@ -378,7 +378,7 @@ func oneByOne(t *testing.T, s *session) {
 	s.execute(Op("db", "start", 0))
 	first, second := s.run(), s.run()
 	if first.Req.Instance == second.Req.Instance {
-		t.Fatal("two operations of one resource at once")
+		t.Fatal("two operations of one resource ran at once")
 	}
 	if first.Req.Instance == "db" {
 		first, second = second, first
@@ -418,6 +418,6 @@ func unknownClass(t *testing.T, s *session) {
 	op.Action = "stop" // a failed stop would get the node fenced
 	s.execute(op)
 	if r := s.next(w); r.ExitCode != 0 || r.Status != lrmd.StatusDone {
-		t.Errorf("stop with an unknown class: %+v", r)
+		t.Errorf("a stop with an unknown agent class returned %+v", r)
 	}
 }

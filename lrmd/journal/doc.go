@@ -7,11 +7,11 @@
 // line. Records are appended without syncing, and the file is compacted when it has grown
 // much larger than the state that it describes.
 //
-// The journal is only for crash recovery. A clean shutdown leaves only the last call ID
-// and any processes that could not be killed (see [Journal.End]).
+// The journal is only for crash recovery. After a clean shutdown, it contains only the
+// last call ID and any processes that could not be killed (see [Journal.End]).
 //
-// If a write fails, the file is emptied until it can be rewritten completely, so that the
-// next executor never trusts a journal with a gap.
+// A journal with a missing record has a gap and must not be trusted. If a write fails, the
+// file is therefore emptied, and it stays empty until it can be rewritten completely.
 //
 // An incomplete last line, left by a killed writer, is ignored. Any other unreadable line
 // counts as a gap.

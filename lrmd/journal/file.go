@@ -45,8 +45,8 @@ func (d *diskFile) Replace(data []byte) error {
 }
 
 func (d *diskFile) Clear() error {
-	// Truncate by name as well, because after a failed Replace the descriptor may refer
-	// to the old file.
+	// Truncate the file through both the descriptor and the path, because after a failed
+	// Replace the descriptor may refer to the old file.
 	err := d.f.Truncate(0)
 	if byName := os.Truncate(d.path, 0); byName != nil && !errors.Is(byName, os.ErrNotExist) {
 		err = errors.Join(err, os.Remove(d.path))

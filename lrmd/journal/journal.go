@@ -33,8 +33,8 @@ type Journal struct {
 	base  int64 // size of the file after the last rewrite
 }
 
-// Versions of the file format. A version 1 file has no version field, and it looks the
-// same whether its writer was stopped or killed.
+// The versions of the file format. A version 1 file has no version field, and it does not
+// show whether the executor shut down cleanly or was killed.
 const (
 	firstVersion = 1
 	// Version is the current format version, which is written in the first line.
@@ -47,26 +47,27 @@ type State struct {
 	// Version is the format version of the file that was read. It is ignored when
 	// writing.
 	Version int
-	// Boot identifies the executor incarnation that wrote the journal, or is "" if there
-	// was none.
+	// Boot identifies the executor process that wrote the journal. It is empty if no
+	// executor has written one.
 	Boot string
 	// Kernel is the kernel's boot ID. If it has changed, nothing recorded in the journal
 	// is still running.
 	Kernel string
 	queue.Saved
-	// Running lists the processes that may still be running. Processes written by a
-	// rewrite belong to no run and stay in the file until the next rewrite.
+	// Running lists the agent processes that may still be running. When the file is
+	// rewritten, these processes lose their link to an operation, so they stay in the file
+	// until it is rewritten again.
 	Running []agents.Process
-	// Gap is set if any line other than an incomplete last line could not be read. Strays
-	// then lists every resource in the journal, because the lost line may have started
-	// any of them.
+	// Gap is set if a line could not be read, unless it was an incomplete last line. The
+	// Strays field then lists every resource in the journal as possibly running, because
+	// the unreadable line may have recorded the start of any of them.
 	Gap bool
 }
 
-// Trusted returns the part of the previous executor's journal that a new executor can
-// rely on. That is the whole journal only if the previous executor crashed during the
-// current boot of the machine and the journal has no gap. A version 1 journal does not
-// show whether its writer crashed or was stopped.
+// Trusted returns the part of the previous executor's journal that a new executor can rely
+// on. The whole journal is trusted only if the previous executor crashed during the
+// current boot of the machine and no record is missing. A version 1 journal is never fully
+// trusted, because it does not show whether the executor crashed.
 func (s State) Trusted(kernel string) queue.Saved {
 	switch {
 	case s.Kernel != kernel || s.Version <= firstVersion:
@@ -109,8 +110,9 @@ func Read(r io.Reader) (State, error) {
 		if json.Unmarshal(line, &rec) == nil {
 			st.apply(rec)
 		} else if err == nil {
-			// This line is a gap. Only a last line without a newline is harmless, because
-			// its writer died before acting on the record.
+			// Treat the unreadable line as a missing record. The exception is a last line
+			// without a newline, which is harmless because the executor died before it
+			// acted on that record.
 			st.skip()
 		}
 		if errors.Is(err, io.EOF) {
@@ -141,7 +143,7 @@ func readLine(br *bufio.Reader) ([]byte, error) {
 }
 
 // Rewrite replaces the file's content with s. If that fails, the file is left without any
-// results and accepts no records until a later Rewrite succeeds.
+// operation results, and the journal accepts no records until a later Rewrite succeeds.
 func (j *Journal) Rewrite(s State) error {
 	b, err := s.encode()
 	if err == nil {
@@ -153,8 +155,9 @@ func (j *Journal) Rewrite(s State) error {
 		return nil
 	}
 	err = errors.Join(err, j.file.Clear())
-	// Clearing the file usually frees enough space for the state without its results. If
-	// it does not, an empty file is also safe.
+	// Try again without the operation results. Clearing the file usually frees enough
+	// space for that smaller state. If this write fails too, the file stays empty, which
+	// is also safe.
 	s.Saved = s.WithoutResults()
 	if b, encodeErr := s.encode(); encodeErr == nil {
 		_ = j.file.Append(b)
@@ -177,7 +180,8 @@ func (s State) encode() ([]byte, error) {
 // End writes the final state of a clean shutdown and closes the file.
 func (j *Journal) End(s State) error { return errors.Join(j.Rewrite(s), j.Close()) }
 
-// Grown reports whether the file should be rewritten, because it is large or has missed a write.
+// Grown reports whether the file should be rewritten, either because it is large or
+// because a write has failed.
 func (j *Journal) Grown() bool { return j.gap || j.grown > rewriteAfter && j.grown > 4*j.base }
 
 // Save records a change to the queue.
@@ -185,7 +189,7 @@ func (j *Journal) Save(c queue.Change) error {
 	return j.append(record{Accepted: c.Accepted, Call: c.CallID, Result: c.Result, Dropped: c.Dropped, Forgotten: c.Forgotten})
 }
 
-// Started records a process that a run has started.
+// Started records a process that was started for one run of an operation.
 func (j *Journal) Started(run queue.Run, p agents.Process) error {
 	return j.append(record{Run: run, Process: &p})
 }
@@ -195,8 +199,9 @@ func (j *Journal) Ended(run queue.Run) error { return j.append(record{Run: run, 
 
 var errGap = errors.New("journal: an earlier write failed")
 
-// append adds a record. If the write fails, append empties the file: a journal with a gap
-// would look complete, whereas an empty journal causes all resources to be probed.
+// append adds a record. If the write fails, append empties the file. Otherwise the next
+// executor would mistake the incomplete journal for a complete one. An empty journal is
+// safe, because it causes all resources to be probed.
 func (j *Journal) append(rec record) error {
 	b, err := json.Marshal(rec)
 	if err != nil {

@@ -128,7 +128,7 @@ func TestVersion1JournalIsReadCompletely(t *testing.T) {
 	}
 }
 
-func TestEveryFieldOfAResultIsKept(t *testing.T) {
+func TestJournalStoresEveryFieldOfAResult(t *testing.T) {
 	dir := t.TempDir()
 	j, _ := open(t, dir)
 	var r lrmd.Result
@@ -140,7 +140,7 @@ func TestEveryFieldOfAResultIsKept(t *testing.T) {
 	}
 }
 
-func TestEndDropsOperationsEvenIfFileCannotBeReplaced(t *testing.T) {
+func TestShutdownClearsJournalEvenIfFileCannotBeReplaced(t *testing.T) {
 	for _, writable := range []bool{true, false} {
 		dir := t.TempDir()
 		j, _ := open(t, dir)

@@ -64,7 +64,7 @@ func TestJournalReplayMatchesQueueState(t *testing.T) {
 			"forget": func(t *rapid.T) { apply(core.Forget(now, key(t).Resource)) },
 			"finish": func(t *rapid.T) {
 				if len(runs) == 0 {
-					t.Skip("nothing runs")
+					t.Skip("no operation is running")
 				}
 				r := rapid.SampledFrom(runs).Draw(t, "run")
 				runs = slices.DeleteFunc(runs, func(o queue.Run) bool { return o == r })
@@ -80,7 +80,7 @@ func TestJournalReplayMatchesQueueState(t *testing.T) {
 					t.Fatal(err)
 				}
 				if d := cmp.Diff(core.Saved(), s.Saved, cmpopts.EquateEmpty()); d != "" {
-					t.Fatalf("queue -, journal +\n%s", d)
+					t.Fatalf("the states differ (-queue +journal):\n%s", d)
 				}
 			},
 		})

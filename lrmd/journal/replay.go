@@ -76,8 +76,8 @@ func (r *replay) apply(rec record) {
 	}
 }
 
-// skip accounts for an unreadable line. The line may have used the next call ID, so that
-// ID is not reused.
+// skip handles an unreadable line. That line may have used the next call ID, so the ID is
+// skipped to keep it from being assigned twice.
 func (r *replay) skip() {
 	r.gap = true
 	if r.lastCall < math.MaxInt {
@@ -150,7 +150,7 @@ func (s State) records() []record {
 		recs = append(recs, record{Result: &res, Call: res.CallID})
 	}
 	for _, p := range s.Running {
-		recs = append(recs, record{Process: &p}) // belongs to run 0, which never ends
+		recs = append(recs, record{Process: &p}) // recorded under run number 0, which is never marked as ended
 	}
 	return recs
 }

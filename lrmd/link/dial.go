@@ -29,11 +29,12 @@ const RestartGrace = 3 * time.Second
 
 const retryPause = 200 * time.Millisecond
 
-// Errors that a remote node returns to a cluster node that is not its holder.
+// Errors that a remote node returns to a cluster node that does not hold its connection.
 var (
 	// ErrTaken means that another cluster node holds the remote node.
 	ErrTaken = errors.New("another node holds the connection")
-	// ErrForgotten means that the remote node has no holder, usually because it rebooted.
+	// ErrForgotten means that no cluster node holds the remote node's connection, usually
+	// because the remote node rebooted.
 	ErrForgotten = errors.New("the remote node has rebooted since it was connected")
 	// ErrRefused means that the remote node refused the request for any other reason.
 	ErrRefused = errors.New("refused")
@@ -63,9 +64,9 @@ type Dialer struct {
 	Connect func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// Ask sends a request. If the remote node does not respond, Ask retries until ctx is
-// done. If the remote node refuses connections, Ask gives up after [RestartGrace], unless
-// the request is a claim.
+// Ask sends a request to a remote node. If the remote node does not respond, Ask retries
+// until ctx is done. If the remote node refuses connections, Ask gives up after
+// [RestartGrace], except that it keeps retrying a [Claim] request.
 func (d Dialer) Ask(ctx context.Context, t Target, v Verb) error {
 	conn, err := d.askWithRetry(ctx, t, v)
 	if err == nil {
@@ -74,8 +75,8 @@ func (d Dialer) Ask(ctx context.Context, t Target, v Verb) error {
 	return err
 }
 
-// Attach starts a session with a remote node that this node holds. It retries as Ask
-// does.
+// Attach starts a session with a remote node whose connection this node holds. It retries
+// in the same way as [Dialer.Ask].
 func (d Dialer) Attach(ctx context.Context, t Target) (*Session, error) {
 	conn, err := d.askWithRetry(ctx, t, attach)
 	if err != nil {
@@ -121,7 +122,8 @@ func isAnswer(err error) bool {
 	return slices.ContainsFunc([]error{ErrTaken, ErrForgotten, ErrRefused, ErrStranger}, func(e error) bool { return errors.Is(err, e) })
 }
 
-// explain converts a network error into one that tells an administrator what to check.
+// explain replaces a network error with a message that tells an administrator what to
+// check.
 func explain(err error) error {
 	op, ok := errors.AsType[*net.OpError](err)
 	switch {

@@ -1,15 +1,15 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package link implements the connection between a cluster node and a remote node. It
-// uses TLS 1.3 with mutual authentication. Each connection carries one request, and after
-// an attach request it carries streams in both directions.
+// Package link implements the connection between a cluster node and a remote node. It uses
+// TLS 1.3 with mutual authentication. Each connection carries one request. After an attach
+// request, the connection stays open and carries streams in both directions.
 //
-// A remote node is held by one cluster node at a time. A cluster node becomes the holder
-// by sending a claim, which displaces the previous holder. Only the holder can attach to
-// or release the remote node, so a cluster node that reconnects after a partition cannot
-// reclaim it by accident. A remote node forgets its holder when it boots, so a reboot is
-// never mistaken for a brief network outage.
+// Only one cluster node at a time, called the holder, may control a remote node. A cluster
+// node becomes the holder by sending a claim, which displaces the previous holder. Only
+// the holder can attach to or release the remote node, so a former holder that reconnects
+// after a partition cannot regain control by accident. A remote node forgets its holder
+// when it boots, so a reboot is never mistaken for a brief network outage.
 //
 // The package knows nothing about the cluster or the content of the streams.
 package link

@@ -103,7 +103,7 @@ func wantAlive(t *testing.T, s *Session) {
 	}
 }
 
-func TestRequestsFromDisplacedHolderAreRefused(t *testing.T) {
+func TestRemoteNodeRefusesRequestsFromPreviousOwner(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	first := attached(t, d, m.from("one"))
 	second := attached(t, d, m.from("two"))
@@ -119,7 +119,7 @@ func TestRequestsFromDisplacedHolderAreRefused(t *testing.T) {
 	<-second.Done()
 }
 
-func TestHoldSurvivesDaemonRestartButNotReboot(t *testing.T) {
+func TestConnectionOwnerIsRememberedAfterRestartButNotReboot(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	attached(t, d, m.from("one"))
 	m.stop()
@@ -161,7 +161,7 @@ func TestUntrustedClientsAreRejectedWithoutAffectingSession(t *testing.T) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.unauthenticated) > maxPerAddress {
-		t.Errorf("%d silent connections are kept", len(m.unauthenticated))
+		t.Errorf("%d unauthenticated connections are still open", len(m.unauthenticated))
 	}
 }
 

@@ -25,8 +25,8 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// Limits on connections that have not authenticated yet. At a limit, the oldest
-// connection is closed, so that idle connections cannot lock out a cluster node.
+// Limits on connections that have not authenticated yet. When a limit is reached, the
+// oldest connection is closed, so that idle connections cannot lock out a cluster node.
 const (
 	maxUnauthenticated = 256
 	maxPerAddress      = 16
@@ -35,10 +35,10 @@ const (
 // DoorConfig configures the remote node's side of the connection.
 type DoorConfig struct {
 	Files Files
-	// HoldFile stores the holder across restarts of the daemon. It must not survive a
-	// reboot.
+	// HoldFile is the file that records which cluster node holds the connection. It must
+	// survive a restart of the daemon, but not a reboot.
 	HoldFile string
-	// Take is called for each stream that the holder opens.
+	// Take is called for each stream that the connected cluster node opens.
 	Take func(Service, net.Conn)
 	// Released is called before the reply to a release request is sent.
 	Released func()
@@ -50,8 +50,9 @@ type DoorConfig struct {
 type Door struct {
 	cfg      DoorConfig
 	logLimit rate.Sometimes
-	// published is read without holding mu, because the Released callback runs under mu
-	// and may wait for code that calls State.
+	// published is a copy of the state that [Door.State] reads without locking mu. Locking
+	// would risk a deadlock, because the Released callback runs under mu and may wait for
+	// code that calls State.
 	published atomic.Pointer[state]
 
 	mu              sync.Mutex
@@ -67,25 +68,27 @@ type state struct {
 	changed chan struct{}
 }
 
-// NewDoor returns the server for a remote node. It restores the holder from the hold
-// file.
+// NewDoor returns the server for a remote node. It reads from HoldFile which cluster node
+// held the connection before the daemon restarted.
 func NewDoor(cfg DoorConfig) *Door {
 	if _, err := cfg.Files.server(); err != nil {
-		cfg.Log.Warn("no cluster node can connect yet", "error", err)
+		cfg.Log.Warn("no cluster node can connect until this node has a usable key", "error", err)
 	}
 	d := &Door{cfg: cfg, hold: ReadHold(cfg.HoldFile), logLimit: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
 	d.published.Store(&state{hold: d.hold, changed: make(chan struct{})})
 	return d
 }
 
-// ReadHold reads a hold file. It returns the zero Hold if the file does not exist.
+// ReadHold reads the file that records which cluster node holds the connection. It returns
+// the zero Hold if the file does not exist.
 func ReadHold(file string) Hold {
 	text, _ := os.ReadFile(file)
 	node, host, _ := strings.Cut(string(text), "\n")
 	return Hold{Node: node, Host: host}
 }
 
-// WriteHold writes a hold file, or removes the file if h is the zero Hold.
+// WriteHold records in a file which cluster node holds the connection. If h is the zero
+// Hold, it removes the file.
 func WriteHold(file string, h Hold) error {
 	if h == (Hold{}) {
 		return os.RemoveAll(file)
@@ -96,15 +99,15 @@ func WriteHold(file string, h Hold) error {
 	return atomicfile.WriteFile(file, []byte(h.Node+"\n"+h.Host), 0o644)
 }
 
-// State returns the holder and its session, if any, and a channel that is closed when
-// either changes.
+// State returns the cluster node that holds the connection and its session, if any. It
+// also returns a channel that is closed when either of them changes.
 func (d *Door) State() (Hold, *Session, <-chan struct{}) {
 	s := d.published.Load()
 	return s.hold, s.session, s.changed
 }
 
-// Closing announces that the daemon will exit once it has been released. After the
-// release, all claims are refused.
+// Closing tells the server that the daemon will exit as soon as the cluster has released
+// this remote node. After the release, the server refuses all claims.
 func (d *Door) Closing() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -14,14 +14,15 @@ import (
 	"github.com/hashicorp/yamux"
 )
 
-// Timing of a connection.
+// The timeouts and intervals of a connection.
 const (
 	// handshakeTimeout limits the total time for the TLS handshake, the request and the
 	// reply.
 	handshakeTimeout  = 5 * time.Second
 	keepAliveInterval = time.Second
-	// keepAliveTimeout is how long the peer may be silent before the session ends. That
-	// is not yet a resource failure, because the holder attaches again.
+	// keepAliveTimeout is how long the peer may be silent before the session ends. The end
+	// of a session is not yet a resource failure, because the cluster node tries to start
+	// a new session.
 	keepAliveTimeout = 5 * time.Second
 )
 
@@ -31,13 +32,14 @@ const maxStreams = 256
 // A Service identifies the purpose of a stream.
 type Service byte
 
-// The services. The remote node provides Executor, and its holder provides the others.
+// The services. The remote node provides the Executor service. The cluster node that holds
+// the connection provides the others.
 const (
 	Executor   Service = 'e'
 	CIB        Service = 'c'
 	Controller Service = 'd'
-	// Leaving announces that the remote node wants to shut down. The stream carries no
-	// data.
+	// Leaving is the service that a remote node opens to announce that it wants to shut
+	// down. The stream carries no data.
 	Leaving Service = 'l'
 )
 
@@ -96,12 +98,13 @@ func (s *Session) Open(to Service) (net.Conn, error) {
 	return stream, nil
 }
 
-// Serve calls take for each stream that the peer opens, until the session ends.
+// Serve passes each stream that the peer opens to the given function, until the session
+// ends.
 func (s *Session) Serve(take func(Service, net.Conn)) {
 	defer s.Close()
 	for {
 		stream, err := s.mux.Accept()
-		if err != nil || s.mux.NumStreams() > 2*maxStreams { // the peer ignores the stream limit
+		if err != nil || s.mux.NumStreams() > 2*maxStreams { // give up on a peer that ignores the stream limit
 			return
 		}
 		var to [1]byte

@@ -113,7 +113,8 @@ func (f Files) CheckShared() error {
 	return err
 }
 
-// shared derives a key for each side from the shared secret.
+// shared derives two keys from the shared secret, one for the cluster node and one for the
+// remote node.
 func (f Files) shared() (cluster, remote crypto.Signer, err error) {
 	secret, err := os.ReadFile(f.Authkey)
 	if err != nil {
@@ -129,8 +130,9 @@ func (f Files) shared() (cluster, remote crypto.Signer, err error) {
 	return ed25519.NewKeyFromSeed(seeds[:ed25519.SeedSize]), ed25519.NewKeyFromSeed(seeds[ed25519.SeedSize:]), nil
 }
 
-// client returns the TLS configuration for a cluster node. pins are the accepted
-// fingerprints of the remote node. If there are none, the shared key is used.
+// client returns the TLS configuration for a cluster node. The argument pins lists the
+// accepted key fingerprints of the remote node. If the list is empty, the shared key is
+// used.
 func (f Files) client(pins []string) (*tls.Config, error) {
 	if len(pins) > 0 {
 		key, err := f.own()
@@ -172,7 +174,8 @@ func (f Files) server() (*tls.Config, error) {
 }
 
 // tlsConfig returns a configuration that checks only the public key of the peer's
-// certificate. A wrong clock or an expired certificate must not disconnect a remote node.
+// certificate. It ignores the validity dates, because a wrong clock or an expired
+// certificate must not disconnect a remote node.
 func tlsConfig(way string, key crypto.Signer, pins []string) (*tls.Config, error) {
 	template := &x509.Certificate{SerialNumber: big.NewInt(1)}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)

@@ -14,13 +14,14 @@ import (
 // A Verb is the type of a request from a cluster node to a remote node.
 type Verb string
 
-// The request types. All except Claim are accepted only from the holder.
+// The request types. Any cluster node may send Claim. The others are accepted only from
+// the holder, which is the node that sent the latest Claim.
 const (
-	// Claim makes the sender the holder.
+	// Claim makes the sender the holder of the remote node's connection.
 	Claim Verb = "claim"
-	// Check asks whether the sender is still the holder.
+	// Check asks whether the sender still holds the remote node's connection.
 	Check Verb = "check"
-	// Release leaves the remote node without a holder.
+	// Release gives up the connection, so that no cluster node holds it.
 	Release Verb = "release"
 	attach  Verb = "attach"
 )
@@ -40,8 +41,8 @@ type request struct {
 }
 
 type answer struct {
-	// Hold is the hold that the request was checked against. The request was granted if
-	// it equals the hold in the request.
+	// Hold says which cluster node held the connection when the request was checked. The
+	// request was granted if this value equals the Hold in the request.
 	Hold Hold
 	// Fault explains why the remote node could not execute the request.
 	Fault string

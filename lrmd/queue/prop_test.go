@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A model tracks the outputs of a Core and checks their invariants.
+// A model tracks the outputs of the queue's state machine and checks their invariants.
 type model struct {
 	t       *rapid.T
 	core    *Core
@@ -33,7 +33,7 @@ func (m *model) take(out []Output) {
 			m.started(o)
 		case Kill:
 			if _, ok := m.runs[o.Run]; !ok {
-				m.t.Fatalf("kill of run %d, which is not running", o.Run)
+				m.t.Fatalf("the queue killed run %d, which is not running", o.Run)
 			}
 		case Report:
 			m.reported(o.Result)
@@ -58,7 +58,7 @@ func (m *model) started(s Start) {
 		}
 	}
 	if s.Op.Interval > 0 && recurring >= m.cfg.MaxRecurring || s.Op.Interval == 0 && once >= m.cfg.MaxOnce {
-		m.t.Fatalf("run %d exceeds its bound", s.Run)
+		m.t.Fatalf("run %d exceeds the concurrency limit", s.Run)
 	}
 	if s.Op.Interval == 0 {
 		list := m.given[s.Op.Resource]
@@ -75,7 +75,7 @@ func (m *model) started(s Start) {
 func (m *model) reported(r lrmd.Result) {
 	op, ok := m.open[r.CallID]
 	if !ok {
-		m.t.Fatalf("call %d is reported after its last report", r.CallID)
+		m.t.Fatalf("call %d was reported again after its final report", r.CallID)
 	}
 	m.reports[r.CallID] = append(m.reports[r.CallID], r)
 	if op.Interval == 0 || r.Status == lrmd.StatusCancelled {
@@ -104,7 +104,7 @@ func (m *model) submit(t *rapid.T) {
 	call, out, err := m.core.Submit(m.now, op)
 	if err != nil {
 		if len(out) > 0 {
-			t.Fatalf("refused, but with effects: %v", out)
+			t.Fatalf("the operation was refused but still produced outputs: %v", out)
 		}
 		return
 	}
@@ -112,21 +112,21 @@ func (m *model) submit(t *rapid.T) {
 		m.asked[requestOf(op)] = call
 	}
 	if call != m.core.lastCall {
-		t.Fatalf("call %d after %d", call, m.core.lastCall)
+		t.Fatalf("call ID %d was assigned after call ID %d", call, m.core.lastCall)
 	}
 	m.take(out)
 }
 
-// repeat resubmits the request whose call ID is first. Nothing may run again, and a
-// finished operation must be reported again.
+// repeat resubmits an earlier request, which is given by its call ID. The operation must
+// not run again. If it has finished, its result must be reported again.
 func (m *model) repeat(op lrmd.Op, first int) {
 	call, out, err := m.core.Submit(m.now, op)
 	if call != first || err != nil {
-		m.t.Fatalf("repeated request is call %d, not %d: %v", call, first, err)
+		m.t.Fatalf("the retried request got call ID %d, want %d: %v", call, first, err)
 	}
 	_, open := m.open[first]
 	if !open && len(out) != 1 && !m.core.superseded(op.Resource, first) {
-		m.t.Fatalf("repeated request that has ended: %v", out)
+		m.t.Fatalf("retrying a finished request produced %v", out)
 	}
 	for _, o := range out {
 		if r, ok := o.(Report); !ok || r.Result.CallID != first {
@@ -137,7 +137,7 @@ func (m *model) repeat(op lrmd.Op, first int) {
 
 func (m *model) finish(t *rapid.T) {
 	if len(m.runs) == 0 {
-		t.Skip("nothing runs")
+		t.Skip("no operation is running")
 	}
 	var ids []Run
 	for r := range m.runs {
@@ -155,7 +155,7 @@ func (m *model) key(t *rapid.T) Key {
 		keys = append(keys, KeyOf(e.op))
 	}
 	if len(keys) == 0 {
-		t.Skip("nothing is known")
+		t.Skip("the queue has no operations")
 	}
 	return rapid.SampledFrom(keys).Draw(t, "key")
 }
@@ -197,7 +197,7 @@ func (m *model) actions() map[string]func(*rapid.T) {
 	}
 }
 
-func TestEndedRequestsAreForgottenInOrder(t *testing.T) {
+func TestOldestFinishedRequestsAreForgottenFirst(t *testing.T) {
 	r := newRequests(2)
 	op := func(key string) lrmd.Op { return lrmd.Op{Resource: "a", Action: "start", UserData: key} }
 	for i, k := range []string{"1", "2", "3", "4"} {
@@ -240,7 +240,7 @@ func TestEveryOneShotOperationIsReportedOnce(t *testing.T) {
 			}
 		}
 		if len(m.open) > 0 {
-			t.Fatalf("never reported: %v", m.open)
+			t.Fatalf("these operations were never reported: %v", m.open)
 		}
 		for call, rs := range m.reports {
 			if rs[0].Op.Interval == 0 && len(rs) != 1 {
@@ -250,7 +250,7 @@ func TestEveryOneShotOperationIsReportedOnce(t *testing.T) {
 	})
 }
 
-func TestRestartResumesRecurringAndLosesOneShotOperations(t *testing.T) {
+func TestRestartResumesOnlyRecurringOperations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
 		t.Repeat(m.actions())

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// A Core holds the state of all operations. It is not safe for concurrent use.
+// A Core is the state machine of the operation queue. It is not safe for concurrent use.
 type Core struct {
 	cfg       Config
 	lastCall  int
@@ -26,8 +26,9 @@ type Core struct {
 	timers    timers
 	once      lane
 	recurring lane
-	// connecting is the lane for connections to remote nodes. These operations only wait,
-	// for a long time if the node is dead, so they must not use up the slots for agents.
+	// connecting has a separate concurrency limit for operations that connect to remote
+	// nodes. Such an operation only waits, and it waits for a long time if the node is
+	// dead, so it must not count against the limit for agents.
 	connecting lane
 	known      int
 	history    map[Key]lrmd.Result
@@ -58,12 +59,13 @@ type entry struct {
 	heapAt   int           // index in the timer heap, or -1 if there is no timer
 	queuedAt time.Duration
 	waited   time.Duration
-	// cancelled is set if a running recurring operation was canceled. again is set if a
-	// running operation was replaced by one with the same key, which runs next.
+	// The cancelled field is set if a recurring operation was canceled while it was
+	// running. The again field is set if a running operation was replaced by a new
+	// operation with the same key, which then runs next.
 	cancelled, again bool
-	// forgotten keeps the result of the current run out of the history.
+	// If forgotten is set, the result of the current run is not added to the history.
 	forgotten bool
-	// reported is set once last has been sent to the watchers.
+	// reported is set once the latest result has been sent to the watchers.
 	reported bool
 	last     verdict
 }
@@ -90,7 +92,7 @@ type lane struct {
 	ready        []*resource // resources whose next operation belongs to this lane
 }
 
-// New returns an empty core.
+// New returns an empty queue.
 func New(cfg Config) *Core {
 	return &Core{
 		cfg: cfg, byKey: map[Key]*entry{}, running: map[Run]*entry{},
@@ -101,9 +103,9 @@ func New(cfg Config) *Core {
 	}
 }
 
-// Submit accepts an operation and returns its call ID. A recurring operation replaces any
-// operation with the same key, which is reported as canceled, and runs immediately. A
-// retried request returns the original call ID and runs nothing.
+// Submit accepts an operation and returns its call ID. A recurring operation runs
+// immediately and replaces any operation with the same key. The replaced operation is
+// reported as canceled. A retried request returns the original call ID and runs nothing.
 func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if err := check(op); err != nil {
 		return 0, nil, err
@@ -136,9 +138,9 @@ func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 }
 
 // repeat handles a retried request. If the operation has finished, repeat reports its
-// result again, because the caller may have missed it. A result that later operations
-// have superseded is not reported again. For example, if the request for a start is
-// retried after a promote has run, the start's result would hide that of the promote.
+// result again, because the caller may have missed the first report. It does not do so if
+// later operations have superseded the result. For example, if a start request is retried
+// after a promote has run, reporting the start again would hide the result of the promote.
 func (c *Core) repeat(op lrmd.Op, call int) {
 	if last, ok := c.history[KeyOf(op)]; ok && last.CallID == call {
 		if op.Interval > 0 || !c.superseded(op.Resource, call) {
@@ -264,7 +266,8 @@ func (c *Core) find(k Key) *entry {
 func (c *Core) cancel(now time.Duration, e *entry) {
 	c.emit(Save{Change{Dropped: true, CallID: e.call}})
 	if e.recurs() {
-		// The resource is no longer monitored, so the last result is out of date.
+		// Drop the monitor's last result, which will go out of date now that the resource
+		// is no longer monitored.
 		delete(c.history, KeyOf(e.op))
 	}
 	if e.phase == running {
@@ -342,7 +345,9 @@ func (c *Core) forget(now time.Duration, name string) {
 	}
 	list := append(slices.Clone(r.queue), r.delay...)
 	if r.busy != nil {
-		// The result of a one-shot operation is newer than the request to forget, so it is kept.
+		// Forget the result of a running operation only if the operation is recurring. The
+		// result of a one-shot operation is newer than the request to forget, so it is
+		// kept.
 		r.busy.forgotten = r.busy.recurs()
 		if r.busy.recurs() && !r.busy.cancelled {
 			list = append(list, r.busy)
@@ -376,7 +381,7 @@ func (c *Core) Tick(now time.Duration) []Output {
 	return c.take()
 }
 
-// Next returns the time at which Tick should be called next.
+// Next returns the time at which the caller should call [Core.Tick] again.
 func (c *Core) Next() (at time.Duration, ok bool) {
 	if len(c.timers) == 0 {
 		return 0, false
@@ -447,7 +452,7 @@ func (c *Core) remember(e *entry, res lrmd.Result) {
 func (c *Core) drop(e *entry) {
 	c.requests.end(e.op)
 	c.known--
-	invariant.Check(c.known >= 0, "operations known: %d", c.known)
+	invariant.Check(c.known >= 0, "unexpected number of known operations: %d", c.known)
 	if e.recurs() && c.byKey[KeyOf(e.op)] == e {
 		delete(c.byKey, KeyOf(e.op))
 	}
@@ -511,7 +516,7 @@ func (c *Core) dispatch(now time.Duration) {
 func (c *Core) start(now time.Duration, r *resource) {
 	e := r.queue[0]
 	r.queue = r.queue[1:]
-	invariant.Check(r.busy == nil, "two operations of %s at once", r.name)
+	invariant.Check(r.busy == nil, "two operations of resource %s are running at once", r.name)
 	r.busy = e
 	c.lane(e).running++
 	c.lastRun++

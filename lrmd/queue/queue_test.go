@@ -69,7 +69,7 @@ func (s *script) run(t *testing.T, line string) string {
 	num := func(k string) int { n, _ := strconv.Atoi(opt[k]); return n }
 	if opt["at"] != "" {
 		if s.now > dur("at") {
-			t.Fatalf("%s: it is %v already", line, s.now)
+			t.Fatalf("%s: the time is already %v", line, s.now)
 		}
 		s.now = dur("at")
 	}
@@ -190,11 +190,11 @@ func TestInvalidOperationsAreRefused(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	// The schema allows an empty agent type, so the queue must accept it and let the
-	// class report it as not installed. A refusal would count as a failure and could get
-	// the node fenced.
+	// The schema allows an empty agent type, so the queue must accept such an operation
+	// and let the agent class report "not installed". Rejecting the operation would count
+	// as a failure and could get the node fenced.
 	good.Agent.Type = ""
 	if _, _, err := New(DefaultConfig(1)).Submit(0, good); err != nil {
-		t.Errorf("an agent without a name: %v", err)
+		t.Errorf("an operation with an empty agent type was refused: %v", err)
 	}
 }

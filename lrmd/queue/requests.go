@@ -5,8 +5,8 @@ package queue
 
 import "github.com/quorate/quorate/lrmd"
 
-// maxEnded limits how many finished requests are remembered. Retries arrive within the
-// few seconds that a reconnection takes.
+// maxEnded limits how many finished requests are remembered. Only recent requests matter,
+// because a retry arrives within the few seconds that it takes to reconnect.
 const maxEnded = 4096
 
 // A request identifies one request from the controller by its transition key. It also
@@ -16,8 +16,9 @@ type request struct {
 	userData string
 }
 
-// requests maps requests to call IDs, so that a request that is retried after a broken
-// connection runs only once. Requests without a transition key are not tracked.
+// The requests type maps each request to its call ID, so that a request that is retried
+// after a broken connection runs only once. Requests without a transition key are not
+// tracked.
 type requests struct {
 	calls map[request]int
 	ended []request // oldest first; at most max entries
@@ -41,7 +42,8 @@ func (r *requests) accept(op lrmd.Op, call int) {
 	}
 }
 
-// end marks a request as finished, which makes it eligible for eviction.
+// end marks a request as finished, so that it can be dropped when too many finished
+// requests are remembered.
 func (r *requests) end(op lrmd.Op) {
 	q := requestOf(op)
 	if _, ok := r.calls[q]; !ok {

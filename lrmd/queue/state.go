@@ -19,7 +19,7 @@ import (
 // stopped or crashed.
 const LostReason = "the executor was restarted before the operation ended"
 
-// Restore loads the state of a crashed executor into an empty Core. Unfinished one-shot
+// Restore loads the state of a crashed executor into an empty queue. Unfinished one-shot
 // operations are reported as lost, and recurring operations resume immediately.
 func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 	c.lastCall = s.LastCall

@@ -13,12 +13,12 @@ import (
 
 // BlockedReason is the exit reason of an operation that timed out waiting for an
 // unkillable agent to exit.
-const BlockedReason = "an earlier agent of the resource cannot be killed and may still act"
+const BlockedReason = "an earlier agent process cannot be killed and may still change the resource"
 
 // Abandon is like [Core.Finished], but for a run whose process survived SIGKILL. That
-// process may still change the resource, as a hung mount does when its disk comes back,
-// so the resource is blocked until [Core.Unblock] is called. A monitor changes nothing
-// and therefore does not block the resource.
+// process may still change the resource. For example, a hung mount completes when its disk
+// comes back. The resource is therefore blocked until [Core.Unblock] is called. An
+// abandoned monitor does not block the resource, because it changes nothing.
 func (c *Core) Abandon(now time.Duration, run Run, res lrmd.Result) (blocked bool, out []Output) {
 	e := c.running[run]
 	blocked = e != nil && e.op.Action != "monitor"
@@ -74,8 +74,8 @@ func (c *Core) expire(now time.Duration, e *entry) {
 	})
 }
 
-// Unsettled returns the resources that a surviving agent of the previous executor may
-// still be acting on.
+// Unsettled returns the resources that may still be changed by an agent that the previous
+// executor left running.
 func (s Saved) Unsettled() []string {
 	names := slices.Clone(s.Strays)
 	for _, p := range s.Once {

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-func TestUnkillableStartBlocksStop(t *testing.T) {
+func TestUnkillableStartActionBlocksStopAction(t *testing.T) {
 	for _, ends := range []bool{false, true} {
 		c := New(DefaultConfig(1))
 		for _, action := range []string{"start", "stop"} {
@@ -20,7 +20,7 @@ func TestUnkillableStartBlocksStop(t *testing.T) {
 		}
 		c.Abandon(time.Second, 1, lrmd.Result{Status: lrmd.StatusTimeout})
 		if running, _ := c.Counts(); running != 0 {
-			t.Fatal("the stop runs while the start is still running")
+			t.Fatal("the stop action ran while the start action was still running")
 		}
 		if ends {
 			c.Unblock(2*time.Second, "disk")

@@ -15,7 +15,7 @@ const DefaultTimeout = 20 * time.Second
 // maxSpan is the maximum interval, start delay or timeout.
 const maxSpan = 10 * 365 * 24 * time.Hour
 
-// Config holds the limits of a Core.
+// Config holds the limits of the operation queue.
 type Config struct {
 	// MaxOnce and MaxRecurring limit how many one-shot and recurring operations run
 	// concurrently.
@@ -42,7 +42,7 @@ func KeyOf(op lrmd.Op) Key { return Key{op.Resource, op.Action, op.Interval} }
 // A Run identifies one execution of an operation.
 type Run uint64
 
-// An Output is an action that the caller of the Core must perform.
+// An Output is an action that the queue asks its caller to perform.
 type Output interface{ output() }
 
 // Start instructs the caller to run an operation now.
@@ -52,7 +52,8 @@ type Start struct {
 	Op     lrmd.Op
 }
 
-// Kill instructs the caller to kill a run. The caller must still report when the run ends.
+// Kill instructs the caller to kill a running operation. The caller must still notify the
+// queue when the operation has ended.
 type Kill struct{ Run Run }
 
 // Report instructs the caller to send a result to the watchers.
@@ -63,7 +64,8 @@ type Save struct{ Change Change }
 
 // A Change is an update to the state that survives a crash of the executor.
 type Change struct {
-	// Accepted is a newly accepted operation, and CallID is its call ID.
+	// The Accepted field holds a newly accepted operation, and the CallID field holds that
+	// operation's call ID.
 	Accepted *lrmd.Op
 	CallID   int
 	// Result is a result to add to the history.
@@ -84,9 +86,10 @@ type Saved struct {
 	LastCall  int
 	Results   []lrmd.Result
 	Recurring []Pending
-	// Once lists the one-shot operations that were accepted but have no result yet.
+	// The Once field lists the one-shot operations that were accepted but have no result
+	// yet.
 	Once []Pending
-	// Strays has the same meaning as in [lrmd.Snapshot].
+	// Strays lists the resources whose state is unknown; see [lrmd.Snapshot].
 	Strays []string
 }
 

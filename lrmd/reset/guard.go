@@ -25,8 +25,9 @@ import (
 )
 
 const (
-	// stateFile exists while the cluster relies on this node monitoring its SBD slots. It
-	// is not in the socket directory, because users other than root can write there.
+	// stateFile is a file that exists for as long as the cluster relies on this node to
+	// monitor its SBD slots. It is kept out of the socket directory, because users other
+	// than root can write to that directory.
 	stateFile = "/run/quorate-sbd.json"
 	// diskStartTimeout is how long startup waits for the disks, in addition to the
 	// timeouts stored on them.
@@ -40,8 +41,8 @@ type savedState struct {
 	ByQuorum time.Duration // watchdog timeout requested by the controller
 }
 
-// A Guard monitors a node's SBD disks and feeds the watchdog on behalf of both the disks
-// and the controller. It is safe for concurrent use.
+// A Guard monitors a node's SBD disks and feeds the watchdog. Both the disk monitoring and
+// the controller rely on that watchdog. A Guard is safe for concurrent use.
 type Guard struct {
 	Paths paths.Tree
 	Clock clock.Clock
@@ -67,10 +68,10 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	was := g.claims[byQuorum]
 	err := g.feedLocked(byQuorum, timeout, g.Clock.Now())
 	if err != nil {
-		g.claims[byQuorum] = claim{} // drop the rejected timeout, so that the disks can still use the watchdog
+		g.claims[byQuorum] = claim{} // drop the rejected timeout, so that SBD can still use the watchdog
 	}
 	if errors.Is(err, syscall.EBUSY) && g.sbdRuns() {
-		err = errors.New("sbd holds the watchdog: unset stonith-watchdog-timeout, or move SBD_DEVICE to /etc/default/quorate")
+		err = errors.New("the sbd daemon is using the watchdog: unset stonith-watchdog-timeout, or move SBD_DEVICE to /etc/default/quorate")
 	}
 	if g.watcher != nil && g.claims[byQuorum].timeout != was.timeout {
 		err = errors.Join(err, g.saveLocked())
@@ -117,10 +118,11 @@ func (g *Guard) saveLocked() error {
 	return err
 }
 
-// Watch starts monitoring the SBD disks named in v, if any, and returns once resources
-// may run. Until then, it calls waiting periodically with the reason for the delay. The
-// stop function ends the monitoring. It leaves the watchdog armed unless the controller
-// has left the cluster.
+// Watch starts monitoring the SBD disks named in v, if any, and returns once resources may
+// run. Until then, it periodically passes the reason for the delay to the given callback.
+//
+// The returned function ends the monitoring. It leaves the watchdog armed unless the
+// controller has left the cluster.
 func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)) (stop func(), err error) {
 	s, err := g.prepare(v)
 	if err != nil || len(s.Devices) == 0 {
@@ -153,8 +155,9 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 	return stop, nil
 }
 
-// prepare creates the watcher. If the cluster already relies on this node's watcher, the
-// saved settings are used instead of the current ones.
+// prepare creates the SBD watcher. If the cluster already relies on a watcher that ran on
+// this node before a restart, the new watcher uses that watcher's saved settings instead
+// of the current settings.
 func (g *Guard) prepare(v sbd.Variables) (sbd.Settings, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -177,13 +180,13 @@ func (g *Guard) prepare(v sbd.Variables) (sbd.Settings, error) {
 		return d.Settings, fmt.Errorf("SBD settings: %w", err)
 	}
 	for _, line := range v.Idle() {
-		g.Log.Warn("a setting has no effect", "setting", line)
+		g.Log.Warn("an SBD setting has no effect", "setting", line)
 	}
 	g.settings, g.watcher = d.Settings, sbd.NewWatcher(d.Settings, g.Clock.Now())
 	if g.reliedOn {
 		g.watcher.Resume(d.Timeouts)
-		// Treat both deadlines as expired, so that a restart cannot postpone either of
-		// them.
+		// Treat the watchdog deadlines of both the controller and the disks as expired, so
+		// that restarting the executor cannot postpone a reset.
 		g.claims = claims{byQuorum: {timeout: d.ByQuorum}, byDisks: {timeout: d.Timeouts.Watchdog}}
 	}
 	return d.Settings, nil
@@ -207,7 +210,7 @@ func (g *Guard) ready(began time.Duration, waiting func(string)) (bool, error) {
 	return false, nil
 }
 
-// step waits for a disk reading or a tick and acts on it.
+// step waits for the result of a disk read or for a timer tick, and acts on that event.
 func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.ChanTimer) error {
 	var read *disks.Turn
 	select {
@@ -229,7 +232,7 @@ func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.Ch
 		g.Log.Info("all sbd disks are usable")
 	} else if faults != nil && faults.Error() != g.loggedFaults {
 		g.loggedFaults = faults.Error()
-		g.Log.Warn("not all sbd disks are usable", "why", g.loggedFaults)
+		g.Log.Warn("some SBD disks are unusable", "why", g.loggedFaults)
 	}
 	return err
 }

@@ -72,8 +72,8 @@ func (m *machine) start() error {
 	return err
 }
 
-// after advances the fake clock by d, calling the controller functions twice a second,
-// and then checks whether and how the machine was reset.
+// The after method advances the fake clock by d, and calls the functions that simulate the
+// controller twice a second. It then checks whether and how the machine was reset.
 func (m *machine) after(d time.Duration, ended any, controller ...func()) {
 	m.t.Helper()
 	for range d / (500 * time.Millisecond) {
@@ -116,7 +116,7 @@ func TestRestartedExecutorActsOnPendingPoisonPill(t *testing.T) {
 	})
 }
 
-func TestHealthyDisksDoNotExtendControllerDeadlineAcrossRestart(t *testing.T) {
+func TestExecutorRestartDoesNotPostponeWatchdogReset(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.after(20*time.Second, nil, m.feed)
 		m.Feed(0)
@@ -129,7 +129,7 @@ func TestHealthyDisksDoNotExtendControllerDeadlineAcrossRestart(t *testing.T) {
 	})
 }
 
-func TestNodeSurvivesDiskLossOnlyWhileControllerReportsHealthy(t *testing.T) {
+func TestNodeSurvivesDiskLossOnlyWhileItIsHealthy(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(os.Remove(m.disk()))
 		m.after(20*time.Second, nil, m.feed, m.vouch)

@@ -34,7 +34,7 @@ $PROGRAM -test.run '^TestGuest$'
 // Each case boots a User-Mode Linux kernel with a read-only view of this machine's files.
 // QUORATE_UML must name a directory into which Debian's user-mode-linux and
 // busybox-static packages have been unpacked.
-func TestWithTheWatchdogOfARealKernel(t *testing.T) {
+func TestRealKernelWatchdogResetsMachine(t *testing.T) {
 	tree := os.Getenv("QUORATE_UML")
 	if tree == "" {
 		t.Skip("set QUORATE_UML")
@@ -53,7 +53,7 @@ func TestWithTheWatchdogOfARealKernel(t *testing.T) {
 				t.Skip("set E2E_SBD to the directory in which test/e2e installed sbd")
 			}
 			if got := bootGuest(t, tree, row); !regexp.MustCompile("(?s)" + console).MatchString(got) {
-				t.Errorf("no %q in\n%s", console, got)
+				t.Errorf("%q is missing from the output:\n%s", console, got)
 			}
 		})
 	}
@@ -90,7 +90,7 @@ func bootGuest(t *testing.T, tree, row string) string {
 func TestGuest(t *testing.T) {
 	row := os.Getenv("GUEST_ROW")
 	if cpu, _ := os.ReadFile("/proc/cpuinfo"); row == "" || !strings.Contains(string(cpu), "User Mode Linux") {
-		t.Skip("runs only in the guest of TestWithTheWatchdogOfARealKernel")
+		t.Skip("runs only in the guest of TestRealKernelWatchdogResetsMachine")
 	}
 	const timeout = 2 * time.Second
 	names, _ := filepath.Glob("/dev/watchdog[0-9]")

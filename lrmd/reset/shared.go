@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The two users that share the watchdog.
+// The two users of the watchdog: the controller and the SBD disk watcher.
 const (
 	byQuorum = iota
 	byDisks
@@ -20,10 +20,12 @@ type claim struct{ timeout, deadline time.Duration }
 
 type claims [2]claim
 
-// feeding returns the timeout to set on the device (0 to disarm it) and reports whether
-// feeding it now keeps every deadline. The two users renew their claims at different
-// times, so if both are active, the timeout is one second less than the shorter of their
-// timeouts.
+// feeding returns the timeout to set on the watchdog device, or 0 to disarm it. It also
+// reports whether the device can be fed now without postponing the reset past any user's
+// deadline.
+//
+// The two users renew their deadlines at different times. To allow for that, if both are
+// active, the device's timeout is one second less than the shorter of their timeouts.
 func (c claims) feeding(now time.Duration) (time.Duration, bool) {
 	a, b := c[byQuorum].timeout, c[byDisks].timeout
 	timeout := max(a, b)

@@ -24,12 +24,12 @@ const Software = "software"
 // disableCard is the kernel's WDIOS_DISABLECARD.
 const disableCard = 1
 
-var errNoWayOut = errors.New("the device cannot be disarmed and will reset this machine: load its driver with nowayout=0")
+var errNoWayOut = errors.New("the watchdog cannot be disarmed and will reset this machine: load its driver with nowayout=0")
 
 // A Watchdog resets the machine unless it is fed. It is safe for concurrent use.
 type Watchdog struct {
-	// Root is the node's root directory, as for [Machine]. Device is a path or
-	// [Software], and defaults to /dev/watchdog.
+	// Root is the node's root directory, as for [Machine]. Device is the path of the
+	// watchdog device or the constant [Software], and defaults to /dev/watchdog.
 	Root, Device string
 	Clock        clock.Clock
 
@@ -52,11 +52,11 @@ func (w *Watchdog) Feed(timeout time.Duration) (string, error) {
 		return "a software watchdog, which does not work if the kernel or the executor hangs", w.feedTimerLocked(timeout)
 	}
 	if err := w.feedDeviceLocked(path, timeout); errors.Is(err, unix.EBUSY) {
-		return "", fmt.Errorf("watchdog: %w; another program holds it, such as systemd with RuntimeWatchdogSec", err)
+		return "", fmt.Errorf("watchdog: %w; another program is using the device, such as systemd with RuntimeWatchdogSec", err)
 	} else if errors.Is(err, errNoWayOut) {
 		return "", fmt.Errorf("watchdog %s: %w", path, err)
 	} else if err != nil {
-		return "", fmt.Errorf("watchdog: %w; load its driver or softdog, or set WATCHDOG_DEVICE in /etc/default/quorate", err)
+		return "", fmt.Errorf("watchdog: %w; load a watchdog driver such as softdog, or set WATCHDOG_DEVICE in /etc/default/quorate", err)
 	}
 	return path, nil
 }
@@ -93,8 +93,8 @@ func (w *Watchdog) feedTimerLocked(timeout time.Duration) error {
 	return nil
 }
 
-// feedDeviceLocked feeds or disarms the device. It opens the device even to disarm it,
-// because a crashed executor may have left it armed.
+// feedDeviceLocked feeds or disarms the watchdog device. It opens the device even if it
+// only has to disarm it, because a crashed executor may have left the device armed.
 func (w *Watchdog) feedDeviceLocked(path string, timeout time.Duration) error {
 	if w.file == nil {
 		f, err := os.OpenFile(path, os.O_WRONLY|unix.O_NONBLOCK, 0)

@@ -9,17 +9,17 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 )
 
-// fencingMark is the environment entry that marks a fence agent that is fencing a node
-// for the controller, as opposed to running a resource operation.
+// fencingMark is an environment entry for fence agents that the controller runs to fence a
+// node. It distinguishes them from fence agents that run a resource operation.
 const fencingMark = "QUORATE_FENCING=1"
 
 // FenceEnv returns the environment entries for a fence agent that runs for the
 // controller. They allow the agent to be found and killed when this executor ends.
 func (e *Executor) FenceEnv() []string { return []string{e.mark(e.boot), fencingMark} }
 
-// EndFencing kills the fence agents that are running for the controller, which then
-// retries with the next executor. An orphaned agent could power off a node that has
-// already rejoined.
+// EndFencing kills the fence agents that are running for the controller. The controller
+// then retries the fencing with the next executor. If an agent were left running, it could
+// power off a node that has already rejoined.
 func (e *Executor) EndFencing() {
 	for _, p := range exec.FindMarked(e.mark(e.boot), isFencing) {
 		exec.KillLeftOver(p)

@@ -110,8 +110,9 @@ func (e *Executor) logEnd(s queue.Start, r agents.Result, took time.Duration, ch
 // maxLogged is the maximum number of bytes of agent output in a log message.
 const maxLogged = 1024
 
-// good reports whether a result looks healthy. The executor does not know which state the
-// cluster expects, so a probe may find the resource running or stopped.
+// good reports whether a result looks healthy. For a probe, both "running" and "not
+// running" count as healthy, because the executor does not know which state the cluster
+// expects.
 func good(op lrmd.Op, r agents.Result) bool {
 	switch {
 	case r.Status == agents.StatusCancelled:

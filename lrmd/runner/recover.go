@@ -30,9 +30,9 @@ func kernelBoot() string {
 // executor with the given boot ID.
 func (e *Executor) mark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 
-// killLeftOvers kills the agents that a crashed executor left running, including those
-// that it started but had not yet recorded in the journal. It does not kill services that
-// the agents started.
+// killLeftOvers kills the agents that a crashed executor left running, including agents
+// that had been started but not yet recorded in the journal. It does not kill services
+// that the agents started.
 func (e *Executor) killLeftOvers(old journal.State) {
 	if old.Boot == "" {
 		return
@@ -54,16 +54,16 @@ func (e *Executor) killLeftOvers(old journal.State) {
 	}
 }
 
-// isAgentOfAny reports whether a process with these arguments and this environment is the
-// agent of one of the operations.
+// isAgentOfAny reports whether a process with the given arguments and environment is
+// running the agent for any of the operations.
 func isAgentOfAny(ops []queue.Pending, args, env []string) bool {
 	return slices.ContainsFunc(ops, func(p queue.Pending) bool { return isAgentOf(p.Op, args, env) })
 }
 
-// isAgentOf reports whether a process is the agent of op. The agent type must appear as
-// the program name, possibly after an interpreter or the quorate command, and the last
-// argument must be the action. A daemon that uses the agent's own executable has
-// different arguments and does not match.
+// isAgentOf reports whether a process is running the agent for op. The agent type must
+// appear as the program name, possibly after an interpreter or the quorate command, and
+// the last argument must be the action. A daemon that the agent started from its own
+// executable does not match, because it has different arguments.
 func isAgentOf(op lrmd.Op, args, env []string) bool {
 	const maxBefore = 3 // as in "/bin/sh -e AGENT" or "quorate ocf AGENT"
 	named := slices.ContainsFunc(args[:min(len(args), maxBefore)], func(a string) bool { return filepath.Base(a) == op.Agent.Type })

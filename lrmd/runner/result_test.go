@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd/conformance"
 )
 
-// TestResultHasWhatItsAgentSays fails if a field of the agent's result does not reach
-// the watchers.
+// TestResultHasWhatItsAgentSays fails if a field of the agent's result does not reach the
+// clients that watch the executor.
 func TestResultHasWhatItsAgentSays(t *testing.T) {
 	kept := map[string]bool{"Stuck": true} // used only inside the executor
 	none := resultOf(agents.Result{})

@@ -28,8 +28,8 @@ import (
 const (
 	// maxEvents limits how many events can wait for the event loop.
 	maxEvents = 1024
-	// maxResults limits how many results can wait for a watcher. A watcher that falls
-	// further behind is disconnected.
+	// maxResults limits how many results can be queued for one watching client. A client
+	// that falls further behind is disconnected.
 	maxResults = 4096
 	// MaxOutput is the maximum number of bytes of agent output in a result.
 	MaxOutput = 8 << 10
@@ -137,9 +137,9 @@ func (e *Executor) loop() {
 	e.end()
 }
 
-// end sends the final report for every remaining operation and leaves no results in the
-// journal. Resources may be changed manually before the next executor starts, so they
-// must be probed again.
+// end sends the final report for every remaining operation and removes all results from
+// the journal. An administrator may start or stop resources before the next executor
+// starts, so the resources must be probed again.
 func (e *Executor) end() {
 	for _, o := range e.core.End(e.cfg.Clock.Wall()) {
 		if r, ok := o.(queue.Report); ok {
@@ -149,8 +149,9 @@ func (e *Executor) end() {
 	for w := range e.watches {
 		w.end(lrmd.ErrClosed)
 	}
-	// Keep the last call ID, because call IDs order a resource's results. Also keep the
-	// unkillable agents, which must exit before another agent runs.
+	// Keep the last call ID, because call IDs determine the order of a resource's results.
+	// Also keep the list of unkillable agents, because each must exit before another agent
+	// runs for its resource.
 	left := e.state()
 	left.Saved = e.core.Left()
 	if err := e.journal.End(left); err != nil {
@@ -228,9 +229,9 @@ func (e *Executor) state() journal.State {
 	return journal.State{Boot: e.boot, Kernel: e.kernel, Saved: e.core.Saved(), Running: e.stuckProcesses()}
 }
 
-// saved is called after each write to the journal, and rewrites the journal if the write
-// failed or the file is large. The executor continues even without a journal, because
-// running an operation unrecorded is better than not running it.
+// The saved method is called after each write to the journal. It rewrites the journal if
+// the write failed or the file is large. The executor continues even without a journal,
+// because running an operation unrecorded is better than not running it.
 func (e *Executor) saved(err error) {
 	if err != nil || e.journal.Grown() {
 		e.rewrite()
@@ -248,8 +249,8 @@ func (e *Executor) rewrite() {
 	}
 }
 
-// start starts a run. While the executor is closing, nothing is started, and the
-// operation is later reported as lost.
+// start begins one run of an operation. While the executor is closing, it starts nothing,
+// and the operation is later reported as lost.
 func (e *Executor) start(s queue.Start) {
 	if e.closing {
 		return
@@ -318,7 +319,7 @@ func (e *Executor) finished(s queue.Start, r agents.Result, took time.Duration) 
 	e.metrics.done(e.cfg.Classes, s.Op, r, took)
 	if e.closing && r.Status == agents.StatusCancelled {
 		e.logEnd(s, r, took, true)
-		return // killed by Close, and reported as lost by end
+		return // Close killed the agent; the operation will be reported as lost
 	}
 	res := resultOf(r)
 	res.Ran = took
@@ -339,7 +340,7 @@ func (e *Executor) report(r lrmd.Result) {
 	for w := range e.watches {
 		if !w.offer(r) {
 			delete(e.watches, w)
-			e.cfg.Log.Warn("disconnected a watcher that reads too slowly", "behind", maxResults)
+			e.cfg.Log.Warn("disconnected a client that reads operation results too slowly", "behind", maxResults)
 		}
 	}
 }

@@ -68,14 +68,14 @@ func TestIntervalIsMeasuredFromEndOfPreviousRun(t *testing.T) {
 		for i := range 5 {
 			r := <-d.Runs
 			if want := time.Duration(i) * 13 * time.Second; time.Since(began) != want {
-				t.Errorf("run %d after %v, not %v", i, time.Since(began), want)
+				t.Errorf("run %d started after %v, want %v", i, time.Since(began), want)
 			}
 			time.AfterFunc(3*time.Second, func() { r.End(agents.Result{}) })
 		}
 	})
 }
 
-func TestStartDelay(t *testing.T) {
+func TestStartDelayPostponesFirstRun(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		d := conformance.NewDouble()
@@ -90,7 +90,7 @@ func TestStartDelay(t *testing.T) {
 		}
 		(<-d.Runs).End(agents.Result{})
 		if took := time.Since(began); took != time.Minute {
-			t.Errorf("started after %v", took)
+			t.Errorf("the operation started after %v", took)
 		}
 	})
 }
@@ -123,7 +123,7 @@ func TestOnlySlowWatcherIsDisconnected(t *testing.T) {
 		}
 	}
 	if _, err := slow.Next(t.Context()); !errors.Is(err, lrmd.ErrCutOff) {
-		t.Errorf("slow watcher: %v", err)
+		t.Errorf("the slow watcher got the error %v", err)
 	}
 }
 
@@ -149,10 +149,10 @@ func TestCleanShutdownReportsAllOperationsAndLeavesNoHistory(t *testing.T) {
 		time.AfterFunc(time.Second, func() { first.End(agents.Result{}) })
 		began := time.Now()
 		if err := e.Close(); err != nil || time.Since(began) != 10*time.Second {
-			t.Errorf("closed after %v: %v", time.Since(began), err)
+			t.Errorf("Close returned after %v: %v", time.Since(began), err)
 		}
 		if _, err := e.Execute(t.Context(), conformance.Op("c", "start", 0)); !errors.Is(err, lrmd.ErrClosed) {
-			t.Errorf("execute after close: %v", err)
+			t.Errorf("Execute after Close returned %v", err)
 		}
 		got := map[string]string{}
 		for {
@@ -178,7 +178,7 @@ func TestCleanShutdownReportsAllOperationsAndLeavesNoHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 		if s := w.Snapshot(); len(s.Results)+len(s.Recurring)+len(s.InFlight) != 0 || fmt.Sprint(s.Strays) != "[a b]" {
-			t.Errorf("the next executor knows %+v", s)
+			t.Errorf("the next executor started with the state %+v", s)
 		}
 		if call, err := next.Execute(t.Context(), conformance.Op("c", "monitor", 0)); call != 5 || err != nil {
 			t.Errorf("call id %d, %v", call, err)
@@ -186,8 +186,9 @@ func TestCleanShutdownReportsAllOperationsAndLeavesNoHistory(t *testing.T) {
 	})
 }
 
-// hanging is a test agent that hangs in every action except monitor. It first writes
-// three PIDs to a FIFO: its own, its child's and that of a service in a separate session.
+// hanging is a test agent that hangs in every action except monitor. Before it hangs, it
+// writes three PIDs to a FIFO: those of the agent, of its child, and of a service in a
+// separate session.
 const hanging = `#!/bin/sh
 [ "$1" = monitor ] && exit 0
 trap '' TERM
@@ -241,9 +242,9 @@ func waitDead(t *testing.T, pid int) (died func(ms int) bool) {
 	}
 }
 
-// TestAgentsOfCrashedExecutorAreKilled simulates kill -9 by leaving the old executor
-// running and opening a copy of its journal with a new one. In the second case, the old
-// executor had not yet recorded the agent's process.
+// TestAgentsOfCrashedExecutorAreKilled simulates kill -9 of the executor. It leaves the
+// old executor running and starts a new executor on a copy of the journal. In the second
+// test case, the old executor had not yet recorded the agent's process.
 func TestAgentsOfCrashedExecutorAreKilled(t *testing.T) {
 	for _, noted := range []bool{true, false} {
 		t.Run("noted="+strconv.FormatBool(noted), func(t *testing.T) {
@@ -273,7 +274,7 @@ func TestAgentsOfCrashedExecutorAreKilled(t *testing.T) {
 				t.Fatalf("pids %v", pids)
 			}
 			leader, child, service := waitDead(t, pids[0]), waitDead(t, pids[1]), waitDead(t, pids[2])
-			_ = old.Healthy(t.Context()) // the process is recorded before this returns
+			_ = old.Healthy(t.Context()) // waits until the executor has recorded the process
 			next := cfg
 			next.Dir = copyJournal(t, cfg.Dir, func(l string) string {
 				if !noted && strings.Contains(l, "\"process\":") {
@@ -364,8 +365,8 @@ func TestVersion1JournalIsIgnored(t *testing.T) {
 	}
 }
 
-// copyJournal copies a journal as a crash would leave it, passing each line through
-// change.
+// copyJournal copies a journal as a crash would leave it. The given function can edit each
+// line.
 func copyJournal(t *testing.T, dir string, change func(line string) string) string {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, "journal"))

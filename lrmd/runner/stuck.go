@@ -17,11 +17,12 @@ const stuckPoll = time.Second
 
 // A stuckAgent is a process group that survived SIGKILL.
 type stuckAgent struct {
-	process agents.Process // zero if the class did not report it; the agent then never counts as exited
+	process agents.Process // zero if unknown, in which case the agent never counts as exited
 	blocks  []string       // names of the blocked resources
 }
 
-// abandon finishes the run whose agent was added to e.stuck last.
+// abandon ends a run whose agent could not be killed. That agent must be the last element
+// of e.stuck.
 func (e *Executor) abandon(s queue.Start, res lrmd.Result) []queue.Output {
 	blocked, out := e.core.Abandon(e.cfg.Clock.Now(), s.Run, res)
 	if blocked {
