@@ -7,8 +7,9 @@ import "errors"
 
 // Errors of the transition engine.
 var (
-	// ErrClosed is returned if the engine or the run has been closed, or if the daemon has gone
-	// away. The caller remains responsible for actions that were fired but not confirmed.
+	// ErrClosed is returned if the engine or the [Run] has been closed, or if the daemon
+	// has gone away. The caller must still handle the results of actions that were started
+	// but not confirmed.
 	ErrClosed = errors.New("transition: closed")
 	// ErrInvalid is returned for a malformed graph or argument.
 	ErrInvalid = errors.New("transition: invalid argument")

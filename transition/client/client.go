@@ -33,7 +33,7 @@ func Dial(path string) (*Client, error) {
 	return &Client{conn: conn, svc: transitionv1.NewEngineClient(conn), errs: wire.Errors()}, nil
 }
 
-// Close closes the connection, which also ends any run in progress.
+// Close closes the connection, which also ends any transition in progress.
 func (c *Client) Close() error { return c.conn.Close() }
 
 // Begin implements [transition.Engine].

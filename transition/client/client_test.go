@@ -56,7 +56,7 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-func TestRunEndsWhenDaemonStops(t *testing.T) {
+func TestTransitionEndsWhenDaemonStops(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	stop := serve(t, path)
 	c := dial(t, path)
@@ -78,6 +78,6 @@ func TestRunEndsWhenDaemonStops(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if _, err := c.Begin(t.Context(), g, transition.Options{}); !errors.Is(err, ipc.ErrUnavailable) {
-		t.Errorf("begin without a daemon: %v", err)
+		t.Errorf("Begin without a running daemon returned %v", err)
 	}
 }

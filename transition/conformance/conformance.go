@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Run runs the suite. It calls open to create a new engine for each test.
+// Run runs the suite. It calls the given function to create a new engine for each test.
 func Run(t *testing.T, open func(t *testing.T) transition.Engine) {
 	t.Helper()
 	for name, test := range map[string]func(*testing.T, transition.Engine){
@@ -32,7 +32,7 @@ func Run(t *testing.T, open func(t *testing.T) transition.Engine) {
 	}
 }
 
-// chain returns a graph with a start followed by a monitor.
+// chain returns a transition graph with a start action followed by a monitor action.
 func chain() *graph.Graph {
 	start := &graph.Action{
 		ID: 1, Kind: graph.RscOp, Operation: "start", OperationKey: "a_start_0", OnNode: "n1", OnNodeUUID: "1",
@@ -165,7 +165,7 @@ func second(t *testing.T, e transition.Engine) {
 		t.Errorf("Next on the first run returned %v, want ErrClosed", err)
 	}
 	if a := fired(t, two); a.ID != 1 {
-		t.Errorf("the second run fired %d", a.ID)
+		t.Errorf("the second transition fired action %d", a.ID)
 	}
 }
 

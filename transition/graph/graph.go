@@ -24,7 +24,7 @@ type Primitive struct {
 	Class, Provider, Type string
 }
 
-// Downed identifies a node that an action takes down.
+// A Downed identifies a node that an action takes down.
 type Downed struct{ Node string }
 
 // An Action is one step of a transition.
@@ -41,7 +41,7 @@ type Action struct {
 	Attributes   []Attr // in output order
 	Params       []Attr // parameters whose names are not valid XML names
 	Downed       []Downed
-	Maintenance  []string // node IDs of MaintenanceNodes
+	Maintenance  []string // the node IDs from the MaintenanceNodes field
 	// MaintenanceNodes lists the remote nodes that enter or leave maintenance mode.
 	MaintenanceNodes []MaintenanceNode
 	Mode             string // "cib" if the action affects only the CIB
@@ -71,8 +71,9 @@ func (a *Action) OfConnection() bool {
 	return p != nil && p.Class == "ocf" && p.Provider == "pacemaker" && p.Type == "remote"
 }
 
-// StartsExclusive reports whether the action starts a resource that must not run on more than one
-// node. Fence devices and connections are exempt because they hold no data.
+// StartsExclusive reports whether the action starts a resource that must not run on more
+// than one node. It returns false for fence devices and remote connections, because they
+// hold no data.
 func (a *Action) StartsExclusive() bool {
 	return a.Operation == "start" && a.exclusive()
 }
@@ -108,9 +109,9 @@ func (a *Action) Parameters() map[string]string {
 	return m
 }
 
-// StartsLater reports whether the action is a recurring operation with a start delay. Such an
-// action is considered complete as soon as it is fired, because its first run may be a day away
-// (interval-origin) and the cluster must not wait for it.
+// StartsLater reports whether the action is a recurring operation with a start delay. Such
+// an action counts as complete as soon as it is initiated. With interval-origin, its first
+// run may be a day away, and the cluster must not wait that long.
 func (a *Action) StartsLater() bool {
 	return positive(a.Attr("CRM_meta_interval")) && positive(a.Attr("CRM_meta_start_delay"))
 }

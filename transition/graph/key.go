@@ -105,14 +105,14 @@ func OpKey(rsc, action string, intervalMS uint) string {
 	return rsc + "_" + action + "_" + strconv.FormatUint(uint64(intervalMS), 10)
 }
 
-// NotifyKey returns the operation key of a notification about an action. The typ is "pre" or
-// "post".
+// NotifyKey returns the operation key of a notification about an action. The argument typ
+// is "pre" or "post".
 func NotifyKey(rsc, typ, action string) string {
 	return rsc + "_" + typ + "_notify_" + action + "_0"
 }
 
-// Action names that contain an underscore and the prefixes of notifications need special handling
-// when an operation key is split.
+// These action names and notification prefixes contain underscores, so they need special
+// handling when an operation key is split.
 var (
 	underscored    = []string{"_migrate_from", "_migrate_to"}
 	notifyPrefixes = []string{"_pre_notify", "_post_notify", "_confirmed-pre_notify", "_confirmed-post_notify"}

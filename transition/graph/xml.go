@@ -62,7 +62,7 @@ func (w *writer) close(depth int, tag string) {
 	w.WriteString(">\n")
 }
 
-// indent is long enough for the most deeply nested element.
+// indent has enough spaces to indent the most deeply nested element.
 const indent = "          "
 
 var escapes = map[rune]string{
@@ -253,7 +253,7 @@ func (p *parser) element(e xml.StartElement) error {
 	switch {
 	case len(p.path) == 1:
 		if e.Name.Local != "transition_graph" {
-			return fmt.Errorf("root is <%s>: %w", e.Name.Local, ErrBadGraph)
+			return fmt.Errorf("the root element is <%s>: %w", e.Name.Local, ErrBadGraph)
 		}
 		p.g = &Graph{Attributes: attrList(e)}
 	case parent == "transition_graph" && e.Name.Local == "synapse":

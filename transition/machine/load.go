@@ -65,8 +65,9 @@ func isMigration(a *graph.Action) bool {
 	return a.Operation == "migrate_to" || a.Operation == "migrate_from"
 }
 
-// nodesOf returns the nodes whose limits an action counts against. Neither the actions of a remote
-// connection nor those on its remote node count against the connection's host.
+// nodesOf returns the nodes whose action limits apply to an action. The limit of a cluster
+// node that hosts a remote connection applies neither to the connection's own actions nor
+// to actions on the remote node.
 func nodesOf(a *graph.Action) []string {
 	if a.OfConnection() {
 		return nil

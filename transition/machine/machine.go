@@ -16,8 +16,9 @@ import (
 // MaxActions is the maximum number of actions in a graph.
 const MaxActions = 1 << 20
 
-// Output is the result of one event. The caller executes the actions in Fire and then handles
-// Timeouts. If Done is set, the run has ended.
+// Output is the result of one event. The caller executes the actions in the Fire field and
+// then handles those in the Timeouts field. If the Done field is set, the transition has
+// ended.
 type Output struct {
 	Fire     []*graph.Action
 	Timeouts []*graph.Action
@@ -154,9 +155,9 @@ func (m *Machine) Start(now time.Duration) Output {
 	return out
 }
 
-// Confirm records the result of an action. An action that was never fired may be confirmed as
-// failed, for example because its node is gone, and then never runs. A second confirmation of an
-// action has no effect. An unknown ID is an error.
+// Confirm records the result of an action. The caller may report a failure for an action
+// that has not been fired, for example because its node is gone. Such an action never
+// runs. A second confirmation of an action has no effect. An unknown ID is an error.
 func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, error) {
 	var out Output
 	a := m.actions[c.ActionID]
@@ -179,7 +180,7 @@ func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, erro
 	}
 	if failed && !c.Quiet {
 		m.raise(transition.Abort{
-			Priority: transition.Infinity, // no resource priority may override a failure
+			Priority: transition.Infinity, // a failure must abort even the resources with the highest priority
 			Follow:   transition.FollowRestart,
 			Why:      a.src.OperationKey + " failed",
 		})
@@ -188,7 +189,8 @@ func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, erro
 	return out, nil
 }
 
-// Abort ends the run early. From now on, only synapses with at least the abort's priority fire.
+// Abort ends the transition early. From now on, a synapse fires only if its priority is at
+// least that of the abort.
 func (m *Machine) Abort(now time.Duration, a transition.Abort) Output {
 	var out Output
 	if m.over == nil {
@@ -198,7 +200,8 @@ func (m *Machine) Abort(now time.Duration, a transition.Abort) Output {
 	return out
 }
 
-// Tick fails the actions whose deadline has passed and, if there are any, aborts the run.
+// Tick marks the actions whose deadline has passed as failed. If any action has timed out,
+// Tick aborts the transition.
 func (m *Machine) Tick(now time.Duration) Output {
 	var out Output
 	if m.over != nil {
@@ -225,8 +228,8 @@ func (m *Machine) Tick(now time.Duration) Output {
 	return out
 }
 
-// Deadline returns the time at which Tick must be called next. If no action has a deadline, ok is
-// false.
+// Deadline returns the time at which the caller must next call [Machine.Tick]. If no
+// action has a deadline, ok is false.
 func (m *Machine) Deadline() (at time.Duration, ok bool) {
 	if m.over != nil {
 		return 0, false
@@ -252,7 +255,8 @@ func (m *Machine) InFlight() []*graph.Action {
 	return list
 }
 
-// Over returns the outcome of the run, or nil if the run is still in progress.
+// Over returns the outcome of the transition, or nil if the transition is still in
+// progress.
 func (m *Machine) Over() *transition.Done { return m.over }
 
 func (m *Machine) raise(a transition.Abort) {
@@ -288,8 +292,8 @@ func (m *Machine) finish(a *action, failed bool) {
 	m.release(a)
 }
 
-// release marks a finished action as complete in the synapses that wait for it. A failed action
-// releases only the synapses with infinite priority.
+// release tells the synapses that wait for an action that the action has finished. If the
+// action failed, only synapses with infinite priority count that input as satisfied.
 func (m *Machine) release(a *action) {
 	for _, dep := range m.dependents[a.src.ID] {
 		if a.failed && dep.src.Priority < transition.Infinity {
@@ -302,7 +306,8 @@ func (m *Machine) release(a *action) {
 	}
 }
 
-// advance fires synapses until no more can fire, and ends the run if no action is in flight.
+// advance fires synapses until no more can fire, and ends the transition if no action is
+// in flight.
 func (m *Machine) advance(now time.Duration, out *Output) {
 	if m.over != nil {
 		return
@@ -364,7 +369,8 @@ func (m *Machine) fire(now time.Duration, syn *synapse, out *Output) {
 			continue
 		}
 		out.Fire = append(out.Fire, src)
-		// If such an action fails while the run is still in progress, the run is aborted as usual.
+		// An action with a start delay counts as complete right away. If it fails while
+		// the transition is still in progress, the transition is aborted as usual.
 		a.early = src.StartsLater()
 		if a.early || value.True(src.Attr("CRM_meta_op_no_wait")) {
 			m.finish(a, false)
@@ -376,8 +382,8 @@ func (m *Machine) fire(now time.Duration, syn *synapse, out *Output) {
 	}
 }
 
-// timeout returns how long to wait for the result of an action. Fencing has no timeout here,
-// because the fencer enforces its own.
+// timeout returns how long to wait for the result of an action. Fencing actions get no
+// timeout from this engine, because the fencer enforces its own timeout.
 func (m *Machine) timeout(a *graph.Action) (time.Duration, bool) {
 	if a.Kind == graph.CrmEvent && a.Operation == "stonith" {
 		return 0, false

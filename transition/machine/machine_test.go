@@ -150,9 +150,10 @@ func drawGraph(t *rapid.T) *graph.Graph {
 	return g
 }
 
-// Each action must fire at most once, only after its inputs and within the limits. Every run must
-// end, and a run without failures or aborts must execute all actions.
-func TestRandomRunsRespectOrderAndLimits(t *testing.T) {
+// Each action must fire at most once, only after its inputs have completed, and only
+// within the concurrency limits. Every transition must end, and a transition without
+// failures or aborts must execute all actions.
+func TestRandomTransitionsRespectOrderAndLimits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := drawGraph(t)
 		opts := transition.Options{
@@ -168,12 +169,12 @@ func TestRandomRunsRespectOrderAndLimits(t *testing.T) {
 		w.take(m.Start(0))
 		for step := 0; m.Over() == nil; step++ {
 			if step > 10*len(g.Synapses)+10 {
-				t.Fatal("the run does not end")
+				t.Fatal("the transition does not end")
 			}
 			w.one(m, faults)
 		}
 		if !faults && !m.Over().Complete {
-			t.Fatalf("not complete: %+v", *m.Over())
+			t.Fatalf("the transition did not complete: %+v", *m.Over())
 		}
 	})
 }
@@ -195,7 +196,7 @@ func (w *watcher) take(out Output) {
 		w.flight = append(w.flight, a)
 	}
 	if w.opts.BatchLimit > 0 && len(w.flight) > w.opts.BatchLimit {
-		w.t.Fatalf("%d in flight, limit %d", len(w.flight), w.opts.BatchLimit)
+		w.t.Fatalf("%d actions are in flight, but the limit is %d", len(w.flight), w.opts.BatchLimit)
 	}
 	perNode := map[string]int{}
 	for _, a := range w.flight {
@@ -215,7 +216,7 @@ func (w *watcher) take(out Output) {
 	}
 	for n, c := range perNode {
 		if w.opts.NodeLimit > 0 && c > w.opts.NodeLimit {
-			w.t.Fatalf("%d in flight on %s, limit %d", c, n, w.opts.NodeLimit)
+			w.t.Fatalf("%d actions are in flight on %s, but the limit is %d", c, n, w.opts.NodeLimit)
 		}
 	}
 }
@@ -236,7 +237,7 @@ func (w *watcher) reached(id, prio int) bool {
 
 func (w *watcher) one(m *Machine, faults bool) {
 	if len(w.flight) == 0 {
-		w.t.Fatal("nothing is in flight and the run is not over")
+		w.t.Fatal("no action is in flight, but the transition has not ended")
 	}
 	if faults && rapid.IntRange(0, 9).Draw(w.t, "abort") == 0 {
 		w.take(m.Abort(0, transition.Abort{Priority: rapid.SampledFrom([]int{1, transition.Infinity}).Draw(w.t, "p"), Why: "x"}))

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A lane groups the synapses that are subject to the same limits. If the first synapse in a lane
-// cannot fire, none can. This makes the cost of handling a result independent of the number of
-// waiting probes.
+// A lane groups the synapses that are subject to the same concurrency limits. If the first
+// synapse in a lane cannot fire, the rest of the lane can be skipped. As a result, the
+// cost of handling a result does not depend on the number of waiting probes.
 type lane struct {
 	kind     graph.Kind
 	node     string // the node whose limit applies
@@ -56,8 +56,9 @@ func (r ready) remove(s *synapse) {
 	}
 }
 
-// firing iterates in graph order over the ready synapses that may fire when their turn comes. A
-// lane that is blocked stays blocked for the rest of the iteration.
+// firing iterates over the ready synapses in graph order, and yields each synapse that the
+// concurrency limits allow at that point. Once a synapse is blocked, all others with the
+// same limits are skipped for the rest of the iteration.
 func (r ready) firing(may func(*synapse) bool) iter.Seq[*synapse] {
 	var lanes [][]*synapse
 	for _, l := range r {

@@ -57,7 +57,8 @@ func (m *Metrics) ActionDone(a *graph.Action, result string, took time.Duration)
 	m.action.WithLabelValues(a.Operation).Observe(took.Seconds())
 }
 
-// Healthy checks that the goroutine of the current run, if there is one, is responsive.
+// Healthy checks that the goroutine of the current transition is responsive, if a
+// transition is in progress.
 func (e *Engine) Healthy(ctx context.Context) error {
 	e.mu.Lock()
 	r := e.current

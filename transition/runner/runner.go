@@ -20,7 +20,8 @@ import (
 // Further callers block.
 const maxCalls = 64
 
-// An Observer receives the results of runs and actions, for metrics. Its methods must not block.
+// An Observer receives the results of transitions and actions, for metrics. Its methods
+// must not block.
 type Observer interface {
 	RunDone(d *transition.Done, took time.Duration)
 	ActionDone(a *graph.Action, result string, took time.Duration)
@@ -81,7 +82,7 @@ func (e *Engine) Begin(_ context.Context, g *graph.Graph, opts transition.Option
 	return r, nil
 }
 
-// Close stops the current run and waits for its goroutine to exit.
+// Close stops the current transition and waits for its goroutine to exit.
 func (e *Engine) Close() error {
 	e.mu.Lock()
 	e.closed = true
@@ -108,12 +109,12 @@ type run struct {
 	began    time.Duration
 	fired    map[int]time.Duration // owned by loop
 
-	// wake is signaled when steps are added. The number of steps is bounded by the size of the
-	// graph, because each action fires once and times out at most once.
+	// wake is signaled when steps are queued for [transition.Run.Next]. The size of the
+	// graph bounds that queue, because each action fires once and times out at most once.
 	wake  chan struct{}
 	mu    sync.Mutex
 	steps []transition.Step // guarded by mu
-	ended bool              // guarded by mu; Next has returned Done
+	ended bool              // guarded by mu; Next has returned the final Done step
 }
 
 func (r *run) stop() { r.stopOnce.Do(func() { close(r.quit) }) }

@@ -56,7 +56,7 @@ func TestActionWithoutResultTimesOut(t *testing.T) {
 			case *transition.Timeout:
 				kinds = append(kinds, "timeout")
 				if took := time.Since(began); took != 80*time.Second {
-					t.Errorf("timed out after %v", took)
+					t.Errorf("the action timed out after %v", took)
 				}
 			case *transition.Done:
 				kinds = append(kinds, "done")
@@ -71,7 +71,7 @@ func TestActionWithoutResultTimesOut(t *testing.T) {
 	})
 }
 
-func TestBeginFailsAfterClose(t *testing.T) {
+func TestClosedEngineRejectsNewTransition(t *testing.T) {
 	e := New(Config{Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)})
 	_ = e.Close()
 	if _, err := e.Begin(t.Context(), &graph.Graph{}, transition.Options{}); !errors.Is(err, transition.ErrClosed) {

@@ -37,7 +37,8 @@ type service struct {
 
 type stream = grpc.BidiStreamingServer[transitionv1.RunRequest, transitionv1.RunResponse]
 
-// Run serves one run. This goroutine sends the steps, and another receives the caller's requests.
+// Run serves the stream of one transition. This goroutine sends the engine's outputs, and
+// another goroutine receives the caller's requests.
 func (s *service) Run(st stream) error {
 	first, err := st.Recv()
 	if err != nil {
@@ -89,8 +90,9 @@ func send(st stream, step transition.Step) (done bool, err error) {
 	return done, st.Send(resp)
 }
 
-// listen forwards the caller's confirmations and aborts to the run. If the caller disconnects, it
-// aborts the run, because nobody would execute further actions.
+// listen forwards the caller's confirmations and abort requests to the engine. If the
+// caller disconnects, listen aborts the transition, because nobody would execute further
+// actions.
 func listen(ctx context.Context, cancel context.CancelFunc, st stream, run transition.Run) {
 	defer cancel()
 	for {

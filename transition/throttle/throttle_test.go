@@ -5,7 +5,7 @@ package throttle
 
 import "testing"
 
-func TestLevelDependsOnLoadPerCore(t *testing.T) {
+func TestThrottleLevelDependsOnLoadPerCore(t *testing.T) {
 	for _, tc := range []struct {
 		load      float64
 		cores     int

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/transition"
 )
 
-// Errors returns the table of errors that keep their identity across the socket.
+// Errors returns the table of sentinel errors that a client can still match with errors.Is
+// after they have crossed the socket.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: transition.ErrInvalid, Code: codes.InvalidArgument, Reason: "TRANSITION_INVALID"},
@@ -23,7 +24,7 @@ func Errors() ipc.ErrorTable {
 	}
 }
 
-// FromDone converts the outcome of a run to protobuf.
+// FromDone converts the outcome of a transition to protobuf.
 func FromDone(d *transition.Done) *transitionv1.Done {
 	return &transitionv1.Done{
 		Complete: d.Complete, Aborted: d.Aborted, Status: d.Status, Follow: FromCompletion(d.Follow), Why: d.Why,
@@ -32,7 +33,7 @@ func FromDone(d *transition.Done) *transitionv1.Done {
 	}
 }
 
-// ToDone converts the outcome of a run from protobuf.
+// ToDone converts the outcome of a transition from protobuf.
 func ToDone(d *transitionv1.Done) *transition.Done {
 	return &transition.Done{
 		Complete: d.GetComplete(), Aborted: d.GetAborted(), Status: d.GetStatus(), Follow: ToCompletion(d.GetFollow()),
@@ -66,12 +67,12 @@ func ToConfirm(c *transitionv1.Confirm) transition.Confirm {
 	}
 }
 
-// FromAbort converts an abort to protobuf.
+// FromAbort converts an abort request to protobuf.
 func FromAbort(a transition.Abort) *transitionv1.Abort {
 	return &transitionv1.Abort{Priority: clamp(a.Priority), Follow: FromCompletion(a.Follow), Why: a.Why}
 }
 
-// ToAbort converts an abort from protobuf.
+// ToAbort converts an abort request from protobuf.
 func ToAbort(a *transitionv1.Abort) transition.Abort {
 	return transition.Abort{Priority: int(a.GetPriority()), Follow: ToCompletion(a.GetFollow()), Why: a.GetWhy()}
 }
