@@ -20,8 +20,8 @@ type Case struct {
 	Args string // the command-line arguments for the generator
 }
 
-// Cases lists the clusters to benchmark. Pacemaker needs a few seconds at most for the first ones, and about half a
-// minute for the last ones.
+// Cases lists the clusters to benchmark. Pacemaker needs at most a few seconds to schedule
+// the clusters at the start of the list, and about half a minute for those at the end.
 var Cases = []Case{
 	{"16Nodes100Clones", "--nodes 16 --clones 100"},
 	{"16Nodes100Promotable", "--nodes 16 --promotable 100"},

@@ -30,8 +30,8 @@ import (
 // realVariable is the environment variable that names Pacemaker's crm_simulate.
 const realVariable = "QUORATE_REAL_SIMULATE"
 
-// everyVariable is the environment variable that enables all option sets for all states. By
-// default, each state is run with one or two option sets.
+// everyVariable is the environment variable that makes the tests run every set of options
+// on every cluster state. By default, each state is run with one or two sets of options.
 const everyVariable = "QUORATE_EVERY_OPTION"
 
 // corpusXML is the location of the optional corpus of cluster states, outside the module.
@@ -47,7 +47,8 @@ func needReal(t *testing.T) string {
 	return path
 }
 
-// A subject is a cluster state and the names in it that can be used in command-line options.
+// A subject is a cluster state, together with the node and resource names that
+// command-line options can refer to.
 type subject struct {
 	path, name       string
 	nodes, resources []string
@@ -78,7 +79,8 @@ func fixed(args ...string) func(*subject) []string {
 	return func(*subject) []string { return args }
 }
 
-// onNode builds a command line that needs a node. onResource also needs a resource.
+// onNode builds a command line that needs a node name. onResource builds a command line
+// that needs both a node name and a resource name.
 func onNode(f func(node string) []string) func(*subject) []string {
 	return func(s *subject) []string {
 		if s.node() == "" {
@@ -101,8 +103,9 @@ func onTicket(letter string, more ...string) func(*subject) []string {
 	return func(s *subject) []string { return append([]string{letter, s.ticket()}, more...) }
 }
 
-// optionSets are the command lines that are compared. The state is passed with -x. %O is replaced
-// with the path of an output file whose content is also compared.
+// optionSets are the command lines on which the two programs are compared. The cluster
+// state is passed with -x. The placeholder %O stands for the path of an output file, whose
+// content is also compared.
 var optionSets = []optionSet{
 	{"nothing", fixed()},
 	{"run", fixed("-R")},
@@ -266,15 +269,15 @@ func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
 		got.Stderr = want.Stderr // our tool may print additional messages
 	}
 	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("%s %s (-classic +ours)\n%s", s.path, strings.Join(args, " "), d)
+		t.Errorf("%s %s: the outputs differ (-Pacemaker +Quorate):\n%s", s.path, strings.Join(args, " "), d)
 		return notMade
 	}
 	return sameAnswer
 }
 
-// comparable removes Pacemaker's side effects from a saved CIB: the attributes that it adds to
-// failed operations, the resources that it creates for guest nodes, and the IDs of injected
-// attributes, which it duplicates across nodes.
+// comparable removes Pacemaker's side effects from a saved CIB. Pacemaker adds attributes
+// to failed operations, creates resources for guest nodes, and gives injected attributes
+// the same ID on different nodes.
 func comparable(text string) string {
 	root, err := document.Parse([]byte(text))
 	if err != nil || root.Tag != "cib" {
@@ -393,8 +396,8 @@ func maskTimes(s string, began time.Time) string {
 }
 
 // nestLikePacemaker rewrites our XML output to match Pacemaker's when events are injected.
-// Pacemaker puts the events next to the modifications element instead of inside it, as the schema
-// requires, and drops all later output.
+// The schema requires the events inside the modifications element. Pacemaker puts them
+// next to that element instead, and drops all later output.
 func nestLikePacemaker(t *testing.T, text string) string {
 	t.Helper()
 	root, err := document.Parse([]byte(text))
@@ -477,10 +480,10 @@ func TestUsageErrorsMatchPacemaker(t *testing.T) {
 				got.Stdout = nestLikePacemaker(t, got.Stdout)
 			}
 			if strings.HasPrefix(got.Stderr, want.Stderr) || strings.Contains(want.Stderr, "Relax-NG") && got.Stderr != "" {
-				got.Stderr = want.Stderr // our tool may print more, and words schema errors differently
+				got.Stderr = want.Stderr // our tool may print more text, and its schema errors have different wording
 			}
 			if d := cmp.Diff(want, got); d != "" {
-				t.Errorf("-classic +ours\n%s", d)
+				t.Errorf("the outputs differ (-Pacemaker +Quorate):\n%s", d)
 			}
 		})
 	}
@@ -523,7 +526,7 @@ func TestProfileOutputMatchesPacemaker(t *testing.T) {
 		mask := func(s string) string { return durationPattern.ReplaceAllString(maskRequest(s), "TIME$1") }
 		want.Stdout, got.Stdout = mask(wantOut.String()), mask(gotOut.String())
 		if d := cmp.Diff(want, got); d != "" {
-			t.Errorf("%s: -classic +ours\n%s", strings.Join(args[2:], " "), d)
+			t.Errorf("%s: the outputs differ (-Pacemaker +Quorate):\n%s", strings.Join(args[2:], " "), d)
 		}
 	}
 }

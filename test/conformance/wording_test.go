@@ -23,10 +23,11 @@ type wording struct {
 	ours   string
 	theirs string // what Pacemaker 3 does instead
 	why    string
-	tests  int // number of cts-cli tests that fail only because of this
+	tests  int // number of cts-cli tests that fail only because of this difference
 }
 
-// wordings lists all intentional differences. docs/testing.md explains how the tests are counted.
+// wordings lists all messages that intentionally differ from Pacemaker's. docs/testing.md
+// explains how the affected cts-cli tests are counted.
 var wordings = []wording{
 	{
 		"crm_verify -x cib.xml -V", "(verify) \terror: resource start-up disabled since no fencing resources",

@@ -13,15 +13,16 @@ import (
 )
 
 // This test follows the steps that the tutorial performs on a running cluster.
-func TestStandbyMoveAndClearFollowTheTutorial(t *testing.T) {
+func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	c := startedCluster(t, 3)
 	first := c.startWeb(noFencing)
 	one := c.Node(1)
 	client := c.Fetch(floating)
 	defer client.Stop()
 
-	// Standby moves the group away. Bringing the node back online does not move the group back, because the node is
-	// no better than the current one.
+	// Putting the node in standby moves the group away. Bringing the node back online does
+	// not move the group back, because that node scores no higher than the group's new
+	// node.
 	c.run(one, "crm_standby", "-v", "on", "-N", first.Name)
 	second := c.awaitMove(first, settleTimeout)
 	c.awaitStatus(one, settleTimeout, "the group is started on "+second.Name, webRuns(second))
@@ -37,8 +38,9 @@ func TestStandbyMoveAndClearFollowTheTutorial(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	c.staysOn(second, 2*time.Second)
 
-	// A location score equal to one member's stickiness does not move a group of three, but a much larger score
-	// does.
+	// The group's stickiness is the sum for its three members. A location score equal to
+	// the stickiness of one member therefore does not move the group, but a much larger
+	// score does.
 	c.locate(one, first, 50)
 	c.staysOn(second, 2*time.Second)
 	c.locate(one, first, 1000)
@@ -126,7 +128,7 @@ func (c *cluster) awaitWebOn(on *lab.Node) {
 }
 
 // This test restarts, disables and enables a primitive with crm_resource.
-func TestManualRestartStopAndStart(t *testing.T) {
+func TestResourceCanBeRestartedAndStoppedManually(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing, dummy("solo"))
 	before := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit)
@@ -143,14 +145,15 @@ func TestManualRestartStopAndStart(t *testing.T) {
 	c.run(active, "crm_resource", "--meta", "-r", "solo", "-d", "target-role")
 	c.awaitStatus(active, settleTimeout, "solo is started", func(s *lab.Status) error {
 		if r, _ := s.Resource("solo"); r.Role != "Started" {
-			return fmt.Errorf("solo is %s", r.Role)
+			return fmt.Errorf("resource solo is %s", r.Role)
 		}
 		return nil
 	})
 	c.cloneRunsEverywhere(active)
 }
 
-// cloneRunsEverywhere adds a clone, and checks that it runs on every node from which it is not banned.
+// cloneRunsEverywhere adds a clone, and checks that it runs on all nodes except those from
+// which it is banned.
 func (c *cluster) cloneRunsEverywhere(by *lab.Node) {
 	c.t.Helper()
 	c.run(by, "cibadmin", "-C", "-o", "resources", "-X", `<clone id="all">`+dummy("each")+`</clone>`)
@@ -158,7 +161,7 @@ func (c *cluster) cloneRunsEverywhere(by *lab.Node) {
 		c.t.Helper()
 		c.awaitStatus(by, settleTimeout, what, func(s *lab.Status) error {
 			if r, _ := s.Resource("each"); strings.Join(r.On(), " ") != strings.Join(want, " ") {
-				return fmt.Errorf("it runs on %v", r.On())
+				return fmt.Errorf("the clone runs on %v", r.On())
 			}
 			return nil
 		})

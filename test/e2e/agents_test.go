@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// servers defines the test web server in each resource class that can replace its systemd unit.
+// servers holds a definition of the test web server for each resource class that can be
+// used instead of systemd.
 var servers = map[string]string{
 	"Debian's OCF agent": `<primitive id="webserver" class="ocf" provider="heartbeat" type="nginx">
   <instance_attributes id="webserver-params"><nvpair id="webserver-config" name="configfile" value="/etc/labweb.conf"/></instance_attributes>
@@ -46,7 +47,8 @@ status) if running; then exit 0; else exit 3; fi ;;
 esac
 `
 
-// This test runs the web group with the server in each resource class, and moves the group once for each.
+// This test runs the web group once for each resource class of the web server. Each time,
+// it also moves the group to another node.
 func TestWebServerRunsInEveryResourceClass(t *testing.T) {
 	c := newCluster(t, 3)
 	for _, n := range c.members() {

@@ -31,7 +31,8 @@ func (c *cluster) installProgram(path, text string) {
 	}
 }
 
-// notified is an agent that behaves like Stateful and also logs the notifications that it receives.
+// The constant notified is an agent script that behaves like Stateful and also logs the
+// notifications that it receives.
 const notified = `if [ "$1" = notify ]; then
 	set -- $OCF_RESKEY_CRM_meta_notify_type $OCF_RESKEY_CRM_meta_notify_operation
 	echo $1-$2 $(printenv OCF_RESKEY_CRM_meta_notify_$2_uname) "(promoted:" $OCF_RESKEY_CRM_meta_notify_promoted_uname")" >>/run/notified
@@ -73,7 +74,7 @@ location sensors-home sensors inf: node1`)
 	}
 }
 
-func TestAlertReachesATrapReceiver(t *testing.T) {
+func TestAlertReachesSNMPTrapReceiver(t *testing.T) {
 	needServers(t)
 	c := startedCluster(t, 1)
 	c.configure(c.Node(1), noFencing)

@@ -169,7 +169,7 @@ head -c 200000000 /dev/zero | tr '\0' x >>/tmp/big.xml; printf '"/>' >>/tmp/big.
 	c.sameCIB()
 }
 
-// badAgents maps the type of each misbehaving agent to its start action.
+// badAgents maps the name of each misbehaving agent to the script of its start action.
 var badAgents = map[string]string{
 	"Hangs":  `start) sleep 1000;;`,
 	"Shouts": `start) head -c 100000000 /dev/zero | tr '\0' x; echo; head -c 100000000 /dev/zero | tr '\0' y >&2; : >/run/Shouts;;`,
@@ -214,7 +214,7 @@ func TestHangingOrNoisyAgentsDoNotAffectOtherResources(t *testing.T) {
 			return fmt.Errorf("failures: %v", s.Failures)
 		}
 		if r, _ := s.Resource("shouts"); r.Role != "Started" {
-			return fmt.Errorf("shouts is %s", r.Role)
+			return fmt.Errorf("resource \"shouts\" is %s", r.Role)
 		}
 		return nil
 	})
@@ -223,8 +223,8 @@ func TestHangingOrNoisyAgentsDoNotAffectOtherResources(t *testing.T) {
 	}
 	lab.Until(t, settleTimeout, "the child processes of the killed agents are gone", func() error {
 		for _, n := range c.members() {
-			// A process that left its process group with setsid may survive, as it does under Pacemaker. All others
-			// must be gone.
+			// A process that left its process group with setsid may survive, as it does
+			// under Pacemaker. All other processes of the agent must be gone.
 			if left := len(n.Processes("sleep")); left > 1 {
 				return fmt.Errorf("%d processes remain on %s", left, n.Name)
 			}

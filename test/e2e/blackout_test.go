@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// All nodes lose power while they are writing to the CIB, and lose the data that was not synced. Each node then
-// starts alone, so the writes that it acknowledged can come only from its own disk.
+// All nodes lose power while they are writing to the CIB, and lose the data that was not
+// synced. Each node then starts alone and must still have every write that it
+// acknowledged. Starting alone ensures that the data comes from the node's own disk.
 func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
 	c := newCluster(t, 2)
 	const dir = "/var/lib/pacemaker/cib"
@@ -53,8 +54,8 @@ func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
 	}
 }
 
-// volumes powers the nodes off and mounts a new file system on dir in each. kinds has one file system type for each
-// node.
+// volumes powers the nodes off and mounts a new file system on dir on each node. The
+// argument kinds gives the file system type for each node.
 func (c *cluster) volumes(dir string, kinds ...string) []*lab.Volume {
 	known, _ := os.ReadFile("/proc/filesystems")
 	_, err := os.Stat("/dev/loop-control")

@@ -35,7 +35,7 @@ func containerHosts(t *testing.T, engine string) *cluster {
 	return c
 }
 
-func TestBundlesManualPageAndRecovery(t *testing.T) {
+func TestBundlesWorkAsDocumentedAndRecoverFromFailures(t *testing.T) {
 	for _, engine := range []string{"podman", "docker"} {
 		t.Run(engine, func(t *testing.T) {
 			c := containerHosts(t, engine)
@@ -99,7 +99,7 @@ func (c *cluster) injectBundleFailures(engine string) {
 	}
 }
 
-func TestBundleWithAPromotedReplicaInPodman(t *testing.T) {
+func TestPodmanBundlePromotesAReplica(t *testing.T) {
 	t.Run("host network", func(t *testing.T) { promotedReplica(t, "host", `ip-range-start="198.51.100.101" host-netmask="24"`) })
 	t.Run("control port only", func(t *testing.T) { promotedReplica(t, "bridge", "") })
 }

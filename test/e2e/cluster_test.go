@@ -26,14 +26,14 @@ const (
 	toolTimeout   = 20 * time.Second
 )
 
-// Each of these must be present on at most one node at a time.
+// Each of these parts of the web service must be present on at most one node at a time.
 var (
 	addressThing = lab.FloatingAddress(floating)
 	mountThing   = lab.MountedOn(lab.WebRoot)
 	serverThing  = lab.ListeningOn(80)
 )
 
-// A cluster is one test's view of the lab.
+// A cluster holds the lab nodes and the state that one test uses.
 type cluster struct {
 	*lab.Lab
 	t   *testing.T
@@ -43,7 +43,8 @@ type cluster struct {
 	witness *lab.Witness
 }
 
-// newCluster configures and boots the first size nodes, and starts the witness. It does not start the cluster
+// newCluster configures and boots the given number of nodes. It also starts the witness,
+// which watches for resources that run on two nodes. It does not start the cluster
 // daemons.
 func newCluster(t *testing.T, size int, quorum ...string) *cluster {
 	t.Helper()
@@ -80,15 +81,16 @@ func (c *cluster) configureNode(n *lab.Node, conf string) {
 	}
 }
 
-// finish fails the test if the witness saw a resource active on two nodes. It saves the logs of a failed test.
+// finish fails the test if a resource was ever seen active on two nodes. If the test has
+// failed, finish saves the nodes' logs.
 func (c *cluster) finish() {
 	if c.witness != nil {
 		c.witness.Stop()
 		for _, s := range c.witness.Doubles() {
-			c.t.Errorf("active on more than one node: %v", s)
+			c.t.Errorf("these resources were active on more than one node: %v", s)
 		}
 		if g := c.witness.Gap(); g > 10*lab.WitnessPeriod {
-			c.t.Logf("the witness had a sampling gap of %v", g)
+			c.t.Logf("the nodes went unmonitored for %v between two samples", g)
 		}
 	}
 	if !c.t.Failed() {
@@ -100,7 +102,8 @@ func (c *cluster) finish() {
 		}
 	}
 	dir := filepath.Join(logDir(), strings.ReplaceAll(c.t.Name(), "/", "_"))
-	// The test's own context is already canceled during cleanup.
+	// Use a new context, because the test's own context is already canceled during
+	// cleanup.
 	ctx, cancel := context.WithTimeout(context.Background(), toolTimeout)
 	defer cancel()
 	if err := c.SaveLogs(ctx, dir); err != nil {
@@ -127,7 +130,7 @@ func units() []string {
 // start starts the cluster daemons on the nodes concurrently.
 func (c *cluster) start(nodes ...*lab.Node) { c.systemctl("start", nodes...) }
 
-// stop stops the cluster daemons on the nodes, the resource manager first.
+// stop stops the cluster daemons on the nodes, starting with the resource manager.
 func (c *cluster) stop(nodes ...*lab.Node) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), formTimeout)
@@ -219,7 +222,7 @@ func (c *cluster) try(n *lab.Node, argv ...string) lab.Result {
 	return n.Exec(ctx, argv...)
 }
 
-// dc waits for a DC and returns it, as reported by the first running node.
+// dc waits until the first running node reports a DC, and returns the DC.
 func (c *cluster) dc() *lab.Node {
 	c.t.Helper()
 	var dc *lab.Node
@@ -273,7 +276,7 @@ func (c *cluster) holder(limit time.Duration) *lab.Node {
 	lab.Until(c.t, limit, "the web group runs on exactly one node", func() error {
 		a, m, s := c.witness.Holders(addressThing), c.witness.Holders(mountThing), c.witness.Holders(serverThing)
 		if len(a) != 1 || !slices.Equal(a, m) || !slices.Equal(a, s) {
-			return fmt.Errorf("address %v, mount %v, server %v", a, m, s)
+			return fmt.Errorf("the address is on %v, the mount on %v and the server on %v", a, m, s)
 		}
 		who = c.ByName(a[0])
 		return nil
@@ -281,7 +284,7 @@ func (c *cluster) holder(limit time.Duration) *lab.Node {
 	return who
 }
 
-// notHeld returns a check that fails if any node holds the thing.
+// notHeld returns a check that fails if any node has the given address, mount or port.
 func (c *cluster) notHeld(thing lab.Thing) func() error {
 	return func() error {
 		if h := c.witness.Holders(thing); len(h) > 0 {
@@ -291,7 +294,8 @@ func (c *cluster) notHeld(thing lab.Thing) func() error {
 	}
 }
 
-// awaitMove waits until the whole web group runs on a node other than from, and returns that node.
+// awaitMove waits until the whole web group has left the given node and runs on another,
+// and returns the new node.
 func (c *cluster) awaitMove(from *lab.Node, limit time.Duration) *lab.Node {
 	c.t.Helper()
 	var to *lab.Node

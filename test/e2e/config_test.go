@@ -58,8 +58,8 @@ func (o options) xml() string {
 	return b.String()
 }
 
-// configure replaces the cluster properties and the resources. It writes the properties first, so that no resource
-// starts under the old ones.
+// configure replaces the cluster properties and the resources. It writes the properties
+// first, so that no resource starts under the old properties.
 func (c *cluster) configure(n *lab.Node, o options, resources ...string) {
 	c.t.Helper()
 	c.run(n, "cibadmin", "--replace", "-o", "crm_config", "--xml-text", o.xml())

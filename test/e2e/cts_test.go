@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// This test runs the daemon test suites of Pacemaker 3.0.2. For each suite, at least as many cases must pass as
-// have passed before.
+// This test runs the daemon test suites of Pacemaker 3.0.2. In each suite, the number of
+// passing cases must not fall below the recorded minimum.
 func TestPacemakerDaemonSuites(t *testing.T) {
 	source := os.Getenv("E2E_PACEMAKER_SOURCE")
 	if source == "" {

@@ -39,8 +39,9 @@ func daemons() []daemonName {
 	return []daemonName{{"messagingd", true}, {"cibd", true}, {"lrmd", true}, {"pengined", true}, {"transitiond", true}, {"crmd", true}}
 }
 
-// connected bans the web group from nodes without the pingd attribute, which ocf:pacemaker:ping normally sets. If a
-// node loses the attribute even briefly, the group moves away.
+// The constant connected is a constraint that bans the web group from nodes without the
+// pingd attribute, which ocf:pacemaker:ping normally sets. If a node loses the attribute
+// even briefly, the group moves away.
 const connected = `<rsc_location id="connected" rsc="web"><rule id="connected-rule" boolean-op="or" score="-INFINITY">
   <expression id="connected-unknown" attribute="pingd" operation="not_defined"/>
   <expression id="connected-none" attribute="pingd" operation="lte" value="0" type="number"/>

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This test applies several disturbances in turn to the node that runs the web group. After each, the whole group
-// must be running on the same node.
+// This test applies several disturbances in turn to the node that runs the web group.
+// After each disturbance, the whole group must still be running on that node.
 func TestServiceStaysOnItsNodeThroughDisturbances(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
@@ -95,7 +95,7 @@ func (c *cluster) failDuringStart(active *lab.Node) {
 	}
 	c.awaitStatus(active, settleTimeout, "the slow start ends", func(s *lab.Status) error {
 		if r, _ := s.Resource("slow"); r.Role != "Started" || len(r.On()) != 1 {
-			return fmt.Errorf("it is %s on %v", r.Role, r.On())
+			return fmt.Errorf("the resource is %s on %v", r.Role, r.On())
 		}
 		return nil
 	})
@@ -122,7 +122,7 @@ func (c *cluster) failDuringChanges(active *lab.Node) {
 	wg.Wait()
 }
 
-// recovers kills the web server and waits until it has been restarted.
+// The recovers helper kills the web server and waits until it has been restarted.
 func (c *cluster) recovers(active *lab.Node, what string) {
 	c.t.Helper()
 	old := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit)
@@ -147,8 +147,9 @@ func (c *cluster) recovers(active *lab.Node, what string) {
 	c.run(active, "crm_resource", "-C", "-r", "webserver")
 }
 
-// recovery parses a controller's journal. It returns the time from the web server's failed monitor to the end of
-// its restart, and how much of that time was spent in the agent.
+// recovery parses a controller's journal and returns two durations. The first is the time
+// from the web server's failed monitor to the end of its restart. The second is the part
+// of that time that was spent in the agent.
 func recovery(journal string) (took, agents time.Duration, err error) {
 	var noticed float64
 	for _, m := range serverResult.FindAllStringSubmatch(journal, -1) {

@@ -105,7 +105,8 @@ reset | off) printf 'action=off\nplug=%s\n' "$2" | fence_lab ;;
 *) exit 1 ;;
 esac`
 
-// The device named first is a compiled plugin that cannot fence the node, so the external plugin must be used.
+// The first device is a compiled plugin that cannot fence the node, so the cluster must
+// use the external plugin.
 func TestClusterGluePluginPassesChecksAndFences(t *testing.T) {
 	c := startedCluster(t, 3)
 	one := c.Node(1)

@@ -19,9 +19,12 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// scaled multiplies a time limit by $E2E_PATIENCE, which allows for slower stacks, or by the machine's load if that
-// factor is larger. Agents are short processes that slow down in proportion to the load. The nodes alone keep the
-// load average below twice the number of CPUs, so only load above that extends the limit.
+// scaled extends a time limit for a slower stack or a busy machine. It multiplies the
+// limit by $E2E_PATIENCE or by a load factor, whichever is larger.
+//
+// The load matters because agents are short processes that slow down in proportion to it.
+// Only a load average above twice the number of CPUs counts, because the test nodes alone
+// can cause up to that much load.
 func scaled(d time.Duration) time.Duration {
 	factor := 1.0
 	if f, err := strconv.ParseFloat(os.Getenv("E2E_PATIENCE"), 64); err == nil {
@@ -59,15 +62,16 @@ func TestPowerLossOfTheActiveNodeIsOverInFourSeconds(t *testing.T) {
 		c.boot(active)
 		c.awaitOnline(c.members()...)
 		if now := c.holder(settleTimeout); now != to {
-			t.Errorf("the group went from %s to %s when %s came back", to.Name, now.Name, active.Name)
+			t.Errorf("the group moved from %s to %s when %s rejoined", to.Name, now.Name, active.Name)
 		}
 		active = to
 	}
 }
 
-// slowAgents returns extra failover time to allow if the web group's agents started more slowly than on an idle
-// machine. It counts the excess three times: once for the start, and twice for the preceding wait, which gives a
-// node that is merely disconnected time to stop its resources.
+// slowAgents returns the extra failover time to allow if the web group's agents started
+// more slowly than on an idle machine. It counts the excess time three times: once for the
+// start itself, and twice for the wait before the start. That wait gives a disconnected
+// node time to stop its resources.
 func (c *cluster) slowAgents(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond
@@ -87,14 +91,15 @@ func (c *cluster) slowAgents(n *lab.Node) time.Duration {
 
 var startTime = regexp.MustCompile(` exec-time="(\d+)"`)
 
-// takeover waits until a node other than from serves the web page, and returns the outage.
+// takeover waits until the web page is no longer served by the given node but by another,
+// and returns the outage.
 func (c *cluster) takeover(client *lab.Client, from *lab.Node) lab.Outage {
 	c.t.Helper()
 	var outage lab.Outage
 	lab.Until(c.t, settleTimeout, "another node than "+from.Name+" answers", func() error {
 		o, ok := client.Takeover(from.Name)
 		if !ok {
-			return errors.New("no answer")
+			return errors.New("no other node has served the web page yet")
 		}
 		outage = o
 		return nil
@@ -157,7 +162,7 @@ func TestNothingStartsBeforeTheFenceIsConfirmed(t *testing.T) {
 	active := c.startWeb(fencing, fenceDevice)
 	c.awaitStatus(active, settleTimeout, "the device is started", func(s *lab.Status) error {
 		if r, ok := s.Resource("fence"); !ok || !r.Active {
-			return errors.New("fence is not started")
+			return errors.New("the fence device is not started")
 		}
 		return nil
 	})
@@ -202,7 +207,8 @@ func TestNothingStartsBeforeTheFenceIsConfirmed(t *testing.T) {
 	}
 }
 
-// A frozen node still holds its address, so only fencing makes a takeover safe. A short freeze must have no effect.
+// A frozen node still holds its IP address, so only fencing makes a takeover safe. The
+// test also checks that a short freeze has no effect.
 func TestFrozenNodeIsFencedBeforeItsResourcesMove(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
@@ -290,7 +296,7 @@ func TestKilledServiceRestartsOnTheSameNode(t *testing.T) {
 		return webRuns(active)(s)
 	})
 	if out := c.run(active, "crm_mon", "-1rf"); strings.Contains(out, "fail-count=") {
-		t.Errorf("the fail count survived the cleanup:\n%s", out)
+		t.Errorf("the cleanup did not clear the fail count:\n%s", out)
 	}
 }
 

@@ -12,14 +12,14 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A controller exits when it learns that its own node was fenced but is still running. systemd must not restart it.
-// Only the administrator may.
+// A controller exits when it learns that its own node is still running although the node
+// was fenced. Only the administrator may restart the controller; systemd must not.
 func TestControllerOfAFencedNodeStaysStopped(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{"stonith-enabled": "true"}, fenceDevice)
 	c.awaitStatus(c.Node(1), settleTimeout, "the device is started", func(s *lab.Status) error {
 		if r, ok := s.Resource("fence"); !ok || !r.Active {
-			return errors.New("fence is not started")
+			return errors.New("the fence device is not started")
 		}
 		return nil
 	})

@@ -26,15 +26,16 @@ const levels = `<fencing-topology>
   <fencing-level id="second" target-pattern="node.*" index="2" devices="fence"/>
 </fencing-topology>`
 
-// First, another node requests fencing of the DC. The requester must get the result, and the new DC must not fence
-// the node again while it boots. Then a node is lost and its first fence device hangs. That device must be tried
-// only once before the next level is used.
+// This test has two parts. In the first, another node requests fencing of the DC. The
+// requester must get the result, and the new DC must not fence the old DC again while it
+// boots. In the second, a node is lost and its first fence device hangs. That device must
+// be tried only once before the next fencing level is used.
 func TestNodeIsFencedOnlyOnce(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	c.awaitStatus(active, settleTimeout, "the device is started", func(s *lab.Status) error {
 		if r, ok := s.Resource("fence"); !ok || !r.Active {
-			return errors.New("fence is not started")
+			return errors.New("the fence device is not started")
 		}
 		return nil
 	})

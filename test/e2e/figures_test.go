@@ -19,12 +19,13 @@ const quickAddress = `<primitive id="address" class="ocf" provider="lab" type="s
   <operations><op id="address-monitor" name="monitor" interval="10s" timeout="20s"/></operations>
 </primitive>`
 
-// This test measures how long an address is unavailable after its node loses power, with default timeouts. On an
-// idle machine that is at most 1.6 s without fencing, and 1.2 s with a device that responds immediately. A busy
-// machine takes longer, so the test only reports the times.
+// This test measures how long an IP address is unavailable after its node loses power,
+// with default timeouts. On an idle machine, the outage is at most 1.6 s without fencing,
+// and 1.2 s with a fence device that responds immediately. A busy machine takes longer, so
+// the test only reports the times.
 func TestFiguresOfFailover(t *testing.T) {
 	if os.Getenv("E2E_FIGURES") == "" {
-		t.Skip("set E2E_FIGURES=1 to measure")
+		t.Skip("set E2E_FIGURES=1 to run this measurement")
 	}
 	const rounds = 5
 	for _, with := range []struct {
@@ -49,8 +50,8 @@ func TestFiguresOfFailover(t *testing.T) {
 	}
 }
 
-// loseAddress powers off the node that has the address, and returns how long no node had it. It boots the node
-// again before it returns.
+// loseAddress powers off the node that has the IP address, and returns how long the
+// address was unavailable. It boots the node again before it returns.
 func (c *cluster) loseAddress() time.Duration {
 	c.t.Helper()
 	holder := func(not *lab.Node) *lab.Node {
@@ -58,7 +59,7 @@ func (c *cluster) loseAddress() time.Duration {
 		lab.Until(c.t, settleTimeout, "one node has the address", func() error {
 			h := c.witness.Holders(addressThing)
 			if len(h) != 1 || not != nil && h[0] == not.Name {
-				return errors.New("no single new node has the address yet")
+				return errors.New("the address has not moved to exactly one other node yet")
 			}
 			who = c.ByName(h[0])
 			return nil

@@ -58,8 +58,8 @@ func withoutTimestamp(text string) string {
 	return strings.Join(out, "")
 }
 
-// The web group runs on one node and is reachable from all nodes. crm_mon, the kernel and the client must agree on
-// the node.
+// The web group runs on one node and is reachable from all nodes. crm_mon, the kernel and
+// an HTTP client must agree on which node runs the group.
 func TestWebGroupStartsOnOneNodeAndIsReachableFromAll(t *testing.T) {
 	c := startedCluster(t, 3)
 	began := time.Now()

@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// The prerequisites, concepts and maintenance pages build on each other, so their commands run in
-// that order on one cluster. They need an ssh server, which is one of the optional packages.
-func TestGuidesWorkAsTyped(t *testing.T) {
+// The manual's pages on prerequisites, concepts and maintenance build on each other, so
+// this test runs their commands in that order on one cluster. The commands need an ssh
+// server, which is one of the lab's optional packages.
+func TestCommandsInGuidesWork(t *testing.T) {
 	needServers(t)
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{}, fenceDevice)

@@ -117,7 +117,7 @@ func (p pair) outage(what string, to *lab.Node, event func()) {
 		since := time.Now()
 		lab.Until(p.t, formTimeout, "the web page is available", func() error {
 			if client.AnsweredSince(since) == "" {
-				return errors.New("no answer")
+				return errors.New("the web server has not answered yet")
 			}
 			return nil
 		})
@@ -174,16 +174,17 @@ func TestHeartbeatAcceptanceTests(t *testing.T) {
 	p.outage("5 kill -9", p.one, func() {
 		for _, daemon := range []string{"messagingd", "cibd", "lrmd", "pengined", "transitiond", "crmd"} {
 			if p.one.Signal(daemon, syscall.SIGKILL) == 0 {
-				t.Errorf("no %s to kill", daemon)
+				t.Errorf("there is no %s process to kill", daemon)
 			}
 		}
 		p.settleWithPings()
 	})
 
-	// The next step causes a split brain, because there is no fencing. Check the witness now, and restart it
+	// The next step causes an expected split brain, because the cluster has no fencing. So
+	// check now that no resource has run on two nodes, and restart that monitoring
 	// afterwards.
 	if twice := p.witness.Doubles(); len(twice) > 0 {
-		t.Errorf("active on more than one node: %v", twice)
+		t.Errorf("these resources were active on more than one node: %v", twice)
 	}
 	p.run(p.one, "ip", "link", "set", "eth1", "down")
 	p.check(errors.Join(p.one.Block(t.Context(), p.two), p.two.Block(t.Context(), p.one)))
@@ -224,7 +225,8 @@ func TestHeartbeatWithoutFailback(t *testing.T) {
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
 	p.awaitText(p.two, "crm_resource -r flag-green --locate", "is running on")
 
-	// Files that are applied on a stopped node take precedence over the CIB of the node that kept running.
+	// If configuration files are applied on a stopped node, they take precedence over the
+	// CIB of the node that kept running.
 	p.service("heartbeat", "stop", p.one)
 	p.run(p.one, "sed", "-i", "s/flag::green/flag::red/", "/etc/ha.d/haresources")
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
@@ -232,7 +234,7 @@ func TestHeartbeatWithoutFailback(t *testing.T) {
 	p.awaitText(p.two, "crm_resource -r flag-red --locate", "is running on")
 }
 
-func TestRgmanagerFileAndCommands(t *testing.T) {
+func TestRgmanagerConfigurationAndCommandsWork(t *testing.T) {
 	longHeartbeatRun(t)
 	p := newPair(t)
 	config := fmt.Sprintf(`<cluster name="lab" config_version="1"><cman two_node="1" expected_votes="1"/>

@@ -56,7 +56,7 @@ func TestLabNodesAreIsolated(t *testing.T) {
 	}
 }
 
-func TestLabWitnessSeesTwoHolders(t *testing.T) {
+func TestLabDetectsResourceOnTwoNodes(t *testing.T) {
 	l := machines(t)
 	if err := l.Boot(t.Context()); err != nil {
 		t.Fatal(err)

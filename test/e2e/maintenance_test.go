@@ -66,7 +66,7 @@ func TestRestartInMaintenanceProbesAllResources(t *testing.T) {
 			return err
 		}
 		if r, _ := s.Resource("byhand"); r.Active {
-			return fmt.Errorf("byhand is %s on %v", r.Role, r.On())
+			return fmt.Errorf("resource \"byhand\" is %s on %v", r.Role, r.On())
 		}
 		if r, _ := s.Resource("db"); len(r.Nodes) != len(b.Nodes()) {
 			return fmt.Errorf("db is on %v", r.On())
@@ -83,12 +83,13 @@ func TestRestartInMaintenanceProbesAllResources(t *testing.T) {
 	})
 	untouched()
 
-	// An executor that is restarted on its own has also lost its state, so its resources must be probed again.
+	// An executor also loses its state if it is the only daemon that restarts, so its
+	// resources must be probed again.
 	untouched = b.watchActions("start", "stop", "demote", "promote")
 	for _, n := range b.Nodes() {
 		from := len(n.Log())
 		if n.SignalDaemon("lrmd", syscall.SIGTERM) != 1 {
-			t.Fatalf("no lrmd on %s", n.Name)
+			t.Fatalf("lrmd is not running on %s", n.Name)
 		}
 		lab.Until(t, settleTimeout, "all resources are probed again", func() error {
 			if got := n.Log()[from:]; strings.Count(got, "msg=finished ") < 3 {
@@ -137,7 +138,7 @@ func TestControllerRestartInMaintenanceProbesResources(t *testing.T) {
 			return err
 		}
 		if r, _ := s.Resource("byhand"); r.Active {
-			return fmt.Errorf("byhand is %s on %v", r.Role, r.On())
+			return fmt.Errorf("resource \"byhand\" is %s on %v", r.Role, r.On())
 		}
 		return nil
 	})
@@ -179,7 +180,8 @@ func (b *bareCluster) watchActions(actions ...string) func() {
 	}
 }
 
-// restartStack stops the daemons on all nodes, calls meanwhile, and starts the daemons again.
+// restartStack stops the daemons on all nodes, calls the given function, and starts the
+// daemons again.
 func (b *bareCluster) restartStack(meanwhile func()) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.t.Context(), time.Minute)

@@ -15,7 +15,7 @@ echo "$said" | sed 's|<parameters>|&<parameter name="ip"/><parameter name="usern
 exit $code
 `
 
-func TestManualPagesWorkAsTyped(t *testing.T) {
+func TestCommandsInManualWork(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), noFencing)
 	for _, n := range c.members() {
@@ -31,12 +31,12 @@ func TestManualPagesWorkAsTyped(t *testing.T) {
 	}
 }
 
-func TestUnconfiguredMachineSuggestsInit(t *testing.T) {
+func TestToolsOnUnconfiguredMachineSuggestInitCommand(t *testing.T) {
 	c := newCluster(t, 1)
 	one := c.Node(1)
 	c.run(one, "rm", "/etc/corosync/corosync.conf", "/etc/corosync/authkey")
 	if r := c.try(one, "systemctl", "start", "quorate.target"); r.Code == 0 {
-		t.Errorf("the target started without a configuration: %v", r)
+		t.Errorf("the systemd target started without a configuration: %v", r)
 	}
 	if r := c.try(one, "crm_mon", "-1"); !strings.Contains(r.Stderr, "quorate init") {
 		t.Errorf("without a configuration, crm_mon does not suggest quorate init: %v", r)
@@ -46,7 +46,7 @@ func TestUnconfiguredMachineSuggestsInit(t *testing.T) {
 	}
 }
 
-func TestTicketsWorkAsTyped(t *testing.T) {
+func TestDocumentedTicketCommandsWork(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{}, fenceDevice)
 	c.typePage("tickets")

@@ -17,9 +17,10 @@ import (
 // database.
 const pageTimeout = 2 * time.Minute
 
-// typePage runs the commands on a page of the manual in order. Each command must succeed and print the text that
-// its "# shows:" comments specify. docs/README.md explains the comments and the prompts. swaps holds old and new
-// string pairs that are replaced in the page first.
+// typePage runs the commands on a page of the manual in order. Each command must succeed
+// and print the text that its "# shows:" comments specify. docs/README.md explains the
+// comments and the prompts. The argument swaps holds pairs of old and new strings to
+// replace in the page before it is run.
 func (c *cluster) typePage(name string, swaps ...string) {
 	c.t.Helper()
 	page, err := os.ReadFile("../../docs/operations/" + name + ".md")
@@ -111,7 +112,7 @@ func (c *cluster) doManualStep(action string) {
 	case verb == "restore the network":
 		err = n.Heal()
 	default:
-		err = fmt.Errorf("the lab cannot %s", action)
+		err = fmt.Errorf("the lab cannot perform the step: %s", action)
 	}
 	if err != nil {
 		c.t.Fatal(err)

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The active node of three is disconnected. It must stop the web group, and the majority must start it. After the
-// network is repaired, there must be one cluster with one active node.
+// In a three-node cluster, the node that runs the web group is disconnected. That node
+// must stop the group, and the majority must start the group. After the network is
+// repaired, the nodes must form one cluster again, and only one node may run the group.
 func TestCutNodeStopsAndTheMajorityRunsTheGroup(t *testing.T) {
 	for _, cut := range []struct {
 		name string

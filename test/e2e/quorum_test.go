@@ -85,7 +85,7 @@ func (c *cluster) awaitVotes(total int, nodes ...*lab.Node) {
 
 // This test uses two nodes and a quorum server. If the nodes are partitioned, exactly one keeps quorum and runs the
 // service. If the server fails, both nodes keep quorum.
-func TestTwoNodesWithAnArbiter(t *testing.T) {
+func TestQuorumServerPicksOneOfTwoNodes(t *testing.T) {
 	c := newCluster(t, 2)
 	server := c.Nodes()[2]
 	for _, n := range c.members() {
@@ -117,7 +117,7 @@ func TestTwoNodesWithAnArbiter(t *testing.T) {
 	lab.For(t, 5*time.Second, "exactly the first node is quorate", func() error {
 		q1, text := c.quorumOf(first)
 		if q2, _ := c.quorumOf(second); !q1 || q2 {
-			return fmt.Errorf("first %v, second %v: %s", q1, q2, text)
+			return fmt.Errorf("quorum of the first node: %v, of the second node: %v: %s", q1, q2, text)
 		}
 		return nil
 	})
@@ -165,9 +165,10 @@ func sharedDisk(t *testing.T) (major, minor uint32) {
 	return unix.Major(st.Rdev), unix.Minor(st.Rdev)
 }
 
-// This test uses two nodes and a quorum disk on a block device. If the nodes are partitioned, exactly one keeps
-// quorum. After the repair both have quorum, and if the winner then dies, the other node keeps quorum.
-func TestTwoNodesWithAQuorumDiskAndACutNetwork(t *testing.T) {
+// This test uses two nodes and a quorum disk on a block device. If the nodes are
+// partitioned, exactly one keeps quorum. After the network is repaired, both nodes have
+// quorum. If the node that kept quorum then dies, the other node keeps quorum.
+func TestQuorumDiskPicksOneNodeAfterPartition(t *testing.T) {
 	c := newCluster(t, 2)
 	major, minor := sharedDisk(t)
 	attach := func(n *lab.Node) {
@@ -202,7 +203,7 @@ func TestTwoNodesWithAQuorumDiskAndACutNetwork(t *testing.T) {
 	lab.For(t, 5*time.Second, "the same single node keeps quorum", func() error {
 		q1, text := c.quorumOf(first)
 		if q2, _ := c.quorumOf(second); q1 == q2 || q1 != (left == first) {
-			return fmt.Errorf("first %v, second %v: %s", q1, q2, text)
+			return fmt.Errorf("quorum of the first node: %v, of the second node: %v: %s", q1, q2, text)
 		}
 		return nil
 	})
@@ -219,12 +220,12 @@ func TestTwoNodesWithAQuorumDiskAndACutNetwork(t *testing.T) {
 	}
 	c.awaitVotes(2, other)
 	if q, text := c.quorumOf(other); !q {
-		t.Errorf("%s has no quorum with the disk alone:\n%s", other.Name, text)
+		t.Errorf("%s has no quorum with only its own vote and the disk's vote:\n%s", other.Name, text)
 	}
 }
 
 // This test uses two nodes and a quorum disk in a shared file. If one node dies, the other keeps quorum.
-func TestTwoNodesWithAQuorumDisk(t *testing.T) {
+func TestQuorumDiskLetsSurvivingNodeKeepQuorum(t *testing.T) {
 	if testing.Short() {
 		t.Skip("cluster tests do not run with -short")
 	}

@@ -15,8 +15,8 @@ import (
 //go:embed servers.txt
 var serverPackages string
 
-// debianServers returns the additional packages to install on the nodes. There are none unless $E2E_SERVERS or
-// $E2E_SBD names a cache directory.
+// debianServers returns the additional packages to install on the nodes. The list is empty
+// unless $E2E_SERVERS or $E2E_SBD names a cache directory.
 func debianServers() lab.Packages {
 	if dir := os.Getenv("E2E_SERVERS"); dir != "" {
 		return lab.Packages{Names: strings.Fields(serverPackages), Cache: dir}
@@ -55,7 +55,7 @@ func recipeCluster(t *testing.T) *cluster {
 	return c
 }
 
-func TestRecipesWorkAsTyped(t *testing.T) {
+func TestCommandsInRecipesWork(t *testing.T) {
 	needServers(t)
 	for _, name := range []string{"web", "nfs", "postgresql", "mariadb", "load-balancer", "iscsi"} {
 		t.Run(name, func(t *testing.T) {
@@ -88,14 +88,14 @@ func (c *cluster) withSSH() {
 printf 'IdentityFile /run/lab/key\nStrictHostKeyChecking accept-new\nLogLevel error\n' >/root/.ssh/config && systemctl start ssh`)
 }
 
-func TestFirstClusterWorksAsTyped(t *testing.T) {
+func TestCommandsInFirstClusterGuideWork(t *testing.T) {
 	needServers(t)
 	freshMachines(t).typePage("first-cluster")
 }
 
 // The test kernel has no DRBD, so Stateful replaces the DRBD agent and the shared disk replaces the mirrored
 // device.
-func TestDRBDRecipeWorksWithAStandIn(t *testing.T) {
+func TestDRBDRecipeWorksWithSimulatedDRBD(t *testing.T) {
 	needServers(t)
 	c := recipeCluster(t)
 	const agent = "/usr/lib/ocf/resource.d/linbit/drbd"

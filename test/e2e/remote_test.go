@@ -49,7 +49,7 @@ func (c *cluster) crmConfigure(n *lab.Node, text string) {
 	}
 }
 
-func TestRemoteNodeServiceSurvivesConnectionMovesAndFailsOver(t *testing.T) {
+func TestServiceOnRemoteNodeSurvivesConnectionMoveAndCanFailOver(t *testing.T) {
 	c := startedCluster(t, 2, "two_node: 1")
 	one, far := c.Node(1), c.Node(3)
 	if err := far.Boot(t.Context()); err != nil {
@@ -170,6 +170,6 @@ func TestFiftyRemoteNodes(t *testing.T) {
 	c.figure("25 connections taken over from a dead node", c.awaitLine(far, "grep -l node1 /srv/r*/run/quorate/remote.hold | wc -l", all))
 	c.awaitIdle()
 	if c.run(far, "sh", "-c", states) != before || len(c.Fence().Records()) != 1 {
-		t.Errorf("resources were restarted, or more than node2 was fenced: %+v", c.Fence().Records())
+		t.Errorf("resources were restarted, or a node other than node2 was fenced: %+v", c.Fence().Records())
 	}
 }

@@ -37,10 +37,11 @@ const databaseConstraints = `<constraints>
   <rsc_order id="db-then-ip" first="db" first-action="promote" then="dbip" then-action="start"/>
 </constraints>`
 
-// The daemons on all nodes are restarted while a database is promoted, as during an upgrade, and another service is
-// stopped manually in the meantime. The database and its address must not be touched, and the first probe must
-// detect the stopped service.
-func TestStackRestartsUnderAPromotedDatabase(t *testing.T) {
+// The daemons on all nodes are restarted, as during an upgrade, while a database is
+// promoted. While the daemons are down, another service is stopped manually. The cluster
+// must not touch the database or its address, and the first probe must detect the stopped
+// service.
+func TestDatabaseStaysPromotedWhileAllDaemonsRestart(t *testing.T) {
 	c := startedCluster(t, 3)
 	one := c.Node(1)
 	c.run(one, "cibadmin", "--replace", "-o", "crm_config", "--xml-text", noFencing.xml())
@@ -77,7 +78,7 @@ func TestStackRestartsUnderAPromotedDatabase(t *testing.T) {
 	c.run(one, "crm_attribute", "-n", "maintenance-mode", "-D")
 	c.awaitStatus(one, settleTimeout, "the manually stopped service is running again", func(s *lab.Status) error {
 		if r, _ := s.Resource("plain"); len(r.On()) != 1 || r.Role != "Started" || !r.Managed {
-			return fmt.Errorf("it is %s on %v", r.Role, r.On())
+			return fmt.Errorf("the resource is %s on %v", r.Role, r.On())
 		}
 		return nil
 	})
@@ -134,12 +135,13 @@ func (c *cluster) promoted(s *lab.Status) (*lab.Node, error) {
 		}
 	}
 	if h := c.witness.Holders(addressThing); len(on) != 1 || !slices.Equal(on, h) {
-		return nil, fmt.Errorf("promoted on %v, the address is on %v", on, h)
+		return nil, fmt.Errorf("the database is promoted on %v, but the address is on %v", on, h)
 	}
 	return c.ByName(on[0]), s.RunsOn("dbip", on[0])
 }
 
-// stayed fails the test if the address left a node at any point after the given time.
+// The stayed helper fails the test if the IP address left a node at any point after the
+// given time.
 func (c *cluster) stayed(on *lab.Node, after time.Time) {
 	c.t.Helper()
 	if err := c.left(on, after); err != nil {
@@ -147,8 +149,8 @@ func (c *cluster) stayed(on *lab.Node, after time.Time) {
 	}
 }
 
-// left returns an error that describes when the address first left a node after the given time, or nil if it never
-// did.
+// The left helper returns an error if the IP address left a node after the given time. The
+// error says when that first happened.
 func (c *cluster) left(on *lab.Node, after time.Time) error {
 	for _, s := range c.witness.Timeline() {
 		if s.Thing == addressThing.Name && s.To.After(after) && !slices.Equal(s.Holders, []string{on.Name}) {

@@ -87,7 +87,8 @@ func TestDaemonsWorkWithoutRoot(t *testing.T) {
 	})
 }
 
-// placement is a heuristic that succeeds only if it runs as root and can read the quorum disk.
+// placement is a quorum heuristic script that succeeds only if it runs as root and can
+// read the quorum disk.
 const placement = `#!/bin/sh
 [ "$(id -u)" = 0 ] && exec dd if=/dev/qdisk of=/dev/null bs=4096 count=1
 `
@@ -118,7 +119,7 @@ func TestHeuristicsRunAsRoot(t *testing.T) {
 // A new release is installed while the old daemons are running, and the controllers die before the nodes are
 // restarted. The old executors cannot run fence agents, so the new controllers must run them directly, without root
 // privileges.
-func TestFencingBetweenInstallationAndRestart(t *testing.T) {
+func TestFencingWorksBetweenUpgradeAndRestart(t *testing.T) {
 	old, present := builds(t, release.First)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {

@@ -47,7 +47,7 @@ var programs = sync.OnceValues(func() (string, error) {
 	return dir, os.Symlink("quorate", filepath.Join(dir, "crm_attribute")) // agents call crm_attribute
 })
 
-// bareCluster is one test's view of a cluster that runs without root privileges.
+// A bareCluster is a test cluster that runs without root privileges.
 type bareCluster struct {
 	*bare.Cluster
 	t *testing.T
@@ -160,7 +160,7 @@ func (b *bareCluster) startSite() *bare.Node {
 
 var servedBy = regexp.MustCompile(`Served by node (node\d+)`)
 
-// serves fetches the web page and returns the node that served it.
+// The serves helper fetches the web page and returns the node that served it.
 func (b *bareCluster) serves() (*bare.Node, error) {
 	ctx, cancel := context.WithTimeout(b.t.Context(), 300*time.Millisecond)
 	defer cancel()
@@ -196,12 +196,12 @@ func (b *bareCluster) served(limit time.Duration) *bare.Node {
 	return by
 }
 
-// except returns all nodes but the given one.
+// The except helper returns all nodes other than the given node.
 func (b *bareCluster) except(not *bare.Node) []*bare.Node {
 	return slices.DeleteFunc(slices.Clone(b.Nodes()), func(n *bare.Node) bool { return n == not })
 }
 
-func TestRootlessClusterServesAndSurvivesTheLossOfANode(t *testing.T) {
+func TestRootlessClusterSurvivesTheLossOfANode(t *testing.T) {
 	b := startBare(t)
 	active := b.startSite()
 	lab.Until(t, settleTimeout, "crm_mon shows the site on the serving node", func() error {
@@ -225,7 +225,7 @@ func TestRootlessClusterServesAndSurvivesTheLossOfANode(t *testing.T) {
 	}
 	b.awaitOnline(b.Nodes()...)
 	if now := b.served(settleTimeout); now != by {
-		t.Errorf("the site went from %s to %s when %s came back", by.Name, now.Name, active.Name)
+		t.Errorf("the web server moved from %s to %s when %s rejoined", by.Name, now.Name, active.Name)
 	}
 }
 

@@ -37,7 +37,8 @@ func (p safePair) arm() {
 	p.typePage("two-nodes")
 }
 
-// holds moves the web group to a node and waits until the node's watchdog is armed.
+// The holds method moves the web group to a node and waits until the node's watchdog is
+// armed.
 func (p safePair) holds(n *lab.Node) {
 	p.t.Helper()
 	p.crmConfigure(n, "location here web inf: "+n.Name)
@@ -45,8 +46,9 @@ func (p safePair) holds(n *lab.Node) {
 	p.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name)
 }
 
-// loses moves the web group to a node, makes the web server's stop hang, and injects a fault. Only a watchdog reset
-// can then keep the service from running on both nodes.
+// The loses method moves the web group to a node, makes the web server's stop action hang,
+// and injects a fault. Only a watchdog reset can then keep the service from running on
+// both nodes.
 func (p safePair) loses(n *lab.Node, what string, fault func(*lab.Node)) {
 	p.t.Helper()
 	p.holds(n)

@@ -58,8 +58,9 @@ func (c sbdCluster) powerOn(n *lab.Node) {
 	c.run(n, "systemctl", "daemon-reload")
 }
 
-// hang suspends messagingd on the node that runs the web group, so that only a reset can release the group. It
-// waits for the reset and the failover, and returns the node.
+// hang suspends messagingd on the node that runs the web group, so that the group can move
+// only after that node is reset. It waits for the reset and the failover, and returns the
+// node that was reset.
 func (c *cluster) hang(what string) *lab.Node {
 	c.t.Helper()
 	c.run(c.other(), "crm_resource", "--wait")
@@ -71,7 +72,7 @@ func (c *cluster) hang(what string) *lab.Node {
 	return active
 }
 
-func TestSBDWorksAsTyped(t *testing.T) {
+func TestDocumentedSBDCommandsWork(t *testing.T) {
 	c := newSBDCluster(t, 2, "two_node: 1")
 	c.up()
 	c.startWeb(options{"stonith-enabled": "false", "fencing-check-interval": "1s"})
@@ -179,7 +180,7 @@ func (c sbdCluster) sameListings() {
 }
 
 // This test combines each SBD fence agent with each disk watcher (sbd and lrmd), on a disk that Quorate formatted.
-func TestDebianSBDInteroperatesWithOurs(t *testing.T) {
+func TestDebianSBDInteroperatesWithQuorateSBD(t *testing.T) {
 	c := debianSBD(t)
 	c.onAll("echo SBD_DEVICE=" + sbdDisk + " >>/etc/default/sbd")
 	c.run(c.Node(1), "quorate", "sbd", "create")
@@ -211,8 +212,8 @@ func needSBDPackages(t *testing.T) {
 	}
 }
 
-// A frozen file system simulates a disk that has lost all its paths, because a write to either cannot be
-// interrupted.
+// A frozen file system simulates a disk that has lost all its paths. In both cases, a
+// write blocks and cannot be interrupted.
 func TestSBDFencesDespiteOneHungDisk(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newSBDCluster(t, 1)

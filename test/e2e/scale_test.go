@@ -19,7 +19,7 @@ import (
 // This test causes 4,800 probes. Each result is a CIB write that all sixteen nodes apply, on a single machine.
 func TestFiguresOfSixteenNodes(t *testing.T) {
 	if os.Getenv("E2E_FIGURES") == "" {
-		t.Skip("set E2E_FIGURES=1 to measure")
+		t.Skip("set E2E_FIGURES=1 to run this measurement")
 	}
 	const resources = 300
 	b := startBareOf(t, 16, lightTree(t))

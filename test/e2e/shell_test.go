@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// httpdScript is an init script for a web server on port 8080. Installed under a second name, it acts as an
-// unrelated program that occupies the port.
+// httpdScript is an init script for a web server on port 8080. The test also installs it
+// under a second name, to act as an unrelated program that occupies the port.
 const httpdScript = `#!/bin/sh
 run=/run/${0##*/}
 alive() { [ -s $run.pid ] && kill -0 "$(cat $run.pid)" 2>/dev/null; }
@@ -39,7 +39,7 @@ type typist struct {
 	term *lab.Terminal
 }
 
-// waiting matches a prompt or a question at the end of the output.
+// The pattern named waiting matches a prompt or a question at the end of the output.
 const waiting = `\n(crm\(live/node1\)[a-z ]*\*?#|.*\)\?) $`
 
 func (c *cluster) openShell() typist {
@@ -84,7 +84,8 @@ func (p typist) enter(line string, patterns ...string) {
 	}
 }
 
-// agree types a line that affects running resources, checks the predicted actions and answers yes.
+// agree types a command that affects running resources, checks the actions that the shell
+// predicts, and answers yes.
 func (p typist) agree(line, forecast string) {
 	p.t.Helper()
 	p.enter(line, forecast, "y/n")
@@ -108,10 +109,11 @@ func (p typist) runOn(node string, ids ...string) {
 	})
 }
 
-// TestTheTutorialTypedAtATerminal runs the two-node session that is common to crmsh tutorials. It differs from them
-// in three ways: it uses other addresses, a monitor interval of 1 s instead of 10 s, and a bind mount instead of
-// NFS, which containers cannot serve.
-func TestTheTutorialTypedAtATerminal(t *testing.T) {
+// TestTutorialWorksInInteractiveShell runs the two-node session that is common to crmsh
+// tutorials. The test differs from those tutorials in three ways. It uses other addresses,
+// a monitor interval of 1 s instead of 10 s, and a bind mount instead of NFS, which
+// containers cannot serve.
+func TestTutorialWorksInInteractiveShell(t *testing.T) {
 	c := startedCluster(t, 2)
 	for _, n := range c.members() {
 		c.run(n, "rm", "-f", "/usr/lib/ocf/resource.d/heartbeat/IPaddr") // Debian's agent needs ping and ifconfig, so use ours
@@ -234,8 +236,8 @@ func (p typist) loseTheServer() {
 	n := p.Node(1)
 	p.run(n, "/etc/init.d/httpd", "stop")
 	p.enter("resource show", `webserver\s.*Started`) // there is no monitor yet, so the cluster does not notice
-	// This editor appends a line that it reads from the terminal, so the shell must have restored the normal
-	// terminal mode.
+	// This editor appends a line that it reads from the terminal. That works only if the
+	// shell has restored the normal terminal mode.
 	p.enter(`options editor 'printf "add: "; read -r more; sed -i "s/$/ $more/"'`)
 	p.press("configure edit webserver\r", "\nadd: $")
 	p.enter("op monitor interval=1s timeout=20s", "changes pending")

@@ -28,7 +28,8 @@ func threeSites(t *testing.T) *cluster {
 	c := freshMachines(t)
 	one, two := c.Node(1), c.Node(2)
 	c.onAll("quorate init -y -n $(uname -n) -i eth0")
-	// booth hangs on some kernels. If it does, the command must explain that and leave no files behind.
+	// booth hangs on some kernels. In that case, the setup command must explain the
+	// problem and leave no files behind.
 	if r := c.as(one, "root", geoInit); r.Code != 0 {
 		if t.Log(r); !strings.Contains(r.Stderr, "disable_ipv6") || c.run(one, "ls", "/etc/booth") != "" {
 			t.Fatal("geo_init did not explain the hang, or left files behind")
@@ -51,7 +52,7 @@ func threeSites(t *testing.T) *cluster {
 	return c
 }
 
-func TestBoothWithThreeSitesAndEachLossPolicy(t *testing.T) {
+func TestBoothAppliesEachLossPolicyWithThreeSites(t *testing.T) {
 	c := threeSites(t)
 	first := c.Node(1)
 	for _, n := range c.members() {

@@ -11,7 +11,7 @@ import (
 
 func TestFiguresOfMemory(t *testing.T) {
 	if os.Getenv("E2E_FIGURES") == "" {
-		t.Skip("set E2E_FIGURES=1 to measure")
+		t.Skip("set E2E_FIGURES=1 to run this measurement")
 	}
 	c := startedCluster(t, 3)
 	const resident = `ps -o rss= -C messagingd,cibd,lrmd,pengined,transitiond,crmd | awk '{ kB += $1 } END { printf "%d MiB", kB / 1024 }'`

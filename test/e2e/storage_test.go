@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// stored waits until a node's CIB file contains id and the cluster no longer reports a storage problem.
+// The stored helper waits until a node's CIB file contains the given ID and the cluster no
+// longer reports a storage problem.
 func (c *cluster) stored(n *lab.Node, id string) {
 	c.t.Helper()
 	lab.Until(c.t, formTimeout, n.Name+" stores the CIB", func() error {
@@ -30,8 +31,9 @@ func (c *cluster) stored(n *lab.Node, id string) {
 	})
 }
 
-// The CIB directory is deleted on the active node. The first time it is recreated as the manual describes, and the
-// second time it is not. In both cases the service must keep running and the CIB must be written to disk again.
+// The test deletes the CIB directory on the active node twice. The first time, it
+// recreates the directory as the manual describes. The second time, it does not. In both
+// cases the service must keep running and the CIB must be written to disk again.
 func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
@@ -46,7 +48,7 @@ func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
 		c.run(active, "crm_attribute", "-n", id, "-v", "2")
 	}
 	if now := c.holder(settleTimeout); now != active {
-		t.Errorf("the service went from %s to %s", active.Name, now.Name)
+		t.Errorf("the service moved from %s to %s", active.Name, now.Name)
 	}
 	if away := client.Longest().Duration(); away > scaled(failoverLimit)/4 {
 		t.Errorf("the web page was unavailable for %v", away)
@@ -55,7 +57,7 @@ func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
 
 // A node starts while its file system is read-only, as after a disk error. It must resume storing the CIB once the
 // file system is writable.
-func TestNodeStartedOnReadOnlyDiskResumesStoring(t *testing.T) {
+func TestNodeStoresCIBOnceReadOnlyDiskBecomesWritable(t *testing.T) {
 	c := newCluster(t, 3)
 	node := c.Node(2)
 	c.run(node, "sh", "-c", "mount -t tmpfs tmpfs /var/lib/pacemaker && systemd-tmpfiles --create quorate.conf && "+
@@ -76,7 +78,7 @@ func TestNodeStartedOnReadOnlyDiskResumesStoring(t *testing.T) {
 }
 
 // The active node dies while every sync on the DC's disk takes 4 s.
-func TestASlowDiskOfTheDCDoesNotDelayRecovery(t *testing.T) {
+func TestSlowDiskOnDCDoesNotDelayRecovery(t *testing.T) {
 	if _, err := exec.LookPath("strace"); err != nil {
 		t.Skip("this test requires strace to simulate a slow disk")
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // With two_node: 1, the surviving node keeps quorum and takes over.
-func TestTwoNodesWithTwoNodeSet(t *testing.T) {
+func TestTwoNodeOptionLetsSurvivorKeepQuorum(t *testing.T) {
 	c := startedCluster(t, 2, "two_node: 1")
 	active := c.startWeb(noFencing)
 	if out := c.run(active, "corosync-quorumtool", "-s"); !strings.Contains(out, "2Node") || !strings.Contains(out, "WaitForAll") {
@@ -37,7 +37,7 @@ func TestTwoNodesWithTwoNodeSet(t *testing.T) {
 }
 
 // Without two_node, the surviving node loses quorum. With no-quorum-policy=ignore it runs the group anyway.
-func TestTwoNodesWithNoQuorumPolicy(t *testing.T) {
+func TestIgnoringQuorumLetsSurvivorRunResources(t *testing.T) {
 	c := startedCluster(t, 2)
 	active := c.startWeb(noFencing)
 	left := c.other(active)

@@ -24,18 +24,19 @@ func TestClassicServiceNamesStopAndStartTheDaemons(t *testing.T) {
 		}
 	}
 	if len(active.Processes("messagingd")) != 1 {
-		t.Error("systemctl stop pacemaker stopped messaging too")
+		t.Error("systemctl stop pacemaker also stopped the messaging daemon")
 	}
 	if len(active.Processes("nginx")) > 0 {
 		t.Error("the node was not drained: its web server is still running")
 	}
 	if out := c.run(active, "corosync-quorumtool", "-s"); !strings.Contains(out, "Total votes:      3") {
-		t.Errorf("messaging lost a vote:\n%s", out)
+		t.Errorf("the cluster lost a quorum vote:\n%s", out)
 	}
 	to := c.awaitMove(active, settleTimeout)
 	c.run(active, "systemctl", "start", "pacemaker")
 	c.awaitOnline(c.members()...)
-	// Stopping messaging stops the cluster manager first, so the node leaves cleanly.
+	// Stopping the messaging daemon must stop the cluster manager first, so that the node
+	// leaves cleanly.
 	for _, unit := range []string{"corosync", "quorate.target"} {
 		to = c.stopAndRestart(to, unit)
 	}
@@ -44,7 +45,7 @@ func TestClassicServiceNamesStopAndStartTheDaemons(t *testing.T) {
 	if now := to.Processes("crmd"); len(now) != 1 || slices.Equal(now, before) {
 		t.Errorf("systemctl restart quorate.target did not replace crmd: its PIDs are %v and were %v", now, before)
 	}
-	// A stop right after the restart arrives while all units are still starting.
+	// Stop the target right after the restart, while all units are still starting.
 	to = c.stopAndRestart(to, "quorate.target")
 	c.run(to, "systemctl", "restart", "pacemaker")
 	c.awaitOnline(c.members()...)
@@ -97,8 +98,9 @@ func TestShutdownOfTheMachineDrainsTheNode(t *testing.T) {
 	c.awaitOnline(c.members()...)
 }
 
-// systemd does not restart a daemon while the controller is stopping. A DC that loses its
-// scheduler at that moment has to hand over its role, or the cluster would decide nothing.
+// The test kills the DC's scheduler during shutdown. systemd does not restart a daemon
+// while the controller is stopping, so the DC must hand over its role. Otherwise no node
+// could schedule the shutdown.
 func TestShutdownCompletesIfTheSchedulerOfTheDCDies(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.other(), noFencing)

@@ -69,10 +69,10 @@ func (c *cluster) switchBuild(n *lab.Node, to build) {
 	c.awaitOnline(c.members()...)
 }
 
-// Nodes of two releases work in one cluster. A service keeps running while the nodes
-// are upgraded one by one and then downgraded again. After each step, every node
-// writes to the CIB and all nodes must have the same copy.
-func TestUpgradeOneByOneUnderARunningService(t *testing.T) {
+// Nodes of two releases must work in one cluster. A service keeps running while the nodes
+// are upgraded one by one and then downgraded again. After each step, every node writes to
+// the CIB, and all nodes must end up with the same CIB.
+func TestUpgradeOfOneNodeAtATimeKeepsServiceRunning(t *testing.T) {
 	for _, commit := range upgradeSources() {
 		t.Run(commit, func(t *testing.T) { upgradeAndDowngrade(t, commit) })
 	}
@@ -105,8 +105,9 @@ func upgradeAndDowngrade(t *testing.T, commit string) {
 	}
 }
 
-// writeFromEveryNode makes every node write the value mark to the CIB, once with crm_attribute and once with
-// attrd_updater. It then waits until every node has all of these writes.
+// writeFromEveryNode makes every node write the given value to the CIB, once with
+// crm_attribute and once with attrd_updater. It then waits until every node has all of
+// these writes.
 func (c *cluster) writeFromEveryNode(mark string) {
 	c.t.Helper()
 	for _, n := range c.members() {

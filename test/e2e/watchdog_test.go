@@ -15,7 +15,7 @@ import (
 )
 
 // The cluster has two nodes, an arbiter and no working fence device.
-func TestWatchdogFencesANodeWhoseStackHangs(t *testing.T) {
+func TestWatchdogFencesANodeWhoseDaemonsHang(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newCluster(t, 2)
 	one, server := c.Node(1), c.Node(3)
@@ -41,8 +41,9 @@ func TestWatchdogFencesANodeWhoseStackHangs(t *testing.T) {
 	c.figure("messaging hangs: time until the group runs elsewhere", time.Since(hung))
 }
 
-// A node whose packets reach no other node believes that it has quorum for several token timeouts. The witness
-// fails the test if the other nodes start the web group while that node still runs it.
+// If a node's packets reach no other node, the node still believes that it has quorum for
+// several token timeouts. The test fails if the other nodes start the web group while that
+// node still runs it.
 func TestWatchdogFencesANodeBehindAOneWayLink(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newCluster(t, 3)

@@ -21,8 +21,9 @@ import (
 )
 
 const (
-	// token is the unit in which the tests measure the durations of their faults. It is an upper bound on the token
-	// timeout: the daemon's default for three nodes is 900 ms.
+	// The constant token is the unit in which the tests measure the durations of their
+	// faults. It is an upper bound on the token timeout, which defaults to 900 ms for
+	// three nodes.
 	token = 1125 * time.Millisecond
 	// formLimit is the time that connected nodes may take to form a ring on a busy
 	// machine.
@@ -41,10 +42,10 @@ type options struct {
 	totem []string // lines of the totem section
 	quota []string // lines of the quorum section
 	all   bool     // run all daemons, not only messagingd
-	quiet bool     // the recorders send no messages
+	quiet bool     // the test clients send no messages
 }
 
-// A cluster is the set of nodes of one test, connected by a hub.
+// A cluster is the set of nodes of one test, connected by a switch that injects faults.
 type cluster struct {
 	options
 	t     *testing.T
@@ -97,8 +98,8 @@ func makeCluster(t *testing.T, o options) *cluster {
 	return c
 }
 
-// add creates a node and its recorder. In a quiet cluster the recorder sends no
-// messages.
+// add creates a node and the client that records what the node delivers. If the quiet
+// option is set, that client sends no messages.
 func (c *cluster) add(id int, name string) *node {
 	c.t.Helper()
 	n := &node{id: id, name: name, c: c, root: filepath.Join(c.dir, name)}
@@ -201,14 +202,15 @@ func (c *cluster) others(not ...*node) []*node {
 	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return slices.Contains(not, n) })
 }
 
-// change modifies the faults in the direction from a to b on all links.
+// change modifies the faults that affect frames sent from node a to node b, on all links.
 func (c *cluster) change(a, b *node, change func(*hub.Faults)) {
 	for l := range a.ports {
 		c.hub.Change(hub.Pair{From: a.ports[l], To: b.ports[l]}, change)
 	}
 }
 
-// everywhere sets the same faults for all directions.
+// The everywhere method sets the same faults between all pairs of nodes, in both
+// directions.
 func (c *cluster) everywhere(f hub.Faults) {
 	for _, a := range c.nodes {
 		for _, b := range c.others(a) {
@@ -235,8 +237,8 @@ func (c *cluster) split(sides ...[]*node) {
 // heal removes all network faults.
 func (c *cluster) heal() { c.everywhere(hub.Faults{}) }
 
-// checkRing returns an error unless exactly the given nodes form one ring, which must be
-// quorate if and only if they are a majority.
+// checkRing returns an error unless exactly the given nodes form one ring. The ring must
+// be quorate if and only if the nodes are a majority.
 func (c *cluster) checkRing(nodes ...*node) error {
 	want := ids(nodes)
 	slices.Sort(want)
@@ -263,7 +265,8 @@ func (c *cluster) awaitRing(limit time.Duration, nodes ...*node) time.Duration {
 	return lab.Until(c.t, limit, fmt.Sprintf("one ring of %v", ids(nodes)), func() error { return c.checkRing(nodes...) })
 }
 
-// stays checks that the nodes remain on their current ring for the given period.
+// The stays method checks that the nodes remain on their current ring for the given
+// period.
 func (c *cluster) stays(period time.Duration, nodes ...*node) {
 	c.t.Helper()
 	began := time.Now()
@@ -271,19 +274,19 @@ func (c *cluster) stays(period time.Duration, nodes ...*node) {
 	c.unchanged(began, nodes...)
 }
 
-// unchanged checks that the nodes have stayed on one ring since the given time.
+// The unchanged method checks that the nodes have stayed on one ring since the given time.
 func (c *cluster) unchanged(since time.Time, nodes ...*node) {
 	c.t.Helper()
 	for _, n := range nodes {
 		if r := n.rec.Recording().Rings(since); len(r) != 1 {
-			c.t.Errorf("%s was on the rings %v", n, r)
+			c.t.Errorf("%s changed rings; its rings were %v", n, r)
 		}
 	}
 }
 
-// nobodyLeft checks that every view since the given time contained all the nodes. The
-// ring itself may have changed, because a lost token leads to a new ring with the same
-// members.
+// nobodyLeft checks that every membership view since the given time contained all the
+// nodes. The ring ID may still have changed, because a lost token leads to a new ring with
+// the same members.
 func (c *cluster) nobodyLeft(since time.Time, nodes ...*node) {
 	c.t.Helper()
 	want := ids(nodes)
@@ -294,7 +297,7 @@ func (c *cluster) nobodyLeft(since time.Time, nodes ...*node) {
 			}
 		}
 		if r := len(n.rec.Recording().Rings(since)); r > 1 {
-			c.t.Logf("%s: %d rings with the same members", n, r)
+			c.t.Logf("%s formed %d rings with the same members", n, r)
 		}
 	}
 }

@@ -62,8 +62,8 @@ func (n *node) resident() int {
 	return 0
 }
 
-// checkUndisturbed calls do on a stable cluster and checks that the ring does not change and
-// messages still flow.
+// checkUndisturbed runs the given function on a stable cluster, and checks that the ring
+// does not change and that messages still flow.
 func (c *cluster) checkUndisturbed(do func()) {
 	c.t.Helper()
 	c.progress(formLimit, c.nodes...)
@@ -74,8 +74,8 @@ func (c *cluster) checkUndisturbed(do func()) {
 	c.progress(formLimit, c.nodes...)
 }
 
-// N12: Another machine uses a node's ID, or its address and a copy of its disk. The
-// cluster must keep working.
+// An impostor joins the network. It either uses a node's ID, or has the node's address and
+// a copy of its disk. The cluster must keep working.
 func TestN12Impostors(t *testing.T) {
 	onRequest(t)
 	t.Run("same id, another address", func(t *testing.T) {
@@ -105,9 +105,9 @@ func TestN12Impostors(t *testing.T) {
 			began := time.Now()
 			x.start()
 			<-time.After(5 * time.Second)
-			// Both machines use the same identity and key, so their peers cannot tell
-			// them apart. Only that one node may be affected, and it must recover when
-			// the copy stops.
+			// The node and its copy use the same identity and key, so their peers cannot
+			// tell them apart. No other node may be affected, and the original node must
+			// recover when the copy stops.
 			c.quorateThroughout(began, c.others(n)...)
 			x.powerOff()
 			t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))
@@ -118,7 +118,7 @@ func TestN12Impostors(t *testing.T) {
 	}
 }
 
-// N14: A machine on the same network uses a different key or a different cluster name.
+// A machine on the same network uses a different key or a different cluster name.
 func TestN14OtherClusterOnTheSameNet(t *testing.T) {
 	onRequest(t)
 	for _, what := range []string{"key", "name"} {
@@ -143,8 +143,8 @@ func TestN14OtherClusterOnTheSameNet(t *testing.T) {
 	}
 }
 
-// N15: All captured frames are replayed, including those from before a node restarted.
-// Each frame is also reflected back to its sender.
+// All captured frames are sent again, including those from before a node restarted. Each
+// frame is also reflected back to its sender.
 func TestN15Replay(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
@@ -181,8 +181,8 @@ func reflected(f []byte) []byte {
 	return hub.UDP(net.HardwareAddr(f[:6]), net.HardwareAddr(f[6:12]), netip.AddrPortFrom(dst, ringPort), netip.AddrPortFrom(src, ringPort), hub.Payload(f))
 }
 
-// N16: Random datagrams of many sizes arrive from the addresses of members and from
-// other addresses.
+// Random datagrams of many sizes arrive, both from the addresses of members and from other
+// addresses.
 func TestN16OddDatagrams(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	x := c.intruder("stranger")
@@ -198,8 +198,8 @@ func TestN16OddDatagrams(t *testing.T) {
 			to := c.node(k%3 + 1)
 			must(t, c.hub.Deliver(to.ports[0], frameTo(to, from, b)))
 		}
-		// Send very large datagrams, which the sender's kernel fragments, to the ring's
-		// port and its neighbors.
+		// Send very large datagrams to the ring's port and to the adjacent port numbers.
+		// The sender's kernel fragments them.
 		must(t, x.inside(func() error {
 			for _, port := range []uint16{ringPort, ringPort - 1, ringPort + 1} {
 				conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(address(1, 0), port)))
@@ -217,7 +217,7 @@ func TestN16OddDatagrams(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// N17: The ring's port is flooded with garbage.
+// The ring's UDP port is flooded with garbage.
 func TestN17Flood(t *testing.T) {
 	onRequest(t)
 	for _, size := range []int{20, 1400} {
@@ -245,9 +245,9 @@ func TestN17Flood(t *testing.T) {
 	}
 }
 
-// N20: A stateful firewall admits only packets of established connections. Both nodes
-// send from the port on which they listen, so each node's first outgoing packet opens
-// its firewall for the other.
+// A stateful firewall admits only packets of established connections. Both nodes send from
+// the port on which they listen, so the first packet that a node sends opens its firewall
+// for packets from the other node.
 func TestN20EstablishedOnly(t *testing.T) {
 	onRequest(t)
 	c := makeCluster(t, options{nodes: 3})

@@ -42,7 +42,7 @@ func (n *node) limit(kind, file, value string) {
 	}
 }
 
-// T4: The monotonic and boot clocks of the nodes differ by years.
+// The monotonic and boot clocks of the nodes differ by years.
 func TestT4MonotonicClocksDiffer(t *testing.T) {
 	onRequest(t)
 	c := makeCluster(t, options{nodes: 3})
@@ -50,7 +50,7 @@ func TestT4MonotonicClocksDiffer(t *testing.T) {
 		off := strconv.Itoa(i * 100_000_000)
 		n.wrap = []string{"unshare", "--time", "--monotonic", off, "--boottime", off, "--fork", "--kill-child", "--"}
 		if out, err := n.command(append(n.wrap, "true")...); err != nil {
-			t.Skipf("no time namespaces: %v: %s", err, out)
+			t.Skipf("time namespaces are not available: %v: %s", err, out)
 		}
 		n.start()
 	}
@@ -66,8 +66,8 @@ func TestT4MonotonicClocksDiffer(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// T5: A daemon gets 5% of a CPU for 30 seconds. It may leave the ring, but the other
-// nodes must stay quorate.
+// A daemon gets 5% of a CPU for 30 seconds. It may leave the ring, but the other nodes
+// must stay quorate.
 func TestT5StarvedDaemon(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
@@ -84,7 +84,7 @@ func TestT5StarvedDaemon(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// T5: 200 busy loops run in the same CPU cgroup as a daemon.
+// A daemon shares its CPU cgroup with 200 busy loops.
 func TestT5BusyNeighbours(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
@@ -112,13 +112,13 @@ func TestT5BusyNeighbours(t *testing.T) {
 func quorate(nodes []*node) error {
 	for _, n := range nodes {
 		if v := n.rec.View(); v.Gone || !v.Quorate {
-			return fmt.Errorf("%s: gone %t, quorate %t", n, v.Gone, v.Quorate)
+			return fmt.Errorf("%s is not quorate (daemon gone: %t, quorate: %t)", n, v.Gone, v.Quorate)
 		}
 	}
 	return nil
 }
 
-// T6: A daemon that runs out of memory is killed and rejoins after a restart.
+// A daemon that runs out of memory is killed and rejoins after a restart.
 func TestT6OutOfMemory(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
@@ -146,8 +146,8 @@ func TestT6OutOfMemory(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// T8: A daemon runs out of file descriptors. The ring must stay, existing clients must
-// be served, and new clients must be able to connect once descriptors are available
+// A daemon runs out of file descriptors. The ring must not change, and existing clients
+// must still be served. New clients must be able to connect once descriptors are available
 // again.
 func TestT8NoDescriptors(t *testing.T) {
 	onRequest(t)
@@ -190,8 +190,8 @@ func cpuTime(t *testing.T, pid int) time.Duration {
 	return time.Duration(clock.Nano())
 }
 
-// T10: A thousand clients join groups and never read, while another node sends many
-// messages to one of the groups. They must not block anyone else.
+// A thousand clients join groups and never read, while another node sends many messages to
+// one of the groups. These clients must not block any other client.
 func TestT10ManyClientsAndSlowReaders(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
@@ -217,7 +217,7 @@ func TestT10ManyClientsAndSlowReaders(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// P2: A tool does not hang on a stopped daemon.
+// A tool must not hang if its daemon has been suspended with SIGSTOP.
 func TestP2ToolsDoNotHangOnStoppedDaemon(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})

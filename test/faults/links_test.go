@@ -25,8 +25,8 @@ func (c *cluster) onLink(l int, f hub.Faults) {
 	}
 }
 
-// N11: The network starts to drop packets above a certain size silently. Messages of
-// all sizes must still be delivered, and no node may leave.
+// The network starts to silently drop packets above a certain size. Messages of all sizes
+// must still be delivered, and no node may leave the ring.
 func TestN11SmallerPackets(t *testing.T) {
 	onRequest(t)
 	for _, mtu := range []int{1280, 576} {
@@ -46,7 +46,7 @@ func TestN11SmallerPackets(t *testing.T) {
 	}
 }
 
-// device calls do with the node's network interface for link l.
+// device calls the given function with the node's network interface for the given link.
 func (n *node) device(l int, do func(h *netlink.Handle, dev netlink.Link) error) {
 	n.c.t.Helper()
 	h, err := netlink.NewHandleAt(n.ns)
@@ -63,12 +63,13 @@ func (n *node) interfaceUp(l int, yes bool) {
 		if !yes {
 			return h.LinkSetDown(dev)
 		}
-		// The neighbor entries were flushed.
+		// Configure the interface again, because taking it down flushed its neighbor
+		// entries.
 		return errors.Join(h.LinkSetUp(dev), n.address(h, l, n.c.options.nodes))
 	})
 }
 
-// N13: An interface goes down and up again, or its address is removed and added again.
+// An interface goes down and up again, or its address is removed and added again.
 func TestN13InterfaceAndAddress(t *testing.T) {
 	onRequest(t)
 	for _, what := range []string{"interface", "address"} {
@@ -98,8 +99,8 @@ func TestN13InterfaceAndAddress(t *testing.T) {
 	}
 }
 
-// N18: With two links, one link at a time is cut, lossy, slow or down. No node may
-// leave until both links fail.
+// The cluster has two links. One link at a time is cut, lossy, slow or down. No node may
+// leave the ring until both links fail.
 func TestN18TwoLinks(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3, links: 2})
@@ -136,7 +137,7 @@ func TestN18TwoLinks(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// N19: The nodes transfer 2 MiB over a 1 Mbit/s network. No node may leave.
+// The nodes transfer 2 MiB over a 1 Mbit/s network. No node may leave the ring.
 func TestN19SlowNetwork(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3, quiet: true})

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/test/faults/judge"
 )
 
-// N1: The network splits symmetrically. Each side forms a ring, only a majority is
-// quorate, and all nodes merge again when the network heals.
+// The network splits symmetrically. Each side forms a ring, only a majority is quorate,
+// and all nodes merge again when the network heals.
 func TestN1SplitInTwo(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
@@ -74,8 +74,8 @@ func TestN1EveryShapeOfSplit(t *testing.T) {
 	}
 }
 
-// clique returns an error unless each node is on a ring whose members can all reach
-// each other, and has been on it for at least rest.
+// clique returns an error unless each node is on a stable ring whose members can all reach
+// each other. A ring is stable once it has lasted for the duration named rest.
 func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Duration) error {
 	for _, n := range nodes {
 		v := n.rec.View()
@@ -94,12 +94,12 @@ func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Dur
 	return nil
 }
 
-// rest is how long a ring must last to count as stable. It includes the 3 s that a joining node waits before it
-// displaces a member.
+// The constant rest is how long a ring must last to count as stable. It includes the 3 s
+// that a joining node waits before it displaces a member.
 const rest = 3*time.Second + 2*token
 
-// oneWay cuts the given directions and checks that the rings become stable with at
-// least the given number of quorate nodes.
+// oneWay blocks the traffic between the given pairs of nodes, in one direction each. It
+// checks that the rings become stable with at least the given number of quorate nodes.
 func (c *cluster) oneWay(deaf map[[2]int]bool, quorate int) {
 	c.t.Helper()
 	for d := range deaf {
@@ -131,9 +131,9 @@ func (c *cluster) oneWay(deaf map[[2]int]bool, quorate int) {
 	c.verdict(c.nodes...)
 }
 
-// N3: Links work in one direction only. TestN3OneWayLinks covers every way to cut one
-// or two directions among three nodes, a node that cannot send, and a node that cannot
-// receive.
+// A link works in one direction only. The longer TestN3OneWayLinks covers every way to
+// block one or two directions among three nodes. It also covers a node that cannot send
+// and a node that cannot receive.
 func TestN3OneWayLink(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.oneWay(map[[2]int]bool{{1, 3}: true}, 2)
@@ -159,7 +159,7 @@ func TestN3OneWayLinks(t *testing.T) {
 	})
 }
 
-// bothDirections returns the set of both directions of each pair.
+// bothDirections returns a set that contains each given pair of nodes in both orders.
 func bothDirections(pairs ...[2]int) map[[2]int]bool {
 	out := map[[2]int]bool{}
 	for _, p := range pairs {
@@ -168,7 +168,8 @@ func bothDirections(pairs ...[2]int) map[[2]int]bool {
 	return out
 }
 
-// N4: Connectivity is not transitive.
+// Connectivity is not transitive: some nodes cannot reach each other, although they can
+// reach a common peer.
 func TestN4Bridge(t *testing.T) {
 	onRequest(t)
 	t.Run("three nodes, the middle one reaches both", func(t *testing.T) {
@@ -185,8 +186,8 @@ func TestN4Bridge(t *testing.T) {
 	})
 }
 
-// N5: A node's link flaps. The ring may change at most twice per period, and all nodes
-// must merge once the link is stable.
+// A node's link goes down and up periodically. The ring may change at most twice per
+// period, and all nodes must merge once the link is stable.
 func TestN5Flapping(t *testing.T) {
 	onRequest(t)
 	for _, f := range []struct{ down, up float64 }{{0.5, 0.5}, {1, 1}, {1.2, 0.3}, {2, 2}, {2, 0.5}} {
@@ -220,8 +221,7 @@ func TestN5Flapping(t *testing.T) {
 	}
 }
 
-// N6: The nodes are disconnected one by one, and reconnected one by one in a different
-// order.
+// The nodes are disconnected one by one, and reconnected one by one in a different order.
 func TestN6SwizzledHeal(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 5})
@@ -246,8 +246,8 @@ func TestN6SwizzledHeal(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// N7: The network loses packets. With up to 10% loss no node may leave. With 50% loss
-// messages must still be delivered.
+// The network loses packets. With up to 10% loss, no node may leave the ring. With 50%
+// loss, messages must still be delivered.
 func TestN7Loss(t *testing.T) {
 	onRequest(t)
 	for _, percent := range []int{1, 5, 10, 20, 30, 50} {
@@ -269,7 +269,7 @@ func TestN7Loss(t *testing.T) {
 	}
 }
 
-// N8: All packets are lost during bursts that are shorter than the token timeout.
+// All packets are lost during bursts that are shorter than the token timeout.
 func TestN8Bursts(t *testing.T) {
 	onRequest(t)
 	for _, share := range []float64{0.2, 0.5, 0.7, 0.8, 0.9} {
@@ -295,7 +295,7 @@ func TestN8Bursts(t *testing.T) {
 	}
 }
 
-// N9: The network delays, reorders and duplicates packets.
+// The network delays, reorders and duplicates packets.
 func TestN9DelaysAndDuplicates(t *testing.T) {
 	onRequest(t)
 	ms := time.Millisecond
@@ -345,7 +345,7 @@ func TestN9DelaysAndDuplicates(t *testing.T) {
 	})
 }
 
-// N10: Corrupted and truncated packets are dropped and have no other effect.
+// Corrupted and truncated packets must be dropped and have no other effect.
 func TestN10CorruptAndTruncated(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.everywhere(hub.Faults{Corrupt: 0.05, Truncate: 0.05})

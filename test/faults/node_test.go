@@ -58,8 +58,8 @@ func hardware(i, link int) net.HardwareAddr {
 	return net.HardwareAddr{2, 0, 0, 0, byte(link), byte(i)}
 }
 
-// inside runs do on a new thread in the node's network namespace. The thread exits
-// afterwards.
+// The inside method runs the given function on a new thread in the node's network
+// namespace. The thread exits afterwards.
 func (n *node) inside(do func() error) error {
 	done := make(chan error)
 	go func() {
@@ -207,9 +207,10 @@ const (
 	memory  = "memory"
 )
 
-// group returns the path of the node's cgroup for a controller. The CPU and freezer
-// cgroups are children of the test's own. The test process is the nodes' network, so
-// anything that throttles or freezes it must do the same to the nodes.
+// group returns the path of the node's cgroup for a cgroup controller. The CPU and freezer
+// cgroups are children of the test process's own cgroups. The test process acts as the
+// nodes' network, so anything that throttles or freezes the test must also throttle or
+// freeze the nodes.
 func (n *node) group(kind string) string {
 	within := ""
 	if kind != memory {
@@ -229,8 +230,8 @@ func ownGroup(kind string) string {
 	return ""
 }
 
-// groups creates the node's cgroups for the controllers that exist and returns the
-// paths of their cgroup.procs files.
+// groups creates a cgroup for the node in each available cgroup controller, and returns
+// the paths of the cgroup.procs files.
 func (n *node) groups() []string {
 	var out []string
 	for _, kind := range []string{freezer, cpu, memory} {

@@ -19,8 +19,8 @@ const (
 	// deathLimit is the time within which a node that died silently must be removed
 	// from the ring.
 	deathLimit = 1600 * time.Millisecond
-	// slack is added to such limits because a busy machine sometimes does not schedule
-	// a process for a second or more.
+	// slack is added to the time limits for membership changes, because a busy machine
+	// sometimes does not schedule a process for a second or more.
 	slack = 3 * time.Second
 )
 
@@ -43,18 +43,18 @@ func (c *cluster) quorateThroughout(since time.Time, nodes ...*node) {
 	for _, n := range nodes {
 		for _, v := range n.rec.Recording().Views {
 			if v.At.After(since) && (v.Gone || !v.Quorate) {
-				c.t.Errorf("%s: gone %t, quorate %t at %v after the start", n, v.Gone, v.Quorate, v.At.Sub(since).Round(time.Millisecond))
+				c.t.Errorf("%s was not quorate (daemon gone: %t, quorate: %t) at %v after the start", n, v.Gone, v.Quorate, v.At.Sub(since).Round(time.Millisecond))
 			}
 		}
 	}
 }
 
-// P1: The daemon is killed and then restarted as its systemd unit would restart it.
+// The daemon is killed and then restarted as its systemd unit would restart it.
 func TestP1KilledDaemonComesBack(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
 	began := time.Now()
-	for _, i := range []int{2, 1} { // node 1 is the representative
+	for _, i := range []int{2, 1} { // node 1 is the ring's representative
 		n := c.node(i)
 		n.killDaemon(syscall.SIGKILL)
 		<-time.After(respawn)
@@ -66,9 +66,10 @@ func TestP1KilledDaemonComesBack(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// checkAfterPause checks the cluster after node n was paused at began for share times the token
-// timeout. If the pause was shorter than the timeout, no node may have left. Otherwise
-// only n may have left.
+// checkAfterPause checks the cluster after node n was paused. The argument began is the
+// start of the pause, and share is its length as a multiple of the token timeout. If the
+// pause was shorter than the timeout, no node may have left the ring. Otherwise only n may
+// have left.
 func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 	c.t.Helper()
 	c.t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
@@ -82,9 +83,9 @@ func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 	c.verdict(c.nodes...)
 }
 
-// P2: The daemon is stopped with SIGSTOP and later continued. A pause shorter than the
-// token timeout has no effect. After a longer one the node has been removed and must
-// rejoin without acting on stale state.
+// The daemon is stopped with SIGSTOP and later continued. A pause shorter than the token
+// timeout has no effect. After a longer pause, the node has been removed from the ring and
+// must rejoin without acting on stale state.
 func TestP2StoppedDaemon(t *testing.T) {
 	onRequest(t)
 	for _, i := range []int{1, 2} {
@@ -117,8 +118,8 @@ func TestP2StoppedDaemon(t *testing.T) {
 	})
 }
 
-// P3, P11: A daemon crashes repeatedly. The other nodes keep quorum and message order,
-// and readmit it whenever it is running.
+// A daemon crashes repeatedly. The other nodes keep quorum and message order, and readmit
+// the daemon whenever it is running.
 func TestP3CrashLoop(t *testing.T) {
 	onRequest(t)
 	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSEGV} {
@@ -136,7 +137,7 @@ func TestP3CrashLoop(t *testing.T) {
 			}
 			t.Log("the ring merged after ", c.awaitRing(2*healLimit, c.nodes...))
 			if rings := len(c.node(1).rec.Recording().Rings(began)); rings > 2*times+2 {
-				t.Errorf("%d rings for %d crashes", rings, times)
+				t.Errorf("%d rings were formed during %d crashes", rings, times)
 			}
 			c.quorateThroughout(began, c.others(n)...)
 			c.progress(formLimit, c.nodes...)
@@ -145,7 +146,7 @@ func TestP3CrashLoop(t *testing.T) {
 	}
 }
 
-// P5: A node loses power. The others must form a ring within the limit.
+// A node loses power. The other nodes must form a new ring within the time limit.
 func TestP5PowerOff(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
@@ -162,8 +163,8 @@ func TestP5PowerOff(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// P5: Nodes lose power at random moments, including during the membership change that
-// the loss of another node causes.
+// Nodes lose power at random moments, including during the membership change that follows
+// the loss of another node.
 func TestP5PowerOffDuringChanges(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 5})
@@ -187,7 +188,7 @@ func TestP5PowerOffDuringChanges(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// P6: All nodes are powered off and then started one by one in every order.
+// All nodes are powered off and then started one by one, in every possible order.
 func TestP6AllOff(t *testing.T) {
 	onRequest(t)
 	for _, wait := range []bool{false, true} {
@@ -231,7 +232,7 @@ func TestP6AllOff(t *testing.T) {
 	}
 }
 
-// P7: A node reboots before the others notice that it is gone.
+// A node reboots before the other nodes notice that it is gone.
 func TestP7RebootFasterThanTheToken(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
@@ -254,7 +255,7 @@ func TestP7RebootFasterThanTheToken(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// P8: a whole node is frozen and thawed.
+// All processes of a node are frozen and later thawed.
 func TestP8FrozenNode(t *testing.T) {
 	onRequest(t)
 	for _, share := range []float64{0.5, 0.8, 1, 5} {
@@ -284,7 +285,7 @@ func TestP8FrozenNode(t *testing.T) {
 	})
 }
 
-// P9: A daemon that is stopped at any point during startup exits cleanly and does not
+// A daemon that is stopped at any point during startup must exit cleanly and must not
 // disturb the other nodes.
 func TestP9StopDuringStart(t *testing.T) {
 	onRequest(t)
@@ -298,7 +299,8 @@ func TestP9StopDuringStart(t *testing.T) {
 		<-time.After(time.Duration(20+r.IntN(50*(k+1))) * time.Millisecond)
 		n.killDaemon(syscall.SIGTERM)
 		if code := n.cmd.ProcessState.ExitCode(); code != 0 {
-			// Until the program has installed its handler, SIGTERM kills it.
+			// Death by SIGTERM is acceptable, because the signal may arrive before the
+			// daemon has installed its handler.
 			if ws, ok := n.cmd.ProcessState.Sys().(syscall.WaitStatus); !ok || !ws.Signaled() {
 				t.Errorf("stop %d: exit code %d", k, code)
 			}

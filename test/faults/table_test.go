@@ -57,7 +57,7 @@ func TestFaultTableMatchesTests(t *testing.T) {
 		}
 		always, marked := !strings.Contains(text, "onRequest(t)"), strings.Contains(string(table), "• `"+name+"`")
 		if always != marked {
-			t.Errorf("%s: always runs is %t, but its mark in the table says %t", name, always, marked)
+			t.Errorf("%s: the test always runs: %t, but the table marks it as always running: %t", name, always, marked)
 		}
 	}
 }

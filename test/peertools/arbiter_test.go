@@ -129,8 +129,8 @@ func (s *site) stop() {
 	}
 }
 
-// await waits until the nodes have the given total votes and checks that they keep them
-// for a while. A node with at least two votes must be quorate.
+// await waits until each node reports the given vote total, and checks that the totals
+// stay the same for a while. A node with at least two votes must be quorate.
 func (s *site) await(first, second int) {
 	s.t.Helper()
 	holds := func() error {
@@ -165,9 +165,9 @@ func (s *site) split(first, second int) {
 	s.await(3, 3)
 }
 
-// Our server works with corosync-qdevice. The test covers both kinds of certificates,
-// the winner of a split for each algorithm, tie-breaker and heuristics setting, and the
-// output of both status tools.
+// Our quorum server must work with corosync-qdevice. The test covers both kinds of
+// certificates and the output of both status tools. It also checks which side wins a
+// network split for each algorithm, tie-breaker and heuristics setting.
 func TestCorosyncQdeviceWorksWithOurServer(t *testing.T) {
 	s := newSite(t)
 	s.start("algorithm: ffsplit", "}")

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// nodes is the size of the ring.
+// The constant nodes is the number of nodes in the ring.
 const nodes = 3
 
 // commandTimeout is the time limit for one command, in seconds. Some commands run until
@@ -33,12 +33,12 @@ const commandTimeout = "2"
 // maxText limits how much of a command's output is kept.
 const maxText = 16 << 10
 
-// A step is one line of the table.
+// A step is one line of testdata/commands.
 type step struct {
 	line    int
 	command string
 	differs string // why the outputs differ, or "" if they must match
-	stop    []int  // nodes whose daemons to stop instead of running a command
+	stop    []int  // if set, the step stops the daemons on these nodes instead of running a command
 }
 
 // readTable reads testdata/commands. Each line is a command, "@stop N…", or "@differs
@@ -143,7 +143,7 @@ func (s stack) run(t *testing.T, table []step) []string {
 	return answers
 }
 
-// files holds the input files for the commands in the table.
+// files holds the input files for the commands in testdata/commands.
 var files = map[string]string{
 	"/load1": "my.a u8 1\nmy.b str hello there you\n# comment\n\n^my.nosuch\naaa.x u32 7\naaa.y i8 -1\n",
 	"/load2": "^my.a\n^^aaa.\nmy.c str\nmy.d u8 1\n",

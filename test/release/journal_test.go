@@ -21,7 +21,7 @@ func operationKey(op lrmd.Op) string {
 
 // The journal was copied while one resource was being monitored and another was starting. It must agree with the
 // operation history that the release reported at that time.
-func TestTheExecutorJournalOfEachReleaseOpens(t *testing.T) {
+func TestExecutorJournalOfEachReleaseCanBeRead(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		if !hasLogs(t) {
 			return

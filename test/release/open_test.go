@@ -37,8 +37,8 @@ func eachRelease(t *testing.T, test func(t *testing.T, dir string)) {
 	}
 }
 
-// hasLogs reports whether the release under test wrote a change log and a journal that later releases can read.
-// Only the first release did not.
+// hasLogs reports whether the release under test wrote a change log and a journal that
+// later releases can read. That is true of every release except the first.
 func hasLogs(t *testing.T) bool { return path.Base(t.Name()) != First }
 
 func TestEveryStoredStateBelongsToARelease(t *testing.T) {
@@ -62,7 +62,7 @@ func read(t *testing.T, dir, name string) []byte {
 	return data
 }
 
-func TestTheCIBOfEachReleaseOpens(t *testing.T) {
+func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		want, err := document.Parse(read(t, dir, "said/configuration.xml"))
 		if err != nil {
@@ -98,9 +98,9 @@ func TestTheCIBOfEachReleaseOpens(t *testing.T) {
 	})
 }
 
-// TestTheCIBOfEachReleaseOpens exercises the change log only if the stored cib.xml is out of date. This test checks
-// that it is.
-func TestTheChangeLogOfEachReleaseIsAheadOfItsCIB(t *testing.T) {
+// This test checks that the stored cib.xml of each release is older than its change log.
+// Otherwise TestCIBOfEachReleaseCanBeRead would not exercise the change log.
+func TestStoredChangeLogsAreNewerThanStoredCIBs(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		if !hasLogs(t) {
 			return

@@ -110,8 +110,8 @@ func TestWriteState(t *testing.T) {
 	}
 }
 
-// cibWithUnsettledChanges returns the CIB's files as a power loss would leave them
-// right after two writes: the change log has both, and cib.xml has neither.
+// cibWithUnsettledChanges returns the CIB's files as a power loss would leave them right
+// after two writes. The change log contains both writes, and cib.xml contains neither.
 func (n *node) cibWithUnsettledChanges() map[string][]byte {
 	n.t.Helper()
 	const attempts = 10
@@ -126,7 +126,8 @@ func (n *node) cibWithUnsettledChanges() map[string][]byte {
 		}
 		files[backup] = n.read(cibDir + "/" + backup)
 		files[changeLog] = n.read(cibDir + "/" + changeLog)
-		// On a busy machine cib.xml may have caught up in the meantime.
+		// Check that cib.xml still lacks the writes. On a busy machine, it may have been
+		// updated in the meantime.
 		if !bytes.Contains(n.read(cibDir+"/cib.xml"), []byte(marker)) {
 			return files
 		}

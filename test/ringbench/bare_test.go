@@ -21,10 +21,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A bare is a lab whose machines are only namespaces. They have no systemd and no root
-// overlay, and run little besides the daemon. They boot in milliseconds and use few
-// resources, so 32 of them fit on a small host and the measured startup time is that of
-// the daemon alone.
+// A bare is a lightweight lab whose machines are only namespaces. The machines have no
+// systemd and no root overlay, and run little besides the daemon. They use few resources,
+// so 32 of them fit on a small host. They also boot in milliseconds, so the measured
+// startup time is that of the daemon alone.
 type bare struct {
 	stack kind
 	dir   string
@@ -34,7 +34,8 @@ type bare struct {
 	phase time.Duration
 }
 
-// A kind describes how to run a stack on a bare machine.
+// A kind describes how to run one cluster stack, such as Quorate or corosync, on a
+// lightweight machine.
 type kind struct {
 	name   string
 	argv   []string // command line of the daemon
@@ -42,7 +43,7 @@ type kind struct {
 	quorum []string // command that prints the ring and quorum state
 	watch  string   // program that prints a line for each view
 	bench  string   // program that sends and counts messages
-	lone   string   // like bench, for a single client in its own group
+	lone   string   // like the bench program, but for a single client in its own group
 	env    []string
 	conf   func(text string) string // adapts the common configuration
 	server string
@@ -57,8 +58,8 @@ type bareNode struct {
 	watcher *watcher // nil if no client was started
 }
 
-// A box is a set of namespaces that exists as long as its first process does. That
-// process reads a pipe from this program, so it exits when this program does.
+// A box is a set of namespaces that exists as long as its first process does. That process
+// waits on a pipe from this program, so it exits when this program exits.
 type box struct {
 	cmd    *exec.Cmd
 	stdin  io.Closer
@@ -67,8 +68,8 @@ type box struct {
 }
 
 // bareInit is the script that sets up a machine inside its namespaces. It overlays the
-// machine's persistent files on the host's, and mounts empty file systems for the
-// volatile ones.
+// machine's persistent files on the host's files, and mounts empty file systems for
+// temporary files.
 const bareInit = `set -e
 mount --make-rprivate /
 for p in etc var/lib var/log; do
@@ -227,8 +228,8 @@ func (m *bareNode) start(tb testing.TB) {
 	}
 }
 
-// power turns the machine off. If silent is set, it disconnects the machine before
-// killing its processes, so that the other nodes get no notice.
+// power turns the machine off. If the argument silent is true, it disconnects the machine
+// before killing its processes, so that the other nodes get no notice.
 func (m *bareNode) power(silent bool) {
 	if m.box == nil {
 		return
@@ -260,7 +261,7 @@ type count struct {
 	ring                 string // ID of the current ring
 }
 
-// counted reads the membership statistics of a node.
+// The counted method reads the membership statistics of a node.
 func (m *bareNode) counted(ctx context.Context) (count, error) {
 	out, err := m.command(ctx, append(append([]string{}, m.lab.stack.cmap...), "-m", "stats")...).Output()
 	if err != nil {
@@ -281,13 +282,13 @@ func (m *bareNode) counted(ctx context.Context) (count, error) {
 		}
 	}
 	if c.rings < 0 {
-		return c, fmt.Errorf("%s node%d: no statistics:\n%s", m.lab.stack.name, m.index, out)
+		return c, fmt.Errorf("%s node%d: the output has no statistics:\n%s", m.lab.stack.name, m.index, out)
 	}
-	// Exits with 2 without quorum.
+	// Ignore the error, because the command exits with code 2 if the node has no quorum.
 	out, _ = m.command(ctx, append(append([]string{}, m.lab.stack.quorum...), "-s")...).Output()
 	_, rest, ok := strings.Cut(string(out), "Ring ID:")
 	if !ok {
-		return c, fmt.Errorf("%s node%d: no ring id:\n%s", m.lab.stack.name, m.index, out)
+		return c, fmt.Errorf("%s node%d: the output has no ring ID:\n%s", m.lab.stack.name, m.index, out)
 	}
 	rest, _, _ = strings.Cut(rest, "\n")
 	c.ring = strings.TrimSpace(rest)

@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// turnLength is how long each stack is measured before the next one's turn.
+// turnLength is how long one stack is measured before the benchmark switches to the next
+// stack.
 const turnLength = time.Second
 
 // BenchmarkDuel compares throughput and latency on a machine whose speed varies because
@@ -52,8 +53,9 @@ func BenchmarkDuel(b *testing.B) {
 	}
 }
 
-// duellists returns the stacks to compare: Quorate, corosync with and without
-// encryption if it is available, and another Quorate checkout if $BENCH_TREE names one.
+// duellists returns the stacks to compare. The list always includes Quorate. It includes
+// corosync, with and without encryption, if corosync is available, and another Quorate
+// checkout if $BENCH_TREE names one.
 func duellists(tb testing.TB) []kind {
 	tb.Helper()
 	all := kinds(tb)
@@ -104,11 +106,12 @@ func duel(b *testing.B, rings []*bare, mode string, size int) {
 	}
 }
 
-// besides is the mode that measures the latency of a client that sends small messages
-// one at a time, while all nodes send messages of the given size to another group.
+// The constant besides names the mode that measures latency under load. One client sends
+// small messages one at a time, while all nodes send messages of the given size to another
+// group.
 const besides = "beside"
 
-// turn measures a stack for one turn.
+// turn measures one stack for the duration turnLength.
 func (l *bare) turn(b *testing.B, mode string, size int) (figure, error) {
 	b.Helper()
 	if mode != besides {

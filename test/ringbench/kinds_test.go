@@ -38,7 +38,8 @@ func oursFrom(tb testing.TB, name, tree string) kind {
 	}
 }
 
-// peerBare returns the corosync in $BENCH_PEER, or nil if that is not set.
+// peerBare describes how to run the corosync in $BENCH_PEER. It returns nil if that
+// variable is not set.
 func peerBare(tb testing.TB) *kind {
 	tb.Helper()
 	image := os.Getenv("BENCH_PEER")

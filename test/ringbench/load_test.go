@@ -29,7 +29,7 @@ const loops = 4
 // sampling is the interval at which the daemons' counters are read.
 const sampling = time.Minute
 
-// A loaded is a ring under load and its counters.
+// The loaded type holds a ring that runs under CPU load, and the ring's counters.
 type loaded struct {
 	*bare
 	title   string
@@ -38,12 +38,14 @@ type loaded struct {
 	missing int // number of failed queries
 }
 
-// TestRingsUnderLoad checks that Quorate's ring changes no more often than corosync's
-// when the CPU is saturated and the daemons have no scheduling privileges. Each stack
-// runs two three-node rings, one with default settings and one with a token timeout of
-// one second. The daemons and the busy loops run at the same priority in a cgroup that
-// is limited to one CPU and has a weight high enough to get it. The test compares the
-// number of rings that the daemons themselves counted.
+// TestRingsUnderLoad checks that Quorate's ring changes no more often than corosync's when
+// the CPU is saturated and the daemons have no scheduling privileges.
+//
+// Each stack runs two three-node rings, one with default settings and one with a token
+// timeout of one second. The daemons and the busy loops run at the same priority in one
+// cgroup. The cgroup is limited to one CPU, and its weight is high enough for it to get
+// that whole CPU. The test compares the numbers of ring changes that the daemons
+// themselves counted.
 func TestRingsUnderLoad(t *testing.T) {
 	asked := os.Getenv(LoadVariable)
 	if asked == "" {
@@ -133,7 +135,7 @@ func formLoaded(t *testing.T, k kind, group, title string) *loaded {
 	return r
 }
 
-// joined returns an error unless every node's cmap lists all nodes as joined.
+// The joined method returns an error unless every node's cmap lists all nodes as joined.
 func (l *loaded) joined(ctx context.Context) error {
 	for _, m := range l.nodes {
 		out, err := m.command(ctx, m.lab.stack.runtime()...).Output()
@@ -152,7 +154,7 @@ func (k kind) runtime() []string {
 	return append(append([]string{}, k.cmap...), "runtime.members.")
 }
 
-// busy starts an endless loop in the group.
+// busy starts an endless loop in the given cgroup.
 func busy(t *testing.T, group string) {
 	t.Helper()
 	cmd := exec.Command("/bin/sh", "-c", `echo $$ >"$0/cgroup.procs"; (while :; do :; done) & loop=$!; cat; kill $loop`, group)
@@ -188,8 +190,8 @@ func (l *loaded) sample(t *testing.T, at time.Duration) {
 	}
 }
 
-// changes returns the largest numbers of new rings and of gather phases that any node
-// counted.
+// changes returns the highest number of new rings that any node counted, and the highest
+// number of gather phases.
 func (l *loaded) changes() (rings, gathers int64) {
 	for i := range l.nodes {
 		rings = max(rings, l.last[i].rings-l.quiet[i].rings)

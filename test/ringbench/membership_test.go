@@ -44,7 +44,7 @@ func BenchmarkMembership(b *testing.B) {
 	}
 }
 
-// kinds returns all available stacks.
+// kinds returns all cluster stacks that are available for the benchmark.
 func kinds(tb testing.TB) []kind {
 	tb.Helper()
 	all := []kind{oursBare(tb)}
@@ -167,11 +167,12 @@ func (l *bare) heal(tb testing.TB, victim *bareNode) time.Duration {
 	return l.logIfSlow(tb, "heal", settled(tb, began, l.nodes).Sub(began))
 }
 
-// logIfSlow prints the nodes' logs if an event was slow. It returns took.
+// logIfSlow prints the nodes' logs if an event was slow. It returns the event's duration
+// unchanged.
 func (l *bare) logIfSlow(tb testing.TB, what string, took time.Duration) time.Duration {
 	tb.Helper()
 	if slow, err := time.ParseDuration(os.Getenv(SlowVariable)); err == nil && took > slow {
-		// Benchmark logs get truncated.
+		// Write to standard error, because the testing package truncates benchmark logs.
 		fmt.Fprintf(os.Stderr, "%s: %s took %v until %v%s", tb.Name(), what, took, time.Now(), describe(l.nodes))
 	}
 	return took
@@ -190,8 +191,8 @@ func (l *bare) awaitFullRing(tb testing.TB) {
 	settled(tb, time.Time{}, l.nodes)
 }
 
-// calm waits for the timers of the previous event to expire. The wait varies so that
-// events do not always hit the same phase of periodic timers.
+// calm waits for the timers of the previous event to expire. The wait varies, so that
+// events do not always occur at the same point in the cycle of a periodic timer.
 func (l *bare) calm() {
 	l.phase = (l.phase + calmStep) % calmSpread
 	<-time.After(calm + l.phase)
@@ -203,8 +204,8 @@ const (
 	calmSpread = time.Second
 )
 
-// atRest is the resource usage of the daemons of an idle ring: the average CPU usage in
-// percent and the largest memory usage in MB.
+// atRest holds the resource usage of the daemons while the ring is idle: the average CPU
+// usage in percent, and the largest memory usage in MB.
 type atRest struct{ cpu, rss, pss float64 }
 
 const idlePeriod = 30 * time.Second
@@ -251,7 +252,7 @@ func (l *bare) daemons(tb testing.TB) []string {
 		}
 	}
 	if len(pids) != len(l.nodes) {
-		tb.Fatalf("%d daemons on %d machines", len(pids), len(l.nodes))
+		tb.Fatalf("found %d daemons on %d machines", len(pids), len(l.nodes))
 	}
 	return pids
 }

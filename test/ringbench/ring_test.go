@@ -47,7 +47,8 @@ func ours() stack {
 	}
 }
 
-// peers returns corosync with and without encryption, if it is available.
+// peers returns two corosync stacks, one with and one without encryption, if corosync is
+// available.
 func peers(b *testing.B) []stack {
 	image := os.Getenv("BENCH_PEER")
 	if image == "" {
@@ -139,9 +140,9 @@ type figure struct {
 	cpu       time.Duration              // CPU time of all daemons
 }
 
-// roleOf returns the role of a node's client in a mode. In mode "one" the first node
-// sends, in "all" every node sends, and in "lat" the first node sends one message at a
-// time.
+// roleOf returns the role of a node's client in a benchmark mode. In mode "one", only the
+// first node sends. In mode "all", every node sends. In mode "lat", the first node sends
+// one message at a time.
 func roleOf(mode string, node int) string {
 	switch {
 	case node == 0 && mode == "lat":

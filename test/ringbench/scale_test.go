@@ -92,8 +92,9 @@ func (l *bare) counts(tb testing.TB) []count {
 	return all
 }
 
-// stream sends messages from the first node for the given period. It returns the result
-// and the shortest average token rotation time among the intervals that it sampled.
+// stream sends messages from the first node for the given period. It returns the benchmark
+// result and the token rotation time. That time is averaged over each sampling interval,
+// and the shortest average is returned.
 func (l *bare) stream(tb testing.TB, size int, period time.Duration) (figure, time.Duration) {
 	tb.Helper()
 	var rotation time.Duration
@@ -125,8 +126,8 @@ func (l *bare) stream(tb testing.TB, size int, period time.Duration) (figure, ti
 
 const interval = 400 * time.Millisecond
 
-// rotations returns the number of tokens that a node's daemon has received and the time
-// of that reading.
+// rotations returns the number of tokens that a node's daemon has received, and the time
+// at which that counter was read.
 func (m *bareNode) rotations(ctx context.Context) (int64, time.Time, error) {
 	began := time.Now()
 	out, err := m.command(ctx, append(append([]string{}, m.lab.stack.cmap...), "-m", "stats", "-g", "stats.srp.orf_token_rx")...).Output()

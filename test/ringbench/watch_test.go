@@ -82,8 +82,8 @@ func (w *watcher) last() (view, <-chan struct{}) {
 	return w.views[len(w.views)-1], w.come
 }
 
-// since returns the earliest time after moment since which the client's view has been
-// equal to v.
+// The since method returns the time at which the client's view became equal to v and
+// stayed that way. It ignores views from before the given moment.
 func (w *watcher) since(moment time.Time, v view) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -97,8 +97,8 @@ func (w *watcher) since(moment time.Time, v view) time.Time {
 	return at
 }
 
-// settled waits until the nodes agree on one ring with exactly these members, and
-// returns the time at which the last of their clients learned of it.
+// The settled function waits until the nodes agree on one ring with exactly the given
+// members. It returns the time at which the last client learned of that ring.
 func settled(tb testing.TB, moment time.Time, nodes []*bareNode) time.Time {
 	tb.Helper()
 	var ids []string

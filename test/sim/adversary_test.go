@@ -18,9 +18,10 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// An adversary drops specific packets, numbered from the moment when a ring with
-// messages in flight is disturbed. Random loss would hit the few packets of a recovery
-// too rarely.
+// An adversary drops chosen packets while a ring recovers from a disturbance, such as a
+// membership change. Packets are chosen by number, counting from the start of the
+// disturbance. Random loss would not do, because a recovery has so few packets that they
+// would rarely be hit.
 type adversary struct {
 	disturb disturbance
 	lost    []int
@@ -162,8 +163,8 @@ func (c *cluster) drained() bool {
 	return true
 }
 
-// depth returns the percentage of packet triples to test. All single packets and pairs
-// are tested.
+// depth returns the percentage of all combinations of three lost packets to test. All
+// combinations of one or two lost packets are always tested.
 func depth(t *testing.T) int {
 	percent := 5
 	if testing.Short() {
@@ -179,7 +180,7 @@ func depth(t *testing.T) int {
 	return percent
 }
 
-// A lossSweep tests all combinations of losses for one disturbance.
+// A lossSweep tests all combinations of lost packets for one kind of disturbance.
 type lossSweep struct {
 	t       *testing.T
 	d       disturbance
@@ -188,8 +189,8 @@ type lossSweep struct {
 	singles, pairs, triples, late, bad atomic.Int64
 }
 
-// lose runs one combination and returns the number of packets until the ring was
-// stable.
+// lose runs the scenario with one combination of lost packets. It returns the number of
+// packets that were sent until the ring was stable.
 func (s *lossSweep) lose(count *atomic.Int64, late time.Duration, lost ...int) int {
 	count.Add(1)
 	a := adversary{s.d, lost, late}
@@ -201,9 +202,10 @@ func (s *lossSweep) lose(count *atomic.Int64, late time.Duration, lost ...int) i
 	return packets
 }
 
-// from drops packet i alone, with each later packet, and with each later pair. A loss
-// changes the packets that follow it, so each level uses the packet count of the
-// previous run. Losses after the ring is stable make no difference.
+// The from method tests every combination of up to three lost packets in which packet i is
+// the first. A lost packet changes the packets that follow it, so the candidates for each
+// further loss come from the run without that loss. Packets sent after the ring is stable
+// are not candidates, because losing them makes no difference.
 func (s *lossSweep) from(i int) {
 	n := s.lose(&s.singles, 0, i)
 	for late := 500 * time.Microsecond; late < 20*time.Millisecond; late = late * 3 / 2 {
@@ -220,9 +222,10 @@ func (s *lossSweep) from(i int) {
 	}
 }
 
-// TestEveryLossIsSurvived drops every single packet, every pair and some triples
-// between a disturbance and the return to a stable ring. QUORATE_SIM_DEPTH=100 tests
-// every triple. Single packets and pairs are also delayed instead of dropped.
+// TestEveryLossIsSurvived checks that a ring recovers no matter which packets are lost
+// between a disturbance and the return to a stable ring. It drops every single packet,
+// every pair and some triples. QUORATE_SIM_DEPTH=100 tests every triple. Single packets
+// and pairs are also tested with a delay instead of a loss.
 func TestEveryLossIsSurvived(t *testing.T) {
 	percent := depth(t)
 	step := int64(1)
@@ -245,7 +248,7 @@ func TestEveryLossIsSurvived(t *testing.T) {
 		wg.Wait()
 		runs := s.singles.Load() + s.pairs.Load() + s.triples.Load() + s.late.Load()
 		total += runs
-		t.Logf("%d nodes, %s: %d packets until the ring is stable; lost: %d single ones, %d pairs, %d triples; late: %d", d.nodes, d.what, packets, s.singles.Load(), s.pairs.Load(), s.triples.Load(), s.late.Load())
+		t.Logf("%d nodes, %s: the ring is stable after %d packets; tested the loss of %d single packets, %d pairs and %d triples, and %d delays", d.nodes, d.what, packets, s.singles.Load(), s.pairs.Load(), s.triples.Load(), s.late.Load())
 		if s.bad.Load() > 0 && maxFailures() == 1 {
 			return
 		}

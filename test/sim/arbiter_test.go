@@ -22,11 +22,11 @@ const (
 	deviceConnect = 2 * time.Second
 )
 
-// An arbiter is the arbitration server: the real core of messaging/qnetd on a separate
-// machine.
+// An arbiter is the simulated arbitration server. It runs the real state machine of
+// messaging/qnetd on a separate simulated machine.
 type arbiter struct {
 	c     *cluster
-	core  *qnetd.Core // nil while it is down
+	core  *qnetd.Core // nil while the server is down
 	conns map[qnetd.Client]*conn
 	last  qnetd.Client
 	cut   []bool // per node: the node cannot reach the server
@@ -40,7 +40,7 @@ type conn struct {
 	incarnation int
 	// dead means that the connection silently drops everything.
 	dead           bool
-	client, server bool          // which sides consider it open
+	client, server bool          // whether each side considers the connection open
 	up, down       time.Duration // arrival time of the last message in each direction
 }
 
@@ -198,8 +198,8 @@ func (a *arbiter) heal() {
 	}
 }
 
-// decides reports whether the device is required to make one of these partitions
-// quorate.
+// The decides method reports whether one of these partitions needs the quorum device's
+// vote to be quorate.
 func (a *arbiter) decides(sides [][]*node) bool {
 	for _, side := range sides {
 		for _, n := range side {
@@ -227,15 +227,16 @@ func (n *node) device() *device {
 	return &n.groups.votes.device
 }
 
-// A device is a node's arbitration client: the real core of messaging/qdevice,
-// connected to the quorum core as in the engine.
+// A device is a node's arbitration client. It runs the real state machine of
+// messaging/qdevice, which is connected to the quorum state machine in the same way as in
+// the daemon.
 type device struct {
 	b     *ballots
 	core  *qdevice.Core
 	conn  *conn
 	gen   int // generation of the connection attempt
 	vote  *qdevice.Vote
-	ring  messaging.RingID // the last ring reported to the core
+	ring  messaging.RingID // the last ring reported to the client's state machine
 	quora qdevice.Quorum
 	needs bool // the synchronization is waiting for the device's vote
 	// denied means that the device refused its vote before the synchronization ended.
@@ -258,7 +259,7 @@ func (d *device) start(b *ballots) {
 	d.again()
 }
 
-// again renews the vote twice per device timeout.
+// The again method renews the device's vote twice per device timeout.
 func (d *device) again() {
 	d.b.n.host.After(deviceTimeout/2, func() {
 		if d.vote != nil {
@@ -327,8 +328,8 @@ func (d *device) dial() {
 	})
 }
 
-// crash handles a crash of the node. Its kernel either closes the connection or dies
-// too.
+// crash handles a crash of the node's daemon. Either the node's kernel closes the
+// connection, or the kernel dies too and the server gets no notice.
 func (d *device) crash() {
 	if k := d.conn; k != nil {
 		if d.b.n.c.w.Rand().IntN(2) == 0 {
@@ -365,8 +366,8 @@ func (d *device) observe() {
 	})
 }
 
-// regular withdraws the vote of the previous ring, and delays the synchronization if
-// the device's vote is decisive.
+// regular handles a new regular ring configuration. It withdraws the device's vote for the
+// previous ring, and delays the synchronization if quorum depends on that vote.
 func (d *device) regular(b *ballots, a *totem.ConfChange) {
 	if d.core == nil {
 		return
@@ -389,7 +390,7 @@ func (d *device) regular(b *ballots, a *totem.ConfChange) {
 	})
 }
 
-// polled handles a vote from the device.
+// The polled method handles a vote from the quorum device.
 func (d *device) polled(v *qdevice.Vote) {
 	b := d.b
 	if b.n.c.trace != nil {

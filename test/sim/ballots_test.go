@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// ballots holds a node's quorum state: the real core of messaging/quorum and its lease,
-// driven as the engine drives them.
+// The ballots type holds a node's quorum state. It runs the real state machine and lease
+// of messaging/quorum, and drives them in the same way as the daemon.
 type ballots struct {
 	n       *node
 	g       *groups
@@ -28,22 +28,22 @@ type ballots struct {
 	window  int // generation of the last_man_standing timer
 
 	tokens  uint64
-	lost    bool          // members left without announcing it
+	lost    bool          // some members left without announcing it
 	after   time.Duration // earliest time to act on the new ring
 	holding bool          // the sync message is being held back
 
 	// State used by the checker.
 	ring     messaging.RingID // ring of the last view
 	members  []messaging.NodeID
-	ops      int              // ordered operations since that view
-	ever     messaging.RingID // the last quorate ring of this incarnation
-	tracked  uint32           // highest expected votes before this start
+	ops      int              // number of ordered vote operations since the last view
+	ever     messaging.RingID // the last quorate ring since the node started
+	tracked  uint32           // highest expected votes from before the node's latest start
 	moving   bool             // the transitional configuration has been delivered
-	standing bool             // the node was quorate on ring stood at the last check
+	standing bool             // at the last check, the node was quorate on the ring named by stood
 	stood    messaging.RingID
 }
 
-// An operation is an ordered message about votes.
+// An operation is a change to the votes, which is multicast in total order.
 type operation struct {
 	Op    string
 	Node  messaging.NodeID
@@ -137,7 +137,8 @@ func (b *ballots) transitional(a *totem.ConfChange) {
 	b.lost = b.lost || slices.ContainsFunc(a.Left, func(id messaging.NodeID) bool { return !slices.Contains(a.LeftClean, id) })
 }
 
-// regular determines when this node may send its sync message.
+// regular handles a new regular ring configuration. It determines when this node may send
+// its sync message.
 func (b *ballots) regular(a *totem.ConfChange) []cpg.Action {
 	b.after = b.lease.Install(b.n.host.Now(), b.lost, len(a.Members) == 1)
 	b.lost = false
@@ -149,7 +150,7 @@ func (b *ballots) regular(a *totem.ConfChange) []cpg.Action {
 	return b.release()
 }
 
-// release returns the sync message if nothing holds it back any longer. Otherwise it
+// release returns the node's sync message if the message may be sent now. Otherwise it
 // schedules a retry.
 func (b *ballots) release() []cpg.Action {
 	if !b.holding || b.device.needs {
@@ -176,14 +177,15 @@ func (b *ballots) release() []cpg.Action {
 	return []cpg.Action{b.g.core.Word(extra)}
 }
 
-// send executes group actions outside a step of the ring.
+// send executes the actions of the process group layer when no ring event is being
+// processed.
 func (b *ballots) send(as []cpg.Action) {
 	for _, ev := range b.g.act(as) {
 		b.n.step(ev)
 	}
 }
 
-// synced counts the votes of a ring.
+// The synced method counts the votes of a ring once its synchronization has ended.
 func (b *ballots) synced(a *cpg.Synced) {
 	infos, words := map[messaging.NodeID]quorum.Info{}, map[messaging.NodeID]word{}
 	for id, x := range a.Extras {
@@ -204,7 +206,7 @@ func (b *ballots) synced(a *cpg.Synced) {
 	b.act(as)
 }
 
-// service applies an ordered operation.
+// service applies a vote change that the ring has delivered.
 func (b *ballots) service(s *cpg.Service) {
 	var op operation
 	if err := json.Unmarshal(s.Body, &op); err != nil {

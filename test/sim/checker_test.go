@@ -27,8 +27,9 @@ type stream struct {
 	flow uint64
 }
 
-// A stay is what one incarnation saw in one regular configuration: the messages before and
-// after the transitional configuration that ended it.
+// A stay records what one run of a node saw in one regular configuration. It holds the
+// messages from before and after the transitional configuration that ended the regular
+// one.
 type stay struct {
 	ring      messaging.RingID
 	number    int32
@@ -41,11 +42,11 @@ type stay struct {
 	next      messaging.RingID   // the following ring, if there was one
 }
 
-// history is everything that one incarnation saw.
+// A history is everything that a node saw between its start and its crash.
 type history struct {
 	id      incarnationID
 	stays   []*stay
-	seen    []int32           // by message number: its ring number plus 1, or 0 if not delivered
+	seen    []int32           // by message number: 1 + the number of the ring that delivered it, or 0
 	last    map[stream]uint64 // highest message count delivered per stream
 	crashed bool
 }
@@ -57,8 +58,9 @@ func (h *history) stay() *stay {
 	return h.stays[len(h.stays)-1]
 }
 
-// A checker records what applications see and detects violations of the rules.
-// Violations found during the run and at its end go into the same list.
+// A checker records what applications see and detects violations of the messaging
+// invariants, which are called rules. It keeps one list for the violations found during
+// the run and those found at the end.
 type checker struct {
 	sent         []sent
 	incarnations map[incarnationID]*history
@@ -74,11 +76,11 @@ type checker struct {
 	faults   []string
 	spans    *spans
 	tables   map[messaging.RingID]uint64 // digest of the process groups after each synchronization
-	often    [numOften]uint64            // check counts of the per-delivery rules
+	often    [numOften]uint64            // how often each per-delivery rule was checked
 	checks   map[string]uint64           // how often each rule was checked
 }
 
-// sent describes a submitted message.
+// The sent type describes a submitted message.
 type sent struct {
 	id   msgID
 	sync bool
@@ -87,7 +89,7 @@ type sent struct {
 	ring int32 // number of the ring in which it was delivered, plus 1
 }
 
-// often enumerates the rules that are checked on every delivery.
+// The often type enumerates the rules that are checked on every delivery.
 type often int
 
 const (
@@ -117,7 +119,7 @@ func newChecker() *checker {
 	}
 }
 
-// expect records a violation of rule unless ok is true.
+// expect records a violation of the named rule unless ok is true.
 func (k *checker) expect(rule string, ok bool, format string, args ...any) {
 	k.checks[rule]++
 	if !ok && len(k.faults) < maxFaults {
@@ -140,8 +142,8 @@ func (k *checker) submitted(id msgID, ev *totem.Submit) {
 	k.sent = append(k.sent, sent{id: id, sync: ev.Sync, flow: ev.Flow, sum: crc32.ChecksumIEEE(ev.Body)})
 }
 
-// saw returns the number of the ring in which this incarnation delivered message m, plus 1, or
-// 0 if it did not.
+// The saw method returns 1 plus the number of the ring in which the node delivered message
+// m. It returns 0 if the node did not deliver the message.
 func (h *history) saw(m int) int32 {
 	if m >= len(h.seen) {
 		return 0
@@ -160,7 +162,7 @@ func (k *checker) number(r messaging.RingID) int32 {
 	return n
 }
 
-// synced checks that all nodes have the same process groups at the end of a
+// The synced method checks that all nodes have the same process groups at the end of a
 // synchronization.
 func (k *checker) synced(n messaging.NodeID, incarnation int, ring messaging.RingID, table uint64) {
 	if other, ok := k.tables[ring]; ok {
@@ -169,7 +171,7 @@ func (k *checker) synced(n messaging.NodeID, incarnation int, ring messaging.Rin
 	k.tables[ring] = table
 }
 
-// delivered checks the per-delivery rules.
+// The delivered method checks the rules that apply to each delivered message.
 func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync, ok bool) {
 	rule := func(r often, ok bool, format string, args ...any) {
 		if k.often[r]++; !ok {
@@ -246,8 +248,8 @@ func (k *checker) counts() map[string]uint64 {
 	return k.checks
 }
 
-// configured checks a configuration change, on its own and against the node's previous
-// one.
+// The configured method checks that a configuration change is valid, and that it is
+// consistent with the node's previous configuration.
 func (k *checker) configured(n messaging.NodeID, incarnation int, c *totem.ConfChange) {
 	h := k.incarnations[incarnationID{n, incarnation}]
 	s := h.stay()
@@ -280,7 +282,8 @@ func (k *checker) configured(n messaging.NodeID, incarnation int, c *totem.ConfC
 	h.stays = append(h.stays, &stay{ring: c.Ring, number: k.number(c.Ring), members: c.Members})
 }
 
-// finish checks the agreement between nodes, which needs the complete histories.
+// finish checks that the nodes agree with each other. These checks run at the end because
+// they need the complete histories.
 func (k *checker) finish() {
 	byRing := map[messaging.RingID][]incarnationID{}
 	var rings []messaging.RingID
@@ -306,8 +309,8 @@ func (k *checker) finish() {
 	k.selfDelivery()
 }
 
-// comeAlong checks a transitional configuration against the rings that the next ring's
-// members really came from.
+// comeAlong checks that a transitional configuration matches the rings that the members of
+// the next ring really came from.
 func (k *checker) comeAlong(ring messaging.RingID, id incarnationID, byRing map[messaging.RingID][]incarnationID) {
 	s := k.at(id, ring)
 	if !k.closed(id, s) {
@@ -320,7 +323,8 @@ func (k *checker) comeAlong(ring messaging.RingID, id incarnationID, byRing map[
 	}
 }
 
-// before returns the configuration that an incarnation was in before the given one.
+// The before method returns the configuration that a node was in before the given
+// configuration.
 func (k *checker) before(id incarnationID, ring messaging.RingID) (r messaging.RingID) {
 	for _, s := range k.incarnations[id].stays {
 		if s.ring == ring {
@@ -353,19 +357,20 @@ func (k *checker) pair(ring messaging.RingID, a, b *stay, x, y incarnationID) {
 	if a.next != b.next {
 		return
 	}
-	// They went from the same configuration to the same configuration.
+	// Both nodes moved from the same configuration to the same next configuration, so they
+	// must have delivered the same messages.
 	k.expect("virtual synchrony", slices.Equal(all, bll), "%s to %v: %v + %v and %v + %v", who, a.next, a.regular, a.trans, b.regular, b.trans)
 	k.expect("transitional agreement", slices.Equal(a.transMemb, b.transMemb), "%s to %v: %v and %v", who, a.next, a.transMemb, b.transMemb)
 	k.expect("transitional agreement", slices.Contains(a.transMemb, y.node) && slices.Contains(b.transMemb, x.node), "%s to %v: not in each other's set %v", who, a.next, a.transMemb)
 }
 
-// closed reports whether an incarnation installed the configuration that followed this stay.
+// closed reports whether the node went on to install another configuration after this one.
 func (k *checker) closed(id incarnationID, s *stay) bool {
 	return s.inTrans && k.at(id, s.next) != nil
 }
 
-// selfDelivery checks that if any node delivered a message, its sender did too before
-// it moved to the next configuration.
+// selfDelivery checks that if any node delivered a message, the sender also delivered that
+// message before it moved to the next configuration.
 func (k *checker) selfDelivery() {
 	for m := range k.sent {
 		from := &k.sent[m]
@@ -405,7 +410,7 @@ func (k *checker) everythingArrived() {
 	}
 }
 
-// arrived returns the number of messages that any node delivered.
+// The arrived method returns the number of messages that at least one node delivered.
 func (k *checker) arrived() (n int) {
 	for m := range k.sent {
 		if k.sent[m].ring != 0 {

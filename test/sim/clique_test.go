@@ -14,12 +14,12 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// oneWay is a set of directions that are cut, by pairs of node indexes.
+// oneWay is a set of (sender, receiver) pairs of node indexes whose packets are dropped.
 type oneWay [][2]int
 
-// settle cuts the directions in a running ring that uses the real encryption and link
-// layer. It returns the resulting rings and the number of ring changes in the second
-// minute.
+// settle blocks the given one-way paths in a running ring that uses the real encryption
+// and link layer. It returns the resulting rings, and the number of ring changes during
+// the second minute after the fault.
 func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, changes int) {
 	t.Helper()
 	cfg := totem.DefaultConfig(1, nodes)
@@ -31,7 +31,7 @@ func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, chan
 	}
 	c.w.Run(100*time.Millisecond, nil)
 	if !c.w.Run(10*time.Second, c.whole) {
-		t.Fatalf("seed %d: no ring: %s", seed, c.describe())
+		t.Fatalf("seed %d: no ring was formed: %s", seed, c.describe())
 	}
 	c.w.Run(c.w.Now()+c.w.Between(0, time.Second), nil)
 	for _, d := range o {
@@ -51,7 +51,7 @@ func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, chan
 		for _, a := range n.membs {
 			for _, b := range n.membs {
 				if a != b && !c.net.Passes(int(a)-1, int(b)-1) {
-					t.Errorf("seed %d, cut %v: %d cannot hear %d on the ring %v", seed, o, b, a, n.membs)
+					t.Errorf("seed %d, cut %v: node %d cannot receive from node %d, but both are on ring %v", seed, o, b, a, n.membs)
 				}
 			}
 		}
@@ -60,9 +60,9 @@ func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, chan
 	return fmt.Sprint(all), len(c.check.rings) - before
 }
 
-// For every combination of failed directions between three nodes, the resulting rings
-// must not depend on which node notices first. All members of a ring must hear each
-// other, and the rings must be stable after a minute.
+// The test blocks every combination of one-way paths between three nodes. The resulting
+// rings must not depend on which node notices the fault first. All members of a ring must
+// be able to receive from each other, and the rings must be stable after a minute.
 func TestOneWayLinksEndInTheSameRings(t *testing.T) {
 	directions := [][2]int{{0, 1}, {1, 0}, {0, 2}, {2, 0}, {1, 2}, {2, 1}}
 	step, seeds := 1, uint64(3)
@@ -80,23 +80,25 @@ func TestOneWayLinksEndInTheSameRings(t *testing.T) {
 		for seed := range seeds {
 			rings, changes := o.settle(t, seed, 3)
 			if changes > 0 {
-				t.Errorf("cut %v: %d rings in the second minute: %s", o, changes, rings)
+				t.Errorf("cut %v: %d rings were formed in the second minute: %s", o, changes, rings)
 			}
 			if seed == 0 {
 				first = rings
 			} else if rings != first {
-				t.Errorf("cut %v: %s, with another seed %s", o, first, rings)
+				t.Errorf("cut %v: the rings are %s, but with another seed they are %s", o, first, rings)
 			}
 		}
 	}
 }
 
-// maxUnrest limits the rings formed per minute while several links work in only one
-// direction. The rings do not always settle then, but backoff limits the churn.
+// maxUnrest limits the number of rings formed per minute while several links work in only
+// one direction. In that situation the rings do not always become stable, but backoff
+// limits how often they change.
 const maxUnrest = 12
 
-// With more nodes and up to three failed directions, a ring may contain only nodes that
-// hear each other, and rings that do not settle must change rarely.
+// The test blocks up to three one-way paths in clusters of more than three nodes. All
+// members of a ring must be able to receive from each other. If the rings do not become
+// stable, they must at least change rarely.
 func TestPartialMeshesAreDamped(t *testing.T) {
 	count := 60
 	if testing.Short() {
@@ -118,14 +120,14 @@ func TestPartialMeshesAreDamped(t *testing.T) {
 			restless++
 		}
 		if changes > maxUnrest {
-			t.Errorf("seed %d, %d nodes, cut %v: %d rings in the second minute: %s", seed, nodes, o, changes, rings)
+			t.Errorf("seed %d, %d nodes, cut %v: %d rings were formed in the second minute: %s", seed, nodes, o, changes, rings)
 		}
 	}
-	t.Logf("%d of %d do not settle completely", restless, count)
+	t.Logf("the rings did not become stable in %d of %d runs", restless, count)
 }
 
-// Pausing one node must never separate the other nodes, either during the pause or
-// after it.
+// Pausing one node must never split the other nodes into separate rings, either during the
+// pause or after it.
 func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
 	for _, timersFirst := range []bool{false, true} {
 		for seed := range uint64(30) {
@@ -147,7 +149,7 @@ func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
 			}
 			// A pause below the failure detector's limit must not cause a ring change.
 			if pause < c.link.Limit-2*c.link.Interval && len(c.check.rings) != rings {
-				t.Errorf("seed %d: a pause of %v cost %d rings", seed, pause, len(c.check.rings)-rings)
+				t.Errorf("seed %d: a pause of %v caused %d ring changes", seed, pause, len(c.check.rings)-rings)
 			}
 			for _, n := range c.nodes {
 				if n == sleeper {
@@ -156,7 +158,7 @@ func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
 				for _, s := range c.check.incarnations[incarnationID{n.id, n.incarnation}].stays[1:] {
 					for _, o := range c.nodes {
 						if o != sleeper && !slices.Contains(s.members, o.id) {
-							t.Errorf("seed %d: node %d was on a ring %v of %v without %d after a pause of %v of node %d", seed, n.id, s.ring, s.members, o.id, pause, sleeper.id)
+							t.Errorf("seed %d: node %d was on ring %v with members %v, which lacks node %d, after a %v pause of node %d", seed, n.id, s.ring, s.members, o.id, pause, sleeper.id)
 						}
 					}
 				}
@@ -177,7 +179,7 @@ func formedSealed(t *testing.T, seed uint64, nodes int) (*cluster, time.Duration
 		n.start(false)
 	}
 	if !c.w.Run(10*time.Second, c.whole) {
-		t.Fatalf("seed %d: no ring: %s", seed, c.describe())
+		t.Fatalf("seed %d: no ring was formed: %s", seed, c.describe())
 	}
 	return c, c.w.Now()
 }

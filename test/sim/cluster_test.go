@@ -66,7 +66,7 @@ func readBody(b []byte) (id msgID, number int, sync, ok bool) {
 	return id, int(binary.LittleEndian.Uint32(b[17:])), b[16] == 1, true
 }
 
-// A node is one core on one host, with its disk.
+// A node is one Totem state machine on a simulated host, together with its disk.
 type node struct {
 	c           *cluster
 	index       int
@@ -91,16 +91,16 @@ type node struct {
 	synced map[messaging.NodeID]bool
 	ring   messaging.RingID
 	membs  []messaging.NodeID
-	down   []bool // per peer: a suspicion has been reported
+	down   []bool // for each peer, whether it has been reported as down
 
 	history *history
 	digests []uint64
-	writes  uint64 // ring number writes in this incarnation
+	writes  uint64 // how often the ring number was written since the node started
 	tape    *tape.Tape
 	groups  *groups     // nil unless the application uses process groups
 	wire    *sealedWire // nil if packets are not encrypted
 	ports   int         // number of links
-	vital   bool        // the current step's packets should be sent on all links
+	vital   bool        // the packets of the current event should be sent on all links
 }
 
 // A cluster is N nodes on one network.
@@ -112,24 +112,25 @@ type cluster struct {
 	cfg   totem.Config
 	trace func(format string, args ...any)
 	acts  uint64
-	// garble is the time until which sync messages may be corrupted.
+	// garble is the time until which the simulation may corrupt sync messages.
 	garble time.Duration
 	// settled is how long it took to form one ring after the faults ended.
 	settled time.Duration
-	// maxSteps bounds the events of the run.
+	// maxSteps limits the number of events in the simulation run.
 	maxSteps uint64
-	// diskDelay is the longest that a write takes.
+	// diskDelay is the maximum duration of a disk write.
 	diskDelay time.Duration
 	cover     *coverage
 	watch     watcher
-	// record adds a recorder to each node, grouped adds process groups, and sealed adds encryption and a link
+	// These flags enable optional layers on each node. The record flag adds a recorder,
+	// the grouped flag adds process groups, and the sealed flag adds encryption and a link
 	// layer.
 	record, grouped, sealed bool
-	link                    link.Config // used if sealed is set
+	link                    link.Config // used only if encryption and the link layer are enabled
 	lateLinks               bool        // nodes bring up their last link after a delay
-	options                 *options    // quorum options, if grouped is set
+	options                 *options    // quorum options; used only if process groups are enabled
 	truth                   *truth
-	arbiter                 *arbiter // nil: no device
+	arbiter                 *arbiter // nil if the cluster has no quorum device
 	digests                 bool     // keep the digest of each step
 }
 
@@ -179,7 +180,7 @@ func (n *node) start(lostDisk bool) {
 	if n.c.grouped {
 		n.groups = newGroups(n)
 	}
-	var links *tape.Links // all cores must be on the tape before the first event
+	var links *tape.Links // register all state machines with the recorder before the first event
 	if n.c.sealed {
 		links = newLinks(n)
 	}
@@ -212,7 +213,7 @@ func (n *node) tracef(format string, args ...any) {
 	}
 }
 
-// submit sends one message if there is room.
+// submit sends one message if the node's send queue has room.
 func (n *node) submit(size int) bool {
 	if !n.host.Up() || n.host.Paused() || !n.core.Room(max(size, bodyHead)) {
 		return false
@@ -235,11 +236,12 @@ func (n *node) message(ev *totem.Submit) *totem.Submit {
 	return ev
 }
 
-// maxActions limits the actions of one step. It allows for a send window, a queue of
-// deliveries and the retransmissions of a recovery.
+// maxActions limits the number of actions that one event may cause. It allows for a full
+// send window, a queue of deliveries and the retransmissions of a recovery.
 const maxActions = 3 * 16384
 
-// step runs the core and executes its actions in order.
+// step passes an event to the node's Totem state machine and executes the resulting
+// actions in order.
 func (n *node) step(ev totem.Event) {
 	c := n.c
 	if c.trace != nil {
@@ -329,7 +331,8 @@ func (n *node) transmit(a *totem.Send) {
 	}
 }
 
-// configured starts the application's synchronization.
+// The configured method starts the application's synchronization after a configuration
+// change.
 func (n *node) configured(a *totem.ConfChange) []totem.Event {
 	n.since = n.c.w.Now()
 	n.ring, n.membs = a.Ring, a.Members

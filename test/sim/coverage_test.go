@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// coverage counts what a run exercised: the reasons for gathering, and the events and
-// faults that occurred in each protocol state.
+// coverage counts what a run exercised: the reasons for entering the gather state, and the
+// events and faults that occurred in each protocol state.
 type coverage struct {
 	counts  map[string]uint64
 	packets [5][8]uint64 // by state and type
@@ -34,7 +34,8 @@ func (c *coverage) add(o *coverage) {
 	}
 }
 
-// class removes the node IDs from a gather reason.
+// class removes the node IDs from a reason for entering the gather state, so that similar
+// reasons are counted together.
 func class(why string) string {
 	for _, p := range []string{"join from", "leave of", "merge detect from", "links to"} {
 		if strings.HasPrefix(why, p) {
@@ -74,7 +75,7 @@ var packetNames = [8]string{"nothing", "token", "mcast", "merge detect", "join",
 
 func (c *coverage) fault(name string, s totem.State) { c.counts["fault "+name+" in "+s.String()]++ }
 
-// demanded lists what a long run must have exercised.
+// The demanded function lists the situations that a long run must have exercised.
 func demanded() []string {
 	var out []string
 	states := []totem.State{totem.Operational, totem.Gather, totem.Commit, totem.Recovery}

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// groups is a node's application in seeds with process groups: the real core of
-// messaging/cpg, with clients that join, leave and send.
+// The groups type is a node's application in runs that use process groups. It consists of
+// the real state machine of messaging/cpg and of clients that join, leave and send.
 type groups struct {
 	n       *node
 	core    *tape.Groups
@@ -40,7 +40,8 @@ func newGroups(n *node) *groups {
 	return g
 }
 
-// work makes a client join, leave or send, if the engine would accept that now.
+// work makes a client join a group, leave a group or send a message, provided that the
+// daemon would accept that request now.
 func (g *groups) work(size int) {
 	n := g.n
 	if g.core.Syncing() || !n.core.Room(size+100) {
@@ -124,8 +125,8 @@ func (s *scenario) garble() time.Duration {
 	return 0
 }
 
-// garbled returns the body to submit. In some seeds, it occasionally corrupts a sync
-// message during the fault phase.
+// The garbled method returns the message body to submit. In some runs, it occasionally
+// corrupts a sync message during the fault phase.
 func (n *node) garbled(a *cpg.Submit) []byte {
 	if a.Sync && n.c.w.Now() < n.c.garble && garbles(n.ring, n.id) {
 		return a.Body[:len(a.Body)-1]
@@ -133,12 +134,13 @@ func (n *node) garbled(a *cpg.Submit) []byte {
 	return a.Body
 }
 
-// garbles reports whether a node's sync message for a ring may be corrupted.
+// The garbles method reports whether the simulation may corrupt a node's sync message for
+// a ring.
 func garbles(ring messaging.RingID, id messaging.NodeID) bool {
 	return (ring.Seq/4+uint64(id))%5 == 0
 }
 
-// refuse excludes a member whose sync message is invalid, as the engine does.
+// refuse excludes a member whose sync message is invalid, as the daemon does.
 func (g *groups) refuse(a *cpg.Refused) totem.Event {
 	k, n := g.n.c.check, g.n
 	k.expect("only corrupt sync messages are refused", n.c.garble > 0 && garbles(n.ring, a.Node), "node %d ring %v: node %d: %s", n.id, n.ring, a.Node, a.Why)
@@ -208,7 +210,8 @@ func compareMembers(a, b messaging.MemberID) int {
 	return int(int64(a.Client) - int64(b.Client))
 }
 
-// spans compares what clients saw between the same two views of a group.
+// The spans type checks that clients saw the same messages between the same two views of a
+// group.
 type spans struct {
 	now  map[messaging.MemberID]*span
 	seen map[string]string // the messages seen between each pair of views
@@ -234,8 +237,8 @@ func (s *spans) view(k *checker, n *node, client uint64, ev *messaging.ConfigCha
 	// ring when a client joins and leaves again.
 	name := fmt.Sprint(ev.Ring, ev.Members)
 	if sp := s.now[id]; sp != nil {
-		// Nodes that separate and merge again have the same members, but see each other
-		// leave and join.
+		// Include the joins and leaves in the key. Nodes that separate and merge again end
+		// up with the same members, but each sees the other leave and join.
 		key := fmt.Sprint(sp.from, " to ", name, ev.Joined, ev.Left)
 		got := sp.msgs.String()
 		if want, ok := s.seen[key]; ok {

@@ -14,24 +14,24 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// A cabling is the link configuration of a seed with several links.
+// A cabling is the link configuration of a run in which nodes have several links.
 type cabling struct {
 	ports    []int // number of links of each node, starting with link 0
 	mode     link.Mode
 	priority [link.MaxLinks]uint8
-	// late makes each node bring up its last link some time after it starts.
+	// If late is set, each node brings up its last link some time after it starts.
 	late bool
 }
 
 // onlyLinks makes every seed use several links. It is set by QUORATE_SIM_LINKS.
 var onlyLinks = os.Getenv("QUORATE_SIM_LINKS") != ""
 
-// maxCabled limits the number of nodes in such a seed, because every pair exchanges
-// heartbeats on every link.
+// maxCabled limits the number of nodes in a run with several links. Such runs are slow,
+// because every pair of nodes exchanges heartbeats on every link.
 const maxCabled = 6
 
-// drawCabling picks the links of a seed. It returns nil for a single link, which most
-// seeds have.
+// drawCabling picks the link configuration for a seed. It returns nil if the nodes have a
+// single link, as they do for most seeds.
 func drawCabling(seed uint64, nodes int) *cabling {
 	r := sim.New(seed ^ 0x11_2c_ab_1e).Rand()
 	if r.IntN(8) != 0 && !onlyLinks || nodes == 1 || nodes > maxCabled {
@@ -63,7 +63,7 @@ func (b *cabling) String() string {
 func (b *cabling) config(s *scenario) {
 	s.link.Mode, s.link.Priority = b.mode, b.priority
 	s.link.NodeLimit = link.NodeLimit(s.cfg.Token, s.link)
-	// Messages lost with a link must not make a node leave the ring.
+	// Losing messages because a link fails must not make a node leave the ring.
 	s.cfg.FailToReceive = totem.DefaultConfig(1, s.nodes).FailToReceive
 }
 
@@ -75,15 +75,15 @@ func (b *cabling) connect(c *cluster) {
 	}
 }
 
-// A wiring holds the networks of all links. Its methods apply to all of them. The
-// embedded network is that of link 0.
+// A wiring holds one simulated network for each link. Its methods apply to all of these
+// networks. The embedded network is that of link 0.
 type wiring struct {
 	*sim.Network
 	c     *cluster
 	links []*sim.Network
 	ways  map[way]*state
 	limit time.Duration // how long a link must be loss-free to count as good
-	spare bool          // inject only faults that leave every pair a good link
+	spare bool          // inject only faults that leave each pair of nodes a working link
 }
 
 // A way is one direction between two nodes on a link.
@@ -91,7 +91,7 @@ type way struct{ link, from, to int }
 
 func (w way) back() way { return way{w.link, w.to, w.from} }
 
-// state is the loss state of a way.
+// state records whether packets are being lost in one direction of a link.
 type state struct {
 	loss  float64
 	since time.Duration // when the loss ended
@@ -138,7 +138,7 @@ func (w *wiring) Cut(from, to int, closed bool) {
 	}
 }
 
-// Partition lets hosts communicate only within their side.
+// Partition splits all links, so that hosts can reach only hosts on the same side.
 func (w *wiring) Partition(side []int) {
 	for _, n := range w.links {
 		n.Partition(side)
@@ -155,7 +155,7 @@ func (w *wiring) Heal() {
 // clearLinkFaults ends all faults of individual links.
 func (w *wiring) clearLinkFaults() { clear(w.ways) }
 
-// common is how many links two nodes share.
+// common returns the number of links that two nodes share.
 func (w *wiring) common(a, b int) int { return min(w.c.nodes[a].ports, w.c.nodes[b].ports) }
 
 // good reports whether a link has been loss-free in both directions for w.limit.
@@ -168,7 +168,8 @@ func (w *wiring) good(y way) bool {
 	return true
 }
 
-// spared reports whether the nodes at both ends of a way have another good link.
+// The spared method reports whether two nodes have another working link besides the given
+// one.
 func (w *wiring) spared(y way) bool {
 	for l := range w.common(y.from, y.to) {
 		if l != y.link && w.good(way{l, y.from, y.to}) {
@@ -178,8 +179,9 @@ func (w *wiring) spared(y way) bool {
 	return false
 }
 
-// fail makes some ways of a link lose packets for d. It does nothing if one of them is
-// already lossy or must be spared.
+// fail makes some directions of a link lose packets for the duration d. It does nothing if
+// one of those directions is already lossy, or if two nodes must keep the link because
+// they have no other.
 func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
 	if slices.ContainsFunc(ways, func(y way) bool { s := w.ways[y]; return s != nil && s.loss > 0 || w.spare && !w.spared(y) }) {
 		return
@@ -200,7 +202,8 @@ func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
 	})
 }
 
-// of returns the directions of a link: all of them, those of a node, or those of a pair.
+// The of method returns the one-way paths of a link. It returns either all paths, the
+// paths of one node, or the paths between two nodes.
 func (w *wiring) of(l int, node, peer *node) (out []way) {
 	for _, a := range w.c.nodes {
 		for _, b := range w.c.nodes {
@@ -263,7 +266,8 @@ func (s *scenario) injectLinkFault(c *cluster, name string, n *node, until time.
 	}
 }
 
-// flapLink makes ways fail repeatedly, with periods close to the link layer's timeouts.
+// flapLink makes some directions of a link fail repeatedly, with periods close to the link
+// layer's timeouts.
 func (s *scenario) flapLink(c *cluster, ways []way, times int, until time.Duration) {
 	if times == 0 || c.w.Now() >= until {
 		return
@@ -273,8 +277,8 @@ func (s *scenario) flapLink(c *cluster, ways []way, times int, until time.Durati
 	c.w.After(d+c.w.Between(c.link.Tick(), 2*c.link.Limit), func() { s.flapLink(c, ways, times-1, until) })
 }
 
-// wear injects link faults into a complete ring, but leaves every pair of nodes a link
-// that has been good for a while. The ring must not change.
+// wear injects link faults into a ring of all nodes. Every pair of nodes always keeps a
+// link that has been working for a while, so the ring must not change.
 func (s *scenario) wear(c *cluster) {
 	c.net.SetFaults(lan)
 	defer c.net.SetFaults(s.faults)

@@ -35,7 +35,7 @@ func underLoss(t *testing.T, n int, loss float64) lossyRun {
 			n.start(false)
 		}
 		if !c.w.Run(10*time.Second, c.whole) {
-			t.Fatalf("seed %d: no ring after 10 s: %s", seed, c.describe())
+			t.Fatalf("seed %d: no ring was formed within 10 s: %s", seed, c.describe())
 		}
 		faults := lan
 		faults.Loss = loss

@@ -16,18 +16,18 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// A mutant is a core with one injected bug, made by replacing text in a source file.
-// Mutants verify that the checkers can fail.
+// A mutant is a state machine with one injected bug, made by replacing text in a source
+// file. Mutants verify that the checkers can fail.
 type mutant struct {
 	name, file, old, new string
 	rule                 string // the rule that must be violated, or "" for any
-	run                  string // the tests that must fail, or "" for the usual ones
+	run                  string // the tests that must fail, or "" for the default tests
 }
 
 // A plan holds the extra settings that some mutants need.
 type plan struct {
 	kind string // quorum options for all seeds, or "" for random ones
-	pkg  string // package whose tests must fail, or "" for this one
+	pkg  string // package whose tests must fail, or "" for this package
 	// If links is "1", every seed uses several links.
 	links string
 }
@@ -69,7 +69,7 @@ var plans = map[string]plan{
 	"half is a majority":                                  {kind: "plain"},
 }
 
-// usual selects the tests that run for a mutant by default.
+// The pattern named usual selects the tests that run for a mutant by default.
 const usual = "^(TestRings|TestEveryLossIsSurvived)$"
 
 // oneDisk selects the simulation of nodes that share a quorum disk.
@@ -193,7 +193,7 @@ func TestCheckersCatchMutants(t *testing.T) {
 	}
 	slices.Sort(caughtAfter)
 	if n := len(caughtAfter); n > 0 {
-		t.Logf("%d mutants; %d caught by random seeds, after %d (median), at most %d", len(mutants), n, caughtAfter[n/2], caughtAfter[n-1])
+		t.Logf("%d mutants; random seeds caught %d of them, which took a median of %d seeds and at most %d", len(mutants), n, caughtAfter[n/2], caughtAfter[n-1])
 	}
 }
 
@@ -215,7 +215,7 @@ func (m *mutant) test(t *testing.T) {
 		t.Errorf("rule %q was not violated:\n%.2000s", m.rule, out)
 	default:
 		seeds := seedsToCatch(string(out))
-		t.Logf("caught after %s: %s", seeds, firstRule(string(out)))
+		t.Logf("the mutant was caught after %s: %s", seeds, firstRule(string(out)))
 		if n, err := strconv.Atoi(seeds); err == nil {
 			caughtAfter = append(caughtAfter, n)
 		}
@@ -225,8 +225,8 @@ func (m *mutant) test(t *testing.T) {
 // caughtAfter records how many seeds TestRings needed to catch each mutant.
 var caughtAfter []int
 
-// path returns the mutant's file relative to messaging. Files of package totem are
-// listed without their directory.
+// path returns the path of the mutant's source file, relative to the messaging directory.
+// The table of mutants omits the directory for files of package totem.
 func (m *mutant) path() string {
 	switch dir, _, _ := strings.Cut(m.file, "/"); dir {
 	case "cpg", "auth", "link", "quorum", "qnetd", "qdevice", "engine":
@@ -269,8 +269,8 @@ func firstRule(out string) string {
 	return "no reason given"
 }
 
-// The text that a mutant replaces must appear exactly once in its file. This test finds
-// outdated mutants in every run, without building them.
+// The text that a mutant replaces must appear exactly once in its file. This test checks
+// that without building the mutants, so it is fast enough to always run.
 func TestMutantsFit(t *testing.T) {
 	for _, m := range mutants {
 		testkit.Changed(t, filepath.Join("..", "..", "messaging", m.path()), m.old, m.new)

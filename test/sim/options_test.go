@@ -17,11 +17,11 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// options is the quorum configuration of a seed, together with the guarantees
-// documented for it.
+// The options type holds the quorum configuration of a run, together with the guarantees
+// that are documented for that configuration.
 type options struct {
 	name    string
-	cfg     quorum.Config // without Self
+	cfg     quorum.Config // the same for all nodes; its Self field is not set
 	weights []uint32      // votes of each node; nil means one each
 	lease   time.Duration
 	// algorithm is the arbitration server's algorithm, if there is a device.
@@ -29,17 +29,17 @@ type options struct {
 	tie       qnet.TieBreaker
 	// admin is the kind of request that an administrator makes at run time, or "".
 	admin string
-	// static means that any two quorate memberships of the run must share a node,
-	// because only fixed votes decide.
+	// static is set if only fixed votes decide quorum. Any two quorate memberships of the
+	// run must then share a node.
 	static bool
-	// mayBreak means that the documentation allows two quorate partitions. That applies
-	// to two_node, last_man_standing without wait_for_all, master_wins, and an
-	// administrator who lowers the expected votes.
+	// mayBreak is set if the documentation allows two quorate partitions. That is the case
+	// with two_node, with master_wins, with last_man_standing unless wait_for_all is set,
+	// and after an administrator lowers the expected votes.
 	mayBreak bool
 }
 
-// maxDriftWithLease limits clock drift in seeds with a lease, in parts per million. The
-// lease's margin allows for rates that differ by less than 1/64.
+// maxDriftWithLease limits clock drift, in parts per million, in runs that use a quorum
+// lease. The lease's safety margin tolerates clock rates that differ by less than 1/64.
 const maxDriftWithLease = 7000
 
 // optionKinds lists the quorum configurations that seeds choose from.
@@ -48,11 +48,11 @@ var optionKinds = []string{
 	"expected_votes_tracking", "device ffsplit", "device lms", "administrator raise", "administrator lower", "administrator votes", "administrator cancel",
 }
 
-// onlyOptions forces one kind for all seeds. It is set by QUORATE_SIM_QUORUM, and the
-// suffix "+lease" adds a lease.
+// onlyOptions forces all seeds to use one kind of quorum configuration. It is set by
+// QUORATE_SIM_QUORUM, and the suffix "+lease" adds a quorum lease.
 var onlyOptions = os.Getenv("QUORATE_SIM_QUORUM")
 
-// drawOptions picks the options of a seed.
+// drawOptions picks the quorum options for a seed.
 func drawOptions(seed uint64, n int, token time.Duration) *options {
 	w := sim.New(seed ^ 0x0b_a1_10_75)
 	r := w.Rand()
@@ -148,9 +148,9 @@ func (o *options) lastManTie(intn func(int) int, n int, window time.Duration) {
 	o.cfg.LastManStanding, o.cfg.Window, o.cfg.WaitForAll = true, window, true
 }
 
-// expectLess configures one expected vote fewer than there are nodes, so that the value
-// grows once all are present. That is safe for an odd number of nodes n, where a
-// majority of n-1 is also a majority of n.
+// expectLess sets the expected votes to one less than the number of nodes, so that the
+// value grows once all nodes are present. That is safe for an odd number of nodes n,
+// because a majority of n-1 is then also a majority of n.
 func (o *options) expectLess(n int) {
 	if n%2 == 1 && n > 1 {
 		o.cfg.ExpectedVotes--
@@ -179,7 +179,7 @@ func (o *options) administrator(asks string) {
 	}
 }
 
-// of returns the quorum configuration of one node.
+// The of method returns the quorum configuration of one node.
 func (o *options) of(id messaging.NodeID) quorum.Config {
 	cfg := o.cfg
 	cfg.Self = id
@@ -189,7 +189,8 @@ func (o *options) of(id messaging.NodeID) quorum.Config {
 	return cfg
 }
 
-// breaker returns the node that breaks ties after a quorate view of these members.
+// breaker returns the tie-breaker node that applies after the given members have formed a
+// quorate ring.
 func (o *options) breaker(members []messaging.NodeID) messaging.NodeID {
 	for _, id := range o.cfg.TieBreakers {
 		if slices.Contains(members, id) {

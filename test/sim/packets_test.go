@@ -24,8 +24,8 @@ func packetCount() int {
 	return 1_000_000
 }
 
-// capture runs a ring with traffic and returns the packets to node 1 that were
-// delivered and those that were dropped.
+// capture runs a ring with traffic. It returns two lists of packets addressed to node 1:
+// those that were delivered and those that were dropped.
 func capture(t *testing.T, c *cluster) (came, lost [][]byte) {
 	t.Helper()
 	c.net.Drop = func(_, to int, packet []byte) bool {
@@ -48,7 +48,7 @@ func capture(t *testing.T, c *cluster) (came, lost [][]byte) {
 	c.w.Run(c.w.Now()+time.Second, nil)
 	c.net.Drop = nil
 	if len(came) < 300 || len(lost) < 100 {
-		t.Fatalf("%d packets came, %d were lost", len(came), len(lost))
+		t.Fatalf("%d packets were delivered and %d were lost", len(came), len(lost))
 	}
 	return came, lost
 }
@@ -79,7 +79,8 @@ func mutate(r *rand.Rand, packet []byte) []byte {
 	}
 }
 
-// refuses passes a packet to a node's guard and requires it to be rejected.
+// The refuses helper passes a packet to a node's authentication layer and checks that the
+// packet is rejected.
 func refuses(t *testing.T, n *node, packet []byte, why string) {
 	t.Helper()
 	if o, err := n.wire.guard.Open(nil, n.host.Now(), netip.Addr{}, packet); err == nil {
@@ -140,7 +141,8 @@ func TestAMillionReplaysAreRefused(t *testing.T) {
 		t.Fatal(c.describe())
 	}
 	replay(packetCount()/4, "a replay after the sender's restart")
-	// The same must hold after the receiver restarts and loses its state.
+	// Replayed packets must also be rejected after the receiver restarts and loses its
+	// state.
 	n.crash()
 	n.start(false)
 	for i := range packetCount() / 8 {
@@ -197,8 +199,9 @@ func TestFaultyMemberPacketsCauseNoPanicOrGrowth(t *testing.T) {
 		for range 500 {
 			p := bytes.Clone(packets[r.IntN(len(packets))])
 			if r.IntN(8) > 0 {
-				// The header usually stays intact, and the ring ID is often set to the
-				// node's own, so that the rest of the packet is processed.
+				// Usually keep the header intact, and often set the ring ID to that of the
+				// receiver, so that the receiver goes on to process the rest of the
+				// packet.
 				p = mutate(r, p)
 			}
 			if len(p) >= 16 && r.IntN(2) == 0 && p[1] != byte(wire.TypeJoin) {
@@ -208,7 +211,7 @@ func TestFaultyMemberPacketsCauseNoPanicOrGrowth(t *testing.T) {
 			actions := core.Step(now, &totem.Recv{From: messaging.NodeID(1 + r.IntN(8)), Packet: p})
 			done++
 			if st := core.Stats(); len(actions) > maxActions || st.Unreleased > 16384 {
-				t.Fatalf("%d actions, %d packets kept", len(actions), st.Unreleased)
+				t.Fatalf("the node produced %d actions and retains %d packets", len(actions), st.Unreleased)
 			}
 		}
 		for id := range totem.TimerID(9) {

@@ -9,11 +9,12 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// partings is the number of partitions for a seed whose quorum depends on history.
+// partings is how many times the network is partitioned in a run whose quorum depends on
+// earlier memberships.
 const partings = 3
 
-// part partitions the network for long enough that all nodes settle. If quorum depends
-// on history, it does so several times with different partitions.
+// part partitions the network until all rings are stable. If quorum depends on earlier
+// memberships, it does so several times with different partitions.
 func (s *scenario) part(c *cluster) {
 	c.w.Run(c.w.Now()+2*time.Second, func() bool { return c.failed() || c.whole() })
 	rounds := 1
@@ -21,7 +22,8 @@ func (s *scenario) part(c *cluster) {
 		rounds = partings
 	}
 	if s.options.lease > 0 && s.evidence > 0 {
-		// Isolate all nodes briefly, so that the following merges lose no members.
+		// Isolate all nodes briefly. The next rings then form only by merging, and no ring
+		// loses a member.
 		alone := make([]int, len(c.nodes))
 		for i := range alone {
 			alone[i] = i

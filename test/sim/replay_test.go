@@ -26,8 +26,8 @@ func (n *node) recording() *recorder.Recording {
 	return rec
 }
 
-// player returns a Player for the simulation, whose group messages have an extra
-// header.
+// player returns a Player for the simulation's recordings. A special Player is needed
+// because group messages have an extra header in the simulation.
 func player(show func(tape.Played)) *tape.Player { return &tape.Player{Show: show, Head: bodyHead} }
 
 // replay replays a node's recording and requires the same outputs and state.
@@ -38,7 +38,8 @@ func (n *node) replay() {
 	}
 }
 
-// recorded runs count scenarios in which every node has all cores.
+// The recorded helper runs the given number of scenarios, with all state machines enabled
+// on every node.
 func recorded(count int, f func(seed uint64, c *cluster)) {
 	for seed := uint64(0); count > 0; seed++ {
 		if s := newScenario(seed); s.grouped && s.sealed {
@@ -50,8 +51,8 @@ func recorded(count int, f func(seed uint64, c *cluster)) {
 	}
 }
 
-// Each node's recording of a random run must replay, with the cores in the recorded
-// state after every step.
+// Replaying a node's recording of a random run must reproduce the recorded state of its
+// state machines after every step.
 func TestARunIsReplayedBitForBit(t *testing.T) {
 	events, segments := 0, 0
 	cores := map[string]int{}
@@ -87,14 +88,15 @@ func TestARunIsReplayedBitForBit(t *testing.T) {
 			segments += rep.Segments
 		}
 	})
-	t.Logf("%d events in %d segments; of the votes %d, the lease %d, the links %d", events, segments, cores["votes"], cores["lease"], cores["links"])
+	t.Logf("replayed %d events in %d segments; quorum events: %d, lease events: %d, link events: %d", events, segments, cores["votes"], cores["lease"], cores["links"])
 	if segments < 10 || cores["votes"] == 0 || cores["lease"] == 0 || cores["links"] == 0 {
 		t.Errorf("only %d segments, %v", segments, cores)
 	}
 }
 
-// A single divergence in any core must be detected, either in its next output or in the
-// state at the end of the segment.
+// If any state machine diverges from the recording even once, the replay must detect that.
+// It may do so either at the next output or from the state at the end of the recording
+// segment.
 func TestReplayDetectsInjectedDifference(t *testing.T) {
 	injected := map[string]int{}
 	injections := map[string]func(*tape.Cores){

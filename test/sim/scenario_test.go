@@ -27,16 +27,17 @@ type scenario struct {
 	load     time.Duration // mean time between two messages of a node
 	maxBody  int
 	bigBody  bool
-	evidence time.Duration // silence until a simulated suspicion; 0 disables them
-	link     link.Config   // for the real link layer, if sealed is set
-	cabling  *cabling      // nil: one link
-	// directed makes the simulated link layer judge each direction separately.
+	evidence time.Duration // how long a peer is silent before it is reported down; 0 means never
+	link     link.Config   // settings of the real link layer, if it is enabled
+	cabling  *cabling      // nil if the nodes have only one link
+	// If directed is set, the simulated link layer detects failures in each direction
+	// separately.
 	directed bool
-	// options holds the quorum options, if grouped is set.
+	// options holds the quorum options. They apply only if process groups are enabled.
 	options *options
 	// timersFirst makes a resumed node handle its timers before its packets.
 	timersFirst bool
-	// grouped, sealed, record: see cluster.
+	// These flags have the same meaning as in the cluster type.
 	grouped, sealed, record bool
 	burst                   bool
 	digests                 bool          // keep the digest of each step
@@ -180,7 +181,7 @@ type result struct {
 	checks    map[string]uint64
 	stats     []totem.Stats
 	cover     *coverage
-	settled   time.Duration // from the end of the faults to one ring
+	settled   time.Duration // time from the end of the faults until the nodes formed one ring
 }
 
 // run runs a scenario.
@@ -243,7 +244,8 @@ func (s *scenario) play() (*cluster, result) {
 	return c, res
 }
 
-// bounded checks the limits on retained packets, queued bytes and pending events.
+// The bounded method checks the limits on retained packets, queued bytes and pending
+// events.
 func (c *cluster) bounded() {
 	for _, n := range c.nodes {
 		if n.core == nil {
@@ -255,7 +257,8 @@ func (c *cluster) bounded() {
 	}
 }
 
-// maxSteps limits the events of one run, to detect a core that never goes idle.
+// maxSteps limits the number of events in one run, to detect a state machine that never
+// goes idle.
 const maxSteps = 1_000_000
 
 func (c *cluster) failed() bool {
@@ -265,8 +268,8 @@ func (c *cluster) failed() bool {
 	return len(c.check.faults) > 0
 }
 
-// heartbeats returns an upper bound on the events caused by the link layer so far,
-// since it never goes idle.
+// heartbeats returns an upper bound on the number of events that the link layer has caused
+// so far. These events need their own allowance because the link layer never goes idle.
 func (c *cluster) heartbeats() uint64 {
 	if !c.sealed {
 		return 0
@@ -370,7 +373,8 @@ func (s *scenario) inject(c *cluster, name string, n *node) {
 	case "reconfigure":
 		s.reconfigure(c)
 	case "clock_jump":
-		// Only a node that lost its disk reads the wall clock, and it needs a correct one.
+		// Set the wall clock wrong only if no node can lose its disk. A node that has lost
+		// its disk needs a correct wall clock, and other nodes never read that clock.
 		if !s.on["lose_disk"] {
 			n.wall += c.w.Between(-time.Hour, time.Hour)
 		}
@@ -509,7 +513,7 @@ func (s *scenario) recover(c *cluster) {
 	if c.arbiter != nil {
 		c.arbiter.heal()
 	}
-	quiet := 4*s.cfg.Token + s.cfg.Consensus // for delayed packets and pending faults to end
+	quiet := 4*s.cfg.Token + s.cfg.Consensus // time for delayed packets to arrive and for pending faults to end
 	c.w.Run(c.w.Now()+quiet, c.failed)
 	c.net.Heal()
 	c.net.SetFaults(s.faults)
@@ -538,7 +542,7 @@ func (s *scenario) recover(c *cluster) {
 		}
 	}
 	for before := -1; before < c.sent(); {
-		before = c.sent() // a small window is slow, so require only progress
+		before = c.sent() // a small send window is slow, so only require that packets keep being sent
 		if c.w.Run(c.w.Now()+5*time.Second+2*s.cfg.Token, func() bool { return c.failed() || c.idle() }) {
 			break
 		}
@@ -559,8 +563,9 @@ func (s *scenario) recover(c *cluster) {
 	c.w.Run(c.w.Now()+2*s.cfg.Token, c.failed)
 }
 
-// settleTimeout returns how long the nodes may take to form one ring. It allows for the longest
-// backoff on a slow clock, plus several attempts, since some packets are still lost.
+// settleTimeout returns how long the nodes may take to form one ring. It allows for the
+// longest backoff on a slow clock. It also allows for several attempts, because some
+// packets are still being lost.
 func (s *scenario) settleTimeout() time.Duration {
 	const penalty, attempts = 20*time.Second + 20*time.Second*20_000/1_000_000, 10
 	return penalty + attempts*(s.cfg.Token+s.cfg.Consensus) + s.cfg.Merge

@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// A sealedWire connects a node's core to the network in seeds with encryption. It
-// combines the real guard and link layer as the engine does.
+// A sealedWire connects a node's Totem state machine to the network in runs with
+// encryption. It combines the real authentication layer and link layer in the same way as
+// the daemon.
 type sealedWire struct {
 	n           *node
 	incarnation int
@@ -47,7 +48,7 @@ var simKey = func() auth.Key {
 	return k
 }()
 
-// newLinks creates a node's link core.
+// newLinks creates the state machine of a node's link layer.
 func newLinks(n *node) *tape.Links {
 	core, err := link.New(n.c.link)
 	if err != nil {
@@ -73,7 +74,7 @@ func newSealedWire(n *node, links *tape.Links) *sealedWire {
 	return w
 }
 
-// takeUp brings up the node's first count links.
+// takeUp brings up the given number of the node's links, starting with link 0.
 func (w *sealedWire) takeUp(count int) {
 	for l := w.open; l < count; l++ {
 		for _, o := range w.n.c.nodes {
@@ -94,7 +95,7 @@ func (w *sealedWire) tick() {
 	w.n.host.After(w.n.c.link.Tick(), w.tick)
 }
 
-// send encrypts a packet and sends it to one node or to all nodes that are heard.
+// send encrypts a packet and sends it either to one node or to all reachable nodes.
 func (w *sealedWire) send(a *totem.Send) {
 	kind := auth.Data
 	if a.Token {

@@ -25,7 +25,7 @@ func maxFailures() uint64 {
 const (
 	defaultSeeds = 5000
 	shortSeeds   = 100
-	replayEvery  = 25 // run one seed in this many twice, to check determinism
+	replayEvery  = 25 // every 25th seed runs twice, to check determinism
 )
 
 func seeds(t *testing.T) (first, count uint64) {
@@ -59,7 +59,7 @@ func TestRings(t *testing.T) {
 	var slowest struct {
 		seed  uint64
 		after time.Duration
-		many  int // seeds that took more than a second
+		many  int // number of seeds that took more than a second
 	}
 	var wg sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
@@ -92,7 +92,7 @@ func TestRings(t *testing.T) {
 				if seed%replayEvery == 0 {
 					if again := newScenario(seed).run(); again.hash != res.hash {
 						bad.Add(1)
-						t.Errorf("seed %d is not deterministic: %x and %x", seed, res.hash, again.hash)
+						t.Errorf("seed %d is not deterministic: two runs have the hashes %x and %x", seed, res.hash, again.hash)
 					}
 				}
 			}
@@ -108,12 +108,12 @@ func TestRings(t *testing.T) {
 	}
 	for _, what := range demanded() {
 		if cover.counts[what] == 0 && count >= defaultSeeds {
-			t.Errorf("never exercised: %s", what)
+			t.Errorf("this situation was never exercised: %s", what)
 		}
 	}
 }
 
-// rules lists the rules that a long run must have checked at least once.
+// The variable rules lists the invariants that a long run must have checked at least once.
 var rules = []string{
 	"no creation", "no duplication", "fifo", "one ring for a message", "message in its configuration",
 	"sender is a member", "sender is a transitional member", "member of my configuration", "alternation",
@@ -125,7 +125,8 @@ var rules = []string{
 	"one side has the device's vote", "the device decides", "only a decisive device is waited for", "one quorate side in a long partition", "all together are quorate", "window", "requests end", "ring numbers are written rarely", "replay", "sealed packets", "links go down", "links keep the ring",
 }
 
-// rare lists the rules of individual options, which a short run may never check.
+// rare lists the invariants that apply only to individual options. A short run may never
+// check them.
 var rare = []string{
 	"only corrupt sync messages are refused",
 	"two_node", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking", "requests keep quorum", "lease",
@@ -152,8 +153,8 @@ var seedsThatFailed = []uint64{
 	131824, // many requests and a narrow window
 }
 
-// TestSeedsThatFailed runs those seeds again. A seed's scenario changes along with the
-// generator, so each of these bugs also has its own test.
+// TestSeedsThatFailed reruns the seeds that once exposed a bug. A change to the scenario
+// generator changes what a seed does, so each of those bugs also has its own test.
 func TestSeedsThatFailed(t *testing.T) {
 	for _, seed := range seedsThatFailed {
 		if res := newScenario(seed).run(); len(res.faults) > 0 {

@@ -51,8 +51,9 @@ func TestCheckTableNamesExistingTests(t *testing.T) {
 		kind := ""
 		for i, part := range strings.Split(line, "`") {
 			if i%2 == 0 {
-				// The last of these words before a name determines its kind, which
-				// carries over through a list.
+				// The nearest keyword before a name, such as "rule" or "mutant",
+				// determines what kind of name it is. One keyword can apply to a whole
+				// list of names.
 				last := -1
 				for _, k := range []string{"rule", "mutant", "fault ", "script"} {
 					if at := strings.LastIndex(part, k); at > last {

@@ -15,8 +15,8 @@ import (
 // lan is a quiet local network.
 var lan = sim.Faults{MinDelay: 100 * time.Microsecond, MaxDelay: 300 * time.Microsecond}
 
-// formed starts n nodes with the default configuration within the given period, and
-// returns the time at which they formed one ring.
+// The formed helper starts n nodes with the default configuration, spread over the given
+// period. It returns the time at which they formed one ring.
 func formed(t *testing.T, seed uint64, n int, within time.Duration) (*cluster, time.Duration) {
 	t.Helper()
 	c := newCluster(seed, n, totem.DefaultConfig(1, n))
@@ -32,7 +32,7 @@ func formed(t *testing.T, seed uint64, n int, within time.Duration) (*cluster, t
 	}
 	c.w.Run(last, nil)
 	if !c.w.Run(10*time.Second, c.whole) {
-		t.Fatalf("seed %d: no ring after 10 s: %s", seed, c.describe())
+		t.Fatalf("seed %d: no ring was formed within 10 s: %s", seed, c.describe())
 	}
 	return c, c.w.Now()
 }
@@ -51,15 +51,15 @@ func TestFreshNodesFormOneRingWithinHalfASecond(t *testing.T) {
 		c, took := formed(t, seed, 3, 300*time.Millisecond)
 		worst = max(worst, took)
 		if took > 500*time.Millisecond {
-			t.Errorf("seed %d: one ring %v after the first start", seed, took)
+			t.Errorf("seed %d: the ring formed %v after the first node started", seed, took)
 		}
 		done(t, c)
 	}
-	t.Logf("three nodes started within 300 ms: one ring at most %v after the first start", worst)
+	t.Logf("three nodes that started within 300 ms formed one ring at most %v after the first node started", worst)
 }
 
-// survivors returns a function that reports whether all nodes except but are on a ring
-// without it.
+// survivors returns a function that reports whether all nodes other than the given node
+// have formed a ring without that node.
 func survivors(c *cluster, but *node) func() bool {
 	return func() bool {
 		for _, n := range c.nodes {
@@ -91,11 +91,11 @@ func TestLinkEvidenceAvoidsConsensusTimeout(t *testing.T) {
 		took := c.w.Now() - died
 		worst = max(worst, took)
 		if took > silence+150*time.Millisecond {
-			t.Errorf("seed %d: new ring %v after the death", seed, took)
+			t.Errorf("seed %d: the new ring formed %v after the node died", seed, took)
 		}
 		done(t, c)
 	}
-	t.Logf("links silent for 800 to 900 ms: new ring at most %v after the death", worst)
+	t.Logf("with a link timeout of 800 to 900 ms, the new ring formed at most %v after the node died", worst)
 }
 
 func TestSilentDeathWithLateEvidenceIsFoundByTheToken(t *testing.T) {
@@ -117,13 +117,13 @@ func TestSilentDeathWithLateEvidenceIsFoundByTheToken(t *testing.T) {
 			t.Fatalf("seed %d: %s", seed, c.describe())
 		}
 		if took := c.w.Now() - died; took > cfg.Token+cfg.Token/5+50*time.Millisecond {
-			t.Errorf("seed %d: new ring %v after the death", seed, took)
+			t.Errorf("seed %d: the new ring formed %v after the node died", seed, took)
 		}
 		done(t, c)
 	}
 }
 
-func TestSilentDeathWithoutEvidenceTakesTokenAndConsensus(t *testing.T) {
+func TestUnreportedNodeFailureIsDetectedAfterBothTimeouts(t *testing.T) {
 	worst := time.Duration(0)
 	for seed := range uint64(20) {
 		c, _ := formed(t, seed, 3, 0)
@@ -138,11 +138,11 @@ func TestSilentDeathWithoutEvidenceTakesTokenAndConsensus(t *testing.T) {
 		worst = max(worst, took)
 		bound := totem.TokenFor(3)*22/10 + 100*time.Millisecond
 		if took > bound {
-			t.Errorf("seed %d: new ring %v after the death, bound %v", seed, took, bound)
+			t.Errorf("seed %d: the new ring formed %v after the node died, want at most %v", seed, took, bound)
 		}
 		done(t, c)
 	}
-	t.Logf("without evidence: new ring at most %v after the death", worst)
+	t.Logf("without a link failure report, the new ring formed at most %v after the node died", worst)
 }
 
 func TestCleanLeaveTakesMilliseconds(t *testing.T) {
@@ -160,9 +160,9 @@ func TestCleanLeaveTakesMilliseconds(t *testing.T) {
 		done(t, c)
 	}
 	if worst > 20*time.Millisecond {
-		t.Errorf("new ring %v after a clean leave", worst)
+		t.Errorf("the new ring formed %v after a node left cleanly", worst)
 	}
-	t.Logf("clean leave: new ring at most %v after it", worst)
+	t.Logf("the new ring formed at most %v after a node left cleanly", worst)
 }
 
 func TestRejoinAndMergeTakeMilliseconds(t *testing.T) {
@@ -174,17 +174,17 @@ func TestRejoinAndMergeTakeMilliseconds(t *testing.T) {
 		back := c.w.Now()
 		n.start(false)
 		if !c.w.Run(back+5*time.Second, c.whole) || c.w.Now()-back > 60*time.Millisecond {
-			t.Errorf("seed %d: member again after %v", seed, c.w.Now()-back)
+			t.Errorf("seed %d: the node rejoined after %v", seed, c.w.Now()-back)
 		}
 		c.net.Partition([]int{0, 1, 1})
 		c.w.Run(c.w.Now()+10*time.Second, nil)
 		if c.whole() {
-			t.Fatalf("seed %d: still one ring in a partition", seed)
+			t.Fatalf("seed %d: the nodes are still on one ring despite the partition", seed)
 		}
 		c.net.Heal()
 		healed := c.w.Now()
 		if !c.w.Run(healed+5*time.Second, c.whole) || c.w.Now()-healed > 300*time.Millisecond {
-			t.Errorf("seed %d: merged after %v", seed, c.w.Now()-healed)
+			t.Errorf("seed %d: the rings merged after %v", seed, c.w.Now()-healed)
 		}
 		done(t, c)
 	}
@@ -224,10 +224,10 @@ func TestIdleRingIsQuiet(t *testing.T) {
 		turns := uint64(10*time.Second/(190*time.Millisecond)) + 2
 		merges := uint64(10*5*(n-1)) + 10
 		if got := c.net.Sent - sent; got > turns*uint64(n)+merges {
-			t.Errorf("%d nodes: %d packets in 10 s", n, got)
+			t.Errorf("an idle ring of %d nodes sent %d packets in 10 s", n, got)
 		}
 		if got := c.w.Steps() - steps; got > 600*uint64(n) {
-			t.Errorf("%d nodes: %d events in 10 s", n, got)
+			t.Errorf("an idle ring of %d nodes caused %d events in 10 s", n, got)
 		}
 		if hold.TokenRetransmits > 0 {
 			t.Errorf("%d nodes: an idle ring retransmits tokens: %+v", n, hold)
@@ -276,7 +276,7 @@ func TestManyNodesFormARing(t *testing.T) {
 		ok := c.w.Run(bound, c.whole)
 		t.Logf("%d nodes: %v, %d packets, %d rings", nodes, c.w.Now(), c.net.Sent, len(c.check.rings))
 		if !ok {
-			t.Errorf("%d nodes: no ring after %v", nodes, bound)
+			t.Errorf("%d nodes: no ring was formed within %v", nodes, bound)
 		}
 		done(t, c)
 	}

@@ -11,17 +11,17 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// A truth observes the quorum decisions of all nodes and checks them against the
-// guarantees of their options.
+// A truth is a checker that observes the quorum decisions of all nodes. It compares them
+// with the guarantees of the configured quorum options.
 type truth struct {
 	c *cluster
 	o *options
-	// outcomes holds each ring's result after its synchronization and after each
-	// ordered operation.
+	// outcomes holds each ring's vote count after its synchronization and after each later
+	// vote change.
 	outcomes map[messaging.RingID][]outcome
 	// quorate holds the rings that some node considered quorate.
 	quorate map[messaging.RingID][]messaging.NodeID
-	order   []messaging.RingID // the keys of quorate, in order of appearance
+	order   []messaging.RingID // the keys of the quorate map, in the order in which they were added
 	// asked is true once an administrator has made a request.
 	asked bool
 }
@@ -46,7 +46,7 @@ func apart(a, b []messaging.NodeID) bool {
 	return !slices.ContainsFunc(a, func(n messaging.NodeID) bool { return slices.Contains(b, n) })
 }
 
-// synced checks a node's first vote count on a ring.
+// The synced method checks a node's first vote count on a ring.
 func (k *truth) synced(b *ballots, words map[messaging.NodeID]word) {
 	k.counted(b)
 	r, check, o := b.core.Result(), k.c.check, k.o
@@ -75,7 +75,8 @@ func (k *truth) synced(b *ballots, words map[messaging.NodeID]word) {
 	}
 }
 
-// everybody reports whether members have all the votes that wait_for_all requires.
+// The everybody method reports whether the given members have all the votes that
+// wait_for_all requires.
 func (k *truth) everybody(members []messaging.NodeID) bool {
 	votes := k.o.cfg.Device.Votes
 	for _, id := range members {
@@ -84,7 +85,8 @@ func (k *truth) everybody(members []messaging.NodeID) bool {
 	return votes >= k.o.cfg.ExpectedVotes
 }
 
-// waits checks that a membership waits for the device only if its vote is decisive.
+// The waits method checks that a ring waits for the quorum device only if quorum depends
+// on the device's vote.
 func (k *truth) waits(b *ballots, members []messaging.NodeID) {
 	need := (k.o.cfg.ExpectedVotes + 2) / 2
 	votes := uint32(len(members))
@@ -92,7 +94,8 @@ func (k *truth) waits(b *ballots, members []messaging.NodeID) {
 		"node %d waits for the device on a ring of %v, %d votes are expected", b.n.id, members, k.o.cfg.ExpectedVotes)
 }
 
-// counted checks that the nodes of a ring agree at the same point in the total order.
+// The counted method checks that all nodes of a ring have the same vote count at the same
+// point in the message order.
 func (k *truth) counted(b *ballots) {
 	r := b.core.Result()
 	b.n.highest = max(b.n.highest, r.ExpectedVotes)
@@ -111,7 +114,7 @@ func (k *truth) counted(b *ballots) {
 	k.outcomes[b.ring] = append(list, now)
 }
 
-// left checks the votes after members have left cleanly.
+// The left method checks the votes after members have left cleanly.
 func (k *truth) left(b *ballots, clean []messaging.NodeID, before quorum.Result) {
 	if !k.o.cfg.AllowDownscale || len(clean) == 0 || k.asked {
 		return
@@ -121,7 +124,7 @@ func (k *truth) left(b *ballots, clean []messaging.NodeID, before quorum.Result)
 	k.c.check.expect("allow_downscale", r.ExpectedVotes == want, "node %d expects %d votes after %v left, was %d: want %d", b.n.id, r.ExpectedVotes, clean, before.ExpectedVotes, want)
 }
 
-// expired checks the votes at the end of the last_man_standing window.
+// The expired method checks the votes at the end of the last_man_standing window.
 func (k *truth) expired(b *ballots) {
 	r := b.core.Result()
 	if r.Quorate && !k.asked {
@@ -129,14 +132,15 @@ func (k *truth) expired(b *ballots) {
 	}
 }
 
-// kept checks that an accepted request did not cause a loss of quorum.
+// The kept method checks that an accepted administrator request did not cause a loss of
+// quorum.
 func (k *truth) kept(b *ballots, before bool, format string, args ...any) {
 	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving, "node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
 }
 
-// look is called whenever a node may have become quorate. It checks that no node with a
-// disjoint membership is quorate. With a lease, no node outside its membership may be
-// quorate.
+// The look method is called whenever a node may have become quorate. It checks that no
+// node with a disjoint membership is also quorate. If the cluster uses a lease, no node
+// outside the first node's membership may be quorate at all.
 func (k *truth) look(b *ballots) {
 	if b.core.Result().Quorate {
 		b.ever = b.ring
@@ -164,8 +168,8 @@ func (k *truth) look(b *ballots) {
 		}
 		v := n.groups.votes
 		if k.o.lease > 0 {
-			// A node that is still on an older ring has not been lost if the newer ring
-			// includes it.
+			// A node that is still on an older ring does not count as lost if it is a
+			// member of the newer ring.
 			invited := v.ring.Seq > b.ring.Seq && slices.Contains(v.members, b.n.id)
 			k.c.check.expect("lease", v.ring == b.ring || invited || slices.Contains(b.members, n.id), "node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
 				b.n.id, b.ring, b.members, n.id, v.ring, v.members)
@@ -177,7 +181,7 @@ func (k *truth) look(b *ballots) {
 	}
 }
 
-// first checks a ring that is considered quorate for the first time.
+// The first method checks a ring when a node first considers that ring quorate.
 func (k *truth) first(b *ballots) {
 	if k.o.cfg.WaitForAll && len(k.order) == 0 && !k.asked && k.o.lease == 0 {
 		k.c.check.expect("wait for all", k.everybody(b.members), "ring %v of %v is the first quorate one", b.ring, b.members)
@@ -190,8 +194,8 @@ func (k *truth) first(b *ballots) {
 	}
 }
 
-// superseded reports whether a member of a node's view has been in a later quorate
-// view, which means that the node has not yet noticed the change.
+// superseded reports whether a node's view is out of date. That is the case if a member of
+// the view has since been in a later quorate view.
 func (k *truth) superseded(v *ballots) bool {
 	for _, ring := range k.order {
 		if ring.Seq > v.ring.Seq && !apart(k.quorate[ring], v.members) {
@@ -201,9 +205,9 @@ func (k *truth) superseded(v *ballots) bool {
 	return false
 }
 
-// oneVote checks that only one ring has the device's vote. With lms and wait_for_all, a
-// node that has lost the server keeps the vote for its ring until it learns of the next
-// ring.
+// oneVote checks that only one ring has the quorum device's vote. With the lms algorithm
+// and wait_for_all, two rings that share a node may both have the vote. That is because a
+// node that has lost the server keeps the vote until it learns of the next ring.
 func (k *truth) oneVote(b *ballots) {
 	if k.o.cfg.Device.Name == "" || !b.core.Result().DeviceCast || b.device.denied {
 		return
@@ -218,7 +222,8 @@ func (k *truth) oneVote(b *ballots) {
 	}
 }
 
-// sides checks the steady state after a long partition, in which each side is one ring.
+// The sides method checks the steady state after a long partition, when each side has
+// formed its own ring.
 func (k *truth) sides(sides [][]*node) {
 	quorate := 0
 	for _, side := range sides {
@@ -238,7 +243,7 @@ func (k *truth) sides(sides [][]*node) {
 	}
 }
 
-// together checks that a ring of all nodes is quorate.
+// The together method checks that a ring of all nodes is quorate.
 func (k *truth) together() {
 	if k.asked {
 		return

@@ -8,15 +8,16 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// release returns the protocol versions of the node's current incarnation, which can change
-// with each start. All releases support version 2.
+// release returns the protocol versions that the node currently supports. They can change
+// each time the node starts, which simulates an upgrade or a downgrade. All releases
+// support version 2.
 func (n *node) release() protocol.Range {
 	at := int(n.id) + n.incarnation
 	return protocol.Range{Oldest: protocol.Version(1 + at%2), Newest: protocol.Version(2 + at/2%2)}
 }
 
-// versioned checks that all members of a ring use the same protocol version and that
-// this node supports it.
+// The versioned method checks that all members of a ring use the same protocol version,
+// and that this node supports that version.
 func (k *checker) versioned(n *node, a *totem.ConfChange) {
 	was, known := k.versions[a.Ring]
 	k.expect("one version on a ring", !known || was == a.Version, "node %d incarnation %d %v: elsewhere %d", n.id, n.incarnation, a, was)
@@ -25,8 +26,8 @@ func (k *checker) versioned(n *node, a *totem.ConfChange) {
 	k.expect("one version on a ring", a.Version >= r.Oldest && a.Version <= r.Newest, "node %d incarnation %d %v: it speaks %v", n.id, n.incarnation, a, r)
 }
 
-// upgraded checks that the ring of all nodes uses the highest version that they all
-// support.
+// The upgraded method checks that the ring of all nodes uses the highest protocol version
+// that they all support.
 func (c *cluster) upgraded() {
 	all := c.nodes[0].release()
 	for _, n := range c.nodes {

@@ -32,8 +32,8 @@ func (w *watcher) sent(n *node, a *totem.Send) {
 	}
 }
 
-// written checks that an incarnation wrote its ring number only at its start and when other
-// nodes restarted, not for every ring.
+// The written method checks that a node does not write its ring number to disk for every
+// ring. It may do so only when it starts and when other nodes restart.
 func (n *node) written() {
 	starts := 0
 	for _, o := range n.c.nodes {

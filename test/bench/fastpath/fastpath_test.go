@@ -58,8 +58,9 @@ func BenchmarkClient(b *testing.B) {
 	}
 }
 
-// BenchmarkCodec measures an ordered message from a socket client to the clients of three
-// nodes. It runs BenchmarkClients of messaging/node, whose process contains all of them.
+// BenchmarkCodec measures the cost of delivering one ordered message from a client to the
+// clients on three nodes. It runs BenchmarkClients of messaging/node, which has all the
+// nodes and clients in one process.
 func BenchmarkCodec(b *testing.B) {
 	overlay := map[string]string{
 		"messaging/server/wire/fast.go": edited(b, top, "messaging/server/wire/fast.go",
@@ -90,8 +91,9 @@ func BenchmarkCodec(b *testing.B) {
 	}
 }
 
-// compare measures both programs in each iteration, alternating which one runs first, and
-// reports the medians. measure returns the CPU time of one operation in microseconds.
+// compare measures both programs in each iteration, alternating which program runs first,
+// and reports the medians. The measure function returns the CPU time of one operation in
+// microseconds.
 func compare(b *testing.B, ours, library string, measure func(program string) float64) {
 	order := []string{ours, library}
 	samples := map[string][]float64{}
@@ -121,7 +123,8 @@ func checkOut(b *testing.B, commit string) string {
 	return tree
 }
 
-// edited returns a source file with pairs of old and new text replaced.
+// edited returns the text of a source file after applying the given replacements, which
+// are pairs of old and new text.
 func edited(b *testing.B, tree, path string, pairs ...string) string {
 	text := read(b, filepath.Join(tree, path))
 	for pair := range slices.Chunk(pairs, 2) {
@@ -133,8 +136,8 @@ func edited(b *testing.B, tree, path string, pairs ...string) string {
 	return text
 }
 
-// build runs a go command that writes one program, and returns the program's path.
-// overlay maps paths in the source tree to the text that replaces them.
+// build runs a go command that produces one program, and returns the program's path. The
+// overlay argument maps paths in the source tree to the text that replaces those files.
 func build(b *testing.B, tree, name string, overlay map[string]string, verb string, args ...string) string {
 	dir := b.TempDir()
 	replace := map[string]string{}
@@ -173,7 +176,8 @@ quorum {
 `
 
 // startNode starts messagingd and cibd in a temporary root directory, and waits until the
-// crm_attribute at tool can write to the CIB. It returns the root and the daemons' PIDs.
+// given crm_attribute program can write to the CIB. It returns the root directory and the
+// daemons' PIDs.
 func startNode(b *testing.B, tool string) (root string, pids []int) {
 	root = b.TempDir()
 	write(b, filepath.Join(root, "etc/corosync/corosync.conf"), corosyncConf)

@@ -110,6 +110,7 @@ func compare(b *testing.B, option string, cases []bench.Case) {
 
 func BenchmarkRun(b *testing.B) { compare(b, "--run", bench.Cases) }
 
-// BenchmarkSimulate compares crm_simulate --simulate, which also executes the transition. It uses only the smallest
-// cases, because Pacemaker needs over a minute even when scheduling takes half a second.
+// BenchmarkSimulate compares crm_simulate --simulate, which also executes the transition.
+// It uses only the smallest cases, because Pacemaker needs over a minute to simulate a
+// transition that it schedules in half a second.
 func BenchmarkSimulate(b *testing.B) { compare(b, "--simulate", bench.Cases[:2]) }

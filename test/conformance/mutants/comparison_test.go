@@ -30,7 +30,8 @@ import (
 // it crashed.
 type crmSimulate func(args []string, out *bytes.Buffer) int
 
-// A comparison searches for states on which the two programs differ.
+// A comparison searches for cluster states on which our crm_simulate and Pacemaker's give
+// different results.
 type comparison struct {
 	real, ours crmSimulate
 	keep, tmp  string
@@ -50,7 +51,7 @@ type comparison struct {
 	lines   []string
 }
 
-// A trial is one state on which both programs are run.
+// A trial is one cluster state on which both our crm_simulate and Pacemaker's are run.
 type trial struct {
 	*base
 
@@ -65,11 +66,12 @@ func (t *trial) String() string {
 	return fmt.Sprintf("seed %d of %s, round %d", t.seed, t.Name, t.round)
 }
 
-// state returns the modified state. If keep is not nil, it selects the changes to apply.
+// state returns the modified cluster state. If the argument keep is not nil, only the
+// changes that it selects are applied.
 func (t *trial) state(keep []bool) (*etree.Element, []mutate.Change) {
 	root, err := document.Parse(t.start)
 	if err != nil {
-		panic(err) // the text was parsed before or was written by Pacemaker
+		panic(err) // cannot happen: the text has been parsed before, or Pacemaker wrote it
 	}
 	return root, mutate.Mutate(root, t.seed+uint64(t.round)<<roundBits, t.h.maxChanges, t.now, keep) //nolint:gosec // the round number is small
 }
@@ -90,7 +92,8 @@ func (h *comparison) try(seed uint64, worker int) {
 	}
 }
 
-// run compares both programs and returns Pacemaker's resulting state, or nil if there is none.
+// run compares both implementations of crm_simulate. It returns the cluster state that
+// Pacemaker's transition produced, or nil if Pacemaker produced no state.
 func (t *trial) run() []byte {
 	h := t.h
 	root, changes := t.state(nil)
@@ -234,7 +237,8 @@ func ours(args []string, out *bytes.Buffer) (code int) {
 	return simulate.Tools()[0].Run(context.Background(), stdio, args)
 }
 
-// shrink removes as many changes as possible while the programs still differ, and saves the result.
+// shrink minimizes a failing case. It removes as many changes as it can without making the
+// two programs agree, and saves the resulting cluster state.
 func (t *trial) shrink(changes []mutate.Change, want, got outcome, wrong []string) {
 	keep := slices.Repeat([]bool{true}, t.h.maxChanges)
 	for i := range keep {

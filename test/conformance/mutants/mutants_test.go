@@ -42,7 +42,7 @@ const defaultDate = "2026-07-15 12:00:00Z"
 // kinds are the outputs that are compared, named as in the corpus.
 var kinds = []string{"code", "decisions", "summary", "dot", "exp", "scores"}
 
-// A base is an unmodified state from the corpus.
+// A base is an unmodified cluster state from the corpus.
 type base struct {
 	Name string   `json:"name"`
 	Args []string `json:"args"`
@@ -58,7 +58,7 @@ func TestMutations(t *testing.T) {
 		t.Skip("QUORATE_REAL_SIMULATE is not set to the path of Pacemaker's crm_simulate")
 	}
 	if _, err := os.Stat(real); err != nil {
-		t.Skipf("no crm_simulate to compare with: %v", err)
+		t.Skipf("cannot find Pacemaker's crm_simulate: %v", err)
 	}
 	h := &comparison{
 		real: program(real), ours: ours, bases: readBases(t), keep: os.Getenv("QUORATE_KEEP"), tmp: scratch(t), differ: map[string]int{},
@@ -139,7 +139,7 @@ func (h *comparison) report(t *testing.T) {
 		t.Log(l)
 	}
 	if h.tried == 0 {
-		t.Fatal("no state was compared")
+		t.Fatal("no cluster state was compared")
 	}
 	share := func(n int) float64 { return 100 * float64(n) / float64(h.tried) }
 	t.Logf("%d states compared: %d (%.2f%%) equal in decisions and graph, %d (%.2f%%) completely equal; "+

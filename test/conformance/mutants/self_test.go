@@ -24,13 +24,13 @@ func selfComparison(t *testing.T, real crmSimulate) *comparison {
 
 const ownSeeds = 20
 
-func TestProgramMatchesItself(t *testing.T) {
+func TestComparingSimulatorWithItselfFindsNoDifference(t *testing.T) {
 	h := selfComparison(t, ours)
 	for seed := range uint64(ownSeeds) {
 		h.try(seed, 0)
 	}
 	if h.tried < ownSeeds || h.equal != h.tried || h.all != h.tried || h.varying+h.crashed > 0 {
-		t.Errorf("%d tried, %d equal, %d in all, %d varying, %d crashed", h.tried, h.equal, h.all, h.varying, h.crashed)
+		t.Errorf("cluster states: %d tried, %d with equal decisions, %d completely equal, %d varying, %d crashed", h.tried, h.equal, h.all, h.varying, h.crashed)
 	}
 }
 
@@ -57,13 +57,13 @@ func TestDifferenceIsAttributedToCorrectOutput(t *testing.T) {
 		h := selfComparison(t, withReplacedOutput(c.from, c.to))
 		seeds := uint64(ownSeeds)
 		if testing.Short() {
-			seeds = 2 // each kind of difference appears with the first seeds
+			seeds = 2 // two seeds are enough to produce each kind of difference
 		}
 		for seed := range seeds {
 			h.try(seed, 0)
 		}
 		if h.differ[c.kind] == 0 || h.all == h.tried || (h.equal == h.tried) != c.equal {
-			t.Errorf("%s for %s: %d tried, %d equal, %d in all, %v", c.to, c.from, h.tried, h.equal, h.all, h.differ)
+			t.Errorf("%s for %s: %d states tried, %d with equal decisions, %d completely equal, %v", c.to, c.from, h.tried, h.equal, h.all, h.differ)
 		}
 		if files, err := os.ReadDir(h.keep); err != nil || len(files) == 0 || len(h.lines) == 0 {
 			t.Errorf("%s for %s: the difference was not saved: %v", c.to, c.from, err)
@@ -79,7 +79,7 @@ func TestCrashIsNotCountedAsDifference(t *testing.T) {
 	}
 }
 
-func TestRejectedStateIsNotCountedAsDifference(t *testing.T) {
+func TestRejectedCIBIsNotCountedAsDifference(t *testing.T) {
 	h := selfComparison(t, func([]string, *bytes.Buffer) int { return codeInvalid })
 	h.try(1, 0)
 	if h.refused != 1 || h.lenient != 1 || h.tried != 0 {

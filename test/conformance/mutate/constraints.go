@@ -139,7 +139,8 @@ var constraintKinds = []Kind{
 	}},
 }
 
-// constrain adds a constraint and returns its XML as a description.
+// constrain adds a constraint. It returns the constraint's XML, which serves as the
+// description of the change.
 func (s *state) constrain(c *etree.Element) string {
 	for _, name := range []string{"rsc", "with-rsc", "first", "then", "node", "ticket"} {
 		if v, has := document.Lookup(c, name); has && v == "" {
@@ -396,8 +397,8 @@ var ruleKinds = []Kind{
 	}},
 }
 
-// rule adds a rule with one or two conditions. The conditions refer to node attributes only if
-// attributes is set.
+// rule adds a rule with one or two conditions. The conditions refer to node attributes
+// only if the attributes argument is true.
 func (s *state) rule(parent *etree.Element, attributes bool) *etree.Element {
 	r := document.Add(parent, "rule", "id", s.id())
 	if parent.Tag != "rsc_location" && s.chance(50) {

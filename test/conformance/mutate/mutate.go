@@ -19,7 +19,8 @@ import (
 // DefaultSteps is the default maximum number of changes for one seed.
 const DefaultSteps = 4
 
-// maxTries limits how many kinds of change are tried to find one that applies.
+// maxTries limits how many kinds of change are tried in the search for a change that
+// applies to the CIB.
 const maxTries = 40
 
 // A Kind is one type of change to a CIB.
@@ -43,8 +44,9 @@ type Change struct {
 
 func (c Change) String() string { return c.Kind + " " + c.What }
 
-// Mutate makes between one and maxSteps changes to a CIB, as determined by the seed. The time
-// now is used for timestamps. If keep is not nil, step i is applied only if keep[i] is true.
+// Mutate makes between one and maxSteps changes to a CIB, as determined by the seed.
+// Timestamps are based on the argument now. If the argument keep is not nil, change number
+// i is applied only if keep[i] is true.
 func Mutate(root *etree.Element, seed uint64, maxSteps int, now time.Time, keep []bool) []Change {
 	first := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // repeatable on purpose
 	kinds := Kinds()
@@ -65,7 +67,8 @@ func Mutate(root *etree.Element, seed uint64, maxSteps int, now time.Time, keep 
 	return out
 }
 
-// One makes a change of the named kind and reports whether it was applicable.
+// One makes a single change of the named kind and reports whether that kind applied to the
+// CIB.
 func One(root *etree.Element, kind string, seed uint64, now time.Time) (Change, bool) {
 	s := newState(root, rand.New(rand.NewPCG(seed, 1)), now, 0) //nolint:gosec // repeatable on purpose
 	for _, k := range Kinds() {
@@ -225,7 +228,8 @@ func (s *state) ago() string {
 	return strconv.FormatInt(s.now.Unix()-back, 10)
 }
 
-// setPair sets a name-value pair in a random child block of owner that has the given tag.
+// setPair sets a name-value pair in one of owner's child elements. It picks a random child
+// that has the given tag.
 func (s *state) setPair(owner *etree.Element, tag, name, value string) string {
 	sets := children(owner, tag)
 	set := pick(s, sets)

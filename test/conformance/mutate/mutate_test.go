@@ -31,13 +31,15 @@ func parse(t *testing.T) *etree.Element {
 	return root
 }
 
-// tries is the number of seeds within which each kind must make a change.
+// The constant tries is the maximum number of seeds that a kind of change may need before
+// it changes the CIB.
 const tries = 200
 
-// enough is the minimum number of seeds that are tried for each kind.
+// The constant enough is the minimum number of seeds that are tried for each kind of
+// change.
 const enough = 25
 
-func TestEachKindModifiesCIBAndDescribesChange(t *testing.T) {
+func TestEachMutationModifiesCIBAndDescribesChange(t *testing.T) {
 	before := document.Format(parse(t))
 	seen := map[string]bool{}
 	for _, k := range Kinds() {
@@ -59,7 +61,7 @@ func TestEachKindModifiesCIBAndDescribesChange(t *testing.T) {
 			done = done || ok && changed
 		}
 		if !done {
-			t.Errorf("%s never changes anything", k.Name)
+			t.Errorf("mutation %s never changes the CIB", k.Name)
 		}
 	}
 }
@@ -75,7 +77,7 @@ func TestMutateIsDeterministic(t *testing.T) {
 	}
 }
 
-func TestOmittingLaterStepsKeepsFirstStep(t *testing.T) {
+func TestOmittingLaterMutationsDoesNotChangeFirstMutation(t *testing.T) {
 	for seed := range uint64(100) {
 		all := Mutate(parse(t), seed, DefaultSteps, noon, nil)
 		if len(all) < 2 {
@@ -90,7 +92,7 @@ func TestOmittingLaterStepsKeepsFirstStep(t *testing.T) {
 	}
 }
 
-func TestMostStatesAreValid(t *testing.T) {
+func TestMostMutatedCIBsAreValid(t *testing.T) {
 	const states = 300
 	valid := 0
 	for seed := range uint64(states) {

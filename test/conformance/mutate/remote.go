@@ -74,7 +74,8 @@ var remoteKinds = []Kind{
 	}},
 }
 
-// remoteRunning usually adds a history for a remote connection on a random node.
+// remoteRunning adds a history for a remote connection on a random node. Occasionally it
+// adds nothing.
 func (s *state) remoteRunning(id string) {
 	n := pick(s, s.nodeStates())
 	if n == nil || s.chance(40) {

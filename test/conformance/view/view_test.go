@@ -42,7 +42,7 @@ func TestSplitSeparatesScoresFromSummary(t *testing.T) {
 	}
 }
 
-func TestGraphIgnoresIDs(t *testing.T) {
+func TestGraphComparisonIgnoresIDs(t *testing.T) {
 	const one = `<transition_graph cluster-delay="60s" transition_id="1"><synapse id="0"><action_set><rsc_op id="5" operation="start" operation_key="r_start_0" on_node="a"/></action_set>` +
 		`<inputs><trigger><rsc_op id="4" operation="monitor" operation_key="r_monitor_0" on_node="a"/></trigger></inputs></synapse></transition_graph>`
 	const same = `<transition_graph cluster-delay="60s" transition_id="2"><synapse id="7"><action_set><rsc_op id="9" operation="start" on_node="a" operation_key="r_start_0"/></action_set>` +

@@ -1,9 +1,10 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Command exechelper replaces Pacemaker's cts-exec-helper. It accepts the options that cts-exec
-// passes and makes the corresponding calls to lrmd. Because lrmd receives the agent with each
-// operation and has no registration step, this program stores registrations in files.
+// Command exechelper replaces Pacemaker's cts-exec-helper. It accepts the options that
+// cts-exec passes and makes the corresponding calls to lrmd. cts-exec registers a resource
+// before it runs operations, but lrmd has no registration step and expects the agent with
+// each operation. This program therefore stores the registrations in files.
 package main
 
 import (
@@ -46,8 +47,8 @@ func main() {
 }
 
 func run(c *call) exit.Code {
-	// Do not use a context deadline, because gRPC would pass it to lrmd, which might end the call
-	// first.
+	// Do not use a context deadline. gRPC would pass the deadline to lrmd, which might
+	// then end the call before this program's own timeout.
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer time.AfterFunc(c.op.Timeout, func() { cancel(context.DeadlineExceeded) }).Stop()
 	executor, err := client.Dial(paths.Tree{}.Socket("lrmd"))

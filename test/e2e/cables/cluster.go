@@ -18,7 +18,7 @@ import (
 // Options describes the cluster to create.
 type Options struct {
 	Nodes, Links int
-	// Six selects IPv6 instead of IPv4 addresses.
+	// If Six is set, the nodes use IPv6 instead of IPv4 addresses.
 	Six bool
 	// Totem holds additional lines for the totem section of corosync.conf. Interface holds lines for the interface
 	// sections, keyed by link number.
@@ -26,7 +26,8 @@ type Options struct {
 	Interface map[int]string
 	// System holds the lines of the system section of corosync.conf.
 	System string
-	// Under is a wrapper command that runs the daemon.
+	// The Under field is a wrapper command that is put in front of the daemon's command
+	// line.
 	Under []string
 	// NoList omits the nodelist and sets bindnetaddr instead, for use with transport udp.
 	NoList bool
@@ -195,8 +196,8 @@ func (n *Node) Address(link int, there bool) error {
 	return n.space.address(ifaceName(link), Address(n.Number, link, n.c.opt.Six), there)
 }
 
-// MTU sets the MTU of the node's own interface on a link. Unlike a packet filter, this limit is known to the node's
-// kernel.
+// MTU sets the MTU of the node's own interface on a link. The node's kernel knows about
+// this limit, which it would not if a packet filter imposed the limit.
 func (n *Node) MTU(link, size int) error { return n.space.mtu(ifaceName(link), size) }
 
 // table is the name of the nftables table that holds a node's rules.
@@ -213,7 +214,8 @@ func (n *Node) Rules(rules ...string) error {
 	return n.space.run("nft", b.String()+"}; }")
 }
 
-// From returns a rule that matches the packets that this node sends on a link.
+// The From method returns a filter rule that matches the packets that this node sends on a
+// link.
 func (n *Node) From(link int) string {
 	family := "ip"
 	if n.c.opt.Six {
@@ -222,7 +224,7 @@ func (n *Node) From(link int) string {
 	return fmt.Sprintf("%s saddr %s", family, Address(n.Number, link, n.c.opt.Six))
 }
 
-// On returns a rule that matches the packets that arrive on a link.
+// The On function returns a filter rule that matches the packets that arrive on a link.
 func On(link int) string { return "iifname " + ifaceName(link) }
 
 // LargerThan returns a rule that matches packets above a size, including headers.

@@ -35,7 +35,7 @@ func TestTransportsCarryARing(t *testing.T) {
 			c := cluster(t, opt)
 			tr := newTraffic(t, c)
 			tr.run(t, 500*time.Millisecond, 100_000)
-			t.Logf("%d messages, the slowest took %v", tr.count, tr.worst)
+			t.Logf("%d messages were sent, and the slowest took %v", tr.count, tr.worst)
 			three := c.Nodes[2]
 			for l := range opt.Links {
 				check(t, three.Cable(l, false))
@@ -50,8 +50,9 @@ func TestTransportsCarryARing(t *testing.T) {
 	}
 }
 
-// With two links, messages must keep flowing and the membership must not change while either link is down or lossy,
-// or while both links fail between different nodes.
+// With two links, messages must keep flowing and the membership must not change while
+// either link is down or lossy. The same applies if one link fails between some nodes and
+// the other link fails between others.
 func TestTwoLinksKeepTheMembership(t *testing.T) {
 	modes := []string{"rr", "active", "passive"}
 	if !long() {

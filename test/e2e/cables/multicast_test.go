@@ -10,9 +10,10 @@ import (
 	"time"
 )
 
-// The network stops forwarding multicast to node 3, as a switch with IGMP snooping does when there is no querier.
-// Messages must keep flowing without a membership change, the other nodes must report that node 3 is unreachable by
-// multicast, and node 3 must be able to rejoin after a restart.
+// The network stops forwarding multicast to node 3, as a switch with IGMP snooping does
+// when there is no querier. Messages must keep flowing without a membership change. The
+// other nodes must report that multicast does not reach node 3, and node 3 must be able to
+// rejoin after a restart.
 func TestMulticastThatStopsCostsNoMembership(t *testing.T) {
 	c := cluster(t, Options{Nodes: 3, Links: 1, Totem: "\ttransport: udp\n"})
 	one, three := c.Nodes[0], c.Nodes[2]
@@ -35,7 +36,7 @@ func TestMulticastThatStopsCostsNoMembership(t *testing.T) {
 	awaitUnreached("node3 (link 0, 239.")
 	tr.run(t, time.Second, 20_000)
 	sameRing(t, c, ring, "no multicast to node3")
-	t.Logf("%d messages, the slowest took %v", tr.count, tr.worst)
+	t.Logf("%d messages were sent, and the slowest took %v", tr.count, tr.worst)
 	if !strings.Contains(one.Log(), "node3 hears no multicast of this node on link 0 (239.") {
 		t.Error("the log does not report that node3 receives no multicast")
 	}

@@ -31,7 +31,8 @@ func Missing() string {
 	return ""
 }
 
-// Address returns the address of a node on a link. six selects IPv6.
+// Address returns the address of a node on a link. It returns the IPv6 address if the
+// argument six is true.
 func Address(node, link int, six bool) netip.Addr {
 	host := byte(10 + node)
 	switch {
@@ -155,7 +156,8 @@ func wire(hub, node *space, number, link int) error {
 		hub.set(plugName(number, link), true), node.set(ifaceName(link), true))
 }
 
-// disableGSO makes an interface send packets individually, so that filter rules see the real size of each.
+// disableGSO makes an interface send packets individually, so that filter rules see the
+// real size of each packet.
 func disableGSO(s *space, name string) error {
 	l, err := s.h.LinkByName(name)
 	if err != nil {

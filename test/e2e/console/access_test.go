@@ -30,7 +30,8 @@ property enable-acl=true`)
 			b.t.Errorf("%s: %d", q, got)
 		}
 	}
-	// Only the controller rejects this request, so the rejection proves that the daemons see the logged-in user.
+	// Only the controller can reject this request. A rejection therefore proves that the
+	// console passes the logged-in user on to the daemons.
 	if got := b.post("/check-device", "id=power"); got != http.StatusForbidden {
 		b.t.Errorf("device check: got status %d, want 403", got)
 	}
@@ -48,7 +49,8 @@ acl_target anna reader shopkeeper`)
 	b.apply("Stop shop")
 }
 
-// markup checks that pages escape names and values. It also audits every page that no other journey audits.
+// markup checks that pages escape names and values. It also checks the layout and
+// accessibility of every page that the other tests do not check.
 func markup(b *tab) {
 	const nasty, shown = "<i id=\"x\">'&\u202e\u009b", `<i id="x">'&\\u202e\\(u00|x)9b`
 	b.pipe(2, nasty, `v=$(cat); crm_attribute -N node1 -n note -v "$v"; crm_resource -r report -p queue -v "$v"; crm_ticket -t "<i id=x>" -g -f`)

@@ -118,7 +118,8 @@ func ask[T any](b *tab, format string, args ...any) (T, error) {
 	return chromedp.Run(ctx, chromedp.Evaluate[T](loaded+b.probe+fmt.Sprintf(format, quoted...), chromedp.EvalAwaitPromise))
 }
 
-// get retries ask until the expression no longer throws an exception.
+// get evaluates a JavaScript expression in the page, and retries until the expression no
+// longer throws an exception.
 func get[T any](b *tab, format string, args ...any) (v T) {
 	b.t.Helper()
 	lab.Until(b.t, waitTimeout, fmt.Sprint(format, args), func() (err error) {
@@ -185,8 +186,8 @@ func (b *tab) press(within, label string) {
 		b.do(chromedp.KeyEvent(kb.Enter))
 		return
 	}
-	// A live update may move the control after its position was read. The probe drops such a click, and the click
-	// is retried.
+	// A live update may move the control after its position was read. A script in the page
+	// drops such a misplaced click, and the click is retried.
 	lab.Until(b.t, waitTimeout, "a click on "+label, func() error {
 		at := get[[]float64](b, `probe.aim(probe.find(%s, %s))`, within, label)
 		b.do(chromedp.MouseClickXY(at[0], at[1]))

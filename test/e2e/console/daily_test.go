@@ -27,7 +27,7 @@ func (b *tab) loggedOut() {
 func logIn(b *tab) {
 	b.loggedOut()
 	b.audit("login")
-	// Verify that the audits can fail.
+	// Add a faulty element to the page, to verify that the page audits can fail.
 	get[string](b, `document.body.appendChild(document.createElement("input")).style = "position: absolute; left: 200vw"`)
 	if get[string](b, "probe.layout()") == "" || b.axe != "" && get[string](b, "probe.accessibility()") == "" {
 		b.t.Error("the audits did not detect an unlabeled input outside the screen")

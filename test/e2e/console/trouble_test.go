@@ -17,10 +17,12 @@ import (
 )
 
 func powerCut(b *tab) {
-	// A saved input holds the state before a scheduler run. Trigger a run, so that one input shows shop running.
+	// A saved scheduler input holds the state from before that scheduler run. Trigger
+	// another run, so that a saved input shows the resource "shop" running.
 	b.sh(2, "crm_resource --restart -r report")
 	b.visit(2, "/")
-	// Block the fence agent until the test has read the page, however busy this machine is.
+	// Block the fence agent until the test has read the page, so that the result does not
+	// depend on the machine's speed.
 	survivors := func(line string) { b.sh(1, line); b.sh(2, line) }
 	survivors(`touch /run/hold; sed -i '/^off | reboot)/a while [ -e /run/hold ]; do sleep 0.1; done' /usr/sbin/fence_lab`)
 	defer survivors("rm -f /run/hold")
@@ -32,7 +34,7 @@ func powerCut(b *tab) {
 	b.press("nav", "Fencing")
 	b.see("#proof-3", `worked \d+ s ago`)
 	b.audit("fencing")
-	b.awaitNodes() // node3 may have been the DC, in which case it has the earlier inputs
+	b.awaitNodes() // node3 may have been the DC, and then only it has the earlier scheduler inputs
 	b.press("nav", "History")
 	b.see("#content", `node3 is lost.*node3 is fenced.*shop-web goes down with node3, starts on.*node3 was fenced \(reboot\) with power`, "!No response", "!reading")
 	b.focus("", "Moment")

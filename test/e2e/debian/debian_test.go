@@ -73,7 +73,7 @@ func TestScripts(t *testing.T) {
 	}
 }
 
-// A session is one script's view of the lab.
+// A session holds the lab nodes and the state that one script uses.
 type session struct {
 	t      *testing.T
 	lab    *lab.Lab

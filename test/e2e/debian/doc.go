@@ -1,10 +1,12 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package debian tests installing and removing Quorate: from packages, from the standalone program, and alongside
-// or in place of Debian's own cluster software.
+// Package debian tests installing and removing Quorate. It covers installation from
+// packages and from the standalone program, both alongside and in place of Debian's own
+// cluster software.
 //
-// Each script in testdata runs on three freshly booted nodes without Quorate, whose only apt sources are
-// directories under /srv/apt. Scripts that need Debian's packages run only if $E2E_DEBIAN names a directory to
-// download them to. Nothing is installed on the host.
+// Each script in testdata runs on three freshly booted nodes without Quorate. The nodes'
+// only apt sources are directories under /srv/apt. Scripts that need Debian's packages run
+// only if $E2E_DEBIAN names a directory for the downloads. Nothing is installed on the
+// host.
 package debian

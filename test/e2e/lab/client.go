@@ -145,8 +145,9 @@ func (c *Client) AnsweredSince(t time.Time) string {
 	return ""
 }
 
-// Outages returns the gaps between responses that are longer than least. It starts at the first response or, if
-// there was none, at the client's start.
+// Outages returns the gaps between responses that exceed the given minimum duration. The
+// search starts at the first response, or at the client's start if no request has
+// succeeded.
 func (c *Client) Outages(least time.Duration) []Outage {
 	c.mu.Lock()
 	defer c.mu.Unlock()

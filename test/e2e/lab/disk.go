@@ -29,8 +29,8 @@ func (l *Lab) NewDisk(ctx context.Context) (*Disk, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
 	}
-	// The kernel defers the detach until the last user closes the device, so the device is freed however the test
-	// ends.
+	// Detach the loop device right away. The kernel defers the detach until the last user
+	// closes the device, so the device is freed no matter how the test ends.
 	if out, err := exec.CommandContext(ctx, "losetup", "--detach", name).CombinedOutput(); err != nil {
 		device.Close()
 		return nil, fmt.Errorf("lab: %s: %w\n%s", name, err, out)

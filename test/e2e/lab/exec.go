@@ -127,8 +127,8 @@ func (n *Node) named(name string) []int {
 	return out
 }
 
-// Signal sends a signal to all of the node's processes with the given name. It returns their number, not counting
-// forked children.
+// Signal sends a signal to all of the node's processes with the given name. It returns the
+// number of those processes, not counting their forked children.
 func (n *Node) Signal(name string, sig syscall.Signal) int {
 	found := n.named(name)
 	count := len(testkit.Instances(found, name))

@@ -12,7 +12,7 @@ import (
 // Cut unplugs the node's network cable, so that its interface loses the carrier.
 func (n *Node) Cut() error { return n.lab.hub.carrier(n.Name, false) }
 
-// Heal reconnects the node after Cut or Silence.
+// Heal reconnects the node after a call to [Node.Cut] or [Node.Silence].
 func (n *Node) Heal() error {
 	if err := n.lab.hub.join(n.Name, true); err != nil {
 		return err
@@ -33,7 +33,8 @@ func (n *Node) Unblock(ctx context.Context) error {
 	return n.Exec(ctx, "nft", "flush", "chain", "inet", "lab", "block").Err()
 }
 
-// Loss makes the node drop a percentage of incoming packets. A percentage of 0 turns that off.
+// Loss makes the node drop a percentage of incoming packets. A percentage of 0 ends the
+// packet loss.
 func (n *Node) Loss(ctx context.Context, percent int) error {
 	if percent < 0 || percent > 100 {
 		return fmt.Errorf("lab: packet loss must be between 0 and 100 percent, not %d", percent)

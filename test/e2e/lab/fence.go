@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// A Fence is the lab's power switch, which the agent fence_lab controls. Tests check the cluster's reports against
-// its records.
+// A Fence is the lab's power switch, which the agent fence_lab controls. It records each
+// request, so that tests can compare what the cluster reports with what really happened.
 type Fence struct {
 	lab  *Lab
 	dir  string // the directory that is shared with the nodes
@@ -63,8 +63,8 @@ func (f *Fence) Refuse(yes bool) {
 	f.refuse = yes
 }
 
-// Lie sets whether the switch confirms requests without powering the node off. To the node, that looks like fabric
-// fencing.
+// Lie sets whether the switch confirms requests without powering the node off. The node
+// then keeps running after it has been fenced, as it would with fabric fencing.
 func (f *Fence) Lie(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -96,7 +96,8 @@ func (f *Fence) Records() []Fencing {
 	return slices.Clone(f.records)
 }
 
-// Hung returns the number of power-off requests made through a device with the hang parameter.
+// Hung returns the number of power-off requests that were made through a fence device
+// whose "hang" parameter is set.
 func (f *Fence) Hung() int { return len(f.hung()) }
 
 func (f *Fence) hung() []string {
@@ -178,7 +179,7 @@ func (f *Fence) off(n *Node, asked time.Time, reply func(string)) {
 		}
 	}
 	f.mu.Lock()
-	if i < len(f.records) { // otherwise the lab was reset in the meantime
+	if i < len(f.records) { // the record is gone if the lab was reset in the meantime
 		f.records[i].Off, f.records[i].Confirmed = off, time.Now()
 	}
 	f.mu.Unlock()

@@ -15,7 +15,8 @@ import (
 	"github.com/vishvananda/netns"
 )
 
-// The lab's addresses are in TEST-NET-2, and exist only in the hub and the nodes.
+// The lab's addresses are in TEST-NET-2. They exist only in the network namespaces of the
+// bridge and the nodes.
 const (
 	hubAddress = "198.51.100.1/24"
 	bridgeName = "br0"
@@ -105,7 +106,7 @@ func (h *hub) plug(name string, pid int) error {
 		PeerNamespace: netlink.NsPid(pid),
 	}
 	if err := h.links.LinkAdd(cable); err != nil {
-		return fmt.Errorf("lab: cable of %s: %w", name, err)
+		return fmt.Errorf("lab: cannot set up the network cable of %s: %w", name, err)
 	}
 	return setUp(h.links, name)
 }
@@ -120,7 +121,7 @@ func (h *hub) unplug(name string) {
 func (h *hub) carrier(name string, on bool) error {
 	link, err := h.links.LinkByName(name)
 	if err != nil {
-		return fmt.Errorf("lab: cable of %s: %w", name, err)
+		return fmt.Errorf("lab: cannot set up the network cable of %s: %w", name, err)
 	}
 	if on {
 		return h.links.LinkSetUp(link)
@@ -132,7 +133,7 @@ func (h *hub) carrier(name string, on bool) error {
 func (h *hub) join(name string, on bool) error {
 	link, err := h.links.LinkByName(name)
 	if err != nil {
-		return fmt.Errorf("lab: cable of %s: %w", name, err)
+		return fmt.Errorf("lab: cannot set up the network cable of %s: %w", name, err)
 	}
 	if on {
 		return h.links.LinkSetMaster(link, h.bridge)
@@ -140,8 +141,9 @@ func (h *hub) join(name string, on bool) error {
 	return h.links.LinkSetNoMaster(link)
 }
 
-// dial opens a connection from the hub, as a client on the nodes' network would. The address must be an IP literal,
-// because name resolution could create the socket on another thread, outside the hub.
+// dial opens a connection from the bridge's network namespace, as a client on the nodes'
+// network would. The address must be an IP literal, because name resolution could create
+// the socket on another thread, outside that namespace.
 func (h *hub) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if _, err := netip.ParseAddrPort(address); err != nil {
 		return nil, fmt.Errorf("lab: %w", err)

@@ -28,7 +28,7 @@ type Node struct {
 
 	lab   *Lab
 	index int
-	dir   string // contains the overlay's upper and work directories, and its mount point, root
+	dir   string // holds the overlay's upper and work directories and its mount point
 
 	mu     sync.Mutex
 	leader int // the host PID of the node's PID 1, or 0 while the node is off; guarded by mu
@@ -66,7 +66,7 @@ func (n *Node) create(ctx context.Context) error {
 	}
 	opts := fmt.Sprintf("lowerdir=%s:/,upperdir=%s,workdir=%s", n.lab.layer(), filepath.Join(n.dir, "upper"), filepath.Join(n.dir, "work"))
 	if err := unix.Mount("overlay", n.Root(), "overlay", 0, opts); err != nil {
-		return fmt.Errorf("lab: overlay of %s: %w", n.Name, err)
+		return fmt.Errorf("lab: cannot set up the overlay file system of %s: %w", n.Name, err)
 	}
 	files := []file{
 		{"/etc/machine-id", 0o444, ""},
@@ -207,7 +207,8 @@ func (n *Node) Boot(ctx context.Context) error {
 	return nil
 }
 
-// spawn starts the container's supervisor in its own control groups, and records its PID for the reaper.
+// spawn starts the container's supervisor in its own control groups. It records the
+// supervisor's PID for the cleanup process (see [Reap]).
 func (n *Node) spawn() (int, error) {
 	console, err := os.Create(filepath.Join(n.dir, "console"))
 	if err != nil {
@@ -257,17 +258,17 @@ func (n *Node) connect(pid int) error {
 	}
 	ns, err := netns.GetFromPid(pid)
 	if err != nil {
-		return fmt.Errorf("lab: network of %s: %w", n.Name, err)
+		return fmt.Errorf("lab: cannot configure the network of %s: %w", n.Name, err)
 	}
 	defer ns.Close()
 	h, err := netlink.NewHandleAt(ns)
 	if err != nil {
-		return fmt.Errorf("lab: network of %s: %w", n.Name, err)
+		return fmt.Errorf("lab: cannot configure the network of %s: %w", n.Name, err)
 	}
 	defer h.Close()
 	err = errors.Join(setUp(h, "lo"), addAddress(h, "eth0", n.Address().String()+"/24"), setUp(h, "eth0"))
 	if err != nil {
-		return fmt.Errorf("lab: network of %s: %w", n.Name, err)
+		return fmt.Errorf("lab: cannot configure the network of %s: %w", n.Name, err)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func (p Packages) addTo(ctx context.Context, layer string) error {
 			return fmt.Errorf("lab: cannot install packages in %s: %w\n%s", p.Cache, err, out)
 		}
 	}
-	// The nodes cannot reach a mirror. Without sources, apt-get install succeeds only for packages that are already
-	// installed.
+	// Remove the apt sources, because the nodes cannot reach a mirror. "apt-get install"
+	// then succeeds only for packages that are already installed.
 	return writeFiles(layer, []file{{"/etc/apt/apt.conf.d/zz-lab", 0o644, `Dir::Etc { SourceList "/dev/null"; SourceParts "/dev/null"; };`}})
 }

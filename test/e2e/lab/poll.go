@@ -10,8 +10,9 @@ import (
 
 const pollPeriod = 50 * time.Millisecond
 
-// Until polls check until it returns nil, and returns the time that this took. If the limit is exceeded, it fails
-// the test with the last error. Tests should use Until instead of sleeping.
+// The Until function calls check repeatedly until it returns nil, and returns the time
+// that this took. If the time limit is exceeded, Until fails the test with the last error.
+// Tests should use Until instead of sleeping.
 func Until(t testing.TB, limit time.Duration, what string, check func() error) time.Duration {
 	t.Helper()
 	began := time.Now()
@@ -28,12 +29,13 @@ func Until(t testing.TB, limit time.Duration, what string, check func() error) t
 	}
 }
 
-// For polls check throughout a period, and fails the test as soon as check returns an error.
+// The For function calls check repeatedly throughout a period, and fails the test as soon
+// as check returns an error.
 func For(t testing.TB, period time.Duration, what string, check func() error) {
 	t.Helper()
 	for began := time.Now(); time.Since(began) < period; <-time.After(pollPeriod) {
 		if err := check(); err != nil {
-			t.Fatalf("%s: stopped being true after %v of %v: %v", what, time.Since(began).Round(time.Millisecond), period, err)
+			t.Fatalf("%s: the condition held for only %v of the required %v: %v", what, time.Since(began).Round(time.Millisecond), period, err)
 		}
 	}
 }

@@ -21,12 +21,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reapVariable is the environment variable that makes a copy of the test program act as the reaper. Its value is
-// the directory to clean up.
+// reapVariable is the environment variable that makes a copy of the test program act as
+// the reaper, which cleans up after the tests. Its value is the directory to clean up.
 const reapVariable = "QUORATE_LAB_REAP"
 
-// Reap returns immediately unless this process was started as a reaper. In a reaper, it waits for the parent to
-// exit, cleans up and exits. A test program that uses a lab must call it first.
+// Reap returns immediately unless this process was started as the reaper, which is the
+// process that cleans up a lab. The reaper waits for its parent to exit, cleans up and
+// exits. A test program that uses a lab must call Reap before it does anything else.
 func Reap() {
 	dir := os.Getenv(reapVariable)
 	if dir == "" {
@@ -41,9 +42,10 @@ func Reap() {
 	os.Exit(0)
 }
 
-// Guard arranges for a directory to be removed when this process exits, and for all processes whose QUORATE_ROOT is
-// under it to be killed. It is for clusters that are created without a [Lab]. Closing the result triggers the
-// cleanup immediately.
+// Guard arranges for a directory to be cleaned up when this process exits. The cleanup
+// kills all processes whose QUORATE_ROOT is under the directory and then removes the
+// directory. Closing the result triggers the cleanup immediately. Guard is meant for
+// clusters that are created without a [Lab].
 func Guard(dir string) (io.Closer, error) { return startReaper(dir) }
 
 // startReaper starts a process that destroys the lab when this process exits.

@@ -66,7 +66,7 @@ type ResourceStatus struct {
 	} `xml:"node"`
 }
 
-// On returns the nodes that the resource is active on.
+// The On method returns the nodes on which the resource is active.
 func (r ResourceStatus) On() []string {
 	var out []string
 	for _, n := range r.Nodes {

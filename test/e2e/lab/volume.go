@@ -20,8 +20,9 @@ const (
 	loopMajor     = 7
 )
 
-// A Volume is a file system on a loop device that can lose unsynced data. A node's other writes go to the host's
-// page cache, and survive [Node.Kill] whether or not they were synced.
+// A Volume is a file system on a loop device that can lose unsynced data in a simulated
+// power loss. A node's other file systems cannot: their writes go to the host's page cache
+// and survive [Node.Kill] even if they were not synced.
 type Volume struct {
 	kind, image, at string
 }

@@ -40,7 +40,8 @@ func ListeningOn(port uint16) Thing {
 	return Thing{"port " + strconv.Itoa(int(port)), func(n *Node) bool { return n.listens(port) }}
 }
 
-// A Sighting is an interval during which the same set of nodes held a thing.
+// A Sighting is an interval during which the same set of nodes held a [Thing], such as an
+// address or a mount.
 type Sighting struct {
 	Thing    string
 	From, To time.Time // the times of the first and the last sample
@@ -56,7 +57,8 @@ func (s Sighting) String() string {
 	return fmt.Sprintf("%s %s %s for %v", s.From.Format("15:04:05.000"), s.Thing, who, s.To.Sub(s.From).Round(time.Millisecond))
 }
 
-// A Witness periodically inspects every running node from outside, and records which things each holds.
+// A Witness periodically inspects every running node from outside, and records which
+// addresses, mounts and ports each node holds.
 type Witness struct {
 	lab    *Lab
 	things []Thing
@@ -107,7 +109,7 @@ func (w *Witness) run() {
 	}
 }
 
-// note samples one thing on all nodes in quick succession.
+// note checks in quick succession which nodes hold one [Thing], and records the result.
 func (w *Witness) note(i int, t Thing) {
 	now := time.Now()
 	var holders []string
@@ -140,7 +142,7 @@ func (w *Witness) Timeline() []Sighting {
 	return all
 }
 
-// Doubles lists the intervals in which a thing had more than one holder.
+// Doubles lists the intervals in which more than one node held the same [Thing].
 func (w *Witness) Doubles() []Sighting {
 	return slices.DeleteFunc(w.Timeline(), func(s Sighting) bool { return len(s.Holders) < 2 })
 }
@@ -164,8 +166,9 @@ func (w *Witness) Holders(thing Thing) []string {
 	return nil
 }
 
-// FirstHeld returns the first time, no earlier than after, at which a node held the thing. An empty node name
-// matches any node. It returns the zero time if there was none.
+// FirstHeld returns the first time at which a node held the [Thing], ignoring samples
+// before the given time. An empty node name matches any node. FirstHeld returns the zero
+// time if no sample matches.
 func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time {
 	for _, s := range w.Timeline() {
 		if s.Thing != thing.Name || s.To.Before(after) || len(s.Holders) == 0 {
@@ -181,8 +184,9 @@ func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time
 	return time.Time{}
 }
 
-// hasAddress reports whether the node has an address. It reads the kernel's tables in /proc, which avoids a lock
-// that a network change elsewhere could hold.
+// hasAddress reports whether the node has an IP address. It reads the kernel's tables in
+// /proc, because other methods need a kernel lock that an unrelated network change could
+// be holding.
 func (n *Node) hasAddress(a netip.Addr) bool {
 	if a.Is6() {
 		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/if_inet6", n.pid()))

@@ -20,7 +20,7 @@ func (h *Hub) keep(f Frame) {
 	h.next = (h.next + 1) % maxKept
 }
 
-// Stats returns the number of frames for each outcome.
+// Stats returns how many frames had each outcome.
 func (h *Hub) Stats() map[Fate]int {
 	h.mu.Lock()
 	defer h.mu.Unlock()

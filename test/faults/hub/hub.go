@@ -49,7 +49,8 @@ type socket struct {
 	group int
 }
 
-// A Frame is a captured frame and its outcome in one direction.
+// A Frame is a captured Ethernet frame, together with what happened to it on its way to
+// one port.
 type Frame struct {
 	At   time.Duration
 	Pair Pair
@@ -87,8 +88,8 @@ func (h *Hub) Plug(ns netns.NsHandle, name string, group int, mac net.HardwareAd
 	return p, nil
 }
 
-// Alias also forwards frames addressed to mac to port p, as if that machine used
-// another machine's address.
+// Alias makes the switch also forward frames for the given MAC address to port p. It
+// simulates a machine that uses another machine's address.
 func (h *Hub) Alias(p Port, mac net.HardwareAddr) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -131,14 +132,14 @@ func tapHere(ns netns.NsHandle, name string) (int, error) {
 	return fd, nil
 }
 
-// Set replaces the faults of a direction.
+// Set replaces the faults that affect frames from one port to another.
 func (h *Hub) Set(p Pair, f Faults) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.model.Set(p, f)
 }
 
-// Change modifies the faults of a direction.
+// Change modifies the faults that affect frames from one port to another.
 func (h *Hub) Change(p Pair, change func(*Faults)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -192,8 +193,8 @@ func (h *Hub) read(p Port, fd int) {
 // Inject sends a frame as if it came from a port.
 func (h *Hub) Inject(from Port, frame []byte) { h.forward(from, slices.Clone(frame)) }
 
-// Deliver writes a frame directly to a port's device, without applying faults or
-// capturing it. Floods use it so that they do not slow down the switch.
+// Deliver writes a frame directly to a port's device, without applying faults or capturing
+// the frame. Tests that flood a node use it so that they do not slow down the switch.
 func (h *Hub) Deliver(to Port, frame []byte) error {
 	h.mu.Lock()
 	fd := h.sockets[to].fd

@@ -20,15 +20,16 @@ type Pair struct{ From, To Port }
 type Faults struct {
 	// Cut drops all frames.
 	Cut bool
-	// Loss, Duplicate, Corrupt and Truncate are probabilities between 0 and 1. Corrupt
-	// and Truncate modify UDP packets in a way that the receiver's kernel still
-	// accepts.
+	// The fields Loss, Duplicate, Corrupt and Truncate are probabilities between 0 and 1.
+	// A corrupted or truncated UDP packet keeps valid headers, so the receiver's kernel
+	// still accepts it.
 	Loss, Duplicate, Corrupt, Truncate float64
 	// Each frame is delayed by Delay plus a random time of up to Jitter. Frames can
 	// overtake each other unless Ordered is set.
 	Delay, Jitter time.Duration
 	Ordered       bool
-	// Reorder is the probability that a frame is delayed by an additional Late.
+	// Reorder is the probability that a frame is delayed further, by the duration in the
+	// Late field.
 	Reorder float64
 	Late    time.Duration
 	// IP packets larger than MTU are dropped silently. Zero means no limit.
@@ -36,12 +37,12 @@ type Faults struct {
 	// Rate limits the bandwidth in bytes per second. Zero means no limit. Up to Queue
 	// bytes are buffered, and further frames are dropped.
 	Rate, Queue int
-	// If both Down and Up are set, the link alternates between dropping all frames for
-	// Down and working for Up, starting at time zero of the model.
+	// If both Down and Up are set, the link flaps. Starting at time zero of the model, it
+	// drops all frames for the duration Down, then works for the duration Up, and so on.
 	Down, Up time.Duration
 }
 
-// A Fate is the outcome of one frame in one direction.
+// A Fate is what happened to a frame on its way to one port.
 type Fate string
 
 // The possible outcomes.
@@ -88,14 +89,15 @@ func (m *Model) direction(p Pair) *direction {
 	return d
 }
 
-// Set replaces the faults of a direction.
+// Set replaces the faults that affect frames from one port to another.
 func (m *Model) Set(p Pair, f Faults) { m.direction(p).faults = f }
 
-// Faults returns the faults of a direction.
+// Faults returns the faults that affect frames from one port to another.
 func (m *Model) Faults(p Pair) Faults { return m.direction(p).faults }
 
-// Step processes a frame that was sent at now and returns its deliveries and outcome.
-// It never modifies frame; corrupted and truncated frames are copies.
+// Step processes a frame that was sent at the given time. It returns the resulting
+// deliveries and the frame's outcome. It never modifies the original frame; corrupted and
+// truncated frames are copies.
 func (m *Model) Step(now time.Duration, p Pair, frame []byte) ([]Delivery, Fate) {
 	d := m.direction(p)
 	f := &d.faults
@@ -146,9 +148,9 @@ func (d *direction) lost(now time.Duration, frame []byte) (bool, Fate) {
 	return false, ""
 }
 
-// hit returns true with the given probability. It draws no random number if the
-// probability is zero, so that disabled faults do not affect the sequence that the
-// others see.
+// hit returns true with the given probability. If the probability is zero, it draws no
+// random number, so that a disabled fault does not change the random sequence for the
+// other faults.
 func (d *direction) hit(share float64) bool { return share > 0 && d.rand.Float64() < share }
 
 func (d *direction) due(at time.Duration) time.Duration {

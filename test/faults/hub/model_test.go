@@ -32,7 +32,7 @@ func run(m *Model, n int, frame []byte) (out []Delivery, outcomes map[Fate]int) 
 	return out, outcomes
 }
 
-func TestWithoutFaultsFramesPassAtOnce(t *testing.T) {
+func TestFramesAreForwardedImmediatelyWithoutFaults(t *testing.T) {
 	frame := testFrame(100)
 	d, outcome := NewModel(1).Step(5, there, frame)
 	if diff := cmp.Diff([]Delivery{{At: 5, To: 1, Frame: frame}}, d); diff != "" || outcome != Carried {
@@ -40,7 +40,7 @@ func TestWithoutFaultsFramesPassAtOnce(t *testing.T) {
 	}
 }
 
-func TestSeedDeterminesSchedule(t *testing.T) {
+func TestSeedDeterminesFaultSchedule(t *testing.T) {
 	f := Faults{Loss: 0.2, Duplicate: 0.2, Corrupt: 0.2, Truncate: 0.1, Delay: time.Millisecond, Jitter: 9 * time.Millisecond, Reorder: 0.1, Late: time.Second}
 	var texts []string
 	for _, seed := range []uint64{7, 7, 8} {
@@ -58,7 +58,7 @@ func TestSeedDeterminesSchedule(t *testing.T) {
 }
 
 // Each fault occurs at about its configured rate, and only in its own direction.
-func TestFaultRates(t *testing.T) {
+func TestFaultsOccurAtConfiguredRates(t *testing.T) {
 	const n = 4000
 	for _, c := range []struct {
 		faults  Faults
@@ -82,7 +82,7 @@ func TestFaultRates(t *testing.T) {
 			t.Errorf("%+v: %.3f of the frames %s, want %.2f", c.faults, got, c.outcome, c.share)
 		}
 		if _, outcome := m.Step(0, Pair{1, 0}, testFrame(100)); outcome != Carried {
-			t.Errorf("%+v: the other direction: %s", c.faults, outcome)
+			t.Errorf("%+v: a frame in the opposite direction had the outcome %s", c.faults, outcome)
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestRateLimitQueuesFrames(t *testing.T) {
 }
 
 // A modified frame must still have headers that a kernel accepts.
-func TestChangedFramesAreValidPackets(t *testing.T) {
+func TestCorruptedFramesHaveValidHeaders(t *testing.T) {
 	m := NewModel(1)
 	for _, f := range []Faults{{Corrupt: 1}, {Truncate: 1}} {
 		m.Set(there, f)

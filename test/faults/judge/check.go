@@ -48,8 +48,8 @@ func (c *checker) eachMembership(check func(node messaging.NodeID, s *Membership
 	}
 }
 
-// whole checks that messages are delivered intact, exactly once and in their sender's
-// order, without gaps while the sender is a member.
+// The whole check verifies that messages are delivered intact, exactly once and in their
+// sender's order. No message may be missing while its sender is a member.
 func (c *checker) whole(node messaging.NodeID, s *Membership) {
 	last := map[messaging.MemberID]uint64{}
 	for _, e := range s.Events {
@@ -70,8 +70,8 @@ func (c *checker) whole(node messaging.NodeID, s *Membership) {
 	}
 }
 
-// members checks that each configuration change is consistent with the previous one and
-// that every sender is a member.
+// The members check verifies that each configuration change is consistent with the
+// previous change, and that every sender is a member.
 func (c *checker) members(node messaging.NodeID, s *Membership) {
 	var now map[messaging.MemberID]bool
 	for i, e := range s.Events {
@@ -105,8 +105,9 @@ func (c *checker) members(node messaging.NodeID, s *Membership) {
 	}
 }
 
-// accepted checks that every delivered message was sent, and that a sender that is
-// still a member has received all of its own accepted messages.
+// The accepted check verifies that every delivered message was really sent. It also
+// verifies that a sender that is still a member has received every message that its daemon
+// accepted from it.
 func (c *checker) accepted() {
 	sent := map[messaging.MemberID]uint64{}
 	c.eachMembership(func(_ messaging.NodeID, s *Membership) { sent[s.Self] = s.Accepted })
@@ -116,7 +117,8 @@ func (c *checker) accepted() {
 			if e.Change != nil {
 				continue
 			}
-			// One Multicast call may not have returned yet.
+			// Allow for one more message than was accepted, because its Multicast call may
+			// not have returned yet.
 			if n, known := sent[e.Message.From]; !known || e.Message.Seq == 0 || e.Message.Seq > n+1 {
 				c.find("E1 node %d: message %d from %v was never sent (%d were sent)", node, e.Message.Seq, e.Message.From, n)
 			}
@@ -175,8 +177,8 @@ func (c *checker) totalOrder() {
 	}
 }
 
-// virtualSynchrony checks that members that see the same two consecutive configuration
-// changes deliver the same messages between them.
+// virtualSynchrony compares members that see the same two consecutive configuration
+// changes. They must deliver the same messages between those two changes.
 func (c *checker) virtualSynchrony() {
 	type period struct {
 		node     messaging.NodeID
@@ -205,8 +207,8 @@ func (c *checker) virtualSynchrony() {
 	})
 }
 
-// rings checks that a node's ring sequence number never decreases, even across
-// restarts, and that all nodes agree on the members of a ring.
+// The rings check verifies that a node's ring sequence number never decreases, even across
+// restarts, and that all nodes agree on the members of each ring.
 func (c *checker) rings() {
 	lists := map[messaging.RingID]string{}
 	for _, r := range c.recs {

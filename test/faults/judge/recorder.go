@@ -32,8 +32,8 @@ type Delivery struct {
 	Message Message
 }
 
-// A Message identifies a message that a recorder sent. Broken describes the damage if
-// its content is corrupt.
+// A Message identifies a message that a recorder sent. If the content arrived corrupted,
+// the Broken field describes the damage.
 type Message struct {
 	From   messaging.MemberID
 	Seq    uint64
@@ -54,8 +54,8 @@ type Membership struct {
 // A View is a quorum view and its arrival time.
 type View struct {
 	At time.Time
-	// Gone reports that the connection to the daemon ended, so there is no view from
-	// this time on.
+	// Gone is set if the connection to the daemon ended. The node has no quorum view from
+	// that time on.
 	Gone bool
 	messaging.QuorumView
 }
@@ -82,8 +82,8 @@ type Recorder struct {
 	total int           // number of events in all memberships; guarded by mu
 }
 
-// Record starts a recorder that sends a message at every interval of pace. If pace is
-// zero, it sends nothing.
+// Record starts a recorder that sends one message per interval. If the interval is zero,
+// the recorder sends nothing.
 func Record(node messaging.NodeID, socket string, pace time.Duration) *Recorder {
 	ctx, cancel := context.WithCancel(context.Background())
 	r := &Recorder{node: node, socket: socket, cancel: cancel}
@@ -115,7 +115,8 @@ func (r *Recorder) Recording() Recording {
 	return out
 }
 
-// View returns the latest view. Its Gone field is set if there is none.
+// View returns the latest quorum view. If the node currently has no view, the result's
+// Gone field is set.
 func (r *Recorder) View() View {
 	r.mu.Lock()
 	defer r.mu.Unlock()

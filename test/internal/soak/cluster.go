@@ -19,7 +19,7 @@ import (
 const (
 	commandTimeout = 30 * time.Second
 	stackTimeout   = 3 * time.Minute // for starting or stopping a node's daemons
-	rebootDelay    = 3 * time.Second // from a fencing until the node gets power again
+	rebootDelay    = 3 * time.Second // time from fencing a node until the node gets power again
 	agentPath      = "/usr/lib/ocf/resource.d/soak/witnessed"
 )
 
@@ -28,7 +28,7 @@ var agent string
 
 var daemons = []string{"messagingd", "cibd", "crmd", "lrmd", "pengined", "transitiond"}
 
-// layout describes the configuration to the judge.
+// layout describes the cluster's nodes and resources to the checker in package judge.
 var layout = judge.Config{
 	Nodes:      []string{"node1", "node2", "node3"},
 	Remote:     "node4",
@@ -62,14 +62,14 @@ property stonith-enabled=true stonith-max-attempts=100 cluster-recheck-interval=
 	return b.String()
 }
 
-// A cluster is the lab with the soak's configuration.
+// A cluster is a set of lab nodes that is configured for the soak test.
 type cluster struct {
 	lab     *lab.Lab
 	witness *witness
 	power   map[string]*sync.Mutex // serializes the power changes of each node
 	reboots sync.WaitGroup
 	reverts sync.Map // command lines that undo the changes of this round
-	writes  int      // the number of the last CIB write
+	writes  int      // sequence number of the last CIB write
 }
 
 // newCluster boots the nodes with fresh disks and configures them.
@@ -103,7 +103,7 @@ func newCluster(ctx context.Context, l *lab.Lab) (*cluster, error) {
 	if err := await(ctx, stackTimeout, func() error { return c.online(ctx, layout.Nodes) }); err != nil {
 		return nil, fmt.Errorf("soak: form the cluster: %w", err)
 	}
-	// Resources may move while the nodes' first scores arrive.
+	// Resources may move at first, while the nodes are still reporting their scores.
 	for _, n := range l.Nodes() {
 		w.record(judge.MayStop, n.Name, judge.None, "setup")
 	}
@@ -129,7 +129,7 @@ func (c *cluster) run(ctx context.Context, node, line string) bool {
 	return r.Code == 0
 }
 
-// admin tries a command line on one cluster node after the other until it succeeds.
+// admin runs a command line on each cluster node in turn until the command succeeds.
 func (c *cluster) admin(ctx context.Context, line string) bool {
 	for _, n := range layout.Nodes {
 		if c.run(ctx, n, line) {
@@ -163,7 +163,7 @@ func (c *cluster) powerOn(ctx context.Context, node string) {
 	c.run(ctx, node, "systemctl start "+unit)
 }
 
-// fence is the power switch: it reboots a node that has power.
+// fence simulates the power switch. It reboots the node if the node is powered on.
 func (c *cluster) fence(ctx context.Context, n *lab.Node) {
 	wasOn := n.Running()
 	c.powerOff(n.Name, judge.Fenced)
@@ -175,7 +175,7 @@ func (c *cluster) fence(ctx context.Context, n *lab.Node) {
 	}
 }
 
-// heal brings all nodes up.
+// heal powers on all nodes and starts their daemons.
 func (c *cluster) heal(ctx context.Context) {
 	var wg sync.WaitGroup
 	for _, n := range c.lab.Nodes() {
@@ -184,7 +184,7 @@ func (c *cluster) heal(ctx context.Context) {
 	wg.Wait()
 }
 
-// close ends the cluster's use of the lab.
+// close releases the lab nodes that the cluster used.
 func (c *cluster) close() {
 	c.lab.Fence().SetPowerOff((*lab.Node).Kill)
 	c.reboots.Wait()
@@ -198,7 +198,8 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// await polls until check succeeds, and returns its last error after the limit.
+// await calls check repeatedly until it succeeds. If the time limit expires first, await
+// returns the last error.
 func await(ctx context.Context, limit time.Duration, check func() error) error {
 	deadline := time.Now().Add(limit)
 	for {

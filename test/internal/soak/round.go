@@ -23,7 +23,7 @@ const (
 	writePeriod   = 700 * time.Millisecond
 )
 
-// play runs the steps of a round while it writes to the CIB.
+// play injects the faults of one test round, and writes to the CIB throughout.
 func (c *cluster) play(ctx context.Context, r round) {
 	c.witness.record(judge.Note, judge.None, judge.None, r.String())
 	writing, stopWriting := context.WithCancel(ctx)
@@ -36,7 +36,7 @@ func (c *cluster) play(ctx context.Context, r round) {
 		})
 	}
 	steps.Wait()
-	// After a single fault, the services must come back without any healing.
+	// After a single fault, the services must recover before the test repairs anything.
 	if len(r) == 1 && r[0].kind != "blackout" {
 		c.expectServices(ctx, recoveryLimit)
 	}
@@ -50,13 +50,15 @@ func (c *cluster) expectServices(ctx context.Context, limit time.Duration) {
 	}
 }
 
-// writeNumbers writes to the CIB through each node in turn until ctx ends.
+// writeNumbers writes numbered values to the CIB, through each node in turn, until ctx is
+// done.
 func (c *cluster) writeNumbers(ctx context.Context) {
 	var writes sync.WaitGroup
 	for ctx.Err() == nil {
 		c.writes++
 		number := c.writes
-		// A write in progress is not canceled: the audit must come after it.
+		// Do not cancel a write in progress, because it must finish before the round's
+		// results are checked.
 		writes.Go(func() { c.write(context.WithoutCancel(ctx), number) })
 		sleep(ctx, writePeriod)
 	}
@@ -71,7 +73,8 @@ func (c *cluster) write(ctx context.Context, number int) {
 	}
 }
 
-// finish heals the cluster, audits it, and returns the violations of the round.
+// finish repairs the cluster, checks its state, and returns the violations found during
+// the round.
 func (c *cluster) finish(ctx context.Context) []judge.Violation {
 	c.heal(ctx)
 	var since time.Time
@@ -81,7 +84,7 @@ func (c *cluster) finish(ctx context.Context) []judge.Violation {
 			since = time.Now()
 		}
 		if err == nil && time.Since(since) < quietPeriod {
-			return errors.New("the cluster has only just come to rest")
+			return errors.New("the cluster has not been stable for long enough")
 		}
 		return err
 	})
@@ -94,7 +97,8 @@ func (c *cluster) finish(ctx context.Context) []judge.Violation {
 	return c.witness.endRound()
 }
 
-// online returns an error unless every cluster node sees quorum and these nodes.
+// online returns an error unless every cluster node has quorum and sees the given nodes
+// online.
 func (c *cluster) online(ctx context.Context, want []string) error {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
@@ -104,17 +108,18 @@ func (c *cluster) online(ctx context.Context, want []string) error {
 			return err
 		}
 		if !s.Summary.DC.Quorum || !slices.Equal(s.Online(), want) {
-			return fmt.Errorf("%s sees %v online, with quorum: %t", n, s.Online(), s.Summary.DC.Quorum)
+			return fmt.Errorf("%s sees the nodes %v online (quorum: %t)", n, s.Online(), s.Summary.DC.Quorum)
 		}
 	}
 	return nil
 }
 
-// atRest returns an error unless all services run and the status agrees with the witness.
+// atRest returns an error unless all services are running and the cluster status agrees
+// with the agents' event log.
 func (c *cluster) atRest(ctx context.Context) error {
 	for _, n := range c.lab.Nodes() {
 		if !n.Running() {
-			c.powerOn(ctx, n.Name) // A fencing that was requested earlier ran after the healing.
+			c.powerOn(ctx, n.Name) // Delayed fencing may have powered the node off after the repair.
 		}
 	}
 	if err := c.online(ctx, append(slices.Clone(layout.Nodes), layout.Remote)); err != nil {

@@ -12,20 +12,21 @@ import (
 	"time"
 )
 
-// maxSteps bounds the steps of a random round.
+// maxSteps is the maximum number of faults and actions in a random test round.
 const maxSteps = 4
 
-// A step is one fault or administrator action. Each kind uses only some of the fields.
+// A step is one fault or administrator action. Each kind of step uses only some of the
+// fields.
 type step struct {
 	kind     string
 	node     string
 	resource string
 	daemon   string
-	after    time.Duration // from the beginning of the round
+	after    time.Duration // delay from the beginning of the round
 	hold     time.Duration // how long the fault lasts
 }
 
-// A round is a set of steps that overlap.
+// A round is a set of faults and administrator actions that overlap in time.
 type round []step
 
 // String returns the round in the form that parseScript reads.
@@ -40,7 +41,8 @@ func (r round) String() string {
 
 func pick[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
 
-// drawRound returns a random round. overlap is the probability of each further step.
+// drawRound returns a random test round. The argument overlap is the probability of adding
+// each step after the first.
 func drawRound(rng *rand.Rand, overlap float64) round {
 	var r round
 	var after time.Duration
@@ -77,7 +79,7 @@ func parseScript(script string) ([]round, error) {
 
 func parseStep(words []string) (step, error) {
 	if len(words) == 0 || faults[words[0]] == nil {
-		return step{}, fmt.Errorf("begin with one of %v", slices.Sorted(maps.Keys(faults)))
+		return step{}, fmt.Errorf("a step must begin with one of %v", slices.Sorted(maps.Keys(faults)))
 	}
 	s := step{kind: words[0], node: "node1", resource: "web", daemon: "crmd", hold: 3 * time.Second}
 	for _, word := range words[1:] {

@@ -43,7 +43,7 @@ func TestPrintedRoundsCanBeReplayed(t *testing.T) {
 	}
 	for _, bad := range []string{"", "explode", "freeze node=node9", "freeze hold=long", "freeze &"} {
 		if _, err := parseScript(bad); err == nil {
-			t.Errorf("%q is accepted", bad)
+			t.Errorf("the invalid script %q was accepted", bad)
 		}
 	}
 }
@@ -51,7 +51,7 @@ func TestPrintedRoundsCanBeReplayed(t *testing.T) {
 func startLab(t *testing.T) *lab.Lab {
 	t.Helper()
 	if *minutes == 0 {
-		t.Skip("run it with make soak")
+		t.Skip("run this test with make soak")
 	}
 	if why := lab.Missing(); why != "" {
 		t.Fatal(why)
@@ -81,8 +81,8 @@ func startCluster(t *testing.T, l *lab.Lab) *cluster {
 	return c
 }
 
-// report fails the test and saves the logs if there are violations. It reports
-// whether there were none.
+// report fails the test and saves the logs if any guarantee was violated. It returns true
+// if there were no violations.
 func report(t *testing.T, c *cluster, name string, violations []judge.Violation) bool {
 	t.Helper()
 	if len(violations) == 0 {
@@ -127,14 +127,15 @@ func TestSoak(t *testing.T) {
 		t.Logf("round %d at %s: %v", i+1, time.Now().Format(time.TimeOnly), r)
 		c.play(t.Context(), r)
 		if !report(t, c, "round"+strconv.Itoa(i+1), c.finish(t.Context())) {
-			c.close() // The damage must not spill into later rounds.
+			c.close() // Discard the damaged cluster, so that it does not affect later rounds.
 			c = nil
 		}
 	}
 }
 
-// Each act of sabotage breaks one guarantee behind the cluster's back.
-func TestSabotageIsNoticed(t *testing.T) {
+// Each test case violates one guarantee without the cluster's knowledge, and the judge
+// must detect the violation.
+func TestSabotageIsDetectedByTheChecker(t *testing.T) {
 	c := startCluster(t, startLab(t))
 	holder := func() string { return cmp.Or(c.witness.holders("vm")...) }
 	for _, tc := range []struct {
@@ -165,9 +166,9 @@ func TestSabotageIsNoticed(t *testing.T) {
 	} {
 		tc.sabotage(t.Context())
 		violations := c.finish(t.Context())
-		t.Logf("sabotage of %s: %v", tc.guarantee, violations)
+		t.Logf("deliberate violation of %s: %v", tc.guarantee, violations)
 		if !slices.ContainsFunc(violations, func(v judge.Violation) bool { return v.Guarantee == tc.guarantee }) {
-			t.Errorf("the violation of %s was not noticed", tc.guarantee)
+			t.Errorf("the violation of %s was not detected", tc.guarantee)
 		}
 	}
 }

@@ -13,10 +13,12 @@ import (
 	"github.com/quorate/quorate/test/internal/soak/judge"
 )
 
-// An action performs a step. It first tells the judge what the step justifies.
+// An action performs one fault or administrator action. It first logs which reactions of
+// the cluster the step justifies.
 type action func(c *cluster, ctx context.Context, s step)
 
-// faults has the steps that a cluster must survive.
+// faults maps the name of each fault that a cluster must survive to the function that
+// injects it.
 var faults = map[string]action{
 	"power-loss":    (*cluster).powerLoss,
 	"remote-loss":   (*cluster).remoteLoss,
@@ -52,7 +54,8 @@ func nextNode(node string) string {
 	return layout.Nodes[(slices.Index(layout.Nodes, node)+1)%len(layout.Nodes)]
 }
 
-// powerLoss leaves the node off until the round heals.
+// powerLoss powers a node off. The node stays off until the cluster is repaired at the end
+// of the round.
 func (c *cluster) powerLoss(ctx context.Context, s step) {
 	c.announce(judge.Fault, s.node, s)
 	c.powerOff(s.node, judge.Off)
@@ -64,7 +67,7 @@ func (c *cluster) remoteLoss(ctx context.Context, s step) {
 	c.powerLoss(ctx, s)
 }
 
-// blackout cuts the power of all cluster nodes and boots one of them first.
+// blackout cuts the power of all cluster nodes, and then boots one node before the others.
 func (c *cluster) blackout(ctx context.Context, s step) {
 	for _, n := range layout.Nodes {
 		c.announce(judge.Fault, n, s)
@@ -74,7 +77,8 @@ func (c *cluster) blackout(ctx context.Context, s step) {
 	sleep(ctx, s.hold)
 }
 
-// isolate disconnects a node. Errors are ignored because the node may be off by then.
+// isolate disconnects a node. Errors are ignored because the node may already be powered
+// off.
 func (c *cluster) isolate(ctx context.Context, s step) {
 	c.announce(judge.Fault, s.node, s)
 	_ = c.lab.ByName(s.node).Silence()
@@ -137,8 +141,9 @@ func (c *cluster) fenceByHand(ctx context.Context, s step) {
 	c.run(ctx, nextNode(s.node), "stonith_admin --reboot "+s.node)
 }
 
-// temporarily makes a change and reverts it after the step's hold time. Healing
-// repeats the second command, which a cluster without quorum may lose.
+// The temporarily method runs a command that makes a change, and runs a second command to
+// revert the change after the step's hold time. The second command is repeated when the
+// cluster is repaired, because a cluster without quorum may lose it.
 func (c *cluster) temporarily(ctx context.Context, s step, change, revert string) {
 	c.admin(ctx, change)
 	sleep(ctx, s.hold)

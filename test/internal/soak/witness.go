@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/test/internal/soak/judge"
 )
 
-// A witness owns the event log and feeds it to the judge. Agents append to the same
-// file, so the kernel puts the events of all nodes into one order.
+// A witness owns the event log and passes the events to the judge. The agents on all nodes
+// append to the same file, so the file has all events in a single order.
 type witness struct {
 	out, in *os.File
 
@@ -60,14 +60,14 @@ func (w *witness) record(kind judge.Kind, node, resource, detail string) {
 	}
 }
 
-// complain adds a violation that the judge cannot see in the log.
+// complain records a violation that the judge cannot detect from the event log.
 func (w *witness) complain(check string, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.violations = append(w.violations, judge.Violation{Guarantee: check, Text: err.Error()})
 }
 
-// catchUp feeds new events to the judge. The caller holds mu.
+// catchUp passes new events from the log to the judge. The caller must hold mu.
 func (w *witness) catchUp() {
 	data, err := io.ReadAll(w.in)
 	if err != nil {
@@ -95,7 +95,7 @@ func (w *witness) holders(resource string) []string {
 	return w.judge.Holders(resource)
 }
 
-// served returns an error unless every service runs.
+// The served method returns an error unless every service is running.
 func (w *witness) served() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -8,42 +8,46 @@ import (
 	"strings"
 )
 
-// A Kind says what an event reports.
+// A Kind is the type of an event.
 type Kind string
 
-// These events report facts.
+// These kinds of event record what happened in the cluster.
 const (
-	Begin  Kind = "begin"  // An agent began the action in Detail.
-	End    Kind = "end"    // An agent completed the action in Detail.
+	Begin  Kind = "begin"  // An agent began the action that the Detail field names.
+	End    Kind = "end"    // An agent completed the action that the Detail field names.
 	Crash  Kind = "crash"  // The service died.
 	Off    Kind = "off"    // The node lost power.
-	On     Kind = "on"     // The node got power.
+	On     Kind = "on"     // The node was powered on.
 	Fenced Kind = "fenced" // The power switch turned the node off.
-	Acked  Kind = "acked"  // The CIB write numbered Detail was acknowledged with quorum.
-	Stored Kind = "stored" // Detail lists the numbered writes in the node's CIB.
-	Note   Kind = "note"   // Detail is for the reader only.
+	Acked  Kind = "acked"  // A quorate cluster acknowledged the CIB write whose number is in Detail.
+	Stored Kind = "stored" // Detail lists the numbers of the writes that the node's CIB contains.
+	Note   Kind = "note"   // Detail is a comment, which the judge ignores.
 )
 
-// These events tell the judge what is justified and what is expected.
+// These kinds of event tell the judge which reactions of the cluster are allowed and which
+// are required.
 const (
-	// Fault justifies fencing the node and stopping its resources.
+	// A Fault event allows the cluster to fence the node and to stop its resources.
 	Fault Kind = "fault"
-	// Disturb is a fault that the node must survive unless another fault overlaps it.
+	// A Disturb event is a minor fault. The node must survive it unless another fault
+	// occurs at the same time.
 	Disturb Kind = "disturb"
-	// MayStop justifies stopping the resource, or all resources on the node.
+	// A MayStop event allows the cluster to stop the resource, or all resources on the
+	// node.
 	MayStop Kind = "may-stop"
-	// Deadline is the time by which every service must run.
+	// A Deadline event marks the time by which every service must be running.
 	Deadline Kind = "deadline"
-	// Rest ends a round and all its justifications.
+	// A Rest event ends a test round. Faults from that round no longer justify fencing or
+	// stops.
 	Rest Kind = "rest"
 )
 
-// None fills a field that does not apply to an event.
+// None is the placeholder for a field that does not apply to an event.
 const None = "-"
 
 // An Event is one line of the log.
 type Event struct {
-	Time     string // for the reader only: the order of the lines decides
+	Time     string // informational only; events are ordered by their position in the log
 	Kind     Kind
 	Node     string
 	Resource string

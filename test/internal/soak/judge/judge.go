@@ -14,11 +14,11 @@ import (
 type Config struct {
 	Nodes  []string // the cluster nodes
 	Remote string   // the remote node
-	// Chains lists all resources. The members of a chain run on one node, start in
-	// the given order and stop in reverse order.
+	// Chains lists all resources, grouped into chains of dependent resources. The members
+	// of a chain run on one node, start in the given order and stop in reverse order.
 	Chains [][]string
-	// Promotable is cloned on all cluster nodes. In its chain, it stands for the
-	// promoted instance.
+	// Promotable names the promotable clone, which runs on all cluster nodes. Within a
+	// chain, this name refers to the promoted instance.
 	Promotable string
 	// OnRemote is the resource that prefers the remote node.
 	OnRemote string
@@ -26,22 +26,23 @@ type Config struct {
 
 // A Violation is a broken guarantee.
 type Violation struct {
-	Guarantee string // G1 to G5
+	Guarantee string // ID of the guarantee, from "G1" to "G5"
 	Text      string
 }
 
 // An instance is a resource on a node.
 type instance struct{ resource, node string }
 
-// A Judge follows the events of one cluster.
+// A Judge checks the events of one cluster against the guarantees.
 type Judge struct {
 	cfg Config
 
-	// holding has the instances that may be active, or promoted in the case of the
-	// promotable clone. The value reports whether the start or promotion has completed.
+	// holding contains the instances that may be active. For the promotable clone, it
+	// contains the instances that may be promoted. The value is true once the start or
+	// promotion has completed.
 	holding  map[instance]bool
 	clones   map[instance]bool // active instances of the promotable clone
-	unfenced map[instance]bool // lost with a node that was neither fenced nor probed since
+	unfenced map[instance]bool // instances on a lost node that has been neither fenced nor probed
 	off      map[string]bool
 	acked    map[string]bool
 
@@ -49,13 +50,14 @@ type Judge struct {
 	violations []Violation
 }
 
-// A round holds the justifications since the cluster was last at rest.
+// A round records which fencing and stops are justified by the events of the current test
+// round.
 type round struct {
-	faults   int             // faults and disturbances of cluster nodes
-	faulty   map[string]bool // nodes with a fault
-	touched  map[string]bool // nodes with a fault or a disturbance
-	mayStop  map[string]bool // nodes and resources
-	vanished map[string]bool // resources that ended without a stop
+	faults   int             // number of major and minor faults on cluster nodes
+	faulty   map[string]bool // nodes that had a major fault
+	touched  map[string]bool // nodes that had a major or minor fault
+	mayStop  map[string]bool // nodes and resources for which a stop is allowed
+	vanished map[string]bool // resources that died without a stop action
 }
 
 func newRound() round {
@@ -75,12 +77,13 @@ func New(cfg Config) *Judge {
 	}
 }
 
-// Observe takes the next event and returns the violations that it shows.
+// Observe processes the next event and returns the violations that the event reveals.
 func (j *Judge) Observe(e Event) []Violation {
 	j.violations = nil
 	switch e.Kind {
 	case Begin, End:
-		// The processes of a node die a moment after it has lost power.
+		// Ignore events from a node that is powered off, because its processes take a
+		// moment to die.
 		if !j.off[e.Node] {
 			j.action(e.Kind, e.Detail, instance{e.Resource, e.Node})
 		}
@@ -99,7 +102,7 @@ func (j *Judge) Observe(e Event) []Violation {
 		j.allowStops(e.Resource)
 	case Deadline:
 		if missing := j.Missing(); len(missing) > 0 {
-			j.report("G4", "not recovered in time: %s", strings.Join(missing, ", "))
+			j.report("G4", "these services were not recovered in time: %s", strings.Join(missing, ", "))
 		}
 	case Acked:
 		j.acked[e.Detail] = true
@@ -173,30 +176,31 @@ func (j *Judge) action(kind Kind, action string, i instance) {
 func (j *Judge) checkStart(action string, i instance) {
 	for _, n := range j.Holders(i.resource) {
 		if n != i.node {
-			j.report("G1", "%s of %s on %s while %s holds it", action, i.resource, i.node, n)
+			j.report("G1", "%s of %s on %s began while %s still held the resource", action, i.resource, i.node, n)
 		}
 	}
 	for _, n := range nodesOf(j.unfenced, i.resource) {
 		if n != i.node {
-			j.report("G2", "%s of %s on %s before %s was fenced", action, i.resource, i.node, n)
+			j.report("G2", "%s of %s on %s began before %s was fenced", action, i.resource, i.node, n)
 		}
 	}
 	chain, k := j.chain(i.resource)
-	// The cluster cannot know at once that the predecessor has died.
+	// Allow the start if the resource's predecessor in the chain has just died, because
+	// the cluster cannot know that immediately.
 	if k > 0 && !j.holding[instance{chain[k-1], i.node}] && !j.round.vanished[chain[k-1]] {
-		j.report("G1", "%s of %s on %s before %s is ready", action, i.resource, i.node, chain[k-1])
+		j.report("G1", "%s of %s on %s began before %s was ready", action, i.resource, i.node, chain[k-1])
 	}
 }
 
 func (j *Judge) checkStop(action string, i instance) {
 	chain, k := j.chain(i.resource)
 	if j.holding[i] && k+1 < len(chain) && j.holding[instance{chain[k+1], i.node}] {
-		j.report("G1", "%s of %s on %s while %s still runs", action, i.resource, i.node, chain[k+1])
+		j.report("G1", "%s of %s on %s began while %s was still running", action, i.resource, i.node, chain[k+1])
 	}
 	if !j.holding[i] && !j.clones[i] {
 		return
 	}
-	// Two faults may cost the quorum, which justifies any stop.
+	// Two faults may cause a loss of quorum, which justifies stopping any resource.
 	if j.round.faults < 2 && !j.round.mayStop[i.node] && !j.round.mayStop[i.resource] {
 		j.report("G3", "%s of %s on %s without a cause", action, i.resource, i.node)
 		return
@@ -206,7 +210,8 @@ func (j *Judge) checkStop(action string, i instance) {
 	}
 }
 
-// chain returns the chain of a resource and its position in the chain.
+// chain returns the chain of dependent resources that contains a resource, and the
+// resource's position in that chain.
 func (j *Judge) chain(resource string) ([]string, int) {
 	for _, chain := range j.cfg.Chains {
 		if k := slices.Index(chain, resource); k >= 0 {
@@ -249,7 +254,8 @@ func (j *Judge) fault(e Event) {
 	if e.Kind == Fault {
 		j.round.faulty[e.Node] = true
 		j.round.mayStop[e.Node] = true
-		// The node may be the one that holds the connection to the remote node.
+		// Allow the remote node's resource to stop, because the faulty node may hold the
+		// connection to the remote node.
 		j.allowStops(j.cfg.OnRemote)
 	}
 }
@@ -268,7 +274,7 @@ func (j *Judge) stored(node string, writes []string) {
 	for _, w := range slices.Sorted(maps.Keys(j.acked)) {
 		if !slices.Contains(writes, w) {
 			j.report("G5", "the CIB of %s lacks acknowledged write %s", node, w)
-			delete(j.acked, w) // Report each loss once.
+			delete(j.acked, w) // Report each lost write only once.
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// healthy brings the cluster to a state in which every service runs.
+// The constant healthy is a sequence of events after which every service is running.
 const healthy = `end n1 db start; end n2 db start; begin n1 db promote; end n1 db promote
 begin n1 ip start; end n1 ip start; begin n1 web start; end n1 web start; end far edge start; deadline`
 
