@@ -91,7 +91,7 @@ func TestSBDTestMessageShowsWhetherWatcherIsRunning(t *testing.T) {
 		wantError(t, w.deliver(Test), ErrPill.Error())
 	}
 	wantError(t, w.deliver(Clear), "")
-	wantError(t, w.deliver(Test), "does it watch this disk?")
+	wantError(t, w.deliver(Test), "check that it monitors this SBD disk")
 }
 
 func TestQuicklyRebootedNodeWaitsForFencingToFinish(t *testing.T) {

@@ -232,7 +232,7 @@ func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.Ch
 		g.Log.Info("all sbd disks are usable")
 	} else if faults != nil && faults.Error() != g.loggedFaults {
 		g.loggedFaults = faults.Error()
-		g.Log.Warn("some SBD disks are unusable", "why", g.loggedFaults)
+		g.Log.Warn("some sbd disks are unusable", "why", g.loggedFaults)
 	}
 	return err
 }

@@ -41,12 +41,12 @@ func TestRealKernelWatchdogResetsMachine(t *testing.T) {
 	}
 	const fires = "softdog: Initiating system reboot"
 	for row, console := range map[string]string{
-		"starve":   "another program holds it.*fed for long.*disarmed for long.*starving.*1s later.*" + fires,
+		"starve":   "another program is using the device.*fed for long.*disarmed for long.*starving.*1s later.*" + fires,
 		"nowayout": "load its driver with nowayout=0.*" + fires,
 		"frozen":   "watched for long.*" + fires,
 		"reset":    "watched for long.*sysrq: Resetting",
 		"off":      "watched for long.*sysrq: Power Off",
-		"sbd":      "sbd holds the watchdog.*watched for long.*sysrq: Resetting",
+		"sbd":      "the sbd daemon is using the watchdog.*watched for long.*sysrq: Resetting",
 	} {
 		t.Run(row, func(t *testing.T) {
 			if row == "sbd" && os.Getenv("E2E_SBD") == "" {

@@ -98,7 +98,7 @@ func TestSBDResetsNodesOnlyWhenNecessary(t *testing.T) {
 	c.run(other, "crm_attribute", "-D", "-n", "stonith-watchdog-timeout")
 
 	c.run(active, "rm", sbdDisk)
-	c.awaitLine(other, "crm_mon -1", active.Name+" cannot be fenced: .*does it watch this disk")
+	c.awaitLine(other, "crm_mon -1", active.Name+" cannot be fenced: .*check that it monitors this SBD disk")
 	c.staysOn(active, 5*time.Second)
 	c.run(other, "stonith_admin", "--reboot", active.Name)
 	if took := c.awaitReset(active); took > time.Second {
