@@ -257,8 +257,7 @@ func (c *cluster) bounded() {
 	}
 }
 
-// maxSteps limits the number of events in one run, to detect a state machine that never
-// goes idle.
+// maxSteps limits the events of one run, to detect a node that never goes idle.
 const maxSteps = 1_000_000
 
 func (c *cluster) failed() bool {
@@ -269,7 +268,7 @@ func (c *cluster) failed() bool {
 }
 
 // heartbeats returns an upper bound on the number of events that the link layer has caused
-// so far. These events need their own allowance because the link layer never goes idle.
+// so far. They need a separate allowance because that layer never goes idle.
 func (c *cluster) heartbeats() uint64 {
 	if !c.sealed {
 		return 0
@@ -373,8 +372,7 @@ func (s *scenario) inject(c *cluster, name string, n *node) {
 	case "reconfigure":
 		s.reconfigure(c)
 	case "clock_jump":
-		// Set the wall clock wrong only if no node can lose its disk. A node that has lost
-		// its disk needs a correct wall clock, and other nodes never read that clock.
+		// Skew the wall clock only if no node loses its disk and so needs that clock.
 		if !s.on["lose_disk"] {
 			n.wall += c.w.Between(-time.Hour, time.Hour)
 		}
@@ -564,8 +562,7 @@ func (s *scenario) recover(c *cluster) {
 }
 
 // settleTimeout returns how long the nodes may take to form one ring. It allows for the
-// longest backoff on a slow clock. It also allows for several attempts, because some
-// packets are still being lost.
+// longest backoff on a slow clock, and for retries, as some packets are still lost.
 func (s *scenario) settleTimeout() time.Duration {
 	const penalty, attempts = 20*time.Second + 20*time.Second*20_000/1_000_000, 10
 	return penalty + attempts*(s.cfg.Token+s.cfg.Consensus) + s.cfg.Merge
