@@ -175,8 +175,8 @@ func (s *Server) leave(c net.Conn) {
 	s.wg.Done()
 }
 
-// endDirect gives the direct streams the specified grace period to end, and then closes
-// their connections.
+// endDirect waits for the direct streams to end, for at most the grace period, and then
+// closes their connections.
 func (s *Server) endDirect(grace time.Duration) {
 	s.mu.Lock()
 	s.ended = true

@@ -50,9 +50,9 @@ type DoorConfig struct {
 type Door struct {
 	cfg      DoorConfig
 	logLimit rate.Sometimes
-	// published is a copy of the state that [Door.State] reads without locking mu. Locking
-	// would risk a deadlock, because the Released callback runs under mu and may wait for
-	// code that calls State.
+	// published is a copy of the state that the State method reads without locking mu.
+	// Locking would risk a deadlock, because the Released callback runs under mu and may
+	// wait for code that calls State.
 	published atomic.Pointer[state]
 
 	mu              sync.Mutex
@@ -106,8 +106,8 @@ func (d *Door) State() (Hold, *Session, <-chan struct{}) {
 	return s.hold, s.session, s.changed
 }
 
-// Closing tells the server that the daemon will exit as soon as the cluster has released
-// this remote node. After the release, the server refuses all claims.
+// Closing records that the daemon will exit as soon as the cluster has released this
+// remote node. After the release, the server refuses all claims.
 func (d *Door) Closing() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -21,7 +21,7 @@ const (
 	Claim Verb = "claim"
 	// Check asks whether the sender still holds the remote node's connection.
 	Check Verb = "check"
-	// Release gives up the connection, so that no cluster node holds it.
+	// Release frees the connection, so that no cluster node holds it.
 	Release Verb = "release"
 	attach  Verb = "attach"
 )
