@@ -64,14 +64,16 @@ type Request struct {
 	Groups []string
 	// Client is the name of the requesting program. It is recorded in the update-client attribute.
 	Client string
-	// ID identifies a write so that it can be retried safely. It must be unique and at most MaxID bytes
-	// long. A write that is sent again with the same ID, to any node, is applied only once and returns the
-	// first result (without its output, if that exceeds 16 KiB). The latest 4096 IDs are remembered as long
-	// as any replica runs and all nodes run a release that supports IDs. An empty ID disables
-	// deduplication.
+	// ID identifies a write so that it can be retried safely. It must be unique and at
+	// most MaxID bytes long. An empty ID disables deduplication.
+	//
+	// A write that is sent again with the same ID, to any node, is applied only once. The
+	// retry returns the result of the first attempt, but omits output that exceeds 16 KiB.
+	// The cluster remembers the latest 4096 IDs, as long as at least one replica keeps
+	// running and all nodes run a release that supports IDs.
 	ID string
-	// HeldOnly acknowledges a write as soon as a majority of the replicas have applied it, without waiting
-	// for any disk.
+	// If HeldOnly is set, a write is acknowledged as soon as a majority of the replicas
+	// have applied it in memory, without waiting for any disk.
 	HeldOnly bool
 }
 
@@ -91,8 +93,9 @@ type Change struct {
 	Patchset []byte
 	// Client is the program that made the change (update-client).
 	Client string
-	// Snapshot holds the whole document. It is set instead of Patchset in the first change of a watch, and
-	// when a join or merge has replaced the document.
+	// Snapshot holds the whole document. It is set instead of Patchset in two cases: in
+	// the first change that a watch delivers, and when the document was replaced because
+	// this node joined the cluster or partitions merged.
 	Snapshot []byte
 	// Line identifies a sequence of documents within which each version number is unique. [WatchAfter] uses
 	// it to resume a watch. It is "" if a watch cannot be resumed from this change.
@@ -127,10 +130,10 @@ type Store interface {
 	Close() error
 }
 
-// A Resumer is a Store that can resume a watch after a given change.
+// A Resumer is a Store that can resume an interrupted watch from a given change.
 type Resumer interface {
-	// WatchAfter is like Watch, but starts with the changes that follow last. If the store no longer has
-	// those changes, the watch starts with a snapshot.
+	// WatchAfter is like Watch, but starts with the changes that follow the given change.
+	// If the store no longer has those changes, the watch starts with a snapshot.
 	WatchAfter(ctx context.Context, last Change) (Watch, error)
 }
 
@@ -181,7 +184,8 @@ type AttrUpdate struct {
 	// Flush immediately writes the values of the attribute that are waiting for their dampening delay. If
 	// Name is "", it flushes all attributes.
 	Flush bool
-	// Everywhere acknowledges the update only when all nodes have it, instead of a majority.
+	// If Everywhere is set, the update is acknowledged only when all nodes have applied
+	// it. Normally a majority is enough.
 	Everywhere bool
 	User       string   // see Request.User
 	Groups     []string // see Request.Groups
@@ -193,9 +197,10 @@ type AttrUpdate struct {
 // reason: "disk full", "read-only", "hangs" or "failed".
 const AttrStorage = "cib-not-stored"
 
-// AttrDiscarded is the transient attribute of a node that has saved a configuration whose changes
-// were lost in a merge. Its value is the number and the version of the latest one, such as "3 0.42".
-// The attribute is removed when all of them have been restored or dismissed.
+// AttrDiscarded is the name of a transient attribute. A node sets it after saving a
+// configuration whose changes were lost when partitions merged. The value gives the serial
+// number and the version of the most recently saved configuration, such as "3 0.42". The
+// attribute is removed when all saved configurations have been restored or dismissed.
 const AttrDiscarded = "cib-discarded"
 
 // An Attr is one transient node attribute.

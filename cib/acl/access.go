@@ -14,14 +14,15 @@ import (
 // A Right is a user's level of access to an element and its attributes.
 type Right uint8
 
-// The rights, in increasing order. Each includes the previous ones.
+// These are the rights, in increasing order. Each right includes the ones before it.
 const (
 	None Right = iota
 	Read
 	Write
 )
 
-// under returns the right to an element that has the permissions k and whose parent has the right r.
+// under returns a user's right to an element, given the permissions k that select the
+// element and the user's right r to its parent.
 func (r Right) under(k kind) Right {
 	switch {
 	case k&deny != 0:
@@ -43,13 +44,15 @@ type Access struct {
 	denies bool                     // at least one rule is a deny rule
 }
 
-// On evaluates the rules against a document. The document must not change while the result is in use.
+// On returns the access that the rules give to each element of a document. The document
+// must not change while the result is in use.
 func (r Rules) On(root *etree.Element) Access {
 	a := Access{root: root, marks: map[*etree.Element]kind{}}
 	for _, p := range r.list {
 		found, err := xpath.Owners(root, p.xpath)
 		if err != nil && p.kind == deny {
-			// It is unknown what the broken deny rule should protect, so deny everything.
+			// There is no way to know what the invalid deny rule was meant to protect, so
+			// deny everything.
 			return Access{root: root}
 		}
 		a.denies = a.denies || p.kind == deny
@@ -71,7 +74,8 @@ func (a Access) hideTrial() {
 	if record == nil {
 		return
 	}
-	// A deny rule may have covered an element that the commit removed.
+	// The record may contain an element that the commit removed and that a deny rule
+	// protected, so any deny rule hides the record.
 	restricted := a.denies
 	for e := range document.All(document.Child(a.root, "configuration"), "") {
 		restricted = restricted || a.rights[e] == None
@@ -84,7 +88,7 @@ func (a Access) hideTrial() {
 	}
 }
 
-// assignRights computes the right to e and to each of its descendants.
+// assignRights computes the user's right to the element e and to each of its descendants.
 func (a Access) assignRights(e *etree.Element, above Right) {
 	right := above.under(a.marks[e])
 	if right != None {

@@ -22,10 +22,10 @@ func parse(t testing.TB, text string) *etree.Element {
 	return root
 }
 
-// TestRules runs the scripts in testdata. The command "cib" sets the document, "view" prints what a user
-// sees of the document or a section, and "rights" prints the user's right to each element. Guard is tested
-// in package operation.
-func TestRules(t *testing.T) {
+// TestRulesDetermineViewsAndRights runs the scripts in testdata. The command "cib" sets the document, "view"
+// prints the part of the document or section that a user may read, and "rights" prints the
+// user's right to each element. The type Guard is tested in the package cib/operation.
+func TestRulesDetermineViewsAndRights(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var root *etree.Element
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -96,7 +96,7 @@ func TestEnabledIgnoresDateRules(t *testing.T) {
 	}
 }
 
-func TestPrivilegedUsers(t *testing.T) {
+func TestOnlyPrivilegedUsersAreExemptFromACLs(t *testing.T) {
 	root := parse(t, `<cib><configuration><crm_config><cluster_property_set id="a"><nvpair id="n" name="enable-acl" value="true"/></cluster_property_set></crm_config>
 		<acls><acl_role id="no"><acl_permission id="p" kind="deny" xpath="/"/></acl_role><acl_target id="root"><role id="no"/></acl_target></acls></configuration></cib>`)
 	for name, want := range map[string]bool{"": false, "root": false, "hacluster": false, "alice": true, "0": true, "Root": true} {

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// difference collects the changes that must be checked against the new document. Changes that the old
-// document forbids set err during the comparison.
+// A difference collects the changes of a write whose permissions must be checked in the
+// new document. If the permissions in the old document already forbid a change, the
+// comparison sets the field err.
 type difference struct {
 	changed []*etree.Element // elements whose attributes or text changed
 	created []*etree.Element // roots of the new subtrees
@@ -79,8 +80,9 @@ func (d *difference) compare(g *Guard, old, now *etree.Element) {
 	}
 }
 
-// setsHiddenAttr reports whether the write assigned a value to a hidden attribute. That is always denied,
-// because allowing an unchanged value would confirm a correct guess.
+// setsHiddenAttr reports whether the write assigned a value to an attribute that the user
+// may not read. Such a write is denied even if the value stays the same. Otherwise its
+// success would tell the user that a guess of the value was correct.
 func setsHiddenAttr(old, now *etree.Element) bool {
 	return slices.ContainsFunc(old.Attr, func(a etree.Attr) bool {
 		v, has := document.Lookup(now, a.FullKey())
@@ -94,7 +96,8 @@ func (d *difference) deny(what string, e *etree.Element) {
 	}
 }
 
-// remove requires write access to a deleted element and all its descendants.
+// remove checks that the user has write access to a deleted element and all its
+// descendants.
 func (d *difference) remove(g *Guard, e *etree.Element) {
 	for c := range document.All(e, "") {
 		if g.rights[c] != Write {
@@ -104,8 +107,9 @@ func (d *difference) remove(g *Guard, e *etree.Element) {
 	}
 }
 
-// create records a new element. It denies one that contains a placeholder, which must have been copied from
-// hidden content.
+// create records that the write added an element. It denies the write if the element
+// contains the placeholder for a hidden value, because the element must then have been
+// copied from hidden content.
 func (d *difference) create(e *etree.Element) {
 	for c := range document.All(e, "") {
 		hidden := slices.ContainsFunc(c.Attr, func(a etree.Attr) bool { return strings.Contains(a.Value, placeholder) }) ||

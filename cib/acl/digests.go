@@ -41,7 +41,7 @@ func (a Access) secrets(root *etree.Element) map[*etree.Element]bool {
 	return list
 }
 
-// hidden counts the parameters in an element that the user may not read.
+// hidden returns the number of parameters in an element that the user may not read.
 func (a Access) hidden(e *etree.Element) int {
 	n := 0
 	for nv := range document.All(e, "nvpair") {

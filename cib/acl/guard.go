@@ -22,7 +22,7 @@ var ErrDenied = errors.New("acl: denied")
 type Guard struct {
 	rules  Rules
 	before *etree.Element
-	rights map[*etree.Element]Right // the user's right to each element of before
+	rights map[*etree.Element]Right // the user's right to each element of the document before the write
 	hidden []string                 // the values that the placeholders replace
 }
 
@@ -30,8 +30,8 @@ type Guard struct {
 // document or request can contain it.
 const placeholder = "\x00"
 
-// publicRootAttrs are the root attributes that operations need to read. They are never hidden, since every
-// reply includes the version anyway.
+// publicRootAttrs are the attributes of the root element that operations need to read.
+// They are never hidden from a user, since every reply includes the version anyway.
 var publicRootAttrs = []string{"admin_epoch", "epoch", "num_updates", "validate-with", "crm_feature_set"}
 
 // Guard returns a guard for one write to root. It does not modify root.
@@ -102,8 +102,8 @@ func (g *Guard) reveal(text string) string {
 	return text
 }
 
-// Check returns nil if the user may change the document into after. It also replaces the placeholders in
-// after with the original values.
+// Check returns nil if the user may make the changes that produced the document after. It
+// also replaces the placeholders in that document with the original values.
 func (g *Guard) Check(after *etree.Element) error {
 	var d difference
 	if after.FullTag() != g.before.FullTag() {
@@ -156,7 +156,8 @@ func (a Access) create(e *etree.Element) error {
 	return err
 }
 
-// creates checks a new subtree, and reports whether the user has write access to any element in it.
+// creates checks the user's permissions for a newly created subtree, and reports whether
+// the user has write access to any element in it.
 func (a Access) creates(e *etree.Element) (written bool, err error) {
 	written = a.To(e) == Write
 	if !written && !isScaffolding(e) {

@@ -47,8 +47,8 @@ type permission struct {
 // Rules holds the permissions of one user. The zero value denies everything.
 type Rules struct{ list []permission }
 
-// Of returns the rules for a user. If bound is false, the user has full access, because ACLs are disabled
-// or the user is privileged.
+// Of returns the ACL rules for a user. If the result bound is false, the user has full
+// access, because ACLs are disabled or the user is privileged.
 func Of(root *etree.Element, u User) (rules Rules, bound bool) {
 	if u.Privileged() || !Enabled(root) {
 		return Rules{}, false
@@ -82,9 +82,10 @@ func List(root *etree.Element, u User) Rules {
 	return p.rules
 }
 
-// Enabled reports whether ACLs are enabled. The result must not depend on the date, because the replicas'
-// clocks differ. An option set with a rule can therefore only enable ACLs, and does so whether or not its
-// rule currently holds.
+// Enabled reports whether ACLs are enabled. The result must not depend on the date,
+// because the replicas' clocks differ, so date rules are not evaluated. Instead, a set of
+// options that has a rule can enable ACLs but never disable them, whether or not the rule
+// currently holds.
 func Enabled(root *etree.Element) bool {
 	const option = "enable-acl"
 	config := document.Section(root, "crm_config")
@@ -134,8 +135,8 @@ func (p *parser) entry(e *etree.Element, within []string) {
 	}
 }
 
-// RemotePrefix followed by a node name is the user that tools on that remote node act as. No real account
-// can have such a name.
+// RemotePrefix is the prefix of the user names of remote nodes. Tools on a remote node act
+// as the user named RemotePrefix plus the node name. No real account can have such a name.
 const RemotePrefix = "node:"
 
 // remoteNode adds the permissions that the agents on a remote node need, and those of the role "pacemaker-remote".

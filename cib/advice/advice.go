@@ -22,7 +22,8 @@ const maxHints = 100
 type Hint struct {
 	Line int // 0 if unknown
 	Text string
-	// Chosen is set if the setting may be deliberate, so the hint need not be repeated after every change.
+	// Chosen is set if the setting may be deliberate. Tools need not repeat such a hint
+	// after every change.
 	Chosen bool
 }
 
@@ -34,7 +35,8 @@ func (h Hint) String() string {
 	return h.Text
 }
 
-// Check returns the hints for a valid CIB, sorted by line. lines may be nil.
+// Check returns the hints for a valid CIB, sorted by line number. The argument lines may
+// be nil.
 func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
 	if h, ok := schemaHint(root, lines); ok {
 		return []Hint{h}

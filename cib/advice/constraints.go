@@ -48,7 +48,7 @@ func (c *checker) findNodes() {
 	c.nodes = n
 }
 
-// unknown returns the hint for a name that is not a known node, or "".
+// unknown returns a hint if a name is not the name of a known node, and "" otherwise.
 func (n *nodes) unknown(name string) string {
 	if name == "" || n.incomplete || n.known[strings.ToLower(name)] {
 		return ""
@@ -226,7 +226,8 @@ func (c *checker) fencing() {
 	}
 }
 
-// setting returns the last cluster option that has one of the names, or crm_config if there is none.
+// setting returns the element of the last cluster option that has one of the given names.
+// If no such option is set, it returns the crm_config element.
 func (c *checker) setting(names ...string) *etree.Element {
 	found := document.Section(c.root, "crm_config")
 	for p := range document.All(found, "nvpair") {
@@ -237,7 +238,8 @@ func (c *checker) setting(names ...string) *etree.Element {
 	return found
 }
 
-// fences returns the nodes that a fence device is configured to fence. ok is false if the list is not static.
+// fences returns the nodes that a fence device is configured to fence. The result ok is
+// false if the device has no static list of nodes.
 func (c *checker) fences(p *etree.Element) (names []string, ok bool) {
 	if document.Get(p, "template") != "" {
 		return nil, false

@@ -26,7 +26,7 @@ func (c *checker) operations() {
 			every, ok := value.Duration(document.Get(op, "interval"))
 			switch key := (recurring{document.Get(op, "name"), every}); {
 			case !ok || document.Get(op, "enabled") != "" && !value.True(document.Get(op, "enabled")):
-				watched = true // the interval is reported elsewhere, or disabling is deliberate
+				watched = true // another check reports an invalid interval, and a disabled monitor is deliberate
 			case every == 0:
 				if key.name == "monitor" {
 					once = op

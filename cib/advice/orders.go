@@ -152,7 +152,7 @@ type walker struct {
 	edges  map[event][]edge
 	state  map[event]int
 	at     []event
-	path   []edge // the edges between the events in at
+	path   []edge // the edges that connect the events in the field at
 	cycles [][]edge
 }
 
@@ -175,7 +175,7 @@ func (w *walker) walk(m event) {
 	w.state[m] = seen
 }
 
-// found records the order constraints of a cycle.
+// found records the order constraints that form a cycle.
 func (w *walker) found(path []edge) {
 	var cycle []edge
 	for _, s := range path {

@@ -20,10 +20,10 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// TestTable runs a script against one table and document. The commands are "set NAME VALUE" (with the
+// TestTableAppliesAttributeUpdates runs a script against one table and document. The commands are "set NAME VALUE" (with the
 // arguments node, dampen, keep, dampenonly, pattern, private, delete, utilization and in), "flush NAME",
 // "list", and "status", which prints the status section.
-func TestTable(t *testing.T) {
+func TestTableAppliesAttributeUpdates(t *testing.T) {
 	root := document.Empty("")
 	nodes := document.Section(root, "nodes")
 	document.Add(nodes, "node", "id", "1", "uname", "node1")
@@ -106,7 +106,7 @@ func applyAll(t *testing.T, root *etree.Element, reqs []cib.Request) *etree.Elem
 	return root
 }
 
-func TestPlaces(t *testing.T) {
+func TestAttributesAreFoundAndUpdatedInEachScope(t *testing.T) {
 	root := document.Empty("")
 	document.Add(document.Section(root, "nodes"), "node", "id", "1", "uname", "node1")
 	for _, tc := range []struct {
@@ -204,7 +204,8 @@ func TestFullTableDropsDeletedEntriesAndAcceptsDeletions(t *testing.T) {
 	}
 }
 
-// After any change of the document, the index must find the same nvpairs as a search.
+// After any change to the document, the index must find the same nvpairs as a linear
+// search does.
 func TestIndexMatchesLinearSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		root := document.Empty("")

@@ -19,11 +19,13 @@ type nodeIndex struct {
 	of     *etree.Element // the node's transient_attributes element
 	sets   []*etree.Element
 	byName map[string]location
-	// repeated is set if some name occurs in several nvpairs. byName then has the first.
+	// repeated is set if several nvpairs have the same name. The map byName then holds the
+	// first of them.
 	repeated bool
 }
 
-// location is the index of a set and the index of a child within that set.
+// A location is the position of an nvpair: the index of its set, and its index within that
+// set.
 type location struct{ set, at int }
 
 // node returns the index of a node's attributes, or nil if the node has none.
@@ -45,9 +47,9 @@ func (s attrIndex) node(root *etree.Element, id string) *nodeIndex {
 
 func isSet(tag string) bool { return tag == "instance_attributes" || tag == "utilization" }
 
-// follow updates the index for a new version of the transient_attributes element. It returns false if the
-// index must be rebuilt, which is the case unless all names kept their positions and new ones were only
-// appended.
+// follow updates the index for a new version of the transient_attributes element. That is
+// possible only if every existing attribute kept its position and new attributes were
+// appended. Otherwise follow returns false, and the index must be rebuilt.
 func (n *nodeIndex) follow(of *etree.Element) bool {
 	if n.of == of {
 		return true
@@ -133,8 +135,9 @@ func (n *nodeIndex) pairs(name string) []*etree.Element {
 	return all
 }
 
-// home returns the existing set for a new nvpair, or nil. That is the set with the given tag and ID or, if
-// id is "", the first set with that tag and no rule.
+// home returns the existing set to which a new nvpair should be added, or nil if there is
+// no such set. It chooses the set with the given tag and ID. If id is "", it chooses the
+// first set that has the tag and no rule.
 func (n *nodeIndex) home(tag, id string) *etree.Element {
 	if n == nil {
 		return nil

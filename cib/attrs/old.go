@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The code in this file changes the document exactly as the first release does, because replicas of both
-// releases must get the same result. It can be removed once that release is no longer supported.
+// The code in this file changes the document exactly as the first Quorate release does,
+// because replicas of that release and of this one must get the same result. The file can
+// be removed once the first release is no longer supported.
 
 func (t *Table) applyOld(root *etree.Element, up Update) (Effect, error) {
 	if up.Name == "" || len(up.Name) > MaxName || len(up.Value) > MaxValue {
@@ -83,8 +84,9 @@ func (t *Table) one(root *etree.Element, up Update, name string, eff *Effect) er
 	return nil
 }
 
-// room reports whether the table has space for an attribute. If the table is full, it drops the entries of
-// deleted attributes, which queries then no longer list.
+// room reports whether the table has space for another attribute. If the table is full,
+// room first drops the entries that only record a deletion. Queries then stop listing
+// those deleted attributes.
 func (t *Table) room(key Key, deletion bool) bool {
 	if _, had := t.entries[key]; had || len(t.entries) < MaxEntries {
 		return true
@@ -93,8 +95,8 @@ func (t *Table) room(key Key, deletion bool) bool {
 	return deletion || len(t.entries) < MaxEntries
 }
 
-// keep stores an entry if it is private, pending or deleted, and otherwise drops it, because the document
-// has the value.
+// keep stores an entry in the table if it is private, pending or deleted. It drops any
+// other entry, because the document already has the value.
 func (t *Table) keep(e Entry) {
 	if e.Private || e.Pending || e.Deleted {
 		t.put(e)

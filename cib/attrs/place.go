@@ -60,7 +60,8 @@ func NodeName(root *etree.Element, id string) string {
 	return ""
 }
 
-// owner returns the parent element of the sets that can hold the pair, or nil.
+// owner returns the element whose attribute sets can hold the name-value pair, or nil if
+// that element does not exist.
 func (p Place) owner(root *etree.Element) *etree.Element {
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
@@ -94,8 +95,9 @@ func Find(root *etree.Element, p Place) []*etree.Element {
 	return found
 }
 
-// find returns the matching nvpairs and the first set that contains one. If always is set, it skips sets
-// that have a rule, because a new value must not go into a conditional set.
+// find returns the matching nvpairs and the first set that contains one of them. If the
+// argument always is true, find skips sets that have a rule, because a new value must not
+// go into a conditional set.
 func (p Place) find(root *etree.Element, always bool) (found []*etree.Element, in *etree.Element) {
 	for set := range document.Children(p.owner(root), p.setTag()) {
 		if p.Set != "" && document.ID(set) != p.Set || always && !Always(set) {
@@ -136,9 +138,10 @@ func (p Place) setID() string {
 // Always reports whether a set applies unconditionally, that is, whether it has no rule.
 func Always(set *etree.Element) bool { return document.Child(set, "rule") == nil }
 
-// HomeSet returns the ID of the set of owner that should receive a new nvpair. It prefers the set with the
-// ID usual or, if anySet is true, the first existing set. It skips sets that have a rule, in which the pair
-// might not take effect, and sets that only refer to another set.
+// HomeSet returns the ID of the attribute set to which a new nvpair below the element
+// owner should be added. It prefers the set whose ID is the argument usual or, if anySet
+// is true, the first existing set. It skips sets that only refer to another set. It also
+// skips sets that have a rule, because the nvpair might not take effect there.
 func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string {
 	first := ""
 	for set := range document.Children(owner, tag) {
@@ -187,8 +190,9 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
 		node := document.New("node", "id", p.NodeID, "uname", p.NodeName)
-		// A guest node has no node entry yet. Without a type, the new entry would describe a cluster node
-		// that has never been seen, which would be fenced.
+		// This is a guest node that has no entry in the nodes section yet. The new entry
+		// needs a type. Otherwise it would describe a cluster node that has never been
+		// seen, and the cluster would fence that node.
 		if state := document.ChildWith(document.Section(root, "status"), "node_state", "id", p.NodeID); document.Get(state, "remote_node") == "true" {
 			document.Set(node, "type", "remote")
 		}

@@ -65,7 +65,7 @@ type Table struct {
 	due       []Key // entries to be written now
 }
 
-// named summarizes the entries that have one attribute name.
+// A named value summarizes the table entries, on all nodes, that share one attribute name.
 type named struct {
 	nodes   []string // IDs of the nodes that have an entry
 	private int      // number of private entries
@@ -75,8 +75,9 @@ type named struct {
 type Update struct {
 	cib.AttrUpdate
 	NodeID string
-	// Old applies the update as the first release does, for clusters that include that release. Each update
-	// is then a separate write, and properties such as Private are set per node instead of per attribute.
+	// Old makes the table apply the update as the first Quorate release does. It is set in
+	// clusters that include a node with that release. Each update is then a separate
+	// write, and properties such as Private are set per node instead of per attribute.
 	Old bool `codec:"-"`
 }
 
@@ -171,7 +172,8 @@ func (t *Table) matching(root *etree.Element, up Update) ([]string, error) {
 	return slices.Compact(names), nil
 }
 
-// Flush returns the writes for all pending values of an attribute, or of all attributes if name is "".
+// Flush returns the CIB requests that write the pending values of an attribute, or of all
+// attributes if name is "".
 func (t *Table) Flush(root *etree.Element, name string) []cib.Request {
 	var writes []cib.Request
 	for _, e := range t.Entries() {
@@ -267,7 +269,8 @@ func (t *Table) List(root *etree.Element, name, node string) []cib.Attr {
 		}
 	}
 	over := func(k Key, e Entry) {
-		// Ignore a deletion if the attribute was written again since.
+		// Ignore the record of a deletion if the attribute has since been written to the
+		// document again.
 		if _, there := found[k]; !there || !e.Deleted || e.Pending {
 			found[k] = cib.Attr{Node: e.NodeName, Name: e.Name, Value: e.Value}
 		}

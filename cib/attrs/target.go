@@ -41,8 +41,9 @@ func (t *Table) Targets(root *etree.Element, up Update) ([]Target, error) {
 	return targets, nil
 }
 
-// Readable is like List, but returns only the attributes that rules allow the user to read. An attribute
-// that is not in the document is checked as if it had been written there.
+// Readable is like [Table.List], but returns only the attributes that the ACL rules allow
+// the user to read. An attribute that exists only in the table is checked as if it had
+// been written to the document.
 func (t *Table) Readable(root *etree.Element, rules acl.Rules, name, node string) []cib.Attr {
 	full := t.written(root)
 	access := rules.On(full)

@@ -15,12 +15,14 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Take applies an update of transient attributes to the table. Values that should be written immediately
-// are queued for [Table.Due], so that many updates can share one write. Take returns the timers to start.
-// When a timer expires, the caller must call [Table.Expire].
+// Take applies an update of transient attributes to the table. Values that should be
+// written immediately are queued for [Table.Due], so that many updates can share one
+// write. Take returns the timers to start. When a timer expires, the caller must call
+// [Table.Expire].
 //
-// Whether an attribute is private, and its dampening delay, are the same on all nodes. Only the update that
-// creates the attribute decides whether it is private.
+// An attribute has the same dampening delay on all nodes, and is private either on all
+// nodes or on none. Only the update that creates the attribute decides whether it is
+// private.
 func (t *Table) Take(root *etree.Element, up Update) ([]Timer, error) {
 	if err := up.check(); err != nil {
 		return nil, err
@@ -58,8 +60,9 @@ func (up *Update) check() error {
 	return nil
 }
 
-// validXMLText reports whether a string may appear in an XML document. An invalid string would break the
-// write that it shares with other clients' updates.
+// validXMLText reports whether a string may appear in an XML document. Updates from
+// several clients are combined into one write, so one invalid string would make all of
+// them fail.
 func validXMLText(s string) bool {
 	for i, r := range s {
 		if r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == 0xFFFE || r == 0xFFFF {
@@ -89,7 +92,8 @@ func (t *Table) take(root *etree.Element, up Update, name string) (Timer, error)
 		return Timer{}, fmt.Errorf("%w: %q is new and there are %d already; delete some first", ErrFull, name, MaxEntries)
 	}
 	if up.SetDampen {
-		// If the delay cannot be stored, an existing attribute is still updated, with the delay applied this once.
+		// Even if the dampening delay cannot be stored, an existing attribute is updated.
+		// The delay then applies only to this update.
 		if err := t.setDampening(name, up); err != nil && !known {
 			return Timer{}, err
 		}
@@ -166,8 +170,9 @@ func (t *Table) setDampening(name string, up Update) error {
 	return nil
 }
 
-// space reports whether the table has room for another entry. If the table is full, it drops the entries of
-// deleted attributes, which queries then no longer list.
+// space reports whether the table has room for another entry. If the table is full, space
+// first drops the entries that only record a deletion. Queries then stop listing those
+// deleted attributes.
 func (t *Table) space() bool {
 	if len(t.entries) < MaxEntries {
 		return true
@@ -225,7 +230,8 @@ func (t *Table) Due() []Entry {
 	return list
 }
 
-// Writes returns the requests that write entries to the document: one for all new values and one for all deletions.
+// Writes returns the CIB requests that write table entries to the document: one request
+// for all new values and one for all deletions.
 func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 	t.init()
 	w := writeBuilder{set: document.New("status"), gone: document.New("status"), sets: map[string]*etree.Element{}}

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Net is an in-memory ring. It is safe for concurrent use.
+// A Net simulates the cluster's messaging layer in memory. It is safe for concurrent use.
 type Net struct {
 	mu     sync.Mutex
 	nodes  map[messaging.NodeID]*Bus // guarded by mu, as are the fields below
@@ -96,7 +96,8 @@ func (n *Net) dropLocked(id messaging.NodeID, err error) {
 	}
 }
 
-// changeLocked runs change and then notifies the members of all groups.
+// changeLocked calls the function change and then notifies the members of all process
+// groups.
 func (n *Net) changeLocked(change func(), left, joined messaging.Reason) {
 	before := map[*group][]messaging.MemberID{}
 	for _, g := range n.groups {

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// read applies the changes from a watch to the document have until it reaches the version until. It returns
-// the document and the last change. have may be nil if the watch starts with a snapshot.
+// read applies the changes from a watch to a document until the document reaches the given
+// version. It returns the resulting document and the last change. The initial document may
+// be nil if the watch starts with a snapshot.
 func read(ctx context.Context, t *testing.T, w cib.Watch, have []byte, until cib.Version) ([]byte, cib.Change) {
 	t.Helper()
 	for {
@@ -44,7 +45,8 @@ func read(ctx context.Context, t *testing.T, w cib.Watch, have []byte, until cib
 	}
 }
 
-// watchResumes checks that a new watch can resume where a closed one ended.
+// watchResumes checks that a new watch can continue from the last change that a closed
+// watch delivered.
 func watchResumes(ctx context.Context, t *testing.T, s cib.Store) {
 	first := do(ctx, t, s, primitive("first"))
 	w, err := s.Watch(ctx)

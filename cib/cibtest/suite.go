@@ -20,8 +20,9 @@ import (
 // suiteTimeout is the timeout of each test in the suite.
 const suiteTimeout = 5 * time.Minute
 
-// RunStore tests an implementation of cib.Store. It calls open for each subtest, which must return the
-// store of a new cluster that has the node "node1" with ID 1.
+// RunStore tests an implementation of cib.Store. It calls the function open once for each
+// subtest. That function must return the store of a new cluster that has the node "node1"
+// with ID 1.
 func RunStore(t *testing.T, open func(t *testing.T) cib.Store) {
 	t.Helper()
 	for name, check := range map[string]func(context.Context, *testing.T, cib.Store){
@@ -287,7 +288,8 @@ func repetition(ctx context.Context, t *testing.T, s cib.Store) {
 		if code(err) != cib.CodeExists || cib.OutcomeOf(err) != cib.OutcomeRefused {
 			t.Errorf("refused with %v", err)
 		}
-		// A new attempt to create "a" would now succeed.
+		// Delete "a", so that the retried request would succeed if the store executed it
+		// again.
 		_, _ = s.Do(ctx, cib.Request{Op: cib.OpDelete, Section: "resources", Data: []byte(`<primitive id="a"/>`)})
 	}
 	refused.ID = strings.Repeat("x", cib.MaxID+1)

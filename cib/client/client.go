@@ -199,7 +199,7 @@ func (w *watch) receive(ctx context.Context, stream grpc.ServerStreamingClient[c
 				return
 			}
 			if r.err == nil {
-				break // an error is instead repeated for every call of Next
+				break // an error is not consumed, so that every later call of Next returns it
 			}
 		}
 	}

@@ -98,8 +98,8 @@ func (c *Client) next() {
 	}()
 }
 
-// sendBatch sends several updates in one call. The call has no deadline of its own: each caller watches its
-// own context, and the daemon applies its write timeout.
+// sendBatch sends several updates in one call. The call has no deadline, because each
+// waiting caller watches its own context and the daemon applies its own write timeout.
 func (c *Client) sendBatch(list []*waiting) {
 	req := &cibv1.SetAttrsRequest{Updates: make([]*cibv1.SetAttrRequest, len(list))}
 	for i, w := range list {
@@ -107,7 +107,8 @@ func (c *Client) sendBatch(list []*waiting) {
 	}
 	var daemon peer.Peer
 	resp, err := c.api.SetAttrs(context.Background(), req, grpc.Peer(&daemon))
-	// An older daemon denies methods that it does not know.
+	// An older daemon answers an unknown method with "permission denied" or
+	// "unimplemented".
 	if code := status.Code(err); code == codes.Unimplemented || code == codes.PermissionDenied {
 		c.sendSeparately(list)
 		return

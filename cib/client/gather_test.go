@@ -17,7 +17,7 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// single simulates a daemon from a release that does not support batched updates.
+// The type single simulates a daemon from a release that does not support batched updates.
 type single struct{ grpc.ClientConnInterface }
 
 func (s single) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {

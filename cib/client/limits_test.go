@@ -18,8 +18,10 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// within fails the test if it exceeds the given peak memory or CPU time. It measures CPU time because other
-// programs do not affect that. It skips the test in short mode, which may run under the race detector.
+// within fails the test if the test exceeds the given peak memory or CPU time. It measures
+// CPU time instead of elapsed time, so that load from other programs does not affect the
+// result. It skips the test in short mode, because short mode may run under the race
+// detector.
 func within(t *testing.T, bytes uint64, cpu time.Duration) {
 	t.Helper()
 	if testing.Short() {
@@ -54,7 +56,7 @@ func free(t *testing.T, c cib.Store) {
 
 // For each limit, this test sends the largest request that is accepted and one that is just too large.
 // docs/operations/security.md lists the limits and their error messages.
-func TestDocumentedLimitsAreExact(t *testing.T) {
+func TestRequestLimitsMatchTheDocumentation(t *testing.T) {
 	within(t, 1<<30, 30*time.Second)
 	c, _ := serve(t)
 	free(t, c)
@@ -121,7 +123,8 @@ func TestDocumentedLimitsAreExact(t *testing.T) {
 	}
 }
 
-// Replace and modify can change many elements at once. A patchset that would take minutes is refused.
+// A replace or modify request can change many elements at once and must still be fast. A
+// patchset that would take minutes to apply is refused.
 func TestLongListsCanBeChangedAtOnce(t *testing.T) {
 	within(t, 1<<30, 20*time.Second)
 	c, _ := serve(t)

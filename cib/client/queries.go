@@ -10,12 +10,13 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// streamAfter is the number of queries that are sent as individual calls before a stream is opened. Most
-// tools make only one or two. It also spaces out new attempts after a stream has failed.
+// streamAfter is the number of queries that a client sends as individual calls before it
+// opens a stream. Most tools send only one or two queries and never need a stream. After a
+// stream fails, the client waits for the same number of queries before it opens another.
 const streamAfter = 16
 
-// queries sends the queries of a busy client over one stream. A query has no side effects, so if the stream
-// fails, the query is simply repeated as an ordinary call.
+// The type queries sends the queries of a busy client over one stream. A query has no side
+// effects, so if the stream fails, the query is simply repeated as an ordinary call.
 type queries struct {
 	lifetime context.Context //nolint:containedctx // ends when the client is closed
 	close    context.CancelFunc

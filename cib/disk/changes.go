@@ -30,8 +30,9 @@ const (
 	growth = 32 << 10
 )
 
-// changes is the change log. It consists of files named changes-N.log, called parts, in the directory of
-// cib.xml. The first record of a part identifies the cib.xml that it applies to.
+// The type changes is the log of configuration changes. The log consists of files named
+// changes-N.log, called parts, in the same directory as cib.xml. The first record of a
+// part identifies the version of cib.xml that the part applies to.
 type changes struct {
 	dir  string
 	part *os.File // the part being written, or nil
@@ -97,10 +98,12 @@ func (c *changes) end() {
 	}
 }
 
-// attached reports whether the open log file is still in the directory, which may have been emptied or replaced.
+// attached reports whether the open log file is still in the CIB directory. Someone may
+// have emptied or replaced the directory since the file was opened.
 func (c *changes) attached() bool {
-	// Ask only for the inode. Once a file's timestamps have been queried, Linux updates them on the next
-	// write, which can double the cost of a sync.
+	// Ask statx only for the inode number, and not for timestamps. Once a file's
+	// timestamps have been queried, Linux updates them on the next write, which can double
+	// the cost of a sync.
 	var own, there unix.Statx_t
 	return unix.Statx(int(c.part.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_INO, &own) == nil &&
 		unix.Statx(unix.AT_FDCWD, filepath.Join(c.dir, partName(c.n)), unix.AT_SYMLINK_NOFOLLOW, unix.STATX_INO, &there) == nil &&
@@ -174,9 +177,10 @@ func Changes(dir string) iter.Seq2[Change, error] {
 	}
 }
 
-// since returns the changes that were made after the cib.xml with the given digest, oldest first. If latest
-// is set and the log refers to a newer cib.xml, it returns nothing, because someone restored the older file
-// on purpose.
+// since returns the changes that were logged after the cib.xml with the given digest was
+// written, oldest first. If the argument latest is true and the log refers to a newer
+// cib.xml, the function returns no changes, because someone must have restored the older
+// file on purpose.
 func since(dir, digest string, latest bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {

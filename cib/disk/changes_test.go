@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// grown returns versions 1 to n of a document. Each adds one resource and shares the unchanged elements.
+// grown returns versions 1 to n of a document. Each version adds one resource and shares
+// its unchanged elements with the previous version.
 func grown(n int) []*etree.Element {
 	list := []*etree.Element{doc(1)}
 	for i := 1; i < n; i++ {
@@ -39,7 +40,7 @@ func add(t *testing.T, s *Store, versions ...*etree.Element) {
 	}
 }
 
-// holds fails the test unless a new process would load the document want from dir.
+// holds fails the test unless a new process would load the expected document from dir.
 func holds(t *testing.T, dir string, want *etree.Element) {
 	t.Helper()
 	root, notes := open(t, dir).Load()
@@ -60,7 +61,7 @@ func copied(t *testing.T, dir string) string {
 	return to
 }
 
-func TestChangesAreLoadedBeforeAndAfterSettle(t *testing.T) {
+func TestLoggedChangesAreLoadedBeforeAndAfterCIBFileIsRewritten(t *testing.T) {
 	s, v := open(t, t.TempDir()), grown(9)
 	add(t, s, v[0])
 	for _, root := range v[1:5] {
@@ -91,7 +92,7 @@ func TestChangesAreLoadedBeforeAndAfterSettle(t *testing.T) {
 }
 
 // After a power loss, any subset of the unsynced data may be on disk.
-func TestTornRecordKeepsEarlierChanges(t *testing.T) {
+func TestPartlyWrittenLogRecordDoesNotAffectEarlierChanges(t *testing.T) {
 	s, v := open(t, t.TempDir()), grown(4)
 	for _, root := range v[:3] {
 		add(t, s, root)
@@ -132,7 +133,8 @@ func TestTornRecordKeepsEarlierChanges(t *testing.T) {
 	holds(t, s.dir, v[3])
 }
 
-// Whichever sync fails, every version that Add reported as stored can be loaded.
+// No matter which sync call fails, every version that Add reported as stored must be
+// loadable afterwards.
 func TestFailedSyncLosesNoStoredChange(t *testing.T) {
 	for fails := range 6 {
 		for _, lost := range []bool{true, false} { // whether the unsynced pages are lost
@@ -178,7 +180,7 @@ func TestRemovedLogFileIsNotWrittenTo(t *testing.T) {
 	holds(t, s.dir, v[4])
 }
 
-func TestDamagedFilesLoseNoChange(t *testing.T) {
+func TestNoChangeIsLostWhenCIBFilesAreDamaged(t *testing.T) {
 	s, v := open(t, t.TempDir()), grown(6)
 	for i, root := range v {
 		add(t, s, root)
@@ -256,7 +258,7 @@ func BenchmarkAdd(b *testing.B) {
 	}
 }
 
-func TestLogKeepsAChangeOfOnlyRootAttributes(t *testing.T) {
+func TestChangeToRootAttributesAloneIsLogged(t *testing.T) {
 	s, before := open(t, t.TempDir()), doc(1)
 	add(t, s, before)
 	after := document.Clone(before)

@@ -29,7 +29,8 @@ const (
 	stateClosed   = "closed.xml"
 )
 
-// Discarded describes a saved document whose changes were lost in a merge.
+// Discarded describes a document that was saved because its changes were lost when
+// partitions merged.
 type Discarded struct {
 	Number            int
 	AdminEpoch, Epoch uint64
@@ -43,8 +44,10 @@ func (d Discarded) name(state string) string {
 	return fmt.Sprintf(discardedName, d.Number, d.AdminEpoch, d.Epoch, state)
 }
 
-// Discard saves a document durably, with the same protection as cib.xml. If there are more than
-// [MaxDiscarded], it removes the oldest one that is closed, or else the oldest one.
+// Discard durably saves a document that lost its changes in a merge, with the same
+// protection as cib.xml. If the directory then has more than [MaxDiscarded] such
+// documents, Discard removes the oldest closed document, or the oldest document if none is
+// closed.
 func (s *Store) Discard(root *etree.Element) (Discarded, error) {
 	dir := filepath.Join(s.dir, discardedDir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -100,7 +103,7 @@ func ListDiscarded(cibDir string) ([]Discarded, error) {
 // Close notes that an administrator has dealt with the document. The file is kept.
 func (d Discarded) Close() error {
 	if err := os.Rename(d.Path, filepath.Join(filepath.Dir(d.Path), d.name(stateClosed))); err != nil {
-		return fmt.Errorf("disk: close discarded CIB: %w", err)
+		return fmt.Errorf("disk: mark the discarded CIB as handled: %w", err)
 	}
 	return nil
 }

@@ -49,10 +49,10 @@ type Store struct {
 	statfs  func(path string, st *unix.Statfs_t) error
 
 	log changes
-	// stored is the document on disk, without its status. Changes may be logged against it only if
-	// consistent is set.
+	// stored is the document that is on disk, without its status section. A change may be
+	// logged as a difference from this document only while the field consistent is true.
 	stored     *etree.Element
-	mark       Mark // the mark that belongs to stored
+	mark       Mark // the Mark of the stored document
 	consistent bool
 	digest     string // digest of cib.xml; cleared once a log record refers to it
 	size       int    // size of cib.xml in bytes
@@ -149,8 +149,9 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 	return root, notes
 }
 
-// Ahead returns the number of bytes of changes that are not in cib.xml yet. If cib.xml has no digest or was
-// not the source of the loaded document, the whole document is counted.
+// Ahead returns the size in bytes of the changes that are not in cib.xml yet. It returns
+// the size of the whole document if cib.xml has no digest, or if the document was loaded
+// from another file.
 func (s *Store) Ahead() int { return s.unsettled }
 
 // Size returns the approximate size of the document in bytes.
@@ -242,7 +243,7 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		next := withoutStatus(v.Root)
 		n := len(records)
 		logged := v.Mark
-		if base == "" { // the first record repeats the mark of cib.xml, in case that file is lost
+		if base == "" { // the first record repeats the Mark in cib.xml, in case cib.xml is lost
 			logged = logged.since(mark)
 		}
 		records = s.log.appendRecord(records, base, logged, last, next)
@@ -260,10 +261,11 @@ func (s *Store) AddMarked(versions ...Marked) error {
 	}
 	s.unsettled += len(records)
 	if mark != newest.Mark {
-		// Older releases cannot read a record without a change, so if only the mark changed, rewrite cib.xml.
+		// Only the Mark changed. Older releases cannot read a log record that has no
+		// change to the document, so rewrite cib.xml instead.
 		return s.save(newest)
 	}
-	if s.log.size >= s.log.full && s.Settle() == nil { // a failure can wait, since the changes are logged
+	if s.log.size >= s.log.full && s.Settle() == nil { // a failure is not urgent, because the changes are in the log
 		s.log.end()
 	}
 	return nil
@@ -284,19 +286,22 @@ func (s *Store) Save(root *etree.Element) error { return s.save(Marked{Root: roo
 func (s *Store) save(v Marked) error {
 	root := v.Root
 	data := encode(v)
-	// A new mark alone must not push an older configuration out of the backups.
+	// If only the Mark changed, no backup is made, because that would push an older
+	// configuration out of the backups.
 	sameConfig := s.consistent && s.unsettled == 0 && v.Mark != s.mark &&
 		document.Equal(document.Child(s.stored, "configuration"), document.Child(root, "configuration"))
 	if err := s.Room(len(data)); err != nil {
 		return err
 	}
-	// Pacemaker rejects a file with a wrong signature but accepts an unsigned one.
+	// Remove Pacemaker's signature file. Pacemaker rejects a CIB file with a wrong
+	// signature, but accepts one without a signature.
 	unsign(s.path())
 	if _, err := os.Lstat(s.path()); err == nil && !sameConfig {
 		old := filepath.Join(s.dir, fmt.Sprintf("cib-%d.raw", s.next))
 		_ = os.Remove(old)
 		unsign(old)
-		// If the link fails, only a backup is lost.
+		// Keep the old file as a backup. If the hard link cannot be created, only that
+		// backup is lost.
 		if os.Link(s.path(), old) == nil {
 			s.next = (s.next + 1) % s.backups
 		}

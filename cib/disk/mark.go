@@ -11,11 +11,12 @@ import (
 	"github.com/beevik/etree"
 )
 
-// A Mark is text that the caller stores atomically with a document. It is kept in a comment of
-// cib.xml and in attributes of the log records, which older releases and Pacemaker ignore. A document
-// that one of them has changed, or that was edited by hand, is therefore loaded without a mark.
+// A Mark is text that the caller stores atomically with a document. The mark is kept in a
+// comment in cib.xml and in attributes of the log records. Older releases and Pacemaker
+// ignore both. If they change the document, or if it is edited by hand, the document is
+// loaded without a mark.
 //
-// Both parts are single lines without "--", and either both are empty or neither is.
+// Base and Head must be single lines without "--". Either both are empty or neither is.
 type Mark struct {
 	Base string // logged when it changes, and with the first change after cib.xml is written
 	Head string // logged with every change; contains no spaces
@@ -54,7 +55,7 @@ func markIn(data []byte) Mark {
 	return Mark{Base: base, Head: head}
 }
 
-// since returns the parts of m that must be logged, given the previous mark.
+// since returns the fields of m that must be logged, given the previous mark.
 func (m Mark) since(before Mark) Mark {
 	if m.Base == before.Base {
 		m.Base = ""

@@ -39,7 +39,7 @@ func TestMarkIsLoadedWithItsDocument(t *testing.T) {
 	}
 }
 
-func TestDiscardedDocumentsAreBoundedAndPrivate(t *testing.T) {
+func TestDiscardedDocumentsAreLimitedInNumberAndNotWorldReadable(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)
 	if err != nil {
@@ -59,7 +59,8 @@ func TestDiscardedDocumentsAreBoundedAndPrivate(t *testing.T) {
 	}
 }
 
-// If only the mark changes, cib.xml is replaced without a backup, so the log must repeat the mark.
+// If only the mark changes, cib.xml is replaced without a backup. The change log must
+// therefore repeat the mark, so that the mark survives the loss of cib.xml.
 func TestMarkIsRecoveredWhenTheFileIsDamaged(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)

@@ -28,7 +28,7 @@ func Stale(table, dir string) bool {
 	for _, m := range mounts {
 		point := m.Mountpoint
 		inside := point == "/" || dir == point || strings.HasPrefix(dir, point+"/")
-		if !inside || len(point) < len(found) { // the longest mount point wins, and the later of two equal ones
+		if !inside || len(point) < len(found) { // use the longest mount point, and the later one if two are equally long
 			continue
 		}
 		found = point

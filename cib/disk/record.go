@@ -29,11 +29,12 @@ const recordHead = "change %08x %d\n"
 // maxHead is the maximum length of the first line of a record.
 const maxHead = 64
 
-// castagnoli is built lazily, because command-line tools import this package and must start quickly.
+// castagnoli is the CRC table. It is built lazily, because command-line tools import this
+// package and must start quickly.
 var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) })
 
-// appendRecord appends the record for the change from old to next, or nothing if they are equal. Both
-// documents must have an empty status section.
+// appendRecord appends the log record for the change between two documents, or nothing if
+// the documents are equal. Both documents must have an empty status section.
 func (c *changes) appendRecord(b []byte, base string, mark Mark, old, next *etree.Element) []byte {
 	e := document.New("change")
 	if base != "" {
@@ -80,8 +81,8 @@ type Change struct {
 	mark          Mark // Base is empty if it did not change
 }
 
-// recordLimits returns parser limits that are large enough for a record that replaces a whole document, and
-// therefore contains two.
+// recordLimits returns the parser limits for a log record. They allow for a record that
+// replaces the whole document, which contains both the old and the new document.
 func recordLimits() document.Limits {
 	lim := document.DefaultLimits()
 	lim.Size *= 3
@@ -93,14 +94,14 @@ func recordLimits() document.Limits {
 func decodeRecord(body []byte) (Change, error) {
 	e, err := document.ParseString(string(body), recordLimits())
 	if err != nil {
-		return Change{}, fmt.Errorf("%w: a change in the log: %w", ErrDamaged, err)
+		return Change{}, fmt.Errorf("%w: cannot parse a record in the change log: %w", ErrDamaged, err)
 	}
 	var diffs []*etree.Element
 	for d := range document.Children(e, "diff") {
 		diffs = append(diffs, d)
 	}
 	if len(diffs) != 2 {
-		return Change{}, fmt.Errorf("%w: a change in the log has %d patchsets, not 2", ErrDamaged, len(diffs))
+		return Change{}, fmt.Errorf("%w: a record in the change log has %d patchsets instead of 2", ErrDamaged, len(diffs))
 	}
 	mark := Mark{Base: document.Get(e, "mark"), Head: document.Get(e, "head")}
 	return Change{Forward: diffs[0], Back: diffs[1], base: document.Get(e, "base"), mark: mark}, nil

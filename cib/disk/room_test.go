@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestRoomReportsFullAndReadOnlyDisks(t *testing.T) {
+func TestSpaceCheckDetectsFullAndReadOnlyDisks(t *testing.T) {
 	s := open(t, t.TempDir())
 	if err := s.Room(100); err != nil {
 		t.Fatal(err)
@@ -46,7 +46,8 @@ func TestMissingDirectoryIsRecreated(t *testing.T) {
 	}
 }
 
-// small simulates a disk with the given number of blocks, on which each file in directory uses one block.
+// small simulates a disk with the given number of blocks. Each file in the given directory
+// uses one block.
 func small(s *Store, directory string, blocks int) {
 	s.statfs = func(_ string, st *unix.Statfs_t) error {
 		used, err := os.ReadDir(directory)
@@ -116,7 +117,7 @@ func TestPacemakerSignaturesAreRemovedWithTheirFiles(t *testing.T) {
 	}
 }
 
-func TestStaleDetectsPrivateReadOnlyMount(t *testing.T) {
+func TestPrivateReadOnlyMountIsDetectedAsStale(t *testing.T) {
 	const dir = "/var/lib/pacemaker/cib"
 	for _, c := range []struct {
 		name, mounts string

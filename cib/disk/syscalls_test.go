@@ -31,8 +31,9 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// storeAll exercises every write path: the first cib.xml, a log file, the next cib.xml and a second log
-// file. It prints the epoch of each version that was stored successfully.
+// storeAll exercises every way in which a Store writes: it writes the first cib.xml, a log
+// file, the next cib.xml and a second log file. It prints the epoch of each version that
+// was stored successfully.
 func storeAll(dir string) {
 	s, err := Open(dir, 1)
 	if err != nil {

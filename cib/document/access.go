@@ -162,8 +162,8 @@ func ByID(e *etree.Element, tag, id string) *etree.Element {
 // An Index maps ids to elements. It does not reflect later changes to the tree.
 type Index map[string]*etree.Element
 
-// NewIndex indexes e and its descendants. If an id occurs twice, which is only valid in the status section,
-// the first element wins.
+// NewIndex indexes e and its descendants by id. If two elements have the same id, the
+// index holds the first. Duplicate ids are valid only in the status section.
 func NewIndex(e *etree.Element) Index {
 	x := Index{}
 	for c := range All(e, "") {
@@ -223,8 +223,9 @@ func (c *cloner) clone(e *etree.Element) *etree.Element {
 	return d
 }
 
-// CloneToken copies a child node, calling element if the node is an element. It returns nil for anything
-// other than an element, text or comment.
+// CloneToken copies a child node of an XML element. If the node is itself an element, the
+// function argument makes the copy. CloneToken returns nil for anything other than an
+// element, text or comment.
 func CloneToken(t etree.Token, element func(*etree.Element) *etree.Element) etree.Token {
 	switch t := t.(type) {
 	case *etree.Element:

@@ -5,10 +5,11 @@ package document
 
 import "github.com/beevik/etree"
 
-// Compare reports the differences between two trees. It calls gone for each element of a that b does not
-// share, and come for each element of b that a does not share, so a modified element is passed to both. The
-// above argument lists the element's ancestors and is valid only during the call. Shared subtrees (see
-// [Draft]) are skipped.
+// Compare reports the differences between the trees a and b through two callbacks. It
+// calls gone for each element that is only in a, and come for each element that is only in
+// b. A modified element is passed to both callbacks. The callbacks also receive the
+// element's ancestors, in a slice that is valid only during the call. Subtrees that a and
+// b share (see [Draft]) are skipped.
 func Compare(a, b *etree.Element, gone, come func(above Trail, e *etree.Element)) {
 	c := comparison{gone: gone, come: come}
 	const usualDepth = 8
@@ -76,8 +77,8 @@ type identity struct{ space, tag, id string }
 
 func identityOf(e *etree.Element) identity { return identity{e.Space, e.Tag, ID(e)} }
 
-// Shared reports whether a and b are the same node. For elements it is several times faster than ==, which
-// matters in lists of thousands.
+// Shared reports whether a and b are the same XML node. For elements it is several times
+// faster than ==, which matters when an element has thousands of children.
 func Shared(a, b etree.Token) bool {
 	if x, ok := a.(*etree.Element); ok {
 		y, _ := b.(*etree.Element)
@@ -86,7 +87,7 @@ func Shared(a, b etree.Token) bool {
 	return a == b
 }
 
-// Apart returns both lists without their shared prefix and suffix.
+// Apart returns the two lists of XML nodes without their common prefix and suffix.
 func Apart(a, b []etree.Token) (restA, restB []etree.Token) {
 	for len(a) > 0 && len(b) > 0 && Shared(a[0], b[0]) {
 		a, b = a[1:], b[1:]

@@ -157,7 +157,7 @@ func TestCDATAIsWrittenUnescaped(t *testing.T) {
 	}
 }
 
-func TestHelpers(t *testing.T) {
+func TestHelpersFindAndEditElements(t *testing.T) {
 	root := Empty("")
 	ip := Add(Section(root, "resources"), "primitive", "id", "ip", "class", "ocf")
 	if got := Path(ip); got != "/cib/configuration/resources/primitive[@id='ip']" {

@@ -16,7 +16,7 @@ import (
 // the result of a draft. Use a [Trail] to track an element's ancestors, or [Clone] to get an ordinary tree.
 type Draft struct {
 	root   *etree.Element
-	copies map[*etree.Element]*etree.Element // maps each original, and each copy, to the copy
+	copies map[*etree.Element]*etree.Element // maps an original element to its copy, and a copy to itself
 }
 
 // NewDraft starts a new version of a document.
@@ -47,7 +47,8 @@ func (d *Draft) Edit(t Trail) *etree.Element {
 	return t.End()
 }
 
-// Now returns the counterpart of an old element in the new version.
+// Now returns the element in the new version that corresponds to an element of the old
+// version.
 func (d *Draft) Now(e *etree.Element) *etree.Element {
 	if c := d.copies[e]; c != nil {
 		return c
@@ -99,8 +100,9 @@ func (t Trail) Path() string {
 	return string(b)
 }
 
-// Search looks at the last element of t and its descendants in document order, and returns the trail to the
-// first one for which fits returns true. It returns nil if there is none.
+// Search visits the last element of the trail t and its descendants in document order. It
+// returns the trail to the first element that satisfies the predicate, or nil if no
+// element does.
 func (t Trail) Search(fits func(*etree.Element) bool) Trail {
 	if len(t) == 0 {
 		return nil

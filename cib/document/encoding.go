@@ -49,7 +49,7 @@ func text(data []byte, lim Limits) ([]byte, error) {
 			}
 		}
 		if isWide(name) {
-			return undeclared(data), nil // the declaration was readable as single bytes, so it is wrong
+			return undeclared(data), nil // the declaration is in single bytes, so the encoding that it names is wrong
 		}
 	}
 	return decode(data, enc, name, lim)
@@ -101,8 +101,9 @@ func isWide(name string) bool {
 	return false
 }
 
-// encodingOf returns the encoding with the given name, or nil. It prefers the names that browsers use,
-// because a file that claims to be Latin-1 but has bytes from 0x80 to 0x9F is really Windows-1252.
+// encodingOf returns the encoding with the given name, or nil. It interprets the name as
+// web browsers do where possible. For example, a file that claims to be Latin-1 but has
+// bytes from 0x80 to 0x9F is really Windows-1252.
 func encodingOf(name string) encoding.Encoding {
 	if isWide(name) {
 		return unicode.UTF8

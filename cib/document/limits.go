@@ -45,7 +45,8 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("document: line %d, column %d: %s", e.Line, e.Col, e.Msg)
 }
 
-// Check returns an error if a tree exceeds the limits, so that its text could not be parsed again.
+// Check returns an error if a tree exceeds the limits. The text of such a tree could not
+// be parsed again.
 func Check(root *etree.Element, lim Limits) error {
 	_, err := Weigh(root, lim)
 	return err
@@ -66,7 +67,8 @@ func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
 	return w, err
 }
 
-// After returns the weight of next, given that w is the weight of old. It examines only the elements that changed.
+// After returns the weight of a new version of a tree, given the old version and its
+// weight w. It examines only the elements that changed.
 func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 	var err error
 	Compare(old, next, func(above Trail, e *etree.Element) {
@@ -130,8 +132,9 @@ func (w *Weight) within(lim Limits) error {
 	return nil
 }
 
-// element checks the per-element limits. Values are measured in their escaped form, which is what must be
-// parsed again: a '>' may take one byte in a request but takes four when written.
+// element checks the limits that apply to a single element. It measures values in their
+// escaped form, because that is the form that is written and later parsed. For example, a
+// '>' may take one byte in a request, but takes four bytes when written.
 func (lim Limits) element(depth int, e *etree.Element) error {
 	for i := range e.Attr {
 		a := &e.Attr[i]

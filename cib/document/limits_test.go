@@ -9,8 +9,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// An accepted document must be parsable again, so its text must never be longer than its weight says.
-func TestWeightBoundsFormattedSize(t *testing.T) {
+// A document that is within the limits must be parsable again after it is written. Its
+// formatted text must therefore never be longer than the size in its Weight.
+func TestEstimatedSizeIsNeverLessThanFormattedSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawTree(t, 4), drawTree(t, 4)
 		was, err := Weigh(a, DefaultLimits())

@@ -273,7 +273,8 @@ func join(space, key string) string {
 	return space + ":" + key
 }
 
-// short is the maximum length of a text whose elements are counted in advance.
+// short is the maximum length of an input whose elements the parser counts before parsing,
+// in order to size its allocations.
 const short = 8 << 10
 
 // reserve sizes the first slabs to fit a short text, such as a request or a patchset, to avoid wasting memory.

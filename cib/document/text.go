@@ -276,8 +276,9 @@ func (r *reader) ncName(what string, at int) (string, error) {
 	return interned(r.s[from:r.i]), nil
 }
 
-// interned returns a constant for each name that is commonly searched for in long lists. Comparing such
-// names then compares pointers instead of reading text that is scattered in memory.
+// interned returns a shared string constant for each XML name that is commonly searched
+// for in long lists. Two interned names can be compared by pointer, which avoids reading
+// text that is scattered in memory.
 func interned(name string) string {
 	switch name {
 	case "id":

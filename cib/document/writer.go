@@ -29,8 +29,8 @@ func AppendCompact(b []byte, e *etree.Element) []byte {
 // inline is the depth value that disables indentation and line breaks.
 const inline = -1
 
-// written returns the text of an element. It preallocates the buffer, because growing it would cost more
-// than the formatting.
+// written returns the XML text of an element. It preallocates the buffer, because growing
+// the buffer would cost more than the formatting.
 func written(e *etree.Element, depth int) []byte {
 	return appendElement(make([]byte, 0, roughLength(e, depth)), e, depth)
 }
@@ -218,5 +218,5 @@ func escape(c byte, attr bool) string {
 	return ""
 }
 
-// special marks the characters that may need escaping.
+// The table special marks the characters that may need escaping.
 var special = [256]bool{'&': true, '<': true, '>': true, '\r': true, '"': true, '\n': true, '\t': true}

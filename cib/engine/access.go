@@ -78,7 +78,7 @@ func (s *userStore) Close() error { return nil }
 // maxViews is the maximum number of per-user views that are cached for one document.
 const maxViews = 64
 
-// views caches the ACL-filtered views of one document.
+// The type views caches the ACL-filtered views of one document.
 type views struct {
 	mu     sync.Mutex
 	byUser map[string]func() (*present, error) // guarded by mu
@@ -113,9 +113,10 @@ func (p *present) as(u acl.User) (*present, error) {
 	return view()
 }
 
-// userWatch is the watch of a user who may be subject to ACLs. While no ACLs apply, changes are passed on
-// unmodified. Otherwise the user gets the difference between the last view delivered and the current view,
-// so several changes may be combined and invisible changes are skipped.
+// A userWatch is the watch of a user who may be subject to ACLs. While no ACLs apply, it
+// passes changes on unmodified. Otherwise it delivers the difference between the view that
+// the user last received and the current view. Several changes may then be combined into
+// one, and changes that the user may not see are skipped.
 type userWatch struct {
 	all    *watcher
 	engine *Engine

@@ -45,7 +45,8 @@ func (e *Engine) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	return err
 }
 
-// target returns the name and ID of the node that an update applies to. An empty node means this node.
+// target returns the name and ID of the node that an update applies to. An empty node name
+// means the local node.
 func (e *Engine) target(ctx context.Context, node string) (name, id string, err error) {
 	selfID, self := e.self(ctx)
 	if node == "" && self == "" {
@@ -81,7 +82,8 @@ func (e *Engine) askID(ctx context.Context, name string) string {
 	return ""
 }
 
-// permanent changes attributes in the nodes section, all in one write.
+// permanent changes permanent node attributes, which are in the nodes section, all in one
+// write.
 func (e *Engine) permanent(ctx context.Context, up cib.AttrUpdate, nodeID string) error {
 	root := e.present.Load().root
 	place := attrs.Place{Scope: attrs.ScopeNodes, NodeID: nodeID, NodeName: up.Node, Set: up.Set, Name: up.Name}

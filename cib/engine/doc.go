@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package engine is the in-process implementation of the CIB daemon. It is the shell around cib/replica: it
-// joins the process group "cib", stores the document on disk, and serves local clients as a [cib.Store].
+// Package engine is the in-process implementation of the CIB daemon. It performs the I/O
+// for the state machine in cib/replica: it joins the process group "cib", stores the
+// document on disk, and serves local clients as a [cib.Store].
 //
 // One goroutine owns the replica. Separate goroutines receive from the group (and rejoin it when
 // necessary), send to the group, and write to disk, so a slow disk or a congested ring does not block the

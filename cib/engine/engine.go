@@ -47,11 +47,11 @@ type Config struct {
 	Dir string
 	// Backups is the number of older documents to keep; 0 means disk.DefaultBackups.
 	Backups int
-	// RunDir is a directory that is emptied at each boot. It holds the state that is passed to the next
-	// process of the daemon. If it is "", no state is passed on.
+	// RunDir is a directory that is emptied at each boot. The daemon saves state there for
+	// its successor after a restart. If RunDir is "", no such state is saved.
 	RunDir string
-	// Inputs is the directory of the saved scheduler inputs. The oldest are removed if there is no space
-	// for the CIB. If it is "", none are removed.
+	// Inputs is the directory of the saved scheduler inputs. If the disk has no space for
+	// the CIB, the oldest inputs are removed. If Inputs is "", nothing is removed.
 	Inputs string
 	// NodeName is this node's name. If it is "", the name is taken from the messaging layer.
 	NodeName string
@@ -104,7 +104,8 @@ type Engine struct {
 	failing atomic.Pointer[string]
 	out     queue[[]byte]
 	saves   queue[*replica.Persist]
-	// discards are the documents that lost changes in a merge and are not saved yet.
+	// discards holds the documents whose changes were lost in a merge and that have not
+	// been saved yet.
 	discards queue[*etree.Element]
 	snapshot snapshotFile
 	watch    watchers
@@ -129,7 +130,7 @@ type identity struct {
 	named chan struct{}    // closed when the name is known
 }
 
-// present is one immutable version of the document, as published to readers.
+// The type present holds one immutable version of the document, as published to readers.
 type present struct {
 	root    *etree.Element
 	version cib.Version
@@ -183,7 +184,7 @@ func Open(cfg Config) (*Engine, error) {
 	return e, nil
 }
 
-// load reads what earlier processes have stored.
+// load reads the document and state that earlier runs of the daemon stored.
 func (e *Engine) load() (replica.Config, error) {
 	e.disk = storage{wait: firstSave, restart: make(chan struct{}), awaited: make(chan struct{}, 1), startedStale: stale(e.cfg.Dir)}
 	stored := replica.Config{Seed: rand.Text(), Now: e.clk.Wall()}
@@ -259,8 +260,8 @@ func (e *Engine) run() {
 	}
 }
 
-// publishState publishes the replica's state for metrics and error messages, wakes the disk writer if a
-// reply is waiting for it, and schedules the next tick.
+// publishState makes the replica's state available to metrics and error messages. It also
+// wakes the disk writer if a reply is waiting for the disk, and schedules the next tick.
 func (e *Engine) publishState() {
 	now := coreState{mode: e.core.Mode(), members: e.core.Members(), diskHangs: e.core.DiskHangs()}
 	if *e.met.state.Load() != now {
@@ -315,7 +316,8 @@ func (e *Engine) act(actions []replica.Action) {
 			e.publish(a)
 		case *replica.Persist:
 			if e.disk.store == nil {
-				// There is no disk, so report success as soon as the remaining actions have run.
+				// This engine has no CIB directory, so report the document as stored as
+				// soon as the remaining actions have run.
 				idx := a.Index
 				defer func() { e.act(e.core.Step(&replica.Stored{Index: idx})) }()
 				continue

@@ -58,7 +58,7 @@ func start(t testing.TB, bus messaging.Bus, dir string, log *logBuffer) *Engine 
 	return e
 }
 
-func TestStore(t *testing.T) {
+func TestEnginePassesStoreTestSuite(t *testing.T) {
 	cibtest.RunStore(t, func(t *testing.T) cib.Store {
 		return start(t, cibtest.NewNet().Bus(1, "node1"), t.TempDir(), nil)
 	})
@@ -167,7 +167,7 @@ func TestWriteSurvivesRestart(t *testing.T) {
 	}
 }
 
-func TestQueriesWorkAndWritesWaitWithoutRing(t *testing.T) {
+func TestQueriesSucceedButWritesWaitWhileMessagingIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()
 		bus := net.Bus(1, "node1")
@@ -181,7 +181,8 @@ func TestQueriesWorkAndWritesWaitWithoutRing(t *testing.T) {
 		if !errors.As(err, &ce) || ce.Code != cib.CodeTimeout || !strings.Contains(ce.Msg, "not connected to the cluster") {
 			t.Errorf("%v", err)
 		}
-		// An XPath expression that would keep all nodes busy is refused before it is sent.
+		// An XPath expression that is so expensive that it would stall all nodes is
+		// refused before it is sent.
 		_, err = e.Do(t.Context(), cib.Request{Op: cib.OpDelete, XPath: `//*[replace(@id,'.','aaaa')='x']`})
 		if !errors.As(err, &ce) || ce.Code != cib.CodeUsage {
 			t.Errorf("a bad XPath: %v", err)

@@ -67,7 +67,8 @@ func (e *Engine) inGroup() error {
 		ev, err := g.Next(ctx)
 		if err != nil {
 			if e.ctx.Err() != nil {
-				// Leave cleanly, so that the other members need not detect a failure.
+				// Leave the process group cleanly, so that the other members do not have
+				// to wait for failure detection.
 				bye, stop := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 				_ = g.Leave(bye)
 				stop()
@@ -119,7 +120,7 @@ func (e *Engine) passQuorum(ctx context.Context) error {
 }
 
 func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messaging.Group) {
-	writers, sent := 0, time.Duration(0) // writes in flight and time at the previous send
+	writers, sent := 0, time.Duration(0) // writes in flight at the previous send, and the time of that send
 	for {
 		bodies, ok := e.out.take(ctx)
 		if !ok {
@@ -144,7 +145,8 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 	}
 }
 
-// linger collects messages until there is one for each writer or lingerFor has passed.
+// linger collects outgoing messages until it has one from each writer, or until the delay
+// lingerFor has passed.
 func (e *Engine) linger(ctx context.Context, bodies [][]byte, writers int) [][]byte {
 	t := e.clk.NewTimer(lingerFor)
 	defer t.Stop()

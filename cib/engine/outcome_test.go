@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// muteBus drops outgoing messages while mute is set.
+// muteBus drops outgoing messages while its mute flag is set.
 type muteBus struct {
 	messaging.Bus
 	mute atomic.Bool
@@ -41,7 +41,7 @@ func (g *muteGroup) Multicast(ctx context.Context, body []byte) error {
 }
 
 // Every error from a write must say whether the write took effect.
-func TestWriteErrorsReportTheirOutcome(t *testing.T) {
+func TestWriteErrorsSayWhetherTheWriteTookEffect(t *testing.T) {
 	const soon = time.Second
 	cases := map[string]struct {
 		before func(*Engine, *cibtest.Net, *muteBus)

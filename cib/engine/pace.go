@@ -14,27 +14,31 @@ import (
 // change is therefore handled immediately, but under heavy load changes are delayed briefly so that they
 // can be batched.
 const (
-	paceBurst = 32                    // turns allowed in a burst
-	paceStep  = 10 * time.Millisecond // minimum interval between turns after a burst
-	// With at least lingerFrom writes in flight, the sender waits up to lingerFor to send them together. It
-	// stops doing so after being idle for floodLasts.
+	paceBurst = 32                    // loop iterations allowed in a burst
+	paceStep  = 10 * time.Millisecond // minimum interval between iterations after a burst
+	// When at least lingerFrom writes are in flight, the sender waits up to lingerFor so
+	// that it can send several writes together. It stops waiting once it has been idle for
+	// the duration floodLasts.
 	lingerFrom = 6
 	floodLasts = 50 * time.Millisecond
 	lingerFor  = 5 * time.Millisecond
 )
 
-// A pace rate-limits the turns of one goroutine's loop. The zero value is ready to use.
+// A pace limits the rate of iterations, called turns, of one goroutine's loop. The zero
+// value is ready to use.
 type pace struct {
-	due time.Duration // when the turns so far would end at a rate of one per paceStep
+	due time.Duration // when the turns so far would end if each took paceStep
 }
 
-// turn records a turn and returns how long the caller should wait before taking it.
+// turn records one loop iteration and returns how long the caller should wait before
+// running it.
 func (p *pace) turn(now time.Duration) time.Duration {
 	p.due = min(max(p.due, now), now+paceBurst*paceStep) + paceStep
 	return max(0, p.due-now-paceBurst*paceStep)
 }
 
-// rest sleeps for d. It returns early if it receives from sooner or ctx is done.
+// rest sleeps for d. It returns early if the channel sooner delivers a value or ctx is
+// done.
 func rest(ctx context.Context, clk clock.Clock, d time.Duration, sooner <-chan struct{}) {
 	if d == 0 {
 		return

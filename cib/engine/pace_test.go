@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/cibtest"
 )
 
-func TestPaceDelaysOnlyAfterABurst(t *testing.T) {
+func TestRateLimiterAddsDelayOnlyAfterABurst(t *testing.T) {
 	var p pace
 	now := time.Hour
 	for range 2 { // an idle period restores the burst allowance

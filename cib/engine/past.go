@@ -19,16 +19,18 @@ const (
 	maxPastBytes = 16 << 20
 )
 
-// past holds the most recent changes, so that watches can be resumed. Recording starts with the first watch.
+// The type past holds the most recent changes, so that watches can be resumed. Recording
+// starts with the first watch.
 //
-// A version number alone does not identify a document: a restarted daemon continues from the stored version
-// with an empty status section, each partition counts on its own, and an administrator may restore an older
-// document. Each such event therefore starts a new line (see [cib.Change]), within which versions only
-// increase.
+// A version number alone does not identify a document, for three reasons. A restarted
+// daemon continues from the stored version with an empty status section. Each partition
+// increments the version on its own. An administrator may restore an older document. Each
+// of these events therefore starts a new sequence of documents, called a line (see
+// [cib.Change]). Within one line, versions only increase.
 type past struct {
 	run   string // identifies this process
 	lines int
-	// before is the state to which the first change in list applies.
+	// before is the state of the document before the oldest recorded change.
 	before queued
 	list   []queued
 	bytes  int
@@ -36,7 +38,7 @@ type past struct {
 
 func (p *past) begun() bool { return p.lines > 0 }
 
-// begin starts a new line at the given state.
+// begin starts a new sequence of versions (see [cib.Change.Line]) at the given state.
 func (p *past) begin(state queued) {
 	if p.run == "" {
 		p.run = rand.Text()
@@ -48,7 +50,7 @@ func (p *past) begin(state queued) {
 
 func (p *past) line() string { return fmt.Sprintf("%s.%d", p.run, p.lines) }
 
-// add records a change and returns its line.
+// add records a change and returns the value for its Line field.
 func (p *past) add(ch queued) string {
 	last := &p.before
 	if len(p.list) > 0 {
@@ -71,8 +73,8 @@ func (p *past) add(ch queued) string {
 	return ch.Line
 }
 
-// since returns the changes that follow last, and the state that last produced. known is false if last is
-// not in the history.
+// since returns the changes that follow the given change, and the state that the given
+// change produced. The result known is false if the given change is not in the history.
 func (p *past) since(last cib.Change) (changes []queued, state queued, known bool) {
 	if last.Line == "" || last.Line != p.before.Line {
 		return nil, queued{}, false
@@ -106,9 +108,10 @@ func (e *Engine) watchAll(ctx context.Context) (*watcher, error) {
 	return w, err
 }
 
-// watchFrom starts a watch after the change last if that is still in the history, and otherwise with a
-// snapshot. It returns the sequence number of the state that last produced, or 0 with a snapshot. An
-// unprivileged user can resume only from a state in which ACLs were disabled.
+// watchFrom starts a watch after the given change if that change is still in the history.
+// It then returns the sequence number of the state that the change produced. Otherwise it
+// starts the watch with a snapshot and returns 0. An unprivileged user can resume a watch
+// only from a state in which ACLs were disabled.
 func (e *Engine) watchFrom(ctx context.Context, last cib.Change, privileged bool) (w *watcher, from uint64, err error) {
 	err = e.ask(ctx, func() {
 		p := e.present.Load()

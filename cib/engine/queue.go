@@ -28,7 +28,8 @@ func (q *queue[T]) put(item T) {
 	}
 }
 
-// putOver appends an item. If the queue already holds most items, the new item replaces the last one.
+// putOver appends an item to the queue. If the queue has already reached the given length,
+// the new item replaces the last item instead.
 func (q *queue[T]) putOver(item T, most int) {
 	q.mu.Lock()
 	q.items = q.items[:min(len(q.items), most-1)]
@@ -36,7 +37,7 @@ func (q *queue[T]) putOver(item T, most int) {
 	q.put(item)
 }
 
-// all removes and returns all items without waiting.
+// all empties the queue and returns its items, without waiting.
 func (q *queue[T]) all() []T {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -24,14 +24,17 @@ const (
 	snapshotName = "cib-status"
 	// snapshotHead is the first line of the file: boot ID, nanoseconds since the boot, and checksum.
 	snapshotHead = "%s %d %08x\n"
-	// A changed state is saved after snapshotEvery, and an unchanged one after snapshotRefresh.
+	// The replica's state is saved after the delay snapshotEvery if it has changed, and
+	// after snapshotRefresh if it has not.
 	snapshotEvery   = 250 * time.Millisecond
 	snapshotRefresh = replica.MaxSnapshotAge / 4
-	// snapshotShare spaces out large snapshots, so that saving takes about 1/snapshotShare of the time at most.
+	// snapshotShare limits the time spent on saving large snapshots to about
+	// 1/snapshotShare of the elapsed time.
 	snapshotShare = 50
 )
 
-// snapshotFile keeps a replica's snapshot for the next process of this boot. It is not synced.
+// A snapshotFile holds a snapshot of the replica's state, so that the daemon can resume
+// after a restart without a reboot. The file is not synced to disk.
 type snapshotFile struct {
 	path  string // if "", no snapshot is kept
 	boot  string
@@ -42,7 +45,8 @@ type snapshotFile struct {
 	failing bool   // guarded by mu
 }
 
-// open returns the snapshot that an earlier process of this boot left, and its age.
+// open returns the snapshot that a previous run of the daemon saved since the last boot,
+// and the age of that snapshot.
 func (f *snapshotFile) open(runDir string) ([]byte, time.Duration) {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if runDir == "" || err != nil {
@@ -69,7 +73,8 @@ func (f *snapshotFile) open(runDir string) ([]byte, time.Duration) {
 // number returns the next snapshot number. The event loop calls it whenever it takes a snapshot.
 func (f *snapshotFile) number() uint64 { return f.taken.Add(1) }
 
-// write replaces the file. After a failure there is no file, so that an outdated one is never resumed.
+// write replaces the snapshot file. If writing fails, the file is removed, so that the
+// daemon never resumes from an outdated snapshot.
 func (f *snapshotFile) write(body []byte) error {
 	head := fmt.Appendf(nil, snapshotHead, f.boot, sinceBoot(), crc32.ChecksumIEEE(body))
 	temp := f.path + ".new"
@@ -144,7 +149,7 @@ func (e *Engine) keepSnapshot() {
 // leaveSnapshot saves or removes the snapshot after the engine's goroutines have ended.
 func (e *Engine) leaveSnapshot() {
 	if e.snapshot.path != "" && e.core.StackStopping() {
-		_ = os.Remove(e.snapshot.path) // there may be none
+		_ = os.Remove(e.snapshot.path) // the file may not exist
 		return
 	}
 	e.saveSnapshot(e.snapshot.number(), e.core.Snapshot())

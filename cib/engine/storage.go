@@ -21,8 +21,9 @@ const (
 	// storageCheck is the interval at which the CIB directory is checked while nothing is being written.
 	storageCheck = 10 * time.Second
 	firstSave    = time.Second // initial delay before a failed save is retried
-	// Changes are logged durably right away. cib.xml, which administrators and other programs read, is
-	// rewritten after settlePause without changes, or after settleLatest at most.
+	// Changes are appended to the log and synced right away. The file cib.xml, which
+	// administrators and other programs read, is rewritten later: once no change has
+	// arrived for settlePause, but no later than settleLatest after the first change.
 	settlePause   = time.Second
 	settleLatest  = 10 * time.Second
 	reportTimeout = 5 * time.Second
@@ -35,7 +36,8 @@ var ErrRestart = errors.New("engine: this process's mount of the CIB directory i
 // storage is the state of the goroutine that writes to disk.
 type storage struct {
 	store *disk.Store
-	// startedStale is set if the mount was already stale at startup, so a restart would not help.
+	// startedStale is set if the mount of the CIB directory was already stale (see
+	// [disk.Stale]) when the daemon started. Another restart would then not help.
 	startedStale bool
 	unsaved      []*replica.Persist // versions of the document that are not stored yet
 	mark         replica.Mark       // mark of the latest version
@@ -50,8 +52,9 @@ type storage struct {
 	pace         pace
 }
 
-// Restart returns a channel that is closed when the process should exit so that a new one can store the
-// CIB. The unsaved document has been left in Config.RunDir by then.
+// Restart returns a channel that is closed when the daemon should exit, because only a new
+// process can store the CIB. Before the channel is closed, the unsaved document is saved
+// in Config.RunDir.
 func (e *Engine) Restart() <-chan struct{} { return e.disk.restart }
 
 // saveAll stores each new version of the document, and retries until the latest version is on disk.
@@ -144,8 +147,10 @@ func (e *Engine) saveOnce() bool {
 	return !e.restartIfStale()
 }
 
-// takeQueued collects the queued versions and discarded documents. A discarded document is queued before
-// the version that replaces it, so reading the discards last ensures that none is missed.
+// takeQueued collects the versions and the discarded documents that are queued for the
+// disk. A discarded document is always queued before the version that replaces it.
+// takeQueued reads the versions first, so that it never has a version without the
+// corresponding discarded document.
 func (e *Engine) takeQueued() {
 	e.disk.unsaved = append(e.disk.unsaved, e.saves.all()...)
 	if n := len(e.disk.unsaved); n > 0 {
@@ -237,13 +242,14 @@ func (e *Engine) restartIfStale() bool {
 		return false
 	}
 	if err := e.handOver(); err != nil {
-		e.cfg.Log.Error("cannot pass the unsaved cib to a new process, so the restart that is needed to store it is postponed", "err", err)
+		e.cfg.Log.Error("the daemon must restart to store the cib, but is postponing the restart because it cannot save a temporary copy", "err", err)
 		return false
 	}
 	return true
 }
 
-// handOver saves the document in RunDir, because this node may have the only copy, and requests a restart.
+// handOver saves the document in RunDir and requests a restart of the daemon. The document
+// must be saved because this node may have the only copy.
 func (e *Engine) handOver() error {
 	keep, err := disk.Open(e.rescue(), 1)
 	if err != nil {
@@ -270,7 +276,8 @@ func stale(dir string) bool {
 
 func (e *Engine) rescue() string { return e.cfg.RunDir + "/cib-unsaved" }
 
-// rescued returns root, or the unsaved document that an earlier process left in RunDir if that is newer.
+// rescued returns the newer of two documents: root, and the unsaved document that a
+// previous run of the daemon left in RunDir, if there is one.
 func (e *Engine) rescued(root *etree.Element) *etree.Element {
 	if e.cfg.RunDir == "" {
 		return root
@@ -292,7 +299,8 @@ func (e *Engine) rescued(root *etree.Element) *etree.Element {
 	return left
 }
 
-// rescuedDiscards returns the discarded documents that an earlier process of this boot could not save.
+// rescuedDiscards returns the discarded documents that a previous run of the daemon left
+// in RunDir because it could not save them in the CIB directory.
 func (e *Engine) rescuedDiscards() []*etree.Element {
 	list, failure := disk.ListDiscarded(e.rescue())
 	var roots []*etree.Element

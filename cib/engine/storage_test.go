@@ -50,7 +50,8 @@ func TestUnwritableDiskRefusesOnlyConfigurationChanges(t *testing.T) {
 		if !strings.Contains(log.String(), "cannot be stored on this node") {
 			t.Errorf("a change was refused, and the log does not say why:\n%s", log)
 		}
-		// The controllers address their writes by XPath or to the root element, and those must still succeed.
+		// The controllers write the status through XPath expressions or through the root
+		// element. Those writes must still succeed.
 		must(cib.Request{Op: cib.OpDelete, XPath: "//node_state[@id='1']/lrm/lrm_resources/lrm_resource[@id='gone']"})
 		must(cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="1"/>`)})
 		reported := func() string {
@@ -86,7 +87,7 @@ func TestUnwritableDiskRefusesOnlyConfigurationChanges(t *testing.T) {
 	})
 }
 
-// A document that a process could not store survives a restart.
+// A document that the daemon could not store must survive a restart of the daemon.
 func TestUnsavedDocumentIsPassedToNextProcess(t *testing.T) {
 	dir, run := t.TempDir(), t.TempDir()
 	open := func() *Engine {
@@ -168,7 +169,7 @@ func TestCIBFileCatchesUpWithLoggedChanges(t *testing.T) {
 	})
 }
 
-func TestHangingDiskFailsWriteAndIsReported(t *testing.T) {
+func TestWriteFailsAndProblemIsReportedWhenDiskHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := start(t, cibtest.NewNet().Bus(1, "node1"), t.TempDir(), nil)
 		if err := create(t.Context(), e, "a"); err != nil {

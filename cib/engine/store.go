@@ -134,7 +134,8 @@ func canceled(ctx context.Context, answer error) error {
 	return ctx.Err()
 }
 
-// unsent returns the error for a write whose context ended before the write was submitted.
+// unsent returns the error for a write whose context ended before the write was submitted
+// to the replica.
 func (e *Engine) unsent(ctx context.Context, op cib.Op) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return cib.NotSent(ctx.Err())

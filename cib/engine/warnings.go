@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/cib/replica"
 )
 
-// joinWait is how many seconds the report of a discarded configuration waits for this node to join a DC.
-// The DC sends the alert, so a report that is made while there is none reaches only crm_mon.
+// joinWait is the number of seconds that this node waits to join a DC before it reports a
+// discarded configuration. Only the DC sends alerts, so a report that is made while there
+// is no DC would appear only in crm_mon.
 const joinWait = 10
 
 // reportStorage keeps this node's attributes cib.AttrStorage and cib.AttrDiscarded up to date.
@@ -33,7 +34,7 @@ func (e *Engine) reportStorage() {
 		}
 		if e.met.state.Load().diskHangs {
 			e.keepAttr(id, name, cib.AttrStorage, "hangs")
-			continue // listing the directory might hang too
+			continue // the disk hangs, so listing the directory might hang too
 		}
 		if why := e.failing.Load(); why != nil {
 			e.keepAttr(id, name, cib.AttrStorage, *why)

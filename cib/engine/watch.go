@@ -29,7 +29,8 @@ type watchers struct {
 	past    past                  // guarded by mu
 }
 
-// queued is a change together with the sequence number of the document that it produces.
+// A queued value holds a change and the sequence number of the document that the change
+// produces.
 type queued struct {
 	cib.Change
 	seq    uint64

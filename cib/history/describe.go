@@ -62,7 +62,8 @@ func Words(ch disk.Change) []string {
 	return lines
 }
 
-// past holds the old values that can be read from a change's reverse patchset.
+// The type past holds the values from before a change, as far as they can be read from the
+// change's reverse patchset.
 type past struct {
 	attributes map[string]*etree.Element // by path
 	removed    []*etree.Element
@@ -93,7 +94,8 @@ func (p past) gone(steps []string) *etree.Element {
 	return document.New(tag, "id", id)
 }
 
-// eachPair calls pair if e is an nvpair, or for each nvpair if e is a set of them. Otherwise it calls other.
+// eachPair calls the function pair for e if e is an nvpair, or for each nvpair in e if e
+// is a set of nvpairs. For any other element, it calls the function other.
 func eachPair(e *etree.Element, of string, pair func(of, name, value string), other func(*etree.Element)) {
 	switch {
 	case e.Tag == "nvpair" && document.Get(e, "name") != "":
@@ -111,7 +113,7 @@ func isSet(tag string) bool {
 	return strings.HasSuffix(tag, "_attributes") || tag == "cluster_property_set" || tag == "utilization"
 }
 
-// modified describes the changed attributes of an element.
+// modified returns a description of the attributes that a change modified in an element.
 func modified(c *etree.Element, steps []string, old *etree.Element) []string {
 	var lines []string
 	now := document.Child(document.Child(c, "change-result"), "")

@@ -101,7 +101,7 @@ func changesOf(versions []*etree.Element) Changes {
 	}
 }
 
-func TestAtAndAroundReconstructEveryVersion(t *testing.T) {
+func TestEveryPastVersionCanBeReconstructed(t *testing.T) {
 	var versions []*etree.Element
 	for i, resources := range []string{"", db, db + web, db + stopped, ip + db + stopped, stopped} {
 		root := parse(t, resources)
@@ -130,7 +130,7 @@ func TestAtAndAroundReconstructEveryVersion(t *testing.T) {
 	}
 }
 
-func TestWordsDescribeEachChange(t *testing.T) {
+func TestEachChangeIsDescribedInPlainWords(t *testing.T) {
 	for _, c := range []struct {
 		before, after string
 		want          []string

@@ -22,7 +22,8 @@ import (
 var (
 	// ErrUnknown means that the change log does not contain the version.
 	ErrUnknown = errors.New("history: version is not known")
-	// ErrConflict means that a later change modified something that the change had modified.
+	// ErrConflict means that a change cannot be undone, because a later change modified
+	// the same setting.
 	ErrConflict = errors.New("history: cannot undo because of a later change")
 )
 
@@ -79,13 +80,14 @@ func Around(now *etree.Element, changes Changes, version cib.Version) (before, a
 		return after == version
 	}, false)
 	if errors.Is(err, ErrUnknown) {
-		err = fmt.Errorf("%w: no logged change produced %d.%d", err, version.AdminEpoch, version.Epoch)
+		err = fmt.Errorf("%w: no logged change produced version %d.%d", err, version.AdminEpoch, version.Epoch)
 	}
 	return before, after, err
 }
 
-// walk reverts changes until fits returns true for one, and returns the documents after and before that
-// change. If there is true, it returns the current configuration for both.
+// walk reverts changes, newest first, until one satisfies the predicate fits. It returns
+// the documents after and before that change. If the argument there is true, walk reverts
+// nothing and returns the current configuration for both.
 func walk(now *etree.Element, changes Changes, fits func(disk.Change) bool, there bool) (after, before *etree.Element, err error) {
 	at := document.Clone(now)
 	if st := document.Child(at, "status"); st != nil {
@@ -103,14 +105,14 @@ func walk(now *etree.Element, changes Changes, fits func(disk.Change) bool, ther
 			continue // the change is newer than the given document
 		}
 		if to != versionOf(at) {
-			return nil, nil, fmt.Errorf("%w, because the changes between %d.%d and %d.%d are missing", ErrUnknown,
+			return nil, nil, fmt.Errorf("%w, because the changes between versions %d.%d and %d.%d are missing", ErrUnknown,
 				to.AdminEpoch, to.Epoch, versionOf(at).AdminEpoch, versionOf(at).Epoch)
 		}
 		after := document.Clone(at)
 		back := document.Clone(ch.Back)
 		patch.WithoutVersions(back)
 		if at, err = patch.Apply(at, back); err != nil {
-			return nil, nil, fmt.Errorf("history: revert change %d.%d: %w", to.AdminEpoch, to.Epoch, err)
+			return nil, nil, fmt.Errorf("history: revert the change that produced version %d.%d: %w", to.AdminEpoch, to.Epoch, err)
 		}
 		if fits(ch) {
 			return after, at, nil

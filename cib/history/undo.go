@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Undo returns a copy of now in which the configuration change from before to after is reverted. It
-// modifies none of its arguments. Parts of the change that are already reverted are skipped.
+// Undo reverts a configuration change. The documents before and after describe the change,
+// and the result is a copy of the current document, now, without that change. Parts of the
+// change that are already reverted are skipped. Undo does not modify its arguments.
 func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	next := document.Clone(now)
 	u := undoer{}
@@ -38,7 +39,8 @@ func (u *undoer) conflict(e *etree.Element, format string, args ...any) {
 	}
 }
 
-// element reverts in now the change from before to after.
+// element reverts the change to one element. The arguments before and after are the
+// element's versions around the change, and now is its current version.
 func (u *undoer) element(now, before, after *etree.Element) {
 	if document.Equal(before, after) {
 		return
@@ -96,7 +98,7 @@ func (u *undoer) attributes(now, before, after *etree.Element, names ...string) 
 	}
 }
 
-// added removes an element that the change had added.
+// added reverts the addition of an element by removing it.
 func (u *undoer) added(now, here, counterpart *etree.Element) {
 	switch {
 	case here == nil:
@@ -107,7 +109,8 @@ func (u *undoer) added(now, here, counterpart *etree.Element) {
 	}
 }
 
-// removed restores an element that the change had removed, after its former predecessor.
+// removed reverts the removal of an element. It inserts the element after the sibling that
+// used to precede it.
 func (u *undoer) removed(now, here *etree.Element, was list, i int) {
 	e := was.at[was.keys[i]]
 	if here != nil {

@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// In the flat form of a configuration, all resources are siblings in a pool element. A member element marks
-// the original location of each resource, and comments are turned into elements. One algorithm can then
-// merge content, group membership and order.
+// Configurations are merged in a flat form, in which all resources are siblings below one
+// "pool" element. A "member" element marks the original location of each resource, and
+// comments are turned into elements. This lets one algorithm merge content, group
+// membership and order.
 const (
 	tagPool    = "merge-pool"
 	tagMember  = "merge-member"
@@ -106,8 +107,8 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 	return out
 }
 
-// placements picks one location for each resource. If the two sides put a resource in different locations,
-// the change's location wins.
+// placements chooses one parent for each resource. If the change and the target document
+// put a resource in different places, the place from the change is used.
 func (m *merger) placements(flat *etree.Element) map[string]*etree.Element {
 	out := map[string]*etree.Element{}
 	for member := range document.All(flat, tagMember) {
@@ -152,7 +153,8 @@ func childrenOf(e *etree.Element) siblings {
 	return s
 }
 
-// shared returns the keys of s that are also in both a and b, in the order of s.
+// shared returns the keys in s that are also in both a and b, in the order that they have
+// in s.
 func (s siblings) shared(a, b siblings) []key {
 	return slices.DeleteFunc(slices.Clone(s.keys), func(k key) bool { return a.at[k] == nil || b.at[k] == nil })
 }

@@ -56,8 +56,9 @@ func (c Change) Bytes() []byte {
 // Empty reports whether the change has no effect.
 func (c Change) Empty() bool { return document.Equal(c.before, c.after) }
 
-// Apply returns a copy of root with the change applied, and the conflicts that it found. The change wins a
-// conflict, except that deleted objects stay deleted.
+// Apply returns a copy of root with the change applied, and the conflicts that it found.
+// In a conflict, the value from the change is used, except that deleted objects stay
+// deleted.
 func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 	m := merger{added: map[*etree.Element]bool{}}
 	flat := flatten(root)
@@ -107,7 +108,8 @@ func (m *merger) conflict(e *etree.Element, attribute string, gone bool) {
 	m.conflicts = append(m.conflicts, Conflict{cmp.Or(document.ID(object), object.Tag), attribute, gone})
 }
 
-// element applies the difference between before and after to now.
+// element merges the change to one element. It applies the difference between the versions
+// before and after to the current version, now.
 func (m *merger) element(now, before, after *etree.Element) {
 	if before.Tag != after.Tag {
 		now.Tag = after.Tag
@@ -168,8 +170,9 @@ func isContainer(e *etree.Element) bool {
 	return len(e.Attr) == 0 && e.Tag != "fencing-topology"
 }
 
-// add inserts an element e that the change created, and returns the element that ends up in the tree. here
-// is the element with the same key that the other side added, or nil.
+// add inserts the element e, which the change created, and returns the element that ends
+// up in the tree. If the target document has added an element with the same key, it is
+// passed in the argument here; otherwise that argument is nil.
 func (m *merger) add(parent *etree.Element, at int, here, e *etree.Element) *etree.Element {
 	switch {
 	case here == nil:
@@ -189,7 +192,8 @@ func (m *merger) add(parent *etree.Element, at int, here, e *etree.Element) *etr
 	return e
 }
 
-// remove deletes the element here, which the change deleted. was is its content before the change.
+// remove deletes an element that the change deleted. The argument here is the element in
+// the target document, and the argument was is its content before the change.
 func (m *merger) remove(here, was *etree.Element) {
 	switch {
 	case here == nil:
@@ -205,7 +209,8 @@ func (m *merger) remove(here, was *etree.Element) {
 	here.Parent().RemoveChild(here)
 }
 
-// order applies the change's reordering, if any, to the children that exist in all three versions.
+// order reorders an element's children as the change did. It moves only the children that
+// exist before the change, after the change and in the target document.
 func (m *merger) order(now *etree.Element, was, is, here siblings) {
 	old, wanted, present := was.shared(is, here), is.shared(was, here), here.shared(was, is)
 	if slices.Equal(old, wanted) || slices.Equal(present, wanted) {

@@ -44,9 +44,10 @@ func Filter(params map[string]string) map[string]string {
 // Sum returns the digest of the given parameters without filtering them.
 func Sum(params map[string]string) string { return sum(params, escape) }
 
-// Foreign returns the digests that Pacemaker releases compute for the same parameters, or nil if they equal
-// [Sum]. The releases differ in how they escape tabs, line breaks and apostrophes. A history that Pacemaker
-// wrote contains one of these digests.
+// Foreign returns the digests that Pacemaker releases compute for the given parameters, or
+// nil if those digests equal the result of [Sum]. Pacemaker releases differ in how they
+// escape tabs, line breaks and apostrophes. An operation history that Pacemaker wrote
+// contains one of these digests.
 func Foreign(params map[string]string) []string {
 	for _, v := range params {
 		if strings.ContainsAny(v, "\t\n\r'") {
@@ -56,8 +57,9 @@ func Foreign(params map[string]string) []string {
 	return nil
 }
 
-// Escapes returns the functions with which different software escapes a value before hashing it: Quorate,
-// Pacemaker up to 2.1.7, and later Pacemaker releases.
+// Escapes returns three functions that escape a parameter value before it is hashed: the
+// one that Quorate uses, the one of Pacemaker up to 2.1.7, and the one of later Pacemaker
+// releases.
 func Escapes() []func(*strings.Builder, string) {
 	return []func(*strings.Builder, string){escape, escapeClassic, escapeLater}
 }
@@ -97,7 +99,8 @@ func Without(params map[string]string, names []string) string {
 	return Sum(keep(Filter(params), names, false))
 }
 
-// keep keeps only the named parameters if among is true, and only the others if it is false. It modifies params.
+// keep filters params in place. If the argument among is true, only the named parameters
+// remain. Otherwise only the other parameters remain.
 func keep(params map[string]string, names []string, among bool) map[string]string {
 	set := make(map[string]bool, len(names))
 	for _, n := range names {

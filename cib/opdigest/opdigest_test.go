@@ -12,7 +12,7 @@ import (
 )
 
 // The expected digests were recorded by Pacemaker.
-func TestSums(t *testing.T) {
+func TestDigestsMatchThoseRecordedByPacemaker(t *testing.T) {
 	for name, c := range map[string]struct {
 		params map[string]string
 		want   string
@@ -31,7 +31,7 @@ func TestSums(t *testing.T) {
 	}
 }
 
-func TestSelections(t *testing.T) {
+func TestDigestsCoverOnlyTheSelectedParameters(t *testing.T) {
 	params := map[string]string{"state": "/run/x", "passwd": "secret", "CRM_meta_timeout": "20000"}
 	if opdigest.Only(params, []string{"state"}) != opdigest.All(map[string]string{"state": "/run/x"}) {
 		t.Error("Only does not keep exactly the named parameters")
@@ -50,7 +50,7 @@ func TestSelections(t *testing.T) {
 	}
 }
 
-func TestForeignDigests(t *testing.T) {
+func TestDigestsOfEachPacemakerReleaseAreReproduced(t *testing.T) {
 	if got := opdigest.Foreign(map[string]string{"a": "plain <&>"}); got != nil {
 		t.Errorf("%q for parameters that all releases write alike", got)
 	}

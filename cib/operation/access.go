@@ -30,7 +30,8 @@ func View(root *etree.Element, u acl.User) (*etree.Element, error) {
 	return nil, &cib.Error{Code: cib.CodeNoPriv, Op: cib.OpQuery, Msg: msgDenied}
 }
 
-// allowed runs the operation and checks that the ACLs allow the user to make the resulting changes.
+// allowed runs the operation on the document and checks that the ACLs permit the user to
+// make the resulting changes.
 func (w *writer) allowed() error {
 	rules, bound := acl.Of(w.old, acl.User{Name: w.req.User, Groups: w.req.Groups})
 	if !bound || w.meta.Decided {

@@ -45,7 +45,7 @@ func anyOperand(t *rapid.T, root *etree.Element) *etree.Element {
 	return document.New(e.Tag, "id", document.ID(e), "class", pick(t, classes, "class"), "v", pick(t, secrets, "value"))
 }
 
-// valued lists the elements that have a value, and so may hold a secret.
+// valued lists the elements that have a value attribute, which may hold a secret.
 func valued(root *etree.Element) []*etree.Element {
 	var all []*etree.Element
 	for e := range document.All(root, "") {
@@ -89,7 +89,7 @@ func anyDocument(t *rapid.T) *etree.Element {
 	return root
 }
 
-// digest stores a stand-in for the digest of the resource parameters in the operation history.
+// digest stores a fake digest of each resource's parameters in the operation history.
 func digest(root *etree.Element) {
 	sum := ""
 	for nv := range document.All(document.Section(root, "resources"), "nvpair") {
@@ -204,7 +204,7 @@ func rights(root *etree.Element) map[string]acl.Right {
 	return m
 }
 
-func TestRequestsRevealNothingHidden(t *testing.T) {
+func TestRequestsNeverRevealContentHiddenByACLs(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		one := anyDocument(t)
 		other := document.Clone(one)
@@ -257,7 +257,8 @@ func kept(root *etree.Element, rights map[string]acl.Right) []string {
 	return ids
 }
 
-// inOwn reports whether an element has an ancestor that the user may write, and therefore move.
+// inOwn reports whether an element has an ancestor that the user may write. The user can
+// move such an element by moving that ancestor.
 func inOwn(e *etree.Element, rights map[string]acl.Right) bool {
 	for e = e.Parent(); e != nil; e = e.Parent() {
 		if rights[document.ID(e)] == acl.Write && document.ID(e) != "" {
@@ -267,7 +268,7 @@ func inOwn(e *etree.Element, rights map[string]acl.Right) bool {
 	return false
 }
 
-func TestRequestsChangeNothingDenied(t *testing.T) {
+func TestRequestsNeverChangeContentProtectedByACLs(t *testing.T) {
 	done := 0
 	rapid.Check(t, func(t *rapid.T) {
 		before := anyDocument(t)

@@ -17,9 +17,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// CheckAgents refuses a write that introduces an invalid agent type or provider name. The schemas and older
-// releases accept any text there, so only the origin of a write runs this check. Invalid names that are
-// already in the document remain allowed.
+// CheckAgents refuses a write that introduces an invalid agent type or provider name.
+// Invalid names that are already in the document remain allowed. Only the node that
+// receives the write from the client runs this check. The replicas cannot run it, because
+// the schemas and older releases accept any text in these names.
 func CheckAgents(root *etree.Element, req cib.Request) error {
 	if req.Op == cib.OpDelete || !bytes.Contains(req.Data, []byte("<primitive")) && !bytes.Contains(req.Data, []byte("<template")) {
 		return nil

@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// few is the number of children up to which a linear search is used instead of an index.
+// The constant few is the largest number of children for which a linear search is used
+// instead of an index.
 const few = 4
 
 // childIndex finds an element's children like the function find, but without scanning them for every lookup.
@@ -18,7 +19,8 @@ type childIndex struct {
 	byTag map[string]*etree.Element    // first child with each tag that is wanted without an id
 }
 
-// indexChildren indexes those children of parent that match a child of wanted.
+// indexChildren indexes the children of parent. It includes only those that match a child
+// of the element wanted.
 func indexChildren(parent, wanted *etree.Element) *childIndex {
 	m := &childIndex{byID: make(map[[2]string]*etree.Element, len(wanted.Child)), byTag: map[string]*etree.Element{}}
 	for c := range document.Children(wanted, "") {

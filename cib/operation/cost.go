@@ -13,12 +13,14 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// maxComparisons limits the number of changes in a patchset multiplied by the longest child list in the
-// document, since each change searches for its element. The limit corresponds to about 3 seconds.
+// maxComparisons limits the cost of applying a patchset to about 3 seconds. Each change
+// searches for its element, so the cost is estimated as the number of changes multiplied
+// by the length of the longest list of children in the document.
 const maxComparisons = 200_000_000
 
-// CheckCost refuses a write whose XPath expression is invalid or too expensive, or whose patchset is too
-// expensive. The origin runs this check first, because an expensive write would stall all nodes at once.
+// CheckCost refuses a write whose XPath expression is invalid or too expensive, or whose
+// patchset is too expensive. The node that receives a write from a client runs this check
+// before it sends the write, because an expensive write would stall all nodes at once.
 func CheckCost(root *etree.Element, req cib.Request) error {
 	if req.XPath != "" {
 		if _, err := xpath.Select(root, req.XPath); err != nil {

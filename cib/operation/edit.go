@@ -98,8 +98,9 @@ func (w *writer) modify() error {
 	return nil
 }
 
-// search returns the trail to the first element that has the operand's tag and satisfies fits. If the
-// schema makes the id unique, it tries the section's direct children before searching the whole subtree.
+// search returns the trail to the first element that has the operand's tag and satisfies
+// the predicate. If the schema guarantees that the id is unique, search tries the
+// section's direct children before it searches the whole subtree.
 func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
 	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.books.Unique(in) {
 		if e := w.series.find(from.End(), in); e != nil && fits(e, in) {
@@ -109,25 +110,29 @@ func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in 
 	return from.Search(alike(in, fits))
 }
 
-// alike returns a predicate for elements that have the operand's tag and satisfy fits.
+// alike returns a predicate that matches the elements that have the operand's tag and also
+// satisfy the given predicate.
 func alike(in *etree.Element, fits func(e, in *etree.Element) bool) func(*etree.Element) bool {
 	return func(e *etree.Element) bool { return e.Tag == in.Tag && fits(e, in) }
 }
 
-// sameIdentity reports whether e and in have the same namespace and either the same id or no id.
+// sameIdentity reports whether two elements have the same namespace, and either the same
+// id or no id.
 func sameIdentity(e, in *etree.Element) bool {
 	a, hasA := document.Lookup(e, "id")
 	b, hasB := document.Lookup(in, "id")
 	return e.Space == in.Space && hasA == hasB && a == b
 }
 
-// named reports whether e has the namespace of in, and also its id if in has one.
+// named reports whether e has the same namespace as the operand. If the operand has an id,
+// e must also have that id.
 func named(e, in *etree.Element) bool {
 	id, has := document.Lookup(in, "id")
 	return e.Space == in.Space && (!has || document.ID(e) == id)
 }
 
-// matches reports whether e has the namespace of in and all its attributes, with the same values.
+// matches reports whether e has the same namespace as the operand, and has every attribute
+// of the operand with the same value.
 func matches(e, in *etree.Element) bool {
 	if e.Space != in.Space {
 		return false
@@ -140,8 +145,9 @@ func matches(e, in *etree.Element) bool {
 	return true
 }
 
-// merge merges the attributes and children of in into the element at the end of the trail. It updates
-// existing ones and adds missing ones, but removes nothing.
+// merge merges the attributes and children of the operand into the element at the end of
+// the trail. It updates existing attributes and children and adds missing ones, but
+// removes nothing.
 func (w *writer) merge(to document.Trail, in *etree.Element) {
 	now := func() *etree.Element { return w.draft.Now(to.End()) }
 	for i := range in.Attr {
@@ -164,7 +170,7 @@ func (w *writer) merge(to document.Trail, in *etree.Element) {
 	}
 }
 
-// mergeMany merges the children of in, using an index of the existing children.
+// mergeMany merges the children of the operand, using an index of the existing children.
 func (w *writer) mergeMany(to document.Trail, in *etree.Element, there *childIndex) {
 	for c := range document.Children(in, "") {
 		if target := there.find(c); target != nil {
@@ -263,13 +269,14 @@ func (w *writer) replace() error {
 	return nil
 }
 
-// swap replaces the element at the end of target, which must not be the root, with a copy of in.
+// swap replaces the element at the end of the trail with a copy of the operand. The
+// replaced element must not be the root.
 func (w *writer) swap(target document.Trail, in *etree.Element) {
 	parent := w.draft.Edit(target[:len(target)-1])
 	put(parent, w.draft.Now(target.End()), document.Clone(in))
 }
 
-// put replaces parent's child old with child.
+// put replaces one child of parent with another element.
 func put(parent, old, child *etree.Element) {
 	if at := slices.Index(parent.Child, etree.Token(old)); at >= 0 {
 		parent.Child[at] = child
@@ -296,7 +303,8 @@ func (w *writer) replaceAll(in *etree.Element) error {
 	}
 	w.begin(next)
 	if w.req.Force && older(in, w.old) {
-		// Keep the current version, or older copies would win a later merge.
+		// Keep the current version number. Otherwise an older copy of the document on
+		// another node would be chosen when partitions merge.
 		a, e, n := document.Versions(w.old)
 		document.SetVersions(w.root, a, e, n)
 	}
@@ -315,7 +323,7 @@ func older(a, b *etree.Element) bool {
 	return an < bn
 }
 
-// keepStatus puts the previous document's status section into next.
+// keepStatus copies the status section of the previous document into the new document.
 func (w *writer) keepStatus(next *etree.Element) {
 	old := document.Child(w.old, "status")
 	if old == nil {

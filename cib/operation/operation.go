@@ -28,8 +28,10 @@ type Meta struct {
 	// File is set if the document is a standalone file instead of the live CIB. The attributes that record
 	// the last writer are then left unchanged.
 	File bool
-	// Decided is set if the cluster includes older releases that do not check ACLs, so the origin has
-	// already checked the write. The write is not checked again, and behaves as it does in those releases.
+	// Decided is set if the node that sent the write has already checked it against the
+	// ACLs. That happens when the cluster includes older releases whose replicas do not
+	// check ACLs. The write is then not checked again, and behaves as it does in those
+	// releases.
 	Decided bool
 }
 
@@ -39,8 +41,9 @@ const WrittenLayout = "Mon Jan _2 15:04:05 2006"
 // An Outcome is the result of applying a write to a document.
 type Outcome struct {
 	Root *etree.Element // the resulting document; the input document if nothing changed
-	// Changed reports whether anything changed. Config reports whether the change must be stored: it
-	// affects the configuration, the epochs, the schema or the ports for remote access.
+	// Changed reports whether the write changed anything. Config reports whether the
+	// change must be stored on disk, which is the case if it affects the configuration,
+	// the epochs, the schema or the ports for remote access.
 	Changed, Config bool
 	Result          cib.Result
 }
@@ -58,7 +61,8 @@ type writer struct {
 	versioned bool
 	// guard enforces the user's ACLs. It is nil if none apply.
 	guard *acl.Guard
-	// series is the Series that the write belongs to, or nil. The fields after it update the series.
+	// series is the Series that the write belongs to, or nil. The fields below hold the
+	// data with which the Series is updated after the write.
 	series *Series
 	weight document.Weight
 	commit func()
@@ -143,9 +147,10 @@ func (w *writer) run() error {
 	return w.refuse(cib.CodeUsage, fmt.Sprintf("Operation %q is not supported", w.req.Op))
 }
 
-// legacy reports whether the cluster includes replicas of the earliest releases. Those never add
-// validate-with, always set the update-* attributes, and cannot upgrade beyond [schema.Latest]. All
-// replicas must then behave the same way.
+// legacy reports whether the cluster includes replicas of the earliest releases, in which
+// case all replicas must behave as those releases do. Those releases never add
+// validate-with, always set the update-* attributes, and cannot upgrade beyond
+// [schema.Latest].
 func (w *writer) legacy() bool { return w.meta.Decided }
 
 func (w *writer) refuse(code cib.Code, msg string) error {
@@ -243,9 +248,9 @@ func (w *writer) rootSettingChanged() bool {
 	})
 }
 
-// sameRoot reports whether the root element has the same number of children as before and, apart from the
-// versions, the same attributes. If the configuration is unchanged too, only the status has changed and no
-// validation is needed.
+// sameRoot reports whether a write left the root element with the same number of children
+// and the same attributes, ignoring the version numbers. If the write also left the
+// configuration unchanged, it changed only the status section and needs no validation.
 func (w *writer) sameRoot() bool {
 	if len(w.root.Child) != len(w.old.Child) || len(w.root.Attr) != len(w.old.Attr) {
 		return false
@@ -324,7 +329,8 @@ func (w *writer) provenance() {
 	}
 }
 
-// listed formats up to maxReported validation errors, one per line.
+// listed formats a list of validation errors, one per line. It includes at most
+// maxReported errors.
 func listed(faults []schema.Fault) string {
 	var b strings.Builder
 	for i, f := range faults {

@@ -22,10 +22,10 @@ func meta() Meta {
 	return Meta{Node: "node1", Client: "test", User: "root", Written: "Fri Nov 20 12:00:00 2026"}
 }
 
-// TestOperations runs the scripts in testdata. The command "cib" sets the document's sections. Any other
+// TestOperationsProduceExpectedDocuments runs the scripts in testdata. The command "cib" sets the document's sections. Any other
 // command is an operation, with the arguments section, xpath and flags. The output shows the version and
 // the changes, or the query result, or the error.
-func TestOperations(t *testing.T) {
+func TestOperationsProduceExpectedDocuments(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var root *etree.Element
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

@@ -10,7 +10,7 @@ var (
 	both       = []string{"pengine", "crmd"}
 )
 
-// colors are the names that can be used in place of a node health score.
+// colors lists the color names that can be used in place of a node health score.
 var colors = []string{"red", "yellow", "green"}
 
 // clusterOptions are the options of crm_config, in the order in which they are documented.

@@ -39,7 +39,8 @@ const (
 	OfConfiguration             // a whole section of the configuration
 )
 
-// A Daemon is a set of Pacemaker daemons. Each daemon's metadata documents some of the options.
+// A Daemon is a bit set of Pacemaker daemons. It says which daemons list an option in
+// their metadata.
 type Daemon int
 
 // The daemons, as bit flags.
@@ -57,7 +58,8 @@ type Option struct {
 	Older string // the name in old configurations, if it differs
 	Kind  Kind
 	Type  Type
-	// Default is the value that applies if none is set. It is "" if there is no default or if Text explains it.
+	// Default is the value that applies if the option is not set. It is "" if the option
+	// has no default, or if the field Text describes the default.
 	Default string
 	Values  []string // the allowed values of a Select option
 	// Unit is the unit of a numeric option, such as "actions". Durations are in seconds.

@@ -153,7 +153,8 @@ func (f *finder) device(id string, set *etree.Element) {
 	}
 }
 
-// pairs checks a set of nvpairs against the options of the given kinds.
+// pairs checks each nvpair in a set against the definitions of the options of the given
+// kinds.
 func (f *finder) pairs(place string, set *etree.Element, kinds ...Kind) {
 	if list := document.Child(set, "attributes"); list != nil {
 		set = list // Pacemaker 1.0 wrapped the nvpairs in this element
@@ -188,7 +189,8 @@ func Check(place, name, v string, kinds ...Kind) (p Problem, bad bool) {
 	return Problem{place, name, v, fmt.Sprintf("%s%s=%s has no effect: %s", at(place), name, v, o.Idle)}, idle
 }
 
-// sections reports the content of configuration sections that have no effect.
+// sections reports a problem for each configuration section that has content but no
+// effect.
 func (f *finder) sections(config *etree.Element) {
 	for _, o := range Of(OfConfiguration) {
 		for e := range document.Children(document.Child(config, o.Name), "") {
@@ -258,7 +260,8 @@ func invalidValue(o *Option, place, name, v string) Problem {
 	return Problem{place, name, v, fmt.Sprintf("%s%s: %q is not a %s; %s", at(place), name, v, o.expects(), using)}
 }
 
-// expects describes the valid values of an option, for use after "is not a".
+// expects returns a description of an option's valid values that can follow the words "is
+// not a" in a message.
 func (o *Option) expects() string {
 	switch o.Type {
 	case Boolean:

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestProblemsReportsEveryInvalidSetting(t *testing.T) {
+func TestEveryInvalidSettingIsReported(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration>
 		<crm_config>
 			<cluster_property_set id="cib-bootstrap-options">
@@ -67,7 +67,7 @@ func TestProblemsReportsEveryInvalidSetting(t *testing.T) {
 	}
 }
 
-func TestProblemsAreBounded(t *testing.T) {
+func TestNumberOfReportedProblemsIsLimited(t *testing.T) {
 	var pairs []string
 	for i := range maxProblems + 10 {
 		pairs = append(pairs, "stonith-enbled", strings.Repeat("x", i))

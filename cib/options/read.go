@@ -31,16 +31,18 @@ func Read(root *etree.Element, now time.Time) Cluster {
 	return Evaluate(document.Section(root, "crm_config"), &rule.Input{Now: now})
 }
 
-// Evaluate returns the options in a crm_config element, which may be nil, evaluating rules against in. The
-// set cib-bootstrap-options takes precedence over all others.
+// Evaluate returns the options in a crm_config element, which may be nil. Rules are
+// evaluated against the given input. The property set cib-bootstrap-options takes
+// precedence over all other sets.
 func Evaluate(config *etree.Element, in *rule.Input) Cluster {
 	values := map[string]string{}
 	rule.Blocks(config, "cluster_property_set", "cib-bootstrap-options", in, values)
 	return Cluster{values: values}
 }
 
-// Mentions reports whether any nvpair in crm_config sets the named cluster option. If none does, the
-// default applies. This check is much faster than [Evaluate].
+// Mentions reports whether any nvpair in crm_config sets the named cluster option. If no
+// nvpair sets it, the option has its default value. Mentions is much faster than
+// [Evaluate].
 func Mentions(config *etree.Element, name string) bool {
 	names := option(name).spelled
 	for nv := range document.All(config, "nvpair") {
@@ -57,7 +59,8 @@ func Lookup(kind Kind, name string) (*Option, bool) {
 	return o, ok
 }
 
-// option returns a cluster option. An unknown name or a wrong type is a bug in the caller, so it panics.
+// option returns the definition of a cluster option. It panics if the name is unknown or
+// the type is wrong, because that is a bug in the caller.
 func option(name string, types ...Type) *Option {
 	o, ok := Lookup(OfCluster, name)
 	invariant.Check(ok, "%q is not a known cluster option", name)

@@ -27,7 +27,8 @@ func cib(t *testing.T, config string) *etree.Element {
 	return root
 }
 
-// with returns a CIB with one property set. pairs holds alternating names and values.
+// The function with returns a CIB that has one set of cluster properties. Its arguments
+// are alternating names and values.
 func with(t *testing.T, pairs ...string) *etree.Element {
 	t.Helper()
 	set := `<cluster_property_set id="s">`
@@ -154,7 +155,7 @@ func table() (rows []*Option) {
 	return rows
 }
 
-func TestMentionsFindsAnOptionByEachName(t *testing.T) {
+func TestConfiguredOptionIsFoundUnderEachOfItsNames(t *testing.T) {
 	for name, want := range map[string]bool{"stonith-enabled": true, "stonith_enabled": true, "fencing-enabled": true, "stonith-action": false} {
 		config := document.New("crm_config")
 		document.Add(document.Add(document.Add(config, "cluster_property_set"), "attributes"), "nvpair", "name", name)

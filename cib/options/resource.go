@@ -229,7 +229,7 @@ var collectionAttributes = []Option{
 	},
 }
 
-// operationAttributes are the options of op.
+// operationAttributes are the options of an op element.
 var operationAttributes = []Option{
 	{
 		Name:    "interval",
@@ -292,7 +292,8 @@ var operationAttributes = []Option{
 	},
 }
 
-// sections lists the configuration sections that need dedicated support in the stack.
+// sections lists the configuration sections that have an effect only if Quorate implements
+// the corresponding feature.
 var sections = []Option{
 	{
 		Name:   "alerts",

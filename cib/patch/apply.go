@@ -31,9 +31,9 @@ var (
 	ErrMismatch = errors.New("patch: patchset does not fit the document")
 )
 
-// Apply applies a patchset to a tree in place and returns the root, which is a new element if the patchset
-// replaces the root. After an error the tree may be partly modified, so pass a clone if the original is
-// still needed.
+// Apply applies a patchset to a tree in place and returns the root. If the patchset
+// replaces the root, the result is a new element. After an error the tree may be partly
+// modified, so pass a clone if the original is still needed.
 func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	if diff.Tag != "diff" || document.Get(diff, "format") != "2" {
 		return nil, fmt.Errorf("%w: <diff format=\"2\"> expected", ErrFormat)

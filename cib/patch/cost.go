@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// maxComparisons limits the number of changed children of an element multiplied by its total number of
-// children. Creating or applying each change scans all the siblings.
+// maxComparisons limits the cost of the changes to one element's children. Creating or
+// applying a change scans all siblings, so the cost is the number of changed children
+// multiplied by the total number of children.
 const maxComparisons = 20_000_000
 
 // tooManyChanges reports whether so many children of an element change that recreating the element is faster.

@@ -63,13 +63,14 @@ func (m *maker) addVersion(parent *etree.Element, tag string, root *etree.Elemen
 		"num_updates", strconv.FormatUint(updates, 10))
 }
 
-// maker records the steps that transform one document into another. It applies each step to private copies
-// of the child lists, so that every recorded path and position is correct at the time the step is applied.
+// A maker records the steps that transform one document into another. It also applies each
+// step to its own copies of the child lists. That way, every recorded path and position
+// refers to the document as the preceding steps left it.
 type maker struct {
 	series  *Series
 	pool    *pool
 	changes []*etree.Element
-	deletes bool    // changes includes a deletion
+	deletes bool    // at least one recorded change is a deletion
 	stack   []place // path from the root to the current element
 }
 
@@ -87,8 +88,8 @@ func (m *maker) place(siblings []etree.Token, e *etree.Element) place {
 
 func (m *maker) up() { m.stack = m.stack[:len(m.stack)-1] }
 
-// path returns the path of the current element. Each step has the tag, the id if there is one, and an index
-// if that is ambiguous.
+// path returns the path of the current element. Each component has the element's tag and
+// id, and also an index if the tag and id are ambiguous.
 func (m *maker) path() string {
 	path := ""
 	for i := range m.stack {
@@ -173,7 +174,9 @@ func (m *maker) children(w, b *etree.Element) {
 	}
 }
 
-// indexAfterPredecessor returns the index in now that follows the predecessor of the i-th wanted child.
+// indexAfterPredecessor returns the index at which the i-th child of the target element
+// belongs in the current list of children: just after the child that precedes it in the
+// target.
 func (m *maker) indexAfterPredecessor(now []etree.Token, first int, partner []etree.Token, i int) int {
 	if i == 0 {
 		return first
@@ -182,9 +185,10 @@ func (m *maker) indexAfterPredecessor(now []etree.Token, first int, partner []et
 	return from + slices.Index(now[from:], partner[i-1]) + 1
 }
 
-// deletesFirst moves the deletions before all other changes, as Pacemaker does. This is normally safe,
-// because deletions within one parent are recorded first anyway. If any path contains an index or any
-// deletion has a position, the order matters and is left unchanged.
+// deletesFirst moves the deletions before all other changes, as Pacemaker does. This is
+// normally safe, because the deletions within one parent are recorded before its other
+// changes anyway. However, the order matters if a path contains an index or a deletion has
+// a position. In that case deletesFirst leaves the order unchanged.
 func (m *maker) deletesFirst() {
 	if !m.deletes {
 		return
@@ -258,8 +262,9 @@ func aligned(was, is []etree.Token) bool {
 	return true
 }
 
-// pair matches each wanted child with one of the current children, excluding the shared prefix and suffix.
-// It deletes the current children that have no match.
+// pair matches each child of the target element with one of the current children, and
+// deletes the current children that have no match. It skips the common prefix and suffix
+// of the two lists.
 func (m *maker) pair(now *[]etree.Token, first, tail int, wanted []etree.Token) []etree.Token {
 	free := map[key][]etree.Token{}
 	there := slices.Clone((*now)[first : len(*now)-tail])
@@ -289,12 +294,13 @@ func (m *maker) pair(now *[]etree.Token, first, tail int, wanted []etree.Token) 
 	return partner
 }
 
-// mustRecreate reports whether a must be deleted and b created, because the format cannot express their
-// difference or it would take too many changes.
+// mustRecreate reports whether the element a must be deleted and the element b created in
+// its place. That is necessary if the patchset format cannot express their difference, or
+// would need too many changes.
 func mustRecreate(a, b *etree.Element) bool { return mixed(a, b) || tooManyChanges(a, b) }
 
-// mixed reports whether the elements differ and either contains text. The patchset format cannot express
-// changes to text.
+// mixed reports whether two elements differ and at least one of them contains text. The
+// patchset format cannot express changes to text.
 func mixed(a, b *etree.Element) bool {
 	return (text(a) || text(b)) && !document.Equal(a, b)
 }
@@ -359,7 +365,8 @@ func (m *maker) modify(w, b *etree.Element) {
 	p.as, p.path = b, ""
 }
 
-// lookup returns e's value for the attribute a. It starts searching at the index likely.
+// lookup returns the value that the element e has for the attribute a. The search starts
+// at the given index, where the attribute is most likely to be.
 func lookup(e *etree.Element, a etree.Attr, likely int) (string, bool) {
 	for n := range e.Attr {
 		if i := (likely + n) % len(e.Attr); e.Attr[i].Key == a.Key && e.Attr[i].Space == a.Space {
@@ -381,8 +388,8 @@ func (m *maker) create(at int, t etree.Token) {
 	}
 }
 
-// move records and performs a move of a child to just after index at-1. The recorded position does not
-// count the moved child itself.
+// move moves a child so that it follows the child at index at-1, and records the move. The
+// recorded position does not count the moved child itself.
 func (m *maker) move(now []etree.Token, at int, match etree.Token) []etree.Token {
 	from := slices.Index(now, match)
 	if from < at {

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestNamesOmitsValues(t *testing.T) {
+func TestPatchsetSummaryOmitsValues(t *testing.T) {
 	a, err := document.ParseString(`<configuration><resources>
 		<primitive id="power"><nvpair id="p" name="passwd" value="SECRET1"/></primitive><primitive id="old"/></resources></configuration>`, document.DefaultLimits())
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestMake prints the patchset between the two documents in each test case.
-func TestMake(t *testing.T) {
+// TestMakeProducesExpectedPatchsets prints the patchset between the two documents in each test case.
+func TestMakeProducesExpectedPatchsets(t *testing.T) {
 	datadriven.RunTest(t, "testdata/make", func(t *testing.T, d *datadriven.TestData) string {
 		a, b := split(t, d.Input)
 		diff := Make(a, b)
@@ -36,8 +36,8 @@ func TestMake(t *testing.T) {
 	})
 }
 
-// TestApply prints the result of applying the patchset in each test case to its document.
-func TestApply(t *testing.T) {
+// TestApplyProducesExpectedDocuments prints the result of applying the patchset in each test case to its document.
+func TestApplyProducesExpectedDocuments(t *testing.T) {
 	datadriven.RunTest(t, "testdata/apply", func(t *testing.T, d *datadriven.TestData) string {
 		a, diff := split(t, d.Input)
 		got, err := Apply(a, diff)
@@ -89,7 +89,7 @@ func split(t *testing.T, in string) (a, b *etree.Element) {
 	return document.Clone(parts[0]), document.Clone(parts[1])
 }
 
-func TestApplyOfMakeProducesTarget(t *testing.T) {
+func TestGeneratedPatchsetTurnsSourceIntoTarget(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := drawTree(t, 3)
 		var b *etree.Element
@@ -184,7 +184,8 @@ func mutate(t *rapid.T, root *etree.Element) *etree.Element {
 	return root
 }
 
-// draft makes random edits in a new version that shares the unchanged elements.
+// draft returns a randomly edited version of a tree that shares its unchanged elements
+// with the original.
 func draft(t *rapid.T, root *etree.Element) *etree.Element {
 	d := document.NewDraft(root)
 	for range rapid.IntRange(0, 5).Draw(t, "edits") {
@@ -208,7 +209,7 @@ func draft(t *rapid.T, root *etree.Element) *etree.Element {
 	return d.Root()
 }
 
-func TestVersionsAreChecked(t *testing.T) {
+func TestPatchsetForAnotherVersionIsRejected(t *testing.T) {
 	a, b := document.Empty(""), document.Empty("")
 	document.SetVersions(b, 0, 2, 0)
 	diff := Make(a, b)

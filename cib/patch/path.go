@@ -21,7 +21,8 @@ type place struct {
 	distinct bool           // all children of the element have different ids
 }
 
-// step returns the path component for the element: its tag, its id if it has one, and an index if that is ambiguous.
+// step returns the path component for the element. The component has the element's tag and
+// id, and also an index if the tag and id are ambiguous.
 func (p place) step() string {
 	id, has := document.Lookup(p.as, "id")
 	step := p.as.FullTag()

@@ -17,9 +17,10 @@ const (
 	usualDepth = 8
 )
 
-// A Series creates patchsets between successive immutable versions of a document. A path needs an index if
-// siblings have the same id, which takes a scan of all siblings to find out. A Series avoids that scan by
-// remembering which long child lists have unique ids. The zero value is ready to use.
+// A Series creates patchsets between successive immutable versions of a document. A path
+// to an element needs an index if a sibling has the same id, and checking for that
+// normally requires a scan of all siblings. A Series avoids the scan by remembering which
+// long lists of children have unique ids. The zero value is ready to use.
 type Series struct {
 	lists map[string][2]*etree.Element // the latest two versions of each list, by path
 	pool  pool
@@ -35,7 +36,8 @@ func (s *Series) Format(a, b *etree.Element) []byte {
 	return nil
 }
 
-// AppendCompact appends the patchset from a to b on one line, if there is one.
+// AppendCompact appends the patchset from a to b as a single line. It appends nothing if
+// the documents are equal.
 func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
 	defer s.pool.reset()
 	if diff := s.makeFrom(&s.pool, a, b); diff != nil {
@@ -44,8 +46,9 @@ func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
 	return text
 }
 
-// distinct reports whether the children have unique ids in both versions of an element. inPlace means that
-// both versions have the same ids.
+// distinct reports whether the children of an element have unique ids in both its old and
+// its new version. The argument inPlace is true if the children have the same ids in both
+// versions.
 func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
 	known := s.lists[path]
 	if !slices.Contains(known[:], a) && repeats(a.Child, a.Child) {
@@ -63,7 +66,8 @@ func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
 	return true
 }
 
-// repeats reports whether the id of any child in some occurs more than once in all.
+// repeats reports whether any child from the list named some has an id that occurs more
+// than once in the full list of children.
 func repeats(some, all []etree.Token) bool {
 	seen := make(map[string]int, len(some))
 	for _, t := range some {

@@ -43,7 +43,7 @@ func TestSeriesDistinguishesDuplicateIDsInLongLists(t *testing.T) {
 	})
 }
 
-func TestSeriesFormatMatchesMake(t *testing.T) {
+func TestCachedAndUncachedPatchsetsAreEqual(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Series
 		a := document.New("list")

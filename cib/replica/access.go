@@ -13,13 +13,15 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// sinceAccess is the protocol version from which every replica checks a write against the ACLs when it
-// applies the write, so that all replicas decide alike. In a group with an older version, only the origin
-// checks, against its current document, and the other members apply whatever they receive.
+// sinceAccess is the first protocol version in which every replica checks a write against
+// the ACLs when it applies the write, so that all replicas decide alike. In a group that
+// uses an older version, only the sending replica checks the write, against its current
+// document. The other members apply whatever they receive.
 const sinceAccess = 3
 
-// checkAccess returns an error if the ACLs deny a new request. A retry of a request that was already
-// applied is not checked, because it gets the first result.
+// checkAccess returns an error if the ACLs deny a new request. It does not check a retry
+// of a request that was already applied, because the retry only returns the result of the
+// first attempt.
 func (c *Core) checkAccess(m *message) error {
 	if key := m.key(); key != "" {
 		if _, again := c.results.byKey[key]; again {
@@ -56,7 +58,8 @@ func (c *Core) mayWrite(req cib.Request, meta operation.Meta) error {
 	if err != nil || c.negotiated.version >= sinceAccess {
 		return nil
 	}
-	// Older replicas apply the write without ACL filtering, so deny it if that would give a different result.
+	// Replicas of older releases apply the write to the whole document, without hiding
+	// anything from the user. Deny the write if that would give a different result.
 	meta.Decided = true
 	if raw, err := operation.Apply(c.root, req, meta); err != nil || !document.Equal(raw.Root, out.Root) {
 		return &cib.Error{Code: cib.CodeNoPriv, Op: req.Op, Msg: "Permission denied"}
@@ -64,8 +67,9 @@ func (c *Core) mayWrite(req cib.Request, meta operation.Meta) error {
 	return nil
 }
 
-// maySet checks an update of transient attributes against the ACLs. The user must be allowed to write the
-// values to the document now, even if the write is delayed or never happens.
+// maySet checks an update of transient attributes against the ACLs. The user needs
+// permission to write the values to the current document, even if the actual write is
+// delayed or never happens.
 func (c *Core) maySet(up attrs.Update) error {
 	u := acl.User{Name: up.User, Groups: up.Groups}
 	rules, bound := acl.Of(c.root, u)

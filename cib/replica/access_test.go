@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// aclsOn returns a request that enables ACLs. User u may read everything, and has the permission kind on
-// resources and on the standby attribute.
+// aclsOn returns a request that enables ACLs. The ACLs let user u read everything, and
+// give u the specified kind of permission for resources and for the standby attribute.
 func aclsOn(kind string) cib.Request {
 	return cib.Request{Op: cib.OpModify, Section: "configuration", CanCreate: true, Data: fmt.Appendf(nil, `<configuration>
 		<crm_config><cluster_property_set id="o"><nvpair id="o-acl" name="enable-acl" value="true"/></cluster_property_set></crm_config>
@@ -55,7 +55,8 @@ func isDenied(err error) bool {
 	return errors.As(err, &ce) && ce.Code == cib.CodeNoPriv && ce.Msg == "Permission denied"
 }
 
-// The permission is revoked while the write is in flight. Its position in the message order decides on every node.
+// A user's permission is revoked while the user's write is in flight. Every node must
+// decide by the order in which the two messages are delivered.
 func TestEveryReplicaChecksACLsWhenItAppliesAWrite(t *testing.T) {
 	r := three(t)
 	all := []messaging.NodeID{1, 2, 3}
@@ -85,7 +86,7 @@ func TestEveryReplicaChecksACLsWhenItAppliesAWrite(t *testing.T) {
 }
 
 // The first release applies every write that it receives, without checking ACLs.
-func TestOnlyOriginChecksACLsWithProtocolVersion1(t *testing.T) {
+func TestOnlySenderChecksACLsWithProtocolVersion1(t *testing.T) {
 	r, all := speaking(t, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: 1, Newest: 1})
 	r.step(1, &Write{ID: 1, Req: aclsOn("write")})
 	r.flow(all...)

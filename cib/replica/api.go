@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Limits and timeouts of the core.
+// Limits and timeouts of the replication state machine.
 const (
 	PartSize   = 512 << 10 // maximum size of one chunk of a document, in bytes
 	maxParts   = 1024
@@ -23,40 +23,46 @@ const (
 	checkEvery = 128       // number of writes between digest comparisons
 	maxPatch   = 64 << 10
 
-	// TickEvery is the interval between [Tick] events. A synchronization continues without a member that
-	// has sent no statement after skipAfter ticks. It restarts if the chosen members send nothing for
-	// restartSyncAfter ticks.
+	// TickEvery is the interval between [Tick] events, which drive the timeouts of a
+	// synchronization. If a member has not described its document after skipAfter ticks,
+	// the synchronization continues without that member. If the members that must supply
+	// the document send nothing for restartSyncAfter ticks, the synchronization restarts.
 	TickEvery        = 500 * time.Millisecond
 	skipAfter        = 4
 	restartSyncAfter = 8
-	// compareAfter is the number of ticks without a configuration write after which digests are compared.
+	// compareAfter is the number of ticks without a configuration write after which the
+	// members compare the digests of their documents.
 	compareAfter = 2
-	// hangsAfter is the number of ticks after which a disk that does not answer counts as failed.
-	// It is below the default timeout of a write, and above the pause between attempts on a failing disk.
+	// hangsAfter is the number of ticks after which an unresponsive disk counts as failed.
+	// This time is shorter than the default timeout of a write, and longer than the pause
+	// between attempts to write to a failing disk.
 	hangsAfter = 40
 )
 
-// An Event is an input to the core.
+// An Event is an input to the replication state machine, [Core].
 type Event interface{ event() }
 
-// Joined reports that this replica has joined the group as the member Self. A [View] follows.
+// Joined reports that this replica has joined the process group. The field Self is its
+// member ID. A [View] event follows.
 type Joined struct{ Self messaging.MemberID }
 
-// View reports a membership change of the group.
+// A View event reports a change in the membership of the process group.
 type View struct{ Change *messaging.ConfigChange }
 
 // Deliver carries a message from a member of the group, which may be this replica.
 type Deliver struct {
 	From messaging.MemberID
 	Body []byte
-	// Transitional is [messaging.Message.Transitional]: earlier messages may be missing.
+	// Transitional is copied from [messaging.Message.Transitional]. If it is set, this
+	// replica may have missed earlier messages.
 	Transitional bool
 }
 
 // Lost reports that this replica is no longer in the group.
 type Lost struct{}
 
-// Quorum delivers the messaging layer's quorum view: after each Joined, and whenever it changes.
+// A Quorum event delivers the messaging layer's quorum view. One is sent after each
+// [Joined] event and whenever the view changes.
 type Quorum struct{ View messaging.QuorumView }
 
 // Write submits a client's write. The caller chooses ID, which is returned in the [Answer].
@@ -72,7 +78,8 @@ type SetAttr struct {
 	Up attrs.Update
 }
 
-// Stored reports the result of a [Persist]. If Err is nil, everything up to Index is on disk.
+// A Stored event reports the result of a [Persist] action. If Err is nil, the documents of
+// all Persist actions up to Index are on disk.
 type Stored struct {
 	Index uint64
 	Err   error
@@ -81,11 +88,13 @@ type Stored struct {
 // TimerFired reports that the dampening timer of an attribute has expired.
 type TimerFired struct{ Name string }
 
-// Tick reports that TickEvery has passed. The core needs ticks while [Core.Waiting] is true.
+// A Tick event reports that the interval TickEvery has passed. The caller must send ticks
+// while [Core.Waiting] returns true.
 type Tick struct{}
 
-// GiveUp reports that the caller of a write has timed out. If the write is still unanswered, the core
-// answers it with an error that says whether it may have taken effect.
+// A GiveUp event reports that the caller of a write has timed out. If the write is still
+// unanswered, the replica answers it with an error that says whether the write may have
+// taken effect.
 type GiveUp struct{ ID uint64 }
 
 func (*Joined) event()     {}
@@ -100,7 +109,8 @@ func (*GiveUp) event()     {}
 func (*Tick) event()       {}
 func (*Quorum) event()     {}
 
-// An Action is an output of the core. Actions must be executed in order.
+// An Action is an output of the replication state machine, [Core]. Actions must be
+// executed in order.
 type Action interface{ action() }
 
 // Multicast sends a message to the group.
@@ -115,8 +125,8 @@ type Publish struct {
 	Op    cib.Op
 }
 
-// Persist asks for the document to be stored and must be answered with [Stored]. A later Persist supersedes
-// all earlier ones.
+// A Persist action asks the caller to store the document, and to answer with a [Stored]
+// event. A later Persist supersedes all earlier ones.
 type Persist struct {
 	Index uint64
 	Root  *etree.Element
@@ -124,12 +134,14 @@ type Persist struct {
 	Mark Mark
 }
 
-// Discard saves a document whose changes were lost in a merge. The document must be on disk before
-// any later Persist is.
+// A Discard action asks the caller to save a document whose changes were lost in a merge.
+// That document must reach the disk before the document of any later [Persist] action
+// does.
 type Discard struct{ Root *etree.Element }
 
-// Checkpoint saves a snapshot where it survives this process but not this boot. It must be saved, or
-// the previous snapshot removed, before any later action is run.
+// A Checkpoint action asks the caller to save a snapshot in a place that survives a
+// restart of the daemon but not a reboot. Before it runs any later action, the caller must
+// either save the snapshot or remove the previous one.
 type Checkpoint struct{ Snapshot *Snapshot }
 
 // Answer is the reply to a [Write] or [SetAttr].
@@ -139,7 +151,9 @@ type Answer struct {
 	Err    error
 }
 
-// StartTimer asks for a [TimerFired] event. If a timer with the same name is running, it is left alone.
+// A StartTimer action asks the caller to start a timer, and to send a [TimerFired] event
+// when it expires. If a timer with the same name is already running, the action has no
+// effect.
 type StartTimer struct {
 	Name  string
 	After time.Duration

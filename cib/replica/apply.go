@@ -14,7 +14,7 @@ import (
 
 func (c *Core) deliver(from messaging.MemberID, body []byte) {
 	if c.mode == ModeAlone || c.mode == ModeRefused || slices.Contains(c.negotiated.refused, from) {
-		return // this replica is not in a group yet, or it or the sender is excluded
+		return // this replica is in no group yet, or this replica or the sender is excluded
 	}
 	m, err := decodeMessage(body)
 	if err != nil {
@@ -112,9 +112,10 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	c.settle()
 }
 
-// applyOnce executes a message. For a retry of a request with a known ID, it returns the first result
-// instead. If this replica sent the message, o is its pending write, and each attribute update in o
-// receives its own error.
+// applyOnce executes a message. If the message retries a request whose ID is known,
+// applyOnce returns the result of the first attempt instead. If this replica sent the
+// message, o is the pending write, and applyOnce stores a separate error for each
+// attribute update in o.
 func (c *Core) applyOnce(from messaging.MemberID, m *message, o *op) (cib.Result, bool, error) {
 	if c.negotiated.version >= sinceAttributes && (m.Kind == kindAttr || m.Kind == kindAttrs) {
 		errs := c.applyAll(from, m.updates())
@@ -141,8 +142,8 @@ func (c *Core) applyOnce(from messaging.MemberID, m *message, o *op) (cib.Result
 	return res, volatile, err
 }
 
-// execute executes a message. volatile is true if the change affects only the status section, which is not
-// stored on disk.
+// execute executes a message. The result volatile is true if the change affects only the
+// status section, which is not stored on disk.
 func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, volatile bool, err error) {
 	switch m.Kind {
 	case kindWrite:
@@ -183,14 +184,16 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, vola
 		return cib.Result{}, false, err
 	}
 	if !out.Changed || req.DryRun {
-		// Even a no-op may depend on a configuration change that is not on disk yet.
+		// A write that changes nothing may still rely on a configuration change that is
+		// not on disk yet, so its reply may have to wait for the disk.
 		return out.Result, req.Section == "status", nil
 	}
 	old := c.root
 	c.root = out.Root
 	c.act(&Publish{Old: old, New: c.root, Client: meta.Client, Op: req.Op})
 	revoked := c.trackTickets(old)
-	// Writes by the controllers do not raise a document's rank, because every DC repeats them.
+	// Writes by the controllers do not make a document more likely to be chosen in a
+	// merge, because every new DC repeats them.
 	if out.Config && !req.HeldOnly && c.hasTerms() {
 		c.record.count(c.group)
 		c.stampWrite()
@@ -205,7 +208,8 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, vola
 	return out.Result, !out.Config, nil
 }
 
-// updateOld applies an attribute update as protocol versions before sinceAttributes do.
+// updateOld applies an attribute update in the way of the protocol versions that are older
+// than sinceAttributes.
 func (c *Core) updateOld(from messaging.MemberID, up attrs.Update) error {
 	up.Old = true
 	eff, err := c.table.Apply(c.root, up)
@@ -220,7 +224,8 @@ func (c *Core) updateOld(from messaging.MemberID, up attrs.Update) error {
 	return c.requests(eff.Writes, up.User)
 }
 
-// requests applies the CIB writes that result from attribute updates, and returns the first error.
+// The method requests applies the CIB writes that result from attribute updates, and
+// returns the first error.
 func (c *Core) requests(reqs []cib.Request, user string) error {
 	var first error
 	for _, req := range reqs {

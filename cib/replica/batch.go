@@ -28,7 +28,7 @@ const (
 	maxUpdatesLen = 256 << 10
 )
 
-// ask is a client's pending attribute update.
+// An ask is an attribute update from a client that has not been answered yet.
 type ask struct {
 	id  uint64
 	up  attrs.Update
@@ -41,7 +41,7 @@ type sentUpdate struct {
 	NodeID string     `codec:"i"`
 }
 
-// sentFields has the fields of [cib.AttrUpdate] under short names.
+// sentFields has the same fields as [cib.AttrUpdate], but encodes them with short keys.
 type sentFields struct {
 	Node        string        `codec:"n"`
 	Name        string        `codec:"a"`
@@ -62,7 +62,7 @@ type sentFields struct {
 	ID          string        `codec:"k,omitempty"`
 }
 
-// updates returns the attribute updates in a message.
+// The method updates returns the attribute updates that a message contains.
 func (m *message) updates() []attrs.Update {
 	if m.Kind == kindAttr {
 		return []attrs.Update{*m.Attr}
@@ -119,7 +119,7 @@ func (c *Core) gather() {
 			size += len(c.asks[n].up.Name) + len(c.asks[n].up.Value)
 			n++
 			if c.asks[n-1].up.Everywhere {
-				break // end the batch, so that other updates need not wait for all nodes
+				break // this update waits for all nodes; end the batch so that later ones need not
 			}
 		}
 		list := c.asks[:n:n]
@@ -219,7 +219,8 @@ func updateError(err error) error {
 // notWritten holds the errors of attributes that could not be written to the document.
 type notWritten map[attrs.Key]error
 
-// of returns the error that kept an update out of the document, or nil.
+// The method of returns the error that prevented an update from being written to the
+// document, or nil.
 func (n notWritten) of(up attrs.Update) error {
 	if len(n) == 0 || !up.Pattern {
 		return n[attrs.Key{NodeID: up.NodeID, Name: up.Name}]
@@ -227,7 +228,8 @@ func (n notWritten) of(up attrs.Update) error {
 	return n.first(up.NodeID)
 }
 
-// first returns one of a node's errors, chosen in the same way on all replicas. A node of "" matches all nodes.
+// first returns one of the errors for a node's attributes. All replicas choose the same
+// error. An empty node matches all nodes.
 func (n notWritten) first(node string) error {
 	var first error
 	for key, err := range n {
@@ -238,7 +240,8 @@ func (n notWritten) first(node string) error {
 	return first
 }
 
-// writeDue writes the attribute values that are due to the document, in as few changes as possible.
+// writeDue writes all attribute values that are due. It makes as few changes to the
+// document as possible.
 func (c *Core) writeDue() notWritten {
 	due := c.table.Due()
 	err := c.requests(c.table.Writes(c.root, due), "")

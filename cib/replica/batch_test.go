@@ -62,7 +62,8 @@ func TestUpdatesAreBatchedWhileABatchIsInFlight(t *testing.T) {
 	}
 }
 
-// Updates that are in flight when a node with the first release joins are applied exactly once.
+// If a node that runs the first release joins while updates are in flight, each update is
+// still applied exactly once.
 func TestUpdatesInFlightApplyOnceWhenOlderReleaseJoins(t *testing.T) {
 	r := three(t)
 	for i := range uint64(10) {
@@ -90,7 +91,7 @@ func TestUpdatesInFlightApplyOnceWhenOlderReleaseJoins(t *testing.T) {
 	}
 }
 
-func TestEverywhereUpdateWaitsForAllNodes(t *testing.T) {
+func TestUpdateWithEverywhereFlagWaitsForAllNodes(t *testing.T) {
 	r := three(t)
 	r.set(1, 1, cib.AttrUpdate{Name: "a", Value: "1"})
 	r.set(1, 2, cib.AttrUpdate{Name: "b", Value: "1", Everywhere: true})
@@ -154,7 +155,9 @@ func TestRetryIsExecutedAfterTemporaryFailure(t *testing.T) {
 	}
 }
 
-// The first release writes only the attribute and does not add validate-with, so this release must do the same.
+// When the first release updates an attribute, it changes nothing else in the document. In
+// particular, it does not add validate-with. This release must do the same in a cluster
+// that includes the first release.
 func TestAttributeUpdateChangesNothingElseWithProtocolVersion1(t *testing.T) {
 	root := document.Empty("")
 	document.Unset(root, "validate-with")

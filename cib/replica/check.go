@@ -13,9 +13,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Replicas can differ because of a fault, or because two releases apply a write differently.
-// Each echo carries a checksum of the outcomes so far, and the members compare digests of the whole
-// document when configuration writes pause, and every checkEvery writes.
+// Replicas can diverge because of a fault, or because two releases apply a write
+// differently. There are two checks for this. First, each echo (a member's acknowledgement
+// of writes) carries a checksum of the results of the writes so far. Second, the members
+// compare digests of the whole document when configuration writes pause, and after every
+// checkEvery writes.
 
 // Limits on the history that is kept for comparisons.
 const (
@@ -29,7 +31,8 @@ type check struct {
 	digest string
 }
 
-// outcomes holds running checksums over the error codes and versions that the latest writes produced.
+// The type outcomes holds running checksums over the error codes and versions that the
+// latest writes produced.
 type outcomes struct {
 	sums [maxOutcomes]uint64 // indexed by position
 	last uint64
@@ -55,7 +58,8 @@ func (o *outcomes) contradict(pos, sum uint64) bool {
 	return pos <= o.last && o.last-pos < maxOutcomes && o.sums[pos%maxOutcomes] != sum
 }
 
-// matches reports whether an echo agrees with what this replica computed.
+// matches reports whether the checksum and digest in another member's echo agree with
+// those that this replica computed.
 func (c *Core) matches(m message) bool {
 	for _, ch := range c.checks {
 		if ch.n == m.ChkN && ch.digest != m.Chk {
@@ -114,7 +118,8 @@ func (c *Core) compareWhenQuiet() {
 	}
 }
 
-// compare has every member compute its digest at the same position and echo it.
+// compare makes every member compute the digest of its state at the same position in the
+// message order, and send that digest in an echo.
 func (c *Core) compare() {
 	c.applied++
 	c.outcomes.add(c.applied, c.root, nil)

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// A Core is one replica. It is not safe for concurrent use.
+// A Core is the state machine of one CIB replica. It is not safe for concurrent use.
 type Core struct {
 	self    messaging.MemberID // zero while the replica is in no group
 	node    messaging.NodeID
@@ -41,7 +41,7 @@ type Core struct {
 
 	ops      map[uint64]*op    // this replica's unanswered writes, by sequence number
 	waits    []*op             // unanswered writes that are already applied, in order
-	byID     map[uint64]uint64 // maps a caller's ID to a sequence number, or to 0 while it is in asks
+	byID     map[uint64]uint64 // caller's ID to sequence number; 0 for an update not sent yet
 	asks     []*ask            // attribute updates that have not been sent yet
 	gathered uint64            // sequence number of the batch in flight, or 0
 	seq      uint64
@@ -51,14 +51,16 @@ type Core struct {
 	out  []Action
 }
 
-// membership is what a replica knows about its group and the groups before it.
+// The type membership holds what a replica knows about its current process group and about
+// the groups that it was in before.
 type membership struct {
 	mode    Mode
 	members []messaging.MemberID // does not include excluded members
 	tag     string               // identifies the current group and synchronization
 	lineage string               // tag of the latest group in which this replica was ready
-	group   string               // a short, unique name for the group that lineage identifies
-	// continuing lists the members of the lineage group that have not left since.
+	group   string               // a short, unique name for the group in the field lineage
+	// continuing lists the members of the group in the field lineage that have not left
+	// since that group was formed.
 	continuing []messaging.MemberID
 	syncedSize int             // number of members at the latest synchronization
 	splitAt    cib.Version     // version at the latest synchronization, or when members last left
@@ -66,10 +68,11 @@ type membership struct {
 	// minority is set if this replica is in the smaller part of a group that split. It is cleared at the
 	// next synchronization.
 	minority bool
-	// witnesses are the nodes in the group whose stored records mark them as voters.
+	// witnesses lists the nodes in the group that count as voters according to the records
+	// on their own disks.
 	witnesses []messaging.NodeID
 	auth      authority
-	hadQuorum bool // the latest known standing was higher than standingNone
+	hadQuorum bool // the group had quorum when its standing was last known
 }
 
 // ringState is what a replica knows about the ring.
@@ -81,7 +84,8 @@ type ringState struct {
 	reportSeq   uint64           // sequence number of the ring in the latest quorum view
 }
 
-// position tracks the progress of writes in the current group. It is reset for each new group.
+// A position tracks how far the writes of the current group have been applied and
+// acknowledged. It is reset for each new group.
 type position struct {
 	applied    uint64 // number of writes applied
 	acked      map[messaging.MemberID]echo
@@ -94,7 +98,7 @@ type position struct {
 	resyncing  bool // this member has asked for a synchronization
 }
 
-// storage is what a replica knows about its disk and its snapshot.
+// The type storage holds what a replica knows about its disk and its snapshot.
 type storage struct {
 	persisted  uint64 // index of the latest Persist
 	mark       Mark   // mark of the latest Persist
@@ -123,15 +127,16 @@ type op struct {
 	persist uint64 // index of the Persist that must succeed before the reply
 	enough  bool   // enough members have confirmed the write
 	durable bool   // enough members must store the write, not just apply it
-	// unconfirmed is set until the current group has stamped the write.
+	// unconfirmed is set until the current group has stamped the write, that is, counted
+	// it in the group's own term.
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
 	result      cib.Result
 	err         error
 }
 
-// New creates a replica for a document that has no record. The replica expects no [Quorum] events
-// and proposes no terms. A daemon uses [Start].
+// New creates a replica for a document that has no replication record. Such a replica
+// expects no [Quorum] events and never proposes a term. The daemon uses [Start] instead.
 func New(root *etree.Element) *Core {
 	return &Core{
 		root:       root,
@@ -154,13 +159,15 @@ func (c *Core) Waiting() bool {
 	return c.mode == ModeMeeting || len(c.waits) > 0 || len(c.unstored) > 0 || c.mode == ModeReady && c.compareIn > 0
 }
 
-// AwaitsDisk reports whether an answer, on this node or another, waits for [Stored].
+// AwaitsDisk reports whether the reply to a write, on this node or another, is waiting for
+// this replica's next [Stored] event.
 func (c *Core) AwaitsDisk() bool {
 	return c.promiseAt > 0 || c.own.wanted.durable > c.progress().durable ||
 		slices.ContainsFunc(c.waits, func(o *op) bool { return o.persist > c.stored })
 }
 
-// tick handles members and disks that hang, and the comparison of digests.
+// tick handles the timeouts for unresponsive members and disks, and starts a comparison of
+// digests when one is due.
 func (c *Core) tick() {
 	c.watchDisk()
 	if c.mode == ModeMeeting {
@@ -187,7 +194,8 @@ func (c *Core) Attrs(name, node string) []cib.Attr { return c.table.List(c.root,
 // Table returns a copy of the table of transient attributes.
 func (c *Core) Table() attrs.Table { return attrs.Load(c.table.Entries(), nil) }
 
-// Step handles one event. The actions are valid until the next Step.
+// Step handles one event and returns the resulting actions. The actions are valid until
+// the next call of Step.
 func (c *Core) Step(ev Event) []Action {
 	c.out = c.out[:0]
 	switch ev := ev.(type) {
@@ -245,8 +253,8 @@ func (c *Core) giveUp(id uint64) {
 	c.act(&Answer{ID: id, Err: Unsent("", c.mode == ModeAlone)})
 }
 
-// Unsent returns the error for a write that timed out before it was sent. alone means that the replica is
-// not in a group.
+// Unsent returns the error for a write that timed out before it was sent. The argument
+// alone is true if the replica is not in a group.
 func Unsent(op cib.Op, alone bool) error {
 	msg := "Timer expired while earlier requests were being processed: the change was not made"
 	if alone {
@@ -329,8 +337,8 @@ func (c *Core) finish(o *op) {
 	c.act(&Answer{ID: o.id, Result: o.result, Err: o.err})
 }
 
-// lost resets the group state. Writes that were already sent fail with an unknown outcome, because other
-// members may have applied them.
+// lost resets the group state after this replica has lost its group. Writes that were
+// already sent fail with an unknown outcome, because other members may have applied them.
 func (c *Core) lost() {
 	for _, o := range c.ordered() {
 		if o.sent {
@@ -378,7 +386,8 @@ func (c *Core) view(ch *messaging.ConfigChange) {
 	}
 	if c.mode == ModeReady && len(ch.Joined) == 0 {
 		c.notice(0, "member left", "members", len(c.members))
-		// The same members may have formed a group before, so derive a new tag from the current one.
+		// The same members may have formed a group before, so the member list alone would
+		// not give a unique tag. Derive the new tag from the current tag instead.
 		c.newGroup(chain(c.tag, ch))
 		c.settle()
 		if c.table.Pending() && c.members[0] == c.self {
@@ -390,10 +399,11 @@ func (c *Core) view(ch *messaging.ConfigChange) {
 	c.settle()
 }
 
-// newGroup starts counting positions from zero.
+// newGroup starts a new group, in which the positions of writes are counted from zero.
 func (c *Core) newGroup(tag string) {
 	c.tag, c.lineage = tag, tag
-	// Tags repeat if the messaging layer has lost its ring number.
+	// The tag alone is not a unique name, because tags repeat if the messaging layer has
+	// lost its stored ring number.
 	c.group = shortHash(tag, c.record.Promised, c.record.Last, operation.VersionOf(c.root))
 	c.position = position{acked: map[messaging.MemberID]echo{}}
 	c.changes++
@@ -408,8 +418,9 @@ func (c *Core) newGroup(tag string) {
 	c.checkpoint()
 }
 
-// tagOf names a group by its ring and members. The name is new at each synchronization, because either the
-// ring or one of the members is new.
+// tagOf returns a tag that identifies a group by its ring and members. Each
+// synchronization gets a different tag, because either the ring or one of the members is
+// new.
 func tagOf(ch *messaging.ConfigChange) string {
 	return fmt.Sprintf("%s %v", ch.Ring, ch.Members)
 }

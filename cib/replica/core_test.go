@@ -58,7 +58,8 @@ func (r *rig) add(n messaging.NodeID, root *etree.Element) {
 	r.step(n, &Joined{Self: member(n)})
 }
 
-// group announces a new membership to nodes. joined and left are the changes from the previous one.
+// group announces a new membership to the given nodes. The arguments joined and left are
+// the differences from the previous membership.
 func (r *rig) group(nodes, joined, left []messaging.NodeID) {
 	r.ring++
 	ch := &messaging.ConfigChange{Ring: messaging.RingID{Rep: nodes[0], Seq: r.ring}}
@@ -76,7 +77,7 @@ func (r *rig) group(nodes, joined, left []messaging.NodeID) {
 	}
 }
 
-// flow delivers messages among the given nodes until none are left.
+// flow delivers messages among the given nodes until no message is left.
 func (r *rig) flow(nodes ...messaging.NodeID) {
 	for i := 0; len(r.sent) > 0; i++ {
 		if i > 10_000 {
@@ -105,7 +106,7 @@ func (r *rig) answered(id uint64) bool {
 	return ok
 }
 
-// three returns a synchronized group of three replicas.
+// The function three returns a synchronized group of three replicas.
 func three(t *testing.T) *rig {
 	r := newRig(t)
 	all := []messaging.NodeID{1, 2, 3}
@@ -124,7 +125,7 @@ func three(t *testing.T) *rig {
 
 func has(root *etree.Element, id string) bool { return document.ByID(root, "", id) != nil }
 
-func TestWriteIsAcknowledgedOnlyAfterMajorityEchoes(t *testing.T) {
+func TestWriteIsAcknowledgedOnlyAfterAMajorityConfirmsIt(t *testing.T) {
 	r := three(t)
 	r.write(1, 7, "a")
 	d := r.sent[0]
@@ -155,7 +156,7 @@ func TestWriteIsAcknowledgedOnlyAfterItIsStored(t *testing.T) {
 	c.Step(&View{Change: &messaging.ConfigChange{
 		Members: []messaging.MemberID{member(1)}, Joined: []messaging.MemberChange{{Member: member(1), Reason: messaging.ReasonJoin}},
 	}})
-	// deliver feeds the core's messages back to it until there are none left.
+	// deliver feeds the replica's own messages back to it until no message is left.
 	var last []Action
 	deliver := func(actions []Action) {
 		for len(actions) > 0 {
@@ -319,7 +320,8 @@ func TestHeldWritesAreLimitedInSize(t *testing.T) {
 
 func TestHungMemberDoesNotBlockWrites(t *testing.T) {
 	r := three(t)
-	// Node 2 would normally echo for node 1, but it hangs. Node 3 echoes once it is asked.
+	// Node 2 would normally acknowledge the writes of node 1, but node 2 hangs. Node 3
+	// acknowledges them once node 1 asks all members.
 	r.write(1, 7, "a")
 	var behind []Deliver
 	deliver := func() {

@@ -33,7 +33,8 @@ func (c *Core) losesChanges(chosen state, root *etree.Element) bool {
 	case own.Last.Count > 0:
 		return true // nothing shows that the chosen document has the changes that were made under own.ID
 	}
-	// An older release wrote one of the documents, so there is no common history to consult.
+	// An older release wrote one of the two documents, so they have no recorded history
+	// that could be compared.
 	return notBehind || c.lineage != "" && compareEpochs(version, c.splitAt) > 0
 }
 
@@ -42,7 +43,8 @@ func compareEpochs(a, b cib.Version) int {
 	return a.Compare(b)
 }
 
-// report logs that this replica's document is being replaced, and saves the document if it loses changes.
+// report logs that this replica's document is being replaced. If the replacement loses
+// changes, report also saves the old document.
 func (c *Core) report(root *etree.Element, ch choice, lost bool) {
 	own, chosen := document.Child(c.root, "configuration"), document.Child(root, "configuration")
 	fields := []any{
@@ -83,9 +85,10 @@ func describeChanges(from, to *etree.Element) string {
 	return text
 }
 
-// failWaiting fails the unacknowledged configuration writes when the configuration is replaced. The records
-// cannot prove that the new configuration contains those writes: just before a group splits, each side may
-// apply different writes at the same position.
+// failWaiting fails the unacknowledged configuration writes when the configuration is
+// replaced by another member's. The replication records cannot prove that the new
+// configuration contains those writes. The reason is that just before a group splits, each
+// side may apply different writes at the same position.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
 		if o.durable && o.err == nil {

@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package replica implements CIB replication as a pure core: it takes events and returns actions.
+// Package replica implements CIB replication as a state machine that performs no I/O: it
+// takes events and returns actions.
 //
 // The replicas are the members of one process group. Each write is one message to the group. All members
 // receive and apply the same messages in the same order, so they have the same document without any further

@@ -12,21 +12,22 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// echo is a member's acknowledgement of the group's writes up to a position.
+// An echo is a member's acknowledgement of all writes up to a position in the group's
+// message order.
 type echo struct {
 	applied uint64 // position of the last write that the member applied
 	durable uint64 // position up to which the member has stored the writes
 	failed  bool   // the member's disk failed at a position after durable
 }
 
-// echoing tracks the echoes that this member sends.
+// The type echoing tracks the acknowledgements (echoes) that this member sends.
 type echoing struct {
 	sent     echo
 	wanted   echo // the positions that other members are waiting for
 	inFlight bool
 }
 
-// unstored is a Persist that has not been answered yet.
+// An unstored value describes a [Persist] action that has not been answered yet.
 type unstored struct {
 	index uint64
 	pos   uint64 // position of the write that caused the Persist
@@ -64,8 +65,8 @@ func (c *Core) storedTo(ev *Stored) {
 	c.settle()
 }
 
-// watchDisk treats a disk that has not answered for too long as one that has failed, so that the
-// writes of this and other members stop waiting for it.
+// watchDisk marks the disk as failed if it has not answered for too long. Writes from this
+// member and from other members then stop waiting for the disk.
 func (c *Core) watchDisk() {
 	if len(c.unstored) == 0 {
 		return
@@ -83,7 +84,8 @@ func (c *Core) watchDisk() {
 // DiskHangs reports whether a [Persist] has had no answer for so long that the disk counts as failed.
 func (c *Core) DiskHangs() bool { return c.diskTicks >= hangsAfter }
 
-// progress returns what this member would echo now.
+// progress returns the echo that describes how far this member has applied and stored the
+// writes.
 func (c *Core) progress() echo {
 	if len(c.unstored) == 0 {
 		return echo{applied: c.applied, durable: c.applied}
@@ -91,8 +93,9 @@ func (c *Core) progress() echo {
 	return echo{applied: c.applied, durable: max(c.unstored[0].pos, 1) - 1, failed: c.diskFailed}
 }
 
-// echoes reports whether this member must echo the writes of origin. The echoes come from the members that
-// follow origin in the member list, as many as are needed for a majority.
+// The method echoes reports whether this member must acknowledge the writes that the
+// member origin sends. Only the members that follow origin in the member list acknowledge
+// them, and only as many as are needed for a majority.
 func (c *Core) echoes(origin messaging.MemberID, durable bool) bool {
 	at, own := slices.Index(c.members, origin), slices.Index(c.members, c.self)
 	if at < 0 || own < 0 {
@@ -117,7 +120,8 @@ func (c *Core) wantEcho(durable bool) {
 	c.sendEcho()
 }
 
-// sendEcho reports progress that another member waits for. At most one echo is in flight.
+// sendEcho sends an echo if this member has made progress that another member is waiting
+// for. At most one echo is in flight at a time.
 func (c *Core) sendEcho() {
 	if c.own.inFlight || c.mode != ModeReady {
 		return
@@ -147,7 +151,7 @@ func (c *Core) echoed(from messaging.MemberID, m message) {
 		return
 	}
 	if m.Pos > c.applied {
-		return // an echo follows its write, so this one is from an earlier group with the same tag
+		return // an echo never precedes its write, so this is from an earlier group with this tag
 	}
 	if !c.matches(m) {
 		c.diverged(from, m.Pos)
@@ -160,7 +164,8 @@ func (c *Core) echoed(from messaging.MemberID, m message) {
 	c.settle()
 }
 
-// askAll asks every member for its echo, because a neighbor hangs or cannot store.
+// askAll asks every member to send an echo. It is used when a member that would normally
+// acknowledge this member's writes hangs or cannot store them.
 func (c *Core) askAll() {
 	c.echoAll = true
 	c.send(message{Kind: kindAsk, Tag: c.tag})
@@ -202,9 +207,9 @@ func (c *Core) appliedByEnough(o *op) bool {
 	return needed <= 0
 }
 
-// onEnoughDisks reports whether enough members have stored a write with its stamp. It assumes that the
-// origin stores the write, which settle checks separately. It returns an error if the write can never be
-// acknowledged.
+// onEnoughDisks reports whether enough members have stored a write together with its stamp
+// (its term and index). It counts the sending member as having stored the write; settle
+// checks that separately. It returns an error if the write can never be acknowledged.
 func (c *Core) onEnoughDisks(o *op) (bool, error) {
 	const tooFewDisks = "but too few nodes could store it: see crm_mon for the nodes whose disks fail"
 	switch {
@@ -241,8 +246,9 @@ func madeButUnsafe(code cib.Code, why string) error {
 	return &cib.Error{Code: code, What: cib.OutcomeMade, Msg: "Change is in effect, " + why}
 }
 
-// unconfirm marks the waiting configuration writes as needing a new stamp, because the group or its
-// standing has changed since they were applied.
+// unconfirm marks the waiting configuration writes as needing a new stamp (a term and an
+// index). This is necessary when the group's membership or quorum has changed since the
+// writes were applied.
 func (c *Core) unconfirm() {
 	for _, o := range c.waits {
 		o.unconfirmed = o.durable && c.hasTerms()
@@ -250,7 +256,8 @@ func (c *Core) unconfirm() {
 	}
 }
 
-// requestConfirmation has the group stamp and store the writes that were applied before its standing was decided.
+// requestConfirmation asks the group to stamp and store the writes that were applied
+// before the group knew whether it had quorum.
 func (c *Core) requestConfirmation() {
 	if c.confirming || c.mode != ModeReady || !c.auth.decided() {
 		return
@@ -267,13 +274,14 @@ func (c *Core) requestConfirmation() {
 	}
 }
 
-// confirm applies a kindConfirm message, which occupies a position like a write. All members echo it.
+// confirm applies a kindConfirm message. Like a write, the message takes a position in the
+// message order. Every member acknowledges it with an echo.
 func (c *Core) confirm(from messaging.MemberID, m message) {
 	if from == c.self {
 		c.confirming = false
 	}
 	if !c.auth.decided() {
-		return // the origin asks again once the standing is decided
+		return // the sender asks again once the group knows whether it has quorum
 	}
 	c.applied++
 	c.outcomes.add(c.applied, c.root, nil)

@@ -8,8 +8,9 @@ import (
 	"testing"
 )
 
-// Two of three replicas acknowledge a write and lose power. The third has missed the write's
-// packet, and the ring delivers its own later writes after the gap.
+// Two of three replicas acknowledge a write and then lose power. The third replica never
+// received that write, but the ring still delivers the third replica's own later writes to
+// it.
 func TestWritesAfterAGapDoNotReplaceAnAcknowledgedWrite(t *testing.T) {
 	for _, allLosePower := range []bool{false, true} {
 		t.Run(fmt.Sprint("all lose power: ", allLosePower), func(t *testing.T) {

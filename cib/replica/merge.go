@@ -15,12 +15,14 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// install replaces this replica's state with the parts that the chosen members sent.
+// install replaces this replica's state with the configuration and status that it received
+// during a synchronization.
 func (c *Core) install(ch choice) {
 	root, status, err := assemble(c.sync.config.data.Bytes(), c.sync.status.data.Bytes())
 	if err != nil {
-		// All members received the same chunks, so all of them fail here. Each keeps its own document until
-		// the next digest comparison or synchronization finds the difference.
+		// All members received the same chunks, so all of them fail here. Each member
+		// keeps its own document until the next digest comparison or synchronization finds
+		// the difference.
 		c.notice(2, "document of the meeting is unusable", "from", ch.config.Node, "err", err)
 		c.ready()
 		return
@@ -63,11 +65,13 @@ func configDigest(root *etree.Element) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// adoptRecord adopts the record of the chosen document.
+// adoptRecord adopts the replication record of the document that the synchronization
+// chose.
 func (c *Core) adoptRecord(ch choice) {
 	c.witnesses = nil
 	if !c.hasTerms() {
-		// The writes of this group get no stamps, so a term would misrepresent the document.
+		// This group does not record terms for its writes, so a stored term would soon
+		// describe the document incorrectly.
 		c.record = record{Revoked: c.record.Revoked}
 		return
 	}
@@ -81,15 +85,16 @@ func (c *Core) adoptRecord(ch choice) {
 	c.record = merged
 }
 
-// reconcileStatus applies the ticket revocations and node attributes that other members reported to the
-// chosen status section. It reports whether root differs from the document of the member that supplied the
-// configuration.
+// reconcileStatus updates the chosen status section with the ticket revocations and node
+// attributes that other members reported. It reports whether root then differs from the
+// document of the member that supplied the configuration.
 func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	if !c.hasTerms() {
 		return ch.merged
 	}
 	source := c.sync.states[ch.status]
-	// Members that had quorum after the source lost it may have revoked tickets and then lost power.
+	// The member that supplies the status may have lost quorum. Members that had quorum
+	// after that may have revoked tickets and then lost power.
 	outdated := source.Running && !source.InTerm && source.Record.ID == c.record.ID &&
 		source.Record.Term.compare(c.record.Term) < 0
 	revoked := c.revokeEnded(root, outdated)

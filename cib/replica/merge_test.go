@@ -26,7 +26,7 @@ func isGranted(c *Core) bool {
 	return document.Get(document.ByID(c.Root(), "", "main"), "granted") == "true"
 }
 
-func TestMergeKeepsRevocationsAndOwnAttributesOfTheSmallerSide(t *testing.T) {
+func TestMergeKeepsTicketRevocationsAndNodeAttributesFromSmallerPartition(t *testing.T) {
 	r := three(t)
 	all, larger, smaller := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
 	r.ticket(1, true)
@@ -50,7 +50,7 @@ func TestMergeKeepsRevocationsAndOwnAttributesOfTheSmallerSide(t *testing.T) {
 	}
 }
 
-func TestSnapshotIsResumedOnlyInTheSameRingAndInTime(t *testing.T) {
+func TestSnapshotIsUsedOnlyIfItIsRecentAndFromTheSameRing(t *testing.T) {
 	for name, tc := range map[string]struct {
 		age     time.Duration
 		newRing bool
@@ -76,7 +76,7 @@ func TestSnapshotIsResumedOnlyInTheSameRingAndInTime(t *testing.T) {
 	}
 }
 
-func TestLaggingNodeLogsWhatItGainsAndNoLoss(t *testing.T) {
+func TestLaggingNodeLogsReceivedChangesAndReportsNoLostChanges(t *testing.T) {
 	r := three(t)
 	all, larger, smaller := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
 	for _, c := range r.cores {

@@ -35,7 +35,7 @@ const (
 	kindRing    kind = 11 // the sender's view of the ring
 	kindPromise kind = 12 // the sender has stored the proposed term, or failed to
 	kindConfirm kind = 13 // stamp and store the writes that were applied before the term began
-	kindCompare kind = 14 // every member must echo its digest
+	kindCompare kind = 14 // every member must send its digest in an echo
 )
 
 // message is the wire format between replicas. Fields may be added, but kind numbers and field keys must
@@ -58,9 +58,11 @@ type message struct {
 	Part  *part           `codec:"pt,omitempty"`
 	// All asks every member to echo this write, for example because a neighbor hangs.
 	All bool `codec:"l,omitempty"`
-	// Out lists the members that have not sent a statement.
+	// Out lists the members that have not described their documents in the current
+	// synchronization.
 	Out []messaging.MemberID `codec:"x,omitempty"`
-	// Speak lists the protocol versions of the members in Out.
+	// Speak lists the protocol versions that are supported by the members in the field
+	// Out.
 	Speak []protocol.Range `codec:"xs,omitempty"`
 
 	Ring    *ringReport `codec:"rg,omitempty"`
@@ -89,23 +91,29 @@ type state struct {
 	Version cib.Version `codec:"v"`
 	Digest  string      `codec:"d"` // see [Core.digest]
 	Lineage string      `codec:"l,omitempty"`
-	// Running is set if the member comes from the group Lineage, so its status section is current.
+	// Running is set if the member has been running in the group that Lineage names. Its
+	// status section is then current.
 	Running bool `codec:"r,omitempty"`
-	// Quorate ranks documents that have no terms; see [Core.claimsQuorum].
+	// Quorate is set if the document was written with quorum. It is used to rank documents
+	// that have no terms; see [Core.claimsQuorum].
 	Quorate bool `codec:"q,omitempty"`
 	Min     int  `codec:"i"` // range of protocol versions that the member supports
 	Max     int  `codec:"a"`
 
-	// Releases without terms neither send nor read the fields below.
+	// Older releases, which do not number their writes with terms, neither send nor read
+	// the fields below.
 
 	Record     record `codec:"rc"`
 	Configured bool   `codec:"cf,omitempty"`
 	// InTerm is set if the member's group had an established term until this synchronization.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor is set if the member's group made the latest write in a minor term and still has quorum.
-	// Both sides of a split two-node cluster number their terms alike, and the side that was not fenced has to win.
+	// Survivor is set if the member's group still has quorum and made its latest write in
+	// a minor term (a term with quorum but without a majority). When a two-node cluster
+	// splits, both sides give their terms the same number. This flag makes sure that the
+	// document of the side that was not fenced is chosen.
 	Survivor bool `codec:"sv,omitempty"`
-	// Resumed is set if the member offers the status section of a snapshot, whose version is ResumedAt.
+	// Resumed is set if the member's status section comes from the snapshot that it saved
+	// before a restart. ResumedAt is the version of that snapshot.
 	Resumed   bool        `codec:"rs,omitempty"`
 	ResumedAt cib.Version `codec:"rv"`
 	Own       *ownAttrs   `codec:"ow,omitempty"`
@@ -133,7 +141,8 @@ type statusPart struct {
 // errMessage is returned for a message that cannot be decoded.
 var errMessage = errors.New("replica: malformed message")
 
-// handle is shared because it caches how each type is encoded.
+// handle is the codec's configuration. All encoders share it, because it caches how each
+// type is encoded.
 var handle = &codec.MsgpackHandle{WriteExt: true}
 
 func encode(v any) []byte {

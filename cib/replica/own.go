@@ -27,8 +27,9 @@ const (
 type ownAttrs struct {
 	// State is the node's node_state element, reduced to its transient attributes.
 	State []byte `codec:"x,omitempty"`
-	// Had lists the attributes that the node had when it was separated from other members. An attribute
-	// that is in Had but not in State has been deleted since.
+	// Had lists the attributes that the node had when it was separated from other members.
+	// If an attribute is in this list but not in the field State, the node has since
+	// deleted it.
 	Had     []string      `codec:"h,omitempty"`
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
 }
@@ -54,7 +55,8 @@ func (c *Core) noteSeparation() {
 	}
 }
 
-// ownAttrs returns this node's attributes for a statement, or nil if they are too large.
+// ownAttrs returns this node's own attributes, to be sent during a synchronization. It
+// returns nil if they are too large.
 func (c *Core) ownAttrs() *ownAttrs {
 	own := &ownAttrs{Had: slices.Sorted(maps.Keys(c.had))}
 	entries := c.table.Entries()
@@ -81,8 +83,9 @@ func (c *Core) ownAttrs() *ownAttrs {
 	return own
 }
 
-// restoreAttrs restores the own attributes of each member that was separated from the source of the
-// status section. It reports whether it changed root.
+// restoreAttrs restores node attributes in the chosen status section. Each member that was
+// separated from the supplier of that section gets back the attributes that it reported
+// for its own node. restoreAttrs reports whether it changed root.
 func (c *Core) restoreAttrs(root *etree.Element, source state) bool {
 	changed := false
 	for _, m := range c.members {
@@ -141,7 +144,8 @@ func overlay(state, own *etree.Element, had []string) bool {
 	return changed
 }
 
-// childLike returns the child of parent with the tag and id of model, and adds it if it is missing.
+// childLike returns the child of parent that has the same tag and id as the element model.
+// It adds such a child if there is none.
 func childLike(parent, model *etree.Element) *etree.Element {
 	if child := document.ChildWith(parent, model.Tag, "id", document.ID(model)); child != nil {
 		return child

@@ -24,11 +24,12 @@ type choice struct {
 	merged         bool // configuration and status come from different documents
 }
 
-// statements holds the statement of each member in a synchronization.
+// The type statements holds each member's description of its document during a
+// synchronization.
 type statements map[messaging.MemberID]state
 
-// rank decides whose configuration and whose status the group continues with.
-// docs/design/cib.md explains why the chosen configuration has every acknowledged write.
+// rank chooses the members whose configuration and status the group will use. See
+// docs/design/cib.md for why the chosen configuration contains every acknowledged write.
 func (s statements) rank(members []messaging.MemberID) choice {
 	byIdentity := map[string][]messaging.MemberID{}
 	for _, m := range members {
@@ -46,7 +47,8 @@ func (s statements) rank(members []messaging.MemberID) choice {
 			return rec.precedesTerms()
 		})
 	}
-	// Terms of different identities cannot be compared.
+	// The remaining documents have different identities, so their terms cannot be
+	// compared.
 	config := slices.MaxFunc(best, func(a, b messaging.MemberID) int {
 		return cmp.Or(compareBool(s[a].Configured, s[b].Configured), s.byVersion(a, b))
 	})
@@ -54,10 +56,11 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
-// succeedsOlderRelease reports whether a member's document was inherited from an older release, has been
-// written with quorum since, and is still the cluster's current document. It is current if its group has
-// quorum or a majority of its voters are present. A node that missed the upgrade must not replace such a
-// document, even with a higher version.
+// succeedsOlderRelease reports whether a member's document meets three conditions: it was
+// inherited from an older release, it has since been written with quorum, and it is still
+// the cluster's current document. A document is current if its group has quorum or if a
+// majority of its voters are present. A node that missed the upgrade must not replace such
+// a document, even if that node's version is higher.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -97,14 +100,16 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.byVersion(a, b))
 		})
 	}
-	// The latest majority had every write that an earlier majority acknowledged. A document that
-	// missed that term stays a candidate only if it was written with quorum but without a majority.
+	// The most recent term that had a majority includes every write that an earlier
+	// majority acknowledged. A document that missed this term remains a candidate only if
+	// it was written by a group that had quorum without having a majority.
 	latest := s.highest(members, func(st state) uint64 { return st.Record.Term.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority()
 	})
-	// With two voters, both have every acknowledged write of their term. A higher index can then only come
-	// from writes that were still in flight, which must not outrank later writes that were acknowledged.
+	// If there are only two voters, each of them has every acknowledged write of their
+	// common term. A higher index can then only come from writes that were still in
+	// flight. Those writes must not outrank later writes that were acknowledged.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -156,7 +161,8 @@ func (s statements) highest(members []messaging.MemberID, key func(state) uint64
 	return slices.DeleteFunc(slices.Clone(members), func(m messaging.MemberID) bool { return key(s[m]) < top })
 }
 
-// byVersion orders two members by the version of their documents, and breaks ties.
+// byVersion compares two members by the version of their documents. It breaks ties in the
+// same way on all replicas.
 func (s statements) byVersion(a, b messaging.MemberID) int {
 	x, y := s[a], s[b]
 	return cmp.Or(
@@ -180,8 +186,9 @@ func (s statements) size(m messaging.MemberID) int {
 	return n
 }
 
-// rankLegacy makes the choice that releases without terms make. It is used while one of them is a
-// member, and must never change: all members have to compute the same choice.
+// rankLegacy chooses the document in the same way as the older releases that have no
+// terms. It is used while a member runs such a release. Its result must never change,
+// because all members have to make the same choice.
 func (s statements) rankLegacy(members []messaging.MemberID) choice {
 	byConfig := func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -208,7 +215,7 @@ func (s statements) rankLegacy(members []messaging.MemberID) choice {
 	return ch
 }
 
-// only returns the statements of the given members.
+// The method only returns the statements of the given members.
 func (s statements) only(members []messaging.MemberID) statements {
 	kept := statements{}
 	for _, m := range members {
@@ -217,7 +224,8 @@ func (s statements) only(members []messaging.MemberID) statements {
 	return kept
 }
 
-// mergedRecord returns the record with which the group continues. Its Voter field is not set.
+// mergedRecord returns the replication record that the group uses after the
+// synchronization. The record's Voter field is not set.
 func (s statements) mergedRecord(members []messaging.MemberID, ch choice) record {
 	merged := s[ch.config].Record
 	merged.Voter = false

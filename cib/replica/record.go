@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Limits on the lists in a record.
+// Limits on the lengths of the lists in a replication record.
 const (
 	maxSegments = 64
 	maxRevoked  = 128
@@ -27,8 +27,9 @@ const (
 	inheritedPrefix = "old-" // the document came from a release or program that keeps no record
 )
 
-// A term numbers a group of replicas that had quorum. A majority of the replicas raises Major.
-// A group that has quorum without being such a majority (two_node, a quorum device) raises Minor.
+// A term is the number given to a group of replicas that had quorum. If the group is a
+// majority of the replicas, it increments Major. If it has quorum without being a
+// majority, as with two_node or a quorum device, it increments Minor.
 type term struct {
 	Major uint64 `codec:"a,omitempty" json:"major"`
 	Minor uint64 `codec:"i,omitempty" json:"minor"`
@@ -44,12 +45,13 @@ func (t term) String() string { return fmt.Sprintf("%d.%d", t.Major, t.Minor) }
 type stamp struct {
 	Term  term   `codec:"t"`
 	Index uint64 `codec:"i,omitempty"` // counts the writes of Term
-	// Weak counts later writes for which the ring had quorum but the replicas had no term.
+	// Weak counts the later writes that were made while the ring had quorum but the
+	// replicas had not established a term.
 	Weak uint64 `codec:"w,omitempty"`
 }
 
-// withoutMajority reports whether the write may have been acknowledged without a majority, in which case
-// later majorities may lack it.
+// withoutMajority reports whether the write may have been acknowledged without a majority
+// of the replicas. If so, a later majority may not have the write.
 func (s stamp) withoutMajority() bool { return s.Term.Minor > 0 || s.Weak > 0 }
 
 // A segment counts the configuration changes that one group made to the document.
@@ -58,35 +60,41 @@ type segment struct {
 	Count uint64 `codec:"n" json:"count"`
 }
 
-// A record is what a replica stores with its document in order to rank it against other documents.
-// Its slices are shared and never modified in place.
+// A record is the replication metadata that a replica stores with its document. It is used
+// to choose among documents when replicas synchronize. Its slices are shared and never
+// modified in place.
 type record struct {
 	// ID is the identity of the document. It is empty if an older release wrote the document last.
 	ID string `codec:"id,omitempty" json:"id"`
-	// Promised is the highest term that was proposed. The next term is higher.
+	// Promised is the highest term that has been proposed. The next proposal must use a
+	// higher term.
 	Promised term `codec:"p" json:"promised"`
-	// Term is the latest established term in which the document was shared.
+	// Term is the latest established term during which the group's replicas held this
+	// document.
 	Term term `codec:"t" json:"term"`
-	// Voters are the nodes that were configured in the latest majority term.
+	// Voters lists the nodes that were configured during the latest term that had a
+	// majority.
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
-	// Voter is set if this replica's disk has taken part in a majority term of the document.
-	// It is the only field that differs between the members of a group.
+	// Voter is set if this replica has stored the document during a term that had a
+	// majority. It is the only field that differs between the members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
-	// AdminEpoch is the admin_epoch that an administrator last set in this document, or 0. Erasing and
-	// upgrading the CIB raise admin_epoch too, but not in order to override other replicas.
+	// AdminEpoch is the admin_epoch that an administrator last set explicitly in this
+	// document, or 0. It ignores the increments from erasing or upgrading the CIB, because
+	// those are not meant to override the documents of other replicas.
 	AdminEpoch uint64 `codec:"ae,omitempty" json:"admin_epoch,omitempty"`
-	// Past lists the segments before Last, oldest first.
+	// Past lists the segments that precede the one in the field Last, oldest first.
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.
 	Revoked []string `codec:"r,omitempty" json:"revoked,omitempty"`
 
-	// Written and Last change with each write, so they are stored in Mark.Head.
+	// The fields Written and Last change with each write, so they are stored in Mark.Head.
 	Written stamp   `codec:"w" json:"-"`
 	Last    segment `codec:"l" json:"-"`
 }
 
-// A Mark is a replica's record in the form in which it is stored. It must be stored atomically with
-// the document that it describes. Both parts are single lines, and the zero value means "no record".
+// A Mark is the stored form of a replica's replication record. It must be stored
+// atomically with the document that it describes. Base and Head are single lines. The zero
+// value means that there is no record.
 type Mark struct {
 	Base string // changes with the membership
 	Head string // changes with each write; contains no spaces
@@ -107,7 +115,8 @@ func (r *record) mark() Mark {
 	return Mark{Base: string(base), Head: head}
 }
 
-// parseMark returns the record in a mark. A document with an unreadable mark is ranked like one without a mark.
+// parseMark decodes the replication record in a mark. If the mark is unreadable, the
+// document is ranked as if it had no mark.
 func parseMark(m Mark) record {
 	var r record
 	if err := json.Unmarshal([]byte(m.Base), &r); err != nil {
@@ -122,15 +131,17 @@ func parseMark(m Mark) record {
 	return r
 }
 
-// Doubted returns the mark for a document that was recovered from an older file. Such a replica
-// may have forgotten promises and writes, so it does not count as a voter.
+// Doubted returns the mark to use for a document that was recovered from a backup file.
+// The replica may then have forgotten terms that it promised and writes that it stored, so
+// the returned mark no longer counts it as a voter.
 func (m Mark) Doubted() Mark {
 	r := parseMark(m)
 	r.Voter = false
 	return r.mark()
 }
 
-// precedesTerms reports whether the document came from an older release and has had no term since.
+// precedesTerms reports whether the document came from an older release and has not been
+// part of any term since.
 func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }

@@ -17,7 +17,8 @@ import (
 
 var withoutTerms = []protocol.Range{{Oldest: Oldest, Newest: sinceTerms - 1}}
 
-// running returns a world in which all nodes have stored one acknowledged write.
+// running returns a simulated cluster in which all nodes have stored one acknowledged
+// write.
 func running(t *testing.T, nodes int, releases []protocol.Range) *world {
 	w := newWorld(t, 1, nodes)
 	w.releases = releases
@@ -67,8 +68,9 @@ func (w *world) isolate(n *node) {
 	w.change(1, before)
 }
 
-// splitDuringWrites separates two nodes when each has delivered a write of its own and lacks the
-// other's. The ring allows this: messages that follow a gap are delivered just before the new view.
+// splitDuringWrites separates two nodes at a moment when each has delivered its own write
+// but not the other node's write. The ring allows this, because it delivers the messages
+// that follow a lost message just before the new membership.
 func (w *world) splitDuringWrites() {
 	for _, n := range w.nodes {
 		w.create(n)
@@ -87,7 +89,7 @@ func TestWaitingWriteIsNotAcknowledgedAfterAMergeDroppedIt(t *testing.T) {
 	}
 }
 
-func TestWriteConfirmedAfterASplitIsSavedWhenItLoses(t *testing.T) {
+func TestWriteAcknowledgedAfterASplitIsSavedIfMergeDiscardsIt(t *testing.T) {
 	w := running(t, 2, nil)
 	w.tieBreaker = func(int) bool { return true } // two_node
 	w.splitDuringWrites()
@@ -125,8 +127,9 @@ func TestRetriedWriteIsAppliedAgainAfterAMergeDroppedIt(t *testing.T) {
 	}
 }
 
-// upgradeWithout returns a world whose third node left and changed its configuration under an older
-// release, and whose other nodes were then upgraded and acknowledged a write.
+// upgradeWithout returns a simulated cluster of three nodes with this history: the third
+// node left and changed its configuration under an older release. The other two nodes were
+// then upgraded and acknowledged a write.
 func upgradeWithout(t *testing.T) *world {
 	w := running(t, 3, withoutTerms)
 	w.isolate(w.nodes[2])
@@ -179,7 +182,7 @@ func TestNodeThatMissedADowngradeDoesNotReplaceWritesOfTheMajority(t *testing.T)
 	}
 }
 
-func TestConfigurationThatLosesToAnOlderReleaseIsSaved(t *testing.T) {
+func TestConfigurationIsSavedWhenNodeWithOlderReleaseReplacesIt(t *testing.T) {
 	w := upgradeWithout(t)
 	w.powerOff()
 	w.releases = withoutTerms
@@ -223,7 +226,7 @@ func TestHangingDiskDoesNotBlockWritesForever(t *testing.T) {
 	}
 }
 
-func TestSurvivorOfTwoNodesWinsEvenIfRingFormsBeforeReplicaJoins(t *testing.T) {
+func TestSurvivingNodeKeepsItsDocumentIfPeerJoinsRingBeforeItsReplicaStarts(t *testing.T) {
 	w := running(t, 2, nil)
 	w.tieBreaker = func(int) bool { return true } // two_node
 	survivor, fenced := w.nodes[0], w.nodes[1]

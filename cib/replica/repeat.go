@@ -46,8 +46,8 @@ func (a *answer) size() int {
 	return n
 }
 
-// answers holds the results of the most recent requests. It is part of the replicated state, so all
-// replicas must update it identically. The zero value is empty.
+// The type answers holds the results of the most recent requests. It is part of the
+// replicated state, so all replicas must update it identically. The zero value is empty.
 type answers struct {
 	byKey map[string]answer
 	order []string // keys, oldest first
@@ -55,7 +55,7 @@ type answers struct {
 	sum   []byte // running hash of every answer that was added, including its error text
 }
 
-// answersPart is the wire form of answers.
+// answersPart is the wire form of the type answers.
 type answersPart struct {
 	List []answer `codec:"l"`
 	Sum  []byte   `codec:"s"`
@@ -116,8 +116,9 @@ func (as *answers) part() *answersPart {
 	return p
 }
 
-// dropConfigWrites forgets the successful configuration writes, so that a retry is executed again. This is
-// needed when a merge takes the configuration from a member that may not have those writes.
+// dropConfigWrites forgets the results of successful configuration writes, so that a retry
+// of such a write is executed again. This is needed when a merge takes the configuration
+// from a member that may not have those writes.
 func (p *answersPart) dropConfigWrites() {
 	if p != nil {
 		p.List = slices.DeleteFunc(p.List, func(a answer) bool { return a.Err == nil && !a.Light })

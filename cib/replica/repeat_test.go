@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// failure increments a fail count on node1, using number as the request ID.
+// failure increments a fail count on node1, using the given request ID.
 func (r *rig) failure(by messaging.NodeID, id uint64, number string) {
 	r.step(by, &SetAttr{ID: id, Up: attrs.Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{
 		Node: "node1", Name: "fail-count", Value: "value++", ID: number,
@@ -58,7 +58,8 @@ func TestRetryOnAnyNodeIsAppliedOnce(t *testing.T) {
 	}
 }
 
-// The first release does not remember request IDs, so no member of its group does.
+// The first release does not remember request IDs. In a group that includes that release,
+// the other members must not remember them either.
 func TestRequestIDsAreIgnoredWithProtocolVersion1(t *testing.T) {
 	this := protocol.Range{Oldest: Oldest, Newest: Newest}
 	r, all := speaking(t, this, this)
@@ -98,8 +99,9 @@ func TestRememberedResultsAreBounded(t *testing.T) {
 	}
 }
 
-// Recovery must not wait for a disk, so neither status writes nor the controllers' configuration writes do.
-func TestStatusAndHeldOnlyWritesDoNotWaitForDisk(t *testing.T) {
+// Resource recovery must not be delayed by a slow disk. Status writes and the controllers'
+// configuration writes therefore do not wait for the disk.
+func TestStatusWritesAndMemoryOnlyWritesDoNotWaitForDisk(t *testing.T) {
 	c := New(document.Empty(""))
 	c.Step(&Joined{Self: member(1)})
 	pending := c.Step(&View{Change: &messaging.ConfigChange{

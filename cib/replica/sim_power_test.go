@@ -17,17 +17,20 @@ import (
 // A scenario selects the faults to inject in addition to partitions, crashes and power failures.
 type scenario struct {
 	nodes int
-	// replace empties the disks of all nodes but one, once.
+	// If replace is set, the disks of all nodes but one are emptied once during the run.
 	replace bool
-	// arbiter makes the part that holds node 1 quorate, as a quorum device with a tie-breaker does.
+	// If arbiter is set, the partition that contains node 1 has quorum, as with a quorum
+	// device that has a tie breaker.
 	arbiter bool
-	// grow adds two empty nodes to the node list, one after the other.
+	// If grow is set, two nodes with empty disks are added to the node list, one after the
+	// other.
 	grow bool
 	// badDisks lets disks fail and recover.
 	badDisks bool
-	// conflicts lets groups that share no replica accept writes while the ring has quorum: node 2 of a
-	// pair writes without node 1's replica, or nodes are added while others are down. A merge cannot
-	// keep both sides then.
+	// If conflicts is set, two groups with no replica in common may both accept writes
+	// with quorum. That happens when node 2 of a two-node cluster writes while node 1's
+	// replica is down, or when nodes are added while others are down. A merge then cannot
+	// keep the writes of both groups.
 	conflicts bool
 }
 
@@ -65,7 +68,8 @@ func (w *world) work(steps int, mayWrite func(*node) bool) {
 // fault injects one random fault or repair.
 func (w *world) fault(s scenario) {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
-	// Node 2 must not get quorum from a node 1 without a replica: it would acknowledge its waiting writes alone.
+	// Node 1 must not give node 2 quorum while node 1's replica is down. Otherwise node 2
+	// would acknowledge its waiting writes alone.
 	needsReplica := s.arbiter && !s.conflicts && n.id == 1
 	switch r := w.rng.IntN(20); {
 	case n.absent:
@@ -210,7 +214,8 @@ func TestConflictingWritesWithQuorumAreSaved(t *testing.T) {
 	}
 }
 
-// Each mutant removes one part of the safety argument.
+// Each mutant disables one mechanism on which the safety of acknowledged writes depends.
+// The simulation must detect every mutant.
 func TestSimulationCatchesMutants(t *testing.T) {
 	if testing.Short() {
 		t.Skip("some mutants need many seeds")

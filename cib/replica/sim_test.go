@@ -32,9 +32,10 @@ type node struct {
 	member messaging.MemberID
 	disk   *etree.Element // the stored document, or nil
 	mark   Mark
-	// inRing is set while the node's messaging daemon runs, which it may do without the replica.
+	// inRing is set while the node's messaging daemon runs. That daemon may run even while
+	// the node's replica is down.
 	inRing bool
-	// absent is set for a node that is not in the node list yet.
+	// absent is set for a node that has not been added to the node list yet.
 	absent    bool
 	quorate   bool // according to the latest quorum view that the replica has handled
 	discarded []*etree.Element
@@ -123,7 +124,8 @@ func (w *world) change(part int, before map[messaging.NodeID][]messaging.MemberI
 		if len(ch.Joined)+len(ch.Left) == 0 {
 			events = events[1:] // only the ring has changed
 		}
-		// The two events come from different streams, in any order.
+		// The membership event and the quorum event come from different streams, so they
+		// may arrive in either order.
 		w.rng.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
 		n.inbox = append(n.inbox, events...)
 	}
@@ -188,8 +190,9 @@ func (w *world) start(n *node) {
 	w.change(w.part[n.id], before)
 }
 
-// mayCrash reports whether n can crash while a majority stays up. A node that has restarted but not
-// synchronized yet counts as down, because it has none of the recent writes.
+// mayCrash reports whether the node n can crash while a majority stays up. A node that has
+// restarted but has not synchronized yet counts as down, because it lacks the recent
+// writes.
 func (w *world) mayCrash(n *node) bool {
 	down := 1
 	for _, o := range w.nodes {
@@ -315,8 +318,8 @@ func (w *world) answered(n *node, a *Answer) {
 	}
 }
 
-// hasQuorum reports whether a node is in a partition that has quorum by the votes of its replicas,
-// and has handled every change of its group.
+// hasQuorum reports whether a node has handled all membership changes and is in a
+// partition that has quorum. Only nodes whose replica is running count toward that quorum.
 func (w *world) hasQuorum(n *node) bool {
 	behind := slices.ContainsFunc(n.inbox, func(ev Event) bool {
 		_, isMessage := ev.(*Deliver)
@@ -572,7 +575,8 @@ func TestAcknowledgedWritesSurviveCrashesOfAMinority(t *testing.T) {
 	}
 }
 
-// unsaved returns the acknowledged writes that are neither in the document nor in a discarded one.
+// unsaved returns the acknowledged writes that are neither in the current document nor in
+// any saved discarded document.
 func (w *world) unsaved() []string {
 	missing := maps.Clone(w.acked)
 	documents := []*etree.Element{w.nodes[0].core.Root()}

@@ -15,21 +15,23 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// MaxSnapshotAge is how long after it was taken a snapshot may be resumed. While no replica runs,
-// a ticket manager cannot revoke a ticket that has expired.
+// MaxSnapshotAge is the maximum age of a snapshot from which a replica may resume. The age
+// is limited because a ticket manager cannot revoke an expired ticket while no replica is
+// running.
 const MaxSnapshotAge = time.Minute
 
-// Config is what a starting replica finds on its node.
+// Config holds the stored state with which a replica starts.
 type Config struct {
 	// Root is the stored document, or nil if there is none. The replica takes ownership of it.
 	Root *etree.Element
-	// Mark was stored with Root.
+	// Mark is the replication record that was stored with Root.
 	Mark Mark
 	// Seed must be unique to this start of this replica. Document identities are derived from it.
 	Seed string
 	// Now is the wall-clock time, for the date of a new document.
 	Now time.Time
-	// Snapshot is the encoded [Snapshot] that the previous process left during this boot, or nil.
+	// Snapshot is the encoded [Snapshot] that the previous run of the daemon saved since
+	// the last boot, or nil.
 	Snapshot []byte
 	// SnapshotAge is the time since Snapshot was taken.
 	SnapshotAge time.Duration
@@ -59,8 +61,9 @@ func Start(cfg Config) *Core {
 	return c
 }
 
-// A Snapshot is the part of a replica's state that is not stored on disk: the status section and
-// the attribute table. It lets the next process continue if no other replica has kept that state.
+// A Snapshot is the part of a replica's state that is not stored on disk: the status
+// section and the attribute table. It lets a restarted daemon recover that state if no
+// other replica has kept it.
 type Snapshot struct {
 	saved  savedStatus
 	status *etree.Element
@@ -100,8 +103,9 @@ func (s *Snapshot) Encode() []byte {
 	return encode(&saved)
 }
 
-// StackStopping reports whether this node's controller has left or is leaving. A replica that is
-// stopped then leaves no snapshot, because attributes and tickets end with the stack.
+// StackStopping reports whether this node's controller has left the cluster or is leaving.
+// In that case the replica saves no snapshot when it stops, because transient attributes
+// and tickets must not outlive the cluster stack.
 func (c *Core) StackStopping() bool {
 	state := nodeState(c.root, c.node)
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
@@ -112,7 +116,7 @@ func (c *Core) StackStopping() bool {
 	return document.Get(state, "crmd") != "online" || document.Get(state, "expected") == "down"
 }
 
-// checkpoint asks for a snapshot to be saved before the actions that follow are run.
+// checkpoint asks the caller to save a snapshot before it runs any later action.
 func (c *Core) checkpoint() {
 	c.checkpointDue = false
 	if s := c.Snapshot(); s != nil && c.watchesRing {
@@ -120,8 +124,9 @@ func (c *Core) checkpoint() {
 	}
 }
 
-// mayResume reports whether the snapshot may be used as the status section. All replicas of its group must
-// be present, because one that outlived this replica may have changed the status.
+// mayResume reports whether the status section may be taken from the snapshot. That
+// requires all replicas of the snapshot's group to be present, because a replica that kept
+// running after this one stopped may have changed the status.
 func (c *Core) mayResume() bool {
 	present := nodesOf(c.members)
 	return c.resume != nil && !slices.ContainsFunc(c.resume.Nodes, func(n messaging.NodeID) bool {

@@ -25,8 +25,10 @@ func (w *world) wantNothingLost() {
 	}
 }
 
-// A stale node runs for a while with a node list that contains only itself. Nobody writes to it.
-func TestShortNodeListWithoutWritesKeepsAcknowledgedWrites(t *testing.T) {
+// A node with an outdated CIB runs for a while with a node list that contains only itself,
+// and receives no writes. It must not replace the other nodes' acknowledged writes when it
+// rejoins.
+func TestAcknowledgedWritesSurviveWhenStaleNodeRunsAloneAndRejoins(t *testing.T) {
 	w := running(t, 3, nil)
 	first, second, stale := w.nodes[0], w.nodes[1], w.nodes[2]
 	w.crash(stale)
@@ -45,8 +47,9 @@ func TestShortNodeListWithoutWritesKeepsAcknowledgedWrites(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// The node that runs "cibadmin --upgrade" loses power before the others have the request.
-func TestUnacknowledgedUpgradeKeepsLaterWrites(t *testing.T) {
+// The node that runs "cibadmin --upgrade" loses power before the other nodes have received
+// the request.
+func TestUnacknowledgedSchemaUpgradeDoesNotReplaceLaterWrites(t *testing.T) {
 	w := running(t, 3, nil)
 	origin := w.nodes[2]
 	w.request(origin, cib.Request{Op: cib.OpModify, Data: []byte(`<cib validate-with="pacemaker-3.5"/>`)})
@@ -61,8 +64,9 @@ func TestUnacknowledgedUpgradeKeepsLaterWrites(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// "cibadmin --erase" clears a node that has no quorum before it joins again.
-func TestEraseWithoutQuorumKeepsWritesOfTheMajority(t *testing.T) {
+// An administrator runs "cibadmin --erase" on a node that has no quorum. The node then
+// rejoins the cluster.
+func TestErasingCIBWithoutQuorumDoesNotReplaceWritesOfTheMajority(t *testing.T) {
 	w := running(t, 3, nil)
 	w.isolate(w.nodes[2])
 	w.drain()
@@ -74,7 +78,7 @@ func TestEraseWithoutQuorumKeepsWritesOfTheMajority(t *testing.T) {
 }
 
 // A replica joins and leaves during one synchronization, so the next group gets the tag of the previous one.
-func TestEchoOfAnEarlierGroupDoesNotAcknowledge(t *testing.T) {
+func TestConfirmationFromAnEarlierGroupDoesNotAcknowledgeAWrite(t *testing.T) {
 	w := running(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]
 	run := func() { // like drain, but without the paused node
@@ -107,7 +111,8 @@ func TestEchoOfAnEarlierGroupDoesNotAcknowledge(t *testing.T) {
 	}
 	slow.paused = false
 	w.drain(slow)
-	// The second node stores the promise. The next write is ordered before its answer.
+	// The second node stores the proposed term. The next write is ordered before the
+	// message in which that node confirms the term.
 	w.create(origin)
 	id := origin.asked[origin.next]
 	w.save(slow)
@@ -143,7 +148,7 @@ func pingdInDocument(n *node) string {
 }
 
 // The ping agent reports that connectivity is lost, and the dampening timer fires during a fault.
-func TestDampenedValueIsWritten(t *testing.T) {
+func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
 	for name, fault := range map[string]func(w *world, n *node){
 		"no fault": func(w *world, n *node) { w.fireTimers(n) },
 		"two nodes join one after the other": func(w *world, n *node) {
@@ -202,8 +207,9 @@ func TestDampenedValueIsWritten(t *testing.T) {
 	}
 }
 
-// The node with quorum acknowledges a revocation and loses power before its disk has it.
-func TestTicketRevokedInAMinorTermStaysRevoked(t *testing.T) {
+// A node that has quorum acknowledges the revocation of a ticket, and loses power before
+// the revocation reaches its disk.
+func TestTicketRevokedWithQuorumButNoMajorityStaysRevoked(t *testing.T) {
 	w := running(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
 	w.tieBreaker = func(part int) bool { return first.core != nil && w.part[1] == part }

@@ -22,8 +22,9 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
-	// unsent is this member's statement, which is delayed while the member waits for the other members that
-	// its snapshot lists.
+	// unsent is the description of this member's document, if it has not been sent yet. A
+	// member that has a snapshot delays the description while it waits for the other
+	// members listed in the snapshot.
 	unsent *state
 	voters []messaging.MemberID // the members whose statements are ranked
 	chosen *choice
@@ -45,11 +46,13 @@ type collector struct {
 	done        bool
 }
 
-// beginSync starts a synchronization and sends this member's statement. sameGroup is set if the membership
-// has not changed and the members are only comparing their documents.
+// beginSync starts a synchronization and sends the description of this member's document.
+// The argument sameGroup is true if the membership has not changed and the members are
+// only comparing their documents.
 func (c *Core) beginSync(tag string, sameGroup bool) {
-	// New members have not seen the writes that an unfinished synchronization was holding. All members
-	// therefore drop those writes, and their origins resend them.
+	// An earlier synchronization may have been interrupted while it was holding writes.
+	// New members have not seen those writes, so all members drop them, and the original
+	// senders send them again.
 	again := []*op{}
 	for _, h := range c.sync.held {
 		if h.from == c.self {
@@ -119,8 +122,8 @@ func (c *Core) handleStatement(from messaging.MemberID, m message) {
 	c.tryChoose()
 }
 
-// tryChoose chooses the configuration and the status once every member has either sent its statement or
-// been declared unresponsive.
+// tryChoose chooses the configuration and the status once every member has either
+// described its document or been declared unresponsive.
 func (c *Core) tryChoose() {
 	var voters []messaging.MemberID
 	supportedBy := map[messaging.MemberID]protocol.Range{}
@@ -155,9 +158,10 @@ func (c *Core) tryChoose() {
 	c.sendParts(ch)
 }
 
-// checkSyncProgress handles a stalled synchronization. It restarts a stalled transfer, or tells the group
-// to continue without the members that have sent no statement. That message has the same position for
-// everyone, so an unresponsive member reaches the same result when it resumes.
+// checkSyncProgress handles a stalled synchronization. If a transfer has stalled, it
+// restarts the transfer. If members have not described their documents, it sends a message
+// that tells the group to continue without them. All members receive that message at the
+// same position, so an unresponsive member reaches the same result when it resumes.
 //
 // Only a member that was in a group with all the unresponsive members may send the message, because it has
 // received every write that they can have acknowledged (virtual synchrony). Without this rule:
@@ -225,7 +229,8 @@ func (c *Core) agreed() bool {
 	return true
 }
 
-// offersSnapshot reports whether a member has state that its digest does not cover.
+// offersSnapshot reports whether any member has state from a snapshot, which its digest
+// does not cover.
 func (s *state) offersSnapshot() bool {
 	return s.Resumed || !s.Running && s.Own != nil && len(s.Own.Entries) > 0
 }
@@ -311,8 +316,9 @@ func (c *Core) ready() {
 		}
 	}
 	if c.table.Pending() {
-		// A dampening timer may have been lost with its process, or may have fired while
-		// there was no group to deliver the flush.
+		// Write all dampened values now, because their timers may never fire. A timer may
+		// have been lost when its daemon exited, or may have fired while the replica was
+		// in no group.
 		c.send(message{Kind: kindFlush})
 	}
 	c.settle()

@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// sinceTerms is the protocol version that introduced identities, terms and durable echoes.
+// sinceTerms is the protocol version that introduced document identities, terms, and
+// acknowledgements that report what is on disk.
 const sinceTerms = 5
 
 // A standing describes what kind of quorum a group has.
@@ -31,21 +32,24 @@ type ringReport struct {
 	Seed    string             `codec:"s"` // used to derive an identity for a document that has none
 }
 
-// authority is the standing of the present group. It is computed from ordered messages only, so it
-// is the same on all members at the same position.
+// An authority holds the kind of quorum and the term of the current group. It is computed
+// only from ordered messages, so all members have the same value at the same position in
+// the message order.
 type authority struct {
 	standing standing
 	nodes    []messaging.NodeID // the configured nodes
-	term     term               // proposed for standingQuorum and standingMajority
+	term     term               // the proposed term, for standingQuorum and standingMajority
 	// promises has an entry for each member that has answered the proposal: true if it stored the term.
 	promises    map[messaging.MemberID]bool
 	established bool
-	// minor is the minor term that the group has established. It is kept while the standing is weak,
-	// because a returning node joins the ring before its replica joins the group.
+	// minor is the minor term (a term with quorum but without a majority) that the group
+	// has established. It is kept while some nodes of the ring have no replica in the
+	// group, because a returning node joins the ring before its replica joins the group.
 	minor term
 }
 
-// decided reports whether writes can be acknowledged: the group has its term, or will not get one.
+// decided reports whether writes can be acknowledged. That is the case once the group has
+// either established a term or found that it cannot have one.
 func (a *authority) decided() bool {
 	return a.established || a.standing == standingNone || a.standing == standingWeak
 }
@@ -53,7 +57,8 @@ func (a *authority) decided() bool {
 // hasTerms reports whether the group uses terms.
 func (c *Core) hasTerms() bool { return c.negotiated.version >= sinceTerms }
 
-// resetAuthority clears the standing for a new group. The standing is unknown until a member reports the ring.
+// resetAuthority forgets the quorum state when a new group forms. The state remains
+// unknown until a member reports its view of the ring.
 func (c *Core) resetAuthority() {
 	c.auth, c.promiseAt = authority{}, 0
 	if !c.watchesRing {
@@ -62,9 +67,10 @@ func (c *Core) resetAuthority() {
 	c.reportRing()
 }
 
-// leaveTerm stops stamping writes with the group's term, because this replica may have missed
-// some of the term's writes. If it kept counting, it could reach a higher index than the members
-// that left, and replace a write that they have acknowledged. A new group always follows.
+// leaveTerm stops counting writes in the group's term, because this replica may have
+// missed some writes of that term. If the replica kept counting, its write index could
+// exceed that of the members that left. Its document could then replace a write that those
+// members have acknowledged. A new group always forms after this call.
 func (c *Core) leaveTerm() {
 	c.auth, c.promiseAt = authority{}, 0
 }
@@ -87,16 +93,17 @@ func (c *Core) ringChanged(view messaging.QuorumView) {
 	c.reportRing()
 }
 
-// reportRing sends this member's view of the ring to the group, unless the view is older than the group. A
-// view that is newer than the group is harmless, because the report then arrives with an outdated tag and
-// is ignored.
+// reportRing sends this member's view of the ring to the group, unless the view is older
+// than the group. Sending a view that is newer than the group is harmless: the group will
+// have changed by the time the report arrives, so the members ignore the report.
 func (c *Core) reportRing() {
 	if c.mode == ModeReady && c.hasTerms() && c.ring != nil && c.reportSeq >= c.ringID.Seq {
 		c.send(message{Kind: kindRing, Tag: c.tag, Ring: c.ring})
 	}
 }
 
-// ringReported decides the standing of the group, and proposes a term if the group may have one.
+// ringReported handles a member's view of the ring. It determines what kind of quorum the
+// group has, and proposes a term if the group is entitled to one.
 func (c *Core) ringReported(report *ringReport) {
 	next := c.standingIn(report)
 	if next == c.auth.standing && slices.Equal(report.Nodes, c.auth.nodes) {
@@ -131,10 +138,11 @@ func (c *Core) standingIn(report *ringReport) standing {
 	return standingWeak
 }
 
-// isMajority reports whether the present nodes are certain to have every write that a majority has
-// acknowledged. They must be a majority of the configured nodes, and those that have kept their disks must
-// be a majority of the previous voters. The second condition is waived if all nodes are present, because no
-// absent node can then have a write.
+// isMajority reports whether the nodes that are present are certain to have every write
+// that a majority has acknowledged. There are two conditions. First, the nodes must be a
+// majority of the configured nodes. Second, the nodes that have kept their disks must be a
+// majority of the previous voters. The second condition is waived if all nodes are
+// present, because there is then no absent node that could have another write.
 func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	n := countIn(present, nodes)
 	if 2*n <= len(nodes) {
@@ -147,13 +155,15 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	if len(voters) == 0 || 2*countIn(witnesses, voters) > len(voters) {
 		return true
 	}
-	// Most voters have lost their disks or have been removed from the node list. Removed voters may
-	// still have a newer document, so this one must not outrank theirs until somebody writes to it.
+	// Most of the previous voters have lost their disks or have been removed from the node
+	// list. A removed voter may still have a newer document. The current document must
+	// therefore not outrank that document until somebody has written to the current one.
 	return n == len(nodes) && (2*countIn(present, voters) > len(voters) || c.record.Written.Term.Minor > 0)
 }
 
-// propose stores a term. No write is stamped with it before enough members have stored it;
-// otherwise a later group could pick the same number for a different document.
+// propose stores a proposed term on disk. No write is counted in that term until enough
+// members have stored the term. Otherwise a later group could choose the same term number
+// for a different document.
 func (c *Core) propose(t term, seed string) {
 	if c.record.ID == "" {
 		c.record.ID = inheritedPrefix + shortHash(seed, c.tag)
@@ -176,7 +186,8 @@ func (c *Core) answerProposal(ev *Stored) {
 	c.send(message{Kind: kindPromise, Tag: c.tag, Term: new(c.auth.term), Failed: ev.Err != nil})
 }
 
-// promised counts a member's answer, and establishes the term when there are enough.
+// promised handles a member's answer to the proposed term. It establishes the term once
+// enough members have stored it.
 func (c *Core) promised(from messaging.MemberID, m message) {
 	a := &c.auth
 	if a.promises == nil || a.established || *m.Term != a.term {
@@ -210,9 +221,9 @@ func (c *Core) establish() {
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
 }
 
-// disksNeeded returns the number of disks that should store a write or a term, and the smaller number that
-// suffices if the disks of all other members have failed. In a major term, either number of disks overlaps
-// every later majority.
+// disksNeeded returns two numbers: how many disks should store a write or a term, and how
+// many are enough if the disks of all other members have failed. In a term that has a
+// majority, a set of disks of either size overlaps every later majority.
 func (c *Core) disksNeeded() (wanted, least int) {
 	if c.auth.standing < standingQuorum {
 		return len(c.members)/2 + 1, 1
@@ -221,7 +232,8 @@ func (c *Core) disksNeeded() (wanted, least int) {
 	return min(len(c.members), n/2+1), min(len(c.members), (n+1)/2)
 }
 
-// stampWrite records that the configuration was written with the present authority.
+// stampWrite records that the configuration was written under the group's current term and
+// quorum state.
 func (c *Core) stampWrite() {
 	written := &c.record.Written
 	switch {
@@ -230,9 +242,10 @@ func (c *Core) stampWrite() {
 	case c.auth.established:
 		*written = stamp{Term: c.auth.term, Index: 1}
 	case c.auth.standing == standingWeak:
-		// In a two-node cluster, both nodes store every acknowledged write of a major term. If this node
-		// has no write of the promised term, any that the other node has were never acknowledged and must
-		// not outrank this write.
+		// In a two-node cluster, both nodes store every acknowledged write of a major
+		// term. Suppose that this node has no write from the promised term. Then any
+		// writes that the other node has from that term were never acknowledged, and they
+		// must not outrank the current write.
 		promised := term{Major: c.record.Promised.Major}
 		if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
 			*written = stamp{Term: promised}
@@ -241,9 +254,11 @@ func (c *Core) stampWrite() {
 	}
 }
 
-// claimsQuorum returns the Quorate field of this member's statement. Releases without terms prefer a
-// document with this flag to one with a higher version. They derive the flag from have-quorum alone, which
-// says nothing about the replicas, so this function is stricter.
+// claimsQuorum returns the value of the Quorate flag that this member sends during a
+// synchronization. Older releases, which have no terms, prefer a document with this flag
+// to a document with a higher version. They set the flag whenever have-quorum is true.
+// This function is stricter, because have-quorum does not show which replicas have the
+// document.
 func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if c.lineage == "" || c.minority || c.root.SelectAttrValue("have-quorum", "0") != "1" {
 		return false
@@ -254,7 +269,8 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if c.auth.established && configured(c.root) {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
 	}
-	// The remainder of a majority, such as the survivor of two nodes, has all writes of that majority.
+	// The members that remain from a majority, such as the survivor of two nodes, have all
+	// the writes of that majority.
 	return configured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.syncedSize > len(c.ring.Nodes))
 }
 
@@ -266,7 +282,7 @@ func nodesOf(members []messaging.MemberID) []messaging.NodeID {
 	return slices.Compact(nodes)
 }
 
-// countIn counts the nodes of list that are in set.
+// countIn returns the number of nodes that are in both of its arguments.
 func countIn(list, set []messaging.NodeID) int {
 	n := 0
 	for _, id := range list {

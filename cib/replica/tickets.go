@@ -13,16 +13,17 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// grants maps each granted ticket to the name of its current grant. Every grant has a unique name, so a
-// merge can distinguish a grant that one side has revoked from a later grant of the same ticket. A map is
-// never modified once it is in use.
+// The type grants maps each granted ticket to the name of its current grant. Every grant
+// has a unique name, so a merge can distinguish a grant that one side has revoked from a
+// later grant of the same ticket. The map is never modified once it is in use.
 type grants map[string]string
 
 func ticketsOf(root *etree.Element) *etree.Element {
 	return document.Child(document.Child(root, "status"), "tickets")
 }
 
-// follow returns the grants in a document. A newly granted ticket gets a grant name derived from origin.
+// follow returns the ticket grants in a document. A newly granted ticket gets a grant name
+// that is derived from the argument origin.
 func (g grants) follow(root *etree.Element, origin string) grants {
 	next := grants{}
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
@@ -39,7 +40,8 @@ func (g grants) follow(root *etree.Element, origin string) grants {
 	return next
 }
 
-// trackTickets records the grants that a write created or revoked. It reports whether any was revoked.
+// trackTickets records the ticket grants that a write created or revoked. It reports
+// whether the write revoked a grant.
 func (c *Core) trackTickets(old *etree.Element) (revoked bool) {
 	if ticketsOf(old) == ticketsOf(c.root) {
 		return false
@@ -56,8 +58,9 @@ func (c *Core) trackTickets(old *etree.Element) (revoked bool) {
 	return revoked
 }
 
-// revokeEnded revokes the tickets in a merged document whose grant any member knows to have ended.
-// If the status section is outdated, it revokes all tickets. It reports whether it changed root.
+// revokeEnded revokes a ticket in a merged document if any member knows that the ticket's
+// grant has ended. If the status section is outdated, it revokes all tickets. It reports
+// whether it changed root.
 func (c *Core) revokeEnded(root *etree.Element, outdated bool) bool {
 	changed := false
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {

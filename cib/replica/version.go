@@ -36,12 +36,14 @@ type negotiated struct {
 	version protocol.Version
 	// supportedBy holds the versions that each member supports.
 	supportedBy map[messaging.MemberID]protocol.Range
-	// refused lists the members that do not support version. The group continues without them.
+	// refused lists the members that do not support the negotiated version. The group
+	// continues without them.
 	refused []messaging.MemberID
 }
 
-// agree finds the highest protocol version that all members support. If there is none, it picks the version
-// that suits the most running members with quorum, then the most running members, then the most members.
+// agree finds the highest protocol version that all members support. If there is no such
+// version, it picks the version that the most running members with quorum support. Ties
+// are broken by the number of running members, and then by the number of all members.
 func agree(members []messaging.MemberID, supportedBy map[messaging.MemberID]protocol.Range, states map[messaging.MemberID]state) negotiated {
 	type option struct {
 		version             protocol.Version
@@ -59,7 +61,7 @@ func agree(members []messaging.MemberID, supportedBy map[messaging.MemberID]prot
 			}
 			o.n++
 			st, stated := states[other]
-			if st.Running || !stated { // an unresponsive member was in a group with a running one
+			if st.Running || !stated { // an unresponsive member was in a group with a running member
 				o.running++
 			}
 			if st.Running && st.Quorate {
@@ -109,7 +111,8 @@ func (c *Core) accept(t negotiated) bool {
 	return false
 }
 
-// refusal explains why a member is excluded and which nodes to upgrade.
+// refusal returns a message that explains why a member is excluded and which nodes to
+// upgrade.
 func (t *negotiated) refusal(m messaging.MemberID) string {
 	who := fmt.Sprintf("node %d", m.Node)
 	old := who
@@ -123,7 +126,7 @@ func (c *Core) refused() error {
 	return &cib.Error{Code: cib.CodeProtocol, Msg: "Change is refused: " + c.negotiated.refusal(c.self), What: cib.OutcomeLater}
 }
 
-// without returns members minus the excluded ones.
+// The function without returns the members that are not excluded.
 func (c *Core) without(members []messaging.MemberID) []messaging.MemberID {
 	return slices.DeleteFunc(slices.Clone(members), func(m messaging.MemberID) bool { return slices.Contains(c.negotiated.refused, m) })
 }

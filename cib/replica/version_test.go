@@ -37,7 +37,7 @@ func TestMixedReleasesUseHighestCommonVersion(t *testing.T) {
 	}
 }
 
-// speaking returns a group whose members support the given protocol versions.
+// speaking returns a group of replicas that support the given protocol versions.
 func speaking(t *testing.T, ranges ...protocol.Range) (*rig, []messaging.NodeID) {
 	r := newRig(t)
 	var all []messaging.NodeID
@@ -92,7 +92,8 @@ func TestMemberWithoutCommonVersionIsExcludedWithAnExplanation(t *testing.T) {
 	}
 }
 
-// Joining nodes never exclude the running members, even if they outnumber them.
+// Joining nodes with an incompatible protocol version never cause the running members to
+// be excluded, even if the joining nodes are the majority.
 func TestJoiningNodesCannotExcludeRunningCluster(t *testing.T) {
 	old, later := protocol.Range{Oldest: 1, Newest: 1}, protocol.Range{Oldest: 2, Newest: 2}
 	r, _ := speaking(t, old)

@@ -15,11 +15,14 @@ import (
 // Values maps names to values.
 type Values = map[string]string
 
-// Blocks reads the name-value pairs of parent's sets with the given tag (instance_attributes,
-// meta_attributes, cluster_property_set or utilization) into values. The set with the ID first comes first,
-// and the others follow by descending score. Of sets with equal scores, the later one in the document comes
-// first, which is what Pacemaker does although its manual says the opposite. A set whose rule is false is
-// skipped. The first value found for each name wins.
+// Blocks reads name-value pairs from the child elements of parent that have the given tag
+// (instance_attributes, meta_attributes, cluster_property_set or utilization), and stores
+// them in the map values. The first value found for each name is used, and a set whose
+// rule is false is skipped.
+//
+// The set whose ID is the argument first is read first, and the other sets follow by
+// descending score. If two sets have equal scores, the later one in the document is read
+// first. Pacemaker does the same, although its manual says the opposite.
 func Blocks(parent *etree.Element, tag, first string, in *Input, values Values) {
 	if parent == nil {
 		return

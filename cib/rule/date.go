@@ -25,8 +25,8 @@ const (
 	Over                  // the period has ended
 )
 
-// Date evaluates a date_expression. For a date_spec, the first field that does not match decides whether
-// the result is Early or Over.
+// Date evaluates a date_expression. For a date_spec, the first field that does not match
+// the current time determines whether the result is [Early] or [Over].
 func Date(e *etree.Element, in *Input) Phase {
 	start, hasStart, ok1 := when(e, "start", in.Now)
 	end, hasEnd, ok2 := when(e, "end", in.Now)
@@ -90,7 +90,8 @@ func (in *Input) changes(t time.Time) {
 	}
 }
 
-// when parses a date attribute. ok is false if the attribute is present but malformed.
+// The function when parses a date attribute. The result ok is false if the attribute is
+// present but malformed.
 func when(e *etree.Element, name string, ref time.Time) (t time.Time, has, ok bool) {
 	a := e.SelectAttr(name)
 	if a == nil {
@@ -158,7 +159,7 @@ func fits(spec *etree.Element, t time.Time) Phase {
 	return InEffect
 }
 
-// within compares a value with a range of the form "n", "a-b", "a-" or "-b".
+// The function within compares a value with a range of the form "n", "a-b", "a-" or "-b".
 func within(s string, v int) Phase {
 	low, high, isRange := strings.Cut(s, "-")
 	if !isRange {

@@ -160,8 +160,8 @@ func expand(s string, sub []string) string {
 	return b.String()
 }
 
-// compare compares two values, either of which may be absent. It uses the given type, or the one that the
-// operation implies if typ is "".
+// compare compares two values, either of which may be absent. It interprets them as the
+// given type. If the type is "", it uses the type that the comparison operator implies.
 func compare(typ, op, a string, hasA bool, b string, hasB bool) (int, bool) {
 	switch typ = strings.ToLower(typ); typ {
 	case "":
@@ -219,8 +219,8 @@ func integer(s string) (int64, bool) {
 	return n, err == nil
 }
 
-// leastNormal is the smallest positive normalized float64. A nonzero value that underflows it is not
-// treated as a number.
+// leastNormal is the smallest positive normalized float64. A nonzero value with a smaller
+// magnitude is not treated as a number.
 const leastNormal = 0x1p-1022
 
 // number parses the number at the start of s and ignores the rest, like C's strtod.
@@ -280,8 +280,9 @@ func order[T int64 | float64](a, b T) int {
 	return 0
 }
 
-// CompareVersions compares two version strings component by component. Missing components count as 0, and
-// so does any text that is not a version, such as a negative number.
+// CompareVersions compares two version strings component by component. A missing component
+// counts as 0. A string that is not a version, such as a negative number, also counts as
+// 0.
 func CompareVersions(a, b string) int {
 	x, y := versionNumbers(a), versionNumbers(b)
 	for i := range max(len(x), len(y)) {

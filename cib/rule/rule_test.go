@@ -13,7 +13,7 @@ import (
 
 var noon = time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC) // a Wednesday
 
-func TestConditions(t *testing.T) {
+func TestRuleExpressionsAreEvaluatedCorrectly(t *testing.T) {
 	in := &rule.Input{
 		Now: noon, Node: map[string]string{"#uname": "node1", "n": "10", "v": "1.10", "site": "a"},
 		Class: "ocf", Provider: "pacemaker", Type: "Dummy", Op: "monitor", IntervalMS: 10_000,
@@ -66,7 +66,7 @@ func TestConditions(t *testing.T) {
 	}
 }
 
-func TestChangeCallbackReportsNextResultChange(t *testing.T) {
+func TestDateRuleReportsWhenItsResultWillChange(t *testing.T) {
 	root, err := document.Parse([]byte(`<rule id="r"><date_expression id="e" operation="gt" start="2026-07-02"/></rule>`))
 	if err != nil {
 		t.Fatal(err)
@@ -80,7 +80,7 @@ func TestChangeCallbackReportsNextResultChange(t *testing.T) {
 	}
 }
 
-func TestBlocks(t *testing.T) {
+func TestAttributeSetsAreReadInOrderOfPrecedence(t *testing.T) {
 	root, err := document.Parse([]byte(`<primitive id="p">
 <meta_attributes id="low" score="1"><nvpair id="l1" name="a" value="low"/><nvpair id="l2" name="b" value="low"/></meta_attributes>
 <meta_attributes id="high" score="10"><nvpair id="h1" name="a" value="high"/></meta_attributes>
@@ -107,7 +107,7 @@ func TestCompareVersions(t *testing.T) {
 	}
 }
 
-func TestDatePhases(t *testing.T) {
+func TestDateExpressionReportsWhetherItsPeriodHasBegunOrEnded(t *testing.T) {
 	for _, c := range []struct {
 		attrs, body string
 		want        rule.Phase

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Advise reports references that the schema allows but that are surely mistakes: constraints, tags and
-// primitives that name a resource or template that does not exist. lines may be nil.
+// Advise reports references that the schema allows but that are certainly mistakes:
+// constraints, tags and primitives that name a resource or template that does not exist.
+// The argument lines may be nil.
 func Advise(root *etree.Element, lines document.Lines) []Fault {
 	v := validator{root: root, lines: lines}
 	known := map[string]bool{}
@@ -50,7 +51,8 @@ func (v *validator) dangling(e *etree.Element, known map[string]bool) {
 	}
 }
 
-// members checks that the members of tags exist, and that each id-ref refers to an element with the same tag.
+// members checks that the members of each <tag> element exist, and that each id-ref refers
+// to an element of the same type.
 func (v *validator) members(root *etree.Element) {
 	config := document.Child(root, "configuration")
 	kinds := map[string]string{}

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// many returns a CIB with n resources, each with options and a constraint.
+// The function many returns a CIB with n resources, each with options and a constraint.
 func many(n int) *etree.Element {
 	root := document.Empty("")
 	for i := range n {

@@ -35,8 +35,9 @@ func Open(root *etree.Element) (*Books, []Fault) {
 	return b, nil
 }
 
-// Next reports whether the next version of the CIB is certain to be valid. If so, calling enter updates the
-// index to that version. If ok is false, call [Validate] for the details.
+// Next reports whether the next version of the CIB is certain to be valid. If so, it also
+// returns a function that updates the index to that version. Otherwise, call [Validate] to
+// get the errors.
 func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	if document.Get(next, "validate-with") != b.with {
 		return nil, false
@@ -62,8 +63,9 @@ func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	return d.enter, !v.full() && d.consistent()
 }
 
-// changedChildren returns a resources or constraints element without its unchanged children, which need no
-// new check because those sections allow any number of each kind. It returns other elements as they are.
+// changedChildren returns a resources or constraints element without its unchanged
+// children. Those children need not be checked again, because both sections allow any
+// number of children of each kind. Any other element is returned as it is.
 func changedChildren(before, e *etree.Element) *etree.Element {
 	if before.FullTag() != e.FullTag() || e.FullTag() != "resources" && e.FullTag() != "constraints" {
 		return e
@@ -85,7 +87,8 @@ type delta struct {
 
 func (b *Books) delta() *delta { return &delta{b, map[string]int{}, map[string]int{}} }
 
-// count returns a function that adds by to the counts of the IDs that an element defines and refers to.
+// count returns a function that adds the given amount to the count of each ID that an
+// element defines or refers to.
 func (d *delta) count(by int) func(document.Trail, *etree.Element) {
 	return func(above document.Trail, e *etree.Element) {
 		if ofStatus(above, e) {
@@ -103,7 +106,8 @@ func (d *delta) count(by int) func(document.Trail, *etree.Element) {
 	}
 }
 
-// consistent reports whether, after the changes, all IDs are unique and all references resolve.
+// consistent reports whether all IDs are unique and all references resolve once the
+// pending changes are applied.
 func (d *delta) consistent() bool {
 	for id, by := range d.ids {
 		n := d.of.ids[id] + by

@@ -51,8 +51,8 @@ func inputs(t *testing.T) map[string]*etree.Element {
 	return out
 }
 
-// This test compares the result of validation with xmllint for each schema, on real CIBs and on random
-// mutations of them.
+// This test checks that Validate agrees with xmllint for each of Pacemaker's schemas. The
+// inputs are real CIBs and random mutations of them.
 func TestValidationAgreesWithPacemakerSchemas(t *testing.T) {
 	dir := os.Getenv(schemasVariable)
 	if dir == "" {

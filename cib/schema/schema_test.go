@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestFaults prints the result of Validate or Advise for each test case. The input is the content of the
+// TestValidationReportsExpectedErrors prints the result of Validate or Advise for each test case. The input is the content of the
 // configuration section, or a whole CIB with the argument "whole".
-func TestFaults(t *testing.T) {
+func TestValidationReportsExpectedErrors(t *testing.T) {
 	datadriven.RunTest(t, "testdata/faults", func(t *testing.T, d *datadriven.TestData) string {
 		text := d.Input
 		if !d.HasArg("whole") {
@@ -65,7 +65,7 @@ func TestEveryChildInTheVocabularyIsDefined(t *testing.T) {
 	}
 }
 
-func TestFaultsAreBounded(t *testing.T) {
+func TestNumberOfValidationErrorsIsLimited(t *testing.T) {
 	root := document.Empty("")
 	for range 10 * MaxFaults {
 		document.Add(document.Section(root, "resources"), "nonsense")

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// special checks the rules that the vocabulary cannot express.
+// special checks the schema rules that the table in vocabulary.go cannot express.
 func (v *validator) special(e *etree.Element, counts map[string]int) {
 	if has(e, "id-ref") && e.Tag != "operations" {
 		v.checkReference(e)
@@ -77,7 +77,8 @@ func (v *validator) need(e *etree.Element, list ...string) {
 	}
 }
 
-// with checks that the attribute name appears only together with the attribute other.
+// The method with checks that the first of two attributes appears only together with the
+// second.
 func (v *validator) with(e *etree.Element, name, other string) {
 	if has(e, name) && !has(e, other) {
 		v.fault(e, "attribute "+name+" needs "+other)
@@ -234,8 +235,8 @@ type ban struct {
 	names string
 }
 
-// bans lists the names that upgrades remove. Later schemas forbid them, so that nobody expects them to have
-// an effect.
+// bans lists the obsolete setting names that a schema upgrade removes. Later schemas
+// forbid these names, so that nobody expects them to have an effect.
 var bans = []ban{
 	{span{v30, v310}, "crm_config", "cluster_property_set", `cluster_recheck_interval dc_deadtime default-action-timeout
 		default_action_timeout default-migration-threshold default_migration_threshold default-resource-failure-stickiness

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// suiteVariable names the directory of Pacemaker's upgrade tests (cts/schemas in its source), which has the
-// expected output for each file.
+// suiteVariable is the environment variable that names the directory of Pacemaker's
+// upgrade tests (cts/schemas in Pacemaker's source). That directory has the expected
+// output for each input file.
 const suiteVariable = "QUORATE_SCHEMA_SUITE"
 
 // Like Pacemaker's test runner, this test runs the transformation on every file, whether or not the file needs it.

@@ -19,15 +19,15 @@ var ErrUnknownSchema = errors.New("schema: the configuration names no known sche
 // ErrNotUpgradable means that a CIB is invalid in every schema or cannot be upgraded to the requested one.
 var ErrNotUpgradable = errors.New("schema: the configuration cannot be upgraded")
 
-// An Upgraded is the result of [Upgrade].
+// An Upgraded value is the result of [Upgrade].
 type Upgraded struct {
 	CIB *etree.Element // an upgraded copy, or the original if no change was needed
 	// From and To are the names of the old and new schemas. They are equal if nothing was done.
 	From, To string
 	// Notes describe what was dropped or should be reviewed. Each begins with "WARNING:" or "INFO:".
 	Notes []string
-	// If the upgrade failed, Faults holds the validation errors and Stuck is the newest schema that the CIB
-	// reached, or "" if there is none.
+	// If the upgrade failed, Faults holds the validation errors. Stuck is then the newest
+	// schema that the CIB could be upgraded to, or "" if the CIB is valid in no schema.
 	Faults []Fault
 	Stuck  string
 }
@@ -37,7 +37,8 @@ type Upgraded struct {
 type step struct {
 	from version
 	run  func(root *etree.Element, note func(string)) error
-	// loses, if set, reports whether the CIB has a setting that the next major version accepts but ignores.
+	// The optional function loses reports whether the CIB has a setting that the next
+	// major version would accept but ignore.
 	loses func(root *etree.Element) bool
 }
 
@@ -47,15 +48,19 @@ var steps = []step{
 	{v310, upgrade310, nil},
 }
 
-// needed reports whether a CIB needs the step in order to reach the next schema.
+// needed reports whether a CIB must go through this transformation in order to reach the
+// next schema.
 func (s *step) needed(root *etree.Element) bool {
 	return !valid(root, s.from+1) || s.loses != nil && s.loses(root)
 }
 
-// Upgrade upgrades a CIB to the schema to, one version at a time. It runs a transformation only if the CIB
-// would otherwise be invalid or change its meaning. It does not modify root. A CIB that already has that
-// schema or a newer one, or has validate-with="none", is returned unchanged. A CIB without validate-with is
-// assumed to have the schema that [Of] returns.
+// Upgrade upgrades a CIB to the given schema, one version at a time. It runs a
+// transformation only if the CIB would otherwise be invalid or change its meaning. It does
+// not modify root.
+//
+// A CIB that already has the given schema or a newer one, or that has
+// validate-with="none", is returned unchanged. A CIB without validate-with is assumed to
+// have the schema that [Of] returns.
 func Upgrade(root *etree.Element, to string) (Upgraded, error) {
 	with := Of(root)
 	if !has(root, "validate-with") {
@@ -92,8 +97,9 @@ func Upgrade(root *etree.Element, to string) (Upgraded, error) {
 	return u, nil
 }
 
-// Current returns a CIB in the form that current programs expect. It upgrades a CIB whose schema is older
-// than 3.0 or unknown to the newest schema, if possible. Otherwise it returns root itself.
+// Current returns a CIB in the form that current programs expect. If the CIB's schema is
+// unknown or older than 3.0, Current tries to upgrade the CIB to the newest schema. In all
+// other cases, or if the upgrade fails, it returns root itself.
 func Current(root *etree.Element) *etree.Element {
 	old := root
 	if !Known(Of(root)) {

@@ -17,7 +17,8 @@ import (
 type renaming struct {
 	old  string
 	name string // the new name; "" drops the setting
-	// only restricts the renaming to these values, separated by '|'. Entries without it must come last.
+	// The field only restricts the renaming to the listed values, which are separated by
+	// '|'. In a table of renamings, entries without this restriction must come last.
 	only string
 	// prefix restricts the renaming to values that have this prefix and no comma. The prefix is removed.
 	prefix string
@@ -104,8 +105,9 @@ var (
 	}
 )
 
-// loses210 reports whether a resource has an obsolete meta-attribute that the upgrade must translate.
-// Schema 3.0 accepts some of these but ignores them, although they determined when the resource moves.
+// loses210 reports whether a resource has an obsolete meta-attribute that the upgrade must
+// translate. Schema 3.0 accepts some of these attributes but ignores them, which would
+// change when the cluster moves the resource.
 func loses210(root *etree.Element) bool {
 	for e := range document.All(document.Section(root, "resources"), "meta_attributes") {
 		for p := range document.Children(e, "nvpair") {
@@ -193,7 +195,7 @@ func dropEmpty(set *etree.Element) {
 	}
 }
 
-// apply renames and drops the settings in a set according to table.
+// apply renames or drops the settings in an attribute set, according to the given table.
 func (u *upgrader210) apply(set *etree.Element, table []renaming) {
 	for _, p := range set.ChildElements() {
 		if p.Tag != "nvpair" {
@@ -280,8 +282,8 @@ func (u *upgrader210) properties() {
 	}
 }
 
-// addMissing adds settings to the first set that has no rule. It skips settings that any set without a rule
-// already has.
+// addMissing adds settings to the first attribute set that has no rule. It skips a setting
+// that is already present in any set that has no rule.
 func addMissing(defaults *etree.Element, list []*etree.Element) {
 	var first *etree.Element
 	has := map[string]bool{}
@@ -311,7 +313,7 @@ const (
 
 var foldTags = []string{"cluster_property_set", "instance_attributes", "meta_attributes"}
 
-// enter replaces each reference to a set with a copy of that set.
+// enter replaces each reference to an attribute set with a copy of that set.
 func (u *upgrader210) enter() error {
 	sets := map[string][]*etree.Element{}
 	var refs []*etree.Element
@@ -345,7 +347,8 @@ func (u *upgrader210) enter() error {
 	return nil
 }
 
-// leave turns each copy that still equals its original back into a reference.
+// leave undoes the method enter. It turns each copied set that still equals its original
+// back into a reference.
 func (u *upgrader210) leave() {
 	sets := map[string]*etree.Element{}
 	var copies []*etree.Element

@@ -16,8 +16,9 @@ var opMeta = []string{"interval-origin", "start-delay", "enabled", "on-fail", "r
 
 const requires = "requires"
 
-// operations moves the "requires" setting from a resource's operations to the resource, and moves operation
-// options from instance attributes to meta-attributes.
+// The method operations moves the "requires" setting from a resource's operations to the
+// resource itself. It also moves operation options from instance attributes to
+// meta-attributes.
 func (u *upgrader210) operations(rsc *etree.Element) {
 	var ops []*etree.Element
 	for list := range document.Children(rsc, "operations") {
@@ -53,7 +54,8 @@ func (u *upgrader210) operations(rsc *etree.Element) {
 	}
 }
 
-// starts reports whether op is a start or promote operation. "requires" has no effect on the others.
+// starts reports whether op is a start or promote operation. The "requires" setting has no
+// effect on other operations.
 func starts(op *etree.Element) bool {
 	name := document.Get(op, "name")
 	return name == "start" || name == "promote"
@@ -72,9 +74,11 @@ func ownMeta(rsc *etree.Element) map[string]bool {
 	return out
 }
 
-// requirements converts the "requires" settings of a resource's operations into meta-attribute sets for the
-// resource. In order of precedence, it uses the last such XML attribute, the operations' meta-attributes,
-// and their instance attributes. It returns nil if the resource has its own setting (has is true).
+// requirements converts the "requires" settings of a resource's operations into
+// meta-attribute sets for the resource. It takes the setting from, in order of precedence:
+// the last "requires" XML attribute of an operation, the operations' meta-attributes, and
+// their instance attributes. It returns nil if the argument has is true, which means that
+// the resource has its own setting.
 func requirements(rsc *etree.Element, ops []*etree.Element, has bool) []*etree.Element {
 	if has {
 		return nil
@@ -119,8 +123,8 @@ func requirements(rsc *etree.Element, ops []*etree.Element, has bool) []*etree.E
 	return out
 }
 
-// options moves an operation's options from its instance attributes to its meta-attributes. It drops those
-// that the resource itself sets.
+// The method options moves an operation's options from its instance attributes to its
+// meta-attributes. It drops the options that the resource itself sets.
 func (u *upgrader210) options(op *etree.Element, taken map[string]bool) {
 	var plain []*etree.Element
 	var ruled []*etree.Element

@@ -21,8 +21,9 @@ const prefix310 = "pcmk__3_10_upgrade-"
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// copies marks the elements that replaced a reference or that the upgrade added. At the end, each one
-	// whose ID is defined elsewhere becomes a reference again.
+	// The map copies marks the elements that replaced a reference or that the upgrade
+	// added. At the end of the upgrade, each marked element whose ID is also defined
+	// elsewhere is turned into a reference.
 	copies  map[*etree.Element]bool
 	changed bool
 }
@@ -134,7 +135,8 @@ const maxDepth = 32
 
 var setTags = []string{"cluster_property_set", "instance_attributes", "meta_attributes", "utilization"}
 
-// sets moves an element's attribute sets after its other children, in order of precedence.
+// The method sets moves an element's attribute sets behind its other children, and sorts
+// them by precedence.
 func (u *upgrader310) sets(e *etree.Element) {
 	var other, sets []etree.Token
 	for _, t := range e.Child {
@@ -237,7 +239,7 @@ func (u *upgrader310) warn(format string, args ...any) {
 	u.note("WARNING: " + fmt.Sprintf(format, args...))
 }
 
-// unset is the value that cancels the earlier values of the same name.
+// unset is the special value that cancels the earlier values of the same setting.
 const unset = "#default"
 
 // onlyFirst removes duplicate names from a set, keeping the nvpair that takes effect.
@@ -267,7 +269,8 @@ func (u *upgrader310) onlyFirst(set *etree.Element) {
 	}
 }
 
-// nodes converts ping nodes to members and bans all resources from them.
+// The method nodes converts nodes of type "ping" to cluster members, and bans all
+// resources from those nodes.
 func (u *upgrader310) nodes() {
 	constraints := document.Section(u.root, "constraints")
 	for n := range document.Children(document.Section(u.root, "nodes"), "node") {
@@ -368,8 +371,8 @@ func (u *upgrader310) moved(e *etree.Element) *etree.Element {
 	return c
 }
 
-// references turns copies back into references if their ID is defined elsewhere. It also disables ACL
-// permissions that refer to removed elements.
+// The method references turns each copied element back into a reference if its ID is also
+// defined elsewhere. It also disables ACL permissions that refer to removed elements.
 func (u *upgrader310) references() {
 	ids, originals := map[string]bool{}, map[string]bool{}
 	each(u.root, func(e *etree.Element) {
@@ -405,6 +408,7 @@ func (u *upgrader310) references() {
 	}
 }
 
-// ACLNote is the only upgrade note that matters only if the upgraded CIB is stored.
+// ACLNote is the upgrade note about ACLs. Unlike all other notes, it is irrelevant unless
+// the upgraded CIB is stored.
 const ACLNote = `WARNING: CIB syntax changes may invalidate ACLs that use "xpath". It is strongly recommended to run ` +
 	`"cibadmin --upgrade" and then examine the updated CIB carefully to ensure ACLs still match the desired intent.`

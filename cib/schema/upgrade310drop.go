@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// lifetimes merges the lifetime of each location constraint into its rule, and drops the lifetimes of other
-// constraints.
+// lifetimes merges the <lifetime> element of each location constraint into the
+// constraint's rule. It drops the <lifetime> elements of all other constraints.
 func (u *upgrader310) lifetimes() {
 	constraints := document.Section(u.root, "constraints")
 	live := u.liveRules(constraints)
@@ -109,7 +109,8 @@ func (u *upgrader310) limited(loc, life *etree.Element) {
 	loc.AddChild(both)
 }
 
-// agents drops the resources of unsupported classes, and the constraints that are then left without a resource.
+// The method agents drops the resources whose agent class is no longer supported. It also
+// drops the constraints that are then left without a resource.
 func (u *upgrader310) agents() {
 	gone := u.goneResources()
 	if len(gone) == 0 {

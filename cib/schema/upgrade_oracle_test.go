@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// realVariable holds the path of Pacemaker's crm_simulate, which can save the CIB that it has upgraded.
+// realVariable is the environment variable that holds the path of Pacemaker's
+// crm_simulate. The test uses that tool because it can save the CIB that it has upgraded.
 const realVariable = "QUORATE_REAL_SIMULATE"
 
 // This test upgrades real CIBs and random mutations of them to the newest schema, and compares the results
@@ -58,7 +59,8 @@ func TestUpgradeMatchesPacemaker(t *testing.T) {
 	t.Logf("%d CIBs upgraded, %d refused", upgraded, refused)
 }
 
-// compareUpgrade compares both upgrades of one CIB, and reports whether the CIB could be upgraded.
+// compareUpgrade compares our upgrade of one CIB with Pacemaker's, and reports whether the
+// CIB could be upgraded.
 func compareUpgrade(t *testing.T, real string, root *etree.Element) bool {
 	t.Helper()
 	if document.Child(root, "status") == nil {

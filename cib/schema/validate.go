@@ -34,8 +34,8 @@ func (f Fault) String() string {
 	return fmt.Sprintf("element %s (%s): %s", f.Element, f.Path, f.Msg)
 }
 
-// Validate checks a CIB against the schema that it names, and returns nil if it is valid. lines may be nil.
-// A CIB with validate-with="none" is always valid.
+// Validate checks a CIB against the schema that it names, and returns nil if it is valid.
+// The argument lines may be nil. A CIB with validate-with="none" is always valid.
 func Validate(root *etree.Element, lines document.Lines) []Fault {
 	v := validator{root: root, lines: lines, ids: map[string]*etree.Element{}, v: version(slices.Index(names, Latest()))}
 	if root.Tag != "cib" {
@@ -56,14 +56,15 @@ func Validate(root *etree.Element, lines document.Lines) []Fault {
 	return v.faults
 }
 
-// faultsBy validates a CIB against the schema at, regardless of validate-with. It returns no more than most errors.
+// faultsBy validates a CIB against the given schema version, regardless of validate-with.
+// The argument most limits the number of errors returned.
 func faultsBy(root *etree.Element, at version, most int) []Fault {
 	v := validator{root: root, ids: map[string]*etree.Element{}, v: at, most: most}
 	v.run(root)
 	return v.faults
 }
 
-// valid reports whether a CIB is valid in the schema at.
+// valid reports whether a CIB is valid in the given schema version.
 func valid(root *etree.Element, at version) bool { return len(faultsBy(root, at, 1)) == 0 }
 
 type validator struct {
@@ -132,7 +133,8 @@ func ofStatus(above document.Trail, e *etree.Element) bool {
 	return len(above) == 1 && e.Tag == "status" || len(above) > 1 && above[1].Tag == "status"
 }
 
-// single checks one element, and calls below for each child that is allowed in it.
+// single checks one element without its descendants. It calls the given function for each
+// child that the schema allows in the element.
 func (v *validator) single(e *etree.Element, below func(*etree.Element)) {
 	def, ok := elements()[e.FullTag()]
 	if !ok {
@@ -158,7 +160,7 @@ func (v *validator) single(e *etree.Element, below func(*etree.Element)) {
 	v.special(e, counts)
 }
 
-// counts checks the number of children of each kind.
+// counts checks that an element has an allowed number of children of each kind.
 func (v *validator) counts(e *etree.Element, def element, counts map[string]int) {
 	for _, name := range def.childNames {
 		k := def.children[name]
@@ -188,7 +190,8 @@ func (v *validator) misplaced(parent, child *etree.Element, def element) string 
 	return "is not allowed in " + parent.FullTag() + ", only " + strings.Join(list, ", ") + v.inVersion(def.children[child.FullTag()].in)
 }
 
-// inVersion returns a suffix that names the current schema if another schema would allow the construct.
+// inVersion returns a suffix for an error message. The suffix names the current schema,
+// and is empty unless another schema would allow the rejected construct.
 func (v *validator) inVersion(in span) string {
 	if in == (span{}) || in.has(v.v) {
 		return ""

@@ -37,8 +37,9 @@ func Older(name string) bool {
 // crmsh and pcs support.
 func Latest() string { return document.DefaultSchema }
 
-// Target returns the schema to which cibadmin --upgrade upgrades a CIB that has the schema with. That is
-// [Latest], or [Newest] if the CIB is already newer than Latest.
+// Target returns the schema to which cibadmin --upgrade upgrades a CIB that currently has
+// the given schema. The result is [Latest], or [Newest] if the CIB is already newer than
+// Latest.
 func Target(with string) string {
 	if slices.Index(names, with) > slices.Index(names, Latest()) {
 		return Newest()
@@ -46,8 +47,9 @@ func Target(with string) string {
 	return Latest()
 }
 
-// Of returns the schema that a CIB is validated against. If the CIB names none, Of returns the newest
-// schema in which it is valid, preferring those up to [Latest].
+// Of returns the schema that a CIB is validated against. If the CIB names no schema, Of
+// returns the newest schema in which the CIB is valid. It prefers schemas that are not
+// newer than [Latest].
 func Of(root *etree.Element) string {
 	if with, ok := document.Lookup(root, "validate-with"); ok {
 		return with
@@ -66,7 +68,8 @@ func Of(root *etree.Element) string {
 	return Latest()
 }
 
-// Signs reports whether a schema allows an attribute on the cib element, such as update-origin.
+// Signs reports whether a schema allows the given attribute, such as update-origin, on the
+// cib element.
 func Signs(with, attribute string) bool {
 	v := slices.Index(names, with)
 	a, ok := elements()["cib"].attrs[attribute]
@@ -76,7 +79,7 @@ func Signs(with, attribute string) bool {
 // Newest returns the newest known schema, which the scheduler uses.
 func Newest() string { return names[len(names)-1] }
 
-// A version is the index of a schema in names.
+// A version identifies a schema by its index in the list of schema names.
 type version int
 
 // The versions that the validation and upgrade code refers to.
@@ -104,12 +107,13 @@ func mustVersion(s string) version {
 // A span is the inclusive range of versions in which something is allowed.
 type span struct{ from, to version }
 
-// always is the span of all versions.
+// The span always includes all schema versions.
 var always = span{0, version(len(names) - 1)}
 
 func (s span) has(v version) bool { return s.from <= v && v <= s.to }
 
-// readSpan splits the suffix @FROM-TO off a word of the vocabulary. Either bound may be omitted.
+// readSpan splits the version range, written as the suffix @FROM-TO, off an item in the
+// vocabulary table. Either bound may be omitted.
 func readSpan(word string) (rest string, s span) {
 	rest, text, ok := strings.Cut(word, "@")
 	if !ok {

@@ -93,7 +93,9 @@ type attr struct {
 	in         span
 }
 
-// A childRule describes one allowed child of an element. need is '!', '+', '?' or 0.
+// A childRule describes one allowed child of an element. The field need says how often the
+// child occurs: '!' (exactly once), '+' (at least once), '?' (at most once) or 0 (any
+// number of times).
 type childRule struct {
 	name string
 	need byte
@@ -110,8 +112,8 @@ type element struct {
 	childNames []string
 }
 
-// elements returns the parsed vocabulary. Like enums, it is built lazily, because most tool invocations
-// validate nothing.
+// elements returns the parsed vocabulary table. The table is parsed on first use, because
+// most tool invocations validate nothing.
 var elements = sync.OnceValue(func() map[string]element { return readVocabulary(vocabulary) })
 
 func readVocabulary(text string) map[string]element {
@@ -156,7 +158,8 @@ func (e *element) addAttrs(word string) {
 	}
 }
 
-// enums lists the values of each enumeration type. A value may have a version span too.
+// enums lists the values of each enumeration type. A value may be restricted to a range of
+// schema versions with the suffix @FROM-TO.
 var enums = sync.OnceValue(func() map[string][]word {
 	return map[string][]word{
 		"bool":        words("true false 1 0"),

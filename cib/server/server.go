@@ -77,7 +77,7 @@ func (s *service) Queries(stream cibv1.Store_QueriesServer) error {
 		case err != nil:
 			return err
 		case cib.Op(in.GetQuery().GetOp()) != cib.OpQuery:
-			return status.Errorf(codes.InvalidArgument, "%q is not a query: use Do", in.GetQuery().GetOp())
+			return status.Errorf(codes.InvalidArgument, "the query stream does not accept the operation %q: use the method Do", in.GetQuery().GetOp())
 		}
 		answer, err := s.Do(stream.Context(), in.GetQuery())
 		if err != nil {
@@ -118,7 +118,7 @@ func (s *service) SetAttr(ctx context.Context, in *cibv1.SetAttrRequest) (*cibv1
 
 func (s *service) SetAttrs(ctx context.Context, in *cibv1.SetAttrsRequest) (*cibv1.SetAttrsResponse, error) {
 	if n := len(in.GetUpdates()); n > wire.MaxUpdates {
-		return nil, status.Errorf(codes.InvalidArgument, "%d updates in one request, the limit is %d", n, wire.MaxUpdates)
+		return nil, status.Errorf(codes.InvalidArgument, "the request has %d attribute updates, but the limit is %d", n, wire.MaxUpdates)
 	}
 	out := &cibv1.SetAttrsResponse{Answers: make([]*cibv1.SetAttrResponse, len(in.GetUpdates()))}
 	var all errgroup.Group

@@ -18,16 +18,18 @@ var references = map[string][]string{
 	"rsc_location": {"rsc"}, "rsc_ticket": {"rsc"}, "rsc_colocation": {"rsc", "with-rsc"}, "rsc_order": {"first", "then"},
 }
 
-// contents lists, for each container tag, the kinds of children of which it needs at least one.
+// contents maps the tag of each container element to the kinds of children that count as
+// its content. A container needs at least one such child.
 var contents = map[string][]string{
 	"group": {"primitive"}, "clone": {"primitive", "group"}, "master": {"primitive", "group"},
 	"tag": {"obj_ref"}, "resource_set": {"resource_ref"},
 	"rsc_location": {"resource_set"}, "rsc_ticket": {"resource_set"}, "rsc_colocation": {"resource_set"}, "rsc_order": {"resource_set"},
 }
 
-// dropDependents removes from next the elements that depend on something that root has and next lacks, and
-// returns their IDs. An example is the location constraint of a resource that was moved before the trial
-// that created it was rolled back.
+// dropDependents removes the elements of the new document that depend on something that
+// exists only in the old document, root. It returns their IDs. For example, an unconfirmed
+// commit creates a resource, and an administrator then moves the resource. When the commit
+// is rolled back, the location constraint from the move must be removed too.
 func dropDependents(root, next *etree.Element) (dropped []string) {
 	had := definitions(root)
 	for again := true; again; { // terminates, because every pass but the last removes an element
@@ -53,7 +55,8 @@ func hasMembers(e *etree.Element) bool {
 		cmp.Or(document.Get(e, "rsc"), document.Get(e, "rsc-pattern"), document.Get(e, "first")) != ""
 }
 
-// definitions maps IDs to the configuration elements that define them. It skips elements whose id is a reference.
+// definitions maps IDs to the configuration elements that define them. It skips elements
+// in which the id attribute refers to another element.
 func definitions(root *etree.Element) map[string]*etree.Element {
 	out := map[string]*etree.Element{}
 	for e := range document.All(document.Child(root, "configuration"), "") {

@@ -24,13 +24,13 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// SetID is the id of the cluster_property_set that records a trial.
+// SetID is the id of the cluster_property_set that records an unconfirmed commit.
 const SetID = "unconfirmed-commit"
 
-// Client is the update-client of the write with which the cluster rolls back a trial.
+// Client is the value of update-client when the cluster rolls back an unconfirmed commit.
 const Client = "unconfirmed-commit"
 
-// Shortest and Longest are the limits on the duration of a trial.
+// Shortest and Longest limit how long a commit may wait for confirmation.
 const (
 	Shortest = time.Second
 	Longest  = 24 * time.Hour
@@ -41,7 +41,8 @@ const (
 	nameDeadline = "unconfirmed-until"
 	nameSpan     = "unconfirmed-for"
 	nameEpoch    = "unconfirmed-epoch"
-	// The rollback data may contain old passwords. Its name starts with "passw" so that tools mask its value.
+	// The rollback data may contain old passwords. The name of its nvpair therefore starts
+	// with "passw", which makes tools mask the value.
 	nameUndo = "passw-unconfirmed-undo"
 )
 
@@ -62,7 +63,8 @@ type Trial struct {
 	undo string
 }
 
-// Begin returns a copy of after with a record that allows a rollback to before.
+// Begin returns a copy of the changed document, with an added record that allows a
+// rollback to the original document.
 func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*etree.Element, error) {
 	if _, ok := Pending(before); ok {
 		return nil, ErrPending
@@ -95,7 +97,8 @@ func Begin(before, after *etree.Element, now time.Time, span time.Duration) (*et
 	return next, nil
 }
 
-// Pending returns the trial that a document records, if the record is complete and has a matching seal.
+// Pending returns the unconfirmed commit that a document records. It ignores a record that
+// is incomplete or that lacks a matching seal (see the package comment).
 func Pending(root *etree.Element) (Trial, bool) {
 	set := record(root)
 	if set == nil {
@@ -111,7 +114,8 @@ func Pending(root *etree.Element) (Trial, bool) {
 	return t, true
 }
 
-// Without returns a copy of the document without any trial record or seal. If there is none, it returns root itself.
+// Without returns a copy of the document from which the rollback record and its seal are
+// removed. If the document has neither, Without returns root itself.
 func Without(root *etree.Element) *etree.Element {
 	if len(recordElements(root)) == 0 {
 		return root
@@ -126,7 +130,7 @@ func Without(root *etree.Element) *etree.Element {
 	return root
 }
 
-// Confirm returns the patchset that ends the trial and keeps its change.
+// Confirm returns the patchset that makes the unconfirmed commit permanent.
 func Confirm(root *etree.Element) (*etree.Element, error) {
 	t, ok := Pending(root)
 	if !ok {
@@ -135,9 +139,9 @@ func Confirm(root *etree.Element) (*etree.Element, error) {
 	return t.end(root, Without(root)), nil
 }
 
-// TakeBack returns the patchset that ends the trial and rolls back its change. Later changes are kept,
-// unless they modified the same values or depend on something that the trial added. lost names the changes
-// that are not kept.
+// TakeBack returns the patchset that rolls back the unconfirmed commit. Later changes are
+// kept, unless they modified the same values or depend on something that the commit added.
+// The result lost names the later changes that are not kept.
 func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err error) {
 	t, ok := Pending(root)
 	if !ok {
@@ -158,9 +162,10 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	return t.end(root, next), lost, nil
 }
 
-// end returns a patchset from root to next that applies only while this trial is pending. A source version
-// would ensure that too, but would also fail after every status change. Instead the patchset starts by
-// moving the seal to its current position, which fails if the seal is gone.
+// end returns a patchset from root to next that applies only while this commit is still
+// unconfirmed. The patchset starts by moving the seal to its current position, which fails
+// if the seal is gone. A source version would have the same effect, but it would also make
+// the patchset fail after any status change.
 func (t Trial) end(root, next *etree.Element) *etree.Element {
 	diff := patch.Make(root, next)
 	patch.WithoutVersions(diff)
@@ -178,7 +183,8 @@ func record(root *etree.Element) *etree.Element {
 	return document.ChildWith(document.Section(root, "crm_config"), "cluster_property_set", "id", SetID)
 }
 
-// recordElements returns the record and all seals, whether or not they match.
+// recordElements returns the rollback record and all seals, whether or not the seals match
+// the record.
 func recordElements(root *etree.Element) []*etree.Element {
 	var out []*etree.Element
 	if set := record(root); set != nil {

@@ -24,7 +24,8 @@ func addResource(parent *etree.Element, id string) {
 	document.Add(parent, "primitive", "id", id, "class", "lsb", "type", "x")
 }
 
-// onTrial returns a document with the resource "old", and its successor in which a trial adds the resource "new".
+// onTrial returns two documents. The first has the resource "old". The second also has the
+// resource "new", which an unconfirmed commit added.
 func onTrial(t *testing.T) (before, root *etree.Element) {
 	t.Helper()
 	before = document.Empty("pacemaker-3.9")
@@ -49,7 +50,7 @@ func applied(t *testing.T, root, diff *etree.Element, err error) *etree.Element 
 	return root
 }
 
-func TestRecordIsValidAndCausesNoOptionWarning(t *testing.T) {
+func TestRollbackRecordIsValidAndCausesNoOptionWarning(t *testing.T) {
 	_, root := onTrial(t)
 	for _, name := range []string{"pacemaker-1.2", "pacemaker-2.0", "pacemaker-3.9", schema.Newest()} {
 		document.Set(root, "validate-with", name)
@@ -65,7 +66,7 @@ func TestRecordIsValidAndCausesNoOptionWarning(t *testing.T) {
 	}
 }
 
-func TestOnlyFirstOfConfirmAndRollbackApplies(t *testing.T) {
+func TestCommitCannotBeBothConfirmedAndRolledBack(t *testing.T) {
 	before, root := onTrial(t)
 	keep, err := Confirm(root)
 	kept := applied(t, root, keep, err)
@@ -94,7 +95,7 @@ func TestRollbackKeepsIndependentLaterChanges(t *testing.T) {
 	}
 }
 
-func TestRecordWithWrongSealIsIgnored(t *testing.T) {
+func TestRollbackRecordWithWrongDigestIsIgnored(t *testing.T) {
 	before, root := onTrial(t)
 	document.Set(document.ChildWith(record(root), "nvpair", "name", nameUndo), "value", pack(merge.Diff(before, document.Empty(""))))
 	if _, _, err := TakeBack(root); !errors.Is(err, ErrNone) {

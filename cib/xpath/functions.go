@@ -8,9 +8,10 @@ import (
 	"strings"
 )
 
-// functions maps each allowed function to its cost per byte of text. It has the functions of XPath 1.0 and
-// four later ones. The library's replace and string-join are excluded, because they can produce very long
-// strings from short ones.
+// The table functions maps each allowed XPath function to its cost per byte of text. It
+// lists the functions of XPath 1.0 and four from later versions. It omits replace and
+// string-join, although the XPath library supports them, because they can produce very
+// long strings from short ones.
 var functions = map[string]int{
 	"boolean": 0, "ceiling": 0, "count": 0, "false": 0, "floor": 0, "last": 0, "local-name": 0, "name": 0,
 	"namespace-uri": 0, "not": 0, "number": 1, "position": 0, "round": 0, "sum": 1, "true": 0,
@@ -31,14 +32,16 @@ const bytesPerStep = 128
 // bytesPerCall is the fixed overhead of a function call, expressed in bytes of text.
 const bytesPerCall = 8
 
-// A price is the cost of an expression's functions, in addition to the navigator's steps.
+// A price is the cost of the function calls in an expression. It is charged in addition to
+// the cost of visiting nodes.
 type price struct {
 	value int // cost per byte of a value, for the most expensive chain of nested calls
 	fixed int // cost per evaluation, for the calls and their string literals
 }
 
-// checkFunctions rejects functions that are not allowed and returns the price of the others. It leaves all
-// other errors to the XPath compiler.
+// checkFunctions rejects an expression that calls a function that is not allowed.
+// Otherwise it returns the cost of the expression's function calls. It leaves all other
+// errors to the XPath compiler.
 func checkFunctions(expr string) (price, error) {
 	var p price
 	var open []int // cost per byte inside each open parenthesis

@@ -63,8 +63,9 @@ func Elements(root *etree.Element, expr string) ([]*etree.Element, error) {
 	return found, nil
 }
 
-// Owners is like [Elements], but maps a selected attribute or text node to its element, and the document
-// node to the root. It returns each element once.
+// Owners is like [Elements], but also handles other kinds of matches. For an attribute or
+// text node it returns the containing element, and for the document node it returns the
+// root. It returns each element once.
 func Owners(root *etree.Element, expr string) ([]*etree.Element, error) {
 	trails, err := Trails(root, expr)
 	if err != nil {

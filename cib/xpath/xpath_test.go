@@ -31,7 +31,7 @@ func parse(t testing.TB, text string) *etree.Element {
 	return root
 }
 
-func TestSelect(t *testing.T) {
+func TestSelectReturnsMatchingNodes(t *testing.T) {
 	root := parse(t, sample)
 	for expr, want := range map[string][]string{
 		`/cib`:                          {"cib"},
