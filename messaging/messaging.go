@@ -13,8 +13,9 @@ import (
 // 2³²−1, and 0 means no node.
 type NodeID uint32
 
-// A RingID identifies one configuration of the ring. It consists of the representative
-// that formed the ring, which is its lowest member, and an increasing sequence number.
+// A RingID identifies one configuration of the ring. It consists of an increasing sequence
+// number and the ID of the representative, which is the member with the lowest node ID and
+// the one that formed the ring.
 type RingID struct {
 	Rep NodeID
 	Seq uint64
@@ -34,7 +35,8 @@ type MemberID struct {
 // A Reason explains why a member joined or left a process group. See cpg(8).
 type Reason uint8
 
-// The reasons. Their values are the same as in corosync's CPG API.
+// The reasons for joining or leaving a group. Their values are the same as in corosync's
+// CPG API.
 const (
 	ReasonJoin     Reason = 1 // the process joined
 	ReasonLeave    Reason = 2 // the process called Leave
@@ -57,16 +59,16 @@ type Event interface{ groupEvent() }
 type Message struct {
 	From MemberID
 	Body []byte
-	// Transitional is set if members have been lost and the [ConfigChange] that reports it is
-	// still to come. The lost members may have received messages that precede this one and
-	// that this node will never receive.
+	// Transitional is set if members have been lost but the [ConfigChange] that reports
+	// the loss has not been delivered yet. The lost members may have received earlier
+	// messages that this node will never receive.
 	Transitional bool
 }
 
 // A ConfigChange announces the group's new membership. All members that are in two
 // consecutive configurations have received the same messages between them (virtual
-// synchrony). Process Left before Joined, because a member that was absent for a long
-// time can appear in both.
+// synchrony). A member that was absent for a long time can appear in both Left and Joined,
+// so a reader must handle the list Left first.
 type ConfigChange struct {
 	Ring    RingID
 	Members []MemberID // sorted by node, then client
@@ -235,8 +237,8 @@ type Admin interface {
 	KillNode(ctx context.Context, node NodeID) error
 	// ReopenLogs reopens this node's log files after they have been rotated.
 	ReopenLogs(ctx context.Context) error
-	// Dump writes the daemon's recording of the last few minutes to a file on this node
-	// and returns the file's path.
+	// Dump writes the contents of the daemon's flight recorder, which covers the last few
+	// minutes, to a file on this node. It returns the file's path.
 	Dump(ctx context.Context) (string, error)
 	// Shutdown makes this node leave the ring and its daemon exit.
 	Shutdown(ctx context.Context) error

@@ -325,8 +325,8 @@ func BenchmarkSealOpen1400(bm *testing.B) {
 	}
 }
 
-// Node 1 restarts while node 2 keeps running. Packets that node 2 sealed before the
-// restart must be rejected, although node 2's boot and key are unchanged.
+// Node 1 restarts while node 2 keeps running. Node 1 must reject the packets that node 2
+// sent before the restart, although node 2 still has the same boot ID and key.
 func TestRestartedReceiverRejectsEarlierPackets(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	shake(t, a, b)

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A drawer is a deterministic replacement for the random source, so that an input
-// behaves the same in every fuzzing process.
+// A drawer is a deterministic replacement for the random source. It makes a fuzz input
+// behave the same in every fuzzing process.
 type drawer byte
 
 func (d *drawer) Read(b []byte) (int, error) {
@@ -53,7 +53,7 @@ func newPair(t testing.TB) *pair {
 	return p
 }
 
-// keep saves the current state of b for back to restore.
+// keep saves the current state of guard b, so that the method back can restore it.
 func (p *pair) keep() {
 	p.peer, p.counter = *p.b.peers[1], p.a.counter
 	p.proven = *p.peer.proven
@@ -73,8 +73,8 @@ func (p *pair) untouched() bool {
 	return len(p.b.peers) <= 2 && known.proven.boot == p.proven.boot && known.proven.win == p.proven.win && known.unproven == nil
 }
 
-// forges passes b a packet that a did not send, and checks that it is rejected without
-// side effects.
+// forges passes guard b a packet that guard a did not send, and checks that b rejects it
+// without side effects.
 func (p *pair) forges(t testing.TB, packet []byte) {
 	t.Helper()
 	p.back()
@@ -91,7 +91,8 @@ func (p *pair) forges(t testing.TB, packet []byte) {
 	}
 }
 
-// genuine returns packets that b has already accepted, so that they are now replays.
+// genuine returns packets that guard b has already accepted. Passing them to b again is a
+// replay.
 func (p *pair) genuine(t testing.TB) [][]byte {
 	t.Helper()
 	out := [][]byte{seal(t, p.a, 0, "body"), helloOf(t, p.a, 2)}
@@ -113,8 +114,9 @@ func FuzzOpen(f *testing.F) {
 	f.Fuzz(func(t *testing.T, packet []byte) { p.forges(t, packet) })
 }
 
-// says has a member that holds the key send arbitrary packets. Each must either be
-// rejected or open to the original content, and none may be accepted twice.
+// The function says makes a member that has the key send arbitrary packets. Each packet
+// must either be rejected or decrypt to its original content, and no packet may be
+// accepted twice.
 func (p *pair) says(t testing.TB, data []byte) {
 	t.Helper()
 	p.back()
@@ -158,8 +160,8 @@ func FuzzSealed(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) { p.says(t, data) })
 }
 
-// FuzzKey derives keys from arbitrary file contents. Only the length determines
-// validity, and different cluster names must yield different keys.
+// FuzzKey derives keys from arbitrary file contents. Whether a key file is valid must
+// depend only on its length, and different cluster names must yield different keys.
 func FuzzKey(f *testing.F) {
 	f.Add(bytes.Repeat([]byte{7}, MinKey), "c")
 	f.Add([]byte("short"), "")

@@ -29,7 +29,7 @@ const (
 	Data  Kind = 1 // a ring protocol packet
 	Token Kind = 2 // a ring protocol token
 	Beat  Kind = 3 // a heartbeat
-	Hello Kind = 4 // challenge and response; accepted from unknown boots
+	Hello Kind = 4 // challenge and response; accepted even if the sender's boot ID is unverified
 	Part  Kind = 5 // a fragment of a packet that exceeds the path MTU
 )
 
@@ -46,7 +46,7 @@ const (
 	magic     = 0x5271
 	version   = 1
 
-	// Overhead is what sealing adds to a packet, in bytes.
+	// Overhead is the number of bytes that encryption and authentication add to a packet.
 	Overhead = headerLen + tagLen
 )
 
@@ -62,16 +62,16 @@ type Config struct {
 	Self messaging.NodeID
 	Key  Key
 	Rand io.Reader
-	// Known reports whether node from may send from address src. If Known is nil, any
-	// address is accepted, for up to maxPeers nodes.
+	// Known reports whether the given node may send from the given address. If Known is
+	// nil, any address is accepted, for up to maxPeers nodes.
 	Known func(from messaging.NodeID, src netip.Addr) bool
 	// Speaks is the range of protocol versions advertised in hellos. The zero value
 	// selects the range of this release.
 	Speaks protocol.Range
 }
 
-// A Guard seals and opens packets for one run of one node's daemon. It is safe for
-// concurrent use.
+// A Guard encrypts (seals) and decrypts (opens) packets for one run of one node's daemon.
+// It is safe for concurrent use.
 type Guard struct {
 	cfg  Config
 	boot BootID
@@ -90,21 +90,21 @@ type Guard struct {
 // A peer is a guard's state for one other node.
 type peer struct {
 	proven    *session
-	unproven  *session // the latest unverified boot that sent a hello
+	unproven  *session // the latest session that sent a hello but is not verified yet
 	challenge [challengeLen]byte
 	echo      [challengeLen]byte // the peer's latest challenge to us
 	derived   int                // keys derived in this second
 	second    time.Duration      // when this second began
 }
 
-// A session is the receiver's state for one boot of one sender.
+// A session is the receiver's state for one run (boot) of one sender's daemon.
 type session struct {
 	boot  BootID
 	win   window
 	slots [maxKeys]slot
 	epoch uint32
-	// speaks is the version range in the session's latest hello. foreign is true if
-	// this node supports none of those versions.
+	// speaks is the range of protocol versions in the session's latest hello. The flag
+	// foreign is set if this node supports none of those versions.
 	speaks  protocol.Range
 	foreign bool
 }
@@ -115,8 +115,8 @@ type slot struct {
 	aeads   [2]cipher.AEAD // for the current and the next epoch
 }
 
-// slot returns the slot for a cluster key. If there is none, it reuses the slot of a
-// key that is no longer accepted.
+// slot returns the session's cipher slot for a cluster key. If the key has no slot yet, it
+// takes over the slot of a key that is no longer accepted.
 func (s *session) slot(cluster uint64, keys []Key) *slot {
 	var free *slot
 	for i := range s.slots {
@@ -149,7 +149,7 @@ func (r *Refusal) Error() string {
 // A Reason classifies a refusal. It is used as a metric label.
 type Reason string
 
-// The reasons.
+// The reasons for rejecting a packet.
 const (
 	Malformed    Reason = "malformed"
 	BadVersion   Reason = "version"
@@ -172,7 +172,7 @@ var Reasons = []Reason{Malformed, BadVersion, OtherCluster, NotForUs, OwnPacket,
 // NewGuard creates a Guard with a random boot ID.
 func NewGuard(cfg Config) (*Guard, error) {
 	if cfg.Self == 0 || cfg.Rand == nil || len(cfg.Key.root) == 0 {
-		return nil, errors.New("auth: guard needs a node id, a key and a source of randomness")
+		return nil, errors.New("auth: the configuration must have a node ID, a key and a source of randomness")
 	}
 	if !cfg.Speaks.Valid() {
 		cfg.Speaks = protocol.Spoken()
@@ -207,8 +207,8 @@ func newAEAD(k Key, from messaging.NodeID, boot BootID, epoch uint32) (cipher.AE
 	return cipher.NewGCM(block)
 }
 
-// Seal appends the sealed packet to dst. If to is 0, the packet is addressed to all
-// nodes.
+// Seal encrypts a packet and appends the result to dst. If the destination node is 0, the
+// packet is addressed to all nodes.
 func (g *Guard) Seal(dst []byte, kind Kind, to messaging.NodeID, plain []byte) ([]byte, error) {
 	g.sealMu.Lock()
 	defer g.sealMu.Unlock()
@@ -250,21 +250,22 @@ type Opened struct {
 	From  messaging.NodeID
 	Kind  Kind
 	Plain []byte
-	// Proven is true if the sender's boot has been verified, so that the packet is a
-	// sign of life. It is false for hellos that have not completed the handshake.
+	// Proven is true if the sender's boot ID has been verified, which means that the
+	// packet is not a replay and shows that the sender is alive. It is false for a hello
+	// whose sender has not completed the handshake.
 	Proven bool
-	// Believed is true if the sender of this hello has verified our boot and will
+	// Believed is true if the sender of this hello has verified our boot ID and will
 	// accept our packets.
 	Believed bool
-	// NewBoot is true if this hello verified a new boot: the peer has restarted or is
-	// seen for the first time.
+	// NewBoot is true if this hello verified a new boot ID, which means that the peer has
+	// restarted or is seen for the first time.
 	NewBoot bool
 	// Reply is true if the peer is waiting for a hello from us.
 	Reply bool
 }
 
-// Open verifies and decrypts a packet, appending the plaintext to dst. now is monotonic
-// time. Any error is a *[Refusal].
+// Open verifies and decrypts a packet, and appends the plaintext to dst. The argument now
+// is the monotonic time. Any error is a *[Refusal].
 func (g *Guard) Open(dst []byte, now time.Duration, src netip.Addr, packet []byte) (Opened, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -358,8 +359,8 @@ func (g *Guard) peerLocked(id messaging.NodeID) (*peer, Reason) {
 	return p, ""
 }
 
-// sessionLocked finds the session of a packet, or starts an unproven one for a
-// hello.
+// sessionLocked finds the session that a packet belongs to. For a hello with an unknown
+// boot ID, it starts a new, unverified session.
 func (g *Guard) sessionLocked(p *peer, h header) (*session, Reason) {
 	if p.proven != nil && p.proven.boot == h.boot {
 		return p.proven, ""
@@ -370,8 +371,8 @@ func (g *Guard) sessionLocked(p *peer, h header) (*session, Reason) {
 	if p.unproven != nil && p.unproven.boot == h.boot {
 		return p.unproven, ""
 	}
-	// The session is stored only after authentication, so that a forged packet cannot
-	// displace a genuine boot.
+	// Do not store the new session yet. It is stored after the packet has been
+	// authenticated, so that a forged packet cannot displace a genuine session.
 	return &session{boot: h.boot}, ""
 }
 
@@ -394,9 +395,9 @@ func (g *Guard) unseal(dst []byte, p *peer, s *session, h header, packet []byte,
 	return plain[len(dst):], ""
 }
 
-// aead returns the cipher for the packet's epoch, which must be the session's current
-// or next epoch unless the session is new. Key derivation is rate limited, because
-// forged packets can trigger it.
+// aead returns the cipher for the packet's key epoch (the upper half of its counter).
+// Unless the session is new, that epoch must be the session's current or next epoch. Key
+// derivation is rate limited, because forged packets can trigger it.
 func (g *Guard) aead(p *peer, s *session, h header, now time.Duration) (cipher.AEAD, Reason) {
 	epoch := uint32(h.counter >> 32)
 	if s.win.top == 0 { // no packet of this boot has been opened yet

@@ -23,9 +23,10 @@ const (
 	helloLen     = speaksAt + 2
 )
 
-// A hello carries the sender's challenge, its answer to the receiver's latest challenge
-// (zero if it has seen none), the receiver's boot ID as verified by the sender (zero if
-// none is verified), and the protocol versions that the sender supports.
+// A hello is a handshake message. It carries the sender's challenge and the protocol
+// versions that the sender supports. It also carries the answer to the receiver's latest
+// challenge, and the receiver's boot ID if the sender has verified it. Each of these two
+// fields is zero until the sender has a value for it.
 type hello struct {
 	challenge, answer [challengeLen]byte
 	believes          BootID
@@ -40,8 +41,9 @@ func parseHello(b []byte) (h hello) {
 	return h
 }
 
-// Hello appends a sealed hello for node to. If to is 0, the hello announces this node
-// to all nodes, which is used with multicast when the peers are not known yet.
+// Hello appends an encrypted hello message for the given node. If the node is 0, the hello
+// announces this node to all nodes. That form is used with multicast when the peers are
+// not known yet.
 func (g *Guard) Hello(dst []byte, to messaging.NodeID) ([]byte, error) {
 	var plain [helloLen]byte
 	plain[speaksAt], plain[speaksAt+1] = byte(g.cfg.Speaks.Oldest), byte(g.cfg.Speaks.Newest)
@@ -62,8 +64,8 @@ func (g *Guard) Hello(dst []byte, to messaging.NodeID) ([]byte, error) {
 	return g.Seal(dst, Hello, to, plain[:])
 }
 
-// Proven reports whether the node has answered a challenge. Its packets are accepted
-// only after that.
+// Proven reports whether the node has answered a challenge from this node. Its packets are
+// accepted only after it has done so.
 func (g *Guard) Proven(id messaging.NodeID) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -85,11 +87,13 @@ func (g *Guard) Speaks(id messaging.NodeID) protocol.Range {
 	return protocol.Range{}
 }
 
-// helloLocked processes an authenticated hello. A correct answer to our challenge
-// verifies the sender's boot and invalidates its previous boot for good. A new
-// challenge is generated after each success, so a replayed answer is useless. A reply
-// is needed as long as the sender has not verified our boot, and once more to tell it
-// that we have verified its boot. The handshake takes four hellos.
+// helloLocked processes an authenticated hello. If the hello has the correct answer to our
+// challenge, the sender's boot ID is verified, and its previous boot ID is permanently
+// rejected. A new challenge is then generated, so that a replay of the answer is useless.
+//
+// This node must reply as long as the sender has not verified our boot ID. It must reply
+// once more to confirm that it has verified the sender's boot ID. The whole handshake
+// takes four hellos.
 func (g *Guard) helloLocked(p *peer, s *session, h hello) (newBoot, reply bool) {
 	p.echo = h.challenge
 	s.speaks, s.foreign = h.speaks, !h.speaks.And(g.cfg.Speaks).Valid()
@@ -105,8 +109,8 @@ func (g *Guard) helloLocked(p *peer, s *session, h hello) (newBoot, reply bool) 
 		return false, reply
 	}
 	if newBoot = s != p.proven; newBoot {
-		// Reject all packets sealed before this answer. They could be replays from
-		// before this node started.
+		// Reject all packets that the peer sent before this answer. They could be replays
+		// from before this node started.
 		s.win.close()
 	}
 	p.proven, p.unproven = s, nil

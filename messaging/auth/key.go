@@ -44,7 +44,7 @@ type Key struct {
 func LoadKey(path, clusterName string) (Key, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
-		return Key{}, fmt.Errorf("%w: %w (make one with corosync-keygen and copy it to every node)", ErrKey, err)
+		return Key{}, fmt.Errorf("%w: %w (create a key with corosync-keygen and copy it to every node)", ErrKey, err)
 	}
 	defer f.Close()
 	st, err := f.Stat()
@@ -72,11 +72,11 @@ func LoadKey(path, clusterName string) (Key, error) {
 	return k, nil
 }
 
-// NewKey derives a key from a secret and the cluster name. Two clusters that
-// accidentally share a key file therefore still reject each other's packets.
+// NewKey derives a key from a secret and the cluster name. Because the name is included,
+// two clusters that accidentally share a key file still reject each other's packets.
 func NewKey(secret []byte, clusterName string) (Key, error) {
 	if len(secret) < MinKey || len(secret) > MaxKey {
-		return Key{}, fmt.Errorf("%w: it has %d bytes, %d to %d are needed; make one with corosync-keygen", ErrKey, len(secret), MinKey, MaxKey)
+		return Key{}, fmt.Errorf("%w: it has %d bytes, %d to %d are needed; create a key with corosync-keygen", ErrKey, len(secret), MinKey, MaxKey)
 	}
 	root, err := hkdf.Extract(sha256.New, secret, []byte("quorate ring 1|"+clusterName))
 	if err != nil {
@@ -95,7 +95,8 @@ func (k Key) ID() uint64 { return k.cluster }
 
 func (k Key) clone() Key { return Key{root: bytes.Clone(k.root), cluster: k.cluster} }
 
-// session derives the AES key for one sender, boot and counter epoch.
+// session derives the AES key for one sender, one boot ID and one epoch of the packet
+// counter.
 func (k Key) session(from messaging.NodeID, boot BootID, epoch uint32) ([]byte, error) {
 	info := make([]byte, 0, 32+BootLen)
 	info = append(info, "packet"...)

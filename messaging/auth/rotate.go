@@ -27,8 +27,8 @@ func (g *Guard) Stage(k Key) {
 	}
 }
 
-// Switch starts sealing with k, and keeps accepting the previous key. k must be the
-// staged key or the current key.
+// Switch starts encrypting with the key k, and keeps accepting the previous key. The key
+// must be the one passed to [Guard.Stage], or the current key.
 func (g *Guard) Switch(k Key) error {
 	g.sealMu.Lock()
 	defer g.sealMu.Unlock()
@@ -46,7 +46,8 @@ func (g *Guard) Switch(k Key) error {
 	return nil
 }
 
-// Retire wipes and stops accepting all keys except the one used for sending.
+// Retire stops accepting all keys except the one that is used for sending, and wipes them
+// from memory.
 func (g *Guard) Retire() {
 	g.sealMu.Lock()
 	present := g.sends.cluster

@@ -21,8 +21,9 @@ func speaking(t testing.TB, id messaging.NodeID, oldest, newest protocol.Version
 	return g
 }
 
-// meet runs the handshake between two nodes, appending more to each hello. It returns
-// the number of hellos and the errors from opening the last two.
+// meet runs the handshake between two nodes, and appends the given extra bytes to each
+// hello. It returns the number of hellos sent and the errors from opening the last two
+// hellos.
 func meet(t testing.TB, a, b *Guard, more string) (hellos int, last [2]error) {
 	t.Helper()
 	for from, to := a, b; ; from, to = to, from {
@@ -69,8 +70,9 @@ func TestHelloAllowsTrailingFields(t *testing.T) {
 	wantReason(t, err, Malformed)
 }
 
-// Nodes exchange their supported versions even if they have none in common. Both then
-// know the reason, and they reject each other's packets until one is upgraded.
+// Nodes exchange their supported versions even if they have no version in common. Both
+// nodes then know why they are incompatible, and reject each other's packets until one of
+// them is upgraded.
 func TestNodesWithoutCommonVersionRejectEachOther(t *testing.T) {
 	a, b := speaking(t, 1, 1, 2), speaking(t, 2, 3, 4)
 	_, last := meet(t, a, b, "")

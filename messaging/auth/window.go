@@ -3,8 +3,8 @@
 
 package auth
 
-// windowBits is how far a packet's counter may lag behind the highest one seen and
-// still be accepted.
+// windowBits is the size of the replay window. A packet is rejected if its counter lags
+// further than this behind the highest counter seen.
 const windowBits = 4096
 
 const windowWords = windowBits/64 + 1

@@ -26,7 +26,7 @@ type Bus struct {
 	conn Conn
 	rpc  pb.BusClient
 	errs ipc.ErrorTable
-	// reuse makes groups reuse message buffers.
+	// If reuse is set, process groups reuse their message buffers.
 	reuse bool
 
 	mu     sync.Mutex
@@ -55,10 +55,11 @@ func New(conn Conn) *Bus {
 	return &Bus{conn: conn, rpc: pb.NewBusClient(conn), errs: wire.Errors(), groups: map[*group]bool{}}
 }
 
-// ReuseMemory makes groups that are joined later reuse message buffers. A message's
-// body is then valid only until the next call to Next, just as libcpg's is valid only
-// during the callback. This greatly reduces garbage for clients that receive bulk data.
-// ReuseMemory must not be called while a group is joined.
+// ReuseMemory turns on the reuse of message buffers for all groups that are joined
+// afterwards. A message's body is then valid only until the next call to Next, just as a
+// body from libcpg is valid only during the callback. This greatly reduces garbage for
+// clients that receive bulk data. ReuseMemory must not be called while the bus is a member
+// of a group.
 func (b *Bus) ReuseMemory() { b.reuse = true }
 
 func (b *Bus) err(err error) error {
@@ -68,13 +69,13 @@ func (b *Bus) err(err error) error {
 	return b.errs.FromStatus(err)
 }
 
-// Status describes the node.
+// Status returns the state of the ring, links, nodes and votes.
 func (b *Bus) Status(ctx context.Context) (messaging.Status, error) {
 	r, err := b.rpc.Status(ctx, &pb.StatusRequest{})
 	return wire.ToStatus(r), b.err(err)
 }
 
-// Cmap reads keys by prefix.
+// Cmap returns the cmap keys that start with prefix.
 func (b *Bus) Cmap(ctx context.Context, prefix string) ([]messaging.CmapEntry, error) {
 	r, err := b.rpc.Cmap(ctx, &pb.CmapRequest{Prefix: prefix})
 	var out []messaging.CmapEntry
@@ -84,7 +85,7 @@ func (b *Bus) Cmap(ctx context.Context, prefix string) ([]messaging.CmapEntry, e
 	return out, b.err(err)
 }
 
-// SetCmap sets one key.
+// SetCmap sets one cmap key.
 func (b *Bus) SetCmap(ctx context.Context, e messaging.CmapEntry) error {
 	_, err := b.rpc.SetCmap(ctx, &pb.SetCmapRequest{Entry: wire.FromEntry(e)})
 	return b.err(err)
@@ -102,19 +103,19 @@ func (b *Bus) SetVotes(ctx context.Context, node messaging.NodeID, votes uint32)
 	return b.err(err)
 }
 
-// Groups lists the groups.
+// Groups lists the process groups and their members.
 func (b *Bus) Groups(ctx context.Context) ([]messaging.GroupInfo, error) {
 	r, err := b.rpc.Groups(ctx, &pb.GroupsRequest{})
 	return wire.ToGroups(r), b.err(err)
 }
 
-// Reload reloads the configuration on all nodes or on none.
+// Reload makes all nodes reload their configuration. If any node cannot, no node changes.
 func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	r, err := b.rpc.Reload(ctx, &pb.ReloadRequest{})
 	return messaging.ReloadReport{Changed: r.GetChanged(), Kept: r.GetKept()}, b.err(err)
 }
 
-// ClearStats resets counters.
+// ClearStats resets the counters of one part of the statistics.
 func (b *Bus) ClearStats(ctx context.Context, part string) error {
 	_, err := b.rpc.ClearStats(ctx, &pb.ClearStatsRequest{Part: part})
 	return b.err(err)
@@ -138,8 +139,8 @@ func (b *Bus) Dump(ctx context.Context) (string, error) {
 	return r.GetPath(), b.err(err)
 }
 
-// WatchCmap watches keys for changes. Changes are buffered only in the stream, and the
-// daemon disconnects a watcher that does not read.
+// WatchCmap watches cmap keys for changes. The client does not buffer changes beyond what
+// the stream holds, and the daemon disconnects a watcher that does not read them.
 func (b *Bus) WatchCmap(ctx context.Context, prefix string) (messaging.CmapWatch, error) {
 	wctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stream, err := b.rpc.WatchCmap(wctx, &pb.WatchCmapRequest{Prefix: prefix})
@@ -199,7 +200,7 @@ func (w *cmapWatch) Close() error {
 	return nil
 }
 
-// Shutdown ends the daemon.
+// Shutdown makes the daemon exit.
 func (b *Bus) Shutdown(ctx context.Context) error {
 	_, err := b.rpc.Shutdown(ctx, &pb.ShutdownRequest{})
 	return b.err(err)
@@ -242,7 +243,8 @@ func (w *watch) run(b *Bus, stream grpc.ServerStreamingClient[pb.WatchQuorumResp
 	}
 }
 
-// Next returns the latest view, waiting if it has already been returned.
+// Next returns the latest quorum view. If an earlier call has already returned that view,
+// Next waits for a new one.
 func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 	select {
 	case v := <-w.views:
@@ -266,7 +268,7 @@ func (w *watch) Close() error {
 	return nil
 }
 
-// Close ends all groups and the connection.
+// Close leaves all groups and closes the connection.
 func (b *Bus) Close() error {
 	b.mu.Lock()
 	b.closed = true

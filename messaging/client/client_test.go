@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/messaging/server"
 )
 
-// serve serves an engine on a socket until stop is called.
+// serve makes an engine available on a socket until the returned function is called.
 func serve(t testing.TB, e *engine.Engine, path string) (stop func()) {
 	t.Helper()
 	lis, err := ipc.Listen(path)
@@ -65,7 +65,7 @@ func dial(t testing.TB, path string) *client.Bus {
 
 func TestBusConformsOverDirectStreams(t *testing.T) { conform(t, dial) }
 
-func TestBusConformsWithMemoryReuse(t *testing.T) {
+func TestBusPassesConformanceSuiteWithMemoryReuse(t *testing.T) {
 	conform(t, func(t testing.TB, path string) *client.Bus {
 		b := dial(t, path)
 		b.ReuseMemory()
@@ -187,7 +187,7 @@ func TestClientThatDoesNotReadIsCutOff(t *testing.T) {
 	conformance.Read(t, sender, func(ev messaging.Event) bool { return conformance.Members(ev) == 3 })
 	ahead := make(chan struct{}, 10_000) // keeps the sender from outrunning the reader
 	done := make(chan struct{})
-	go func() { // read until the sleeper has been removed
+	go func() { // read until the client that does not read has been removed
 		defer close(done)
 		gone := func(ev messaging.Event) bool {
 			cc, ok := ev.(*messaging.ConfigChange)
@@ -221,10 +221,10 @@ func TestClientThatDoesNotReadIsCutOff(t *testing.T) {
 		break
 	}
 	if t.Failed() {
-		return // A reader gave up, so the sleeper may never be cut off.
+		return // a reader gave up, so the idle client may never be disconnected
 	}
-	// The sleeper first reads the events that the daemon had already sent, and then
-	// gets the error.
+	// The client that stopped reading first gets the events that the daemon had already
+	// sent, and then gets the error.
 	var err error
 	for err == nil {
 		_, err = sleeper.Next(t.Context())
@@ -234,8 +234,8 @@ func TestClientThatDoesNotReadIsCutOff(t *testing.T) {
 	}
 }
 
-// BenchmarkOrder measures messages from a client through the socket, one ring
-// member, and back.
+// BenchmarkOrder measures the round trip of messages from a client through the socket and
+// a single-node ring.
 func BenchmarkOrder(b *testing.B) {
 	l := conformance.NewLab(b, 1)
 	l.StartAll()
@@ -272,8 +272,8 @@ func BenchmarkOrder(b *testing.B) {
 	}
 }
 
-// No call option of the generated client may force the stream onto gRPC. The test uses
-// a group for which the server checks the caller's credentials.
+// A group must use a direct stream instead of gRPC, whatever call options the generated
+// client adds. The test uses a group for which the server checks the caller's credentials.
 func TestGroupsHaveDirectStreams(t *testing.T) {
 	_, path := serveOne(t)
 	g, err := dial(t, path).Join(t.Context(), messaging.GroupCIB)

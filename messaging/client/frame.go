@@ -10,14 +10,14 @@ import (
 	"github.com/quorate/quorate/messaging/server/wire"
 )
 
-// A frame is a reference-counted buffer that holds the bodies of several messages. It
-// is freed when the receiving goroutine and the readers of all its messages are done.
+// A frame is a reference-counted buffer that holds the bodies of several messages. It is
+// freed once the receiving goroutine and the readers of all its messages have released it.
 type frame struct {
 	ipc.Memory
 	users atomic.Int32
 }
 
-// A lent is a batch of events that is received into a frame's buffer.
+// The type lent is a batch of events whose bodies are stored in a frame's buffer.
 type lent struct {
 	*wire.Deliveries
 	*frame
@@ -25,7 +25,7 @@ type lent struct {
 
 var _ ipc.Lender = lent{}
 
-// newFrame returns a frame with one user.
+// newFrame returns a frame with a reference count of 1.
 func newFrame() *frame {
 	f := &frame{}
 	f.users.Store(1)

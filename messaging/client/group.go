@@ -24,8 +24,8 @@ const eventsAhead = 256
 
 type joinStream = grpc.BidiStreamingClient[pb.JoinRequest, pb.JoinResponse]
 
-// A group is one membership over a stream. One goroutine receives events. Unless the
-// stream is direct, another sends messages.
+// A group is one membership in a process group, carried over a stream to the daemon. One
+// goroutine receives events. If the stream uses gRPC, a second goroutine sends messages.
 type group struct {
 	bus     *Bus
 	stream  joinStream
@@ -42,8 +42,8 @@ type group struct {
 	read  *frame // buffer of the last event returned by Next, or nil
 }
 
-// An event is queued for the caller. If buffers are reused, frame holds the message's
-// body.
+// An event is a group event that is queued for the caller. If buffers are reused, the
+// field frame holds the message's body.
 type event struct {
 	messaging.Event
 	frame *frame
@@ -165,8 +165,8 @@ func (g *group) receive() {
 	}
 }
 
-// deliveries receives a batch of events, into f if it is not nil. It may reuse the
-// storage of last.
+// deliveries receives a batch of events. If f is not nil, the bodies are stored in its
+// buffer. The result may reuse the storage of the previous batch, which is passed in last.
 func (g *group) deliveries(last wire.Deliveries, f *frame) (wire.Deliveries, error) {
 	if g.direct == nil {
 		r, err := g.stream.Recv()
@@ -245,7 +245,7 @@ func (g *group) sendDirect(ctx context.Context, body []byte) error {
 	}
 }
 
-// Self is the id of this membership.
+// Self returns the member ID of this membership.
 func (g *group) Self() messaging.MemberID { return g.self }
 
 // Multicast passes body to the daemon. It blocks while the stream is full.
@@ -262,7 +262,7 @@ func (g *group) Multicast(ctx context.Context, body []byte) error {
 	return g.sendDirect(ctx, body)
 }
 
-// over returns the reason why the membership ended, or nil if it has not.
+// The method over returns the reason why the membership ended, or nil if it has not ended.
 func (g *group) over() error {
 	select {
 	case <-g.ended:
@@ -299,7 +299,8 @@ func (g *group) Next(ctx context.Context) (messaging.Event, error) {
 	case ev := <-g.events:
 		return g.give(ev), nil
 	case <-g.ended:
-		// Return the events received before the end first.
+		// The membership has ended. First return the events that were received before it
+		// ended.
 		select {
 		case ev := <-g.events:
 			return g.give(ev), nil
@@ -311,7 +312,8 @@ func (g *group) Next(ctx context.Context) (messaging.Event, error) {
 	}
 }
 
-// give returns an event and keeps its buffer until the next call to Next.
+// give returns an event to the caller, and keeps the event's buffer valid until the next
+// call to Next.
 func (g *group) give(ev event) messaging.Event {
 	g.read = ev.frame
 	return ev.Event

@@ -29,7 +29,7 @@ var (
 	// character.
 	ErrKey = fmt.Errorf("%w: cmap key", messaging.ErrInvalid)
 	// ErrType indicates that a type is unknown or that a value is invalid for its type.
-	ErrType = fmt.Errorf("%w: cmap type or value", messaging.ErrInvalid)
+	ErrType = fmt.Errorf("%w: the cmap type is unknown or the value does not match it", messaging.ErrInvalid)
 	// ErrFull indicates that the map has reached its limit of keys or watches.
 	ErrFull = fmt.Errorf("%w: too many keys in cmap", messaging.ErrInvalid)
 )
@@ -147,7 +147,7 @@ func (m *Map) DeletePrefix(prefix string) int {
 // CheckKey returns an error if key is not a valid key.
 func CheckKey(key string) error {
 	if len(key) < MinKeyLen || len(key) > MaxKeyLen {
-		return fmt.Errorf("%w: %q has %d characters, %d to %d are allowed", ErrKey, key, len(key), MinKeyLen, MaxKeyLen)
+		return fmt.Errorf("%w: key %q has %d characters, but must have between %d and %d", ErrKey, key, len(key), MinKeyLen, MaxKeyLen)
 	}
 	for _, r := range key {
 		ok := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-/:", r)

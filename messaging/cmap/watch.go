@@ -111,8 +111,8 @@ func (w *Watch) Close() error {
 	return nil
 }
 
-// Replace replaces all keys under the prefixes with es. Entries that stay the same are
-// not reported as changes.
+// Replace replaces all keys that have one of the prefixes with the given entries. Entries
+// that stay the same are not reported to watches.
 func (m *Map) Replace(prefixes []string, es []messaging.CmapEntry) error {
 	for _, e := range es {
 		if err := check(e); err != nil {

@@ -31,12 +31,13 @@ const (
 	formatZstd = 7
 )
 
-// A Packer compresses bodies with one model. It is safe for concurrent use.
+// A Packer compresses message bodies with one algorithm, which corosync.conf calls a
+// model. It is safe for concurrent use.
 type Packer struct {
 	format    byte
 	threshold int
-	// pack appends the compressed src to dst, which has less spare capacity than
-	// len(src). ok is false if the result does not fit.
+	// pack compresses src and appends the result to dst. The spare capacity of dst is less
+	// than len(src), and pack returns false if the result does not fit into it.
 	pack func(dst, src []byte) (out []byte, ok bool)
 }
 
@@ -72,7 +73,7 @@ func New(model string, level, threshold int) (*Packer, error) {
 	return p, nil
 }
 
-// levelsLZ4 are the levels of lz4hc; the first is its default.
+// levelsLZ4 lists the compression levels of lz4hc. The first level is the default.
 var levelsLZ4 = []lz4.CompressionLevel{lz4.Level9, lz4.Level1, lz4.Level2, lz4.Level3, lz4.Level4, lz4.Level5, lz4.Level6, lz4.Level7, lz4.Level8, lz4.Level9}
 
 type lz4Blocks interface {
@@ -128,8 +129,8 @@ func (p *Packer) Pack(body []byte) []byte {
 	return out
 }
 
-// Size returns the original length that a compressed body states, or 0 if that is
-// invalid.
+// Size returns the original length that is recorded in a compressed body, or 0 if the
+// recorded length is invalid.
 func Size(packed []byte) int {
 	_, size, _ := split(packed)
 	return size
@@ -175,7 +176,7 @@ func Unpack(packed []byte) ([]byte, error) {
 		err = fmt.Errorf("format %d", format)
 	}
 	if err == nil && n != size {
-		err = errors.New("the data is shorter than stated")
+		err = errors.New("the decompressed data is shorter than its header says")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %d of %d bytes: %w", ErrMalformed, n, size, err)
@@ -183,8 +184,8 @@ func Unpack(packed []byte) ([]byte, error) {
 	return out, nil
 }
 
-// unzlib decompresses data into out. The data must fill out exactly and have a valid
-// checksum.
+// unzlib decompresses zlib data into the buffer out. The result must fill the buffer
+// exactly and have a valid checksum.
 func unzlib(out, data []byte) (int, error) {
 	r, err := zlib.NewReader(bytes.NewReader(data))
 	if err != nil {
@@ -195,7 +196,7 @@ func unzlib(out, data []byte) (int, error) {
 		return n, err
 	}
 	if more, err := r.Read(make([]byte, 1)); more > 0 || err != io.EOF {
-		return n + more, errors.Join(errors.New("the data does not end at the stated length"), err)
+		return n + more, errors.Join(errors.New("the decompressed data does not have the length that its header says"), err)
 	}
 	return n, nil
 }

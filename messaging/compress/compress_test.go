@@ -52,7 +52,7 @@ func TestCompressionRoundTrip(t *testing.T) {
 	}
 }
 
-func TestIncompressibleBodiesAreNotPacked(t *testing.T) {
+func TestIncompressibleBodiesAreLeftUncompressed(t *testing.T) {
 	for _, model := range models {
 		p := packer(t, model, 0, 0)
 		for name, body := range map[string][]byte{"empty": nil, "short": make([]byte, DefaultThreshold-1), "noise": noise(10000)} {
@@ -75,8 +75,8 @@ func TestIncompressibleBodiesAreNotPacked(t *testing.T) {
 	}
 }
 
-// A body that is longer than it states must be rejected without allocating its real
-// size.
+// If a body decompresses to more than its recorded length, it must be rejected without
+// allocating memory for its real size.
 func TestDecompressionBombsAreRejected(t *testing.T) {
 	zeros := make([]byte, messaging.MaxMessage)
 	for _, model := range []string{"zlib", "lz4", "zstd"} {

@@ -29,7 +29,7 @@ func readAccess(dir string) ([]Principal, error) {
 		return nil, fmt.Errorf("conf: look for uidgid sections: %w", err)
 	}
 	if len(files) > maxAccessFiles {
-		return nil, fmt.Errorf("conf: %s has %d files, the maximum is %d", dir, len(files), maxAccessFiles)
+		return nil, fmt.Errorf("conf: directory %s has %d files, but the maximum is %d", dir, len(files), maxAccessFiles)
 	}
 	var out []Principal
 	for _, f := range files {

@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/messaging/cmap"
 )
 
-// Load reads, parses and builds the file at path.
+// Load reads the file at path and returns the configuration that it describes.
 func Load(path string) (*Config, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -37,7 +37,8 @@ func Load(path string) (*Config, error) {
 	return c, nil
 }
 
-// Read parses and builds text; file is the name used in messages.
+// Read returns the configuration that text describes. The argument file is the file name
+// to use in messages.
 func Read(file string, text []byte) (*Config, error) {
 	text, form := savedtext.Decode(text)
 	root, err := Parse(file, text)
@@ -83,8 +84,8 @@ type builder struct {
 	lines   map[string]int // line numbers of keys and sections, by schema path
 }
 
-// at returns the line of the first of the given keys or sections that is in the file,
-// or 1 if none is.
+// The method at returns the line number of the first of the given keys or sections that
+// appears in the file. It returns 1 if none of them appears.
 func (b *builder) at(paths ...string) int {
 	for _, p := range paths {
 		if l, ok := b.lines[p]; ok {
@@ -102,8 +103,9 @@ func (b *builder) warn(line int, format string, args ...any) {
 	b.cfg.Warnings = append(b.cfg.Warnings, Warning{b.cfg.File, line, fmt.Sprintf(format, args...)})
 }
 
-// section interprets one section. path is its path in the schema, and prefix is its
-// path in cmap. They differ for numbered sections.
+// section interprets one section of the file. The argument path is the section's path in
+// the schema, and prefix is its path in cmap. The two differ for sections that cmap
+// numbers, such as nodes.
 func (b *builder) section(s *Section, path, prefix string) {
 	seen := map[string]string{}
 	for _, k := range s.Keys {
@@ -332,8 +334,8 @@ func (b *builder) assignTotem(k Key) {
 	}
 }
 
-// instead maps knet's unsupported compression models to substitutes of similar strength
-// or speed.
+// The table instead maps each knet compression model that Quorate does not support to a
+// substitute of similar strength or speed.
 var instead = map[string]string{"bzip2": "zstd", "lzma": "zstd", "lzo2": "lz4"}
 
 // timerField returns the field for a numeric key of the totem section, or nil.

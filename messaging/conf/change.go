@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// fixed reports whether a key is read only at startup. path is the path of its section.
-// A reload keeps the running value of such a key.
+// fixed reports whether a key is read only at startup, in which case a reload keeps its
+// running value. The argument path is the path of the key's section.
 func fixed(path, name string) bool {
 	switch path {
 	case "totem":
@@ -78,9 +78,10 @@ func changes(from, to []messaging.CmapEntry) []Change {
 	return out
 }
 
-// Amend returns the configuration that results from reloading fresh on a node that runs
-// c. It is fresh, except that keys that are read only at startup keep their values from
-// c. kept lists the changes that were therefore not applied.
+// Amend returns the configuration that a node has after a reload, if it was running c and
+// reads the configuration fresh. The result equals fresh, except that keys that are read
+// only at startup keep their values from c. Amend also returns the changes to those keys,
+// which were not applied.
 func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error) {
 	root := fresh.root.clone()
 	keepFixed(root, c.root, "")
@@ -101,8 +102,8 @@ func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error)
 	return merged, changes(merged.Entries, fresh.Entries), nil
 }
 
-// keepFixed copies the startup-only keys of old into s, recursively. It does not handle
-// repeatable sections.
+// keepFixed copies the keys that are read only at startup from the old section into s,
+// recursively. It does not handle sections that can be repeated.
 func keepFixed(s, old *Section, path string) {
 	keepKeys(s, old, path)
 	for _, name := range []string{"totem", "quorum", "logging", "system"} {
@@ -125,7 +126,8 @@ func keepFixed(s, old *Section, path string) {
 	}
 }
 
-// keepKeys replaces the startup-only keys of s with those of old.
+// keepKeys replaces the keys of s that are read only at startup with their values in the
+// old section.
 func keepKeys(s, old *Section, path string) {
 	s.Keys = slices.DeleteFunc(s.Keys, func(k Key) bool { return fixed(path, k.Name) })
 	for _, k := range old.Keys {
@@ -135,8 +137,9 @@ func keepKeys(s, old *Section, path string) {
 	}
 }
 
-// mergedSub merges all subsections of s that have the given name, which is how they are
-// interpreted, and returns the result. It returns nil if there is none.
+// mergedSub merges all subsections of s that have the given name, because repeated
+// subsections are interpreted as one. It returns the merged section, or nil if s has no
+// such subsection.
 func mergedSub(s *Section, name string) *Section {
 	var first *Section
 	s.Subs = slices.DeleteFunc(s.Subs, func(sub *Section) bool {
@@ -182,9 +185,9 @@ func (s *Section) clone() *Section {
 	return out
 }
 
-// Shared returns the cluster-wide settings, on which all nodes must agree, sorted by
-// key. Logging, access rights and paths may differ between nodes. The secret key is
-// left out, because it is compared by its ID.
+// Shared returns the cluster-wide settings, on which all nodes must agree, sorted by key.
+// It omits logging, access rights and paths, which may differ between nodes. It also omits
+// the secret key, which nodes compare by its ID instead.
 func (c *Config) Shared() []messaging.CmapEntry {
 	var out []messaging.CmapEntry
 	for _, e := range c.Entries {
@@ -204,7 +207,7 @@ func (c *Config) Shared() []messaging.CmapEntry {
 	return slices.CompactFunc(out, func(a, b messaging.CmapEntry) bool { return a.Key == b.Key })
 }
 
-// Digest returns a hash of entries.
+// Digest returns a hash of the given cmap entries.
 func Digest(entries []messaging.CmapEntry) [32]byte { return sha256.Sum256(Text(entries)) }
 
 // Text formats entries as lines, which [ParseText] parses.

@@ -17,9 +17,10 @@ import (
 	"github.com/quorate/quorate/messaging/cmap"
 )
 
-// TestConfig runs the files in testdata/text. "cmap" prints the entries, "config" the
-// typed values, and "local" the local node. Each prints the warnings first.
-func TestConfig(t *testing.T) {
+// TestConfigurationFilesAreParsedAsExpected runs the test cases in testdata/text. The command "cmap" prints the cmap
+// entries, "config" prints the typed values, and "local" prints the local node. Each
+// command first prints any warnings.
+func TestConfigurationFilesAreParsedAsExpected(t *testing.T) {
 	datadriven.Walk(t, "testdata/text", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			cfg, err := Read("corosync.conf", []byte(d.Input+"\n"))
@@ -81,7 +82,7 @@ func printLocal(t *testing.T, b *strings.Builder, c *Config, d *datadriven.TestD
 	fmt.Fprintf(b, "id=%d name=%q\n", n.ID, n.Name)
 }
 
-func TestBindAddrTakesExactAddressBeforeNet(t *testing.T) {
+func TestBindAddrPrefersExactAddressToNetworkMatch(t *testing.T) {
 	ps := []netip.Prefix{netip.MustParsePrefix("192.0.2.7/24"), netip.MustParsePrefix("198.51.100.9/25")}
 	for in, want := range map[string]string{"192.0.2.0": "192.0.2.7", "198.51.100.9": "198.51.100.9", "198.51.100.0": "198.51.100.9"} {
 		got, err := BindAddr(in, ps)

@@ -23,10 +23,10 @@ const (
 	// MinMTU and MaxMTU are the limits of the configurable packet sizes.
 	MinMTU = 576
 	MaxMTU = 65536
-	// DefaultToken is the token timeout for up to two nodes, and
-	// DefaultTokenCoefficient is added for each further node. corosync's defaults of
-	// 3000 and 650 ms date from when the token was its only failure detector. Quorate
-	// also monitors its links.
+	// DefaultToken is the token timeout for up to two nodes, and DefaultTokenCoefficient
+	// is added for each further node. Both are lower than corosync's defaults of 3000 ms
+	// and 650 ms, which date from when the token was corosync's only failure detector.
+	// Quorate also detects failures by monitoring its links.
 	DefaultToken            = 800 * time.Millisecond
 	DefaultTokenCoefficient = 100 * time.Millisecond
 )
@@ -79,8 +79,8 @@ type Config struct {
 	BlockUnlisted bool
 	ClearHighBit  bool
 	NetMTU        int
-	// KnetMTU is a fixed packet size that disables path MTU discovery, or 0. ProbeEvery
-	// is the discovery interval in seconds.
+	// KnetMTU is a fixed packet size, which disables path MTU discovery. It is 0 if not
+	// set. ProbeEvery is the interval of path MTU discovery in seconds.
 	KnetMTU     int
 	ProbeEvery  Number
 	Compression Compression
@@ -159,10 +159,10 @@ type Subsys struct {
 	Debug                           Switch
 }
 
-// A Switch is on, off, or not set.
+// A Switch is a boolean setting that may also be unset.
 type Switch int8
 
-// The states of a switch.
+// The values of a [Switch].
 const (
 	Unset Switch = 0
 	On    Switch = 1
@@ -257,9 +257,9 @@ func (c *Config) Families() []int {
 // broadcast is the IPv4 limited broadcast address.
 var broadcast = netip.AddrFrom4([4]byte{255, 255, 255, 255})
 
-// MulticastAddr returns the destination of multicast packets on a link. It is the
-// broadcast address if broadcast is enabled, or else the configured group, or else a
-// group derived from the cluster name as in corosync.
+// MulticastAddr returns the destination of multicast packets on a link. If broadcast is
+// enabled, that is the broadcast address. Otherwise it is the configured multicast group
+// or, by default, a group derived from the cluster name as in corosync.
 func (c *Config) MulticastAddr(link int, v6 bool) netip.Addr {
 	if c.Interfaces[link].Broadcast {
 		return broadcast

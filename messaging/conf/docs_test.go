@@ -12,7 +12,8 @@ import (
 	"testing"
 )
 
-// row matches a table row of the page and captures its key and last column.
+// row matches a table row of the reference page, and captures the row's key and last
+// column.
 var row = regexp.MustCompile("^\\| `([A-Za-z0-9_.]+)`.* \\| (yes|no) \\|$")
 
 // The reference page must list every known key and say correctly whether a reload

@@ -3,9 +3,9 @@
 
 package conf
 
-// These sections and keys have no effect although an administrator might rely on them,
-// so they produce a warning. Ignoring the other unused keys makes no visible
-// difference.
+// Quorate ignores these sections and keys. They produce a warning, because an
+// administrator might rely on them. The other ignored keys produce no warning, because
+// ignoring them makes no visible difference.
 var (
 	idleSections = map[string]string{
 		"nozzle":            "Quorate does not provide a network device on top of the ring",
@@ -13,7 +13,7 @@ var (
 		"resources.process": "processes are not monitored",
 	}
 	idleKeys = map[string]string{
-		"resources.watchdog_device":  "this daemon does not use a watchdog device; systemd does with RuntimeWatchdogSec=, and it restarts a daemon that hangs",
+		"resources.watchdog_device":  "this daemon does not use a watchdog device; systemd restarts the daemon if it hangs, and uses the device itself if RuntimeWatchdogSec= is set",
 		"system.move_to_root_cgroup": "the daemon stays in the cgroup of its systemd unit",
 	}
 )

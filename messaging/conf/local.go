@@ -37,7 +37,7 @@ func (m *Machine) Has(a netip.Addr) bool {
 	return false
 }
 
-// Addresses resolves one address of the file.
+// Addresses resolves an address or host name from corosync.conf.
 func (m *Machine) Addresses(addr string) ([]netip.Addr, error) {
 	if a, err := netip.ParseAddr(addr); err == nil {
 		return []netip.Addr{a.Unmap()}, nil
@@ -87,7 +87,7 @@ func (c *Config) FindLocal(m Machine) (*NodeConf, error) {
 	if len(found) > 1 {
 		return nil, fmt.Errorf("%w: %d nodes have addresses of this machine; set totem.nodeid", ErrNotListed, len(found))
 	}
-	return nil, fmt.Errorf("%w: no ring0_addr is an address of this machine and no name is %q", ErrNotListed, m.Hostname)
+	return nil, fmt.Errorf("%w: no node has a ring0_addr of this machine, and no node is named %q", ErrNotListed, m.Hostname)
 }
 
 func hostNames(host string) []string {
@@ -131,7 +131,7 @@ func BindAddr(bindnet string, prefixes []netip.Prefix) (netip.Addr, error) {
 			return p.Addr().Unmap(), nil
 		}
 	}
-	return netip.Addr{}, fmt.Errorf("conf: no interface of this machine is in bindnetaddr %s", bindnet)
+	return netip.Addr{}, fmt.Errorf("conf: this machine has no address in the network of bindnetaddr %s", bindnet)
 }
 
 // LocalID returns the node ID for a file without a nodelist: totem.nodeid, or an ID

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/savedtext"
 )
 
-// Limits on the file.
+// Limits on the size and structure of corosync.conf.
 const (
 	maxFileSize = 4 << 20 // bytes
 	maxLine     = 511     // bytes of one line
@@ -46,9 +46,9 @@ type Key struct {
 	Line        int
 }
 
-// Parse parses the text of a file. It checks only the syntax; [Build] interprets the
-// keys. Unlike [Read], it rejects UTF-16, because its callers edit the text by line
-// number.
+// Parse parses the text of a corosync.conf. It checks only the syntax; [Build] interprets
+// the keys. Unlike [Read], Parse rejects UTF-16, because its callers go on to edit the
+// original text by line number.
 func Parse(file string, text []byte) (*Section, error) {
 	if len(text) > maxFileSize {
 		return nil, &SyntaxError{file, 1, "File too long"}

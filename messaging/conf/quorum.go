@@ -54,7 +54,7 @@ type Device struct {
 	Heuristics  Heuristics
 }
 
-// DeviceNet is the arbitration server of model net.
+// DeviceNet describes the arbitration server of a quorum device with the model "net".
 type DeviceNet struct {
 	Host           string
 	Port           Number
@@ -67,7 +67,8 @@ type DeviceNet struct {
 	KeepActive     string // on, off; "" is on
 }
 
-// DeviceDisk is the shared file or block device of model disk.
+// DeviceDisk describes the shared file or block device of a quorum device with the model
+// "disk".
 type DeviceDisk struct {
 	Path string
 	// Interval is the time between writes of a node's slot. Misses is the number of
@@ -219,9 +220,10 @@ func (c *Config) DeviceVotes() uint32 {
 	return max(nodes, 1) - 1
 }
 
-// ExpectedVotes returns the configured expected votes, including those of the device.
-// corosync leaves an explicit device.votes out of the sum until it has seen all nodes,
-// and until then both halves of a split can be quorate.
+// ExpectedVotes returns the configured expected votes, including those of the quorum
+// device. This differs from corosync, which leaves an explicit device.votes out of the sum
+// until it has seen all nodes. Until then, corosync can make both halves of a split
+// cluster quorate.
 func (c *Config) ExpectedVotes() uint32 {
 	if c.Quorum.ExpectedVotes.Set && c.Quorum.ExpectedVotes.Value > 0 {
 		return uint32(c.Quorum.ExpectedVotes.Value)
@@ -230,7 +232,8 @@ func (c *Config) ExpectedVotes() uint32 {
 	return sum + c.DeviceVotes()
 }
 
-// quorumFault reports an error on the line of the first of keys that is in the file.
+// quorumFault reports an error at the line of the first of the given keys that appears in
+// the file.
 func (b *builder) quorumFault(format string, keys ...string) {
 	line := 1
 	for _, k := range keys {
@@ -370,18 +373,18 @@ func (b *builder) checkNet() {
 	if alg := d.Net.Algorithm; alg == "" || alg == "ffsplit" {
 		nodes, sum := c.votes()
 		if c.DeviceVotes() != 1 {
-			b.quorumFault(fmt.Sprintf("device.net.algorithm ffsplit works only if quorum.device.votes is 1, it is %d", c.DeviceVotes()), "device.votes", "device.model")
+			b.quorumFault(fmt.Sprintf("device.net.algorithm ffsplit works only if quorum.device.votes is 1, but it is %d", c.DeviceVotes()), "device.votes", "device.model")
 		}
 		if nodes != sum {
 			b.quorumFault("device.net.algorithm ffsplit works only if all nodes have exactly 1 vote", "device.net.algorithm", "device.model")
 		}
 	}
 	if d.Net.Algorithm == "2nodelms" && len(c.Nodes) != 2 {
-		b.quorumFault(fmt.Sprintf("device.net.algorithm 2nodelms works only with two nodes, the nodelist has %d", len(c.Nodes)), "device.net.algorithm")
+		b.quorumFault(fmt.Sprintf("device.net.algorithm 2nodelms works only with two nodes, but the nodelist has %d", len(c.Nodes)), "device.net.algorithm")
 	}
 }
 
-// word checks that a value, if set, is one of allowed.
+// word checks that a value is either unset or one of the allowed words.
 func (b *builder) word(key, value string, allowed ...string) {
 	if value != "" && !slices.Contains(allowed, value) {
 		b.quorumFault(fmt.Sprintf("quorum.%s is %q: use one of %s", key, value, strings.Join(allowed, ", ")), key)

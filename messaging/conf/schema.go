@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// A rule describes the valid values of a key and its type in cmap. A max of 0 means
-// that the value is text. enum, if set, lists the allowed values, and bad is corosync's
+// A rule describes the valid values of a key and its type in cmap. If max is 0, the value
+// is text. If enum is set, it lists the allowed values, and the field bad holds corosync's
 // error message for any other value.
 type rule struct {
 	typ      string
@@ -201,8 +201,8 @@ func subsections(section string) []string {
 	return out
 }
 
-// meant returns a "did you mean" hint with the candidate closest to name, or "" if none
-// is close.
+// meant returns a "did you mean" hint that suggests the candidate closest to name. It
+// returns "" if no candidate is close.
 func meant(name string, candidates []string) string {
 	best := nearest.Word(strings.ToLower(name), candidates)
 	if best == "" {

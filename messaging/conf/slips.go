@@ -10,9 +10,10 @@ import (
 
 const ownLine = "a comment needs a line of its own"
 
-// slip returns a hint if value contains something that an editor or the habits of
-// another file format probably put there. The value itself is not corrected. It must
-// stay as corosync reads it, so that a node's name does not change with an upgrade.
+// slip returns a hint if a value contains characters that are probably there by mistake,
+// for example because an editor inserted them or because they are usual in another file
+// format. It does not correct the value. The value must be read as corosync reads it, or
+// else a node's name could change during an upgrade.
 func slip(value string) string {
 	for i := 1; i < len(value); i++ {
 		if value[i] == '#' && (value[i-1] == ' ' || value[i-1] == '\t') {
@@ -34,7 +35,7 @@ func slip(value string) string {
 	return ""
 }
 
-// lineSlip returns the likely cause of a line that does not parse, or "".
+// lineSlip returns the likely reason why a line does not parse, or "" if it has no guess.
 func lineSlip(line string) string {
 	switch {
 	case strings.ContainsRune(line, 0):
@@ -49,7 +50,7 @@ func lineSlip(line string) string {
 	return ""
 }
 
-// because appends a cause, if there is one, to corosync's error message.
+// The function because appends a cause, if there is one, to corosync's error message.
 func because(fault, cause string) string {
 	if cause == "" {
 		return fault
@@ -65,9 +66,9 @@ func (b *builder) warnOfSlip(k Key, path string) {
 	}
 }
 
-// miscased reports whether an unknown section differs only in case from one that
-// affects membership. Ignoring such a section would start a different cluster than the
-// file describes.
+// miscased reports whether the name of an unknown section differs only in case from the
+// name of a section that affects membership. Such a section must not be ignored, because
+// the node would then start a different cluster than the file describes.
 func miscased(path string) bool {
 	lower := strings.ToLower(path)
 	top, _, _ := strings.Cut(lower, ".")

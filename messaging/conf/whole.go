@@ -29,8 +29,8 @@ func (b *builder) checkWhole() {
 		b.fault(b.at("totem.transport", "totem"), "transport udp needs totem.interface.bindnetaddr or a nodelist")
 	}
 	if c.Transport != UDP && len(c.Nodes) == 0 {
-		// Old tutorials specify an interface section and no transport, which meant
-		// multicast in the corosync of that time.
+		// Old tutorials have an interface section and no transport setting. In corosync
+		// releases of that time, this selected multicast.
 		if c.Interfaces[0].BindNet != "" {
 			c.Transport = UDP
 			c.Warnings = append(c.Warnings, Warning{c.File, b.at("totem.interface"), "no nodelist: transport udp (multicast) is used, as corosync 1 and 2 did"})
@@ -73,7 +73,7 @@ func (b *builder) membersToNodes() {
 func (b *builder) checkNodes() {
 	c := b.cfg
 	if len(c.Nodes) > MaxNodes {
-		b.fault(c.Nodes[MaxNodes].Line, "nodelist has %d nodes, the maximum is %d", len(c.Nodes), MaxNodes)
+		b.fault(c.Nodes[MaxNodes].Line, "nodelist has %d nodes, but the maximum is %d", len(c.Nodes), MaxNodes)
 		return
 	}
 	ids, names := map[messaging.NodeID]int{}, map[string]int{}

@@ -79,7 +79,7 @@ func NewLab(t testing.TB, count int) *Lab {
 	return &Lab{t: t, Hub: memnet.NewHub(), rings: map[messaging.NodeID]*memRing{}, Nodes: map[messaging.NodeID]*Node{}, Count: count, Log: slog.New(slog.DiscardHandler)}
 }
 
-// AddrOf is the address of a node of the lab.
+// AddrOf returns the address of a node in a lab.
 func AddrOf(id messaging.NodeID) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 9, byte(id)}) }
 
 // TestKey creates a key from a repeated byte.
@@ -143,8 +143,8 @@ func (l *Lab) StartAll() {
 	}
 }
 
-// replay replays a node's recording and checks that the cores behave as they did during
-// the test.
+// replay replays a node's flight recording and checks that the protocol state machines
+// behave as they did during the test.
 func (l *Lab) replay(n *Node) {
 	l.t.Helper()
 	file, err := n.Bus.Recording(context.Background())

@@ -18,8 +18,8 @@ const (
 	MaxName = 128
 	// MaxLocal is the maximum number of members on one node, across all groups.
 	MaxLocal = 16384
-	// MaxExtra bounds the opaque part of a sync message and of a service
-	// message, in bytes.
+	// MaxExtra is the maximum size in bytes of the data that the layer above adds to a
+	// sync message or sends in a service message.
 	MaxExtra = 64 << 10
 	// HeadLen is the maximum size of a multicast message's header, in bytes.
 	HeadLen = 1 + binary.MaxVarintLen64
@@ -61,7 +61,7 @@ const (
 	kindPacked  = 6 // a multicast with a compressed body
 )
 
-// A local is a group member as listed in its node's sync message.
+// The type local describes a group member as it is listed in its node's sync message.
 type local struct {
 	client uint64
 	pid    uint32
@@ -171,7 +171,7 @@ func decode(b []byte) (message, error) {
 		return m, fmt.Errorf("%w: kind %d", ErrMalformed, m.kind)
 	}
 	if r.bad || len(r.b) > 0 {
-		return m, fmt.Errorf("%w: kind %d, %d bytes", ErrMalformed, m.kind, len(b))
+		return m, fmt.Errorf("%w: cannot decode a message of kind %d with %d bytes", ErrMalformed, m.kind, len(b))
 	}
 	return m, nil
 }

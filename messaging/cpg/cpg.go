@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// An Action is one output of the core: *Submit, *Deliver, *Synced, *Service,
-// *SyncDone, *Refused, *Protest.
+// An Action is one output of the process group state machine: *Submit, *Deliver, *Synced,
+// *Service, *SyncDone, *Refused or *Protest.
 type Action interface{ action() }
 
-// Submit asks the shell to multicast a message in the total order. Sync marks the sync
-// message that follows a ring change.
+// A Submit action asks the caller to multicast a message in the total order. The field
+// Sync is set for the sync message that follows a ring change.
 type Submit struct {
 	Body []byte
 	Sync bool
@@ -29,15 +29,16 @@ type Deliver struct {
 	Event  messaging.Event
 }
 
-// Synced reports that the sync messages of all ring members have been delivered. Extras
-// holds their opaque data. It precedes the resulting group changes.
+// A Synced action reports that the sync messages of all ring members have been delivered.
+// Extras holds the opaque data from those messages. This action comes before the group
+// changes that result from the synchronization.
 type Synced struct {
 	Ring    messaging.RingID
 	Members []messaging.NodeID
 	Extras  map[messaging.NodeID][]byte
 }
 
-// Service is an ordered message of the layer above.
+// A Service action delivers an ordered message that belongs to the layer above.
 type Service struct {
 	From messaging.NodeID
 	Body []byte
@@ -46,9 +47,10 @@ type Service struct {
 // SyncDone reports that the synchronization round has ended.
 type SyncDone struct{}
 
-// Refused reports that a node sent something other than a valid sync message. The round
-// can no longer end, so the node must be excluded from the ring. Refused is emitted
-// once per node and round, at the same point on all nodes, including the refused one.
+// A Refused action reports that a node sent something other than a valid sync message
+// during a synchronization round. The round can then never end, so the caller must exclude
+// the node from the ring. All nodes, including the offending node, emit this action at the
+// same point, once per offending node and round.
 type Refused struct {
 	Node messaging.NodeID
 	Why  string
@@ -94,7 +96,7 @@ type Core struct {
 	left    map[string][]messaging.MemberChange // departures to report with each group's next change
 }
 
-// New creates a core that belongs to no ring yet.
+// New creates a process group state machine that does not belong to a ring yet.
 func New(self messaging.NodeID) *Core {
 	return &Core{
 		self: self, known: map[messaging.NodeID]bool{self: true}, trans: map[messaging.NodeID]bool{self: true}, syncing: true,
@@ -106,7 +108,7 @@ func New(self messaging.NodeID) *Core {
 // are held back until it ends.
 func (c *Core) Syncing() bool { return c.syncing }
 
-// Join returns the message with which a local client joins a group.
+// Join returns the message that must be multicast to add a local client to a group.
 func (c *Core) Join(client uint64, pid uint32, name string) ([]byte, error) {
 	if !validName(name) {
 		return nil, fmt.Errorf("%w: a group name must have 1 to %d bytes, not %d", messaging.ErrInvalid, MaxName, len(name))
@@ -114,7 +116,8 @@ func (c *Core) Join(client uint64, pid uint32, name string) ([]byte, error) {
 	return encodeJoin(client, pid, name), nil
 }
 
-// Leave returns the message with which a local client leaves its group.
+// Leave returns the message that must be multicast to remove a local client from its
+// group.
 func (c *Core) Leave(client uint64, reason messaging.Reason) []byte {
 	return encodeLeave(client, reason)
 }
@@ -132,8 +135,9 @@ func (c *Core) Multicast(client uint64, body []byte, packed bool) ([]byte, error
 	return encodeMcast(kind, client, body), nil
 }
 
-// A Packed is a message whose body is still compressed. The reader decompresses it,
-// which keeps queues smaller and keeps the work out of the ring's goroutine.
+// A Packed event is a message whose body is still compressed. The goroutine that reads the
+// event decompresses it. This keeps queues smaller and keeps the work out of the ring's
+// goroutine.
 type Packed struct{ *messaging.Message }
 
 // ServiceMessage wraps an ordered message of the layer above.
@@ -157,8 +161,8 @@ func (c *Core) Transitional(members []messaging.NodeID) {
 	}
 }
 
-// part removes the members on nodes that do not move on to the next ring. Their
-// departure is reported with the next change of their groups.
+// part removes the group members whose nodes are not in the next ring. Their departure is
+// reported with the next change of their groups.
 func (c *Core) part() {
 	maps.DeleteFunc(c.known, func(id messaging.NodeID, _ bool) bool { return !c.trans[id] })
 	c.dropUnknown()
@@ -172,8 +176,8 @@ func setOf(ids []messaging.NodeID) map[messaging.NodeID]bool {
 	return s
 }
 
-// Regular starts a synchronization round for a new ring. extra is the opaque data for
-// this node's sync message.
+// Regular starts a synchronization round for a new ring. The argument extra is opaque data
+// to include in this node's sync message.
 func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra []byte) []Action {
 	c.part()
 	now := setOf(members)
@@ -185,13 +189,13 @@ func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra 
 	return []Action{c.Word(extra)}
 }
 
-// Word returns this node's sync message for the current round, with new opaque data. It
-// is for callers that delay the message returned by [Core.Regular].
+// Word returns this node's sync message for the current round again, with new opaque data.
+// Callers use it if they have delayed the message that [Core.Regular] returned.
 func (c *Core) Word(extra []byte) *Submit {
 	return &Submit{Body: encodeSync(c.ring, extra, c.locals(c.self)), Sync: true}
 }
 
-// dropUnknown removes the members on nodes that are not known.
+// dropUnknown removes the group members whose nodes are not in the set c.known.
 func (c *Core) dropUnknown() {
 	for _, name := range slices.Sorted(maps.Keys(c.groups)) {
 		for _, id := range c.sorted(name) {
@@ -223,14 +227,15 @@ func (c *Core) Deliver(from messaging.NodeID, body []byte) []Action {
 	case err != nil:
 		return []Action{&Protest{From: from, What: err.Error()}}
 	case m.kind == kindSync:
-		return []Action{&Protest{From: from, What: "its sync message arrived after the synchronization had ended"}}
+		return []Action{&Protest{From: from, What: "the node's sync message arrived after the synchronization had ended"}}
 	}
 	return c.process(nil, from, m)
 }
 
-// deliverDuringSync handles a message that arrives during a synchronization round,
-// which must be the sender's sync message. A node sends other messages only after it
-// has seen the round end, and by the total order, so has every node that receives them.
+// deliverDuringSync handles a message that arrives during a synchronization round. Such a
+// message must be the sender's sync message. A correct node sends other messages only
+// after it has seen the round end. Because messages are totally ordered, every receiver
+// has seen the round end before those messages arrive.
 func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []Action {
 	if !slices.Contains(c.nodes, from) || c.refused[from] {
 		return nil
@@ -242,9 +247,9 @@ func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []
 	case m.kind != kindSync:
 		why = fmt.Sprintf("a message of kind %d arrived before the synchronization had ended", m.kind)
 	case m.ring != c.ring:
-		why = fmt.Sprintf("its sync message is for ring %v, not %v", m.ring, c.ring)
+		why = fmt.Sprintf("the node's sync message is for ring %v instead of ring %v", m.ring, c.ring)
 	case again:
-		why = "it sent two sync messages"
+		why = "the node sent two sync messages"
 	default:
 		c.got[from] = m
 		if len(c.got) == len(c.nodes) {
@@ -257,7 +262,7 @@ func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []
 	return []Action{&Refused{Node: from, Why: why}}
 }
 
-// finish ends the round.
+// finish ends the synchronization round.
 func (c *Core) finish() []Action {
 	s := &Synced{Ring: c.ring, Members: slices.Clone(c.nodes), Extras: map[messaging.NodeID][]byte{}}
 	out := []Action{s}
@@ -294,14 +299,14 @@ func setOfNames(a, b map[string][]messaging.MemberChange) []string {
 	return slices.Compact(names)
 }
 
-// compare checks the member list in a known node's sync message against the local
-// records. They should be equal. If they are not, the sync message wins and a Protest
-// is emitted.
+// compare checks the member list in a node's sync message against this node's records of
+// that node's members. The two should be equal. If they differ, the list from the sync
+// message is used and a [Protest] action is emitted.
 func (c *Core) compare(out []Action, node messaging.NodeID, says []local) []Action {
 	if slices.Equal(c.locals(node), says) {
 		return out
 	}
-	out = append(out, &Protest{From: node, What: "its group members differ from those on record"})
+	out = append(out, &Protest{From: node, What: "the node's list of group members differs from the list that this node has recorded"})
 	for _, l := range c.locals(node) {
 		if !slices.Contains(says, l) {
 			id := messaging.MemberID{Node: node, Client: l.client}
@@ -368,8 +373,9 @@ func (c *Core) remove(id messaging.MemberID, name string) {
 	}
 }
 
-// sorted returns a group's members in order. The slice is never modified afterward. It
-// is cached, because thousands of members can join or leave with one node.
+// sorted returns a group's members in order. The slice is never modified afterward. It is
+// cached, because thousands of members can join or leave at once when a node joins or
+// leaves.
 func (c *Core) sorted(name string) []messaging.MemberID {
 	g := c.groups[name]
 	if g == nil {

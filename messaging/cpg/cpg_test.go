@@ -86,8 +86,8 @@ func (n *wnode) run(as []Action) {
 	}
 }
 
-// check verifies that the member list follows from the previous one and from the joined
-// and left lists.
+// check verifies that the member list in a view equals the previous list plus the members
+// that joined, minus those that left.
 func (n *wnode) check(client uint64, cc *messaging.ConfigChange) {
 	have := slices.Clone(n.last[client])
 	for _, l := range cc.Left {
@@ -125,7 +125,7 @@ func (w *world) deliver(n *wnode, upTo int) {
 	}
 }
 
-// change installs new rings with the members listed in parts. Nodes that move from the
+// change installs one new ring for each of the given partitions. Nodes that move from the
 // same old ring to the same new ring first deliver the same messages.
 func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 	type move struct {
@@ -149,9 +149,10 @@ func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 				}
 				continue
 			}
-			// The nodes deliver up to a message that none of them has, which must come
-			// from a sender outside this set. After the transitional configuration,
-			// they deliver their own messages from beyond that gap.
+			// The nodes deliver messages up to the first one that none of them has
+			// received. That missing message must come from a sender outside this set of
+			// nodes. After the transitional configuration, the nodes deliver those of
+			// their own messages that follow the gap.
 			gaps := []int{len(old.log)}
 			lo := 0
 			for _, id := range ids {
@@ -182,7 +183,7 @@ func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 	}
 }
 
-// wholly is a cut function that leaves no gap.
+// wholly is an argument for the method change with which no message is lost.
 func wholly(_, _ int) int { return 0 }
 
 func (n *wnode) join(group string) {
@@ -276,11 +277,13 @@ func split(t *rapid.T, ids []messaging.NodeID) [][]messaging.NodeID {
 	return slices.DeleteFunc(parts[:], func(p []messaging.NodeID) bool { return len(p) == 0 })
 }
 
-// compareIntervals checks that all clients that saw the same two consecutive views saw
-// the same messages between them. The first view is identified by ring and members
-// only, because its joined and left lists differ between the sides of a merge. The
-// second is identified by all four, because nodes that separate and merge again before
-// a round ends have the same members but see each other leave and join.
+// compareIntervals checks that all clients that saw the same two consecutive views saw the
+// same messages between them.
+//
+// The first view is identified only by its ring and members, because its joined and left
+// lists differ between the sides of a merge. The second view is also identified by its
+// joined and left lists. Those lists matter when nodes separate and merge again before a
+// round ends: the nodes then have the same members, but see each other leave and join.
 func compareIntervals(t *rapid.T, nodes []*wnode) {
 	type span struct{ from, to string }
 	between := map[span]string{}
@@ -399,8 +402,8 @@ func TestBadNamesAndSizesAreRefused(t *testing.T) {
 	}
 }
 
-// A faulty node may list a client in two groups. The client must not be left behind in
-// one of them forever.
+// A faulty node may list one client as a member of two groups. The client must not remain
+// in one of those groups after it has left.
 func TestClientListedTwiceJoinsOneGroup(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	c := New(1)

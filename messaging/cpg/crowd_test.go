@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node may have all of its clients in one group. When it joins or leaves, the group
-// gets a single change, which must be fast enough not to cause a token timeout.
+// A node may have all of its clients in one group. When that node joins or leaves the
+// ring, the group must get a single membership change. Computing the change must be fast
+// enough not to cause a token timeout.
 func TestNodeWithManyMembersCausesOneChange(t *testing.T) {
 	c := New(1)
 	deliverDuringSync := func(as []Action) []byte { return as[len(as)-1].(*Submit).Body }

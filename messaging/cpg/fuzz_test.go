@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// hears delivers arbitrary messages from nodes 2 and 3 to node 1. The input is a
-// sequence of (sender, length, message) records.
+// The function hears delivers arbitrary messages from nodes 2 and 3 to node 1. The input
+// is a sequence of (sender, length, message) records.
 func hears(t testing.TB, data []byte) {
 	t.Helper()
 	c := New(1)
@@ -43,8 +43,8 @@ func hears(t testing.TB, data []byte) {
 	}
 }
 
-// changeRing, as the sender byte, causes a ring change that node 3 rejoins as a new
-// node.
+// changeRing is a special value of the sender byte in a fuzz input. It causes a ring
+// change in which node 3 rejoins as a new node.
 const changeRing = 0xff
 
 // consistent checks that each member is in exactly one group and that both indexes
@@ -68,8 +68,8 @@ func consistent(t testing.TB, c *Core) {
 	}
 }
 
-// heardSeeds returns inputs with a synchronization round, a member's join, message and
-// leave, and a ring change.
+// heardSeeds returns seed inputs that cover a synchronization round, a ring change, and a
+// member that joins, sends a message and leaves.
 func heardSeeds() (out [][]byte) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	put := func(b []byte, from byte, m []byte) []byte { return append(append(b, from, byte(len(m))), m...) }

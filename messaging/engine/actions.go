@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// act executes one action of the Totem core.
+// act executes one action of the Totem state machine.
 func (e *Engine) act(a totem.Action) {
 	switch a := a.(type) {
 	case *totem.Send:
@@ -55,7 +55,7 @@ func (e *Engine) setTimer(id totem.TimerID, after time.Duration) {
 	e.timers[id] = e.cfg.Clock.AfterFunc(after, func() { e.post(timerFired{id}) })
 }
 
-// actGroups executes actions of the process group core.
+// actGroups executes actions of the process group state machine.
 func (e *Engine) actGroups(as []cpg.Action) {
 	for _, a := range as {
 		switch a := a.(type) {
@@ -98,7 +98,8 @@ func (e *Engine) deliver(a *cpg.Deliver) {
 	e.dropMember(m, messaging.ReasonProcDown)
 }
 
-// confChange passes a membership change to the group and quorum cores.
+// confChange passes a membership change to the state machines for process groups and
+// quorum.
 func (e *Engine) confChange(c *totem.ConfChange) {
 	if c.Kind == totem.Transitional {
 		e.traffic.gaps.Formed(e.now, len(c.Left) == 0)
@@ -120,10 +121,10 @@ func (e *Engine) confChange(c *totem.ConfChange) {
 	e.holdSync(c)
 }
 
-// send queues a ring packet for one node, or for all nodes if to is 0. A packet for all
-// nodes uses the multicast group if there is one, and each live node that multicast does
-// not reach gets a unicast copy. Nodes that are down receive only hellos and heartbeats
-// until they answer.
+// send queues a ring packet for one node, or for all nodes if the destination is 0. A
+// packet for all nodes goes to the multicast group, if there is one. In addition, a
+// unicast copy goes to each live node that multicast does not reach. Nodes that are down
+// receive only hellos and heartbeats until they answer.
 func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	sealed := e.seal(kind, to, packet)
 	if sealed == nil {
@@ -147,8 +148,8 @@ func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	e.sendEach(e.fan, &o)
 }
 
-// An outgoing is a packet that is encrypted once for all recipients. It is split into
-// parts for paths whose MTU is too small.
+// An outgoing packet is encrypted once for all recipients. It is split into parts for
+// paths whose MTU is too small.
 type outgoing struct {
 	kind   auth.Kind
 	to     messaging.NodeID
@@ -191,8 +192,8 @@ func (e *Engine) groupLimit(l int) int {
 	return least
 }
 
-// targets appends the paths that a packet to node id should take to dst, and tells the
-// link monitor that they are being used.
+// targets appends to dst the network paths on which to send a packet to the given node. It
+// also tells the link monitor that those paths are being used.
 func (e *Engine) targets(dst []target, id messaging.NodeID, token bool) []target {
 	p := e.peers[id]
 	if p == nil {
@@ -218,7 +219,8 @@ func (e *Engine) sendEach(to []target, o *outgoing) {
 	}
 }
 
-// maxArena is the largest buffer of encrypted packets that is kept for the next batch.
+// maxArena is the maximum size of a buffer for encrypted packets that the engine keeps for
+// reuse in the next batch.
 const maxArena = 8 << 20
 
 func (e *Engine) seal(kind auth.Kind, to messaging.NodeID, plain []byte) []byte {
@@ -239,8 +241,8 @@ func (e *Engine) seal(kind auth.Kind, to messaging.NodeID, plain []byte) []byte 
 	return grown[at:len(grown):len(grown)]
 }
 
-// wakeReaders wakes the readers that have new events. It is called once per step, so that
-// a reader gets all of the step's events in one batch.
+// wakeReaders wakes the group readers that have new events. It is called once at the end
+// of each engine step, so that a reader gets all events of that step in one batch.
 func (e *Engine) wakeReaders() {
 	for _, q := range e.fresh {
 		q.fresh = false
@@ -405,7 +407,8 @@ func (e *Engine) peerTooBig(t tooBig) {
 	e.adaptSizes()
 }
 
-// announceLost logs the nodes that left without announcing it.
+// announceLost logs the nodes that dropped out of the ring without sending a leave
+// message.
 func (e *Engine) announceLost(c *totem.ConfChange) {
 	var lost []messaging.NodeID
 	for _, id := range c.Left {
@@ -465,7 +468,7 @@ func numbers(ids []messaging.NodeID) []uint32 {
 	return out
 }
 
-// notice logs a notice from the Totem core.
+// notice logs a notice from the Totem state machine.
 func (e *Engine) notice(n *totem.Notice) {
 	switch n.Name {
 	case "state_changed":

@@ -22,18 +22,21 @@ import (
 
 // These constants limit what local clients can queue.
 const (
-	// maxAhead limits the bytes that one member has submitted and the ring has not
-	// accepted yet. A larger message uses the whole allowance. Queued messages delay later
-	// ones, so the limit is only what a few token visits can send.
+	// maxAhead limits the total size of the messages that one member has submitted and
+	// that the ring has not accepted yet. A single message that is larger than the limit
+	// is accepted, but uses the whole allowance. Queued messages delay later ones, so the
+	// limit is only as much as a few token visits can send.
 	maxAhead = 1 << 20
-	// maxWaiting is the same limit for all members together. It matters while the ring is
-	// synchronizing or has lost the token, because all messages then wait here. It has
-	// room for two messages of the maximum size.
+	// maxWaiting limits the total size of the messages from all members that the ring has
+	// not accepted yet. The limit matters while the ring is synchronizing or has lost the
+	// token, because all messages must then wait in the engine. It leaves room for two
+	// messages of the maximum size.
 	maxWaiting = 2 * (messaging.MaxMessage + sendOverhead)
-	// maxJoins limits the group joins that wait for the ring. Each one may be followed by
-	// a leave.
+	// maxJoins limits the number of requests to join a group that are waiting for the
+	// ring. Each of them may be followed by a request to leave.
 	maxJoins = cpg.MaxLocal
-	// sendOverhead is added to the size of each message when these limits are applied.
+	// sendOverhead is added to the size of each message when the message is counted
+	// against maxAhead and maxWaiting.
 	sendOverhead = 1024
 	// maxAsked limits the administrative operations in progress.
 	maxAsked = 64
@@ -67,7 +70,7 @@ type member struct {
 	group string
 	queue *eventQueue
 	ahead *semaphore.Weighted
-	// The next two fields are guarded by the engine's turn.
+	// The next two fields are guarded by the engine's lock (see the type turn).
 	left    bool
 	waiting int // number of this member's messages in Engine.waiting
 
@@ -89,8 +92,8 @@ func (b *Bus) Join(ctx context.Context, group string) (messaging.Group, error) {
 		err = messaging.ErrClosed
 	}
 	if err != nil {
-		// The call may still run after ctx is canceled. Nobody would read the member's
-		// events, so remove it.
+		// The engine may still perform the join after ctx is canceled. Nobody would then
+		// read the new member's events, so remove the member.
 		b.e.abandon(m)
 		return nil, fmt.Errorf("join group %q: %w", group, err)
 	}
@@ -140,7 +143,7 @@ func (e *Engine) abandon(m *member) {
 	})
 }
 
-// dropMember removes a member from its group. The caller must hold the turn.
+// dropMember removes a member from its group. The caller must hold the engine's lock.
 func (e *Engine) dropMember(m *member, why messaging.Reason) {
 	if m.left {
 		return
@@ -153,7 +156,8 @@ func (e *Engine) dropMember(m *member, why messaging.Reason) {
 	e.submit(submission{body: e.groups.Leave(m.id, why), from: m})
 }
 
-// endMembers fails all readers and pending operations when the engine stops.
+// endMembers returns an error to all group readers and pending operations when the engine
+// stops.
 func (e *Engine) endMembers() {
 	for _, m := range e.members {
 		m.queue.end(messaging.ErrClosed)
@@ -207,7 +211,8 @@ func (m *member) Multicast(ctx context.Context, body []byte) error {
 	return nil
 }
 
-// letRead waits for the member's reader to catch up; see crowdedEvents.
+// letRead throttles a sender by waiting until the sender's own queue of received events is
+// no longer crowded; see crowdedEvents.
 func (m *member) letRead(ctx context.Context) error {
 	timeout := m.e.cfg.Clock.NewTimer(crowdTimeout)
 	defer timeout.Stop()
@@ -225,8 +230,8 @@ func (m *member) letRead(ctx context.Context) error {
 	return nil
 }
 
-// acquire waits until there is room for a message. It fails if ctx is canceled or the
-// engine stops.
+// acquire reserves queue space for a message, and waits if there is not enough. It fails
+// if ctx is canceled or the engine stops.
 func (m *member) acquire(ctx context.Context, weight int64) error {
 	if err := m.queue.ended(); err != nil {
 		return err
@@ -262,7 +267,7 @@ func (m *member) acquire(ctx context.Context, weight int64) error {
 	return err
 }
 
-// release returns the room that acquire reserved.
+// release frees the queue space that the method acquire reserved.
 func (m *member) release(weight int64) {
 	m.ahead.Release(min(weight, maxAhead))
 	m.e.room.Release(weight)
@@ -409,11 +414,12 @@ func (b *Bus) SetCmap(ctx context.Context, entry messaging.CmapEntry) error {
 	return b.e.cfg.Cmap.Set(entry)
 }
 
-// gatherKey forces a new membership negotiation when it is set to "yes".
+// gatherKey is the cmap key that forces a new membership negotiation when it is set to
+// "yes".
 const gatherKey = "runtime.force_gather"
 
-// readOnly reports whether a key is protected from clients. Such keys describe the
-// configuration or the cluster's state, and setting them would change neither.
+// readOnly reports whether clients are forbidden to set a cmap key. Such keys only reflect
+// the configuration or the cluster's state, so setting them would have no effect.
 func readOnly(key string) bool {
 	for _, p := range []string{
 		"totem.", "nodelist.", "quorum.", "logging.", "system.", "config.", "internal_configuration.", "runtime.config.", "runtime.members.",

@@ -31,7 +31,8 @@ type Config struct {
 	ClusterName string
 	Transport   string // as shown by status tools
 	Version     string
-	// ConfVersion is totem.config_version. Nodes with a different value are logged.
+	// ConfVersion is totem.config_version. The engine logs any node that has a different
+	// value.
 	ConfVersion uint64
 
 	// Nodes lists the configured nodes, including this one. If it is empty, any node that
@@ -62,14 +63,14 @@ type Config struct {
 	// Wire opens the sockets. The links can be changed at run time if it returns a
 	// [transport.Rewirer].
 	Wire func(transport.Handler) (transport.Wire, error)
-	// Recorder is the size of a flight recorder segment in bytes. 0 selects the default,
-	// and a negative value disables recording. DumpDir is the directory for recordings; if
-	// it is empty, none are written.
+	// Recorder is the size of a flight recorder segment in bytes. Zero selects the
+	// default, and a negative value disables recording. DumpDir is the directory for
+	// recordings. If it is empty, no recordings are written.
 	Recorder int
 	DumpDir  string
-	// Device configures the quorum device. Lease is how long after the last token a node
-	// may consider itself quorate; if it is 0, the node does so until the membership
-	// changes.
+	// Device configures the quorum device. Lease is how long a node may consider itself
+	// quorate after it last received the token. If Lease is 0, the node stays quorate
+	// until the membership changes.
 	Device DeviceConfig
 	Lease  time.Duration
 	// Tracker persists the highest expected votes. It may be nil.
@@ -79,10 +80,11 @@ type Config struct {
 	// Read rereads the node's configuration for a reload. If it is nil, reloads are
 	// rejected.
 	Read func(context.Context) (*Draft, error)
-	// Stranded reports whether the machine no longer has the node's addresses, but has the
-	// ones that the file now lists. It may be nil.
+	// Stranded reports whether this node's addresses have changed: the machine has lost
+	// the addresses that the node is using, and has the addresses that corosync.conf now
+	// lists. The function may be nil.
 	Stranded func(context.Context) bool
-	// ReopenLogs reopens the log files. It is nil if there are none.
+	// ReopenLogs reopens the log files. It is nil if the daemon has no log files.
 	ReopenLogs func() error
 	Log        *slog.Logger
 	// Announce receives the messages that administrators and their tools expect to find in

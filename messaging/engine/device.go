@@ -22,8 +22,8 @@ import (
 // An Arbiter is the engine's interface to a quorum device. It observes the ring and
 // decides whether this node gets the device's vote.
 type Arbiter interface {
-	// Observe receives the latest state. The engine calls it while holding the turn, so it
-	// must not block.
+	// Observe receives the latest state of the ring and of quorum. The engine calls it
+	// while holding the engine's lock, so it must not block.
 	Observe(ArbiterView)
 	// Run runs the device until ctx is canceled.
 	Run(ctx context.Context, poll Poll) error
@@ -31,9 +31,9 @@ type Arbiter interface {
 	Entries() []messaging.CmapEntry
 }
 
-// A Poll tells the engine whether this node has the device's vote in the given ring. The
-// engine has applied the result by the time the call returns. Results for any ring but the
-// current one are ignored.
+// A Poll function tells the engine whether this node has the quorum device's vote in the
+// given ring. The engine has applied the vote by the time the call returns. A vote for any
+// ring other than the current one is ignored.
 type Poll func(ctx context.Context, ring messaging.RingID, cast bool) error
 
 // An ArbiterView is the state of the ring and of quorum that an [Arbiter] needs.
@@ -52,8 +52,8 @@ type DeviceConfig struct {
 	Arbiter Arbiter
 	// Timeout is the time after which a vote expires unless it is renewed.
 	Timeout time.Duration
-	// SyncTimeout limits how long a membership change waits for the device if its vote
-	// decides quorum.
+	// SyncTimeout limits how long a membership change waits for the quorum device when
+	// quorum depends on the device's vote.
 	SyncTimeout time.Duration
 	// Key identifies the device's configuration. A reload replaces the device only if the
 	// key changes.
@@ -71,7 +71,7 @@ type arbitration struct {
 	lease     *tape.Lease
 	lapse     clock.Timer  // fires when the lease expires
 	lapsed    bool         // the lease is known to have expired
-	limit     atomic.Int64 // expiry time of the lease, for readers that do not hold the turn
+	limit     atomic.Int64 // expiry time of the lease, for readers without the engine's lock
 	tokens    uint64       // number of tokens accepted at the last check
 	device    clock.Timer  // fires if the device stops polling
 	start     func()       // starts the configured device
@@ -86,8 +86,8 @@ type arbitration struct {
 }
 
 // holdSync delays this node's sync message for a new membership if necessary. It waits for
-// the device if the device's vote is decisive, and until the leases of lost members have
-// expired.
+// the quorum device if quorum depends on the device's vote. It also waits until the quorum
+// leases of any lost members have expired.
 func (e *Engine) holdSync(c *totem.ConfChange) {
 	now := e.cfg.Clock.Now()
 	a := &e.arbitration
@@ -98,8 +98,9 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	}
 	alive := e.votes.DeviceAlive()
 	e.votes.DeviceStale()
-	// A refusal for the previous ring stays in effect. The published view still describes
-	// an older ring, and the device may have given its vote to another partition since.
+	// If the device refused its vote for the previous ring, that refusal stays in effect.
+	// The published quorum view still describes an older ring, and the device may have
+	// given its vote to another partition since then.
 	a.needs = alive && e.votes.DeviceDecides(c.Members)
 	a.holding = true
 	e.observe()
@@ -154,7 +155,7 @@ func (e *Engine) releaseSync() {
 	e.actGroups([]cpg.Action{e.groups.Word(extra)})
 }
 
-// tokenSeen renews the lease if the core has accepted a new token.
+// tokenSeen renews the quorum lease if the Totem state machine has accepted a new token.
 func (e *Engine) tokenSeen() {
 	a := &e.arbitration
 	if !a.lease.On() {
@@ -170,7 +171,7 @@ func (e *Engine) tokenSeen() {
 	}
 }
 
-// valid reports whether the lease is valid, and sets a timer for its expiry.
+// valid reports whether the quorum lease is still valid, and sets a timer for its expiry.
 func (e *Engine) valid() bool {
 	a := &e.arbitration
 	e.noteLimit()
@@ -196,8 +197,9 @@ func (e *Engine) noteLimit() {
 	e.arbitration.limit.Store(int64(at))
 }
 
-// current returns the quorum view, and clears its quorum flag if the lease has expired. If
-// the process was paused, the lease's timer may not have fired yet.
+// current returns the quorum view, and clears its quorum flag if the lease has expired. It
+// checks the lease itself because, after this process has been paused, the lease's timer
+// may not have fired yet.
 func (e *Engine) current() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
 	v, version, changed = e.views.get()
 	if v.Quorate && e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.limit.Load() {
@@ -211,7 +213,7 @@ func (e *Engine) leaseEnds() {
 	was := e.arbitration.lapsed
 	e.publish()
 	if e.arbitration.lapsed && !was {
-		e.cfg.Log.Warn("no token arrived within the lease; quorum is suspended", "lease", e.cfg.Lease)
+		e.cfg.Log.Warn("no token arrived before the quorum lease expired; this node has suspended its quorum", "lease", e.cfg.Lease)
 	}
 }
 
@@ -266,9 +268,9 @@ func (e *Engine) polled(ring messaging.RingID, cast bool) {
 	}
 	a.device = e.cfg.Clock.AfterFunc(e.cfg.Device.Timeout, func() { e.post(e.deviceSilent) })
 	if a.holding {
-		// Votes are not counted until all sync messages have arrived. If the device
-		// refuses its vote, however, this node must stop acting on the previous view at
-		// once.
+		// Votes are not counted until all sync messages have arrived. However, if the
+		// device refuses its vote, this node must give up the quorum of the previous view
+		// immediately.
 		e.votes.DeviceAnswered(cast)
 		a.denied = a.denied || a.needs && !cast
 		a.needs = false
@@ -309,8 +311,8 @@ func (e *Engine) tell() {
 	e.orderOwn(operation{Op: opInfo, Info: &info})
 }
 
-// orderOwn multicasts an operation without waiting for it. If a synchronization is in
-// progress, the operation is sent afterward.
+// orderOwn multicasts one of the engine's own operations without waiting for its delivery.
+// If a synchronization is in progress, the operation is sent afterward.
 func (e *Engine) orderOwn(op operation) {
 	body, err := encodeMsgpack(&op)
 	if err != nil {
@@ -338,7 +340,8 @@ func (b *Bus) UnregisterDevice(ctx context.Context) error {
 	return b.e.call(ctx, func() { b.e.actQuorum(b.e.votes.Unregister()) })
 }
 
-// withDevice adds the quorum device's keys that have the given prefix to out.
+// withDevice adds the quorum device's cmap keys to the given list, if they have the given
+// prefix.
 func (e *Engine) withDevice(out []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
 	if e.cfg.Device.Arbiter == nil {
 		return out
@@ -346,7 +349,8 @@ func (e *Engine) withDevice(out []messaging.CmapEntry, prefix string) []messagin
 	return merge(out, e.cfg.Device.Arbiter.Entries(), prefix)
 }
 
-// merge appends the entries that have the given prefix to out, and sorts the result.
+// merge appends those entries that have the given prefix to a list of cmap entries, and
+// sorts the result.
 func merge(out, entries []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
 	for _, k := range entries {
 		if strings.HasPrefix(k.Key, prefix) {

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package engine is the shell around the pure cores of the messaging layer: Totem, process
-// groups, quorum and the link monitor.
+// Package engine runs the state machines (cores) of the messaging layer and performs their
+// I/O. The state machines are Totem, process groups, quorum and the link monitor.
 //
 // One goroutine at a time uses the cores, and other events wait in a bounded channel. The
 // sockets' goroutines decrypt packets and pass them on in batches. The actions that result

@@ -31,9 +31,11 @@ type Draft struct {
 	// Text holds the file's cluster-wide settings, and Digest is their hash.
 	Digest reload.Digest
 	Text   []byte
-	// Compare lists the differences between this file and another node's Text.
+	// Compare lists the differences between this node's settings and the settings (the
+	// field Text) that another node sent.
 	Compare func(node messaging.NodeID, theirs []byte) []string
-	// Report lists the settings that change and those that need a restart.
+	// Report lists the settings that the reload changes, and the settings that would need
+	// a restart to change.
 	Report messaging.ReloadReport
 	// Publish stores the configuration in cmap.
 	Publish func() error
@@ -42,7 +44,7 @@ type Draft struct {
 	Apply func()
 }
 
-// sources lists the addresses from which each node may send.
+// The type sources lists the addresses from which each node may send.
 type sources struct {
 	known  map[messaging.NodeID]map[netip.Addr]uint8 // bit mask of links; a nil map allows any node and address
 	strict bool
@@ -77,8 +79,8 @@ func (s *sources) allowOn(id messaging.NodeID, src netip.Addr, link int) bool {
 	return s.known == nil || !s.strict || s.known[id][src.Unmap()]&(1<<link) != 0
 }
 
-// knownSource checks senders and their addresses against both the running configuration
-// and a staged one.
+// knownSource reports whether a sender and its address are allowed by the running
+// configuration or by the configuration that a reload has staged.
 type knownSource struct{ present, staged atomic.Pointer[sources] }
 
 func (k *knownSource) allow(id messaging.NodeID, src netip.Addr) bool {
@@ -97,20 +99,22 @@ func (k *knownSource) allowOn(id messaging.NodeID, src netip.Addr, link int) boo
 	return s != nil && s.allowOn(id, src, link)
 }
 
-// maxFaultText limits the error text in a node's reload vote, in bytes.
+// maxFaultText is the maximum size in bytes of the error text in a node's vote on a
+// reload.
 const maxFaultText = reload.MaxFault * reload.MaxFaults
 
-// faults splits an error into lines for a reload vote.
+// The function faults splits an error into lines, to be sent in this node's vote on a
+// reload.
 func faults(err error) []string {
 	text := err.Error()
 	return slices.DeleteFunc(strings.Split(text[:min(len(text), maxFaultText)], "\n"), func(s string) bool { return s == "" })
 }
 
-// check returns the reasons why this node cannot apply a draft.
+// check returns the reasons why this node cannot apply a new configuration.
 func (e *Engine) check(d *Draft) (out []string) {
 	c := &d.Config
 	if c.Self != e.cfg.Self {
-		out = append(out, fmt.Sprintf("this node's id would change from %d to %d: that needs a restart", e.cfg.Self, c.Self))
+		out = append(out, fmt.Sprintf("this node's id would change from %d to %d, which requires a restart of the daemon", e.cfg.Self, c.Self))
 	}
 	_, badTotem := totem.New(c.Totem)
 	_, badLink := link.New(c.Link)
@@ -123,7 +127,8 @@ func (e *Engine) check(d *Draft) (out []string) {
 			out = append(out, fmt.Sprintf("node %d is a member of the ring and not in the new nodelist: stop it first", id))
 		}
 	}
-	// A single node that gains a second one keeps quorum because the draft sets two_node.
+	// Skip the check below if the new configuration sets two_node. A single node that
+	// gains a second node then keeps quorum.
 	next, _ := c.Quorum.Normalize()
 	pair := next.TwoNode && next.ExpectedVotes == 2
 	if want := next.ExpectedVotes; want > e.votes.Result().ExpectedVotes && !pair {
@@ -134,8 +139,8 @@ func (e *Engine) check(d *Draft) (out []string) {
 	return out
 }
 
-// stage makes this node accept packets from nodes that have applied the draft. The running
-// configuration stays in effect.
+// stage makes this node accept packets from nodes that have already applied the new
+// configuration. The running configuration stays in effect.
 func (e *Engine) stage(d *Draft) error {
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		if err := r.Stage(d.Wire); err != nil {
@@ -161,7 +166,7 @@ func (e *Engine) retire() {
 	}
 }
 
-// apply switches to a draft that all nodes have staged.
+// apply switches to a new configuration after all nodes have staged it.
 func (e *Engine) apply(d *Draft) error {
 	old, c := e.cfg, &d.Config
 	if err := e.guard.Switch(c.Key); err != nil {

@@ -28,8 +28,8 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// clientBits is the number of low bits of a client ID that follow the ring sequence
-// number.
+// clientBits is the number of low bits in a client ID that count the clients. The higher
+// bits hold the ring sequence number.
 const clientBits = 12
 
 // An Engine runs the messaging layer of one node.
@@ -42,13 +42,13 @@ type Engine struct {
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
 	views viewBox
-	room  *semaphore.Weighted // limits the bytes in waiting
+	room  *semaphore.Weighted // limits the total size of the messages in the field waiting
 	seen  refusalLog
 	// These fields measure the time spent encrypting and decrypting packets.
 	sealing, opening timing
 	packing          packing
 
-	// The remaining fields are guarded by the turn.
+	// The remaining fields are guarded by the engine's lock (see the type turn).
 	wire     transport.Wire
 	core     *totem.Core
 	tape     *tape.Tape
@@ -62,7 +62,7 @@ type Engine struct {
 	names    map[messaging.NodeID]string // the names that nodes report for themselves
 	nextID   uint64                      // the last client ID that was assigned
 	waiting  []submission
-	joins    int // number of group joins in waiting
+	joins    int // number of group joins in the field waiting
 	todo     []totem.Event
 	stepping bool
 	now      time.Duration // time at which the current event's processing began
@@ -80,7 +80,8 @@ type Engine struct {
 	ring     messaging.RingID
 	ringSet  []messaging.NodeID
 	protocol protocol.Version // the protocol version of the current ring
-	// counted is the last ring whose votes were counted, and countedSet lists its members.
+	// counted is the last ring whose votes were counted for quorum, and countedSet lists
+	// the members of that ring.
 	counted    messaging.RingID
 	countedSet []messaging.NodeID
 	asked      map[uint64]chan error // operations whose callers are waiting for the result
@@ -113,7 +114,7 @@ type target struct {
 	to   netip.AddrPort
 }
 
-// counters are the engine's own statistics.
+// The type counters holds the engine's own statistics.
 type counters struct {
 	delivered, cutOff, protests, linkDown uint64
 	refused                               uint64 // rejected sync messages
@@ -161,7 +162,7 @@ func New(cfg Config) (*Engine, error) {
 	return e, nil
 }
 
-// makeCores creates the cores and the flight recorder.
+// makeCores creates the protocol state machines and the flight recorder.
 func (e *Engine) makeCores() error {
 	cfg := &e.cfg
 	ring, err := totem.New(cfg.Totem)
@@ -225,8 +226,8 @@ func (e *Engine) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Client IDs are never reused after a restart, because each start reserves new ring
-	// numbers and so increases the saved one.
+	// Derive client IDs from the saved ring number. Each start of the daemon increases
+	// that number, so client IDs are never reused after a restart.
 	e.nextID = saved << clientBits
 	if e.wire, err = e.cfg.Wire(e); err != nil {
 		return err
@@ -335,8 +336,8 @@ func (e *Engine) handle(ev any) {
 // maxTodo is the largest capacity of the todo slice that is kept for the next step.
 const maxTodo = 4096
 
-// step passes an event, which may be nil, to the Totem core. It executes all resulting
-// actions and then sends the queued packets.
+// step passes an event, which may be nil, to the Totem state machine. It executes all
+// resulting actions and then sends the queued packets.
 func (e *Engine) step(ev totem.Event) {
 	if ev != nil {
 		e.todo = append(e.todo, ev)
@@ -368,8 +369,8 @@ func (e *Engine) step(ev totem.Event) {
 	e.stepping = false
 }
 
-// feed passes the oldest waiting message to the ring if there is room, and reports whether
-// it did.
+// feed passes the oldest waiting message to the ring if the ring's queue has room, and
+// reports whether it passed a message.
 func (e *Engine) feed() bool {
 	if len(e.waiting) == 0 || e.groups.Syncing() || !e.core.Room(len(e.waiting[0].body)) {
 		return false

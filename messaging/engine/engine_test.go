@@ -97,7 +97,7 @@ func TestCleanLeaveIsSeenAtOnce(t *testing.T) {
 	})
 }
 
-func TestPartitionAndHeal(t *testing.T) {
+func TestRingSplitsDuringPartitionAndMergesAfterwards(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()

@@ -15,8 +15,8 @@ import (
 // adviceEvery is the minimum interval between log messages that suggest a token timeout.
 const adviceEvery = time.Hour
 
-// adviseToken suggests a longer token timeout if a token was later than TokenWarning,
-// which means that the ring nearly broke.
+// adviseToken logs the suggestion to use a longer token timeout if a token arrived later
+// than Config.TokenWarning. Such a delay means that the token nearly timed out.
 func (e *Engine) adviseToken() {
 	t := &e.traffic
 	gap := t.gaps.Take()
@@ -29,8 +29,9 @@ func (e *Engine) adviseToken() {
 		gap.Milliseconds(), e.cfg.Totem.Token.Milliseconds(), tokengap.Least(gap).Milliseconds())
 }
 
-// gapsPrefix is the prefix of the statistics about the longest gaps between tokens. They
-// list the longest gap overall and the longest in each recent hour, newest first.
+// gapsPrefix is the prefix of the cmap statistics about the longest gaps between tokens.
+// These keys list the longest gap overall, and the longest gap in each recent hour, newest
+// first.
 const gapsPrefix = statsPrefix + "token_gap."
 
 func (e *Engine) gapEntries() []messaging.CmapEntry {

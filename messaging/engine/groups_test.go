@@ -32,7 +32,7 @@ func joinMany(t testing.TB, l *conformance.Lab, id messaging.NodeID) []messaging
 	return out
 }
 
-// one expects exactly one event from each group, and checks it with f.
+// The function one expects exactly one event from each group, and checks the event with f.
 func one(t testing.TB, groups []messaging.Group, f func(messaging.Event) bool) {
 	t.Helper()
 	for i, g := range groups {
@@ -43,8 +43,8 @@ func one(t testing.TB, groups []messaging.Group, f func(messaging.Event) bool) {
 	}
 }
 
-// changed reports whether ev is a membership change that results in the given number of
-// members, with one member joining or leaving for the given reason.
+// changed reports whether ev is a membership change with the given number of members, in
+// which one member joins or leaves for the given reason.
 func changed(ev messaging.Event, members int, joined, left messaging.Reason) bool {
 	cc, ok := ev.(*messaging.ConfigChange)
 	if !ok || len(cc.Members) != members {
@@ -59,8 +59,8 @@ func changed(ev messaging.Event, members int, joined, left messaging.Reason) boo
 	return reason(cc.Joined) == joined && reason(cc.Left) == left
 }
 
-// In 5,000 groups of three members, each join, node failure and return produces exactly
-// one change in each group.
+// With 5,000 groups of three members, each group must see exactly one change when a member
+// joins, when a node fails, and when the node returns.
 func TestFiveThousandGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
@@ -120,8 +120,9 @@ func TestFiveThousandGroups(t *testing.T) {
 	})
 }
 
-// One of two members on another node does not read. It delays neither the sender nor the
-// other member, and the group is told that its process has left.
+// Two members are on another node, and one of them does not read its events. That member
+// must delay neither the sender nor the other member, and the group must be told that it
+// has left.
 func TestSlowReaderIsDisconnectedWithoutDelayingOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// moments records the times at which a node's view changed.
+// The type moments records the times at which a node's quorum view changed.
 type moments struct {
 	mu  sync.Mutex
 	all []moment // guarded by mu
@@ -56,7 +56,8 @@ func watchViews(ctx context.Context, n *conformance.Node) *moments {
 	return m
 }
 
-// first returns the first recorded change at or after from that satisfies so.
+// first returns the earliest recorded change that satisfies the predicate and is not
+// before the given time.
 func (m *moments) first(from time.Time, so func(moment) bool) (moment, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -67,8 +68,8 @@ func (m *moments) first(from time.Time, so func(moment) bool) (moment, bool) {
 	return m.all[i], true
 }
 
-// cutOff partitions node 3 from the other two. It returns when node 3 lost quorum and when
-// the others had a view without it.
+// cutOff partitions node 3 from the other two nodes. It returns two times: when node 3
+// lost quorum, and when the other nodes had a view without node 3.
 func cutOff(t *testing.T, lease time.Duration) (lost, acted time.Duration) {
 	t.Helper()
 	l := conformance.NewLab(t, 3)
@@ -130,8 +131,8 @@ func TestLeaseDoesNotDelayAHealthyRing(t *testing.T) {
 	})
 }
 
-// asked is a quorum device that records its requests and answers when the test tells it
-// to.
+// The type asked is a fake quorum device that records its requests and answers when the
+// test tells it to.
 type asked struct {
 	views chan engine.ArbiterView
 	poll  chan engine.Poll
@@ -145,9 +146,9 @@ func (a *asked) Run(ctx context.Context, poll engine.Poll) error {
 	return nil
 }
 
-// The survivor of two nodes sees the membership change only after the device has answered
-// or timed out.
-func TestMembershipChangeWaitsForADecisiveDeviceVote(t *testing.T) {
+// When one of two nodes fails, the survivor sees the membership change only after the
+// quorum device has answered or timed out.
+func TestMembershipChangeWaitsForDeviceIfQuorumDependsOnIt(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		answers bool
@@ -203,7 +204,8 @@ func TestMembershipChangeWaitsForADecisiveDeviceVote(t *testing.T) {
 	}
 }
 
-// stuck is a quorum device that blocks the engine, to imitate a paused process.
+// The type stuck is a fake quorum device that blocks the engine, to imitate a paused
+// process.
 type stuck struct{ hold chan chan struct{} }
 
 func (s *stuck) Entries() []messaging.CmapEntry               { return nil }

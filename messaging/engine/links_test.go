@@ -56,8 +56,9 @@ func newTalk(t *testing.T, l *conformance.Lab) *talk {
 	return k
 }
 
-// talkFor makes the nodes take turns sending messages of size bytes for the duration d.
-// After each message, it waits until all nodes have received it and then pauses.
+// talkFor makes the nodes take turns sending messages of the given size for the duration
+// d. After each message, it waits until all nodes have received the message, and then
+// pauses.
 func (k *talk) talkFor(d, pause time.Duration, size int) {
 	k.t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); {
@@ -89,9 +90,10 @@ func ringOf(t *testing.T, l *conformance.Lab) messaging.RingID {
 	return s.View.Ring
 }
 
-// Three nodes with two links send continuously while each link fails in turn, one link
-// loses a third of its packets, and each link fails in one direction. The ring must not
-// change, and a message may be delayed only by a few token retransmissions.
+// Three nodes with two links send continuously through three kinds of fault. First each
+// link fails in turn, then one link loses a third of its packets, and then each link fails
+// in one direction. The ring must not change, and a message may be delayed only by a few
+// token retransmissions.
 func TestRingSurvivesAlternatingLinkFailures(t *testing.T) {
 	for name, mode := range map[string]link.Mode{"passive": link.Passive, "active": link.Active, "rr": link.RoundRobin} {
 		t.Run(name, func(t *testing.T) {

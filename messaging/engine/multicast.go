@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// tellGroup logs that multicast has stopped or resumed reaching a node.
+// tellGroup logs that multicast packets no longer reach a node, or that they reach it
+// again.
 func (e *Engine) tellGroup(c *link.GroupChange) {
 	group := e.groupOf(c.Link)
 	if c.Reaches {

@@ -46,8 +46,8 @@ func (e *Engine) pack(body []byte) (out []byte, packed bool) {
 	return out, true
 }
 
-// unpack decompresses the messages in evs. It drops a message that cannot be decompressed,
-// as every other member does.
+// unpack decompresses the messages in a list of events. It drops a message that cannot be
+// decompressed. Every other member drops that message too.
 func (m *member) unpack(evs []messaging.Event) []messaging.Event {
 	out := evs[:0]
 	for _, ev := range evs {
@@ -88,8 +88,9 @@ func (m *member) Next(ctx context.Context) (messaging.Event, error) {
 	return evs[0], nil
 }
 
-// NextBatch waits for the next event and returns it with any others that are queued. It
-// returns at most count events, and stops adding events once they reach size bytes.
+// NextBatch waits for the next event and returns it together with any other queued events.
+// The arguments limit the number of events and their total size in bytes. The last event
+// may exceed the size limit.
 func (m *member) NextBatch(ctx context.Context, count, size int) ([]messaging.Event, error) {
 	for {
 		evs, err := m.queue.batch(ctx, count, size)

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging/auth"
 )
 
-// joins reassembles the length-prefixed parts in data. It checks that each resulting
-// packet uses every input byte at most once.
+// The function joins reassembles packets from the length-prefixed parts in data. It checks
+// that each resulting packet uses every input byte at most once.
 func joins(t testing.TB, data []byte) {
 	t.Helper()
 	var a assembly
@@ -36,8 +36,8 @@ func joins(t testing.TB, data []byte) {
 	}
 }
 
-// partSeeds returns a packet in two parts, both in order and out of order, and a packet in
-// one part.
+// partSeeds returns three seed inputs: a packet in two parts, the same parts out of order,
+// and a packet in one part.
 func partSeeds() (out [][]byte) {
 	part := func(index, count byte, id uint32, text string) []byte {
 		b := []byte{byte(partHeader + len(text)), byte(auth.Data), index, count, 0}

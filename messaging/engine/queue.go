@@ -22,17 +22,18 @@ const (
 	eventOverhead   = 64 // bytes added to the size of each event's body
 )
 
-// The body of an unfragmented message points into the buffer of the batch in which it
-// arrived. To keep a slow reader from pinning those buffers, bodies of up to loneBody
-// bytes are copied once the queue has longQueue events.
+// The body of an unfragmented message points into the buffer of the packet batch in which
+// it arrived. A slow reader would keep all those buffers in memory. To prevent that, small
+// bodies (up to loneBody bytes) are copied once the queue holds longQueue events.
 const (
 	longQueue = 1024
 	loneBody  = 8 << 10
 )
 
-// A member is throttled while its own queue exceeds crowdedEvents or crowdedBytes. Each
-// message then waits for the reader to catch up, but at most for crowdTimeout, so that a
-// member that never reads is disconnected instead of deadlocking.
+// A member's sending is throttled while its own queue of received events exceeds
+// crowdedEvents or crowdedBytes. Each message that it sends then waits until its reader
+// catches up. The wait is limited to crowdTimeout, so that a member that never reads is
+// disconnected instead of deadlocking.
 const (
 	crowdedEvents = 2048
 	crowdedBytes  = 8 << 20
@@ -41,7 +42,7 @@ const (
 
 // An eventQueue carries events from the engine to one reader.
 type eventQueue struct {
-	fresh  bool // the reader has not been woken since the last push; guarded by the engine's turn
+	fresh  bool // the reader was not woken since the last push; guarded by the engine's lock
 	mu     sync.Mutex
 	events []messaging.Event // guarded by mu
 	bytes  int               // guarded by mu
@@ -87,7 +88,8 @@ func (q *eventQueue) push(ev messaging.Event) bool {
 	return true
 }
 
-// alone copies a small message, so that its body no longer pins a larger buffer.
+// The function alone copies a small message, so that its body no longer keeps a larger
+// buffer in memory.
 func alone(ev messaging.Event) messaging.Event {
 	switch m := ev.(type) {
 	case *messaging.Message:
@@ -136,8 +138,9 @@ func (q *eventQueue) wakeLocked() {
 	}
 }
 
-// batch waits for an event and returns the oldest ones. It returns at most count events,
-// and stops adding events once they reach size bytes.
+// batch waits until the queue has an event, and then returns the oldest events. The
+// arguments limit the number of events and their total size in bytes. The last event may
+// exceed the size limit.
 func (q *eventQueue) batch(ctx context.Context, count, size int) ([]messaging.Event, error) {
 	for {
 		q.mu.Lock()

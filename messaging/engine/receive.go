@@ -56,7 +56,8 @@ func (e *Engine) Receive(batch []transport.Packet) {
 			e.cfg.Log.Info("peer started", "node", uint32(o.From), "addr", p.Src.Addr().String())
 		}
 		// A peer counts as up only after the handshake is complete in both directions.
-		// Until then it would drop our packets, which might include a commit token.
+		// Until then the peer would drop our packets, and one of them might be a commit
+		// token.
 		if !o.Proven || o.Kind == auth.Hello && !o.Believed {
 			continue
 		}
@@ -76,8 +77,9 @@ func (e *Engine) TooBig(link int, dst netip.Addr, size int) { e.post(tooBig{link
 // Refused tells the engine that a peer's kernel answered "port unreachable".
 func (e *Engine) Refused(link int, dst netip.Addr) { e.post(refused{link, dst}) }
 
-// received processes a batch of packets. It handles hellos and heartbeats first and tokens
-// last, because a token may overtake the data that was sent before it.
+// received processes a batch of packets. It handles hellos and heartbeats first. It
+// handles tokens last, because a token may have overtaken data packets that were sent
+// before it.
 func (e *Engine) received(b *rxBatch) {
 	for _, w := range b.wants { // the peer needs these before it accepts our other packets
 		e.hello(w.peer, w.link, w.src)
@@ -167,8 +169,8 @@ func (l *refusalLog) due(now time.Duration, k refusalKey) bool {
 	return true
 }
 
-// explain holds an explanation for each kind of rejected packet that suggests a
-// configuration error.
+// The table explain holds advice for each reason for rejecting a packet, if that reason
+// points to a configuration error.
 var explain = map[auth.Reason]string{
 	auth.OtherCluster: "its authkey or totem.cluster_name differs from ours",
 	auth.BadVersion:   "it uses another version of the protocol",

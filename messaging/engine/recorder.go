@@ -31,7 +31,8 @@ const (
 	maxDumps = 8
 )
 
-// stepCore passes an event to the Totem core and updates the statistics and the lease.
+// stepCore passes an event to the Totem state machine, and updates the statistics and the
+// quorum lease.
 func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	before, lost := e.core.State(), uint64(0)
 	if _, ok := ev.(*totem.Timer); ok {
@@ -43,8 +44,8 @@ func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	return actions
 }
 
-// recording serializes the flight recorder. If final is true, the cores' state is
-// consistent and is included.
+// recording serializes the flight recorder. If the argument final is true, the result also
+// includes the current state of the state machines, which must then be consistent.
 func (e *Engine) recording(why string, final bool) []byte {
 	return e.tape.Dump(recorder.Header{Node: uint32(e.cfg.Self), Program: program(), Wall: e.cfg.Clock.Wall(), Why: why}, final)
 }
@@ -99,10 +100,10 @@ func (e *Engine) writeDump(file []byte) (string, error) {
 	}
 	link := filepath.Join(dir, dumpName)
 	if err := os.Remove(link); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return path, fmt.Errorf("engine: link to the recording: %w", err)
+		return path, fmt.Errorf("engine: create the symbolic link to the recording: %w", err)
 	}
 	if err := os.Symlink(filepath.Base(path), link); err != nil {
-		return path, fmt.Errorf("engine: link to the recording: %w", err)
+		return path, fmt.Errorf("engine: create the symbolic link to the recording: %w", err)
 	}
 	e.cfg.Log.Info("recording written", "path", path, "bytes", len(file))
 	return path, dropDumps(dir)
@@ -123,15 +124,15 @@ func dropDumps(dir string) error {
 	slices.Sort(names)
 	for len(names) > maxDumps {
 		if err := os.Remove(filepath.Join(dir, names[0])); err != nil {
-			return fmt.Errorf("engine: drop an old recording: %w", err)
+			return fmt.Errorf("engine: delete an old recording: %w", err)
 		}
 		names = names[1:]
 	}
 	return nil
 }
 
-// dumpTrouble writes a recording if the engine stops with an error or a panic. It then
-// resumes the panic.
+// dumpTrouble writes a flight recording if the engine stops with an error or a panic.
+// After a panic, it then panics again with the same value.
 func (e *Engine) dumpTrouble() {
 	p := recover()
 	why, final := "", false

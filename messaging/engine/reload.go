@@ -23,9 +23,9 @@ const (
 	readTimeout = 8 * time.Second
 	// roundTimeout limits the wait for the votes of all nodes.
 	roundTimeout = 2 * readTimeout
-	// Overlap is how long the old key and addresses are still accepted after a reload, and
-	// the new ones after a failed reload. It lets a node that is partitioned during the
-	// reload rejoin.
+	// Overlap is how long the old key and addresses are still accepted after a reload.
+	// After a failed reload, the new key and addresses are accepted for the same time.
+	// This lets a node rejoin if it was partitioned during the reload.
 	Overlap = 10 * time.Second
 )
 
@@ -49,14 +49,15 @@ type reloadAnswer struct {
 	err    error
 }
 
-// Reload makes all nodes apply their configuration files. If one node cannot, none does.
+// Reload makes all nodes apply their configuration files. If any node cannot apply its
+// file, no node changes its configuration.
 func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	answer := make(chan reloadAnswer, 1)
 	var failed error
 	err := b.e.call(ctx, func() {
 		switch {
 		case b.e.cfg.Read == nil:
-			failed = fmt.Errorf("%w: this daemon cannot reload", messaging.ErrInvalid)
+			failed = fmt.Errorf("%w: this daemon cannot reload its configuration", messaging.ErrInvalid)
 		case b.e.reload.answer != nil:
 			failed = reload.ErrBusy
 		default:
@@ -81,7 +82,7 @@ func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	}
 }
 
-// actReload executes actions of the reload core.
+// actReload executes actions of the reload state machine.
 func (e *Engine) actReload(as []reload.Action) {
 	for _, a := range as {
 		switch a := a.(type) {
@@ -113,7 +114,7 @@ func (e *Engine) actReload(as []reload.Action) {
 	}
 }
 
-// order multicasts an operation without waiting for it.
+// order multicasts an operation without waiting for its delivery.
 func (e *Engine) order(op operation) {
 	body, err := encodeMsgpack(&op)
 	if err != nil {
@@ -123,10 +124,11 @@ func (e *Engine) order(op operation) {
 	e.waiting = append(e.waiting, submission{body: e.groups.ServiceMessage(body)})
 }
 
-// read reads the configuration in the background, and then calls then with the turn held.
+// read reads the configuration in the background, and then calls the given function while
+// holding the engine's lock.
 func (e *Engine) read(then func(*Draft, error)) {
 	if e.cfg.Read == nil {
-		then(nil, fmt.Errorf("%w: this daemon cannot reload", messaging.ErrInvalid))
+		then(nil, fmt.Errorf("%w: this daemon cannot reload its configuration", messaging.ErrInvalid))
 		return
 	}
 	e.wg.Go(func() {
@@ -137,7 +139,7 @@ func (e *Engine) read(then func(*Draft, error)) {
 	})
 }
 
-// result validates a draft and stages it if it is acceptable.
+// result validates a newly read configuration, and stages it if it is acceptable.
 func (e *Engine) result(d *Draft, err error) reload.Result {
 	if err != nil {
 		return reload.Result{Faults: faults(err)}
@@ -176,13 +178,15 @@ func (e *Engine) follow(a *reload.Behind, d *Draft, err error) {
 	}
 }
 
-// keyEvery is the minimum interval between rereading the file to look for a new key. The
-// limit is needed because anyone can send packets that claim to use another key.
+// keyEvery is the minimum interval between two attempts to find a new key by rereading the
+// configuration. The limit is needed because anyone can trigger an attempt by sending a
+// packet that claims to use another key.
 const keyEvery = 5 * time.Second
 
-// missedKey handles a packet with an unknown key. The other nodes may have changed the key
-// while this node was away for longer than Overlap. If this node is alone and its file has
-// that key, it switches to it. A node that shares a ring keeps the ring's key.
+// missedKey handles a packet that is encrypted with an unknown key. The other nodes may
+// have changed the key while this node was away for longer than [Overlap]. If this node is
+// alone in its ring and its key file contains the new key, it switches to that key. A node
+// that shares a ring with other nodes keeps its current key.
 func (e *Engine) missedKey(id uint64) {
 	now := e.cfg.Clock.Now()
 	if e.cfg.Read == nil || len(e.ringSet) > 1 || e.reload.core.Open() || e.reload.looked != 0 && now-e.reload.looked < keyEvery {
@@ -203,9 +207,10 @@ func (e *Engine) missedKey(id uint64) {
 	})
 }
 
-// seekAddress reloads the configuration if this node is alone, its machine lacks the
-// configured addresses, and the file has been corrected. A reload that is started on
-// another node could not reach it.
+// seekAddress reloads the configuration on this node alone after the node's address has
+// changed. It does so if the node is alone, the machine no longer has the addresses in
+// use, and corosync.conf has been corrected. The node must do this itself, because a
+// reload that is started on another node could not reach it.
 func (e *Engine) seekAddress() {
 	now := e.cfg.Clock.Now()
 	alone := func() bool { return len(e.ringSet) == 1 && len(e.cfg.Nodes) > 1 && !e.reload.core.Open() }
@@ -228,7 +233,7 @@ func (e *Engine) seekAddress() {
 	})
 }
 
-// commit applies the staged draft.
+// commit applies the staged configuration.
 func (e *Engine) commit(number uint64) {
 	d := e.reload.draft
 	e.reload.draft = nil
@@ -264,8 +269,9 @@ func (e *Engine) commit(number uint64) {
 	}
 }
 
-// dropDraft discards the staged draft. Its key and addresses are still accepted for a
-// while, because a node that was partitioned from this one may have applied it.
+// dropDraft discards the staged configuration. Its key and addresses are still accepted
+// for a while, because a node that was partitioned from this node may have applied that
+// configuration.
 func (e *Engine) dropDraft(reasons []string) {
 	e.reload.draft = nil
 	if len(reasons) > 0 {

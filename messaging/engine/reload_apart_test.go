@@ -42,9 +42,9 @@ func TestRemovedNodeThatWasCutOffStaysOut(t *testing.T) {
 	})
 }
 
-// A node is partitioned just before the deciding vote reaches it. It returns either
-// quickly or after the others have stopped accepting the old key, and must catch up in
-// both cases.
+// A node is partitioned just before it would receive the vote that decides a reload. It
+// returns either quickly, or only after the other nodes have stopped accepting the old
+// key. In both cases it must end up with the new configuration.
 func TestNodeThatMissedAReloadCatchesUp(t *testing.T) {
 	for _, away := range []time.Duration{0, 10 * engine.Overlap} {
 		t.Run(away.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { missTheDecision(t, away) }) })

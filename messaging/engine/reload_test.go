@@ -38,7 +38,7 @@ type file struct {
 	fault string // if set, reading the file fails with this error
 }
 
-// runs is the cmap key that shows which file the last reload applied.
+// The constant runs is the cmap key that shows which file the last reload applied.
 const runs = "totem.text"
 
 func (f file) text() []byte { return fmt.Appendf(nil, "%v %v %v %v", f.nodes, f.token, f.net, f.key) }
@@ -235,7 +235,7 @@ func TestReloadAddsASecondNode(t *testing.T) {
 	})
 }
 
-func TestTwoNodeWorksAfterAReloadFromThree(t *testing.T) {
+func TestTwoNodeOptionWorksAfterReloadRemovesThirdNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2)
 		defer l.StopAll()
@@ -494,8 +494,9 @@ func TestReloadMovesALinkWithoutMessageLoss(t *testing.T) {
 	})
 }
 
-// One node misses the deciding vote. It is still at its old address after the others have
-// moved, and must get the vote retransmitted from them.
+// A reload changes the addresses, and one node misses the deciding vote. That node is
+// still at its old address after the others have moved, and they must retransmit the vote
+// to it.
 func TestReloadMovesALinkIfOneNodeGetsTheDecisionLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)

@@ -24,15 +24,17 @@ type RingFile struct {
 	wall func() time.Time
 }
 
-// NewRingFile returns the ring file of a node in the state directory. It calls wall only
-// if the file is missing or damaged.
+// NewRingFile returns the store for a node's ring number, which is a file in the state
+// directory. The function wall supplies the current time, and is called only if the file
+// is missing or damaged.
 func NewRingFile(dir string, self messaging.NodeID, wall func() time.Time) *RingFile {
 	return &RingFile{path: filepath.Join(dir, fmt.Sprintf("ringid_%d", self)), wall: wall}
 }
 
-// Load reads the number. If the file is missing or damaged, Load derives a number from the
-// current time, because a ring ID must never be reused. This also applies to a new node,
-// which cannot be distinguished from one whose disk was replaced.
+// Load reads the ring sequence number. If the file is missing or damaged, Load derives a
+// number from the current time, because a ring ID must never be reused. It does this on a
+// new node too, because a new node cannot be distinguished from a node whose disk was
+// replaced.
 func (f *RingFile) Load() (uint64, error) {
 	b, err := os.ReadFile(f.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -51,7 +53,8 @@ func (f *RingFile) Load() (uint64, error) {
 
 // Save atomically replaces the file and syncs it.
 func (f *RingFile) Save(seq uint64) error {
-	// Purging the corosync package deletes the directory, even while the node is running.
+	// Recreate the directory if necessary. Purging the corosync package deletes it, even
+	// while the node is running.
 	if err := os.MkdirAll(filepath.Dir(f.path), 0o755); err != nil {
 		return fmt.Errorf("engine: save the ring id: %w", err)
 	}

@@ -5,8 +5,9 @@ package engine
 
 import "github.com/quorate/quorate/messaging/totem"
 
-// ringsAhead is how many ring numbers are reserved at startup. It exceeds the core's first
-// reservation, so the core does not have to wait for another write.
+// ringsAhead is how many ring numbers the engine reserves on disk at startup. It is more
+// than the Totem state machine first asks for, so that the state machine does not have to
+// wait for a second disk write.
 const ringsAhead = 1 << 13
 
 // A ringSave tracks the persisting of ring numbers. Writes run one at a time in a separate
@@ -17,9 +18,9 @@ type ringSave struct {
 	wanted  uint64 // the number to write after the current write
 }
 
-// reserve persists a range of ring numbers and then starts the ring. That can take a while
-// on a slow disk, so the engine already answers hellos. The other nodes thus see at once
-// that a restarted daemon is alive.
+// reserve persists a range of ring numbers and then starts the ring. Persisting can take a
+// while on a slow disk, so the engine answers hellos in the meantime. The other nodes
+// therefore see at once that a restarted daemon is alive.
 func (e *Engine) reserve(saved uint64) {
 	defer e.wg.Done()
 	err := e.cfg.Ring.Save(saved + ringsAhead)
@@ -33,7 +34,8 @@ func (e *Engine) reserve(saved uint64) {
 	})
 }
 
-// persist writes a ring number in the background and notifies the core when it is durable.
+// persist writes a ring number in the background, and notifies the Totem state machine
+// when the number is durable.
 func (e *Engine) persist(seq uint64) {
 	s := &e.ringSave
 	if seq <= s.durable {

@@ -27,9 +27,9 @@ func headersOf(a netip.Addr) int {
 	return headers6
 }
 
-// adaptSizes applies the path MTUs that the link monitor has found. Larger packets are
-// split from now on. Once the search is complete, the ring creates smaller packets, which
-// is cheaper than splitting them.
+// adaptSizes applies the path MTUs that the link monitor has found. From then on, the
+// engine splits packets that exceed a path's MTU. Once MTU discovery is complete, the ring
+// is also told to create smaller packets, which is cheaper than splitting large ones.
 func (e *Engine) adaptSizes() {
 	if e.cfg.Link.MTU == 0 {
 		return
@@ -116,7 +116,8 @@ type partial struct {
 
 func (a *assembly) clear() { *a = assembly{} }
 
-// add stores a part. It returns the packet if it is now complete, and kind 0 otherwise.
+// add stores one part of a packet. If the packet is now complete, add returns it.
+// Otherwise the returned kind is 0.
 func (a *assembly) add(part []byte) (kind auth.Kind, packet []byte) {
 	if len(part) < partHeader {
 		return 0, nil
@@ -150,7 +151,8 @@ func (a *assembly) add(part []byte) (kind auth.Kind, packet []byte) {
 	return p.kind, packet
 }
 
-// sizeTo returns the largest ring packet that reaches a peer on a link without splitting.
+// sizeTo returns the size of the largest ring packet that can be sent to a peer on a link
+// without being split.
 func (e *Engine) sizeTo(id messaging.NodeID, l int) int {
 	if p := e.peers[id]; p != nil && p.limit[l] != 0 {
 		return max(p.limit[l]-auth.Overhead, 0)

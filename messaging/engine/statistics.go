@@ -24,13 +24,14 @@ const statsPrefix = "stats."
 // maxMissed is the number of scheduling delays that stats.schedmiss lists.
 const maxMissed = 10
 
-// A missed is a scheduling delay of this process that was long enough for a warning.
+// The type missed describes a scheduling delay of this process that was long enough for a
+// warning.
 type missed struct {
 	at    time.Time
 	delay time.Duration
 }
 
-// noteMissed records a scheduling delay. The newest one comes first.
+// noteMissed adds a scheduling delay to the front of the list of recent delays.
 func (e *Engine) noteMissed(delay time.Duration) {
 	e.missed = slices.Insert(e.missed, 0, missed{e.cfg.Clock.Wall(), delay})
 	e.missed = e.missed[:min(len(e.missed), maxMissed)]
@@ -118,7 +119,7 @@ func (e *Engine) statistics() []statistic {
 // knetName is the transport for which corosync keeps detailed statistics.
 const knetName = "knet"
 
-// noneYet is the minimum time that corosync shows before there are any samples.
+// noneYet is the value that corosync shows as the minimum time while there are no samples.
 const noneYet = 1<<64 - 1
 
 // handleStatistics returns the knet statistics that are not specific to a link. Every
@@ -203,7 +204,7 @@ type linkCounters struct {
 	data, ping, pong, pmtu packetCounters
 }
 
-// of returns the counters that a heartbeat belongs to.
+// The method of returns the counters to which a heartbeat must be added.
 func (c *linkCounters) of(b *link.Beat) *packetCounters {
 	switch {
 	case b.Ack != 0:
@@ -214,8 +215,9 @@ func (c *linkCounters) of(b *link.Beat) *packetCounters {
 	return &c.ping
 }
 
-// fail records the packets that the kernel rejected. Oversized packets count as path MTU
-// probes, because all other packets are split before they are sent.
+// fail counts the packets that the kernel refused to send. A packet that was too large is
+// counted as a path MTU probe, because all other packets are split to fit before they are
+// sent.
 func (c *linkCounters) fail(f transport.Failures) {
 	c.pmtu.txErrors, c.data.txErrors, c.data.txRetries = f.TooBig, f.Lost, f.Retried
 }

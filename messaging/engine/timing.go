@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// timedEvery is the sampling interval: one call in this many is timed. Reading the clock
-// costs about as much as encrypting a small packet.
+// timedEvery is the sampling interval for timing: only one in this many calls is timed.
+// Timing every call would be too expensive, because reading the clock costs about as much
+// as encrypting a small packet.
 const timedEvery = 64
 
 // A timing accumulates the durations of calls. It is safe for concurrent use.
@@ -42,8 +43,8 @@ func (t *timing) clear() {
 	t.count, t.sum, t.least, t.max = 0, 0, 0, 0
 }
 
-// statistics returns the average, maximum and minimum duration in nanoseconds, with key as
-// the prefix of their names.
+// statistics returns three statistics: the average, maximum and minimum duration in
+// nanoseconds. Their names start with the given key.
 func (t *timing) statistics(key string) []statistic {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestTimingSamplesCallsAndCanBeCleared(t *testing.T) {
+func TestTimingStatisticsAreSampledAndCanBeCleared(t *testing.T) {
 	var x timing
 	show := func() string {
 		var out []uint64

@@ -21,8 +21,8 @@ import (
 // packetTypes is one more than the highest ring packet type.
 const packetTypes = int(wire.TypeHoldCancel) + 1
 
-// A traffic counts ring packets and lost tokens. It observes the Totem core from outside,
-// so the core needs no code for these statistics.
+// The type traffic counts ring packets and lost tokens. It observes the Totem state
+// machine from outside, so that the state machine needs no code for these statistics.
 type traffic struct {
 	rx, tx  [packetTypes]uint64
 	lost    [totem.Recovery + 1]uint64 // lost tokens, by protocol state
@@ -31,11 +31,11 @@ type traffic struct {
 	taken   uint64                     // number of tokens that the core accepted
 	gaps    tokengap.Record            // the intervals between accepted tokens
 	advised time.Duration              // when a token timeout was last suggested, or 0
-	// consensus and errors are the numbers of consensus timeouts and send errors at the
-	// time the current ring was formed.
+	// The fields consensus and errors hold the numbers of consensus timeouts and of send
+	// errors at the time when the current ring was formed.
 	consensus, errors uint64
-	// services counts the delivered messages by kind, and own counts those that this node
-	// sent.
+	// The field services counts all delivered messages by kind. The field own counts only
+	// the messages that this node sent.
 	services, own [serviceKinds]uint64
 }
 
@@ -48,8 +48,9 @@ func count(counts *[packetTypes]uint64, packet []byte) {
 	}
 }
 
-// stepped updates the counters after the core has processed an event. The arguments before
-// and lost are the core's previous state and number of lost tokens.
+// stepped updates the counters after the Totem state machine has processed an event. Its
+// last two arguments are the protocol state and the number of lost tokens before that
+// event.
 func (t *traffic) stepped(now time.Duration, before totem.State, lost uint64, ev totem.Event, core *totem.Core) {
 	late := false
 	switch ev := ev.(type) {
@@ -71,8 +72,9 @@ func (t *traffic) stepped(now time.Duration, before totem.State, lost uint64, ev
 	}
 }
 
-// tookToken records the interval before a token if the core accepted it. Duplicates of
-// earlier tokens do not show that the ring is working.
+// tookToken records the time since the previous token, if the Totem state machine accepted
+// the new token. It ignores duplicates of earlier tokens, because they do not show that
+// the ring is working.
 func (t *traffic) tookToken(now time.Duration, before totem.State, taken uint64) {
 	if taken != t.taken && before == totem.Operational {
 		t.gaps.Token(now)
@@ -101,7 +103,8 @@ func (e *Engine) warnOfToken() {
 	t.warned = silence / every
 }
 
-// Above these limits, corosync's tools suggest a firewall or a broken network card.
+// If the error counts exceed these limits, corosync's tools suggest that a firewall or a
+// broken network card is the cause.
 const (
 	maxGathers    = 3
 	maxSendErrors = 30
@@ -181,8 +184,8 @@ var opKinds = map[uint8]serviceKind{
 	opExpected: voteChange, opVotes: voteChange, opCancelWFA: voteChange, opReload: cfgReload, opKill: cfgKill, opInfo: voteInfo,
 }
 
-// A corosyncService describes one of corosync's services for cmap. For each of the
-// service's message numbers, messages lists our corresponding kinds.
+// A corosyncService describes one of corosync's services for cmap. The field messages maps
+// each of the service's message numbers to the corresponding kinds of Quorate messages.
 type corosyncService struct {
 	id       uint64
 	name     string

@@ -11,14 +11,14 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// queueLen limits the number of events that wait for the turn.
+// queueLen limits the number of events that are waiting for the engine's lock.
 const queueLen = 4096
 
-// A turn is the lock on the engine's state. If the turn is free and no event is waiting,
-// the goroutine that has an event handles it itself, which avoids waking another goroutine
-// for each packet on an idle ring. Otherwise the event waits in a channel for Run's
-// goroutine. Either way, events from one source keep their order, and each is handled
-// completely before the next.
+// A turn is the lock on the engine's state. If the lock is free and no event is waiting, a
+// goroutine that has an event takes the lock and handles the event itself. This avoids
+// waking another goroutine for each packet on an idle ring. Otherwise the event is sent
+// through a channel to the goroutine that called Run. In both cases, events from one
+// source keep their order, and each event is handled completely before the next.
 type turn struct {
 	free    chan struct{} // holds a value while the turn is free
 	waiting atomic.Int64  // number of events that were enqueued and are not fully handled
@@ -39,8 +39,8 @@ func (e *Engine) post(ev any) {
 	}
 }
 
-// handleHere handles an event in the caller's goroutine if the turn is free, and reports
-// whether it did.
+// handleHere handles an event in the caller's goroutine if the engine's lock is free, and
+// reports whether it handled the event.
 func (e *Engine) handleHere(ev any) bool {
 	t := &e.turn
 	if t.waiting.Load() > 0 {
@@ -64,7 +64,7 @@ func (e *Engine) handleHere(ev any) bool {
 	return true
 }
 
-// take acquires the turn, and pass releases it.
+// The method take acquires the engine's lock, and the method pass releases it.
 func (t *turn) take() { <-t.free }
 func (t *turn) pass() { t.free <- struct{}{} }
 
@@ -84,8 +84,8 @@ func (e *Engine) enqueue(ctx context.Context, ev any) error {
 }
 
 // serve handles events until ctx is canceled or the engine fails. The caller holds the
-// turn before and after the call, so it can start and stop the engine without
-// interference.
+// engine's lock before and after the call, so that it can start and stop the engine
+// without interference.
 func (e *Engine) serve(ctx context.Context) {
 	t := &e.turn
 	t.open = true
@@ -112,7 +112,7 @@ func (e *Engine) serve(ctx context.Context) {
 	}
 }
 
-// call runs f with the turn held and waits for it to finish.
+// call runs f while holding the engine's lock, and waits for f to finish.
 func (e *Engine) call(ctx context.Context, f func()) error {
 	if e.handleHere(f) {
 		return nil
@@ -136,8 +136,8 @@ func (e *Engine) Healthy(ctx context.Context) error {
 	return e.call(ctx, func() {})
 }
 
-// dumpPanic writes a recording if an event panics outside Run's goroutine. It then resumes
-// the panic.
+// dumpPanic writes a flight recording if handling an event panics outside the goroutine
+// that called Run. It then panics again with the same value.
 func (e *Engine) dumpPanic() {
 	if p := recover(); p != nil {
 		e.dump(fmt.Sprintf("panic: %v", p), false)

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// A node whose own sync message was rejected retries after firstRetry. The delay doubles
-// each time, up to lastRetry.
+// If a node's own sync message was rejected, the node tries to rejoin after the delay
+// firstRetry. The delay doubles each time, up to lastRetry.
 const (
 	firstRetry = time.Second
 	lastRetry  = time.Minute
@@ -19,14 +19,14 @@ const (
 
 // unfitness tracks the members whose sync messages were rejected.
 type unfitness struct {
-	known map[messaging.NodeID]bool // members that have not completed a synchronization since
+	known map[messaging.NodeID]bool // rejected members that have not synchronized successfully since
 	retry time.Duration             // this node's last retry delay, or 0 if its message was accepted
 }
 
-// refuse excludes a member whose sync message is invalid. All members have read the same
-// bytes and make the same decision. They treat the member like a lost node: its votes and
-// clients are removed, and the ring readmits it with backoff. The member itself loses
-// quorum, whatever its votes, and forms a ring of its own.
+// refuse excludes a member whose sync message is invalid. All members have received the
+// same message, so they make the same decision. They treat the excluded member like a lost
+// node: they remove its votes and its clients, and readmit it with backoff. The excluded
+// member itself loses quorum, regardless of its votes, and forms a ring of its own.
 func (e *Engine) refuse(id messaging.NodeID, why string) {
 	e.stats.refused++
 	if !e.unfit.known[id] {
@@ -59,9 +59,9 @@ func (e *Engine) fit(id messaging.NodeID) {
 	}
 }
 
-// ofRound reports whether an event belongs to the synchronization of one ring. Such an
-// event must not reach the next ring, which can be installed in the same step that
-// delivers the last sync message.
+// ofRound reports whether an event belongs to the synchronization of one particular ring.
+// Such an event must not be applied to the next ring. That could otherwise happen, because
+// the step that delivers the last sync message can also install the next ring.
 func ofRound(ev totem.Event) bool {
 	switch ev := ev.(type) {
 	case *totem.Submit:

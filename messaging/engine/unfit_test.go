@@ -60,8 +60,9 @@ func TestRequestsQueuedDuringSynchronizationAreBounded(t *testing.T) {
 	})
 }
 
-// A member with an undecodable sync message delays the others no longer than a dead member
-// would. It loses quorum, and rejoins once its message is valid.
+// A member whose sync message cannot be decoded must not delay the other members longer
+// than a dead member would. The member loses quorum, and rejoins once its sync message is
+// valid.
 func TestMemberWithInvalidSyncMessageIsExcluded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex

@@ -34,9 +34,9 @@ func (e *Engine) protocolEntries() []messaging.CmapEntry {
 	return out
 }
 
-// tooOld explains why a node has no protocol version in common with this one, and which of
-// the two needs an upgrade. It returns "" if they are compatible or the node's versions
-// are unknown.
+// tooOld returns a message for a node that has no protocol version in common with the
+// local node. The message says which of the two nodes needs an upgrade. It is empty if the
+// nodes are compatible or if the other node's versions are unknown.
 func (e *Engine) tooOld(id messaging.NodeID) string {
 	theirs := e.guard.Speaks(id)
 	if !theirs.Valid() {
@@ -54,8 +54,9 @@ func (e *Engine) nameOf(id messaging.NodeID) string {
 	return cmp.Or(name, fmt.Sprintf("node %d", id))
 }
 
-// keepApart logs a node that is too old or too new, and reports it to the ring as down.
-// Other nodes that are compatible with both must then choose between the two.
+// keepApart logs that a node's protocol version is too old or too new, and tells the ring
+// that the node is down. A third node that is compatible with both that node and the local
+// node can then share a ring with only one of them.
 func (e *Engine) keepApart(id messaging.NodeID) {
 	why := e.tooOld(id)
 	if why == "" {

@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// releases lets each node of a lab support its own range of protocol versions.
+// The function releases gives each node of a lab its own range of supported protocol
+// versions.
 func releases(l *conformance.Lab) map[messaging.NodeID]protocol.Range {
 	speak := map[messaging.NodeID]protocol.Range{}
 	l.Tune = func(c *engine.Config) {
@@ -80,8 +81,9 @@ func TestARingIsUpgradedNodeByNode(t *testing.T) {
 	})
 }
 
-// A node that is too old is not admitted. Both sides explain what to do, in cmap and in
-// the list of missing nodes. After an upgrade, the node joins.
+// A node whose protocol version is too old is not admitted to the ring. Both that node and
+// the others explain what to do, in cmap and in the list of missing nodes. After an
+// upgrade, the node joins.
 func TestNodeThatIsTooOldIsRejectedWithAnExplanation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)

@@ -25,10 +25,10 @@ type noRings struct{}
 func (noRings) Load() (uint64, error) { return 0, nil }
 func (noRings) Save(uint64) error     { return nil }
 
-// A ring that ends before its votes are counted must not be published with the members of
-// the previous ring. Otherwise nodes 1 and 3 could both report that they are the only
-// member of ring 8.
-func TestViewNamesTheRingWhoseVotesWereCounted(t *testing.T) {
+// If a ring ends before its votes are counted, the engine must not publish that ring's ID
+// together with the members of the previous ring. Otherwise two nodes could each report
+// that they are the only member of the same ring.
+func TestQuorumViewHasTheIDOfTheRingWhoseVotesWereCounted(t *testing.T) {
 	key, err := auth.NewKey(make([]byte, 128), "view")
 	if err != nil {
 		t.Fatal(err)

@@ -20,8 +20,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// extra is the engine's part of a sync message. It holds the node's votes and the settings
-// that nodes compare.
+// The type extra is the engine's part of a sync message. It holds the node's votes and the
+// settings that nodes compare with each other.
 type extra struct {
 	Info        quorum.Info
 	ConfVersion uint64
@@ -39,8 +39,9 @@ type operation struct {
 	Op    uint8
 	Node  messaging.NodeID
 	Value uint32
-	Ask   uint64 // lets the sending node find the caller that is waiting for the result
-	// Ring is the sequence number of the ring that an opWindow applies to.
+	Ask   uint64 // identifies the caller on the sending node that waits for the result
+	// Ring is used by opWindow. It is the sequence number of the ring that the operation
+	// applies to.
 	Ring uint64
 	// Info is the payload of opInfo.
 	Info *quorum.Info
@@ -74,7 +75,7 @@ func encodeExtra(x extra) ([]byte, error) { return encodeMsgpack(&x) }
 // decodeMsgpack decodes a message of at most cpg.MaxExtra bytes.
 func decodeMsgpack(b []byte, v any) error {
 	if len(b) > cpg.MaxExtra {
-		return fmt.Errorf("engine: decode %T: %d bytes", v, len(b))
+		return fmt.Errorf("engine: decode %T: the message is too long (%d bytes)", v, len(b))
 	}
 	if err := msgpack.Decode(b, v); err != nil {
 		return fmt.Errorf("engine: decode %T: %w", v, err)
@@ -142,7 +143,7 @@ func (e *Engine) service(s *cpg.Service) {
 	var op operation
 	if err := decodeMsgpack(s.Body, &op); err != nil {
 		e.stats.protests++
-		e.cfg.Log.Error("cannot decode an operation", "node", uint32(s.From), "error", err)
+		e.cfg.Log.Error("cannot decode an internal message from another node", "node", uint32(s.From), "error", err)
 		return
 	}
 	if kind, ok := opKinds[op.Op]; ok {
@@ -212,7 +213,8 @@ func (e *Engine) publish() {
 		}
 	}
 	slices.SortFunc(v.Nodes, func(a, b messaging.Node) int { return cmp.Compare(a.ID, b.ID) })
-	// Update the keys first, because a watcher may read them as soon as it is woken.
+	// Update the cmap keys before the view, because a watcher of the view may read the
+	// keys as soon as it is woken.
 	e.publishVotes(r)
 	e.publishDevice(r)
 	if len(e.countedSet) > 0 {
@@ -269,7 +271,7 @@ func (e *Engine) publishMembers(c *totem.ConfChange) {
 		e.setCmapStr(key+"ip", e.ringAddrs(id))
 		e.setCmapUint(key+"join_count", 32, joins)
 		e.setCmapStr(key+"status", "joined")
-		// crmsh 4 still reads this key of corosync 2.
+		// This key comes from corosync 2, but crmsh 4 still reads it.
 		e.setCmapStr(fmt.Sprintf("runtime.totem.pg.mrp.srp.members.%d.ip", id), e.ringAddrs(id))
 	}
 	for _, entry := range e.cfg.Cmap.Prefix("runtime.members.") {

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/cmap"
 )
 
-// waitingKey is the cmap key that lists the nodes that are missing for quorum. It is
-// computed on demand and exists only while there is no quorum.
+// waitingKey is the cmap key that lists the absent nodes while the ring has no quorum. It
+// is computed on demand and does not exist while the ring has quorum.
 const waitingKey = "runtime.votequorum.waiting_for"
 
 func (e *Engine) waitingEntries() []messaging.CmapEntry {
@@ -63,8 +63,8 @@ func (e *Engine) absence(id messaging.NodeID) string {
 	return "no link since " + e.cfg.Clock.Wall().Add(-silence).Format(time.DateTime)
 }
 
-// unable logs a warning if consensus has timed out repeatedly. It warns only once until
-// the next ring is formed.
+// unable logs a warning if the nodes have repeatedly failed to agree on a membership. It
+// warns at most once until the next ring is formed.
 func (e *Engine) unable() {
 	if e.core.Stats().ConsensusLost-e.traffic.consensus == maxGathers+1 {
 		e.announce("warning", "TOTEM", "Totem is unable to form a cluster because of an operating system or network fault (reason: totem is continuously in gather state). "+

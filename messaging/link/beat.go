@@ -10,10 +10,11 @@ const BeatLen = 17
 
 // A Beat is the content of a heartbeat on one link.
 type Beat struct {
-	// Hears tells the receiver that the sender hears it on this link. Well tells it
-	// that almost none of its heartbeats are being lost.
+	// Hears is set if the sender receives the other node's packets on this link. Well is
+	// set if the sender also receives almost all of that node's heartbeats.
 	Hears, Well bool
-	// Group tells the receiver that its multicast packets on this link arrive too.
+	// Group is set if the sender also receives the other node's multicast packets on this
+	// link.
 	Group bool
 	// Probe requests an immediate reply.
 	Probe bool

@@ -21,11 +21,13 @@ import (
 // unicast heartbeats to tell each peer whether it receives that peer's multicast. A
 // peer is not considered reachable by multicast until it has confirmed that.
 
-// SendGroup asks for an empty heartbeat to the multicast group of a link.
+// A SendGroup action asks the caller to send an empty heartbeat to the multicast group of
+// a link.
 type SendGroup struct{ Link int }
 
-// GroupChange reports that multicast on a link has stopped or resumed reaching a peer
-// that can hear this node by unicast. Nothing is reported as long as multicast works.
+// A GroupChange action reports that multicast packets on a link no longer reach a peer, or
+// that they reach it again. It is emitted only for a peer that can hear this node by
+// unicast. Nothing is reported as long as multicast works.
 type GroupChange struct {
 	Peer    messaging.NodeID
 	Link    int
@@ -40,17 +42,18 @@ type reach struct {
 	heard   bool          // the peer's multicast is being received
 	silence time.Duration // time since the peer's last multicast packet
 	hearsUs bool          // the peer reports that it receives our multicast
-	told    bool          // the value of heard in our last heartbeat
+	told    bool          // the value of the field heard that our last heartbeat reported
 	barred  bool          // a multicast failure has been reported
-	news    time.Duration // how long barred has been out of date
+	news    time.Duration // how long the field barred has been out of date
 }
 
 const (
-	// groupIntervals is the number of intervals without multicast from a peer after
-	// which it no longer counts as heard.
+	// groupIntervals is how many heartbeat intervals may pass without a multicast packet
+	// from a peer before that peer's multicast counts as lost.
 	groupIntervals = 3
-	// changeIntervals is the number of intervals for which a change must last before it
-	// is reported, since several heartbeats in a row can be lost by chance.
+	// changeIntervals is how many heartbeat intervals a change in multicast reachability
+	// must last before it is reported. The delay is needed because several heartbeats in a
+	// row can be lost by chance.
 	changeIntervals = 12
 )
 
@@ -97,7 +100,8 @@ func (c *Core) tickGroups(step time.Duration, out []Action) []Action {
 	return out
 }
 
-// tickReach advances the multicast state of one path by step.
+// tickReach advances the multicast state of one link to a peer by the given amount of
+// time.
 func (c *Core) tickReach(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
 	g := &p.group
 	if !c.cfg.Group[p.link] {

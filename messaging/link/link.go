@@ -18,21 +18,22 @@ import (
 type Config struct {
 	// Interval is the longest time between two packets to a peer on one link.
 	Interval time.Duration
-	// Limit is the silence after which a link counts as down while another link
-	// to the peer is heard.
+	// Limit is how long a link may be silent before it counts as down, provided that the
+	// peer is still heard on another link.
 	Limit time.Duration
-	// NodeLimit is how long all links must be silent before the peer counts as dead. It
-	// is close to the token timeout, so that a pause or network outage that the token
-	// would survive is not mistaken for a dead node.
+	// NodeLimit is how long all links to a peer must be silent before the peer counts as
+	// dead. It is close to the token timeout. A pause or network outage that is too short
+	// to time out the token is therefore not mistaken for a dead node.
 	NodeLimit time.Duration
-	// Refusals is the number of consecutive "port unreachable" errors, with no packet
-	// from the peer in between, that indicate a dead daemon.
+	// Refusals is the number of consecutive "port unreachable" errors after which a peer's
+	// daemon is assumed to be dead. Any packet from the peer resets the count.
 	Refusals int
-	// RefusedSilence is how long a peer must also be silent before refusals take it
-	// down. A refusal shows that the daemon is gone but the machine is up: its
-	// resources are still running, and systemd is about to restart the daemon. The
-	// value must therefore be longer than a restart takes. It also prevents forged ICMP
-	// errors from taking down a peer that is being heard.
+	// RefusedSilence is how long a peer must be silent before "port unreachable" errors
+	// cause it to be reported down. Such an error shows that the daemon is gone but the
+	// machine is up. The node's resources are then still running, and systemd is about to
+	// restart the daemon, so the value must be longer than a restart takes. Requiring
+	// silence also prevents forged ICMP errors from taking down a peer that is being
+	// heard.
 	RefusedSilence time.Duration
 
 	// Mode selects how multiple links to a peer are used. In passive mode, the link
@@ -41,10 +42,12 @@ type Config struct {
 	Priority [MaxLinks]uint8
 	// Group marks the links that use multicast for packets to all nodes.
 	Group [MaxLinks]bool
-	// Tuned holds per-link overrides. Zero fields use the common setting.
+	// Tuned holds the settings that are overridden for individual links. A field that is
+	// zero keeps the setting that applies to all links.
 	Tuned [MaxLinks]Tuning
-	// MTU is the largest packet size to probe, including all headers. 0 disables path
-	// MTU discovery. Probing periodically sends a packet of the current path MTU.
+	// MTU is the largest packet size to probe, including all headers. Zero disables path
+	// MTU discovery. While discovery is enabled, a probe of the current path MTU is sent
+	// periodically.
 	MTU int
 	// ProbeEvery is the interval between attempts to raise the path MTU.
 	ProbeEvery time.Duration
@@ -59,17 +62,18 @@ const (
 	RestartGrace = 1100 * time.Millisecond
 	// MinIntervals is the minimum ratio of Limit to Interval.
 	MinIntervals = 3
-	// limitShare is the default Limit, and nodeShare is the silence tolerated from a
-	// node, both in percent of the token timeout.
+	// limitShare is the default for Config.Limit, and nodeShare is how long a whole node
+	// may be silent by default. Both are percentages of the token timeout.
 	limitShare = 60
 	nodeShare  = 90
 	// intervalShare is the default Interval in percent of the token timeout. The result
 	// is clamped between leastInterval and DefaultInterval.
 	intervalShare = 12
 	leastInterval = 10 * time.Millisecond
-	// loneShare is the default Interval with a single link, in percent of the token
-	// timeout and capped at maxLone. One interval is added to NodeLimit, because a peer
-	// may have been idle for that long before an outage begins.
+	// loneShare is the default heartbeat interval for nodes with a single link, as a
+	// percentage of the token timeout. The result is at most maxLone. A longer interval
+	// also increases NodeLimit by the same amount, because a peer may have been idle for
+	// one interval when an outage begins.
 	loneShare = 10
 	maxLone   = 250 * time.Millisecond
 )
@@ -93,10 +97,11 @@ func DefaultConfig(token time.Duration) Config {
 	return c
 }
 
-// NodeLimit returns the default Config.NodeLimit for a token timeout. It adds an
-// interval and two ticks, because a peer's last packet may be an interval and half a
-// tick old when an outage begins, the peer is heard again only with its next packet,
-// and silence is measured in whole ticks.
+// NodeLimit returns the default Config.NodeLimit for a token timeout. The result includes
+// a margin of one heartbeat interval and two ticks, for three reasons. A peer's last
+// packet may already be one interval and half a tick old when an outage begins. After the
+// outage, the peer is heard again only when it sends its next packet. Finally, silence is
+// measured in whole ticks.
 func NodeLimit(token time.Duration, c Config) time.Duration {
 	return max(token*nodeShare/100+c.longest()+2*c.Tick(), c.Limit)
 }
@@ -106,7 +111,7 @@ func (c *Config) validate() error {
 		return fmt.Errorf("link: the node timeout (%s) must not be less than the link timeout (%s)", c.NodeLimit, c.Limit)
 	}
 	if c.Interval <= 0 || c.Limit < MinIntervals*c.Interval || c.Refusals < 1 || c.RefusedSilence < 0 {
-		return fmt.Errorf("link: interval %s, limit %s, refusals %d: the limit must be at least %d intervals", c.Interval, c.Limit, c.Refusals, MinIntervals)
+		return fmt.Errorf("link: invalid heartbeat settings (interval %s, timeout %s, refusals %d): the timeout must be at least %d intervals", c.Interval, c.Limit, c.Refusals, MinIntervals)
 	}
 	if err := c.validateTuned(); err != nil {
 		return err
@@ -117,8 +122,8 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// An Action is one output of the core: *SendBeat, *PeerDown, *PeerUp,
-// *LinkChange, *SendGroup, *GroupChange.
+// An Action is one output of the link monitor: *SendBeat, *PeerDown, *PeerUp, *LinkChange,
+// *SendGroup or *GroupChange.
 type Action interface{ action() }
 
 // SendBeat requests a heartbeat to a peer on one link. If Size is set, the packet must
@@ -201,14 +206,15 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// returned is the remaining grace period for the other peers. It starts when one
-	// peer is heard again after being silent for almost NodeLimit.
+	// returned is the remainder of a grace period during which no peer is declared dead.
+	// The period starts when a peer is heard again after being silent for almost
+	// NodeLimit, because the other peers may be about to return too.
 	returned time.Duration
 	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
 }
 
-// New creates a core without peers.
+// New creates a link monitor that has no peers yet.
 func New(cfg Config) (*Core, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
@@ -316,8 +322,9 @@ func (c *Core) beat(id messaging.NodeID, p *path, size int) *SendBeat {
 	return &SendBeat{Peer: id, Link: p.link, Beat: b}
 }
 
-// hears reports whether to tell a peer that it is heard on a link. If there are other
-// links, the peer is told about silence before the link is declared down.
+// hears reports whether a heartbeat should tell the peer that this node hears it on a
+// link. If there are other links, the answer becomes false before the link is declared
+// down, so that the peer can switch links early.
 func (c *Core) hears(id messaging.NodeID, p *path) bool {
 	if len(c.peers[id].links) == 1 {
 		return p.up
@@ -325,18 +332,19 @@ func (c *Core) hears(id messaging.NodeID, p *path) bool {
 	return c.fresh(p)
 }
 
-// Sent records that a packet was sent to a peer on a link, which postpones the next
-// heartbeat. Heartbeats are not postponed if there are multiple links, where they
-// measure link quality, or on a multicast link, where they report whether multicast
-// works.
+// Sent records that a packet was sent to a peer on a link. This normally postpones the
+// next heartbeat. It does not if there are multiple links, because heartbeats then measure
+// the quality of each link. It also does not on a multicast link, because heartbeats there
+// report whether multicast works.
 func (c *Core) Sent(peer messaging.NodeID, link int) {
 	if ps := c.peers[peer]; ps != nil && len(ps.links) == 1 && ps.paths[link] != nil && !c.cfg.Group[link] {
 		ps.paths[link].idle = 0
 	}
 }
 
-// Settled reports whether calling Heard and Sent, respectively, would have no effect,
-// because they have already been called since the last tick.
+// Settled returns two results: whether a call of [Core.Heard] would have no effect, and
+// whether a call of [Core.Sent] would have no effect. A call has no effect if the method
+// has already been called since the last tick.
 func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {
 	p, ps := c.path(peer, link), c.peers[peer]
 	if p == nil {
@@ -345,8 +353,8 @@ func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {
 	return p.silence == 0 && p.refusals == 0 && p.up && ps.up, p.idle == 0 || len(ps.links) != 1 || c.cfg.Group[link]
 }
 
-// Refused records a "port unreachable" error from a peer's kernel. The next tick sends
-// a heartbeat, to find out quickly whether that is refused too.
+// Refused records a "port unreachable" error from a peer's kernel. The next tick then
+// sends a heartbeat, to find out quickly whether the port is still unreachable.
 func (c *Core) Refused(peer messaging.NodeID, link int) []Action {
 	p := c.path(peer, link)
 	if p == nil || !p.up {
@@ -363,8 +371,8 @@ func (c *Core) Tick(now time.Duration) []Action {
 	if c.begun {
 		elapsed := now - c.now
 		c.late = max(0, elapsed-step)
-		// Time for which this process was paused must not count as silence of the
-		// peers, so count at most two steps.
+		// The time for which this process was paused must not count as silence of the
+		// peers. Therefore count at most twice the nominal tick interval.
 		step = min(elapsed, 2*step)
 	}
 	c.now, c.begun = now, true
@@ -395,7 +403,7 @@ func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []
 	return c.search(id, p, step, out)
 }
 
-// window returns the time within which a live peer is heard if the network works.
+// window returns the longest time that a live peer can be silent while the network works.
 func (c *Core) window() time.Duration { return c.cfg.longest() + 2*c.cfg.Tick() }
 
 // waitsFor reports whether to postpone declaring a silent peer dead, because another
@@ -430,7 +438,7 @@ func (c *Core) waitsFor(id messaging.NodeID, silence time.Duration) bool {
 	return false
 }
 
-// silence returns the shortest silence among a peer's links that are up.
+// silence returns the time since a peer was last heard on any link that is up.
 func (c *Core) silence(id messaging.NodeID) time.Duration {
 	least := time.Duration(math.MaxInt64)
 	for _, l := range c.peers[id].links {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// TestLink runs the scripts in testdata. Each line is one command, in which P is a peer
+// TestLinkMonitorBehavesAsScripted runs the scripts in testdata. Each line is one command, in which P is a peer
 // and L is a link:
 //
 //   - "config" with any of "mode M", "priority L N", "interval L MS", "limit L MS",
@@ -31,7 +31,7 @@ import (
 //   - "tick N" runs N punctual ticks, and "pause MS" runs one late tick.
 //   - "paths P", "alive P", "token P", "reached P", "mtu P L" and "states" print the
 //     state.
-func TestLink(t *testing.T) {
+func TestLinkMonitorBehavesAsScripted(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, file string) {
 		c, err := New(DefaultConfig(time.Second))
 		if err != nil {
@@ -172,8 +172,9 @@ func nextSeq(c *Core, peer messaging.NodeID, link int) uint32 {
 	return 1
 }
 
-// beats delivers count heartbeats on both links of a peer, one every three ticks. Link
-// 1 loses one in lostEvery. It prints all actions except outgoing heartbeats.
+// The function beats delivers a number of heartbeats on both links of a peer, one every
+// three ticks. On link 1, one in every lostEvery heartbeats is lost. The function prints
+// all actions except outgoing heartbeats.
 func beats(b *strings.Builder, c *Core, now *time.Duration, peer messaging.NodeID, count, lostEvery int) {
 	first := [2]uint32{nextSeq(c, peer, 0), nextSeq(c, peer, 1)}
 	for i := range count {
@@ -228,7 +229,7 @@ func show(b *strings.Builder, now time.Duration, as []Action) {
 	}
 }
 
-func TestConfigRefusesALimitBelowThreeIntervals(t *testing.T) {
+func TestLinkTimeoutBelowThreeHeartbeatIntervalsIsRejected(t *testing.T) {
 	if _, err := New(Config{Interval: time.Second, Limit: 2 * time.Second, Refusals: 1}); err == nil {
 		t.Error("accepted")
 	}
@@ -256,8 +257,9 @@ func TestPausedProcessReportsNoPeerDown(t *testing.T) {
 	}
 }
 
-// If the daemon is gone but its machine is up, the daemon gets the full restart grace
-// period, even when the silence limit is shorter.
+// If a peer's daemon is gone but its machine is up, the peer must not be reported down
+// until the grace period for a restart has passed. This holds even if the limit on silence
+// is shorter.
 func TestRefusingPeerIsDownAfterRestartGrace(t *testing.T) {
 	for _, token := range []time.Duration{500 * time.Millisecond, 5 * time.Second} {
 		t.Run(token.String(), func(t *testing.T) { refusedPeer(t, DefaultConfig(token)) })

@@ -23,14 +23,14 @@ const (
 	// baseMTU is the path MTU assumed until a probe is answered.
 	baseMTU = 1280
 
-	// searchRounds is how often a search tries each size, since a probe can be lost for
-	// other reasons.
+	// searchRounds is how many times path MTU discovery tries each size. One attempt is
+	// not enough, because a probe can be lost for reasons other than its size.
 	searchRounds = 3
-	// confirmEvery is the number of intervals between probes that confirm the current
-	// path MTU. An unanswered probe is repeated after two thirds of an interval, up to
-	// maxUnanswered times. A path that starts dropping large packets is therefore
-	// detected within four intervals, which is less than the token timeout after which
-	// a node that is missing those packets leaves the ring.
+	// confirmEvery is the number of heartbeat intervals between probes that confirm the
+	// current path MTU. An unanswered probe is repeated after two thirds of an interval,
+	// up to maxUnanswered times. If a path starts dropping large packets, this is
+	// therefore detected within four intervals. That is less than the token timeout, after
+	// which a node that is missing those packets would leave the ring.
 	confirmEvery  = 2
 	maxUnanswered = 3
 	// DefaultProbeEvery is the default interval between searches for a larger path MTU.
@@ -53,11 +53,11 @@ type pmtu struct {
 	rounds  int           // remaining rounds of the search
 	wait    time.Duration // time until the next round or the end of the search
 	search  time.Duration // time since the last search
-	confirm time.Duration // time since size was last probed
-	missing int           // unanswered probes of size
+	confirm time.Duration // time since the current size was last probed
+	missing int           // unanswered probes of the current size
 }
 
-// begin starts a search.
+// begin starts a search for the path MTU.
 func (m *pmtu) begin() { m.rounds, m.wait, m.search, m.settled = searchRounds, 0, 0, false }
 
 // search sends the probes that are due in the search for the path MTU.
@@ -124,8 +124,9 @@ func (c *Core) answered(p *path, size int) {
 	}
 }
 
-// TooBig records a report from the local kernel or a router that packets larger than
-// size cannot be sent. The report may be forged, so it also starts a new search.
+// TooBig records a report from the local kernel or a router that packets larger than the
+// given size cannot be sent. The report may be forged, so TooBig also starts a new search
+// for the path MTU.
 func (c *Core) TooBig(peer messaging.NodeID, link, size int) {
 	p := c.path(peer, link)
 	if p == nil || c.cfg.MTU == 0 || size >= p.mtu.size {

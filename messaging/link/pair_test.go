@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A pair is two cores connected by several links. Each direction of a link has its own
-// loss rate and MTU.
+// A pair is two link monitors connected by several links. Each direction of a link has its
+// own loss rate and MTU.
 type pair struct {
 	cores [2]*Core
 	rng   *rand.Rand
@@ -76,8 +76,8 @@ func (p *pair) run(d time.Duration) {
 }
 
 // As long as one link works, the peer must never be reported down. Soon after the last
-// change, exactly the working links must be in use, according to the mode and with the
-// correct path MTU.
+// fault or repair, both sides must use the working links that the link mode selects, and
+// must know their path MTU.
 func TestWorkingLinksAreUsedAfterAnyFaults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
@@ -108,7 +108,7 @@ func TestWorkingLinksAreUsedAfterAnyFaults(t *testing.T) {
 	})
 }
 
-// checkUse checks that both cores use the links that work.
+// checkUse checks that both link monitors use the links that work.
 func (p *pair) checkUse(t *rapid.T, cfg Config, links int) {
 	for side, c := range p.cores {
 		peer := messaging.NodeID(2 - side)
@@ -155,8 +155,8 @@ func containsAll(got map[int]bool, want []int) bool {
 	return !slices.ContainsFunc(want, func(l int) bool { return !got[l] })
 }
 
-// If a link fails in one direction, both sides must stop using it before its limit
-// expires, which is well before the token timeout.
+// If a link fails in one direction, both sides must stop using it even before it is
+// declared down. That is well before the token timeout.
 func TestDeadLinkIsAbandonedBeforeItsLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)

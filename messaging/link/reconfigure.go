@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Reconfigure changes the configuration of a running core. The silence measured so far
-// is kept.
+// Reconfigure changes the configuration of a running link monitor. It does not reset the
+// time for which each link has been silent.
 func (c *Core) Reconfigure(cfg Config) error {
 	if err := cfg.validate(); err != nil {
 		return err
@@ -29,8 +29,9 @@ func (c *Core) Reconfigure(cfg Config) error {
 	return nil
 }
 
-// Remove removes a link to a peer, and removes the peer with its last link. If none of
-// the remaining links is up, the peer is reported down.
+// Remove stops monitoring a link to a peer. If that was the peer's last link, the peer is
+// removed too. If the peer has other links but none of them is up, the peer is reported
+// down.
 func (c *Core) Remove(peer messaging.NodeID, link int) []Action {
 	ps := c.peers[peer]
 	if c.path(peer, link) == nil {

@@ -34,7 +34,7 @@ func TestRemovingLastLiveLinkTakesPeerDown(t *testing.T) {
 	c.Tick(time.Second) // must not touch the removed peer
 }
 
-func TestReconfigureMovesTheLimit(t *testing.T) {
+func TestReconfigureChangesTheLinkTimeout(t *testing.T) {
 	c, err := New(DefaultConfig(time.Second)) // limit 1.1 s
 	if err != nil {
 		t.Fatal(err)

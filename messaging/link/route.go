@@ -13,7 +13,7 @@ import (
 // A Mode selects how multiple links to a peer are used.
 type Mode uint8
 
-// The modes.
+// The modes for using multiple links.
 const (
 	// Passive sends on the good link with the highest priority. Ties go to the lowest
 	// link number.
@@ -31,8 +31,8 @@ const MaxLinks = 8
 // DefaultPriority is the priority of a link unless one is configured.
 const DefaultPriority = 1
 
-// turnLen is the number of packets sent on one link before round-robin moves to the
-// next, because sending in batches is cheaper.
+// turnLen is the number of packets that round-robin mode sends on one link before it moves
+// to the next. It is more than 1 because sending in batches is cheaper.
 const turnLen = 16
 
 // A rank orders the links to a peer by their suitability for sending.
@@ -65,8 +65,9 @@ type quality struct {
 	good  bool
 }
 
-// note records the sequence number of a received heartbeat. The link can become good
-// only after least heartbeats have been accounted for.
+// note records the sequence number of a received heartbeat. The argument least is the
+// number of heartbeats that must have been received or lost before the link can count as
+// good.
 func (q *quality) note(seq uint32, least int) {
 	step := int32(seq - q.last)
 	switch {
@@ -87,15 +88,15 @@ func (q *quality) note(seq uint32, least int) {
 	}
 }
 
-// fresh reports whether a link has been heard recently. The threshold is much shorter
-// than the limit, because traffic should move to another link long before this one is
+// fresh reports whether a link has been heard recently. The threshold is much shorter than
+// Config.Limit, because traffic should move to another link long before this link is
 // declared down.
 func (c *Core) fresh(p *path) bool {
 	return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()
 }
 
-// lateBeats masks the last eight heartbeats, all of which must have arrived for sure to
-// be true.
+// lateBeats is a bit mask of the last eight heartbeats. The method sure returns true only
+// if all of them arrived.
 const lateBeats = 1<<8 - 1
 
 // sure reports whether a link is good and shows no sign of trouble: no heartbeat is
@@ -162,10 +163,11 @@ func (c *Core) reroute(ps *peerState) {
 // Route returns the links on which to send a packet to a peer. The slice is valid until
 // the next method call.
 //
-// A link is good if it works in both directions and loses almost no heartbeats. In
-// passive mode, Route returns the good link with the highest priority. If no link is
-// good, it returns, in every mode, the links that work in both directions, or failing
-// that the links that are heard, or failing that all links.
+// A link is good if it works in both directions and loses almost no heartbeats. In passive
+// mode, Route returns the good link with the highest priority. If no link is good, the
+// mode does not matter, and Route returns the links that work in both directions. If there
+// are no such links, it returns the links on which the peer is heard, and as a last resort
+// all links.
 func (c *Core) Route(peer messaging.NodeID) []int {
 	ps := c.peers[peer]
 	if ps == nil {
@@ -179,8 +181,8 @@ func (c *Core) Route(peer messaging.NodeID) []int {
 	return ps.route[i : i+1]
 }
 
-// Alive returns the links on which a peer is heard, or all links if there are none. It
-// is used for packets that should not be lost.
+// Alive returns the links on which a peer is heard, or all links if the peer is not heard
+// at all. It is used for packets that should not be lost.
 func (c *Core) Alive(peer messaging.NodeID) []int {
 	if ps := c.peers[peer]; ps != nil {
 		return ps.alive

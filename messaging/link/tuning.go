@@ -11,7 +11,8 @@ import (
 
 // A Tuning overrides the monitoring settings for one link.
 type Tuning struct {
-	// Interval and Limit are as in [Config]. A Limit above NodeLimit has no effect.
+	// Interval and Limit override the fields of [Config] that have the same names. A Limit
+	// above Config.NodeLimit has no effect.
 	Interval, Limit time.Duration
 	// Beats is the number of heartbeats that must arrive before the link counts as
 	// good. Samples is the number of replies in the latency average.
@@ -43,7 +44,7 @@ func (c *Config) Tick() time.Duration {
 func (c *Config) validateTuned() error {
 	for l, t := range c.Tuned {
 		if t.Interval < 0 || t.Beats < 0 || t.Beats > MaxBeats || t.Samples < 0 || c.limit(l) < MinIntervals*c.interval(l) {
-			return fmt.Errorf("link: link %d: interval %s, limit %s, %d heartbeats, %d samples: the limit must be at least %d intervals, the heartbeats at most %d",
+			return fmt.Errorf("link: invalid heartbeat settings for link %d (interval %s, timeout %s, %d heartbeats, %d samples): the timeout must be at least %d intervals, and the number of heartbeats must be at most %d",
 				l, c.interval(l), c.limit(l), t.Beats, t.Samples, MinIntervals, MaxBeats)
 		}
 	}

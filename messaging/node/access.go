@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// The cmap prefixes of the users and groups that may use the daemon. accessConfig holds
-// those from the configuration files. Administrators can add others under accessPrefix,
-// which last until the daemon exits.
+// These are the prefixes of the cmap keys that name the users and groups that may use the
+// daemon. The keys under accessConfig come from the configuration files. Administrators
+// can add more keys under accessPrefix, but those are lost when the daemon exits.
 const (
 	accessPrefix = "uidgid."
 	accessConfig = accessPrefix + "config."
@@ -78,8 +78,9 @@ func Allowed(m *cmap.Map) func(ipc.Cred) bool {
 	}
 }
 
-// Permissions of the socket and its directory. While cmap grants access to other users,
-// everyone can connect, and callers are checked by their credentials.
+// These are the permissions of the socket and its directory. If cmap grants access to
+// additional users, the socket is opened to everyone, and the daemon checks each caller's
+// credentials instead.
 const (
 	openSocket    = 0o666
 	closedSocket  = 0o660
@@ -111,9 +112,9 @@ func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 	}
 }
 
-// reach makes the socket accessible to everyone, or restricts it again. The directory
-// stays searchable, which is safe because the other sockets in it have their own
-// permissions.
+// reach makes the socket accessible to everyone, or restricts it again. It never removes
+// the search permission from the directory. That is safe, because the other sockets in the
+// directory have their own permissions.
 func reach(path string, all bool) error {
 	mode := os.FileMode(closedSocket)
 	if all {

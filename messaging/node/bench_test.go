@@ -120,9 +120,9 @@ func benchOrder(b *testing.B, senders, size int, bus func(*testing.B, *realNode)
 	b.ReportMetric((cpu(b)-before)*1e6/float64(each*senders), "cpu-µs/msg")
 }
 
-// cpu returns the CPU time in seconds used by this process, which contains three
-// daemons and their clients. On a busy machine, it is more meaningful than elapsed
-// time.
+// cpu returns the CPU time in seconds that this process has used. The process contains all
+// three daemons and their clients. On a busy machine, CPU time is more meaningful than
+// elapsed time.
 func cpu(b *testing.B) float64 {
 	var u unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {

@@ -35,7 +35,7 @@ type ClassicLog struct {
 
 	mu     sync.Mutex
 	file   io.WriteCloser // guarded by mu; nil for none
-	path   string         // guarded by mu; of file
+	path   string         // guarded by mu; path of the log file
 	lowest int            // guarded by mu; lowest severity written to the file
 	stamp  string         // guarded by mu; timestamp layout
 	conf   conf.Logging   // guarded by mu
@@ -93,7 +93,7 @@ func (c *ClassicLog) OpenFile(path string) error {
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o640)
 	if err != nil {
-		return fmt.Errorf("node: log file: %w", err)
+		return fmt.Errorf("node: open the log file: %w", err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -144,8 +144,9 @@ func (c *ClassicLog) sourceLocked() string {
 	return fmt.Sprintf("%s:%s:%d ", file, function, f.Line)
 }
 
-// wantedLocked reports whether a message goes to the structured log and whether it goes
-// to the file. A subsystem's settings override the general ones.
+// wantedLocked reports whether a message should be written to the structured log, and
+// whether it should be written to the log file. The settings for the message's subsystem
+// override the general settings.
 func (c *ClassicLog) wantedLocked(a engine.Announcement) (logged, filed bool) {
 	logged, filed = true, severity(a.Level) >= c.lowest
 	for _, s := range c.conf.Subsys {

@@ -104,8 +104,8 @@ func TestClassicLogFiltersBySubsystem(t *testing.T) {
 	}
 }
 
-// announce stands in for the engine's function of the same name, which sourceLocked
-// skips.
+// announce imitates the engine's function of the same name. The method sourceLocked skips
+// that function when it looks for the origin of a message.
 func announce(c *ClassicLog) {
 	c.Write(engine.Announcement{Level: "notice", Subsys: "CFG", Text: "said"})
 }

@@ -32,14 +32,14 @@ import (
 // DeviceName is the name of the quorum device, as in corosync.
 const DeviceName = "Qdevice"
 
-// heartbeatShare divides quorum.device.timeout to give the default heartbeat interval.
-// With the default of 10 s, the interval is 2 s, the client sends a heartbeat every
-// second, and the server detects a dead node after 3 s. corosync sends one every 8 s
-// and waits 12 s.
+// The default heartbeat interval is quorum.device.timeout divided by heartbeatShare. With
+// the default timeout of 10 s, the interval is 2 s. The client then sends a heartbeat
+// every second, and the server detects a dead node after 3 s. For comparison, corosync
+// sends a heartbeat every 8 s and detects a dead node after 12 s.
 const heartbeatShare = 5
 
-// arbitration configures the lease, expected votes tracking and the quorum device. dir
-// is the state directory.
+// arbitration configures the quorum lease, the tracking of expected votes, and the quorum
+// device. The argument dir is the state directory.
 func arbitration(s Source, c *conf.Config, cfg *engine.Config, dir string) error {
 	q := &c.Quorum
 	cfg.Lease = q.Lease.Millis(0)
@@ -75,12 +75,12 @@ func arbitration(s Source, c *conf.Config, cfg *engine.Config, dir string) error
 	return err
 }
 
-// quorumDisk creates the device for model disk.
+// quorumDisk creates the quorum device for the model "disk".
 func quorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics.Runner) (*file.Device, error) {
 	d := &c.Quorum.Device
 	var boot [8]byte
 	if _, err := io.ReadFull(cfg.Rand, boot[:]); err != nil {
-		return nil, fmt.Errorf("node: random number: %w", err)
+		return nil, fmt.Errorf("node: generate a random number: %w", err)
 	}
 	core := disk.Config{
 		Node: uint32(cfg.Self), Cluster: c.ClusterName, Boot: binary.LittleEndian.Uint64(boot[:]),
@@ -191,7 +191,7 @@ func (t *trackFile) load() (uint32, error) {
 	case err != nil:
 		return 0, fmt.Errorf("node: read the tracked expected votes: %w", err)
 	case len(b) != 4:
-		return 0, fmt.Errorf("node: %s has %d bytes instead of 4: delete it if the expected votes of the configuration are right", t.path, len(b))
+		return 0, fmt.Errorf("node: %s has %d bytes instead of 4: check that expected_votes in corosync.conf is correct, then delete this file", t.path, len(b))
 	}
 	return binary.LittleEndian.Uint32(b), nil
 }

@@ -33,7 +33,8 @@ type Reader struct {
 	key     uint64        // guarded by mu; ID of the running key
 }
 
-// NewReader creates the Reader for a node that runs cfg, which was built from c.
+// NewReader creates the Reader for a running node. It takes the node's parsed
+// corosync.conf and the engine configuration that was built from it.
 func NewReader(s Source, c *conf.Config, cfg *engine.Config) *Reader {
 	return &Reader{source: s, running: c, links: cfg.Links, cmap: cfg.Cmap, key: cfg.Key.ID()}
 }
@@ -95,7 +96,8 @@ func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
 	return d, nil
 }
 
-// refreshed returns the source with an up-to-date description of the machine.
+// refreshed returns the configuration source with the machine's current addresses and host
+// name.
 func (r *Reader) refreshed(ctx context.Context) (Source, error) {
 	s := r.source
 	if s.Refresh == nil {
@@ -106,9 +108,9 @@ func (r *Reader) refreshed(ctx context.Context) (Source, error) {
 	return s, err
 }
 
-// checkAddresses rejects a local address that the machine does not have, because the
-// node would be unreachable. An address that is already in use is accepted, since its
-// interface may be down temporarily.
+// checkAddresses rejects a new local address that the machine does not have, because the
+// node would become unreachable. It accepts an address that the node is already using,
+// because its interface may only be down temporarily.
 func checkAddresses(m conf.Machine, c *conf.Config, running []engine.Link, cfg *engine.Config) error {
 	for _, l := range cfg.Links {
 		if isOf(m, l.Local) || slices.ContainsFunc(running, func(r engine.Link) bool { return r.Number == l.Number && r.Local == l.Local }) {
@@ -129,8 +131,9 @@ func isOf(m conf.Machine, a netip.Addr) bool {
 	return len(m.Prefixes) == 0 || a.IsLoopback() || m.Has(a)
 }
 
-// Stranded reports whether the machine has none of the addresses that this node is
-// using, but does have the different addresses that the file now specifies.
+// Stranded reports whether this node's addresses have changed: the machine has none of the
+// addresses that the node is using, but has the new addresses that corosync.conf
+// specifies.
 func (r *Reader) Stranded(ctx context.Context) bool {
 	s, err := r.refreshed(ctx)
 	r.mu.Lock()

@@ -26,7 +26,7 @@ func ThisMachine(ctx context.Context, hostnameFile, nodeName string) (conf.Machi
 	m := conf.Machine{NodeName: nodeName}
 	host, err := os.Hostname()
 	if err != nil {
-		return m, fmt.Errorf("node: host name: %w", err)
+		return m, fmt.Errorf("node: get the host name: %w", err)
 	}
 	m.Hostname = host
 	if m.NodeName == "" && hostnameFile != "" {
@@ -36,7 +36,7 @@ func ThisMachine(ctx context.Context, hostnameFile, nodeName string) (conf.Machi
 	}
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {
-		return m, fmt.Errorf("node: addresses of this machine: %w", err)
+		return m, fmt.Errorf("node: list the addresses of this machine: %w", err)
 	}
 	for _, a := range addrs {
 		p, err := netip.ParsePrefix(a.String())

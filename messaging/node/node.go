@@ -41,8 +41,8 @@ type Source struct {
 	Clock    clock.Clock
 	Log      *slog.Logger
 	Announce func(engine.Announcement)
-	// Refresh describes the machine again for a reload, since its addresses may have
-	// changed. If it is nil, Machine is reused.
+	// Refresh returns a new description of the machine for a reload, because the machine's
+	// addresses may have changed. If Refresh is nil, the field Machine is used again.
 	Refresh func(context.Context) (conf.Machine, error)
 	// Logging receives the logging section at startup and after each reload. It may be
 	// nil.
@@ -140,8 +140,8 @@ func place(s Source, c *conf.Config, cfg *engine.Config) error {
 		n := &c.Nodes[i]
 		name := n.Name
 		if name == "" {
-			// The node has no name. Use its address if that is a host name. Otherwise
-			// only the local node's name is known.
+			// The nodelist gives this node no name. If its address is a host name, use
+			// that. Otherwise the name stays unknown, unless this is the local node.
 			if _, err := netip.ParseAddr(n.Addrs[0]); err != nil {
 				name = n.Addrs[0]
 			} else if n == local {
@@ -161,7 +161,8 @@ func place(s Source, c *conf.Config, cfg *engine.Config) error {
 	return checkGroups(c, cfg.Links)
 }
 
-// newLink creates a link of this node, with a multicast group if group is set.
+// newLink creates a link of this node. If the argument group is true, the link uses
+// multicast.
 func newLink(c *conf.Config, number int, local netip.Addr, group bool) engine.Link {
 	l := engine.Link{Number: number, Local: local, Port: uint16(c.Port(number))}
 	if group {
@@ -288,9 +289,9 @@ const ipUDPHeaders = 48
 // maxPacket is the largest ring packet that fits the receive buffers.
 const maxPacket = 8192
 
-// extraTokenTimeouts is how many additional token timeouts a ring waits for the token
-// while all of its members are heard. With the default token timeout, the total is
-// close to corosync's default.
+// extraTokenTimeouts is how many additional token timeouts a ring waits for the token as
+// long as all members are still sending heartbeats. With the default token timeout, the
+// total wait is close to corosync's default timeout.
 const extraTokenTimeouts = 2
 
 func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
@@ -333,9 +334,10 @@ func totemConfig(c *conf.Config, self messaging.NodeID) totem.Config {
 	return t
 }
 
-// knetFrame is the size in bytes of the frames that window_size and max_messages count
-// with transport knet. Our packets fit the network MTU, so those values are scaled up
-// accordingly, but not beyond our defaults, which are safe on any network.
+// knetFrame is the size of a knet frame in bytes. With the transport knet, corosync counts
+// window_size and max_messages in such frames. Quorate's packets are smaller because they
+// fit the network MTU, so it scales those settings up. It never scales them beyond its own
+// defaults, which are safe on any network.
 const knetFrame = 64 << 10
 
 func quorumConfig(s Source, c *conf.Config, self messaging.NodeID) quorum.Config {

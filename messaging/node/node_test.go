@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// source creates a node's files under dir.
+// source creates a node's configuration files under dir.
 func source(t testing.TB, dir, name, text string, key byte) Source {
 	t.Helper()
 	s := Source{
@@ -39,7 +39,8 @@ func source(t testing.TB, dir, name, text string, key byte) Source {
 	return s
 }
 
-// confText lists count nodes on 127.0.<net>.x.
+// confText returns a corosync.conf that lists the given number of nodes, with addresses
+// 127.0.<net>.x.
 func confText(net, count int, totem string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "totem {\n version: 2\n cluster_name: c\n transport: udpu\n%s}\nnodelist {\n", totem)
@@ -124,7 +125,7 @@ func await(t testing.TB, n *realNode, members int) time.Duration {
 	}
 }
 
-func TestThreeNodesOnRealSockets(t *testing.T) {
+func TestThreeNodesFormARingOverRealSockets(t *testing.T) {
 	var nodes []*realNode
 	for id := 1; id <= 3; id++ {
 		nodes = append(nodes, startReal(t, 31, 3, id, 1, nil))
@@ -161,7 +162,7 @@ func TestThreeNodesOnRealSockets(t *testing.T) {
 	t.Logf("a node that comes back is in after %s", await(t, nodes[2], 3))
 }
 
-func TestNodesFormByBroadcast(t *testing.T) {
+func TestNodesFormARingUsingBroadcast(t *testing.T) {
 	text := confText(35, 3, " transport: udp\n interface {\n linknumber: 0\n mcastport: 15435\n broadcast: yes\n }\n")
 	var nodes []*realNode
 	for id := 1; id <= 3; id++ {
@@ -177,7 +178,7 @@ type writerFunc func([]byte) (int, error)
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
 // With transport knet, window_size and max_messages count frames of up to 64 KiB.
-func TestKnetFlowControlCountsFrames(t *testing.T) {
+func TestFlowControlSettingsAreScaledToKnetFrameSize(t *testing.T) {
 	usual := totem.DefaultConfig(1, 1)
 	for _, tc := range []struct {
 		transport, lines string
@@ -200,7 +201,7 @@ func TestKnetFlowControlCountsFrames(t *testing.T) {
 	}
 }
 
-func TestBuildAppliesTheFilesTimers(t *testing.T) {
+func TestBuildAppliesConfiguredTimers(t *testing.T) {
 	s := source(t, t.TempDir(), "node2", confText(32, 4, " token: 5000\n consensus: 7000\n join: 60\n window_size: 80\n max_messages: 20\n netmtu: 9000\n token_coefficient: 0\n"), 1)
 	c, err := Load(s)
 	if err != nil {
@@ -225,7 +226,7 @@ func TestBuildAppliesTheFilesTimers(t *testing.T) {
 	}
 }
 
-func TestBuildRefusals(t *testing.T) {
+func TestBuildRejectsInvalidConfigurations(t *testing.T) {
 	text := confText(33, 2, "")
 	for _, tc := range []struct {
 		name, text, node, want string

@@ -27,12 +27,12 @@ func levelOf(level string) slog.Level {
 	return slog.LevelError + 1 // more severe than anything that this daemon logs
 }
 
-// Outputs holds the lowest levels that the structured log writes to standard error and
-// to the syslog socket.
+// Outputs holds the minimum log levels for the two outputs of the structured log: standard
+// error and the syslog socket.
 type Outputs struct{ Stderr, Syslog slog.Level }
 
-// OutputsOf returns the outputs that the logging section selects. started is the level
-// given on the command line.
+// OutputsOf returns the log outputs that the logging section selects. The argument started
+// is the log level given on the command line.
 //
 // If standard error is the journal, it is also the system log. Then to_syslog applies
 // and to_stderr is ignored, because each line would otherwise appear twice. The syslog

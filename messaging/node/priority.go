@@ -14,8 +14,9 @@ import (
 // autogroup is the file that sets the scheduling priority of a process's session.
 const autogroup = "/proc/self/autogroup"
 
-// RaisePriority sets the nice value of all threads, and new threads inherit it. A ring
-// survives only if its daemons run on time.
+// RaisePriority sets the nice value of all threads of the daemon. New threads inherit the
+// value. The daemon needs a high priority, because the token times out if any member is
+// not scheduled in time.
 //
 // A kernel with autogroup scheduling compares nice values only within a session. A
 // daemon has its own session, so the session's priority must be raised too. Otherwise
@@ -31,7 +32,7 @@ func RaisePriority(log *slog.Logger, niceness int) {
 			continue
 		}
 		if err := unix.Setpriority(unix.PRIO_PROCESS, id, niceness); err != nil {
-			log.Debug("cannot raise the priority", "error", err)
+			log.Debug("cannot raise the scheduling priority of the daemon", "error", err)
 			return
 		}
 	}
@@ -39,6 +40,6 @@ func RaisePriority(log *slog.Logger, niceness int) {
 		return // the session is shared, for example with an administrator's shell
 	}
 	if err := os.WriteFile(autogroup, []byte(strconv.Itoa(niceness)), 0); err != nil && !os.IsNotExist(err) {
-		log.Debug("cannot raise the priority of the session", "error", err)
+		log.Debug("cannot raise the scheduling priority of the daemon's session", "error", err)
 	}
 }

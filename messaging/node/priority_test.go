@@ -15,9 +15,9 @@ import (
 
 const asDaemon = "NODE_TEST_AS_DAEMON"
 
-// A daemon in its own session must raise the session's priority too. One that shares a
-// session must not.
-func TestPriorityCountsAmongSessions(t *testing.T) {
+// A daemon that has its own session must raise the session's priority too. A daemon that
+// shares a session with other processes must leave the session's priority unchanged.
+func TestSessionPriorityIsRaisedOnlyIfDaemonOwnsTheSession(t *testing.T) {
 	if os.Getenv(asDaemon) != "" {
 		RaisePriority(slog.New(slog.DiscardHandler), -3)
 		b, err := os.ReadFile(autogroup)
@@ -31,7 +31,7 @@ func TestPriorityCountsAmongSessions(t *testing.T) {
 		t.Skip("this kernel does not group by session")
 	}
 	for _, alone := range []bool{true, false} {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestPriorityCountsAmongSessions$", "-test.v")
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestSessionPriorityIsRaisedOnlyIfDaemonOwnsTheSession$", "-test.v")
 		cmd.Env = append(os.Environ(), asDaemon+"=1")
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: alone}
 		out, err := cmd.CombinedOutput()

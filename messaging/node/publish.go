@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// published lists the cmap prefixes whose keys come from the file.
+// published lists the prefixes of the cmap keys that come from corosync.conf.
 var published = []string{
 	"totem.", "nodelist.", "quorum.", "logging.", "system.", "resources.", "uidgid.config.", "service.", "aisexec.", "nozzle.", "pload.",
 	"runtime.config.",
@@ -43,7 +43,8 @@ func Publish(c *conf.Config, cfg *engine.Config, m *cmap.Map) error {
 	return m.Replace(published, es)
 }
 
-// applied returns the effective timers and counts, whether configured or default.
+// applied returns cmap entries for the timers and counts that are in effect, whether they
+// were configured or are defaults.
 func applied(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	t := cfg.Totem
 	t.Derive()
@@ -78,8 +79,8 @@ func applied(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 		out = append(out, cmap.Uint("runtime.config.totem."+e.key, 32, uint64(max(e.n, 0))))
 	}
 	if cfg.Transport == string(conf.Knet) {
-		// Heartbeats take the place of knet's pings, so publish their settings under
-		// those keys.
+		// Quorate's heartbeats take the place of knet's pings, so publish the heartbeat
+		// settings under knet's keys.
 		for _, l := range cfg.Links {
 			key := fmt.Sprintf("runtime.config.totem.interface.%d.", l.Number)
 			t := cfg.Link.Tuned[l.Number]
@@ -91,7 +92,7 @@ func applied(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 }
 
 // addresses returns bindnetaddr entries for the links whose addresses come from the
-// nodelist, for programs that expect an interface section.
+// nodelist. Some programs need these entries because they expect an interface section.
 func addresses(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	if len(c.Nodes) == 0 {
 		return nil
@@ -116,7 +117,8 @@ func packets(c *conf.Config) []messaging.CmapEntry {
 	}
 }
 
-// said returns the number that the file sets for a totem key, or def.
+// said returns the number that corosync.conf sets for a key in the totem section, or def
+// if the key is not set.
 func said(c *conf.Config, key string, def int64) int64 {
 	for _, e := range c.Entries {
 		if e.Key == "totem."+key {

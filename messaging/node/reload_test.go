@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// A filed is an engine with sockets and configuration files that can be reloaded.
+// The type filed is a test node with real sockets and with configuration files that can be
+// reloaded.
 type filed struct {
 	*realNode
 	source  Source
@@ -172,7 +173,7 @@ func TestNodeRefusesAnAddressThatItsMachineLacks(t *testing.T) {
 	}
 }
 
-func TestStrandedNodeAdoptsCorrectedAddress(t *testing.T) {
+func TestNodeThatLostItsAddressAdoptsTheNewlyConfiguredOne(t *testing.T) {
 	good := confText(39, 2, "")
 	a := startFiled(t, 1, good, 1)
 	b := startWithEdit(t, 2, strings.Replace(good, "127.0.39.2", "192.0.2.2", 1), good, 1)

@@ -54,10 +54,10 @@ const defaultTokenWarning = 75
 // only with heartbeat_failures_allowed.
 const defaultNetworkDelay = 50
 
-// hurryToken shortens the token timeout to heartbeat_failures_allowed retransmit
-// intervals plus max_network_delay. The other timers keep the values derived from the
-// configured token timeout. If the result would not be shorter, hurryToken returns an
-// explanation instead.
+// hurryToken shortens the token timeout if heartbeat_failures_allowed is set. The new
+// timeout is that number of retransmit intervals, plus max_network_delay. The other timers
+// keep the values derived from the configured token timeout. If the new timeout would not
+// be shorter, hurryToken changes nothing and returns an explanation.
 func hurryToken(c *conf.Config, t *totem.Config) (fault string) {
 	allowed := c.Timers.HeartbeatFailures.Or(0)
 	if allowed == 0 {

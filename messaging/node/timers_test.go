@@ -73,11 +73,12 @@ func TestKnetPingSettingsConfigureHeartbeats(t *testing.T) {
 	}
 }
 
-func TestHeartbeatFailuresShortenTokenTimeout(t *testing.T) {
+func TestHeartbeatFailuresOptionShortensTokenTimeout(t *testing.T) {
 	cfg, _ := built(t, " heartbeat_failures_allowed: 2\n")
 	usual, _ := built(t, "")
 	usual.Totem.Derive()
-	// 800 ms / 4.2 = 190 ms, twice, and 50 ms for the network.
+	// The retransmit interval is 800 ms / 4.2 = 190 ms. The timeout is two such intervals
+	// plus 50 ms of network delay.
 	if cfg.Totem.Token != 430*time.Millisecond || cfg.Totem.TokenRetransmit != usual.Totem.TokenRetransmit || cfg.Totem.Consensus != usual.Totem.Consensus {
 		t.Errorf("token %s, sent again after %s, consensus %s", cfg.Totem.Token, cfg.Totem.TokenRetransmit, cfg.Totem.Consensus)
 	}
@@ -87,7 +88,7 @@ func TestHeartbeatFailuresShortenTokenTimeout(t *testing.T) {
 	}
 }
 
-func TestTokenWarningIsAShareOfTheTokenTimeout(t *testing.T) {
+func TestTokenWarningIsAPercentageOfTheTokenTimeout(t *testing.T) {
 	for lines, want := range map[string]time.Duration{"": 600 * time.Millisecond, " token: 3000\n token_warning: 50\n": 1500 * time.Millisecond, " token_warning: 0\n": 0} {
 		if cfg, _ := built(t, lines); cfg.TokenWarning != want {
 			t.Errorf("%q: %s, want %s", lines, cfg.TokenWarning, want)

@@ -23,22 +23,23 @@ func Spoken() Range { return Range{Oldest, Newest} }
 // Valid reports whether the range contains any version.
 func (r Range) Valid() bool { return r.Oldest > 0 && r.Oldest <= r.Newest }
 
-// And returns the intersection of r and o. The result is not Valid if they do not
-// overlap.
+// The method And returns the intersection of the ranges r and o. If they do not overlap,
+// the result is an invalid range (see [Range.Valid]).
 func (r Range) And(o Range) Range { return Range{max(r.Oldest, o.Oldest), min(r.Newest, o.Newest)} }
 
 // String formats the range, for example as "1..2".
 func (r Range) String() string { return fmt.Sprintf("%d..%d", r.Oldest, r.Newest) }
 
-// Refusal explains why this node, which supports r, is incompatible with the named
-// node, and says which of the two needs an upgrade. The text is meant to follow the
-// node's name in a message. It is empty if the ranges overlap.
+// Refusal returns a message that explains why this node, which supports the versions r, is
+// incompatible with the named node. The message says which of the two nodes needs an
+// upgrade, and is worded to follow the other node's name. It is empty if the two ranges
+// overlap.
 func (r Range) Refusal(name string, theirs Range) string {
 	return r.RefusalOf("messaging protocol", name, theirs)
 }
 
-// RefusalOf is like Refusal, for another protocol that negotiates versions in the same
-// way.
+// RefusalOf is like [Range.Refusal], but for other protocols that negotiate their versions
+// in the same way.
 func (r Range) RefusalOf(proto, name string, theirs Range) string {
 	if r.And(theirs).Valid() {
 		return ""

@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LeaseFactor is the number of heartbeat intervals for which the vote stays valid,
-// measured from when the last answered request was sent.
+// LeaseFactor is the number of heartbeat intervals for which the server's vote stays
+// valid. The time is measured from when the client sent the latest request that the server
+// has answered.
 const LeaseFactor = 1.25
 
 // Limits and defaults.
@@ -26,8 +27,9 @@ const (
 // Mode selects when heuristics run.
 type Mode uint8
 
-// The modes, named as in corosync. Sync runs the heuristics on every membership change
-// and connection. On also runs them periodically.
+// The modes for running heuristics, named as in corosync. In the mode Sync, heuristics run
+// on every membership change and every new connection. In the mode On, they also run
+// periodically.
 const (
 	Off  Mode = 0
 	Sync Mode = 1
@@ -47,11 +49,12 @@ type Config struct {
 	TLS        qnet.TLS
 	Nodes      []uint32 // all configured nodes
 	Version    qnet.Opt[uint64]
-	// Connect is the timeout from starting a connection until the server has accepted
-	// the node.
+	// Connect limits the time from opening a connection until the server has accepted the
+	// node.
 	Connect   time.Duration
 	Heartbeat time.Duration
-	// Checks selects when heuristics run. Interval is their period in mode On.
+	// Checks selects when heuristics run. Interval is the time between runs if the mode is
+	// [On].
 	Checks   Mode
 	Interval time.Duration
 }
@@ -60,7 +63,7 @@ type Config struct {
 // *Disconnected, *Checked, *Ticked.
 type Event interface{ event() }
 
-// Ring is a new membership.
+// A Ring event reports a new membership.
 type Ring struct {
 	ID      qnet.RingID
 	Members []uint32
@@ -79,7 +82,7 @@ type Connected struct{}
 // Secured reports that the TLS handshake has completed.
 type Secured struct{}
 
-// Received is a message from the server.
+// A Received event carries a message from the server.
 type Received struct {
 	Message   *qnet.Message
 	Malformed bool
@@ -88,13 +91,13 @@ type Received struct {
 // Disconnected reports that the connection ended or could not be established.
 type Disconnected struct{ Reason string }
 
-// Checked is the result of a run of the heuristics.
+// A Checked event carries the result of a run of the heuristics.
 type Checked struct {
 	Run  uint64
 	Pass bool
 }
 
-// Ticked reports that [Core.Deadline] has been reached.
+// A Ticked event reports that the time returned by [Core.Deadline] has been reached.
 type Ticked struct{}
 
 func (*Ring) event()         {}
@@ -106,12 +109,13 @@ func (*Disconnected) event() {}
 func (*Checked) event()      {}
 func (*Ticked) event()       {}
 
-// An Action is one output: *Vote, *Dial, *StartTLS, *Send, *HangUp, *Check or *Notice.
-// Actions must be executed in order. In particular, a Vote must take effect before a
-// following Send, because the server relies on that.
+// An Action is one output of the state machine: *Vote, *Dial, *StartTLS, *Send, *HangUp,
+// *Check or *Notice. Actions must be executed in order. In particular, a Vote action must
+// take effect before any later Send action, because the server assumes that the node has
+// applied a vote when it gets the node's reply.
 type Action interface{ action() }
 
-// Vote reports whether the node has the vote for a ring.
+// A Vote action reports whether this node has the server's vote in the given ring.
 type Vote struct {
 	Ring qnet.RingID
 	Cast bool
@@ -126,11 +130,12 @@ type StartTLS struct{}
 // Send sends a message.
 type Send struct{ Message *qnet.Message }
 
-// HangUp closes the connection. The shell does not report Disconnected for it.
+// A HangUp action closes the connection. The caller must not send a [Disconnected] event
+// for that connection.
 type HangUp struct{ Reason string }
 
-// Check runs the heuristics. Sync indicates that a membership change is waiting for the
-// result.
+// A Check action runs the heuristics. The field Sync is set if a membership change is
+// waiting for the result.
 type Check struct {
 	Run  uint64
 	Sync bool

@@ -54,7 +54,7 @@ type Core struct {
 // results holds the heuristics results for status output.
 type results struct{ latest, regular, membership qnet.Heuristics }
 
-// New creates a core that has no connection.
+// New creates a client state machine that is not connected yet.
 func New(cfg Config) *Core {
 	return &Core{cfg: cfg, echoes: map[uint32]time.Duration{}, since: -Reconnect}
 }
@@ -96,7 +96,8 @@ func (c *Core) lease() time.Duration {
 	return c.leased + time.Duration(LeaseFactor*float64(c.cfg.Heartbeat))
 }
 
-// Deadline returns the time at which [Ticked] is due. ok is false if there is none.
+// Deadline returns the time at which the caller must send the next [Ticked] event. The
+// result ok is false if no such event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
 	switch c.phase {
 	case idle:
@@ -172,7 +173,8 @@ func (c *Core) lost(why string) {
 	}
 }
 
-// vote emits a Vote for the current ring, unless it is unchanged.
+// vote emits a [Vote] action for the current ring, unless the same vote has already been
+// emitted.
 func (c *Core) vote(cast bool) {
 	if !c.known || c.decided && c.cast == cast {
 		return

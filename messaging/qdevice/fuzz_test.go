@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// hears feeds arbitrary server messages to a client. The first byte of the input
-// selects the client's options. Each message then consists of the elapsed time, the
+// The function hears feeds arbitrary server messages to a client. The first byte of the
+// input selects the client's options. Each message then consists of the elapsed time, the
 // type, a two-byte length and the options.
 func hears(t testing.TB, data []byte) {
 	t.Helper()

@@ -39,7 +39,7 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 			c.leased, c.reply = max(c.leased, sent), c.now
 		}
 	case qnet.VoteInfo:
-		// The node must drop the vote before it acknowledges that to the server.
+		// The node must give up the vote before it tells the server that it has done so.
 		c.ballot(m)
 		c.emit(&Send{&qnet.Message{Type: qnet.VoteInfoReply, Seq: m.Seq}})
 	case qnet.NodeListReply, qnet.AskForVoteReply, qnet.HeuristicsChangeReply:
@@ -50,7 +50,8 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 	}
 }
 
-// ballot applies the vote in a message if it is for the current ring.
+// ballot applies the vote in a message from the server, if the vote is for the current
+// ring.
 func (c *Core) ballot(m *qnet.Message) {
 	if !c.told || !m.Ring.Set || m.Ring.Value != c.ring {
 		return

@@ -27,7 +27,7 @@ var (
 	ErrMalformed = errors.New("qnet: malformed message")
 )
 
-// The options.
+// The types of the options in a message.
 const (
 	optSeq uint16 = iota
 	optCluster
@@ -71,8 +71,8 @@ type Opt[T any] struct {
 // Some returns an Opt that is set to v.
 func Some[T any](v T) Opt[T] { return Opt[T]{true, v} }
 
-// A Message is one message with its options. Numeric fields for which zero is not a
-// valid value are omitted when they are zero.
+// A Message is one protocol message with its options. If zero is not a valid value for a
+// numeric field, zero means that the option is omitted.
 type Message struct {
 	Type         Type
 	Seq          Opt[uint32]
@@ -153,7 +153,7 @@ func (m *Message) Encode() ([]byte, error) {
 	optional(&e, optKeepActive, m.KeepActive, e.flag)
 	size := len(e.b) - HeaderSize
 	if size > MaxMessage || e.tooLong {
-		return nil, fmt.Errorf("%w: %s of %d bytes", ErrTooLong, m.Type, size)
+		return nil, fmt.Errorf("%w: the %s message has %d bytes", ErrTooLong, m.Type, size)
 	}
 	binary.BigEndian.PutUint16(e.b, uint16(m.Type))
 	binary.BigEndian.PutUint32(e.b[2:], uint32(size))
@@ -220,9 +220,9 @@ func (e *encoder) node(n Node) {
 	e.bytes(optNodeInfo, sub.b)
 }
 
-// Read reads exactly one message from r and no more, because a TLS handshake may follow
-// it. If the message is complete but cannot be decoded, Read returns the part that it
-// could decode and [ErrMalformed]. The stream is still usable in that case.
+// Read reads exactly one message from r. It never reads ahead, because a TLS handshake may
+// follow the message. If the message is complete but cannot be decoded, Read returns the
+// part that it could decode and [ErrMalformed]. The stream is still usable in that case.
 func Read(r io.Reader) (*Message, error) {
 	var head [HeaderSize]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -245,7 +245,7 @@ func Decode(t Type, body []byte) (*Message, error) {
 	return m, options(body, m.take)
 }
 
-// options calls take for each option in b.
+// The function options calls the given function for each option that is encoded in b.
 func options(b []byte, take func(opt uint16, v []byte) bool) error {
 	for len(b) > 0 {
 		if len(b) < optionHead {
@@ -254,10 +254,10 @@ func options(b []byte, take func(opt uint16, v []byte) bool) error {
 		opt, size := binary.BigEndian.Uint16(b), int(binary.BigEndian.Uint16(b[2:]))
 		b = b[optionHead:]
 		if size > len(b) {
-			return fmt.Errorf("%w: option %d has %d bytes of %d", ErrMalformed, opt, len(b), size)
+			return fmt.Errorf("%w: option %d has only %d of its %d bytes", ErrMalformed, opt, len(b), size)
 		}
 		if !take(opt, b[:size]) {
-			return fmt.Errorf("%w: value of option %d", ErrMalformed, opt)
+			return fmt.Errorf("%w: option %d has an invalid value", ErrMalformed, opt)
 		}
 		b = b[size:]
 	}

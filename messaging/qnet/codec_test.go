@@ -53,7 +53,7 @@ func TestPreinitMatchesCorosyncEncoding(t *testing.T) {
 	}
 }
 
-func TestMalformedMessages(t *testing.T) {
+func TestMalformedMessagesAreRejected(t *testing.T) {
 	for name, body := range map[string]string{
 		"half an option head":       "\x00\x00\x00",
 		"value beyond the end":      "\x00\x00\x00\x04\x00",

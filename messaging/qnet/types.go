@@ -42,7 +42,7 @@ var typeNames = [endOfTypes]string{
 	"node list", "node list reply", "ask for vote", "ask for vote reply", "vote info", "vote info reply", "heuristics change", "heuristics change reply",
 }
 
-// String names a message.
+// String returns the name of the message type.
 func (t Type) String() string {
 	if t < endOfTypes {
 		return typeNames[t]

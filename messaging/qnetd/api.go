@@ -14,7 +14,7 @@ const (
 	// SilentFactor is how many heartbeat intervals a client may be silent before
 	// it counts as gone.
 	SilentFactor = 1.5
-	// MaxClients bounds the connections.
+	// MaxClients is the default limit on the number of connections.
 	MaxClients = 1024
 	// MinHeartbeat and MaxHeartbeat limit the heartbeat interval that a client may
 	// request.
@@ -42,35 +42,35 @@ type Client uint64
 // An Event is one input: *Opened, *Received, *Secured, *Closed, *Ticked.
 type Event interface{ event() }
 
-// Opened is a new connection.
+// An Opened event reports a new connection.
 type Opened struct {
 	Client Client
 	Addr   string
 }
 
-// Received is a message from a client. Malformed indicates that it could not be decoded
-// completely.
+// A Received event carries a message from a client. Malformed is set if the message could
+// not be decoded completely.
 type Received struct {
 	Client    Client
 	Message   *qnet.Message
 	Malformed bool
 }
 
-// Secured reports a completed TLS handshake. Names holds the names in the client's
-// verified certificate, or nil if it sent none.
+// A Secured event reports a completed TLS handshake. The field Names holds the names in
+// the client's verified certificate, or nil if the client sent no certificate.
 type Secured struct {
 	Client Client
 	Names  []string
 }
 
-// Closed reports the end of a connection. Orderly indicates that the client closed it
-// or exited, and therefore no longer holds the vote.
+// A Closed event reports the end of a connection. Orderly is set if the client closed the
+// connection or exited, in which case the client no longer holds the vote.
 type Closed struct {
 	Client  Client
 	Orderly bool
 }
 
-// Ticked reports that [Core.Deadline] has been reached.
+// A Ticked event reports that the time returned by [Core.Deadline] has been reached.
 type Ticked struct{}
 
 func (*Opened) event()   {}
@@ -91,7 +91,8 @@ type Send struct {
 // StartTLS starts the TLS handshake with the next byte on the connection.
 type StartTLS struct{ Client Client }
 
-// Close closes a connection. The shell does not report Closed for it.
+// A Close action closes a connection. The caller must not send a [Closed] event for that
+// connection.
 type Close struct {
 	Client Client
 	Reason string

@@ -45,7 +45,7 @@ type client struct {
 	lastVote  qnet.Vote // for status output
 }
 
-// lists holds a client's latest reports about its cluster.
+// The type lists holds a client's latest reports about its cluster.
 type lists struct {
 	config      []qnet.Node
 	confVersion qnet.Opt[uint64]
@@ -57,7 +57,7 @@ type lists struct {
 	regular     qnet.Heuristics // the latest periodic result
 }
 
-// told is the last vote sent to a client.
+// The type told describes the last vote that the server sent to a client.
 type told struct {
 	vote    qnet.Vote
 	ring    qnet.RingID
@@ -113,9 +113,9 @@ func (c *Core) open(ev *Opened) {
 	c.clients[ev.Client] = &client{id: ev.Client, addr: ev.Addr, opened: c.now, heard: c.now}
 }
 
-// makeRoom closes a connection that has not completed the init exchange. It picks the
-// oldest one from the address with the most such connections, so that one host cannot
-// lock out the others.
+// makeRoom frees a connection slot by closing a connection that has not completed the init
+// exchange. It finds the address that has the most such connections, and closes the oldest
+// connection from that address. One host therefore cannot lock out the others.
 func (c *Core) makeRoom() bool {
 	silent := map[string][]*client{}
 	for _, cl := range c.clients {
@@ -133,7 +133,7 @@ func (c *Core) makeRoom() bool {
 		return false
 	}
 	oldest := slices.MinFunc(most, func(a, b *client) int { return cmp.Compare(a.id, b.id) })
-	c.close(oldest, fmt.Sprintf("%d clients are connected, and this one has not identified itself", len(c.clients)))
+	c.close(oldest, fmt.Sprintf("the limit of %d connections is reached, and this client has not identified itself", len(c.clients)))
 	return true
 }
 
@@ -157,7 +157,8 @@ func (cl *client) silence() time.Duration {
 	return time.Duration(SilentFactor * float64(cl.heartbeat))
 }
 
-// Deadline returns the time at which [Ticked] is due. ok is false if there is none.
+// Deadline returns the time at which the caller must send the next [Ticked] event. The
+// result ok is false if no such event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
 	take := func(t time.Duration) {
 		if !ok || t < at {
@@ -200,7 +201,7 @@ func (c *Core) close(cl *client, reason string) {
 	c.drop(cl, false)
 }
 
-// drop removes a client and repeats the decision without it.
+// drop removes a client, and decides again which partition of its cluster gets the vote.
 func (c *Core) drop(cl *client, orderly bool) {
 	delete(c.clients, cl.id)
 	k := cl.cluster

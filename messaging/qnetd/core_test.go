@@ -267,7 +267,8 @@ func (b *bench) run(t *testing.T, s *strings.Builder, f []string) {
 	}
 }
 
-// raw runs the low-level steps of a session that was not set up by join.
+// raw runs the low-level script steps, for sessions that were not set up with the "join"
+// step.
 func (b *bench) raw(t *testing.T, s *strings.Builder, f []string, nums []uint32) {
 	switch f[0] {
 	case "open":

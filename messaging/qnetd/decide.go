@@ -15,14 +15,14 @@ type cluster struct {
 	name    string
 	since   time.Duration
 	clients []*client // sorted by node
-	// winners lists the nodes of the partition chosen by the last decision. decided is
-	// true if that decision is still current.
+	// winners lists the nodes of the partition that the last decision chose. The flag
+	// decided is set while that decision is still current.
 	winners []uint32
 	decided bool
 	// granted lists the winners that were last given the vote.
 	granted []uint32
-	// ghosts maps nodes that held the vote when their connection broke to the time
-	// until which they may still use it.
+	// ghosts tracks the nodes that held the vote when their connection broke. It maps each
+	// such node to the time until which the node may still be using the vote.
 	ghosts map[uint32]time.Duration
 }
 
@@ -34,8 +34,8 @@ func (k *cluster) byNode(id uint32) *client {
 	return k.clients[i]
 }
 
-// embargo returns the time before which no vote may be granted, because a node may
-// still be using a vote from this server or from its previous run.
+// embargo returns the earliest time at which the vote may be granted. Until then, a node
+// may still be using a vote that it got earlier, possibly before the server restarted.
 func (k *cluster) embargo(c *Core) (until time.Duration) {
 	for _, cl := range k.clients {
 		until = max(until, c.start+cl.silence())
@@ -50,8 +50,9 @@ func (k *cluster) embargo(c *Core) (until time.Duration) {
 	return until
 }
 
-// decide picks the winners and notifies the losers if the clients' reports are
-// consistent. It reports whether it made a decision.
+// decide chooses the partition that gets the vote, and withdraws the vote from the other
+// partitions. It does so only if the clients' reports are consistent, and reports whether
+// it made a decision.
 func (c *Core) decide(k *cluster) (decided bool) {
 	if len(k.clients) == 0 {
 		return false
@@ -72,7 +73,8 @@ func (c *Core) decide(k *cluster) (decided bool) {
 	return true
 }
 
-// grant notifies the winners once no loser can still believe that it has the vote.
+// grant sends the vote to the winning nodes once no losing node can still believe that it
+// has the vote.
 func (c *Core) grant(k *cluster) {
 	if k == nil || !k.decided || c.now < k.embargo(c) {
 		return
@@ -102,8 +104,9 @@ func (c *Core) tell(cl *client, v qnet.Vote) {
 	c.emit(&Send{cl.id, &qnet.Message{Type: qnet.VoteInfo, Seq: qnet.Some(t.seq), Ring: qnet.Some(t.ring), Vote: v}})
 }
 
-// stable reports whether all clients have sent their lists and agree on the configured
-// nodes, and whether the clients within each partition agree on its ring and members.
+// stable reports whether the clients' reports are complete and consistent. All clients
+// must have sent their node lists and must agree on the configured nodes. The clients
+// within each partition must also agree on its ring and members.
 func stable(k *cluster) bool {
 	for _, a := range k.clients {
 		if !a.ready() || !sameNodes(a.lists.config, k.clients[0].lists.config) {
@@ -135,7 +138,7 @@ type partition struct {
 	ring    qnet.RingID
 	members []qnet.Node
 	clients []*client
-	score   int // number of clients, plus passed and minus failed heuristics
+	score   int // number of clients, plus 1 per passed and minus 1 per failed heuristics result
 }
 
 func partitions(k *cluster) (out []*partition) {
@@ -188,8 +191,9 @@ func pick(k *cluster) []uint32 {
 	return best.nodes()
 }
 
-// ffsplit chooses the better of two equal halves. A partition with more than half of
-// the nodes always wins, and one with fewer never does.
+// ffsplit implements the fifty-fifty split algorithm. A partition with more than half of
+// the nodes always wins, and a partition with fewer than half never wins. Of two equal
+// halves, the better one wins.
 func ffsplit(k *cluster, parts []*partition) *partition {
 	configured := len(k.clients[0].lists.config)
 	var halves []*partition
@@ -209,8 +213,9 @@ func ffsplit(k *cluster, parts []*partition) *partition {
 	return first(halves, tieNode(k.clients[0].tie, k.clients[0].lists.config))
 }
 
-// lastMan chooses the partition with the best score, even if it is a single node. A
-// partition of newly connected nodes never takes the vote from one that has it.
+// lastMan implements the last-man-standing algorithm. It chooses the partition with the
+// best score, even if that is a single node. A partition of newly connected nodes never
+// takes the vote from a partition that already has it.
 func lastMan(k *cluster, parts []*partition) *partition {
 	if slices.ContainsFunc(parts, (*partition).active) {
 		parts = slices.DeleteFunc(parts, func(p *partition) bool { return !p.active() && p.newcomers() })
@@ -236,7 +241,7 @@ func truth(b bool) int {
 	return 0
 }
 
-// overlaps reports whether a client of the partition is among nodes.
+// overlaps reports whether any client in the partition is one of the given nodes.
 func (p *partition) overlaps(nodes []uint32) bool {
 	return slices.ContainsFunc(p.clients, func(cl *client) bool { return slices.Contains(nodes, cl.node) })
 }
@@ -252,7 +257,8 @@ func (p *partition) newcomers() bool {
 	return !slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.told.ever })
 }
 
-// most keeps the partitions with the highest value.
+// The function most returns the partitions for which the given function returns the
+// highest value.
 func most(parts []*partition, value func(*partition) int) (out []*partition) {
 	for _, p := range parts {
 		switch {
@@ -265,8 +271,8 @@ func most(parts []*partition, value func(*partition) int) (out []*partition) {
 	return out
 }
 
-// first returns the partition that contains the tie breaker node, or else the one with
-// the lowest client.
+// first returns the partition that contains the tie breaker node. If no partition contains
+// that node, it returns the partition that has the client with the lowest node ID.
 func first(parts []*partition, tie uint32) *partition {
 	for _, p := range parts {
 		if has(p.members, tie) {

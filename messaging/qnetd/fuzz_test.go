@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// hears feeds arbitrary messages from three connections to a server. Each message in
-// the input consists of the client and elapsed time, the type, a two-byte length and
-// the options.
+// The function hears feeds arbitrary messages from three connections to a server. Each
+// message in the input consists of the client and elapsed time, the type, a two-byte
+// length and the options.
 func hears(t testing.TB, data []byte) {
 	t.Helper()
 	c, now := New(Config{TLS: qnet.TLSSupported}, 0), time.Minute

@@ -125,7 +125,7 @@ func (w *world) newRing() {
 	w.ring += 4
 }
 
-// takeUp delivers a node's current ring to it.
+// takeUp tells a node which ring it is currently in.
 func (w *world) takeUp(v *voter) {
 	var members []uint32
 	for i, s := range w.sides {

@@ -129,7 +129,7 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 		cl.cluster = c.clusterOf(cl)
 		c.notice(cl, false, "client joined", cl.addr)
 		if c.cfg.CertRequired && !cl.secured {
-			c.notice(cl, true, "client without a certificate", "whoever reaches this port can vote in the name of cluster "+cl.name+
+			c.notice(cl, true, "client without a certificate", "anyone who can reach this port can vote on behalf of cluster "+cl.name+
 				": give its nodes certificates, then start this server with -s required")
 		}
 	} else {
@@ -138,8 +138,8 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 	c.reply(cl, m, answer)
 }
 
-// replaceStranger disconnects an unauthenticated client that claims the same node ID as
-// cl, if cl has a valid certificate.
+// replaceStranger lets a client that has a valid certificate take over its node ID. It
+// disconnects any unauthenticated client that claims the same ID.
 func (c *Core) replaceStranger(cl *client, m *qnet.Message) {
 	k := c.clusters[cl.name]
 	if k == nil || !cl.proven() || cl.cluster != nil {
@@ -244,8 +244,9 @@ func (c *Core) nodeList(cl *client, m *qnet.Message) {
 	c.reply(cl, m, &qnet.Message{Type: qnet.NodeListReply, ListType: m.ListType, Ring: qnet.Some(cl.lists.ring), Vote: vote})
 }
 
-// reconsider repeats the decision after a client's report and returns the vote to put
-// in the reply. The decision itself is sent in a separate vote info message.
+// reconsider decides again which partition gets the vote, after a client has sent a
+// report. It returns the vote to put in the reply to that report. The decision itself is
+// sent in a separate "vote info" message.
 func (c *Core) reconsider(cl *client) qnet.Vote {
 	switch {
 	case !cl.ready():

@@ -27,7 +27,7 @@ func (b *bench) connect(s *strings.Builder, addr string, node uint32, certified 
 	return id
 }
 
-func TestAuthenticatedClientReplacesUnauthenticated(t *testing.T) {
+func TestAuthenticatedClientReplacesUnauthenticatedClient(t *testing.T) {
 	b := newBench(Config{TLS: qnet.TLSSupported, CertRequired: true})
 	b.now, b.tie = time.Minute, qnet.TieBreaker{Mode: qnet.Lowest}
 	var s strings.Builder

@@ -14,8 +14,9 @@ import (
 // expected votes.
 const MaxVotes = 1 << 20
 
-// maxSum exceeds the total votes of the largest possible cluster and its device. The
-// expected votes rise to match the total, so they must not be capped below it.
+// maxSum is the upper limit on sums of votes. It exceeds the total votes of the largest
+// possible cluster and its quorum device. A lower limit would be unsafe, because the
+// expected votes must be able to rise to the total votes.
 const maxSum = 512 * MaxVotes
 
 // DefaultWindow is the default time that last_man_standing waits after losing a node
@@ -34,10 +35,10 @@ type Config struct {
 	// WaitForAll withholds quorum after startup until all nodes have been seen at the
 	// same time.
 	WaitForAll bool
-	// AutoTieBreaker makes exactly half of the votes sufficient for the partition that
-	// contains the tie breaker node. That node is chosen from the last quorate view:
-	// the first of TieBreakers that was present, or else the lowest node, or the
-	// highest with TieHighest.
+	// If AutoTieBreaker is set, a partition with exactly half of the votes is quorate if
+	// it contains the tie breaker node. That node is chosen among the members of the last
+	// quorate view. It is the first node in TieBreakers that was a member. Without such a
+	// list, it is the member with the lowest ID, or the highest ID if TieHighest is set.
 	AutoTieBreaker bool
 	TieBreakers    []messaging.NodeID
 	TieHighest     bool
@@ -45,17 +46,18 @@ type Config struct {
 	// partition stays quorate.
 	LastManStanding bool
 	Window          time.Duration
-	// AllowDownscale lowers the expected votes when a node leaves cleanly, but
-	// not below what is configured. It implies Tracking.
+	// AllowDownscale lowers the expected votes when a node leaves cleanly, but not below
+	// the configured value. It implies the option Tracking.
 	AllowDownscale bool
-	// Tracking remembers the highest expected votes ever seen. Tracked is the value
-	// stored before this start. The [Track] action stores a new value.
+	// If Tracking is set, the node remembers the highest expected votes that it has ever
+	// seen. Tracked is the value that was stored before this start. A [Track] action asks
+	// the caller to store a new value.
 	Tracking bool
 	Tracked  uint32
 	// Device is the quorum device. An empty name means that there is none.
 	Device Device
-	// Off disables vote counting. Every partition is quorate, as in corosync without a
-	// quorum provider.
+	// Off disables vote counting. Every partition is then quorate, as in corosync without
+	// a quorum provider.
 	Off bool
 }
 
@@ -98,7 +100,7 @@ func (c Config) Normalize() (Config, []string) {
 
 func (c *Config) validate() error {
 	if c.Self == 0 || c.Votes > MaxVotes || c.ExpectedVotes > MaxVotes || c.Device.Votes > MaxVotes || c.Tracked > maxSum {
-		return fmt.Errorf("quorum: node %d has %d votes (its device %d) of %d expected: at most %d are possible", c.Self, c.Votes, c.Device.Votes, c.ExpectedVotes, MaxVotes)
+		return fmt.Errorf("quorum: invalid configuration (node ID %d, votes %d, device votes %d, expected votes %d): the node ID must not be 0, and no number of votes may exceed %d", c.Self, c.Votes, c.Device.Votes, c.ExpectedVotes, MaxVotes)
 	}
 	return nil
 }
@@ -110,14 +112,14 @@ type Info struct {
 	Expected uint32
 	Flags    Flags
 	// Tie is the tie breaker node of the sender's last quorate view, or 0. Epoch is the
-	// ring number of that view, or 0 if the sender has not been quorate since it
-	// started. Ring numbers increase even across restarts, so the larger Epoch is the
-	// more recent one.
+	// ring number of that view, or 0 if the sender has not been quorate since it started.
+	// Ring numbers increase even across restarts, so a larger Epoch means a more recent
+	// view.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// Base is the epoch in which the expected votes were lowered, or 0 if they never
-	// were. Only members that have been in a quorate view since then count toward the
-	// lowered quorum.
+	// Base is the ring number at which the expected votes were lowered, or 0 if they were
+	// never lowered. Only members that have been in a quorate view since that ring count
+	// toward the lowered quorum.
 	Base uint64
 }
 
@@ -158,7 +160,7 @@ func (f Flags) DeviceText() string {
 	return text
 }
 
-// Result is the core's quorum decision.
+// Result is the quorum decision of a [Core].
 type Result struct {
 	Quorate       bool
 	ExpectedVotes uint32
@@ -176,22 +178,22 @@ type Result struct {
 // An Action is one output: *StartWindow, *StopWindow, *Waiting, *Tell, *Track.
 type Action interface{ action() }
 
-// StartWindow starts the last_man_standing timer. When it fires, the shell must
-// multicast the expiry, so that all members call [Core.WindowExpired] in the total
-// order.
+// A StartWindow action starts the last_man_standing timer. When the timer fires, the
+// caller must multicast a message, so that all members call [Core.WindowExpired] at the
+// same point in the total order.
 type StartWindow struct{ After time.Duration }
 
 // StopWindow cancels the timer started by StartWindow.
 type StopWindow struct{}
 
-// Waiting reports that wait_for_all is withholding quorum.
+// A Waiting action reports that wait_for_all is withholding quorum.
 type Waiting struct{ Total, Expected uint32 }
 
-// Tell asks the shell to multicast this node's [Info], which all members pass to
-// [Core.Update].
+// A Tell action asks the caller to multicast this node's [Info]. All members pass that
+// Info to [Core.Update].
 type Tell struct{}
 
-// Track asks the shell to persist the highest expected votes.
+// A Track action asks the caller to persist the highest expected votes.
 type Track struct{ Votes uint32 }
 
 func (*StartWindow) action() {}

@@ -29,8 +29,9 @@ func (c *Core) total() (votes, nodes uint32) {
 	return votes, nodes
 }
 
-// orderedTotal is like total, but uses only information that all members share. It
-// includes the device's votes if any member has announced that it has them.
+// orderedTotal returns the votes of this partition, using only information that all
+// members share. Unlike the method total, it includes the device's votes if any member has
+// announced that it has them.
 func (c *Core) orderedTotal() uint32 {
 	votes, _ := c.nodeVotes()
 	for _, n := range c.nodes {
@@ -56,7 +57,7 @@ func (c *Core) twoNodeNow() bool {
 }
 
 // isPair reports whether two_node is in effect and no third vote is configured. Either
-// node is then sufficient, even if the cluster was larger before a reload.
+// node alone then has quorum, even if the cluster was larger before a reload.
 func (c *Core) isPair() bool { return c.twoNodeNow() && c.full == 2 }
 
 // expect sets the expected votes of all members to v.
@@ -68,9 +69,9 @@ func (c *Core) expect(v uint32) {
 	}
 }
 
-// recalculate updates the expected votes, the quorum and whether the partition is
-// quorate. If byNodes is set, the expected votes become the number of members.
-// Otherwise they are never lowered here.
+// recalculate updates the expected votes, the number of votes needed for quorum, and
+// whether the partition is quorate. If byNodes is true, the expected votes are set to the
+// number of members. Otherwise this method never lowers them.
 func (c *Core) recalculate(out []Action, byNodes bool) []Action {
 	if c.cfg.Off {
 		c.quorate = true

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// told decodes an Info from fuzz input. Votes and Expected take four bytes each, and
-// the other fields one.
+// told decodes an [Info] from fuzz input. The fields Votes and Expected take four bytes
+// each, and the other fields take one byte each.
 func told(b []byte) Info {
 	return Info{
 		Votes: binary.LittleEndian.Uint32(b), Expected: binary.LittleEndian.Uint32(b[4:]), Flags: Flags(b[8]),

@@ -9,26 +9,30 @@ import "time"
 // the token. The other nodes can then wait for that limit to pass before they act
 // without the node. The zero value is a disabled lease, which is always valid.
 //
-// When a node receives the token, every other member has received it since the node's
-// previous token. The lease therefore starts at the previous token, not the latest one.
-// This guarantees that every member has received a token after the start of every other
-// member's lease, so a node that waits for the lease length after its own last token
-// outlasts all of them. [Lease.Margin] is added to that wait to allow for clock drift.
+// When a node receives the token, it knows that every other member has received the token
+// since the node last had it. The node's lease therefore starts when it received the
+// previous token, not the latest one. As a result, every member has received a token after
+// the start of every other member's lease. So if a node waits for one lease length after
+// its own last token, all other leases have expired. [Lease.Margin] is added to that wait
+// to allow for clock drift.
 type Lease struct {
 	length time.Duration
-	// before and last are the arrival times of the current ring's last two tokens.
+	// The fields before and last hold the arrival times of the last two tokens of the
+	// current ring.
 	before, last time.Duration
-	// parted is true once the ring of the current view has ended. started is then the
-	// start of that ring's lease, and ended is the time of its last token.
+	// parted is set once the ring of the current quorum view has ended. The field started
+	// then holds the start of that ring's lease, and the field ended holds the time of its
+	// last token.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // the current ring, or the ended one, has a single member
-	// gone is true once the most recently installed ring has ended too. late is then
-	// the start of its lease, in case its view is still delivered.
+	// gone is set once the most recently installed ring has also ended. The field late
+	// then holds the start of that ring's lease, which is needed if the ring's quorum view
+	// is delivered afterwards.
 	gone, lateAlone bool
 	late            time.Duration
-	// act is the earliest time at which this node may act on any ring, because a lost
-	// member may be active until then.
+	// The field act is the earliest time at which this node may act on any ring's quorum.
+	// A lost member may still be active until then.
 	act time.Duration
 }
 
@@ -63,15 +67,16 @@ func (l *Lease) On() bool { return l.length > 0 }
 // Margin returns the extra time that a node waits to allow for clock drift.
 func (l *Lease) Margin() time.Duration { return l.length / marginShare }
 
-// Token records that this node accepted a token of the current or forming ring.
+// Token records that this node accepted a token of the current ring or of the ring that is
+// being formed.
 func (l *Lease) Token(now time.Duration) { l.before, l.last = l.last, now }
 
 // Part records that the node has left its ring to form a new one. Later tokens belong
 // to the next ring.
 //
-// The view of the ring may never have been delivered on this node. Other members may
-// have received it and may still rely on it, so the wait for them is measured from that
-// ring's last token.
+// This node may never have received the quorum view of the ring that it leaves. Other
+// members may have received that view and may still rely on it. The time to wait for those
+// members is therefore measured from that ring's last token.
 func (l *Lease) Part() {
 	if l.gone {
 		return
@@ -108,9 +113,10 @@ func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Durat
 	return l.act
 }
 
-// View records that the view of the most recently installed ring is now in effect. That
-// ring may already have ended, because its last messages are delivered while the next
-// ring forms. The next ring's tokens do not renew its lease.
+// View records that the quorum view of the most recently installed ring is now in effect.
+// That ring may already have ended, because a ring's last messages are delivered while the
+// next ring forms. In that case, tokens of the next ring do not renew the lease on the
+// view.
 func (l *Lease) View() {
 	if l.gone {
 		l.started, l.wasAlone = l.late, l.lateAlone

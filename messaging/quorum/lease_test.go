@@ -23,7 +23,7 @@ func (n *leaseNode) world(at time.Duration) time.Duration { return time.Duration
 // A token circulates at varying speed. Some nodes are then partitioned from the rest
 // and may keep passing the token among themselves. By the time all remaining nodes may
 // act, every partitioned node's lease must have expired.
-func TestLostNodesLeaseExpiresBeforeOthersAct(t *testing.T) {
+func TestLeaseOfLostNodeExpiresBeforeOtherNodesAct(t *testing.T) {
 	const length = 900 * time.Millisecond
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 6).Draw(t, "nodes")
@@ -80,7 +80,7 @@ func TestAnIdleRingKeepsItsLease(t *testing.T) {
 	l := NewLease(600*time.Millisecond, 0)
 	l.Install(0, false, false)
 	l.View()
-	// The longest hold time allowed.
+	// Pass the token at the longest interval for which an idle ring may hold it.
 	for now := time.Duration(0); now < 10*time.Second; now += 200 * time.Millisecond {
 		if !l.Valid(now) {
 			t.Fatalf("lapsed at %v", now)
@@ -97,7 +97,7 @@ func TestAnIdleRingKeepsItsLease(t *testing.T) {
 	}
 }
 
-func TestNextRingsTokensDoNotRenewOldView(t *testing.T) {
+func TestTokensOfNextRingDoNotRenewLeaseOfPreviousRing(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -122,8 +122,8 @@ func TestNextRingsTokensDoNotRenewOldView(t *testing.T) {
 	}
 }
 
-// Node 4 is lost when the ring of four changes to nodes 1, 2 and 3. It may still be
-// active, no matter how many more rings those three form.
+// A ring of four nodes loses node 4. The other three must wait for node 4's lease to
+// expire, no matter how many more rings they form in the meantime.
 func TestLeaseWaitSurvivesFurtherRingChanges(t *testing.T) {
 	for _, viewed := range []bool{false, true} {
 		l := NewLease(time.Second, -time.Hour)
@@ -152,9 +152,9 @@ func TestLeaseWaitSurvivesFurtherRingChanges(t *testing.T) {
 	}
 }
 
-// A ring's view can be delivered with its last messages, when the next ring's token is
-// already circulating.
-func TestViewDeliveredAfterItsRingEnded(t *testing.T) {
+// A ring's quorum view can be delivered late, with the ring's last messages, when the
+// token of the next ring is already circulating.
+func TestLateQuorumViewUsesTheLeaseOfItsOwnRing(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -179,9 +179,10 @@ func TestViewDeliveredAfterItsRingEnded(t *testing.T) {
 	}
 }
 
-// A member is lost from a ring whose view was never delivered on this node. That member
-// may have received the view, and tokens newer than those of this node's view.
-func TestLeaseWaitCoversIntermediateRing(t *testing.T) {
+// A member is lost from a ring whose quorum view this node never received. The lost member
+// may have received that view, and its lease may be based on newer tokens than the lease
+// of this node's view. This node must wait for the newer lease to expire.
+func TestNodeWaitsForMemberLostFromAnIntermediateRing(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -195,7 +196,7 @@ func TestLeaseWaitCoversIntermediateRing(t *testing.T) {
 	}
 }
 
-func TestStartingNodeWaitsForOneLease(t *testing.T) {
+func TestStartingNodeWaitsOneLeasePeriodBeforeActing(t *testing.T) {
 	l := NewLease(time.Second, time.Hour)
 	if from := l.Install(time.Hour+100*time.Millisecond, false, false); from != time.Hour+time.Second+l.Margin() {
 		t.Errorf("acts from %v", from)

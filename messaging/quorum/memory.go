@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// An electorate is the subset of the members that may vote after the expected votes
-// were lowered: those that have been in a quorate view since then. The zero value
-// includes all members.
+// An electorate is the set of members whose votes count after the expected votes have been
+// lowered. It consists of the members that have been in a quorate view since the lowering.
+// The zero value includes all members.
 type electorate struct {
 	base     uint64
 	expected uint32
@@ -20,15 +20,16 @@ type electorate struct {
 	outside  uint32 // votes of the other members of this partition
 }
 
-// carries reports whether this partition has a majority of the electorate, or half of
-// it and the tie breaker. This rule prevents a split brain: nodes 1, 2 and 3 of four
-// lower the expected votes to three (last_man_standing), then node 3 is separated from
-// 1 and 2 and joins node 4. Both sides would have two of three votes.
+// carries reports whether this partition has a majority of the members whose votes count,
+// or half of them and the tie breaker. Counting all members instead could cause a split
+// brain. For example, nodes 1, 2 and 3 of four lower the expected votes to three
+// (last_man_standing). Then node 3 is separated from nodes 1 and 2, and joins node 4. Both
+// sides would have two of three votes.
 func (e electorate) carries(tieHere bool) bool {
 	return e.base == 0 || e.full || 2*e.votes > e.expected || 2*e.votes == e.expected && tieHere
 }
 
-// learn adopts the decisions of the most recent quorate view that any member was in:
+// learn adopts three decisions from the most recent quorate view that any member was in:
 // the tie breaker, the expected votes, and whether wait_for_all has been satisfied. All
 // members reach the same result.
 //
@@ -56,13 +57,15 @@ func (c *Core) learn() {
 	}
 	votes, _ := c.nodeVotes()
 	c.inside.full = votes >= c.full
-	// Only members of the most recent view can end wait_for_all.
+	// Only members of the most recent quorate view can show that wait_for_all has been
+	// satisfied.
 	c.wfa = c.cfg.WaitForAll && waits
 	c.expect(expected)
 }
 
-// latest returns the Info of the member that was quorate most recently. Ties prefer a
-// member that is still quorate, and then the highest expected votes.
+// latest returns the Info of the member that was quorate most recently. If several members
+// qualify, it prefers a member that is still quorate, and then the member with the highest
+// expected votes.
 func (c *Core) latest() (out Info) {
 	for _, id := range c.members {
 		in := c.nodes[id].info
@@ -76,7 +79,8 @@ func (c *Core) latest() (out Info) {
 	return out
 }
 
-// admit adds all members to the electorate. It is called when the view is quorate.
+// admit makes the votes of all current members count toward a lowered quorum. It is called
+// when the view is quorate.
 func (c *Core) admit() {
 	c.base = c.inside.base
 	if c.base == 0 || c.inside.outside == 0 {
@@ -93,8 +97,9 @@ func (c *Core) admit() {
 	}
 }
 
-// rebased starts a new electorate if the expected votes have dropped below before. It
-// returns out unchanged.
+// rebased checks whether a quorate partition has lowered its expected votes below the
+// given value. If so, only the votes of the current members count from now on. It returns
+// the given actions unchanged.
 func (c *Core) rebased(before uint32, out []Action) []Action {
 	now := c.nodes[c.cfg.Self].info.Expected
 	if !c.quorate || c.cfg.Off || now >= before {
@@ -106,12 +111,13 @@ func (c *Core) rebased(before uint32, out []Action) []Action {
 	return out
 }
 
-// tieHere reports whether the tie breaker node is a member. The tie breaker is the one
-// chosen by the most recent quorate view that any member remembers. A quorate view
-// shares a node with both halves of a later split, unless one half is exactly its
-// complement, which cannot contain its tie breaker. So at most one half wins. A member
-// that has restarted since then remembers nothing, and a partition with such a member
-// never wins a tie.
+// tieHere reports whether the tie breaker node is a member of this partition. The tie
+// breaker is taken from the most recent quorate view that any member remembers.
+//
+// At most one half of a split cluster can win a tie. If both halves contain a member of
+// that view, they agree on the tie breaker. If one half contains no member of that view,
+// it cannot contain the view's tie breaker. A member that has restarted remembers no view,
+// so a partition with such a member never wins a tie.
 //
 // In corosync, each node uses its own memory, and half of an odd number, rounded down,
 // counts as half. Both can make two partitions quorate at once. For example, nodes 2, 3

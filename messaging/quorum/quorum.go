@@ -12,8 +12,8 @@ import (
 
 // Errors returned for administrators' requests.
 var (
-	// ErrVotes indicates that the requested value is out of range, is below the votes
-	// present, or would make the partition inquorate.
+	// ErrVotes indicates that a requested number of votes is out of range, is lower than
+	// the votes that are present, or would make the partition lose quorum.
 	ErrVotes = fmt.Errorf("%w: votes out of range", messaging.ErrInvalid)
 )
 
@@ -24,8 +24,8 @@ type Core struct {
 	members []messaging.NodeID
 	quorate bool
 	quorum  uint32
-	// expected is the expected votes that this node remembers across views. The value
-	// in effect in the current view is in nodes.
+	// expected is the number of expected votes that this node remembers from one view to
+	// the next. The value that applies in the current view is stored in the field nodes.
 	expected uint32
 	barrier  uint32 // lower limit for allow_downscale
 	tracked  uint32 // highest expected votes ever
@@ -49,7 +49,7 @@ type node struct {
 	member bool
 }
 
-// New creates a core in which only this node is known.
+// New creates a quorum state machine that knows only the local node.
 func New(cfg Config) (*Core, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
@@ -72,7 +72,8 @@ func New(cfg Config) (*Core, error) {
 	return c, nil
 }
 
-// registered returns the flags of a device that has not polled yet.
+// registered returns the flags of a quorum device that is registered but has not reported
+// a vote yet.
 func registered(d Device) (f Flags) {
 	if d.Name == "" {
 		return 0
@@ -99,8 +100,8 @@ func (c *Core) Info() Info {
 	return in
 }
 
-// Synced installs the membership of ring seq, given the Info that each member
-// announced. A member whose Info is missing has no votes.
+// Synced installs the membership of the ring with the given sequence number, using the
+// Info that each member announced. A member whose Info is missing has no votes.
 func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messaging.NodeID]Info) []Action {
 	var out []Action
 	lost := false
@@ -138,7 +139,7 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 	return out
 }
 
-// take stores one member's info.
+// take stores the Info of one member.
 func (c *Core) take(id messaging.NodeID, in Info) {
 	in.Votes, in.Expected = min(in.Votes, MaxVotes), min(in.Expected, maxSum)
 	n := c.nodes[id]
@@ -167,8 +168,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	return c.recalculate(nil, false)
 }
 
-// configuredAgain reports whether the expected votes exceed the configured value only
-// because of extra votes that a reload has since removed.
+// configuredAgain reports whether the expected votes should return to the configured
+// value. That is the case if they were raised only by extra votes that a reload has since
+// removed.
 func (c *Core) configuredAgain() bool {
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
@@ -221,8 +223,8 @@ func (c *Core) Poll(cast bool) []Action {
 	return c.setDevice(next)
 }
 
-// DeviceStale withdraws the device's vote after a ring change, because it was given to
-// the previous membership. Quorum is not recalculated until the new members have
+// DeviceStale withdraws the quorum device's vote after a ring change, because the vote was
+// given to the previous membership. Quorum is not recalculated until the new members have
 // announced their state.
 func (c *Core) DeviceStale() {
 	c.device &^= FlagDeviceCast
@@ -258,16 +260,17 @@ func (c *Core) setDevice(f Flags) []Action {
 	gained := f&^c.device&FlagDeviceCast != 0
 	c.device = f
 	if c.between && gained {
-		// The vote is for the next ring and must not be added to the votes of the
-		// previous membership. For example, node 2 is alone and then merges with the
-		// quorate nodes 1, 3 and 4. The device votes for the ring of all four. Until
-		// the others have announced their state, node 2 would be quorate on its own.
+		// The device's vote is for the next ring, so it must not be added to the votes of
+		// the previous membership. For example, node 2 is alone and then merges with the
+		// quorate nodes 1, 3 and 4. The device votes for the ring of all four. If that
+		// vote counted at once, node 2 would be quorate on its own until the other nodes
+		// had announced their state.
 		return []Action{&Tell{}}
 	}
 	return c.recalculate([]Action{&Tell{}}, false)
 }
 
-// DeviceAlive reports whether the device is polling.
+// DeviceAlive reports whether the quorum device is reporting its vote regularly.
 func (c *Core) DeviceAlive() bool { return c.device&FlagDeviceAlive != 0 }
 
 // DeviceDecides reports whether the quorum of a partition with these members depends on
@@ -281,8 +284,8 @@ func (c *Core) DeviceDecides(members []messaging.NodeID) bool {
 	return votes < need && (c.cfg.Device.MasterWins || votes+c.cfg.Device.Votes >= need)
 }
 
-// Hopeless reports whether a partition with these members cannot be quorate even with
-// the device's vote, according to the last known votes.
+// Hopeless reports whether a partition with the given members would lack quorum even with
+// the quorum device's vote. It uses the last known votes of each member.
 func (c *Core) Hopeless(members []messaging.NodeID) bool {
 	if c.cfg.Off || c.cfg.TwoNode || c.cfg.Device.MasterWins {
 		return false
@@ -311,7 +314,7 @@ func (c *Core) CheckExpected(v uint32) error {
 		return fmt.Errorf("%w: %d expected votes is less than the %d votes present", ErrVotes, v, total)
 	}
 	if v > MaxVotes {
-		return fmt.Errorf("%w: at most %d", ErrVotes, MaxVotes)
+		return fmt.Errorf("%w: the maximum is %d", ErrVotes, MaxVotes)
 	}
 	if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.twoNodeNow() {
 		return fmt.Errorf("%w: with %d expected votes, this partition of %d votes would lose quorum", ErrVotes, v, total)
@@ -344,7 +347,7 @@ func (c *Core) CheckVotes(id messaging.NodeID, votes uint32) error {
 	case n == nil:
 		return fmt.Errorf("%w: node %d was never seen", messaging.ErrNoNode, id)
 	case votes > MaxVotes:
-		return fmt.Errorf("%w: at most %d", ErrVotes, MaxVotes)
+		return fmt.Errorf("%w: the maximum is %d", ErrVotes, MaxVotes)
 	}
 	total := c.orderedTotal()
 	if n.member {
@@ -373,10 +376,12 @@ func (c *Core) SetVotes(id messaging.NodeID, votes uint32) []Action {
 }
 
 // Reconfigure applies the options that can change at run time: the votes, the expected
-// votes, the device, and two_node with the wait_for_all that it implies. It must be
-// called in the total order. If votes above the configured ones had raised the expected
-// votes, the expected votes drop again once the members have announced their configured
-// votes.
+// votes, the quorum device, and two_node together with the wait_for_all that it implies.
+// It must be called in the total order.
+//
+// An administrator may have given nodes more votes than configured, which raises the
+// expected votes. In that case the expected votes drop again once the members have
+// announced their configured votes.
 func (c *Core) Reconfigure(cfg Config) []Action {
 	cfg, _ = cfg.Normalize()
 	if cfg.validate() != nil || cfg.ExpectedVotes == 0 {

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A bench holds the cores of all nodes. Its view method installs a membership on every
-// node of a partition, using the members' current Info.
+// A bench holds the quorum state machines of all nodes. Its method view installs a
+// membership on every node of a partition, using the members' current Info.
 type bench struct {
 	cores map[messaging.NodeID]*Core
 	views map[messaging.NodeID][]messaging.NodeID // the partition of each node
@@ -236,7 +236,8 @@ func runStep(t *testing.T, s *strings.Builder, b *bench, cfg Config, f []string)
 	}
 }
 
-// drawPromise draws a configuration that guarantees at most one quorate partition.
+// drawPromise returns a random configuration under which at most one partition can be
+// quorate.
 func drawPromise(t *rapid.T) (cfg Config, nodes int) {
 	n := rapid.IntRange(1, 7).Draw(t, "nodes")
 	cfg = Config{Votes: 1, ExpectedVotes: uint32(n), WaitForAll: rapid.Bool().Draw(t, "wait_for_all")}
@@ -260,9 +261,9 @@ func drawPromise(t *rapid.T) (cfg Config, nodes int) {
 }
 
 // Under any sequence of partitions and restarts, two disjoint partitions must never be
-// quorate at once. Without a device, the members of a partition must agree, and all
-// nodes together must be quorate. The simulated device withdraws its vote from all
-// partitions before it gives it to one.
+// quorate at once. Without a quorum device, the members of a partition must also agree on
+// whether they are quorate, and a partition of all nodes must be quorate. The simulated
+// device withdraws its vote from all partitions before it gives the vote to one of them.
 func TestNoTwoDisjointPartitionsAreQuorate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg, n := drawPromise(t)
@@ -339,7 +340,7 @@ func change(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeID) (raise
 	case cfg.Device.Name == "" && first.Result().Quorate && rapid.Bool().Draw(t, "administrator"):
 		v := uint32(rapid.IntRange(1, 9).Draw(t, "expected votes"))
 		if first.CheckExpected(v) != nil || v < cfg.ExpectedVotes {
-			return false // lowering them voids the guarantee
+			return false // lowering the expected votes would allow two quorate partitions
 		}
 		for _, id := range p {
 			if err := b.cores[id].CheckExpected(v); err != nil {
@@ -374,7 +375,7 @@ func checkPartitions(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeI
 
 // Node 2 was alone and has joined a ring whose other members have not announced their
 // state yet.
-func TestDeviceVoteForNextRingIsNotCountedInPrevious(t *testing.T) {
+func TestDeviceVoteForNextRingIsNotCountedInPreviousRing(t *testing.T) {
 	core, err := New(Config{Self: 2, Votes: 1, ExpectedVotes: 7, Device: Device{Name: "Qdevice", Votes: 3}})
 	if err != nil {
 		t.Fatal(err)
@@ -402,8 +403,8 @@ func TestDeviceVoteForNextRingIsNotCountedInPrevious(t *testing.T) {
 	}
 }
 
-// The server grants and then withdraws its vote while the node's announcement is
-// waiting for a lease to expire.
+// The arbitration server grants its vote and then withdraws it. Meanwhile, the node is
+// waiting for a lease to expire and has not announced its votes yet.
 func TestLatestDeviceAnswerDuringRingChangeWins(t *testing.T) {
 	core, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3, Device: Device{Name: "Qdevice", Votes: 1}})
 	if err != nil {

@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package recorder is a flight recorder for pure cores. It keeps their most recent
-// inputs, so that a daemon's behavior can be replayed exactly, away from the cluster.
+// Package recorder is a flight recorder for deterministic state machines, which this
+// project calls cores. It keeps their most recent inputs, so that a daemon's behavior can
+// be replayed exactly, away from the cluster.
 //
 // # Model
 //

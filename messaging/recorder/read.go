@@ -26,25 +26,26 @@ var (
 type Recording struct {
 	Header   Header
 	Segments []Segment
-	// Final is the state of the cores at the time of the dump.
+	// Final is the state of the recorded state machines at the time of the dump.
 	Final []byte
 }
 
-// A Segment is a snapshot of the core's state and the events that followed it.
+// A Segment is a snapshot of a state machine, and the events that followed the snapshot.
 type Segment struct {
 	At      time.Duration
 	State   []byte
 	Records []Record
 }
 
-// A Record is one event. Sum is the checksum of the core's output.
+// A Record is one recorded event. Sum is the checksum of the state machine's output for
+// that event.
 type Record struct {
 	At    time.Duration
 	Event []byte
 	Sum   uint32
 }
 
-// Read reads a file.
+// Read reads a recording from a file.
 func Read(from io.Reader) (*Recording, error) {
 	b, err := io.ReadAll(io.LimitReader(from, MaxFile+1))
 	if err != nil {

@@ -29,8 +29,9 @@ type Header struct {
 	Why     string    // reason for the dump
 }
 
-// A Recorder keeps the most recent events of one core. It is not safe for concurrent
-// use and belongs to the goroutine that owns the core. A nil Recorder records nothing.
+// A Recorder keeps the most recent events of one state machine. It is not safe for
+// concurrent use, and belongs to the goroutine that owns the state machine. A nil Recorder
+// records nothing.
 type Recorder struct {
 	size     int
 	old, new segment
@@ -49,13 +50,13 @@ type segment struct {
 	count   uint64
 }
 
-// A kept is an event body that is referenced instead of copied into records.
+// The type kept is a large event body that a segment refers to instead of copying it.
 type kept struct {
 	at   int // offset in records where the body belongs
 	body []byte
 }
 
-// leastKept is the size from which a body is referenced instead of copied.
+// leastKept is the minimum size of an event body that is referenced instead of copied.
 const leastKept = 256
 
 // New creates a recorder whose segments hold size bytes, but at least MinSegment. A
@@ -67,9 +68,10 @@ func New(size int) *Recorder {
 	return &Recorder{size: max(size, MinSegment)}
 }
 
-// A segment grows to at least stateShare times the size of its snapshot, so that a core
-// with full queues is not copied constantly. It never grows beyond maxGrowth times the
-// configured size, or a burst of large messages would stay in memory for hours.
+// A segment grows to at least stateShare times the size of its snapshot. Otherwise the
+// large state of a state machine with full queues would be copied constantly. However, a
+// segment never grows beyond maxGrowth times the configured size. Otherwise a burst of
+// large messages would stay in memory for hours.
 const (
 	stateShare = 4
 	maxGrowth  = 2
@@ -80,7 +82,8 @@ func (r *Recorder) Due() bool {
 	return r != nil && (!r.began || r.new.size >= min(max(r.size, stateShare*len(r.new.state)), maxGrowth*r.size))
 }
 
-// Begin starts a segment. appendState appends the core's state to a slice.
+// Begin starts a new segment. The function appendState must append the state machine's
+// current state to a slice.
 func (r *Recorder) Begin(now time.Duration, appendState func([]byte) []byte) {
 	if r == nil {
 		return
@@ -106,9 +109,10 @@ func (r *Recorder) reuse(b []byte) []byte {
 	return b[:0]
 }
 
-// Event records an event that the core has processed. appendEvent appends the head of
-// the encoded event to a slice, and returns it with the body that follows. The recorder
-// may retain the body, so it must not be modified.
+// Event records an event that the state machine has processed. The function appendEvent
+// must append the start of the encoded event to a slice, and return that slice and the
+// event's body separately. The recorder may retain the body, so the caller must not modify
+// it.
 func (r *Recorder) Event(now time.Duration, appendEvent func([]byte) (head, body []byte), sum uint32) {
 	if r == nil || !r.began {
 		return
@@ -163,7 +167,8 @@ var (
 
 var table = crc32.MakeTable(crc32.Castagnoli)
 
-// Dump returns the content of a recording file. final is the core's current state.
+// Dump returns the content of a recording file. The argument final is the current state of
+// the state machine.
 func (r *Recorder) Dump(h Header, final []byte) []byte {
 	var segments []*segment
 	if r != nil && r.began {

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// FuzzDeliver delivers arbitrary messages to node 1 of three. Each message takes four
-// bytes of input: sender, kind, round and digest (0 for an invalid file). A change may
-// be committed only if all nodes, including this one, voted for the same digest.
+// FuzzDeliver delivers arbitrary messages to one node of a three-node ring. Each message
+// takes four bytes of input: sender, kind, round and digest (0 for an invalid file). The
+// node may commit a change only if all nodes, including itself, voted for the same digest.
 func FuzzDeliver(f *testing.F) {
 	f.Add([]byte{2, 1, 2, 7, 1, 2, 2, 7, 2, 2, 2, 7, 3, 2, 2, 7})
 	f.Add([]byte{1, 1, 1, 7, 1, 2, 1, 7, 2, 2, 1, 7, 3, 2, 1, 8})

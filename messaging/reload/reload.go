@@ -36,8 +36,8 @@ type Digest [32]byte
 // String returns the first bytes of the digest, for logs.
 func (d Digest) String() string { return hex.EncodeToString(d[:4]) }
 
-// A Stamp identifies the configuration that a node is running, by the number of
-// committed changes and its digest.
+// A Stamp identifies the configuration that a node is running. It consists of the number
+// of committed reloads and the digest of the configuration.
 type Stamp struct {
 	Number uint64
 	Digest []byte
@@ -53,8 +53,8 @@ const (
 	Cancel  Kind = 3
 )
 
-// A Round identifies one reload attempt by its origin, the origin's attempt counter and
-// the ring ID.
+// A Round identifies one reload attempt. It consists of the node that started the attempt,
+// that node's attempt counter, and the ring ID.
 type Round struct {
 	Origin messaging.NodeID
 	Count  uint64
@@ -68,8 +68,8 @@ type Message struct {
 	Round  Round
 	Digest []byte   // for Prepare and Vote; empty if the file is invalid
 	Faults []string // errors in the file, for Vote
-	// Text holds the origin's settings, so that other nodes can report what differs. It
-	// is empty if it would be too long.
+	// Text holds the settings of the node that started the reload, so that other nodes can
+	// report how their files differ. It is empty if the settings are too long.
 	Text []byte
 }
 
@@ -80,42 +80,45 @@ type Result struct {
 	Text   []byte
 }
 
-// An Action is one output of the core.
+// An Action is one output of the reload state machine.
 type Action interface{ action() }
 
-// Read asks the shell to read this node's file and call [Core.Read]. Theirs is the
-// origin's Text, and is empty on the origin itself. If the digests differ, the result's
-// Faults should describe the difference.
+// A Read action asks the caller to read this node's configuration file and to call
+// [Core.Read] with the result. The field Theirs holds the settings of the node that
+// started the reload, and is empty on that node itself. If the two files differ, the
+// caller should describe the differences in the result's Faults.
 type Read struct {
 	Round  Round
 	Theirs []byte
 	Digest []byte // the origin's digest; empty if its file is invalid
 }
 
-// Submit asks the shell to multicast a message in the total order.
+// A Submit action asks the caller to multicast a message in the total order.
 type Submit struct{ Message Message }
 
-// Commit applies the configuration that was read last. It ends a round or a catch-up.
+// A Commit action applies the configuration that was read last. It is emitted when a
+// reload succeeds, or when this node catches up with a reload that it missed.
 type Commit struct{ Number uint64 }
 
 // Drop discards the configuration that was read last.
 type Drop struct{ Reasons []string }
 
-// Answer completes the call that started the round.
+// An Answer action returns the result of the reload to the client that requested it.
 type Answer struct{ Err error }
 
-// Behind asks the shell to read the file and call [Core.Follow], because other nodes
-// run a newer configuration.
+// A Behind action reports that other nodes run a newer configuration. The caller must read
+// this node's file and call [Core.Follow].
 type Behind struct {
 	Node  messaging.NodeID
 	Stamp Stamp
 }
 
-// Differs reports that this node's configuration differs from a peer's and that it
-// cannot catch up.
+// A Differs action reports that this node's configuration differs from a peer's, and that
+// rereading this node's file does not remove the difference.
 type Differs struct{ Node messaging.NodeID }
 
-// Patience starts the round's timeout. When it expires, the shell calls [Core.Expired].
+// A Patience action starts the timeout of a reload. When the timeout expires, the caller
+// must call [Core.Expired].
 type Patience struct{ Round Round }
 
 func (*Read) action()     {}
@@ -137,13 +140,14 @@ type Core struct {
 	count   uint64
 
 	asked *Round // the round that a local caller is waiting for
-	own   Result // this node's file, as read for asked
+	own   Result // this node's file, as read for the round in the field asked
 	open  *Round // the round whose Prepare has been delivered
 	votes map[messaging.NodeID]Message
 	catch *Stamp // the configuration that this node is catching up with
 }
 
-// New creates the core for a node whose running configuration has the given digest.
+// New creates the reload state machine for a node whose running configuration has the
+// given digest.
 func New(self messaging.NodeID, running Digest) *Core {
 	return &Core{self: self, stamp: Stamp{Digest: running[:]}}
 }
@@ -151,7 +155,7 @@ func New(self messaging.NodeID, running Digest) *Core {
 // Stamp returns the stamp that this node announces to the others.
 func (c *Core) Stamp() Stamp { return c.stamp }
 
-// Ask starts a round for a local caller.
+// Ask starts a reload for a local client.
 func (c *Core) Ask() []Action {
 	switch {
 	case c.asked != nil || c.open != nil || c.catch != nil:
@@ -164,8 +168,8 @@ func (c *Core) Ask() []Action {
 	return []Action{&Read{Round: *c.asked}}
 }
 
-// Wants reports whether the round still needs this node's file. Only then should the
-// shell stage the configuration and call [Core.Read].
+// Wants reports whether the given reload attempt is still waiting for this node to read
+// its file. If not, the caller must neither stage the configuration nor call [Core.Read].
 func (c *Core) Wants(r Round) bool {
 	return c.open != nil && *c.open == r && !c.voted(c.self) || c.open == nil && c.asked != nil && *c.asked == r
 }
@@ -222,7 +226,8 @@ func (c *Core) Deliver(from messaging.NodeID, m Message) []Action {
 	return nil
 }
 
-// prepare opens a round. All members do so at the same point.
+// prepare starts a reload attempt. All members do so at the same point in the message
+// order.
 func (c *Core) prepare(from messaging.NodeID, m Message) []Action {
 	if from != m.Round.Origin {
 		return nil
@@ -263,7 +268,7 @@ func (c *Core) silent() string {
 	return strings.Join(out, ", ")
 }
 
-// decide ends a round in which all members have voted.
+// decide commits or rejects a reload once all members have voted.
 func (c *Core) decide() []Action {
 	var reasons []string
 	first := c.votes[c.open.Origin]
@@ -290,7 +295,7 @@ func (c *Core) decide() []Action {
 	return out
 }
 
-// end aborts a round.
+// end aborts a reload attempt.
 func (c *Core) end(err error, reasons []string) []Action {
 	if reasons == nil {
 		reasons = []string{err.Error()}
@@ -313,23 +318,23 @@ func (c *Core) Expired(r Round) []Action {
 	case c.open != nil && *c.open == r:
 		return []Action{&Submit{Message{Kind: Cancel, Round: r}}}
 	case c.asked != nil && *c.asked == r:
-		// The Prepare may still be in flight. If so, the Cancel that follows it ends
-		// the round.
+		// The Prepare message may still be in flight. If so, the Cancel message that
+		// follows it will end the reload.
 		c.asked = nil
 		return []Action{&Submit{Message{Kind: Cancel, Round: r}}, &Drop{}, &Answer{fmt.Errorf("%w: the ring did not deliver the request", ErrTime)}}
 	}
 	return nil
 }
 
-// Changing reports a new ring that has not been synchronized yet. It aborts any open
-// round.
+// Changing tells the state machine that a new ring has formed but is not synchronized yet.
+// Any reload in progress is aborted.
 func (c *Core) Changing(ring messaging.RingID) []Action {
 	c.ring, c.members = ring, nil
 	return c.end(ErrRing, nil)
 }
 
-// Synced reports that the ring is synchronized, with the stamp that each member
-// announced.
+// Synced tells the state machine that the ring is synchronized, and which configuration
+// each member is running.
 func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps map[messaging.NodeID]Stamp) []Action {
 	c.ring, c.members = ring, slices.Sorted(slices.Values(members))
 	best, at := c.stamp, c.self
@@ -354,7 +359,8 @@ func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps 
 	return nil
 }
 
-// Catching reports whether the catch-up requested by b is still needed.
+// Catching reports whether this node still needs to reread its file as the [Behind] action
+// b requested.
 func (c *Core) Catching(b Behind) bool {
 	return c.catch != nil && c.catch.Number == b.Stamp.Number && bytes.Equal(c.catch.Digest, b.Stamp.Digest)
 }

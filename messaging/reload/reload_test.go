@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A cluster is a set of cores connected by a totally ordered queue.
+// A cluster is a set of reload state machines that are connected by a totally ordered
+// queue.
 type cluster struct {
 	cores   map[messaging.NodeID]*Core
 	ring    map[messaging.NodeID]messaging.RingID
@@ -54,7 +55,7 @@ func name(d Digest) string { return word(d[:]) }
 
 func word(d []byte) string { return strings.TrimRight(string(d), "\x00") }
 
-// act executes and logs the actions of one node's core.
+// act executes and logs the actions of one node's state machine.
 func (c *cluster) act(id messaging.NodeID, as []Action) {
 	p := func(format string, args ...any) {
 		fmt.Fprintf(&c.out, "%d: "+format+"\n", append([]any{id}, args...)...)
@@ -118,8 +119,8 @@ func (c *cluster) read(id messaging.NodeID, res Result) {
 	}
 }
 
-// deliver delivers the oldest message to the nodes on its sender's ring. If only is not
-// nil, it delivers to just those nodes.
+// deliver delivers the oldest message to the nodes in its sender's ring. If a list of
+// nodes is given, it delivers the message to just those nodes.
 func (c *cluster) deliver(only []messaging.NodeID) {
 	if len(c.queue) == 0 {
 		c.out.WriteString("no message\n")

@@ -59,7 +59,8 @@ func Methods() ipc.MethodTable {
 	}
 }
 
-// New returns a gRPC server. open creates a client of the engine for a process.
+// New returns a gRPC server. The server calls the function open to create an engine client
+// for each connecting process.
 func New(open func(pid uint32) Bus, log *slog.Logger, options ...ipc.Option) *ipc.Server {
 	s := ipc.NewServer(Methods(), wire.Errors(), log, options...)
 	pb.RegisterBusServer(s, &service{open: open, shared: open(0), administers: s.Administers})
@@ -74,7 +75,7 @@ type service struct {
 	administers func(ctx context.Context) bool
 }
 
-// Join serves one member.
+// Join serves one member of a process group for as long as its stream is open.
 func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinResponse]) error {
 	first, err := stream.Recv()
 	if err != nil {
@@ -82,7 +83,7 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 	}
 	join := first.GetJoin()
 	if join == nil {
-		return fmt.Errorf("%w: the first request must join", messaging.ErrInvalid)
+		return fmt.Errorf("%w: the first request on the stream must be a request to join a group", messaging.ErrInvalid)
 	}
 	if name := join.GetGroup(); (name == messaging.GroupCIB || name == messaging.GroupController || name == messaging.GroupRecords) && !s.administers(stream.Context()) {
 		return status.Errorf(codes.PermissionDenied, "messaging: group %q is reserved for the cluster; only root and user %s may join it", name, ipc.UserName)
@@ -113,7 +114,7 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 }
 
 // errLeft ends the stream of a member that asked to leave.
-var errLeft = fmt.Errorf("server: left: %w", messaging.ErrClosed)
+var errLeft = fmt.Errorf("server: the member left its group: %w", messaging.ErrClosed)
 
 // A memberStream carries a member's requests and deliveries.
 type memberStream struct {
@@ -216,7 +217,7 @@ func nextEvents(ctx context.Context, g messaging.Group) ([]messaging.Event, erro
 	return []messaging.Event{ev}, err
 }
 
-// fit returns how many events fit in one response.
+// fit returns the number of events that fit in one response.
 func fit(ds wire.Deliveries) int {
 	size := 0
 	for i, d := range ds {
@@ -228,7 +229,7 @@ func fit(ds wire.Deliveries) int {
 	return len(ds)
 }
 
-// WatchQuorum sends views.
+// WatchQuorum streams the quorum view to the client.
 func (s *service) WatchQuorum(_ *pb.WatchQuorumRequest, stream grpc.ServerStreamingServer[pb.WatchQuorumResponse]) error {
 	w, err := s.shared.WatchQuorum(stream.Context())
 	if err != nil {
@@ -255,7 +256,7 @@ func (s *service) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusRe
 	return wire.FromStatus(st), nil
 }
 
-// Cmap returns the keys with a prefix.
+// Cmap returns the cmap keys that have the requested prefix.
 func (s *service) Cmap(ctx context.Context, req *pb.CmapRequest) (*pb.CmapResponse, error) {
 	entries, err := s.shared.Cmap(ctx, req.GetPrefix())
 	if err != nil {
@@ -268,7 +269,7 @@ func (s *service) Cmap(ctx context.Context, req *pb.CmapRequest) (*pb.CmapRespon
 	return out, nil
 }
 
-// SetCmap sets a key.
+// SetCmap sets a cmap key.
 func (s *service) SetCmap(ctx context.Context, req *pb.SetCmapRequest) (*pb.SetCmapResponse, error) {
 	return &pb.SetCmapResponse{}, s.shared.SetCmap(ctx, wire.ToEntry(req.GetEntry()))
 }
@@ -292,7 +293,7 @@ func (s *service) Groups(ctx context.Context, _ *pb.GroupsRequest) (*pb.GroupsRe
 	return wire.FromGroups(gs), nil
 }
 
-// Reload reloads the configuration on all nodes or on none.
+// Reload makes all nodes reload their configuration. If any node cannot, no node changes.
 func (s *service) Reload(ctx context.Context, _ *pb.ReloadRequest) (*pb.ReloadResponse, error) {
 	r, err := s.shared.Reload(ctx)
 	if err != nil {
@@ -301,7 +302,7 @@ func (s *service) Reload(ctx context.Context, _ *pb.ReloadRequest) (*pb.ReloadRe
 	return &pb.ReloadResponse{Changed: r.Changed, Kept: r.Kept}, nil
 }
 
-// WatchCmap sends keys and their changes.
+// WatchCmap streams the requested cmap keys and their changes to the client.
 func (s *service) WatchCmap(req *pb.WatchCmapRequest, stream grpc.ServerStreamingServer[pb.WatchCmapResponse]) error {
 	w, err := s.shared.WatchCmap(stream.Context(), req.GetPrefix())
 	if err != nil {
@@ -332,7 +333,7 @@ func (s *service) WatchCmap(req *pb.WatchCmapRequest, stream grpc.ServerStreamin
 // batchChanges limits the number of key changes in one response.
 const batchChanges = 4096
 
-// ClearStats resets counters.
+// ClearStats resets the counters of one part of the statistics.
 func (s *service) ClearStats(ctx context.Context, req *pb.ClearStatsRequest) (*pb.ClearStatsResponse, error) {
 	return &pb.ClearStatsResponse{}, s.shared.ClearStats(ctx, req.GetPart())
 }
@@ -353,7 +354,7 @@ func (s *service) Dump(ctx context.Context, _ *pb.DumpRequest) (*pb.DumpResponse
 	return &pb.DumpResponse{Path: path}, err
 }
 
-// Shutdown ends this node's daemon.
+// Shutdown makes this node's daemon exit.
 func (s *service) Shutdown(ctx context.Context, _ *pb.ShutdownRequest) (*pb.ShutdownResponse, error) {
 	return &pb.ShutdownResponse{}, s.shared.Shutdown(ctx)
 }

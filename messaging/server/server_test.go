@@ -36,8 +36,9 @@ func (j joining) Recv() (*pb.JoinRequest, error) {
 	return &pb.JoinRequest{Step: &pb.JoinRequest_Join{Join: &pb.Join{Group: j.group}}}, nil
 }
 
-// An application that may use process groups must not join the cluster's own groups.
-// Their members can read the configuration and make the other members wait.
+// An application that may use process groups must not be able to join the cluster's own
+// groups. A member of those groups can read the configuration and can stall the other
+// members.
 func TestReservedGroupsRequireAdministrator(t *testing.T) {
 	for _, administers := range []bool{true, false} {
 		s := &service{open: func(uint32) Bus { return bus{} }, administers: func(context.Context) bool { return administers }}

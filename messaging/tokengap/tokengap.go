@@ -5,7 +5,8 @@ package tokengap
 
 import "time"
 
-// Hours is the number of hours for which the longest gap is kept separately.
+// Hours is the number of recent hours for which a [Record] keeps each hour's longest gap
+// between tokens.
 const Hours = 24
 
 // A Gap is a period without the token: its length and the time at which it ended.
@@ -17,7 +18,7 @@ type Record struct {
 	worst   Gap
 	hours   [Hours]Gap // indexed by the hour in which the gap ended, modulo Hours
 	last    time.Duration
-	waiting bool          // a gap has been in progress since last
+	waiting bool          // the node has been waiting for a token since the time in the field last
 	broken  time.Duration // the gap that caused the ring to be abandoned
 	fresh   time.Duration // the longest gap since the last Take
 }
@@ -30,8 +31,8 @@ func (r *Record) Token(now time.Duration) {
 	r.last, r.waiting = now, true
 }
 
-// Break records the end of a ring. late indicates that the ring was abandoned because
-// of a token timeout.
+// Break records the end of a ring. The argument late is true if the ring was abandoned
+// because of a token timeout.
 func (r *Record) Break(now time.Duration, late bool) {
 	if r.waiting && late {
 		r.broken = now - r.last
@@ -39,9 +40,9 @@ func (r *Record) Break(now time.Duration, late bool) {
 	r.waiting = false
 }
 
-// Formed records that the next ring was formed. all indicates that it contains every
-// member of the previous ring. In that case no node had died, so the wait that ended
-// the previous ring counts as a gap.
+// Formed records that the next ring was formed. The argument all is true if the new ring
+// contains every member of the previous ring. In that case no node had died and the token
+// was merely late, so the wait that ended the previous ring counts as a gap.
 func (r *Record) Formed(now time.Duration, all bool) {
 	if r.broken > 0 && all {
 		r.note(now, r.broken)
@@ -91,7 +92,7 @@ func (r *Record) Clear(now time.Duration) {
 	*r = Record{since: now, last: r.last, waiting: r.waiting}
 }
 
-// step is the multiple to which Least rounds up.
+// The recommended token timeout is rounded up to a multiple of step.
 const step = 50 * time.Millisecond
 
 // Least returns the recommended minimum token timeout for the given longest gap.

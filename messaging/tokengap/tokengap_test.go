@@ -35,8 +35,9 @@ func TestRecommendedTokenTimeout(t *testing.T) {
 	}
 }
 
-// After the recommendation is applied, the same delays must not trigger it again, even
-// though the default hold time grows with the timeout and lengthens each gap.
+// Once the recommended token timeout is configured, the same network delays must not
+// produce another recommendation. This must hold even though a longer timeout increases
+// the default hold time, which lengthens each gap.
 func TestRecommendationIsStableOnceApplied(t *testing.T) {
 	const rest = 0.8 / 4.2
 	for worst := 667 * ms; worst <= 3000*ms; worst += ms {

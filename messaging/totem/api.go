@@ -10,57 +10,62 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// An Event is one input of the core: *Start, *Recv, *Timer, *Submit,
-// *SuspectDown, *SuspectCleared, *Leave, *SyncDone, *Reconfigure, *Persisted,
-// *ForceGather, *Exclude.
+// An Event is one input of the Totem state machine: *Start, *Recv, *Timer, *Submit,
+// *SuspectDown, *SuspectCleared, *Leave, *SyncDone, *Reconfigure, *Persisted, *ForceGather
+// or *Exclude.
 type Event interface{ event() }
 
-// Start starts the protocol. SavedRingSeq is the highest ring sequence number that this
-// node has ever persisted, or 0 if there is none. Ring IDs must never be reused, so if
-// the saved number was lost, pass a value that only increases, such as the Unix time
-// shifted left by 8 bits. Durable is the highest number that the shell has already
-// persisted for this start, or 0 if it has persisted none.
+// A Start event starts the protocol.
+//
+// SavedRingSeq is the highest ring sequence number that this node has ever persisted, or 0
+// if it has never persisted one. Ring IDs must never be reused. If the saved number was
+// lost, pass a value that only increases, such as the Unix time shifted left by 8 bits.
+//
+// Durable is the highest number that the caller has already persisted for this start, or 0
+// if it has not persisted any.
 type Start struct{ SavedRingSeq, Durable uint64 }
 
-// Recv is a packet received from another node. Packet is plaintext: the shell has
-// already decrypted it and authenticated From. Within a batch of packets, the shell
-// should pass tokens last, because a token can overtake data. The core retains Packet,
-// so the caller must not modify it.
+// A Recv event carries a packet from another node. The caller must already have decrypted
+// the packet and authenticated its sender, From. Within a batch of packets, the caller
+// should pass tokens last, because a token can overtake data. The state machine retains
+// Packet, so the caller must not modify it.
 type Recv struct {
 	From   messaging.NodeID
 	Packet []byte
 }
 
-// Timer is the expiry of a timer that SetTimer started.
+// A Timer event reports the expiry of a timer that a [SetTimer] action started.
 type Timer struct{ ID TimerID }
 
-// Submit queues an application message of at most messaging.MaxMessage plus 4 KiB. The
-// core packs and fragments messages as needed. The shell must first check with
-// Core.Room that the message fits in the queue. The core takes ownership of Body.
+// A Submit event queues an application message of at most messaging.MaxMessage plus 4 KiB.
+// The state machine packs and fragments messages as needed, and takes ownership of Body.
+// The caller must first check with [Core.Room] that the message fits in the queue.
 type Submit struct {
 	Body []byte
 	// Flow identifies the local sender. Messages of one flow stay in order. A small
 	// message may overtake queued messages of other flows if its own flow has none
 	// queued; see Core.Quick. Messages of flow 0 never overtake.
 	Flow uint64
-	// Sync marks a message as part of the synchronization that follows a regular
-	// configuration. With Config.HoldForSync, sync messages are sent immediately while
-	// other messages wait for SyncDone. Sync messages that are still queued at the next
-	// regular configuration are stale and are dropped.
+	// Sync marks a message as part of the synchronization that follows the installation of
+	// a new ring. With Config.HoldForSync, sync messages are sent immediately, while other
+	// messages wait for a [SyncDone] event. Sync messages that are still queued when the
+	// next ring is installed are stale and are dropped.
 	Sync bool
 }
 
-// SuspectDown reports peers that the link layer considers dead. Peers that went silent
-// together must be reported in one event. Otherwise a node that can no longer receive
-// anything would accuse one peer first, and the other peers would believe it.
+// A SuspectDown event reports peers that the link layer considers dead. Peers that went
+// silent together must be reported in one event. Otherwise a node that can no longer
+// receive anything would first report only one peer as dead, and the remaining peers would
+// believe that report.
 type SuspectDown struct{ Nodes []messaging.NodeID }
 
-// SuspectCleared withdraws a SuspectDown, or reports that a node is reachable for the
-// first time. The core contacts the node immediately. Any packet from the node also
-// clears the suspicion.
+// A SuspectCleared event withdraws a [SuspectDown] event, or reports that a node is
+// reachable for the first time. The state machine then contacts the node immediately. Any
+// packet from the node also clears the suspicion.
 type SuspectCleared struct{ Node messaging.NodeID }
 
-// Leave announces a clean departure. The core ignores all later events.
+// A Leave event makes this node announce a clean departure. The state machine ignores all
+// later events.
 type Leave struct{}
 
 // SyncDone reports that the layer above has finished synchronizing after the latest
@@ -71,20 +76,21 @@ type SyncDone struct{}
 // administrator's request.
 type ForceGather struct{}
 
-// Exclude removes members from an operational ring because the layer above cannot work
-// with them, although they are reachable. They may rejoin, with increasing backoff if
-// they are excluded repeatedly.
+// An Exclude event removes members from an operational ring. It is for members that are
+// reachable, but that the layer above cannot work with. They may rejoin, with increasing
+// backoff if they are excluded repeatedly.
 type Exclude struct{ Nodes []messaging.NodeID }
 
-// Reconfigure changes the timers and limits of a running core. Self and Speaks cannot
-// be changed. An invalid Config is ignored and produces a Notice. All nodes should
-// receive the same values at about the same time. The membership is not affected.
+// A Reconfigure event changes the timers and limits while the protocol runs, without
+// affecting the membership. The fields Self and Speaks cannot be changed. An invalid
+// Config is ignored and produces a [Notice]. All nodes should receive the same values at
+// about the same time.
 type Reconfigure struct{ Config Config }
 
-// Persisted is the response to PersistRingSeq and reports that Seq is durable. The core
-// asks well before it needs the number, so the shell may respond late and deliver other
-// events in the meantime. The core does not agree to a ring until that ring's number is
-// durable.
+// A Persisted event answers a [PersistRingSeq] action and reports that the number Seq is
+// durable. The state machine asks well before it needs the number, so the caller may
+// answer late and deliver other events in the meantime. The state machine does not agree
+// to a ring until that ring's number is durable.
 type Persisted struct{ Seq uint64 }
 
 func (*Persisted) event()      {}
@@ -100,15 +106,16 @@ func (*SyncDone) event()       {}
 func (*ForceGather) event()    {}
 func (*Exclude) event()        {}
 
-// TimerID names a timer of the core.
+// A TimerID identifies one of the protocol's timers.
 type TimerID uint8
 
-// An Action is an output of the core. The shell must execute actions in order.
+// An Action is an output of the Totem state machine. The caller must execute actions in
+// order.
 type Action interface{ action() }
 
-// Send transmits a packet to one node, or to all other nodes if To is 0. The core
-// handles packets to itself internally. The core may retain Packet for retransmission,
-// so the shell must encrypt it into a separate buffer.
+// A Send action transmits a packet to one node, or to all other nodes if the field To is
+// 0. Packets that this node sends to itself are handled internally. The state machine may
+// retain Packet for retransmission, so the caller must encrypt it into a separate buffer.
 type Send struct {
 	To     messaging.NodeID
 	Packet []byte
@@ -116,9 +123,9 @@ type Send struct {
 	Token bool
 }
 
-// SetTimer starts or restarts a timer. The core tracks its own deadlines, so an early,
-// late or duplicate expiry is harmless. The core resets a running timer only if the
-// deadline moves earlier.
+// A SetTimer action starts or restarts a timer. The state machine tracks its own
+// deadlines, so an early, late or duplicate expiry is harmless. It restarts a running
+// timer only if the deadline moves earlier.
 type SetTimer struct {
 	ID    TimerID
 	After time.Duration
@@ -127,8 +134,8 @@ type SetTimer struct {
 // StopTimer cancels a timer. It has no effect if the timer is not running.
 type StopTimer struct{ ID TimerID }
 
-// PersistRingSeq asks the shell to store the highest ring sequence number durably. The
-// shell responds with *Persisted, possibly later.
+// A PersistRingSeq action asks the caller to store the highest ring sequence number
+// durably. The caller must answer with a [Persisted] event, but may do so later.
 type PersistRingSeq struct{ Seq uint64 }
 
 // Deliver passes an application message to the layer above, in total order. Ring is the
@@ -165,14 +172,15 @@ type ConfChange struct {
 	Members []messaging.NodeID
 	Joined  []messaging.NodeID
 	Left    []messaging.NodeID
-	// LeftClean is the subset of Left that announced its departure.
+	// LeftClean lists those nodes in the field Left that announced their departure.
 	LeftClean []messaging.NodeID
 	// Version is the protocol version used on this ring: the highest one that all
 	// members support. It is set only for a Regular configuration.
 	Version protocol.Version
 }
 
-// Notice reports a noteworthy event for logging and statistics. Name is a constant.
+// A Notice action reports an event for logging and statistics. Its Name is one of a fixed
+// set of strings.
 type Notice struct {
 	Name string // e.g. "state_changed", "token_retransmitted"
 	From string

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrArchive is returned for data that is not a valid serialized state or event.
-var ErrArchive = errors.New("totem: not an archived state or event")
+var ErrArchive = errors.New("totem: the data is not a serialized state or event")
 
 // An archive serializes or deserializes values. The same list of fields is used in both
 // directions, so encoder and decoder cannot diverge. Decoding never panics and
@@ -42,7 +42,7 @@ func (a *archive) u64(p *uint64) {
 	*p, a.b = v, a.b[n:]
 }
 
-// number is any integer whose values fit 64 bits.
+// The constraint number matches any integer type whose values fit in 64 bits.
 type number interface {
 	~int | ~int64 | ~uint8 | ~uint32 | ~uint64
 }

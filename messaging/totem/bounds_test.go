@@ -22,8 +22,9 @@ func span(first messaging.NodeID, n int) (out nodeSet) {
 	return out
 }
 
-// A faulty member can list arbitrary nodes. This node's JOINs must remain decodable, or
-// it could never join a ring again.
+// A faulty member can list any number of arbitrary nodes in its JOIN packets. This node's
+// own JOIN packets must remain small enough to decode. Otherwise this node could never
+// join a ring again.
 func TestNodeSetsStayBoundedWithFaultyMember(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	c := s.cores[1]
@@ -48,8 +49,8 @@ func TestNodeSetsStayBoundedWithFaultyMember(t *testing.T) {
 	}
 }
 
-// A packet can claim any origin. A non-member cannot have sent it, so no memory may be
-// allocated for that origin.
+// A packet can name any node as its origin. If that node is not a member, the claim must
+// be false, and the receiver must not allocate memory for that node.
 func TestFragmentsFromNonMembersAreSkipped(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	c := s.cores[1]
@@ -114,8 +115,9 @@ func TestReportsHandleLargeNodeIDs(t *testing.T) {
 	}
 }
 
-// Compare clique with a direct implementation of its rule: remove the node with the
-// most broken connections (the highest ID on a tie) until none are left.
+// Compare the method clique with a direct implementation of its rule. The rule removes the
+// node with the most broken connections, or the one with the highest ID on a tie, until no
+// broken connection is left.
 func TestCliqueRemovesLeastConnectedNode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := Core{self: 1}

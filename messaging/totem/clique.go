@@ -12,24 +12,29 @@ import (
 )
 
 // Two nodes cannot share a ring if one cannot hear the other, even if both can hear all
-// other nodes. Without a rule about which one stays, the first to complain would win,
-// the other would rejoin through a common neighbor, and the ring would be re-formed
-// forever. JOIN and merge detect packets therefore list the nodes that their sender
-// cannot hear. A ring admits a newcomer that lacks two-way connectivity with some
-// member only if the resulting ring is better: larger, or of equal size with lower node
-// IDs. Because each change improves the ring, the process terminates, and the same
-// connectivity always produces the same rings.
+// other nodes. A rule must decide which of the two stays. Without one, the first node to
+// complain would stay, the other would rejoin through a common neighbor, and the ring
+// would be re-formed forever.
+//
+// JOIN and merge detect packets therefore list the nodes that their sender cannot hear. If
+// a newcomer lacks two-way connectivity with some member, a ring admits it only if the
+// resulting ring is better: larger, or of equal size with lower node IDs. Because each
+// change improves the ring, the process terminates, and the same connectivity always
+// produces the same rings.
 //
 // A report can be slightly out of date. For example, node 2 reports that node 1 is
 // dead, then node 1 restarts and node 3 hears it first. A newcomer therefore waits
 // before a member is evicted in its favor. That gives node 2 time to hear node 1 and
 // withdraw its report.
 
-// minAdmissionWait is the shortest time for which a newcomer must lack connectivity
-// before a member is evicted in its favor; a longer token timeout takes precedence. The
-// paths of a node that was just plugged in do not all start working at once, because the
-// kernel retries address resolution for each neighbor only once a second. The evicted
-// member would be fenced, so the wait allows for several of those retries.
+// minAdmissionWait is the minimum time that a newcomer must have been unable to reach a
+// member before that member is evicted to admit the newcomer. If the token timeout is
+// longer, it is used instead.
+//
+// The wait is needed because the paths of a node that was just plugged in do not all start
+// working at once: the kernel retries address resolution for each neighbor only once a
+// second. An evicted member would be fenced, so the wait allows for several of those
+// retries.
 const minAdmissionWait = 3 * time.Second
 
 // A report is another node's latest list of the nodes that it cannot hear.
@@ -44,8 +49,8 @@ type doubt struct {
 	since, last time.Duration
 }
 
-// doubted records that newcomer n lacks full connectivity, and reports whether that has
-// been true for long enough to evict a member.
+// doubted records that the joining node n cannot communicate with all members. It reports
+// whether this has lasted long enough that a member may be evicted to admit n.
 func (c *Core) doubted(n messaging.NodeID) bool {
 	for i := range c.doubts {
 		d := &c.doubts[i]
@@ -74,8 +79,9 @@ func (c *Core) refused() (set nodeSet) {
 	return set
 }
 
-// ask requests fresh connectivity reports from all nodes. The problem that keeps a
-// newcomer out may be over, and the packet that said so may have been lost.
+// ask requests fresh connectivity reports from all nodes. This is needed because the
+// network fault that keeps a newcomer out may have been repaired, and the report of the
+// repair may have been lost.
 func (c *Core) ask() {
 	if c.now-c.asked < c.cfg.Token && c.asked > 0 {
 		return
@@ -84,7 +90,7 @@ func (c *Core) ask() {
 	c.callForMerge(true)
 }
 
-// answer responds to another node's ask with a connectivity report.
+// answer sends a connectivity report to a node that has requested one.
 func (c *Core) answer() {
 	if c.state == Operational && c.now-c.answered >= c.cfg.Token/4 {
 		c.answered = c.now
@@ -92,7 +98,7 @@ func (c *Core) answer() {
 	}
 }
 
-// reports is sorted by node.
+// The type reports is a list of connectivity reports, sorted by node.
 type reports []report
 
 func (r *reports) note(n messaging.NodeID, deaf nodeSet) {
@@ -118,8 +124,9 @@ func (r *reports) archive(a *archive) {
 	}
 }
 
-// apart returns which pairs of nodes in set lack two-way connectivity, and for each
-// node the number of such pairs. Both results are indexed by position in set.
+// apart returns the pairs of nodes in the set that cannot communicate in both directions.
+// It also returns, for each node, the number of such pairs that include the node. Both
+// results are indexed by position in the set.
 func (c *Core) apart(set nodeSet) (pairs [][]bool, lacks []int) {
 	pairs, lacks = make([][]bool, len(set)), make([]int, len(set))
 	for i := range pairs {
@@ -173,9 +180,9 @@ func (c *Core) clique(set nodeSet) nodeSet {
 	}
 }
 
-// admits reports whether adding the newcomer from, together with others, yields a
-// better ring than the current one. If so, it marks the members that do not fit into
-// that ring as failed.
+// admits reports whether adding a joining node, together with the other nodes that it
+// brings, would yield a better ring than the current one. If so, it marks the members that
+// cannot be part of that ring as failed.
 func (c *Core) admits(from messaging.NodeID, others nodeSet) bool {
 	if len(c.reports) == 0 && len(c.suspects) == 0 {
 		return true
@@ -201,8 +208,10 @@ func (c *Core) admits(from messaging.NodeID, others nodeSet) bool {
 	return true
 }
 
-// agreesToPart reports whether this node would also drop the members that a newcomer
-// lists as failed, if it computed the best ring from both sets of nodes.
+// agreesToPart reports whether this node agrees to drop the members that a joining node
+// lists as failed. It computes the best ring from the current members and the joining
+// nodes. It agrees if that ring includes this node, omits those members, and is better
+// than the current ring.
 func (c *Core) agreesToPart(from messaging.NodeID, proc, failed nodeSet) bool {
 	all := c.memb.union(proc.minus(failed)).with(from)
 	if len(all) > MaxNodes {

@@ -8,8 +8,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// createRing creates the commit token for the next ring. This node is the ring's lowest
-// member.
+// createRing creates the commit token for the next ring. It is called on the member with
+// the lowest node ID.
 func (c *Core) createRing(members nodeSet) {
 	seq := c.maxRingSeq + 4
 	if c.waitsForDisk(seq) {
@@ -38,9 +38,10 @@ func (c *Core) onCommit(ct *wire.Commit) {
 	switch {
 	case c.state == Gather && !full && ct.Members[ct.Filled].Node == c.self &&
 		ct.Ring.Seq > c.ring.Seq && members.subsetOf(c.candidates()):
-		// This node agreed to exactly these members when the token was created. Nodes
-		// discovered since then can join once the ring is installed. Refusing now would
-		// cost every member that has already committed a token timeout.
+		// This node had agreed to exactly these members when the commit token was created.
+		// Accept the token even if more nodes have been discovered since then; they can
+		// join once the ring is installed. Refusing the token would make every member that
+		// has already committed wait for a token timeout.
 		c.enterCommit(ct)
 	case c.state == Commit && full && ct.Ring == c.ring && members.equal(c.newMemb):
 		c.enterRecovery(ct)
@@ -85,7 +86,8 @@ func (c *Core) enterCommit(ct *wire.Commit) {
 	c.passCommit(ct)
 }
 
-// bury records that a ring that this node had agreed to has been abandoned.
+// bury records the ID of an abandoned ring that this node had agreed to, so that packets
+// from that ring are recognized as stale.
 func (c *Core) bury(ring messaging.RingID) {
 	if ring == c.oldRing {
 		return // it stays in use until the next ring is installed

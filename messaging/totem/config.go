@@ -13,11 +13,11 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// Limits of the core.
+// Limits of the Totem state machine.
 const (
-	// MaxBody bounds one submitted message.
+	// MaxBody is the maximum size of one submitted message.
 	MaxBody = messaging.MaxMessage + 4096
-	// MaxNodes bounds the nodes of a ring.
+	// MaxNodes is the maximum number of nodes in a ring.
 	MaxNodes = wire.MaxNodes
 	// maxUnreleased limits the number of packets retained per ring. It is a power of
 	// two.
@@ -25,22 +25,24 @@ const (
 	// minTimer and minHold are the minimum timer values.
 	minTimer = 30 * time.Millisecond
 	minHold  = 14 * time.Millisecond
-	// minMTU leaves room for a recovery copy and some payload.
+	// minMTU is the smallest packet size that leaves room for some payload when a packet
+	// is wrapped in another one during recovery.
 	minMTU = 256
 )
 
-// Config holds the settings that an administrator can change, named as in
-// corosync.conf. New computes the derived timers that are left at zero.
+// Config holds the settings that an administrator can change, named as in corosync.conf.
+// If a derived timer is left at zero, [New] computes it.
 type Config struct {
-	// Self is this node.
+	// Self is the ID of this node.
 	Self messaging.NodeID
 
-	// Token is how long to wait for the token before abandoning the ring. Without other
-	// evidence, it makes up most of the time needed to detect a dead node.
+	// Token is how long to wait for the token before abandoning the ring. Unless the link
+	// layer reports a failure sooner, this timeout makes up most of the time needed to
+	// detect a dead node.
 	Token time.Duration
-	// Patience extends the token timeout while all members are still reachable; the
-	// token is retransmitted during that time. It is meant for shells that report
-	// silent nodes with SuspectDown. 0 disables the extension.
+	// Patience is added to the token timeout as long as all members are still reachable.
+	// The token is retransmitted during that time. Use it only if the caller reports
+	// silent nodes with [SuspectDown] events. Zero disables the extension.
 	Patience time.Duration
 	// TokenRetransmit is how long to wait for evidence that the next member got the
 	// token before retransmitting it. If it is 0, it is set to
@@ -53,7 +55,8 @@ type Config struct {
 	Hold time.Duration
 	// Join is the interval between JOIN packets while a membership is being negotiated.
 	Join time.Duration
-	// SendJoin spreads the JOIN packets of large clusters over this time.
+	// SendJoin is the maximum random delay before a JOIN packet is sent. It keeps the
+	// nodes of a large cluster from all sending at once.
 	SendJoin time.Duration
 	// Consensus is the time after which unresponsive nodes are left out of the next
 	// membership. If it is 0, it is set to Token*1.2.
@@ -62,16 +65,17 @@ type Config struct {
 	// other rings.
 	Merge time.Duration
 
-	// FailToReceive is the number of rotations without progress after which a node that
-	// is missing messages leaves the ring. At least Token must also have passed.
+	// FailToReceive is how many token rotations a node may be missing messages, without
+	// receiving any of them, before it leaves the ring. At least one token timeout must
+	// also have passed.
 	FailToReceive int
 	// SeqnoUnchanged is the number of rotations without messages after which the last
 	// sender holds the token. The default in corosync is 30.
 	SeqnoUnchanged int
-	// Window limits the number of packets that all nodes together send in one rotation.
-	// The default in corosync is 50, but its packets are up to 64 KiB and are
-	// fragmented by knet, while ours fit the network MTU. A small window needs more
-	// rotations; a large one makes the other nodes wait longer.
+	// Window limits the number of packets that all nodes together send in one token
+	// rotation. With a small window, sending takes more rotations. With a large window,
+	// the other nodes wait longer for the token. The default in corosync is only 50, but
+	// corosync's packets are up to 64 KiB long, whereas Quorate's fit the network MTU.
 	Window int
 	// MaxMessages bounds the packets that one node sends in one token visit;
 	// corosync's default is 17.
@@ -82,20 +86,20 @@ type Config struct {
 	// MissTime is the minimum age of a gap before retransmission is requested.
 	MissTime time.Duration
 	// NoHoldOnRetransmit keeps the token moving while messages are missing
-	// (cancel_token_hold_on_retransmit). Without it, losing a retransmission delays the
-	// message by Hold.
+	// (cancel_token_hold_on_retransmit). If it is not set, a lost retransmission delays
+	// the message by the hold time.
 	NoHoldOnRetransmit bool
 
-	// MTU bounds the packets of the core, in bytes, except for tokens, JOIN and
-	// commit tokens of very large clusters.
+	// MTU is the maximum size of a packet in bytes. In very large clusters, tokens, JOIN
+	// packets and commit tokens may exceed it.
 	MTU int
 	// SendQueue limits the bytes queued for sending, where each message counts as its
 	// size plus messageCost. A message of any size is accepted while the queue is less
 	// than half full. A long queue adds latency, so the default is only slightly more
 	// than two token visits can send.
 	SendQueue int
-	// HoldForSync holds back ordinary messages from each regular configuration until
-	// SyncDone.
+	// If HoldForSync is set, ordinary messages are held back after a new ring is
+	// installed, until a [SyncDone] event arrives.
 	HoldForSync bool
 	// Seed seeds the random jitter of SendJoin.
 	Seed uint64
@@ -156,7 +160,7 @@ func (c *Config) validate() error {
 	}
 	bad(c.Self == 0, "node id must not be 0")
 	timer := func(name string, d, least time.Duration) {
-		bad(d < least, "%s is %v, the minimum is %v", name, d, least)
+		bad(d < least, "%s is %v, but the minimum is %v", name, d, least)
 	}
 	timer("token", c.Token, minTimer)
 	timer("token_retransmit", c.TokenRetransmit, minTimer)
@@ -171,10 +175,10 @@ func (c *Config) validate() error {
 	bad(c.SendJoin < 0, "send_join must not be negative")
 	bad(c.FailToReceive < 1, "fail_recv_const must be at least 1")
 	bad(c.SeqnoUnchanged < 1, "seqno_unchanged_const must be at least 1")
-	bad(c.Window < 1 || c.Window > maxUnreleased/4, "window_size is %d, the range is 1 to %d", c.Window, maxUnreleased/4)
-	bad(c.MaxMessages < 1 || c.MaxMessages > maxUnreleased/4, "max_messages is %d, the range is 1 to %d", c.MaxMessages, maxUnreleased/4)
+	bad(c.Window < 1 || c.Window > maxUnreleased/4, "window_size is %d, but must be between 1 and %d", c.Window, maxUnreleased/4)
+	bad(c.MaxMessages < 1 || c.MaxMessages > maxUnreleased/4, "max_messages is %d, but must be between 1 and %d", c.MaxMessages, maxUnreleased/4)
 	bad(c.MissCount < 0, "miss_count_const must not be negative")
-	bad(c.MTU < minMTU || c.MTU > wire.MaxPacket, "mtu is %d, the range is %d to %d", c.MTU, minMTU, wire.MaxPacket)
+	bad(c.MTU < minMTU || c.MTU > wire.MaxPacket, "mtu is %d, but must be between %d and %d", c.MTU, minMTU, wire.MaxPacket)
 	bad(c.SendQueue < 1, "the send queue size must be positive")
 	bad(!c.Speaks.Valid(), "there is no protocol version in the range %v", c.Speaks)
 	return errors.Join(faults...)

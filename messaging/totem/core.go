@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// maxSelfVisits limits how often a single-node ring passes the token to itself within
-// one step. Further visits go through the shell's event queue.
+// maxSelfVisits limits how often a single-node ring passes the token to itself within one
+// call of Step. Further token visits are scheduled with a timer, so that other events get
+// a turn.
 const maxSelfVisits = 16
 
 // A Core is the protocol state machine of one node.
@@ -36,8 +37,9 @@ type Core struct {
 	graceUsed     bool          // the post-pause grace period has been used
 	patient       bool          // the token timer was extended by Patience
 
-	// Membership. ring is the newest ring that this node has agreed to, whether or not
-	// it is installed. oldRing is the installed ring.
+	// These fields describe the membership. The field ring is the newest ring that this
+	// node has agreed to, whether or not it is installed. The field oldRing is the
+	// installed ring.
 	ring, oldRing messaging.RingID
 	deadRings     [4]messaging.RingID // abandoned rings, whose packets are stale
 	deadNext      int
@@ -63,7 +65,7 @@ type Core struct {
 	penalties     penalties
 	version       protocol.Version // protocol version of ring, once negotiated
 
-	// Ordering.
+	// These fields implement message ordering.
 	cur, next *msgSet // messages of oldRing, and of ring in recovery
 	token     wire.Token
 	tokenSeq  uint64 // TokenSeq of the last accepted token
@@ -89,22 +91,23 @@ type Core struct {
 	resent      int // packets retransmitted for others; see blame
 	resentSince time.Duration
 
-	// Recovery.
+	// These fields are used during recovery.
 	retrans    []uint64 // old-ring messages that this node must retransmit
 	setRetrans bool
 	flagCount  int
 	rotations  int
 	installSeq uint64
 
-	// The application's messages.
+	// These fields hold the application messages that are waiting to be sent.
 	queue, syncQueue pack.Queue
-	quick            pack.Queue // small messages that are sent ahead of queue
-	quickRun         int        // consecutive packets in which quick starved queue
+	quick            pack.Queue // small messages that overtake the regular queue
+	quickRun         int        // consecutive packets that had no room for the regular queue
 	waitSync         bool
 	assemblies       map[messaging.NodeID]*pack.Assembly
 }
 
-// New creates the core for one node. The core ignores all events before Start.
+// New creates the Totem state machine for one node. It ignores all events until it
+// receives a [Start] event.
 func New(cfg Config) (*Core, error) {
 	cfg.Derive()
 	if err := cfg.validate(); err != nil {
@@ -118,9 +121,9 @@ func New(cfg Config) (*Core, error) {
 	}, nil
 }
 
-// Vital reports whether the packets sent in response to an event should be protected
-// against loss. That is true while a ring is being formed and for token
-// retransmissions.
+// Vital reports whether the packets that are sent in response to an event should be
+// protected against loss. It returns true while a ring is being formed, and when the token
+// is retransmitted.
 func (c *Core) Vital(on Event) bool {
 	t, ok := on.(*Timer)
 	return c.state != Operational || ok && t.ID == TimerRetransmit
@@ -234,8 +237,8 @@ func (c *Core) persisted(seq uint64) {
 	c.checkConsensus()
 }
 
-// diskWaitsBeforeNotice is how often the core has to wait for a durable ring number
-// before it emits a notice.
+// diskWaitsBeforeNotice is how many times the protocol must wait for a ring number to
+// reach the disk before it emits a notice.
 const diskWaitsBeforeNotice = 3
 
 // waitsForDisk reports whether ring number seq is not yet durable, and counts the wait.
@@ -249,7 +252,8 @@ func (c *Core) waitsForDisk(seq uint64) bool {
 	return true
 }
 
-// heardOf records a ring number that was seen, and reserves more numbers if needed.
+// heardOf records a ring sequence number from another node, and reserves more numbers on
+// disk if needed.
 func (c *Core) heardOf(seq uint64) {
 	c.maxRingSeq = max(c.maxRingSeq, seq)
 	c.reserve()
@@ -264,7 +268,7 @@ func (c *Core) receive(from messaging.NodeID, packet []byte) {
 	}
 	if from == 0 || (from == c.self && t != wire.TypeToken && t != wire.TypeCommit) {
 		c.stats.Foreign++
-		c.notice("duplicate_node_id", "", "", "packet with my own node id from elsewhere")
+		c.notice("duplicate_node_id", "", "", "received a packet from another machine that uses this node's id")
 		return
 	}
 	if c.suspects.has(from) {

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// formedScript returns a script whose nodes have formed one ring.
+// formedScript returns a simulated cluster whose nodes have formed one ring.
 func formedScript(t testing.TB, nodes int, change func(*Config)) *script {
 	t.Helper()
 	s := newScript(nodes, change)
@@ -64,7 +64,8 @@ func TestDerivedTimersFollowCorosyncsFormulas(t *testing.T) {
 	}
 }
 
-// Time that goes backward must be ignored, even though the clock is monotonic.
+// The clock is supposed to be monotonic, but if time does go backward, the protocol must
+// ignore the jump.
 func TestClockThatGoesBackHasNoEffect(t *testing.T) {
 	c, err := New(DefaultConfig(1, 1))
 	if err != nil {
@@ -82,7 +83,7 @@ func TestClockThatGoesBackHasNoEffect(t *testing.T) {
 	}
 }
 
-func TestTimersThatComeEarlyAreSetAgain(t *testing.T) {
+func TestTimerThatFiresEarlyIsRestarted(t *testing.T) {
 	c, err := New(DefaultConfig(1, 1))
 	if err != nil {
 		t.Fatal(err)
@@ -100,8 +101,9 @@ func TestTimersThatComeEarlyAreSetAgain(t *testing.T) {
 	}
 }
 
-// A member that receives nothing prevents the others from releasing messages. Senders
-// must stop before their buffers overflow, and resume when it catches up.
+// While one member receives nothing, the other members must keep their messages for
+// retransmission. Senders must stop before their buffers overflow, and resume when that
+// member catches up.
 func TestSendersStopForAMemberThatLags(t *testing.T) {
 	s := formedScript(t, 3, func(c *Config) {
 		c.FailToReceive, c.Token, c.MaxMessages, c.Window, c.SendQueue = 1<<30, 10*time.Second, 200, 500, 64<<20
@@ -129,7 +131,7 @@ func TestSendersStopForAMemberThatLags(t *testing.T) {
 	}
 }
 
-func TestHalfEmptyQueueAdmitsAnySize(t *testing.T) {
+func TestHalfEmptyQueueAcceptsMessageOfAnySize(t *testing.T) {
 	s := formedScript(t, 2, func(c *Config) { c.SendQueue = 4000 })
 	c := s.cores[0]
 	if !c.Room(MaxBody) || c.Room(MaxBody+1) {
@@ -152,7 +154,7 @@ func TestHalfEmptyQueueAdmitsAnySize(t *testing.T) {
 	}
 }
 
-func TestQuickMessagesDoNotStarveQueue(t *testing.T) {
+func TestSmallMessagesDoNotStarveTheRegularQueue(t *testing.T) {
 	s := formedScript(t, 2, nil)
 	c := s.cores[0]
 	c.waitSync = true // keep the messages queued
@@ -234,7 +236,7 @@ func TestReconfigureChangesTimersAndKeepsTheRing(t *testing.T) {
 	}
 }
 
-func TestStepAfterLeaveDoesNothing(t *testing.T) {
+func TestEventsAreIgnoredAfterNodeLeaves(t *testing.T) {
 	s := formedScript(t, 2, nil)
 	c := s.cores[0]
 	c.Step(s.w.Now(), &Leave{})
@@ -243,8 +245,8 @@ func TestStepAfterLeaveDoesNothing(t *testing.T) {
 	}
 }
 
-// The sender chooses the origin field. A faulty member must not be able to make the
-// others allocate state for each of four billion node IDs.
+// The sender of a packet can put any value in the origin field. A faulty member must not
+// be able to use this to make the other members allocate state for four billion node IDs.
 func TestMessagesFromNonMembersAreSkipped(t *testing.T) {
 	s := formedScript(t, 2, nil)
 	c := s.cores[0]
@@ -259,7 +261,7 @@ func TestMessagesFromNonMembersAreSkipped(t *testing.T) {
 
 // The next step reuses the memory of the returned actions, but the bodies that they
 // point to must remain valid.
-func TestBodiesAndPacketsStayValid(t *testing.T) {
+func TestBodiesAndPacketsStayValidAfterLaterSteps(t *testing.T) {
 	s := formedScript(t, 1, nil)
 	c := s.cores[0]
 	var bodies []string
@@ -283,7 +285,7 @@ func TestBodiesAndPacketsStayValid(t *testing.T) {
 	}
 }
 
-// Compare a message set with a map as its model.
+// Check that a msgSet behaves like a plain map.
 func TestMessageSetStoresMessages(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newMsgSet(messaging.RingID{Rep: 1, Seq: 4})

@@ -5,8 +5,9 @@ package totem
 
 import "github.com/quorate/quorate/messaging/totem/wire"
 
-// flow is a node's flow control state. The token carries totals for one rotation, and
-// each node adjusts them by the difference from its previous visit.
+// The type flow holds a node's flow control state. The token carries the totals of all
+// nodes for one rotation. At each token visit, a node replaces its previous contribution
+// to those totals with its current one.
 type flow struct {
 	sent     int  // packets sent in the last visit, or so far in this one
 	again    bool // packets were already sent in this visit
@@ -34,7 +35,7 @@ func (f *flow) allowed(t *wire.Token, backlog int, cfg *Config) int {
 	return n
 }
 
-// update records the number of packets sent in the token.
+// update writes into the token how many packets this node has sent.
 func (f *flow) update(t *wire.Token, sent int) {
 	if f.again {
 		sent += f.sent

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A moment is a snapshot of a node taken just after a protocol state change, together
-// with the packets that it received next, in the input format of plays.
+// A moment is a snapshot of a node that was taken just after its protocol state changed.
+// It includes the packets that the node received next, encoded as fuzz input.
 type moment struct {
 	state []byte
 	at    time.Duration
@@ -23,8 +23,9 @@ type moment struct {
 // maxNext limits the size of moment.next, in bytes.
 const maxNext = 400
 
-// moments takes snapshots of one of three nodes while a ring forms, messages are lost,
-// and a member crashes and restarts.
+// The function moments runs a three-node ring and takes snapshots of one node. The run
+// includes the formation of the ring, lost messages, and a member that crashes and
+// restarts.
 func moments(t testing.TB) (out []moment) {
 	t.Helper()
 	s := newScript(3, func(c *Config) { c.MTU = minMTU })
@@ -106,8 +107,9 @@ func event(c *Core, what, who byte, text []byte) Event {
 	return &Recv{From: messaging.NodeID(who), Packet: near(text)}
 }
 
-// near limits the sequence number in a message or token to less than 256. Allocating
-// thousands of slots would make the fuzz target a hundred times slower.
+// The function near reduces the sequence number in a message or token to less than 256. A
+// larger number would make the receiver allocate thousands of slots, which would make the
+// fuzz target a hundred times slower.
 func near(packet []byte) []byte {
 	at := 0
 	if len(packet) > 2 {
@@ -125,11 +127,11 @@ func near(packet []byte) []byte {
 	return packet
 }
 
-// maxPlayed bounds the events of one input.
+// maxPlayed is the maximum number of events in one fuzz input.
 const maxPlayed = 32
 
-// plays restores a snapshot and feeds it arbitrary events. The core must not panic,
-// loop or grow without limit, and its final state must be serializable.
+// The function plays restores a snapshot and feeds it arbitrary events. The state machine
+// must not panic, loop or grow without limit, and its final state must be serializable.
 func plays(t testing.TB, from []moment, data []byte) {
 	t.Helper()
 	if len(data) == 0 {

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// freshJoins is the number of join intervals that a node waits for other nodes before
-// it forms a single-node ring. The first JOIN may be sent before the links are up, so
-// the second one needs time to be answered.
+// freshJoins is the number of join intervals that a node waits for other nodes before it
+// forms a single-node ring. The node's first JOIN packet may be sent before the links are
+// up, so the wait must be long enough for the second JOIN to be answered.
 const freshJoins = 2
 
 // enterGather starts or restarts the negotiation of the next membership.
@@ -85,8 +85,9 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 		if nodeSet(j.Failed).has(c.self) || (c.memb.has(from) && j.RingSeq < c.ring.Seq) {
 			return
 		}
-		// A restarted node has a higher ring number. Persist that number before
-		// interrupting the ring for the newcomer, which keeps sending JOINs meanwhile.
+		// A node that has restarted has a higher ring number. Persist that number before
+		// interrupting the ring to admit the node. Nothing is lost by waiting, because the
+		// node keeps sending JOIN packets.
 		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.ignored(from, c.now) || !c.admits(from, nodeSet(j.Proc).minus(j.Failed))) {
 			return
 		}
@@ -109,8 +110,9 @@ func (c *Core) processJoin(from messaging.NodeID, j *wire.Join) {
 	if !c.failed.has(from) {
 		changed = c.mergeJoin(from, proc, failed)
 	}
-	// Do not answer every proposal that cannot be merged, or two nodes that disagree
-	// would cause a packet storm. The consensus timeout separates them.
+	// Do not answer every proposal that cannot be merged. Otherwise two nodes that
+	// disagree would keep answering each other and cause a packet storm. Such nodes are
+	// separated when the consensus timeout expires.
 	if changed || c.state != Gather {
 		c.enterGather("join from " + nodeName(from))
 	}
@@ -132,14 +134,15 @@ func (c *Core) departed(n messaging.NodeID) {
 	c.enterGather("leave of " + nodeName(n))
 }
 
-// mergeJoin merges a proposal into this node's sets and reports whether they changed.
+// mergeJoin merges another node's proposal into this node's sets of candidates and failed
+// nodes, and reports whether those sets changed.
 func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) bool {
 	proc, failed := c.proc.union(theirProc), c.failed
 	theirs := theirFailed.minus(failed)
 	switch {
 	case max(len(proc), len(failed)+len(theirs)) > MaxNodes:
-		// No ring is this large, and other nodes could not decode a JOIN with these
-		// sets.
+		// The merged sets are larger than any ring can be, and other nodes could not
+		// decode a JOIN packet that lists them. Treat the sender as failed instead.
 		proc, failed = c.proc, failed.with(from)
 	case theirs.has(c.self):
 		// The sender rejects this node, so the two cannot share a ring.
@@ -147,9 +150,9 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	case c.memb.has(from):
 		failed = failed.union(theirs)
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.agreesToPart(from, theirProc, theirs):
-		// Only members of this node's last ring may declare other members of that ring
-		// failed; a confused newcomer must not evict them. The newcomer would keep
-		// insisting, so it is left out for now.
+		// Only a member of this node's last ring may declare other members of that ring
+		// failed. A newcomer with wrong information must not be able to evict them. The
+		// newcomer would keep repeating its claim, so leave it out of the ring for now.
 		failed = failed.with(from)
 	default:
 		failed = failed.union(theirs)
@@ -162,8 +165,8 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 // candidates returns the members of the ring that would be formed now.
 func (c *Core) candidates() nodeSet { return c.proc.minus(c.failed) }
 
-// checkConsensus creates the next ring if all candidates agree and this node is the
-// lowest of them.
+// checkConsensus creates the next ring if all candidates agree on the membership and this
+// node has the lowest ID among them.
 func (c *Core) checkConsensus() {
 	if c.state != Gather {
 		return
@@ -187,9 +190,10 @@ func (c *Core) checkConsensus() {
 	c.createRing(cand)
 }
 
-// consensusExpired marks the nodes that have not agreed as failed and restarts
-// gathering. If all nodes agree, it first waits one token timeout for the commit token;
-// again is true when that wait has expired too.
+// consensusExpired handles the consensus timeout. It marks the nodes that have not agreed
+// as failed, and restarts the membership negotiation. If all nodes have agreed, it first
+// waits one token timeout for the commit token. The argument again is true if that wait
+// has expired too.
 func (c *Core) consensusExpired(why string, again bool) {
 	if c.state != Gather {
 		return
@@ -275,8 +279,9 @@ func (c *Core) suspect(dead []messaging.NodeID) {
 	}
 }
 
-// exclude leaves members out of the next ring at the request of the layer above. They
-// are not suspected of being dead, so install counts this as an eviction.
+// exclude leaves members out of the next ring at the request of the layer above. These
+// members are not suspected of being dead, so their removal counts as an eviction and can
+// lead to backoff.
 func (c *Core) exclude(unfit []messaging.NodeID) {
 	out := c.memb.filter(func(n messaging.NodeID) bool { return n != c.self && slices.Contains(unfit, n) })
 	if c.state == Operational && len(out) > 0 {
@@ -308,8 +313,8 @@ func (c *Core) heard(n messaging.NodeID) {
 	case c.state == Operational && !c.memb.has(n) && c.memb[0] == c.self:
 		c.sendMergeDetect()
 	case c.state == Operational && !c.memb.has(n) && !c.penalties.closed(c.now):
-		// Normally only the representative announces the ring, but this node must
-		// withdraw its own report that it cannot hear n.
+		// Normally only the ring's representative sends merge detect packets. This node
+		// sends one too, to withdraw its earlier report that it cannot hear node n.
 		c.callForMerge(false)
 	}
 }
@@ -322,9 +327,10 @@ func (c *Core) callForMerge(ask bool) {
 
 func (c *Core) unsuspect(n messaging.NodeID) { c.suspects = c.suspects.minus(nodeSet{n}) }
 
-// sendMergeDetect announces this ring to other rings, whether it is busy or idle. Only
-// the representative does this, because a ring that cannot hear the representative
-// could not merge anyway.
+// sendMergeDetect announces this ring to other rings, whether this ring is busy or idle.
+// Only the representative (the member with the lowest ID) sends the announcement. That is
+// enough, because another ring could not merge with this one without hearing the
+// representative.
 func (c *Core) sendMergeDetect() {
 	if c.state != Operational || c.memb[0] != c.self {
 		return

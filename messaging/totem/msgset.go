@@ -63,13 +63,14 @@ func (s *msgSet) room(seq uint64) *slot {
 	return s.at(seq)
 }
 
-// has reports whether message seq is held.
+// The method has reports whether the set contains the message with the sequence number
+// seq.
 func (s *msgSet) has(seq uint64) bool {
 	m := s.at(seq)
 	return m != nil && m.packet != nil
 }
 
-// put stores a message and reports whether it was new. It retains packet.
+// put stores a message and reports whether it was new. It keeps a reference to the packet.
 func (s *msgSet) put(seq uint64, packet []byte, origin messaging.NodeID, recovery bool) bool {
 	m := s.room(seq)
 	if m == nil || m.packet != nil {
@@ -84,7 +85,7 @@ func (s *msgSet) put(seq uint64, packet []byte, origin messaging.NodeID, recover
 	return true
 }
 
-// release frees everything up to seq.
+// release frees all messages up to the sequence number seq.
 func (s *msgSet) release(seq uint64) {
 	if seq > s.released && seq-s.released >= uint64(len(s.slots)) {
 		clear(s.slots)

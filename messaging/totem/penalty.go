@@ -9,11 +9,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node with one-way connectivity would join, be evicted and rejoin forever, stalling
-// the whole ring each time. A node that is evicted often must therefore back off before
-// it is admitted again. While a node keeps another one out, it sends no merge detect
-// packets. Otherwise the other node would stall waiting for an answer and penalize this
-// node in turn, and their backoff periods might never end at the same time.
+// A node that is evicted from the ring often must wait before it is admitted again.
+// Without this backoff, a node with one-way connectivity would join and be evicted
+// forever, and would stall the whole ring each time.
+//
+// While this node refuses to admit another node, it sends no merge detect packets.
+// Otherwise the other node would try to merge, time out, and apply backoff to this node in
+// turn. The two backoff periods might then never end at the same time.
 const (
 	penaltyFree   = 4               // evictions per penaltyWindow without backoff
 	penaltyWindow = 2 * time.Minute // measured from the first eviction
@@ -28,7 +30,8 @@ type penalty struct {
 	until time.Duration
 }
 
-// penalties has at most one entry per node, in insertion order.
+// The type penalties tracks the evictions of other nodes. It has at most one entry per
+// node, in insertion order.
 type penalties []penalty
 
 // evicted records that a node was dropped from a ring without having announced its
@@ -52,8 +55,8 @@ func (p *penalties) evicted(n messaging.NodeID, now, unit time.Duration) {
 	}
 }
 
-// dead cancels a recent eviction of n, because the link layer reports that n was really
-// down. A node that crashes and restarts does not need backoff.
+// dead removes a recent eviction of node n from the count, because the link layer reports
+// that the node was really down. A node that crashes and restarts does not need backoff.
 func (p penalties) dead(n messaging.NodeID, now, moment time.Duration) {
 	for i := range p {
 		if e := &p[i]; e.node == n && e.last != 0 && now-e.last <= moment {
@@ -73,7 +76,7 @@ func (p penalties) ignored(n messaging.NodeID, now time.Duration) bool {
 	return false
 }
 
-// closed reports whether any node is in backoff.
+// closed reports whether any node is currently refused admission because of backoff.
 func (p penalties) closed(now time.Duration) bool {
 	for i := range p {
 		if now < p[i].until {

@@ -30,8 +30,9 @@ func (c *Core) enterRecovery(ct *wire.Commit) {
 	c.passCommit(ct)
 }
 
-// planRetrans lists the old-ring messages that this node must retransmit: those that
-// some member may be missing and that no lower member is known to have.
+// planRetrans lists the messages of the old ring that this node must retransmit. These are
+// the messages that some member may be missing, unless a member with a lower node ID is
+// known to have them.
 func (c *Core) planRetrans(ct *wire.Commit) {
 	c.retrans = nil
 	low, high := c.cur.aru, c.cur.high
@@ -89,10 +90,12 @@ func (c *Core) recoverCopy(packet []byte) {
 	}
 }
 
-// recoveryVisit handles the recovery-specific part of a token visit. One rotation with
-// the retransmit flag clear shows that no member has anything left to send. The next
-// rotation determines the last sequence number. Two more rotations with aru at that
-// number show that every member has all messages and knows that the others do.
+// recoveryVisit handles the part of a token visit that is specific to recovery. Recovery
+// ends in three stages. First, one rotation with the retransmit flag clear shows that no
+// member has anything left to send. The next rotation determines the last sequence number.
+// Finally, the token's aru (all received up to) must equal that number for two more
+// rotations. Every member then has all messages, and knows that the other members have
+// them too.
 func (c *Core) recoveryVisit(t *wire.Token) {
 	if len(c.retrans) > 0 {
 		if !t.Retransmit {
@@ -131,8 +134,9 @@ func (c *Core) install() {
 			LeftClean: left.filter(c.announced.has),
 		})
 	}
-	// Deliver the rest of the old ring's messages, skipping gaps. Messages of departed
-	// nodes are dropped after a gap, because they may depend on a missing message.
+	// Deliver the rest of the old ring's messages, skipping those that are missing. After
+	// the first missing message, drop the messages from nodes that have left, because they
+	// may depend on the missing one.
 	for c.cur.delivered < c.cur.high {
 		c.cur.delivered++
 		if m := c.cur.at(c.cur.delivered); m != nil && m.packet != nil && c.transMemb.has(m.origin) {

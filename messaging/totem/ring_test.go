@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A script is a ring of cores driven by the commands in a test file. Every packet takes
-// one millisecond. The run method lists the commands.
+// A script is a simulated ring that is driven by the commands in a test file. Every packet
+// takes one millisecond to arrive. The comment on the method run lists the commands.
 type script struct {
 	cfg   Config
 	w     *sim.World
@@ -33,7 +33,8 @@ type script struct {
 	drops []*dropRule
 	show  map[string]bool // kinds of actions to print
 	gen   [][numTimers]int
-	// speaks overrides the protocol versions of nodes, to simulate other releases.
+	// speaks overrides the protocol versions that nodes support, to simulate other
+	// releases.
 	speaks map[int]protocol.Range
 }
 
@@ -144,7 +145,7 @@ func (s *script) step(i int, ev Event) {
 	}
 }
 
-// ints reads node numbers as indexes.
+// ints parses node numbers and returns them as indexes.
 func ints(args []string) (out []int) {
 	for _, a := range args {
 		n, err := strconv.Atoi(a)

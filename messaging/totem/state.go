@@ -13,15 +13,15 @@ import (
 	"github.com/quorate/quorate/messaging/totem/pack"
 )
 
-// AppendState appends the core's complete state to b. A core restored from it with
-// Restore behaves exactly like this one.
+// AppendState appends the complete state of c to b. A Core that [Restore] creates from the
+// result behaves exactly like c.
 func (c *Core) AppendState(b []byte) []byte {
 	a := archive{b: b}
 	c.archive(&a)
 	return a.b
 }
 
-// Restore creates a core from the output of AppendState.
+// Restore creates a Core from the output of [Core.AppendState].
 func Restore(state []byte) (*Core, error) {
 	a := archive{b: state, load: true}
 	var cfg Config
@@ -48,8 +48,8 @@ func (c *Core) Digest() uint64 {
 	return h.Sum64()
 }
 
-// archive encodes or decodes every field that persists between steps. It omits out and
-// token, which are scratch buffers.
+// archive encodes or decodes every field that persists between steps. It omits the fields
+// c.out and c.token, which are scratch buffers.
 func (c *Core) archive(a *archive) {
 	c.cfg.archive(a)
 	num(a, &c.now)
@@ -216,8 +216,9 @@ func (c *Config) archive(a *archive) {
 	nums(a, &c.Speaks.Oldest, &c.Speaks.Newest)
 }
 
-// plausible reports whether a restored state satisfies the invariants that the core
-// relies on. The state comes from a file and cannot be trusted.
+// plausible reports whether a restored state satisfies the invariants that the protocol
+// code relies on. The check is needed because the state comes from a file and cannot be
+// trusted.
 func (c *Core) plausible() bool {
 	ringed := c.state == Operational || c.state == Commit || c.state == Recovery || c.state == Gather
 	return ringed && c.cur != nil &&

@@ -34,8 +34,8 @@ func (s State) String() string {
 	return fmt.Sprintf("state_%d", uint8(s))
 }
 
-// Stats holds a core's counters, which accumulate from its start, and its current
-// gauges.
+// Stats holds the counters and gauges of the Totem state machine. The counters accumulate
+// from its start.
 type Stats struct {
 	TokensReceived   uint64 // accepted
 	TokensDuplicate  uint64 // dropped as duplicates

@@ -51,7 +51,7 @@ func nodes(ns []messaging.NodeID) string {
 	return b.String()
 }
 
-// String shows the receiver and the contents of the packet.
+// String returns a description of the packet's destination and contents.
 func (s *Send) String() string {
 	to := "all"
 	if s.To != 0 {

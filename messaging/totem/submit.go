@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// maxQueued is a hard limit on the queued bytes, in case the shell does not check Room.
+// maxQueued is a hard limit on the number of queued bytes, in case the caller does not
+// check [Core.Room].
 const maxQueued = 2 * MaxBody
 
 // payloadSize returns the space available for chunks in one packet. It leaves room for
@@ -31,15 +32,17 @@ func (c *Core) Room(size int) bool {
 	return waits < c.cfg.SendQueue/2 || waits+size+messageCost <= c.cfg.SendQueue
 }
 
-// Limits on messages that overtake others: the total bytes queued, and the number of
-// consecutive packets after which the regular queue gets a turn.
+// These constants limit the small messages that overtake the regular queue. One limits
+// their total size in bytes. The other limits how many consecutive packets they may fill
+// before the regular queue is served.
 const (
 	maxQuick    = 16 << 10
 	maxQuickRun = 32
 )
 
-// Quick reports whether a message would overtake the queued messages. It does so if it
-// is small and its flow has no messages in the regular queue.
+// Quick reports whether a message would overtake the messages that are already queued. A
+// message overtakes them if it is small and its sender (flow) has no messages in the
+// regular queue.
 func (c *Core) Quick(flow uint64, size int) bool {
 	return flow != 0 && c.queue.Len() > 0 && pack.Whole(size, c.payloadSize()) &&
 		c.quick.Bytes()+size <= maxQuick && c.quickRun < maxQuickRun && !c.queue.Holds(flow)
@@ -76,7 +79,7 @@ func (c *Core) sendable() bool {
 	return c.syncQueue.Len() > 0 || !c.waitSync && c.waits()
 }
 
-// waits reports whether any ordinary (non-sync) messages are queued.
+// The method waits reports whether any messages other than sync messages are queued.
 func (c *Core) waits() bool { return c.queue.Len() > 0 || c.quick.Len() > 0 }
 
 // backlog returns the approximate number of packets queued.
@@ -151,9 +154,9 @@ func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 	case c.state == Recovery && m.Ring == c.next.ring:
 		s = c.next
 	default:
-		// A message from a foreign ring could trigger a merge, but it may be stale or
-		// may have come over a link that the ring's representative lacks. Only the
-		// representative announces a ring; see sendMergeDetect.
+		// Do not start a merge because of a data packet from another ring. The packet may
+		// be stale, or may have come over a link that the other ring's representative does
+		// not have. Only the representative announces a ring; see sendMergeDetect.
 		c.stats.Foreign++
 		return
 	}
@@ -189,8 +192,9 @@ func (c *Core) deliverContiguous() {
 
 var errOrigin = errors.New("totem: message from a node that is not a member of its ring")
 
-// deliver unpacks and delivers one packet. Every member sees the same malformed payload
-// or invalid origin, so all of them skip the same messages.
+// deliver unpacks one packet and delivers its messages. It skips messages that are
+// malformed or have an invalid origin. Every member receives the same bytes, so all
+// members skip the same messages.
 func (c *Core) deliver(ring messaging.RingID, m *slot) {
 	if m.recovery {
 		return

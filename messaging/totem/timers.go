@@ -5,7 +5,7 @@ package totem
 
 import "time"
 
-// The timers of the core.
+// The timers of the Totem state machine.
 const (
 	TimerToken      TimerID = iota // token timeout
 	TimerRetransmit                // retransmit the token
@@ -19,13 +19,13 @@ const (
 	numTimers
 )
 
-// flushTime is how long JOIN packets are dropped after a pause, because the ones queued
-// in the socket are stale.
+// flushTime is how long JOIN packets are dropped after this process was paused. The JOIN
+// packets that were queued in the socket during the pause are stale.
 const flushTime = 10 * time.Millisecond
 
-// A timer is the core's state for one timer. The shell's timer may expire earlier,
-// because it is reset only when the deadline moves before its expiry. That saves two
-// timer operations per token.
+// A timer holds the state of one protocol timer. The real timer, which the caller runs, is
+// restarted only when the deadline moves earlier. It may therefore expire before the
+// deadline. This saves two timer operations per token.
 type timer struct {
 	armed   bool
 	at      time.Duration // deadline
@@ -44,7 +44,7 @@ func (c *Core) setTimer(id TimerID, after time.Duration) {
 
 func (c *Core) stopTimer(id TimerID) { c.timers[id].armed = false }
 
-// expire handles an expiry from the shell.
+// expire handles a [Timer] event.
 func (c *Core) expire(id TimerID) {
 	if id >= numTimers {
 		return
@@ -81,9 +81,9 @@ func (c *Core) expire(id TimerID) {
 	}
 }
 
-// notePause detects that this process was paused, in which case the packets in its
-// sockets are older than they appear. TimerPause ensures that a running core takes a
-// step at least every Token/5.
+// notePause detects that this process was paused, in which case the packets in its sockets
+// are older than they appear. A long gap between two steps indicates a pause, because
+// TimerPause otherwise causes a step at least five times per token timeout.
 func (c *Core) notePause() {
 	gap := c.now - c.lastStep
 	c.lastStep = c.now
@@ -96,10 +96,10 @@ func (c *Core) notePause() {
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// forgivable is the minimum limit on how far pauses can extend one token timeout.
-// Suspending or migrating a virtual machine stops it for seconds, possibly together
-// with all other nodes on the same host. If the other nodes kept running, their packets
-// will show it.
+// Pauses of this process extend the token timeout, up to a limit that is at least the
+// duration forgivable. The limit is generous because suspending or migrating a virtual
+// machine stops it for seconds, possibly together with all other nodes on the same host.
+// If the other nodes kept running instead, this node learns that from their packets.
 const forgivable = 4 * time.Second
 
 // forgive extends the token timeout by the time for which this process was paused,
@@ -121,16 +121,16 @@ func (c *Core) forgive(d time.Duration) {
 
 // tokenLost handles the expiry of the token timer.
 func (c *Core) tokenLost() {
-	// After a pause, the token may already be waiting in the socket. Wait once more,
-	// for a fifth of the timeout, before blaming the other nodes.
+	// After this process was paused, the token may already be waiting in the socket. Wait
+	// for another fifth of the timeout before declaring the token lost.
 	if c.flushUntil > c.now && !c.graceUsed && c.state != Gather {
 		c.graceUsed = true
 		c.setTimer(TimerToken, c.cfg.Token/5)
 		return
 	}
-	// The shell has not reported any silent node, so the members are merely slow. On an
-	// overloaded machine, every member can forward the token promptly and the whole
-	// rotation can still take too long.
+	// The link layer has not reported any silent node, so assume that the members are
+	// merely slow and extend the timeout. On an overloaded machine, a whole rotation can
+	// take too long even though no single member holds the token for long.
 	if c.state == Operational && c.cfg.Patience > 0 && !c.patient {
 		c.patient = true
 		c.setTimer(TimerToken, c.cfg.Patience)

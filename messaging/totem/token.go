@@ -18,8 +18,8 @@ func (c *Core) onToken(t *wire.Token) {
 		return
 	}
 	if t.TokenSeq <= c.tokenSeq {
-		// No state may change before this check, because a retransmitted token can
-		// arrive in addition to the original.
+		// Check for a duplicate before changing any state, because both the original token
+		// and its retransmission can arrive.
 		c.stats.TokensDuplicate++
 		return
 	}
@@ -27,9 +27,10 @@ func (c *Core) onToken(t *wire.Token) {
 	s := c.active()
 	rep := c.members()[0] == c.self
 	if c.state == Operational {
-		// Use the lower aru of the last two visits. A member may have raised aru
-		// without knowing that a later member is missing more, but that member has
-		// lowered it again by the second visit.
+		// Release messages only up to the lower of the aru (all received up to) values in
+		// the last two tokens. One value is not enough: a member may raise the aru without
+		// knowing that a later member is missing more messages. That later member lowers
+		// the aru again before the token's second visit.
 		s.release(min(t.Aru, c.lastAru, s.delivered))
 	}
 	lastAru := c.lastAru
@@ -58,8 +59,9 @@ func (c *Core) onToken(t *wire.Token) {
 	}
 }
 
-// markAru writes this node's aru into the token if it is lower than the token's, or if
-// this node or no node set the token's value.
+// markAru writes this node's aru (all received up to) into the token. It does so if this
+// node's value is lower than the token's, if this node set the token's value, or if no
+// node has set it.
 func (c *Core) markAru(t *wire.Token, s *msgSet) {
 	if s.aru < t.Aru || t.AruAddr == c.self || t.AruAddr == 0 {
 		t.Aru, t.AruAddr = s.aru, c.self
@@ -89,12 +91,14 @@ func (c *Core) acceptToken(t *wire.Token) {
 	}
 }
 
-// holds reports whether this node should hold the token for a while. The last sender
-// holds it once all members have received all messages, so that a node that sends
-// messages one after another already has the token for the next one. Before the first
-// message, the representative holds it. The other nodes only note that the token may be
-// held when they next want to send. After a lone message (see lone), the token is held
-// immediately.
+// holds reports whether this node should hold the token for a while instead of forwarding
+// it. The node that sent last holds the token once all members have received all messages.
+// A node that sends messages one after another then already has the token for its next
+// message. Before the first message, the representative holds the token.
+//
+// Any other node only notes that the token may be held, so that it can ask for the token
+// when it wants to send. If this node is the only sender (see the method lone), it holds
+// the token immediately.
 func (c *Core) holds(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
@@ -123,31 +127,34 @@ func (c *Core) holds(t *wire.Token, rep, lone, missing bool) bool {
 // If only one node is sending, one message at a time, it keeps the token between
 // messages. Each message then costs one packet instead of a full rotation.
 const (
-	// maxStay limits how long one node keeps the token for its messages. A member that
-	// lost the last message finds out only from the token.
+	// maxStay limits how long one node keeps the token to send its messages. The limit is
+	// needed because a member that missed the last message notices the loss only when it
+	// gets the token.
 	maxStay = 20 * time.Millisecond
-	// streamGap is the interval below which messages count as a stream. The token keeps
-	// circulating during a stream, so that messages submitted in the meantime share
-	// packets.
+	// Messages that are submitted less than streamGap apart count as a stream. The token
+	// keeps circulating during a stream, so that the messages submitted during one
+	// rotation can share packets.
 	streamGap = 30 * time.Microsecond
 )
 
-// lone reports whether exactly one message is queued, no other node has sent since this
-// node's last message, and all members have received everything. This node must have
-// the token.
+// lone reports whether this node is the only sender and is sending one message at a time.
+// That is the case if exactly one message is queued, no other node has sent since this
+// node's last message, and all members have received all messages. This node must have the
+// token.
 func (c *Core) lone(t *wire.Token) bool {
 	return c.state == Operational && len(c.memb) > 1 && !c.waitSync && c.queue.Len() == 1 && c.quick.Len() == 0 && c.syncQueue.Len() == 0 &&
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyUnchanged is the minimum number of idle rotations before the token is held while
-// a member is missing messages. A gap must reach a minimum age before it is requested,
-// and that takes many rotations on a fast network.
+// lossyUnchanged is the minimum number of idle rotations before the token is held while a
+// member is missing messages. The token must keep moving because a member requests a
+// message only after it has been missing for a minimum time, which takes many rotations on
+// a fast network.
 const lossyUnchanged = 30
 
-// firstHold is the initial hold time. It doubles with each idle rotation, up to Hold.
-// It starts short because another node may want the token and its hold cancel may be
-// lost.
+// firstHold is the time for which the token is held at first. The time doubles with each
+// idle rotation, up to Config.Hold. It starts short because another node may want the
+// token, and that node's request to cancel the hold may be lost.
 const firstHold = 4 * time.Millisecond
 
 func (c *Core) holdTime(t *wire.Token) time.Duration {
@@ -164,8 +171,9 @@ func (c *Core) holdTime(t *wire.Token) time.Duration {
 	return min(d, c.cfg.Hold)
 }
 
-// send serves retransmission requests, adds this node's own requests, and sends queued
-// messages, as far as flow control allows.
+// send retransmits the messages that other members have requested, adds this node's own
+// requests to the token, and sends queued messages. It sends only as many packets as flow
+// control allows.
 func (c *Core) send(t *wire.Token, s *msgSet) (resent, sent int) {
 	allowed := c.flow.allowed(t, c.backlog(), &c.cfg)
 	resent = c.serve(t, s, allowed)
@@ -213,14 +221,15 @@ func (c *Core) serve(t *wire.Token, s *msgSet, allowed int) int {
 }
 
 // A member that keeps losing messages is reported once blameWorth packets have been
-// retransmitted within blameTime. Its name is more useful to an administrator than a
-// list of sequence numbers for each loss.
+// retransmitted for it within the period blameTime. The member's name is more useful to an
+// administrator than a list of the lost sequence numbers.
 const (
 	blameTime  = 10 * time.Second
 	blameWorth = 100
 )
 
-// blame counts the packets retransmitted while member n holds back the aru.
+// blame counts the packets that are retransmitted while member n is the member that is
+// furthest behind in receiving messages.
 func (c *Core) blame(n messaging.NodeID, resent int) {
 	if n == 0 || n == c.self || resent == 0 {
 		return
@@ -234,9 +243,10 @@ func (c *Core) blame(n messaging.NodeID, resent int) {
 	}
 }
 
-// request adds this node's missing messages to the token, oldest first. Because the
-// token can overtake data, a gap is requested only after MissCount visits and MissTime.
-// The request is repeated after another MissTime.
+// request adds the messages that this node is missing to the token's retransmission list,
+// oldest first. A message may only appear to be missing, because the token can overtake
+// data. It is therefore requested only after Config.MissCount token visits and the time
+// Config.MissTime. The request is repeated after another MissTime.
 func (c *Core) request(t *wire.Token, s *msgSet) {
 	if s.aru >= t.Seq {
 		return
@@ -265,8 +275,9 @@ func (c *Core) request(t *wire.Token, s *msgSet) {
 	}
 }
 
-// failsToReceive declares this node failed, and returns true, if it has held back the
-// ring's aru for FailToReceive rotations and at least one token timeout.
+// failsToReceive checks whether this node has kept the ring waiting for its missing
+// messages for Config.FailToReceive rotations and at least one token timeout. If so, it
+// declares this node failed and returns true.
 func (c *Core) failsToReceive(t *wire.Token, lastAru uint64) bool {
 	if t.AruAddr != c.self || t.Aru != lastAru {
 		c.aruCount = 0
@@ -287,7 +298,8 @@ func (c *Core) failsToReceive(t *wire.Token, lastAru uint64) bool {
 	return true
 }
 
-// storeToken stores the token for retransmission and forwards it unless hold is set.
+// storeToken stores the token for retransmission. It also forwards the token, unless the
+// argument hold is true.
 func (c *Core) storeToken(t *wire.Token, hold bool) {
 	c.stored = t.Append(make([]byte, 0, t.Size()))
 	c.storedTo = c.members().after(c.self)
@@ -311,13 +323,15 @@ func (c *Core) sendStored() {
 	c.out.send(c.storedTo, c.stored, true)
 }
 
-// If there is no sign of the token for TokenRetransmit, it was lost, because a held
-// token would have been released by then. One loss makes more losses likely, and the
-// token timeout allows only a few such waits: three nodes with 30% packet loss would
-// re-form the ring six times a minute, and with 50% they would hardly ever have one. So
-// after a loss, the token is retransmitted lossyShare times as often for the next
-// lossyVisits visits. Each further retransmission of a token that is not held restarts
-// that period. A ring without packet loss is unaffected.
+// If nothing shows within Config.TokenRetransmit that the token has arrived, the token was
+// lost, because a node that was holding it would have released it by then.
+//
+// One loss makes more losses likely, and the token timeout leaves time for only a few such
+// waits. At the normal retransmission rate, three nodes with 30% packet loss would re-form
+// the ring six times a minute. With 50% loss they would hardly ever have a ring. After a
+// loss, the token is therefore retransmitted lossyShare times as often, for the next
+// lossyVisits visits. Each further retransmission of a token that is not being held
+// restarts that period. A ring without packet loss is unaffected.
 const (
 	lossyShare  = 8
 	lossyVisits = 32
@@ -354,8 +368,8 @@ func (c *Core) retransmitToken() {
 	c.setTimer(TimerRetransmit, c.retransmitDelay())
 }
 
-// releaseHold forwards the token that this node is holding. If stay is set, the node
-// may keep the token for its further messages.
+// releaseHold forwards the token that this node is holding. If the argument stay is true,
+// the node may instead keep the token to send further messages.
 func (c *Core) releaseHold(stay bool) {
 	c.stopTimer(TimerHold)
 	if c.stored == nil || (c.state != Operational && c.state != Recovery) {
@@ -380,8 +394,9 @@ func (c *Core) releaseHold(stay bool) {
 	c.awaitSign()
 }
 
-// cancelHold releases a held token because there is something to send. If the hold
-// cancel packet is lost, the hold timer limits the delay.
+// cancelHold asks the node that is holding the token to release it, because this node has
+// something to send. If that request is lost, the token is still released when the hold
+// timer expires.
 func (c *Core) cancelHold() {
 	if !c.held || c.state != Operational {
 		return

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// failures counts send errors per path, for up to maxAddrs paths.
+// The type failures counts send errors for each path, for up to maxAddrs paths.
 type failures struct {
 	mu sync.Mutex
 	by map[Path]Failures // guarded by mu

@@ -14,13 +14,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The system calls below never block. Short ones bypass Go's scheduler, which would
-// otherwise wake another thread for each packet of a quiet ring, at a higher cost than
-// the packet itself. Long ones go through the scheduler, so that other goroutines can
-// run meanwhile. Package net does the waiting when a socket is empty or full.
+// The system calls in this file never block. When a socket is empty or full, package net
+// does the waiting. Calls that are expected to be short bypass Go's scheduler. Otherwise
+// the scheduler would wake another thread for each packet of a quiet ring, which costs
+// more than the packet itself. Calls that are expected to be long go through the
+// scheduler, so that other goroutines can run meanwhile.
 
-// A send is long if it has more than shortTrain packets. A receive is long if the
-// previous one returned more than shortBytes.
+// A send call counts as long if it has more than shortTrain packets. A receive call counts
+// as long if the previous call returned more than shortBytes bytes.
 const (
 	shortTrain = 8
 	shortBytes = 16 << 10
@@ -88,8 +89,8 @@ func (s *sender) try(fd uintptr) bool {
 	return !s.wait || s.errno != unix.EAGAIN
 }
 
-// send returns the number of messages sent before the first failure. If the socket is
-// full, it blocks if wait is set and returns EAGAIN otherwise.
+// send sends messages and returns how many were sent before the first failure. If the
+// socket is full, send blocks if the argument wait is true, and returns EAGAIN otherwise.
 func (s *sender) send(ms []message, wait bool) (int, error) {
 	s.wait = wait
 	parts := 0

@@ -46,7 +46,7 @@ func (u *UDP) inUse(s *socket) bool {
 	return used != nil && used.cfg == s.cfg
 }
 
-// Switch sends on these links from now on.
+// Switch starts sending on the given links.
 func (u *UDP) Switch(links []LinkConfig) {
 	clear(u.byLink)
 	for _, l := range links {

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A sourced is a sink that also records the source of each packet.
+// The type sourced is a packet handler that also records the source address of each
+// packet.
 type sourced struct {
 	*sink
 }
@@ -19,7 +20,7 @@ func (s sourced) Receive(batch []Packet) {
 	}
 }
 
-func TestLinksMoveWhileTheWireRuns(t *testing.T) {
+func TestLinkAddressesCanChangeAtRunTime(t *testing.T) {
 	at := func(host byte) netip.AddrPort {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 28, host}), 5405)
 	}

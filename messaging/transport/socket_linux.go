@@ -16,9 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// bind creates and binds a socket. It does not use package net, which binds to the
-// wildcard address when given a multicast group and would collide with the unicast
-// socket on the same port.
+// bind creates and binds a socket. It does not use package net, because that package binds
+// to the wildcard address when it is given a multicast group. The socket would then
+// collide with the unicast socket on the same port.
 func bind(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 	family, sa := unix.AF_INET, unix.Sockaddr(&unix.SockaddrInet4{Port: int(at.Port()), Addr: v4of(at.Addr())})
 	if at.Addr().Is6() {
@@ -60,8 +60,8 @@ func v4of(a netip.Addr) (b [4]byte) {
 	return b
 }
 
-// setOptions configures a socket before it is bound, so that it can bind to an address
-// that does not exist yet and receives ICMP errors.
+// setOptions configures a socket before it is bound. The options let the socket bind to an
+// address that does not exist yet, and make it receive ICMP errors.
 func setOptions(fd int, v4, group bool) error {
 	var errs []error
 	level, recverr, freebind, discover, probe := unix.SOL_IP, unix.IP_RECVERR, unix.IP_FREEBIND, unix.IP_MTU_DISCOVER, unix.IP_PMTUDISC_PROBE
@@ -176,15 +176,17 @@ func isPending(err error) bool {
 // maxErrors limits how many queued errors are read at once.
 const maxErrors = 64
 
-// An answer is an error that a kernel reported for a packet to dst. It means "port
-// unreachable" if size is 0, and otherwise that the MTU is size.
+// An answer is an error that a kernel reported for a packet that was sent to dst. If the
+// field size is 0, the error is "port unreachable". Otherwise the packet was too large,
+// and size is the MTU.
 type answer struct {
 	dst  netip.Addr
 	size int
 }
 
 // drainErrors reads up to maxErrors entries from a socket's error queue, and reports
-// whether there may be more. It skips entries of other kinds than answer describes.
+// whether there may be more. It skips all errors other than "port unreachable" and
+// "message too long".
 func drainErrors(c *net.UDPConn) (out []answer, more bool) {
 	rc, err := c.SyscallConn()
 	if err != nil {

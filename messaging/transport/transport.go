@@ -14,8 +14,8 @@ type Packet struct {
 	Data  []byte
 }
 
-// A Datagram is a packet to send on a link. An invalid To means the link's multicast
-// group.
+// A Datagram is a packet to send on a link. If the field To is the zero address, the
+// packet goes to the link's multicast group.
 type Datagram struct {
 	Link int
 	To   netip.AddrPort
@@ -28,8 +28,8 @@ type Handler interface {
 	Receive(batch []Packet)
 	// Refused reports a "port unreachable" error from dst.
 	Refused(link int, dst netip.Addr)
-	// TooBig reports that the local kernel or a router drops packets to dst that are
-	// larger than size, including all headers.
+	// TooBig reports that the local kernel or a router drops packets to dst if they exceed
+	// the given size. The size includes all headers.
 	TooBig(link int, dst netip.Addr, size int)
 }
 
@@ -44,9 +44,9 @@ type Wire interface {
 // from the goroutine that calls Send.
 type Rewirer interface {
 	Wire
-	// Stage opens the links that are not open yet and starts receiving on them. It
-	// closes previously staged links that are neither in use nor in links. If it fails,
-	// no new link is left open.
+	// Stage opens those of the given links that are not open yet, and starts receiving on
+	// them. It closes previously staged links that are neither in use nor in the given
+	// list. If Stage fails, no new link is left open.
 	Stage(links []LinkConfig) error
 	// Switch starts sending on these links, which must be in use or staged. The
 	// previous links keep receiving.
@@ -69,6 +69,6 @@ type Path struct {
 	To   netip.AddrPort
 }
 
-// Failures counts the packets that the kernel rejected as too big or for another
-// reason, and the sends that were retried.
+// Failures counts the send errors on one path: packets that the kernel rejected as too
+// big, packets that it rejected for another reason, and sends that were retried.
 type Failures struct{ TooBig, Lost, Retried uint64 }

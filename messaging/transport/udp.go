@@ -47,7 +47,7 @@ type LinkConfig struct {
 	DSCP int
 }
 
-// UDP is a wire over UDP sockets.
+// UDP implements [Wire] with UDP sockets.
 type UDP struct {
 	log     *slog.Logger
 	handler Handler
@@ -68,14 +68,16 @@ type socket struct {
 	out     []message
 	trains  []train
 	trainOf map[netip.AddrPort]int
-	// lastTrain is the index of the train that the previous datagram was added to.
+	// lastTrain is the index of the run of packets (see the type train) to which the
+	// previous datagram was added.
 	lastTrain int
 	segment   bool // use segmentation offload
 	addrs     map[netip.AddrPort]socketName
 	rejoin    func() error
 	closed    chan struct{}
-	// reading is held while the error queue is drained. Each error that is read makes
-	// the next queued error pending, which fails the next send to any destination.
+	// The lock reading is held while the socket's error queue is drained. Senders must
+	// wait for it, because reading one error makes the next queued error pending, and a
+	// pending error fails the next send to any destination.
 	reading sync.Mutex
 }
 
@@ -145,17 +147,18 @@ func listen(l LinkConfig, at netip.AddrPort, group bool) (*socket, error) {
 	return s, nil
 }
 
-// A train is the run of packets (its cars) for one destination in one call to Send.
+// A train is the run of packets for one destination in one call to Send. The packets are
+// in the field cars.
 type train struct {
 	to   netip.AddrPort
 	cars [][]byte
 	last int // index of its last datagram in the batch
 }
 
-// Send transmits datagrams on a best-effort basis. Datagrams to the same destination
-// stay in order and are sent together, so that the kernel can process them as one. The
-// destination of the last datagram, which is the token if there is one, is sent to
-// last.
+// Send transmits datagrams on a best-effort basis. Datagrams to the same destination stay
+// in order and are sent together, so that the kernel can process them as one. If the batch
+// contains a token, it is the last datagram. The destination of the last datagram is
+// therefore served after all other destinations.
 func (u *UDP) Send(batch []Datagram) {
 	for i, d := range batch {
 		s := u.byLink[d.Link]
@@ -174,10 +177,10 @@ func (u *UDP) Send(batch []Datagram) {
 	}
 }
 
-// train returns the train for a destination, creating it if needed.
+// train returns the run of packets for a destination, and creates it if needed.
 func (s *socket) train(to netip.AddrPort) *train {
-	// Packets to all nodes cycle through the same destinations in the same order, so
-	// try the next train first.
+	// Packets for all nodes cycle through the same destinations in the same order, so
+	// first try the destination that follows the previous one.
 	if s.lastTrain++; s.lastTrain >= len(s.trains) {
 		s.lastTrain = 0
 	}
@@ -199,7 +202,7 @@ func (s *socket) train(to netip.AddrPort) *train {
 	return &s.trains[n]
 }
 
-// buildMessages converts the trains into messages for sendmmsg.
+// buildMessages converts the runs of packets into messages for sendmmsg.
 func (s *socket) buildMessages() {
 	slices.SortFunc(s.trains, func(a, b train) int { return a.last - b.last })
 	for _, t := range s.trains {
@@ -315,8 +318,9 @@ func (u *UDP) flush(s *socket) {
 	}
 	switch {
 	case tooBig:
-		// The local error stays in the socket's error queue, where it uses receive
-		// buffer space without waking the reader. Wake the reader to drain it.
+		// The kernel also puts this error into the socket's error queue. There it uses
+		// receive buffer space, but does not wake the reading goroutine. Wake that
+		// goroutine, so that it drains the queue.
 		_ = s.conn.SetReadDeadline(longAgo)
 	case wasSplit:
 		s.segment = false // the packets were not too big, so the device lacks offload
@@ -411,8 +415,8 @@ func (u *UDP) receiveFailed(s *socket, err error) bool {
 // longAgo is a deadline in the past.
 var longAgo = time.Unix(1, 0)
 
-// answers passes each distinct queued error to the handler and reports whether there
-// were any.
+// The method answers passes each distinct error in the socket's error queue to the
+// handler, and reports whether there were any errors.
 func (u *UDP) answers(s *socket) (found bool) {
 	said := s.read()
 	for _, a := range said {
@@ -425,7 +429,7 @@ func (u *UDP) answers(s *socket) (found bool) {
 	return len(said) > 0
 }
 
-// awaitRead waits until the error queue is not being drained.
+// awaitRead waits until no goroutine is draining the socket's error queue.
 func (s *socket) awaitRead() {
 	s.reading.Lock()
 	defer s.reading.Unlock()
@@ -451,7 +455,7 @@ func (s *socket) read() (said []answer) {
 	return said
 }
 
-// maxDrains limits how many batches of maxErrors are read in a row.
+// maxDrains limits how many batches of errors are read from the error queue in a row.
 const maxDrains = 64
 
 func (u *UDP) keepJoined(s *socket) {

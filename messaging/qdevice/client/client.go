@@ -36,11 +36,12 @@ type Config struct {
 	Network string
 	// TLS returns the keys and certificates. It is called for each connection.
 	TLS func() (*tls.Config, error)
-	// Timeout is the engine's device timeout. The client polls twice per Timeout.
+	// Timeout is the time after which the engine discards the device's vote. The client
+	// renews the vote twice in that time.
 	Timeout time.Duration
 	Checks  *heuristics.Runner
-	// CheckLimit is the timeout of a periodic heuristics run, and SyncCheckLimit is
-	// that of a run during a membership change.
+	// CheckLimit is the timeout of a periodic run of the heuristics. SyncCheckLimit is the
+	// timeout of a run during a membership change.
 	CheckLimit, SyncCheckLimit time.Duration
 	Clock                      clock.Clock
 	Log                        *slog.Logger
@@ -148,7 +149,7 @@ func (c *Client) Run(ctx context.Context, poll engine.Poll) error {
 	}
 }
 
-// observed passes changes of the ring and quorum to the core.
+// observed passes changes of the ring and of quorum to the client's state machine.
 func (c *Client) observed(ctx context.Context) {
 	c.mu.Lock()
 	v := c.view
@@ -226,8 +227,8 @@ func (c *Client) received(ctx context.Context, ev read) {
 	default:
 		c.tls = false
 		c.step(ctx, &qdevice.Received{Message: ev.message, Malformed: ev.malformed})
-		// The reader stops after a preinit reply, because a TLS handshake may follow.
-		// Restart it if none does.
+		// The reading goroutine stops after a PREINIT reply, because a TLS handshake may
+		// follow. Restart the goroutine if no handshake follows.
 		if ev.message.Type == qnet.PreinitReply && !c.tls && c.conn != nil {
 			c.listen(ctx)
 		}

@@ -245,7 +245,8 @@ func TestExactlyOneOfTwoSplitNodesKeepsQuorum(t *testing.T) {
 	l.Await(1, false, 1)
 	l.Await(2, false, 2)
 
-	// When the server returns, it picks the first node to connect or the tie breaker.
+	// When the server returns, it gives the vote either to the first node that connects or
+	// to the tie breaker node.
 	s.start(s.addr)
 	awaitSome(t, l)
 	if quorate(1) == quorate(2) {

@@ -86,7 +86,8 @@ certutil -L -d db -n 'QNet CA' > ca.crt; certutil -L -d db -n 'QNet CA' -a >> ca
 	return s
 }
 
-// Many clusters already have corosync-qnetd on their third site.
+// The client must work with corosync-qnetd, because many clusters already run that server
+// at their third site.
 func TestFFSplitWithCorosyncQnetd(t *testing.T) {
 	s := corosyncSite(t)
 	l := s.lab(2, qnet.FFSplit, 1, false)

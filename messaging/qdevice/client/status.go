@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// note publishes the core's status for other goroutines.
+// note makes the status of the client's state machine available to other goroutines.
 func (c *Client) note() {
 	s := c.core.Status()
 	c.mu.Lock()

@@ -14,7 +14,8 @@ import (
 const (
 	DefaultInterval = 500 * time.Millisecond
 	DefaultMisses   = 6
-	// MinMisses is the smallest Misses that leaves enough time for an election.
+	// MinMisses is the smallest value of Config.Misses that leaves enough time to elect a
+	// leader.
 	MinMisses = 4
 	// rateShare sets the margin for clock drift to 1/64 of a period.
 	rateShare = 64
@@ -32,12 +33,13 @@ type Config struct {
 	Misses   int
 }
 
-// lease returns T, and limit returns D, as defined in the package comment.
+// The method lease returns the length of a leader's lease, and the method limit returns
+// the longest time that a write may take. The package comment calls these T and D.
 func (c *Config) lease() time.Duration { return c.Interval * time.Duration(c.Misses) }
 func (c *Config) limit() time.Duration { return c.lease() / 4 }
 
-// takeoverDelay returns how long the leader block must stay unchanged before its
-// writer's lease has certainly expired.
+// takeoverDelay returns how long the leader block must stay unchanged before the lease of
+// the node that wrote it has certainly expired.
 func (c *Config) takeoverDelay() time.Duration {
 	t := c.lease() + c.limit()
 	return t + t/rateShare
@@ -50,31 +52,31 @@ func (c *Config) Failover() time.Duration { return c.takeoverDelay() + 2*c.limit
 // An Event is one input: *Ring, *Checked, *Read, *Wrote, *Ticked.
 type Event interface{ event() }
 
-// Ring is a new membership.
+// A Ring event reports a new membership.
 type Ring struct {
 	Rep     uint32
 	Seq     uint64
 	Members []uint32
 }
 
-// Checked is the latest result of the heuristics.
+// A Checked event carries the latest result of the heuristics.
 type Checked struct{ Pass bool }
 
-// Read is the result of reading all blocks. Err is set if the read failed.
+// A Read event carries the result of reading all blocks. Err is set if the read failed.
 type Read struct {
 	Start  time.Duration
 	Blocks []byte
 	Err    error
 }
 
-// Wrote reports that a *Write has completed or failed.
+// A Wrote event reports that a [Write] action has completed or failed.
 type Wrote struct {
 	Write *Write
 	Start time.Duration
 	Err   error
 }
 
-// Ticked reports that [Core.Deadline] has been reached.
+// A Ticked event reports that the time returned by [Core.Deadline] has been reached.
 type Ticked struct{}
 
 func (*Ring) event()    {}
@@ -83,8 +85,8 @@ func (*Read) event()    {}
 func (*Wrote) event()   {}
 func (*Ticked) event()  {}
 
-// An Action is one output: *Write, *Vote or *Notice. The shell must perform writes in
-// order and report each of them before the next read.
+// An Action is one output of the state machine: *Write, *Vote or *Notice. The caller must
+// perform writes in order, and report the result of each write before the next read.
 type Action interface{ action() }
 
 // Write writes one block to the disk.
@@ -95,7 +97,7 @@ type Write struct {
 	lead  bool
 }
 
-// Vote reports whether the node has the vote for a ring.
+// A Vote action reports whether this node has the disk's vote in the given ring.
 type Vote struct {
 	Rep  uint32
 	Seq  uint64
@@ -145,17 +147,17 @@ type Core struct {
 	verify  time.Duration // earliest time to verify the claim; 0 while it is being written
 }
 
-// seen is the last known content of a block.
+// The type seen holds the last known content of a block.
 type seen struct {
 	raw     stamp // fingerprint of the block's bytes
 	rec     record
 	ok      bool
 	since   time.Duration // end of the read that first showed this value
-	trusted time.Duration // start of the read before that one
+	trusted time.Duration // start of the read that preceded the first read of this value
 	changed bool          // the value is known to have been written recently
 }
 
-// New creates a core.
+// New creates the quorum disk state machine for one node.
 func New(cfg Config) *Core {
 	if cfg.Interval <= 0 {
 		cfg.Interval = DefaultInterval
@@ -197,10 +199,12 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 
 func (c *Core) emit(a Action) { c.out = append(c.out, a) }
 
-// Deadline returns the time at which [Ticked] is due. ok is false if there is none.
+// Deadline returns the time at which the caller must send the next [Ticked] event. The
+// result ok is false if no such event is needed.
 func (c *Core) Deadline() (at time.Duration, ok bool) {
-	// While a node waits for the decision on a new ring, it keeps the quorum of the old
-	// ring. That is safe only as long as it would notice a new leader.
+	// While a node waits to learn whether its new ring has the vote, it keeps the quorum
+	// of the old ring. That is safe only while the node reads the disk often enough to
+	// notice a new leader.
 	waits := c.known && !c.decided && c.reads > 0
 	switch {
 	case c.cast, waits && c.leading:
@@ -223,7 +227,7 @@ func (c *Core) trust() time.Duration {
 func (c *Core) expire() {
 	if c.leading && c.now >= c.until {
 		c.leading = false
-		c.emit(&Notice{Warn: true, Text: "leadership of the disk lost", Args: []any{"reason", "the lease was not renewed in time"}})
+		c.emit(&Notice{Warn: true, Text: "this node lost the leadership of the quorum disk", Args: []any{"reason", "the lease was not renewed in time"}})
 	}
 	if at, ok := c.Deadline(); ok && c.now >= at {
 		c.vote(false)
@@ -295,14 +299,14 @@ func (c *Core) take(s *seen, ev *Read, block int, kind uint8) {
 	}
 	rec, ok, _ := decode(data, kind, c.cfg.Cluster)
 	*s = seen{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
-	// After such a long gap, this node may have missed an intermediate value, so the
-	// current one could be an old, delayed write.
+	// If the previous read was this long ago, this node may have missed a value in
+	// between. The current value could then be an old write that reached the disk late.
 	if c.reads == 0 || c.now-c.lastRead >= 2*c.cfg.limit() {
 		s.changed = false
 	}
 }
 
-// mine reports whether the leader block was written by this run of this node.
+// mine reports whether this node wrote the leader block since its daemon last started.
 func (c *Core) mine() bool {
 	return c.leader.ok && c.leader.rec.Node == c.cfg.Node && c.leader.rec.Boot == c.cfg.Boot
 }
@@ -326,7 +330,7 @@ func (c *Core) contend(started time.Duration) {
 		switch {
 		case !c.mine():
 			c.leading = false
-			c.emit(&Notice{Warn: true, Text: "leadership of the disk lost", Args: []any{"reason", "another node has written the leader block", "node", c.leader.rec.Node}})
+			c.emit(&Notice{Warn: true, Text: "this node lost the leadership of the quorum disk", Args: []any{"reason", "another node has written the leader block", "node", c.leader.rec.Node}})
 		case !c.pass || c.outnumbered():
 			c.resign()
 		default:
@@ -358,12 +362,12 @@ func (c *Core) resign() {
 	c.vote(false)
 	r := c.record(kindLeader)
 	r.Node, r.Term = 0, c.term
-	c.emit(&Notice{Warn: true, Text: "leadership of the disk given up", Args: []any{"heuristics", c.pass}})
+	c.emit(&Notice{Warn: true, Text: "this node gave up the leadership of the quorum disk", Args: []any{"heuristics", c.pass}})
 	c.emit(&Write{Block: leaderBlock, Data: r.encode(c.cfg.Cluster)})
 }
 
-// fresh reports whether node i has recently written its slot and has the same node
-// list.
+// fresh reports whether the node with index i has recently written its slot and has the
+// same node list as this node.
 func (c *Core) fresh(i int) bool {
 	s := &c.slots[i]
 	return s.ok && s.changed && s.rec.List == c.list && s.rec.Node == c.ids[i] && c.now-s.since < c.cfg.lease()
@@ -382,8 +386,9 @@ func (c *Core) outnumbered() bool {
 	return false
 }
 
-// candidate reports whether this node should be the leader: it is in the largest
-// partition and is the lowest node there whose heuristics pass.
+// candidate reports whether this node should be the leader. That is the case if it is in
+// the largest partition, and has the lowest ID of the nodes in that partition whose
+// heuristics pass.
 func (c *Core) candidate() bool {
 	own := c.bits(c.ring.Members)
 	if !c.pass || !own.has(c.index) || c.outnumbered() {
@@ -409,8 +414,9 @@ func (c *Core) wrote(ev *Wrote) {
 	}
 	switch {
 	case ev.Write.claim && c.claimed != 0:
-		// Other nodes rely on at most D passing between the read that found the block
-		// free and the end of this write.
+		// A claim is valid only if little time passed between the read that found the
+		// leader block free and the end of this write. The other nodes rely on that time
+		// being at most Config.limit.
 		if c.now-c.lastRead > c.cfg.limit() {
 			c.claimed = 0
 			return
@@ -421,7 +427,7 @@ func (c *Core) wrote(ev *Wrote) {
 	}
 }
 
-// judge gives this node the vote if the leader is on its ring.
+// judge gives this node the disk's vote if the leader is in the same ring as this node.
 func (c *Core) judge() {
 	if c.leading {
 		if c.now < c.until {

@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRecordRoundTripAndCorruption(t *testing.T) {
+func TestRecordsSurviveEncodingAndCorruptionIsDetected(t *testing.T) {
 	r := record{Kind: kindSlot, Pass: true, Node: 1<<32 - 1, Boot: 7, Seq: 9, List: 3, RingRep: 1, RingSeq: 1 << 40}
 	r.Members.set(0)
 	r.Evicted.set(MaxNodes - 1)
@@ -98,8 +98,8 @@ const (
 // between returns a random number in [least, most].
 func (w *world) between(least, most int) int { return least + w.rand.IntN(most-least+1) }
 
-// worlds runs a test with many seeds. QUORATE_SEED selects one seed, and QUORATE_SEEDS
-// sets their number.
+// The function worlds runs a simulation with many seeds. QUORATE_SEED selects one seed,
+// and QUORATE_SEEDS sets the number of seeds.
 func worlds(t *testing.T, count uint64, f func(w *world)) {
 	first := uint64(0)
 	if s := os.Getenv("QUORATE_SEED"); s != "" {
@@ -134,7 +134,7 @@ func (w *world) populate(n int) {
 
 func (w *world) clock(s *station) time.Duration { return time.Duration(float64(w.now) * s.rate) }
 
-// takeUp delivers a node's current ring to it.
+// takeUp tells a node which ring it is currently in.
 func (w *world) takeUp(i int) {
 	s := w.nodes[i]
 	ev := &Ring{Seq: w.seq*8 + uint64(w.sides[i])}
@@ -166,7 +166,7 @@ func (w *world) act(s *station, as []Action) {
 	}
 }
 
-// delay draws how long an operation takes.
+// delay returns a random duration for a disk operation.
 func (w *world) delay(what string) time.Duration {
 	if w.calm {
 		return tick
@@ -215,7 +215,7 @@ func (w *world) turn(s *station) {
 	}
 }
 
-// then starts the next write, or waits for the next cycle.
+// The method then starts the next write, or waits for the next cycle.
 func (w *world) then(s *station, now time.Duration) {
 	if len(s.queue) == 0 {
 		s.next = now + interval
@@ -250,8 +250,8 @@ func (w *world) put() {
 	})
 }
 
-// check verifies that, among the nodes with a current ring, only one partition has the
-// vote.
+// check verifies that at most one partition has the vote. It ignores nodes that have not
+// learned of their current ring yet.
 func (w *world) check() {
 	side := -1
 	for i, s := range w.nodes {
@@ -399,9 +399,10 @@ func TestTheSurvivorTakesOver(t *testing.T) {
 	})
 }
 
-// A leader dies with a write in flight. A node in its partition reads the disk just
-// before another partition claims it, and reads it again after the delayed write has
-// arrived. The value is new to that node, but must not give it the vote.
+// A leader dies while one of its writes is still in flight. Another node in its partition
+// reads the disk just before a second partition claims the leadership, and reads it again
+// after the delayed write has arrived. The reading node sees a new value from the old
+// leader, but that value must not give it the vote.
 func TestDelayedWriteDoesNotRenewLease(t *testing.T) {
 	worlds(t, 50, func(w *world) {
 		w.populate(4)

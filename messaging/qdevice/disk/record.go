@@ -17,7 +17,7 @@ const (
 	// BlockSize is the size of each block. It works with both 512-byte and 4096-byte
 	// sectors.
 	BlockSize = 4096
-	// MaxNodes bounds the slots.
+	// MaxNodes is the maximum number of nodes, and therefore of slots on the disk.
 	MaxNodes    = 384
 	headerBlock = 0
 	leaderBlock = 1
@@ -100,9 +100,9 @@ func (r *record) encode(cluster string) []byte {
 	return out
 }
 
-// decode decodes a block of the given kind. For an all-zero block, which was never
-// written, ok is false and err is nil. For a corrupt or foreign block, ok is false and
-// err is set.
+// decode decodes a block of the given kind. If the block is all zeros, which means that it
+// was never written, decode returns false and no error. If the block is corrupt or belongs
+// to another cluster, decode returns false and an error.
 func decode(b []byte, kind uint8, cluster string) (r record, ok bool, err error) {
 	if len(b) != BlockSize {
 		return r, false, fmt.Errorf("%w: %d bytes", ErrTorn, len(b))
@@ -134,8 +134,9 @@ func decode(b []byte, kind uint8, cluster string) (r record, ok bool, err error)
 	return r, true, nil
 }
 
-// A stamp is a fingerprint of a block. It combines the block's stored checksum with a
-// CRC of all bytes, which distinguishes torn blocks.
+// A stamp is a fingerprint of a block. It combines the checksum stored in the block with a
+// CRC of all the block's bytes. The CRC makes a partly written block differ from an intact
+// one.
 type stamp struct {
 	sum [sumSize]byte
 	crc uint32
@@ -147,8 +148,9 @@ func stampOf(block []byte) stamp {
 	return stamp{sum: [sumSize]byte(block[BlockSize-sumSize:]), crc: crc32.Checksum(block, castagnoli)}
 }
 
-// CheckHeader checks that the first block allows this cluster to use the disk. If blank
-// is true, the caller must write [Header] first.
+// CheckHeader checks that the first block of the disk allows this cluster to use the disk.
+// If the result blank is true, the disk is unused, and the caller must first write the
+// block that [Header] returns.
 func CheckHeader(b []byte, cluster string) (blank bool, err error) {
 	_, ok, err := decode(b, kindHeader, cluster)
 	if errors.Is(err, ErrTorn) {

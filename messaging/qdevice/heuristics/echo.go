@@ -29,7 +29,7 @@ func Echo(ctx context.Context, addr netip.Addr) error {
 		return program(ctx, addr)
 	}
 	if err != nil {
-		return fmt.Errorf("heuristics: socket for echo requests: %w", err)
+		return fmt.Errorf("heuristics: open a socket for echo requests: %w", err)
 	}
 	defer func() { _ = conn.Close() }()
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
@@ -73,10 +73,10 @@ func request(conn *icmp.PacketConn, to net.Addr, addr netip.Addr, id, seq int) e
 	m := icmp.Message{Type: typ, Body: &icmp.Echo{ID: id, Seq: seq, Data: []byte("quorate heuristics")}}
 	b, err := m.Marshal(nil)
 	if err != nil {
-		return fmt.Errorf("heuristics: echo request: %w", err)
+		return fmt.Errorf("heuristics: encode an echo request: %w", err)
 	}
 	if _, err := conn.WriteTo(b, to); err != nil {
-		return fmt.Errorf("heuristics: echo request to %s: %w", addr, err)
+		return fmt.Errorf("heuristics: send an echo request to %s: %w", addr, err)
 	}
 	return nil
 }

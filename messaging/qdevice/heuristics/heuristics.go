@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// MaxChecks bounds the checks of one run.
+// MaxChecks is the maximum number of checks in one run.
 const MaxChecks = 32
 
 // A Check is one heuristic: either a program with its arguments, or a list of addresses
@@ -33,7 +33,7 @@ type Check struct {
 func Exec(name, line string) (Check, error) {
 	argv, err := words(line)
 	if err == nil && (len(argv) == 0 || !strings.HasPrefix(argv[0], "/")) {
-		err = errors.New("it needs the full path of a program")
+		err = errors.New("the command must start with the full path of a program")
 	}
 	if err != nil {
 		return Check{}, fmt.Errorf("heuristics: exec_%s: %w", name, err)
@@ -41,7 +41,7 @@ func Exec(name, line string) (Check, error) {
 	return Check{Name: name, Argv: argv}, nil
 }
 
-// Ping creates a check from the addresses of a ping node.
+// Ping creates a check that passes if any of the given addresses answers an echo request.
 func Ping(name, addrs string) (Check, error) {
 	c := Check{Name: name}
 	for w := range strings.FieldsSeq(addrs) {
@@ -89,7 +89,7 @@ func words(line string) (out []string, err error) {
 		}
 	}
 	if quote != 0 || escaped {
-		return nil, errors.New("a quote or backslash has no end")
+		return nil, errors.New("the command has an unterminated quote or ends with a backslash")
 	}
 	if in {
 		out = append(out, word.String())
@@ -105,7 +105,7 @@ type Runner struct {
 	Probe func(ctx context.Context, addr netip.Addr) error
 }
 
-// Run runs all checks with the timeout limit and reports whether all of them passed.
+// Run runs all checks with the given timeout and reports whether all of them passed.
 func (r *Runner) Run(ctx context.Context, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -163,8 +163,8 @@ func execute(ctx context.Context, argv []string) error {
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("heuristics: %s: %w", argv[0], err)
 	}
-	// The program must not inherit the daemon's real-time priority. Errors are ignored,
-	// because it may already have exited.
+	// Reset the program's scheduling policy, because it must not inherit the daemon's
+	// real-time priority. Ignore errors, because the program may already have exited.
 	_ = unix.SchedSetAttr(cmd.Process.Pid, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL}, 0)
 	if err := cmd.Wait(); err != nil {
 		return fmt.Errorf("heuristics: %s: %w", argv[0], err)

@@ -15,14 +15,14 @@ import (
 	"time"
 )
 
-func TestCommandLines(t *testing.T) {
+func TestCommandLinesAreSplitIntoWords(t *testing.T) {
 	for _, tc := range []struct{ line, want string }{
 		{"/bin/true", "[\"/bin/true\"] <nil>"},
 		{"/bin/echo a  'b c' \"d \\\" e\" f\\ g '' 'x'y", "[\"/bin/echo\" \"a\" \"b c\" \"d \\\" e\" \"f g\" \"\" \"xy\"] <nil>"},
-		{"true", "[] heuristics: exec_n: it needs the full path of a program"},
-		{"", "[] heuristics: exec_n: it needs the full path of a program"},
-		{"/bin/echo 'x", "[] heuristics: exec_n: a quote or backslash has no end"},
-		{"/bin/echo x\\", "[] heuristics: exec_n: a quote or backslash has no end"},
+		{"true", "[] heuristics: exec_n: the command must start with the full path of a program"},
+		{"", "[] heuristics: exec_n: the command must start with the full path of a program"},
+		{"/bin/echo 'x", "[] heuristics: exec_n: the command has an unterminated quote or ends with a backslash"},
+		{"/bin/echo x\\", "[] heuristics: exec_n: the command has an unterminated quote or ends with a backslash"},
 	} {
 		c, err := Exec("n", tc.line)
 		if got := fmt.Sprintf("%q %v", c.Argv, err); got != tc.want {
@@ -98,7 +98,7 @@ func TestHungCheckIsKilledAtTimeout(t *testing.T) {
 	}
 }
 
-func TestEchoToLoopback(t *testing.T) {
+func TestLoopbackAddressAnswersEchoRequest(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("echo requests may need privilege here")
 	}

@@ -23,7 +23,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// The directories, which match corosync's, and the names of the files in them.
+// These are the certificate directories, which are the same as corosync's, and the names
+// of the files in them.
 const (
 	ServerDir  = "/etc/corosync/qnetd/nssdb"
 	NodeDir    = "/etc/corosync/qdevice/net/nssdb"
@@ -287,7 +288,7 @@ func readKey(dir, name string) (*ecdsa.PrivateKey, error) {
 }
 
 // der returns the content of the first PEM block of the given type, skipping any other
-// text. If there is none, it assumes that b is DER.
+// text. If b has no such block, der assumes that b is already in DER format.
 func der(b []byte, typ string) []byte {
 	if len(b) > maxFile {
 		return nil

@@ -23,8 +23,8 @@ func file(t *testing.T, elem ...string) []byte {
 	return b
 }
 
-// set runs all setup steps for a server, a node that requests the certificate, and a
-// node that imports the bundle.
+// set runs all certificate setup steps on three simulated machines: a server, a node that
+// requests the certificate, and a node that imports the bundle.
 func set(t *testing.T) (server, first, second string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -127,7 +127,7 @@ func TestUntrustedCertificatesAreRejected(t *testing.T) {
 	}
 }
 
-func TestStepsOutOfOrder(t *testing.T) {
+func TestSetupStepsFailWhenRunOutOfOrder(t *testing.T) {
 	server, first, _ := set(t)
 	empty := t.TempDir()
 	junk := []byte("junk")

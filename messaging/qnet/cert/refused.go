@@ -20,8 +20,8 @@ import (
 // cluster and the time of revocation.
 const refusedFile = "refused"
 
-// Refuse revokes a certificate for the server whose files are in dir. It takes effect
-// for new connections.
+// Refuse revokes a certificate on the server whose files are in dir. The revocation
+// affects only new connections.
 func Refuse(dir string, certificate []byte, now time.Time) (cluster string, err error) {
 	c, err := parseCert(certificate)
 	if err != nil {
@@ -69,7 +69,7 @@ func refused(dir string) (map[string]bool, error) {
 func checkRefused(dir string, c *x509.Certificate) error {
 	list, err := refused(dir)
 	if err == nil && list[c.SerialNumber.Text(16)] {
-		err = fmt.Errorf("cert: the certificate %s of cluster %q is refused here", c.SerialNumber.Text(16), c.Subject.CommonName)
+		err = fmt.Errorf("cert: the certificate %s of cluster %q has been revoked on this server", c.SerialNumber.Text(16), c.Subject.CommonName)
 	}
 	return err
 }

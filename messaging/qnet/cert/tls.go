@@ -48,8 +48,9 @@ func LoadNode(dir string) (*tls.Config, error) {
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair},
-		// The certificates of corosync's server have only a common name, which Go's
-		// standard verification ignores. VerifyConnection checks it instead.
+		// Skip the standard verification, because it ignores the common name, and the
+		// certificates of corosync's server have no other name. VerifyConnection verifies
+		// the certificate instead.
 		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection does it
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if err := verify(s, root); err != nil {

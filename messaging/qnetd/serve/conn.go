@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnetd"
 )
 
-// maxAnswer bounds what the status tool reads.
+// maxAnswer is the maximum size of a reply that the status tool reads.
 const maxAnswer = 16 << 20
 
 func readAll(r io.Reader) ([]byte, error) { return io.ReadAll(io.LimitReader(r, maxAnswer)) }
@@ -110,7 +110,8 @@ func (c *conn) readMessages() error {
 	}
 }
 
-// maybeSecure performs the TLS handshake if the core grants the request.
+// maybeSecure performs the TLS handshake if the server's state machine grants the client's
+// STARTTLS request.
 func (c *conn) maybeSecure() error {
 	select {
 	case granted := <-c.verdict:

@@ -62,7 +62,8 @@ func New(cfg Config) (*Server, error) {
 	return &Server{cfg: cfg, events: make(chan any, eventQueue), done: make(chan struct{}), conns: map[qnetd.Client]*conn{}}, nil
 }
 
-// Run serves on both listeners until ctx is done. status may be nil.
+// Run serves clients and the status tool until ctx is done. The listener for the status
+// tool may be nil.
 func (s *Server) Run(ctx context.Context, lis, status net.Listener) error {
 	defer s.wg.Wait()
 	defer close(s.done)
@@ -251,8 +252,8 @@ func (s *Server) describe(request string) string {
 	return "unknown request\n"
 }
 
-// Ask sends a request to a server's status socket. what is "status" or "list". A
-// non-empty cluster limits the list to that cluster.
+// Ask sends a request, either "status" or "list", to a server's status socket. If a
+// cluster name is given, the list includes only that cluster.
 func Ask(ctx context.Context, path, what string, verbose bool, cluster string) (string, error) {
 	var d net.Dialer
 	c, err := d.DialContext(ctx, "unix", path)

@@ -14,10 +14,10 @@ import (
 	"sync"
 )
 
-// ErrImage is returned for data that is not an image of the requested type.
+// ErrImage is returned for data that is not a serialized value of the requested type.
 var ErrImage = errors.New("image: the data does not match the type")
 
-// Append adds the image of v to b.
+// Append appends the serialized form (the image) of v to b.
 func Append(b []byte, v any) []byte { return appendValue(b, reflect.ValueOf(v)) }
 
 func appendValue(b []byte, v reflect.Value) []byte {
@@ -64,8 +64,8 @@ func appendValue(b []byte, v reflect.Value) []byte {
 	return append(b, v.Type().String()...) // unsupported kinds cannot be read back
 }
 
-// known caches the result of fields per type, because computing it dominates the run
-// time.
+// known caches the result of the function fields for each type, because computing that
+// result would dominate the run time.
 var known sync.Map
 
 // fields returns the indexes of the struct fields that are part of the image.
@@ -98,7 +98,7 @@ func appendElems(b []byte, v reflect.Value) []byte {
 	return b
 }
 
-// appendMap adds the entries in the order of their keys' images.
+// appendMap appends the entries of a map, sorted by their serialized keys.
 func appendMap(b []byte, v reflect.Value) []byte {
 	type entry struct{ at, key, end int } // offsets into all
 	entries := make([]entry, 0, v.Len())
@@ -118,7 +118,8 @@ func appendMap(b []byte, v reflect.Value) []byte {
 	return b
 }
 
-// Load decodes an image from the front of b into *to and returns the rest of b.
+// Load decodes a serialized value from the front of b into the given variable, and returns
+// the rest of b.
 func Load(b []byte, to any) (rest []byte, err error) {
 	r := reader{b: b}
 	r.value(reflect.ValueOf(to).Elem())
@@ -156,8 +157,8 @@ func (r *reader) varint() int64 {
 	return v
 }
 
-// len decodes the length of a list whose entries take at least one byte each. null is
-// true for a nil list.
+// len decodes the length of a list whose entries take at least one byte each. The result
+// null is true for a nil list.
 func (r *reader) len() (n int, null bool) {
 	v := r.uvarint()
 	if v == 0 {
@@ -176,7 +177,7 @@ func (r *reader) bytes(n int) []byte {
 	return out
 }
 
-// value fills v, which is settable.
+// value decodes a value into v, which must be settable.
 func (r *reader) value(v reflect.Value) {
 	if r.bad {
 		return
@@ -261,8 +262,8 @@ func (r *reader) mapping(v reflect.Value) {
 	v.Set(m)
 }
 
-// Layout returns a checksum of the types and all their component types. An image can be
-// read only with types that have the same checksum.
+// Layout returns a checksum of the given types and all their component types. A serialized
+// value can be read only into types that have the same checksum.
 func Layout(types ...reflect.Type) uint32 {
 	h := crc32.NewIEEE()
 	seen := map[reflect.Type]bool{}

@@ -41,7 +41,7 @@ func full() sample {
 	}
 }
 
-func TestImageRoundTrip(t *testing.T) {
+func TestSerializedValuesCanBeLoadedAgain(t *testing.T) {
 	want := full()
 	from := want
 	from.skipped = 7
@@ -58,7 +58,7 @@ func TestImageRoundTrip(t *testing.T) {
 	}
 }
 
-func TestInterfaceImagesDependOnContent(t *testing.T) {
+func TestSerializedInterfaceValueDependsOnItsContent(t *testing.T) {
 	images := map[string]any{}
 	for _, v := range []any{nil, error(nil), []any{nil}, []any{&inner{}}, []any{inner{}}, []any{&inner{name: "x"}}, []any{errors.New("x")}, []any{errors.New("y")}} {
 		if v == nil {
@@ -92,8 +92,8 @@ func TestDifferentTypesHaveDifferentLayouts(t *testing.T) {
 	}
 }
 
-// loads decodes arbitrary data. It must not panic, and any decoded value must survive a
-// round trip.
+// The function loads decodes arbitrary data. Decoding must not panic, and any decoded
+// value must survive a round trip.
 func loads(t testing.TB, b []byte) {
 	t.Helper()
 	var s sample
@@ -113,7 +113,7 @@ func FuzzLoad(f *testing.F) {
 }
 
 // A bogus length must not cause a large allocation.
-func TestBogusLengthAllocatesLittle(t *testing.T) {
+func TestBogusLengthDoesNotCauseLargeAllocation(t *testing.T) {
 	b := append(Append(nil, uint64(1<<20)), bytes.Repeat([]byte{0xff}, 1<<20)...)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/messaging/reload"
 )
 
-// A method is a call that changes a core.
+// A method describes a call that changes a state machine.
 type method struct {
 	name string
 	f    any // a method expression; a leading time argument is the record's time
@@ -63,7 +63,8 @@ var methods = [...]method{
 	{"reload.Follow", (*reload.Core).Follow},
 }
 
-// ringEvent is the index that marks a record as a ring event.
+// ringEvent is the special method index that marks a record as an event for the Totem
+// state machine.
 const ringEvent = 0
 
 var places = func() map[string]byte {
@@ -74,7 +75,8 @@ var places = func() map[string]byte {
 	return out
 }()
 
-// do calls a core's method and records the call, even if it panics.
+// The function do calls a method of a state machine and records the call, even if the call
+// panics.
 func do[R any](t *Tape, now time.Duration, name string, f func() R, args ...any) (answer R) {
 	if t.rec == nil {
 		return f()
@@ -91,7 +93,7 @@ func do[R any](t *Tape, now time.Duration, name string, f func() R, args ...any)
 	return f()
 }
 
-// note is like do, for a method without a result.
+// note is like the function do, but for a method that has no result.
 func note(t *Tape, now time.Duration, name string, f func(), args ...any) {
 	do(t, now, name, func() any { f(); return nil }, args...)
 }
@@ -102,7 +104,7 @@ type Votes struct {
 	t *Tape
 }
 
-// Votes adds the quorum core to the tape.
+// Votes adds the quorum state machine to the recording.
 func (t *Tape) Votes(c *quorum.Core) *Votes {
 	t.cores.Votes = c
 	return &Votes{c, t}
@@ -179,7 +181,7 @@ type Lease struct {
 	t *Tape
 }
 
-// Lease adds the lease to the tape.
+// Lease adds the quorum lease to the recording.
 func (t *Tape) Lease(l quorum.Lease) *Lease {
 	t.cores.Lease = &l
 	return &Lease{&l, t}
@@ -211,7 +213,7 @@ type Links struct {
 	t *Tape
 }
 
-// Links adds the link core to the tape.
+// Links adds the link monitor to the recording.
 func (t *Tape) Links(c *link.Core) *Links {
 	t.cores.Links = c
 	return &Links{c, t}
@@ -284,7 +286,7 @@ type Reload struct {
 	t *Tape
 }
 
-// Reload adds the reload core to the tape.
+// Reload adds the reload state machine to the recording.
 func (t *Tape) Reload(c *reload.Core) *Reload {
 	t.cores.Reload = c
 	return &Reload{c, t}

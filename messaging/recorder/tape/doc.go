@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package tape records and replays the cores of the messaging layer: ring, groups,
-// votes, lease, links and reload.
+// Package tape records and replays the state machines (cores) of the messaging layer:
+// ring, groups, votes, lease, links and reload.
 //
 // # Recording
 //

@@ -30,15 +30,16 @@ var layout = sync.OnceValue(func() uint32 {
 
 // Errors returned by a replay.
 var (
-	ErrCores = errors.New("tape: the recording is not of the messaging layer")
-	// ErrLayout indicates that the recorded cores had different fields or methods.
-	ErrLayout = errors.New("tape: the recording is from another version of the cores; read it with the program that wrote it")
-	ErrEvent  = errors.New("tape: no event of these cores")
-	// ErrDiffers indicates that the replayed cores behaved differently from the
-	// recorded ones.
+	ErrCores = errors.New("tape: the recording does not come from the messaging layer")
+	// ErrLayout indicates that the recording was made by a build whose state machines have
+	// different fields or methods.
+	ErrLayout = errors.New("tape: the recording is from another version of the messaging daemon; read it with the program that wrote it")
+	ErrEvent  = errors.New("tape: the recording contains an unknown event")
+	// ErrDiffers indicates that the state machines behaved differently in the replay than
+	// in the recording.
 	ErrDiffers = errors.New("tape: the replay differs from what was recorded")
-	// ErrPanicked indicates that a replayed core panicked.
-	ErrPanicked = errors.New("tape: the core panicked")
+	// ErrPanicked indicates that a state machine panicked during the replay.
+	ErrPanicked = errors.New("tape: a state machine panicked during the replay")
 )
 
 // Check returns an error if this program cannot read a recording with header h.
@@ -56,15 +57,16 @@ func Check(h recorder.Header) error {
 type Report struct {
 	Segments int
 	Events   int
-	// Cores holds the replayed cores in their final state.
+	// Cores holds the replayed state machines in their final state.
 	Cores Cores
 }
 
-// A Played is one replayed event, with the core's output and the cores afterward. It is
-// valid until the next event.
+// A Played value describes one replayed event, its output, and the state of all state
+// machines after the event. It is valid until the next event.
 type Played struct {
 	At time.Duration
-	// Event is the ring's input, or nil for a call to another core.
+	// Event is the input to the Totem state machine, or nil if the record is a call to
+	// another state machine.
 	Event   totem.Event
 	Actions []totem.Action
 	Cores   *Cores
@@ -87,7 +89,7 @@ func (p *Player) Replay(rec *recorder.Recording) (rep Report, err error) {
 	for i := range rec.Segments {
 		s := &rec.Segments[i]
 		if i > 0 && !bytes.Equal(rep.Cores.state(), s.State) {
-			return rep, fmt.Errorf("%w: the state at the end of segment %d differs from that at the start of the next", ErrDiffers, i)
+			return rep, fmt.Errorf("%w: the state at the end of segment %d differs from the state at the start of the next segment", ErrDiffers, i)
 		}
 		if rep.Cores, err = restore(s.State); err != nil {
 			return rep, fmt.Errorf("tape: segment %d: %w", i+1, err)
@@ -102,14 +104,14 @@ func (p *Player) Replay(rec *recorder.Recording) (rep Report, err error) {
 		rep.Segments++
 	}
 	if rep.Segments > 0 && len(rec.Final) > 0 && !bytes.Equal(rep.Cores.state(), rec.Final) {
-		return rep, fmt.Errorf("%w: the state at the end", ErrDiffers)
+		return rep, fmt.Errorf("%w: the final state is different", ErrDiffers)
 	}
 	return rep, nil
 }
 
-// play replays one event. heard is the checksum of the group core's output since the
-// last ring event. The state comes from a file and may be invalid, so a panic in a core
-// is returned as an error.
+// play replays one event. The argument heard is the checksum of the process group output
+// since the last ring event. A panic in a state machine is returned as an error, because
+// the state comes from a file and may be invalid.
 func (p *Player) play(c *Cores, r *recorder.Record, heard uint32) (_ uint32, err error) {
 	defer func() {
 		if x := recover(); x != nil {
@@ -142,7 +144,7 @@ func (p *Player) play(c *Cores, r *recorder.Record, heard uint32) (_ uint32, err
 	return heard, nil
 }
 
-// follow forwards the ring's deliveries to the group core.
+// follow forwards the messages that the ring delivers to the process group state machine.
 func (p *Player) follow(c *Cores, as []totem.Action) (heard uint32) {
 	if c.Groups == nil {
 		return 0
@@ -162,18 +164,18 @@ func (p *Player) follow(c *Cores, as []totem.Action) (heard uint32) {
 	return heard
 }
 
-// of returns the core of type t.
+// The method of returns the state machine that has the type t.
 func (c *Cores) of(t reflect.Type) reflect.Value {
 	for _, v := range reflect.ValueOf(*c).Fields() {
 		if v.Type() == t {
 			return v
 		}
 	}
-	panic(fmt.Sprintf("tape: no core is a %s", t))
+	panic(fmt.Sprintf("tape: the recording has no state machine of type %s", t))
 }
 
-// decodeCall decodes a call to a core other than the ring. args does not include the
-// receiver.
+// decodeCall decodes a recorded call to any state machine other than Totem. The returned
+// arguments do not include the receiver.
 func decodeCall(r *recorder.Record) (f reflect.Value, args []reflect.Value, err error) {
 	if len(r.Event) == 0 || int(r.Event[0]) >= len(methods) {
 		return f, nil, ErrEvent

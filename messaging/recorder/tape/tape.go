@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// Cores holds the cores of one node. Unused cores are nil.
+// Cores holds the state machines of one node. Those that are not in use are nil.
 type Cores struct {
 	Ring   *totem.Core `image:"-"` // has its own, faster serialization
 	Groups *cpg.Core   `image:"-"` // serialized separately, before the others
@@ -28,7 +28,8 @@ type Cores struct {
 	Reload *reload.Core
 }
 
-// appendState appends the state of all cores to b. groups is the serialized group core.
+// appendState appends the state of all state machines to b. The argument groups is the
+// already serialized state of the process groups.
 func (c *Cores) appendState(b, groups []byte) []byte {
 	at := len(b)
 	b = c.Ring.AppendState(append(b, 0, 0, 0, 0))
@@ -38,7 +39,7 @@ func (c *Cores) appendState(b, groups []byte) []byte {
 
 func (c *Cores) state() []byte { return c.appendState(nil, image.Append(nil, c.Groups)) }
 
-// restore creates cores from the output of appendState.
+// restore creates state machines from the output of appendState.
 func restore(b []byte) (c Cores, err error) {
 	if len(b) < 4 || uint64(binary.LittleEndian.Uint32(b)) > uint64(len(b)-4) {
 		return c, totem.ErrArchive
@@ -56,19 +57,21 @@ func restore(b []byte) (c Cores, err error) {
 	return c, err
 }
 
-// A Tape records the cores of one node. It belongs to the goroutine that owns them.
+// A Tape records the inputs of one node's state machines. It belongs to the goroutine that
+// owns those state machines.
 type Tape struct {
 	rec   *recorder.Recorder
 	now   func() time.Duration
 	cores Cores
 	heard uint32 // checksum of the group core's output since the last ring event
-	// groups caches the serialized group core, and is nil after a change. There may be
-	// thousands of groups, and segments fill quickly under load.
+	// groups caches the serialized state of the process groups, and is nil after that
+	// state has changed. The cache matters because there may be thousands of groups, and a
+	// busy node starts new segments often.
 	groups []byte
 }
 
-// New creates a tape. If rec is nil, nothing is recorded. now returns the time of the
-// shell's current step.
+// New creates a Tape. If rec is nil, nothing is recorded. The function now must return the
+// time of the event that the caller is processing.
 func New(rec *recorder.Recorder, now func() time.Duration, ring *totem.Core) *Tape {
 	return &Tape{rec: rec, now: now, cores: Cores{Ring: ring}}
 }
@@ -76,8 +79,8 @@ func New(rec *recorder.Recorder, now func() time.Duration, ring *totem.Core) *Ta
 // Recorder returns the tape's recorder, or nil.
 func (t *Tape) Recorder() *recorder.Recorder { return t.rec }
 
-// Dump returns the content of a recording file. If final is true, the cores' current
-// state is consistent and is included.
+// Dump returns the content of a recording file. If the argument final is true, the file
+// also includes the current state of the state machines, which must then be consistent.
 func (t *Tape) Dump(h recorder.Header, final bool) []byte {
 	h.Cores, h.Layout = coresName, layout()
 	if !final {
@@ -111,14 +114,14 @@ func (t *Tape) Step(now time.Duration, ev totem.Event) (actions []totem.Action) 
 	return t.cores.Ring.Step(now, ev)
 }
 
-// Groups wraps a [cpg.Core]. The shell must pass it everything that the ring delivers,
-// in order, and nothing else.
+// Groups wraps a [cpg.Core]. The caller must pass it everything that the ring delivers, in
+// order, and nothing else.
 type Groups struct {
 	*cpg.Core
 	t *Tape
 }
 
-// Groups adds the group core to the tape.
+// Groups adds the process group state machine to the recording.
 func (t *Tape) Groups(c *cpg.Core) *Groups {
 	t.cores.Groups = c
 	return &Groups{c, t}
@@ -152,9 +155,9 @@ func (g *Groups) answered(as []cpg.Action) []cpg.Action {
 	return as
 }
 
-// sumGroups adds the group core's actions to a checksum. It runs for every message
-// delivered to a client, so it skips message bodies, which the ring's checksum already
-// covers.
+// sumGroups adds the actions of the process group state machine to a checksum. It runs for
+// every message that is delivered to a client, so it must be fast. It therefore skips
+// message bodies, which the ring's checksum already covers.
 func sumGroups(sum uint32, as []cpg.Action) uint32 {
 	const prime = 16777619 // the 32-bit FNV prime
 	for _, a := range as {

@@ -23,7 +23,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A lone is a single node whose cores are driven as the engine drives them.
+// The type lone is a single node whose state machines the test drives in the same way as
+// the engine does.
 type lone struct {
 	*Tape
 	ring   *totem.Core
@@ -86,8 +87,8 @@ func (l *lone) step(ev totem.Event) {
 	}
 }
 
-// record records a single-node ring that sends some messages and makes every kind of
-// call.
+// record returns a recording of a single-node ring that sends some messages and makes
+// every kind of recorded call.
 func record(t testing.TB, size, messages int) *lone {
 	t.Helper()
 	l := newLone(t, recorder.New(size))
@@ -213,9 +214,9 @@ func TestOnlyNewestSegmentsAreKept(t *testing.T) {
 	}
 }
 
-// Every listed call must be recorded under its own name, and every other method of a
-// core must be listed here as read-only.
-func TestEachCallThatChangesACoreIsRecorded(t *testing.T) {
+// Every call in the table of methods must be recorded under its own name. Every other
+// method of a state machine must be listed in this test as read-only.
+func TestEachCallThatChangesAStateMachineIsRecorded(t *testing.T) {
 	texts := map[string]bool{}
 	for _, r := range parse(t, dump(record(t, 0, 1))).Segments[0].Records {
 		name, _, _ := strings.Cut(Text(r), "(")
@@ -250,7 +251,7 @@ func TestEachCallThatChangesACoreIsRecorded(t *testing.T) {
 	}
 }
 
-func TestDivergentReplayReportsPosition(t *testing.T) {
+func TestReplayReportsWhereItDivergesFromTheRecording(t *testing.T) {
 	l := record(t, 0, 10)
 	r := parse(t, dump(l))
 	r.Segments[0].Records[5].Sum++
@@ -270,8 +271,8 @@ func TestDivergentReplayReportsPosition(t *testing.T) {
 	}
 }
 
-// A replay must detect a difference in any core.
-func TestReplayChecksEveryCore(t *testing.T) {
+// A replay must detect a difference in any of the state machines.
+func TestReplayChecksEveryStateMachine(t *testing.T) {
 	for name, change := range map[string]func(*lone){
 		"groups": func(l *lone) { l.groups.Core.Transitional(nil); l.groups.Deliver(1, nil) },
 		"votes":  func(l *lone) { l.votes.Core.SetExpected(7) },
@@ -287,8 +288,8 @@ func TestReplayChecksEveryCore(t *testing.T) {
 	}
 }
 
-// The group core's output is not stored, but its checksum is compared. Here the replay
-// delivers a message to no member.
+// The output of the process group state machine is not stored, but a replay compares its
+// checksum. In this test, the replay differs because it delivers a message to no member.
 func TestReplayComparesGroupOutput(t *testing.T) {
 	l := record(t, 0, 3)
 	r := parse(t, dump(l))
@@ -302,7 +303,7 @@ func TestReplayComparesGroupOutput(t *testing.T) {
 	}
 }
 
-func TestARecordingOfOtherCoresIsRefused(t *testing.T) {
+func TestRecordingOfOtherStateMachinesIsRejected(t *testing.T) {
 	r := parse(t, dump(record(t, 0, 1)))
 	r.Header.Layout++
 	if _, err := replay(r, nil); !errors.Is(err, ErrLayout) || !strings.Contains(err.Error(), r.Header.Program) {
@@ -314,7 +315,7 @@ func TestARecordingOfOtherCoresIsRefused(t *testing.T) {
 	}
 }
 
-func TestTextNamesEachEvent(t *testing.T) {
+func TestEachRecordedEventHasATextDescription(t *testing.T) {
 	var lines []string
 	for _, r := range parse(t, dump(record(t, 0, 1))).Segments[0].Records {
 		lines = append(lines, Text(r))
@@ -335,8 +336,9 @@ func TestTextNamesEachEvent(t *testing.T) {
 	}
 }
 
-// The event that caused a panic must be the last one recorded, whichever core panicked.
-func TestTheEventOfAPanicIsRecorded(t *testing.T) {
+// The event that caused a panic must be the last one recorded, whichever state machine
+// panicked.
+func TestEventThatCausesAPanicIsRecorded(t *testing.T) {
 	for want, die := range map[string]func(*lone){
 		"submit sync \"\"": func(l *lone) { l.cores.Ring = nil; l.Step(time.Hour, &totem.Submit{Sync: true}) },
 		"votes.Poll(true)": func(l *lone) { l.now = time.Hour; l.votes.Core = nil; l.votes.Poll(true) },

@@ -14,17 +14,18 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// Members' requests and deliveries make up most of the daemon's traffic, so they are
-// encoded by hand. The result is the same as protobuf's, without copying each body or
-// allocating the nested messages. The field numbers are those in proto/messaging/v1.
+// The requests of group members and the events delivered to them make up most of the
+// daemon's traffic, so they are encoded by hand. The code produces the same bytes as the
+// protobuf library, but does not copy each body or allocate the nested messages. The field
+// numbers are those in proto/messaging/v1.
 
 var (
 	_ ipc.Framed = (*Request)(nil)
 	_ ipc.Framed = (*Deliveries)(nil)
 )
 
-// A Request is any pb.JoinRequest after the first: a message, a part of a message, or a
-// request to leave.
+// A Request is a pb.JoinRequest that follows the initial request of a stream. It carries a
+// message, a part of a message, or a request to leave.
 type Request struct {
 	Body  []byte
 	More  bool // parts of the same message follow
@@ -212,8 +213,8 @@ func parseMessage(b []byte) (d Delivery, err error) {
 	return d, err
 }
 
-// fields calls f for each field of a protobuf message, with its bytes or its varint
-// value.
+// The function fields calls f for each field of a protobuf message, and passes it the
+// field's bytes or varint value.
 func fields(b []byte, f func(num protowire.Number, v []byte, n uint64) error) error {
 	for len(b) > 0 {
 		num, typ, n := protowire.ConsumeTag(b)
@@ -278,7 +279,8 @@ func appendVarint(b []byte, num protowire.Number, v uint64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(b, num, protowire.VarintType), v)
 }
 
-// appendPart encodes body as field num and more as field num+1.
+// appendPart encodes a part of a message as two protobuf fields: the body as field num,
+// and the flag for further parts as field num+1.
 func appendPart(b []byte, num protowire.Number, body []byte, more bool) []byte {
 	if len(body) > 0 {
 		b = protowire.AppendBytes(protowire.AppendTag(b, num, protowire.BytesType), body)

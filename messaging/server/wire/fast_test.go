@@ -21,7 +21,7 @@ func member(t *rapid.T) messaging.MemberID {
 }
 
 // The hand-written codec and protobuf must be able to read each other's output.
-func TestDeliveriesAreEncodedAsProtobufDoes(t *testing.T) {
+func TestDeliveryEncodingIsCompatibleWithProtobuf(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var evs []messaging.Event
 		for range rapid.IntRange(0, 5).Draw(t, "events") {
@@ -68,7 +68,7 @@ func TestDeliveriesAreEncodedAsProtobufDoes(t *testing.T) {
 	})
 }
 
-func TestRequestsAreEncodedAsProtobufDoes(t *testing.T) {
+func TestRequestEncodingIsCompatibleWithProtobuf(t *testing.T) {
 	for _, r := range []Request{{Leave: true}, {}, {Body: []byte("x")}, {Body: bytes.Repeat([]byte("y"), 300), More: true}} {
 		b, err := r.AppendFrame(nil)
 		if err != nil {

@@ -44,12 +44,12 @@ func toConfigChange(c *pb.ConfigChange) *messaging.ConfigChange {
 	return out
 }
 
-// FromMember converts a member's id.
+// FromMember converts a member ID to its protobuf form.
 func FromMember(m messaging.MemberID) *pb.MemberID {
 	return &pb.MemberID{Node: uint32(m.Node), Client: m.Client}
 }
 
-// ToMember converts a received id.
+// ToMember converts a member ID from its protobuf form.
 func ToMember(m *pb.MemberID) messaging.MemberID {
 	return messaging.MemberID{Node: messaging.NodeID(m.GetNode()), Client: m.GetClient()}
 }
@@ -84,7 +84,7 @@ func toRing(r *pb.RingID) messaging.RingID {
 	return messaging.RingID{Rep: messaging.NodeID(r.GetRep()), Seq: r.GetSeq()}
 }
 
-// FromView converts a view.
+// FromView converts a quorum view to its protobuf form.
 func FromView(v messaging.QuorumView) *pb.QuorumView {
 	out := &pb.QuorumView{
 		Ring: fromRing(v.Ring), Quorate: v.Quorate, ExpectedVotes: v.ExpectedVotes, TotalVotes: v.TotalVotes, Quorum: v.Quorum,
@@ -96,7 +96,7 @@ func FromView(v messaging.QuorumView) *pb.QuorumView {
 	return out
 }
 
-// ToView converts a received view.
+// ToView converts a quorum view from its protobuf form.
 func ToView(v *pb.QuorumView) messaging.QuorumView {
 	out := messaging.QuorumView{
 		Ring: toRing(v.GetRing()), Quorate: v.GetQuorate(), ExpectedVotes: v.GetExpectedVotes(), TotalVotes: v.GetTotalVotes(),
@@ -108,7 +108,7 @@ func ToView(v *pb.QuorumView) messaging.QuorumView {
 	return out
 }
 
-// FromStatus converts a status.
+// FromStatus converts a node's status to its protobuf form.
 func FromStatus(s messaging.Status) *pb.StatusResponse {
 	out := &pb.StatusResponse{
 		View: FromView(s.View), Self: uint32(s.Self), Name: s.Name, ClusterName: s.ClusterName, Transport: s.Transport,
@@ -122,7 +122,7 @@ func FromStatus(s messaging.Status) *pb.StatusResponse {
 	return out
 }
 
-// ToStatus converts a received status.
+// ToStatus converts a node's status from its protobuf form.
 func ToStatus(s *pb.StatusResponse) messaging.Status {
 	out := messaging.Status{
 		View: ToView(s.GetView()), Self: messaging.NodeID(s.GetSelf()), Name: s.GetName(), ClusterName: s.GetClusterName(),
@@ -137,27 +137,27 @@ func ToStatus(s *pb.StatusResponse) messaging.Status {
 	return out
 }
 
-// FromEntry converts a key.
+// FromEntry converts a cmap entry to its protobuf form.
 func FromEntry(e messaging.CmapEntry) *pb.CmapEntry {
 	return &pb.CmapEntry{Key: e.Key, Type: e.Type, Value: e.Value}
 }
 
-// ToEntry converts a received key.
+// ToEntry converts a cmap entry from its protobuf form.
 func ToEntry(e *pb.CmapEntry) messaging.CmapEntry {
 	return messaging.CmapEntry{Key: e.GetKey(), Type: e.GetType(), Value: e.GetValue()}
 }
 
-// FromChange converts a change of a key.
+// FromChange converts a cmap change to its protobuf form.
 func FromChange(c messaging.CmapChange) *pb.CmapChange {
 	return &pb.CmapChange{Event: pb.CmapEvent(c.Event), Entry: FromEntry(c.Entry)}
 }
 
-// ToChange converts a received change.
+// ToChange converts a cmap change from its protobuf form.
 func ToChange(c *pb.CmapChange) messaging.CmapChange {
 	return messaging.CmapChange{Event: messaging.CmapEvent(c.GetEvent()), Entry: ToEntry(c.GetEntry())}
 }
 
-// FromGroups converts the list of groups.
+// FromGroups converts a list of process groups to its protobuf form.
 func FromGroups(gs []messaging.GroupInfo) *pb.GroupsResponse {
 	out := &pb.GroupsResponse{}
 	for _, g := range gs {
@@ -170,7 +170,7 @@ func FromGroups(gs []messaging.GroupInfo) *pb.GroupsResponse {
 	return out
 }
 
-// ToGroups converts a received list.
+// ToGroups converts a list of process groups from its protobuf form.
 func ToGroups(r *pb.GroupsResponse) []messaging.GroupInfo {
 	var out []messaging.GroupInfo
 	for _, g := range r.GetGroups() {

@@ -19,10 +19,11 @@ const (
 	wordSize = 4
 	cutSize  = wordSize + 8 // word, total, offset
 
-	// CutExtra is how many bytes a payload may need in addition to [Queue.Bytes].
+	// CutExtra is the number of bytes that a payload may need beyond [Queue.Bytes], for
+	// the header of a fragment.
 	CutExtra = cutSize - wordSize
 
-	// MinCapacity is the smallest payload capacity that makes progress.
+	// MinCapacity is the smallest payload capacity that can carry any message data.
 	MinCapacity = 64
 )
 
@@ -80,8 +81,8 @@ func (q *Queue) Restart() {
 	q.offset = 0
 }
 
-// Contents returns the queued messages and how many bytes of the first one are already
-// packed. The slice aliases the queue's storage.
+// Contents returns the queued messages, and the number of bytes of the first message that
+// are already packed. The slice aliases the queue's storage.
 func (q *Queue) Contents() (msgs []Item, offset int) { return q.msgs[q.head:], q.offset }
 
 // Refill restores the queue from the results of Contents. It returns false if they are
@@ -102,8 +103,9 @@ func (q *Queue) Refill(msgs []Item, offset int) bool {
 // Clear drops all messages.
 func (q *Queue) Clear() { *q = Queue{} }
 
-// Admit moves all messages of other to the front of q, but behind a partly packed
-// message of q. No message of other may be partly packed.
+// Admit moves all messages from another queue to the front of q. If q has a partly packed
+// message, that message stays first. The other queue must not have a partly packed
+// message.
 func (q *Queue) Admit(other *Queue) {
 	at := q.head
 	if q.offset > 0 {
@@ -150,9 +152,9 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 			b = q.whole(b, msg)
 			continue
 		}
-		// Start fragmenting only if enough room is left to be worth a chunk. The
-		// remainder of a fragmented message is always sent, so that the receiver does
-		// not have to wait.
+		// Start to fragment a message only if the packet has enough room left to make a
+		// fragment worthwhile. The remainder of an already fragmented message is always
+		// sent, so that the receiver does not have to wait for it.
 		if q.offset == 0 && room < capacity && room < MinCapacity {
 			break
 		}
@@ -183,8 +185,8 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 	return b
 }
 
-// pop removes the first message. rest is the number of its bytes still counted in
-// q.bytes.
+// pop removes the first message. The argument rest is the number of its bytes that are
+// still counted in q.bytes.
 func (q *Queue) pop(rest int) {
 	q.msgs[q.head] = Item{}
 	q.head++
@@ -245,9 +247,10 @@ type Reader struct {
 // NewReader returns a Reader for payload that rejects messages larger than limit.
 func NewReader(payload []byte, limit int) Reader { return Reader{rest: payload, max: limit} }
 
-// Next returns the next complete message, using a to reassemble fragments. The message
-// either aliases the payload or is a new slice that the caller owns. ok is false at the
-// end of the payload. After an error, the rest of the payload must be discarded.
+// Next returns the next complete message in the payload, and uses the given Assembly to
+// reassemble fragments. The message either aliases the payload or is a new slice that the
+// caller owns. The result ok is false at the end of the payload. After an error, the rest
+// of the payload must be discarded.
 func (r *Reader) Next(a *Assembly) (msg []byte, ok bool, err error) {
 	for len(r.rest) > 0 {
 		if len(r.rest) < wordSize {

@@ -176,7 +176,7 @@ func TestSmallMessagesShareAPacket(t *testing.T) {
 	}
 }
 
-func TestMalformedPayloadsEndTheReader(t *testing.T) {
+func TestReaderStopsAtMalformedPayload(t *testing.T) {
 	word := func(ws ...uint32) (b []byte) {
 		for _, w := range ws {
 			b = le.AppendUint32(b, w)

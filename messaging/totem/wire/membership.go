@@ -90,9 +90,10 @@ func DecodeJoin(b []byte) (Join, error) {
 }
 
 // MaxRingSeq limits ring sequence numbers, and MaxSeq limits message and token sequence
-// numbers, so that incrementing them never overflows. Ring numbers persist across
-// restarts. They start at no more than the Unix time × 256 and never approach the
-// limit, so a higher number is corrupt and must not spread to other nodes.
+// numbers, so that incrementing them never overflows. A genuine ring number starts at no
+// more than the Unix time × 256 and never approaches the limit. A higher number is
+// therefore corrupt. It must be rejected, because other nodes would adopt it and keep it
+// across restarts.
 const (
 	MaxRingSeq = 1 << 48
 	MaxSeq     = math.MaxUint64 >> 1
@@ -107,8 +108,9 @@ type CommitMember struct {
 	High    uint64 // highest old-ring message received
 }
 
-// A Commit is the commit token. It makes two rotations: the members fill in their
-// entries during the first, and learn all entries during the second.
+// A Commit is the commit token. It travels around the new ring twice. During the first
+// rotation, each member fills in its own entry. During the second, each member learns the
+// entries of all members.
 type Commit struct {
 	Ring     messaging.RingID
 	TokenSeq uint64 // grows by one at each hop

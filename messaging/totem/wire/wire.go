@@ -13,19 +13,20 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Version is the version of the packet formats. Every packet carries its version, so a
-// node that supports several versions can read all of them, and sends the one in use on
-// its ring. JOIN, merge detect and commit token packets are sent before a version is
-// negotiated, so their formats may change only by appending fields.
+// Version is the version of the packet formats. Every packet carries its version. A node
+// that supports several versions can therefore read packets of all those versions, and it
+// sends packets in the version that its ring uses. JOIN, merge detect and commit token
+// packets are sent before a version is negotiated, so their formats may change only by
+// appending fields.
 const Version = 1
 
 // Limits on the counts and sizes in a packet.
 const (
-	// MaxNodes bounds every list of nodes.
+	// MaxNodes is the maximum length of any list of nodes in a packet.
 	MaxNodes = 384
 	// MaxRetransmit bounds the list of missing messages in a token.
 	MaxRetransmit = 30
-	// MaxPacket bounds a whole packet.
+	// MaxPacket is the maximum size of a whole packet.
 	MaxPacket = 65507
 )
 
@@ -82,7 +83,7 @@ func (t Type) String() string {
 	return typeNames[t]
 }
 
-// Flags of the header; which may be set depends on the type.
+// The flags in the packet header. Each flag is valid only for one type of packet.
 const (
 	flagRetransmit = 1 << 0 // token: somebody still has old messages to send
 	flagRecovery   = 1 << 1 // mcast: payload is a whole packet of an old ring

@@ -288,14 +288,15 @@ func seeds() (out [][]byte) {
 	return out
 }
 
-// again checks that a decoded packet encodes to the original bytes.
+// The function again checks that a decoded packet encodes to the original bytes.
 func again(t testing.TB, packet, encoded []byte) {
 	if !bytes.Equal(packet, encoded) {
 		t.Errorf("%x decodes and encodes to %x", packet, encoded)
 	}
 }
 
-// starts is like again, but allows trailing data in the original packet.
+// The function starts is like the function again, but allows trailing data in the original
+// packet.
 func starts(t testing.TB, packet, encoded []byte) {
 	if !bytes.HasPrefix(packet, encoded) {
 		t.Errorf("%x decodes and encodes to %x", packet, encoded)

@@ -18,11 +18,12 @@ var _ transport.Rewirer = (*Wire)(nil)
 // queueLen limits the packets queued for one node. Further packets are dropped.
 const queueLen = 4096
 
-// A Hub connects wires.
+// A Hub is an in-process network that connects the [Wire] of each node.
 type Hub struct {
 	// Delay is the time that a node takes to receive each packet. It must be set before
-	// nodes are attached. Under a fake clock with packet loss, a ring without a delay
-	// would circulate its token forever without time advancing.
+	// nodes are attached. Tests that combine a fake clock with packet loss need a delay.
+	// Without one, the token would circulate forever and the fake time would never
+	// advance.
 	Delay time.Duration
 
 	mu    sync.Mutex
@@ -31,7 +32,7 @@ type Hub struct {
 	mtu   func(src, dst netip.Addr) int  // guarded by mu
 }
 
-// An end is the wire and link that an address belongs to.
+// An end identifies the Wire and the link that an address belongs to.
 type end struct {
 	wire *Wire
 	link int
@@ -97,7 +98,8 @@ func (w *Wire) pump(handler transport.Handler) {
 	}
 }
 
-// Send delivers each packet to its destination, or to all other nodes if To is invalid.
+// Send delivers each packet to its destination. A packet whose destination is the zero
+// address goes to all other nodes.
 func (w *Wire) Send(batch []transport.Datagram) {
 	w.hub.mu.Lock()
 	defer w.hub.mu.Unlock()
@@ -128,7 +130,8 @@ func (w *Wire) Send(batch []transport.Datagram) {
 // ErrTaken indicates that an address belongs to another node.
 var ErrTaken = errors.New("memnet: address in use")
 
-// Stage also listens on the addresses of these links.
+// Stage starts listening on the addresses of the given links, in addition to the current
+// addresses.
 func (w *Wire) Stage(links []transport.LinkConfig) error {
 	w.hub.mu.Lock()
 	defer w.hub.mu.Unlock()
@@ -144,7 +147,7 @@ func (w *Wire) Stage(links []transport.LinkConfig) error {
 	return nil
 }
 
-// Switch sends from the addresses of these links.
+// Switch starts sending from the addresses of the given links.
 func (w *Wire) Switch(links []transport.LinkConfig) {
 	w.hub.mu.Lock()
 	defer w.hub.mu.Unlock()

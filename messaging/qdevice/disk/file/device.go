@@ -28,10 +28,11 @@ type Config struct {
 	Path string
 	// Open opens the disk. If it is nil, Path is opened.
 	Open func() (Store, error)
-	// Timeout is the engine's device timeout. The device polls twice per Timeout.
+	// Timeout is the time after which the engine discards the device's vote. The device
+	// renews the vote twice in that time.
 	Timeout time.Duration
-	// Checks run every CheckEvery, with a timeout of CheckLimit. If there are no
-	// checks, the heuristics pass.
+	// Checks lists the heuristics. They run at the interval CheckEvery, with the timeout
+	// CheckLimit. If the list is empty, the heuristics count as passed.
 	Checks                 *heuristics.Runner
 	CheckEvery, CheckLimit time.Duration
 	Clock                  clock.Clock
@@ -66,13 +67,13 @@ func New(cfg Config) (*Device, error) {
 		return nil, errors.New("file: clock, log, checks or timeout is missing")
 	}
 	if len(cfg.Core.Nodes) > disk.MaxNodes {
-		return nil, fmt.Errorf("file: a quorum disk has room for %d nodes, not %d", disk.MaxNodes, len(cfg.Core.Nodes))
+		return nil, fmt.Errorf("file: a quorum disk has room for at most %d nodes, but the cluster has %d", disk.MaxNodes, len(cfg.Core.Nodes))
 	}
 	if cfg.Open == nil {
 		cfg.Open = func() (Store, error) {
 			s, direct, err := Open(cfg.Path)
 			if err == nil && !direct {
-				cfg.Log.Warn("the quorum disk is used through the kernel's cache: on NFS mount it with noac", "path", cfg.Path)
+				cfg.Log.Warn("the quorum disk does not support direct I/O, so reads may be cached: if it is on NFS, use the mount option noac", "path", cfg.Path)
 			}
 			return s, err
 		}

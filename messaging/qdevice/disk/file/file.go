@@ -24,15 +24,15 @@ type Store interface {
 	Close() error
 }
 
-// A shared is a file or block device.
+// The type shared is a [Store] on a shared file or block device.
 type shared struct {
 	f      *os.File
 	direct bool
 }
 
 // Open opens the shared file or block device, which must already exist and be large
-// enough. Open never creates it, because if the shared file system were not mounted,
-// each node would create its own file and become leader.
+// enough. Open never creates the file. Otherwise, if the shared file system were not
+// mounted, each node would create its own file and become the leader.
 func Open(path string) (s Store, direct bool, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|unix.O_DSYNC|unix.O_DIRECT, 0)
 	direct = err == nil
@@ -43,14 +43,14 @@ func Open(path string) (s Store, direct bool, err error) {
 		return nil, false, fmt.Errorf("file: quorum disk: %w (make a file with: truncate -s 2M %s, on a file system that all nodes share)", err, path)
 	}
 	if errors.Is(err, unix.EPERM) {
-		return nil, false, fmt.Errorf("file: open the quorum disk: %w (its unit may not use the device: systemctl daemon-reload, then start messagingd again)", err)
+		return nil, false, fmt.Errorf("file: open the quorum disk: %w (the systemd unit may lack access to the device: run systemctl daemon-reload, then start messagingd again)", err)
 	}
 	if err != nil {
 		return nil, false, fmt.Errorf("file: open the quorum disk: %w", err)
 	}
 	size, err := f.Seek(0, 2)
 	if err == nil && size < disk.Blocks*disk.BlockSize {
-		err = fmt.Errorf("%s has %d bytes, %d are needed", path, size, disk.Blocks*disk.BlockSize)
+		err = fmt.Errorf("%s has %d bytes, but %d are needed", path, size, disk.Blocks*disk.BlockSize)
 	}
 	if err != nil {
 		return nil, false, errors.Join(fmt.Errorf("file: quorum disk: %w", err), f.Close())
