@@ -20,9 +20,10 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// TestTableAppliesAttributeUpdates runs a script against one table and document. The commands are "set NAME VALUE" (with the
-// arguments node, dampen, keep, dampenonly, pattern, private, delete, utilization and in), "flush NAME",
-// "list", and "status", which prints the status section.
+// TestTableAppliesAttributeUpdates runs a script against one table and document. The
+// commands are "set NAME VALUE" (with the arguments node, dampen, keep, dampenonly,
+// pattern, private, delete, utilization and in), "flush NAME", "list", and "status", which
+// prints the status section.
 func TestTableAppliesAttributeUpdates(t *testing.T) {
 	root := document.Empty("")
 	nodes := document.Section(root, "nodes")

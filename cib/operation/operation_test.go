@@ -22,9 +22,10 @@ func meta() Meta {
 	return Meta{Node: "node1", Client: "test", User: "root", Written: "Fri Nov 20 12:00:00 2026"}
 }
 
-// TestOperationsProduceExpectedDocuments runs the scripts in testdata. The command "cib" sets the document's sections. Any other
-// command is an operation, with the arguments section, xpath and flags. The output shows the version and
-// the changes, or the query result, or the error.
+// TestOperationsProduceExpectedDocuments runs the scripts in testdata. The command "cib"
+// sets the document's sections. Any other command is an operation, with the arguments
+// section, xpath and flags. The output shows the version and the changes, or the query
+// result, or the error.
 func TestOperationsProduceExpectedDocuments(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var root *etree.Element

@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestMakeProducesExpectedPatchsets prints the patchset between the two documents in each test case.
+// TestMakeProducesExpectedPatchsets prints the patchset between the two documents in each
+// test case.
 func TestMakeProducesExpectedPatchsets(t *testing.T) {
 	datadriven.RunTest(t, "testdata/make", func(t *testing.T, d *datadriven.TestData) string {
 		a, b := split(t, d.Input)
@@ -36,7 +37,8 @@ func TestMakeProducesExpectedPatchsets(t *testing.T) {
 	})
 }
 
-// TestApplyProducesExpectedDocuments prints the result of applying the patchset in each test case to its document.
+// TestApplyProducesExpectedDocuments prints the result of applying the patchset in each
+// test case to its document.
 func TestApplyProducesExpectedDocuments(t *testing.T) {
 	datadriven.RunTest(t, "testdata/apply", func(t *testing.T, d *datadriven.TestData) string {
 		a, diff := split(t, d.Input)

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestValidationReportsExpectedErrors prints the result of Validate or Advise for each test case. The input is the content of the
-// configuration section, or a whole CIB with the argument "whole".
+// TestValidationReportsExpectedErrors prints the result of Validate or Advise for each
+// test case. The input is the content of the configuration section, or a whole CIB with
+// the argument "whole".
 func TestValidationReportsExpectedErrors(t *testing.T) {
 	datadriven.RunTest(t, "testdata/faults", func(t *testing.T, d *datadriven.TestData) string {
 		text := d.Input

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestUpgradesProduceExpectedConfigurationAndNotes prints the notes and the resulting configuration for each "upgrade from=X.Y to=X.Y" test case.
+// TestUpgradesProduceExpectedConfigurationAndNotes prints the notes and the resulting
+// configuration for each "upgrade from=X.Y to=X.Y" test case.
 func TestUpgradesProduceExpectedConfigurationAndNotes(t *testing.T) {
 	datadriven.RunTest(t, "testdata/upgrades", func(t *testing.T, d *datadriven.TestData) string {
 		var from, to string
