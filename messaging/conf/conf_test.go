@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/messaging/cmap"
 )
 
-// TestConfigurationFilesAreParsedAsExpected runs the test cases in testdata/text. The command "cmap" prints the cmap
-// entries, "config" prints the typed values, and "local" prints the local node. Each
-// command first prints any warnings.
+// TestConfigurationFilesAreParsedAsExpected runs the test cases in testdata/text. The
+// command "cmap" prints the cmap entries, "config" prints the typed values, and "local"
+// prints the local node. Each command first prints any warnings.
 func TestConfigurationFilesAreParsedAsExpected(t *testing.T) {
 	datadriven.Walk(t, "testdata/text", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

@@ -50,7 +50,7 @@ func TestRingSurvivesASwitchThatDropsMulticast(t *testing.T) {
 			}
 			if c.Self == 1 {
 				c.Announce = func(a engine.Announcement) {
-					if strings.HasPrefix(a.Text, "node3 hears ") {
+					if strings.HasPrefix(a.Text, "node3 ") && strings.Contains(a.Text, " multicast ") {
 						mu.Lock()
 						defer mu.Unlock()
 						told = append(told, a.Level+" "+a.Text)

@@ -57,7 +57,7 @@ func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	err := b.e.call(ctx, func() {
 		switch {
 		case b.e.cfg.Read == nil:
-			failed = fmt.Errorf("%w: this daemon cannot reload its configuration", messaging.ErrInvalid)
+			failed = fmt.Errorf("%w: this daemon cannot reload", messaging.ErrInvalid)
 		case b.e.reload.answer != nil:
 			failed = reload.ErrBusy
 		default:
@@ -128,7 +128,7 @@ func (e *Engine) order(op operation) {
 // holding the engine's lock.
 func (e *Engine) read(then func(*Draft, error)) {
 	if e.cfg.Read == nil {
-		then(nil, fmt.Errorf("%w: this daemon cannot reload its configuration", messaging.ErrInvalid))
+		then(nil, fmt.Errorf("%w: this daemon cannot reload", messaging.ErrInvalid))
 		return
 	}
 	e.wg.Go(func() {

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// TestLinkMonitorBehavesAsScripted runs the scripts in testdata. Each line is one command, in which P is a peer
-// and L is a link:
+// TestLinkMonitorBehavesAsScripted runs the scripts in testdata. Each line is one command,
+// in which P is a peer and L is a link:
 //
 //   - "config" with any of "mode M", "priority L N", "interval L MS", "limit L MS",
 //     "beats L N", "mtu N", "probe MS" and "group L" changes the configuration.

@@ -326,14 +326,14 @@ func (c *Core) Expired(r Round) []Action {
 	return nil
 }
 
-// Changing tells the state machine that a new ring has formed but is not synchronized yet.
+// Changing records that a new ring has formed but is not synchronized yet.
 // Any reload in progress is aborted.
 func (c *Core) Changing(ring messaging.RingID) []Action {
 	c.ring, c.members = ring, nil
 	return c.end(ErrRing, nil)
 }
 
-// Synced tells the state machine that the ring is synchronized, and which configuration
+// Synced records that the ring is synchronized, and which configuration
 // each member is running.
 func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps map[messaging.NodeID]Stamp) []Action {
 	c.ring, c.members = ring, slices.Sorted(slices.Values(members))

@@ -427,7 +427,7 @@ func (c *Core) wrote(ev *Wrote) {
 	}
 }
 
-// judge gives this node the disk's vote if the leader is in the same ring as this node.
+// judge grants this node the disk's vote if the leader is in the same ring as this node.
 func (c *Core) judge() {
 	if c.leading {
 		if c.now < c.until {

@@ -31,7 +31,7 @@ func TestRevokedCertificateIsRejected(t *testing.T) {
 	if lines := strings.Count(string(file(t, server, refusedFile)), "\n"); lines != 1 {
 		t.Errorf("%d lines", lines)
 	}
-	if _, atServer, _ := shake(t, s, c); atServer == nil || !strings.Contains(atServer.Error(), "refused here") {
+	if _, atServer, _ := shake(t, s, c); atServer == nil || !strings.Contains(atServer.Error(), "has been revoked") {
 		t.Errorf("the server says %v", atServer)
 	}
 	otherServer, _, _ := set(t)

@@ -329,7 +329,7 @@ func TestEachRecordedEventHasATextDescription(t *testing.T) {
 			t.Errorf("%q is missing in:\n%s", want, all)
 		}
 	}
-	for event, want := range map[string]string{"\x00\x63": "kind 99", "\x63": "no event", "": "no event", "\x01": "votes.Synced"} {
+	for event, want := range map[string]string{"\x00\x63": "kind 99", "\x63": "unknown event", "": "unknown event", "\x01": "votes.Synced"} {
 		if s := Text(recorder.Record{Event: []byte(event)}); !strings.Contains(s, want) {
 			t.Errorf("an unknown event: %s", s)
 		}
