@@ -139,8 +139,9 @@ func (c *corpusCase) run(t *testing.T) []string {
 
 var functionName = regexp.MustCompile(`^\w+:`)
 
-// scoreLines normalizes all lines of a scores section, including capacities. In contrast,
-// view.Scores picks the scores out of output that also contains other lines.
+// scoreLines normalizes all lines of the scores section of an output, including the lines
+// about node capacities. Unlike view.Scores, it expects text that contains only that
+// section.
 func scoreLines(s string) []string {
 	out := view.Squeeze(s)
 	for i := range out {

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// randomEvent applies a random failure or operator action to a cluster and describes it.
+// randomEvent applies a random failure or operator action to a cluster and returns a
+// description of the event.
 func randomEvent(t *rapid.T, root *etree.Element) string {
 	c, err := status.Unpack(root, status.Settings{Now: testTime})
 	if err != nil {

@@ -20,7 +20,8 @@ type injectedBug struct {
 	fault                                   func(g *graph.Graph)
 }
 
-// running returns the XML history for pairs of a resource and its last successful task.
+// running returns an operation history as XML. The arguments alternate between a resource
+// and that resource's last successful task.
 func running(pairs ...string) string {
 	var b strings.Builder
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -30,7 +31,8 @@ func running(pairs ...string) string {
 	return b.String()
 }
 
-// first removes the inputs of an action so that it runs before all others.
+// first returns a function that removes the inputs of an action from a graph, so that the
+// action runs before all others.
 func first(key string) func(g *graph.Graph) {
 	return func(g *graph.Graph) {
 		for i, s := range g.Synapses {
@@ -44,7 +46,8 @@ func first(key string) func(g *graph.Graph) {
 	}
 }
 
-// extra adds a resource action that runs before all others.
+// extra returns a function that adds a resource action to a graph. The action runs before
+// all others.
 func extra(rsc, task, node string) func(g *graph.Graph) {
 	return func(g *graph.Graph) {
 		g.Synapses = slices.Insert(g.Synapses, 0, &graph.Synapse{ID: 1000, Actions: []*graph.Action{{
@@ -144,8 +147,8 @@ func TestInvariantsDetectInjectedBugs(t *testing.T) {
 	}
 }
 
-// The comparison must fail if the CIB shows an active resource that the model lacks, and vice
-// versa.
+// The test compares its model of active resources with the CIB. That comparison must fail
+// if a resource is active in one but not in the other.
 func TestModelDetectsMismatchWithCIB(t *testing.T) {
 	const text = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="fencing-enabled" value="false"/></cluster_property_set></crm_config>` +
 		`<nodes><node id="1" uname="node1"/></nodes><resources>` + plainA + `</resources></configuration>` +

@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// invariants must hold before each action in every legal execution of a graph.
+// invariants lists the conditions that must hold before each action in every legal
+// execution of a graph.
 var invariants = []invariant{
 	{"managed", checkManaged},
 	{"node", checkNode},
@@ -29,10 +30,11 @@ var invariants = []invariant{
 	{"capacity", checkCapacity},
 }
 
-// stateless reports whether a node is a remote or guest node that has no node_state yet. Such nodes
-// have no #uname attribute, so colocations cannot tell them apart and colocated resources can end
-// up on different ones. Pacemaker behaves the same way. In a real cluster, the controller writes
-// the node_state before it connects a node.
+// stateless reports whether a node is a remote or guest node that has no node_state yet.
+// Such nodes have no #uname attribute, so colocations cannot tell them apart, and
+// colocated resources can end up on different nodes. Pacemaker behaves the same way. This
+// does not happen in a real cluster, because the controller writes the node_state before
+// it connects to a node.
 func (w *walk) stateless(node string) bool {
 	n := w.c.FindNode(node)
 	return n != nil && n.Attrs["#uname"] == ""
@@ -108,8 +110,9 @@ func checkBan(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// checkOnce checks that a resource does not start on a node on which it is already active, and that
-// a primitive or unique clone instance does not start while it is active on another node.
+// checkOnce checks that a resource does not start on a node on which it is already active.
+// It also checks that a primitive or unique clone instance does not start while it is
+// active on another node.
 func checkOnce(w *walk, a *graph.Action, r *status.Resource) string {
 	if !begins(a) || r == nil {
 		return ""
@@ -145,7 +148,7 @@ func checkLimit(w *walk, a *graph.Action, r *status.Resource) string {
 	for p := range w.first {
 		on[p.rsc]++
 		if on[p.rsc] > 1 && top.Is(status.Unique) && status.StripInstance(p.rsc) == r.XMLID() {
-			return "" // an instance that is active twice is a different problem
+			return "" // an instance that is active twice violates a different invariant
 		}
 	}
 	count := func(roles map[place]status.Role, least status.Role) int {
@@ -197,8 +200,8 @@ func (w *walk) members(id string) []*status.Resource {
 	return out
 }
 
-// up reports whether a resource has reached the state that an ordering requires. For a clone or
-// bundle, one instance is enough.
+// up reports whether a resource has reached the state that an ordering requires. For a
+// clone or bundle, it is enough that one instance has reached that state.
 func (w *walk) up(id, task, node string) bool {
 	r := w.c.FindResource(id, status.MatchExact)
 	least := status.RoleStarted
@@ -282,7 +285,8 @@ func checkOrder(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// inside reports whether resource a runs or will run on a guest node that resource b launches.
+// inside reports whether the resource with ID a runs, or will run, on a guest node that
+// the resource with ID b launches.
 func (w *walk) inside(a, b string) bool {
 	for _, m := range w.members(a) {
 		for _, node := range append(w.where(m), w.plan.landing[historyName(m)]...) {
@@ -402,8 +406,9 @@ func checkQuorum(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// checkCapacity checks that no start exceeds a node's capacity. Unmanaged resources are ignored
-// because, as in Pacemaker, they reduce the capacity only for resources that are assigned later.
+// checkCapacity checks that no start exceeds a node's capacity. It ignores unmanaged
+// resources because, as in Pacemaker, their utilization counts only against the resources
+// that are assigned after them.
 func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || !begins(a) || w.c.Options.Placement == "default" {
 		return ""

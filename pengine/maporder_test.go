@@ -17,9 +17,11 @@ import (
 	"testing"
 )
 
-// The scheduler's result must depend only on its input. Therefore, every loop over a map in the
-// packages sched and status needs a comment on the same line that starts with "any order:".
-func TestEveryMapLoopDocumentsOrderIndependence(t *testing.T) {
+// The scheduler's result must depend only on its input, but Go iterates over maps in
+// random order. Every loop over a map in the packages sched and status must therefore
+// explain why the order does not matter, in a comment on the same line that starts with
+// "any order:".
+func TestEveryMapLoopExplainsWhyOrderDoesNotMatter(t *testing.T) {
 	list, err := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "./status", "./sched").Output()
 	if err != nil {
 		t.Fatal(err)

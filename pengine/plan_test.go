@@ -125,8 +125,9 @@ func (p *plan) colocation(e *etree.Element) {
 	}
 }
 
-// order parses an rsc_order element. Optional orderings are recorded only to detect duplicates: as
-// in Pacemaker, the first ordering of two actions hides later ones, even if they are stricter.
+// order parses an rsc_order element. Optional orderings are recorded only to detect
+// duplicates. Duplicates matter because, as in Pacemaker, only the first ordering between
+// two actions takes effect, even if a later one is stricter.
 func (p *plan) order(e *etree.Element) {
 	if document.Get(e, "kind") != "Mandatory" {
 		p.orders = append(p.orders, pairOf{a: document.Get(e, "first"), b: document.Get(e, "then")})

@@ -120,8 +120,9 @@ func randomWalk(t *rapid.T, root *etree.Element, round int) error {
 	return w.agrees(unpack(t, root))
 }
 
-// maxRest limits the number of transitions until a cluster is stable. More than one is needed if a
-// transition brings up nodes that then have to be probed or receive resources.
+// maxRest is the maximum number of transitions that a cluster may need to become stable. A
+// cluster needs more than one if a transition brings up nodes that then have to be probed
+// or receive resources.
 const maxRest = 3
 
 // TestClusterBecomesStable checks that nothing is left to do after a few transitions. It excludes:

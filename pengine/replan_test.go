@@ -25,8 +25,9 @@ import (
 	"github.com/quorate/quorate/transition/machine"
 )
 
-// A dc executes transitions like a DC that replans while actions are running. Its walk checks the
-// invariants before each action and tracks where each resource is active.
+// A dc executes transitions like a DC that replans while actions are running. It uses a
+// [walk] to check the invariants before each action and to track where each resource is
+// active.
 type dc struct {
 	t interface {
 		Fatal(args ...any)
@@ -160,7 +161,7 @@ func (d *dc) lost() {
 
 func (d *dc) trace() []string { return d.w.trace }
 
-// take fires the actions that the machine has released.
+// take fires the actions that the transition state machine has declared ready.
 func (d *dc) take(out machine.Output) {
 	for _, a := range out.Fire {
 		for _, o := range d.flight {
@@ -189,7 +190,7 @@ func changes(a *graph.Action) bool {
 	return a.Kind == graph.RscOp && a.Operation != "notify" && a.Operation != "cancel" && a.Attr("CRM_meta_interval") == ""
 }
 
-// end completes a running action, with a failure if bad is set.
+// end completes a running action. The action fails if the argument bad is true.
 func (d *dc) end(id int, bad bool) {
 	a := d.flight[id]
 	if found, ok := d.ledger.Find(d.keys[id]); !ok || found != id {
@@ -199,8 +200,8 @@ func (d *dc) end(id int, bad bool) {
 	bad = bad && a.Kind == graph.RscOp && a.Attr("CRM_meta_op_target_rc") != "7"
 	d.w.do(a, bad)
 	if r := d.w.resource(a); r != nil && a.Attr("CRM_meta_op_target_rc") == "7" {
-		// If a random event had started the resource in the meantime, the probe's result overrides
-		// that.
+		// The probe found the resource stopped. That result is authoritative, even if a
+		// random event started the resource while the probe was running.
 		delete(d.w.roles, place{historyName(r), a.OnNode})
 	}
 	if d.ledger.Ended(id, bad) {
@@ -316,8 +317,9 @@ func TestReplanningKeepsInvariants(t *testing.T) {
 	})
 }
 
-// active returns the active resources and their roles. It omits the nodes, because the choice
-// between equal nodes depends on the order of assignment.
+// active returns the active resources and their roles. It omits their nodes, because the
+// choice between nodes with equal scores depends on the order in which resources are
+// assigned.
 func (d *dc) active() string {
 	var list []string
 	for p, role := range d.w.roles {
@@ -329,7 +331,7 @@ func (d *dc) active() string {
 
 // If no events occur, the same resources must be active in the end no matter how often the DC
 // replans. Clusters that may never become stable are excluded, as in TestClusterBecomesStable.
-func TestReplanningWithoutEventsKeepsOutcome(t *testing.T) {
+func TestReplanningAloneDoesNotChangeWhichResourcesRun(t *testing.T) {
 	atLeast(t, 300)
 	rapid.Check(t, func(t *rapid.T) {
 		root := drawWorld(t)
@@ -354,8 +356,9 @@ func TestReplanningWithoutEventsKeepsOutcome(t *testing.T) {
 	})
 }
 
-// settle executes transitions until one is empty, and reports whether that happened. After each
-// result, it calls again to decide whether to replan.
+// settle executes transitions until a transition is empty, and reports whether that point
+// was reached. After each action result, it calls the function again() to decide whether
+// to replan.
 func (d *dc) settle(again func() bool) bool {
 	for range 6 {
 		d.compute()

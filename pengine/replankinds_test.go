@@ -61,8 +61,8 @@ func dummy(id string) string {
 	return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="pacemaker" type="Dummy">%s</primitive>`, id, fmt.Sprintf(monitored, id))
 }
 
-// TestReplanWithEachKindOfRunningAction replans while an operation is running. Resource b is
-// ordered after resource a, and x is unrelated to both.
+// TestReplanWithEachKindOfRunningAction replans while an operation is running. Resource
+// "b" is ordered after resource "a", and resource "x" is unrelated to both.
 func TestReplanWithEachKindOfRunningAction(t *testing.T) {
 	const after = `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`
 	const afterPromotion = `<rsc_order id="o" first="c" first-action="promote" then="b" then-action="start"/>`
@@ -125,8 +125,8 @@ func smallCluster(t *testing.T, resources, constraints string) *etree.Element {
 		`<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`, resources, constraints))
 }
 
-// until executes transitions until op is the only running action. If first is not nil, it is
-// applied once the cluster is stable, to trigger op.
+// until executes transitions until op is the only running action. The argument first is an
+// optional edit that triggers op. It is applied once the cluster is stable.
 func (d *dc) until(op string, first edit) {
 	for range 5 {
 		d.compute()
@@ -145,9 +145,10 @@ func (d *dc) until(op string, first edit) {
 	d.t.Fatalf("%s never ran\n%s", op, strings.Join(d.trace(), "\n"))
 }
 
-// A successful result that arrives during planning is merged into the plan. After a failure, the
-// affected resource waits for the next plan, which is requested immediately.
-func TestResultsArrivingDuringPlanning(t *testing.T) {
+// If an action succeeds while the scheduler is running, the result is merged into the new
+// plan. If the action fails, its resource waits for the next plan, which is requested
+// immediately.
+func TestPlanAccountsForResultsThatArriveDuringScheduling(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		d := &dc{t: t, root: smallCluster(t, dummy("a")+dummy("b")+dummy("x"), `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`)}
 		d.until("a_start_0@node1", nil)
@@ -204,7 +205,7 @@ func TestNewDCWaitsForPendingOperations(t *testing.T) {
 }
 
 // Show must not modify the CIB, because the DC continues to use it.
-func TestShowDoesNotModifyCIB(t *testing.T) {
+func TestLedgerShowDoesNotModifyCIB(t *testing.T) {
 	for _, op := range []string{"a_monitor_0@node1", "a_start_0@node1", "a_monitor_10000@node1"} {
 		d := &dc{t: t, root: smallCluster(t, dummy("a")+dummy("b"), "")}
 		d.until(op, nil)
@@ -219,8 +220,9 @@ func TestShowDoesNotModifyCIB(t *testing.T) {
 	}
 }
 
-// An instance that received a pre-notification must also receive the post-notification, even if the
-// new plan does not contain the action.
+// A clone instance that received a pre-notification must also receive the
+// post-notification, even if the new plan does not contain the action that the
+// notifications are about.
 func TestPostNotificationsSurviveReplanning(t *testing.T) {
 	for name, event := range map[string]edit{
 		"nothing happens":                   func(*etree.Element) {},

@@ -113,10 +113,10 @@ func (w *walk) finished() error {
 	if w.aborted {
 		return nil
 	}
-	// The remaining synapses may wait for an unrunnable action that is not in the graph, as in
-	// Pacemaker, but they must not wait for each other. Loops through a guest node or a live
-	// migration are tolerated, because Pacemaker lets a configuration order a resource before the
-	// launcher of the guest node that it runs on.
+	// As in Pacemaker, the remaining synapses may wait for an unrunnable action that is
+	// not in the graph. However, they must not wait for each other. Loops through a guest
+	// node or a live migration are tolerated, because Pacemaker accepts a configuration in
+	// which a resource on a guest node is ordered before the resource that runs the guest.
 	left := w.waiting()
 	for more := true; more; {
 		more = false
@@ -213,7 +213,7 @@ func (w *walk) check(a *graph.Action) error {
 	return nil
 }
 
-// do executes an action, which fails if bad is set.
+// do executes an action. The action fails if the argument bad is true.
 func (w *walk) do(a *graph.Action, bad bool) {
 	run := simulate.Run{CIB: w.root, Cluster: w.c, Now: testTime, Graph: &graph.Graph{Attributes: w.g.Attributes, Synapses: []*graph.Synapse{{Actions: []*graph.Action{a}}}}}
 	if bad {
@@ -236,7 +236,8 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 			w.takeDown(a.OnNode)
 		}
 	case a.Operation == "stonith" && a.Kind == graph.PseudoEvent:
-		// The guest went down with its launcher, in this transition or an earlier one.
+		// The guest node went down with the resource that runs it, in this transition or
+		// an earlier one.
 		if n := w.c.FindNode(a.OnNode); n.IsGuest() && len(w.where(n.Connection.Launcher)) == 0 {
 			w.emptyNode(a.OnNode)
 		}
@@ -257,7 +258,8 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 	}
 }
 
-// clean makes the changes to the status section that a controller makes but the simulator omits.
+// clean updates the status section in the ways that a real controller does but the
+// simulator does not.
 func (w *walk) clean(a *graph.Action) {
 	st := document.ChildWith(document.Child(w.root, "status"), "node_state", "uname", a.OnNode)
 	rsc, _, _, err := graph.ParseOpKey(a.OperationKey)

@@ -302,7 +302,8 @@ func (w *world) constraints() string {
 	return b.String()
 }
 
-// role returns text half of the time if the resource is promotable, and "" otherwise.
+// role returns its text argument with a probability of 1/2 if the resource is promotable.
+// In all other cases, it returns "".
 func (w *world) role(rsc, text string) string {
 	if w.promoted[rsc] && one(w.t, 2, "role") {
 		return text

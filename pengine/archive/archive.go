@@ -40,8 +40,8 @@ const (
 	Most = 5000
 
 	queueSize = 16 // maximum number of inputs waiting to be written
-	// pauseFactor is how long the writer pauses after an input, as a multiple of the time that the
-	// input took. It limits compression to a quarter of one CPU.
+	// pauseFactor is how long the writer pauses after writing an input, as a multiple of
+	// the time that the write took. The pause limits compression to a quarter of one CPU.
 	pauseFactor = 3
 	// warnInterval is the minimum time between two warnings about dropped inputs.
 	warnInterval = time.Minute
@@ -57,8 +57,9 @@ type Item struct {
 	// Idle marks an input that resulted in no actions. Such inputs are dropped first if inputs
 	// arrive faster than they can be written.
 	Idle bool
-	// Private restricts this input and all earlier ones to root and the daemons, like the CIB
-	// itself. Otherwise, the operators' group can read the input.
+	// Private makes this input and all earlier ones readable only by root and the daemons,
+	// like the CIB itself. If Private is false, the operators' group can also read the
+	// input.
 	Private bool
 }
 
@@ -85,7 +86,7 @@ type Archive struct {
 	closed   bool              // guarded by mu
 	dropped  int               // inputs dropped since the last warning; guarded by mu
 	warnedAt time.Duration     // time of the last warning, or 0; guarded by mu
-	private  bool              // Private of the last item; guarded by mu
+	private  bool              // the Private field of the last item; guarded by mu
 }
 
 // New returns an archive that uses the given directory. It creates the directory if necessary.
@@ -101,7 +102,8 @@ func New(dir string, clk clock.Clock, log *slog.Logger) (*Archive, error) {
 	return a, nil
 }
 
-// volatile matches the root element's attributes that change even if the cluster does not.
+// volatile matches those attributes of the root element that change even if the cluster's
+// state stays the same.
 var volatile = lazy.Regexp(` (admin_epoch|epoch|num_updates|cib-last-written|update-[a-z]+|execution-date|transition_id)="[^"]*"`)
 
 // fingerprint returns a hash of XML documents that ignores their volatile attributes.
@@ -115,8 +117,9 @@ func fingerprint(texts ...[]byte) [sha256.Size]byte {
 	return [sha256.Size]byte(h.Sum(nil))
 }
 
-// Save queues an input for writing and returns the path of its file, or "" if the input is dropped.
-// If the input and its graph are the same as the last ones, Save returns the existing file.
+// Save queues an input for writing and returns the path of its file, or "" if the input is
+// dropped. If the input and its graph are the same as those saved last, Save returns the
+// path of the existing file.
 func (a *Archive) Save(in Item) string {
 	a.guard(in.Private)
 	if in.Most == 0 {
@@ -186,7 +189,8 @@ func (a *Archive) readNext(s Series) int {
 	text, err := os.ReadFile(a.lastFile(s))
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			a.log.Warn("cannot read the sequence number of the input series; starting at 0", "series", string(s),
+			a.log.Warn("cannot read the sequence number for archived scheduler inputs; numbering restarts at 0",
+				"series", string(s),
 				"error", err)
 		}
 		return 0

@@ -89,7 +89,8 @@ func TestSeriesWrapsAroundAtMaximum(t *testing.T) {
 	}
 }
 
-// Pacemaker keeps inputs with errors until the disk is full, but the archive must not.
+// If a series has no limit, Pacemaker keeps its inputs until the disk is full. The archive
+// must limit the number of files anyway.
 func TestUnlimitedSeriesIsCapped(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "pe-error.last"), []byte(strconv.Itoa(Most)), 0o600); err != nil {

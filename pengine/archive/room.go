@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// reserve is the disk space that the archive leaves free, because the CIB is on the same disk
-	// and must remain writable. On a small disk, the reserve is 5% of the size instead.
+	// reserve is the disk space that the archive leaves free, because the CIB is on the
+	// same disk and must remain writable. On a small disk, the archive leaves 5% of the
+	// disk free instead.
 	reserve = 64 << 20
 	// spared is the number of recent inputs that are never deleted to free space.
 	spared = 20

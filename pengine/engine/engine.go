@@ -73,7 +73,7 @@ func (e *Engine) Compute(ctx context.Context, req pengine.Request) (pengine.Repl
 	res, err := e.schedule(sched.Input{CIB: current, Now: req.Now, TransitionID: int(id), Canceled: ctx.Err},
 		req.Reference)
 	if ctx.Err() != nil {
-		e.cfg.Log.Debug("computation canceled", "reference", req.Reference, "elapsed", e.cfg.Clock.Now()-begin)
+		e.cfg.Log.Debug("the scheduler run was canceled", "reference", req.Reference, "elapsed", e.cfg.Clock.Now()-begin)
 		return pengine.Reply{}, fmt.Errorf("compute %s: %w", req.Reference, ctx.Err())
 	}
 	if err != nil {
@@ -144,9 +144,9 @@ var limits = map[archive.Series]string{
 	archive.Input: "pe-input-series-max", archive.Warn: "pe-warn-series-max", archive.Error: "pe-error-series-max",
 }
 
-// keep archives the input with the time that the scheduler used. It skips inputs that resulted in
-// no actions, warnings or errors. Most CIB writes produce such inputs, and they are useless for
-// troubleshooting.
+// keep archives the input, together with the time that the scheduler used as the current
+// time. It skips inputs that produced neither actions nor warnings nor errors. Most CIB
+// writes produce such inputs, and they are useless for troubleshooting.
 func (e *Engine) keep(req pengine.Request, s archive.Series, res *sched.Result, g []byte, private bool) string {
 	if e.archive == nil || req.Trial {
 		return ""

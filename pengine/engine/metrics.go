@@ -56,7 +56,8 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	return m
 }
 
-// operations are the operations that get their own label value. The rest are counted as "other".
+// operations lists the operations that have their own label value in the metrics. The rest
+// are counted as "other".
 var operations = map[string]bool{
 	"start":           true,
 	"stop":            true,

@@ -52,7 +52,8 @@ func (x *search) noQuorum(r *status.Resource) {
 	})
 }
 
-// actionLosses finds the actions that caused action a to lose the given flag.
+// actionLosses finds the actions that caused the scheduler to clear the given flag, such
+// as "optional" or "runnable", of action a.
 func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag string, depth int) {
 	for _, l := range a.Losses {
 		if l.Flag == "optional" && l.Resource == t.Resource.ID && l.Task == "" {
@@ -90,12 +91,13 @@ func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag
 	}
 }
 
-// within follows a lost flag to another action of the same resource or of one of its ancestors.
+// within continues the search for why an action's flag was cleared, when the cause is
+// another action of the same resource or of one of its ancestors.
 func (x *search) within(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {
 			x.actionLosses(other, b, flag, depth+1)
-			if flag == "optional" { // the stop may be required because the start is unrunnable
+			if flag == "optional" { // a stop may be required because the resource's start is unrunnable
 				x.actionLosses(other, b, "runnable", depth+1)
 			}
 		}
@@ -123,7 +125,8 @@ func (x *search) lossText(t *sched.ResourceTrace, a *sched.ActionTrace, l sched.
 	return what + " is required because of the " + task + " of " + l.Resource
 }
 
-// whyTouched finds out why actions are scheduled for a resource that the subject depends on.
+// whyTouched finds out why actions are scheduled for a resource on which the subject of
+// the question depends.
 func (x *search) whyTouched(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.again("touched "+t.Resource.ID, depth) {
 		return

@@ -94,7 +94,7 @@ func questions(t *testing.T, in sched.Input) []question {
 		case touched:
 			add(x.ID, "", c.Verb)
 		case len(x.ActiveOn) == 0 && x.Is(status.Removed):
-			// users do not ask about removed resources that are stopped
+			// users do not ask about a removed resource that is already stopped
 		case len(x.ActiveOn) == 0:
 			add(name, "", "not started")
 		default:
@@ -161,8 +161,9 @@ func one(yes bool) int {
 	return 0
 }
 
-// replay applies a change to a copy of the CIB and simulates the transition. It returns "" if the
-// change has the predicted effect, and otherwise describes the difference.
+// replay applies a suggested change to a copy of the CIB and simulates the transition. It
+// returns "" if the change has the predicted effect. Otherwise, it returns a description
+// of how the result differs from the prediction.
 func replay(t *testing.T, in sched.Input, c explain.Change) string {
 	root := document.Clone(in.CIB)
 	if !c.Apply(root) {
@@ -282,8 +283,8 @@ func disturbs(r *sched.Result, e explain.Effect) string {
 	return ""
 }
 
-// executionDate returns the time at which the CIB was recorded, or the current time if it is
-// unknown.
+// executionDate returns the time at which the CIB was recorded, or the current time if the
+// CIB has no execution date.
 func executionDate(root *etree.Element) time.Time {
 	if sec, err := strconv.ParseInt(document.Get(root, "execution-date"), 10, 64); err == nil {
 		return time.Unix(sec, 0).UTC()

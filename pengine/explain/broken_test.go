@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// TestDamagedCIBsGetAnswers damages CIBs at random and checks that every question still gets an
+// TestQuestionsAboutDamagedCIBsAreAnswered damages CIBs at random and checks that every question still gets an
 // answer.
-func TestDamagedCIBsGetAnswers(t *testing.T) {
+func TestQuestionsAboutDamagedCIBsAreAnswered(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(corpusDir, "xml", "*.xml"))
 	files = append(files, "testdata/shop.xml")
 	cases := causeCases(dummy("web", ""))

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Kinds of cause that are not scores. Package sched defines the kinds for scores.
+// Kinds of Cause that do not come from a node score. Package sched defines the kinds that
+// do.
 const (
 	KindUnmanaged = "unmanaged"   // the cluster does not manage the resource
 	KindBlocked   = "blocked"     // the resource is blocked until a failure is cleaned up
@@ -38,7 +39,7 @@ const (
 	KindReason    = "reason"      // the reason that the scheduler gave for an action
 )
 
-// causes finds the causes of an instance's outcome.
+// causes finds out why the transition has outcome f for a resource instance.
 func (x *search) causes(f Fate, node string) {
 	t := x.instance(f)
 	switch x.goal.aim {
@@ -64,8 +65,9 @@ func (x *search) causes(f Fate, node string) {
 	x.found = append(x.awaited(t), x.found...)
 }
 
-// awaited returns a cause for each node that has to be fenced before the resource can start
-// anywhere. If that fencing fails, the service stays down even though healthy nodes are available.
+// awaited returns a cause for each node that has to be fenced before the resource can
+// start anywhere. Users need to know about these nodes, because if the fencing fails, the
+// resource stays stopped even though healthy nodes are available.
 func (x *search) awaited(t *sched.ResourceTrace) []finding {
 	starts := slices.ContainsFunc(t.Actions, func(a sched.ActionTrace) bool { return a.Task == "start" && a.Required })
 	needs := t.Resource.ActionRequires("start")
@@ -86,8 +88,8 @@ func (x *search) awaited(t *sched.ResourceTrace) []finding {
 	return list
 }
 
-// again reports whether the search should skip a question, because it was already asked or a search
-// limit has been reached.
+// again reports whether the search should skip a question, either because the question was
+// already examined or because a search limit has been reached.
 func (x *search) again(key string, depth int) bool {
 	if depth > maxDepth || x.seen[key] || len(x.found) >= maxFound {
 		return true
@@ -241,8 +243,8 @@ func (x *search) cleanUps(r *status.Resource, node string) []Edit {
 	return []Edit{{Kind: CleanUp, Resource: id}}
 }
 
-// failures records the failed operations of a resource on a node, or on all nodes if node is empty.
-// It reports whether there are any.
+// failures records the failed operations of a resource on a node, or on all nodes if the
+// argument node is empty. It reports whether any operation has failed.
 func (x *search) failures(r *status.Resource, node string) bool {
 	any := false
 	for _, f := range x.v.c.Failed {
@@ -260,8 +262,8 @@ func (x *search) failures(r *status.Resource, node string) bool {
 	return any
 }
 
-// tickets records the tickets that a resource depends on and that are not granted or are in
-// standby.
+// tickets records a cause for each ticket that the resource depends on, if the ticket is
+// not granted or is in standby.
 func (x *search) tickets(r *status.Resource) {
 	for i := range x.constraints {
 		k := &x.constraints[i]
@@ -356,7 +358,8 @@ func (x *search) fencingReason(n *status.Node) string {
 	return ""
 }
 
-// whyDown finds out why a resource that the subject depends on is stopped or is being disrupted.
+// whyDown finds out why a resource is stopped or is being disrupted. It is called for
+// resources on which the subject of the question depends.
 func (x *search) whyDown(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.again("down "+t.Resource.ID, depth) {
 		return

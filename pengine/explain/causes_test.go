@@ -15,7 +15,7 @@ type causeCase struct {
 	wants
 }
 
-// causeCases returns the test cases for TestEachKindOfCause.
+// causeCases returns the test cases for TestAnswerIdentifiesEachKindOfCause.
 func causeCases(web string) map[string]causeCase {
 	all := placeCases(web)
 	maps.Copy(all, nodeCases(web))

@@ -54,8 +54,9 @@ func (e Edit) String() string {
 	return string(e.Kind)
 }
 
-// Command returns the shell command that makes the edit. It returns "" if no single command does
-// so, or if a name contains characters that would change the meaning of the command.
+// Command returns the shell command that makes the edit. It returns "" if no single
+// command can make the edit, or if a name contains characters that would change the
+// meaning of the command.
 func (e Edit) Command() string {
 	for _, s := range []string{e.ID, e.Resource, e.Node, e.Name} {
 		if strings.HasPrefix(s, "-") || !quote.Plain(s) {

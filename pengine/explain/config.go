@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// constraint is a constraint and the resources that it refers to, with tags and templates expanded.
+// constraint holds a configured constraint and the resources that it refers to, with tags
+// and templates expanded.
 type constraint struct {
 	id, tag string
 	e       *etree.Element
@@ -96,8 +97,8 @@ func configID(r *status.Resource) string {
 	return r.ID
 }
 
-// holder returns r or its nearest ancestor that explicitly sets the named meta-attribute. If none
-// does, it returns r.
+// holder returns the resource that explicitly sets the named meta-attribute: either r or
+// its nearest ancestor that does. If neither r nor an ancestor sets it, holder returns r.
 func holder(r *status.Resource, name string) *status.Resource {
 	for h := r; h != nil; h = h.Parent {
 		for b := range document.Children(h.XML, "meta_attributes") {
@@ -109,8 +110,8 @@ func holder(r *status.Resource, name string) *status.Resource {
 	return r
 }
 
-// ruleEdits returns changes to node attributes that might change the result of a constraint's rule
-// for that node.
+// ruleEdits returns edits of a node's attributes that might change the result of a
+// constraint's rule for that node.
 func (x *search) ruleEdits(k *constraint, node *status.Node) []Edit {
 	var out []Edit
 	for e := range document.All(k.e, "expression") {

@@ -18,14 +18,16 @@ import (
 // corpusDir is the location of the optional conformance corpus, outside the module.
 const corpusDir = "../../../shared/conformance/scheduler"
 
-// Minimum percentages that the test requires.
+// The test fails if the percentage of answers or questions in each category is below these
+// values.
 const (
 	wantHold    = 95 // answers in which every change has the predicted effect
 	wantCauses  = 95 // questions that get a cause
 	wantChanges = 90 // questions that get a change
 )
 
-// By default, the test asks only every nth question. EXPLAIN_EVERY overrides n.
+// By default, the test asks only a sample of the questions, and these are the sampling
+// intervals. The environment variable EXPLAIN_EVERY overrides the interval.
 const sampleEvery, sampleShort = 61, 401
 
 type corpusCase struct {
@@ -39,11 +41,11 @@ type tally struct {
 	offered, hold, answers, answersHold        int
 }
 
-// TestCorpusAnswersHold asks typical questions about every cluster state in the corpus: why a
+// TestSuggestedChangesWorkOnCorpus asks typical questions about every cluster state in the corpus: why a
 // resource moves, stops, restarts, does not start, or runs on one node and not on another. It
 // applies each suggested change to the CIB, simulates the transition and compares the result with
 // the prediction.
-func TestCorpusAnswersHold(t *testing.T) {
+func TestSuggestedChangesWorkOnCorpus(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(corpusDir, "tests.json"))
 	if err != nil {
 		t.Skipf("the conformance corpus is not available: %v", err)

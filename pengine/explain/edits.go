@@ -96,8 +96,9 @@ func (e Edit) setScore(cib *etree.Element) bool {
 	return true
 }
 
-// pair sets a name-value pair in the first unconditional child block of parent that has the given
-// tag. An empty value deletes the pair. It reports whether anything changed.
+// pair sets a name-value pair in the first child of parent that has the given tag and is
+// not conditional on a rule. An empty value deletes the pair. The result reports whether
+// anything changed.
 func pair(parent *etree.Element, tag, name, value string) bool {
 	if parent == nil {
 		return false
@@ -290,8 +291,8 @@ func failedOp(op *etree.Element) bool {
 	return true
 }
 
-// forget removes the resource's whole history. This simulates a refresh after which the resource is
-// found to be stopped.
+// forget removes the resource's whole operation history. This simulates a refresh after
+// which the resource is found to be stopped.
 func (e Edit) forget(cib *etree.Element) bool {
 	changed := false
 	for _, h := range e.histories(cib) {

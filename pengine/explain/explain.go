@@ -30,7 +30,8 @@ const (
 // A Question asks about a resource and, optionally, about a specific node.
 type Question struct {
 	Resource, Node string
-	// Promoted asks why an unpromoted instance is not promoted, instead of why it runs on its node.
+	// If Promoted is set, the question is why an unpromoted instance is not promoted,
+	// rather than why it runs on its node.
 	Promoted bool
 }
 
@@ -49,8 +50,8 @@ type Cause struct {
 type Change struct {
 	Edits  []Edit
 	Effect Effect
-	// Override is true if the edit does not remove a cause but overrides all of them, as a manual
-	// ban or move does.
+	// Override is true if the edit overrides all causes instead of removing one, as a
+	// manual ban or move does.
 	Override bool
 }
 
@@ -159,8 +160,9 @@ func nodeOf(f Fate) string {
 	return f.Next
 }
 
-// focus selects the instance that the answer describes if a name refers to several. It prefers an
-// instance on the given node, then an instance with scheduled actions, then a running one.
+// focus selects the instance that the answer describes, if the name in the question refers
+// to several instances. It prefers an instance on the given node, then an instance with
+// scheduled actions, then a running instance.
 func (x *search) focus(subjects []subject, name, node string) Fate {
 	best, rank := Fate{}, -1
 	for i := range subjects {
@@ -204,8 +206,8 @@ func rankOf(f Fate, name, node string) int {
 	return rank
 }
 
-// outcomesAt returns the outcomes to include in the answer: f and those of other instances on the
-// node.
+// outcomesAt returns the outcomes to include in the answer: the outcome f, and the
+// outcomes of the other instances on the given node.
 func (x *search) outcomesAt(f Fate, node string) []Fate {
 	out := []Fate{f}
 	for _, o := range x.outcomes {
@@ -229,5 +231,5 @@ func (x *search) add(f finding) {
 	x.found = append(x.found, f)
 }
 
-// instance returns the trace of the instance that f describes.
+// instance returns the scheduler's trace of the instance whose outcome is f.
 func (x *search) instance(f Fate) *sched.ResourceTrace { return x.v.byID[f.Instance] }

@@ -69,7 +69,7 @@ type goal struct {
 	node string
 }
 
-// nodeOutcome is the state of a subject on one node after the transition.
+// nodeOutcome is the state of the question's subject on one node after the transition.
 type nodeOutcome struct {
 	active, promoted, touched bool
 }
@@ -90,7 +90,8 @@ func on(outcomes []Fate, node string) (a nodeOutcome) {
 	return a
 }
 
-// met returns the effect that the outcomes represent and reports whether they meet the goal.
+// met reports whether the outcomes of a scheduler run meet the goal. It also returns an
+// Effect that describes those outcomes.
 func (g goal) met(name string, outcomes []Fate) (Effect, bool) {
 	a := on(outcomes, g.node)
 	e := Effect{Resource: name, Node: g.node}
@@ -127,7 +128,8 @@ func (g goal) met(name string, outcomes []Fate) (Effect, bool) {
 	}
 }
 
-// goalOf returns the goal that a question about the outcome f implies.
+// goalOf returns the goal that a suggested change has to meet, given that the user asked
+// about the outcome f.
 func goalOf(f Fate, node string, outcomes []Fate) goal {
 	a := on(outcomes, node)
 	switch {

@@ -46,7 +46,8 @@ func (x *search) runsSomewhere(r *status.Resource) bool {
 	return false
 }
 
-// perNode records clone-node-max as a cause if the node already has that many instances.
+// perNode records clone-node-max as a cause if the node already has the maximum number of
+// instances.
 func (x *search) perNode(t *sched.ResourceTrace, node string) {
 	top := t.Resource.Top(false)
 	count := 0
@@ -73,7 +74,7 @@ func (x *search) perNode(t *sched.ResourceTrace, node string) {
 
 func (x *search) limitEdits(top *status.Resource) []Edit {
 	e := Edit{Kind: SetMeta, Resource: configID(top), Name: "clone-max", Value: strconv.Itoa(top.CloneMax + 1)}
-	if !top.Is(status.Unique) { // raising clone-node-max would make the clone globally unique
+	if !top.Is(status.Unique) { // omit clone-node-max: raising it would make the clone globally unique
 		return []Edit{e}
 	}
 	return []Edit{

@@ -58,7 +58,8 @@ func (x *search) whyNot(t *sched.ResourceTrace, node string, depth int) {
 	x.limits(t, depth)
 }
 
-// unplaced finds out why a resource lost the node that it had been assigned to.
+// unplaced finds out why the scheduler unassigned a resource after it had chosen a node
+// for it.
 func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 	u := t.Unplaced
 	if u == nil || x.again("unplaced "+t.Resource.ID, depth) {
@@ -84,8 +85,8 @@ func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 	x.whyDown(other, depth+1)
 }
 
-// inside explains the placement of a resource in a bundle by the placement of its container. It
-// returns true if there is no need to look for further causes.
+// inside explains where a resource inside a bundle runs, by explaining where its container
+// runs. It returns true if there is no need to look for further causes.
 func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool {
 	r := t.Resource
 	if !r.InBundle() || r.Is(status.ReplicaContainer) {
@@ -126,8 +127,8 @@ func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool 
 	return false
 }
 
-// shortOutcome returns a short verb phrase for the outcome of a resource that the subject depends
-// on.
+// shortOutcome returns a short verb phrase that describes the outcome f. It is used for
+// resources on which the subject of the question depends.
 func shortOutcome(f Fate) string {
 	switch {
 	case f.Verb == "Stop":
@@ -163,7 +164,8 @@ func (x *search) optIn(r *status.Resource, node string) {
 	})
 }
 
-// bans records the contributions that make a node's score negative.
+// bans records a cause for each contribution that makes the resource's score on a node
+// negative.
 func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	if p.Score >= 0 || x.again("bans "+t.Resource.ID+" "+p.Node, depth) {
 		return
@@ -175,7 +177,7 @@ func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 		}
 		switch s.Kind {
 		case sched.CauseElsewhere, sched.CauseDependent, sched.CauseColocation, sched.CauseInstances:
-			if !p.Available { // these scores merely follow from the node being unavailable
+			if !p.Available { // these scores are only a consequence of the node being unavailable
 				continue
 			}
 		}
@@ -183,7 +185,7 @@ func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	}
 }
 
-// worse finds out why node p lost against the node that the resource was assigned to.
+// worse finds out why the scheduler preferred the resource's assigned node to node p.
 func (x *search) worse(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	best := place(t, t.Assigned)
 	if best == nil || best == p || x.again("worse "+t.Resource.ID+" "+p.Node, depth) {
@@ -242,7 +244,8 @@ func (x *search) raise(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	}
 }
 
-// step records one contribution to a score, together with the edits that would remove it.
+// step records one contribution to a node score as a cause, together with the edits that
+// would remove the contribution.
 func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Contribution, depth int) {
 	r := t.Resource
 	f := finding{Cause: Cause{Kind: string(s.Kind), Node: p.Node, ID: s.ID, With: s.With, Score: s.Score.String()}}
@@ -352,7 +355,7 @@ func (x *search) nameOf(r *status.Resource) string {
 	return r.ID
 }
 
-// partner records a contribution to a score that comes from a colocation.
+// partner records a cause for a colocation's contribution to a node score.
 func (x *search) partner(
 	f finding,
 	t *sched.ResourceTrace,

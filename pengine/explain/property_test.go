@@ -67,9 +67,9 @@ func drawScenario(t *rapid.T) *scenario {
 	return s
 }
 
-// TestAnswersHoldInSmallClusters asks all questions about small random clusters. Every answer must
+// TestSuggestedChangesWorkInSmallClusters asks all questions about small random clusters. Every answer must
 // have a cause, and every suggested change must have the predicted effect.
-func TestAnswersHoldInSmallClusters(t *testing.T) {
+func TestSuggestedChangesWorkInSmallClusters(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		s := drawScenario(r)
 		in := sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}

@@ -119,7 +119,7 @@ const (
 	dbIsPinned = `<rsc_location id="db-at" rsc="db" node="node2" score="INFINITY"/>`
 )
 
-// wants describes what an answer has to contain.
+// wants holds what a test case expects an answer to contain.
 type wants struct {
 	question string
 	kind     string
@@ -128,9 +128,9 @@ type wants struct {
 	effect   explain.EffectKind
 }
 
-// TestEachKindOfCause asks about small clusters that each have one unusual condition. The answer
+// TestAnswerIdentifiesEachKindOfCause asks about small clusters that each have one unusual condition. The answer
 // must name that condition and suggest the edit that removes it.
-func TestEachKindOfCause(t *testing.T) {
+func TestAnswerIdentifiesEachKindOfCause(t *testing.T) {
 	web := dummy("web", "")
 	for name, c := range causeCases(web) {
 		t.Run(name, func(t *testing.T) {
@@ -160,8 +160,8 @@ func TestEachKindOfCause(t *testing.T) {
 	}
 }
 
-// TestAnswerTextAndXML checks the complete output for one answer.
-func TestAnswerTextAndXML(t *testing.T) {
+// TestAnswerIsFormattedAsTextAndXML checks the complete output for one answer.
+func TestAnswerIsFormattedAsTextAndXML(t *testing.T) {
 	s := scenario{rsc: dummy("web", "resource-stickiness=10"), cons: banNode1, running: "web@node1"}
 	a, err := explain.Explain(sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}, explain.Question{Resource: "web"})
 	if err != nil {
@@ -184,7 +184,7 @@ What would change that:
 }
 
 // A resource cannot start on a healthy node until a lost node has been fenced.
-func TestAnswerNamesFencingThatBlocksStart(t *testing.T) {
+func TestAnswerExplainsThatStartWaitsForFencing(t *testing.T) {
 	const device = `<primitive id="fence" class="stonith" type="fence_pdu"/>`
 	for requires, waits := range map[string]bool{"fencing": true, "quorum": false, "nothing": false} {
 		s := scenario{

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// describe returns a sentence that describes the outcome for the subject.
+// describe returns a sentence that states what the transition does to the subject of the
+// question.
 func (x *search) describe(f Fate, node string) string {
 	name := x.subject.name
 	if x.subject.anonymous && node != "" {

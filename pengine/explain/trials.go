@@ -25,9 +25,11 @@ func (c *Change) Apply(cib *etree.Element) bool {
 // Single reports whether the change consists of one edit.
 func (c *Change) Single() bool { return len(c.Edits) == 1 }
 
-// changes returns the changes that would alter the outcome. It tries the following in order and
-// stops at the first that works: single edits that remove a cause, single edits that override all
-// causes, combinations of edits, and edits that at least lift a ban or make the resource managed.
+// changes returns the changes that would alter the outcome. It tries four kinds of change
+// in order, and stops at the first kind that works. First, it tries single edits that
+// remove a cause. Second, it tries single edits that override all causes. Third, it tries
+// combinations of edits. Last, it tries edits that only lift a ban or make the resource
+// managed.
 func (x *search) changes() []Change {
 	edits := x.candidates()
 	out := x.singles(edits, false)
@@ -46,8 +48,9 @@ func (x *search) changes() []Change {
 	return out
 }
 
-// candidates returns the distinct edits of all causes, sorted by class. Within a class, the first
-// edit of every cause comes before the second edit of any cause, and so on.
+// candidates returns the distinct edits of all causes, with the least invasive class of
+// edit first. Within a class, the first edit of every cause comes before the second edit
+// of any cause, and so on.
 func (x *search) candidates() []Edit {
 	var out []Edit
 	for rank, more := 0, true; more; rank++ {
@@ -65,8 +68,9 @@ func (x *search) candidates() []Edit {
 	return out
 }
 
-// class ranks an edit by how invasive it is. Repairing the cluster's state comes first, followed by
-// changing constraints, changing settings and moving resources.
+// class ranks an edit by how invasive it is. From least to most invasive, the classes are
+// repairing the cluster's state, changing constraints, changing settings and moving
+// resources.
 func (e Edit) class() int {
 	switch e.Kind {
 	case CleanUp, BringUp, GrantTicket, RegainQuorum, SetNodeAttr:
@@ -103,8 +107,8 @@ func (x *search) singles(edits []Edit, override bool) []Change {
 	return out
 }
 
-// together applies several edits at once. If that meets the goal, it removes the edits that are not
-// needed.
+// together tries several edits at once. If the combination meets the goal, the edits that
+// are not needed are removed from it.
 func (x *search) together(edits []Edit) []Change {
 	var list []Edit
 	for _, f := range x.found {
@@ -161,7 +165,8 @@ func (x *search) replay(edits ...Edit) *view {
 	return newView(r)
 }
 
-// managed returns changes that at least make the subject managed again.
+// managed returns changes that make the subject of the question managed again, even if
+// they do not meet the goal.
 func (x *search) managed(edits []Edit) []Change {
 	isManaged := func(s *subject) bool {
 		return !slices.ContainsFunc(s.prims,
@@ -186,7 +191,8 @@ func (x *search) managed(edits []Edit) []Change {
 	return out
 }
 
-// lifted returns changes that at least lift the subject's ban from the node.
+// lifted returns changes that allow the subject of the question on the node, even if it
+// would still not run there.
 func (x *search) lifted(edits []Edit) []Change {
 	banned := func(v *view, s *subject) bool {
 		for _, t := range s.prims {
@@ -218,8 +224,8 @@ func (x *search) lifted(edits []Edit) []Change {
 	return out
 }
 
-// overrides returns the edits that force the goal regardless of the causes, such as a ban or a
-// move.
+// overrides returns the edits, such as a ban or a move, that force the desired outcome
+// regardless of the causes.
 func (x *search) overrides() []Edit {
 	r := x.subject.prims[0].Resource
 	top := topID(r)

@@ -46,7 +46,8 @@ func (v *view) trace(r *status.Resource) *sched.ResourceTrace {
 	return v.byID[r.ID]
 }
 
-// place returns the trace of the resource's score on a node, or nil if the node is not allowed.
+// place returns the trace of the resource's score on a node, or nil if the resource is not
+// allowed on the node.
 func place(t *sched.ResourceTrace, node string) *sched.PlaceTrace {
 	if t == nil {
 		return nil
@@ -62,8 +63,9 @@ func place(t *sched.ResourceTrace, node string) *sched.PlaceTrace {
 // A Fate is the outcome of a transition for one resource instance.
 type Fate struct {
 	Instance string
-	// Now and Next are the instance's nodes before and after the transition, or empty if it is
-	// stopped. NowRole and NextRole are its roles on those nodes.
+	// Now and Next are the instance's nodes before and after the transition. Each is empty
+	// if the instance is stopped at that time. NowRole and NextRole are the instance's
+	// roles on those nodes.
 	Now, Next         string
 	NowRole, NextRole status.Role
 	// Verb is the action as shown in a transition summary, such as "Move" or "Restart". It is empty
@@ -115,8 +117,8 @@ type subject struct {
 	prims     []*sched.ResourceTrace
 }
 
-// primitives returns the traces of the resource if it is a primitive, or of its primitive
-// descendants.
+// primitives returns the resource's own trace if it is a primitive, and otherwise the
+// traces of its primitive descendants.
 func (v *view) primitives(r *status.Resource) []*sched.ResourceTrace {
 	if r.Variant == status.Primitive {
 		if t := v.trace(r); t != nil {
@@ -188,7 +190,7 @@ func (v *view) addSubject(list []subject, r *status.Resource) []subject {
 		}
 	}
 	s := subject{name: name, anonymous: anonymous, prims: []*sched.ResourceTrace{t}}
-	if anonymous { // include all instances, whichever one was named
+	if anonymous { // include all instances, regardless of which one the question named
 		s.prims = nil
 		for _, o := range v.traces {
 			if o.Resource.Variant == status.Primitive && v.equivalent(o.Resource, r) {
@@ -211,8 +213,8 @@ func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 	return append(list, s)
 }
 
-// hosts replaces the subjects that run inside bundles with the bundles' containers. It is used for
-// questions about a node that is not a guest node.
+// hosts replaces each subject that runs inside a bundle with the bundle's containers. It
+// is used for questions about a node that is not a guest node.
 func (v *view) hosts(list []subject) []subject {
 	var out []subject
 	for _, s := range list {

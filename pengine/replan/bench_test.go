@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// BenchmarkNext replaces a transition that starts and monitors 1000 clones on 16 nodes, while 16 of the
-// starts are running.
+// BenchmarkNext measures the time to replace a transition that starts and monitors 1000
+// clones on 16 nodes, while 16 of the starts are running.
 func BenchmarkNext(b *testing.B) {
 	const nodes, resources = 16, 1000
 	g := &graph.Graph{}

@@ -9,16 +9,16 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Inherit adds an action that is running although this transition did not fire it, and
-// returns the ID that it gives the action. The next plan leaves the related resources
-// alone until [Ledger.Ended] is called for that ID.
+// Inherit adds a running action that this transition did not fire, and returns the ID that
+// it assigns to the action. The next plan schedules nothing for the action's resource or
+// for related resources until [Ledger.Ended] is called with that ID.
 func (l *Ledger) Inherit(a *graph.Action) int {
 	a.ID = 1
 	for id := range l.acts {
 		a.ID = max(a.ID, id+1)
 	}
 	s := &graph.Synapse{Actions: []*graph.Action{a}}
-	g := *l.graph // the transition engine may still read the original
+	g := *l.graph // copy the graph, because the transition engine may still read the original
 	g.Synapses = append(slices.Clip(g.Synapses), s)
 	l.graph = &g
 	l.acts[a.ID] = &act{src: a, syn: s, state: Running, unseen: true, key: graph.Key{ActionID: a.ID, UUID: "inherited"}}

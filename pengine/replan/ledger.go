@@ -30,8 +30,8 @@ type Ledger struct {
 	graph *graph.Graph
 	acts  map[int]*act
 	keys  map[graph.Key]int // the IDs of the fired actions, by transition key
-	// kept has one entry for each set of related resources that is still finishing actions of a former
-	// transition. The entry is the number of actions that remain.
+	// kept has one entry for each set of related resources that is still finishing actions
+	// of a former transition. The entry is the number of the set's unfinished actions.
 	kept []int
 }
 
@@ -40,7 +40,8 @@ type act struct {
 	syn   *graph.Synapse
 	state State
 	key   graph.Key // the transition key with which the action was fired
-	// before is the history record that the action replaces, or nil if there was none.
+	// before is the history record that the action replaces, or nil if the action replaces
+	// no record.
 	before *etree.Element
 	// unseen is set if the action's outcome was not known at the last call of Show.
 	unseen bool
@@ -85,9 +86,9 @@ func (l *Ledger) Find(key graph.Key) (id int, ok bool) {
 	return id, ok
 }
 
-// Ended records the result of an action. It reports whether actions that the plan had to omit are now
-// possible, in which case the DC must run the scheduler again. An action that was never fired is recorded
-// as failed.
+// Ended records the result of an action. It reports whether the result unblocks actions
+// that were omitted from the plan. If it does, the DC must run the scheduler again. An
+// action that was never fired is recorded as failed.
 func (l *Ledger) Ended(id int, failed bool) (again bool) {
 	a := l.acts[id]
 	if a == nil || a.state >= Done {
@@ -113,9 +114,9 @@ func (l *Ledger) State(id int) State {
 	return Waiting
 }
 
-// Show returns the CIB to use as the scheduler's input. In it, running starts are pending and all other
-// running actions have not begun. The result shares elements with cib, so the caller may only serialize or
-// clone it.
+// Show returns the CIB to use as the scheduler's input. In that CIB, running starts appear
+// as pending, and all other running actions appear not to have begun. The result shares
+// elements with the argument, so the caller may only serialize or clone the result.
 func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 	var running []*act
 	for _, s := range l.graph.Synapses {
@@ -141,8 +142,8 @@ func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 	return cib
 }
 
-// withOwnStates returns a shallow copy of the CIB with a deep copy of the state of each node that has a
-// running action.
+// withOwnStates returns a shallow copy of the CIB. Only the node_state elements of nodes
+// with a running action are copied deeply.
 func withOwnStates(cib *etree.Element, running []*act) *etree.Element {
 	busy := map[string]bool{}
 	for _, a := range running {
@@ -169,7 +170,7 @@ func shallow(e *etree.Element) *etree.Element {
 	return &etree.Element{Space: e.Space, Tag: e.Tag, Attr: e.Attr, Child: slices.Clone(e.Child)}
 }
 
-// restore puts back the record that a running action has replaced.
+// restore puts back the history record that a running action has replaced.
 func (a *act) restore(cib *etree.Element) {
 	h := historyOf(cib, a.src)
 	e := document.ChildWith(h, "lrm_rsc_op", "id", recordID(a.src))
@@ -185,7 +186,8 @@ func (a *act) restore(cib *etree.Element) {
 	}
 }
 
-// showPending adds the pending record of a start if the node has not written it.
+// showPending adds the history record of a pending start, if the node has not written that
+// record yet.
 func (a *act) showPending(cib *etree.Element) {
 	state := document.ChildWith(document.Child(cib, "status"), "node_state", "uname", a.src.OnNode)
 	if state == nil {

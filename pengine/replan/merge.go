@@ -13,8 +13,10 @@ import (
 // infinity is the priority of the synapses that still fire after an abort.
 const infinity = 1000000
 
-// leftover returns the synapses that an aborted transition still executes. These are the running actions,
-// and the pseudo events and infinite-priority notifications that follow running or completed actions.
+// leftover returns the synapses that a transition still executes after it has been
+// aborted. These include the running actions. They also include the pseudo events and the
+// notifications with infinite priority that are ordered after running or completed
+// actions.
 func (l *Ledger) leftover() map[*graph.Synapse]bool {
 	most := len(l.graph.Synapses)
 	left := map[*graph.Synapse]bool{}
@@ -119,7 +121,7 @@ func (l *Ledger) keep(ids []int, rel *relations) {
 type merger struct {
 	n        *next
 	out      *graph.Graph
-	ids      map[int]int // the new IDs of the actions that are taken over, by their former IDs
+	ids      map[int]int // maps the former ID of each action that the new graph takes over to its new ID
 	next     int         // the next unused action ID
 	synapses int         // the next unused synapse ID
 	carried  []int
@@ -154,8 +156,9 @@ func (m *merger) carry(s *graph.Synapse) {
 	m.out.Synapses = append(m.out.Synapses, c)
 }
 
-// plan adds the new graph to the plan. It omits the actions that have to wait, everything that depends on
-// them, and the actions that have completed since the graph was computed.
+// plan adds the actions of the new graph to the plan. It omits the actions that have to
+// wait for another plan, everything that depends on them, and the actions that have
+// completed since the graph was computed.
 func (m *merger) plan() {
 	n := m.n
 	out := map[int]bool{} // the actions that have to wait

@@ -15,15 +15,16 @@ import (
 
 // A Plan replaces the former transition.
 type Plan struct {
-	// Graph is the new graph, minus the actions that have to wait, plus the remaining actions of the
-	// former transition.
+	// Graph contains the actions of the new graph, except those that have to wait for
+	// another plan. It also contains the remaining actions of the former transition.
 	Graph *graph.Graph
 	// Running lists the actions of Graph that are already running.
 	Running []Moved
 	// Ledger tracks the execution of Graph.
 	Ledger *Ledger
-	// Again is set if a result that arrived after [Ledger.Show] contradicts the new graph. The affected
-	// actions were omitted, and the DC must run the scheduler again at once.
+	// Again is set if an action result that arrived after [Ledger.Show] contradicts the
+	// new graph. The affected actions have then been omitted from Graph, and the DC must
+	// run the scheduler again at once.
 	Again bool
 	// Held lists the sets of related resources that have to wait for running actions. Each set is
 	// represented by the name of one member.
@@ -66,16 +67,17 @@ type next struct {
 	does    map[ident]*graph.Action // the actions of the new graph, by identity
 	synapse map[int]*graph.Synapse  // the synapses of the new graph, by action ID
 	twins   map[int]*act            // fired actions of the former transition, by their ID in the new graph
-	has     map[*act]bool           // the former actions that are in twins
+	has     map[*act]bool           // the set of the values in the map twins
 	blocked map[string]bool         // the sets of related resources that get no new actions
 	nodes   map[string]bool         // nodes whose running fencing or shutdown contradicts the new graph
 	again   bool
-	// migrating holds the source and the target of each migration that the new graph does not continue.
+	// migrating holds the source and target nodes of each migration that the new graph
+	// does not continue.
 	migrating map[string]bool
 }
 
-// An ident identifies an action across graphs. The operation key cannot do that, because the key of a
-// clone instance changes once the instance has a history.
+// An ident identifies an action across graphs. The operation key is unsuitable for this,
+// because the key of a clone instance changes once the instance has an operation history.
 type ident struct {
 	kind                          graph.Kind
 	operation, resource, node     string
@@ -93,7 +95,8 @@ func identOf(a *graph.Action) ident {
 	return id
 }
 
-// decide blocks the sets of related resources whose running actions do not fit into the new graph.
+// decide determines which sets of related resources get no new actions. These are the sets
+// whose running actions do not fit into the new graph.
 func (n *next) decide() {
 	var begun []*graph.Action
 	for _, s := range n.l.graph.Synapses {
@@ -112,7 +115,8 @@ func (n *next) decide() {
 		}
 	}
 	for _, a := range begun {
-		// A fencing does no harm if it runs earlier than the new graph would run it.
+		// Fencing is exempt from this check, because it does no harm if it runs earlier
+		// than the new graph orders it.
 		if !fencing(a) && !n.reached(n.synapse[a.ID], map[int]bool{}) {
 			n.block(n.twins[a.ID])
 		}
@@ -126,7 +130,8 @@ func (n *next) decide() {
 	}
 }
 
-// block keeps new actions away from the sets of related resources that an action affects.
+// block prevents new actions for the sets of related resources that the given action
+// affects.
 func (n *next) block(a *act) {
 	n.again = n.again || a.state >= Done
 	for _, s := range n.rel.sets(a.src) {
@@ -137,7 +142,8 @@ func (n *next) block(a *act) {
 	}
 }
 
-// isBlocked reports whether an action affects a blocked set or node.
+// isBlocked reports whether an action affects a set of related resources, or a node, that
+// must not get new actions.
 func (n *next) isBlocked(a *graph.Action) bool {
 	return a.Primitive == nil && n.nodes[a.OnNode] || slices.ContainsFunc(n.rel.sets(a), func(s string) bool { return n.blocked[s] })
 }
@@ -150,7 +156,8 @@ func (n *next) adopts(a *act) bool {
 // goesOn reports whether an action of the new graph is already running.
 func (n *next) goesOn(a *graph.Action) bool { return n.twins[a.ID] != nil && n.adopts(n.twins[a.ID]) }
 
-// keeps reports whether an action of the former transition continues outside the new graph.
+// keeps reports whether an action of the former transition continues even though the new
+// graph does not take it over.
 func (n *next) keeps(a *act) bool {
 	switch {
 	case a.src.Kind == graph.PseudoEvent || !n.left[a.syn] || a.state >= Done || n.adopts(a):
@@ -177,9 +184,10 @@ func params(a *graph.Action) map[string]string {
 
 func fencing(a *graph.Action) bool { return a.Operation == "stonith" }
 
-// reached reports whether all inputs of a synapse of the new graph are satisfied. An input is satisfied if
-// its action has completed meanwhile, or if it is a pseudo event whose own inputs are satisfied. The map
-// seen holds the pseudo events on the current path.
+// reached reports whether all inputs of a synapse of the new graph are satisfied. An input
+// is satisfied if its action has completed since the graph was computed, or if it is a
+// pseudo event whose own inputs are satisfied. The argument seen holds the pseudo events
+// on the current search path.
 func (n *next) reached(s *graph.Synapse, seen map[int]bool) bool {
 	for _, in := range s.Inputs {
 		if a := n.twins[in.ActionID]; a != nil && a.state == Done {
@@ -204,11 +212,13 @@ func (n *next) waits(a *graph.Action) bool {
 	case a.Kind == graph.PseudoEvent || n.goesOn(a):
 		return false
 	case fencing(a):
-		// A fencing waits only for another fencing of the same node.
+		// A fencing action waits only for another fencing action against the same node.
 		return n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) && n.keeps(o) })
 	case isProbe(a) && n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) }):
-		// The node has returned while it is being fenced. The DC has to learn what it runs, or it must fence
-		// the node again if the device ends the new boot.
+		// The node has rejoined while it is being fenced. Its probes must not wait for the
+		// fencing, because the DC has to learn which resources the node runs. Otherwise,
+		// if the fence device takes down the rejoined node, the DC would have to fence it
+		// again.
 		return n.isBlocked(a)
 	case a.Operation == "do_shutdown":
 		return n.isBlocked(a) || n.migrating[a.OnNode] || n.runs(a.OnNode, n.keeps)
@@ -218,7 +228,8 @@ func (n *next) waits(a *graph.Action) bool {
 	return n.nodes[a.OnNode] || n.isBlocked(a)
 }
 
-// runs reports whether a running action on the node satisfies like.
+// runs reports whether the predicate like is true for any action that is running on the
+// node.
 func (n *next) runs(node string, like func(*act) bool) bool {
 	for _, a := range n.l.acts {
 		if a.state == Running && a.src.OnNode == node && like(a) {

@@ -12,24 +12,28 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// relations holds the sets of resources whose placement or order depends on each other, as a union-find
-// forest. The members are resources, and the remote nodes, guest nodes and containers that resources
-// create.
+// relations is a union-find forest that groups resources into sets. Resources are in the
+// same set if their placement or order depends on each other. Besides resources, the sets
+// contain the remote nodes, guest nodes and containers that resources create.
 type relations struct {
 	above map[string]string
-	// bundles holds the IDs of all bundles. The names of a bundle's implicit resources begin with its ID.
+	// bundles holds the IDs of all bundles. They are needed to recognize a bundle's
+	// implicit resources, whose names begin with the bundle's ID.
 	bundles []string
-	// stands maps each template and tag to the resources that it represents in a constraint.
+	// stands maps each template and tag to the resources that it stands for in a
+	// constraint.
 	stands map[string][]string
 }
 
-// capacity is a pseudo member that joins all resources with utilization, if the placement strategy uses
-// utilization.
+// capacity is an artificial set member. If the placement strategy uses utilization, every
+// resource that has utilization is joined with this member, so that all such resources are
+// in one set.
 const capacity = "\x00capacity"
 
-// relate computes the sets of related resources. It joins the members of a group, clone or bundle, the
-// resources in one order or colocation constraint, and each guest node with its container. If the
-// placement strategy uses utilization, it also joins all resources that have utilization.
+// relate computes the sets of related resources. The members of a group, clone or bundle
+// are related, and so are the resources in one order or colocation constraint. A guest
+// node is related to its container. If the placement strategy uses utilization, all
+// resources that have utilization are also related.
 func relate(cib *etree.Element) *relations {
 	r := &relations{above: map[string]string{}, stands: map[string][]string{}}
 	conf := document.Child(cib, "configuration")
@@ -87,7 +91,7 @@ func (r *relations) readResource(top *etree.Element, capacityCounts bool) {
 	}
 }
 
-// readConstraint joins all resources that a constraint refers to.
+// readConstraint puts all resources that a constraint refers to into the same set.
 func (r *relations) readConstraint(c *etree.Element) {
 	var names []string
 	for _, at := range []string{"rsc", "with-rsc", "first", "then"} {
@@ -128,7 +132,8 @@ func (r *relations) root(name string) string {
 	}
 }
 
-// set returns the name of the set that contains a resource, or a remote or guest node.
+// set returns the name of the set that contains the named resource, remote node or guest
+// node.
 func (r *relations) set(name string) string {
 	name, _, _ = strings.Cut(name, ":")
 	if _, has := r.above[name]; !has {
@@ -141,8 +146,9 @@ func (r *relations) set(name string) string {
 	return r.root(name)
 }
 
-// sets returns the sets that an action affects: the set of its resource, and the set of the remote or
-// guest node on which it runs.
+// sets returns the sets of related resources that an action affects: the set that contains
+// the action's resource, and the set that contains the remote or guest node on which the
+// action runs.
 func (r *relations) sets(a *graph.Action) []string {
 	var list []string
 	if a.Primitive != nil {

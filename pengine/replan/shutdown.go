@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// ShutDownAfterProbes makes the shutdown of each node in g wait for the probes on that node.
-// The scheduler, like Pacemaker's, assumes that a resource which has not been probed is stopped.
-// A node that left during a probe could leave the resource running, and would count as clean.
+// ShutDownAfterProbes makes the shutdown of each node in g wait for the probes on that
+// node. The scheduler, like Pacemaker's, assumes that a resource that has not been probed
+// is stopped. Without this ordering, a node could shut down during a probe, leave the
+// resource running, and still be considered cleanly shut down.
 func ShutDownAfterProbes(g *graph.Graph) {
 	shutdowns := map[string]*graph.Synapse{}
 	for _, s := range g.Synapses {

@@ -75,8 +75,9 @@ type action struct {
 	config     *etree.Element
 	before     []*related // in the order of creation
 	after      []*related
-	// runnableBefore counts the runnable actions that are ordered before this one. If wantRunnable
-	// is not zero, this action is runnable only when at least that many of them are.
+	// runnableBefore counts the runnable actions that are ordered before this one. If
+	// wantRunnable is not zero, this action is runnable only when runnableBefore is at
+	// least wantRunnable.
 	runnableBefore, wantRunnable int
 	walk                         int // number of the last graph traversal that visited this action
 }
@@ -93,14 +94,16 @@ func (a *action) set(f actionFlags)         { a.flags |= f }
 func (a *action) clear(f actionFlags)       { a.flags &^= f }
 func (f actionFlags) is(o actionFlags) bool { return f&o == o }
 
-// because sets the reason for the action. An existing reason is replaced only if force is set.
+// The method because sets the reason for the action. It replaces an existing reason only
+// if force is true.
 func (a *action) because(why string, force bool) {
 	if a.reason == "" || force {
 		a.reason = why
 	}
 }
 
-// asReason describes the action as the cause of another action losing flag f.
+// asReason returns a phrase such as "unrunnable db start". The phrase names this action as
+// the reason why flag f of another action was cleared.
 func (a *action) asReason(f actionFlags) string {
 	word := "required"
 	switch f {
@@ -115,7 +118,7 @@ func (a *action) asReason(f actionFlags) string {
 	return word + " " + a.task
 }
 
-// lose clears flag f and records which action caused that.
+// lose clears the action's flag f and records which other action was the cause.
 func (a *action) lose(f actionFlags, cause *action) {
 	if a.is(f) {
 		a.clear(f)
@@ -172,7 +175,8 @@ func (s *scheduler) plainAction(key, task string, on *node, isOptional bool) *ac
 	return a
 }
 
-// pseudoAction finds or creates an ordering point that does not belong to a resource.
+// pseudoAction finds or creates a pseudo action that does not belong to a resource. Such
+// an action serves only to order other actions.
 func (s *scheduler) pseudoAction(name string) *action {
 	a := s.singletons[name]
 	if a == nil {
@@ -226,8 +230,8 @@ func (r *rsc) existing(key string, on *node) *action {
 	return oldest
 }
 
-// bind reports whether the action is on the given node, where nil matches any node. An action that
-// has no node yet is bound to the given one.
+// bind reports whether the action is on the given node. A nil node matches any node. If
+// the action has no node yet, bind assigns the given node to it.
 func (a *action) bind(on *node) bool {
 	if on != nil && a.node == nil {
 		a.node = on
@@ -240,8 +244,8 @@ func sameName(a, b string) bool {
 	return len(a) == len(b) && (a == b || strings.EqualFold(a, b))
 }
 
-// find returns the actions with the given key on a node, oldest first. A nil node matches any node.
-// Matching actions that have no node yet are bound to the given one.
+// find returns the actions with the given key on a node, oldest first. A nil node matches
+// any node. If a matching action has no node yet, find assigns the given node to it.
 func (r *rsc) find(key string, on *node) []*action {
 	var out []*action
 	for _, a := range r.actions {
@@ -374,8 +378,8 @@ func (s *scheduler) updateRunnable(a *action) {
 	}
 }
 
-// order orders the action first before the action then. It returns false if no ordering was added,
-// for example because it already exists.
+// order adds an ordering so that the action "first" runs before the action "then". It
+// returns false if no ordering was added, for example because the ordering already exists.
 func order(first, then *action, rel relation) bool {
 	if rel == 0 || first == nil || then == nil {
 		return false
@@ -423,7 +427,8 @@ func (s *scheduler) takeIntents() {
 	}
 }
 
-// takeIntent processes one intent and returns the resource action that it created, if any.
+// takeIntent processes one intent, which is a request for an action that was recorded
+// while the history was unpacked. It returns the resource action that it created, if any.
 func (s *scheduler) takeIntent(i status.Intent, r *rsc) *action {
 	switch i.Kind {
 	case status.IntentFence:

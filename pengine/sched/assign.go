@@ -67,7 +67,8 @@ func (r *rsc) placeBest(prefer *node, stopIfFail bool) {
 	r.place(chosen, false, stopIfFail)
 }
 
-// place assigns the resource and its descendants to a node, or to no node if to is nil.
+// place assigns the resource and its descendants to the given node. A nil node means that
+// they cannot run anywhere.
 func (r *rsc) place(to *alloc, force, stopIfFail bool) (moved bool) {
 	if len(r.children) > 0 {
 		for _, k := range r.children {

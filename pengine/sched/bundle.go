@@ -78,15 +78,17 @@ func (r *rsc) inContainer() *rsc {
 	return nil
 }
 
-// inBundle reports whether n is a bundle node and r belongs to the clone that runs inside a bundle.
+// inBundle reports whether n is the guest node of a bundle and r is part of a clone that
+// runs inside a bundle.
 func (r *rsc) inBundle(n *node) bool {
 	b := r.bundleOf()
 	return b != nil && b.child != nil && r.top() == b.child && n.Connection != nil && n.Connection.InBundle()
 }
 
-// maxBundleDepth limits the recursion depth of bundle assignment. Assigning a bundle can trigger
-// the assignment of another bundle, or of the same one if its inner resource is colocated with it.
-// Pacemaker has no such limit and crashes in that case.
+// maxBundleDepth limits the recursion depth of bundle assignment. Assigning a bundle can
+// trigger the assignment of another bundle. If a bundle's inner resource is colocated with
+// the bundle itself, the recursion never ends. Pacemaker has no such limit and crashes in
+// that case.
 const maxBundleDepth = 200
 
 func (b bundleVariant) assign(prefer *node, stopIfFail bool) *alloc {
@@ -119,8 +121,8 @@ func (b bundleVariant) assign(prefer *node, stopIfFail bool) *alloc {
 	return nil
 }
 
-// settleHosts records the final host of each container. A container can lose its node after it was
-// first assigned.
+// settleHosts records the final host of each container. The host may differ from the one
+// first chosen, because the scheduler can unassign a container later.
 func (b *bundle) settleHosts() {
 	for _, rep := range b.replicas {
 		rep.Host = rep.container.node()
@@ -225,8 +227,8 @@ func (b bundleVariant) replicaConstraints(rep *replica) {
 	}
 }
 
-// compatibleContainer returns the container of the primary bundle that is on the same node as the
-// dependent, or on the best node that the dependent could use.
+// compatibleContainer returns the primary bundle's container that is on the same node as
+// the dependent resource, or on the best node that the dependent could use.
 func compatibleContainer(dependent, primary *rsc) *rsc {
 	host := func(n *node) *node {
 		if n != nil && n.IsGuest() && n.Connection.InBundle() {
@@ -290,7 +292,8 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	return sum
 }
 
-// seesColocations reports whether the bundle's colocations also apply to orig.
+// seesColocations reports whether the bundle's colocations also apply to the resource
+// orig.
 func (b bundleVariant) seesColocations(orig *rsc) bool {
 	r := b.rsc
 	if orig == r || orig.Is(status.ReplicaContainer) {

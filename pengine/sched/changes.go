@@ -13,8 +13,8 @@ import (
 
 // A Change is one line of a transition summary.
 type Change struct {
-	// Verb names the change. For a change to a node, it is "Shutdown" or, for example, "Fence
-	// (reboot)", and Node is set.
+	// Verb names the change. If the change concerns a node rather than a resource, Node is
+	// set, and Verb is "Shutdown" or a fencing action such as "Fence (reboot)".
 	Verb     string
 	Node     string
 	Resource string

@@ -99,8 +99,9 @@ func compareSides(a, b *rsc) int {
 	return strings.Compare(a.ID, b.ID)
 }
 
-// addColocations adds colocations to a list. If the list is not empty, Pacemaker inserts the first
-// new colocation repeatedly instead of inserting each one. That affects scores, so we do the same.
+// addColocations adds colocations to a list. It reproduces a quirk of Pacemaker that
+// affects scores: if the list is not empty, only the first new colocation is inserted, and
+// it is inserted as many times as there are new colocations.
 func addColocations(list *[]*colocation, more []*colocation, dependent bool) {
 	if len(*list) == 0 {
 		*list = append([]*colocation(nil), more...)
@@ -195,8 +196,8 @@ func (c *colocation) affects(dependent, primary *rsc, preview bool) affects {
 	return affectsLocation
 }
 
-// blockDependents makes the actions of colocated resources unrunnable if the start or promote
-// action that they depend on is unrunnable.
+// blockDependents handles an unrunnable start or promote action. It makes the actions of
+// the colocated resources that depend on that action unrunnable too.
 func (s *scheduler) blockDependents(a *action) {
 	if a.is(runnable) || a.task != taskStart && a.task != taskPromote || a.rsc == nil {
 		return

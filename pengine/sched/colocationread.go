@@ -147,8 +147,9 @@ func (s *scheduler) colocateSets(set1, set2 *etree.Element, c colocation, inf op
 	}
 }
 
-// sideOfSet returns the members of a set that are colocated with an adjacent set. For a sequential
-// set, that is the first or last member. Otherwise, it is all members that exist.
+// sideOfSet returns the members of a set that are colocated with an adjacent set. For a
+// sequential set, it returns only the first or the last member. For any other set, it
+// returns all members that exist.
 func (s *scheduler) sideOfSet(set *etree.Element, last bool) (list []*rsc, ok bool) {
 	var ids []string
 	for ref := range document.Children(set, "resource_ref") {

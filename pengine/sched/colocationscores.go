@@ -83,12 +83,13 @@ func (c *colocation) intersect(dependent *rsc, nodes []*alloc, merge bool) {
 	}
 }
 
-// spent is a temporary marker for a positive score that a negative score canceled out during score
-// propagation.
+// spent is a special score that is used only while scores are propagated through
+// colocations. It marks a positive score that a negative score has canceled out.
 const spent = infinity * -100
 
-// colocationScores returns the node scores that r contributes through a colocation. For an
-// explicitly colocated group member, they include the group's location constraints.
+// colocationScores returns the node scores that r contributes through a colocation. If r
+// is a group member that the colocation names explicitly, the scores include the group's
+// location constraints.
 func (r *rsc) colocationScores(c *colocation) table {
 	if r != c.dependent || !c.explicit || !r.parent.isVariant(status.Group) || r == r.parent.children[0] {
 		return r.allowed
@@ -103,8 +104,8 @@ func (r *rsc) colocationScores(c *colocation) table {
 	return preferred
 }
 
-// bestMatching returns the highest score in preferred among the available nodes that have the same
-// value for attr as node n.
+// bestMatching returns the highest score in the given table. It considers only the
+// available nodes whose attribute attr has the same value as on node n.
 func (s *scheduler) bestMatching(preferred table, r *rsc, attr string, n *node, target *rsc) score {
 	if attr == status.AttrName && s.plainNames {
 		if a := preferred.get(n); a != nil && available(n) {
@@ -135,8 +136,9 @@ func (r *rsc) allowedOnOne() bool {
 	return n == 1
 }
 
-// addMatching adds a fraction of the source's scores to the nodes in t that have the same value for
-// the colocation's node attribute.
+// addMatching adds a fraction of the source's scores to the table t. Each node in t gets
+// its score from the source's nodes that have the same value for the colocation's node
+// attribute.
 func (s *scheduler) addMatching(t table, source, target *rsc, c *colocation, factor float32, onlyPositive bool) {
 	preferred := source.colocationScores(c)
 	for _, a := range t {
@@ -184,8 +186,9 @@ func part(factor float32, v score) score {
 	return d
 }
 
-// passScores adds the node preferences of r, and of all resources colocated with r, to the target's
-// node table. If that table is nil, it starts as a copy of r's own table.
+// passScores adds the node preferences of r, and of all resources colocated with r, to the
+// target's node table. If the target's table is nil, it is first initialized with a copy
+// of r's table.
 func (r *rsc) passScores(target *rsc, nodes *table, c *colocation, factor float32, flags selectFlags) {
 	if r.has(updatingScores) {
 		return

@@ -76,9 +76,9 @@ func (s *scheduler) tagRefs(id string) []string {
 // each other in a loop.
 const maxSetRefs = 100_000
 
-// expandSets returns a copy of a constraint in which the tags in resource sets are expanded. It
-// returns nil if there are no tags, or if a set refers to an unknown ID. The caller then uses the
-// constraint unchanged.
+// expandSets returns a copy of a constraint in which the tags in resource sets are
+// expanded. It returns nil if the sets contain no tags, or if a set refers to an unknown
+// ID. After a nil result, the caller uses the original constraint.
 func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	if document.Child(e, "resource_set") == nil {
 		return nil
@@ -117,8 +117,8 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	return cp
 }
 
-// toSet replaces an attribute that refers to a tag with an equivalent resource set. If convert is
-// set, it also does so for an attribute that refers to a resource.
+// toSet replaces a constraint's attribute that refers to a tag with an equivalent resource
+// set. If convert is true, it also replaces an attribute that refers to a resource.
 func (s *scheduler) toSet(e *etree.Element, attr string, convert bool) *etree.Element {
 	id, has := document.Lookup(e, attr)
 	if !has {
@@ -222,11 +222,12 @@ func (s *scheduler) refs(set *etree.Element) (list []*rsc, ok bool) {
 	return list, true
 }
 
-// boolAttr parses a boolean attribute. The result set is true if the attribute is present and
-// valid.
+// boolAttr parses a boolean attribute. The second result is true if the attribute is
+// present and valid.
 func boolAttr(e *etree.Element, name string) (v, set bool) { return value.Bool(document.Get(e, name)) }
 
-// constraintRole parses the role that a constraint is limited to. Started means any role.
+// constraintRole parses the role that a constraint is limited to. The role "Started" means
+// that the constraint applies to any role.
 func (s *scheduler) constraintRole(id, spec string, has bool) (status.Role, bool) {
 	if !has {
 		return status.RoleUnknown, true

@@ -89,8 +89,8 @@ func (r *rsc) applyThreshold(n *node) {
 	}
 }
 
-// thresholdReached returns the resource to ban from the node if r has reached its migration
-// threshold there. Otherwise, it returns nil.
+// thresholdReached checks whether r has reached its migration threshold on the node. If
+// so, it returns the resource to ban from the node. Otherwise, it returns nil.
 func (r *rsc) thresholdReached(n *node) *rsc {
 	if r.MigrationThreshold == 0 || r.Is(status.IgnoreFailure) {
 		return nil
@@ -117,7 +117,8 @@ func (r *rsc) applyExclusive(n *node) {
 	}
 }
 
-// lockToShutdown bans a resource from all other nodes while its node is shut down (shutdown-lock).
+// lockToShutdown implements shutdown-lock: while a resource's node is shut down, the
+// resource is banned from all other nodes.
 func (r *rsc) lockToShutdown() {
 	if r.Any(status.FenceDevice | status.IsConnection) {
 		return

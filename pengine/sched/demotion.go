@@ -9,9 +9,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// demoteBefore applies the inverse of a mandatory order such as "start A, then promote B". If A is
-// about to stop, B's promoted instances are demoted first, and are promoted again once A is back.
-// Pacemaker orders the two actions, but leaves B promoted unless a colocation demotes it.
+// demoteBefore applies the inverse of a mandatory order such as "start A, then promote B".
+// If A is about to stop, B's promoted instances are demoted first, and are promoted again
+// once A has restarted. Pacemaker differs: it orders B's demotion before A's stop, but
+// schedules the demotion only if a colocation requires it.
 func (s *scheduler) demoteBefore(first, then *action) changed {
 	if !first.rsc.isVariant(status.Clone) || instanceTask(first) != taskDemote && instanceTask(first) != taskDemoted {
 		return 0
@@ -39,9 +40,9 @@ func (s *scheduler) demoteBefore(first, then *action) changed {
 	return ch
 }
 
-// endsService reports whether a is a stop or a demotion after which its resource no longer has the
-// role that dependents need. A live migration does not qualify, and neither does a clone that keeps
-// an instance in that role.
+// endsService reports whether the action is a stop or a demotion that takes its resource
+// out of the role that dependent resources need. It returns false for a live migration,
+// and for a clone that keeps at least one instance in that role.
 func (a *action) endsService() bool {
 	if a.task != taskStop && a.task != taskDemote || a.is(migratable) || !a.is(runnable) {
 		return false
@@ -59,7 +60,8 @@ func (a *action) endsService() bool {
 	return ending && (!staying || a.rsc.Variant < status.Clone)
 }
 
-// primitives returns the resource itself if it is a primitive, and otherwise those below it.
+// primitives returns the resource itself if it is a primitive, and otherwise its primitive
+// descendants.
 func (r *rsc) primitives() []*rsc {
 	if r.Variant == status.Primitive {
 		return []*rsc{r}

@@ -21,8 +21,9 @@ type DotNode struct {
 // A DotEdge is an ordering in the Graphviz drawing of a transition.
 type DotEdge struct{ From, Style string }
 
-// Picture returns the actions and orderings of the transition for drawing with Graphviz. If all is
-// set, optional actions are included. If ids is set, each name ends with the action's ID.
+// Picture returns the actions and orderings of the transition for drawing with Graphviz.
+// If the argument all is true, optional actions are included. If ids is true, each
+// action's name ends with its ID.
 func (r *Result) Picture(all, ids bool) []DotNode {
 	title := func(a *action) string {
 		if ids {

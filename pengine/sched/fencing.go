@@ -50,8 +50,8 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 	return a
 }
 
-// unfencingDigests adds the parameter digests of the unfencing devices to the action and reports
-// whether any digest has changed.
+// unfencingDigests adds the parameter digests of the fence devices that unfence nodes to
+// the action. It reports whether any digest has changed.
 func (s *scheduler) unfencingDigests(a *action, n *node) bool {
 	changed := false
 	var all, secure strings.Builder
@@ -214,7 +214,8 @@ func (s *scheduler) shutdownOp(n *node) *action {
 		})
 	}
 	if n.MigrationPending {
-		// A resource is about to arrive. The result of its migrate_to starts another transition.
+		// A resource is migrating to this node, so the shutdown has to wait. The result of
+		// the migrate_to action will trigger another transition.
 		a.clear(runnable)
 	}
 	a.meta.set("op_no_wait", "true")

@@ -137,7 +137,8 @@ func (s *scheduler) wantedInput(a *action, in *related) bool {
 	return true
 }
 
-// hasLoop reports whether following the input and its own inputs leads back to start.
+// hasLoop reports whether the action "start" can be reached by following the given input
+// and, recursively, the inputs of that input.
 func (s *scheduler) hasLoop(start, a *action, in *related) bool {
 	if in.action.is(detectLoop) || !s.wantedInput(a, in) {
 		return false
@@ -187,8 +188,9 @@ func (s *scheduler) toGraph(a *action) {
 	syn.ID = len(s.graph.Synapses)
 	prio := a.priority
 	if a.rsc != nil {
-		// An infinite priority makes a synapse fire after a failed input and after an abort.
-		// Only notifications and the pseudo actions that lead to them may have it.
+		// A synapse with infinite priority fires even if one of its inputs has failed or
+		// the transition was aborted. Only notifications and the pseudo actions that lead
+		// to them may have that priority.
 		prio = max(prio, min(a.rsc.Priority, infinity-1))
 	}
 	syn.Priority = max(0, int(prio))
@@ -253,13 +255,14 @@ func (s *scheduler) graphInput(a *action) graph.Input {
 	return in
 }
 
-// shownOnNode reports whether the graph includes the action's node.
+// shownOnNode reports whether the action's element in the graph names the node on which
+// the action runs.
 func (a *action) shownOnNode() bool {
 	return a.node != nil &&
 		(!a.is(pseudo) || a.task == taskFence || a.task == taskShutdown || a.task == taskClear || a.task == taskLRMDelete)
 }
 
-// graphAction fills in the graph element g from action a.
+// graphAction fills in the graph element g from the scheduler's action.
 func (s *scheduler) graphAction(a *action, g *graph.Action) {
 	in := s.graphInput(a)
 	*g = graph.Action{

@@ -39,8 +39,9 @@ func (s *scheduler) checkHistory() {
 	}
 }
 
-// agentChanged reports whether the resource's class, provider or type differs from its history
-// entry. If it does and the resource is active, a restart is scheduled.
+// agentChanged reports whether the resource's class, provider or type differs from the one
+// in its history entry. If the agent has changed and the resource is active, a restart is
+// scheduled.
 func (r *rsc) agentChanged(e *etree.Element, n *node, active bool) bool {
 	is := false
 	for _, name := range []string{"type", "class", "provider"} {
@@ -82,7 +83,7 @@ func (r *rsc) checkHistory(e *etree.Element, n *node) {
 			continue
 		}
 		if started := status.StartedWith(op); started != nil {
-			op = started // a promotion or demotion does not apply new parameters
+			op = started // compare with the start, because a promotion or demotion does not apply new parameters
 		}
 		task, interval := document.Get(op, "operation"), status.HistoryInterval(op)
 		if interval > 0 && (r.Is(status.InMaintenance) || n.Maintenance) {

@@ -96,7 +96,8 @@ func compareInstances(x, y *rsc) int {
 	return x.number - y.number
 }
 
-// mayRun reports whether the resource is allowed on node *n. If it is not, *n is set to nil.
+// mayRun reports whether the resource is allowed on node *n. If the resource is not
+// allowed there, mayRun sets *n to nil.
 func (r *rsc) mayRun(n **node) bool {
 	if *n == nil {
 		return true
@@ -143,8 +144,9 @@ func (b backup) restore(r *rsc) {
 	}
 }
 
-// assignEarly tries to keep an instance on its current node. If the instance prefers another node,
-// that node is reserved for one of the remaining instances and the assignment is retried.
+// assignEarly tries to keep a clone instance on its current node. If the instance prefers
+// another node, the preferred node is reserved for one of the remaining instances, and the
+// assignment is retried.
 func (r *rsc) assignEarly(current *node, perNode, left int) bool {
 	if !r.allowed.get(current).usable() {
 		return false
@@ -310,7 +312,8 @@ func (r *rsc) matches(n *node, role status.Role, current bool, attr string) bool
 	return sameAttr(a, okA, b, okB)
 }
 
-// compatible returns the instance of collective that is paired with r for interleaving, or nil.
+// compatible returns the instance of a clone or bundle that is paired with r for
+// interleaving, or nil if no instance matches.
 func compatible(r, collective *rsc, role status.Role, current bool, attr string) *rsc {
 	on := func(n *node) *rsc {
 		for _, k := range collective.instances() {
@@ -354,7 +357,8 @@ func instanceTask(a *action) string {
 	return primitiveTask(list[0], task)
 }
 
-// instanceAction returns the action of instance k that corresponds to the clone or bundle action a.
+// instanceAction takes an action of a clone or bundle and returns the corresponding action
+// of instance k.
 func instanceAction(a *action, k *rsc, task string, n *node, first bool) *action {
 	inside := first && a.task != taskStop && a.task != taskStopped
 	if !first {

@@ -44,7 +44,8 @@ func (s *scheduler) showNotes(notes ...string) {
 	}
 }
 
-// privateNote returns the note that only the private parameters of a resource have changed.
+// privateNote returns the message that says that only the private parameters of a resource
+// have changed.
 func (r *rsc) privateNote(task string, intervalMS uint, n *node, magic string) string {
 	return fmt.Sprintf("Only 'private' parameters to %s-interval %s for %s on %s changed: %s",
 		readable(intervalMS), task, r.ID, n.Name, magic)

@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// metaAttrs holds the meta-attributes of an action. The configured attributes are shared with other
-// actions of the same operation, and the attributes set by the scheduler are private.
+// metaAttrs holds the meta-attributes of an action. The configured attributes are shared
+// with other actions of the same operation. The attributes that the scheduler sets belong
+// to this action alone.
 type metaAttrs struct {
 	base *opMeta      // may be nil
 	own  []graph.Attr // overrides base
@@ -98,8 +99,9 @@ func (s *scheduler) opMeta(r *rsc, on *node, task string, intervalMS uint, op *e
 		}
 	}
 	m.attrs = t.list
-	// Do not cache a result that caused errors. An error message names the resource, so each clone
-	// instance has to report its own.
+	// Do not cache meta-attributes whose evaluation reported errors. Each error message
+	// names the resource, so every clone instance has to repeat the evaluation to report
+	// its own errors.
 	if errorCount == len(s.c.Errors) {
 		s.metas[key] = m
 	}

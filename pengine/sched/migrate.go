@@ -14,8 +14,9 @@ func (r *rsc) canMigrate(current *node) bool {
 		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.guestRestarts(r.node())
 }
 
-// guestRestarts reports whether the node is a running guest that will be stopped and started
-// on another host. A resource that migrated into it would be lost when it stops.
+// guestRestarts reports whether the node is a running guest that will be stopped and then
+// started on another host. A resource must not migrate to such a guest, because the
+// resource would be lost when the guest stops.
 func (s *scheduler) guestRestarts(n *node) bool {
 	if !n.IsGuest() {
 		return false
@@ -46,7 +47,8 @@ func (r *rsc) migrate(current *node) {
 	}
 	orderTasks(r, taskMonitor, r, last, relOrdered)
 	if to != nil {
-		// If migrate_to cannot run, migrate_from must not run either. The resource is then stopped and started.
+		// If migrate_to cannot run, migrate_from must not run either. The resource is then
+		// stopped and started instead of being migrated.
 		orderTasks(r, taskMigrateTo, r, taskMigrateFrom, relOrdered|relUnmigratableThenBlocks|relUnrunnableFirstBlocks)
 	}
 	orderTasks(r, taskMigrateFrom, r, taskStop, relOrdered|relUnmigratableThenBlocks)
@@ -62,10 +64,10 @@ func (r *rsc) migrate(current *node) {
 	}
 }
 
-// finishHandover completes the migration of a remote connection that is no longer assigned to the
-// migration target. The source has disconnected from the remote node and the target has not
-// connected yet. Without the migrate_from action, no node could stop the resources on the remote
-// node.
+// finishHandover completes the migration of a remote connection resource, even though the
+// resource is no longer assigned to the migration's target. At this point, the source has
+// disconnected from the remote node and the target has not connected yet. Without the
+// migrate_from action, no cluster node could stop the resources on the remote node.
 func (r *rsc) finishHandover() {
 	remote := r.s.findNode(r.ID)
 	if remote == nil || !remote.RemoteTracked || len(remote.Running) == 0 || r.Is(status.Failed) || r.HandedTo.Unclean {

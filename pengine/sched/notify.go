@@ -32,8 +32,8 @@ type notifyEntry struct {
 	node *node
 }
 
-// newNotification creates the pseudo actions for the notifications before and after a task. Either
-// act or complete may be nil.
+// newNotification creates the pseudo actions for the notifications before and after a
+// task. The arguments act and complete may each be nil.
 func (r *rsc) newNotification(task string, act, complete *action) *notification {
 	if !r.Is(status.Notify) {
 		return nil
@@ -129,7 +129,7 @@ func (r *rsc) createNotifications() {
 	}
 }
 
-// collect fills the lists of instances that the notification reports.
+// collect builds the lists of clone instances that the notification passes to the agents.
 func (n *notification) collect(r *rsc, activity bool) {
 	if n.allowed == nil {
 		n.allowed = r.allowed

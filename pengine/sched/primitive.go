@@ -230,8 +230,8 @@ func (r *rsc) avoidRemoteNodes() {
 	}
 }
 
-// launcherConstraints creates the constraints between a resource and the launcher, such as a VM or
-// container, that it runs in.
+// launcherConstraints creates the constraints between a resource and its launcher, which
+// is the VM or container resource that it runs in.
 func (r *rsc) launcherConstraints() {
 	l := r.launcher
 	var remote *rsc
@@ -263,7 +263,8 @@ func (r *rsc) launcherConstraints() {
 	r.s.newColocation(colocation{id: "#resource-with-container", score: v, dependent: r, primary: l, influence: true})
 }
 
-// guestConnection returns the guest node connection that the resource launches, or nil.
+// guestConnection returns the connection resource of the guest node that r launches, or
+// nil.
 func (r *rsc) guestConnection() *rsc {
 	if !r.s.c.HaveRemoteNodes {
 		return nil

@@ -96,8 +96,9 @@ func (p primitive) createProbe(n *node) bool {
 	return true
 }
 
-// guestProbe reports whether the resource can be probed on a guest node. If it cannot, the
-// resource's start is ordered after the probe or stop of the guest.
+// guestProbe reports whether the resource can be probed on a guest node. If it cannot,
+// guestProbe orders the resource's start after the guest itself has been probed or
+// stopped.
 func (r *rsc) guestProbe(n *node, top *rsc) bool {
 	guest := r.s.of[n.Connection.Launcher]
 	if guest.Role == status.RoleStopped {
@@ -176,8 +177,9 @@ func probeBeforeStarts(probe *action, after *related) {
 	}
 }
 
-// probeBeforeRestarts orders a probe before the stops of the resources that might not need a
-// restart, depending on the probe's result.
+// probeBeforeRestarts orders a probe before the stops of the resources that restart
+// because of the probed resource. The probe's result may show that those restarts are
+// unnecessary.
 func probeBeforeRestarts(probe, after *action, walk int) {
 	if probe.rsc == nil || probe.rsc.Variant != status.Primitive || probe.task != taskMonitor || after.walk == walk {
 		return
@@ -226,8 +228,8 @@ func probeBeforeRestarts(probe, after *action, walk int) {
 	}
 }
 
-// probesBeforeStops makes actions that are ordered after the stop of a resource also wait for the
-// probes of that resource.
+// probesBeforeStops ensures that an action that waits for the stop of a resource also
+// waits for the probes of that resource.
 func (s *scheduler) probesBeforeStops() {
 	for _, o := range s.orderings {
 		if o.rel == 0 || o.first == nil || o.first == o.then || o.thenAction == nil && o.thenKey == "" {

@@ -126,7 +126,7 @@ func (r *rsc) recurActive(start *action, n *node, op recurringOp) {
 	if r.NextRole == status.RolePromoted {
 		afterPromotion := relOrdered | relUnrunnableFirstBlocks
 		if s.ownHistory() {
-			afterPromotion |= relFirstImpliesThen // the controller cancels monitors when it promotes again
+			afterPromotion |= relFirstImpliesThen // the controller cancels monitors when it promotes an instance again
 		}
 		s.addOrdering(ordering{
 			first:      r,

@@ -40,8 +40,9 @@ const (
 
 func (r relation) is(o relation) bool { return r&o == o }
 
-// ordering is an ordering constraint that is applied after all actions have been created. Each side
-// is either a specific action, or a resource and an action key.
+// ordering is an ordering constraint that is applied after all actions have been created.
+// Each side of the ordering is given either as a specific action, or as a resource and an
+// action key.
 type ordering struct {
 	first, then             *rsc
 	firstKey, thenKey       string
@@ -103,8 +104,8 @@ func (s *scheduler) applyOrderings() {
 	s.releaseStops()
 }
 
-// findByTask returns the actions of r that have the task and interval of key. The key may contain
-// the ID of another resource.
+// findByTask returns the actions of r that have the same task and interval as the given
+// action key, even if the key contains the ID of another resource.
 func (r *rsc) findByTask(key string) []*action {
 	if list := r.find(key, nil); len(list) > 0 {
 		return list
@@ -173,8 +174,9 @@ func (s *scheduler) orderAfter(first *action, then *rsc, o *ordering) {
 	}
 }
 
-// dropInvalid removes orderings that would create a loop or make a guest's launcher wait for an
-// action inside the guest.
+// dropInvalid removes two kinds of ordering: those that would create a loop, and those
+// that would make the resource that runs a guest node wait for an action inside that
+// guest.
 func (s *scheduler) dropInvalid() {
 	for _, a := range slices.Backward(s.actions) {
 		for _, in := range slices.Backward(a.before) {
@@ -193,7 +195,7 @@ func (r *rsc) runsGuest(n *node) bool {
 	return r != nil && len(r.launched) > 0 && n != nil && n.Connection != nil && n.Connection.Launcher == r.Resource
 }
 
-// changed records which actions of an ordering had their flags changed.
+// changed records which of the two actions of an ordering have had their flags changed.
 type changed uint
 
 const (
@@ -323,7 +325,8 @@ func (s *scheduler) updateFrom(then *action, in *related, ch *changed) {
 	}
 }
 
-// updatePair applies each flag of the relation between two actions.
+// updatePair updates two ordered actions according to each flag of the relation between
+// them.
 func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *related) changed {
 	var ch changed
 	n := then.node
@@ -492,7 +495,8 @@ func asymmetric(first, then *action) {
 	then.lose(runnable, first)
 }
 
-// restart makes the stop (first) of a restart required if its start (then) is required.
+// restart makes the stop of a restarting resource required if the start is required. The
+// argument "first" is the stop, and "then" is the start.
 func restart(first, then *action, filter actionFlags) {
 	needed := filter.is(optional) && !then.is(optional)
 	stop := filter.is(runnable) && !then.is(runnable) && then.rsc.Is(status.Managed) && first.rsc == then.rsc

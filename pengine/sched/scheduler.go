@@ -180,8 +180,9 @@ type variant interface {
 	// createProbe schedules a probe on node n if one is needed, and reports whether it did.
 	createProbe(n *node) bool
 	internalConstraints()
-	// applyColocation applies the colocation of dependent with primary. The receiver is the
-	// dependent if forDependent is set, and the primary otherwise.
+	// applyColocation applies a colocation between the dependent resource and the primary
+	// resource. The receiver is the dependent if forDependent is true, and the primary
+	// otherwise.
 	applyColocation(dependent, primary *rsc, c *colocation, forDependent bool) score
 	// colocated adds to list the resources that must run on the same node as this one.
 	colocated(orig *rsc, list []*rsc) []*rsc
@@ -198,7 +199,8 @@ type variant interface {
 	changes() []Change
 }
 
-// top returns the outermost ancestor of the resource that is not a bundle, or the resource itself.
+// top returns the resource's outermost ancestor, not counting bundles. If the resource has
+// no such ancestor, top returns the resource itself.
 func (r *rsc) top() *rsc {
 	for r.parent != nil && r.parent.Variant != status.BundleVariant {
 		r = r.parent
@@ -246,7 +248,8 @@ func (r *rsc) assignedNodes() []*alloc {
 	return out
 }
 
-// assignedTo returns the node that the resource is assigned to, or nil unless there is exactly one.
+// assignedTo returns the node that the resource is assigned to. It returns nil if the
+// resource is assigned to no node or to several.
 func (r *rsc) assignedTo() *alloc {
 	if list := r.assignedNodes(); len(list) == 1 {
 		return list[0]
@@ -254,7 +257,8 @@ func (r *rsc) assignedTo() *alloc {
 	return nil
 }
 
-// currentOne returns the node on which the resource is active, or nil unless there is exactly one.
+// currentOne returns the node on which the resource is active. It returns nil if the
+// resource is active on no node or on several.
 func (r *rsc) currentOne() *node {
 	if list := r.Nodes(false); len(list) == 1 {
 		return list[0]
@@ -282,8 +286,8 @@ func (r *rsc) anyFlag(f status.Flags) bool {
 	return false
 }
 
-// ban adds the score v, which may be positive, to node n for the resource and its descendants. If n
-// is nil, the score is added to all nodes.
+// ban adds v to the score of the resource and its descendants on node n, or on all nodes
+// if n is nil. Despite the name, v may be positive.
 func (r *rsc) ban(n *node, v score, why *Cause) {
 	if n != nil {
 		r.addScore(n, v, why)

@@ -26,8 +26,9 @@ import (
 // testTime is the time of all scheduler runs: 2027-01-15 08:00:00 UTC.
 var testTime = time.Unix(1_800_000_000, 0).UTC()
 
-// real is the environment variable that names a Pacemaker crm_simulate to compare the results with.
-// Its feature set must match that of the graphs.
+// real is the name of an environment variable that holds the path of Pacemaker's
+// crm_simulate, with which the results are compared. That program must have the same
+// feature set as the graphs.
 const real = "QUORATE_REAL_SIMULATE"
 
 // TestScripts runs the scheduler on the scripts in testdata. The input of each case is a CIB in
@@ -105,8 +106,9 @@ func writeScores(b *strings.Builder, res *sched.Result, names []string) {
 	}
 }
 
-// writeGraph writes each action with its inputs and the attributes listed in attrs. If words is not
-// empty, only actions whose key contains one of the words are written.
+// writeGraph writes each action with its inputs and the attributes listed in attrs. If the
+// argument words is not empty, only actions whose key contains one of its strings are
+// written.
 func writeGraph(b *strings.Builder, g *graph.Graph, words, attrs []string) {
 	name := map[int]string{}
 	for _, s := range g.Synapses {

@@ -7,7 +7,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// nextStep returns the next role that a resource passes through when it changes between two roles.
+// nextStep returns the next role that a resource passes through on its way from one role
+// to another.
 func nextStep(from, to status.Role) status.Role {
 	table := [5][5]status.Role{
 		{status.RoleUnknown, status.RoleStopped, status.RoleStopped, status.RoleStopped, status.RoleStopped},

@@ -123,8 +123,8 @@ func (r *rsc) topAllowed(n *node) *alloc {
 	return r.parent.allowed.get(n)
 }
 
-// compare ranks two nodes for a resource. The result is negative if a is better. If the nodes are
-// otherwise equal, the preferred node wins.
+// compare ranks two nodes for a resource. The result is negative if the first node is
+// better. If the nodes are otherwise equal, the preferred node wins.
 func (s *scheduler) compare(a, b *alloc, preferred *node) int {
 	x, y := -infinity, -infinity
 	if available(a.node) {

@@ -3,10 +3,10 @@
 
 package sched
 
-// Pacemaker keeps the allowed nodes of a resource in a GLib hash table. If several nodes have the
-// same free capacity, it picks the first one in iteration order, and it uses its own hash function
-// to keep that order stable between releases. This file reproduces that order so that ties are
-// broken in the same way.
+// Pacemaker keeps the allowed nodes of a resource in a GLib hash table. If several nodes
+// have the same free capacity, Pacemaker picks the first one in the table's iteration
+// order. That order is stable between releases, because Pacemaker uses its own hash
+// function. This file reproduces the order so that ties are broken in the same way.
 
 // minShift is the base-2 logarithm of the initial table size.
 const minShift = 3
@@ -55,8 +55,9 @@ func (t *hashTable) put(key string, i int) {
 	}
 }
 
-// grow resizes the table to hold a third more entries and rehashes it in place, starting with the
-// first slot. An entry that is displaced by another is moved to its own new slot next.
+// grow resizes the table to hold a third more entries and rehashes it in place, starting
+// with the first slot. When an entry displaces another, the displaced entry is the next to
+// be moved.
 func (t *hashTable) grow() {
 	shift := minShift
 	for n := int(float64(t.used) * 1.333); n >= 1<<shift; {

@@ -13,7 +13,7 @@ import (
 
 // The expected orders were recorded from a GHashTable with Pacemaker's hash function. In the last
 // three cases, the table was resized.
-func TestHashedMatchesGLibIterationOrder(t *testing.T) {
+func TestNodeOrderMatchesGLibHashTable(t *testing.T) {
 	for _, want := range []string{
 		"2 1",
 		"2 4 1 3 5",

@@ -117,7 +117,7 @@ func (r *rsc) applyTicket(t *ticketRef) {
 	case t.loss == lossFence && roleMatches:
 		r.ban(nil, -infinity, why)
 		if len(t.ticket.State) == 0 && r.s.ownHistory() {
-			return // the ticket was not revoked; losing its state is not a reason to fence
+			return // the ticket's state is missing rather than revoked, which is not a reason to fence
 		}
 		for _, n := range r.ActiveOn {
 			r.s.fenceNode(n, "deadman ticket was lost", false)

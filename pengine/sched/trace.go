@@ -12,27 +12,27 @@ import (
 // A CauseKind identifies the source of a score.
 type CauseKind string
 
-// The sources of scores. ID and With refer to the fields of [Cause].
+// The sources of scores. In the comments below, "ID" and "With" are the fields of [Cause].
 const (
 	CauseLocation   CauseKind = "location"       // ID is the ID of the constraint or its rule
 	CauseHealth     CauseKind = "health"         // node health; ID is the strategy
 	CauseStickiness CauseKind = "stickiness"     // the resource already runs on the node
-	CauseFailCount  CauseKind = "fail-count"     // resource With reached its migration-threshold
+	CauseFailCount  CauseKind = "fail-count"     // the resource named by With reached its migration-threshold
 	CauseDiscovery  CauseKind = "discovery"      // resource-discovery=exclusive names only other nodes
 	CauseLock       CauseKind = "shutdown-lock"  // the resource is locked to another node
-	CauseColocation CauseKind = "colocation"     // the resource is colocated with resource With
-	CauseElsewhere  CauseKind = "colocated"      // primary With is assigned to another node or to none
-	CauseDependent  CauseKind = "dependent"      // node preferences of the dependent resource With
+	CauseColocation CauseKind = "colocation"     // the resource is colocated with the resource named by With
+	CauseElsewhere  CauseKind = "colocated"      // the primary named by With is assigned elsewhere or nowhere
+	CauseDependent  CauseKind = "dependent"      // node preferences of the dependent resource named by With
 	CauseTargetRole CauseKind = "target-role"    // the resource must be stopped; ID is the reason
 	CauseTicket     CauseKind = "ticket"         // ID is the name of the ticket
 	CausePromotion  CauseKind = "promotion"      // a promotion score
 	CauseCapacity   CauseKind = "utilization"    // the node has too little free capacity
-	CauseInstances  CauseKind = "instance-limit" // With reached its total or per-node instance limit
+	CauseInstances  CauseKind = "instance-limit" // the resource in With is at its total or per-node instance limit
 	CauseRemote     CauseKind = "remote"         // the resource can run only on cluster nodes
-	CauseContainer  CauseKind = "container"      // the resource must run in container With
+	CauseContainer  CauseKind = "container"      // the resource must run in the container named by With
 	CauseHistory    CauseKind = "history"        // required by the operation history; ID is the reason
 	CauseNode       CauseKind = "node"           // the node cannot run any resources
-	CauseOrder      CauseKind = "order"          // With must start first but has no instance on the node
+	CauseOrder      CauseKind = "order"          // the resource in With must start first but is not on the node
 )
 
 // A Cause describes the source of a score.
@@ -50,8 +50,8 @@ type Contribution struct {
 	Set   bool
 }
 
-// trail is a linked list of the contributions to a score, newest first. Copies of a score share
-// their common tail. The list is empty unless Input.Trace is set.
+// trail is a linked list of the contributions to a score, newest first. Copies of a score
+// share the older part of the list. The list is empty unless Input.Trace is set.
 type trail struct {
 	previous *trail
 	step     Contribution
@@ -93,14 +93,16 @@ func traceAllowed(a *alloc, from *status.Allowed) {
 	}
 }
 
-// loss records that an action lost a flag because of another action or a colocation.
+// loss records that a flag of an action was cleared because of another action or a
+// colocation.
 type loss struct {
 	flag  actionFlags
 	cause *action
 	with  string
 }
 
-// noteUnplaced records why a resource and its descendants lost their assigned node.
+// noteUnplaced records why the scheduler unassigned a resource and its descendants from
+// their node.
 func (r *rsc) noteUnplaced(kind CauseKind, id string, with *rsc) {
 	if !r.s.in.Trace {
 		return
@@ -116,7 +118,7 @@ func (r *rsc) noteUnplaced(kind CauseKind, id string, with *rsc) {
 	}
 }
 
-// maxLosses limits the number of lost flags that are recorded for one action.
+// maxLosses limits the number of cleared flags that are recorded for one action.
 const maxLosses = 16
 
 func (s *scheduler) noteLoss(a *action, l loss) {
@@ -136,12 +138,12 @@ type PlaceTrace struct {
 	Steps     []Contribution
 }
 
-// A LossTrace records why an action lost a flag. An action that lost "optional" is required, one
-// that lost "runnable" cannot run, and one that lost "migratable" cannot be part of a live
-// migration.
+// A LossTrace records why a flag of an action was cleared. Without the flag "optional", an
+// action is required. Without "runnable", it cannot run. Without "migratable", it cannot
+// be part of a live migration.
 type LossTrace struct {
 	Flag           string
-	Resource, Task string // the action that caused the loss
+	Resource, Task string // the action that caused the flag to be cleared
 	Node           string
 }
 
@@ -163,7 +165,8 @@ type ResourceTrace struct {
 	Places      []PlaceTrace
 	Actions     []ActionTrace
 	Reloading   bool
-	// Unplaced is the reason why the resource lost its assigned node, or nil if it did not.
+	// Unplaced is the reason why the scheduler unassigned the resource from its node, or
+	// nil if the resource was not unassigned.
 	Unplaced *Cause
 }
 

@@ -8,13 +8,16 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// awaitRelatedProbes makes the stops, demotions, promotions and migrations of a resource wait for
-// the probes of all resources that are connected to it by constraints. The scheduler assumes that
-// an unprobed resource is stopped. If that resource is in fact running, the transition might stop a
-// resource that it depends on, or needlessly stop one that depends on it. With this ordering, the
-// probe's result aborts the transition before any harm is done.
+// awaitRelatedProbes makes the stops, demotions, promotions and migrations of a resource
+// wait for the probes of all resources that are connected to it by constraints.
 //
-// Pacemaker has no such rule, so it is not applied if Pacemaker wrote the whole history.
+// The scheduler assumes that an unprobed resource is stopped. If the resource is in fact
+// running, the transition might stop one of its dependencies, or needlessly stop one of
+// its dependents. With this ordering, the unexpected probe result aborts the transition
+// before any harm is done.
+//
+// Pacemaker has no such rule, so the rule is skipped if Pacemaker wrote the whole
+// operation history.
 func (s *scheduler) awaitRelatedProbes() {
 	var probes, waiting []*action
 	for _, a := range s.actions {
@@ -40,7 +43,8 @@ func (s *scheduler) awaitRelatedProbes() {
 		s.walk++
 		open[set] = s.leadingProbes(probe, open[set])
 	}
-	// One pseudo action for each set keeps the number of inputs linear.
+	// Use one pseudo action as a barrier for each set of related resources, so that the
+	// number of inputs grows linearly rather than quadratically.
 	barriers := map[*status.Resource]*action{}
 	for _, a := range waiting {
 		set := sets.find(a.rsc)
@@ -60,10 +64,10 @@ func (s *scheduler) awaitRelatedProbes() {
 
 func (a *action) isProbe() bool { return a.task == taskMonitor && a.intervalMS() == 0 }
 
-// leadingProbes appends to list the probes among a and its predecessors that have no inputs
-// themselves. Waiting only for those probes cannot create a cycle or delay a stop because of an
-// unreachable remote node. A probe on a remote node is represented by the probes of the node's
-// connection.
+// leadingProbes searches an action and its predecessors for probes that have no inputs,
+// and appends them to list. It is safe to wait for such probes: they cannot create a
+// cycle, and they cannot delay a stop because a remote node is unreachable. For a probe on
+// a remote node, the probes of the node's connection resource are used instead.
 func (s *scheduler) leadingProbes(a *action, list []*action) []*action {
 	if a.walk == s.walk {
 		return list
@@ -82,7 +86,8 @@ func (s *scheduler) leadingProbes(a *action, list []*action) []*action {
 	return list
 }
 
-// ownHistory reports whether any history entry was written by this program.
+// ownHistory reports whether any history entry was written by Quorate rather than by
+// Pacemaker.
 func (s *scheduler) ownHistory() bool {
 	if s.hasOwnHistory == nil {
 		found := hasSequence(s.c)

@@ -23,7 +23,8 @@ func Methods() ipc.MethodTable {
 	return ipc.MethodTable{penginev1.Engine_Compute_FullMethodName: ipc.AccessWrite}
 }
 
-// Errors returns the table of errors that keep their identity across the socket.
+// Errors returns the table of errors that clients can still match with errors.Is after the
+// errors have crossed the socket.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: pengine.ErrBadInput, Code: codes.InvalidArgument, Reason: "BAD_INPUT"},
@@ -41,7 +42,7 @@ func New(e pengine.Engine, log *slog.Logger) *ipc.Server {
 type service struct {
 	penginev1.UnimplementedEngineServer
 	e pengine.Engine
-	// administers reports whether the caller is root or the daemons' user.
+	// administers reports whether the caller is root or the user that the daemons run as.
 	administers func(ctx context.Context) bool
 }
 

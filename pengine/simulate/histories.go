@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// histories indexes the operation histories in the status section, which is too large to search for
-// each simulated operation.
+// histories is an index of the operation histories in the status section. The section is
+// too large to be searched for each simulated operation.
 type histories struct {
 	cib   *etree.Element
 	nodes map[string]*nodeHistory // by node name
@@ -53,8 +53,9 @@ func newNodeHistory(state *etree.Element) *nodeHistory {
 	return n
 }
 
-// mergeDuplicates copies the operations of histories with duplicate IDs into the first such
-// history, as the CIB manager does when it receives that state.
+// mergeDuplicates merges the resource histories that have the same ID by copying their
+// operations into the first of them. The CIB manager does the same when it receives such a
+// node_state.
 func mergeDuplicates(state *etree.Element) {
 	first := map[string]*etree.Element{}
 	for e := range document.All(state, "lrm_resource") {

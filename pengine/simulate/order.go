@@ -28,8 +28,9 @@ func newOrder(cib *etree.Element) order {
 	return o
 }
 
-// The table size is a power of two and at least minSlots. The first slot that is tried for a name
-// is its hash modulo the largest prime below the table size.
+// minSlots is the minimum size of the hash table, whose size is always a power of two. The
+// first slot that is tried for a name is the name's hash modulo the largest prime below
+// the table size.
 const minSlots = 8
 
 var primes = map[int]uint32{

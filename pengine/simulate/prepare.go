@@ -36,7 +36,7 @@ func Prepare(cib *etree.Element, warn func(string)) (*etree.Element, error) {
 	}
 	switch {
 	case errors.Is(err, schema.ErrUnknownSchema):
-		warn(fmt.Sprintf("crm_simulate: validate-with=%q names no known schema: set it to one from pacemaker-1.0 to %s", with, schema.Newest()))
+		warn(fmt.Sprintf("crm_simulate: validate-with=%q is not a known schema: set it to a schema from pacemaker-1.0 to %s", with, schema.Newest()))
 		return nil, fmt.Errorf("%w: %w", ErrSchema, err)
 	case err != nil && up.Stuck != "":
 		warn(fmt.Sprintf("Cannot upgrade configuration (claiming %s schema) to at least %s because it would not upgrade past %s",

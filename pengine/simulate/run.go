@@ -28,8 +28,8 @@ type Run struct {
 	// Failures lists the operations that should fail, in the form RSC_OP_INTERVAL@NODE=RC.
 	Failures []string
 
-	// Tell is called for each simulated action, and Complain for each invalid entry in Failures.
-	// Both may be nil.
+	// Tell is a callback that is called for each simulated action. Complain is called for
+	// each invalid entry in Failures. Both may be nil.
 	Tell     func(Item)
 	Complain func(string)
 

@@ -54,7 +54,8 @@ func (rep *BundleReplica) Parts() []*Resource {
 	return out
 }
 
-// active reports whether any resource of the bundle is active or, if all is set, whether all are.
+// active reports whether any resource of the bundle is active. If the argument all is
+// true, every resource must be active.
 func (b *Bundle) active(all bool) bool {
 	for _, rep := range b.Replicas {
 		for _, r := range rep.Parts() {
@@ -129,8 +130,9 @@ func (c *Cluster) NeedsRemoteName(r *Resource) bool {
 	if !is && !r.paramsVary() {
 		return false
 	}
-	// Like Pacemaker, evaluate the rules even if r is not a connection. Evaluating them updates the
-	// time at which the cluster has to be rechecked.
+	// Like Pacemaker, evaluate the rules in the resource's parameters even if r is not a
+	// connection. The evaluation has a side effect: it updates the time at which the
+	// cluster has to be rechecked.
 	return strings.EqualFold(c.Params(r, nil)["addr"], "#uname") && is
 }
 

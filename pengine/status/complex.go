@@ -82,7 +82,8 @@ func (c *Cluster) unpackResources(locationOnly bool) {
 	}
 }
 
-// linkLauncher links a resource to the launcher that its container meta-attribute names.
+// linkLauncher links a resource to its launcher, which is the resource that its
+// "container" meta-attribute names.
 func (c *Cluster) linkLauncher(r *Resource) {
 	if len(r.Children) > 0 {
 		for _, k := range r.Children {
@@ -120,8 +121,8 @@ func (c *Cluster) linkConnection(r *Resource) {
 	}
 }
 
-// unpackResource creates a resource from its XML element. For a clone instance, instance is the
-// instance number.
+// unpackResource creates a resource from its XML element. If the resource is a clone
+// instance, the argument instance is its number.
 func (c *Cluster) unpackResource(e *etree.Element, parent *Resource, instance string) (*Resource, error) {
 	id, ok := document.Lookup(e, "id")
 	if !ok {

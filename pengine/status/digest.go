@@ -30,8 +30,9 @@ const (
 type Digest struct {
 	Result               DigestMatch
 	All, Restart, Secure string
-	restart              bool // Restart was computed
-	// foreign maps the digests that Pacemaker computes for the same parameters to our own digests.
+	restart              bool // the Restart field has been computed
+	// foreign maps each digest that Pacemaker would compute to Quorate's digest of the
+	// same parameters.
 	foreign map[string]string
 }
 
@@ -47,8 +48,8 @@ func (d *Digest) sum(params map[string]string) string {
 	return own
 }
 
-// Same reports whether a recorded digest represents the same parameters as now, which is one of the
-// digests in d.
+// Same reports whether a recorded digest represents the same parameters as the current
+// digest. The argument now is the current digest and must be one of the digests in d.
 func (d *Digest) Same(recorded, now string) bool {
 	return recorded == now || d.foreign[recorded] == now && now != ""
 }
@@ -60,8 +61,8 @@ type digestKey struct {
 }
 
 // parameters returns all parameters that go into an operation's digest, and separately the
-// resource's own parameters. The overrides take precedence over configured values. The result
-// operation is true if the operation has instance attributes of its own.
+// resource's own parameters. The overrides take precedence over configured values. The
+// boolean result is true if the operation has instance attributes of its own.
 func (c *Cluster) parameters(
 	r *Resource, n *Node, task string, intervalMS uint, overrides map[string]string,
 ) (all, own map[string]string, operation bool) {
@@ -160,7 +161,8 @@ func copyMap(m map[string]string) map[string]string {
 	return out
 }
 
-// expiredRestart is the restart digest of an expired entry. It never matches a real digest.
+// expiredRestart is a placeholder for the restart digest of an expired history entry. It
+// never matches a real digest.
 const expiredRestart = "calculated-failure-timeout"
 
 // RestartDigest returns a history entry's digest of the non-reloadable parameters, and whether the
@@ -173,9 +175,10 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 }
 
 // CompareDigest compares the parameters of a history entry with the configured ones. Like
-// Pacemaker, it computes the digests of an operation only once, using the first entry that it sees.
-// For later entries of the same operation, the lists of excluded parameters are ignored, and so is
-// the restart digest if the first entry had none.
+// Pacemaker, it computes the digests of an operation only once, using the first entry that
+// it sees. If a later entry of the same operation has its own lists of excluded
+// parameters, they are ignored. The restart digest of a later entry is also ignored if the
+// first entry had no restart digest.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
 	key := digestKey{n, graph.OpKey(r.ID, task, intervalMS)}

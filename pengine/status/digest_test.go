@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Pacemaker escapes apostrophes differently when it computes digests. A history that Pacemaker
-// wrote must not cause resources to restart.
+// Pacemaker and Quorate escape apostrophes differently when they compute digests. Even so,
+// a history that Pacemaker wrote must not cause resources to restart.
 func TestDigestsWrittenByPacemakerMatch(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.8" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/>
 <nodes><node id="1" uname="alpha"/></nodes><resources><primitive id="db" class="ocf" provider="pacemaker" type="Dummy">

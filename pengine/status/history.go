@@ -207,9 +207,9 @@ func (c *Cluster) recurringOps(n *Node, r *Resource, start, stop int, ops []*etr
 // lost.
 const overdue = time.Minute
 
-// startsLater reports whether a pending recurring operation has a start delay and is not overdue.
-// Such an operation must not be scheduled again, because each transition would restart its delay
-// and it would never run.
+// startsLater reports whether a pending recurring operation has a start delay and is not
+// overdue. Such an operation must not be scheduled again. Otherwise, each transition would
+// restart the delay, and the operation would never run.
 func (c *Cluster) startsLater(r *Resource, n *Node, op *etree.Element, intervalMS uint) bool {
 	began, known := unixAttr(op, "last-rc-change")
 	task := document.Get(op, "operation")
@@ -265,9 +265,10 @@ func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 	return r
 }
 
-// anonymousInstance returns the instance of an anonymous clone to use for a history on node n. It
-// prefers an instance that is already on that node, and then an inactive instance. If there is
-// neither, it creates an instance that is marked as removed.
+// anonymousInstance selects the instance of an anonymous clone to which an operation
+// history on node n belongs. It prefers an instance that is already on that node, and then
+// an inactive instance. If neither exists, it creates an instance that is marked as
+// removed.
 func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resource {
 	var found, idle *Resource
 	skipIdle := false
@@ -388,7 +389,7 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 // fenceForActive fences a lost node on which the resource was active.
 func (c *Cluster) fenceForActive(r *Resource, n *Node) {
 	reason := r.ID + " is thought to be active there"
-	n.RemoteAbsent = false // the history shows activity, which overrides the absent flag
+	n.RemoteAbsent = false // the history shows an active resource, so the node cannot be absent
 	switch {
 	case n.IsGuest():
 		r.Set(Failed | StopIfFailed)

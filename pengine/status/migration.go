@@ -12,10 +12,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// onlyOp returns the history entry for a task of a resource on a node. It returns nil if there are
-// several, as with recurring monitors, because none of them is reliable then. If other is not
-// empty, a migration entry must involve that node. If done is not negative, the operation must have
-// completed with that exit code.
+// onlyOp returns the history entry for a task of a resource on a node. If several entries
+// match, as can happen with recurring monitors, it returns nil because it cannot tell
+// which entry is reliable. If the argument "other" is not empty, a migration entry must
+// involve the node of that name. If the argument "done" is not negative, the operation
+// must have completed with that exit code.
 func (c *Cluster) onlyOp(rsc, task, node, other string, done ExitCode) *etree.Element {
 	var only *etree.Element
 	for op := range document.Children(c.History(node, rsc), "lrm_rsc_op") {
@@ -74,8 +75,8 @@ func (h *entry) newerStateAfterMigrate(node string, to, from *etree.Element) boo
 	return op != nil && (h.changedAfter(node, op) || h.stoppedAfter(node, op))
 }
 
-// migrationNodes returns the source and target of a migration entry. The attribute named by mine
-// must refer to the node that recorded the entry.
+// migrationNodes returns the source and target nodes of a migration entry. The argument
+// "mine" is the name of the attribute that must refer to the node that recorded the entry.
 func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	source, ok1 := document.Lookup(h.xml, "migrate_source")
 	target, ok2 := document.Lookup(h.xml, "migrate_target")
@@ -90,9 +91,9 @@ func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	return source, target, true
 }
 
-// secondHalf returns the migrate_from entry that belongs to this migrate_to entry, or nil. The
-// target may still have the entry of an earlier migration between the same nodes, which must be
-// ignored.
+// secondHalf returns the migrate_from entry that belongs to this migrate_to entry, or nil.
+// It ignores a migrate_from entry that remains on the target from an earlier migration
+// between the same nodes.
 func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element {
 	from := h.c.onlyOp(h.r.ID, "migrate_from", target, source, done)
 	if from == nil || h.changedAfter(source, h.xml) {
@@ -110,9 +111,9 @@ func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element 
 	if sameTransition(from, h.xml) || !h.changedAfter(target, from) {
 		return from
 	}
-	// The migrate_from is from an earlier migration: the resource has left the target since then,
-	// and the source has done nothing since its migrate_to. Treating the migration as unfinished
-	// causes one extra stop at worst.
+	// The migrate_from entry is from an earlier migration: the resource has left the
+	// target since that entry, and the source has done nothing since its migrate_to. Treat
+	// the current migration as unfinished, which causes one extra stop at worst.
 	return nil
 }
 
@@ -120,8 +121,9 @@ func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element 
 // it has, the target's own history shows whether the resource is active there.
 func (h *entry) targetActed(source, target string, from *etree.Element) bool {
 	if from == nil && !h.changedAfter(source, h.xml) && h.recordedByUs() {
-		// The source needs a stop anyway, so an extra stop on the target is harmless. Do not skip
-		// that stop based on timestamps, which come from two different clocks.
+		// The resource has to be stopped on the source anyway, so an extra stop on the
+		// target is harmless. Do not use timestamps to skip the extra stop, because they
+		// come from two different clocks.
 		for op := range document.Children(h.c.History(target, h.r.ID), "lrm_rsc_op") {
 			if order, known := compareTransitions(op, h.xml); known && order > 0 && changesState(op) {
 				return true
@@ -142,8 +144,9 @@ func changesState(op *etree.Element) bool {
 	return false
 }
 
-// An arrival is an unfinished migration to a remote or guest node. Whether such a node is online
-// is known only after the history of the source has been read.
+// An arrival is an unfinished migration to a remote or guest node. It is saved for later
+// processing, because whether the target is online becomes known only after the source's
+// history has been read.
 type arrival struct {
 	resource *Resource
 	target   *Node
@@ -266,8 +269,8 @@ func (h *entry) migrateFromFailure() {
 	}
 }
 
-// announced reports, for a migrate_from entry, whether the source's history already implies that
-// the resource is active on the target.
+// announced reports whether the history of the migration's source already implies that the
+// resource is active on the target. The receiver must be a migrate_from entry.
 func (h *entry) announced() bool {
 	source := h.c.FindNode(document.Get(h.xml, "migrate_source"))
 	if source == nil || !source.Online || !h.n.Online {
@@ -277,10 +280,10 @@ func (h *entry) announced() bool {
 	return to != nil && !h.changedAfter(source.Name, to) && !h.unknownOn(h.n.Name)
 }
 
-// overtaken reports whether both nodes have run newer operations since a migrate_to that has no
-// migrate_from. Timestamps cannot decide this, because they are whole seconds from two different
-// clocks. If the migration were wrongly considered unfinished, every transition would restart the
-// resource.
+// overtaken reports whether an unfinished migration is obsolete, because both nodes have
+// run newer operations since its migrate_to. It does not compare timestamps, because they
+// are whole seconds from two different clocks. If an obsolete migration were treated as
+// still in progress, every transition would restart the resource.
 func (h *entry) overtaken(source, target string, targetNewer bool) bool {
 	last := func(node string) (*etree.Element, graph.Key) {
 		op := document.ChildWith(h.c.History(node, h.r.ID), "lrm_rsc_op", "id", h.r.ID+"_last_0")
@@ -294,10 +297,12 @@ func (h *entry) overtaken(source, target string, targetNewer bool) bool {
 	case err != nil || here == nil || there == nil || NewerOp(here, h.xml) <= 0:
 		return false
 	case targetNewer || document.Get(there, "operation") == "start":
-		// a start on the target cannot be older than the resource's last run on the source
+		// A start on the target cannot have happened before the resource last ran on the
+		// source.
 		return true
 	case h.recordedByUs() && document.Get(there, "operation") == "monitor" && document.Get(there, "rc-code") == "0":
-		// A probe from before the migration cannot have found the resource running on the target.
+		// The probe found the resource running on the target, so it must have run after
+		// the migration.
 		return true
 	case thereBy.UUID == by.UUID:
 		return thereBy.TransitionID > by.TransitionID

@@ -31,7 +31,8 @@ func (c *Cluster) unpackNodes(nodes *etree.Element) {
 	}
 }
 
-// startupFencing marks a node as unclean until its state is seen, if startup-fencing is enabled.
+// startupFencing marks a node as unclean if startup-fencing is enabled. The node stays
+// unclean until its state is known.
 func (c *Cluster) startupFencing(n *Node) {
 	if n.Remote && n.Connection == nil {
 		return

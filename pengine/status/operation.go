@@ -244,8 +244,8 @@ func isPromotedMonitor(op *etree.Element) bool {
 		IntervalMS(op) > 0
 }
 
-// ActionRequires returns what the cluster needs before it may run the task. Only start and promote
-// have requirements.
+// ActionRequires returns the condition, such as quorum or fencing, that must be met before
+// the task may run. Only start and promote have such conditions.
 func (r *Resource) ActionRequires(task string) Requires {
 	switch {
 	case task != "start" && task != "promote":

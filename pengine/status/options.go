@@ -149,7 +149,8 @@ func (c *Cluster) wantsUnfencing() bool {
 	return false
 }
 
-// HealthScore returns the sum of base and the node's health attributes.
+// HealthScore returns the sum of the base score and the values of the node's health
+// attributes.
 func (c *Cluster) HealthScore(n *Node, base Score) Score {
 	for _, k := range sortedKeys(n.Attrs) {
 		if strings.HasPrefix(k, "#health") {

@@ -97,8 +97,9 @@ type Resource struct {
 	MigrationTarget    *Node // target of a migration in progress
 	MigrationSource    *Node
 	DanglingMigrations []*Node
-	// HandedFrom and HandedTo are the nodes of a migration whose migrate_to has succeeded and
-	// whose migrate_from has not. Unlike MigrationSource, the source may be offline.
+	// HandedFrom and HandedTo are the source and target of a migration whose migrate_to
+	// has succeeded but whose migrate_from has not. Unlike MigrationSource, HandedFrom may
+	// be an offline node.
 	HandedFrom, HandedTo *Node
 	LockNode             *Node // node that holds the resource's shutdown lock
 	LockTime             time.Time
@@ -221,8 +222,8 @@ func (r *Resource) SetNextRole(role Role, why string) {
 	}
 }
 
-// Active reports whether any primitive in the resource is active or, if all is set, whether all of
-// them are.
+// Active reports whether any primitive in the resource is active. If the argument all is
+// true, every primitive must be active.
 func (r *Resource) Active(all bool) bool {
 	if r.Variant == Primitive {
 		for _, n := range r.ActiveOn {
@@ -246,8 +247,8 @@ func (r *Resource) Active(all bool) bool {
 	return any || all && r.Variant == Clone
 }
 
-// State returns the highest current role of the primitives in the resource or, if current is false,
-// the highest next role.
+// State returns the highest role of the primitives in the resource. It compares their
+// current roles if the argument current is true, and their next roles otherwise.
 func (r *Resource) State(current bool) Role {
 	if r.Bundle != nil {
 		return RoleUnknown
@@ -342,8 +343,8 @@ func (r *Resource) ActiveRequires() (*Node, int) {
 	return n, clean
 }
 
-// Ban adds the score s to node n for the resource and its descendants. Despite the name, the score
-// may be positive. If n is nil, the score is added to all nodes.
+// Ban adds s to the score of the resource and its descendants on node n, or on all nodes
+// if n is nil. Despite the name, s may be positive.
 func (r *Resource) Ban(n *Node, s Score, why string) {
 	if n != nil {
 		r.addScore(n, s, why)

@@ -133,7 +133,8 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	}
 }
 
-// handling returns the on-fail policy of the entry's operation and the role after a failure.
+// handling returns the on-fail policy of the entry's operation, and the role that the
+// resource should have after the operation fails.
 func (h *entry) handling() (OnFail, Role) {
 	op := h.r.Operation(h.task, h.intervalMS, true)
 	meta := h.c.OpMeta(h.r, h.n, h.task, h.intervalMS, op)
@@ -419,7 +420,8 @@ func (h *entry) expiredResult(old ExitCode) bool {
 	return false
 }
 
-// maskProbe bans the resource from a node on which its probe showed that it cannot run.
+// maskProbe bans the resource from a node after a probe has shown that the resource cannot
+// run there.
 func (h *entry) maskProbe(lastFailure *etree.Element, onFail *OnFail) {
 	b := h.r
 	if !b.Is(Unique) {
@@ -491,20 +493,21 @@ func (h *entry) pending(lastFailure *etree.Element) {
 		r.Set(PromotePending)
 		r.Role = RolePromoted
 	case "stop":
-		// This entry has replaced the entry of the start, but the resource runs until the stop
-		// finishes. Schedule another stop so that dependent actions and a node shutdown wait for
-		// it.
+		// The entry of this pending stop has replaced the entry of the start, but the
+		// resource keeps running until the stop finishes. Schedule another stop, so that
+		// dependent actions and a node shutdown have a stop to wait for.
 		if r.Role < RoleStarted {
 			r.setActive()
 		}
 		h.c.intendStop(r, h.n)
 	case "demote":
-		// The instance is promoted until the demotion finishes, regardless of older entries.
+		// The instance remains promoted until the demotion finishes, regardless of older
+		// entries.
 		r.Set(DemotePending)
 		r.Role = RolePromoted
 	case "migrate_from":
-		// The source's history usually shows that the resource is arriving here, but that entry may
-		// be missing or outdated.
+		// The history of the migration's source usually shows that the resource is
+		// arriving on this node, but the source's entry may be missing or outdated.
 		if !h.announced() {
 			r.Set(StartPending)
 			r.setActive()
@@ -540,8 +543,8 @@ func changedAt(op *etree.Element) (at int64, ok bool) {
 	return value.Int(v)
 }
 
-// FailedProbe returns the probe that showed that the resource cannot run on the node, or nil. An
-// empty node name matches any node.
+// FailedProbe returns the history entry of a probe that showed that the resource cannot
+// run on the node, or nil. An empty node name matches any node.
 func (c *Cluster) FailedProbe(r *Resource, node string) *FailedOp {
 	id := r.ID
 	if top := r.Top(false); top.Variant == Clone {

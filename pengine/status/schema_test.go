@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Tools unpack saved CIBs, which may use an old schema. The scheduler always gets the newest one.
+// The scheduler always gets a CIB in the newest schema, but tools also unpack saved CIBs,
+// which may use an old schema.
 func TestUnpackAcceptsOldSchemas(t *testing.T) {
 	for _, with := range []string{"pacemaker-1.0", "pacemaker-1.1", "transitional-0.6"} {
 		readsOld(t, with)

@@ -38,8 +38,8 @@ func (s Score) String() string {
 	return strconv.Itoa(int(s))
 }
 
-// ParseScore parses a number, INFINITY or -INFINITY. It returns def for any other text, with ok set
-// to false unless the text is empty.
+// ParseScore parses a number, INFINITY or -INFINITY. For empty text, it returns the
+// default score and true. For invalid text, it returns the default score and false.
 func ParseScore(s string, def Score) (score Score, ok bool) {
 	n, ok := value.Score(s)
 	if !ok {

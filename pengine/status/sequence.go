@@ -23,17 +23,20 @@ const (
 	SequenceAttr = "op-sequence"
 	// RoleAttr records the role that an instance had during a reload.
 	RoleAttr = "op-role"
-	// StartedPrefix is the prefix of the attributes in which a promote or demote entry preserves
-	// the operation name and digests of the start entry that it replaced.
+	// StartedPrefix is a prefix for attribute names. When a promote or demote entry
+	// replaces a start entry, it preserves the start's operation name and digests in
+	// attributes with this prefix.
 	StartedPrefix = "started-"
 	// runAttr is a checksum of the transition key of the operation that the annotations describe.
 	runAttr = "op-run"
 )
 
-// BindAnnotations ties the annotations of a history entry to the operation that it now records.
+// BindAnnotations marks the annotations of a history entry as belonging to the operation
+// that the entry now records.
 //
-// The CIB merges a new entry into the one that it replaces. A writer that does not know the
-// annotations, such as an older release, therefore leaves those of an earlier operation behind.
+// The mark is needed because the CIB merges a new entry into the one that it replaces. A
+// writer that does not know about annotations, such as an older release, therefore leaves
+// the annotations of an earlier operation in the entry.
 func BindAnnotations(op *etree.Element) {
 	document.Set(op, runAttr, runChecksum(op))
 }
@@ -58,8 +61,9 @@ var StartedAttrs = []string{
 	"operation", "op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest",
 }
 
-// StartedWith reconstructs, from a promote or demote entry, the entry of the operation that last
-// set the instance's parameters. It returns nil if op does not have that information.
+// StartedWith takes a promote or demote entry and reconstructs the entry of the operation
+// that last set the instance's parameters. It returns nil if op does not have that
+// information.
 func StartedWith(op *etree.Element) *etree.Element {
 	task := document.Get(op, "operation")
 	if task != "promote" && task != "demote" || Annotation(op, StartedPrefix+"operation") == "" {
@@ -75,8 +79,9 @@ func StartedWith(op *etree.Element) *etree.Element {
 	return start
 }
 
-// CanceledByRoleChange reports whether the recurring operation op was started before a promotion or
-// demotion in history. The controller cancels recurring operations at those, but keeps their entries.
+// CanceledByRoleChange reports whether the history has a promotion or demotion that is
+// newer than the recurring operation op. The controller cancels recurring operations when
+// the role changes, but keeps their history entries.
 func CanceledByRoleChange(op *etree.Element, history []*etree.Element) bool {
 	return slices.ContainsFunc(history, func(other *etree.Element) bool {
 		task := document.Get(other, "operation")
@@ -85,16 +90,17 @@ func CanceledByRoleChange(op *etree.Element, history []*etree.Element) bool {
 	})
 }
 
-// compareSequence compares two entries of one node by their sequence numbers. The result is
-// positive if a is newer.
+// compareSequence compares two history entries of one node by their sequence numbers. The
+// result is positive if the first entry is newer.
 func compareSequence(a, b *etree.Element) (order int, known bool) {
 	sa, _ := strconv.Atoi(Annotation(a, SequenceAttr))
 	sb, _ := strconv.Atoi(Annotation(b, SequenceAttr))
 	return cmp.Compare(sa, sb), sa > 0 && sb > 0 && sa != sb
 }
 
-// compareTransitions compares two entries by the transitions that initiated them. The order is
-// known only for different transitions of the same DC. The result is positive if a is newer.
+// compareTransitions compares two history entries by the transitions that initiated them.
+// The order is known only for different transitions of the same DC. The result is positive
+// if the first entry is newer.
 func compareTransitions(a, b *etree.Element) (order int, known bool) {
 	ta, tb, sameDC := transitions(a, b)
 	return cmp.Compare(ta, tb), sameDC && ta != tb && ta >= 0 && tb >= 0

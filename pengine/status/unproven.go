@@ -9,13 +9,15 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// KnownActive is an attribute of the history entry of a failed stop. It is "false" if the node had
-// never seen the resource active, had never tried to start it, and could not run its probe either.
+// KnownActive is an attribute of the history entry of a failed stop. Its value is "false"
+// if the node has never seen the resource active, has never tried to start it, and was
+// unable to probe it.
 const KnownActive = "known-active"
 
-// neverActive reports whether the entry is a failed stop of a resource that is not known to have
-// been active on any node, such as a bundle whose container runtime is missing. Pacemaker fences
-// every node on which such a stop fails, which can be all nodes.
+// neverActive reports whether the entry is a failed stop of a resource that is not known
+// to have been active on any node. An example is a bundle whose container runtime is
+// missing. Pacemaker fences every node on which such a stop fails, and may thus fence the
+// whole cluster.
 func (h *entry) neverActive() bool {
 	if h.task != "stop" || document.Get(h.xml, KnownActive) != "false" {
 		return false
@@ -32,8 +34,9 @@ func (h *entry) neverActive() bool {
 	return true
 }
 
-// mayHaveRun reports whether a history entry means that the resource may have been active. Only a
-// stop or a probe that did not find the resource can rule that out.
+// mayHaveRun reports whether a history entry means that the resource may have been active.
+// Only two kinds of entry can rule that out: a stop, and a probe that did not find the
+// resource.
 func mayHaveRun(op *etree.Element) bool {
 	switch rc := ExitCode(intAttr(op, "rc-code", 0)); {
 	case document.Get(op, "operation") == "stop":

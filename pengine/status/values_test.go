@@ -104,7 +104,7 @@ func TestCompareNamesSortsNumbersByValue(t *testing.T) {
 
 func sgn(n int) int { return max(-1, min(1, n)) }
 
-func TestRoles(t *testing.T) {
+func TestParseRoleAcceptsCurrentAndLegacyNames(t *testing.T) {
 	for text, want := range map[string]Role{"Started": RoleStarted, "stopped": RoleStopped, "Master": RolePromoted, "promoted": RolePromoted, "Slave": RoleUnpromoted, "UNPROMOTED": RoleUnpromoted, "": RoleUnknown, "running": RoleUnknown} {
 		if got := ParseRole(text); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)
@@ -136,7 +136,7 @@ func TestNextIPIncrementsAddress(t *testing.T) {
 	}
 }
 
-func TestFailAttributes(t *testing.T) {
+func TestFailureAttributeNamesAreMatchedToResource(t *testing.T) {
 	for _, c := range []struct {
 		attr, name   string
 		unique, want bool

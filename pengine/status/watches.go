@@ -25,8 +25,8 @@ var (
 	watchedPrefixes = []string{"#", "fail-count-", "last-failure-", "master-"}
 )
 
-// ProofPrefix, followed by the ID of a fence device, is the name of the attribute in which a node
-// records the results of its checks of that device.
+// ProofPrefix is the prefix of the node attributes in which a node records the results of
+// checking its fence devices. The rest of each attribute's name is the ID of the device.
 const ProofPrefix = "#fence-proof-"
 
 // Watches returns a function that reports whether the named node attribute can affect scheduling

@@ -69,8 +69,9 @@ func ChooseResources(c *status.Cluster, name string) Choice {
 // itself reports whether the filter selects the resource by its own ID.
 func (c Choice) itself(r *status.Resource) bool { return c.Has(r.PrintableID()) || c.Has(r.ID) }
 
-// Takes reports whether the filter selects the resource or one of its descendants. If above is set,
-// selecting an ancestor also selects the resource.
+// Takes reports whether the filter selects the resource or one of its descendants. If the
+// argument "above" is true, the resource also counts as selected if one of its ancestors
+// is.
 func (c Choice) Takes(r *status.Resource, above bool) bool {
 	if c.itself(r) || r.Variant == status.Clone && c.Has(document.ID(r.ChildXML)) {
 		return true
@@ -94,8 +95,8 @@ func (c Choice) Takes(r *status.Resource, above bool) bool {
 	return c.Takes(r.Top(true), false)
 }
 
-// onShown reports whether a resource passes the node filter, which it does if it is inactive or
-// runs on a selected node.
+// onShown reports whether a resource passes the node filter. A resource passes if it is
+// inactive or runs on a selected node.
 func (o Options) onShown(r *status.Resource) bool {
 	if o.Nodes.Everything() || !r.Active(false) {
 		return true

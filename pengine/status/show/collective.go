@@ -225,8 +225,8 @@ func bundle(t List, r *status.Resource, o Options) bool {
 	return l.finish()
 }
 
-// replicaParts returns the selected resources of a replica. The caller sets whole if the bundle
-// itself is selected.
+// replicaParts returns the selected resources of a replica. The argument "whole" is true
+// if the bundle itself is selected.
 func (o Options) replicaParts(rep *status.BundleReplica, whole bool) []*status.Resource {
 	return slices.DeleteFunc(rep.Parts(), func(k *status.Resource) bool { return !o.Resources.Takes(k, whole) })
 }

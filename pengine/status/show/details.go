@@ -17,8 +17,8 @@ import (
 // An Attribute is a node attribute prepared for display.
 type Attribute struct {
 	Name, Value string
-	// Ping is true if a ping resource sets the attribute. Expected is then its value when all hosts
-	// are reachable.
+	// Ping is true if a ping resource sets the attribute. In that case, Expected is the
+	// value that the attribute has when all hosts are reachable.
 	Ping     bool
 	Expected int
 }
@@ -193,8 +193,9 @@ func MigrationSummary(t *Text, c *status.Cluster) {
 	t.End()
 }
 
-// ShownFailures returns the failed operations to show. It omits probes that failed only because the
-// resource cannot run on the node, because the resource list already shows those.
+// ShownFailures returns the failed operations to show. It omits probes that failed only
+// because the resource cannot run on the node, since the resource list already shows such
+// failures.
 func ShownFailures(c *status.Cluster) []*status.FailedOp {
 	var out []*status.FailedOp
 	for _, f := range c.Failed {

@@ -17,12 +17,13 @@ type Options struct {
 	Implicit bool // include implicit resources
 	Brief    bool // show counts of primitives instead of their names
 	ByNode   bool // group resources by node
-	// Alone omits the node on which a resource runs and shows the resource's description.
-	// Descriptions only adds the description.
+	// If Alone is set, the output omits the node on which a resource runs and shows the
+	// resource's description. If only Descriptions is set, the output shows both.
 	Alone, Descriptions bool
 	// Nodes and Resources limit the output to the selected nodes and resources.
 	Nodes, Resources Choice
-	// Attributes adds the node attributes. FailCounts adds the fail counts and failed operations.
+	// If Attributes is set, the output includes node attributes. If FailCounts is set, it
+	// includes fail counts and failed operations.
 	Attributes, FailCounts bool
 }
 
