@@ -20,10 +20,10 @@ import (
 // line.
 const initEnv = "/etc/pacemaker/pcmk-init.env"
 
-// AsFirstProcess is the main function for running as PID 1 of a container. PID 1 must
-// reap all orphaned processes, which would interfere with the executor waiting for its
-// own children, so the daemon runs as a child process. AsFirstProcess returns the
-// daemon's exit code.
+// AsFirstProcess is the main function for running as PID 1 of a container. It starts the
+// daemon as a child process and returns the daemon's exit code. The daemon cannot be PID 1
+// itself, because PID 1 must reap all orphaned processes, and that would interfere with
+// the executor waiting for its own children.
 func AsFirstProcess() int {
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGCHLD)

@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	// reattachTimeout is how long a tool waits while the connection moves to another
-	// cluster node.
+	// reattachTimeout is how long a local tool waits while the remote node's connection
+	// moves to another cluster node.
 	reattachTimeout = 2 * time.Second
 	// maxTools limits the concurrent connections to one socket. Further connections wait.
 	maxTools = 100
 )
 
-// relay forwards connections from local tools to a service on the holder. The holder
-// treats anyone who can connect to the socket as this remote node.
+// relay forwards connections from local tools to a service on the attached cluster node.
+// That node treats any client of the local socket as this remote node.
 func (m *machine) relay(ctx context.Context, socket net.Listener, to link.Service) {
 	var tools errgroup.Group
 	tools.SetLimit(maxTools)

@@ -33,7 +33,7 @@ const (
 	// the resources away.
 	detachedTimeout = 30 * time.Second
 	drainTimeout    = 30 * time.Minute
-	closeGrace      = 10 * time.Second // for operations that are still running at exit
+	closeGrace      = 10 * time.Second // how long to wait for operations that are still running at exit
 )
 
 // Setup defines the daemon's flags and returns the function that runs the daemon.
@@ -117,9 +117,10 @@ func (m *machine) take(s link.Service, stream net.Conn) {
 	m.tunnel.Take(stream)
 }
 
-// forget deletes the operation history, so that the next holder probes all resources.
-// They may be changed manually while the node is outside the cluster. The executor still
-// remembers which of them may be running, so that a fenced node is not unfenced too early.
+// forget deletes the operation history, so that the next cluster node that attaches probes
+// all resources. The probes are needed because an administrator may start or stop
+// resources while this node is outside the cluster. The executor still remembers which
+// resources may be running, so that a fenced node is not unfenced too early.
 func (m *machine) forget(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, closeGrace)
 	defer cancel()
@@ -128,9 +129,9 @@ func (m *machine) forget(ctx context.Context) {
 	}
 }
 
-// awaitCluster delays recurring operations while no cluster node is attached. Some
-// monitors, such as those of databases, query the CIB and would fail needlessly while the
-// connection moves.
+// awaitCluster delays recurring operations while no cluster node is attached. Otherwise,
+// monitors that query the CIB, such as those of databases, would fail needlessly while the
+// connection moves to another cluster node.
 func (m *machine) awaitCluster(ctx context.Context, req agents.Request) error {
 	if req.Interval == 0 {
 		return nil
