@@ -230,6 +230,12 @@ func (s *Store) Add(versions ...*etree.Element) error {
 	return s.AddMarked(marked...)
 }
 
+// SetMark replaces the mark of a document that [Store.Load] has recovered from a damaged directory. The
+// new mark is stored when cib.xml is next written.
+func (s *Store) SetMark(m Mark) {
+	s.mark, s.consistent = m, false
+}
+
 // AddMarked is like [Store.Add], and stores each version atomically with its mark.
 func (s *Store) AddMarked(versions ...Marked) error {
 	newest := versions[len(versions)-1]

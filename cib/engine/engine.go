@@ -201,6 +201,7 @@ func (e *Engine) load() (replica.Config, error) {
 		e.disk.mark = replica.Mark(e.disk.store.Mark())
 		if len(notes) > 0 {
 			e.disk.mark = e.disk.mark.Doubted()
+			e.disk.store.SetMark(disk.Mark(e.disk.mark))
 		}
 		stored.Root = e.rescued(root)
 		stored.Mark = e.disk.mark

@@ -105,7 +105,7 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	// it was written by a group that had quorum without having a majority.
 	latest := s.highest(members, func(st state) uint64 { return st.Record.Term.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
-		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority()
+		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteApartFrom(m, latest)
 	})
 	// If there are only two voters, each of them has every acknowledged write of their
 	// common term. A higher index can then only come from writes that were still in
@@ -122,6 +122,16 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			x.Record.Term.compare(y.Record.Term),
 			s.byVersion(a, b),
 		)
+	})
+}
+
+// wroteApartFrom reports whether member m has writes from a later term than all of the other members,
+// and made them with a different node list. The two majorities then need not have had a node in common.
+func (s statements) wroteApartFrom(m messaging.MemberID, others []messaging.MemberID) bool {
+	own := s[m].Record
+	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
+		other := s[o].Record
+		return slices.Equal(own.Voters, other.Voters) || own.Written.Term.compare(other.Written.Term) <= 0
 	})
 }
 

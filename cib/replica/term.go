@@ -158,7 +158,9 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	// Most of the previous voters have lost their disks or have been removed from the node
 	// list. A removed voter may still have a newer document. The current document must
 	// therefore not outrank that document until somebody has written to the current one.
-	return n == len(nodes) && (2*countIn(present, voters) > len(voters) || c.record.Written.Term.Minor > 0)
+	written := c.record.Written.Term
+	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
+	return n == len(nodes) && (countIn(present, voters) == len(voters) || writtenSince)
 }
 
 // propose stores a proposed term on disk. No write is counted in that term until enough

@@ -1,0 +1,83 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package replica
+
+import (
+	"fmt"
+	"testing"
+)
+
+// coldStart powers everything off and starts the given nodes with the given node list.
+func (w *world) coldStart(list []int, up ...int) {
+	w.t.Helper()
+	w.powerOff()
+	for _, n := range w.nodes {
+		n.absent = true
+	}
+	for _, id := range list {
+		w.nodes[id-1].absent = false
+	}
+	for _, id := range up {
+		w.start(w.nodes[id-1])
+	}
+	w.drain()
+}
+
+// Two of three nodes are lost, and the third goes on with a node list of its own. The two are repaired
+// and boot twice with their old list. Nobody writes to them, and they have no write that the third lacks.
+func TestRemovedNodesWithoutWritesDoNotRollBackTheCluster(t *testing.T) {
+	for _, boots := range []int{1, 2} {
+		t.Run(fmt.Sprint("boots ", boots), func(t *testing.T) {
+			w := running(t, 3, nil)
+			all := []int{1, 2, 3}
+			for range 2 {
+				w.coldStart([]int{1}, 1)
+				w.commit(w.nodes[0], 3)
+			}
+			for range boots {
+				w.coldStart(all, 2, 3)
+			}
+			w.coldStart(all, all...)
+			w.wantNothingLost()
+		})
+	}
+}
+
+// Node 3 is down during some writes. Node 1 is taken out of the list for repair, and node 2 is
+// reinstalled. Nobody writes until node 1 is back. Two of three nodes keep their disks.
+func TestReinstalledNodeWithShortNodeListKeepsAcknowledgedWrites(t *testing.T) {
+	w := running(t, 3, nil)
+	w.crash(w.nodes[2])
+	w.drain()
+	w.commit(w.nodes[0], 3)
+	w.powerOff()
+	w.nodes[1].disk, w.nodes[1].mark = nil, Mark{}
+	for range 2 {
+		w.coldStart([]int{2, 3}, 2, 3)
+	}
+	w.coldStart([]int{1, 2, 3}, 1, 2, 3)
+	w.wantNothingLost()
+}
+
+// A stale node runs with a node list of its own. Its last write was made long ago with the vote of a
+// quorum device, and all three nodes have shared that write since.
+func TestOldWriteInAMinorTermGivesAShortNodeListNoMajorTerm(t *testing.T) {
+	w := running(t, 3, nil)
+	w.tieBreaker = func(int) bool { return true }
+	w.crash(w.nodes[1])
+	w.crash(w.nodes[2])
+	w.drain()
+	w.commit(w.nodes[0], 1)
+	w.tieBreaker = nil
+	w.settle()
+
+	w.crash(w.nodes[2])
+	w.drain()
+	w.commit(w.nodes[0], 3)
+	for range 2 {
+		w.coldStart([]int{3}, 3)
+	}
+	w.coldStart([]int{1, 2, 3}, 1, 2, 3)
+	w.wantNothingLost()
+}
