@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/lrmd/conformance"
 )
 
-// TestResultHasWhatItsAgentSays fails if a field of the agent's result does not reach the
+// TestClientsReceiveEveryFieldOfAnAgentResult fails if a field of the agent's result does not reach the
 // clients that watch the executor.
-func TestResultHasWhatItsAgentSays(t *testing.T) {
+func TestClientsReceiveEveryFieldOfAnAgentResult(t *testing.T) {
 	kept := map[string]bool{"Stuck": true} // used only inside the executor
 	none := resultOf(agents.Result{})
 	var r agents.Result

@@ -187,7 +187,7 @@ func TestRestartedPeerIsAcceptedAndOldBootRejected(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestGuardRejectsInvalidPackets(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	shake(t, a, b)
 	good := seal(t, a, 2, "x")

@@ -122,7 +122,7 @@ func pickNodes(ids []uint32) (out []qnet.Node) {
 	return out
 }
 
-// TestArbitration runs the scripts in testdata/scripts. "server [required] [cert]
+// TestArbitrationScripts runs the scripts in testdata/scripts. "server [required] [cert]
 // [young]" and "cluster ALGORITHM [tie=lowest|highest|ID] [keep]" set up the server and
 // the cluster. The steps are:
 //
@@ -134,7 +134,7 @@ func pickNodes(ids []uint32) (out []qnet.Node) {
 //   - "status" and "list" print the state.
 //
 // The raw method handles the remaining steps.
-func TestArbitration(t *testing.T) {
+func TestArbitrationScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		b := newBench(Config{TLS: qnet.TLSSupported})
 		b.now = time.Minute

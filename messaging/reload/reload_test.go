@@ -151,8 +151,8 @@ func ids(t *testing.T, d *datadriven.TestData, key string) []messaging.NodeID {
 	return out
 }
 
-// TestRounds runs the scripts in testdata/cases.
-func TestRounds(t *testing.T) {
+// TestReloadScripts runs the scripts in testdata/cases.
+func TestReloadScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/cases", func(t *testing.T, path string) {
 		var c *cluster
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -213,7 +213,7 @@ func TestRounds(t *testing.T) {
 
 // After each delivery, all members of a ring must run the same configuration, and no
 // node may stay in a round forever.
-func TestAllOrNone(t *testing.T) {
+func TestReloadIsAppliedOnAllMembersOrNone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 5).Draw(t, "nodes")
 		c := newCluster(n, "a")

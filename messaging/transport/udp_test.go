@@ -82,7 +82,7 @@ func TestUnicastBatchesArriveInOrder(t *testing.T) {
 	}
 }
 
-func TestRefusalIsReportedAndDoesNotStopTheSocket(t *testing.T) {
+func TestPortUnreachableIsReportedAndTheSocketStaysOpen(t *testing.T) {
 	a, b := newSink(), newSink()
 	ua := openAt(t, a, LinkConfig{Bind: netip.MustParseAddrPort("127.0.0.43:15405")})
 	nobody := netip.MustParseAddrPort("127.0.0.44:15405")

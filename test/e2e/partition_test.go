@@ -111,7 +111,7 @@ func firstDifference(a, b string) string {
 
 // This test covers partial network failures: 20% packet loss on all nodes, and a node that can send but not
 // receive.
-func TestOneWayDeafnessAndLossLeaveOneHolder(t *testing.T) {
+func TestServiceRunsOnOneNodeDespitePartialNetworkFailures(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	for _, n := range c.members() {

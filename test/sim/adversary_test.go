@@ -222,11 +222,11 @@ func (s *lossSweep) from(i int) {
 	}
 }
 
-// TestEveryLossIsSurvived checks that a ring recovers no matter which packets are lost
+// TestRingRecoversFromEveryPacketLoss checks that a ring recovers no matter which packets are lost
 // between a disturbance and the return to a stable ring. It drops every single packet,
 // every pair and some triples. QUORATE_SIM_DEPTH=100 tests every triple. Single packets
 // and pairs are also tested with a delay instead of a loss.
-func TestEveryLossIsSurvived(t *testing.T) {
+func TestRingRecoversFromEveryPacketLoss(t *testing.T) {
 	percent := depth(t)
 	step := int64(1)
 	if testing.Short() {

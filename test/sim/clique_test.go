@@ -99,7 +99,7 @@ const maxUnrest = 12
 // The test blocks up to three one-way paths in clusters of more than three nodes. All
 // members of a ring must be able to receive from each other. If the rings do not become
 // stable, they must at least change rarely.
-func TestPartialMeshesAreDamped(t *testing.T) {
+func TestRingsChangeRarelyWithOneWayLinks(t *testing.T) {
 	count := 60
 	if testing.Short() {
 		count = 5

@@ -70,7 +70,7 @@ var plans = map[string]plan{
 }
 
 // The pattern named usual selects the tests that run for a mutant by default.
-const usual = "^(TestRings|TestEveryLossIsSurvived)$"
+const usual = "^(TestRings|TestRingRecoversFromEveryPacketLoss)$"
 
 // oneDisk selects the simulation of nodes that share a quorum disk.
 const oneDisk = "^TestTheVoteIsOnOneSideOnly$"

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/lrmd/conformance"
 )
 
-// TestEveryFieldCrosses fails if the protobuf messages omit a field of a
+// TestProtobufConversionKeepsEveryField fails if the protobuf messages omit a field of a
 // result, an operation or a snapshot.
-func TestEveryFieldCrosses(t *testing.T) {
+func TestProtobufConversionKeepsEveryField(t *testing.T) {
 	var s lrmd.Snapshot
 	conformance.Fill(reflect.ValueOf(&s).Elem())
 	if d := cmp.Diff(s, ToSnapshot(FromSnapshot(s))); d != "" {

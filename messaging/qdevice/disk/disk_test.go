@@ -375,7 +375,7 @@ func TestHealthyDiskElectsALeader(t *testing.T) {
 
 // When the leader dies, the other node must get the vote within Failover, but not
 // before the leader's lease has expired.
-func TestTheSurvivorTakesOver(t *testing.T) {
+func TestSurvivorGetsTheVoteAfterTheLeaseExpires(t *testing.T) {
 	worlds(t, 50, func(w *world) {
 		w.populate(2)
 		w.calm = true

@@ -188,7 +188,7 @@ func TestCountsAreBoundedBeforeAllocation(t *testing.T) {
 	}
 }
 
-func TestListsMustAscend(t *testing.T) {
+func TestUnsortedNodeListsAreRejected(t *testing.T) {
 	for _, nodes := range [][]messaging.NodeID{{2, 1}, {1, 1}, {0, 1}} {
 		if _, err := DecodeJoin((&Join{Proc: nodes}).Append(nil)); !errors.Is(err, ErrNodes) {
 			t.Errorf("proc %v: %v", nodes, err)

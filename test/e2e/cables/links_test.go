@@ -126,7 +126,7 @@ func loseLinks(t *testing.T, mode string, six bool) {
 
 // With one link, a node that loses its interface (ifdown) or its address is isolated but keeps its node ID and
 // address. It rejoins without a restart when the fault is repaired.
-func TestIfdownEndsAndBegins(t *testing.T) {
+func TestNodeRejoinsAfterItsInterfaceReturns(t *testing.T) {
 	for _, six := range []bool{true, false} {
 		if !six && !long() {
 			continue

@@ -56,7 +56,7 @@ func mayLock(t *testing.T) bool {
 
 // Every thread of the daemon must have the configured priority, including threads created under load, and its
 // memory must be locked. If the system denies that, the daemon logs a warning and continues.
-func TestThreadsHaveTheUrgencyAskedFor(t *testing.T) {
+func TestThreadsHaveTheConfiguredPriority(t *testing.T) {
 	own, err := unix.Getpriority(unix.PRIO_PROCESS, 0)
 	check(t, err)
 	ordinary := fmt.Sprintf("policy 0 priority 0 nice %d", 20-own) // the system call returns 20 minus the nice value

@@ -21,7 +21,7 @@ func awaitSize(t *testing.T, n *Node, peer, want int) {
 
 // The path MTU to a node shrinks in several ways: a switch without jumbo frames, a tunnel, a black hole and a
 // smaller MTU on the local interface. Large messages must keep flowing without a membership change.
-func TestWaysGetNarrow(t *testing.T) {
+func TestLargeMessagesFlowWhenThePathMTUShrinks(t *testing.T) {
 	if !long() {
 		t.Skip("QUORATE_CABLES_LONG is not set")
 	}
@@ -66,7 +66,7 @@ func TestWaysGetNarrow(t *testing.T) {
 }
 
 // With an MTU black hole on the path, no message size near the MTU may stall the ring.
-func TestNoSizeStalls(t *testing.T) {
+func TestNoMessageSizeStallsTheRing(t *testing.T) {
 	c := cluster(t, Options{Nodes: 2, Links: 1})
 	two := c.Nodes[1]
 	check(t, two.Rules(LargerThan(1400)))
