@@ -79,8 +79,9 @@ type Call struct {
 	Timeout  time.Duration
 }
 
-// Calls returns the agent invocations for an event, in configuration order. sequence numbers the events on this
-// node. Agents may run concurrently, so they need it to put events in order.
+// Calls returns the agent invocations for an event, in configuration order. The argument
+// sequence is the event's serial number on this node. Agents may run concurrently, so they
+// need that number to put events in order.
 func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 	var list []Call
 	for _, a := range c {
@@ -103,8 +104,9 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 	return list
 }
 
-// wants reports whether an event triggers the alert. A discarded configuration is reported as an attribute event,
-// which alerts do not receive by default, so it is also sent to alerts that select node events.
+// wants reports whether an event triggers the alert. When the cluster discards a
+// configuration, it reports an attribute event. Alerts do not receive attribute events by
+// default, so that event is also sent to alerts that select node events.
 func (a *alert) wants(e Event) bool {
 	if e.Kind != Attribute {
 		return a.kinds[e.Kind]

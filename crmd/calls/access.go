@@ -178,8 +178,8 @@ func (r Rights) History(events []crmd.FenceEvent) []crmd.FenceEvent {
 	return list
 }
 
-// reads reports whether the user may read an element of a section. If the element no longer exists, the permission
-// on the section decides.
+// reads reports whether the user may read an element of a CIB section. If the element no
+// longer exists, the user's permission on the whole section applies.
 func (r Rights) reads(section, tag, attr, value string) bool {
 	if !r.bound {
 		return true

@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// aclCIB defines four users: watcher may read everything, operator may also write the status section, app may write
-// the history of resource a, and one may write node1's state but not any attribute named x.
+// aclCIB defines four users. The user "watcher" may read everything, and "operator" may
+// also write the status section. The user "app" may write the history of resource "a". The
+// user "one" may write node1's state, except for attributes named "x".
 const aclCIB = `<cib><configuration>
 <crm_config><cluster_property_set id="o"><nvpair id="o-acl" name="enable-acl" value="%t"/></cluster_property_set></crm_config>
 <nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes>

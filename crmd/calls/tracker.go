@@ -87,7 +87,8 @@ func (b *Book) Call(ev step.Event) bool {
 	return true
 }
 
-// named wraps begin so that it rejects an empty node name, which would otherwise mean all nodes.
+// named wraps the function begin in a check that rejects an empty node name, which would
+// otherwise mean all nodes.
 func named(node string, begin func() error) func() error {
 	if node != "" {
 		return begin

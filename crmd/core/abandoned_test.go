@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// abandonFencing returns a cluster in which the DC was cut off, came back as the DC while a device was fencing
-// it, and has just been switched off by that device. The device answers 20 s later.
+// abandonFencing returns a cluster whose DC was partitioned from the others, returned as
+// the DC while a device was fencing it, and has just been switched off by that device. The
+// device answers 20 s later.
 func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	t.Helper()
 	c = formed(t, 2, fencing3())
@@ -25,7 +26,7 @@ func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	return c, target
 }
 
-func TestSuccessOfAnAbandonedFencingCounts(t *testing.T) {
+func TestAbandonedFencingThatSucceedsIsAccepted(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(time.Minute)
 	c.awaitRecovery(time.Minute)

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Every node sends alerts for membership and fencing. The node that ran an operation sends its alert, and the DC
-// sends those for attributes.
+// Every node sends alerts for membership changes and fencing. The alert for a resource
+// operation comes from the node that ran it, and attribute alerts come from the DC.
 func TestAlertsAreSentForClusterEvents(t *testing.T) {
 	c := formed(t, 2500, fencing3())
 	c.configure("configuration", `<configuration><alerts><alert id="a" path="/a"/><alert id="b" path="/b"><select><select_attributes><attribute id="b1" name="load"/></select_attributes></select></alert></alerts></configuration>`)

@@ -51,11 +51,11 @@ func formed(t *testing.T, seed uint64, config string) *cluster {
 	return c
 }
 
-func TestClusterFormsAndStartsAtOnceWithAllNodesThere(t *testing.T) {
+func TestResourcesStartAtOnceWhenAllNodesArePresent(t *testing.T) {
 	formed(t, 1, plain())
 }
 
-func TestLostNodesResourcesStartElsewhere(t *testing.T) {
+func TestResourcesOfALostNodeStartElsewhere(t *testing.T) {
 	for i := range 3 {
 		c := formed(t, uint64(10+i), plain())
 		c.crash(i)
@@ -67,7 +67,7 @@ func TestLostNodesResourcesStartElsewhere(t *testing.T) {
 	}
 }
 
-func TestControllerKilledAloneKeepsEverythingRunning(t *testing.T) {
+func TestResourcesKeepRunningWhenOnlyTheControllerIsKilled(t *testing.T) {
 	for i := range 3 {
 		for _, config := range []string{plain(), fencing3()} {
 			c := formed(t, uint64(20+i), config)
@@ -83,7 +83,7 @@ func TestControllerKilledAloneKeepsEverythingRunning(t *testing.T) {
 	}
 }
 
-func TestFencingComesBeforeAnythingStartsElsewhere(t *testing.T) {
+func TestFencingPrecedesRecoveryOnOtherNodes(t *testing.T) {
 	c := formed(t, 30, fencing3())
 	c.crash(0)
 	c.waitFor("failover", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
@@ -126,7 +126,7 @@ func TestNothingStartsWhileFencingFails(t *testing.T) {
 	c.waitFor("fencing", 15*time.Minute, func() bool { return c.idle() && c.allRunning() })
 }
 
-func TestFailedMonitorRestartsAndCounts(t *testing.T) {
+func TestFailedMonitorRestartsTheResourceAndRaisesItsFailCount(t *testing.T) {
 	c := formed(t, 40, plain())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
@@ -140,7 +140,7 @@ func TestFailedMonitorRestartsAndCounts(t *testing.T) {
 	}
 }
 
-func TestFailedStartCountsInfinityAndMoves(t *testing.T) {
+func TestFailedStartSetsAnInfiniteFailCountAndMovesTheResource(t *testing.T) {
 	c := newCluster(t, 41, 3, plain())
 	c.failures["r0 start node1"] = 1
 	for i := range c.nodes {
@@ -149,7 +149,7 @@ func TestFailedStartCountsInfinityAndMoves(t *testing.T) {
 	c.waitFor("start elsewhere", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
 }
 
-func TestShutdownDrainsThenLeaves(t *testing.T) {
+func TestNodeStopsItsResourcesBeforeItLeaves(t *testing.T) {
 	for i := range 3 {
 		c := formed(t, uint64(50+i), plain())
 		n := c.nodes[i]
@@ -236,7 +236,7 @@ func TestANodeWithoutADCStopsItsOwnResources(t *testing.T) {
 
 // Without fencing, a partitioned node must stop its resources before the other nodes start them. The DC of the
 // majority gives it time to do so.
-func TestACutOffNodeStopsBeforeTheMajorityStarts(t *testing.T) {
+func TestIsolatedNodeStopsResourcesBeforeTheMajorityStartsThem(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formed(t, 100+seed, plain())
 		cut := int(seed % 3)
@@ -271,7 +271,7 @@ func TestAPartitionThatGainsQuorumWaitsForTheOneThatLosesIt(t *testing.T) {
 
 // An operation that is running when the controller is killed has no result yet. The next controller must report
 // the operation anyway.
-func TestAStartInFlightSurvivesItsController(t *testing.T) {
+func TestRunningStartSurvivesAControllerCrash(t *testing.T) {
 	for seed := range uint64(10) {
 		c := newCluster(t, 200+seed, 3, plain())
 		for i := range c.nodes {

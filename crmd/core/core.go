@@ -42,7 +42,8 @@ func New(cfg view.Config, now step.Time) *Core {
 	return &Core{view: v, node: local.New(v), calls: calls.New(v), daemons: newDaemons()}
 }
 
-// Step handles one event, does the work that the event has made possible, and returns the actions for the shell.
+// Step handles one event, does the work that the event has made possible, and returns the
+// actions that the caller has to execute.
 func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 	v := c.view
 	v.Now = now
@@ -83,8 +84,9 @@ func (c *Core) enter() {
 // State returns the controller's state.
 func (c *Core) State() fsa.State { return c.view.State }
 
-// Document returns the current CIB, or nil before the first snapshot. Only the shell may modify it, by applying a
-// patchset immediately before it delivers [step.CIBChanged].
+// Document returns the current CIB, or nil before the first snapshot. Only the code that
+// drives the state machine may modify the CIB, by applying a patchset immediately before
+// delivering a [step.CIBChanged] event.
 func (c *Core) Document() *etree.Element { return c.view.Root }
 
 // View returns the latest quorum view.

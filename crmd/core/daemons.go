@@ -27,10 +27,10 @@ import (
 
 const (
 	timerDaemons = "daemons"
-	// checkDaemonsEvery is how often outages are examined while there is one.
+	// checkDaemonsEvery is how often the daemons are checked during an outage.
 	checkDaemonsEvery = time.Second
-	// reportAfter is the length of an outage at which the status shows it and the DC role
-	// moves. An ordinary restart takes less.
+	// reportAfter is how long an outage may last before the cluster status shows it and
+	// the node gives up the DC role. An ordinary restart of a daemon takes less time.
 	reportAfter = 5 * time.Second
 	// withdrawAfter is the length of an outage at which the node withdraws. It leaves the
 	// supervisor time to restart a hung daemon first.
@@ -53,12 +53,13 @@ type daemons struct {
 	handOverAt time.Duration // when this node may next try to hand over the DC role
 	dropOutAt  time.Duration // when this node drops out, or 0 if it has not asked to be fenced
 	runFailed  time.Duration // when the latest scheduler run failed, or 0 if it succeeded
-	// peers holds what the other nodes have reported. The status cannot serve for this, because
-	// it is not updated while CIB daemons are down.
+	// peers holds the outages that the other nodes have reported. They cannot be read from
+	// the status section, which is not updated while CIB daemons are down.
 	peers map[messaging.NodeID]peerOutage
 }
 
-// A peerOutage is the latest report of another node, which repeats it while the outage lasts.
+// A peerOutage is another node's latest report of a daemon outage. The node repeats the
+// report while the outage lasts.
 type peerOutage struct {
 	daemons string
 	at      time.Duration
@@ -72,7 +73,8 @@ func newDaemons() *daemons {
 	return d
 }
 
-// unusable returns the names of those given daemons whose outage has lasted at least as long as limit.
+// unusable returns the names of the given daemons that have been unusable for at least the
+// duration limit.
 func (d *daemons) unusable(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string
 	for _, name := range among {
@@ -107,7 +109,8 @@ func (c *Core) observeDaemons(ev step.Event) {
 		if c.dc == nil || !c.dc.EndsSchedulerRun(ev.Name) {
 			return
 		}
-		// The run has blocked the cluster for long enough, so the outage is reported at once.
+		// The scheduler run has already blocked the cluster for a long time, so the outage
+		// is reported at once.
 		of[step.SchedulerDaemon].Down(now-reportAfter, outage.Failing)
 		of[step.SchedulerDaemon].Up(now, outage.Failing)
 	case step.TransitionLost:
@@ -142,7 +145,8 @@ func (d *daemons) observeRun(now time.Duration, err error) {
 	}
 }
 
-// armDaemons sets the timer while there is an outage or the status shows one.
+// armDaemons sets the timer for the next check while a daemon has an outage or the cluster
+// status still shows an outage.
 func (c *Core) armDaemons() {
 	v, d := c.view, c.daemons
 	ongoing := slices.ContainsFunc(step.Daemons(), func(name step.Daemon) bool {
@@ -159,7 +163,7 @@ func (c *Core) shownDaemons() string {
 	return c.view.Seen.Attr(c.view.UUID(), crmd.AttrUnusableDaemons)
 }
 
-// checkDaemons takes the next step of the escalation if it is due.
+// checkDaemons takes the next step in escalating a daemon outage, if that step is due.
 func (c *Core) checkDaemons() {
 	v, d := c.view, c.daemons
 	d.ticking = false
@@ -193,9 +197,9 @@ func (c *Core) checkDaemons() {
 	c.armDaemons()
 }
 
-// seekFencing asks the DC to fence this node, and drops out in case the DC cannot. Dropping out
-// is not enough: if a daemon works between its crashes, the next controller joins again before
-// the node counts as lost.
+// seekFencing asks the DC to fence this node. The controller also exits, in case the DC
+// cannot fence it. Exiting alone is not enough: if the faulty daemon works between its
+// crashes, the restarted controller joins again before the node counts as lost.
 func (c *Core) seekFencing(names string) {
 	v, d := c.view, c.daemons
 	switch {
@@ -214,8 +218,9 @@ func (c *Core) seekFencing(names string) {
 	}
 }
 
-// reportDaemons logs a change in the set of unusable daemons, and asks the DC to show the set
-// in the status. The node cannot write that itself, because its own CIB daemon may be among them.
+// reportDaemons logs a change in the set of unusable daemons, and asks the DC to record
+// the set in the status section. The node cannot write the set itself, because its own CIB
+// daemon may be unusable.
 func (c *Core) reportDaemons(names string) {
 	v, d := c.view, c.daemons
 	switch {
@@ -237,7 +242,8 @@ func (c *Core) canBeReplaced() bool {
 	return c.view.Quorum.Quorate && c.anyPeer(func(unusable string) bool { return !hasVitalOutage(unusable) })
 }
 
-// anyPeer reports whether another online node has a list of unusable daemons that satisfies ok.
+// anyPeer reports whether the function ok returns true for the list of unusable daemons of
+// any other online node.
 func (c *Core) anyPeer(ok func(unusable string) bool) bool {
 	v := c.view
 	return slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool {

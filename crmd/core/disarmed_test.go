@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// imitateFirstRelease makes a node announce wire version 1, arm no watchdog and write nothing about one.
+// imitateFirstRelease makes a node behave like the first release: it announces wire
+// version 1, arms no watchdog and records no watchdog state.
 func (c *cluster) imitateFirstRelease(n *simNode) {
 	n.noWatchdog = true
 	c.uncertain = func(by *simNode, req cib.Request) bool {
@@ -38,12 +39,13 @@ func (c *cluster) wantWatchdog(uuid string, timeout time.Duration, note string) 
 }
 
 func TestCleanShutdownClearsWatchdog(t *testing.T) {
-	// One of the three nodes is the DC, whose watchdog the next DC must clear.
+	// One of the three nodes is the DC. When that node leaves, the next DC must clear its
+	// watchdog record.
 	for i, uuid := range []string{"1", "2", "3"} {
 		c := formed(t, 1, byWatchdogs())
 		c.runFor(5 * time.Second)
 		c.wantWatchdog(uuid, 5*time.Second, "/dev/watchdog")
-		// The node's own update on its way out is lost.
+		// The update that the node itself writes while leaving is lost.
 		c.uncertain = func(by *simNode, req cib.Request) bool {
 			return by.i == i && strings.Contains(string(req.Data), fencing.WatchdogNote)
 		}

@@ -83,7 +83,8 @@ func TestANodeThatStartsAloneShutsDownAtOnce(t *testing.T) {
 	n := c.nodes[0]
 	n.shutDown()
 	c.waitFor("shutdown", time.Second, n.left)
-	// The same holds if the request arrives before the node has become the DC.
+	// The node must also shut down at once if the request arrives before the node has
+	// become the DC.
 	c = newCluster(t, 781, 3, plain())
 	c.boot(0)
 	n = c.nodes[0]
@@ -151,7 +152,7 @@ const unmanagedR0 = `<primitive id="r0"><meta_attributes id="r0a"><nvpair id="r0
 
 // The other nodes recover the resources of a node that has lost its messaging daemon, even if that node was
 // shutting down.
-func TestANodeThatDrainsWithoutMessagingStopsBeforeTheOthersStart(t *testing.T) {
+func TestShutdownWithoutMessagingStopsResourcesBeforeTheyStartElsewhere(t *testing.T) {
 	for _, config := range []string{plain(), fencing3()} {
 		for i := range 3 {
 			for _, gap := range []time.Duration{0, 2 * time.Millisecond, 10 * time.Millisecond} {

@@ -38,7 +38,8 @@ func (c *Core) beginRound(round string) {
 		Round: round, Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started, DC: c.dc != nil, Boot: v.Boot,
 		BootID: v.Cfg.BootID,
 	}
-	// Controllers of all releases prefer the longest uptime, so an unfit node ranks itself last by reporting none.
+	// Controllers of all releases elect the node with the longest uptime, so a node that
+	// is unfit to be the DC ranks itself last by reporting no uptime.
 	switch why := c.unfitReason(); why {
 	case "":
 	case unfitRecently:
@@ -128,8 +129,8 @@ func (c *Core) unfitReason() string {
 	case c.node.Fenced():
 		return "it was fenced"
 	case c.dc != nil && c.daemons.reported == "" && c.dc.IsFencing():
-		// The remaining reasons can wait. A node that has just joined does not know the operation, and would
-		// fence the target again.
+		// The remaining reasons do not justify a handover during a fencing. A new DC that
+		// has just joined would not know of the fencing, and would fence the target again.
 		return ""
 	case c.cannotStore(v.Peers.Get(v.Cfg.Self)):
 		return "it cannot store the cib"

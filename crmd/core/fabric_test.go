@@ -123,7 +123,8 @@ func TestNodeCutOffByAFormerDCIsUnfencedAgain(t *testing.T) {
 	}
 }
 
-// In this seed, the executor dies during a start, and the stack is restarted before any controller learns of it.
+// In this seed, the executor dies during a start, and the node's daemons are restarted
+// before any controller learns of the start.
 func TestProbeResolvesAnInterruptedStart(t *testing.T) {
 	newCluster(t, 1550, 5, fabric("fence,port")).breakFabricAtRandom()
 }
@@ -148,7 +149,7 @@ func (c *cluster) breakFabricAtRandom() {
 }
 
 // Both nodes of a split two-node cluster try to fence each other, and the delay decides which one survives.
-func TestADelayDecidesTheRaceOfTwoNodes(t *testing.T) {
+func TestFencingDelayDecidesATwoNodeFencingRace(t *testing.T) {
 	for seed := range uint64(8) {
 		c := newCluster(t, 2610+seed, 2, withOption(fencing3(), "no-quorum-policy", "ignore")).bootAndRest()
 		winner := c.nodes[seed%2].name
@@ -166,7 +167,7 @@ func TestADelayDecidesTheRaceOfTwoNodes(t *testing.T) {
 	}
 }
 
-func TestDelaysAddUp(t *testing.T) {
+func TestFencingDelaysAddUp(t *testing.T) {
 	c := formed(t, 2620, fencing3())
 	c.fenceOK = func(string) bool { return false }
 	c.configure("resources", deviceParameter("pcmk_delay_base", "2s"))

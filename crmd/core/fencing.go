@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// followFencing records each device run and its answer, so that this node can continue the operation if it becomes
-// the DC.
+// followFencing records each run of a fence device and its result, so that this node can
+// continue the fencing operation if it becomes the DC.
 func (c *Core) followFencing(from messaging.MemberID, sender *peer.Node, m *wire.Message) {
 	v := c.view
 	switch {
@@ -70,8 +70,9 @@ func (c *Core) onFenceEvent(e fencing.Event) {
 	c.handOver()
 }
 
-// onFenceHistory merges the history that the DC sends after a join, or that a member sends because it knows of
-// operations that the DC does not.
+// onFenceHistory merges a received fencing history into the local one. The DC sends its
+// history after a join, and a member sends its own if it knows of operations that the DC
+// does not.
 func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 	var told []fencing.Event
 	for _, e := range slices.Concat(h.Events, h.Heard) {

@@ -31,7 +31,8 @@ func (c *cluster) noPending() {
 	}
 }
 
-// fencing reports whether the DC has a fencing in progress, which is possible at rest if a device answers late.
+// fencing reports whether the DC has a fencing in progress. That is possible even in an
+// idle cluster if a device answers late.
 func (c *cluster) fencing() bool {
 	return slices.ContainsFunc(c.dc().core.FenceHistory("*"), func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending })
 }
@@ -127,7 +128,7 @@ func TestANodeThatHearsOfItsOwnFencingStaysOut(t *testing.T) {
 }
 
 // If the first level hangs, the second one is tried after one timeout, not after a timeout on every node.
-func TestAHangingFirstLevelIsTriedOnce(t *testing.T) {
+func TestHungFirstFencingLevelIsTriedOnlyOnce(t *testing.T) {
 	config := strings.Replace(fencing3(), "<constraints/>", `<constraints/><fencing-topology>
 <fencing-level id="l1" target-pattern="node.*" index="1" devices="fence"/><fencing-level id="l2" target-pattern="node.*" index="2" devices="spare"/></fencing-topology>`, 1)
 	config = strings.Replace(config, "</resources>", `<primitive id="spare" class="stonith" type="fence_sim"/></resources>`, 1)
@@ -143,7 +144,7 @@ func TestAHangingFirstLevelIsTriedOnce(t *testing.T) {
 	}
 }
 
-func TestAClearedHistoryIsClearedOnAllNodes(t *testing.T) {
+func TestFencingHistoryIsClearedOnAllNodes(t *testing.T) {
 	c := formed(t, 602, fencing3())
 	c.fenceOK = func(string) bool { return false }
 	const call = step.Token(7777)

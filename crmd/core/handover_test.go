@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// The migration is abandoned, so r0 must stop on both nodes and start on far again, while the
-// connection to far must leave the node that shuts down.
-func TestHolderShutsDownDuringMigrationFromItsRemoteNode(t *testing.T) {
+// The migration is abandoned, so r0 must stop on both nodes and start again on the remote
+// node "far". Meanwhile the connection to "far" must move off the node that shuts down.
+func TestConnectionHolderCanShutDownDuringMigrationFromItsRemoteNode(t *testing.T) {
 	c := midMigration(t, "far")
 	c.wantR0On("far")
 	holder := c.nodes[c.holderOf(c.remote("far"))]

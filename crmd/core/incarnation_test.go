@@ -116,7 +116,7 @@ func TestLongTokenTimeoutDoesNotRepeatAFencing(t *testing.T) {
 	c.wantFencings("node3", 1)
 }
 
-func TestRebootWithinTheTokenTimeoutIsASuccess(t *testing.T) {
+func TestFencingSucceedsIfTheNodeRebootsWithinTheTokenTimeout(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.nodes[0].do(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
 	c.waitFor("the device", time.Minute, func() bool { return c.fenced["node3"] > 0 })
@@ -150,7 +150,7 @@ func TestRebootFailsUnlessADeviceConfirmsIt(t *testing.T) {
 	}
 }
 
-func TestLateResultDoesNotCoverTheNextBoot(t *testing.T) {
+func TestLateFencingResultDoesNotApplyToTheNextBoot(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.fenceLate = 20 * time.Second
 	c.crash(2)

@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// This file checks the invariants of the random simulations, in addition to the checker's exclusion check and the
-// certificates.
+// This file checks invariants during the random simulations. Other files check that no
+// resource is active twice and that certificates are valid.
 
-// How long a temporary violation is tolerated.
+// These constants say how long a temporary violation of an invariant is tolerated.
 const (
 	newsTake  = time.Second      // until all controllers of a ring have received a change
 	twoDCsFor = 10 * time.Second // long enough for an election that restarts
@@ -30,7 +30,8 @@ func (c *cluster) broken(format string, args ...any) {
 	}
 }
 
-// lasts reports whether a condition has held in every call for longer than limit.
+// The method lasts reports whether a condition has been true in every call for longer than
+// limit.
 func (c *cluster) lasts(what string, is bool, limit time.Duration) bool {
 	since, known := c.since[what]
 	switch {

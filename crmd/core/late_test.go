@@ -45,7 +45,7 @@ func TestNothingStartsOnARebootedNodeUntilItsFenceDeviceAnswers(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestLateResultCoversAnEmptyBootThatIsLostAsTheDeviceAnswers(t *testing.T) {
+func TestLateFencingResultAppliesToAnIdleNodeLostAtTheSameTime(t *testing.T) {
 	c := rebootDuringFencing(t, 2)
 	c.runFor(4 * time.Second)
 	c.crash(2)
@@ -55,7 +55,7 @@ func TestLateResultCoversAnEmptyBootThatIsLostAsTheDeviceAnswers(t *testing.T) {
 	c.noPending()
 }
 
-func TestLateResultDoesNotCoverABootOnWhichAProbeFoundAResource(t *testing.T) {
+func TestLateFencingResultIsIgnoredIfAProbeFoundAResource(t *testing.T) {
 	c := rebootDuringFencing(t, 2, "r0")
 	c.runFor(4 * time.Second)
 	c.split(map[int]int{2: 1})
@@ -63,7 +63,7 @@ func TestLateResultDoesNotCoverABootOnWhichAProbeFoundAResource(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestLateResultDoesNotCoverABootThatHasNotBeenProbed(t *testing.T) {
+func TestLateFencingResultIsIgnoredIfTheNodeWasNotProbed(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.fenceLate = 15 * time.Second
 	c.crash(2)

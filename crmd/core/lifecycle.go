@@ -24,7 +24,8 @@ func (c *Core) identify(n *peer.Node, in nodes.Introduction) {
 		c.view.Fences.ResetFailures(n.Name)
 	}
 	if wasUnconfirmed && !r.Is(nodes.Unconfirmed) && c.dc != nil {
-		// The new boot ID shows that the device worked, although the ring never lost the node.
+		// The new boot ID shows that the fence device rebooted the node, although the node
+		// never left the ring.
 		e := r.Report().Event
 		e.Back = true
 		c.dc.OnFenced(e)
@@ -66,9 +67,10 @@ func (c *Core) noteContact(a *graph.Action) {
 	}
 }
 
-// noteMissedJoins records that all members have joined once the DC is idle. This controller has not seen the
-// joins that were completed while it was cut off. If it became the DC, it would take those nodes for
-// absent and delete their transient attributes.
+// noteMissedJoins records that all members have joined once the DC is idle. This
+// controller has not seen the joins that were completed while it was cut off. Without this
+// record, if it became the DC, it would consider those nodes absent and delete their
+// transient attributes.
 func (c *Core) noteMissedJoins() {
 	if !c.dcSays.Idle {
 		return
@@ -104,7 +106,8 @@ func (c *Core) mayHaveMissedOrders() {
 	}
 }
 
-// reconcile compares the records with the status section. The argument is set if the document was replaced.
+// reconcile compares the node lifecycle records with the CIB's status section. The
+// argument is true if the whole CIB was replaced.
 func (c *Core) reconcile(replaced bool) {
 	v := c.view
 	for state := range document.Children(document.Section(v.Root, "status"), "node_state") {
@@ -117,7 +120,8 @@ func (c *Core) reconcile(replaced bool) {
 		e.Active = e.Down && v.Runs(id)
 		r := v.Nodes.Get(id)
 		r.Reconcile(e, replaced, v.Now.Mono)
-		// A DC of an older release does not clear the attribute. A history shows that the node has joined since.
+		// A DC of an older release does not clear the cut_off attribute. If the node has a
+		// resource history, it has joined since it was cut off.
 		if e.Down && document.Get(state, nodes.CutOffAttr) == "true" && !v.HasHistory(id) {
 			r.AwaitsUnfencing = true
 		}

@@ -28,7 +28,8 @@ func (c *Core) groupJoined(self messaging.MemberID) {
 	c.node.GroupJoined()
 }
 
-// groupLost handles the loss of the group connection. The core then joins the group again.
+// groupLost handles the loss of the connection to the process group. The controller then
+// joins the group again.
 func (c *Core) groupLost() {
 	c.view.WasQuorate = false // A restarted messaging daemon is alone at first, which is not a loss of quorum.
 	const why = "the messaging daemon went away"

@@ -49,7 +49,7 @@ func (c *cluster) allJoined() bool {
 
 // If the CIB is replaced during an election between two DCs, both send join offers. The losing DC does not accept
 // the winner's offer yet.
-func TestAMergeOfTwoDCsEndsWithAllJoined(t *testing.T) {
+func TestAllNodesJoinAfterTwoPartitionsWithDCsMerge(t *testing.T) {
 	for seed := range uint64(40) {
 		c := formed(t, 500+seed, plain())
 		c.split(map[int]int{int(seed % 3): 1})

@@ -29,7 +29,7 @@ func (c *cluster) runUnfenced(d time.Duration) {
 	}
 }
 
-func TestNewDCInheritsLongStart(t *testing.T) {
+func TestNewDCWaitsForALongRunningStart(t *testing.T) {
 	c := formed(t, 5, eachSecond(fencing3()))
 	c.slow["r1 start"] = 5 * time.Minute
 	c.dies("r1")
@@ -39,7 +39,7 @@ func TestNewDCInheritsLongStart(t *testing.T) {
 	c.runUnfenced(6 * time.Minute)
 }
 
-func TestTimeInExecutorQueueDoesNotCount(t *testing.T) {
+func TestTimeInTheExecutorQueueDoesNotCountTowardTheTimeout(t *testing.T) {
 	c := newCluster(t, 6, 3, fencing3()).withSlowStops(7, 150*time.Second).bootAndRest()
 	c.setAttr("node3", "standby", "on")
 	c.runUnfenced(10 * time.Minute)
@@ -48,7 +48,7 @@ func TestTimeInExecutorQueueDoesNotCount(t *testing.T) {
 	}
 }
 
-func TestCanceledStopDoesNotReleaseOrder(t *testing.T) {
+func TestCanceledStopDoesNotSatisfyAnOrderConstraint(t *testing.T) {
 	c := newCluster(t, 1000, 3, "")
 	c.withServices()
 	c.config = preferNode(c.config, "node3", "dbs")

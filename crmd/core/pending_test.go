@@ -69,7 +69,7 @@ func TestNewDCDoesNotPromoteDuringDemotion(t *testing.T) {
 	}
 }
 
-func TestInfinitePriorityDoesNotPromoteBesideUnfencedNode(t *testing.T) {
+func TestInfinitePriorityDoesNotAllowPromotionBeforeFencing(t *testing.T) {
 	c := newCluster(t, 8, 3, withPromotable(fencing3(), `<nvpair id="dbs-priority" name="priority" value="INFINITY"/>`))
 	c.bootAndRest().runFor(30 * time.Second)
 	old := c.nodeRunning(promotedOf(cloned))
@@ -97,7 +97,7 @@ func TestParameterChangeSurvivesAbortAfterDemotion(t *testing.T) {
 }
 
 // The start waits in the controller while the executor restarts, and then the DC changes.
-func TestStartOnItsWayStaysRecordedWhenExecutorRestarts(t *testing.T) {
+func TestPendingStartStaysRecordedWhenTheExecutorRestarts(t *testing.T) {
 	c := formed(t, 5, eachSecond(fencing3()))
 	n := c.nodes[(c.dc().i+1)%3]
 	if n == c.nodeRunning("r1") {
@@ -183,7 +183,8 @@ func TestTimedOutProbeRunsOnceMore(t *testing.T) {
 			}
 			c.startRefresh("r0")
 			c.runUnfenced(2 * time.Minute)
-			// A probe that never answers may have hung on the resource, which is therefore stopped.
+			// A probe that never answers may be stuck on a hung resource, so the cluster
+			// stops the resource.
 			if stopped := n.lrm.last["r0"] == "stop"; probes != 2 || stopped != hangsAgain {
 				c.fatalf("%d probes; r0 was stopped on node1: %t", probes, stopped)
 			}

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// dies stops a resource without the cluster's knowledge.
+// The helper dies makes a resource stop without the cluster's knowledge.
 func (c *cluster) dies(rsc string) {
 	on := c.runningOn(rsc)
 	c.tracef("%s dies on %s", rsc, on)
@@ -72,7 +72,7 @@ func (c *cluster) reconfigure(every time.Duration) {
 
 // All layers must parse booleans in the same way. If the scheduler considers fencing disabled, the controller has
 // to wait for a partitioned node to stop its resources.
-func TestNothingRunsTwiceHoweverFalseIsSpelled(t *testing.T) {
+func TestNoSpellingOfFalseMakesAResourceRunTwice(t *testing.T) {
 	for i, word := range []string{"False", "NO", "Off", "n", "0", "FALSE", "no", "oFF", "N", "false"} {
 		for seed := range uint64(3) {
 			c := formed(t, 100+10*uint64(i)+seed, fmt.Sprintf(head, word, ""))
@@ -180,7 +180,7 @@ func TestUnusedAttributeDoesNotTriggerTheScheduler(t *testing.T) {
 }
 
 // A resource that fails right after each start is restarted with a growing backoff.
-func TestARepeatedFailureWaitsLongerEachTime(t *testing.T) {
+func TestRecoveryDelayGrowsWithEachRepeatedFailure(t *testing.T) {
 	c := formed(t, 870, eachSecond(plain()))
 	starts := c.check.starts
 	c.sick["r0"] = true

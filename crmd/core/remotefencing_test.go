@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// withEditedRemotes forms the cluster of withRemotes after replacing text in its configuration.
+// withEditedRemotes forms a cluster with the configuration from withRemotes, after
+// replacing text in that configuration.
 func withEditedRemotes(t *testing.T, edits ...string) *cluster {
 	t.Helper()
 	c := newCluster(t, 1, 3, fencing3()).withRemotes("")
@@ -38,7 +39,8 @@ func (c *cluster) setMeta(rsc, name, value string) {
 
 // The checker of the simulation fails these tests when r1 starts while it is active in the guest.
 func TestCleanupOfAContainerDoesNotFenceItsGuest(t *testing.T) {
-	// Only stickiness keeps r1 in the guest and vm on node2. r2 needs vm, and takes 15 s to stop.
+	// Only stickiness keeps r1 in the guest and keeps the resource "vm" on node2. The
+	// resource r2 depends on "vm" and takes 15 s to stop.
 	prepare := func(t *testing.T) (*cluster, *simNode) {
 		c := withEditedRemotes(t)
 		c.modify("constraints", `<rsc_location id="l1" rsc="r1" node="node3" score="5"/><rsc_location id="l2" rsc="vm" node="node1" score="9"/>

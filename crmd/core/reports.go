@@ -28,9 +28,10 @@ func (c *Core) ringLimit() time.Duration {
 	return max(ringNotices, 2*(t.Token+t.Consensus))
 }
 
-// applyFencing updates the target's record for the result of an operation. It returns the result with Back set
-// if the result turns out to be about an earlier incarnation. The argument ordered is when the first device was
-// ordered to act.
+// applyFencing updates the target's lifecycle record with the result of a fencing
+// operation. It returns that result, with Back set if the result turns out to be about an
+// earlier boot of the target. The argument ordered is the time at which the first device
+// was told to act.
 func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
@@ -60,7 +61,8 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	return e
 }
 
-// reportOf adds the limits for confirming a successful result that has just arrived.
+// reportOf turns a successful fencing result that has just arrived into a report, by
+// adding the deadlines for confirming that the target is down.
 func (c *Core) reportOf(e fencing.Event) nodes.Report {
 	v := c.view
 	return nodes.Report{
@@ -71,14 +73,14 @@ func (c *Core) reportOf(e fencing.Event) nodes.Report {
 	}
 }
 
-// confirmLate marks a lost node as fenced if a result that arrived after its reboot covers it, and reports whether
-// it did.
+// confirmLate marks a lost node as fenced if a fencing result that arrived after the
+// node's reboot also applies to the new boot. It reports whether it marked the node.
 func (c *Core) confirmLate(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)
 	confirmed := r.HasLate() && r.ConfirmLate(c.showsProbedAndEmpty(n.UUID()), v.Now.Mono)
 	if confirmed {
-		v.Log(step.Warn, "a rebooted node that runs no resources was lost when its fence device reported success; treating it as fenced",
+		v.Log(step.Warn, "treating a rebooted node as fenced: it ran no resources and was lost just as its fence device reported success",
 			"node", n.Name)
 	}
 	return confirmed
@@ -91,7 +93,8 @@ func (c *Core) tellIfDown(n *peer.Node) {
 	}
 }
 
-// reviewReports checks the fencing reports about nodes that are still present. The DC announces the verdicts.
+// reviewReports checks the nodes that are still present although a device has reported
+// fencing them. The DC announces the outcome of each check.
 func (c *Core) reviewReports() {
 	v := c.view
 	var next nodes.Mark
@@ -115,7 +118,8 @@ func (c *Core) reviewReports() {
 	}
 }
 
-// announce sends a verdict about a device's report to all controllers, as a new result.
+// announce tells all controllers whether a device's report of success holds, by sending a
+// new fencing result.
 func (c *Core) announce(report fencing.Event, verdict nodes.Verdict) {
 	e := wire.FenceEvent(report)
 	e.ID = c.view.Cfg.NewID()
@@ -144,8 +148,9 @@ func (c *Core) noteCutOff(h *wire.FenceHistory) {
 	}
 }
 
-// showsProbedAndEmpty reports whether the CIB shows that nothing is active on a node, and that the node has a result
-// for every resource in the history of a member.
+// showsProbedAndEmpty reports whether the CIB shows that nothing is active on a node, and
+// that the node has an operation result for every resource that appears in any member's
+// history.
 func (c *Core) showsProbedAndEmpty(uuid string) bool {
 	v := c.view
 	compared := false

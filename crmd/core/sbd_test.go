@@ -57,7 +57,7 @@ func TestPoisonPillFencesOnlyANodeThatWatchesItsSlot(t *testing.T) {
 	}
 }
 
-func TestControllerDoesNotVouchIfAnotherPartitionMayFenceIt(t *testing.T) {
+func TestNodeNeedsItsSBDDisksIfAnotherPartitionMayFenceIt(t *testing.T) {
 	for policy, majority := range map[string]bool{"freeze": true, "ignore": false} {
 		c := withSBD(t, withOption(fencing3(), "no-quorum-policy", policy), "lrmd")
 		c.wantSound(true, true, true)
@@ -68,7 +68,7 @@ func TestControllerDoesNotVouchIfAnotherPartitionMayFenceIt(t *testing.T) {
 	}
 }
 
-func TestControllerDoesNotVouchIfItMayHaveMissedItsFencing(t *testing.T) {
+func TestNodeNeedsItsSBDDisksIfItMayHaveMissedItsFencing(t *testing.T) {
 	c := withSBD(t, fencing3(), "lrmd")
 	c.deadDevice = "fence"
 	c.split(map[int]int{2: 1})

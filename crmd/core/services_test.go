@@ -40,7 +40,9 @@ func (c *cluster) withServices() {
 </constraints>`).Replace(fencing3())
 }
 
-func TestRandomFaultsKeepRolesAndOrders(t *testing.T) { eachSeed(t, *simSeeds/6, randomServices) }
+func TestRandomFaultsNeverViolateRolesOrOrderConstraints(t *testing.T) {
+	eachSeed(t, *simSeeds/6, randomServices)
+}
 
 func randomServices(t *testing.T, seed uint64) {
 	t.Helper()

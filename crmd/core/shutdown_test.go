@@ -55,7 +55,7 @@ func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
 	}
 }
 
-func TestLostTicketStateStopsWithoutFencing(t *testing.T) {
+func TestLosingTheTicketStateStopsResourcesWithoutFencing(t *testing.T) {
 	for name, lost := range map[string]bool{"revoked": false, "lost": true} {
 		t.Run(name, func(t *testing.T) {
 			c := formed(t, 1, preferNode(fencing3(), "node3", "r0"))

@@ -153,7 +153,8 @@ func (n *simNode) effectMore(e step.Action) {
 // opAttr is a pseudo operation for the update of a node attribute.
 const opAttr cib.Op = "attribute"
 
-// loses refuses a write if the test asks for that, and reports whether it did.
+// The method loses refuses a CIB write if the test asks for that, and reports whether it
+// did.
 func (n *simNode) loses(t step.Token, req cib.Request) bool {
 	if n.c.uncertain == nil || !n.c.uncertain(n, req) {
 		return false
@@ -163,7 +164,8 @@ func (n *simNode) loses(t step.Token, req cib.Request) bool {
 	return true
 }
 
-// answered wraps a write so that its reply is sometimes lost although the write is applied.
+// The method answered wraps a CIB write so that its reply is sometimes lost although the
+// write is applied.
 func (c *cluster) answered(n *simNode, apply func(*simNode) (cib.Version, error)) func(*simNode) (cib.Version, error) {
 	if c.unanswered == nil || !c.unanswered() {
 		return apply

@@ -166,8 +166,9 @@ func (c *cluster) ringGoesOn() {
 	}
 }
 
-// notice makes a partition visible before it heals if a member has missed a message. A real ring never loses a
-// message without a membership change.
+// notice makes the members see a partition before it heals, if one of them has missed a
+// message. This is needed because a real ring never loses a message without a membership
+// change.
 func (c *cluster) notice() {
 	if c.missed {
 		c.membership()

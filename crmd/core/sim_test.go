@@ -39,7 +39,8 @@ type cluster struct {
 	seq     int
 	nodes   []*simNode
 	remotes []*simNode
-	// stalls is the time until which writes are blocked, because the ring is broken and has not noticed yet.
+	// The field stalls is the time until which CIB writes are blocked, because the ring is
+	// broken and its members have not noticed yet.
 	stalls time.Duration
 	// ringWaits delays the next ring until a member whose daemon died has returned or timed out.
 	ringWaits bool
@@ -56,12 +57,13 @@ type cluster struct {
 	fenced  map[string]int
 	// fenceRuns lists the actions that devices were asked to run.
 	fenceRuns []step.RunFence
-	// fenceLate is how long after its effect a fence device answers.
+	// fenceLate is the delay between a fence device's action and its answer.
 	fenceLate time.Duration
 	reboots   bool // fenced machines reboot soon
 	bootIDs   bool // nodes report boot IDs, as they do unless they are of an older release or share a kernel
 	resets    int  // the number of machines that have reset themselves
-	// spares makes the fence devices report false successes. The device named deadDevice always times out.
+	// If spares is set, the fence devices report success without acting. The device named
+	// by deadDevice always times out.
 	spares     bool
 	deadDevice string
 	lied       time.Duration // when a device last reported a false success
@@ -73,9 +75,10 @@ type cluster struct {
 	writeTakes map[string]time.Duration
 	// lose reports whether to drop a message on its way to a node.
 	lose func(from, to *simNode, m *wire.Message) bool
-	// uncertain reports whether to lose a write and report its outcome as unknown.
+	// The hook uncertain decides whether to lose a write and report its outcome as
+	// unknown.
 	uncertain func(n *simNode, req cib.Request) bool
-	// unanswered reports whether to apply a write and lose its reply.
+	// The hook unanswered decides whether to apply a write and lose its reply.
 	unanswered func() bool
 	graphs     int
 	misplans   bool               // plans are wrong on purpose, so executors may refuse starts
@@ -83,11 +86,11 @@ type cluster struct {
 	told       []string           // the alerts that were sent, each with its sender
 	change     change             // the last CIB change, cached
 	series     operation.Series
-	// computing is the extra time that each scheduler run takes.
+	// The field computing is the extra time that each scheduler run takes.
 	computing time.Duration
 	// sick holds the resources whose monitors fail although they are running.
 	sick map[string]bool
-	// hangs holds the operations that never finish, as "RSC ACTION NODE".
+	// The field hangs holds the operations that never finish, as "RSC ACTION NODE".
 	hangs map[string]bool
 	// The following fields support the checks. The map reasons holds the time of each node's latest cause for
 	// fencing.
@@ -291,7 +294,7 @@ func (n *simNode) startCRM() {
 
 func (c *cluster) time() step.Time { return step.Time{Mono: c.now, Wall: epoch.Add(c.now)} }
 
-// do passes one event to the controller and executes the resulting actions.
+// The method do passes one event to the controller and executes the resulting actions.
 func (n *simNode) do(ev step.Event) {
 	if !n.up || !n.crm {
 		return
@@ -320,7 +323,8 @@ func wordsOf(a step.Action) string {
 	return fmt.Sprintf("%T", a)
 }
 
-// later delivers an event to the controller after a delay. Events on the same channel stay in order.
+// The method later delivers an event to the controller after a delay. Events on the same
+// channel stay in order.
 func (n *simNode) later(channel string, d time.Duration, ev step.Event) {
 	if n.far != nil {
 		n.forward(d, ev)
@@ -378,7 +382,8 @@ func (c *cluster) killCRM(i int, back time.Duration) {
 	})
 }
 
-// reasonLasts is how long after its cause a fencing may happen. It allows for failed attempts and busy devices.
+// reasonLasts is how long a cause for fencing remains valid. It allows for failed attempts
+// and busy devices.
 const reasonLasts = 3 * time.Minute
 
 // blame records a cause for fencing a node.

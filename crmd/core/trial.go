@@ -35,8 +35,9 @@ type trialWatch struct {
 	restored bool // the commit's record was restored with a backup of the configuration
 }
 
-// watchTrial starts or stops the countdown after a configuration change. The argument witnessed is set if this
-// controller saw the write itself, in which case the countdown does not depend on any wall clock.
+// watchTrial starts or stops the countdown to a rollback after a configuration change. The
+// argument witnessed is true if this controller saw the write itself, in which case the
+// countdown does not depend on any wall clock.
 func (c *Core) watchTrial(witnessed bool) {
 	v := c.view
 	t, pending := trial.Pending(v.Root)

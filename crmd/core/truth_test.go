@@ -187,7 +187,7 @@ func TestANodeWithANewIDTakesOverItsEntry(t *testing.T) {
 }
 
 // Without fencing, a node whose messaging daemon stays away must stop its own resources, or they would run twice.
-func TestANodeWithoutMessagingStopsBeforeTheOthersStart(t *testing.T) {
+func TestNodeWithoutMessagingStopsResourcesBeforeTheyStartElsewhere(t *testing.T) {
 	for i := range 3 {
 		c := formed(t, 950+uint64(i), plain())
 		c.killMessaging(i, 20*time.Second)
@@ -204,7 +204,7 @@ func TestANodeWithoutMessagingStopsBeforeTheOthersStart(t *testing.T) {
 
 // The DC records that an operation has timed out. The node does not know that record, but a cleanup must still
 // remove it.
-func TestACleanupForgetsWhatTheDCRecorded(t *testing.T) {
+func TestCleanupRemovesFailuresThatTheDCRecorded(t *testing.T) {
 	c := formed(t, 990, plain())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
@@ -226,7 +226,7 @@ func TestACleanupForgetsWhatTheDCRecorded(t *testing.T) {
 }
 
 // A DC whose disk fails hands its role to a node that can store the CIB, and no resource stops.
-func TestDCThatCannotStoreTheCIBHandsOver(t *testing.T) {
+func TestDCThatCannotStoreTheCIBGivesUpItsRole(t *testing.T) {
 	c := formed(t, 995, plain())
 	starts, was := c.check.starts, c.dc()
 	c.setAttr(was.name, cib.AttrStorage, "disk full")

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// runWatchingDisks is runFor with a more lenient check: r0 may run on node3 too for as long as node3 has no disks.
+// runWatchingDisks is like runFor with a more lenient check: a second instance of r0 may
+// run on node3 while node3 is cut off from its disks.
 func (c *cluster) runWatchingDisks(d time.Duration) {
 	until := c.now + d
 	for len(c.queue) > 0 && c.queue[0].at <= until {

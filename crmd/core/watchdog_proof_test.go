@@ -115,7 +115,7 @@ func TestWatchdogThatRefusesANewTimeoutCountsAsDisarmedAtOnce(t *testing.T) {
 	}
 }
 
-func TestControllerDoesNotVouchBehindAnUnnoticedPartition(t *testing.T) {
+func TestNodeNeedsItsSBDDisksDuringAnUnnoticedPartition(t *testing.T) {
 	c := withSBD(t, fencing3(), "lrmd")
 	c.setRingTimeouts(30 * time.Second)
 	c.deadDevice = "fence"

@@ -48,7 +48,8 @@ func (n *simNode) saysRuns(rsc string) bool {
 	return false
 }
 
-// reads records the nodes for which a log message names a cause for fencing.
+// The method reads scans a log message and records the nodes for which it names a cause
+// for fencing.
 func (c *cluster) reads(l step.Log) {
 	c.watchRefusals(l)
 	if l.Msg != "policy engine warning" {

@@ -15,7 +15,7 @@ import (
 )
 
 // The CIB refuses, in turn, each of the writes with which the DC records a lost node.
-func TestALostNodeIsRecoveredWhateverWriteIsRefused(t *testing.T) {
+func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for _, config := range []string{plain(), fencing3()} {
 		for nth := 1; nth <= 6; nth++ {
 			c := formed(t, 1200+uint64(nth), config)
@@ -67,7 +67,7 @@ func TestAJoinWhoseHistoryIsRefusedIsTriedEachSecond(t *testing.T) {
 }
 
 // The CIB refuses, in turn, each of the writes with which a node rejoins after a shutdown.
-func TestNodeRejoinsWhicheverWriteIsRefused(t *testing.T) {
+func TestNodeRejoinsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 16; nth++ {
 		c := formed(t, 1230+uint64(nth), plain())
 		n := c.nodes[(c.dc().i+1)%3]
@@ -91,7 +91,7 @@ func TestNodeRejoinsWhicheverWriteIsRefused(t *testing.T) {
 }
 
 // The CIB refuses, in turn, each of the writes that delete the transient attributes of a rebooted node.
-func TestTransientAttributesAreDeletedWhicheverWriteIsRefused(t *testing.T) {
+func TestTransientAttributesAreDeletedDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 12; nth++ {
 		for _, back := range []time.Duration{1200 * time.Millisecond, 6 * time.Second} {
 			c := formed(t, 1290+uint64(nth), plain())
@@ -117,7 +117,7 @@ func TestTransientAttributesAreDeletedWhicheverWriteIsRefused(t *testing.T) {
 }
 
 // The CIB refuses, in turn, each of the writes with which a cluster forms.
-func TestAClusterFormsWhateverWriteIsRefused(t *testing.T) {
+func TestClusterFormsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 30; nth++ {
 		c := newCluster(t, 1250+uint64(nth), 3, plain())
 		writes := 0

@@ -67,8 +67,8 @@ func (s *nodeStates) armAttributes() {
 	}
 }
 
-// eraseAttributes deletes a node's transient attributes. If the CIB refuses, the deletion is repeated
-// before the node is admitted again.
+// eraseAttributes deletes a node's transient attributes. If the CIB refuses the deletion,
+// the DC repeats it before letting the node join again.
 func (s *nodeStates) eraseAttributes(n *peer.Node, then func(error)) {
 	s.Record(n).Attributes.Stale = true
 	s.writer.deleteStatus(n.UUID(), fmt.Sprintf("//node_state[@id='%s']/transient_attributes", n.UUID()), func(err error) {

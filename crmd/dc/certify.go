@@ -31,7 +31,8 @@ type certificateWriter interface {
 	isErasing(uuid string) bool
 }
 
-// certified returns an action with the certificate that it needs.
+// certified returns the action with its certificate, which is the evidence that the action
+// is safe.
 func (ce *certifier) certified(a graph.Action) graph.Action {
 	if !a.NeedsCertificate() {
 		return a
@@ -140,8 +141,9 @@ func (ce *certifier) waivesPromoted(rsc, node string, pending bool) bool {
 	})
 }
 
-// migratedTo returns the record of a migration of a resource to an online node if that node has
-// run nothing of the resource since. The resource may have arrived there.
+// migratedTo returns the record of a resource's migration to an online node, provided that
+// the node has run no operation on the resource since. In that case the resource may be
+// running on that node.
 func (ce *certifier) migratedTo(rsc, uuid, name string) *etree.Element {
 	if n := ce.Peers.ByUUID(uuid); (n == nil || !n.Online()) && len(ce.Holders(name)) == 0 {
 		return nil

@@ -36,8 +36,8 @@ func (t *transitions) statusChanged(diffs []view.Difference) {
 			case !expected:
 				t.invalidate("resource operation removal: " + id.Record)
 			case !t.writer.isErasing(diff.UUID):
-				// The DC is deleting a part of this node's status too, but it may not have caused this
-				// removal.
+				// The DC is itself deleting a part of this node's status, but this removal
+				// may have another cause.
 				t.schedule("resource operation removal: " + id.Record)
 			}
 		}
@@ -113,7 +113,7 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 	t.onEvent(ev)
 }
 
-// An event is one result as the CIB records it.
+// An event is the result of one resource operation, as recorded in the CIB.
 type event struct {
 	uuid, rsc, opKey, op, interval, call string
 	key                                  graph.Key
@@ -183,8 +183,9 @@ func (t *transitions) unexpectedResult(what string, e event) {
 	}
 	// A monitor fails at most once per interval, so only short intervals need backoff.
 	repeatedFailure := e.failed() && !e.found() && history.Millis(e.interval) < time.Second
-	// A node stops a connection on its own when another node takes the remote node over. Without
-	// fencing, the two sides of a partition would take it from each other as fast as they can.
+	// A node stops a remote connection on its own when another node takes over the remote
+	// node. Without fencing and without backoff, the two sides of a partition would take
+	// the connection from each other as fast as they can.
 	ownStop := e.op == "stop" && e.key.TransitionID == -1
 	if repeatedFailure || ownStop {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, what+e.opKey)
@@ -205,7 +206,7 @@ func (t *transitions) repeated(r *run, id int, e event) {
 
 func (e *event) sameAs(o event) bool { return e.rc == o.rc && e.status == o.status && e.call == o.call }
 
-// result confirms an action of the current transition.
+// result uses an operation result to confirm an action of the current transition.
 func (t *transitions) result(r *run, id int, e event) {
 	a := r.actions[id]
 	canFail := a.Attr("CRM_meta_on_fail") == "ignore"

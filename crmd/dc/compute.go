@@ -29,8 +29,9 @@ const (
 	// maxStaleRuns is the number of consecutive scheduler runs that configuration changes may cancel.
 	// Without a limit, a configuration that keeps changing would prevent all recovery.
 	maxStaleRuns = 2
-	// replanAfter is how long a transition may continue after a new plan was requested. Most
-	// transitions end within this time, so the next plan need not account for their actions.
+	// replanAfter is how long a transition may continue after a new plan was requested.
+	// Most transitions end within this time, so the next plan rarely has to account for
+	// unfinished actions.
 	replanAfter = 200 * time.Millisecond
 )
 

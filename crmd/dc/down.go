@@ -30,8 +30,9 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 	s.writer.eraseHistory(n.UUID(), then)
 }
 
-// dropFenceDevices reports whether a node has shut down with nothing active but fence devices, as happens in
-// maintenance mode, and deletes their history if so. A fence device has no process, so it needs no recovery.
+// dropFenceDevices reports whether a node has shut down with only fence devices still
+// active, as happens in maintenance mode. If so, it deletes the history of those devices.
+// A fence device has no process, so it needs no recovery.
 func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 	state := s.NodeState(n.UUID())
 	if n.Online() || document.Get(state, "expected") != "down" {
@@ -48,7 +49,7 @@ func (s *nodeStates) dropFenceDevices(n *peer.Node) bool {
 		devices = append(devices, document.ID(r))
 	}
 	for _, id := range devices {
-		s.Log(step.Info, "a node that has shut down held only fence devices; recording the device as stopped",
+		s.Log(step.Info, "a node shut down with only fence devices active; recording the device as stopped",
 			"node", n.Name, "device", id)
 		s.writer.deleteStatus(n.UUID(), view.HistoryPath(n.UUID(), id), nil)
 	}

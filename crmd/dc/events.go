@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// CIBReplaced handles the replacement of the whole CIB. The argument configured reports whether the
-// configuration has changed.
+// CIBReplaced handles the replacement of the whole CIB. The boolean argument is true if
+// the configuration has changed.
 func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.writer.forgetVersion()
 	if configured {
@@ -85,7 +85,8 @@ func (d *Controller) CrashLoopChanged(n *peer.Node) {
 func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messaging.Reason) {
 	d.joins.forgetMember(m)
 	if d.Record(n).Is(nodes.CrashLooping) {
-		// The node has no part in the plan, so its deaths must not cancel the recovery of other nodes.
+		// The node has no part in the plan, so the crashes of its controller must not
+		// cancel the recovery of other nodes.
 		d.transitions.failNode(n)
 		d.fencer.runnerLost(n)
 	} else {

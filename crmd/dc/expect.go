@@ -23,7 +23,8 @@ type removal struct {
 	at                     time.Duration
 }
 
-// removalTimeout limits how long a removal is expected, because its action may never be answered.
+// removalTimeout limits how long the DC expects a history removal, because the action that
+// requested the removal may never be answered.
 const removalTimeout = time.Minute
 
 // expectRemoval notes what an action removes from the history of a node.
@@ -44,8 +45,8 @@ func (t *transitions) expectRemoval(a *graph.Action, key string) {
 	t.removals[key] = r
 }
 
-// endRemoval stops expecting an action's removal once the CIB shows it. A later removal of the same
-// record has another cause.
+// endRemoval stops expecting a history removal once the CIB shows it. If the same record
+// is removed again later, this DC's action is not the cause.
 func (t *transitions) endRemoval(key string, v cib.Version) {
 	if _, known := t.removals[key]; known {
 		t.writer.whenSeen(v, func() { delete(t.removals, key) })

@@ -47,7 +47,8 @@ func (f *fencer) isFenced(n *peer.Node) bool {
 	return n != nil && f.Record(n).IsFenced()
 }
 
-// observe returns what is known about a target, for the coordinator.
+// observe returns what is known about a fencing target, for use by the fencing
+// coordinator.
 func (f *fencer) observe(target string) fencing.Target {
 	n := f.Peers.ByName(target)
 	if n == nil {
@@ -115,7 +116,8 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	n := f.Peers.ByName(target)
 	if action != "on" && n != nil && f.Record(n).Is(nodes.Member) && f.joins.phase(n.Member) != join.Confirmed &&
 		f.joins.phase(n.Member) != join.Nacked && !f.joins.isWaived(n.Member) {
-		// No plan is computed while a node joins, so this plan predates the node's return.
+		// No plan is computed while a node is joining, so this plan must have been
+		// computed before the node returned.
 		f.transitions.invalidate(target + " is joining")
 		f.transitions.skip(a)
 		return
@@ -161,7 +163,8 @@ func (f *fencer) scheduleRetry(action, target string) (wait time.Duration, again
 	return wait, true
 }
 
-// maxUnfencings bounds the requests that wait for the metadata of agents.
+// maxUnfencings limits the number of unfencing requests that wait for the metadata of
+// fence agents.
 const maxUnfencings = 1024
 
 // resumeUnfencings starts the requests that waited for the metadata of a fence agent.
@@ -203,7 +206,8 @@ func (f *fencer) startFencing(req fencing.Request) {
 	f.send(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, f.levels(req.Action, req.Target), f.runners()))
 }
 
-// send turns the coordinator's outputs into messages. Results come first, because a result can make a run unnecessary.
+// send turns the fencing coordinator's output into messages. It sends results first,
+// because a result can make it unnecessary to run a device.
 func (f *fencer) send(out fencing.Output) {
 	for _, e := range out.Events {
 		we := wire.FenceEvent(e)
@@ -226,7 +230,8 @@ func (f *fencer) send(out fencing.Output) {
 	}
 }
 
-// jitter picks a number below n that differs between nodes and runs.
+// jitter returns a number below n that varies from node to node and from one device run to
+// the next.
 func (f *fencer) jitter(id string, n int64) int64 {
 	h := uint64(14695981039346656037)
 	for _, b := range []byte(f.Boot + id) {
@@ -258,7 +263,7 @@ func (f *fencer) onFenceRan(a fencing.Answer) {
 	f.send(f.coordinator.Answered(f.Now.Mono, f.Now.Wall, a, f.runners()))
 }
 
-// onFenced handles a finished operation.
+// onFenced handles a finished fencing operation.
 func (f *fencer) onFenced(e fencing.Event) {
 	f.settleCutOff(e)
 	if e.Abandoned {
@@ -311,8 +316,9 @@ func (f *fencer) onFenced(e fencing.Event) {
 	f.confirmDown(n, e)
 }
 
-// replanWithout handles a result that does not show its target to be down, and is not a failure of a device.
-// Nothing that waits for the fencing is released; the next plan is computed from the target's present state.
+// replanWithout handles a fencing result that neither shows the target to be down nor is a
+// device failure. The actions that wait for the fencing stay blocked, and the next plan is
+// computed from the target's present state.
 func (f *fencer) replanWithout(e fencing.Event) {
 	f.transitions.invalidate("the fencing of " + e.Target + " no longer applies")
 	f.transitions.confirmFencing(e, true)
@@ -345,7 +351,7 @@ func (f *fencer) isConnected(target string) bool {
 	return name != "" && document.Get(f.NodeState(name), "in_ccm") == "true" && len(f.Holders(name)) > 0
 }
 
-// tick handles the coordinator's deadlines.
+// tick handles the expired deadlines of the fencing coordinator.
 func (f *fencer) tick() { f.send(f.coordinator.Tick(f.Now.Mono, f.Now.Wall, f.runners())) }
 
 // runnerLost handles the loss of a node that may have been running a fence device.

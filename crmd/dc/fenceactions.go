@@ -26,15 +26,17 @@ func (t *transitions) firedFencing(target string) bool {
 	return false
 }
 
-// confirmFencing confirms the fencing actions that a result answers.
+// confirmFencing confirms the graph's fencing actions that were waiting for the given
+// result.
 func (t *transitions) confirmFencing(e fencing.Event, failed bool) {
 	for _, id := range t.fencingActions(e) {
 		t.confirm(id, failed, false, failed)
 	}
 }
 
-// confirmFencingLater returns a function that confirms the actions that are waiting for a result now. It finds them by
-// their transition keys, because a new plan may have renumbered them by the time it is called.
+// confirmFencingLater returns a function that confirms the actions that are currently
+// waiting for a fencing result. The function finds the actions by their transition keys,
+// because a new plan may have renumbered them by the time it is called.
 func (t *transitions) confirmFencingLater(e fencing.Event) func(error) {
 	var keys []graph.Key
 	for _, id := range t.fencingActions(e) {
@@ -47,7 +49,8 @@ func (t *transitions) confirmFencingLater(e fencing.Event) func(error) {
 	}
 }
 
-// fencingActions returns the IDs of the running actions that a result answers.
+// fencingActions returns the IDs of the running actions that are waiting for the given
+// fencing result.
 func (t *transitions) fencingActions(e fencing.Event) []int {
 	if t.run == nil {
 		return nil

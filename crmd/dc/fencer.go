@@ -59,8 +59,9 @@ type fenceWriter interface {
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
 }
 
-// takesDown reports whether an operation in progress may take a target down and erase its history. For a cluster
-// node, that is a concern only after a reboot; see [nodes.Record.ConfirmLate].
+// takesDown reports whether a fencing in progress may take a target down and erase its
+// history. For a cluster node, this matters only if the node has rebooted since the
+// fencing began; see [nodes.Record.ConfirmLate].
 func (f *fencer) takesDown(target string) bool {
 	if f.Peers.ByName(target) != nil {
 		return f.coordinator.Endangers(target)

@@ -50,7 +50,7 @@ func (t *transitions) fire(r *run, a *graph.Action) {
 		}
 		t.invoke(a, key)
 	default:
-		t.Log(step.Info, "confirming a cluster event that needs no work", "operation", a.Operation, "node", a.OnNode)
+		t.Log(step.Info, "confirming a cluster event of the transition that requires no action", "operation", a.Operation, "node", a.OnNode)
 		t.confirm(a.ID, false, false, false)
 	}
 }
@@ -113,7 +113,8 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 func (t *transitions) timedOut(r *run, a *graph.Action) {
 	f := r.flights[a.ID]
 	if f != nil && t.mayBeQueued(r, f) {
-		// The transition engine has given the action up, so a new transition takes it over.
+		// The transition engine has stopped waiting for the action, so a new transition
+		// takes the action over.
 		t.Log(step.Info, "still waiting for an action that was queued", "key", a.OperationKey, "node", a.OnNode)
 		f.extended, r.lost = t.Now.Mono, true
 		t.schedule(a.OperationKey + " was queued")

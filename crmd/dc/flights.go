@@ -33,12 +33,13 @@ type run struct {
 	lost    bool // the transition engine is gone, so no more actions are fired
 }
 
-// A flight is an action that was fired and has no result.
+// A flight is an action that has been started and has no result yet.
 type flight struct {
 	action *graph.Action
 	key    graph.Key
 	began  time.Duration
-	// extended is when the transition engine's timer for the action was last restarted, or 0.
+	// The field extended is the time at which the transition engine's timer for the action
+	// was last restarted, or 0.
 	extended time.Duration
 	// inherited is set if this DC found the operation running and did not fire it.
 	inherited bool
@@ -94,7 +95,7 @@ func (t *transitions) noteCompletion(f *flight, failed bool) {
 	case f.action.Kind == graph.RscOp:
 		t.noteProgress(f.action.OnNode)
 	case f.action.Operation == "stonith" && !failed && t.Options.Bool("shutdown-lock"):
-		// The locks of a fenced node are erased with its history.
+		// The shutdown locks of a fenced node are erased with its history.
 		t.schedule("fencing has ended the shutdown locks of " + f.action.OnNode)
 	}
 }
@@ -114,8 +115,9 @@ func (t *transitions) confirmLater(a *graph.Action) func(error) {
 	return func(err error) { t.confirmIn(key, err) }
 }
 
-// notRun ends an action that was refused, canceled or could not be sent. Whatever depends on it
-// is skipped, the resource is not blamed, and the next attempt is subject to backoff.
+// notRun ends an action that was refused, was canceled or could not be sent. Dependent
+// actions are skipped, the resource does not count as failed, and the next attempt is
+// subject to backoff.
 func (t *transitions) notRun(a *graph.Action, why string) {
 	t.Log(step.Warn, "action did not run", "key", a.OperationKey, "node", a.OnNode, "why", why)
 	t.abortWithBackoff(a.OperationKey+" "+a.OnNode, a.OperationKey+" did not run")

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/transition"
 )
 
-// The methods in this file pass an event to the one part that handles it.
+// Each method in this file passes an event to the one component of the DC that handles it.
 
 // Down handles the confirmation that a fenced node runs no resources.
 func (d *Controller) Down(n *peer.Node, e fencing.Event) {
@@ -90,7 +90,8 @@ func (d *Controller) OnAck(a *wire.Ack) {
 	d.transitions.onAck(a)
 }
 
-// Step handles a step of the transition engine.
+// Step handles a progress report from the transition engine, such as a request to run an
+// action.
 func (d *Controller) Step(s transition.Step) {
 	d.transitions.onStep(s)
 }

@@ -22,8 +22,9 @@ import (
 // inherits those that it is not waiting for already: a former DC ordered them, or the node
 // began them on its own. No action touches a related resource until they have ended.
 
-// inherit adds such operations to the run that the next plan continues. It creates that run
-// if r is nil and there is something to inherit.
+// inherit adds the pending operations that the DC is not yet waiting for to the run r,
+// which the next plan continues. If r is nil and there are such operations, inherit
+// creates the run.
 func (t *transitions) inherit(r *run) *run {
 	awaited := map[string]bool{}
 	if r != nil {
@@ -129,9 +130,10 @@ func (t *transitions) stillPending(f *flight) bool {
 }
 
 // mayBeQueued reports whether an action without a result may still be within its timeout,
-// which starts when its agent starts. An executor that has work finishes some operation within
-// the longest timeout of that work, so an action is late only if the executor has been silent
-// for longer. Its queues are first in, first out, which bounds the wait.
+// which begins only when its agent starts. A busy executor finishes at least one operation
+// within the longest timeout of its operations. An action is therefore late only if the
+// executor has been silent for longer than that. The wait is bounded, because the
+// executor's queues are first in, first out.
 func (t *transitions) mayBeQueued(r *run, f *flight) bool {
 	if n := nodeOf(t.Cluster, f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
 		return false

@@ -36,7 +36,7 @@ func isolationLeft(v *view.Cluster) time.Duration {
 func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration {
 	wait := estimateStops(state)
 	for r := range document.All(state, "lrm_resource") {
-		// The node empties its guests before it stops them.
+		// The node stops the resources in its guests before it stops the guests.
 		if history.AgentOf(r).IsConnection() && document.Get(r, "container") != "" && history.Runs(history.Last(r)) {
 			wait += estimateStops(v.NodeState(document.ID(r)))
 		}
@@ -68,8 +68,8 @@ func estimateStops(state *etree.Element) time.Duration {
 }
 
 const (
-	// oldIsolation is the minimum for a node of the first release, which elects its own DC and runs
-	// the scheduler before it stops anything.
+	// oldIsolation is the minimum wait for an isolated node that runs the first release.
+	// Such a node elects its own DC and runs the scheduler before it stops anything.
 	oldIsolation = 500 * time.Millisecond
 	// stopOverhead allows for recording a stop and starting its agent.
 	stopOverhead = 40 * time.Millisecond

@@ -139,7 +139,8 @@ func incompatible(featureSet string) string {
 func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	joins := func() bool { return j.round.Phase(from) == join.Finalized && j.round.JoinID(from) == msg.JoinID }
 	if msg.Written && j.round.Phase(from) == join.Confirmed && !j.hasHistory(n, msg.LRM) && j.takeReport(from) != nil {
-		// The DC has written an earlier report for this member, perhaps over the member's own write.
+		// The DC has written a history that this member reported earlier, and may have
+		// overwritten the member's own write.
 		j.round.Remove(from)
 		j.offerNewcomers()
 		return
@@ -148,7 +149,7 @@ func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.J
 		return
 	}
 	if !msg.Written && !j.hasHistory(n, msg.LRM) {
-		j.Log(step.Info, "asking a member to write its history", "node", n.Name, "join_id", msg.JoinID)
+		j.Log(step.Info, "asking a member to write its resource history to the CIB", "node", n.Name, "join_id", msg.JoinID)
 		j.Send(&wire.Message{JoinAck: &wire.JoinAck{JoinID: msg.JoinID, To: from, OK: true, Write: true}})
 		j.unwritten[from] = msg
 		return
@@ -241,8 +242,9 @@ func (j *joins) joinTimedOut() {
 	j.advance()
 }
 
-// admitByReport admits a member that has reported its history but has not written it in time.
-// It does nothing and returns false if the member runs nothing, since it is safe to go on without it.
+// admitByReport admits a member that has reported its history but has not written it to
+// the CIB in time. If the member runs no resources, the DC can safely go on without the
+// member, so admitByReport does nothing and returns false.
 func (j *joins) admitByReport(m messaging.MemberID, n *peer.Node) bool {
 	report := j.takeReport(m)
 	if report == nil || j.round.Phase(m) != join.Finalized || !showsActivity(report) {

@@ -26,9 +26,9 @@ import (
 // the migration. The DC therefore deletes the target's history of the resource, which makes the
 // scheduler probe it there before starting it anywhere.
 
-// unprobedAttr is the attribute of a source's node_state that lists the migrations whose target's
-// history could not be deleted yet, as RESOURCE=TARGET separated by spaces. It passes that duty on to
-// the next DC.
+// unprobedAttr is an attribute in the node_state of a migration's source. It lists the
+// migrations for which the target's history could not be deleted yet, as RESOURCE=TARGET
+// separated by spaces. The next DC reads it and completes the deletions.
 const unprobedAttr = "unprobed_migrations"
 
 // A migration is a live migration whose source was lost.
@@ -49,8 +49,9 @@ func (s *nodeStates) migrationInterrupted(resource, source, target string) {
 	}
 }
 
-// migrationSourceFenced handles the migrations away from a fenced node. Call it before erasing the
-// node's history, so that a new DC finds the migration, [unprobedAttr] or a target that needs a probe.
+// migrationSourceFenced handles the migrations away from a fenced node. Call it before
+// erasing the node's history, so that a new DC always finds a trace of the migration: its
+// record, [unprobedAttr], or a target that needs a probe.
 func (s *nodeStates) migrationSourceFenced(uuid string) {
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
 		if last := history.Last(rsc); document.Get(last, "operation") == "migrate_to" {
@@ -84,8 +85,9 @@ func (s *nodeStates) noteMigration(source, resource string, record *etree.Elemen
 	}
 }
 
-// findErasedMigrations treats a source that has lost the record of an unfinished migration like a
-// fenced one. That happens when its executor is stopped and started, or its history is refreshed.
+// findErasedMigrations looks for source nodes that have lost the record of an unfinished
+// migration, and treats them as if they had been fenced. The record is lost when the
+// node's executor is stopped and started, or when its history is refreshed.
 func (s *nodeStates) findErasedMigrations() {
 	if s.Root == nil {
 		return
@@ -129,7 +131,8 @@ func (s *nodeStates) targetKnows(m migration, record *etree.Element) bool {
 	return last == nil || history.Runs(last) || status.NewerOp(last, record) > 0
 }
 
-// reprobeTargets has the target of each migration probed again once the source has been fenced.
+// reprobeTargets makes the scheduler probe the target of each migration again once the
+// source has been fenced.
 func (s *nodeStates) reprobeTargets() {
 	s.findErasedMigrations()
 	var waiting []migration
@@ -181,8 +184,8 @@ func (s *nodeStates) writeUnprobed(source string) {
 	s.writer.writeStatus("migrations from "+source, state)
 }
 
-// reprobe deletes the target's history of a resource if it says that the resource is stopped. It
-// returns false if it must be called again later.
+// reprobe deletes a resource's history on the migration target if that history says that
+// the resource is stopped. It returns false if it must be called again later.
 func (s *nodeStates) reprobe(m migration) (done bool) {
 	uuid := attrs.NodeID(s.Root, m.target)
 	node, remote := s.controllerOf(m.target)
@@ -222,7 +225,8 @@ func (s *nodeStates) controllerOf(name string) (node *peer.Node, remote string) 
 	return nil, remote
 }
 
-// rescanMigrations makes the DC search the CIB for migrations again, because it has been replaced.
+// rescanMigrations makes the DC search the CIB for migrations again after the CIB has been
+// replaced.
 func (s *nodeStates) rescanMigrations() {
 	s.scanned = false
 	for i := range s.migrations {

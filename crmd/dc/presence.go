@@ -67,7 +67,8 @@ func (s *nodeStates) missingSince(n *peer.Node) (since time.Duration, missing bo
 	return mark.At, mark.Set && (!n.Online() || s.joins.isWaived(n.Member))
 }
 
-// watchMissing sets the timer for the next limit that a missing controller will exceed.
+// watchMissing sets the timer for the next time at which a controller will have been
+// missing for too long.
 func (s *nodeStates) watchMissing() {
 	var next time.Duration
 	for _, n := range s.Peers.All() {

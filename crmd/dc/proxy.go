@@ -23,7 +23,7 @@ import (
 
 // writeReportedHistory writes the history that a member reported but has not written itself.
 func (j *joins) writeReportedHistory(n *peer.Node, report *wire.JoinConfirm) {
-	j.Log(step.Warn, "writing the history of a member that does not write it itself", "node", n.Name)
+	j.Log(step.Warn, "writing a member's resource history because the member has not written it", "node", n.Name)
 	state := document.New("node_state", "id", n.UUID(), "uname", n.Name)
 	document.Add(state, "lrm", "id", n.UUID())
 	j.writer.writeStatus("state of "+n.Name, state)

@@ -60,9 +60,10 @@ func (t *transitions) noteMaintenance(g *graph.Graph) {
 	}
 }
 
-// endShutdowns deletes the shutdown requests of remote nodes that have lost their connection, because
-// such a node would never be reconnected. A node that still wants to shut down repeats its request on
-// the next connection. endShutdowns reports whether it deleted any request.
+// endShutdowns deletes the shutdown requests of remote nodes that have lost their
+// connection, because such a node would otherwise never be reconnected. A node that still
+// wants to shut down repeats its request on the next connection. endShutdowns reports
+// whether it deleted any request.
 func (t *transitions) endShutdowns() (found bool) {
 	for _, name := range t.Remotes() {
 		if t.Seen.Attr(name, "shutdown") != "" && len(t.Holders(name)) == 0 && t.backoff.next("shutdown of "+name, t.Now.Mono) == 0 {

@@ -121,7 +121,8 @@ func (t *transitions) nodeLimit() int {
 // defaultNodeLimit applies to all nodes. Each executor also limits its load by its processor count.
 const defaultNodeLimit = 8
 
-// onStep handles a step of the transition engine.
+// onStep handles a progress report from the transition engine, such as a request to run an
+// action.
 func (t *transitions) onStep(s transition.Step) {
 	r := t.run
 	if r == nil || r.lost {
@@ -207,7 +208,7 @@ func (t *transitions) failNode(n *peer.Node) {
 		case inFlight && a.Operation == "do_shutdown":
 			t.confirm(id, false, false, false)
 		case inFlight:
-			t.Log(step.Warn, "action was in flight on a node that is gone", "key", a.OperationKey, "node", n.Name)
+			t.Log(step.Warn, "a node left the cluster while it was running an action", "key", a.OperationKey, "node", n.Name)
 			if a.Operation == "migrate_to" && a.Primitive != nil {
 				t.states.migrationInterrupted(a.Primitive.ID, a.OnNodeUUID, a.Attr("CRM_meta_migrate_target"))
 			}

@@ -50,7 +50,8 @@ func TestLateAnswerConfirmsTheRenumberedAction(t *testing.T) {
 	web := &graph.Primitive{ID: "web"}
 	fence := graph.Action{Kind: graph.CrmEvent, Operation: "stonith", OnNode: "node3", OnNodeUUID: "3"}
 	fire := func(d *Controller, a *graph.Action) { d.Step(&transition.Fire{Action: a}) }
-	// fireFencing fires a fencing, lets it succeed, and starts the write that precedes its confirmation.
+	// fireFencing starts a fencing action, lets it succeed, and starts the CIB write that
+	// precedes the action's confirmation.
 	fireFencing := func(d *Controller, a *graph.Action) {
 		fire(d, a)
 		confirm := d.transitions.confirmFencingLater(fencing.Event{Target: "node3", Action: "reboot"})

@@ -95,7 +95,7 @@ func (t *transitions) abortWithBackoff(key, why string) {
 	if t.pending {
 		return
 	}
-	t.Log(step.Warn, "a failure repeats itself: it waits before it is acted on", "key", key, "in_a_row", t.backoff.count(key), "wait", pause)
+	t.Log(step.Warn, "a failure keeps repeating; delaying the recovery", "key", key, "in_a_row", t.backoff.count(key), "wait", pause)
 	if at := t.Now.Mono + pause; t.deferred == 0 || at < t.deferred {
 		t.deferred = at
 	}
@@ -115,13 +115,15 @@ func (t *transitions) recheck() {
 	}
 }
 
-// maxFollowUps bounds the consecutive runs of [transitions.followUp], in case a placement never settles.
+// maxFollowUps limits the number of consecutive scheduler runs that [transitions.followUp]
+// requests, in case a placement never settles.
 const maxFollowUps = 3
 
-// followUp requests another scheduler run after a transition that started an instance of a globally
-// unique clone. Like Pacemaker's, the scheduler may need several runs to gather such instances
-// where a colocated resource prefers to be. Without the extra run, the remaining moves would restart that
-// resource at some later time, after an unrelated event.
+// followUp requests another scheduler run after a transition that started an instance of a
+// globally unique clone. As in Pacemaker, the scheduler may need several runs to gather
+// such instances on the node that a colocated resource prefers. Without the extra run, the
+// remaining moves would restart that resource at some later time, after an unrelated
+// event.
 func (t *transitions) followUp(r *run) {
 	started := false
 	for id, a := range r.actions { // any order: one match is enough

@@ -57,15 +57,17 @@ func (s *nodeStates) expectedDown(n *peer.Node) bool {
 	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))
 }
 
-// wasLost reports whether a node left the ring unexpectedly and the CIB does not show it as down since. The
-// CIB must then say that the node is expected, even if the status section was lost: the scheduler takes an
-// absent node without that attribute for one that was shut down cleanly.
+// wasLost reports whether a node left the ring unexpectedly and the CIB has not shown it
+// as down since. The CIB must then say that the node is expected to be a member, even if
+// the status section was lost. Otherwise the scheduler would assume that the absent node
+// was shut down cleanly.
 func (s *nodeStates) wasLost(n *peer.Node) bool {
 	return s.Record(n).Is(nodes.Lost) && document.Get(s.NodeState(n.UUID()), "expected") != "down"
 }
 
-// needsState reports whether a node must have an entry in the status section. Without an entry, the scheduler
-// takes a node that is known to be down for one that was never seen, and fences it.
+// needsState reports whether a node must have an entry in the status section. If a node
+// that is known to be down had no entry, the scheduler would treat it as never seen and
+// would fence it.
 func (s *nodeStates) needsState(n *peer.Node) bool {
 	return n.Ring || (s.expectedDown(n) || s.wasLost(n)) && s.listed(n.UUID())
 }
@@ -74,7 +76,8 @@ func (s *nodeStates) listed(uuid string) bool {
 	return document.ChildWith(document.Section(s.Root, "nodes"), "node", "id", uuid) != nil
 }
 
-// restoreRemoteStates writes again that remote nodes are down, after the status section was replaced.
+// restoreRemoteStates marks remote nodes as down again after the status section was
+// replaced.
 func (s *nodeStates) restoreRemoteStates() {
 	for _, r := range s.Nodes.All() {
 		if r.Clean() && s.NodeState(r.ID) == nil && s.Remote(r.ID) != "" && s.listed(r.ID) {

@@ -27,8 +27,9 @@ func (f *fencer) noteCutOff(target string) {
 	}
 }
 
-// settleCutOff handles the end of an operation. An abandoned operation may have cut its target off
-// without a report.
+// settleCutOff checks at the end of a fencing operation whether the target needs
+// unfencing. An abandoned operation may have cut its target off from storage without
+// reporting it.
 func (f *fencer) settleCutOff(e fencing.Event) {
 	at := slices.Index(f.halfFenced, strings.ToLower(e.Target))
 	if e.Action == "on" || at < 0 && !e.Abandoned {

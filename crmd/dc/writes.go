@@ -43,14 +43,15 @@ func (w *writer) writeThen(what string, req cib.Request, then func(v cib.Version
 	w.Emit(step.Write{Token: token, Req: req})
 }
 
-// A batch groups several writes. Once all are answered, it calls then with the first error, or nil.
+// A batch groups several CIB writes. Once all are answered, it calls its callback with the
+// first error, or with nil.
 type batch struct {
 	left int
 	err  error
 	then func(error)
 }
 
-// one adds a write to the batch and returns the handler for its answer.
+// The method one adds a write to the batch and returns the handler for the write's answer.
 func (b *batch) one() func(cib.Version, error) {
 	b.left++
 	return func(_ cib.Version, err error) {

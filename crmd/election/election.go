@@ -83,8 +83,8 @@ func (e *Election) Missing() []messaging.MemberID {
 	return list
 }
 
-// Decide chooses the DC once all votes have arrived. The result changed reports whether this call made the
-// decision.
+// Decide chooses the DC once all votes have arrived. The boolean result is true if this
+// call made the decision.
 func (e *Election) Decide() (dc messaging.MemberID, changed bool) {
 	if e.decided || len(e.members) == 0 || len(e.Missing()) > 0 {
 		return e.dc, false

@@ -45,7 +45,7 @@ func TestOrderOfCandidates(t *testing.T) {
 	}
 }
 
-func TestASuccessorIsKnownWithoutAMessage(t *testing.T) {
+func TestMembersAgreeOnTheNextDCWithoutExchangingMessages(t *testing.T) {
 	e := New()
 	all := []messaging.MemberID{member(1), member(2), member(3)}
 	e.Begin("r", all)
@@ -65,7 +65,7 @@ func TestASuccessorIsKnownWithoutAMessage(t *testing.T) {
 	}
 }
 
-func TestForceDecidesFromTheVotesReceived(t *testing.T) {
+func TestForcedElectionUsesTheVotesReceivedSoFar(t *testing.T) {
 	e := New()
 	if _, changed := e.Force(); changed {
 		t.Error("decided without any vote")

@@ -28,7 +28,8 @@ type userController struct {
 	user acl.User
 }
 
-// may runs an access check on the core's goroutine, which owns the document.
+// The method may runs an access check on the main loop's goroutine, which owns the CIB
+// document.
 func (c *userController) may(ctx context.Context, decide func(calls.Rights) error) error {
 	denied, err := ask(ctx, c.Engine, func() error { return decide(calls.RightsOf(c.core.Document(), c.user)) })
 	if err != nil {

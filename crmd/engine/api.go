@@ -16,10 +16,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// firstToken is the first token for API calls. It is large enough never to collide with the core's tokens.
+// firstToken is the first token for API calls. It is large enough never to collide with
+// the tokens that the state machine assigns.
 const firstToken step.Token = 1 << 40
 
-// call passes an API call to the core and waits for the reply.
+// call passes an API call to the state machine and waits for the reply.
 func (e *Engine) call(ctx context.Context, f func(step.Token) step.Event) error {
 	_, err := e.callValue(ctx, f)
 	return err
@@ -55,7 +56,8 @@ func (e *Engine) callValue(ctx context.Context, f func(step.Token) step.Event) (
 	}
 }
 
-// in queues f like [Engine.postLater], but returns an error if ctx is done or the engine has stopped.
+// The method in queues f like [Engine.postLater], but returns an error if ctx is done or
+// the engine has stopped.
 func (e *Engine) in(ctx context.Context, f func() step.Event) error {
 	select {
 	case e.events <- f:
@@ -67,7 +69,7 @@ func (e *Engine) in(ctx context.Context, f func() step.Event) error {
 	}
 }
 
-// ask runs f on the core's goroutine and returns its result.
+// ask runs f on the main loop's goroutine and returns its result.
 func ask[T any](ctx context.Context, e *Engine, f func() T) (T, error) {
 	ch := make(chan T, 1)
 	var none T

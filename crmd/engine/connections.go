@@ -86,8 +86,9 @@ func (e *Engine) deliver(ev messaging.Event) {
 	}
 }
 
-// sender multicasts the queued messages in order. A message that cannot be sent is dropped, because the core
-// starts over when it learns that the group connection has ended.
+// sender multicasts the queued messages in order. It may drop a message that cannot be
+// sent, because the state machine starts over when it learns that the group connection has
+// ended.
 func (e *Engine) sender(ctx context.Context) {
 	for {
 		m, ok := e.sends.pop(ctx)
@@ -108,7 +109,7 @@ func (e *Engine) sender(ctx context.Context) {
 	}
 }
 
-// watchQuorum delivers each quorum view to the core.
+// watchQuorum delivers each quorum view to the state machine.
 func (e *Engine) watchQuorum(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		w, err := e.cfg.Bus.WatchQuorum(ctx)
@@ -131,7 +132,8 @@ func (e *Engine) watchQuorum(ctx context.Context) {
 	}
 }
 
-// watchCIB delivers each change of the CIB to the core. The document is modified only on the core's goroutine.
+// watchCIB delivers each change of the CIB to the state machine. The document is modified
+// only on the main loop's goroutine.
 func (e *Engine) watchCIB(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		again, cancel := context.WithCancel(ctx)
@@ -175,7 +177,8 @@ func (e *Engine) change(ch cib.Change, again context.CancelFunc) error {
 	return nil
 }
 
-// apply applies a patchset to the core's document. If the patchset does not apply, it restarts the watch.
+// apply applies a patchset to the state machine's copy of the CIB. If that fails, it
+// restarts the CIB watch.
 func (e *Engine) apply(v cib.Version, diff *etree.Element, again context.CancelFunc) step.Event {
 	root := e.core.Document()
 	if root == nil {
@@ -193,8 +196,9 @@ func (e *Engine) apply(v cib.Version, diff *etree.Element, again context.CancelF
 	return step.CIBChanged{Root: next, Version: v, Patch: diff}
 }
 
-// laterLimit limits the retries of a write that the CIB refuses temporarily, because a disk may stay full for
-// days. The core then continues without the write and repairs the difference later.
+// laterLimit limits the retries of a write that the CIB refuses temporarily, because a
+// disk may stay full for days. The controller then continues without the write and repairs
+// the CIB later.
 const laterLimit = 20
 
 // writer executes CIB writes one at a time. While the outcome of a request is unknown, it resends the request with
@@ -270,7 +274,8 @@ func transient(err error) bool {
 		errors.Is(err, context.DeadlineExceeded)
 }
 
-// watchExecutor delivers the local executor's results to the core, and reconnects when the watch fails.
+// watchExecutor delivers the local executor's results to the state machine, and reconnects
+// when the watch fails.
 func (e *Engine) watchExecutor(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		watched, err := e.follow(ctx, 0, e.cfg.Exec)
@@ -290,7 +295,8 @@ func (e *Engine) watchExecutor(ctx context.Context) {
 	}
 }
 
-// follow delivers an executor's snapshot and then its results to the core, until the watch fails.
+// follow delivers an executor's snapshot and then its results to the state machine, until
+// the watch fails.
 func (e *Engine) follow(ctx context.Context, on step.Machine, x lrmd.Executor) (watched bool, err error) {
 	w, err := x.Watch(ctx)
 	if err != nil {

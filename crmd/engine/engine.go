@@ -93,7 +93,7 @@ type Engine struct {
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
 	done   chan struct{}
-	// flushed is closed when the writes that precede LeaveGroup are done.
+	// The channel flushed is closed when the CIB writes that precede LeaveGroup are done.
 	flushed chan struct{}
 
 	// The queues and state of the workers.
@@ -176,10 +176,11 @@ func (e *Engine) now() step.Time {
 	return step.Time{Mono: e.cfg.Clock.Now(), Wall: e.cfg.Clock.Wall()}
 }
 
-// post queues an event for the core. It blocks while the queue is full.
+// post queues an event for the state machine. It blocks while the queue is full.
 func (e *Engine) post(ev step.Event) { e.postLater(func() step.Event { return ev }) }
 
-// postLater queues f to run on the main loop, which passes the result to the core unless it is nil.
+// postLater queues f to run on the main loop. If f returns an event, the loop passes it to
+// the state machine.
 func (e *Engine) postLater(f func() step.Event) {
 	select {
 	case e.events <- f:
@@ -207,7 +208,7 @@ func (e *Engine) Health(ctx context.Context) error {
 	}
 }
 
-// step passes an event to the core and executes the resulting actions.
+// step passes an event to the state machine and executes the resulting actions.
 func (e *Engine) step(ev step.Event) {
 	for _, a := range e.core.Step(e.now(), ev) {
 		e.act(a)

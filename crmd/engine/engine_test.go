@@ -111,7 +111,7 @@ func (l *lab) configure(xml ...string) {
 	}
 }
 
-// until advances the fake clock until the condition holds.
+// The method until advances the fake clock until the condition holds.
 func (l *lab) until(what string, cond func() bool) time.Duration {
 	l.t.Helper()
 	began := time.Now()
@@ -344,7 +344,8 @@ func (w *world) died(node string) {
 	}
 }
 
-// flags is a fake executor that keeps the state of its resources in the world.
+// The type flags is a fake executor that records the state of its resources in the shared
+// [world].
 type flags struct {
 	world     *world
 	node      string

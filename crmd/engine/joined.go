@@ -14,9 +14,10 @@ import (
 // maxJoined is the size in bytes at which a batch of writes stops growing.
 const maxJoined = 64 << 10
 
-// joined batches a write with the operation records that are queued directly behind it, and returns the tokens of
-// the added writes. Every node has to apply every write, so fewer writes help a busy cluster. A batch never
-// overwrites a result before the DC has seen it.
+// The function joined combines a CIB write with the operation records that are queued
+// directly behind it, and returns the tokens of the added writes. Every node has to apply
+// every write, so fewer writes help a busy cluster. A batch never overwrites a result
+// before the DC has seen it.
 func joined(first step.Action, waiting *queue[step.Action]) (step.Action, []step.Token) {
 	all, ok := first.(step.Write)
 	if !ok || all.History == "" {
@@ -39,7 +40,8 @@ func joined(first step.Action, waiting *queue[step.Action]) (step.Action, []step
 
 const (
 	maxLinger = 200 * time.Millisecond
-	// stillBusy is how long the duration of a write is used as a measure of the CIB's load.
+	// stillBusy is how long after a write its duration still serves as a measure of the
+	// CIB's load.
 	stillBusy = time.Second
 )
 

@@ -51,7 +51,8 @@ func (q *queue[T]) pop(ctx context.Context) (x T, ok bool) {
 	}
 }
 
-// popIf removes the first item if there is one and it satisfies fits, and reports whether it did.
+// popIf removes the first item if there is one and the function fits accepts it. It
+// reports whether it removed the item.
 func (q *queue[T]) popIf(fits func(T) bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -69,7 +70,8 @@ func (q *queue[T]) clear() {
 	q.mu.Unlock()
 }
 
-// keyed runs jobs with the same key in order, and jobs with different keys concurrently.
+// A keyed runs jobs that have the same key in order, and jobs that have different keys
+// concurrently.
 type keyed struct {
 	mu   sync.Mutex
 	jobs map[string][]func() // guarded by mu; a key is present while a goroutine serves it

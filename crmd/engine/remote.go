@@ -19,9 +19,10 @@ type Remotes func(node string, params map[string]string) (Remote, error)
 // A Remote is the executor of a remote node. It answers only during a session.
 type Remote interface {
 	lrmd.Executor
-	// Session keeps trying to connect, and then calls use with a context that ends with the session. It returns
-	// how long the remote node had been silent when the session ended. The caller must not retry after an error.
-	// Session calls leaves whenever the remote node asks to shut down.
+	// Session keeps trying to connect, and then calls the function use with a context that
+	// ends with the session. It returns how long the remote node had been silent when the
+	// session ended. The caller must not retry after an error. The callback leaves is
+	// called whenever the remote node asks to shut down.
 	Session(ctx context.Context, leaves func(), use func(context.Context)) (time.Duration, error)
 }
 

@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// feedLimit limits the time from the core's decision to feed the watchdog until the watchdog is fed.
+// feedLimit limits the time from the decision to feed the watchdog until the watchdog is
+// fed.
 const feedLimit = time.Second
 
 func (e *Engine) feed(x step.Feed) {

@@ -121,7 +121,8 @@ func (f *Fencer) try(ctx context.Context, j *job, action string, timeout time.Du
 	})
 }
 
-// repeat calls do until it succeeds, the timeout expires or the number of tries is reached.
+// repeat calls the function do until it succeeds, the timeout expires or all tries are
+// used up.
 func (f *Fencer) repeat(ctx context.Context, tries int, timeout time.Duration, do func(left time.Duration) agents.Result) agents.Result {
 	began := f.Clock.Now()
 	for tried, left := 1, timeout; ; tried++ {
@@ -168,8 +169,8 @@ func (f *Fencer) check(ctx context.Context, j *job) error {
 	return nil
 }
 
-// checkStatus asks the device for the target's state. A device that knows the state can fence the target. A device
-// without a status action is assumed to be able to.
+// checkStatus asks the device for the target's state. A device that knows the state can
+// fence the target. A device without a status action is assumed to be able to fence it.
 func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 	if !j.info.Supports("status") {
 		return nil

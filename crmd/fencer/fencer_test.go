@@ -148,7 +148,7 @@ func TestFencingWithoutAgentMetadata(t *testing.T) {
 	}
 }
 
-func TestTheLastGoodListIsUsed(t *testing.T) {
+func TestLastGoodHostListIsUsed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &fakeAgents{info: fence.Info{Actions: []string{"list", "status", "reboot"}}, answers: map[string][]agents.Result{"list": {listed, broken}}}
 		f := &Fencer{Class: a, Clock: clock.Runtime()}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestAbandonedOperationCountsOnlyIfItsRunEndsTheKnownBoot(t *testing.T) {
+func TestAbandonedFencingCountsOnlyIfItsDeviceResetsTheKnownBoot(t *testing.T) {
 	a, b := Device{ID: "a"}, Device{ID: "b"}
 	tests := []struct {
 		name                 string

@@ -53,12 +53,15 @@ func (c *Coordinator) Adopt(
 	return out
 }
 
-// await waits for a device that is still running for an abandoned operation, so that its success counts and
-// the target is not fenced twice. An operation is abandoned when its partition merges with one that has another DC.
+// await waits for a device that is still running for an abandoned operation, so that its
+// success counts and the target is not fenced twice. An operation is abandoned when its
+// partition merges with a partition that has another DC.
 //
-// A success that arrived before this DC took over counts too, unless the target may have been alive since.
-// The device must be a whole level, and it must end a known boot: the other DC may have undone the effect of
-// a device that only cuts the target off. Requests of clients are left out, because clients repeat them.
+// A success that arrived before this DC took over counts too, unless the target may have
+// been alive since. The device must form a whole fencing level, and it must power off or
+// reset a known boot of the target. Cutting the target off from storage is not enough,
+// because the other DC may have undone that. Requests from clients are skipped, because
+// clients repeat them.
 func (c *Coordinator) await(m moment, e Event, levels func(action, target string) [][]Device) {
 	req := Request{ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin, BootID: e.BootID}
 	tries := c.log.tries(e.ID)

@@ -25,7 +25,8 @@ func parseLevels(text string) [][]Device {
 func TestAdoptedOperationCompletesAWholeLevel(t *testing.T) {
 	for _, row := range []struct {
 		name, action, levels string
-		// seen lists the runs that the new DC knows of. A trailing "!" marks a failure. The last run is under way.
+		// The field seen lists the device runs that the new DC knows of. A trailing "!"
+		// marks a failure. The last run is still in progress.
 		seen, want string
 	}{
 		{"level continues", "off", "a,b", "a:off", "b:off"},

@@ -14,7 +14,8 @@ import (
 // The limits of the coordinator.
 const (
 	maxOps = 256
-	// slack is how much longer than a run's timeout the coordinator waits for its answer.
+	// slack is how long the coordinator keeps waiting for a device's answer after the
+	// device's timeout.
 	slack = 5 * time.Second
 )
 
@@ -39,8 +40,9 @@ type Request struct {
 // own reports whether the cluster made the request itself.
 func (r Request) own() bool { return strings.HasPrefix(r.Client, Controller) }
 
-// ifUnusable reports whether a node asks for its own fencing, which it does only because of a daemon outage.
-// The requests of a DC have the DC's node ID after the client's name.
+// ifUnusable reports whether the request comes from a node that asks for its own fencing,
+// which it does only because of a daemon outage. A DC's request differs in that the client
+// name is followed by the DC's node ID.
 func (r Request) ifUnusable() bool {
 	return r.Client == Controller && strings.EqualFold(r.Origin, r.Target)
 }
@@ -167,9 +169,10 @@ func (c *Coordinator) carries(id string) bool {
 	return false
 }
 
-// same returns an operation in progress that satisfies the request, or nil. For the cluster's own requests, "off"
-// and "reboot" are equivalent. An operation against an earlier incarnation of the target does not qualify. Only
-// the cluster's own requests may join an abandoned operation, because the cluster repeats them after a failure.
+// The method same returns an operation in progress that satisfies the request, or nil. For
+// the cluster's own requests, "off" and "reboot" are equivalent. An operation against an
+// earlier boot of the target does not qualify. Only the cluster's own requests may join an
+// abandoned operation, because the cluster repeats them after a failure.
 func (c *Coordinator) same(m moment, req Request) *op {
 	for _, o := range c.sorted() {
 		if strings.EqualFold(o.req.Target, req.Target) && !c.rebooted(m, o) && (!o.abandoned || req.own()) &&
@@ -273,7 +276,7 @@ func (c *Coordinator) run(m moment, o *op, st *step, node string) {
 	m.out.Runs = append(m.out.Runs, r)
 }
 
-// Answered handles the answer of a run.
+// Answered handles the result of running a fence device.
 func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runners []Runner) Output {
 	var out Output
 	m := moment{now, wall, runners, &out}
@@ -311,7 +314,7 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 	return out
 }
 
-// Lost fails the runs on a node that has left.
+// Lost marks the device runs on a node as failed after the node has left.
 func (c *Coordinator) Lost(now time.Duration, wall time.Time, node string, runners []Runner) Output {
 	var out Output
 	m := moment{now, wall, runners, &out}
@@ -385,8 +388,8 @@ func (c *Coordinator) TakesDown(target string) bool {
 	return slices.ContainsFunc(open, func(e Event) bool { return e.Action != "on" && strings.EqualFold(e.Target, target) })
 }
 
-// Endangers reports whether a device is still running against a target that has rebooted since the request.
-// The device may yet end the new boot.
+// Endangers reports whether a fence device is still running against a target that has
+// rebooted since the request. The device may still take the rebooted node down.
 func (c *Coordinator) Endangers(target string) bool {
 	for _, o := range c.ops {
 		if o.runID != "" && strings.EqualFold(o.req.Target, target) && c.rebooted(moment{}, o) {

@@ -30,9 +30,9 @@ type Device struct {
 	Active map[string]bool // the names of the nodes on which the device is started
 }
 
-// Registered returns the usable fence devices, sorted by ID. Their parameters are evaluated for the node named on,
-// or for no particular node if on is "". The scheduler's reading of the configuration decides which nodes may run
-// each device.
+// Registered returns the usable fence devices, sorted by ID. Their parameters are
+// evaluated for the given node, or for no particular node if the name is empty. The
+// scheduler's interpretation of the configuration decides which nodes may run each device.
 func Registered(root *etree.Element, now time.Time, on string) []Device {
 	found, err := sched.FenceDevices(root, now, on)
 	if err != nil {
@@ -69,8 +69,9 @@ func active(root *etree.Element, rsc string) map[string]bool {
 	return m
 }
 
-// Targets reports whether the device can fence a target, according to its parameters. The result sure is false if
-// only the device itself can tell, through its list or status action.
+// Targets reports whether the device can fence a target, according to its parameters. The
+// second result is false if only the device itself can tell, through its list or status
+// action.
 func (d *Device) Targets(target string) (can, sure bool) {
 	if d.Options.HostCheck == "" && len(d.Options.HostList) == 0 && len(d.Options.HostMap) == 0 {
 		return true, false // The answer depends on which actions the agent supports.

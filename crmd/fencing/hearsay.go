@@ -31,7 +31,8 @@ func (l *Log) Shown(target string) []Event {
 // KnowsMore reports whether this node knows a result that the given history lacks.
 func (l *Log) KnowsMore(than []Event) bool { return len(beyond(l.Shown(""), than)) > 0 }
 
-// beyond returns the finished operations in list that other lacks or has a less authoritative record of.
+// beyond returns the finished operations of the first list for which the second list has
+// no record, or only a less authoritative record.
 func beyond(list, other []Event) []Event {
 	has := best(other)
 	return slices.DeleteFunc(slices.Clone(list), func(e Event) bool {

@@ -68,7 +68,8 @@ type attempt struct {
 	began   time.Duration
 	overdue time.Duration // the deadline for the answer
 	answer  *Answer
-	// outdated is set if the target may have been alive since the answer.
+	// The flag outdated is set if the target may have been alive since the device
+	// answered.
 	outdated bool
 }
 
@@ -81,7 +82,8 @@ type goal struct {
 
 func goalOf(action, target string) goal { return goal{strings.ToLower(target), action == "on"} }
 
-// failures counts the consecutive failures of a goal.
+// A failures value counts the consecutive failed attempts to fence or to unfence one
+// target.
 type failures struct {
 	number int
 	until  time.Duration
@@ -121,7 +123,7 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 	}
 }
 
-// Ended records the answer of a run.
+// Ended records the result of running a fence device.
 func (l *Log) Ended(a Answer) {
 	for i := range l.attempts {
 		if l.attempts[i].ID == a.ID && l.attempts[i].answer == nil {
@@ -139,9 +141,10 @@ func (l *Log) Outdate(target string) {
 	}
 }
 
-// NeedsQuorum reports whether an "on" action of a device needs quorum, because it is part of an unfencing that the
-// cluster requested itself. A DC of an older release orders the run before it announces the operation, in which
-// case every unfencing device needs quorum.
+// NeedsQuorum reports whether a device's "on" action needs quorum, which it does if it is
+// part of an unfencing that the cluster itself requested. A DC of an older release orders
+// the device to run before it announces the operation. The requester is then unknown, so
+// every unfencing device needs quorum.
 func (l *Log) NeedsQuorum(op string, device Device) bool {
 	for _, e := range l.open() {
 		if e.ID == op {
@@ -151,8 +154,8 @@ func (l *Log) NeedsQuorum(op string, device Device) bool {
 	return device.Unfences
 }
 
-// OrderedAt returns the time at which a device was first ordered to take the target of an unfinished operation
-// down. It reports false if this node has not seen such an order.
+// OrderedAt returns the time at which a device was first ordered to take down the target
+// of an unfinished operation. It returns false if this node has not seen such an order.
 func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 	tries := l.tries(op)
 	if len(tries) == 0 || tries[0].Action == "on" {
@@ -172,7 +175,7 @@ func (l *Log) Lost(node string) {
 
 func lostWhy(node string) string { return node + " was lost while it ran the device" }
 
-// tries returns the runs of an operation in order.
+// tries returns the device runs of a fencing operation, in order.
 func (l *Log) tries(op string) []attempt {
 	var list []attempt
 	for _, a := range l.attempts {
@@ -261,7 +264,7 @@ func (l *Log) failed(now time.Duration, key goal) {
 // time it is lost, it gets the full number of attempts.
 func (l *Log) ResetFailures(target string) { delete(l.failures, goalOf("off", target)) }
 
-// ended returns the result of a finished operation. Abandoned operations have none.
+// ended returns the result of a finished operation. An abandoned operation has no result.
 func (l *Log) ended(id string) (Event, bool) {
 	for _, e := range l.results {
 		if e.ID == id {

@@ -36,9 +36,10 @@ type op struct {
 	number  int // orders the operations by age
 	began   time.Duration
 	aimedAt time.Duration // when req.BootID was last set
-	// runCondition is the condition that the current run was ordered with.
+	// runCondition is the condition under which the current device run was ordered.
 	runCondition condition
-	// abandoned is set if the operation only waits for the current run, and starts no other.
+	// abandoned is set if the operation only waits for the device that is running, and
+	// starts no other device.
 	abandoned bool
 	// superseded is set for an unfencing whose remaining steps would undo a later fencing of its target.
 	superseded bool
@@ -152,7 +153,7 @@ func (o *op) try(node, runID string, deadline time.Duration) {
 	o.node, o.runID, o.device, o.deadline = node, runID, l.present().device.ID, deadline
 }
 
-// take records the answer of the current run.
+// take records the result of the device that was running.
 func (o *op) take(a Answer) {
 	o.runID = ""
 	l := o.levels[0]
@@ -213,8 +214,9 @@ func (o *op) skip() {
 	o.levels = o.levels[1:]
 }
 
-// seek moves to a step that a former DC is known to have tried. It never skips a step that has to succeed,
-// because levels can share devices and the earlier steps may belong to a level that failed.
+// seek advances the operation to a step that a former DC is known to have tried. It never
+// skips a required step, because levels can share devices and the steps tried earlier may
+// belong to a level that failed.
 func (o *op) seek(device, action string) {
 	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
 	restores := action == "on" && o.req.Action != "on"
@@ -230,7 +232,8 @@ func (o *op) seek(device, action string) {
 			return
 		}
 	}
-	// The configuration has changed, or earlier runs were missed. Only a "reboot" is certainly a whole level.
+	// The configuration has changed, or this node missed earlier device runs. Only a
+	// "reboot" action is certain to be a whole level by itself.
 	l := newLevel([]step{{device: Device{ID: device}, action: action}})
 	l.partial = action != "reboot" && !restores
 	o.levels = slices.Insert(o.levels, 0, l)

@@ -53,7 +53,8 @@ func (d *Device) problems(c *status.Cluster) []string {
 	return list
 }
 
-// unknown returns a warning if no node has the given name. It returns none if the CIB has no nodes yet.
+// unknown returns a warning if no node has the given name. It returns no warning if the
+// CIB has no nodes yet.
 func unknown(c *status.Cluster, where, name string) []string {
 	if len(c.Nodes) == 0 || c.FindNode(name) != nil || strings.ContainsAny(name, `"'`) {
 		return nil

@@ -18,9 +18,11 @@ type Target struct {
 	// UpSince is a time at which the node's latest boot had already begun. It is valid if HasUpSince is set.
 	UpSince    time.Duration
 	HasUpSince bool
-	// Excused says why the node's absence is no longer a reason to fence it, or is "".
+	// Excused is the reason why the node's absence no longer justifies fencing it, or ""
+	// if there is no such reason.
 	Excused string
-	// Recovered says why a daemon outage is no longer a reason to fence the node, or is "".
+	// Recovered is the reason why a daemon outage no longer justifies fencing the node, or
+	// "" if there is no such reason.
 	Recovered string
 	// Quorate is set if the node is a member of a partition that has quorum.
 	Quorate bool
@@ -44,8 +46,9 @@ func (c *Coordinator) target(m moment, name string) Target {
 	return Target{}
 }
 
-// spansBoots reports whether the effect of the operation outlasts a reboot of the target, as the loss of
-// access to storage does. A level that also has a power switch ends one boot, and says nothing about the next.
+// spansBoots reports whether the effect of the operation outlasts a reboot of the target,
+// as the loss of access to storage does. If the level also has a power switch, its success
+// applies only to one boot of the target.
 func (o *op) spansBoots() bool {
 	if o.req.Action == "on" {
 		return true
@@ -64,8 +67,9 @@ func (c *Coordinator) bootID(m moment, o *op) string {
 	return o.req.BootID
 }
 
-// A condition tells the node that runs a device when to withdraw the run. The values are ordered from the most to
-// the least lasting: a node that has recovered from an outage is no longer absent either.
+// A condition tells the node that runs a fence device when to cancel the run. The values
+// are ordered from the condition that holds longest to the one that ends first. For
+// example, a node that has recovered from an outage has also stopped being absent.
 type condition int
 
 const (
@@ -113,7 +117,8 @@ func (o *op) keepsOff() bool {
 	return wantsOff(o.req) || slices.ContainsFunc(o.joined, wantsOff)
 }
 
-// rebooted reports whether the incarnation that the operation is about has been succeeded by another one.
+// rebooted reports whether the target has rebooted since the boot that the operation is
+// about.
 func (c *Coordinator) rebooted(m moment, o *op) bool {
 	if o.spansBoots() {
 		return false
@@ -150,7 +155,8 @@ func (c *Coordinator) obsolete(m moment, o *op) string {
 	return o.req.lapsed(t)
 }
 
-// withdraw ends an obsolete operation. It fails, because no device has confirmed it.
+// withdraw ends an obsolete operation. The operation counts as failed, because no device
+// has confirmed it.
 func (c *Coordinator) withdraw(m moment, o *op, why string) {
 	if o.cause != NoDevice {
 		why = joinWhy(o.lastWhy, why)

@@ -25,7 +25,8 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	if levels, found := topology(root, devices, target); found {
 		return levels
 	}
-	// A level whose pattern cannot be compiled may be meant for the target, so its devices are only used together.
+	// A level whose pattern cannot be compiled may be meant for this target, so its
+	// devices must not be used individually.
 	var sure, maybe [][]Device
 	grouped := map[string]bool{}
 	for _, ids := range levelsWithInvalidPatterns(root) {
@@ -62,9 +63,10 @@ func LevelsTo(action string, root *etree.Element, devices []Device, target strin
 	return levels
 }
 
-// topology returns the target's levels from fencing-topology, and reports whether any are configured. It omits a
-// level that has a missing or stopped device. The remaining devices might cut only one of two power supplies, and
-// a running node would then count as fenced.
+// topology returns the target's levels from fencing-topology, and reports whether any are
+// configured. It omits a level that has a missing or stopped device. Otherwise the level's
+// remaining devices might cut only one of two power supplies, and a running node would
+// count as fenced.
 func topology(root *etree.Element, devices []Device, target string) ([][]Device, bool) {
 	ids := levelsFor(root, target)
 	var out [][]Device

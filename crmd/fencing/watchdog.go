@@ -57,9 +57,10 @@ func withWatchdog(list []Device, wait time.Duration) []Device {
 	return append(list, WatchdogFor(d, wait, 0))
 }
 
-// WatchdogFor returns the watchdog device d with timeouts that are long enough for the ring. The argument reform
-// is how long the ring may need to install a new membership. The target may first have to stop feeding, be reset
-// and leave the ring, and only then does the wait for its lease and its watchdog begin.
+// WatchdogFor returns the watchdog device d with timeouts that are long enough for the
+// ring. The argument reform is how long the ring may need to install a new membership. The
+// timeouts allow for the target to stop feeding its watchdog, be reset and leave the ring.
+// Only then does the wait for the target's lease and watchdog begin.
 func WatchdogFor(d Device, wait, reform time.Duration) Device {
 	params := map[string]string{}
 	maps.Copy(params, d.Params)

@@ -38,12 +38,13 @@ type Resource struct {
 	// Recurring holds the recurring operations that the executor is running, by operation
 	// key.
 	Recurring map[string]lrmd.Op
-	// unproven is true if the last probe was inconclusive and only stops have been
-	// attempted since.
+	// The flag unproven is true if the last probe was inconclusive and only stops have
+	// been attempted since.
 	unproven bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
-	// replaced holds, by ID and oldest first, the records that pending records have replaced.
+	// The map replaced holds the records that were overwritten by pending records, by ID
+	// and oldest first.
 	replaced map[string][]*etree.Element
 }
 
@@ -98,7 +99,8 @@ func Runs(last *etree.Element) bool {
 	case "migrate_to":
 		return rc != "0"
 	case "monitor":
-		// A pending reload is recorded as a monitor too, but it expects success, which a probe does not.
+		// A pending reload is recorded as a monitor, like a probe. Unlike a probe, it
+		// expects the exit code for success.
 		key, err := graph.ParseKey(document.Get(last, "transition-key"))
 		return !absent(last) || IsPending(last) && err == nil && key.TargetRC == int(outcome.OK)
 	}
@@ -218,8 +220,9 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	return records
 }
 
-// findsActive reports whether a resource may be active with the parameters of an operation other
-// than a successful start: a probe found it running, or a start failed or timed out halfway.
+// findsActive reports whether a result other than a successful start shows that the
+// resource may be active with the operation's parameters. That is so if a probe found the
+// resource running, or if a start failed or timed out halfway.
 func findsActive(res lrmd.Result) bool {
 	switch res.Op.Action {
 	case "monitor":
@@ -251,7 +254,8 @@ func (r *Resource) prove(res lrmd.Result, records []*etree.Element) {
 }
 
 // cannotRun reports whether a probe's result suggests that the agent cannot work on this
-// node. A probe that timed out or was lost does not, because the resource may be hung.
+// node. It returns false for a probe that timed out or was lost, because the resource may
+// be hung.
 func cannotRun(probe lrmd.Result) bool {
 	switch probe.Status {
 	case lrmd.StatusDone:

@@ -57,8 +57,8 @@ func IsFailure(record *etree.Element) bool {
 	return strings.HasSuffix(document.ID(record), "_last_failure_0")
 }
 
-// Records builds the lrm_rsc_op elements for a result. A failed one-shot operation has
-// two, and any other result has one.
+// Records builds the lrm_rsc_op elements for a result: two elements for a failed one-shot
+// operation, and one for any other result.
 func Records(res lrmd.Result, node string, origin Origin, meta *Metadata) []*etree.Element {
 	op := res.Op
 	targetRC := 0

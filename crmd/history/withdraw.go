@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// store keeps a record. If it is pending, the record that it replaces is kept for [Resource.Withdraw].
+// store saves an operation record. If the record is pending, store also keeps the record
+// that it replaces, for [Resource.Withdraw].
 func (r *Resource) store(record *etree.Element) {
 	id := document.ID(record)
 	if old := r.Records[id]; old != nil && IsPending(record) {

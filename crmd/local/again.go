@@ -27,7 +27,8 @@ type repeat struct {
 	times int
 }
 
-// repeats runs an operation again if its outcome is unknown, and reports whether it did so.
+// The method repeats runs an operation again if its outcome is unknown, and reports
+// whether it did so.
 func (l *machine) repeats(res lrmd.Result) bool {
 	op, r := res.Op, l.repeated[res.Op.UserData]
 	if r.key == "" {
@@ -73,9 +74,10 @@ func (l *machine) original(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// takeLost splits a snapshot into the results that must be handled as new, such as those of operations
-// that ended with the executor, and the rest. It drops a lost operation that the executor never
-// acknowledged, because the shell submits that operation again.
+// takeLost splits an executor's snapshot into the results that must be handled as new and
+// the rest. An example of a new result is that of an operation that was lost when the
+// executor died. If the executor never acknowledged a lost operation, takeLost drops it,
+// because crmd/engine submits that operation again.
 func (l *machine) takeLost(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil

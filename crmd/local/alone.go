@@ -56,9 +56,9 @@ func (l *Node) GroupJoined() {
 	}
 }
 
-// QuorumLost begins to stop this node's resources if the rest of the cluster will start them without
-// fencing this node first. The DC of this partition plans the same stops, but waiting for its plan would
-// make the other nodes wait longer.
+// QuorumLost begins to stop this node's resources if the rest of the cluster will start
+// them without fencing this node first. The DC of this partition plans the same stops, but
+// waiting for its plan would delay recovery on the other nodes.
 func (l *Node) QuorumLost() {
 	if l.Root == nil || l.leaving || l.alone || l.Options.Bool("stonith-enabled") || l.Options.Bool("maintenance-mode") ||
 		l.Options.Text("no-quorum-policy") != "stop" || !l.anyActive() {

@@ -47,14 +47,16 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 
 const timerFenceDelay = "fence delay"
 
-// A delayedRun is a run of a device whose delay has not passed yet. The DC bounds the number of runs.
+// A delayedRun is an order to run a fence device whose delay has not passed yet. The DC
+// limits the number of such orders.
 type delayedRun struct {
 	action step.RunFence
 	due    time.Duration
 }
 
-// runDelayed starts the runs that are due, and withdraws those whose reason no longer holds. The delay passes
-// here, not in the shell, so that the reason is checked up to the moment at which the agent starts.
+// runDelayed starts the fence devices that are due, and withdraws the orders whose reason
+// no longer holds. The state machine waits out the delay itself, instead of leaving that
+// to crmd/engine, so that it can check the reason until the agent starts.
 func (l *Node) runDelayed() {
 	var waiting []delayedRun
 	for _, d := range l.delayed {
@@ -179,8 +181,9 @@ func (l *Node) OnCutOff() {
 	}
 }
 
-// OnFenceHistory calls [Node.OnCutOff] if the history suggests it. It is for peers of earlier releases, which
-// send nothing but their history.
+// OnFenceHistory calls [Node.OnCutOff] if a fencing history suggests that this node was
+// cut off. It is needed for peers of earlier releases, which send nothing but their
+// history.
 func (l *Node) OnFenceHistory() {
 	history := l.Fences.Shown(l.name)
 	last := slices.IndexFunc(history, func(e fencing.Event) bool { return e.State == fencing.StateSuccess })

@@ -41,7 +41,8 @@ func (l *machine) invoke(m *wire.Invoke) {
 		if a.StartsExclusive() && version >= 2 || a.NeedsCertificate() && (version >= 3 || op.Params[certificate.Param] != "") {
 			op.Params[certificate.RivalsParam] = certificate.Rivals(l.rivals())
 		}
-		// The executor checks again. A refusal here leaves no record, so the resource is not blamed.
+		// The executor checks the certificate again. Refusing the action here leaves no
+		// record, so the resource does not count as failed.
 		if err := certificate.Check(op); err != nil {
 			l.Log(step.Error, "certificate refused", "key", a.OperationKey, "error", err.Error())
 			l.ack(m.Key, err.Error(), cib.Version{})
@@ -103,8 +104,8 @@ func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 		delete(l.asked, rsc)
 		delete(l.heard, rsc)
 		req := cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}
-		// An agent that is running goes on. Its pending record must stay in the CIB without a gap,
-		// or the DC could plan beside it.
+		// An agent that is already running continues. Its pending record must never be
+		// missing from the CIB, or the DC could plan conflicting actions.
 		for _, op := range l.running(rsc) {
 			l.history.Know(rsc, op.Agent).ContinueAfter(l.HistoryOf(l.uuid, rsc))
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginUpdate, nil)
@@ -145,9 +146,10 @@ func (l *machine) invokeOp(op lrmd.Op) {
 
 var errNoQuorum = errors.New("the node that holds the connection has lost quorum")
 
-// writeAhead runs an operation on a remote node only after the CIB has its pending record. Otherwise this
-// node could die after sending a start but before recording it. Fencing this node does not stop the remote
-// node, so the resource would count as stopped and would start on a second node.
+// writeAhead runs an operation on a remote node only after the CIB has its pending record.
+// Otherwise this node could die after sending a start but before recording it. Fencing
+// this node does not stop the remote node, so the resource would keep running there while
+// the cluster started it on a second node.
 func (l *machine) writeAhead(op lrmd.Op) {
 	l.prepare(op)
 	run := l.hand(op)

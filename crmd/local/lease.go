@@ -36,7 +36,8 @@ type lease struct {
 // after the loss of any other node, and the lease of a healthy node has to outlast that.
 func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + 2*feedEvery }
 
-// heard reports whether the lease is valid.
+// heard reports whether this node's lease is valid, which means that the other nodes have
+// heard it recently.
 func (l *Node) heard() bool { return l.heardWithin(leaseLength(l.Timeouts)) }
 
 // heardWithin reports whether the lease is valid and younger than age.
@@ -44,8 +45,8 @@ func (l *Node) heardWithin(age time.Duration) bool {
 	return l.Now.Mono < min(l.lease.until, l.lease.from+age)
 }
 
-// requestEcho sends a request unless one is still on its way. The request is an Ask that is
-// addressed to no node, which controllers of all releases ignore.
+// requestEcho sends an echo request unless one is still on its way. The request is an Ask
+// message that is addressed to no node, so controllers of all releases ignore it.
 func (l *Node) requestEcho() {
 	e := &l.lease
 	if l.Member == (messaging.MemberID{}) || e.waiting && l.Now.Mono < e.sentAt+l.Timeouts.Reform() {
@@ -79,7 +80,8 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	return l.heard() && !wasHeard
 }
 
-// forgetEchoes discards the echoes of a membership that has ended. The lease keeps running out.
+// forgetEchoes discards the echoes of a ring membership that has ended. The current lease
+// stays valid until it expires.
 func (l *Node) forgetEchoes() {
 	l.lease.waiting = false
 	l.lease.echoed = false

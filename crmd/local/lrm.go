@@ -58,9 +58,10 @@ func (l *machine) adoptRunning(snap lrmd.Snapshot) {
 	}
 }
 
-// catchUp records the results that arrived while the executor was not watched. It cannot find them by
-// comparing with the history, because a newer record replaces an older one: for example, the record of a
-// start replaces that of the probe before it.
+// catchUp records the results that arrived while the controller was not watching the
+// executor. Comparing the snapshot with the history would not find them, because a newer
+// record replaces an older one. For example, the record of a start replaces the record of
+// the preceding probe.
 func (l *machine) catchUp(snap lrmd.Snapshot) {
 	for _, res := range sortedResults(snap) {
 		if _, waited := l.accepted[res.Op.UserData]; l.hear(res) || waited {
@@ -127,8 +128,9 @@ func (l *machine) pushHistory() {
 func (l *machine) writeHistory(then func(cib.Version, error)) {
 	state := document.New("node_state", "id", l.uuid, "uname", l.name)
 	if l.on != 0 {
-		// Replace the history in one write. A remote node has no join that would keep the DC from running
-		// the scheduler between a deletion and a second write.
+		// Replace the history in one write. Otherwise the DC could run the scheduler
+		// between the deletion and the second write, because a remote node has no join to
+		// block the scheduler.
 		document.Add(state, "lrm", "id", l.uuid)
 		l.ownWrite(update(state), nil)
 		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(l.history.LRM())}, then)

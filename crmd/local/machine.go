@@ -23,8 +23,9 @@ type machine struct {
 	ready   bool   // the executor has sent its first snapshot
 	boot    string // identifies the executor's current run
 	calls   int    // the highest call ID seen
-	// accepted holds the operations that the executor has acknowledged and that have no result yet. handed
-	// holds those that it has not acknowledged, and says whether their result has arrived.
+	// The map accepted holds the operations that the executor has acknowledged and that
+	// have no result yet. The map handed holds the operations that it has not
+	// acknowledged, and says whether their result has arrived.
 	accepted map[string]lrmd.Op // by transition key
 	handed   map[string]bool
 	asked    map[string]string             // the transition key of the last one-shot operation, by resource
@@ -36,7 +37,8 @@ type machine struct {
 	// refusals holds, by transition key, the reasons why operations did not run. These operations count as
 	// accepted until they are withdrawn.
 	refusals map[string]error
-	// answers holds the callbacks of requests to the executor, and writes holds those of CIB writes.
+	// The map answers holds the callbacks for requests to the executor, and the map writes
+	// holds the callbacks for CIB writes.
 	answers map[step.Token]func(err error, callID int)
 	writes  map[step.Token]func(v cib.Version, err error)
 	agents  map[lrmd.Agent]*agent
@@ -48,8 +50,8 @@ type machine struct {
 
 	// speaks reports whether this history may be written to the CIB now.
 	speaks func() bool
-	// holdsBack reports whether it has kept a result to record it later. afterRecord is called after a
-	// result was recorded. Both may be nil.
+	// holdsBack is called with each result, and returns true if it has kept the result to
+	// record it later. afterRecord is called after a result was recorded. Both may be nil.
 	holdsBack   func(lrmd.Result) bool
 	afterRecord func(lrmd.Result)
 }

@@ -75,8 +75,9 @@ func (l *Node) Answered(t step.Token, callID int, err error) {
 	}
 }
 
-// WriteDone handles the answer to a CIB write. After a failed write, the node compares its history with
-// the CIB. The executor reports only changes, so a lost result would otherwise never be written.
+// WriteDone handles the answer to a CIB write. After a failed write, the node compares its
+// history with the CIB. Without the comparison, a lost result would never be written,
+// because the executor reports only changes.
 func (l *Node) WriteDone(t step.Token, v cib.Version, err error) {
 	then, ours := l.writes[t]
 	delete(l.writes, t)

@@ -40,9 +40,10 @@ func (l *machine) lacksQuorum() bool {
 	return !l.Quorum.Quorate && stops || l.frozenUnderWatchdog()
 }
 
-// frozenUnderWatchdog reports whether no-quorum-policy=freeze is in effect while the other nodes rely
-// on watchdogs. An idle node feeds its watchdog without quorum. If it took over a resource now, the
-// resource would outlive the time for which the other nodes wait.
+// frozenUnderWatchdog reports whether no-quorum-policy=freeze is in effect while the other
+// nodes rely on watchdog fencing. An idle node feeds its watchdog even without quorum. If
+// it took over a resource now, the resource would still be running when the other nodes
+// finish waiting for the watchdog.
 func (l *machine) frozenUnderWatchdog() bool {
 	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && fencing.WatchdogWait(l.Options) > 0
 }
@@ -89,9 +90,9 @@ func (l *Node) unprobed() []string {
 	return slices.Compact(names)
 }
 
-// mayRun returns the resources that may be running here. These are the active resources, and those that
-// were active when a refresh or a restart of the executor erased their history and that have not been
-// probed since.
+// mayRun returns the resources that may be running here. Besides the active resources,
+// these include resources whose history was erased by a refresh or an executor restart
+// while they were active, until they are probed again.
 func (l *machine) mayRun() []*history.Resource {
 	var list []*history.Resource
 	for _, r := range l.history.Resources() {

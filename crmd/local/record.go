@@ -130,7 +130,8 @@ func (l *machine) record(res lrmd.Result) {
 		"call_id", res.CallID, "op_status", int(res.Status), "exit_reason", res.ExitReason, "ran", res.Ran)
 	l.writeResult(res, l.agent(res.Op.Agent).meta, nil)
 	if res.Op.Interval == 0 && res.Op.Action != "notify" {
-		// The result has replaced the pending record of any operation that is queued behind it.
+		// Writing the result has overwritten the pending record of any operation that is
+		// queued behind this one.
 		for _, op := range l.running(res.Op.Resource) {
 			l.writeResult(history.Pending(op, l.Now.Wall), nil, nil)
 		}
@@ -158,8 +159,8 @@ func (l *machine) tell(res lrmd.Result) {
 	}
 }
 
-// running returns the one-shot operations of a resource that the executor has accepted and not finished,
-// under the keys that the DC knows.
+// running returns the one-shot operations of a resource that the executor has accepted and
+// not finished. They have the transition keys that the DC knows them by.
 func (l *machine) running(rsc string) []lrmd.Op {
 	var ops []lrmd.Op
 	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {

@@ -61,9 +61,9 @@ func (l *machine) withdrawRefused() {
 	}
 }
 
-// settleUnanswered withdraws the operations that did not reach the executor while it was unreachable. If
-// the executor has restarted, it is unknown whether a one-shot operation reached the previous one, so such
-// an operation counts as lost instead.
+// settleUnanswered withdraws the operations that did not reach the executor while it was
+// unreachable. If the executor has restarted, it is unknown whether a one-shot operation
+// reached the previous executor process, so such an operation counts as lost instead.
 func (l *machine) settleUnanswered(snap lrmd.Snapshot) {
 	known := slices.Concat(snap.InFlight, snap.Recurring)
 	for _, res := range snap.Results {

@@ -183,7 +183,8 @@ func (l *Node) reached(r *remote, snap lrmd.Snapshot) {
 	r.waiting = nil
 }
 
-// show writes the state of a remote node to the CIB, and then records that its connection is running.
+// show writes the state of a remote node to the CIB, and then records that the node's
+// connection is running.
 func (l *Node) show(r *remote) {
 	if !r.guest && document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", r.name) == nil {
 		// The node entry survives a loss of the status section, and tells the scheduler that resources may
@@ -264,10 +265,10 @@ func (l *Node) beforeConnection(name, action string) {
 	}
 }
 
-// replicaEnds records a failure of a bundle's container when the remote daemon in it shuts down, because
-// the container exits with the daemon. The container's monitor might notice that only a minute later.
-// Meanwhile, one node after another would fail to connect and be banned, so that no node could connect to
-// the recovered container.
+// replicaEnds records a failure of a bundle's container when the remote daemon in it shuts
+// down, because the container exits with the daemon. Otherwise the container's monitor
+// might notice only a minute later. Meanwhile, one node after another would fail to
+// connect and be banned, until no node was allowed to connect to the recovered container.
 func (l *Node) replicaEnds(r *remote) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
@@ -290,7 +291,8 @@ func (l *Node) replicaEnds(r *remote) {
 	}
 }
 
-// letGo ends an attachment without changing the remote node's state, so that another node can take over.
+// letGo stops managing a remote node without changing that node's state, so that another
+// cluster node can take over.
 func (l *Node) letGo(name, why string) {
 	if r := l.remotes[name]; r != nil {
 		delete(l.remotes, name)

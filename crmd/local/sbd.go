@@ -25,9 +25,10 @@ import (
 
 const (
 	timerVouch = "vouch"
-	// vouchProofAge is the maximum age of the proof that a quorum hears this node. A pill counts as delivered
-	// after msgwait, however long the ring's timeouts are. This age, feedDelay and the timeout of the watchdog
-	// must fit into msgwait, which they do by default.
+	// vouchProofAge is the maximum age of the proof that a quorum of nodes hears this
+	// node. A poison pill counts as delivered after SBD's msgwait timeout, regardless of
+	// the ring's timeouts. The sum of this age, feedDelay and the watchdog's timeout must
+	// therefore be within msgwait, as it is by default.
 	vouchProofAge = 3 * time.Second
 )
 
@@ -106,7 +107,8 @@ func (l *Node) sound() bool {
 	return !l.fenced && l.Now.Mono > max(m.accused, m.apart+m.longest)
 }
 
-// Vouched handles the executor's answer, and reports whether WatchesSBD has changed.
+// Vouched handles the executor's answer to a [step.Vouch] action, and reports whether
+// WatchesSBD has changed.
 func (l *Node) Vouched(ev step.Vouched) bool {
 	m, was := &l.mailbox, l.WatchesSBD
 	switch {

@@ -223,8 +223,8 @@ func (l *Node) runOwn(m *machine, id int, op lrmd.Op) {
 	m.invokeOp(op)
 }
 
-// watchStops sets the timer for the earliest deadline of the running operations. It does nothing if the
-// node has a DC, which watches the timeouts itself.
+// watchStops sets the timer for the earliest deadline of the running operations. It does
+// nothing if the node has a DC, because the DC then watches the timeouts.
 func (l *Node) watchStops() {
 	if l.alone {
 		first := slices.MinFunc(slices.Collect(maps.Values(l.selfStop.running)), func(a, b runningStep) int {
@@ -245,7 +245,8 @@ func (l *Node) stopTimeout(rsc string) time.Duration {
 	return timeout
 }
 
-// stoppedAlone continues the node's own stops after a result was recorded.
+// stoppedAlone continues stopping the node's resources without a DC after a result was
+// recorded.
 func (l *Node) stoppedAlone(res lrmd.Result) {
 	s := &l.selfStop
 	_, own := s.running[res.Op.UserData]

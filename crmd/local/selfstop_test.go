@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// In this configuration app needs fs, and merely prefers to start after log.
+// In this configuration, the resource "app" must start after "fs", and merely prefers to
+// start after "log".
 const ordered = `<cib><configuration><crm_config><cluster_property_set id="o">
 <nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes/><resources>
 <template id="dummy" class="ocf" provider="pacemaker" type="Dummy"/>
@@ -26,8 +27,8 @@ const ordered = `<cib><configuration><crm_config><cluster_property_set id="o">
 <rsc_order id="mandatory" first="fs" then="app"/><rsc_order id="optional" first="log" then="app" kind="Optional"/>
 </constraints></configuration></cib>`
 
-// runOperations acts as the node's executor, and returns the operations that it ran. All operations of the
-// resource named by failing fail.
+// runOperations acts as the node's executor, and returns the operations that it ran. The
+// argument failing names a resource whose operations all fail.
 func runOperations(l *Node, failing string) (ops []lrmd.Op, names []string) {
 	for actions := l.Take(); len(actions) > 0; actions = l.Take() {
 		for _, a := range actions {
@@ -48,7 +49,7 @@ func runOperations(l *Node, failing string) (ops []lrmd.Op, names []string) {
 	return ops, names
 }
 
-func TestFailedSelfStopHoldsBackMandatoryOrdersOnly(t *testing.T) {
+func TestFailedStopBlocksOnlyStopsWithAMandatoryOrder(t *testing.T) {
 	ignored := strings.Replace(ordered, `timeout="9s"`, `on-fail="ignore"`, 1)
 	for name, tc := range map[string]struct {
 		config string

@@ -10,11 +10,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A stay is the reason why a node that stops its resources on its own leaves one of them running.
+// A stay is the reason why a resource keeps running when its node stops its other
+// resources without a DC.
 type stay int
 
 const (
-	// goes means that the resource is stopped.
+	// The value goes means that the resource has to be stopped.
 	goes stay = iota
 	// untilShutdown marks the resources that may run without quorum: fence devices, and resources with
 	// requires=nothing.

@@ -26,7 +26,7 @@ type watchdogState struct {
 	lease time.Duration
 }
 
-// rememberWatchdogs copies the watchdog states of all nodes that have joined from the CIB.
+// rememberWatchdogs reads from the CIB the watchdog state of each node that has joined.
 func (l *Node) rememberWatchdogs() {
 	if l.watchdog.known == nil {
 		l.watchdog.known = map[string]watchdogState{}
@@ -38,8 +38,9 @@ func (l *Node) rememberWatchdogs() {
 	}
 }
 
-// lacksWatchdog reports whether a node is known to have no armed watchdog. A node about which
-// nothing is known is assumed to have one, or it could never be fenced at the start of the cluster.
+// lacksWatchdog reports whether a node is known to have no armed watchdog. A node about
+// which nothing is known is assumed to have a watchdog. Otherwise it could never be fenced
+// when the cluster starts.
 func (l *Node) lacksWatchdog(uuid string) bool {
 	if fencing.Armed(l.NodeState(uuid)) > 0 {
 		return false

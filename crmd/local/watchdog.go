@@ -16,16 +16,18 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that holds resources feeds its watchdog only while it has quorum and a valid lease
-// (see lease.go). A node that has had quorum without the target for the length of the lease
-// plus the watchdog's timeout therefore knows that nothing runs on the target.
+// A node that holds resources feeds its watchdog only while it has quorum and a valid
+// lease (see lease.go). Another node can therefore fence it by waiting. Once the waiting
+// node has had quorum without the target for the length of the lease plus the watchdog's
+// timeout, nothing can be running on the target.
 
 const (
 	timerWatchdog = "watchdog"
 	feedEvery     = 500 * time.Millisecond
 	// feedDelay bounds the time from the decision to feed until the device is fed.
 	feedDelay = time.Second
-	// slowElection is how long a restarted controller waits for a DC before it feeds without one.
+	// slowElection is how long a restarted controller waits for a DC before it feeds the
+	// watchdog anyway.
 	slowElection = 2 * time.Second
 )
 
@@ -39,8 +41,9 @@ type watchdog struct {
 	inherited bool          // an earlier controller armed the watchdog, and no DC has invited this one yet
 	note      string        // names the watchdog, or says why there is none
 	waits     []watchdogWait
-	// absent holds the start of each wait that timed out, for as long as its target stays away.
-	// The next attempt continues it, since a target may need more time than one attempt has.
+	// The map absent holds the start time of each watchdog wait that timed out, for as
+	// long as the target stays away. The next fencing attempt continues that wait, since a
+	// target may need more time than one attempt allows.
 	absent map[string]time.Duration
 	// known holds the last watchdog state that each node recorded, by node UUID. It outlasts the
 	// loss of the status section.
@@ -93,10 +96,11 @@ func (l *Node) watchdogTick() {
 	}
 }
 
-// feedWatchdog feeds the watchdog, or disarms it if timeout is 0, unless the other nodes may
-// be relying on a reset. They do not see options that were changed without quorum, so disarming
-// needs the same proof as feeding. An idle node that considers itself quorate needs it too,
-// because an order to start a resource may still be on its way.
+// feedWatchdog feeds the watchdog, or disarms it if timeout is 0, unless the other nodes
+// may be relying on the watchdog to reset this node. The other nodes do not see options
+// that were changed without quorum, so disarming needs the same proof of quorum as
+// feeding. An idle node that considers itself quorate needs that proof too, because an
+// order to start a resource may still be on its way.
 func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
@@ -128,7 +132,8 @@ func (l *Node) ArmWatchdog() {
 	}
 }
 
-// OnEcho handles an echo of this node's request, and feeds at once if it makes the lease valid.
+// OnEcho handles the return of this node's echo request, and feeds the watchdog at once if
+// the echo makes the lease valid.
 func (l *Node) OnEcho(a *wire.Ask) {
 	if l.renewLease(a) {
 		l.watchdogTick()
@@ -175,9 +180,10 @@ func (l *Node) showWatchdog() bool {
 	return false
 }
 
-// releaseWatchdog reports whether a node that leaves may disarm its watchdog, and if so records
-// that it is disarmed. Resources that stay active, as in maintenance mode, forbid this unless a
-// quorum hears the node: the others would go on believing that the watchdog fences it.
+// releaseWatchdog reports whether a node that leaves may disarm its watchdog, and if so
+// records that the watchdog is disarmed. If resources stay active, as in maintenance mode,
+// the node may disarm it only while a quorum of nodes hears this node. Otherwise the other
+// nodes would go on believing that the watchdog fences it.
 func (l *Node) releaseWatchdog() bool {
 	w := &l.watchdog
 	if !w.ticks || w.doomed {
@@ -193,8 +199,8 @@ func (l *Node) releaseWatchdog() bool {
 	return true
 }
 
-// byWatchdog handles an order to fence a node by its watchdog. The target stops feeding, and the node that runs
-// the device starts to wait.
+// byWatchdog handles an order to fence a node by its watchdog. The target stops feeding
+// its watchdog, and the node that runs the fence device starts to wait.
 func (l *Node) byWatchdog(f *wire.FenceRun) {
 	l.rememberWatchdogs()
 	n, why, lasts := l.Peers.ByName(f.Target), l.unsafeWatchdog(), fencing.WatchdogWait(l.Options)
@@ -215,7 +221,8 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 	case why != "":
 		l.Send(&wire.Message{FenceRan: &wire.FenceRan{ID: f.ID, Op: f.Op, Why: why, Cause: string(fencing.NotItsTarget)}})
 	default:
-		// While the timeouts are being changed, the target's may differ from this node's.
+		// While the timeouts are being changed, the target's timeouts may differ from this
+		// node's.
 		state := l.watchdog.known[n.UUID()]
 		timeout := max(lasts/2, state.armed)
 		lasts = max(2*timeout, max(leaseLength(l.Timeouts), state.lease)+feedDelay+timeout)
@@ -268,8 +275,8 @@ func (l *Node) quorateWithout(target string) bool {
 	return l.Quorum.Quorate && l.connected() && (n == nil || !n.Ring)
 }
 
-// noteApart records the time if another partition could order this node's fencing without its knowledge. It must
-// be called for every view of the ring.
+// noteApart records the current time if another partition could order this node's fencing
+// without this node's knowledge. It must be called for every view of the ring.
 func (l *Node) noteApart() {
 	rival := l.unsafeWatchdog() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
 	if rival || !l.Quorum.Quorate || !l.connected() || !l.mailbox.answered {

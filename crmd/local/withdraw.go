@@ -55,7 +55,8 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	return false
 }
 
-// EndWithdrawal lets a node take part again whose daemons came back while it was stopping its resources.
+// EndWithdrawal returns a node to service if its daemons came back while it was stopping
+// its resources.
 func (l *Node) EndWithdrawal() {
 	if l.withdrawing {
 		l.withdrawing = false
@@ -67,7 +68,7 @@ func (l *Node) EndWithdrawal() {
 // ShutDownWithoutDC makes a node that is shutting down stop its resources itself, because the DC cannot.
 func (l *Node) ShutDownWithoutDC() {
 	if l.draining() && !l.alone && l.ready {
-		l.Log(step.Warn, "the dc cannot run transitions; stopping the resources of this node without it")
+		l.Log(step.Warn, "the DC cannot run transitions; this node is stopping its resources on its own")
 		l.alone = true
 		l.stopAll()
 	}
@@ -92,8 +93,9 @@ func (l *Node) holdsOnlyUnmanaged() bool {
 	return len(active) > 0 && !slices.ContainsFunc(active, func(r *history.Resource) bool { return l.stays[r.ID] != unmanaged })
 }
 
-// DropOut ends the controller without leaving the group, so that the others consider the node
-// lost. It does nothing if the watchdog is fencing the node: the next controller would feed it again.
+// DropOut ends the controller without leaving the group, so that the other nodes consider
+// the node lost. It does nothing if the watchdog is about to reset the node, because a
+// restarted controller would feed the watchdog again.
 func (l *Node) DropOut(daemons string) {
 	if l.watchdog.doomed {
 		return

@@ -120,8 +120,9 @@ func isSecret(e *etree.Element) bool {
 	return secret.Named(name) && !strings.Contains(name, "#") && !strings.HasPrefix(name, "master-")
 }
 
-// Strip removes from a saved CIB everything that could be hidden from a user who is not [Access.Blind]. It does not
-// apply the current ACLs, because they do not cover resources that have since been deleted.
+// Strip removes from a saved CIB everything that ACLs could hide from a user for whom
+// [Access.Blind] is false. It does not apply the current ACLs, because they do not cover
+// resources that have since been deleted.
 func Strip(root *etree.Element) {
 	Mask(root)
 	strip(root, "/cib")

@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// An Action is a request from the core to the shell. The shell executes actions of the same kind in order.
+// An Action is a request from the controller's state machine to the code that performs I/O
+// for it, called the shell. The shell executes actions of the same kind in order.
 type Action interface{ action() }
 
 // A Token links an action to the event that answers it, or an API call to its [Reply].
@@ -49,8 +50,8 @@ type (
 	}
 	// Send multicasts a message.
 	Send struct{ Msg *wire.Message }
-	// Write changes the CIB, and [WriteDone] answers it. Writes and attribute updates are executed one at a time,
-	// in order.
+	// Write changes the CIB. The result arrives as a [WriteDone] event. Writes and
+	// attribute updates are executed one at a time, in order.
 	Write struct {
 		Token Token
 		Req   cib.Request
@@ -61,18 +62,18 @@ type (
 		// them.
 		Pending bool
 	}
-	// Attr changes a node attribute. [WriteDone] answers it.
+	// Attr changes a node attribute. The result arrives as a [WriteDone] event.
 	Attr struct {
 		Token Token
 		Up    cib.AttrUpdate
 	}
-	// Compute runs the scheduler. [Computed] answers it.
+	// Compute runs the scheduler. The result arrives as a [Computed] event.
 	Compute struct {
 		Token Token
 		Req   pengine.Request
 	}
-	// StopCompute cancels the last [Compute]. The core still waits for the answer, so that only one scheduler run
-	// is in progress at a time.
+	// StopCompute cancels the last [Compute] action. The controller still waits for that
+	// action's result, so that only one scheduler run is in progress at a time.
 	StopCompute struct{}
 	// Begin starts a transition. Its steps arrive as [TransitionStep] events.
 	Begin struct {
@@ -92,48 +93,53 @@ type (
 	}
 	// Detach ends an attachment. Outstanding requests to the remote node are not answered.
 	Detach struct{ On Machine }
-	// Execute runs an operation. [Accepted] answers it, and the results arrive as [LRMResult] events.
+	// Execute runs an operation. An [Accepted] event acknowledges it, and the results
+	// arrive as [LRMResult] events.
 	Execute struct {
 		On    Machine
 		Token Token
 		Op    lrmd.Op
 	}
-	// CancelOp cancels a recurring operation. [Cancelled] answers it.
+	// CancelOp cancels a recurring operation. The result arrives as a [Cancelled] event.
 	CancelOp struct {
 		On               Machine
 		Token            Token
 		Resource, Action string
 		Interval         time.Duration
 	}
-	// ForgetRsc deletes a resource's history from the executor. [Cancelled] answers it.
+	// ForgetRsc deletes a resource's history from the executor. The result arrives as a
+	// [Cancelled] event.
 	ForgetRsc struct {
 		On       Machine
 		Token    Token
 		Resource string
 	}
-	// Metadata fetches an agent's metadata. [GotMetadata] answers it.
+	// Metadata fetches an agent's metadata. The result arrives as a [GotMetadata] event.
 	Metadata struct {
 		On    Machine
 		Agent lrmd.Agent
 	}
-	// RunFence runs a fence device on this node. [FenceRan] answers it.
+	// RunFence runs a fence device on this node. The result arrives as a [FenceRan] event.
 	RunFence struct {
 		Run    wire.FenceRun
 		Device fencing.Device
 	}
-	// DescribeFence fetches a fence agent's metadata. [FenceDescribed] answers it.
+	// DescribeFence fetches a fence agent's metadata. The result arrives as a
+	// [FenceDescribed] event.
 	DescribeFence struct{ Agent string }
-	// CheckFence asks a device for the state of a target. [FenceChecked] answers it.
+	// CheckFence asks a device for the state of a target. The result arrives as a
+	// [FenceChecked] event.
 	CheckFence struct {
 		Device fencing.Device
 		Target string
 	}
-	// Feed feeds the watchdog, which resets the machine unless it is fed again within Timeout. A Timeout of 0
-	// disarms the watchdog. [Fed] answers the action.
+	// Feed feeds the watchdog, which resets the machine unless it is fed again within
+	// Timeout. A Timeout of 0 disarms the watchdog. The result arrives as a [Fed] event.
 	Feed struct {
 		Timeout time.Duration
-		// IfQuorate makes the shell feed only if the messaging daemon confirms that the node has quorum. A hung
-		// messaging daemon would not report a loss of quorum by itself.
+		// If IfQuorate is set, the watchdog is fed only if the messaging daemon confirms
+		// that the node has quorum. A hung messaging daemon would not report a loss of
+		// quorum by itself.
 		IfQuorate bool
 	}
 	// Alert runs an alert agent in the background.

@@ -62,7 +62,7 @@ type (
 	// CIBLost reports that the CIB watch has failed. The core keeps the last document but does not run the
 	// scheduler until the next [CIBSnapshot].
 	CIBLost struct{}
-	// WriteDone answers a [Write] or an [Attr].
+	// WriteDone is the result of a [Write] or [Attr] action.
 	WriteDone struct {
 		Token   Token
 		Version cib.Version
@@ -72,14 +72,15 @@ type (
 
 // Events from the scheduler and the transition engine.
 type (
-	// Computed answers a [Compute].
+	// Computed is the result of a [Compute] action.
 	Computed struct {
 		Token Token
 		Graph *graph.Graph
 		Reply pengine.Reply
 		Err   error
 	}
-	// TransitionStep is a step of the current transition.
+	// TransitionStep is a progress report from the transition engine about the current
+	// transition.
 	TransitionStep struct{ Step transition.Step }
 	// TransitionLost reports that the transition engine has disconnected or has refused the transition.
 	TransitionLost struct{ Err error }
@@ -99,40 +100,41 @@ type (
 		On     Machine
 		Result lrmd.Result
 	}
-	// Accepted answers an [Execute].
+	// Accepted is the executor's acknowledgment of an [Execute] action.
 	Accepted struct {
 		Token  Token
 		CallID int
 		Err    error
 	}
-	// Cancelled answers a [CancelOp] or a [ForgetRsc].
+	// Cancelled is the result of a [CancelOp] or [ForgetRsc] action.
 	Cancelled struct {
 		Token Token
 		Known bool
 		Err   error
 	}
-	// GotMetadata answers a [Metadata] with XML text.
+	// GotMetadata is the result of a [Metadata] action. It holds the metadata as XML text.
 	GotMetadata struct {
 		On    Machine
 		Agent lrmd.Agent
 		Text  string
 		Err   error
 	}
-	// FenceDescribed answers a [DescribeFence].
+	// FenceDescribed is the result of a [DescribeFence] action.
 	FenceDescribed struct {
 		Agent string
 		Info  fence.Info
 		Err   error
 	}
-	// FenceChecked answers a [CheckFence].
+	// FenceChecked is the result of a [CheckFence] action.
 	FenceChecked struct{ Err error }
-	// Fed reports whether a [Feed] reached the watchdog. It is not sent if the shell decided not to feed.
+	// Fed reports whether a [Feed] action reached the watchdog. It is not sent if feeding
+	// was deliberately skipped.
 	Fed struct {
 		Timeout time.Duration
 		Name    string // the name of the watchdog device
 		Err     error
 	}
-	// FenceRan answers a [RunFence].
+	// FenceRan is the result of a [RunFence] action.
 	FenceRan struct {
 		ID, Op string
 		Err    error

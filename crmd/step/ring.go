@@ -18,7 +18,7 @@ type RingTimeouts struct {
 
 func (RingTimeouts) event() {}
 
-// The timeouts of a ring of three nodes that configures none.
+// These are the default timeouts of a three-node ring.
 const (
 	defaultToken     = 900 * time.Millisecond
 	defaultConsensus = defaultToken * 6 / 5

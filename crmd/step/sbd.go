@@ -3,14 +3,15 @@
 
 package step
 
-// Vouch tells the executor whether this node may keep running without its SBD disks. [Vouched] answers it.
+// Vouch tells the executor whether this node may keep running without its SBD disks. The
+// result arrives as a [Vouched] event.
 type Vouch struct {
 	// Sound is set if no fencing of this node can be in progress. The shell clears it unless the messaging daemon
 	// confirms that the node has quorum.
 	Sound bool
 }
 
-// Vouched answers a [Vouch].
+// Vouched is the result of a [Vouch] action.
 type Vouched struct {
 	Watcher string // the program that watches this node's mailboxes, or ""
 	Err     error

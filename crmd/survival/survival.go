@@ -24,8 +24,8 @@ type Input struct {
 	// failures of links and of the quorum device are not simulated.
 	Ring *conf.Config
 	Now  time.Time
-	// Only limits the report to these resources and their members. It also adds the scheduler's explanation of why
-	// a resource could not be placed.
+	// The field Only limits the report to the listed resources and their members. It also
+	// adds the scheduler's explanation of why a resource could not be placed.
 	Only []string
 	// Canceled, if set, is called frequently. If it returns an error, the computation stops.
 	Canceled func() error
@@ -102,14 +102,16 @@ func Assess(in Input) (*Report, error) {
 	return rep, nil
 }
 
-// A Regression is a failure that resources survive before a change and not after it.
+// A Regression is a failure that resources survive before a configuration change but not
+// after the change.
 type Regression struct {
 	Outcome
 	Resources []string
 }
 
-// Regressions returns the failures that resources survive with the current CIB but not with next. It ignores
-// resources that the change stops or makes unmanaged, because that effect is intended.
+// Regressions returns the failures that resources survive with the current CIB but not
+// with the changed CIB. It ignores resources that the change stops or makes unmanaged,
+// because that effect is intended.
 func Regressions(in Input, next *etree.Element) ([]Regression, error) {
 	before, err := newBaseline(in)
 	if err != nil {

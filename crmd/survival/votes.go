@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// quorate reports whether the nodes in left have quorum after the other members have failed. deviceVote specifies
-// whether the quorum device votes for them.
+// quorate reports whether the given surviving nodes have quorum after the other members
+// have failed. The argument deviceVote is true if the quorum device votes for the
+// survivors.
 func (b *baseline) quorate(left []*status.Node, deviceVote bool) bool {
 	cores := map[messaging.NodeID]*quorum.Core{}
 	for _, n := range b.members {

@@ -180,8 +180,8 @@ func (c *Cluster) Input(in fsa.Input, cause string) {
 // ReadOptions rereads the cluster options from the CIB.
 func (c *Cluster) ReadOptions() { c.Options = options.Read(c.Root, c.Now.Wall) }
 
-// Devices returns the fence devices with their parameters for the node named on, or for no particular node if on
-// is "".
+// Devices returns the fence devices with their parameters for the given node, or for no
+// particular node if the name is empty.
 func (c *Cluster) Devices(on string) []fencing.Device {
 	devices := c.FenceAgents.Devices(c.Root, c.Now.Wall, on)
 	for i, d := range devices {

@@ -54,7 +54,8 @@ type Scope struct {
 	Config, Tickets bool
 	// Routine is set if only operation results, agents' private properties and the version have changed.
 	Routine bool
-	// foreign is set if a cluster property that is not a cluster option has changed.
+	// The flag foreign is set if the change touches a property in crm_config that is not a
+	// known cluster option.
 	foreign bool
 	all     bool // any node_state may have changed
 	parts   []part
@@ -67,8 +68,8 @@ type part struct {
 	attrs    bool   // only the transient attributes
 }
 
-// partOf returns the part of a node_state that a change touches. Narrowing it down keeps the cost of a result
-// independent of the number of resources on the node.
+// partOf returns the part of a node_state that a change touches. Reindexing only that part
+// keeps the cost of handling a result independent of the number of resources on the node.
 func partOf(uuid string, change *etree.Element) part {
 	p := part{uuid: uuid}
 	path := document.Get(change, "path")
@@ -241,8 +242,9 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[part]b
 	return d
 }
 
-// updateOps reindexes the records of the resources in was, which holds their previous entries. If all is set, it
-// reindexes every resource.
+// updateOps reindexes the operation records of the resources that are listed, with their
+// previous entries, in the argument "was". If the argument "all" is true, it reindexes
+// every resource.
 func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]string, all bool, d *Difference) {
 	for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		rsc := document.ID(r)

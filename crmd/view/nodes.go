@@ -32,8 +32,9 @@ func (c *Cluster) Excused(n *peer.Node) string {
 	return ""
 }
 
-// Recovered returns why a daemon outage is no longer a reason to fence a node, or "" if it still is. Outages are
-// not reported while a member runs an older release, so the reason then remains.
+// Recovered returns why a daemon outage is no longer a reason to fence a node, or "" if it
+// still is. While a member runs an older release, outages are not reported, so an outage
+// never counts as over.
 func (c *Cluster) Recovered(n *peer.Node) string {
 	switch r := c.Record(n); {
 	case r.IsStopped():

@@ -46,11 +46,12 @@ type Forget struct {
 	Interval           time.Duration
 	FailuresOnly       bool
 	ResourceIsInstance bool
-	// Remote is set if the request is for a remote node whose connection To holds.
+	// Remote is set if the request is for a remote node whose connection runs on the
+	// recipient.
 	Remote string `since:"2"`
 }
 
-// A Forgotten answers a Forget.
+// A Forgotten is the reply to a [Forget] message.
 type Forgotten struct {
 	ID      string
 	Why     string // the reason for a failure, or "" on success

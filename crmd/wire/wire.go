@@ -80,7 +80,8 @@ type Vote struct {
 // A NewRound starts a new round of the election among the current members.
 type NewRound struct{ Round string }
 
-// A Force decides a round from the votes received so far.
+// A Force message makes the members decide an election round from the votes received so
+// far.
 type Force struct{ Round string }
 
 // An Offer invites members to join.
@@ -136,11 +137,13 @@ type FenceRun struct {
 	Timeout, Delay         time.Duration
 	// AdminEpoch and Epoch give the version of the DC's CIB. Earlier releases ignore them.
 	AdminEpoch, Epoch uint64
-	// BootID, if set, withdraws the run when the target turns out to be in another boot. IfAbsent withdraws it when
-	// the target is a member again. Earlier releases ignore both fields.
+	// If BootID is set, the order is withdrawn when the target turns out to have rebooted.
+	// If IfAbsent is set, the order is withdrawn when the target is a member again.
+	// Earlier releases ignore both fields.
 	BootID   string `codec:",omitempty"`
 	IfAbsent bool   `codec:",omitempty"`
-	// IfUnusable withdraws the run when the target's daemons work again. Earlier releases ignore it.
+	// If IfUnusable is set, the order is withdrawn when the target's daemons work again.
+	// Earlier releases ignore it.
 	IfUnusable bool `codec:",omitempty"`
 }
 
@@ -194,8 +197,8 @@ type DCState struct {
 	Transition int
 }
 
-// An Ask requests the status of a node's controller. If To is 0, no controller answers, because the sender only
-// wants to see the message come back through the ring.
+// An Ask requests the status of a node's controller. If the field To is 0, no controller
+// answers, because the sender only wants to see the message come back through the ring.
 type Ask struct {
 	ID string
 	To messaging.NodeID

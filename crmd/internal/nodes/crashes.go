@@ -31,7 +31,8 @@ func (c *crashes) died(now time.Duration) {
 	c.recent = slices.Delete(c.recent, 0, max(len(c.recent)-crashLimit, 0))
 }
 
-// beginGrace starts a grace period, unless the controller that got the last one never completed a join.
+// beginGrace starts a grace period, unless the controller that was given the previous
+// grace period never completed a join.
 func (c *crashes) beginGrace(now time.Duration) {
 	if c.unjoined == 0 {
 		c.grace = MarkAt(now)
@@ -40,8 +41,9 @@ func (c *crashes) beginGrace(now time.Duration) {
 
 func (c *crashes) joined() { c.unjoined, c.grace = 0, Mark{} }
 
-// GrantGrace starts a grace period for a node whose controller has not been seen. A new DC calls it, because
-// the controller may have died just before the observer started.
+// GrantGrace starts a grace period for a node whose controller has not been seen. A new DC
+// calls it, because that controller may have died just before the DC's own controller
+// started.
 func (r *Record) GrantGrace(now time.Duration) {
 	if r.Is(Pending, Booting) && r.inRing {
 		r.crashes.beginGrace(now)

@@ -15,7 +15,8 @@ import (
 // A report about a node that is still present is therefore confirmed only when the node leaves the ring in time,
 // or when its controller, which receives the report too, has stopped all resources and exited.
 
-// A Report is a successful fencing result together with the limits for confirming it.
+// A Report is a successful fencing result together with the deadlines for confirming that
+// the target is down.
 type Report struct {
 	Event fencing.Event
 	// CutsOff is set if the device leaves the machine running.
@@ -30,7 +31,8 @@ type Report struct {
 	announced  bool               // the DC has sent the message that a Verdict asked for
 }
 
-// Report returns the report that led to the current state. It is valid in Unconfirmed, CutOff and Fenced.
+// Report returns the fencing report that led to the current state. It is valid in the
+// states Unconfirmed, CutOff and Fenced.
 func (r *Record) Report() Report { return r.report }
 
 // Fence applies a successful fencing of the node's current incarnation.
@@ -56,8 +58,9 @@ func (r *Record) Fence(report Report, now time.Duration) {
 // IsFenced reports whether an earlier fencing still covers the node, so that no device has to run again.
 func (r *Record) IsFenced() bool { return r.Is(Fenced, CutOff) && !r.hasController() && !r.unverified }
 
-// Depart applies [RingLeft], [ControllerUnreachable], [ControllerDied] or [ControllerExited], and confirms an
-// unconfirmed fencing if the departure is the one that the device's report predicts.
+// Depart applies [RingLeft], [ControllerUnreachable], [ControllerDied] or
+// [ControllerExited]. If the node's fencing is unconfirmed and the node has left in the
+// way that the device's report predicts, Depart confirms the fencing.
 func (r *Record) Depart(in Input, now time.Duration) {
 	r.Apply(in, now)
 	switch {
@@ -69,7 +72,8 @@ func (r *Record) Depart(in Input, now time.Duration) {
 	}
 }
 
-// A Verdict is a message that the DC has to send about a fencing report.
+// A Verdict is what the DC has to announce after checking a device's report that it fenced
+// a node.
 type Verdict int
 
 // The verdicts.
@@ -86,8 +90,9 @@ const (
 	Repeat
 )
 
-// Review checks a fencing report against its limits. It returns the verdict that is due, until
-// [Record.SetAnnounced] is called, and the time at which it needs to be called again.
+// Review checks a fencing report against its deadlines. It returns the verdict that the DC
+// has to announce, and the time at which Review must be called again. It keeps returning
+// the verdict until [Record.SetAnnounced] is called.
 func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
 	replaced := r.hasController() && r.controller != r.report.controller
 	switch {
@@ -112,5 +117,6 @@ func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
 	return v, next
 }
 
-// SetAnnounced notes whether this DC has sent the verdict about the current report.
+// SetAnnounced records whether this DC has announced the outcome of checking the node's
+// latest fencing report.
 func (r *Record) SetAnnounced(announced bool) { r.report.announced = announced }

@@ -14,9 +14,11 @@ type identity struct {
 	voted       bool   // the current controller has reported its identity
 	upSince     Mark   // see [Record.UpSince]
 
-	// away is set from the time the node leaves the cluster until a controller completes a join.
+	// The flag away is set from the time the node leaves the cluster until its controller
+	// completes a join.
 	away bool
-	// runBefore is the run of the controller before the node left the cluster.
+	// runBefore identifies the controller process that the node had before it left the
+	// cluster.
 	runBefore string
 
 	enteredAt time.Duration // when the node last entered the ring
@@ -124,7 +126,8 @@ func (r *Record) BootedAt() time.Duration {
 	return id.bootedAt
 }
 
-// UpSince returns a time at which the controller that the node had last was already running, if that is known.
+// UpSince returns a time at which the node's most recent controller was already running,
+// if such a time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
 // Outlived reports whether the node is known to be in a different boot than the given one.

@@ -27,8 +27,9 @@ type lateReport struct {
 // MayGetResources notes that the node has been ordered to act on a resource other than by probing it.
 func (r *Record) MayGetResources(now time.Duration) { r.usedAt = now }
 
-// MayHaveMissedOrders notes that another DC may have given the node resources without the observer's knowledge.
-// The node's next join ends that doubt, because the node then reports what it runs.
+// MayHaveMissedOrders notes that another DC may have given the node resources without this
+// controller's knowledge. The node's next join ends the uncertainty, because the node then
+// reports what it runs.
 func (r *Record) MayHaveMissedOrders(now time.Duration) { r.missedAt = now }
 
 // FenceLate records a successful result that arrived after the node had rebooted. See [Record.ConfirmLate].
@@ -36,15 +37,19 @@ func (r *Record) FenceLate(report Report, orderedAt, now time.Duration) {
 	r.late = lateReport{Report: report, orderedAt: orderedAt, arrived: MarkAt(now)}
 }
 
-// Heard notes a message from the node's controller, which shows that the node has survived any earlier result.
+// Heard notes a message from the node's controller. The message shows that the node is
+// alive despite any earlier fencing result.
 func (r *Record) Heard() { r.late = lateReport{} }
 
-// HasLate reports whether [Record.ConfirmLate] has a result to consider.
+// HasLate reports whether there is a late fencing result for [Record.ConfirmLate] to
+// consider.
 func (r *Record) HasLate() bool { return r.late.arrived.Set }
 
-// ConfirmLate marks the node as fenced if a late result explains its loss and it has been given no resources since
-// the device was ordered to act. The argument empty reports whether the CIB shows that the node has been probed and
-// runs nothing. That counts only after a join, because the history is that of the former boot until then.
+// ConfirmLate marks the node as fenced if a late fencing result explains its loss and it
+// has been given no resources since the device was ordered to act. The boolean argument is
+// true if the CIB shows that the node has been probed and runs nothing. The argument
+// counts only after the node has joined, because until then the CIB has the history of the
+// former boot.
 func (r *Record) ConfirmLate(empty bool, now time.Duration) (confirmed bool) {
 	late := r.late
 	if !late.arrived.Set || r.present() {

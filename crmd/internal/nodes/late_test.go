@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestLateResultCoversOnlyAnUnusedBootWhoseLossItExplains(t *testing.T) {
+func TestLateFencingResultAppliesOnlyToAnUnusedNodeLostAtThatTime(t *testing.T) {
 	const ordered, joined, answered = 10, 20, 30 // seconds
 	tests := []struct {
 		name                string

@@ -49,8 +49,9 @@ func (r *Record) isContradicted(e Entry, replaced bool) bool {
 	return r.unverified && (replaced || r.recorded)
 }
 
-// learnsFrom reports whether an entry that shows the node as down is newer than the record. The entry of a
-// remote node keeps saying so while a connection is attempted, and that of a cluster node while it joins.
+// learnsFrom reports whether a CIB entry that shows the node as down is newer than the
+// record. An entry can be out of date: it still shows a remote node as down during a
+// connection attempt, and a cluster node during its join.
 func (r *Record) learnsFrom(e Entry) bool {
 	if e.Remote {
 		return r.Is(Unknown, Member)

@@ -68,7 +68,8 @@ func (r *Record) Is(states ...State) bool { return slices.Contains(states, r.sta
 
 func (r *Record) hasController() bool { return r.controller != messaging.MemberID{} }
 
-// present reports whether the ring or the group still lists the node. The two report changes independently.
+// present reports whether the ring or the process group still lists the node. The ring and
+// the group report changes independently.
 func (r *Record) present() bool { return r.inRing || r.hasController() }
 
 // ExpectedDown reports whether the node has no controller because it was stopped or fenced.
@@ -79,8 +80,8 @@ func (r *Record) ExpectedDown() bool {
 // Clean reports whether the node is down and known to run nothing that could conflict with other nodes.
 func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fenced, CutOff) }
 
-// IsStopped reports whether the observer has seen the node shut down with no active resource, and the node cannot
-// have joined another partition since.
+// IsStopped reports whether this controller has seen the node shut down with no active
+// resource, and the node cannot have joined another partition since.
 func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.unverified }
 
 // Apply updates the record for an input.
@@ -165,7 +166,8 @@ func (r *Record) transition(in Input) {
 	r.state = to
 	switch in {
 	case RingEntered, RingLeft, GroupLost, resourcesStopped:
-		// These inputs only refine an earlier fact, which is no more certain than it was.
+		// These inputs only refine an earlier fact about the node, so they do not make
+		// that fact more certain.
 	default:
 		r.unverified, r.recorded = false, false
 	}
@@ -220,8 +222,9 @@ func (g *Registry) All() []*Record {
 	return g.sorted
 }
 
-// Distrust marks every record as unverified. The observer calls it while it has no quorum, because an absent
-// node can then join the quorate partition and start resources without the observer's knowledge.
+// Distrust marks every record as unverified. The controller calls it while it has no
+// quorum, because an absent node can then join the quorate partition and start resources
+// without this controller's knowledge.
 func (g *Registry) Distrust() {
 	for _, r := range g.records {
 		r.unverified = true

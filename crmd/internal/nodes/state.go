@@ -55,7 +55,7 @@ const (
 	ControllerUnreachable Input = "controller became unreachable"
 	ControllerExited      Input = "controller exited"
 	ShutdownOrdered       Input = "was told to shut down"
-	// GroupLost means that the observer lost its own connection to the group.
+	// GroupLost means that this controller lost its own connection to the group.
 	GroupLost Input = "group connection was lost"
 	// Rebooted is applied by [Record.Identify] when the node reports a new boot ID.
 	Rebooted Input = "rebooted"

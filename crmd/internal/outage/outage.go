@@ -11,7 +11,7 @@ const Stable = 5 * time.Second
 // A Sign is an independent reason to consider a daemon down.
 type Sign uint8
 
-// The signs. A daemon is down while any of them holds.
+// These are the signs of an outage. A daemon counts as down while any of them is present.
 const (
 	// Disconnected means that the controller's watch of the daemon has ended.
 	Disconnected Sign = 1 << iota
@@ -29,7 +29,7 @@ type Tracker struct {
 	last    time.Duration // when the daemon last came back
 }
 
-// Down records that a sign holds from now on.
+// Down records that a sign of an outage has appeared.
 func (t *Tracker) Down(now time.Duration, s Sign) {
 	if !t.Ongoing(now) {
 		t.started = true
@@ -38,7 +38,7 @@ func (t *Tracker) Down(now time.Duration, s Sign) {
 	t.signs |= s
 }
 
-// Up records that a sign no longer holds.
+// Up records that a sign of an outage has disappeared.
 func (t *Tracker) Up(now time.Duration, s Sign) {
 	if t.signs&s != 0 {
 		t.signs &^= s
