@@ -246,7 +246,8 @@ func (c *cluster) awaitOutput(node int, line, want string) {
 	})
 }
 
-// awaitOnline waits until the first of the nodes sees exactly these nodes online.
+// awaitOnline waits until the first of the given nodes reports that exactly the given
+// nodes are online.
 func (c *cluster) awaitOnline(nodes ...int) {
 	c.t.Helper()
 	var names []string

@@ -129,8 +129,8 @@ location home dbs inf: node4`)
 	}
 }
 
-// node1 fences node2 and acknowledges a change. node2 boots while the network is still down, so it
-// never has quorum, and is written to twice.
+// node1 fences node2 and acknowledges a change. node2 boots while the network is still
+// down, so it never has quorum. Its CIB then receives two writes.
 func mixedSurvivorOfTwo(t *testing.T, old string) {
 	c := newCluster(t, 2)
 	c.startApart(1, "cibd")
@@ -157,7 +157,8 @@ func mixedSurvivorOfTwo(t *testing.T, old string) {
 	}
 }
 
-// Two nodes are split, and the device does not answer before they merge. Only node1 is written to.
+// Two nodes are partitioned, and the fence device does not answer before they merge. Only
+// node1's CIB receives a write.
 func mixedSplitOfTwo(t *testing.T, old string) {
 	c := newCluster(t, 2)
 	c.startApart(1, "cibd")
@@ -199,7 +200,7 @@ func mixedRemoteFailureAfterNewInterval(t *testing.T, old string) {
 	c.configure(1, service+" op monitor interval=1s\nlocation home svc inf: node4")
 	c.awaitService(4)
 	c.awaitIdle(1)
-	// The service fails while it is being maintained, and is given another interval.
+	// The service fails during maintenance, and its monitor is given another interval.
 	c.run(1, "crm_resource -r svc --meta -p is-managed -v false")
 	c.check(os.Remove(c.path("active-node4")))
 	c.awaitOutput(1, "crm_mon -1 -f", "fail-count=1")

@@ -15,7 +15,7 @@ func TestShortNodeListWithoutWritesKeepsConfiguration(t *testing.T) {
 	c.stop(3)
 	c.addResources(1)
 
-	// Node 3 is taken out and runs by itself. Nobody writes to it.
+	// Node 3 is taken out of the cluster and runs by itself. Its CIB receives no writes.
 	full := c.read(conf)
 	head, rest, _ := strings.Cut(full, "node {\nname: node1")
 	_, tail, _ := strings.Cut(rest, "node {\nname: node3")

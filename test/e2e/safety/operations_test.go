@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Each agent knows only the instances that it started, like an init script and a unit of one daemon.
+// Each agent knows only the instances that it started, as do an init script and a systemd
+// unit for the same daemon.
 func TestAgentChangeStopsTheOldService(t *testing.T) {
 	c := newCluster(t, 3)
 	second := strings.NewReplacer("@DIR@", c.dir, "mark-${QUORATE_ROOT##*/}", "mark-second-${QUORATE_ROOT##*/}",
@@ -60,7 +61,8 @@ func TestRefreshAfterControllerRestartFencesNobody(t *testing.T) {
 	}
 }
 
-// roleAgent keeps its role in the file role-NODE. The file sick fails one monitor of the promoted instance.
+// roleAgent keeps its role in the file role-NODE. Creating the file "sick" makes one
+// monitor of the promoted instance fail.
 const roleAgent = `#!/bin/sh
 cd @DIR@
 file=role-${QUORATE_ROOT##*/}

@@ -23,8 +23,8 @@ func (w *world) console(l Line, needs daemon) *machine {
 	return nil
 }
 
-// configure merges sections into the configuration. Each change carries a numbered note, by
-// which the checker of G5 recognizes it.
+// configure merges sections into the configuration. Each change carries a numbered note,
+// so that the check for lost writes (G5) can recognize the change.
 func (w *world) configure(l Line, options, sections string) {
 	m := w.console(l, cibDaemon)
 	if m == nil {
@@ -39,8 +39,8 @@ func (w *world) configure(l Line, options, sections string) {
 	w.submit(m.cib, req, func() { w.acknowledged(m, note) })
 }
 
-// configureFor makes a change, and undoes it when the step's time is over. change returns the
-// arguments for configure.
+// configureFor changes the configuration, and undoes the change when the step's duration
+// has passed. The function change returns the arguments for configure.
 func (w *world) configureFor(l Line, change func(on bool) (options, sections string)) {
 	options, sections := change(true)
 	w.configure(l, options, sections)
@@ -135,7 +135,8 @@ func (w *world) move(l Line) {
 	}
 }
 
-// ban keeps a resource, or its promoted role, off a node. The default is where it runs.
+// ban keeps a resource, or its promoted role, off a node. The default is the node on which
+// the resource runs.
 func (w *world) ban(l Line) {
 	if r := w.pickResource(l); r != nil {
 		w.locate(l, r, "ban", w.pick(l.text("node", "host:"+r.name)), "-INFINITY")
@@ -171,7 +172,8 @@ func (w *world) disable(l Line) {
 	})
 }
 
-// setParameter changes "size", which needs a restart, or with "reload" a reloadable parameter.
+// setParameter changes the parameter "size", which needs a restart. If the step has the
+// argument "reload", it changes a reloadable parameter instead.
 func (w *world) setParameter(l Line) {
 	name := "size"
 	if l.has("reload") {
@@ -198,7 +200,7 @@ func (r *resource) attribute(tag, set, name, value string) string {
 	return "<resources>" + text + "</resources>"
 }
 
-// setTicket grants the ticket, or with "revoke" revokes it.
+// setTicket grants the ticket, or revokes it if the step has the argument "revoke".
 func (w *world) setTicket(l Line) {
 	m := w.console(l, cibDaemon)
 	if m == nil {

@@ -129,7 +129,8 @@ func (r *agentRun) outlive(lasts time.Duration) {
 	}))
 }
 
-// after runs f unless the agent has been killed or the machine has gone down.
+// The method after runs f later, unless the agent has been killed or the machine has gone
+// down by then.
 func (r *agentRun) after(d time.Duration, f func()) {
 	if r.op.Interval == 0 && r.spec != nil {
 		r.w.busyUntil = max(r.w.busyUntil, r.w.now+d)
@@ -258,7 +259,8 @@ func (r *agentRun) act() lrmd.ExitCode {
 	return outcome.OK
 }
 
-// actAsDevice is the agent of a fence device, whose resource is only a flag.
+// actAsDevice simulates the agent of a fence device. Starting or stopping the device only
+// changes a flag.
 func (r *agentRun) actAsDevice() lrmd.ExitCode {
 	switch name := r.op.Resource; {
 	case r.op.Action == "start" || r.op.Action == "stop":

@@ -117,14 +117,14 @@ func (w *writer) send(tokens []step.Token, attempt int, submit func(*cibServer, 
 	}, again)
 }
 
-// A jobKey names the requests to an executor that must keep their order.
+// A jobKey identifies a series of requests to an executor that must keep their order.
 type jobKey struct {
 	on       step.Machine
 	resource string
 }
 
-// A job is a request to an executor. It returns the answer for the core. If the executor
-// stays out of reach, the job is called with nil.
+// A job is a request to an executor. It returns the event that answers the controller. If
+// the executor stays unreachable, the job is called with a nil executor.
 type job func(*executor) (step.Event, error)
 
 func (c *controller) execute(a step.Execute) {

@@ -5,7 +5,8 @@ package stack
 
 import "slices"
 
-// This file checks G1 and G2 at the moment when an agent begins an action.
+// This file checks two guarantees at the moment when an agent begins an action: that no
+// resource is active twice (G1), and that fencing precedes recovery (G2).
 
 // checkStart checks that an instance may start on a machine.
 func (w *world) checkStart(m *machine, r *resource, instance string) {
@@ -30,7 +31,8 @@ func (w *world) checkPromote(m *machine, s *service) {
 	w.checkRivals(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
 }
 
-// checkLeak checks that a service that a stop has left running is not also active elsewhere.
+// checkLeak checks that a service that is still running after its stop is not also active
+// elsewhere.
 func (w *world) checkLeak(m *machine, s *service) {
 	for _, o := range w.machines {
 		if o != m && s.spec.limit() == 1 && o.services[s.name].active() {
@@ -39,7 +41,8 @@ func (w *world) checkLeak(m *machine, s *service) {
 	}
 }
 
-// checkRivals checks that fewer than limit other machines have the instance in a role.
+// checkRivals checks that the number of other machines on which the instance has a given
+// role is below limit.
 func (w *world) checkRivals(m *machine, instance string, limit int, role string, inRole func(*service) bool) {
 	rivals := 0
 	for _, o := range w.machines {
@@ -77,8 +80,8 @@ func (w *world) checkRivals(m *machine, instance string, limit int, role string,
 	}
 }
 
-// excusedWithoutFencing reports whether a cluster with fencing would be entitled to fence the
-// machine, but the administrator has disabled fencing.
+// excusedWithoutFencing reports whether the administrator has disabled fencing and the
+// cluster would otherwise be entitled to fence the machine.
 func (w *world) excusedWithoutFencing(m *machine) bool {
 	return w.cfg.fencing == "none" && m.standing.cause != ""
 }
@@ -124,7 +127,8 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 	for _, o := range w.machines {
 		for _, then := range o.sortedServices() {
 			inTheWay := then.spec.first == s.spec && then.healthy() && !then.waived
-			// An order after a clone binds only the instance that the resource is colocated with.
+			// If a resource is ordered after a clone, the order applies only to the clone
+			// instance that the resource is colocated with.
 			inTheWay = inTheWay && (then.spec.beside || !s.spec.cloned())
 			canWait := w.undisturbed() && together(m, o) && !m.stopping && !m.standing.liedAbout
 			if inTheWay && (o == m || !then.spec.beside && canWait) {

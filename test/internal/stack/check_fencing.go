@@ -11,16 +11,17 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This file keeps the truth about each machine, and checks the part of G3 that is about fencing.
+// This file tracks the real state of each machine, and checks that no machine is fenced
+// without a cause (part of guarantee G3).
 
-// forgiveAfter is how long a machine must be a healthy member before its trouble stops being
-// a cause for fencing it.
+// forgiveAfter is how long a machine must be a healthy member before an earlier fault
+// stops being a cause for fencing it.
 const forgiveAfter = 15 * time.Second
 
 // joinTakes is how long a node may need to join and write its history after rings have merged.
 const joinTakes = time.Second
 
-// A standing is the truth about whether the cluster may fence a machine.
+// A standing holds the facts that decide whether the cluster may fence a machine.
 type standing struct {
 	cause       string        // the trouble that the machine is in; "" if it is a healthy member
 	lost        bool          // the trouble has separated it from other machines
@@ -30,7 +31,8 @@ type standing struct {
 	recoveredAt time.Duration // when it last became healthy
 	liedAbout   bool          // a device has falsely reported that it fenced this boot
 	unplugged   bool          // a fence device cannot turn it on
-	// unaccounted is set from the time it goes down with active services until it is fenced or probed.
+	// The flag unaccounted is set from the time the machine goes down with active services
+	// until it is fenced or probed.
 	unaccounted bool
 	// needsTicket is set when a resource with loss-policy=fence has run or failed in this boot.
 	needsTicket bool
@@ -40,15 +42,17 @@ type standing struct {
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
 	peerChangedAt map[*machine]time.Duration // when each other machine last entered or left its ring
 
-	// witnesses are the controllers that know that the machine is safely down, and why it is.
+	// The field witnesses holds the controllers that know that the machine is safely down,
+	// and the reason why it is down.
 	witnesses []*controller
 	downBy    string
 	claims    int // how often a cluster node has connected to the remote machine
-	// ghosts are the services that it ran when it was lost, until it is fenced or is back.
+	// The field ghosts holds the services that the machine ran when it was lost. They are
+	// kept until the machine is fenced or returns.
 	ghosts map[string]*service
 }
 
-// suspect records trouble for which the cluster may fence a machine.
+// suspect records a fault for which the cluster may fence a machine.
 func (w *world) suspect(m *machine, cause string) {
 	m.standing.cause, m.standing.wellSince = cause, 0
 }
@@ -106,8 +110,8 @@ func (w *world) ringFormed(r *ring, previous map[*bus]*ring) {
 	}
 }
 
-// rememberServices notes what a node ran when the others lost it. It may stop all of that by
-// itself, but the others cannot know.
+// rememberServices records which services a node ran when the other nodes lost it. The
+// node may stop those services by itself, but the other nodes cannot know that.
 func (w *world) rememberServices(m *machine) {
 	if w.cfg.fencing != "device" || !m.on || m.bootedAt > w.now-2*w.cfg.token || m.standing.liedAbout {
 		return
@@ -158,14 +162,15 @@ func (w *world) remoteLeftInOrder(m, holder *machine) {
 	}
 }
 
-// claimed records that a cluster node has connected to a remote machine.
+// The method claimed records that a cluster node has connected to a remote machine.
 func (w *world) claimed(m *machine) {
 	m.standing.witnesses = nil
 	m.standing.claims++
 }
 
-// fenced records that a device has reported success. The argument conclusive reports whether that success
-// tells the cluster that the machine is down.
+// The method fenced records that a fence device has reported success. The argument
+// conclusive is true if the cluster can conclude from the success that the machine is
+// down.
 func (w *world) fenced(by *controller, target *machine, conclusive bool) {
 	target.standing.ghosts = nil
 	target.standing.resets++
@@ -193,7 +198,7 @@ func (w *world) witness(m *machine, via *bus, why string) {
 	})
 }
 
-// reported records the failures that an executor reports.
+// The method reported records the resource failures that an executor reports.
 func (w *world) reported(m *machine, res lrmd.Result) {
 	op := res.Op
 	w.activeAt = w.now
@@ -312,11 +317,13 @@ func (w *world) fencingRequested(target *machine) func(error) {
 	st.requests++
 	boots, resets := target.boots, st.resets
 	return func(err error) {
-		// A request that failed may have left work behind, such as a watchdog that is not fed.
+		// A failed fencing request may still have effects, such as a watchdog that is no
+		// longer fed.
 		w.suspect(target, "the administrator asked for it")
 		st.requests--
 		untouched := target.enabled && target.boots == boots && st.resets == resets && w.now-target.bootedAt > forgiveAfter
-		// A watchdog spares a node that runs nothing, and fencing by it promises no more than that.
+		// A watchdog does not reset a node that runs no resources. Watchdog fencing
+		// promises only that nothing runs on the node.
 		spared := w.cfg.fencing == "watchdog" && len(target.services) == 0
 		if err == nil && untouched && !spared {
 			w.fail("G2", "a fencing succeeded although nothing reset the node", "%s", target.name)

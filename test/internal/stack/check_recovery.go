@@ -13,14 +13,15 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// This file checks G4, and decides when a healthy service has no cause to be stopped.
+// This file checks that the cluster recovers resources in time (guarantee G4). It also
+// decides when the cluster has no cause to stop a healthy service.
 
-// recoveryTime is how long a recovery may be outstanding while nothing new happens. The time
-// in which agents and fence devices are at work is left out, and the ring's timeouts and
-// the attempts to reach remote nodes are added.
+// recoveryTime is how long a recovery may take if no new fault occurs. The time during
+// which agents and fence devices are running does not count. The ring's timeouts and the
+// attempts to reach remote nodes extend the limit.
 const recoveryTime = 3 * time.Minute
 
-// recovery is the state of the checker of G4.
+// A recovery holds the state of the check that resources are recovered in time (G4).
 type recovery struct {
 	since    time.Duration // when a recovery became outstanding; 0 if none is
 	waited   time.Duration // the time since then that counts toward recoveryTime
@@ -60,8 +61,9 @@ func (w *world) disturb() {
 	w.recovery.waited = 0
 }
 
-// beforeStep decides whether a step can be a cause for stopping a healthy service. These
-// steps cannot, provided that everything ran as configured before.
+// beforeStep decides whether a scenario step can justify stopping a healthy service. The
+// steps listed here cannot, provided that all resources were running as configured before
+// the step.
 func (w *world) beforeStep(l Line) {
 	harmless := slices.Contains([]string{"write", "refresh", "cleanup", "clear-history", "step-clock"}, l.Verb)
 	if l.Verb == "kill" && !l.has("for") {
@@ -135,7 +137,8 @@ func (w *world) blocked(able []*machine) bool {
 		switch {
 		case !troubled:
 		case w.cfg.fencing == "none" && m.standing.guilt == "" && gone:
-			// Without fencing, the cluster takes a node that is gone for stopped.
+			// Without fencing, the cluster assumes that a lost node has stopped its
+			// resources.
 		case !canFence, w.cfg.fencing == "watchdog" && (m.oldRelease || m.remote != nil || detached):
 			w.recovery.settled = false
 			return true
@@ -160,7 +163,7 @@ func (rc *recovery) read(root *etree.Element) {
 
 func (rc *recovery) setting(id string) string { return document.Get(rc.settings[id], "value") }
 
-// owed returns the first thing that the cluster ought to do and has not done.
+// owed returns the first recovery action that the cluster ought to have taken and has not.
 func (w *world) owed(root *etree.Element, able []*machine) (kind, what string) {
 	rc := &w.recovery
 	if slices.ContainsFunc(w.cfg.resources, w.leftAlone) {
@@ -221,8 +224,8 @@ func (w *world) owedFor(r *resource, root *etree.Element, able []*machine) strin
 	return ""
 }
 
-// runs reports whether the resource is running, in the promoted role if it has one. If on is not
-// nil, only that machine counts.
+// The method runs reports whether the resource is running, and is promoted if it is
+// promotable. If a machine is given, only that machine is considered.
 func (w *world) runs(r *resource, able []*machine, on *machine) bool {
 	for _, m := range w.machines {
 		if on != nil && m != on || m.remote == nil && m.side != able[0].side {
@@ -261,8 +264,8 @@ func (w *world) eligible(m *machine, r *resource) bool {
 	return true
 }
 
-// pinned reports whether a promotable clone has no instance where it could be promoted,
-// because its few instances stay on other nodes.
+// pinned reports whether a promotable clone with a limited number of instances may be
+// impossible to promote, because an instance stays on a node where it cannot be promoted.
 func (w *world) pinned(r *resource, able []*machine) bool {
 	if r.kind != "promotable" || !r.line.has("max") {
 		return false

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/replica"
 )
 
-// This file checks G5.
+// This file checks that acknowledged configuration writes are never lost (guarantee G5).
 
-// A ledger has the administrator's writes that were acknowledged with quorum.
+// A ledger records the administrator's CIB writes that were acknowledged with quorum.
 type ledger struct {
 	last    int // the number of the last note
 	notes   []*note
@@ -27,8 +27,8 @@ type ledger struct {
 
 type note struct {
 	id string
-	// weak is set when the administrator has replaced disks or changed the set of nodes, so
-	// that a majority can form without any node that has the write.
+	// The flag weak is set when the administrator has replaced disks or changed the set of
+	// nodes. A majority can then form in which no node has the write.
 	weak bool
 }
 
@@ -77,7 +77,7 @@ func (l *ledger) weakenAll() {
 	}
 }
 
-// wipe replaces a machine by one with an empty disk.
+// wipe replaces a machine with a new machine that has an empty disk.
 func (w *world) wipe(m *machine) {
 	m.powerOff("it is replaced")
 	m.disk = cibDisk{}
@@ -93,7 +93,8 @@ func (w *world) wipe(m *machine) {
 	}
 }
 
-// published checks that a replica does not give up a document for one that lacks its writes.
+// The method published checks that a replica does not replace its CIB with a document that
+// lacks acknowledged writes.
 func (w *world) published(m *machine, p *replica.Publish) {
 	if document.Child(p.Old, "configuration") != document.Child(p.New, "configuration") {
 		w.activeAt = w.now

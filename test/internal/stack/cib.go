@@ -37,7 +37,8 @@ type cibSnapshot struct {
 	at    time.Duration
 }
 
-// A cibServer is a CIB daemon: the real replica in a model of cib/engine.
+// A cibServer is a simulated CIB daemon. It runs the real replica code inside a model of
+// package cib/engine.
 type cibServer struct {
 	*process
 	core    *replica.Core
@@ -207,7 +208,8 @@ func (s *cibServer) close() {
 	s.exit()
 }
 
-// write submits a request. done runs in the daemon and must not call it again.
+// write submits a request. The callback done runs inside the daemon and must not call the
+// daemon again.
 func (s *cibServer) write(req cib.Request, done func(cib.Result, error)) {
 	if s.m.disk.fullUntil > s.w.now && req.Section != "status" && !req.HeldOnly {
 		done(cib.Result{}, &cib.Error{Code: cib.CodeError, Op: req.Op, What: cib.OutcomeLater, Msg: "the disk is full"})

@@ -34,8 +34,8 @@ type resource struct {
 	first  *resource // the resource that must be started or promoted first
 	beside bool      // the resource must run on the same node as first
 
-	// vanished is set when an instance ended without being stopped. The cluster cannot notice
-	// that at once, so dependent resources may keep running for a while.
+	// The flag vanished is set when an instance ended without being stopped. The cluster
+	// cannot notice that at once, so dependent resources may keep running for a while.
 	vanished bool
 }
 
@@ -105,7 +105,8 @@ func (r *resource) top() string {
 	return r.name
 }
 
-// limit returns on how many nodes one instance name may be active.
+// limit returns the number of nodes on which an instance with one name may be active at
+// the same time.
 func (r *resource) limit() int {
 	if r.kind == "clone" || r.kind == "promotable" {
 		return r.line.number("max", 100)

@@ -21,14 +21,15 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Timing of the controller's shell.
+// These constants model the timing of package crmd/engine.
 const (
 	pingEvery    = 2 * time.Second
 	pingTimeout  = 4 * time.Second
 	flushTimeout = 5 * time.Second // how long a leaving controller waits for its queued writes
 )
 
-// A controller is the real controller core in a model of crmd/engine.
+// A controller runs the real state machine of crmd/core inside a model of package
+// crmd/engine.
 type controller struct {
 	*process
 	core     *core.Core // nil until the messaging daemon has answered
@@ -78,7 +79,7 @@ func startController(p *process) *controller {
 
 func (c *controller) time() step.Time { return step.Time{Mono: c.w.now, Wall: c.m.wall()} }
 
-// connect calls the function then as soon as a daemon of this node answers.
+// connect calls the given function as soon as a daemon of this node answers.
 func (c *controller) connect(d daemon, attempt int, then func()) {
 	if !c.m.procs[d].running() {
 		c.retry(attempt, func() { c.connect(d, attempt+1, then) })
@@ -95,7 +96,8 @@ func (c *controller) watchQuorum() {
 	})
 }
 
-// watchCIB follows the document. The core shares the replica's trees, which nobody changes.
+// watchCIB follows the changes of the CIB. The controller shares the replica's XML trees,
+// which are never modified.
 func (c *controller) watchCIB() {
 	c.connect(cibDaemon, 0, func() {
 		s := c.m.cib
@@ -127,7 +129,7 @@ func (c *controller) watchExecutor() {
 	})
 }
 
-// ping reports to the core when a local daemon stops or resumes answering.
+// ping tells the controller when a local daemon stops or resumes answering.
 func (c *controller) ping(name step.Daemon, lost bool) {
 	d := daemon(slices.Index(daemonNames, string(name)))
 	judge := func() {
@@ -175,7 +177,7 @@ func (c *controller) joinGroup() {
 	})
 }
 
-// deliver hands an event to the core after the usual delay of a stream.
+// deliver passes an event to the controller after the usual delay of a connection.
 func (c *controller) deliver(s stream, ev step.Event) { c.post(s, func() { c.step(ev) }) }
 
 func (c *controller) step(ev step.Event) {

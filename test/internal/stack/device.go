@@ -77,12 +77,16 @@ type agentStart struct {
 	controller *controller // the target's controller at that moment
 }
 
-// hidesOutcome reports whether the cluster cannot conclude from the success of a fence agent that its target runs
-// nothing. That can happen only if the target has been a member again since the agent began:
+// hidesOutcome reports whether a fence agent's success leaves the cluster unsure that the
+// target runs nothing. That is possible only if the target has been a member again since
+// the agent began, and then in two cases.
 //
-//   - If other nodes came or went as well, the DC may never have seen the operation, or may have closed it.
-//   - If the target has a new controller, the success may be about an earlier boot. The new boot then has to be
-//     fenced too, unless the cluster is in touch with it and has probed every resource on it.
+// If other nodes joined or left as well, the DC may never have seen the operation, or may
+// have closed it.
+//
+// If the target has a new controller, the success may be about an earlier boot. The new
+// boot then has to be fenced too, unless the cluster is in contact with the target and has
+// probed every resource on it.
 func (w *world) hidesOutcome(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
 	m, st := run.target, &run.target.standing

@@ -63,7 +63,8 @@ func (w *world) runScheduler(req pengine.Request) step.Computed {
 	}}
 }
 
-// A transitionRun is the real transition machine in a model of transition/runner.
+// A transitionRun runs the real transition state machine inside a model of package
+// transition/runner.
 type transitionRun struct {
 	c       *controller
 	server  *process
@@ -91,7 +92,8 @@ func (c *controller) begin(a step.Begin) {
 	})
 }
 
-// report hands an event to the core, unless the core has begun another run by then.
+// report passes an event to the controller, unless the controller has begun another
+// transition by then.
 func (r *transitionRun) report(ev step.Event) {
 	r.c.post(transitionStream, func() {
 		if r.c.run == r {
@@ -100,7 +102,7 @@ func (r *transitionRun) report(ev step.Event) {
 	})
 }
 
-// tell passes a confirmation or an abort to the machine.
+// tell passes a confirmation or an abort to the transition state machine.
 func (r *transitionRun) tell(a step.Action) {
 	if r == nil || !r.server.alive() {
 		return

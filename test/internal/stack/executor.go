@@ -56,7 +56,7 @@ func (f *journalFile) Clear() error {
 // Close implements [journal.File].
 func (f *journalFile) Close() error { return nil }
 
-// An executor is the real queue in a model of lrmd/runner.
+// An executor runs the real operation queue inside a model of package lrmd/runner.
 type executor struct {
 	*process
 	core    *queue.Core

@@ -55,7 +55,8 @@ func (w *world) pickDaemon(l Line) (*machine, daemon) {
 	return m, daemon(max(slices.Index(daemonNames, l.text("daemon", "crmd")), 0))
 }
 
-// killDaemon kills a daemon. With "for", the daemon cannot start again for that long.
+// killDaemon kills a daemon. If the step has the argument "for", the daemon cannot restart
+// for that duration.
 func (w *world) killDaemon(l Line) {
 	m, d := w.pickDaemon(l)
 	if l.has("for") && m.on {
@@ -138,8 +139,9 @@ func (w *world) bringBack(m *machine, after time.Duration, l Line) {
 	})
 }
 
-// coldStart takes all nodes down and starts them one after the other. The first "empty" nodes
-// in that order have been replaced and have empty disks.
+// coldStart takes all nodes down and starts them one after the other. The step's argument
+// "empty" says how many of the nodes that start first have been replaced and have empty
+// disks.
 func (w *world) coldStart(l Line) {
 	left := len(w.nodes)
 	down := func() {
@@ -168,7 +170,8 @@ func (w *world) coldStart(l Line) {
 	}
 }
 
-// partition cuts machines off from the rest. With "one-way", they still hear the others.
+// partition cuts machines off from the rest. If the step has the argument "one-way", those
+// machines still receive packets from the rest.
 func (w *world) partition(l Line) {
 	side := w.script.next
 	for _, m := range w.pickAll(l.text("node", "dc")) {
@@ -210,7 +213,8 @@ func (w *world) fillDisk(l Line) {
 	w.afterFault(length(l), func() {})
 }
 
-// breakService ends a service, or with "sick" makes only its monitor fail.
+// breakService ends a service. If the step has the argument "sick", the service keeps
+// running and only its monitor fails.
 func (w *world) breakService(l Line) {
 	m, s := w.instanceOf(w.pickResource(l))
 	switch {

@@ -26,7 +26,8 @@ var (
 	}
 )
 
-// provoked lists the moments that usually follow an outage.
+// The list provoked holds the moments that usually follow an outage, such as a fencing or
+// a join.
 var provoked = map[string][]string{
 	"power-off":  {"fence", "fence", "start", "join", "merge"},
 	"partition":  {"fence", "fence", "stop", "merge"},
@@ -35,7 +36,7 @@ var provoked = map[string][]string{
 	"cold-start": {"merge", "join", "probe", "start"},
 }
 
-// some draws the one or two verbs of a list that a scenario uses.
+// The method some draws from a list the one or two step verbs that a scenario uses.
 func (g *generator) some(verbs []string) []string {
 	first := oneOf(g, verbs...)
 	if g.percent(40) {
@@ -96,7 +97,8 @@ func (g *generator) drawEpisode(condition, work string, interferences []string, 
 	}
 }
 
-// moment returns a moment that is likely to follow a step. It prefers actions that are slow.
+// moment returns an event that is likely to follow a step and that the next step can wait
+// for. It prefers slow actions.
 func (g *generator) moment(verb string) string {
 	if moments := provoked[verb]; moments != nil {
 		return oneOf(g, moments...)
@@ -121,7 +123,8 @@ func (g *generator) moment(verb string) string {
 	return oneOf(g, moments...)
 }
 
-// target returns a selector of a machine. atMoment allows the machines of the last moment.
+// target returns a selector for a machine. If atMoment is true, the selector may name a
+// machine that was involved in the last awaited event.
 func (g *generator) target(atMoment bool) string {
 	switch {
 	case atMoment && g.percent(70):
@@ -158,7 +161,8 @@ func (g *generator) anyDaemon() string {
 	return oneOf(g, daemonNames...)
 }
 
-// length returns how long a fault lasts. The longest outlasts the deadline of G4.
+// length returns how long a fault lasts. The longest duration exceeds the deadline for
+// recovery (G4).
 func (g *generator) length() string {
 	long := "4m"
 	if len(g.others) > 0 || g.has("token") {

@@ -30,7 +30,8 @@ type member struct {
 	deliver func(from messaging.MemberID, body []byte)
 }
 
-// join adds a member to its group. lost runs in the client if the messaging daemon dies.
+// join adds a member to its group. The callback lost runs in the client if the messaging
+// daemon dies.
 func (b *bus) join(m *member, lost func()) {
 	b.w.network.clients++
 	m.bus, m.id = b, messaging.MemberID{Node: b.m.id, Client: b.w.network.clients}
@@ -83,9 +84,9 @@ func (r *ring) membersOf(g group) []*member {
 	return list
 }
 
-// announce tells each member of a group how the group has changed. For a new ring, previous
-// has the ring that each daemon came from: a member that came from another ring has missed
-// messages, so it is reported as having left and joined.
+// announce tells each member of a group how the group has changed. For a new ring, the
+// argument previous holds the ring that each daemon came from. A member that came from
+// another ring has missed messages, so it is reported as having left and joined.
 func (r *ring) announce(g group, previous map[*bus]*ring, left *messaging.MemberChange) {
 	members := r.membersOf(g)
 	for _, to := range members {

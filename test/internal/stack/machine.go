@@ -13,8 +13,8 @@ import (
 // restartDelay is how long the service manager waits before it restarts a daemon.
 const restartDelay = 100 * time.Millisecond
 
-// hangLimit returns how long a daemon may hang before the service manager kills it, as the
-// shipped units set it.
+// hangLimit returns how long a daemon may hang before the service manager kills it. The
+// values match the shipped systemd units.
 func (d daemon) hangLimit() time.Duration {
 	switch d {
 	case messagingDaemon:
@@ -77,7 +77,8 @@ func (m *machine) wall() time.Time { return epoch.Add(m.w.now + m.skew) }
 // bootID returns the kernel's ID of the current boot.
 func (m *machine) bootID() string { return fmt.Sprintf("%s-boot-%d", m.name, m.boots) }
 
-// during returns a function that runs f only if the machine has not lost power meanwhile.
+// The method during returns a function that runs f only if the machine has not lost power
+// meanwhile.
 func (m *machine) during(f func()) func() {
 	boots := m.boots
 	return func() {
@@ -271,8 +272,8 @@ func (m *machine) complete() bool {
 	return true
 }
 
-// feedWatchdog resets the machine unless it is called again in time. A timeout of 0 disarms
-// the watchdog.
+// feedWatchdog feeds the watchdog, which resets the machine unless it is fed again in
+// time. A timeout of 0 disarms the watchdog.
 func (m *machine) feedWatchdog(timeout time.Duration) {
 	m.watchdog++
 	if timeout == 0 {

@@ -8,7 +8,8 @@ package stack
 // the mutant is being tested.
 type edit struct{ file, old, replacement string }
 
-// Edits that several mutants need, because the product guards against a fault more than once.
+// Several mutants need these edits, because the product guards against some faults in more
+// than one place.
 var (
 	ignoreTerms     = edit{"cib/replica/sync.go", "var ch choice\n\tif c.hasTerms()", "$0 && !MUTANT"}
 	trustQuorumFlag = edit{
@@ -30,8 +31,8 @@ var (
 	}
 )
 
-// mutants are faults that releases have had. Each has the name of the scenario in testdata
-// that catches it.
+// mutants lists bugs that earlier releases had. Each is named after the scenario in
+// testdata that catches it.
 var mutants = map[string][]edit{
 	"stale-cib-boots-first":        {ignoreTerms, trustQuorumFlag},
 	"empty-disks-boot-first":       {ignoreTerms, trustQuorumFlag},

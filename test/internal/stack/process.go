@@ -65,7 +65,7 @@ func (p *process) alive() bool { return p != nil && !p.dead }
 // running reports whether the process exists and is not paused.
 func (p *process) running() bool { return p.alive() && p.paused == 0 }
 
-// after runs f in the process when d has passed.
+// The method after runs f in the process when the duration d has passed.
 func (p *process) after(d time.Duration, f func()) { p.w.schedule(p.w.now+d, p, f) }
 
 // post runs f in the process after a short delay, behind the earlier events of the stream.
@@ -74,8 +74,10 @@ func (p *process) post(s stream, f func()) {
 	p.w.schedule(p.last[s], p, f)
 }
 
-// call runs handle in the server. The function that handle passes to answer runs in the
-// caller. If the server is absent, or dies before it answers, lost runs instead.
+// call simulates a request to a server process. It runs the function handle in the server.
+// That function replies by passing a callback to answer, and the callback runs in the
+// caller. If the server is absent or dies before it replies, the function lost runs
+// instead.
 func (p *process) call(server *process, handle func(answer func(func())), lost func()) {
 	if !server.alive() {
 		p.post(answerStream, lost)

@@ -51,7 +51,8 @@ func (r *remoteSide) wentDown() {
 	r.host, r.holder, r.session = nil, nil, nil
 }
 
-// shutDown asks the holder to drain the machine. Without a holder, the daemon just stops.
+// shutDown asks the cluster node that holds the connection to drain the remote machine. If
+// no node holds it, the remote daemon just stops.
 func (r *remoteSide) shutDown() {
 	r.m.stopping = true
 	if r.holder == nil {
@@ -83,7 +84,8 @@ func (w *world) haltGuest(host *machine, container *resource) {
 	}
 }
 
-// connect is the agent of a connection. It waits for the remote machine until the deadline.
+// connect simulates the agent of a connection resource. It waits for the remote machine
+// until the deadline.
 func (r *agentRun) connect(deadline time.Duration) {
 	r.after(r.w.between(5*time.Millisecond, 50*time.Millisecond), func() {
 		code, answered := r.askRemote()

@@ -159,7 +159,8 @@ func (n *network) stallOrResume(r *ring) {
 	}
 }
 
-// form schedules the ring of one side for the time when all missing nodes have timed out.
+// form schedules a new ring for one side of a partition, at the time when all missing
+// nodes will have timed out.
 func (n *network) form(side []*bus) {
 	at := n.w.now + n.w.between(10*time.Millisecond, 300*time.Millisecond)
 	var seen *ring

@@ -63,7 +63,7 @@ func TestASeedAlwaysRunsTheSameWay(t *testing.T) {
 	}
 }
 
-func TestShrinkingKeepsOnlyWhatTheFailureNeeds(t *testing.T) {
+func TestShrinkingRemovesStepsThatDoNotCauseTheFailure(t *testing.T) {
 	s, err := Parse("cluster nodes=4\nresource name=web\nwrite times=2\nfreeze node=dc for=3s after=1s\nrefresh")
 	if err != nil {
 		t.Fatal(err)

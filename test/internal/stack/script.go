@@ -35,9 +35,9 @@ type moment struct {
 
 func (s *script) done() bool { return s.next == len(s.steps) }
 
-// nextStep waits for the time of the next step. A step with "on" waits for a moment, one with
-// "after" waits for that time, and any other waits until the cluster is at rest. With "healed",
-// it first waits for the end of all faults.
+// nextStep waits until the next step is due. A step with the argument "on" waits for a
+// [moment], a step with "after" waits for that duration, and any other step waits until
+// the cluster is idle. A step with "healed" first waits for the end of all faults.
 func (w *world) nextStep() {
 	s := &w.script
 	if s.done() {
@@ -167,8 +167,8 @@ func (w *world) dc() *machine {
 	return found
 }
 
-// hostOf returns the machine that runs a resource, the promoted instance if there is one, or
-// the node that holds a remote node.
+// hostOf returns the machine that runs a resource. For a promotable clone it prefers the
+// promoted instance, and for a remote node it returns the holder of the connection.
 func (w *world) hostOf(name string) *machine {
 	if far := w.machine(name); far != nil && far.remote != nil {
 		return far.remote.holder

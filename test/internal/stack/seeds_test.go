@@ -102,7 +102,8 @@ func runSeeds(seeds []uint64) []failedSeed {
 	return slices.DeleteFunc(results, func(f failedSeed) bool { return f.failure == nil })
 }
 
-// describe lists the seeds of one signature, and shrinks the first ones.
+// describe lists the seeds that failed with the same signature, and shrinks the scenarios
+// of the first few.
 func describe(group []failedSeed) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d seeds:", len(group))

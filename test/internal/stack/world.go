@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Limits of a run. A cluster that exceeds one is reported as a failure of G4.
+// These are the limits of a run. Exceeding one is reported as a failure to recover (G4).
 const (
 	maxTransitions = 1000
 	maxEvents      = 2_000_000
@@ -68,7 +68,7 @@ type world struct {
 }
 
 // Run runs a scenario and returns the first guarantee that it breaks, or nil. If trace is
-// not nil, Run writes everything that happens to it. The result depends on the scenario only.
+// not nil, Run logs every event there. The result depends only on the scenario.
 func Run(s Scenario, trace io.Writer) (failure *Failure) {
 	w := newWorld(s, trace)
 	defer func() {
@@ -127,7 +127,8 @@ func (w *world) begin() {
 	w.tick()
 }
 
-// tickEvery is how often the checkers look at states, as opposed to events.
+// tickEvery is the interval of the periodic checks. The other checks are triggered by
+// events.
 const tickEvery = time.Second
 
 func (w *world) tick() {
