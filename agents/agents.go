@@ -60,8 +60,9 @@ type Request struct {
 	Params map[string]string
 	// Env holds KEY=value entries that are added unchanged to the agent's environment.
 	Env []string
-	// Started is a callback that receives each process of the request, right after the
-	// process starts and before the class waits for it.
+	// The Started callback is called for each process that the request starts. The call
+	// happens right after the process starts and before the agent class waits for the
+	// process.
 	Started func(Process)
 }
 
@@ -95,9 +96,9 @@ func Failed(exit ExitCode, status Status, format string, args ...any) Result {
 	return Result{Exit: exit, Status: status, Reason: fmt.Sprintf(format, args...)}
 }
 
-// NoSuchName returns the result of an action for an agent whose name is invalid. Such an
-// agent cannot have started anything, so a stop succeeds. Every other action fails as not
-// installed.
+// NoSuchName returns the result of an action whose agent name is invalid. Such an agent
+// cannot have started anything, so a stop succeeds. Every other action fails with "not
+// installed".
 func NoSuchName(action, format string, args ...any) Result {
 	if action == "stop" {
 		return Result{}

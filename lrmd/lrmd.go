@@ -23,7 +23,8 @@ func (a Agent) IsConnection() bool {
 }
 
 // AgentUmask is the umask that resource agents expect. Go cannot set the umask of a child
-// process, so the daemon sets its own and creates its own files with explicit modes.
+// process, so the daemon sets this umask for itself and the agents inherit it. The daemon
+// therefore creates its own files with explicit modes.
 const AgentUmask = 0o026
 
 // ExitCode is an agent's OCF exit code, such as 0 (ok), 7 (not running) or 193 (unknown).
@@ -102,18 +103,19 @@ type Executor interface {
 	// Operations without UserData are never treated as retries.
 	Execute(ctx context.Context, op Op) (callID int, err error)
 	// Cancel cancels a recurring operation, or a one-shot operation that has not started.
-	// If the recurring operation is running, Cancel kills its agent and waits for it. The
-	// operation is reported as canceled even if it has had no result yet. The result named
-	// known is false if the operation does not exist or has already been canceled.
+	// If the recurring operation is running, Cancel kills the agent and waits for it to
+	// exit. The operation is reported as canceled even if it has no result yet. Cancel
+	// returns false if the operation does not exist or was already canceled.
 	Cancel(ctx context.Context, resource, action string, interval time.Duration) (known bool, err error)
 	// Forget cancels all recurring operations of a resource, reports them as canceled and
 	// deletes the resource's history. An empty name selects all resources. Forget is
 	// idempotent.
 	Forget(ctx context.Context, resource string) error
-	// Watch returns a snapshot of the latest result of each operation and of the
-	// operations in flight, followed by each new result. The snapshot's Boot field
-	// changes when the executor restarts. After a crash, the new executor has the state
-	// of the old one. After a clean shutdown or a reboot, it has no state.
+	// Watch subscribes to results. The subscription starts with a snapshot, which holds
+	// each operation's latest result and the operations in flight. New results follow.
+	//
+	// The snapshot's Boot field changes when the executor restarts. The executor's state
+	// survives a crash, but not a clean shutdown or a reboot.
 	Watch(ctx context.Context) (Watch, error)
 	// Metadata returns an agent's metadata as XML.
 	Metadata(ctx context.Context, a Agent) (string, error)

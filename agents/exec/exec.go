@@ -45,7 +45,7 @@ type Command struct {
 	// Keep is the number of bytes kept from the end of each output stream. The default is
 	// [KeepOutput].
 	Keep int
-	// Started is a callback that receives the new process before Run waits for it.
+	// The Started callback receives the new process before Run waits for the process.
 	Started func(agents.Process)
 }
 
@@ -268,8 +268,9 @@ func (s *streams) abandon() {
 func (s *streams) pump(stdin []byte) {
 	if s.in != nil {
 		s.readers.Go(func() {
-			// A program need not read its input, so a write error is ignored. The error is
-			// EPIPE, or a timeout from the deadline that the finish method sets.
+			// A program need not read its input, so a write error is ignored. The write
+			// can fail with EPIPE, or time out because the finish method has set a
+			// deadline.
 			_, _ = s.in.Write(stdin)
 			_ = s.in.Close()
 		})
@@ -321,7 +322,7 @@ func (c *capture) drain() {
 	}
 }
 
-// rest reads the data that remains in the pipe and then closes the pipe.
+// The rest method reads the data that remains in the pipe and then closes the pipe.
 func (c *capture) rest() {
 	defer func() { _ = c.pipe.Close() }()
 	if c.pipe.SetReadDeadline(time.Time{}) != nil {

@@ -76,7 +76,7 @@ func pidfd(t *testing.T, pid string) (died func() bool) {
 	}
 }
 
-func TestRunPassesInputAndReturnsOutputAndExitCode(t *testing.T) {
+func TestRunHandlesInputOutputAndExitCode(t *testing.T) {
 	c := sh("cat; echo err >&2; exit 7")
 	c.Stdin = []byte("action=off\n")
 	o := Runner{}.Run(t.Context(), c)
@@ -96,7 +96,7 @@ func TestProgramMayIgnoreItsInput(t *testing.T) {
 	}
 }
 
-func TestProgramHasOwnSessionAndReadsFromDevNull(t *testing.T) {
+func TestProgramGetsNewSessionAndEmptyStdin(t *testing.T) {
 	gate := filepath.Join(t.TempDir(), "gate")
 	if err := syscall.Mkfifo(gate, 0o600); err != nil {
 		t.Fatal(err)
@@ -128,9 +128,9 @@ func TestProgramInheritsNoDescriptorsOrSignalState(t *testing.T) {
 	c := sh("ls /proc/self/fd; cat /proc/self/oom_score_adj; grep -E 'Sig(Blk|Ign)' /proc/self/status")
 	c.Dir = "/"
 	o := Runner{}.Run(t.Context(), c)
-	// Descriptor 3 is expected, because ls opens the directory that it lists. The test
-	// also ignores the state of signals 32 and 33: the C library reserves them, so the
-	// test inherits their disposition and cannot change it.
+	// Descriptor 3 is expected, because ls opens the directory that it lists. Signals 32
+	// and 33 are not checked: the C library reserves them, so the test cannot change how
+	// they are handled.
 	got := regexp.MustCompile(`SigIgn:\t0000000[0-3]80000000|SigIgn:\t0000000[0-3]00000000`).ReplaceAllString(string(o.Stdout), "SigIgn: none")
 	want := "0\n1\n2\n3\n0\nSigBlk:\t0000000000000000\nSigIgn: none\n"
 	if got != want {
@@ -138,7 +138,7 @@ func TestProgramInheritsNoDescriptorsOrSignalState(t *testing.T) {
 	}
 }
 
-func TestSignalThatKilledProgramIsReported(t *testing.T) {
+func TestRunReportsFatalSignal(t *testing.T) {
 	if o := (Runner{}).Run(t.Context(), sh("kill -SEGV $$")); o.Signal != syscall.SIGSEGV || o.TimedOut {
 		t.Errorf("%+v", o)
 	}
@@ -175,7 +175,7 @@ func (c recoveringClock) NewTimer(d time.Duration) clock.ChanTimer {
 	return c.Clock.NewTimer(d)
 }
 
-func TestStartIsRetriedWhenOutOfDescriptors(t *testing.T) {
+func TestRunRetriesAfterFileDescriptorShortage(t *testing.T) {
 	(Runner{}).Run(t.Context(), sh("exit 0")) // open any lazily opened files before lowering the limit
 	var old unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &old); err != nil {
@@ -215,7 +215,8 @@ func TestIOErrorIsNotReportedAsMissingAgent(t *testing.T) {
 	}
 }
 
-// A triggeredClock fires its one-minute timers when the test closes the channel named due.
+// A triggeredClock lets the test decide when one-minute timers fire. They fire when the
+// test closes the channel in the due field.
 type triggeredClock struct {
 	clock.Clock
 	due chan struct{}
@@ -229,7 +230,7 @@ func (c triggeredClock) NewTimer(d time.Duration) clock.ChanTimer {
 	return t
 }
 
-func TestTimeoutKillsTheWholeGroupEvenIfItIgnoresSIGTERM(t *testing.T) {
+func TestTimeoutKillsWholeProcessGroup(t *testing.T) {
 	path, line := fifo(t)
 	ck := triggeredClock{clock.Runtime(), make(chan struct{})}
 	c := sh("trap '' TERM INT HUP; (trap '' TERM; exec sleep 1000) & echo $! >$1; wait", path)
@@ -273,7 +274,7 @@ func TestUnkillableProcessIsAbandoned(t *testing.T) {
 	})
 }
 
-func TestRunEndsEvenIfDaemonKeepsPipesOpen(t *testing.T) {
+func TestRunDoesNotWaitForBackgroundDaemon(t *testing.T) {
 	path, line := fifo(t)
 	o := Runner{}.Run(t.Context(), sh("sleep 1000 & echo $! >$1; echo started", path))
 	if o.Code != 0 || string(o.Stdout) != "started\n" {
@@ -304,7 +305,7 @@ func TestBufferedOutputIsReadAfterExit(t *testing.T) {
 	}
 }
 
-func TestLeftoverProcessIsKilledOnlyIfStartTimeMatches(t *testing.T) {
+func TestKillLeftOverChecksProcessStartTime(t *testing.T) {
 	path, line := fifo(t)
 	started := make(chan agents.Process, 1)
 	c := sh("sleep 1000 & echo $! >$1; wait", path)
@@ -323,7 +324,7 @@ func TestLeftoverProcessIsKilledOnlyIfStartTimeMatches(t *testing.T) {
 	}
 }
 
-func TestSearchByEnvironmentFindsProgramButNotItsDaemon(t *testing.T) {
+func TestProcessSearchSkipsDaemons(t *testing.T) {
 	path, line := fifo(t)
 	agent := filepath.Join(t.TempDir(), "agent")
 	script := "#!/bin/sh\nsetsid sleep 1000 & echo $! >" + path + "\nwait\n"

@@ -68,9 +68,9 @@ func parseStat(b []byte) (stat, bool) {
 // killWait limits how long KillLeftOver waits for a killed process to exit.
 const killWait = 2 * time.Second
 
-// KillLeftOver kills a process group that a previous instance of this program started,
-// provided that the group leader is still the same process. It waits briefly for the
-// leader to exit, and reports whether it killed anything.
+// KillLeftOver kills a process group that was left behind by an earlier run of this
+// program. It does nothing if the leader's PID now belongs to a different process. It
+// waits briefly for the leader to exit, and reports whether anything was killed.
 func KillLeftOver(p agents.Process) bool {
 	if p.PID <= 1 || p.Start == 0 {
 		return false
@@ -93,10 +93,12 @@ func KillLeftOver(p agents.Process) bool {
 	}
 }
 
-// FindMarked finds processes that a previous instance of this program started but did not
-// record. It returns the session leaders that have mark, a KEY=value entry, in their
-// environment and that the match function accepts. Daemons started by those processes
-// inherit the entry, so the match function must reject such daemons.
+// FindMarked finds processes that an earlier run of this program started but did not
+// record. It looks for session leaders whose environment contains the given KEY=value
+// mark, and returns those accepted by the match function.
+//
+// A daemon started by such a process inherits the mark, so the match function must reject
+// daemons.
 func FindMarked(mark string, match func(args, env []string) bool) []agents.Process {
 	names, err := os.ReadDir("/proc")
 	if err != nil {
@@ -140,10 +142,11 @@ func Errno(err error) (syscall.Errno, bool) {
 	return errno, ok
 }
 
-// awaitExit waits for a child to exit by using a pidfd and the runtime's network poller,
-// which needs Linux 5.10. It avoids a blocking system call, because such a call keeps Go's
-// sysmon thread busy. That overhead was a quarter of the CPU time that the executor spent
-// on each monitor operation.
+// awaitExit waits for a child to exit. It uses a pidfd and the runtime's network poller,
+// which needs Linux 5.10.
+//
+// A blocking system call would keep Go's background monitor thread (sysmon) busy. That
+// overhead used to be a quarter of the executor's CPU time per monitor operation.
 func awaitExit(pid int) {
 	fd, err := unix.PidfdOpen(pid, unix.PIDFD_NONBLOCK)
 	if err != nil {

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// Result converts a program's outcome to the result of an action. The arguments kind
-// ("Resource agent" or "Fence agent") and name appear in the exit reason. The function
-// code maps the program's exit code to an OCF code.
+// Result converts a program's outcome to the result of an action. The kind argument is
+// "Resource agent" or "Fence agent", and appears in the exit reason together with the
+// agent's name. The code argument maps the program's exit code to an OCF code.
 func (o Outcome) Result(kind, name string, timeout time.Duration, code func(int) agents.ExitCode) agents.Result {
 	r := agents.Result{
 		Exit: agents.GenericError, Status: agents.StatusError,

@@ -25,8 +25,8 @@ type Info struct {
 	// OnAutomatic means that a node must be unfenced when it joins. OnTarget means that
 	// the action must run on the node that is being unfenced.
 	OnAutomatic, OnTarget bool
-	// Undescribed is set if the agent's metadata is unavailable. The node to fence is then
-	// passed in both the "plug" and the "port" parameter.
+	// The Undescribed field is set if the agent's metadata is unavailable. In that case,
+	// both the "plug" and the "port" parameter are set to the node to fence.
 	Undescribed bool
 }
 
@@ -105,9 +105,9 @@ func containsFold(list []string, s string) bool {
 	return slices.ContainsFunc(list, func(e string) bool { return strings.EqualFold(e, s) })
 }
 
-// Answers reports whether the result of a status action shows that the device can fence
-// the node. The device can do so if it reports the node as powered on (exit code 0) or
-// powered off (exit code 2).
+// Answers reports whether a device can fence a node, given the result of a status action.
+// It returns true if the node was reported as powered on (exit code 0) or powered off
+// (exit code 2).
 func Answers(r agents.Result) bool {
 	return r.Status == agents.StatusDone && (r.Exit == agents.OK || r.Exit == agents.InvalidParam)
 }

@@ -109,7 +109,7 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-func TestInvalidOptionIsReportedAndDoesNotAffectOthers(t *testing.T) {
+func TestInvalidOptionDoesNotAffectValidOptions(t *testing.T) {
 	o, err := ParseOptions(map[string]string{
 		"pcmk_host_map": "a;b:", "pcmk_host_check": "perhaps", "pcmk_action_limit": "0", "pcmk_off_timeout": "soon",
 		"pcmk_off_retries": "-1", "pcmk_delay_max": "x", "pcmk_delay_base": "y z", "pcmk_host_list": "n",
@@ -242,7 +242,7 @@ func TestCallFetchesMetadataOnce(t *testing.T) {
 
 // On an overloaded machine, an agent's metadata action may fail even though fencing still
 // works.
-func TestTargetIsPassedInBothParametersIfMetadataIsMissing(t *testing.T) {
+func TestFencingSetsPlugAndPortWithoutMetadata(t *testing.T) {
 	c, log := agent(t, "exit 0")
 	path, err := c.Find("fence_x")
 	if err != nil {
@@ -290,7 +290,7 @@ func TestSecretsAreRedactedFromFenceAgentOutput(t *testing.T) {
 	}
 }
 
-func TestStonithResourceRetriesMonitorAndTracksStartedState(t *testing.T) {
+func TestStonithResourceLifecycle(t *testing.T) {
 	c, log := agent(t, "exit 1")
 	req := agents.Request{Type: "fence_x", Instance: "st", Action: "start", Timeout: time.Minute}
 	if r := c.Run(t.Context(), req); r.Exit != agents.GenericError {

@@ -154,11 +154,13 @@ func (o *Options) parseDelayBase(v string) bool {
 	return ok
 }
 
-// ParseHosts parses a list of node names from the configuration or from an agent's list
-// action. Names are separated by commas, semicolons, white space or the two characters
-// \n. An agent prints each node followed by its aliases, and all of them are returned.
-// Power states, duplicates and lines that complain about parameters are skipped. A name
-// is cut off at the first character that is not valid in a node name.
+// ParseHosts parses a list of node names. The list comes from the configuration or from an
+// agent's "list" action. Names are separated by commas, semicolons, white space or a
+// literal \n.
+//
+// Agents print aliases after each node name, and the result includes these aliases. It
+// omits power states, duplicates and error messages about parameters. Each name is cut off
+// at its first invalid character.
 func ParseHosts(s string) []string {
 	seen := map[string]bool{}
 	var names []string

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-func TestScriptsAreRunTheSameWayAsInHeartbeat(t *testing.T) {
+func TestScriptsFollowHeartbeatConventions(t *testing.T) {
 	dir := t.TempDir()
 	const text = "#!/bin/sh\nprintf '%s,' \"$@\" >>\"$LOG\"\necho \"$SAYS\"\nexit $CODE\n"
 	if err := os.WriteFile(filepath.Join(dir, "pump"), []byte(text), 0o755); err != nil {

@@ -54,7 +54,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestParameterIsPrivateIfMarkedOrNamedLikeASecret(t *testing.T) {
+func TestSecretParametersAreMarkedPrivate(t *testing.T) {
 	const usual = `<parameter name="passwd"/><parameter name="password"/><parameter name="user"/><parameter name="ip" private="0"/>`
 	for text, want := range map[string]string{
 		`<version>1.0</version><parameters>` + usual + `</parameters>`:                                    "passwd password user",

@@ -45,9 +45,9 @@ var (
 type Config struct {
 	// Dirs are the resource.d directories, in order of preference.
 	Dirs []string
-	// Root is the fallback value of OCF_ROOT. It is used for agents that have no OCF shell
-	// library next to their resource.d directory. If Root does not contain the library
-	// either, /usr/lib/ocf is used.
+	// Root is the fallback value of OCF_ROOT. An agent gets this value if there is no OCF
+	// shell library next to the agent's resource.d directory. If the library is not under
+	// Root either, the agent gets /usr/lib/ocf.
 	Root string
 	// Env is the base environment of every agent. See [BaseEnv].
 	Env []string
@@ -147,10 +147,11 @@ func (c *Class) verb(ctx context.Context, req agents.Request) string {
 	return req.Action
 }
 
-// root returns the OCF_ROOT for the agent at path. That is the parent of the agent's
-// resource.d directory, provided that the parent contains the OCF shell library. The value
-// can differ between agents, because a node with its own root directory runs agents both
-// from that directory and from the host machine.
+// The root method returns OCF_ROOT for the agent at path. Normally this is the directory
+// above the agent's resource.d, provided that the OCF shell library is installed there.
+//
+// The value can differ between agents. A node that has its own root directory runs both
+// its own agents and the host machine's agents.
 func (c *Class) root(path string) string {
 	own := filepath.Dir(filepath.Dir(filepath.Dir(path)))
 	if hasLibrary(own) {

@@ -145,7 +145,7 @@ func TestTimeoutReasonMatchesPacemaker(t *testing.T) {
 	}
 }
 
-func TestAgentThatCannotRunIsReportedAsFailure(t *testing.T) {
+func TestUnrunnableAgentReportsFailure(t *testing.T) {
 	dir := t.TempDir()
 	c := New(Config{Dirs: []string{dir}})
 	for name, want := range map[string]agents.Result{
@@ -236,7 +236,7 @@ func TestAgentsRunIfWorkingDirectoryIsMissing(t *testing.T) {
 	}
 }
 
-func TestOldAgentsGetReloadInsteadOfReloadAgent(t *testing.T) {
+func TestOldAgentsReceiveLegacyReloadAction(t *testing.T) {
 	for actions, want := range map[string]string{
 		`<version>1.0</version><actions><action name="reload"/></actions>`:                              "reload",
 		`<actions><action name="reload"/></actions>`:                                                    "reload",

@@ -92,9 +92,9 @@ func (t Timeouts) Check() error {
 	return nil
 }
 
-// fresh returns how long the watchdog may still be fed after the mailbox was last read. A
-// quarter of the available time is kept as a margin for a late watchdog and for clock
-// drift.
+// The fresh method returns how long a node may keep feeding its watchdog after it last
+// read its mailbox. A quarter of the available time is reserved as a safety margin,
+// because the watchdog may fire late and clocks may drift.
 func (t Timeouts) fresh() time.Duration { return (t.MsgWait - t.Watchdog) * 3 / 4 }
 
 // A Header describes a disk.
@@ -219,9 +219,9 @@ func (t Table) post(slot int, m Message, from string, stamp uint64) *Write {
 	return w
 }
 
-// A Reading is the result of reading one disk. It covers the slots up to that of the node
-// in question, or all slots if the node has no slot. If a Reading causes a write, the disk
-// is not read again until that write has finished.
+// A Reading is the result of reading one disk on behalf of one node. It contains the slots
+// up to and including that node's slot, or all slots if the node has none. If a Reading
+// leads to a write, the disk is not read again until the write has finished.
 type Reading struct {
 	Table
 	Disk         int // index in the list of devices

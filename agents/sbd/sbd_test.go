@@ -28,7 +28,7 @@ func wantError(t *testing.T, err error, text string) {
 	}
 }
 
-func TestNodeSurvivesOnlyTolerableDiskFailures(t *testing.T) {
+func TestNodeResetsAfterTooManyDiskFailures(t *testing.T) {
 	for _, c := range []struct {
 		disks, bad int
 		how        path
@@ -83,7 +83,7 @@ func TestConcurrentSendersDoNotDelayEachOther(t *testing.T) {
 	}
 }
 
-func TestSBDTestMessageShowsWhetherWatcherIsRunning(t *testing.T) {
+func TestSBDTestMessageDetectsRunningWatcher(t *testing.T) {
 	w := newWorld(1, 3)
 	wantError(t, w.deliver(Test), "")
 	wantError(t, w.deliver(Off), "")
@@ -106,7 +106,7 @@ func TestQuicklyRebootedNodeWaitsForFencingToFinish(t *testing.T) {
 	}
 }
 
-func TestStalePoisonPillOnRecoveredDiskDoesNotResetNode(t *testing.T) {
+func TestNodeIgnoresStalePoisonPillAfterDiskRecovery(t *testing.T) {
 	w := newWorld(1, 3)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
@@ -119,7 +119,7 @@ func TestStalePoisonPillOnRecoveredDiskDoesNotResetNode(t *testing.T) {
 	}
 }
 
-func TestCleanStartModeWaitsForEmptyMailboxAndStartDelay(t *testing.T) {
+func TestCleanStartModeDelaysStartup(t *testing.T) {
 	w := newWorld(1, 2)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
@@ -135,7 +135,7 @@ func TestCleanStartModeWaitsForEmptyMailboxAndStartDelay(t *testing.T) {
 	}
 }
 
-func TestReplacementDiskIsUsedOnlyIfCompatible(t *testing.T) {
+func TestReplacementDiskMustBeCompatible(t *testing.T) {
 	for fault, disk := range map[string][]byte{
 		"":                 image(DefaultTimeouts()),
 		"no SBD header":    make([]byte, 9*sector),

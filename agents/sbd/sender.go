@@ -38,14 +38,14 @@ type delivery struct {
 	fault   error         // nil once the node has answered a test message or its mailbox is cleared
 	reached time.Duration // when the mailbox was last read
 	sent    bool
-	// The fields below record a poison pill, the index of the slot that held it, and the
-	// period during which every read found it there.
+	// The fields below describe the poison pill on this disk: its content, its slot index,
+	// and the period during which it was seen on every read.
 	pill         Slot
 	at           int
 	since, until time.Duration
 }
 
-// NewSender returns a Sender. The argument random must be different for every Sender.
+// NewSender returns a Sender. Each Sender must be given a different random number.
 func NewSender(s Settings, to string, m Message, random uint64, now time.Duration) *Sender {
 	disks := make([]delivery, len(s.Devices))
 	for i := range disks {

@@ -120,8 +120,7 @@ func (v Variables) Settings(host string) (Settings, error) {
 	return s, errors.Join(errs...)
 }
 
-// Idle returns a warning for each variable that is set but that Quorate's watcher
-// ignores.
+// Idle returns a warning for each configured variable that Quorate's SBD watcher ignores.
 func (v Variables) Idle() (lines []string) {
 	for _, row := range [][2]string{
 		{"SBD_WATCHDOG_DEV", "use WATCHDOG_DEVICE"},
@@ -139,10 +138,11 @@ func (v Variables) Idle() (lines []string) {
 	return lines
 }
 
-// Beside reports whether the sbd daemon should run alongside Quorate. The argument its
-// holds the variables of the sbd daemon, and the argument ours holds those of Quorate.
-// Beside also returns warnings for the administrator. Most of them arise because sbd
-// cannot communicate with Quorate's daemons.
+// The Beside function reports whether the sbd daemon should run alongside Quorate. The
+// first argument holds the sbd daemon's variables, and the second holds Quorate's.
+//
+// It also returns warnings for the administrator. Most warnings arise because sbd cannot
+// communicate with Quorate's daemons.
 func Beside(its, ours Variables) (runs bool, remarks []string) {
 	say := func(when bool, text string) {
 		if when {

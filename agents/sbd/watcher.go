@@ -14,8 +14,8 @@ const (
 	// Tick is the interval at which the caller polls a Watcher or Sender for its next
 	// action.
 	Tick = 250 * time.Millisecond
-	// senderGrace is how long after msgwait a node keeps a stale poison pill in its
-	// mailbox, so that the sender can still read the pill back.
+	// senderGrace is extra time, added to msgwait, before a node clears a stale poison
+	// pill from its mailbox. The delay lets the sender read the pill back.
 	senderGrace = 2 * time.Second
 )
 
@@ -44,9 +44,9 @@ type Watcher struct {
 type watched struct {
 	fault   error         // error from the last reading
 	until   time.Duration // the watchdog may be fed until this time without another successful read
-	settled time.Duration // by this time, another node's claim to the same slot would be visible
-	// live is set once the mailbox has been seen empty since startup. Any poison pill
-	// found after that is new.
+	settled time.Duration // after this time, a competing claim for the slot would have been seen
+	// The live field is set once the mailbox has been seen empty since startup. Any poison
+	// pill found after that is new.
 	live       bool
 	stale      Slot
 	staleSince time.Duration
@@ -57,8 +57,8 @@ type Order struct {
 	// Feed is the timeout with which to feed the watchdog, or 0 if it must not be fed. No
 	// resource may run on the node before the watchdog is first fed.
 	Feed time.Duration
-	// End is the poison pill to act on if the machine must fence itself immediately. The
-	// field Why then holds the reason.
+	// The End field holds a poison pill if the machine must fence itself immediately. In
+	// that case, the Why field holds the reason.
 	End Message
 	Why string
 }
@@ -68,9 +68,9 @@ func NewWatcher(s Settings, now time.Duration) *Watcher {
 	return &Watcher{settings: s, disks: make([]watched, len(s.Devices)), began: now}
 }
 
-// Resume makes a new Watcher take over from an earlier Watcher that stopped while the node
-// may have been running resources. After Resume, the Watcher obeys every poison pill
-// instead of treating some as stale.
+// Resume tells a new Watcher that it replaces an earlier one, and that the node may
+// already be running resources. The Watcher then obeys every poison pill and never treats
+// a pill as stale.
 func (w *Watcher) Resume(t Timeouts) {
 	w.timeouts, w.started, w.fed = t, true, w.began
 	for i := range w.disks {
@@ -152,9 +152,9 @@ func (w *Watcher) pill(d *watched, r Reading, at int) (*Write, error) {
 	return nil, errStale
 }
 
-// Order returns the action to take now. The argument healthy means that the cluster has
-// just confirmed that the node is not being fenced. A healthy node survives the loss of
-// its disks.
+// Order returns the action to take now. The healthy argument is true if the cluster has
+// just confirmed that the node is not being fenced. A healthy node keeps running even if
+// it loses its disks.
 func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	free := 0
 	for _, d := range w.disks {
@@ -175,7 +175,7 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	case enough || healthy && !w.settings.DisksOnly:
 		w.fed = now
 		return Order{Feed: w.timeouts.Watchdog}
-	case now >= w.fed+w.timeouts.Watchdog-2*Tick: // act first, because the watchdog cannot do anything other than reset
+	case now >= w.fed+w.timeouts.Watchdog-2*Tick: // act before the watchdog fires, because the watchdog can only reset
 		w.end = Order{End: w.settings.OnTimeout, Why: fmt.Sprintf("too many SBD disks are unavailable: %v", w.Faults(now))}
 	}
 	return w.end

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// blank replaces a secret in an agent's output.
+	// The blank constant is the text that replaces a secret in an agent's output.
 	blank = "***"
 	// minBlank is the minimum length in bytes of a value that is redacted. A shorter value
 	// is too weak a secret to be worth hiding, and redacting it would garble the text.
@@ -23,7 +23,7 @@ const (
 	minAnywhere = 8
 )
 
-// secretWords are the substrings that mark a parameter name as that of a secret.
+// A parameter is considered secret if its name contains one of the secretWords.
 var secretWords = []string{"passw", "passphrase", "secret", "token", "community", "credential"}
 
 // Named reports whether a parameter's name suggests that its value is a secret. Names
@@ -42,10 +42,10 @@ func Named(name string) bool {
 // A Blanker redacts secrets from text.
 type Blanker struct{ values [][]byte }
 
-// Among returns a Blanker for the secrets among an agent's parameters. The map named given
-// holds the parameters as configured. The map named whole holds the same parameters with
-// the secrets filled in. A parameter is secret if its name suggests so, or if its
-// configured value is the placeholder "lrm://".
+// Among returns a Blanker that redacts an agent's secret parameters. The first map holds
+// the parameters as configured, and the second holds them with the secrets filled in. A
+// parameter is secret if its name suggests so, or if its configured value is the
+// placeholder "lrm://".
 func Among(given, whole map[string]string) Blanker {
 	var values []string
 	for name, value := range whole {
@@ -56,8 +56,8 @@ func Among(given, whole map[string]string) Blanker {
 	return Of(values)
 }
 
-// Of returns a Blanker for the given values. Values that are too short to be secrets are
-// ignored.
+// The Of function returns a Blanker for the given values. It ignores values that are too
+// short to be secrets.
 func Of(values []string) Blanker {
 	var b Blanker
 	for _, v := range values {

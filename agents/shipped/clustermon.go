@@ -26,8 +26,8 @@ func (c *Call) clusterMonFile(kind string) string {
 }
 
 // clusterMonPID returns the PID of the running crm_mon, or 0. Any user could have written
-// the PID file, so the PID is trusted only if that process has the file's path among its
-// arguments.
+// the PID file, so the PID is trusted only if the process's command line mentions that
+// file.
 func (c *Call) clusterMonPID() int {
 	file := c.clusterMonFile("pid")
 	pid, _ := strconv.Atoi(readText(file))

@@ -24,10 +24,9 @@ func dummyActions() map[string]action {
 	}
 }
 
-// dummyState returns the path of the state file. When the agent runs as
-// ocf:pacemaker:Dummy, it uses the same path as Pacemaker's agent, because users delete
-// that file to simulate a failure. If a state file exists at the path that earlier
-// releases used, that path is returned instead.
+// dummyState returns the path of the state file. As ocf:pacemaker:Dummy, the agent uses
+// the same path as Pacemaker, because users delete that file to simulate a failure.
+// Earlier releases used a different path, which takes precedence if a file exists there.
 func (c *Call) dummyState() string {
 	file := c.stateFile("state")
 	if c.Getenv("OCF_RESOURCE_PROVIDER") == "pacemaker" && c.Getenv("HA_RSCTMP") == "" {

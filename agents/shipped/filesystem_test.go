@@ -200,7 +200,7 @@ func TestBindMountsOfAFilesystemAreFound(t *testing.T) {
 	}
 }
 
-func TestFilesystemStopKillsProcessesAndUnmountsSubmounts(t *testing.T) {
+func TestFilesystemStopUnmountsBusyMounts(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

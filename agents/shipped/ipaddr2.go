@@ -82,9 +82,10 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// holders returns the kernel's entries for the IP address on the configured interface. If
-// no interface is configured, it searches all interfaces except lo. An address on lo is
-// there for load balancing or routing and does not belong to the resource.
+// The holders method looks up the IP address on the configured interface and returns the
+// kernel's entries. If no interface is configured, it searches all interfaces except
+// loopback. An address on loopback serves load balancing or routing and does not belong to
+// the resource.
 func (a address) holders() ([]netlink.Addr, error) {
 	list, err := netlink.AddrList(nil, a.family())
 	if err != nil {
@@ -209,7 +210,7 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// system reports a failed system call and returns the matching exit code.
+// The system method reports a failed system call and returns the matching exit code.
 func (c *Call) system(err error, what string) agents.ExitCode {
 	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EACCES) {
 		return c.fail(agents.InsufficientPriv, "%s: %v", what, err)
@@ -217,9 +218,9 @@ func (c *Call) system(err error, what string) agents.ExitCode {
 	return c.fail(agents.GenericError, "%s: %v", what, err)
 }
 
-// place returns the interface and the prefix length for the address. Values that are not
-// configured come from the most specific directly connected network that contains the
-// address.
+// The place method returns the interface and the prefix length for the address. If either
+// is not configured, it is taken from the directly connected network that contains the
+// address. The most specific network wins.
 func (a address) place() (netlink.Link, int, error) {
 	var link netlink.Link
 	var err error

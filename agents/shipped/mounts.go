@@ -46,7 +46,7 @@ func toMounts(infos []*mountinfo.Info) []mount {
 	return list
 }
 
-// at returns the topmost of the file systems that are mounted on dir.
+// The at function returns the topmost file system mounted on dir.
 func at(list []mount, dir string) (mount, bool) {
 	for _, m := range slices.Backward(list) {
 		if m.dir == dir {
@@ -56,14 +56,14 @@ func at(list []mount, dir string) (mount, bool) {
 	return mount{}, false
 }
 
-// under reports whether path is dir or is inside dir.
+// The under function reports whether path is dir or is inside dir.
 func under(path, dir string) bool {
 	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// views returns the bind mounts that expose m's files elsewhere, together with their
-// submounts. The result is in the order in which to unmount them. Mounts that are older
-// than m cannot be bind mounts of m and are ignored.
+// The views function finds the bind mounts that expose m's files elsewhere. It returns
+// them and their submounts in unmount order. It ignores mounts older than m, which cannot
+// be bind mounts of m.
 func views(list []mount, m mount) []mount {
 	var found []mount
 	after := list[slices.IndexFunc(list, func(o mount) bool { return o.id == m.id })+1:]
@@ -75,7 +75,7 @@ func views(list []mount, m mount) []mount {
 	return found
 }
 
-// below returns the mounts at and below dir, in the order in which to unmount them.
+// The below function returns the mounts at and below dir, in unmount order.
 func below(list []mount, dir string) []mount {
 	var found []mount
 	for _, m := range slices.Backward(list) {
@@ -204,7 +204,7 @@ func (u usageCheck) usedBy(proc string, sameNamespace bool) bool {
 	return sameNamespace && u.maps(proc)
 }
 
-// maps reports whether the process has mapped a file on the mount.
+// The maps method reports whether the process has memory-mapped a file on the mount.
 func (u usageCheck) maps(proc string) bool {
 	b, err := os.ReadFile(filepath.Join(proc, "maps"))
 	if err != nil {

@@ -106,7 +106,7 @@ func TestIPaddr2ReportsInvalidParameters(t *testing.T) {
 	}
 }
 
-func TestIPaddr2CloneInstancesDoNotShareAnAddress(t *testing.T) {
+func TestIPaddr2CloneInstancesGetDistinctAddresses(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
@@ -359,7 +359,7 @@ func TestDebianNginxLifecycle(t *testing.T) {
 	newResource(t, debianAgents, "heartbeat", "nginx", map[string]string{"configfile": conf, "port": "8099", "status10url": "http://127.0.0.1:8099/", "status10regex": "ok"}).lifecycle()
 }
 
-func TestPingCountsTheHostsThatAnswer(t *testing.T) {
+func TestPingCountsReachableHosts(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}

@@ -28,8 +28,8 @@ type sensor struct {
 	// prepare validates the parameters and returns the function that takes the
 	// measurement.
 	prepare func(*Call) (measurement, error)
-	// cleared returns the name of the node attribute to delete on stop. If cleared is nil,
-	// the attributes keep their last values.
+	// The cleared function names the node attribute to delete on stop. If the function is
+	// nil, the attributes keep their last values.
 	cleared func(*Call) string
 }
 
@@ -100,9 +100,9 @@ func updateAttribute(ctx context.Context, args ...string) error {
 	return nil
 }
 
-// stateIn returns a function that computes the path of a state file from the given
-// parameter. The default path is the same as in Pacemaker's agent, so that this agent
-// recognizes a resource that Pacemaker's agent started.
+// stateIn returns a function that reads the state file's path from the given parameter.
+// The default path is the same as in Pacemaker, so that a resource started under Pacemaker
+// is still recognized as running.
 func stateIn(param, format string) func(*Call) string {
 	return func(c *Call) string {
 		name := fmt.Sprintf(format, c.instance())

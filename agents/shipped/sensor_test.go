@@ -83,7 +83,7 @@ func TestAttributeAgentReflectsResourceState(t *testing.T) {
 	r.want("monitor", agents.GenericError)
 }
 
-func TestCPUPercentageIsComputedBetweenTwoReadings(t *testing.T) {
+func TestCPUUsageCalculation(t *testing.T) {
 	for column, want := range map[int]int{idleColumn: 30, ioWaitColumn: 20} {
 		if got, err := percentBetween("cpu 10 0 0 900 0 0 0 0 0 0", "cpu 110 0 0 960 40 0 0 0 100 0", column); got != want {
 			t.Errorf("column %d: %d, want %d; %v", column, got, want, err)
@@ -91,7 +91,7 @@ func TestCPUPercentageIsComputedBetweenTwoReadings(t *testing.T) {
 	}
 }
 
-func TestSpeedOfBondsAndBridgesIsDerivedFromPorts(t *testing.T) {
+func TestBondAndBridgeSpeedCalculation(t *testing.T) {
 	dir := t.TempDir()
 	for _, row := range []struct {
 		name, files string

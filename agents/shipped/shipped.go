@@ -208,8 +208,8 @@ func (c *Call) misconfigured(format string, args ...any) agents.ExitCode {
 	return c.nothingRuns(agents.NotConfigured, format, args...)
 }
 
-// absent returns the exit code for a requirement that is missing only on this node. As in
-// the misconfigured method, a stop succeeds and a probe reports "not running".
+// The absent method returns the exit code to use when this node lacks something that the
+// resource needs. A stop still succeeds, and a probe reports "not running".
 func (c *Call) absent(format string, args ...any) agents.ExitCode {
 	return c.nothingRuns(agents.NotInstalled, format, args...)
 }

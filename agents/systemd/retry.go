@@ -44,9 +44,9 @@ func (c *Class) reload(ctx context.Context) error {
 	return err
 }
 
-// job runs a job and returns its result. If the result is lost, job submits the job
-// again, unless the unit has already reached the desired state. That is safe because
-// systemd merges the new request with a job that is still queued or running.
+// The job method runs a systemd job and returns the result. If the result is lost, the
+// request is sent again, unless the unit has already reached the desired state. Resending
+// is safe because systemd merges the request with any job that is still queued or running.
 func (c *Class) job(ctx context.Context, verb, name string) (string, error) {
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
 		result, err := c.mgr.job(ctx, verb, name)

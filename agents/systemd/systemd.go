@@ -60,8 +60,8 @@ var suffixes = []string{
 	".target", ".snapshot", ".slice", ".scope",
 }
 
-// listed is the number of unit types that [Class.List] includes. They are the first
-// entries of the suffixes slice.
+// [Class.List] includes only the first few unit types in the suffixes slice. The listed
+// constant says how many.
 const listed = 5
 
 // UnitName returns the unit name for a resource type. It appends ".service" unless the
@@ -200,9 +200,9 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
 		return err == nil && leaving
 	}) {
-		// systemd is stopping the cluster's own service, which waits for this resource to
-		// stop. The drop-in would make the unit's stop job wait for the cluster's service
-		// in turn. Remove the drop-in first to avoid that deadlock.
+		// systemd is stopping the cluster's service, which is waiting for this unit to
+		// stop. But the drop-in file tells systemd to stop this unit only after the
+		// cluster's service. Remove the drop-in first to avoid a deadlock.
 		c.removeDropIn(ctx, name)()
 	} else {
 		// Do not wait for systemd to reload, because the result does not depend on the
@@ -336,9 +336,9 @@ func (c *Class) installDropIn(ctx context.Context, name string) error {
 	return c.reload(ctx)
 }
 
-// removeDropIn deletes a unit's drop-in and reloads systemd in the background. The
-// drop-in stays active until then, which is usually harmless. The returned function waits
-// for the reload.
+// removeDropIn deletes a unit's drop-in file and reloads systemd in the background. The
+// drop-in stays in effect until the reload finishes, which is usually harmless. The
+// returned function waits for the reload.
 func (c *Class) removeDropIn(ctx context.Context, name string) (wait func()) {
 	dir := filepath.Join(c.cfg.DropInDir, name+".d")
 	if err := os.Remove(filepath.Join(dir, dropInName)); err != nil {

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A fake is a fake systemd that has a single unit.
+// The fake type simulates systemd with a single unit.
 type fake struct {
 	u       unit
 	job1    string        // result of a job
@@ -119,8 +119,8 @@ func TestResultDependsOnUnitState(t *testing.T) {
 	}
 }
 
-// reexecuting is a fake systemd that loses replies, as the real one does while it
-// re-executes itself.
+// The reexecuting type is a fake systemd that loses replies, as the real systemd does
+// while it re-executes itself.
 type reexecuting struct {
 	*fake
 	lost  int  // number of replies still to lose
@@ -189,7 +189,7 @@ func TestActionsSurviveSystemdReexec(t *testing.T) {
 	}
 }
 
-func TestUnitStateIsUsedIfJobResultIsLost(t *testing.T) {
+func TestActionChecksUnitStateAfterLostJobResult(t *testing.T) {
 	for takes, want := range map[bool]int{true: 1, false: 2} {
 		synctest.Test(t, func(t *testing.T) {
 			m := &reexecuting{fake: &fake{u: unit{load: "loaded", active: "inactive"}}, lost: 1, takes: takes}
@@ -201,7 +201,7 @@ func TestUnitStateIsUsedIfJobResultIsLost(t *testing.T) {
 	}
 }
 
-func TestTimeoutReasonSaysThatSystemdDoesNotAnswer(t *testing.T) {
+func TestTimeoutReportsUnresponsiveSystemd(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		m := &reexecuting{fake: &fake{u: unit{load: "loaded", active: "active"}}, lost: 1 << 30}
@@ -278,7 +278,7 @@ func TestStopDoesNotDeadlockWithPacemakerShutdown(t *testing.T) {
 	}
 }
 
-// hooked is a fake systemd that calls a function when a job begins.
+// The hooked type is a fake systemd that calls a function when a job begins.
 type hooked struct {
 	*fake
 	begins func()
@@ -319,7 +319,7 @@ func TestDropInFileExistsWhileUnitIsStarted(t *testing.T) {
 	}
 }
 
-func TestUnitsAreNamedListedAndDescribed(t *testing.T) {
+func TestUnitNamesListingAndMetadata(t *testing.T) {
 	for in, want := range map[string]string{"web": "web.service", "web.service": "web.service", "x.socket": "x.socket", "a.b": "a.b.service", "t@i": "t@i.service"} {
 		if got := UnitName(in); got != want {
 			t.Errorf("%s is %s, not %s", in, got, want)

@@ -13,11 +13,12 @@ import (
 	"testing"
 )
 
-// oneWay lists the packages in which calls between any two files must go in one direction
-// only. That makes it easy to see which files a change can affect.
+// oneWay lists the packages whose files must not call each other mutually: if a.go calls
+// into b.go, then b.go may not call into a.go. This rule makes it easy to see which files
+// a change can affect.
 var oneWay = []string{"crmd/core", "crmd/dc", "crmd/local", "crmd/calls"}
 
-func TestFilesInAPackageHaveNoMutualCalls(t *testing.T) {
+func TestFilesDoNotDependOnEachOther(t *testing.T) {
 	for _, dir := range oneWay {
 		calls := callsOf(t, filepath.Join(root, dir))
 		if len(calls) == 0 {

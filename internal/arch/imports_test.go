@@ -147,7 +147,7 @@ func TestStateMachinesImportNoIOPackages(t *testing.T) {
 	}
 }
 
-func TestPolicyEngineReadsNoClockNetworkOrDisk(t *testing.T) {
+func TestPolicyEngineDoesNoIO(t *testing.T) {
 	for _, s := range tree(t) {
 		last := path.Base(s.dir)
 		if !within(s.dir, "pengine") || s.isTest() || slices.Contains([]string{"server", "client", "engine", "archive"}, last) {

@@ -52,7 +52,7 @@ func filesOf(t *testing.T, image string) []string {
 
 // "make uninstall" removes everything that "make install" installed, except the settings
 // and any files that another package has replaced since.
-func TestUninstallRemovesOnlyOwnFiles(t *testing.T) {
+func TestUninstallRemovesOnlyQuorateFiles(t *testing.T) {
 	image, run := installer(t)
 	run("install")
 	const settings = "/etc/default/quorate"

@@ -14,15 +14,15 @@ import (
 	"github.com/quorate/quorate/cli/settings"
 )
 
-// acting lists the directories whose code acts on options. Other code only displays or
-// validates them.
+// The acting variable lists the directories whose code implements options. Other code only
+// displays or validates options.
 var acting = []string{"pengine", "crmd", "agents", "lrmd", "transition"}
 
-// TestEachOptionIsImplementedOrMarkedAsIgnored checks the table in cib/options against the code. Every
+// TestOptionTableMatchesImplementation checks the table in cib/options against the code. Every
 // directory in an option's UsedBy field must mention the option. An option that is marked
 // Idle (accepted but without effect) must not be mentioned by code that could act on it.
 // When you implement an option, remove Idle from its row and fill in UsedBy.
-func TestEachOptionIsImplementedOrMarkedAsIgnored(t *testing.T) {
+func TestOptionTableMatchesImplementation(t *testing.T) {
 	files := tree(t)
 	names := func(prefix string, o *options.Option) bool {
 		for _, s := range files {

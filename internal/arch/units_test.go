@@ -49,7 +49,7 @@ func TestClusterUnitsHonorNoclusterBootOption(t *testing.T) {
 
 // According to systemd.special(7), ordering after network-online.target has an effect
 // only if some unit also wants that target.
-func TestUnitsThatWaitForNetworkOnlineAlsoPullItIn(t *testing.T) {
+func TestNetworkOnlineDependenciesAreComplete(t *testing.T) {
 	waiting := 0
 	for name, u := range units(t) {
 		if !slices.Contains(u["After"], "network-online.target") {
@@ -66,7 +66,7 @@ func TestUnitsThatWaitForNetworkOnlineAlsoPullItIn(t *testing.T) {
 
 // According to systemd.kill(5), a unit with SendSIGKILL=no and the default kill mode
 // cannot be restarted while any of its processes remain.
-func TestUnitsThatDisableSIGKILLSetKillModeToProcess(t *testing.T) {
+func TestUnitKillSettingsAllowRestart(t *testing.T) {
 	for name, u := range units(t) {
 		if slices.Contains(u["SendSIGKILL"], "no") && !slices.Contains(u["KillMode"], "process") {
 			t.Errorf("%s has SendSIGKILL=no and KillMode=%v", name, u["KillMode"])
@@ -117,7 +117,7 @@ func generated(t *testing.T, conf, capabilities string) string {
 // messagingd parses packets from the network, so it gets minimal privileges. It may access
 // no device other than the configured quorum disk, and it runs as root only if its
 // configuration requires that.
-func TestGeneratorGrantsMessagingdOnlyRequiredPrivileges(t *testing.T) {
+func TestMessagingDaemonGetsMinimalPrivileges(t *testing.T) {
 	const (
 		every  = "000001ffffffffff"
 		device = "[Service]\nDeviceAllow=%s rw\n"

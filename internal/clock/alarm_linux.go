@@ -33,16 +33,15 @@ type alarms struct {
 	fd    uintptr
 }
 
-// An alarm is one timer. Its fields are guarded by the mutex of the alarms value that owns
-// it.
+// An alarm is one timer. Its fields are guarded by its owner's mutex.
 type alarm struct {
 	of    *alarms
 	f     func()
-	at    time.Duration // deadline, relative to of.start
+	at    time.Duration // deadline, relative to the owner's start time
 	index int           // index in the queue, or -1 if not queued
 }
 
-// The constant never is a time that is later than any alarm.
+// The "never" constant is a time later than any alarm.
 const never = time.Duration(1<<63 - 1)
 
 // newAlarms creates the timerfd. It fails if the process has run out of file descriptors.
@@ -61,8 +60,8 @@ func newAlarms() (*alarms, error) {
 	return a, nil
 }
 
-// run dispatches expired alarms for the lifetime of the process. It keeps f reachable, so
-// that the garbage collector does not close it.
+// The run method dispatches expired alarms until the process exits. It holds a reference
+// to f, so that the garbage collector does not close the file.
 func (a *alarms) run(f *os.File) {
 	for a.file.Read(a.expired) == nil {
 		for _, f := range a.due() {
@@ -102,7 +101,8 @@ func (a *alarms) expired(uintptr) bool {
 	return time.Since(a.start) >= a.armed
 }
 
-// due removes the expired alarms, returns their callbacks and rearms the timerfd.
+// The due method removes the expired alarms, rearms the timerfd and returns the alarms'
+// callbacks.
 func (a *alarms) due() []func() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -127,7 +127,7 @@ func (a *alarms) armLocked() {
 	_, _, _ = unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, a.fd, 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0) //nolint:gosec // the system call takes a pointer
 }
 
-// after creates an alarm that calls f after d.
+// The after method creates an alarm that calls f once d has passed.
 func (a *alarms) after(d time.Duration, f func()) *alarm {
 	t := &alarm{of: a, f: f, index: -1}
 	t.Reset(d)

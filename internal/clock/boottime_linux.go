@@ -14,10 +14,12 @@ import (
 	"github.com/quorate/quorate/internal/invariant"
 )
 
-// Boottime returns the production clock. It is based on CLOCK_BOOTTIME, so it includes the
-// time during which the machine was suspended. After the machine resumes, the Now method
-// includes that time within offsetInterval. Timers use the monotonic clock, so a suspend
-// delays them. The caller can detect such a delay by calling Now.
+// Boottime returns the production clock. It is based on CLOCK_BOOTTIME, which keeps
+// counting while the machine is suspended. After a resume, the Now method catches up
+// within offsetInterval.
+//
+// Timers use the monotonic clock, so a suspend delays them. The caller can detect such a
+// delay by calling Now.
 func Boottime() Clock {
 	b := &boottime{start: time.Now(), alarms: sync.OnceValue(func() *alarms {
 		a, _ := newAlarms() // on error, fall back to Go's timers

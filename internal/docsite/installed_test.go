@@ -17,7 +17,7 @@ import (
 // The distribution packages are built from the directory tree that dist/install.sh
 // creates. That tree must contain every page and picture of the manual, and each link must
 // lead to an installed file or heading.
-func TestInstalledManualIsCompleteAndItsLinksWork(t *testing.T) {
+func TestInstalledManualIsComplete(t *testing.T) {
 	const top = "../.."
 	image, bin := t.TempDir(), t.TempDir()
 	// A stub is enough for the quorate program, because install.sh only asks it for the

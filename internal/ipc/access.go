@@ -32,8 +32,8 @@ const (
 	AccessAdmin
 )
 
-// The account names that Pacemaker installations use. Daemons may run as the user
-// UserName, and operators are members of the group GroupName.
+// The user and group names that Pacemaker installations use. Daemons may run as this user,
+// and operators are members of this group.
 const (
 	UserName  = "hacluster"
 	GroupName = "haclient"
@@ -93,9 +93,8 @@ func (g *guard) check(ctx context.Context, method string) error {
 	return status.Errorf(codes.PermissionDenied, "ipc: uid %d may not call %s", cred.UID, method)
 }
 
-// Administers reports whether the client that sent the request in ctx has [AccessAdmin].
-// It is meant for methods that other users may call too, but that restrict some arguments
-// to administrators.
+// Administers reports whether the caller in ctx has [AccessAdmin]. Use it in methods that
+// are open to other users but accept certain arguments only from administrators.
 func (s *Server) Administers(ctx context.Context) bool {
 	cred, ok := PeerCred(ctx)
 	return ok && s.guard.permits(cred, AccessAdmin)

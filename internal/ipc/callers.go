@@ -24,7 +24,7 @@ type callers struct {
 
 	mu      sync.Mutex
 	open    map[uint32]int  // guarded by mu
-	refused map[uint32]bool // guarded by mu; users whose refusal is logged; reset when they have no connections
+	refused map[uint32]bool // guarded by mu; users already logged as refused, until their last connection closes
 }
 
 func newCallers(lis net.Listener, log *slog.Logger, exempt func(Cred) bool) *callers {

@@ -47,7 +47,7 @@ func TestOneUserCannotLockOutOthers(t *testing.T) {
 	}
 }
 
-func TestClosedConnectionNoLongerCountsTowardUserLimit(t *testing.T) {
+func TestConnectionLimitIgnoresClosedConnections(t *testing.T) {
 	l := newCallers(nil, slog.New(slog.DiscardHandler), nil)
 	for range maxPerUser {
 		l.admit(1000)

@@ -30,9 +30,9 @@ type opener = func(ctx context.Context, path string) (net.Conn, error)
 // A DialOption configures a client.
 type DialOption func(*opener)
 
-// Through makes a client connect to the socket with the given function. The function may
-// have another process make the connection, in which case the daemon sees the credentials
-// of that process.
+// The Through option makes a client use the given function to connect to the socket. If
+// the function delegates connecting to another process, the daemon sees that process's
+// credentials.
 func Through(open func(ctx context.Context, path string) (net.Conn, error)) DialOption {
 	return func(o *opener) { *o = open }
 }

@@ -131,7 +131,7 @@ func TestDirectStreamKeepsOrderAndContents(t *testing.T) {
 	}
 }
 
-func TestDirectStreamReportsErrorsAndChecksAccessLikeGRPC(t *testing.T) {
+func TestDirectStreamErrorsMatchGRPC(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	s := open(t, path)
 	if err := s.SendMsg(say("missing")); err != nil {
@@ -148,7 +148,7 @@ func TestDirectStreamReportsErrorsAndChecksAccessLikeGRPC(t *testing.T) {
 	}
 }
 
-func TestDirectStreamEndsIfContextIsCanceledOrServerStops(t *testing.T) {
+func TestDirectStreamEndsAfterCancelOrShutdown(t *testing.T) {
 	path, stop := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	conn, err := DialDirect(path)
 	if err != nil {
@@ -239,7 +239,7 @@ func TestExcessStreamsFallBackToSharedGRPCConnection(t *testing.T) {
 }
 
 // An invalid greeting ends its own connection and does not affect the server.
-func TestInvalidGreetingClosesOnlyItsConnection(t *testing.T) {
+func TestServerSurvivesInvalidGreeting(t *testing.T) {
 	path, _ := serveEcho(t, MethodTable{echoMethod: AccessWrite})
 	for _, g := range []string{"QRT1\x00\x05/none", "QRT1\xff\xffx", "QXXX\x00\x00", "Q"} {
 		c, err := net.Dial("unix", path)

@@ -20,11 +20,13 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A direct connection carries one stream of one method. The client first sends a
-// greeting: the magic string, the length of the method's full name and the name. Both
-// sides then send frames, each consisting of a kind (1 byte), a length (4 bytes, big
-// endian) and a protobuf message. gRPC connections start with 'P', so the first byte
-// distinguishes the two protocols.
+// A direct connection carries a single stream. The client first sends a greeting with
+// three parts: the magic string, a length, and the full method name.
+//
+// Both sides then send frames. A frame consists of a kind (1 byte), a length (4 bytes, big
+// endian) and a protobuf message.
+//
+// A gRPC connection starts with 'P', so the first byte distinguishes the two protocols.
 const (
 	directMagic = "QRT1"
 	maxMethod   = 256
@@ -75,8 +77,9 @@ func readGreeting(r io.Reader) (string, error) {
 	return string(name), nil
 }
 
-// A Framed is a message that encodes and decodes itself. A direct stream accepts it in
-// place of the method's protobuf message, so both must have the same wire encoding.
+// A Framed is a message that encodes and decodes itself. On a direct stream, it can
+// replace the method's protobuf message. Its wire encoding must match that protobuf
+// message.
 type Framed interface {
 	AppendFrame(b []byte) ([]byte, error)
 	// ParseFrame decodes b. The message may retain b.
@@ -125,8 +128,9 @@ func newFrameReader(r io.Reader) frameReader { return frameReader{bufio.NewReade
 // errEnd means that a stream ended normally.
 var errEnd = errors.New("ipc: end of stream")
 
-// next reads one frame into m. At the end of the stream, it returns the stream's status
-// error, or errEnd if the status is OK. io.EOF means that the connection was closed.
+// The next method reads one frame into m. When the stream ends, it returns errEnd for an
+// OK status and the status error otherwise. It returns io.EOF if the connection was
+// closed.
 func (f frameReader) next(m any) error {
 	head, err := f.r.Peek(frameHead)
 	if err != nil {
@@ -175,7 +179,7 @@ func (f frameReader) next(m any) error {
 	return decodeFrame(kind, *buf, m)
 }
 
-// framed reads a frame's body into a buffer that the message may retain.
+// The framed method reads a frame's body into a buffer. The message may keep that buffer.
 func (f frameReader) framed(m Framed, size int) ([]byte, error) {
 	if l, ok := m.(Lender); ok && size <= maxPrealloc {
 		b := l.FrameMemory(size)
@@ -249,7 +253,7 @@ type frameWriter struct {
 	stop chan struct{} // closed when the connection ends
 
 	mu      sync.Mutex
-	partial *partial  // guarded by mu; is sent before the pending buffer
+	partial *partial  // guarded by mu; written before the pending buffer
 	pending []byte    // guarded by mu
 	spare   []byte    // guarded by mu; the previous pending buffer, for reuse
 	writing bool      // guarded by mu; a write is in progress or scheduled
@@ -310,7 +314,7 @@ func (w *frameWriter) hasPending() bool {
 	return (w.partial != nil || len(w.pending) > 0) && w.err == nil
 }
 
-// written records the result of a write and recycles its buffer.
+// The written method records the result of a write and recycles the buffer.
 func (w *frameWriter) written(b []byte, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -374,9 +378,9 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
-		// Record the time again after the write, because a high-priority reader can
-		// preempt the write. That delay must not be mistaken for a gap between two
-		// messages.
+		// Update the timestamp after the write, because a high-priority reader can preempt
+		// this thread during the write. That delay must not be mistaken for a gap between
+		// two messages.
 		w.last = time.Now()
 	}
 	defer w.mu.Unlock()

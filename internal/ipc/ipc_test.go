@@ -173,7 +173,7 @@ func TestUntrustedServerIsRefused(t *testing.T) {
 	}
 }
 
-func TestListenReplacesStaleSocketButNotSocketInUse(t *testing.T) {
+func TestListenReplacesOnlyStaleSockets(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "run", "x.sock")
 	first, err := Listen(path)
 	if err != nil {

@@ -51,8 +51,8 @@ func (p *bufferPool) Put(b *[]byte) {
 	p.classes[shift-minShift].Put(b)
 }
 
-// A Memory provides a message with a pooled buffer for its frame. The zero value holds no
-// buffer.
+// A Memory is a receive buffer that a message borrows from the pool. The zero value holds
+// no buffer.
 type Memory struct{ buf *[]byte }
 
 // FrameMemory takes a buffer from the pool.

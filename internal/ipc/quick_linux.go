@@ -26,8 +26,8 @@ type quickConn struct {
 	blocking bool // the current write waits until the socket has room
 }
 
-// The constant short is the size of the largest transfer that uses a raw system call. The
-// size of a read is not known in advance, so it is estimated from the previous read.
+// The "short" constant is the largest transfer size that uses a raw system call. The size
+// of a read is not known in advance, so it is estimated from the previous read.
 const short = 16 << 10
 
 // A transfer is a read or write in progress.

@@ -9,9 +9,9 @@ import (
 	"sync"
 )
 
-// A tunneled is a connection whose peer was authenticated by the caller instead of by
-// socket credentials. The peer is treated as this process's own user, so it may call every
-// method that the server offers.
+// The tunneled type marks a connection that was authenticated before it reached this
+// package, so it needs no socket credentials. The peer is treated as the user who runs
+// this process, and may call every method of the server.
 type tunneled struct{ net.Conn }
 
 // A Tunnel serves gRPC on connections that do not come from a Unix socket. The caller

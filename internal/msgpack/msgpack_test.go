@@ -46,7 +46,7 @@ func encode(t testing.TB, typed bool, v any) []byte {
 
 // Everything that the codec writes, in either of its formats, must be decoded unchanged,
 // and any truncated prefix must be rejected.
-func TestCompleteInputIsDecodedAndTruncatedInputIsRejected(t *testing.T) {
+func TestDecodeAcceptsOnlyCompleteInput(t *testing.T) {
 	text := rapid.SampledFrom([]string{"", "a", strings.Repeat("b", 31), strings.Repeat("c", 32), strings.Repeat("d", 255), strings.Repeat("e", 256), strings.Repeat("f", 70_000)})
 	rapid.Check(t, func(rt *rapid.T) {
 		one := func(most int) body {

@@ -54,12 +54,13 @@ func (p Tree) RunDir() string { return p.Abs("/run/quorate") }
 // Socket returns the path of the named daemon's socket.
 func (p Tree) Socket(name string) string { return filepath.Join(p.RunDir(), name+".sock") }
 
-// RemoteHold returns the path of the file in which a remote node stores its own node name
-// (first line) and the cluster node that holds its connection (second line).
+// RemoteHold returns the path of a state file on a remote node. The first line is the
+// remote node's name. The second line names the cluster node that controls the remote
+// node.
 func (p Tree) RemoteHold() string { return filepath.Join(p.RunDir(), "remote.hold") }
 
-// QnetdSocket returns the path of the arbitration server's control socket. It has its own
-// directory, because the server may run on a machine that is a node of another cluster.
+// QnetdSocket returns the path of the arbitration server's control socket. The socket has
+// a separate directory, because the same machine may also be a node of another cluster.
 func (p Tree) QnetdSocket() string { return p.Abs("/run/quorate-qnetd/qnetd.sock") }
 
 // OCFRoot returns the OCF root directory under the node's root if it exists, and the

@@ -12,7 +12,7 @@ import (
 
 const ms = time.Millisecond
 
-func TestEventsAreOrderedByTimeAndThenByCreation(t *testing.T) {
+func TestEventsRunInChronologicalOrder(t *testing.T) {
 	w := New(1)
 	var got []int
 	for i, d := range []time.Duration{3 * ms, ms, 2 * ms, ms, -ms} {
@@ -123,7 +123,7 @@ func TestPausedHostQueueIsBounded(t *testing.T) {
 	}
 }
 
-func TestCutsAndPartitionsStopPackets(t *testing.T) {
+func TestNetworkPartitionsBlockPackets(t *testing.T) {
 	w := New(1)
 	hosts := []*Host{NewHost(w), NewHost(w), NewHost(w)}
 	for _, h := range hosts {
@@ -180,7 +180,7 @@ func TestFaultRatesMatchProbabilities(t *testing.T) {
 	}
 }
 
-func TestTimersMayRunFirstAfterAPause(t *testing.T) {
+func TestResumeTimersFirst(t *testing.T) {
 	w := New(1)
 	h := NewHost(w)
 	h.Start()
@@ -208,7 +208,7 @@ func TestHostClockHasOriginAndDrift(t *testing.T) {
 	}
 }
 
-func TestNetworkCorruptsPacketsAndLimitsSizeAndRate(t *testing.T) {
+func TestNetworkSimulatesCorruptionAndLimits(t *testing.T) {
 	w := New(1)
 	hosts := []*Host{NewHost(w), NewHost(w)}
 	hosts[1].Start()

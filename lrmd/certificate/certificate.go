@@ -26,15 +26,15 @@ const (
 // A Kind is a reason to believe that a resource is not running on a node.
 type Kind string
 
-// The kinds of reason. The comment on each constant says what the certificate cites as
-// evidence.
+// The possible reasons. The comment on each constant names the evidence that a certificate
+// gives for it.
 const (
 	Stopped  Kind = "stopped"        // the call ID of the operation that stopped or migrated the resource
 	Probed   Kind = "probe-negative" // the probe that found the resource stopped
 	Fenced   Kind = "fenced"         // the fencing operation, if known
 	NeverRan Kind = "never-ran"      // the node has no history for the resource
-	// LeaseExpired applies to clusters without fencing: the node is lost, and the time it
-	// had to stop its resources has passed.
+	// LeaseExpired is used in clusters without fencing. It means that the node is lost and
+	// its deadline for stopping its resources has passed.
 	LeaseExpired Kind = "lease-expired"
 	// Waived means that the configuration does not require proof, as with requires=quorum
 	// or on-fail=ignore.
@@ -42,8 +42,8 @@ const (
 	// Unpromoted means that the node's history shows no promoted instance. It justifies
 	// only promotions.
 	Unpromoted Kind = "unpromoted"
-	// MayRun means that the resource may be running on the node, so it does not justify a
-	// start or a promotion. The evidence is the operation that may have left the resource
+	// MayRun means that the resource may be running on the node. This kind never permits a
+	// start or a promotion. Its evidence is the operation that may have left the resource
 	// running.
 	MayRun Kind = "may-run"
 )
@@ -71,7 +71,7 @@ func (c Certificate) String() string {
 	return strings.Join(words, " ")
 }
 
-// Of returns the certificate of an operation, or the zero value if it has none.
+// The Of function returns an operation's certificate, or the zero value if there is none.
 func Of(op lrmd.Op) Certificate {
 	resource, rest, _ := strings.Cut(op.Params[Param], " ")
 	c := Certificate{Resource: resource}

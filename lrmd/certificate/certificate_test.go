@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-func TestStartRequiresProofThatResourceRunsNowhereElse(t *testing.T) {
+func TestStartRequiresValidCertificate(t *testing.T) {
 	good := Certificate{"web:1", []Ground{{"A", Stopped, "17"}, {"b =c", NeverRan, ""}}}.String()
 	for text, refusal := range map[string]string{
 		good:                         "",

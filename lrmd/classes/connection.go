@@ -17,14 +17,14 @@ import (
 )
 
 // releaseTimeout limits how long a stop action tries to notify the remote node. The stop
-// must succeed even without a reply, because the cluster cannot fence a dead remote node
-// until the connection has been stopped.
+// succeeds even without a reply. Otherwise a dead remote node could never be fenced,
+// because the cluster stops the connection resource before fencing.
 const releaseTimeout = time.Second
 
-// The connections type implements the agent ocf:pacemaker:remote. Its start action makes
-// this cluster node the holder of a remote node, that is, the one cluster node that may
-// control it. Its monitor action checks the connection. The controller opens a session to
-// every remote node that this node holds.
+// The connections type implements the ocf:pacemaker:remote agent. Only one cluster node at
+// a time, called the holder, may control a remote node. The start action makes the local
+// node the holder, and the monitor action checks the connection. The local controller then
+// opens a session to the remote node.
 type connections struct {
 	dialer link.Dialer
 	dir    string // contains one file for each connection that is started on this node
@@ -71,7 +71,7 @@ func (c connections) run(ctx context.Context, req agents.Request) agents.Result 
 		}
 		if errors.Is(err, link.ErrTaken) {
 			// Report success, because the remote node is healthy and must not be fenced.
-			// The controller will release the remote node.
+			// The controller will close the connection.
 			err = nil
 		}
 	case "migrate_to", "reload", "reload-agent", "validate-all":

@@ -11,16 +11,16 @@ import (
 
 var errGuestDown = errors.New("the guest has stopped")
 
-// awaitedGuests tracks the guest nodes for which the start of a connection resource is
-// waiting. The cluster cannot recover a failed guest until that start action has ended.
-// The wait is therefore canceled as soon as a monitor finds that the guest has stopped.
+// awaitedGuests tracks the start actions that are waiting to connect to a guest node. The
+// cluster cannot recover a failed guest while such an action is running. The action is
+// therefore canceled as soon as a monitor finds that the guest has stopped.
 type awaitedGuests struct {
 	waits sync.Map // maps a guest's resource ID to a context.CancelCauseFunc
 }
 
-// await returns a context that is canceled with errGuestDown when the guest is found
-// stopped. The argument container names the resource that runs the guest. It is empty for
-// a remote node that is not a guest.
+// The await method returns a context that is canceled with errGuestDown if the guest
+// stops. The container argument names the resource that runs the guest, and is empty for
+// an ordinary remote node.
 func (g *awaitedGuests) await(ctx context.Context, container string) (_ context.Context, done func()) {
 	if container == "" {
 		return ctx, func() {}

@@ -26,7 +26,7 @@ func guestHost(t *testing.T, agent, script string) (class ocfClass, key string) 
 	return c.(ocfClass), filepath.Join(root, "etc/pacemaker/authkey")
 }
 
-func TestConnectingToGuestFailsWhenGuestStops(t *testing.T) {
+func TestConnectionAttemptFailsWhenGuestStops(t *testing.T) {
 	class, key := guestHost(t, "vm", "exit 7")
 	program(t, key, strings.Repeat("k", 32))
 	monitors := []string{"other", "vm1"} // one monitor runs during each connection attempt
@@ -46,7 +46,7 @@ func TestConnectingToGuestFailsWhenGuestStops(t *testing.T) {
 	}
 }
 
-func TestBundleContainerNeedsAuthkeyAndGetsHostPrograms(t *testing.T) {
+func TestBundleContainerMountsAuthkeyAndPrograms(t *testing.T) {
 	const options = " -e PCMK_remote_port=3121 -v /etc/pacemaker/authkey:/etc/pacemaker/authkey -v /own:/b"
 	class, key := guestHost(t, "docker", `[ "$OCF_RESKEY_run_opts" = "`+options+` -v /lent:/a:ro" ]`)
 	class.bundleMounts = func() [][2]string { return [][2]string{{"/lent", "/a"}, {"/lent", "/b"}} }

@@ -68,9 +68,9 @@ func isConnection(provider, typ string) bool {
 	return lrmd.Agent{Class: "ocf", Provider: provider, Type: typ}.IsConnection()
 }
 
-// isBundleGuestStart reports whether req starts the container of a bundle that runs a
-// primitive resource inside. It recognizes such a container by the options that the
-// scheduler sets for it.
+// isBundleGuestStart reports whether req starts a bundle container that will host a
+// primitive resource. Such a container is recognized by the options that the scheduler
+// sets.
 func isBundleGuestStart(req agents.Request) bool {
 	options := req.Params["run_opts"]
 	return req.Action == "start" && (req.Type == "podman" || req.Type == "docker") &&

@@ -45,11 +45,13 @@ type Devices struct {
 	Client *Client
 	Clock  clock.Clock
 	Log    *slog.Logger
-	// Own is the fallback that runs fence agents in this process. It is used if the
-	// executor does not respond, or if the executor is too old to run fence agents. The
-	// executor can be too old after a new release is installed and before the node is
-	// restarted. The agents then have only this process's privileges, which are enough for
-	// network devices. Without this fallback, the cluster could neither fence nor recover.
+	// The Own field runs fence agents in this process, as a fallback. It is used if the
+	// executor does not respond or is too old to run fence agents. (An old executor keeps
+	// running after an upgrade until the node is restarted.) Without this fallback, the
+	// cluster could neither fence nor recover.
+	//
+	// The agents then have only this process's privileges, which are enough for network
+	// devices.
 	Own *fence.Class
 
 	mu           sync.Mutex
@@ -94,9 +96,9 @@ func (d *Devices) Hosts(ctx context.Context, call fence.Call) ([]string, agents.
 	return hosts, r
 }
 
-// run runs a fence agent through the executor. If the executor dies, the agent dies with
-// it and is started again. All attempts together must fit in the action's timeout, because
-// a later attempt could fence a node that has already rejoined.
+// The run method runs a fence agent through the executor. If the executor dies, the agent
+// dies too, and the call is retried. Retries stop at the action's timeout, because a later
+// attempt could fence a node that has already rejoined.
 func (d *Devices) run(ctx context.Context, call fence.Call) (r agents.Result, hosts []string) {
 	end := d.Clock.Now() + call.Timeout
 	for tried := 1; ; tried++ {
@@ -114,8 +116,8 @@ func (d *Devices) run(ctx context.Context, call fence.Call) (r agents.Result, ho
 	}
 }
 
-// runOnce asks the executor to run the fence agent. The result named lost is true if the
-// executor died or was stopped during the call.
+// runOnce asks the executor to run the fence agent. It also reports whether the executor
+// died or was stopped during the call.
 func (d *Devices) runOnce(ctx context.Context, call fence.Call) (r agents.Result, hosts []string, lost bool) {
 	ctx, cancel := context.WithTimeout(ctx, call.Timeout+killTime)
 	defer cancel()
@@ -188,9 +190,9 @@ func (d *Devices) await(ctx context.Context) error {
 	}
 }
 
-// silence returns how long the executor has been unresponsive. The time carries over from
-// recent calls, so that a fencing operation with several steps waits for the executor only
-// once.
+// The silence method returns how long the executor has been unresponsive, including during
+// recent calls. That way, a fencing operation with several steps waits for the executor
+// only once.
 func (d *Devices) silence(answered bool) time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()

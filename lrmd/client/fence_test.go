@@ -159,8 +159,8 @@ func TestFencingIsRetriedAfterExecutorRestart(t *testing.T) {
 	}
 }
 
-// If no executor is running, the client waits for one the first time, and from then on
-// runs the fence agents itself.
+// If no executor is running, only the first call waits for one. After that wait, the
+// client runs the fence agents itself.
 func TestFencingWorksWithoutAnExecutor(t *testing.T) {
 	d, dir, _ := fencing(t, nil)
 	ck := &fastClock{Clock: d.Clock}
@@ -194,8 +194,8 @@ type fastClock struct {
 
 func (h *fastClock) Now() time.Duration { h.now += time.Second / 2; return h.now }
 
-// An executor of the first release denies unknown methods, so the client runs the agents
-// itself until the executor is restarted.
+// An executor from Quorate's first release rejects the fencing methods as unknown. The
+// client therefore runs the fence agents itself until the executor is restarted.
 func TestFencingWorksWithAnOlderExecutor(t *testing.T) {
 	d, dir, _ := fencing(t, nil)
 	lis, err := ipc.Listen(filepath.Join(t.TempDir(), "lrmd.sock"))

@@ -42,7 +42,7 @@ func (m *memoryFile) Clear() error {
 
 func (m *memoryFile) Close() error { return nil }
 
-func TestJournalWithMissingRecordYieldsNoResults(t *testing.T) {
+func TestIncompleteJournalYieldsNoResults(t *testing.T) {
 	f := &memoryFile{}
 	j := New(f)
 	probe := queue.Change{CallID: 1, Result: &lrmd.Result{Op: op("a", "monitor", 0), CallID: 1, ExitCode: 7}}
@@ -60,7 +60,7 @@ func TestJournalWithMissingRecordYieldsNoResults(t *testing.T) {
 	}
 }
 
-func TestOnlyIncompleteLastLineIsHarmless(t *testing.T) {
+func TestJournalToleratesOnlyTruncatedLastLine(t *testing.T) {
 	f := &memoryFile{}
 	j := New(f)
 	must(t, j.Rewrite(State{Boot: "one", Kernel: "k"}), j.Save(result(1, op("a", "monitor", 0), 7)))

@@ -54,9 +54,9 @@ type State struct {
 	// is still running.
 	Kernel string
 	queue.Saved
-	// Running lists the agent processes that may still be running. When the file is
-	// rewritten, these processes lose their link to an operation, so they stay in the file
-	// until it is rewritten again.
+	// The Running field lists the agent processes that may still be running. A rewrite of
+	// the file does not record which operation each process belongs to. These entries are
+	// therefore removed only by the next rewrite, not when the operation ends.
 	Running []agents.Process
 	// Gap is set if a line could not be read, unless it was an incomplete last line. The
 	// Strays field then lists every resource in the journal as possibly running, because
@@ -64,10 +64,10 @@ type State struct {
 	Gap bool
 }
 
-// Trusted returns the part of the previous executor's journal that a new executor can rely
-// on. The whole journal is trusted only if the previous executor crashed during the
-// current boot of the machine and no record is missing. A version 1 journal is never fully
-// trusted, because it does not show whether the executor crashed.
+// Trusted returns the saved state that a new executor can rely on. The whole state is
+// trusted only if the previous executor crashed, the machine has not rebooted, and no
+// record is missing. A version 1 journal is never fully trusted, because it does not show
+// whether the executor crashed.
 func (s State) Trusted(kernel string) queue.Saved {
 	switch {
 	case s.Kernel != kernel || s.Version <= firstVersion:

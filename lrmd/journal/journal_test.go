@@ -140,7 +140,7 @@ func TestJournalStoresEveryFieldOfAResult(t *testing.T) {
 	}
 }
 
-func TestShutdownClearsJournalEvenIfFileCannotBeReplaced(t *testing.T) {
+func TestShutdownClearsJournalWhenRewriteFails(t *testing.T) {
 	for _, writable := range []bool{true, false} {
 		dir := t.TempDir()
 		j, _ := open(t, dir)

@@ -29,12 +29,13 @@ const RestartGrace = 3 * time.Second
 
 const retryPause = 200 * time.Millisecond
 
-// Errors that a remote node returns to a cluster node that does not hold its connection.
+// Errors that a remote node returns when the sender is not its holder (the cluster node
+// that controls it).
 var (
-	// ErrTaken means that another cluster node holds the remote node.
+	// ErrTaken means that another cluster node now controls the remote node.
 	ErrTaken = errors.New("another node holds the connection")
-	// ErrForgotten means that no cluster node holds the remote node's connection, usually
-	// because the remote node rebooted.
+	// ErrForgotten means that no cluster node controls the remote node, usually because
+	// the remote node rebooted.
 	ErrForgotten = errors.New("the remote node has rebooted since it was connected")
 	// ErrRefused means that the remote node refused the request for any other reason.
 	ErrRefused = errors.New("refused")
@@ -75,8 +76,8 @@ func (d Dialer) Ask(ctx context.Context, t Target, v Verb) error {
 	return err
 }
 
-// Attach starts a session with a remote node whose connection this node holds. It retries
-// in the same way as [Dialer.Ask].
+// Attach starts a session with a remote node. The local node must already have claimed the
+// remote node. Attach retries in the same way as [Dialer.Ask].
 func (d Dialer) Attach(ctx context.Context, t Target) (*Session, error) {
 	conn, err := d.askWithRetry(ctx, t, attach)
 	if err != nil {

@@ -119,7 +119,7 @@ func TestRemoteNodeRefusesRequestsFromPreviousOwner(t *testing.T) {
 	<-second.Done()
 }
 
-func TestConnectionOwnerIsRememberedAfterRestartButNotReboot(t *testing.T) {
+func TestRemoteNodeRemembersOwnerUntilReboot(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	attached(t, d, m.from("one"))
 	m.stop()
@@ -131,7 +131,7 @@ func TestConnectionOwnerIsRememberedAfterRestartButNotReboot(t *testing.T) {
 	wantAnswer(t, d, m.from("one"), attach, ErrForgotten)
 }
 
-func TestUntrustedClientsAreRejectedWithoutAffectingSession(t *testing.T) {
+func TestUntrustedClientsCannotDisruptSession(t *testing.T) {
 	m, d := newMachine(t), Dialer{Files: filesWith(t, secret)}
 	s := attached(t, d, m.from("one"))
 	other := Dialer{Files: filesWith(t, secret+"!")}

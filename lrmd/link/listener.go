@@ -40,7 +40,8 @@ type DoorConfig struct {
 	HoldFile string
 	// Take is called for each stream that the connected cluster node opens.
 	Take func(Service, net.Conn)
-	// Released is called before the reply to a release request is sent.
+	// The Released callback runs when the cluster gives up control of this remote node,
+	// just before the reply is sent.
 	Released func()
 	Log      *slog.Logger
 }
@@ -50,9 +51,9 @@ type DoorConfig struct {
 type Door struct {
 	cfg      DoorConfig
 	logLimit rate.Sometimes
-	// published is a copy of the state that the State method reads without locking mu.
-	// Locking would risk a deadlock, because the Released callback runs under mu and may
-	// wait for code that calls State.
+	// The published field is a copy of the state, so that the State method need not lock
+	// mu. Locking could deadlock: the Released callback runs with mu held and may wait for
+	// a goroutine that is calling State.
 	published atomic.Pointer[state]
 
 	mu              sync.Mutex
@@ -106,8 +107,9 @@ func (d *Door) State() (Hold, *Session, <-chan struct{}) {
 	return s.hold, s.session, s.changed
 }
 
-// Closing records that the daemon will exit as soon as the cluster has released this
-// remote node. After the release, the server refuses all claims.
+// The Closing method records that the daemon is shutting down. Once the cluster has
+// released this remote node, the server refuses all further [Claim] requests and the
+// daemon exits.
 func (d *Door) Closing() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

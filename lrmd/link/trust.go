@@ -33,9 +33,9 @@ const (
 	byPins      = "quorate-remote/1 pinned"
 )
 
-// minAuthkey is the minimum length of a shared key in bytes. Anyone who can reach the
-// port learns a public key derived from the shared key, and could guess a short key
-// offline.
+// minAuthkey is the minimum length of a shared key in bytes. Anyone who can reach the port
+// can obtain a public key that is derived from the shared key. With that public key, an
+// attacker could guess a short shared key offline.
 const minAuthkey = 16
 
 // Errors that a retry cannot fix.
@@ -113,8 +113,8 @@ func (f Files) CheckShared() error {
 	return err
 }
 
-// shared derives two keys from the shared secret, one for the cluster node and one for the
-// remote node.
+// The shared method derives two keys from the shared secret: one for the cluster node and
+// one for the remote node.
 func (f Files) shared() (cluster, remote crypto.Signer, err error) {
 	secret, err := os.ReadFile(f.Authkey)
 	if err != nil {
@@ -130,9 +130,8 @@ func (f Files) shared() (cluster, remote crypto.Signer, err error) {
 	return ed25519.NewKeyFromSeed(seeds[:ed25519.SeedSize]), ed25519.NewKeyFromSeed(seeds[ed25519.SeedSize:]), nil
 }
 
-// client returns the TLS configuration for a cluster node. The argument pins lists the
-// accepted key fingerprints of the remote node. If the list is empty, the shared key is
-// used.
+// The client method returns the TLS configuration for a cluster node. The remote node's
+// key must match one of the given fingerprints. If none are given, the shared key is used.
 func (f Files) client(pins []string) (*tls.Config, error) {
 	if len(pins) > 0 {
 		key, err := f.own()

@@ -26,11 +26,11 @@ const (
 	attach  Verb = "attach"
 )
 
-// A Hold records which cluster node holds a remote node. The zero value means that the
-// remote node is not held.
+// A Hold records which cluster node controls a remote node. The zero value means that no
+// cluster node does.
 type Hold struct {
 	Node string // name of the remote node
-	Host string // name of the cluster node that holds it
+	Host string // name of the controlling cluster node
 }
 
 func (h Hold) is(o Hold) bool { return h.Node == o.Node && strings.EqualFold(h.Host, o.Host) }
@@ -41,8 +41,8 @@ type request struct {
 }
 
 type answer struct {
-	// Hold says which cluster node held the connection when the request was checked. The
-	// request was granted if this value equals the Hold in the request.
+	// The Hold field names the cluster node that controlled the remote node when the
+	// request was checked. The request was granted if it contained the same value.
 	Hold Hold
 	// Fault explains why the remote node could not execute the request.
 	Fault string

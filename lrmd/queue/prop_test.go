@@ -213,7 +213,7 @@ func TestOldestFinishedRequestsAreForgottenFirst(t *testing.T) {
 	}
 }
 
-func TestOperationsRunSeriallyInOrderAndWithinLimits(t *testing.T) {
+func TestQueueRespectsOrderAndConcurrencyLimits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { m := newModel(t); t.Repeat(m.actions()) })
 }
 

@@ -26,9 +26,9 @@ type Core struct {
 	timers    timers
 	once      lane
 	recurring lane
-	// connecting has a separate concurrency limit for operations that connect to remote
-	// nodes. Such an operation only waits, and it waits for a long time if the node is
-	// dead, so it must not count against the limit for agents.
+	// The connecting field is a separate concurrency limit for operations that connect to
+	// remote nodes. These operations only wait, and can wait a long time for a dead node,
+	// so they must not count against the limit for agents.
 	connecting lane
 	known      int
 	history    map[Key]lrmd.Result
@@ -59,9 +59,9 @@ type entry struct {
 	heapAt   int           // index in the timer heap, or -1 if there is no timer
 	queuedAt time.Duration
 	waited   time.Duration
-	// The cancelled field is set if a recurring operation was canceled while it was
-	// running. The again field is set if a running operation was replaced by a new
-	// operation with the same key, which then runs next.
+	// The "cancelled" field is set if a recurring operation was canceled during a run. The
+	// "again" field is set if a running operation was replaced by a new one with the same
+	// key. The new operation runs next.
 	cancelled, again bool
 	// If forgotten is set, the result of the current run is not added to the history.
 	forgotten bool
@@ -299,8 +299,9 @@ func cancelled(op lrmd.Op, call int, r lrmd.Result) lrmd.Result {
 	return r
 }
 
-// cancellation returns the final result for a canceled entry. It keeps the last reported
-// exit code, so that canceling a failed monitor does not report success.
+// The cancellation method returns the final result for a canceled entry. The result keeps
+// the last reported exit code, so that a failed monitor does not appear successful when it
+// is canceled.
 func (e *entry) cancellation(r lrmd.Result) lrmd.Result {
 	r = cancelled(e.op, e.call, r)
 	r.ExitCode = e.last.exit
@@ -345,9 +346,9 @@ func (c *Core) forget(now time.Duration, name string) {
 	}
 	list := append(slices.Clone(r.queue), r.delay...)
 	if r.busy != nil {
-		// Forget the result of a running operation only if the operation is recurring. The
-		// result of a one-shot operation is newer than the request to forget, so it is
-		// kept.
+		// Discard the result of a running operation only if the operation is recurring. A
+		// one-shot operation finishes after the Forget call, so its result is new and must
+		// be kept.
 		r.busy.forgotten = r.busy.recurs()
 		if r.busy.recurs() && !r.busy.cancelled {
 			list = append(list, r.busy)

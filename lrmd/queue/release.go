@@ -5,8 +5,9 @@ package queue
 
 import "time"
 
-// Release forgets all resources, but keeps those that may still be running as strays. The caller
-// must rewrite the journal afterwards, because no [Change] records strays.
+// Release deletes the history of all resources. It remembers only the names of those that
+// may still be running (see Strays in [lrmd.Snapshot]). The caller must then rewrite the
+// journal, because a [Change] cannot record these names.
 func (c *Core) Release(now time.Duration) []Output {
 	c.strays = c.Left().Strays
 	return c.Forget(now, "")

@@ -42,8 +42,8 @@ func (r *requests) accept(op lrmd.Op, call int) {
 	}
 }
 
-// end marks a request as finished, so that it can be dropped when too many finished
-// requests are remembered.
+// The end method marks a request as finished. The oldest finished requests are dropped
+// when there are too many.
 func (r *requests) end(op lrmd.Op) {
 	q := requestOf(op)
 	if _, ok := r.calls[q]; !ok {

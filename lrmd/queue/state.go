@@ -120,7 +120,7 @@ func (c *Core) Saved() Saved {
 	return s
 }
 
-// Left returns the state that a clean shutdown leaves for the next executor.
+// The Left method returns the state to pass to the next executor after a clean shutdown.
 func (c *Core) Left() Saved { return c.Saved().WithoutResults() }
 
 // WithoutResults returns a state without any results, so that all resources are probed

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-func TestUnkillableStartActionBlocksStopAction(t *testing.T) {
+func TestUnkillableAgentBlocksResourceStop(t *testing.T) {
 	for _, ends := range []bool{false, true} {
 		c := New(DefaultConfig(1))
 		for _, action := range []string{"start", "stop"} {

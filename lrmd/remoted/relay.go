@@ -23,8 +23,9 @@ const (
 	maxTools = 100
 )
 
-// relay forwards connections from local tools to a service on the attached cluster node.
-// That node treats any client of the local socket as this remote node.
+// The relay method forwards connections from local tools to a service on the attached
+// cluster node. The cluster node attributes all these connections to this remote node,
+// whichever local user made them.
 func (m *machine) relay(ctx context.Context, socket net.Listener, to link.Service) {
 	var tools errgroup.Group
 	tools.SetLimit(maxTools)

@@ -117,10 +117,12 @@ func (m *machine) take(s link.Service, stream net.Conn) {
 	m.tunnel.Take(stream)
 }
 
-// forget deletes the operation history, so that the next cluster node that attaches probes
-// all resources. The probes are needed because an administrator may start or stop
-// resources while this node is outside the cluster. The executor still remembers which
-// resources may be running, so that a fenced node is not unfenced too early.
+// The forget method deletes the operation history, so that all resources are probed when a
+// cluster node next attaches. An administrator may start or stop resources in the
+// meantime.
+//
+// The executor still remembers which resources may be running, so that a fenced node is
+// not unfenced too early.
 func (m *machine) forget(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, closeGrace)
 	defer cancel()

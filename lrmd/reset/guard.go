@@ -25,9 +25,8 @@ import (
 )
 
 const (
-	// stateFile is a file that exists for as long as the cluster relies on this node to
-	// monitor its SBD slots. It is kept out of the socket directory, because users other
-	// than root can write to that directory.
+	// stateFile exists while the cluster relies on this node to monitor its SBD slots. The
+	// file is not in the socket directory, because non-root users can write there.
 	stateFile = "/run/quorate-sbd.json"
 	// diskStartTimeout is how long startup waits for the disks, in addition to the
 	// timeouts stored on them.
@@ -61,7 +60,7 @@ type Guard struct {
 }
 
 // Feed feeds the watchdog on behalf of the controller and returns the watchdog's name. A
-// timeout of 0 withdraws the controller's use of the watchdog.
+// timeout of 0 means that the controller no longer needs the watchdog.
 func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -118,10 +117,10 @@ func (g *Guard) saveLocked() error {
 	return err
 }
 
-// Watch starts monitoring the SBD disks named in v, if any, and returns once resources may
-// run. Until then, it periodically passes the reason for the delay to the given callback.
+// Watch starts monitoring the SBD disks configured in v, if any. It blocks until resources
+// may run, and periodically tells the callback why it is still waiting.
 //
-// The returned function ends the monitoring. It leaves the watchdog armed unless the
+// The returned function stops the monitoring. The watchdog then stays armed, unless the
 // controller has left the cluster.
 func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)) (stop func(), err error) {
 	s, err := g.prepare(v)
@@ -155,9 +154,9 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 	return stop, nil
 }
 
-// prepare creates the SBD watcher. If the cluster already relies on a watcher that ran on
-// this node before a restart, the new watcher uses that watcher's saved settings instead
-// of the current settings.
+// The prepare method creates the SBD watcher. After an executor restart, the cluster may
+// still rely on the previous watcher's settings. In that case, the saved settings are used
+// instead of the current ones.
 func (g *Guard) prepare(v sbd.Variables) (sbd.Settings, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -185,8 +184,8 @@ func (g *Guard) prepare(v sbd.Variables) (sbd.Settings, error) {
 	g.settings, g.watcher = d.Settings, sbd.NewWatcher(d.Settings, g.Clock.Now())
 	if g.reliedOn {
 		g.watcher.Resume(d.Timeouts)
-		// Treat the watchdog deadlines of both the controller and the disks as expired, so
-		// that restarting the executor cannot postpone a reset.
+		// Treat both watchdog deadlines (the controller's and the SBD watcher's) as
+		// expired, so that restarting the executor cannot postpone a reset.
 		g.claims = claims{byQuorum: {timeout: d.ByQuorum}, byDisks: {timeout: d.Timeouts.Watchdog}}
 	}
 	return d.Settings, nil

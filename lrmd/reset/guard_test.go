@@ -72,8 +72,9 @@ func (m *machine) start() error {
 	return err
 }
 
-// The after method advances the fake clock by d, and calls the functions that simulate the
-// controller twice a second. It then checks whether and how the machine was reset.
+// The after method advances the fake clock by d. Twice per simulated second, it calls the
+// given functions, which play the controller. It then checks whether and how the machine
+// was reset.
 func (m *machine) after(d time.Duration, ended any, controller ...func()) {
 	m.t.Helper()
 	for range d / (500 * time.Millisecond) {
@@ -90,7 +91,7 @@ func (m *machine) after(d time.Duration, ended any, controller ...func()) {
 func (m *machine) vouch() { m.Vouch(lrmd.Standing{Sound: true}) }
 func (m *machine) feed()  { m.Feed(4 * time.Second) }
 
-func TestStopDisarmsWatchdogOnlyAfterControllerHasLeft(t *testing.T) {
+func TestWatchdogStaysArmedUntilControllerLeavesCluster(t *testing.T) {
 	for left, ended := range map[bool]any{true: nil, false: "watchdog"} {
 		onMachine(t, func(m *machine) {
 			m.vouch()
@@ -129,7 +130,7 @@ func TestExecutorRestartDoesNotPostponeWatchdogReset(t *testing.T) {
 	})
 }
 
-func TestNodeSurvivesDiskLossOnlyWhileItIsHealthy(t *testing.T) {
+func TestOnlyHealthyNodeSurvivesDiskLoss(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(os.Remove(m.disk()))
 		m.after(20*time.Second, nil, m.feed, m.vouch)
@@ -137,7 +138,7 @@ func TestNodeSurvivesDiskLossOnlyWhileItIsHealthy(t *testing.T) {
 	})
 }
 
-func TestStartWithMissingDisksFailsWithoutArmingWatchdog(t *testing.T) {
+func TestWatchdogStaysDisarmedWhenDisksAreMissing(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.stop()
 		m.must(os.Remove(m.disk()))

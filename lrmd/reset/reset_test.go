@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestNodeWithOwnRootDirectoryDoesNotResetMachine(t *testing.T) {
+func TestResetIsRefusedWithCustomRootDirectory(t *testing.T) {
 	allow, trigger := filepath.Join(t.TempDir(), "sysrq"), filepath.Join(t.TempDir(), "trigger")
 	for _, f := range []string{allow, trigger} {
 		if err := os.WriteFile(f, nil, 0o600); err != nil {

@@ -14,18 +14,18 @@ const (
 	byDisks
 )
 
-// A claim demands that the machine be reset at a deadline unless the claim is renewed.
-// The zero value demands nothing.
+// A claim is one user's watchdog deadline. The machine must be reset at that deadline
+// unless the user renews it. The zero value has no deadline.
 type claim struct{ timeout, deadline time.Duration }
 
 type claims [2]claim
 
-// feeding returns the timeout to set on the watchdog device, or 0 to disarm it. It also
-// reports whether the device can be fed now without postponing the reset past any user's
-// deadline.
+// The feeding method returns the timeout to set on the watchdog device, or 0 to disarm it.
+// It also reports whether feeding is allowed now. Feeding is not allowed if it would delay
+// the reset past a deadline.
 //
-// The two users renew their deadlines at different times. To allow for that, if both are
-// active, the device's timeout is one second less than the shorter of their timeouts.
+// The controller and the SBD watcher renew their deadlines at different times. If both are
+// active, the device therefore gets the shorter of their timeouts minus one second.
 func (c claims) feeding(now time.Duration) (time.Duration, bool) {
 	a, b := c[byQuorum].timeout, c[byDisks].timeout
 	timeout := max(a, b)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestRegularFileIsRejectedAsWatchdogAndNotModified(t *testing.T) {
+func TestWatchdogRejectsRegularFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "disk")
 	if err := os.WriteFile(path, []byte("data"), 0o600); err != nil {
 		t.Fatal(err)

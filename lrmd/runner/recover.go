@@ -26,8 +26,8 @@ func kernelBoot() string {
 	return strings.TrimSpace(string(b))
 }
 
-// mark returns the environment entry that identifies the processes started by the
-// executor with the given boot ID.
+// The mark method returns the environment entry that tags an executor's child processes.
+// The argument is that executor's boot ID.
 func (e *Executor) mark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 
 // killLeftOvers kills the agents that a crashed executor left running, including agents
@@ -60,10 +60,12 @@ func isAgentOfAny(ops []queue.Pending, args, env []string) bool {
 	return slices.ContainsFunc(ops, func(p queue.Pending) bool { return isAgentOf(p.Op, args, env) })
 }
 
-// isAgentOf reports whether a process is running the agent for op. The agent type must
-// appear as the program name, possibly after an interpreter or the quorate command, and
-// the last argument must be the action. A daemon that the agent started from its own
-// executable does not match, because it has different arguments.
+// isAgentOf reports whether a process is running the agent for op. The program name must
+// be the agent type, and the last argument must be the action. An interpreter or the
+// quorate command may precede the program name.
+//
+// An agent may start its own executable as a daemon. That daemon has different arguments,
+// so it does not match.
 func isAgentOf(op lrmd.Op, args, env []string) bool {
 	const maxBefore = 3 // as in "/bin/sh -e AGENT" or "quorate ocf AGENT"
 	named := slices.ContainsFunc(args[:min(len(args), maxBefore)], func(a string) bool { return filepath.Base(a) == op.Agent.Type })

@@ -5,8 +5,9 @@ package runner
 
 import "context"
 
-// Release deletes the whole operation history, like Forget. Later snapshots list the resources that
-// may still be running as strays, until they have a new result or the machine reboots.
+// Release deletes the whole operation history, like Forget, but remembers which resources
+// may still be running. Snapshots list each such resource in the Strays field until the
+// resource has a new result or the machine reboots.
 func (e *Executor) Release(ctx context.Context) error {
 	return e.do(ctx, func() {
 		out := e.core.Release(e.cfg.Clock.Now())

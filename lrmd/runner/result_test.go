@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/lrmd/conformance"
 )
 
-// TestClientsReceiveEveryFieldOfAnAgentResult fails if a field of the agent's result does not reach the
+// TestClientsReceiveCompleteAgentResult fails if a field of the agent's result does not reach the
 // clients that watch the executor.
-func TestClientsReceiveEveryFieldOfAnAgentResult(t *testing.T) {
+func TestClientsReceiveCompleteAgentResult(t *testing.T) {
 	kept := map[string]bool{"Stuck": true} // used only inside the executor
 	none := resultOf(agents.Result{})
 	var r agents.Result

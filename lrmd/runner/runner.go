@@ -150,8 +150,8 @@ func (e *Executor) end() {
 		w.end(lrmd.ErrClosed)
 	}
 	// Keep the last call ID, because call IDs determine the order of a resource's results.
-	// Also keep the list of unkillable agents, because each must exit before another agent
-	// runs for its resource.
+	// Also keep the list of unkillable agents, because their resources must stay blocked
+	// until these agents exit.
 	left := e.state()
 	left.Saved = e.core.Left()
 	if err := e.journal.End(left); err != nil {

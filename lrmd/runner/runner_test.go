@@ -54,7 +54,7 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-func TestIntervalIsMeasuredFromEndOfPreviousRun(t *testing.T) {
+func TestIntervalStartsWhenPreviousRunEnds(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		d := conformance.NewDouble()
@@ -95,7 +95,7 @@ func TestStartDelayPostponesFirstRun(t *testing.T) {
 	})
 }
 
-func TestOnlySlowWatcherIsDisconnected(t *testing.T) {
+func TestExecutorDisconnectsOnlySlowClients(t *testing.T) {
 	d := conformance.NewDouble()
 	d.Answer("start", agents.Result{})
 	e := open(t, config(t, d))
@@ -127,7 +127,7 @@ func TestOnlySlowWatcherIsDisconnected(t *testing.T) {
 	}
 }
 
-func TestCleanShutdownReportsAllOperationsAndLeavesNoHistory(t *testing.T) {
+func TestCleanShutdownEndsOperationsAndClearsHistory(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		d := conformance.NewDouble()
@@ -186,8 +186,8 @@ func TestCleanShutdownReportsAllOperationsAndLeavesNoHistory(t *testing.T) {
 	})
 }
 
-// hanging is a test agent that hangs in every action except monitor. Before it hangs, it
-// writes three PIDs to a FIFO: those of the agent, of its child, and of a service in a
+// The hanging script is a test agent that hangs in every action except monitor. It first
+// writes three PIDs to a FIFO: its own, its child's, and the PID of a service in a
 // separate session.
 const hanging = `#!/bin/sh
 [ "$1" = monitor ] && exit 0

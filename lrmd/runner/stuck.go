@@ -31,8 +31,8 @@ func (e *Executor) abandon(s queue.Start, res lrmd.Result) []queue.Output {
 	return out
 }
 
-// blockLeftOver blocks the resources that an unkillable agent of the previous executor
-// may be acting on.
+// blockLeftOver handles an unkillable agent left by the previous executor. It blocks the
+// resources that the agent may still change.
 func (e *Executor) blockLeftOver(p agents.Process, resources []string) {
 	e.cfg.Log.Error("an agent of the previous executor cannot be killed", "pid", p.PID, "blocks", resources)
 	e.stuck = append(e.stuck, stuckAgent{process: p, blocks: resources})

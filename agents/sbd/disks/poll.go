@@ -23,8 +23,8 @@ const (
 	maxClaims = 8
 )
 
-// A Turn holds the result of reading a disk once. The disk's goroutine does not read again
-// until [Turn.Then] is called.
+// A Turn holds the result of reading a disk once. The disk is not read again until the
+// receiver calls [Turn.Then].
 type Turn struct {
 	sbd.Reading
 	next chan<- next
@@ -35,8 +35,8 @@ type next struct {
 	pause time.Duration
 }
 
-// Then resumes the disk's goroutine. The goroutine writes w unless w is nil, sleeps for
-// the given pause, and reads the disk again.
+// The Then method resumes the goroutine that polls the disk. That goroutine performs the
+// write w (if not nil), sleeps for the given pause, and reads the disk again.
 func (t Turn) Then(w *sbd.Write, pause time.Duration) { t.next <- next{w, pause} }
 
 // Poll repeatedly reads a node's slot on each device until ctx is done.

@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// Ours returns the SBD variables from Quorate's configuration file.
+// The Ours function returns the SBD variables from Quorate's configuration file.
 func Ours(node paths.Tree) (sbd.Variables, error) { return variables(node, "/etc/default/quorate") }
 
-// Theirs returns the variables from the sbd daemon's configuration file.
+// The Theirs function returns the variables from the sbd daemon's configuration file.
 func Theirs(node paths.Tree) (sbd.Variables, error) {
 	return variables(node, "/etc/default/sbd", "/etc/sysconfig/sbd")
 }

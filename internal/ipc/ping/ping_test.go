@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/internal/ipc/ping"
 )
 
-func TestPingSucceedsOnlyIfServerRunsAndIsNotLogged(t *testing.T) {
+func TestPingDetectsRunningServer(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "socket")
 	listener, err := net.Listen("unix", path)
 	if err != nil {
