@@ -182,7 +182,7 @@ type Link struct {
 
 // A CmapEntry is one key of the configuration and statistics map (cmap). Type is a cmap
 // type name, such as str, u8, u32 or i32. Value is the value as text, in hexadecimal for
-// the type bin.
+// the bin type.
 type CmapEntry struct {
 	Key, Type, Value string
 }

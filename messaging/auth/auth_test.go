@@ -136,7 +136,7 @@ func TestSimultaneousHandshakesTerminate(t *testing.T) {
 	}
 }
 
-func TestRestartedPeerIsAcceptedAndOldBootRejected(t *testing.T) {
+func TestPeerRestartInvalidatesOldBootID(t *testing.T) {
 	a, b1 := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	// Record b1's handshake packets, including its answer to the challenge.
 	var recorded [][]byte
@@ -235,7 +235,7 @@ func TestUnlistedAddressIsRefused(t *testing.T) {
 	wantReason(t, err, UnknownNode)
 }
 
-func TestKeyChangesWhenCounterEntersNextEpoch(t *testing.T) {
+func TestPacketCounterTriggersKeyChange(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	shake(t, a, b)
 	a.counter = 1<<32 - 2

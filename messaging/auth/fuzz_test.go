@@ -53,7 +53,7 @@ func newPair(t testing.TB) *pair {
 	return p
 }
 
-// keep saves the current state of guard b, so that the method back can restore it.
+// The keep method saves the state of guard b, so that the back method can restore it.
 func (p *pair) keep() {
 	p.peer, p.counter = *p.b.peers[1], p.a.counter
 	p.proven = *p.peer.proven
@@ -73,7 +73,7 @@ func (p *pair) untouched() bool {
 	return len(p.b.peers) <= 2 && known.proven.boot == p.proven.boot && known.proven.win == p.proven.win && known.unproven == nil
 }
 
-// forges passes guard b a packet that guard a did not send, and checks that b rejects it
+// The forges method gives guard b a forged packet, and checks that b rejects the packet
 // without side effects.
 func (p *pair) forges(t testing.TB, packet []byte) {
 	t.Helper()
@@ -114,9 +114,8 @@ func FuzzOpen(f *testing.F) {
 	f.Fuzz(func(t *testing.T, packet []byte) { p.forges(t, packet) })
 }
 
-// The function says makes a member that has the key send arbitrary packets. Each packet
-// must either be rejected or decrypt to its original content, and no packet may be
-// accepted twice.
+// The says method sends arbitrary packets from a node that has the key. Each packet must
+// either be rejected or decrypt to its original content. No packet may be accepted twice.
 func (p *pair) says(t testing.TB, data []byte) {
 	t.Helper()
 	p.back()

@@ -92,7 +92,7 @@ type peer struct {
 	proven    *session
 	unproven  *session // the latest session that sent a hello but is not verified yet
 	challenge [challengeLen]byte
-	echo      [challengeLen]byte // the peer's latest challenge to us
+	echo      [challengeLen]byte // the latest challenge received from the peer
 	derived   int                // keys derived in this second
 	second    time.Duration      // when this second began
 }
@@ -103,8 +103,8 @@ type session struct {
 	win   window
 	slots [maxKeys]slot
 	epoch uint32
-	// speaks is the range of protocol versions in the session's latest hello. The flag
-	// foreign is set if this node supports none of those versions.
+	// The speaks field holds the protocol versions listed in the session's latest hello.
+	// The foreign field is set if this node supports none of them.
 	speaks  protocol.Range
 	foreign bool
 }
@@ -115,8 +115,8 @@ type slot struct {
 	aeads   [2]cipher.AEAD // for the current and the next epoch
 }
 
-// slot returns the session's cipher slot for a cluster key. If the key has no slot yet, it
-// takes over the slot of a key that is no longer accepted.
+// The slot method returns the session's ciphers for a cluster key. A new key reuses the
+// slot of a key that is no longer accepted.
 func (s *session) slot(cluster uint64, keys []Key) *slot {
 	var free *slot
 	for i := range s.slots {
@@ -264,7 +264,7 @@ type Opened struct {
 	Reply bool
 }
 
-// Open verifies and decrypts a packet, and appends the plaintext to dst. The argument now
+// Open verifies and decrypts a packet, and appends the plaintext to dst. The now argument
 // is the monotonic time. Any error is a *[Refusal].
 func (g *Guard) Open(dst []byte, now time.Duration, src netip.Addr, packet []byte) (Opened, error) {
 	g.mu.Lock()

@@ -23,10 +23,11 @@ const (
 	helloLen     = speaksAt + 2
 )
 
-// A hello is a handshake message. It carries the sender's challenge and the protocol
-// versions that the sender supports. It also carries the answer to the receiver's latest
-// challenge, and the receiver's boot ID if the sender has verified it. Each of these two
-// fields is zero until the sender has a value for it.
+// A hello is a handshake message. It always carries the sender's challenge and supported
+// protocol versions.
+//
+// Two more fields are zero until the sender can fill them in: the answer to the receiver's
+// latest challenge, and the receiver's verified boot ID.
 type hello struct {
 	challenge, answer [challengeLen]byte
 	believes          BootID
@@ -124,7 +125,7 @@ func (g *Guard) Refused() map[Reason]uint64 {
 	return maps.Clone(g.refused)
 }
 
-// Refuse counts an authenticated packet that the caller rejects for its own reason.
+// Refuse counts a packet that passed authentication but was rejected by the caller.
 func (g *Guard) Refuse(r Reason, from messaging.NodeID) *Refusal {
 	g.mu.Lock()
 	defer g.mu.Unlock()

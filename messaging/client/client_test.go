@@ -63,9 +63,9 @@ func dial(t testing.TB, path string) *client.Bus {
 	return b
 }
 
-func TestBusConformsOverDirectStreams(t *testing.T) { conform(t, dial) }
+func TestBusConformanceOverDirectStreams(t *testing.T) { conform(t, dial) }
 
-func TestBusPassesConformanceSuiteWithMemoryReuse(t *testing.T) {
+func TestBusConformanceWithMemoryReuse(t *testing.T) {
 	conform(t, func(t testing.TB, path string) *client.Bus {
 		b := dial(t, path)
 		b.ReuseMemory()
@@ -75,7 +75,7 @@ func TestBusPassesConformanceSuiteWithMemoryReuse(t *testing.T) {
 
 // A message of any size must stay intact until the next call to Next, however far the
 // client has read ahead.
-func TestReusedMemoryIsNotWrittenWhileItIsRead(t *testing.T) {
+func TestBufferReuseDoesNotCorruptMessages(t *testing.T) {
 	_, path := serveOne(t)
 	b := dial(t, path)
 	b.ReuseMemory()
@@ -109,7 +109,7 @@ func TestReusedMemoryIsNotWrittenWhileItIsRead(t *testing.T) {
 	}
 }
 
-func TestBusConformsOverGRPC(t *testing.T) {
+func TestBusConformanceOverGRPC(t *testing.T) {
 	conform(t, func(t testing.TB, path string) *client.Bus {
 		conn, err := ipc.Dial(path)
 		if err != nil {
@@ -135,7 +135,7 @@ func conform(t *testing.T, dial func(testing.TB, string) *client.Bus) {
 	conformance.Run(t, func(t *testing.T, node messaging.NodeID) conformance.Bus { return dial(t, paths[node]) })
 }
 
-func TestGroupsEndWhenDaemonStopsAndClientReconnects(t *testing.T) {
+func TestClientReconnectsAfterDaemonRestart(t *testing.T) {
 	l := conformance.NewLab(t, 1)
 	l.StartAll()
 	t.Cleanup(l.StopAll)
@@ -173,7 +173,7 @@ func TestGroupsEndWhenDaemonStopsAndClientReconnects(t *testing.T) {
 
 // When a client stops reading from its socket, the daemon must remove it from the group
 // without blocking the other members.
-func TestClientThatDoesNotReadIsCutOff(t *testing.T) {
+func TestStalledClientIsDisconnected(t *testing.T) {
 	l, path := serveOne(t)
 	join := func(b messaging.Bus) messaging.Group {
 		g, err := b.Join(t.Context(), "g")
@@ -274,7 +274,7 @@ func BenchmarkOrder(b *testing.B) {
 
 // A group must use a direct stream instead of gRPC, whatever call options the generated
 // client adds. The test uses a group for which the server checks the caller's credentials.
-func TestGroupsHaveDirectStreams(t *testing.T) {
+func TestGroupsUseDirectStreams(t *testing.T) {
 	_, path := serveOne(t)
 	g, err := dial(t, path).Join(t.Context(), messaging.GroupCIB)
 	if err != nil {

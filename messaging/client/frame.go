@@ -10,14 +10,15 @@ import (
 	"github.com/quorate/quorate/messaging/server/wire"
 )
 
-// A frame is a reference-counted buffer that holds the bodies of several messages. It is
-// freed once the receiving goroutine and the readers of all its messages have released it.
+// A frame is a reference-counted buffer that holds several message bodies. The receiving
+// goroutine and each message's reader hold a reference. The frame is freed when all
+// references are released.
 type frame struct {
 	ipc.Memory
 	users atomic.Int32
 }
 
-// The type lent is a batch of events whose bodies are stored in a frame's buffer.
+// The lent type is a batch of events whose bodies are stored in a frame's buffer.
 type lent struct {
 	*wire.Deliveries
 	*frame

@@ -43,7 +43,7 @@ type group struct {
 }
 
 // An event is a group event that is queued for the caller. If buffers are reused, the
-// field frame holds the message's body.
+// frame field holds the message's body.
 type event struct {
 	messaging.Event
 	frame *frame
@@ -165,8 +165,8 @@ func (g *group) receive() {
 	}
 }
 
-// deliveries receives a batch of events. If f is not nil, the bodies are stored in its
-// buffer. The result may reuse the storage of the previous batch, which is passed in last.
+// The deliveries method receives a batch of events. If f is not nil, the bodies are stored
+// in f's buffer. The last parameter is the previous batch, whose storage may be reused.
 func (g *group) deliveries(last wire.Deliveries, f *frame) (wire.Deliveries, error) {
 	if g.direct == nil {
 		r, err := g.stream.Recv()
@@ -262,7 +262,7 @@ func (g *group) Multicast(ctx context.Context, body []byte) error {
 	return g.sendDirect(ctx, body)
 }
 
-// The method over returns the reason why the membership ended, or nil if it has not ended.
+// The over method returns the reason why the membership ended, or nil if it has not ended.
 func (g *group) over() error {
 	select {
 	case <-g.ended:

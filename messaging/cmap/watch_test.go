@@ -87,7 +87,7 @@ func TestWatchWithoutKeysReturnsImmediately(t *testing.T) {
 	}
 }
 
-func TestWatchThatIsNotReadIsCutOff(t *testing.T) {
+func TestStalledWatcherIsDisconnected(t *testing.T) {
 	m := New()
 	w, err := m.Watch("")
 	if err != nil {

@@ -37,7 +37,7 @@ func Load(path string) (*Config, error) {
 	return c, nil
 }
 
-// Read returns the configuration that text describes. The argument file is the file name
+// Read returns the configuration that text describes. The file argument is the file name
 // to use in messages.
 func Read(file string, text []byte) (*Config, error) {
 	text, form := savedtext.Decode(text)
@@ -84,8 +84,8 @@ type builder struct {
 	lines   map[string]int // line numbers of keys and sections, by schema path
 }
 
-// The method at returns the line number of the first of the given keys or sections that
-// appears in the file. It returns 1 if none of them appears.
+// The at method returns the line number of a key or section. It tries the given paths in
+// order, and returns 1 if the file has none of them.
 func (b *builder) at(paths ...string) int {
 	for _, p := range paths {
 		if l, ok := b.lines[p]; ok {
@@ -103,7 +103,7 @@ func (b *builder) warn(line int, format string, args ...any) {
 	b.cfg.Warnings = append(b.cfg.Warnings, Warning{b.cfg.File, line, fmt.Sprintf(format, args...)})
 }
 
-// section interprets one section of the file. The argument path is the section's path in
+// section interprets one section of the file. The path argument is the section's path in
 // the schema, and prefix is its path in cmap. The two differ for sections that cmap
 // numbers, such as nodes.
 func (b *builder) section(s *Section, path, prefix string) {
@@ -334,8 +334,8 @@ func (b *builder) assignTotem(k Key) {
 	}
 }
 
-// The table instead maps each knet compression model that Quorate does not support to a
-// substitute of similar strength or speed.
+// This table maps each unsupported knet compression model to a substitute of similar
+// strength or speed.
 var instead = map[string]string{"bzip2": "zstd", "lzma": "zstd", "lzo2": "lz4"}
 
 // timerField returns the field for a numeric key of the totem section, or nil.

@@ -14,7 +14,7 @@ import (
 )
 
 // fixed reports whether a key is read only at startup, in which case a reload keeps its
-// running value. The argument path is the path of the key's section.
+// running value. The path argument is the path of the key's section.
 func fixed(path, name string) bool {
 	switch path {
 	case "totem":
@@ -78,10 +78,9 @@ func changes(from, to []messaging.CmapEntry) []Change {
 	return out
 }
 
-// Amend returns the configuration that a node has after a reload, if it was running c and
-// reads the configuration fresh. The result equals fresh, except that keys that are read
-// only at startup keep their values from c. Amend also returns the changes to those keys,
-// which were not applied.
+// Amend computes the result of a reload, where c is the running configuration and fresh is
+// the newly read one. The result equals fresh, except that startup-only keys keep their
+// values from c. Amend also returns the ignored changes to those keys.
 func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error) {
 	root := fresh.root.clone()
 	keepFixed(root, c.root, "")
@@ -102,8 +101,8 @@ func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error)
 	return merged, changes(merged.Entries, fresh.Entries), nil
 }
 
-// keepFixed copies the keys that are read only at startup from the old section into s,
-// recursively. It does not handle sections that can be repeated.
+// keepFixed recursively copies the startup-only keys from the old section into s. It does
+// not handle sections that can be repeated.
 func keepFixed(s, old *Section, path string) {
 	keepKeys(s, old, path)
 	for _, name := range []string{"totem", "quorum", "logging", "system"} {
@@ -126,8 +125,7 @@ func keepFixed(s, old *Section, path string) {
 	}
 }
 
-// keepKeys replaces the keys of s that are read only at startup with their values in the
-// old section.
+// keepKeys resets the startup-only keys in s to their values in the old section.
 func keepKeys(s, old *Section, path string) {
 	s.Keys = slices.DeleteFunc(s.Keys, func(k Key) bool { return fixed(path, k.Name) })
 	for _, k := range old.Keys {

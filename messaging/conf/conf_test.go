@@ -82,7 +82,7 @@ func printLocal(t *testing.T, b *strings.Builder, c *Config, d *datadriven.TestD
 	fmt.Fprintf(b, "id=%d name=%q\n", n.ID, n.Name)
 }
 
-func TestBindAddrPrefersExactAddressToNetworkMatch(t *testing.T) {
+func TestBindAddrPrefersExactMatch(t *testing.T) {
 	ps := []netip.Prefix{netip.MustParsePrefix("192.0.2.7/24"), netip.MustParsePrefix("198.51.100.9/25")}
 	for in, want := range map[string]string{"192.0.2.0": "192.0.2.7", "198.51.100.9": "198.51.100.9", "198.51.100.0": "198.51.100.9"} {
 		got, err := BindAddr(in, ps)
@@ -95,7 +95,7 @@ func TestBindAddrPrefersExactAddressToNetworkMatch(t *testing.T) {
 	}
 }
 
-func TestLongLineIsRefusedWithItsNumber(t *testing.T) {
+func TestOverlongLineErrorIncludesLineNumber(t *testing.T) {
 	_, err := Read("f", []byte("totem {\n"+strings.Repeat("x", 512)+"\n}\n"))
 	if err == nil || err.Error() != "parser error: f:2: Line too long" {
 		t.Errorf("got %v", err)

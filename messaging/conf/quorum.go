@@ -232,8 +232,8 @@ func (c *Config) ExpectedVotes() uint32 {
 	return sum + c.DeviceVotes()
 }
 
-// quorumFault reports an error at the line of the first of the given keys that appears in
-// the file.
+// quorumFault reports an error in the quorum section. For the line number, it tries the
+// given keys in order and uses the first one that the file sets.
 func (b *builder) quorumFault(format string, keys ...string) {
 	line := 1
 	for _, k := range keys {
@@ -384,7 +384,7 @@ func (b *builder) checkNet() {
 	}
 }
 
-// word checks that a value is either unset or one of the allowed words.
+// The word method checks that a value is either unset or one of the allowed words.
 func (b *builder) word(key, value string, allowed ...string) {
 	if value != "" && !slices.Contains(allowed, value) {
 		b.quorumFault(fmt.Sprintf("quorum.%s is %q: use one of %s", key, value, strings.Join(allowed, ", ")), key)

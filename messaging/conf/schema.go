@@ -15,7 +15,7 @@ import (
 )
 
 // A rule describes the valid values of a key and its type in cmap. If max is 0, the value
-// is text. If enum is set, it lists the allowed values, and the field bad holds corosync's
+// is text. If enum is set, it lists the allowed values, and the bad field holds corosync's
 // error message for any other value.
 type rule struct {
 	typ      string

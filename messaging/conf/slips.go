@@ -10,10 +10,10 @@ import (
 
 const ownLine = "a comment needs a line of its own"
 
-// slip returns a hint if a value contains characters that are probably there by mistake,
-// for example because an editor inserted them or because they are usual in another file
-// format. It does not correct the value. The value must be read as corosync reads it, or
-// else a node's name could change during an upgrade.
+// The slip function returns a hint if a value contains likely typos, such as characters
+// inserted by an editor or syntax from another file format. It does not correct the value.
+// Quorate must read the value as corosync does, or a node's name could change during an
+// upgrade.
 func slip(value string) string {
 	for i := 1; i < len(value); i++ {
 		if value[i] == '#' && (value[i-1] == ' ' || value[i-1] == '\t') {
@@ -50,7 +50,7 @@ func lineSlip(line string) string {
 	return ""
 }
 
-// The function because appends a cause, if there is one, to corosync's error message.
+// The because function appends a cause, if there is one, to corosync's error message.
 func because(fault, cause string) string {
 	if cause == "" {
 		return fault
@@ -66,9 +66,9 @@ func (b *builder) warnOfSlip(k Key, path string) {
 	}
 }
 
-// miscased reports whether the name of an unknown section differs only in case from the
-// name of a section that affects membership. Such a section must not be ignored, because
-// the node would then start a different cluster than the file describes.
+// miscased reports whether an unknown section is really a membership-related section with
+// the wrong capitalization. Ignoring such a section would make the node start a different
+// cluster than the file describes.
 func miscased(path string) bool {
 	lower := strings.ToLower(path)
 	top, _, _ := strings.Cut(lower, ".")

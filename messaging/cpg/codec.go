@@ -61,7 +61,7 @@ const (
 	kindPacked  = 6 // a multicast with a compressed body
 )
 
-// The type local describes a group member as it is listed in its node's sync message.
+// The local type describes a group member as it is listed in its node's sync message.
 type local struct {
 	client uint64
 	pid    uint32

@@ -16,8 +16,8 @@ import (
 // *Service, *SyncDone, *Refused or *Protest.
 type Action interface{ action() }
 
-// A Submit action asks the caller to multicast a message in the total order. The field
-// Sync is set for the sync message that follows a ring change.
+// A Submit action asks the caller to multicast a message in the total order. The Sync
+// field is set for the sync message that follows a ring change.
 type Submit struct {
 	Body []byte
 	Sync bool
@@ -161,8 +161,8 @@ func (c *Core) Transitional(members []messaging.NodeID) {
 	}
 }
 
-// part removes the group members whose nodes are not in the next ring. Their departure is
-// reported with the next change of their groups.
+// The part method removes the group members whose nodes are not in the next ring. Each
+// departure is reported with the group's next membership change.
 func (c *Core) part() {
 	maps.DeleteFunc(c.known, func(id messaging.NodeID, _ bool) bool { return !c.trans[id] })
 	c.dropUnknown()
@@ -176,7 +176,7 @@ func setOf(ids []messaging.NodeID) map[messaging.NodeID]bool {
 	return s
 }
 
-// Regular starts a synchronization round for a new ring. The argument extra is opaque data
+// Regular starts a synchronization round for a new ring. The extra argument is opaque data
 // to include in this node's sync message.
 func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra []byte) []Action {
 	c.part()
@@ -299,9 +299,9 @@ func setOfNames(a, b map[string][]messaging.MemberChange) []string {
 	return slices.Compact(names)
 }
 
-// compare checks the member list in a node's sync message against this node's records of
-// that node's members. The two should be equal. If they differ, the list from the sync
-// message is used and a [Protest] action is emitted.
+// The compare method checks the group members listed in another node's sync message
+// against the local records. The two lists should be equal. If they differ, the sync
+// message wins and a [Protest] action is emitted.
 func (c *Core) compare(out []Action, node messaging.NodeID, says []local) []Action {
 	if slices.Equal(c.locals(node), says) {
 		return out

@@ -183,7 +183,8 @@ func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 	}
 }
 
-// wholly is an argument for the method change with which no message is lost.
+// The wholly function can be passed to the change method to simulate a ring change that
+// loses no message.
 func wholly(_, _ int) int { return 0 }
 
 func (n *wnode) join(group string) {
@@ -340,7 +341,7 @@ func TestJoinTakesEffectOnDelivery(t *testing.T) {
 
 // An invalid sync message must not stall the ring. All nodes, including the sender,
 // refuse it at the same point, and the ring continues without the sender.
-func TestInvalidSyncMessageIsRefusedOnceOnEveryNode(t *testing.T) {
+func TestAllNodesRejectInvalidSyncMessage(t *testing.T) {
 	ring, other, ids := messaging.RingID{Rep: 1, Seq: 8}, messaging.RingID{Rep: 1, Seq: 4}, []messaging.NodeID{1, 2, 3}
 	good := func(id messaging.NodeID) []byte {
 		return encodeSync(ring, []byte{byte(id)}, []local{{uint64(id), 1, "g"}})
@@ -404,7 +405,7 @@ func TestBadNamesAndSizesAreRefused(t *testing.T) {
 
 // A faulty node may list one client as a member of two groups. The client must not remain
 // in one of those groups after it has left.
-func TestClientListedTwiceJoinsOneGroup(t *testing.T) {
+func TestDuplicateClientJoinsOnlyOneGroup(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	c := New(1)
 	c.Regular(ring, []messaging.NodeID{1, 2}, nil)

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestMessagesAreMarkedTransitionalUntilLostMemberIsReported(t *testing.T) {
+func TestMessagesAreMarkedTransitionalDuringRingChange(t *testing.T) {
 	c := New(1)
 	both := messaging.RingID{Rep: 1, Seq: 5}
 	c.Regular(both, []messaging.NodeID{1, 2}, nil)

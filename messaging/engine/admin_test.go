@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-func TestKilledNodeExitsAndTheOthersContinue(t *testing.T) {
+func TestKillNodeStopsOnlyTheTarget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()

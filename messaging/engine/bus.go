@@ -70,7 +70,7 @@ type member struct {
 	group string
 	queue *eventQueue
 	ahead *semaphore.Weighted
-	// The next two fields are guarded by the engine's lock (see the type turn).
+	// The next two fields are guarded by the engine's lock (see the turn type).
 	left    bool
 	waiting int // number of this member's messages in Engine.waiting
 
@@ -211,8 +211,8 @@ func (m *member) Multicast(ctx context.Context, body []byte) error {
 	return nil
 }
 
-// letRead throttles a sender by waiting until the sender's own queue of received events is
-// no longer crowded; see crowdedEvents.
+// letRead throttles a sender. It waits while the sender has too many unread events; see
+// crowdedEvents.
 func (m *member) letRead(ctx context.Context) error {
 	timeout := m.e.cfg.Clock.NewTimer(crowdTimeout)
 	defer timeout.Stop()
@@ -267,7 +267,7 @@ func (m *member) acquire(ctx context.Context, weight int64) error {
 	return err
 }
 
-// release frees the queue space that the method acquire reserved.
+// release frees the queue space that the acquire method reserved.
 func (m *member) release(weight int64) {
 	m.ahead.Release(min(weight, maxAhead))
 	m.e.room.Release(weight)

@@ -76,7 +76,7 @@ type arbitration struct {
 	device    clock.Timer  // fires if the device stops polling
 	start     func()       // starts the configured device
 	stop      context.CancelFunc
-	denied    bool // quorum is withheld: the device refused its vote during a sync, or our sync message was rejected
+	denied    bool // quorum is withheld, because the device refused its vote or our sync message was rejected
 	holding   bool // this node's sync message is being delayed
 	lost      bool // members left without announcing it
 	needs     bool // the sync message is waiting for the device
@@ -340,8 +340,8 @@ func (b *Bus) UnregisterDevice(ctx context.Context) error {
 	return b.e.call(ctx, func() { b.e.actQuorum(b.e.votes.Unregister()) })
 }
 
-// withDevice adds the quorum device's cmap keys to the given list, if they have the given
-// prefix.
+// withDevice adds the quorum device's cmap keys to a list. It adds only keys that start
+// with the given prefix.
 func (e *Engine) withDevice(out []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
 	if e.cfg.Device.Arbiter == nil {
 		return out
@@ -349,8 +349,8 @@ func (e *Engine) withDevice(out []messaging.CmapEntry, prefix string) []messagin
 	return merge(out, e.cfg.Device.Arbiter.Entries(), prefix)
 }
 
-// merge appends those entries that have the given prefix to a list of cmap entries, and
-// sorts the result.
+// The merge function adds cmap entries to a list and sorts the result. It adds only
+// entries whose keys start with the given prefix.
 func merge(out, entries []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
 	for _, k := range entries {
 		if strings.HasPrefix(k.Key, prefix) {

@@ -31,8 +31,8 @@ type Draft struct {
 	// Text holds the file's cluster-wide settings, and Digest is their hash.
 	Digest reload.Digest
 	Text   []byte
-	// Compare lists the differences between this node's settings and the settings (the
-	// field Text) that another node sent.
+	// Compare lists the differences between the local settings and another node's
+	// settings. The other node's settings are given in the format of the Text field.
 	Compare func(node messaging.NodeID, theirs []byte) []string
 	// Report lists the settings that the reload changes, and the settings that would need
 	// a restart to change.
@@ -44,7 +44,7 @@ type Draft struct {
 	Apply func()
 }
 
-// The type sources lists the addresses from which each node may send.
+// The sources type lists the addresses from which each node may send.
 type sources struct {
 	known  map[messaging.NodeID]map[netip.Addr]uint8 // bit mask of links; a nil map allows any node and address
 	strict bool
@@ -79,8 +79,8 @@ func (s *sources) allowOn(id messaging.NodeID, src netip.Addr, link int) bool {
 	return s.known == nil || !s.strict || s.known[id][src.Unmap()]&(1<<link) != 0
 }
 
-// knownSource reports whether a sender and its address are allowed by the running
-// configuration or by the configuration that a reload has staged.
+// A knownSource checks whether a node may send from an address. It allows the addresses in
+// the running configuration, and those in a configuration that is about to be applied.
 type knownSource struct{ present, staged atomic.Pointer[sources] }
 
 func (k *knownSource) allow(id messaging.NodeID, src netip.Addr) bool {
@@ -103,7 +103,7 @@ func (k *knownSource) allowOn(id messaging.NodeID, src netip.Addr, link int) boo
 // reload.
 const maxFaultText = reload.MaxFault * reload.MaxFaults
 
-// The function faults splits an error into lines, to be sent in this node's vote on a
+// The faults function splits an error into lines, to be sent in this node's vote on a
 // reload.
 func faults(err error) []string {
 	text := err.Error()

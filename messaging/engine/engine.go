@@ -42,13 +42,13 @@ type Engine struct {
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
 	views viewBox
-	room  *semaphore.Weighted // limits the total size of the messages in the field waiting
+	room  *semaphore.Weighted // limits the total size of the messages in Engine.waiting
 	seen  refusalLog
 	// These fields measure the time spent encrypting and decrypting packets.
 	sealing, opening timing
 	packing          packing
 
-	// The remaining fields are guarded by the engine's lock (see the type turn).
+	// The remaining fields are guarded by the engine's lock (see the turn type).
 	wire     transport.Wire
 	core     *totem.Core
 	tape     *tape.Tape
@@ -62,7 +62,7 @@ type Engine struct {
 	names    map[messaging.NodeID]string // the names that nodes report for themselves
 	nextID   uint64                      // the last client ID that was assigned
 	waiting  []submission
-	joins    int // number of group joins in the field waiting
+	joins    int // number of group joins in Engine.waiting
 	todo     []totem.Event
 	stepping bool
 	now      time.Duration // time at which the current event's processing began
@@ -80,8 +80,8 @@ type Engine struct {
 	ring     messaging.RingID
 	ringSet  []messaging.NodeID
 	protocol protocol.Version // the protocol version of the current ring
-	// counted is the last ring whose votes were counted for quorum, and countedSet lists
-	// the members of that ring.
+	// The counted field is the last ring whose votes were counted for quorum. The
+	// countedSet field lists the members of that ring.
 	counted    messaging.RingID
 	countedSet []messaging.NodeID
 	asked      map[uint64]chan error // operations whose callers are waiting for the result
@@ -114,7 +114,7 @@ type target struct {
 	to   netip.AddrPort
 }
 
-// The type counters holds the engine's own statistics.
+// The counters type holds the engine's own statistics.
 type counters struct {
 	delivered, cutOff, protests, linkDown uint64
 	refused                               uint64 // rejected sync messages

@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-func TestThreeNodesOrderMessagesAndSurviveANodeFailure(t *testing.T) {
+func TestThreeNodeRingSurvivesNodeFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()
@@ -97,7 +97,7 @@ func TestCleanLeaveIsSeenAtOnce(t *testing.T) {
 	})
 }
 
-func TestRingSplitsDuringPartitionAndMergesAfterwards(t *testing.T) {
+func TestRingsMergeAfterPartitionHeals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()
@@ -154,7 +154,7 @@ func (l *lockedWriter) Write(p []byte) (int, error) {
 	return l.w.Write(p)
 }
 
-func TestBusConformsInProcess(t *testing.T) {
+func TestInProcessBusConformance(t *testing.T) {
 	l := conformance.NewLab(t, 2)
 	l.StartAll()
 	t.Cleanup(l.StopAll)
@@ -168,7 +168,7 @@ func TestBusConformsInProcess(t *testing.T) {
 }
 
 // A member that does not read is removed from its group, and the other members carry on.
-func TestReaderThatDoesNotReadIsCutOff(t *testing.T) {
+func TestStalledReaderIsDisconnected(t *testing.T) {
 	l := conformance.NewLab(t, 1)
 	l.StartAll()
 	t.Cleanup(l.StopAll)
@@ -212,7 +212,7 @@ func TestReaderThatDoesNotReadIsCutOff(t *testing.T) {
 
 // When one of two links fails, traffic moves to the other and the membership does not
 // change.
-func TestRingSurvivesLossOfOneOfTwoLinks(t *testing.T) {
+func TestRingSurvivesSingleLinkFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)
 		l.Tune = func(c *engine.Config) {
@@ -254,7 +254,7 @@ func TestRingSurvivesLossOfOneOfTwoLinks(t *testing.T) {
 
 func second(id messaging.NodeID) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 10, byte(id)}) }
 
-func TestRestartedNodeComesBackWithANewRing(t *testing.T) {
+func TestNodeRestartCreatesNewRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)
 		l.StartAll()
@@ -298,7 +298,7 @@ func TestRestartedNodeComesBackWithANewRing(t *testing.T) {
 }
 
 // Without a nodelist, any node that has the key may join, and it reports its own name.
-func TestNodesWithoutANodelistLearnTheirNames(t *testing.T) {
+func TestNodesExchangeNamesWithoutNodelist(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)
 		l.Tune = func(c *engine.Config) {

@@ -18,7 +18,7 @@ import (
 
 // The network stalls twice, and the ring survives. The log suggests a longer token timeout
 // once, and cmap shows the longest gap.
-func TestLateTokenLogsAdviceAboutTheTimeout(t *testing.T) {
+func TestLogSuggestsLongerTimeoutAfterLateToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var told []string

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// The type moments records the times at which a node's quorum view changed.
+// The moments type records the times at which a node's quorum view changed.
 type moments struct {
 	mu  sync.Mutex
 	all []moment // guarded by mu
@@ -56,8 +56,7 @@ func watchViews(ctx context.Context, n *conformance.Node) *moments {
 	return m
 }
 
-// first returns the earliest recorded change that satisfies the predicate and is not
-// before the given time.
+// The first method returns the earliest matching change at or after the given time.
 func (m *moments) first(from time.Time, so func(moment) bool) (moment, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -131,7 +130,7 @@ func TestLeaseDoesNotDelayAHealthyRing(t *testing.T) {
 	})
 }
 
-// The type asked is a fake quorum device that records its requests and answers when the
+// The asked type is a fake quorum device that records its requests and answers when the
 // test tells it to.
 type asked struct {
 	views chan engine.ArbiterView
@@ -148,7 +147,7 @@ func (a *asked) Run(ctx context.Context, poll engine.Poll) error {
 
 // When one of two nodes fails, the survivor sees the membership change only after the
 // quorum device has answered or timed out.
-func TestMembershipChangeWaitsForDeviceIfQuorumDependsOnIt(t *testing.T) {
+func TestMembershipChangeWaitsForQuorumDevice(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
 		answers bool
@@ -204,7 +203,7 @@ func TestMembershipChangeWaitsForDeviceIfQuorumDependsOnIt(t *testing.T) {
 	}
 }
 
-// The type stuck is a fake quorum device that blocks the engine, to imitate a paused
+// The stuck type is a fake quorum device that blocks the engine, to imitate a paused
 // process.
 type stuck struct{ hold chan chan struct{} }
 
@@ -220,7 +219,7 @@ func (s *stuck) Observe(engine.ArbiterView) {
 
 // A daemon that was paused beyond its lease must not report quorum, even before its timers
 // have fired.
-func TestPausedDaemonIsNotQuorateWhenItResumes(t *testing.T) {
+func TestDaemonLosesQuorumAfterLongPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &stuck{make(chan chan struct{}, 1)}
 		l := conformance.NewLab(t, 2)

@@ -14,8 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// tellGroup logs that multicast packets no longer reach a node, or that they reach it
-// again.
+// tellGroup logs when multicast to a node stops working or starts working again.
 func (e *Engine) tellGroup(c *link.GroupChange) {
 	group := e.groupOf(c.Link)
 	if c.Reaches {

@@ -35,7 +35,7 @@ func (s snooper) Receive(batch []transport.Packet) {
 // Node 3 receives no multicast at first, then receives it for a while, and then loses it
 // again. The ring must stay intact and deliver messages, and the other nodes must log each
 // change once.
-func TestRingSurvivesASwitchThatDropsMulticast(t *testing.T) {
+func TestRingSurvivesMulticastLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var told []string

@@ -17,7 +17,7 @@ import (
 // The path between two of three nodes fails in one direction, while both can still reach
 // the third node. The two nodes with the lowest IDs must keep quorum in a stable ring.
 // When the path works again, all three must form one ring.
-func TestAOneWayCutEndsInOneQuorateRing(t *testing.T) {
+func TestQuorumSurvivesOneWayLinkFailure(t *testing.T) {
 	for _, cut := range [][2]messaging.NodeID{{1, 3}, {3, 1}} {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)
@@ -51,10 +51,10 @@ func TestAOneWayCutEndsInOneQuorateRing(t *testing.T) {
 	}
 }
 
-// A faulty node stops receiving from one peer, and half a second later from the other. Its
-// report that the first peer is dead must not separate the two healthy nodes from each
-// other.
-func TestNodeThatGraduallyStopsReceivingDoesNotSplitTheOthers(t *testing.T) {
+// A faulty node stops receiving from one peer, and half a second later from the other. The
+// faulty node reports the first peer as dead. That report must not separate the two
+// healthy nodes.
+func TestFailingNodeDoesNotSplitHealthyNodes(t *testing.T) {
 	for _, c := range []struct{ deaf, first, then messaging.NodeID }{{2, 3, 1}, {1, 2, 3}, {3, 1, 2}} {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)
@@ -85,9 +85,8 @@ func TestNodeThatGraduallyStopsReceivingDoesNotSplitTheOthers(t *testing.T) {
 
 // When a cable is plugged in again, the kernel resolves each neighbor's address separately
 // and retries once a second. The returning node therefore reaches some members later than
-// others. This delay must not cause the member that it reaches last to be evicted from the
-// ring.
-func TestReturningNodeEvictsNoMemberWhileItsLinksComeUp(t *testing.T) {
+// others. No member may be evicted from the ring because it was reached late.
+func TestReturningNodeDoesNotEvictMembers(t *testing.T) {
 	for _, delay := range []time.Duration{1500 * time.Millisecond, 2500 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/cpg"
 )
 
-func TestReaderDecompressesMessagesAndDropsCorruptOnes(t *testing.T) {
+func TestReaderDropsCorruptCompressedMessages(t *testing.T) {
 	packer, err := compress.New("zstd", 0, 0)
 	if err != nil {
 		t.Fatal(err)

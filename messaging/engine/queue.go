@@ -30,10 +30,9 @@ const (
 	loneBody  = 8 << 10
 )
 
-// A member's sending is throttled while its own queue of received events exceeds
-// crowdedEvents or crowdedBytes. Each message that it sends then waits until its reader
-// catches up. The wait is limited to crowdTimeout, so that a member that never reads is
-// disconnected instead of deadlocking.
+// A member is throttled while its unread events exceed crowdedEvents or crowdedBytes. Each
+// send then waits for the member's reader to catch up. The wait lasts at most
+// crowdTimeout, so a member that never reads is disconnected instead of deadlocking.
 const (
 	crowdedEvents = 2048
 	crowdedBytes  = 8 << 20
@@ -88,7 +87,7 @@ func (q *eventQueue) push(ev messaging.Event) bool {
 	return true
 }
 
-// The function alone copies a small message, so that its body no longer keeps a larger
+// The alone function copies a small message, so that its body no longer keeps a larger
 // buffer in memory.
 func alone(ev messaging.Event) messaging.Event {
 	switch m := ev.(type) {

@@ -169,8 +169,8 @@ func (l *refusalLog) due(now time.Duration, k refusalKey) bool {
 	return true
 }
 
-// The table explain holds advice for each reason for rejecting a packet, if that reason
-// points to a configuration error.
+// This table maps packet rejection reasons to advice for the administrator. It covers only
+// reasons that suggest a configuration error.
 var explain = map[auth.Reason]string{
 	auth.OtherCluster: "its authkey or totem.cluster_name differs from ours",
 	auth.BadVersion:   "it uses another version of the protocol",

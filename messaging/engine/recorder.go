@@ -44,7 +44,7 @@ func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	return actions
 }
 
-// recording serializes the flight recorder. If the argument final is true, the result also
+// recording serializes the flight recorder. If the final argument is true, the result also
 // includes the current state of the state machines, which must then be consistent.
 func (e *Engine) recording(why string, final bool) []byte {
 	return e.tape.Dump(recorder.Header{Node: uint32(e.cfg.Self), Program: program(), Wall: e.cfg.Clock.Wall(), Why: why}, final)

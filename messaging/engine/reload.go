@@ -171,16 +171,16 @@ func (e *Engine) vote(a *reload.Read, d *Draft, err error) {
 	e.actReload(e.reload.core.Read(a.Round, res))
 }
 
-// follow applies a reload that this node missed.
+// The follow method applies a reload that this node missed.
 func (e *Engine) follow(a *reload.Behind, d *Draft, err error) {
 	if e.reload.core.Catching(*a) {
 		e.actReload(e.reload.core.Follow(*a, e.result(d, err)))
 	}
 }
 
-// keyEvery is the minimum interval between two attempts to find a new key by rereading the
-// configuration. The limit is needed because anyone can trigger an attempt by sending a
-// packet that claims to use another key.
+// keyEvery limits how often the configuration is reread to look for a new key. The limit
+// is needed because anyone can trigger a reread by sending a packet with an unknown key
+// ID.
 const keyEvery = 5 * time.Second
 
 // missedKey handles a packet that is encrypted with an unknown key. The other nodes may

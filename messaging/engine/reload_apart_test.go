@@ -17,7 +17,7 @@ import (
 
 // A node is removed from the nodelist while it is partitioned. It must stay out, although
 // its key and address were valid until recently.
-func TestRemovedNodeThatWasCutOffStaysOut(t *testing.T) {
+func TestRemovedNodeCannotRejoinAfterPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -45,7 +45,7 @@ func TestRemovedNodeThatWasCutOffStaysOut(t *testing.T) {
 // A node is partitioned just before it would receive the vote that decides a reload. It
 // returns either quickly, or only after the other nodes have stopped accepting the old
 // key. In both cases it must end up with the new configuration.
-func TestNodeThatMissedAReloadCatchesUp(t *testing.T) {
+func TestNodeCatchesUpAfterMissedReload(t *testing.T) {
 	for _, away := range []time.Duration{0, 10 * engine.Overlap} {
 		t.Run(away.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { missTheDecision(t, away) }) })
 	}

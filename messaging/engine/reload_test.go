@@ -38,7 +38,7 @@ type file struct {
 	fault string // if set, reading the file fails with this error
 }
 
-// The constant runs is the cmap key that shows which file the last reload applied.
+// The runs constant is the cmap key that shows which file the last reload applied.
 const runs = "totem.text"
 
 func (f file) text() []byte { return fmt.Appendf(nil, "%v %v %v %v", f.nodes, f.token, f.net, f.key) }
@@ -235,7 +235,7 @@ func TestReloadAddsASecondNode(t *testing.T) {
 	})
 }
 
-func TestTwoNodeOptionWorksAfterReloadRemovesThirdNode(t *testing.T) {
+func TestReloadShrinksClusterToTwoNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2)
 		defer l.StopAll()
@@ -252,7 +252,7 @@ func TestTwoNodeOptionWorksAfterReloadRemovesThirdNode(t *testing.T) {
 	})
 }
 
-func TestReloadRemovesANodeThatIsDown(t *testing.T) {
+func TestReloadRemovesOfflineNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -313,7 +313,7 @@ func TestReloadChangesTimersWhileMessagesFlow(t *testing.T) {
 	})
 }
 
-func TestReloadOfABrokenFileChangesNothingAnywhere(t *testing.T) {
+func TestInvalidFileAbortsReloadOnAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -355,7 +355,7 @@ func TestReloadOfABrokenFileChangesNothingAnywhere(t *testing.T) {
 	})
 }
 
-func TestCrashOfTheInitiatorBetweenThePhasesChangesNothing(t *testing.T) {
+func TestInitiatorCrashAbortsReload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -393,7 +393,7 @@ func TestCrashOfTheInitiatorBetweenThePhasesChangesNothing(t *testing.T) {
 	})
 }
 
-func TestReloadTimesOutIfANodeReadsItsFileTooSlowly(t *testing.T) {
+func TestReloadTimesOutOnSlowNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -464,7 +464,7 @@ func viewOf(t testing.TB, l *fileLab, id messaging.NodeID) messaging.QuorumView 
 	return s.View
 }
 
-func TestReloadMovesALinkWithoutMessageLoss(t *testing.T) {
+func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -497,7 +497,7 @@ func TestReloadMovesALinkWithoutMessageLoss(t *testing.T) {
 // A reload changes the addresses, and one node misses the deciding vote. That node is
 // still at its old address after the others have moved, and they must retransmit the vote
 // to it.
-func TestReloadMovesALinkIfOneNodeGetsTheDecisionLate(t *testing.T) {
+func TestReloadChangesAddressesDespiteDelayedVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()

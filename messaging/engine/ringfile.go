@@ -25,7 +25,7 @@ type RingFile struct {
 }
 
 // NewRingFile returns the store for a node's ring number, which is a file in the state
-// directory. The function wall supplies the current time, and is called only if the file
+// directory. The wall function supplies the current time, and is called only if the file
 // is missing or damaged.
 func NewRingFile(dir string, self messaging.NodeID, wall func() time.Time) *RingFile {
 	return &RingFile{path: filepath.Join(dir, fmt.Sprintf("ringid_%d", self)), wall: wall}

@@ -51,7 +51,7 @@ func TestLostRingNumberIsDerivedFromTheClock(t *testing.T) {
 	}
 }
 
-func TestRingNumberIsSavedAfterItsDirectoryIsDeleted(t *testing.T) {
+func TestRingFileRecreatesDeletedDirectory(t *testing.T) {
 	f := NewRingFile(filepath.Join(t.TempDir(), "gone"), 7, time.Now)
 	if err := f.Save(12); err != nil {
 		t.Fatal(err)

@@ -5,9 +5,8 @@ package engine
 
 import "github.com/quorate/quorate/messaging/totem"
 
-// ringsAhead is how many ring numbers the engine reserves on disk at startup. It is more
-// than the Totem state machine first asks for, so that the state machine does not have to
-// wait for a second disk write.
+// ringsAhead is how many ring numbers the engine reserves on disk at startup. The amount
+// covers the Totem state machine's first request, so startup needs only one disk write.
 const ringsAhead = 1 << 13
 
 // A ringSave tracks the persisting of ring numbers. Writes run one at a time in a separate

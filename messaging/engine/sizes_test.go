@@ -12,7 +12,7 @@ import (
 )
 
 // Incomplete and oversized packets must not accumulate in memory.
-func TestPartsOfPacketsTakeBoundedMemory(t *testing.T) {
+func TestPacketReassemblyUsesBoundedMemory(t *testing.T) {
 	var a assembly
 	part := func(id uint32, index, count byte, size int) []byte {
 		b := make([]byte, partHeader+size)

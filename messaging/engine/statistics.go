@@ -24,7 +24,7 @@ const statsPrefix = "stats."
 // maxMissed is the number of scheduling delays that stats.schedmiss lists.
 const maxMissed = 10
 
-// The type missed describes a scheduling delay of this process that was long enough for a
+// The missed type describes a scheduling delay of this process that was long enough for a
 // warning.
 type missed struct {
 	at    time.Time
@@ -204,7 +204,7 @@ type linkCounters struct {
 	data, ping, pong, pmtu packetCounters
 }
 
-// The method of returns the counters to which a heartbeat must be added.
+// This method selects the counters for the given kind of heartbeat.
 func (c *linkCounters) of(b *link.Beat) *packetCounters {
 	switch {
 	case b.Ack != 0:

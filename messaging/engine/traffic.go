@@ -21,7 +21,7 @@ import (
 // packetTypes is one more than the highest ring packet type.
 const packetTypes = int(wire.TypeHoldCancel) + 1
 
-// The type traffic counts ring packets and lost tokens. It observes the Totem state
+// The traffic type counts ring packets and lost tokens. It observes the Totem state
 // machine from outside, so that the state machine needs no code for these statistics.
 type traffic struct {
 	rx, tx  [packetTypes]uint64
@@ -31,10 +31,10 @@ type traffic struct {
 	taken   uint64                     // number of tokens that the core accepted
 	gaps    tokengap.Record            // the intervals between accepted tokens
 	advised time.Duration              // when a token timeout was last suggested, or 0
-	// The fields consensus and errors hold the numbers of consensus timeouts and of send
-	// errors at the time when the current ring was formed.
+	// These fields count the consensus timeouts and send errors that had occurred when the
+	// current ring was formed.
 	consensus, errors uint64
-	// The field services counts all delivered messages by kind. The field own counts only
+	// The services field counts all delivered messages by kind. The own field counts only
 	// the messages that this node sent.
 	services, own [serviceKinds]uint64
 }
@@ -184,7 +184,7 @@ var opKinds = map[uint8]serviceKind{
 	opExpected: voteChange, opVotes: voteChange, opCancelWFA: voteChange, opReload: cfgReload, opKill: cfgKill, opInfo: voteInfo,
 }
 
-// A corosyncService describes one of corosync's services for cmap. The field messages maps
+// A corosyncService describes one of corosync's services for cmap. The messages field maps
 // each of the service's message numbers to the corresponding kinds of Quorate messages.
 type corosyncService struct {
 	id       uint64

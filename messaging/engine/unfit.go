@@ -59,9 +59,9 @@ func (e *Engine) fit(id messaging.NodeID) {
 	}
 }
 
-// ofRound reports whether an event belongs to the synchronization of one particular ring.
-// Such an event must not be applied to the next ring. That could otherwise happen, because
-// the step that delivers the last sync message can also install the next ring.
+// ofRound reports whether an event is part of a ring's synchronization. Such an event must
+// not be applied to the next ring. The check is needed because a single step can both
+// deliver the last sync message and install the next ring.
 func ofRound(ev totem.Event) bool {
 	switch ev := ev.(type) {
 	case *totem.Submit:

@@ -22,7 +22,7 @@ import (
 
 // Client requests are queued at their node during a synchronization, up to a limit that
 // all clients share.
-func TestRequestsQueuedDuringSynchronizationAreBounded(t *testing.T) {
+func TestRequestQueueIsBoundedDuringSynchronization(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)
 		l.Tune = func(c *engine.Config) { c.Name = strings.Repeat("x", cpg.MaxExtra) } // the first synchronization never completes

@@ -54,9 +54,9 @@ func (e *Engine) nameOf(id messaging.NodeID) string {
 	return cmp.Or(name, fmt.Sprintf("node %d", id))
 }
 
-// keepApart logs that a node's protocol version is too old or too new, and tells the ring
-// that the node is down. A third node that is compatible with both that node and the local
-// node can then share a ring with only one of them.
+// keepApart logs that a peer's protocol version is too old or too new, and tells the ring
+// that the peer is down. Even if a third node is compatible with both sides, it then forms
+// a ring with only one of them.
 func (e *Engine) keepApart(id messaging.NodeID) {
 	why := e.tooOld(id)
 	if why == "" {

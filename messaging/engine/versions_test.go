@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// The function releases gives each node of a lab its own range of supported protocol
+// The releases function gives each node of a lab its own range of supported protocol
 // versions.
 func releases(l *conformance.Lab) map[messaging.NodeID]protocol.Range {
 	speak := map[messaging.NodeID]protocol.Range{}
@@ -84,7 +84,7 @@ func TestARingIsUpgradedNodeByNode(t *testing.T) {
 // A node whose protocol version is too old is not admitted to the ring. Both that node and
 // the others explain what to do, in cmap and in the list of missing nodes. After an
 // upgrade, the node joins.
-func TestNodeThatIsTooOldIsRejectedWithAnExplanation(t *testing.T) {
+func TestOutdatedNodeIsRejectedWithExplanation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		speak := releases(l)
@@ -113,7 +113,7 @@ func TestNodeThatIsTooOldIsRejectedWithAnExplanation(t *testing.T) {
 
 // Two nodes have no common version, and the third is compatible with both. As with a
 // broken link, the result is one stable ring of two nodes.
-func TestNodeCompatibleWithTwoIncompatiblePeersJoinsOne(t *testing.T) {
+func TestIncompatibleNodesNeverShareARing(t *testing.T) {
 	for _, middle := range []messaging.NodeID{1, 2, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)

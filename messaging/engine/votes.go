@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// The type extra is the engine's part of a sync message. It holds the node's votes and the
+// The extra type is the engine's part of a sync message. It holds the node's votes and the
 // settings that nodes compare with each other.
 type extra struct {
 	Info        quorum.Info

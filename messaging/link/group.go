@@ -25,9 +25,9 @@ import (
 // a link.
 type SendGroup struct{ Link int }
 
-// A GroupChange action reports that multicast packets on a link no longer reach a peer, or
-// that they reach it again. It is emitted only for a peer that can hear this node by
-// unicast. Nothing is reported as long as multicast works.
+// A GroupChange action reports that multicast to a peer has stopped or resumed working on
+// a link. It is emitted only if the peer can hear this node by unicast. Nothing is
+// reported as long as multicast works.
 type GroupChange struct {
 	Peer    messaging.NodeID
 	Link    int
@@ -42,14 +42,14 @@ type reach struct {
 	heard   bool          // the peer's multicast is being received
 	silence time.Duration // time since the peer's last multicast packet
 	hearsUs bool          // the peer reports that it receives our multicast
-	told    bool          // the value of the field heard that our last heartbeat reported
+	told    bool          // the value of reach.heard that was sent in our last heartbeat
 	barred  bool          // a multicast failure has been reported
-	news    time.Duration // how long the field barred has been out of date
+	news    time.Duration // how long reach.barred has differed from the observed state
 }
 
 const (
-	// groupIntervals is how many heartbeat intervals may pass without a multicast packet
-	// from a peer before that peer's multicast counts as lost.
+	// A peer's multicast counts as lost after groupIntervals heartbeat intervals without a
+	// multicast packet.
 	groupIntervals = 3
 	// changeIntervals is how many heartbeat intervals a change in multicast reachability
 	// must last before it is reported. The delay is needed because several heartbeats in a

@@ -206,9 +206,9 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// returned is the remainder of a grace period during which no peer is declared dead.
-	// The period starts when a peer is heard again after being silent for almost
-	// NodeLimit, because the other peers may be about to return too.
+	// The returned field holds the time left in a grace period, during which no peer is
+	// declared dead. The period starts when a peer comes back after almost NodeLimit of
+	// silence, because the other peers may be about to come back too.
 	returned time.Duration
 	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
@@ -322,9 +322,9 @@ func (c *Core) beat(id messaging.NodeID, p *path, size int) *SendBeat {
 	return &SendBeat{Peer: id, Link: p.link, Beat: b}
 }
 
-// hears reports whether a heartbeat should tell the peer that this node hears it on a
-// link. If there are other links, the answer becomes false before the link is declared
-// down, so that the peer can switch links early.
+// The hears method computes [Beat.Hears] for a heartbeat to a peer. If the peer has other
+// links, the result turns false before this link is declared down, so that the peer can
+// switch links early.
 func (c *Core) hears(id messaging.NodeID, p *path) bool {
 	if len(c.peers[id].links) == 1 {
 		return p.up
@@ -332,19 +332,18 @@ func (c *Core) hears(id messaging.NodeID, p *path) bool {
 	return c.fresh(p)
 }
 
-// Sent records that a packet was sent to a peer on a link. This normally postpones the
-// next heartbeat. It does not if there are multiple links, because heartbeats then measure
-// the quality of each link. It also does not on a multicast link, because heartbeats there
-// report whether multicast works.
+// Sent records that a packet was sent to a peer on a link. This postpones the next
+// heartbeat, except in two cases. With multiple links, heartbeats are needed to measure
+// link quality. On a multicast link, they are needed to report whether multicast works.
 func (c *Core) Sent(peer messaging.NodeID, link int) {
 	if ps := c.peers[peer]; ps != nil && len(ps.links) == 1 && ps.paths[link] != nil && !c.cfg.Group[link] {
 		ps.paths[link].idle = 0
 	}
 }
 
-// Settled returns two results: whether a call of [Core.Heard] would have no effect, and
-// whether a call of [Core.Sent] would have no effect. A call has no effect if the method
-// has already been called since the last tick.
+// Settled reports, separately for [Core.Heard] and [Core.Sent], whether the caller can
+// skip calling that method. A call can be skipped if the method has already been called
+// since the last tick.
 func (c *Core) Settled(peer messaging.NodeID, link int) (heard, sent bool) {
 	p, ps := c.path(peer, link), c.peers[peer]
 	if p == nil {

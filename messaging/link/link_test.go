@@ -172,7 +172,7 @@ func nextSeq(c *Core, peer messaging.NodeID, link int) uint32 {
 	return 1
 }
 
-// The function beats delivers a number of heartbeats on both links of a peer, one every
+// The beats function delivers a number of heartbeats on both links of a peer, one every
 // three ticks. On link 1, one in every lostEvery heartbeats is lost. The function prints
 // all actions except outgoing heartbeats.
 func beats(b *strings.Builder, c *Core, now *time.Duration, peer messaging.NodeID, count, lostEvery int) {
@@ -229,7 +229,7 @@ func show(b *strings.Builder, now time.Duration, as []Action) {
 	}
 }
 
-func TestLinkTimeoutBelowThreeHeartbeatIntervalsIsRejected(t *testing.T) {
+func TestTooShortLinkTimeoutIsRejected(t *testing.T) {
 	if _, err := New(Config{Interval: time.Second, Limit: 2 * time.Second, Refusals: 1}); err == nil {
 		t.Error("accepted")
 	}
@@ -260,7 +260,7 @@ func TestPausedProcessReportsNoPeerDown(t *testing.T) {
 // If a peer's daemon is gone but its machine is up, the peer must not be reported down
 // until the grace period for a restart has passed. This holds even if the limit on silence
 // is shorter.
-func TestRefusingPeerIsDownAfterRestartGrace(t *testing.T) {
+func TestCrashedPeerGetsTimeToRestart(t *testing.T) {
 	for _, token := range []time.Duration{500 * time.Millisecond, 5 * time.Second} {
 		t.Run(token.String(), func(t *testing.T) { refusedPeer(t, DefaultConfig(token)) })
 	}

@@ -157,7 +157,7 @@ func containsAll(got map[int]bool, want []int) bool {
 
 // If a link fails in one direction, both sides must stop using it even before it is
 // declared down. That is well before the token timeout.
-func TestDeadLinkIsAbandonedBeforeItsLimit(t *testing.T) {
+func TestTrafficLeavesDeadLinkBeforeTimeout(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
 		p := newPair(t, cfg, 2, rapid.Uint64().Draw(t, "seed"))

@@ -49,8 +49,8 @@ const (
 // for a while before it is good again.
 const (
 	qualityBeats = 32 // number of recent heartbeats considered
-	maxLost      = 4  // most losses at which a link stays good
-	maxLostNew   = 1  // most losses at which a link becomes good
+	maxLost      = 4  // a good link stays good with up to this many losses
+	maxLostNew   = 1  // a link becomes good with at most this many losses
 	minBeats     = 16 // default number of heartbeats needed to become good
 )
 
@@ -65,8 +65,8 @@ type quality struct {
 	good  bool
 }
 
-// note records the sequence number of a received heartbeat. The argument least is the
-// number of heartbeats that must have been received or lost before the link can count as
+// The note method records the sequence number of a received heartbeat. The least parameter
+// is how many heartbeats, received or lost, must be observed before the link can count as
 // good.
 func (q *quality) note(seq uint32, least int) {
 	step := int32(seq - q.last)
@@ -95,8 +95,8 @@ func (c *Core) fresh(p *path) bool {
 	return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()
 }
 
-// lateBeats is a bit mask of the last eight heartbeats. The method sure returns true only
-// if all of them arrived.
+// lateBeats is a bit mask for the last eight heartbeats. All eight must have arrived for a
+// link to count as trouble-free; see Core.sure.
 const lateBeats = 1<<8 - 1
 
 // sure reports whether a link is good and shows no sign of trouble: no heartbeat is

@@ -112,9 +112,9 @@ func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 	}
 }
 
-// reach makes the socket accessible to everyone, or restricts it again. It never removes
-// the search permission from the directory. That is safe, because the other sockets in the
-// directory have their own permissions.
+// The reach function opens the socket to all users, or restricts access again. It never
+// removes the directory's search permission. That is safe, because the other sockets in
+// the directory have their own permissions.
 func reach(path string, all bool) error {
 	mode := os.FileMode(closedSocket)
 	if all {

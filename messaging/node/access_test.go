@@ -37,7 +37,7 @@ func access(t *testing.T, main string, files map[string]string) (*conf.Config, e
 	return conf.Load(filepath.Join(dir, "corosync.conf"))
 }
 
-func TestAllowedUsersAreReadFromConfigFileAndUIDGIDDirectory(t *testing.T) {
+func TestAllowedUsersComeFromConfigurationFiles(t *testing.T) {
 	c, err := access(t, "uidgid {\n\tuid: 1001\n\tgid: root\n}\n", map[string]string{
 		"b": "uidgid {\n\tgid: 4242\n}\n", "a": "# of a package\nuidgid {\n\tuid: root\n}\nuidgid {\n\tuid: 7\n}\n",
 	})
@@ -99,7 +99,7 @@ func TestAccessErrorsHaveLineNumbers(t *testing.T) {
 	}
 }
 
-func TestSocketIsWorldAccessibleWhileUIDGIDKeysExist(t *testing.T) {
+func TestSocketPermissionsFollowAccessKeys(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "run", "messagingd.sock")
 	if err := os.Mkdir(filepath.Dir(path), 0o750); err != nil {
 		t.Fatal(err)

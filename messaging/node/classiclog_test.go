@@ -104,7 +104,7 @@ func TestClassicLogFiltersBySubsystem(t *testing.T) {
 	}
 }
 
-// announce imitates the engine's function of the same name. The method sourceLocked skips
+// announce imitates the engine's function of the same name. The sourceLocked method skips
 // that function when it looks for the origin of a message.
 func announce(c *ClassicLog) {
 	c.Write(engine.Announcement{Level: "notice", Subsys: "CFG", Text: "said"})

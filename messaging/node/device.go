@@ -39,7 +39,7 @@ const DeviceName = "Qdevice"
 const heartbeatShare = 5
 
 // arbitration configures the quorum lease, the tracking of expected votes, and the quorum
-// device. The argument dir is the state directory.
+// device. The dir argument is the state directory.
 func arbitration(s Source, c *conf.Config, cfg *engine.Config, dir string) error {
 	q := &c.Quorum
 	cfg.Lease = q.Lease.Millis(0)

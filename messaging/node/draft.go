@@ -108,9 +108,9 @@ func (r *Reader) refreshed(ctx context.Context) (Source, error) {
 	return s, err
 }
 
-// checkAddresses rejects a new local address that the machine does not have, because the
-// node would become unreachable. It accepts an address that the node is already using,
-// because its interface may only be down temporarily.
+// checkAddresses rejects a new local address if the machine does not have it, because the
+// node would become unreachable. An address that is already in use is always accepted,
+// because the interface may be down only temporarily.
 func checkAddresses(m conf.Machine, c *conf.Config, running []engine.Link, cfg *engine.Config) error {
 	for _, l := range cfg.Links {
 		if isOf(m, l.Local) || slices.ContainsFunc(running, func(r engine.Link) bool { return r.Number == l.Number && r.Local == l.Local }) {

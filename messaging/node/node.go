@@ -42,7 +42,7 @@ type Source struct {
 	Log      *slog.Logger
 	Announce func(engine.Announcement)
 	// Refresh returns a new description of the machine for a reload, because the machine's
-	// addresses may have changed. If Refresh is nil, the field Machine is used again.
+	// addresses may have changed. If Refresh is nil, the Machine field is used again.
 	Refresh func(context.Context) (conf.Machine, error)
 	// Logging receives the logging section at startup and after each reload. It may be
 	// nil.
@@ -161,7 +161,7 @@ func place(s Source, c *conf.Config, cfg *engine.Config) error {
 	return checkGroups(c, cfg.Links)
 }
 
-// newLink creates a link of this node. If the argument group is true, the link uses
+// newLink creates a link of this node. If the group argument is true, the link uses
 // multicast.
 func newLink(c *conf.Config, number int, local netip.Addr, group bool) engine.Link {
 	l := engine.Link{Number: number, Local: local, Port: uint16(c.Port(number))}

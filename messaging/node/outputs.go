@@ -31,7 +31,7 @@ func levelOf(level string) slog.Level {
 // error and the syslog socket.
 type Outputs struct{ Stderr, Syslog slog.Level }
 
-// OutputsOf returns the log outputs that the logging section selects. The argument started
+// OutputsOf returns the log outputs that the logging section selects. The started argument
 // is the log level given on the command line.
 //
 // If standard error is the journal, it is also the system log. Then to_syslog applies

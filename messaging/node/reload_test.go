@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// The type filed is a test node with real sockets and with configuration files that can be
+// The filed type is a test node with real sockets and with configuration files that can be
 // reloaded.
 type filed struct {
 	*realNode
@@ -153,7 +153,7 @@ func TestReloadOfRealFiles(t *testing.T) {
 	await(t, a.realNode, 3)
 }
 
-func TestNodeRefusesAnAddressThatItsMachineLacks(t *testing.T) {
+func TestReloadRejectsNonLocalAddress(t *testing.T) {
 	old := confText(38, 2, "")
 	a, b := startFiled(t, 1, old, 1), startFiled(t, 2, old, 1)
 	await(t, a.realNode, 2)
@@ -173,7 +173,7 @@ func TestNodeRefusesAnAddressThatItsMachineLacks(t *testing.T) {
 	}
 }
 
-func TestNodeThatLostItsAddressAdoptsTheNewlyConfiguredOne(t *testing.T) {
+func TestNodeFollowsAddressChange(t *testing.T) {
 	good := confText(39, 2, "")
 	a := startFiled(t, 1, good, 1)
 	b := startWithEdit(t, 2, strings.Replace(good, "127.0.39.2", "192.0.2.2", 1), good, 1)

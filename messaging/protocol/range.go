@@ -23,17 +23,16 @@ func Spoken() Range { return Range{Oldest, Newest} }
 // Valid reports whether the range contains any version.
 func (r Range) Valid() bool { return r.Oldest > 0 && r.Oldest <= r.Newest }
 
-// The method And returns the intersection of the ranges r and o. If they do not overlap,
+// The And method returns the intersection of the ranges r and o. If they do not overlap,
 // the result is an invalid range (see [Range.Valid]).
 func (r Range) And(o Range) Range { return Range{max(r.Oldest, o.Oldest), min(r.Newest, o.Newest)} }
 
 // String formats the range, for example as "1..2".
 func (r Range) String() string { return fmt.Sprintf("%d..%d", r.Oldest, r.Newest) }
 
-// Refusal returns a message that explains why this node, which supports the versions r, is
-// incompatible with the named node. The message says which of the two nodes needs an
-// upgrade, and is worded to follow the other node's name. It is empty if the two ranges
-// overlap.
+// Refusal explains why the named node is incompatible with the local node, which supports
+// the versions in r. The message says which node needs an upgrade. Callers put the other
+// node's name in front of it. The message is empty if the two version ranges overlap.
 func (r Range) Refusal(name string, theirs Range) string {
 	return r.RefusalOf("messaging protocol", name, theirs)
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LeaseFactor is the number of heartbeat intervals for which the server's vote stays
-// valid. The time is measured from when the client sent the latest request that the server
-// has answered.
+// LeaseFactor is how long the server's vote stays valid, in heartbeat intervals. The
+// period starts when the client sends a request, and counts only if the server answers
+// that request.
 const LeaseFactor = 1.25
 
 // Limits and defaults.
@@ -134,7 +134,7 @@ type Send struct{ Message *qnet.Message }
 // for that connection.
 type HangUp struct{ Reason string }
 
-// A Check action runs the heuristics. The field Sync is set if a membership change is
+// A Check action runs the heuristics. The Sync field is set if a membership change is
 // waiting for the result.
 type Check struct {
 	Run  uint64

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// The function hears feeds arbitrary server messages to a client. The first byte of the
+// The hears function feeds arbitrary server messages to a client. The first byte of the
 // input selects the client's options. Each message then consists of the elapsed time, the
 // type, a two-byte length and the options.
 func hears(t testing.TB, data []byte) {

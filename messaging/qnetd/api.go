@@ -31,7 +31,7 @@ type Config struct {
 	// KeepActive is the default of the "keep active partition" tie breaker, for clients
 	// that do not set it.
 	KeepActive bool
-	// MaxClients limits the number of connections. If it is 0, the constant MaxClients
+	// MaxClients limits the number of connections. If it is 0, the MaxClients constant
 	// applies.
 	MaxClients int
 }
@@ -56,7 +56,7 @@ type Received struct {
 	Malformed bool
 }
 
-// A Secured event reports a completed TLS handshake. The field Names holds the names in
+// A Secured event reports a completed TLS handshake. The Names field holds the names in
 // the client's verified certificate, or nil if the client sent no certificate.
 type Secured struct {
 	Client Client

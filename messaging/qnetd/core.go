@@ -45,7 +45,7 @@ type client struct {
 	lastVote  qnet.Vote // for status output
 }
 
-// The type lists holds a client's latest reports about its cluster.
+// The lists type holds a client's latest reports about its cluster.
 type lists struct {
 	config      []qnet.Node
 	confVersion qnet.Opt[uint64]
@@ -57,7 +57,7 @@ type lists struct {
 	regular     qnet.Heuristics // the latest periodic result
 }
 
-// The type told describes the last vote that the server sent to a client.
+// The told type describes the last vote that the server sent to a client.
 type told struct {
 	vote    qnet.Vote
 	ring    qnet.RingID
@@ -113,9 +113,9 @@ func (c *Core) open(ev *Opened) {
 	c.clients[ev.Client] = &client{id: ev.Client, addr: ev.Addr, opened: c.now, heard: c.now}
 }
 
-// makeRoom frees a connection slot by closing a connection that has not completed the init
-// exchange. It finds the address that has the most such connections, and closes the oldest
-// connection from that address. One host therefore cannot lock out the others.
+// makeRoom frees a connection slot by closing an uninitialized connection. It picks the
+// host with the most uninitialized connections and closes the oldest of them. One host
+// therefore cannot lock out the others.
 func (c *Core) makeRoom() bool {
 	silent := map[string][]*client{}
 	for _, cl := range c.clients {

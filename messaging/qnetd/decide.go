@@ -15,14 +15,14 @@ type cluster struct {
 	name    string
 	since   time.Duration
 	clients []*client // sorted by node
-	// winners lists the nodes of the partition that the last decision chose. The flag
-	// decided is set while that decision is still current.
+	// The winners field lists the nodes that were last chosen to get the vote. The decided
+	// field is true while that choice is still current.
 	winners []uint32
 	decided bool
 	// granted lists the winners that were last given the vote.
 	granted []uint32
-	// ghosts tracks the nodes that held the vote when their connection broke. It maps each
-	// such node to the time until which the node may still be using the vote.
+	// The ghosts field tracks nodes that held the vote when their connection broke. Each
+	// such node may still use the vote until the recorded time.
 	ghosts map[uint32]time.Duration
 }
 
@@ -73,8 +73,8 @@ func (c *Core) decide(k *cluster) (decided bool) {
 	return true
 }
 
-// grant sends the vote to the winning nodes once no losing node can still believe that it
-// has the vote.
+// The grant method sends the vote to the winning nodes. It does so only after every losing
+// node has certainly given up the vote.
 func (c *Core) grant(k *cluster) {
 	if k == nil || !k.decided || c.now < k.embargo(c) {
 		return
@@ -257,8 +257,8 @@ func (p *partition) newcomers() bool {
 	return !slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.told.ever })
 }
 
-// The function most returns the partitions for which the given function returns the
-// highest value.
+// The most function returns the partitions with the highest value, as computed by the
+// callback.
 func most(parts []*partition, value func(*partition) int) (out []*partition) {
 	for _, p := range parts {
 		switch {
@@ -271,8 +271,8 @@ func most(parts []*partition, value func(*partition) int) (out []*partition) {
 	return out
 }
 
-// first returns the partition that contains the tie breaker node. If no partition contains
-// that node, it returns the partition that has the client with the lowest node ID.
+// The first function returns the partition that contains the tie breaker node. If there is
+// none, it returns the partition with the lowest connected node ID.
 func first(parts []*partition, tie uint32) *partition {
 	for _, p := range parts {
 		if has(p.members, tie) {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// The function hears feeds arbitrary messages from three connections to a server. Each
+// The hears function feeds arbitrary messages from three connections to a server. Each
 // message in the input consists of the client and elapsed time, the type, a two-byte
 // length and the options.
 func hears(t testing.TB, data []byte) {

@@ -156,7 +156,7 @@ func (w *world) check() {
 
 // At most one partition may have the vote, despite delayed messages, connections that
 // close or silently break, reconnecting clients and server restarts.
-func TestAtMostOnePartitionHasTheVoteAtAnyMoment(t *testing.T) {
+func TestAtMostOnePartitionHasTheVote(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &world{t: t, alg: rapid.SampledFrom([]qnet.Algorithm{qnet.FFSplit, qnet.LMS}).Draw(t, "algorithm"), now: time.Minute}
 		w.core = New(Config{TLS: qnet.TLSSupported}, 0)

@@ -118,8 +118,8 @@ type Info struct {
 	Tie   messaging.NodeID
 	Epoch uint64
 	// Base is the ring number at which the expected votes were lowered, or 0 if they were
-	// never lowered. Only members that have been in a quorate view since that ring count
-	// toward the lowered quorum.
+	// never lowered. After a lowering, a member's votes count only if it has been in a
+	// quorate partition since that ring.
 	Base uint64
 }
 

@@ -30,8 +30,8 @@ func (c *Core) total() (votes, nodes uint32) {
 }
 
 // orderedTotal returns the votes of this partition, using only information that all
-// members share. Unlike the method total, it includes the device's votes if any member has
-// announced that it has them.
+// members share. It includes the device's votes if any member has announced having them.
+// The total method, in contrast, looks only at this node's device.
 func (c *Core) orderedTotal() uint32 {
 	votes, _ := c.nodeVotes()
 	for _, n := range c.nodes {

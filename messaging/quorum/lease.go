@@ -17,22 +17,20 @@ import "time"
 // to allow for clock drift.
 type Lease struct {
 	length time.Duration
-	// The fields before and last hold the arrival times of the last two tokens of the
-	// current ring.
+	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// parted is set once the ring of the current quorum view has ended. The field started
-	// then holds the start of that ring's lease, and the field ended holds the time of its
-	// last token.
+	// The parted field is set once the node has left the ring of its current quorum view.
+	// The started and ended fields then hold that ring's lease start and last token time.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // the current ring, or the ended one, has a single member
-	// gone is set once the most recently installed ring has also ended. The field late
-	// then holds the start of that ring's lease, which is needed if the ring's quorum view
-	// is delivered afterwards.
+	// The gone field is set once the node has also left the most recently installed ring.
+	// The late field then holds that ring's lease start, in case the ring's quorum view is
+	// delivered afterwards.
 	gone, lateAlone bool
 	late            time.Duration
-	// The field act is the earliest time at which this node may act on any ring's quorum.
-	// A lost member may still be active until then.
+	// The node must not act on quorum before this time, because a lost member may still be
+	// active.
 	act time.Duration
 }
 
@@ -57,8 +55,8 @@ func NewLease(length, now time.Duration) Lease {
 	return l
 }
 
-// end returns the time by which the leases of all members have expired, given the time
-// of this node's last token.
+// The end method takes the time of this node's last token, and returns when all members'
+// leases will have expired.
 func (l *Lease) end(last time.Duration) time.Duration { return last + l.length + l.Margin() }
 
 // On reports whether the lease is enabled.

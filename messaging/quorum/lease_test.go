@@ -23,7 +23,7 @@ func (n *leaseNode) world(at time.Duration) time.Duration { return time.Duration
 // A token circulates at varying speed. Some nodes are then partitioned from the rest
 // and may keep passing the token among themselves. By the time all remaining nodes may
 // act, every partitioned node's lease must have expired.
-func TestLeaseOfLostNodeExpiresBeforeOtherNodesAct(t *testing.T) {
+func TestLeaseExpiresBeforeSurvivorsAct(t *testing.T) {
 	const length = 900 * time.Millisecond
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 6).Draw(t, "nodes")
@@ -97,7 +97,7 @@ func TestAnIdleRingKeepsItsLease(t *testing.T) {
 	}
 }
 
-func TestTokensOfNextRingDoNotRenewLeaseOfPreviousRing(t *testing.T) {
+func TestNewRingDoesNotRenewOldLease(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -124,7 +124,7 @@ func TestTokensOfNextRingDoNotRenewLeaseOfPreviousRing(t *testing.T) {
 
 // A ring of four nodes loses node 4. The other three must wait for node 4's lease to
 // expire, no matter how many more rings they form in the meantime.
-func TestLeaseWaitSurvivesFurtherRingChanges(t *testing.T) {
+func TestRingChangesDoNotShortenLeaseWait(t *testing.T) {
 	for _, viewed := range []bool{false, true} {
 		l := NewLease(time.Second, -time.Hour)
 		l.Install(0, false, false)
@@ -154,7 +154,7 @@ func TestLeaseWaitSurvivesFurtherRingChanges(t *testing.T) {
 
 // A ring's quorum view can be delivered late, with the ring's last messages, when the
 // token of the next ring is already circulating.
-func TestLateQuorumViewUsesTheLeaseOfItsOwnRing(t *testing.T) {
+func TestLateQuorumViewUsesOldLease(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -179,10 +179,10 @@ func TestLateQuorumViewUsesTheLeaseOfItsOwnRing(t *testing.T) {
 	}
 }
 
-// A member is lost from a ring whose quorum view this node never received. The lost member
-// may have received that view, and its lease may be based on newer tokens than the lease
-// of this node's view. This node must wait for the newer lease to expire.
-func TestNodeWaitsForMemberLostFromAnIntermediateRing(t *testing.T) {
+// A ring loses a member before this node has received the ring's quorum view. The lost
+// member may have received the view, and so may hold a newer lease than this node knows
+// of. This node must wait for that newer lease to expire.
+func TestNodeWaitsForLeaseOfIntermediateRing(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()

@@ -29,12 +29,12 @@ func (e electorate) carries(tieHere bool) bool {
 	return e.base == 0 || e.full || 2*e.votes > e.expected || 2*e.votes == e.expected && tieHere
 }
 
-// learn adopts three decisions from the most recent quorate view that any member was in:
-// the tie breaker, the expected votes, and whether wait_for_all has been satisfied. All
-// members reach the same result.
+// The learn method finds the most recent quorate view among all members. From that view it
+// copies the tie breaker, the expected votes, and whether wait_for_all has been satisfied.
+// All members reach the same result.
 //
-// Only the most recent view is trusted, because a node that was paused still considers
-// itself quorate in a view that the others have left.
+// Older views are not trusted, because a node that was paused still considers itself
+// quorate after the others have moved on.
 func (c *Core) learn() {
 	latest := c.latest()
 	c.tie = latest.Tie
@@ -97,9 +97,9 @@ func (c *Core) admit() {
 	}
 }
 
-// rebased checks whether a quorate partition has lowered its expected votes below the
-// given value. If so, only the votes of the current members count from now on. It returns
-// the given actions unchanged.
+// The rebased method checks whether the expected votes have dropped below the before
+// parameter while the partition is quorate. If so, only the current members' votes count
+// from now on. The actions are returned unchanged.
 func (c *Core) rebased(before uint32, out []Action) []Action {
 	now := c.nodes[c.cfg.Self].info.Expected
 	if !c.quorate || c.cfg.Off || now >= before {

@@ -24,8 +24,8 @@ type Core struct {
 	members []messaging.NodeID
 	quorate bool
 	quorum  uint32
-	// expected is the number of expected votes that this node remembers from one view to
-	// the next. The value that applies in the current view is stored in the field nodes.
+	// The expected field holds the expected votes that carry over to the next membership.
+	// The value in effect now is stored in Core.nodes.
 	expected uint32
 	barrier  uint32 // lower limit for allow_downscale
 	tracked  uint32 // highest expected votes ever

@@ -375,7 +375,7 @@ func checkPartitions(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeI
 
 // Node 2 was alone and has joined a ring whose other members have not announced their
 // state yet.
-func TestDeviceVoteForNextRingIsNotCountedInPreviousRing(t *testing.T) {
+func TestOldRingIgnoresNewDeviceVote(t *testing.T) {
 	core, err := New(Config{Self: 2, Votes: 1, ExpectedVotes: 7, Device: Device{Name: "Qdevice", Votes: 3}})
 	if err != nil {
 		t.Fatal(err)
@@ -405,7 +405,7 @@ func TestDeviceVoteForNextRingIsNotCountedInPreviousRing(t *testing.T) {
 
 // The arbitration server grants its vote and then withdraws it. Meanwhile, the node is
 // waiting for a lease to expire and has not announced its votes yet.
-func TestLatestDeviceAnswerDuringRingChangeWins(t *testing.T) {
+func TestRingChangeUsesLatestDeviceVote(t *testing.T) {
 	core, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3, Device: Device{Name: "Qdevice", Votes: 1}})
 	if err != nil {
 		t.Fatal(err)

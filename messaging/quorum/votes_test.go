@@ -34,7 +34,7 @@ func TestMemberWithoutInfoHasNoVotes(t *testing.T) {
 // Two nodes each have the maximum number of votes, so their total exceeds the
 // configured expected votes. If the expected votes were capped at MaxVotes, each node
 // would be quorate on its own.
-func TestMaximumVotesDoNotMakeBothHalvesQuorate(t *testing.T) {
+func TestLargeVoteCountsCannotCauseSplitBrain(t *testing.T) {
 	b := newBench()
 	for id := messaging.NodeID(1); id <= 2; id++ {
 		c, err := New(Config{Self: id, Votes: MaxVotes, ExpectedVotes: MaxVotes})

@@ -50,7 +50,7 @@ type segment struct {
 	count   uint64
 }
 
-// The type kept is a large event body that a segment refers to instead of copying it.
+// The kept type is a large event body that a segment refers to instead of copying it.
 type kept struct {
 	at   int // offset in records where the body belongs
 	body []byte
@@ -82,7 +82,7 @@ func (r *Recorder) Due() bool {
 	return r != nil && (!r.began || r.new.size >= min(max(r.size, stateShare*len(r.new.state)), maxGrowth*r.size))
 }
 
-// Begin starts a new segment. The function appendState must append the state machine's
+// Begin starts a new segment. The appendState function must append the state machine's
 // current state to a slice.
 func (r *Recorder) Begin(now time.Duration, appendState func([]byte) []byte) {
 	if r == nil {
@@ -109,7 +109,7 @@ func (r *Recorder) reuse(b []byte) []byte {
 	return b[:0]
 }
 
-// Event records an event that the state machine has processed. The function appendEvent
+// Event records an event that the state machine has processed. The appendEvent function
 // must append the start of the encoded event to a slice, and return that slice and the
 // event's body separately. The recorder may retain the body, so the caller must not modify
 // it.
@@ -167,7 +167,7 @@ var (
 
 var table = crc32.MakeTable(crc32.Castagnoli)
 
-// Dump returns the content of a recording file. The argument final is the current state of
+// Dump returns the content of a recording file. The final argument is the current state of
 // the state machine.
 func (r *Recorder) Dump(h Header, final []byte) []byte {
 	var segments []*segment

@@ -123,7 +123,7 @@ func TestCorruptOrTruncatedFileIsRejected(t *testing.T) {
 }
 
 // A recording in another format version must be rejected rather than misread.
-func TestARecordingOfAnotherVersionIsRefused(t *testing.T) {
+func TestUnknownRecordingVersionIsRejected(t *testing.T) {
 	old := sample()
 	old[len(magic)]--
 	old = binary.LittleEndian.AppendUint32(old[:len(old)-4], crc32.Checksum(old[:len(old)-4], table))

@@ -84,7 +84,7 @@ type Result struct {
 type Action interface{ action() }
 
 // A Read action asks the caller to read this node's configuration file and to call
-// [Core.Read] with the result. The field Theirs holds the settings of the node that
+// [Core.Read] with the result. The Theirs field holds the settings of the node that
 // started the reload, and is empty on that node itself. If the two files differ, the
 // caller should describe the differences in the result's Faults.
 type Read struct {
@@ -140,7 +140,7 @@ type Core struct {
 	count   uint64
 
 	asked *Round // the round that a local caller is waiting for
-	own   Result // this node's file, as read for the round in the field asked
+	own   Result // the result of reading this node's file for Core.asked
 	open  *Round // the round whose Prepare has been delivered
 	votes map[messaging.NodeID]Message
 	catch *Stamp // the configuration that this node is catching up with
@@ -359,8 +359,8 @@ func (c *Core) Synced(ring messaging.RingID, members []messaging.NodeID, stamps 
 	return nil
 }
 
-// Catching reports whether this node still needs to reread its file as the [Behind] action
-// b requested.
+// Catching reports whether this node still has to reread its file in response to the given
+// [Behind] action.
 func (c *Core) Catching(b Behind) bool {
 	return c.catch != nil && c.catch.Number == b.Stamp.Number && bytes.Equal(c.catch.Digest, b.Stamp.Digest)
 }

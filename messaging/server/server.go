@@ -59,7 +59,7 @@ func Methods() ipc.MethodTable {
 	}
 }
 
-// New returns a gRPC server. The server calls the function open to create an engine client
+// New returns a gRPC server. The server calls the open function to create an engine client
 // for each connecting process.
 func New(open func(pid uint32) Bus, log *slog.Logger, options ...ipc.Option) *ipc.Server {
 	s := ipc.NewServer(Methods(), wire.Errors(), log, options...)

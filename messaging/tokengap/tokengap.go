@@ -18,7 +18,7 @@ type Record struct {
 	worst   Gap
 	hours   [Hours]Gap // indexed by the hour in which the gap ended, modulo Hours
 	last    time.Duration
-	waiting bool          // the node has been waiting for a token since the time in the field last
+	waiting bool          // the node has been waiting for a token since Record.last
 	broken  time.Duration // the gap that caused the ring to be abandoned
 	fresh   time.Duration // the longest gap since the last Take
 }
@@ -31,7 +31,7 @@ func (r *Record) Token(now time.Duration) {
 	r.last, r.waiting = now, true
 }
 
-// Break records the end of a ring. The argument late is true if the ring was abandoned
+// Break records the end of a ring. The late argument is true if the ring was abandoned
 // because of a token timeout.
 func (r *Record) Break(now time.Duration, late bool) {
 	if r.waiting && late {
@@ -40,9 +40,9 @@ func (r *Record) Break(now time.Duration, late bool) {
 	r.waiting = false
 }
 
-// Formed records that the next ring was formed. The argument all is true if the new ring
-// contains every member of the previous ring. In that case no node had died and the token
-// was merely late, so the wait that ended the previous ring counts as a gap.
+// Formed records that a new ring was formed. The caller passes true if every member of the
+// old ring is in the new one. No node has died in that case, and the token was merely
+// late. The wait that ended the old ring then counts as a gap.
 func (r *Record) Formed(now time.Duration, all bool) {
 	if r.broken > 0 && all {
 		r.note(now, r.broken)

@@ -38,7 +38,7 @@ func TestRecommendedTokenTimeout(t *testing.T) {
 // Once the recommended token timeout is configured, the same network delays must not
 // produce another recommendation. This must hold even though a longer timeout increases
 // the default hold time, which lengthens each gap.
-func TestRecommendationIsStableOnceApplied(t *testing.T) {
+func TestTimeoutRecommendationIsStable(t *testing.T) {
 	const rest = 0.8 / 4.2
 	for worst := 667 * ms; worst <= 3000*ms; worst += ms {
 		next := Least(worst)
@@ -85,7 +85,7 @@ func TestTheLongestGapOfEachHourIsKept(t *testing.T) {
 
 // The time between two rings is not a gap, unless the ring was abandoned because of a
 // late token and all of its members came back.
-func TestSpuriousTokenTimeoutCountsAsGap(t *testing.T) {
+func TestSpuriousTimeoutIsRecordedAsTokenGap(t *testing.T) {
 	for _, tc := range []struct {
 		name      string
 		late, all bool

@@ -113,7 +113,7 @@ type TimerID uint8
 // order.
 type Action interface{ action() }
 
-// A Send action transmits a packet to one node, or to all other nodes if the field To is
+// A Send action transmits a packet to one node, or to all other nodes if the To field is
 // 0. Packets that this node sends to itself are handled internally. The state machine may
 // retain Packet for retransmission, so the caller must encrypt it into a separate buffer.
 type Send struct {
@@ -172,7 +172,7 @@ type ConfChange struct {
 	Members []messaging.NodeID
 	Joined  []messaging.NodeID
 	Left    []messaging.NodeID
-	// LeftClean lists those nodes in the field Left that announced their departure.
+	// LeftClean lists those nodes in the Left field that announced their departure.
 	LeftClean []messaging.NodeID
 	// Version is the protocol version used on this ring: the highest one that all
 	// members support. It is set only for a Regular configuration.

@@ -42,7 +42,7 @@ func (a *archive) u64(p *uint64) {
 	*p, a.b = v, a.b[n:]
 }
 
-// The constraint number matches any integer type whose values fit in 64 bits.
+// The number constraint matches any integer type whose values fit in 64 bits.
 type number interface {
 	~int | ~int64 | ~uint8 | ~uint32 | ~uint64
 }

@@ -71,7 +71,7 @@ func TestFragmentsFromNonMembersAreSkipped(t *testing.T) {
 
 // In a cluster of the maximum size, one half may be unable to hear the other. Computing
 // the best ring must be fast enough not to cause a token timeout.
-func TestCliqueIsFastForLargestCluster(t *testing.T) {
+func TestCliqueSearchIsFastInLargeCluster(t *testing.T) {
 	c, err := New(DefaultConfig(1, MaxNodes))
 	if err != nil {
 		t.Fatal(err)
@@ -115,7 +115,7 @@ func TestReportsHandleLargeNodeIDs(t *testing.T) {
 	}
 }
 
-// Compare the method clique with a direct implementation of its rule. The rule removes the
+// Compare the clique method with a direct implementation of its rule. The rule removes the
 // node with the most broken connections, or the one with the highest ID on a tie, until no
 // broken connection is left.
 func TestCliqueRemovesLeastConnectedNode(t *testing.T) {

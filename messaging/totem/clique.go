@@ -27,12 +27,12 @@ import (
 // before a member is evicted in its favor. That gives node 2 time to hear node 1 and
 // withdraw its report.
 
-// minAdmissionWait is the minimum time that a newcomer must have been unable to reach a
-// member before that member is evicted to admit the newcomer. If the token timeout is
-// longer, it is used instead.
+// minAdmissionWait delays evicting a member in favor of a joining node. The joining node
+// must have been unable to reach the member for this long, or for the token timeout if
+// that is longer.
 //
-// The wait is needed because the paths of a node that was just plugged in do not all start
-// working at once: the kernel retries address resolution for each neighbor only once a
+// The wait is needed because a node that was just plugged in does not reach all its
+// neighbors at once: the kernel retries address resolution for each neighbor only once a
 // second. An evicted member would be fenced, so the wait allows for several of those
 // retries.
 const minAdmissionWait = 3 * time.Second
@@ -49,8 +49,9 @@ type doubt struct {
 	since, last time.Duration
 }
 
-// doubted records that the joining node n cannot communicate with all members. It reports
-// whether this has lasted long enough that a member may be evicted to admit n.
+// The doubted method records that the joining node n cannot communicate with some members.
+// It returns true once the problem has lasted long enough to justify evicting a member in
+// favor of n.
 func (c *Core) doubted(n messaging.NodeID) bool {
 	for i := range c.doubts {
 		d := &c.doubts[i]
@@ -98,7 +99,7 @@ func (c *Core) answer() {
 	}
 }
 
-// The type reports is a list of connectivity reports, sorted by node.
+// The reports type is a list of connectivity reports, sorted by node.
 type reports []report
 
 func (r *reports) note(n messaging.NodeID, deaf nodeSet) {
@@ -124,9 +125,8 @@ func (r *reports) archive(a *archive) {
 	}
 }
 
-// apart returns the pairs of nodes in the set that cannot communicate in both directions.
-// It also returns, for each node, the number of such pairs that include the node. Both
-// results are indexed by position in the set.
+// The apart method finds the pairs of nodes that lack two-way connectivity. It also counts
+// these broken connections for each node. Both results are indexed by position in the set.
 func (c *Core) apart(set nodeSet) (pairs [][]bool, lacks []int) {
 	pairs, lacks = make([][]bool, len(set)), make([]int, len(set))
 	for i := range pairs {
@@ -180,9 +180,9 @@ func (c *Core) clique(set nodeSet) nodeSet {
 	}
 }
 
-// admits reports whether adding a joining node, together with the other nodes that it
-// brings, would yield a better ring than the current one. If so, it marks the members that
-// cannot be part of that ring as failed.
+// The admits method reports whether a joining node and its ring mates would make the ring
+// better (larger, or of equal size with lower IDs). If so, it marks as failed any current
+// members that do not fit into the better ring.
 func (c *Core) admits(from messaging.NodeID, others nodeSet) bool {
 	if len(c.reports) == 0 && len(c.suspects) == 0 {
 		return true
@@ -208,10 +208,10 @@ func (c *Core) admits(from messaging.NodeID, others nodeSet) bool {
 	return true
 }
 
-// agreesToPart reports whether this node agrees to drop the members that a joining node
-// lists as failed. It computes the best ring from the current members and the joining
-// nodes. It agrees if that ring includes this node, omits those members, and is better
-// than the current ring.
+// agreesToPart reports whether to drop the members that a joining node lists as failed. It
+// computes the best ring from the current members and the joining nodes. The result is
+// true if that ring includes the local node, omits the listed members, and is better than
+// the current ring.
 func (c *Core) agreesToPart(from messaging.NodeID, proc, failed nodeSet) bool {
 	all := c.memb.union(proc.minus(failed)).with(from)
 	if len(all) > MaxNodes {

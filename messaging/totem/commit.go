@@ -86,8 +86,8 @@ func (c *Core) enterCommit(ct *wire.Commit) {
 	c.passCommit(ct)
 }
 
-// bury records the ID of an abandoned ring that this node had agreed to, so that packets
-// from that ring are recognized as stale.
+// The bury method remembers the ID of a ring that was agreed on and then abandoned, so
+// that its packets are recognized as stale.
 func (c *Core) bury(ring messaging.RingID) {
 	if ring == c.oldRing {
 		return // it stays in use until the next ring is installed

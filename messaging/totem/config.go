@@ -65,9 +65,9 @@ type Config struct {
 	// other rings.
 	Merge time.Duration
 
-	// FailToReceive is how many token rotations a node may be missing messages, without
-	// receiving any of them, before it leaves the ring. At least one token timeout must
-	// also have passed.
+	// FailToReceive is how many token rotations a node may wait for missing messages
+	// without progress. After that, the node leaves the ring, provided that at least one
+	// token timeout has also passed.
 	FailToReceive int
 	// SeqnoUnchanged is the number of rotations without messages after which the last
 	// sender holds the token. The default in corosync is 30.

@@ -37,8 +37,8 @@ type Core struct {
 	graceUsed     bool          // the post-pause grace period has been used
 	patient       bool          // the token timer was extended by Patience
 
-	// These fields describe the membership. The field ring is the newest ring that this
-	// node has agreed to, whether or not it is installed. The field oldRing is the
+	// These fields describe the membership. The ring field is the newest ring that this
+	// node has agreed to, whether or not it is installed. The oldRing field is the
 	// installed ring.
 	ring, oldRing messaging.RingID
 	deadRings     [4]messaging.RingID // abandoned rings, whose packets are stale
@@ -72,7 +72,7 @@ type Core struct {
 	lastSeq   uint64 // token.Seq of the last accepted token
 	unchanged int    // consecutive tokens with the same Seq
 	lastAru   uint64
-	aruCount  int           // consecutive tokens whose aru this node held back
+	aruCount  int           // consecutive tokens whose Aru (all received up to) was limited by this node
 	aruSince  time.Duration // when aruCount started counting
 	lastMine  uint64        // sequence number of this node's last message
 	spoke     time.Duration // when this node last sent a message
@@ -88,7 +88,7 @@ type Core struct {
 	loop      []byte        // a token that this node sends to itself
 	flow      flow
 
-	resent      int // packets retransmitted for others; see blame
+	resent      int // packets retransmitted for other members; see Core.blame
 	resentSince time.Duration
 
 	// These fields are used during recovery.

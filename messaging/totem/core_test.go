@@ -47,7 +47,7 @@ func TestConfigErrorsAreReportedTogether(t *testing.T) {
 }
 
 // Check the derived timers for corosync's default token timeouts and for ours.
-func TestDerivedTimersFollowCorosyncsFormulas(t *testing.T) {
+func TestDerivedTimersMatchCorosync(t *testing.T) {
 	for _, c := range []struct{ token, retransmit, hold, consensus int }{
 		{3000, 714, 561, 3600}, {3650, 869, 685, 4380}, {1000, 238, 180, 1200}, {1125, 267, 203, 1350},
 	} {
@@ -66,7 +66,7 @@ func TestDerivedTimersFollowCorosyncsFormulas(t *testing.T) {
 
 // The clock is supposed to be monotonic, but if time does go backward, the protocol must
 // ignore the jump.
-func TestClockThatGoesBackHasNoEffect(t *testing.T) {
+func TestBackwardClockJumpIsIgnored(t *testing.T) {
 	c, err := New(DefaultConfig(1, 1))
 	if err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func TestClockThatGoesBackHasNoEffect(t *testing.T) {
 	}
 }
 
-func TestTimerThatFiresEarlyIsRestarted(t *testing.T) {
+func TestTimerRestartsAfterEarlyExpiry(t *testing.T) {
 	c, err := New(DefaultConfig(1, 1))
 	if err != nil {
 		t.Fatal(err)
@@ -104,7 +104,7 @@ func TestTimerThatFiresEarlyIsRestarted(t *testing.T) {
 // While one member receives nothing, the other members must keep their messages for
 // retransmission. Senders must stop before their buffers overflow, and resume when that
 // member catches up.
-func TestSendersStopForAMemberThatLags(t *testing.T) {
+func TestSendersWaitForLaggingMember(t *testing.T) {
 	s := formedScript(t, 3, func(c *Config) {
 		c.FailToReceive, c.Token, c.MaxMessages, c.Window, c.SendQueue = 1<<30, 10*time.Second, 200, 500, 64<<20
 	})
@@ -209,7 +209,7 @@ func TestLargestMessageIsDelivered(t *testing.T) {
 	}
 }
 
-func TestReconfigureChangesTimersAndKeepsTheRing(t *testing.T) {
+func TestTimerChangeKeepsRingIntact(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	cfg := s.cfg
 	cfg.Token, cfg.Window, cfg.MTU = 2*time.Second, 20, 600
@@ -261,7 +261,7 @@ func TestMessagesFromNonMembersAreSkipped(t *testing.T) {
 
 // The next step reuses the memory of the returned actions, but the bodies that they
 // point to must remain valid.
-func TestBodiesAndPacketsStayValidAfterLaterSteps(t *testing.T) {
+func TestLaterStepsDoNotOverwriteReturnedData(t *testing.T) {
 	s := formedScript(t, 1, nil)
 	c := s.cores[0]
 	var bodies []string
@@ -324,7 +324,7 @@ func TestMessageSetStoresMessages(t *testing.T) {
 }
 
 // The packets that all nodes send in one rotation must not exceed the window.
-func TestFlowControlKeepsTheWindow(t *testing.T) {
+func TestFlowControlRespectsWindowSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(1, 3)
 		cfg.Window = rapid.IntRange(1, 100).Draw(t, "window")
@@ -358,7 +358,7 @@ func TestFlowControlKeepsTheWindow(t *testing.T) {
 	})
 }
 
-func TestPenaltiesExpire(t *testing.T) {
+func TestEvictionPenaltiesExpire(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var p penalties
 		now := time.Duration(0)

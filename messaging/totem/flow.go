@@ -5,7 +5,7 @@ package totem
 
 import "github.com/quorate/quorate/messaging/totem/wire"
 
-// The type flow holds a node's flow control state. The token carries the totals of all
+// The flow type holds a node's flow control state. The token carries the totals of all
 // nodes for one rotation. At each token visit, a node replaces its previous contribution
 // to those totals with its current one.
 type flow struct {

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// freshJoins is the number of join intervals that a node waits for other nodes before it
-// forms a single-node ring. The node's first JOIN packet may be sent before the links are
-// up, so the wait must be long enough for the second JOIN to be answered.
+// freshJoins is how many join intervals a node waits before it forms a ring alone. The
+// first JOIN packet may be sent before the links are up, so the wait must allow for an
+// answer to the second one.
 const freshJoins = 2
 
 // enterGather starts or restarts the negotiation of the next membership.
@@ -192,7 +192,7 @@ func (c *Core) checkConsensus() {
 
 // consensusExpired handles the consensus timeout. It marks the nodes that have not agreed
 // as failed, and restarts the membership negotiation. If all nodes have agreed, it first
-// waits one token timeout for the commit token. The argument again is true if that wait
+// waits one token timeout for the commit token. The again argument is true if that wait
 // has expired too.
 func (c *Core) consensusExpired(why string, again bool) {
 	if c.state != Gather {

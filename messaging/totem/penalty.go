@@ -30,7 +30,7 @@ type penalty struct {
 	until time.Duration
 }
 
-// The type penalties tracks the evictions of other nodes. It has at most one entry per
+// The penalties type tracks the evictions of other nodes. It has at most one entry per
 // node, in insertion order.
 type penalties []penalty
 

@@ -20,7 +20,7 @@ import (
 )
 
 // A script is a simulated ring that is driven by the commands in a test file. Every packet
-// takes one millisecond to arrive. The comment on the method run lists the commands.
+// takes one millisecond to arrive. The comment on the run method lists the commands.
 type script struct {
 	cfg   Config
 	w     *sim.World

@@ -27,10 +27,10 @@ func (c *Core) onToken(t *wire.Token) {
 	s := c.active()
 	rep := c.members()[0] == c.self
 	if c.state == Operational {
-		// Release messages only up to the lower of the aru (all received up to) values in
-		// the last two tokens. One value is not enough: a member may raise the aru without
-		// knowing that a later member is missing more messages. That later member lowers
-		// the aru again before the token's second visit.
+		// Free only the messages that both of the last two tokens report as received by
+		// everyone (the Aru field). One token is not enough, because a member may raise
+		// Aru without knowing that a later member is missing more messages. That later
+		// member lowers Aru again before the token returns.
 		s.release(min(t.Aru, c.lastAru, s.delivered))
 	}
 	lastAru := c.lastAru
@@ -59,9 +59,9 @@ func (c *Core) onToken(t *wire.Token) {
 	}
 }
 
-// markAru writes this node's aru (all received up to) into the token. It does so if this
-// node's value is lower than the token's, if this node set the token's value, or if no
-// node has set it.
+// markAru updates the token's Aru field, the sequence number up to which all messages have
+// been received. It writes the local value in three cases: the local value is lower, this
+// node set the token's value, or no node has set it.
 func (c *Core) markAru(t *wire.Token, s *msgSet) {
 	if s.aru < t.Aru || t.AruAddr == c.self || t.AruAddr == 0 {
 		t.Aru, t.AruAddr = s.aru, c.self
@@ -91,14 +91,14 @@ func (c *Core) acceptToken(t *wire.Token) {
 	}
 }
 
-// holds reports whether this node should hold the token for a while instead of forwarding
-// it. The node that sent last holds the token once all members have received all messages.
-// A node that sends messages one after another then already has the token for its next
-// message. Before the first message, the representative holds the token.
+// The holds method reports whether this node should keep the token for a while instead of
+// forwarding it. Once all members have all messages, the most recent sender keeps the
+// token, so that it can send again without waiting. Before the first message, the member
+// with the lowest ID keeps the token.
 //
-// Any other node only notes that the token may be held, so that it can ask for the token
-// when it wants to send. If this node is the only sender (see the method lone), it holds
-// the token immediately.
+// The other nodes only note that the token may be held, so that they can ask for it when
+// they want to send. A node that is the only sender (see Core.lone) keeps the token
+// immediately.
 func (c *Core) holds(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
@@ -146,10 +146,10 @@ func (c *Core) lone(t *wire.Token) bool {
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyUnchanged is the minimum number of idle rotations before the token is held while a
-// member is missing messages. The token must keep moving because a member requests a
-// message only after it has been missing for a minimum time, which takes many rotations on
-// a fast network.
+// lossyUnchanged is how many idle rotations must pass before the token may be held, if a
+// member is missing messages. A member requests a missing message only after a minimum
+// delay, which takes many rotations on a fast network. The token must keep moving until
+// then.
 const lossyUnchanged = 30
 
 // firstHold is the time for which the token is held at first. The time doubles with each
@@ -220,16 +220,16 @@ func (c *Core) serve(t *wire.Token, s *msgSet, allowed int) int {
 	return sent
 }
 
-// A member that keeps losing messages is reported once blameWorth packets have been
-// retransmitted for it within the period blameTime. The member's name is more useful to an
-// administrator than a list of the lost sequence numbers.
+// A member is reported as lossy once blameWorth packets have been retransmitted for it
+// within blameTime. The member's name is more useful to an administrator than a list of
+// lost sequence numbers.
 const (
 	blameTime  = 10 * time.Second
 	blameWorth = 100
 )
 
-// blame counts the packets that are retransmitted while member n is the member that is
-// furthest behind in receiving messages.
+// The blame method attributes retransmitted packets to member n, which is furthest behind
+// in receiving messages.
 func (c *Core) blame(n messaging.NodeID, resent int) {
 	if n == 0 || n == c.self || resent == 0 {
 		return
@@ -275,9 +275,9 @@ func (c *Core) request(t *wire.Token, s *msgSet) {
 	}
 }
 
-// failsToReceive checks whether this node has kept the ring waiting for its missing
-// messages for Config.FailToReceive rotations and at least one token timeout. If so, it
-// declares this node failed and returns true.
+// failsToReceive reports whether this node has been missing messages for too long. The
+// limit is Config.FailToReceive rotations, and at least one token timeout. If the limit is
+// reached, the node declares itself failed.
 func (c *Core) failsToReceive(t *wire.Token, lastAru uint64) bool {
 	if t.AruAddr != c.self || t.Aru != lastAru {
 		c.aruCount = 0
@@ -299,7 +299,7 @@ func (c *Core) failsToReceive(t *wire.Token, lastAru uint64) bool {
 }
 
 // storeToken stores the token for retransmission. It also forwards the token, unless the
-// argument hold is true.
+// hold argument is true.
 func (c *Core) storeToken(t *wire.Token, hold bool) {
 	c.stored = t.Append(make([]byte, 0, t.Size()))
 	c.storedTo = c.members().after(c.self)
@@ -323,15 +323,17 @@ func (c *Core) sendStored() {
 	c.out.send(c.storedTo, c.stored, true)
 }
 
-// If nothing shows within Config.TokenRetransmit that the token has arrived, the token was
-// lost, because a node that was holding it would have released it by then.
+// The token counts as lost if there is no sign of its arrival within
+// Config.TokenRetransmit. A node that was holding the token would have released it by
+// then.
 //
 // One loss makes more losses likely, and the token timeout leaves time for only a few such
 // waits. At the normal retransmission rate, three nodes with 30% packet loss would re-form
-// the ring six times a minute. With 50% loss they would hardly ever have a ring. After a
-// loss, the token is therefore retransmitted lossyShare times as often, for the next
-// lossyVisits visits. Each further retransmission of a token that is not being held
-// restarts that period. A ring without packet loss is unaffected.
+// the ring six times a minute. With 50% loss they would hardly ever have a ring.
+//
+// After a loss, the token is therefore retransmitted lossyShare times as often, for the
+// next lossyVisits visits. Each further retransmission restarts that period, unless the
+// token is being held. A ring without packet loss is unaffected.
 const (
 	lossyShare  = 8
 	lossyVisits = 32
@@ -368,7 +370,7 @@ func (c *Core) retransmitToken() {
 	c.setTimer(TimerRetransmit, c.retransmitDelay())
 }
 
-// releaseHold forwards the token that this node is holding. If the argument stay is true,
+// releaseHold forwards the token that this node is holding. If the stay argument is true,
 // the node may instead keep the token to send further messages.
 func (c *Core) releaseHold(stay bool) {
 	c.stopTimer(TimerHold)

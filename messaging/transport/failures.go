@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// The type failures counts send errors for each path, for up to maxAddrs paths.
+// The failures type counts send errors for each path, for up to maxAddrs paths.
 type failures struct {
 	mu sync.Mutex
 	by map[Path]Failures // guarded by mu

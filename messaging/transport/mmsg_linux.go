@@ -90,7 +90,7 @@ func (s *sender) try(fd uintptr) bool {
 }
 
 // send sends messages and returns how many were sent before the first failure. If the
-// socket is full, send blocks if the argument wait is true, and returns EAGAIN otherwise.
+// socket is full, send blocks if the wait argument is true, and returns EAGAIN otherwise.
 func (s *sender) send(ms []message, wait bool) (int, error) {
 	s.wait = wait
 	parts := 0

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The type sourced is a packet handler that also records the source address of each
+// The sourced type is a packet handler that also records the source address of each
 // packet.
 type sourced struct {
 	*sink

@@ -16,9 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// bind creates and binds a socket. It does not use package net, because that package binds
-// to the wildcard address when it is given a multicast group. The socket would then
-// collide with the unicast socket on the same port.
+// The bind function creates and binds a socket. It avoids the net package, which would
+// bind a multicast socket to the wildcard address. The socket would then collide with the
+// unicast socket on the same port.
 func bind(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 	family, sa := unix.AF_INET, unix.Sockaddr(&unix.SockaddrInet4{Port: int(at.Port()), Addr: v4of(at.Addr())})
 	if at.Addr().Is6() {
@@ -176,9 +176,8 @@ func isPending(err error) bool {
 // maxErrors limits how many queued errors are read at once.
 const maxErrors = 64
 
-// An answer is an error that a kernel reported for a packet that was sent to dst. If the
-// field size is 0, the error is "port unreachable". Otherwise the packet was too large,
-// and size is the MTU.
+// An answer is an ICMP or local error for a packet sent to dst. A size of 0 means "port
+// unreachable". Otherwise the packet was too large, and the size is the MTU.
 type answer struct {
 	dst  netip.Addr
 	size int

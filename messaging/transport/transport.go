@@ -14,7 +14,7 @@ type Packet struct {
 	Data  []byte
 }
 
-// A Datagram is a packet to send on a link. If the field To is the zero address, the
+// A Datagram is a packet to send on a link. If the To field is the zero address, the
 // packet goes to the link's multicast group.
 type Datagram struct {
 	Link int
@@ -44,9 +44,9 @@ type Wire interface {
 // from the goroutine that calls Send.
 type Rewirer interface {
 	Wire
-	// Stage opens those of the given links that are not open yet, and starts receiving on
-	// them. It closes previously staged links that are neither in use nor in the given
-	// list. If Stage fails, no new link is left open.
+	// Stage opens the given links if they are not open yet, and starts receiving on them.
+	// It closes any other staged links that are not in use. If Stage fails, no new link is
+	// left open.
 	Stage(links []LinkConfig) error
 	// Switch starts sending on these links, which must be in use or staged. The
 	// previous links keep receiving.

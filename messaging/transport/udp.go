@@ -68,16 +68,15 @@ type socket struct {
 	out     []message
 	trains  []train
 	trainOf map[netip.AddrPort]int
-	// lastTrain is the index of the run of packets (see the type train) to which the
-	// previous datagram was added.
+	// lastTrain is the index of the [train] that received the previous datagram.
 	lastTrain int
 	segment   bool // use segmentation offload
 	addrs     map[netip.AddrPort]socketName
 	rejoin    func() error
 	closed    chan struct{}
-	// The lock reading is held while the socket's error queue is drained. Senders must
-	// wait for it, because reading one error makes the next queued error pending, and a
-	// pending error fails the next send to any destination.
+	// This mutex is held while the socket's error queue is drained, and senders must wait
+	// for it. Reading one error makes the next queued error pending, and a pending error
+	// fails the next send to any destination.
 	reading sync.Mutex
 }
 
@@ -147,8 +146,8 @@ func listen(l LinkConfig, at netip.AddrPort, group bool) (*socket, error) {
 	return s, nil
 }
 
-// A train is the run of packets for one destination in one call to Send. The packets are
-// in the field cars.
+// A train holds all packets for one destination in one call to Send. The cars field lists
+// the packets.
 type train struct {
 	to   netip.AddrPort
 	cars [][]byte
@@ -177,7 +176,8 @@ func (u *UDP) Send(batch []Datagram) {
 	}
 }
 
-// train returns the run of packets for a destination, and creates it if needed.
+// The train method returns the [train] (packet list) for a destination, and creates it if
+// needed.
 func (s *socket) train(to netip.AddrPort) *train {
 	// Packets for all nodes cycle through the same destinations in the same order, so
 	// first try the destination that follows the previous one.
@@ -318,9 +318,9 @@ func (u *UDP) flush(s *socket) {
 	}
 	switch {
 	case tooBig:
-		// The kernel also puts this error into the socket's error queue. There it uses
-		// receive buffer space, but does not wake the reading goroutine. Wake that
-		// goroutine, so that it drains the queue.
+		// The kernel also puts this error into the socket's error queue, where it uses
+		// receive buffer space. The kernel does not wake the reading goroutine, so wake it
+		// here to drain the queue.
 		_ = s.conn.SetReadDeadline(longAgo)
 	case wasSplit:
 		s.segment = false // the packets were not too big, so the device lacks offload
@@ -415,7 +415,7 @@ func (u *UDP) receiveFailed(s *socket, err error) bool {
 // longAgo is a deadline in the past.
 var longAgo = time.Unix(1, 0)
 
-// The method answers passes each distinct error in the socket's error queue to the
+// The answers method passes each distinct error in the socket's error queue to the
 // handler, and reports whether there were any errors.
 func (u *UDP) answers(s *socket) (found bool) {
 	said := s.read()

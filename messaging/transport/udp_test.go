@@ -82,7 +82,7 @@ func TestUnicastBatchesArriveInOrder(t *testing.T) {
 	}
 }
 
-func TestPortUnreachableIsReportedAndTheSocketStaysOpen(t *testing.T) {
+func TestSocketSurvivesPortUnreachableError(t *testing.T) {
 	a, b := newSink(), newSink()
 	ua := openAt(t, a, LinkConfig{Bind: netip.MustParseAddrPort("127.0.0.43:15405")})
 	nobody := netip.MustParseAddrPort("127.0.0.44:15405")
@@ -126,7 +126,7 @@ func TestBroadcastReachesTheNetwork(t *testing.T) {
 	}
 }
 
-func TestAddressMayBeMissing(t *testing.T) {
+func TestSocketOpensBeforeAddressExists(t *testing.T) {
 	openAt(t, newSink(), LinkConfig{Bind: netip.MustParseAddrPort("192.0.2.250:15405")})
 }
 

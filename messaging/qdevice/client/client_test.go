@@ -197,7 +197,7 @@ func watch(t *testing.T, l *conformance.Lab) (quorate func(id messaging.NodeID) 
 	}
 }
 
-func TestExactlyOneOfTwoSplitNodesKeepsQuorum(t *testing.T) {
+func TestOneNodeKeepsQuorumAfterSplit(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	l := s.lab(2, qnet.FFSplit, 1, false)

@@ -10,7 +10,7 @@ import (
 
 // A node whose disk hangs must be denied the vote quickly. Until it gets a decision, the
 // node keeps the quorum of its old ring and keeps feeding its watchdog.
-func TestNodeWithoutRingOrDiskIsPromptlyDeniedTheVote(t *testing.T) {
+func TestIsolatedNodeLosesVoteWhenDiskHangs(t *testing.T) {
 	worlds(t, 20, func(w *world) {
 		w.calm = true
 		w.populate(2)

@@ -33,13 +33,13 @@ type Config struct {
 	Misses   int
 }
 
-// The method lease returns the length of a leader's lease, and the method limit returns
+// The lease method returns the length of a leader's lease, and the limit method returns
 // the longest time that a write may take. The package comment calls these T and D.
 func (c *Config) lease() time.Duration { return c.Interval * time.Duration(c.Misses) }
 func (c *Config) limit() time.Duration { return c.lease() / 4 }
 
-// takeoverDelay returns how long the leader block must stay unchanged before the lease of
-// the node that wrote it has certainly expired.
+// takeoverDelay returns how long a node must see the leader block unchanged before taking
+// over. By then, the old leader's lease has certainly expired.
 func (c *Config) takeoverDelay() time.Duration {
 	t := c.lease() + c.limit()
 	return t + t/rateShare
@@ -147,13 +147,13 @@ type Core struct {
 	verify  time.Duration // earliest time to verify the claim; 0 while it is being written
 }
 
-// The type seen holds the last known content of a block.
+// The seen type holds the last known content of a block.
 type seen struct {
 	raw     stamp // fingerprint of the block's bytes
 	rec     record
 	ok      bool
 	since   time.Duration // end of the read that first showed this value
-	trusted time.Duration // start of the read that preceded the first read of this value
+	trusted time.Duration // start of the last read before this value appeared
 	changed bool          // the value is known to have been written recently
 }
 
@@ -386,9 +386,9 @@ func (c *Core) outnumbered() bool {
 	return false
 }
 
-// candidate reports whether this node should be the leader. That is the case if it is in
-// the largest partition, and has the lowest ID of the nodes in that partition whose
-// heuristics pass.
+// The candidate method reports whether this node should be the leader. The leader should
+// be in the largest partition. Within that partition, it should be the lowest-numbered
+// node whose heuristics pass.
 func (c *Core) candidate() bool {
 	own := c.bits(c.ring.Members)
 	if !c.pass || !own.has(c.index) || c.outnumbered() {
@@ -414,9 +414,9 @@ func (c *Core) wrote(ev *Wrote) {
 	}
 	switch {
 	case ev.Write.claim && c.claimed != 0:
-		// A claim is valid only if little time passed between the read that found the
-		// leader block free and the end of this write. The other nodes rely on that time
-		// being at most Config.limit.
+		// A claim must be written soon after the read that found the leader block free.
+		// The other nodes assume that the read and the write together take at most
+		// Config.limit.
 		if c.now-c.lastRead > c.cfg.limit() {
 			c.claimed = 0
 			return

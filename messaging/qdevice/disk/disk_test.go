@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRecordsSurviveEncodingAndCorruptionIsDetected(t *testing.T) {
+func TestRecordEncoding(t *testing.T) {
 	r := record{Kind: kindSlot, Pass: true, Node: 1<<32 - 1, Boot: 7, Seq: 9, List: 3, RingRep: 1, RingSeq: 1 << 40}
 	r.Members.set(0)
 	r.Evicted.set(MaxNodes - 1)
@@ -98,7 +98,7 @@ const (
 // between returns a random number in [least, most].
 func (w *world) between(least, most int) int { return least + w.rand.IntN(most-least+1) }
 
-// The function worlds runs a simulation with many seeds. QUORATE_SEED selects one seed,
+// The worlds function runs a simulation with many seeds. QUORATE_SEED selects one seed,
 // and QUORATE_SEEDS sets the number of seeds.
 func worlds(t *testing.T, count uint64, f func(w *world)) {
 	first := uint64(0)
@@ -215,7 +215,7 @@ func (w *world) turn(s *station) {
 	}
 }
 
-// The method then starts the next write, or waits for the next cycle.
+// This method starts the node's next write, or makes the node wait for the next cycle.
 func (w *world) then(s *station, now time.Duration) {
 	if len(s.queue) == 0 {
 		s.next = now + interval
@@ -329,7 +329,7 @@ func (w *world) run(d time.Duration) {
 
 // At most one partition may have the vote, even if the disk is slow and tears, fails or
 // delays writes, and nodes are partitioned, paused or fail their heuristics.
-func TestTheVoteIsOnOneSideOnly(t *testing.T) {
+func TestAtMostOnePartitionGetsDiskVote(t *testing.T) {
 	worlds(t, 300, func(w *world) {
 		w.populate(w.between(2, 4))
 		for range w.between(1, 40) {
@@ -399,10 +399,10 @@ func TestSurvivorGetsTheVoteAfterTheLeaseExpires(t *testing.T) {
 	})
 }
 
-// A leader dies while one of its writes is still in flight. Another node in its partition
-// reads the disk just before a second partition claims the leadership, and reads it again
-// after the delayed write has arrived. The reading node sees a new value from the old
-// leader, but that value must not give it the vote.
+// A leader dies while one of its writes is still in flight. A follower in the same
+// partition reads the disk just before another partition claims the leadership. The
+// delayed write then arrives, and the follower reads the disk again. The follower now sees
+// a new value from the old leader, but must not get the vote.
 func TestDelayedWriteDoesNotRenewLease(t *testing.T) {
 	worlds(t, 50, func(w *world) {
 		w.populate(4)

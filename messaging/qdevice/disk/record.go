@@ -148,9 +148,9 @@ func stampOf(block []byte) stamp {
 	return stamp{sum: [sumSize]byte(block[BlockSize-sumSize:]), crc: crc32.Checksum(block, castagnoli)}
 }
 
-// CheckHeader checks that the first block of the disk allows this cluster to use the disk.
-// If the result blank is true, the disk is unused, and the caller must first write the
-// block that [Header] returns.
+// CheckHeader examines the first block to check that this cluster may use the disk. If the
+// disk is unused, it returns blank = true, and the caller must first write the block from
+// [Header].
 func CheckHeader(b []byte, cluster string) (blank bool, err error) {
 	_, ok, err := decode(b, kindHeader, cluster)
 	if errors.Is(err, ErrTorn) {

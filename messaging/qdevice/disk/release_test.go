@@ -11,7 +11,7 @@ import (
 
 // Nodes of different releases share one disk, so every release must read what earlier
 // releases wrote.
-func TestQuorumDisksWrittenByEarlierReleasesAreReadable(t *testing.T) {
+func TestOldQuorumDisksRemainReadable(t *testing.T) {
 	files, err := filepath.Glob("../../../test/release/testdata/*/qdisk")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no disk of any release: %v", err)

@@ -86,7 +86,7 @@ func shake(t *testing.T, server, client *tls.Config) (names []string, atServer, 
 	return names, atServer, atClient
 }
 
-func TestBothNodesAuthenticateAsTheirCluster(t *testing.T) {
+func TestNodesAuthenticateWithClusterCertificate(t *testing.T) {
 	server, first, second := set(t)
 	s, err := LoadServer(server, true)
 	if err != nil {

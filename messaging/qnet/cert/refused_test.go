@@ -40,7 +40,7 @@ func TestRevokedCertificateIsRejected(t *testing.T) {
 	}
 }
 
-func TestCertificateThatExpiresSoonIsReported(t *testing.T) {
+func TestExpiringCertificateIsReported(t *testing.T) {
 	server, first, _ := set(t)
 	s, err := LoadServer(server, true)
 	if err != nil {

@@ -64,8 +64,8 @@ func appendValue(b []byte, v reflect.Value) []byte {
 	return append(b, v.Type().String()...) // unsupported kinds cannot be read back
 }
 
-// known caches the result of the function fields for each type, because computing that
-// result would dominate the run time.
+// This map caches each type's field indexes, because computing them would dominate the run
+// time.
 var known sync.Map
 
 // fields returns the indexes of the struct fields that are part of the image.

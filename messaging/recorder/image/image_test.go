@@ -58,7 +58,7 @@ func TestSerializedValuesCanBeLoadedAgain(t *testing.T) {
 	}
 }
 
-func TestSerializedInterfaceValueDependsOnItsContent(t *testing.T) {
+func TestSerializationIncludesInterfaceContents(t *testing.T) {
 	images := map[string]any{}
 	for _, v := range []any{nil, error(nil), []any{nil}, []any{&inner{}}, []any{inner{}}, []any{&inner{name: "x"}}, []any{errors.New("x")}, []any{errors.New("y")}} {
 		if v == nil {
@@ -92,7 +92,7 @@ func TestDifferentTypesHaveDifferentLayouts(t *testing.T) {
 	}
 }
 
-// The function loads decodes arbitrary data. Decoding must not panic, and any decoded
+// The loads function decodes arbitrary data. Decoding must not panic, and any decoded
 // value must survive a round trip.
 func loads(t testing.TB, b []byte) {
 	t.Helper()

@@ -109,7 +109,7 @@ func (p *Player) Replay(rec *recorder.Recording) (rep Report, err error) {
 	return rep, nil
 }
 
-// play replays one event. The argument heard is the checksum of the process group output
+// play replays one event. The heard argument is the checksum of the process group output
 // since the last ring event. A panic in a state machine is returned as an error, because
 // the state comes from a file and may be invalid.
 func (p *Player) play(c *Cores, r *recorder.Record, heard uint32) (_ uint32, err error) {
@@ -164,7 +164,7 @@ func (p *Player) follow(c *Cores, as []totem.Action) (heard uint32) {
 	return heard
 }
 
-// The method of returns the state machine that has the type t.
+// This method returns the state machine of type t.
 func (c *Cores) of(t reflect.Type) reflect.Value {
 	for _, v := range reflect.ValueOf(*c).Fields() {
 		if v.Type() == t {

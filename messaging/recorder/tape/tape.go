@@ -28,7 +28,7 @@ type Cores struct {
 	Reload *reload.Core
 }
 
-// appendState appends the state of all state machines to b. The argument groups is the
+// appendState appends the state of all state machines to b. The groups argument is the
 // already serialized state of the process groups.
 func (c *Cores) appendState(b, groups []byte) []byte {
 	at := len(b)
@@ -70,7 +70,7 @@ type Tape struct {
 	groups []byte
 }
 
-// New creates a Tape. If rec is nil, nothing is recorded. The function now must return the
+// New creates a Tape. If rec is nil, nothing is recorded. The now function must return the
 // time of the event that the caller is processing.
 func New(rec *recorder.Recorder, now func() time.Duration, ring *totem.Core) *Tape {
 	return &Tape{rec: rec, now: now, cores: Cores{Ring: ring}}
@@ -79,7 +79,7 @@ func New(rec *recorder.Recorder, now func() time.Duration, ring *totem.Core) *Ta
 // Recorder returns the tape's recorder, or nil.
 func (t *Tape) Recorder() *recorder.Recorder { return t.rec }
 
-// Dump returns the content of a recording file. If the argument final is true, the file
+// Dump returns the content of a recording file. If the final argument is true, the file
 // also includes the current state of the state machines, which must then be consistent.
 func (t *Tape) Dump(h recorder.Header, final bool) []byte {
 	h.Cores, h.Layout = coresName, layout()

@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// The type lone is a single node whose state machines the test drives in the same way as
+// The lone type is a single node whose state machines the test drives in the same way as
 // the engine does.
 type lone struct {
 	*Tape
@@ -216,7 +216,7 @@ func TestOnlyNewestSegmentsAreKept(t *testing.T) {
 
 // Every call in the table of methods must be recorded under its own name. Every other
 // method of a state machine must be listed in this test as read-only.
-func TestEachCallThatChangesAStateMachineIsRecorded(t *testing.T) {
+func TestAllMutatingCallsAreRecorded(t *testing.T) {
 	texts := map[string]bool{}
 	for _, r := range parse(t, dump(record(t, 0, 1))).Segments[0].Records {
 		name, _, _ := strings.Cut(Text(r), "(")
@@ -251,7 +251,7 @@ func TestEachCallThatChangesAStateMachineIsRecorded(t *testing.T) {
 	}
 }
 
-func TestReplayReportsWhereItDivergesFromTheRecording(t *testing.T) {
+func TestReplayReportsDivergence(t *testing.T) {
 	l := record(t, 0, 10)
 	r := parse(t, dump(l))
 	r.Segments[0].Records[5].Sum++
@@ -303,7 +303,7 @@ func TestReplayComparesGroupOutput(t *testing.T) {
 	}
 }
 
-func TestRecordingOfOtherStateMachinesIsRejected(t *testing.T) {
+func TestIncompatibleRecordingIsRejected(t *testing.T) {
 	r := parse(t, dump(record(t, 0, 1)))
 	r.Header.Layout++
 	if _, err := replay(r, nil); !errors.Is(err, ErrLayout) || !strings.Contains(err.Error(), r.Header.Program) {
@@ -338,7 +338,7 @@ func TestEachRecordedEventHasATextDescription(t *testing.T) {
 
 // The event that caused a panic must be the last one recorded, whichever state machine
 // panicked.
-func TestEventThatCausesAPanicIsRecorded(t *testing.T) {
+func TestEventIsRecordedDespitePanic(t *testing.T) {
 	for want, die := range map[string]func(*lone){
 		"submit sync \"\"": func(l *lone) { l.cores.Ring = nil; l.Step(time.Hour, &totem.Submit{Sync: true}) },
 		"votes.Poll(true)": func(l *lone) { l.now = time.Hour; l.votes.Core = nil; l.votes.Poll(true) },

@@ -185,8 +185,8 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 	return b
 }
 
-// pop removes the first message. The argument rest is the number of its bytes that are
-// still counted in q.bytes.
+// The pop method removes the first message. The rest parameter is how many of the
+// message's bytes are still counted in q.bytes.
 func (q *Queue) pop(rest int) {
 	q.msgs[q.head] = Item{}
 	q.head++

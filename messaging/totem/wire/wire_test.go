@@ -118,7 +118,7 @@ func TestMergeDetectRoundTrip(t *testing.T) {
 
 // The JOIN of the largest cluster must fit in one frame, both with small node IDs and
 // with IDs derived from the addresses of one subnet.
-func TestJoinOfTheLargestClusterFitsAFrame(t *testing.T) {
+func TestLargestJoinPacketFitsInOneFrame(t *testing.T) {
 	for _, first := range []messaging.NodeID{1, 0xc0000200} {
 		j := Join{RingSeq: 1 << 40, Failed: []messaging.NodeID{first}, Deaf: []messaging.NodeID{first}}
 		for i := range messaging.NodeID(MaxNodes) {
@@ -267,7 +267,7 @@ func TestMembershipPacketsAllowTrailingFields(t *testing.T) {
 }
 
 // The largest token fits one Ethernet frame.
-func TestTokenNeverFragments(t *testing.T) {
+func TestLargestTokenFitsInOneFrame(t *testing.T) {
 	k := Token{Missing: make([]uint64, MaxRetransmit)}
 	if k.Size() > 1400 {
 		t.Errorf("a full token has %d bytes", k.Size())
@@ -288,15 +288,15 @@ func seeds() (out [][]byte) {
 	return out
 }
 
-// The function again checks that a decoded packet encodes to the original bytes.
+// This helper checks that a decoded packet encodes to the original bytes.
 func again(t testing.TB, packet, encoded []byte) {
 	if !bytes.Equal(packet, encoded) {
 		t.Errorf("%x decodes and encodes to %x", packet, encoded)
 	}
 }
 
-// The function starts is like the function again, but allows trailing data in the original
-// packet.
+// This helper checks that a decoded packet encodes to the original bytes, ignoring any
+// trailing data in the original.
 func starts(t testing.TB, packet, encoded []byte) {
 	if !bytes.HasPrefix(packet, encoded) {
 		t.Errorf("%x decodes and encodes to %x", packet, encoded)

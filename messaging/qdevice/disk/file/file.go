@@ -24,7 +24,7 @@ type Store interface {
 	Close() error
 }
 
-// The type shared is a [Store] on a shared file or block device.
+// The shared type is a [Store] on a shared file or block device.
 type shared struct {
 	f      *os.File
 	direct bool

@@ -33,7 +33,7 @@ func blank(t *testing.T) string {
 	return path
 }
 
-// The type faulty is a Store that fails or hangs on demand.
+// The faulty type is a Store that fails or hangs on demand.
 type faulty struct {
 	Store
 	fails, hangs *atomic.Bool
@@ -108,7 +108,7 @@ func newBench(t *testing.T, nodes int, votes uint32) *bench {
 	return b
 }
 
-// The method votes waits until a node reports the given total number of votes.
+// The votes method waits until a node reports the given total number of votes.
 func (b *bench) votes(t *testing.T, id messaging.NodeID, total uint32) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
@@ -140,7 +140,7 @@ func (b *bench) entry(t *testing.T, id messaging.NodeID, key string) string {
 	return list[0].Value
 }
 
-func TestOnlyThePartitionWithTheLeaderGetsTheVote(t *testing.T) {
+func TestOnlyLeaderPartitionGetsVote(t *testing.T) {
 	b := newBench(t, 2, 1)
 	b.votes(t, 1, 3)
 	b.votes(t, 2, 3)
@@ -173,7 +173,7 @@ func TestSurvivingNodeGetsTheDiskVote(t *testing.T) {
 	b.Await(other, true, other)
 }
 
-func TestADiskThatHangsGivesNoVote(t *testing.T) {
+func TestHungDiskGivesNoVote(t *testing.T) {
 	b := newBench(t, 2, 1)
 	b.votes(t, 1, 3)
 	b.votes(t, 2, 3)
