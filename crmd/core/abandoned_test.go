@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// abandonFencing returns a cluster whose DC was partitioned from the others, returned as
-// the DC while a device was fencing it, and has just been switched off by that device. The
-// device answers 20 s later.
+// abandonFencing returns a cluster in which a fence device has just switched off the DC.
+// Earlier, that node was partitioned from the others, and it returned as the DC while the
+// device was already running. The device answers 20 s later.
 func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	t.Helper()
 	c = formed(t, 2, fencing3())
@@ -26,7 +26,7 @@ func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	return c, target
 }
 
-func TestAbandonedFencingThatSucceedsIsAccepted(t *testing.T) {
+func TestDCAcceptsTheSuccessOfAnAbandonedFencing(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(time.Minute)
 	c.awaitRecovery(time.Minute)
@@ -34,7 +34,7 @@ func TestAbandonedFencingThatSucceedsIsAccepted(t *testing.T) {
 	c.noPending()
 }
 
-func TestSuccessOfAnAbandonedFencingDoesNotCoverTheNextBoot(t *testing.T) {
+func TestAbandonedFencingDoesNotApplyToTheNextBoot(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(3 * time.Second)
 	c.boot(target.i)

@@ -48,7 +48,7 @@ func TestNodeWithoutAControllerDoesNotBlockStarts(t *testing.T) {
 
 // A machine keeps running after its fencing if the device only cuts it off or reports a false success. The node
 // then stops its resources and leaves, and the other nodes start them.
-func TestResourcesMoveFromANodeThatSurvivesItsFencing(t *testing.T) {
+func TestFencedNodeStopsItsResourcesIfStillRunning(t *testing.T) {
 	for seed := range uint64(6) {
 		c := formed(t, 2300+seed, fencing3())
 		c.spares = true
@@ -63,7 +63,7 @@ func TestResourcesMoveFromANodeThatSurvivesItsFencing(t *testing.T) {
 
 // The whole cluster starts, except for one controller. The resources on that machine are unknown, so it is fenced
 // before anything starts, as if it were not in the ring.
-func TestNodeWhoseControllerNeverStartedIsFenced(t *testing.T) {
+func TestNodeWithoutAControllerIsFencedAtStartup(t *testing.T) {
 	config := strings.Replace(fencing3(), "<nodes/>", `<nodes><node id="1" uname="node1"/><node id="2" uname="node2"/><node id="3" uname="node3"/></nodes>`, 1)
 	c := newCluster(t, 2410, 3, config)
 	c.boot(0)
@@ -78,7 +78,7 @@ func TestNodeWhoseControllerNeverStartedIsFenced(t *testing.T) {
 }
 
 // A fenced node that cannot stop a resource resets its machine.
-func TestFencedNodeThatCannotStopItsResourcesResetsItself(t *testing.T) {
+func TestFencedNodeResetsItselfAfterAFailedStop(t *testing.T) {
 	for seed := range uint64(4) {
 		c := formed(t, 2420+seed, fencing3())
 		c.spares = true
@@ -96,8 +96,8 @@ func TestFencedNodeThatCannotStopItsResourcesResetsItself(t *testing.T) {
 	}
 }
 
-// A node without a controller cannot stop its resources, so a device's report counts only if the node leaves the
-// ring.
+// A node without a controller cannot stop its resources. A fence device's report of
+// success therefore counts only if the node leaves the ring.
 func TestFencingIsUnconfirmedWhileTheNodeIsInTheRing(t *testing.T) {
 	c := formed(t, 2430, fencing3())
 	c.spares = true
@@ -119,9 +119,10 @@ func cutsOff(config string) string {
 	return strings.Replace(config, `type="fence_sim">`, `type="fence_sim"><meta_attributes id="fm"><nvpair id="fm1" name="provides" value="unfencing"/></meta_attributes>`, 1)
 }
 
-// The success of a device that cuts nodes off from their disks counts although the machine keeps running. The test
-// covers a controller that stops everything, one that cannot, and a node without a controller.
-func TestANodeThatIsCutOffFromItsDisksIsRecovered(t *testing.T) {
+// A device that cuts a node off from its disks has fenced the node, although the machine
+// keeps running. The test covers three cases: the node's controller stops all resources,
+// fails to stop them, or is not running.
+func TestResourcesRecoverAfterStorageFencing(t *testing.T) {
 	config := cutsOff(fencing3())
 	for _, how := range []string{"stops", "hangs", "has no controller"} {
 		c := newCluster(t, 2450, 3, config)
@@ -151,7 +152,7 @@ func TestANodeThatIsCutOffFromItsDisksIsRecovered(t *testing.T) {
 }
 
 // An administrator can set node-pending-timeout so that a node without a controller is rebooted.
-func TestANodeThatIsPendingTooLongIsFenced(t *testing.T) {
+func TestPendingNodeIsFencedAfterTheTimeout(t *testing.T) {
 	c := formed(t, 2460, strings.Replace(fencing3(), `<nvpair id="o1"`, `<nvpair id="o9" name="node-pending-timeout" value="1min"/><nvpair id="o1"`, 1))
 	n := c.nodes[(c.dc().i+1)%3]
 	c.crash(n.i)

@@ -52,7 +52,7 @@ func (c *cluster) certifies(op lrmd.Op, node string) bool {
 	return true
 }
 
-func TestACertificateSaysWhyAStartIsSafe(t *testing.T) {
+func TestStartCertificateContainsSafetyEvidence(t *testing.T) {
 	for _, row := range []struct {
 		config string
 		fault  func(*cluster, int)

@@ -126,7 +126,7 @@ func TestNothingStartsWhileFencingFails(t *testing.T) {
 	c.waitFor("fencing", 15*time.Minute, func() bool { return c.idle() && c.allRunning() })
 }
 
-func TestFailedMonitorRestartsTheResourceAndRaisesItsFailCount(t *testing.T) {
+func TestFailedMonitorRestartsTheResource(t *testing.T) {
 	c := formed(t, 40, plain())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
@@ -140,7 +140,7 @@ func TestFailedMonitorRestartsTheResourceAndRaisesItsFailCount(t *testing.T) {
 	}
 }
 
-func TestFailedStartSetsAnInfiniteFailCountAndMovesTheResource(t *testing.T) {
+func TestFailedStartMovesTheResource(t *testing.T) {
 	c := newCluster(t, 41, 3, plain())
 	c.failures["r0 start node1"] = 1
 	for i := range c.nodes {
@@ -168,7 +168,7 @@ func TestNodeStopsItsResourcesBeforeItLeaves(t *testing.T) {
 
 // The machine powers off right after its controller has left. The DC must not consider it lost, even if that
 // machine was the previous DC.
-func TestNodeThatPowersOffAfterACleanShutdownIsNotFenced(t *testing.T) {
+func TestPowerOffAfterCleanShutdownCausesNoFencing(t *testing.T) {
 	for i := range 3 {
 		for _, off := range []time.Duration{0, 3 * time.Millisecond, 20 * time.Millisecond, time.Second} {
 			c := formed(t, uint64(80+i), fencing3())
@@ -236,7 +236,7 @@ func TestANodeWithoutADCStopsItsOwnResources(t *testing.T) {
 
 // Without fencing, a partitioned node must stop its resources before the other nodes start them. The DC of the
 // majority gives it time to do so.
-func TestIsolatedNodeStopsResourcesBeforeTheMajorityStartsThem(t *testing.T) {
+func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formed(t, 100+seed, plain())
 		cut := int(seed % 3)
@@ -253,9 +253,10 @@ func TestIsolatedNodeStopsResourcesBeforeTheMajorityStartsThem(t *testing.T) {
 	}
 }
 
-// A node that had quorum is partitioned, and a node that was isolated takes its place in the majority. The new
-// majority's DC saw the first node leave long ago, and must still wait for it.
-func TestAPartitionThatGainsQuorumWaitsForTheOneThatLosesIt(t *testing.T) {
+// Node A is partitioned from the majority, and the formerly isolated node B takes A's
+// place. The DC of the new majority saw A leave long ago, but must still wait for A to
+// stop its resources.
+func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formed(t, 130+seed, plain())
 		alone, next := c.dc().i, (c.dc().i+1)%3

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/crmd/internal/nodes"
 )
 
-func TestRestartedControllersRememberThatANodeWasCutOff(t *testing.T) {
+func TestStorageFencingStateSurvivesControllerRestarts(t *testing.T) {
 	for _, wholeStack := range []bool{false, true} {
 		for _, pause := range []time.Duration{5 * time.Second, 0} {
 			t.Run(fmt.Sprint(wholeStack, pause), func(t *testing.T) {

@@ -35,8 +35,9 @@ const (
 	// withdrawAfter is the length of an outage at which the node withdraws. It leaves the
 	// supervisor time to restart a hung daemon first.
 	withdrawAfter = 18 * time.Second
-	// unfitFor is how long a node avoids the DC role after an outage. Without this memory, two
-	// nodes whose scheduler fails could pass the role back and forth and never reach a third.
+	// unfitFor is how long a node avoids the DC role after an outage. Without this delay,
+	// two nodes with failing schedulers could pass the role back and forth, and a healthy
+	// third node would never get it.
 	unfitFor = 2 * time.Minute
 	// handOverEvery is the least time between two attempts to hand over the DC role.
 	handOverEvery = 10 * time.Second
@@ -51,7 +52,7 @@ type daemons struct {
 	reported   string        // the names that were last logged as unusable
 	unfitUntil time.Duration // until when this node avoids the DC role
 	handOverAt time.Duration // when this node may next try to hand over the DC role
-	dropOutAt  time.Duration // when this node drops out, or 0 if it has not asked to be fenced
+	dropOutAt  time.Duration // when this controller exits after asking to be fenced, or 0 if it has not asked
 	runFailed  time.Duration // when the latest scheduler run failed, or 0 if it succeeded
 	// peers holds the outages that the other nodes have reported. They cannot be read from
 	// the status section, which is not updated while CIB daemons are down.
@@ -73,8 +74,8 @@ func newDaemons() *daemons {
 	return d
 }
 
-// unusable returns the names of the given daemons that have been unusable for at least the
-// duration limit.
+// The unusable method returns the names of the given daemons whose outage has lasted for
+// the duration limit or longer.
 func (d *daemons) unusable(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string
 	for _, name := range among {
@@ -242,8 +243,8 @@ func (c *Core) canBeReplaced() bool {
 	return c.view.Quorum.Quorate && c.anyPeer(func(unusable string) bool { return !hasVitalOutage(unusable) })
 }
 
-// anyPeer reports whether the function ok returns true for the list of unusable daemons of
-// any other online node.
+// anyPeer calls ok once for each other online node, passing the names of that node's
+// unusable daemons. It reports whether any call returned true.
 func (c *Core) anyPeer(ok func(unusable string) bool) bool {
 	v := c.view
 	return slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestDCWithAnUnusableEngineHandsOverAndKeepsItsResources(t *testing.T) {
+func TestEngineOutageMovesOnlyTheDCRole(t *testing.T) {
 	for _, daemon := range []step.Daemon{step.SchedulerDaemon, step.TransitionDaemon} {
 		c := formed(t, 1, fencing3())
 		old, starts := c.dc(), c.check.starts
@@ -45,7 +45,7 @@ func TestOnlyFailedSchedulerRunsMoveTheDCRole(t *testing.T) {
 	}
 }
 
-func TestNodeWithoutExecutorOrCIBIsFencedWithin30Seconds(t *testing.T) {
+func TestExecutorOrCIBOutageCausesPromptFencing(t *testing.T) {
 	for _, lost := range []step.Event{step.LRMLost{}, step.CIBLost{}, step.DaemonLost{Daemon: step.ExecutorDaemon}} {
 		c := formed(t, 3, fencing3())
 		n := c.nodes[c.runningOn("r0")[4]-'1']
@@ -67,7 +67,7 @@ func TestCrashLoopingExecutorIsEscalated(t *testing.T) {
 	}
 }
 
-func TestNodeWithoutCIBStopsItsResourcesIfFencingIsDisabled(t *testing.T) {
+func TestCIBOutageStopsResourcesWhenFencingIsDisabled(t *testing.T) {
 	c := formed(t, 5, plain())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	n.do(step.DaemonLost{Daemon: step.CIBDaemon})
@@ -85,7 +85,7 @@ func TestNodeInMaintenanceModeDoesNotWithdraw(t *testing.T) {
 	}
 }
 
-func TestViewOfARingThatHasNotFormedIsNotALostQuorum(t *testing.T) {
+func TestUnformedRingDoesNotCountAsQuorumLoss(t *testing.T) {
 	for back, wantStop := range map[time.Duration]bool{300 * time.Millisecond: false, 3 * time.Second: true} {
 		c := formed(t, 7, plain())
 		n := c.nodes[c.runningOn("r0")[4]-'1']

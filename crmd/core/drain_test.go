@@ -29,7 +29,7 @@ func (c *cluster) allLeft() bool {
 
 // Each node requests its shutdown slightly after the previous one, so the last request may go to a DC that is
 // leaving.
-func TestNodesThatShutDownOneAfterTheOtherAllLeave(t *testing.T) {
+func TestStaggeredShutdownsAllComplete(t *testing.T) {
 	for seed := range uint64(60) {
 		c := formed(t, 700+seed, plain())
 		gap := time.Duration(seed) * 3 * time.Millisecond
@@ -76,7 +76,7 @@ func TestALostShutdownRequestIsRepeated(t *testing.T) {
 	c.waitFor("shutdown", 20*time.Second, n.left)
 }
 
-func TestANodeThatStartsAloneShutsDownAtOnce(t *testing.T) {
+func TestLoneNodeShutsDownWithoutDelay(t *testing.T) {
 	c := newCluster(t, 780, 3, plain())
 	c.boot(0)
 	c.runFor(5 * time.Second)
@@ -131,7 +131,7 @@ func TestBlockedShutdownReportsTheReasonAndGivesUp(t *testing.T) {
 
 // A node that fails to stop a resource on its own must not leave cleanly, or the other nodes would assume that the
 // resource has stopped.
-func TestIsolatedNodeWhoseStopFailsDoesNotLeaveCleanly(t *testing.T) {
+func TestFailedStopPreventsCleanExitOfAnIsolatedNode(t *testing.T) {
 	c := formed(t, 791, plain())
 	on := c.runningOn("r0")
 	c.failures["r0 stop "+on] = 1
@@ -152,7 +152,7 @@ const unmanagedR0 = `<primitive id="r0"><meta_attributes id="r0a"><nvpair id="r0
 
 // The other nodes recover the resources of a node that has lost its messaging daemon, even if that node was
 // shutting down.
-func TestShutdownWithoutMessagingStopsResourcesBeforeTheyStartElsewhere(t *testing.T) {
+func TestShutdownWithoutMessagingStopsResourcesInTime(t *testing.T) {
 	for _, config := range []string{plain(), fencing3()} {
 		for i := range 3 {
 			for _, gap := range []time.Duration{0, 2 * time.Millisecond, 10 * time.Millisecond} {

@@ -94,7 +94,7 @@ func (c *Core) decide() {
 	}
 }
 
-// settle acts on the outcome of an election.
+// The settle method acts on the outcome of an election.
 func (c *Core) settle(winner messaging.MemberID) {
 	v := c.view
 	v.Emit(step.StopTimer{Name: timerElection})
@@ -119,7 +119,8 @@ func (c *Core) cannotStore(n *peer.Node) bool {
 	return c.view.Seen.Attr(n.UUID(), cib.AttrStorage) != ""
 }
 
-// unfitRecently is the weakest reason to avoid the DC role, because the node's daemons work again.
+// unfitRecently is the reason to avoid the DC role after a daemon outage has ended. It is
+// the weakest such reason, because the daemons work again.
 const unfitRecently = "one of its daemons was unusable recently"
 
 // unfitReason returns why this node should not be the DC, or "" if there is no such reason.

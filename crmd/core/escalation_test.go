@@ -30,7 +30,7 @@ func TestNoNodeWithdrawsIfAllNodesLoseTheirCIB(t *testing.T) {
 	}
 }
 
-func TestWithdrawalAlsoStopsResourcesThatNeedNoQuorum(t *testing.T) {
+func TestWithdrawalStopsQuorumIndependentResources(t *testing.T) {
 	for _, meta := range []string{`name="requires" value="nothing"`, `name="is-managed" value="false"`} {
 		location := `<constraints><rsc_location id="l0" rsc="r0" node="node2" score="100"/>` +
 			`<rsc_location id="l1" rsc="r1" node="node2" score="100"/></constraints>`
@@ -43,7 +43,7 @@ func TestWithdrawalAlsoStopsResourcesThatNeedNoQuorum(t *testing.T) {
 	}
 }
 
-func TestNodeWithACrashLoopIsFencedAlthoughItsControllerRestarts(t *testing.T) {
+func TestControllerRestartDoesNotPreventCrashLoopFencing(t *testing.T) {
 	c := formed(t, 44, fencing3())
 	n := c.nodeRunning("r0")
 	for i := range 150 {
@@ -61,7 +61,7 @@ func TestNodeWithACrashLoopIsFencedAlthoughItsControllerRestarts(t *testing.T) {
 	}
 }
 
-func TestDCRoleMovesToANodeThatHasRecoveredFromAnOutage(t *testing.T) {
+func TestRecoveredNodeCanBecomeDCAfterAnOutage(t *testing.T) {
 	c := formed(t, 45, fencing3())
 	for _, n := range c.nodes {
 		n.do(step.DaemonLost{Daemon: step.SchedulerDaemon})
@@ -76,7 +76,7 @@ func TestDCRoleMovesToANodeThatHasRecoveredFromAnOutage(t *testing.T) {
 	c.waitFor("a working DC", 30*time.Second, func() bool { return c.dc() != nil && c.dc() != broken })
 }
 
-func TestSchedulerThatFailsSlowlyMovesTheDCRole(t *testing.T) {
+func TestSlowSchedulerFailuresMoveTheDCRole(t *testing.T) {
 	c := formed(t, 46, fencing3())
 	old := c.dc()
 	for range 4 {
@@ -88,7 +88,7 @@ func TestSchedulerThatFailsSlowlyMovesTheDCRole(t *testing.T) {
 	}
 }
 
-func TestShutdownWithoutAnExecutorIsGivenUp(t *testing.T) {
+func TestNodeAbandonsShutdownWithoutAnExecutor(t *testing.T) {
 	for _, config := range []string{plain(), fencing3()} {
 		c := formed(t, 8, config)
 		n := c.nodes[c.runningOn("r0")[4]-'1']

@@ -182,7 +182,7 @@ func TestRefreshDuringMetadataCallKeepsMonitor(t *testing.T) {
 	c.waitFor("recovery", time.Hour, c.runsOnce("r0"))
 }
 
-func TestNotifyQueuedBehindSlowMonitorDoesNotFail(t *testing.T) {
+func TestSlowMonitorDoesNotFailAQueuedNotification(t *testing.T) {
 	config := withPromotable(fencing3(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
 	config = strings.ReplaceAll(config, `interval="11s"`, `interval="11s" timeout="5min"`)
 	c := newCluster(t, 8, 3, config).bootAndRest()

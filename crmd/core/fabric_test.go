@@ -116,7 +116,7 @@ func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
 }
 
 // In these seeds, the device acts after the DC that ordered it has lost its role.
-func TestNodeCutOffByAFormerDCIsUnfencedAgain(t *testing.T) {
+func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
 	for _, seed := range []uint64{1047, 1054} {
 		c := newCluster(t, seed, 3+int(seed%3), fabric("fence,port"))
 		c.breakAtRandom(c.fault)
@@ -129,8 +129,8 @@ func TestProbeResolvesAnInterruptedStart(t *testing.T) {
 	newCluster(t, 1550, 5, fabric("fence,port")).breakFabricAtRandom()
 }
 
-// If no DC ever learns that a member was cut off, only the periodic device check shows it, and an administrator
-// has to unfence the node.
+// If no DC ever learns that a member was cut off from its disks, only the periodic device
+// check reveals the problem. An administrator then has to unfence the node.
 func TestRandomFaultsWithFabricFencingNeverMakeAResourceActiveTwice(t *testing.T) {
 	eachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		newCluster(t, seed, 3+int(seed%3), fabric("fence,port")).breakFabricAtRandom()

@@ -52,7 +52,8 @@ func (c *cluster) deviceLies(int) {
 	c.after(c.jitter(20*time.Second), func() { c.spares = false })
 }
 
-// liedJustNow reports whether a node that leaves the ring now would seem to have been fenced.
+// liedJustNow reports whether a fence device has just reported a false success. A node
+// that left the ring now would seem to have been fenced.
 func (c *cluster) liedJustNow() bool { return c.lied > 0 && c.now < c.lied+c.fenceLate+ringNotices }
 
 func (c *cluster) controllerDies(i int) {
@@ -163,7 +164,7 @@ func (c *cluster) stackRestarts(i int) {
 }
 
 // An administrator starts a resource by hand while the node's stack is down.
-func TestAServiceThatRunsWithoutTheClustersKnowledgeIsFound(t *testing.T) {
+func TestClusterFindsAManuallyStartedService(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formed(t, 970+seed, plain())
 		n := c.nodes[seed%3]
@@ -220,7 +221,7 @@ func TestFencedNodeWithUnprobedResourcesResetsItself(t *testing.T) {
 	}
 }
 
-func TestIsolatedNodeAlsoStopsResourcesThatAreStarting(t *testing.T) {
+func TestIsolatedNodeStopsResourcesDuringTheirStart(t *testing.T) {
 	c := formed(t, 981, fencing3())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
 	c.spares, c.slow["r1 start"] = true, 5*time.Second
@@ -263,7 +264,7 @@ func TestWatchdogWaitEndsWhenTheControllerReturns(t *testing.T) {
 	c.waitFor("rest", 5*time.Second, func() bool { return c.idle() && !c.fencing() })
 }
 
-func TestAStartOnARemoteNodeIsRecordedBeforeItRuns(t *testing.T) {
+func TestRemoteStartIsRecordedBeforeExecution(t *testing.T) {
 	c, far := formedWithRemotes(t, 985, "")
 	c.writeTakes[far.far.holder] = time.Second
 	far.lrm.end("r0")
@@ -273,7 +274,7 @@ func TestAStartOnARemoteNodeIsRecordedBeforeItRuns(t *testing.T) {
 	}
 }
 
-func TestServicesThatSurviveAStackRestartStayCutOff(t *testing.T) {
+func TestStackRestartDoesNotUnfenceRunningServices(t *testing.T) {
 	for _, parts := range []map[int]int{{}, {2: 1}} {
 		c := newCluster(t, 986, 3, cutsOff(fencing3())).bootAndRest()
 		c.killCRM(2, time.Hour)
@@ -287,7 +288,7 @@ func TestServicesThatSurviveAStackRestartStayCutOff(t *testing.T) {
 	}
 }
 
-func TestFencingBegunByAFormerDCDoesNotStayPending(t *testing.T) {
+func TestFencingDoesNotStayPendingAfterADCChange(t *testing.T) {
 	c := formed(t, 987, fencing3())
 	c.send(c.nodes[(c.dc().i+1)%3], &wire.Message{FenceEvent: &wire.FenceEvent{ID: "late", Target: "node3", Action: "reboot", State: fencing.StatePending}})
 	if c.runFor(time.Minute); c.fencing() {
@@ -295,7 +296,7 @@ func TestFencingBegunByAFormerDCDoesNotStayPending(t *testing.T) {
 	}
 }
 
-func TestWatchdogNeedsQuorumAfterAStackRestartUnderRunningServices(t *testing.T) {
+func TestWatchdogFeedingNeedsQuorumAfterAStackRestart(t *testing.T) {
 	c := formed(t, 988, byWatchdogs())
 	c.runFor(2 * time.Second)
 	c.split(map[int]int{2: 1})

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestFailedFencingsOfAnEarlierLossDoNotPreventRetries(t *testing.T) {
+func TestOldFencingFailuresDoNotPreventRetries(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.setClusterOption("stonith-max-attempts", "3")
 	works := false

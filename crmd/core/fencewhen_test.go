@@ -19,7 +19,7 @@ func TestTerminateAttributeFencesANodeOnce(t *testing.T) {
 	}
 }
 
-func TestFailedMonitorWithOnFailFenceFencesTheNode(t *testing.T) {
+func TestOnFailFenceAppliesToAFailedMonitor(t *testing.T) {
 	c := formed(t, 2631, strings.Replace(fencing3(), `id="r0m"`, `id="r0m" on-fail="fence"`, 1))
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.dies("r0")
@@ -60,7 +60,7 @@ func TestAPartitionWithoutQuorumFencesOnlyItself(t *testing.T) {
 	}
 }
 
-func TestStartupAndShutdownDoNotCountAsALossOfQuorum(t *testing.T) {
+func TestStartupAndShutdownAreNotQuorumLoss(t *testing.T) {
 	c := newCluster(t, 2634, 3, withOption(fencing3(), "no-quorum-policy", "fence"))
 	c.boot(0)
 	c.runFor(time.Minute)

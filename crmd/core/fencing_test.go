@@ -38,7 +38,7 @@ func (c *cluster) fencing() bool {
 }
 
 // The DC orders its own fencing and is killed before it receives the result.
-func TestADCThatIsFencedIsFencedOnce(t *testing.T) {
+func TestDCIsFencedOnlyOnce(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formed(t, 500+seed, fencing3())
 		dc := c.dc()
@@ -62,7 +62,7 @@ func TestADCThatIsFencedIsFencedOnce(t *testing.T) {
 }
 
 // The DC is fenced because its own stop failed, and is killed before it receives the result.
-func TestADCWhoseStopFailsIsFencedOnce(t *testing.T) {
+func TestDCIsFencedOnceAfterAFailedStop(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formed(t, 530+seed, fencing3())
 		dc := c.dc()
@@ -92,7 +92,7 @@ func TestADCWhoseStopFailsIsFencedOnce(t *testing.T) {
 }
 
 // Both the DC and the node that runs the device may die during a fencing.
-func TestADCThatDiesWhileItFencesLeavesNothingPending(t *testing.T) {
+func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 	for seed := range uint64(30) {
 		c := formed(t, 560+seed, fencing3())
 		dc := c.dc()
@@ -110,7 +110,7 @@ func TestADCThatDiesWhileItFencesLeavesNothingPending(t *testing.T) {
 }
 
 // The machine keeps running if the device only cuts off its storage or network, or reports a false success.
-func TestANodeThatHearsOfItsOwnFencingStaysOut(t *testing.T) {
+func TestFencedNodeStaysOutOfTheCluster(t *testing.T) {
 	for reaction, resets := range map[string]int{"stop": 0, "panic": 1} {
 		config := strings.Replace(fencing3(), `<nvpair id="o1"`, `<nvpair id="o9" name="fence-reaction" value="`+reaction+`"/><nvpair id="o1"`, 1)
 		c := formed(t, 600, config)
@@ -170,7 +170,7 @@ func TestFencingHistoryIsClearedOnAllNodes(t *testing.T) {
 
 // The machine reboots and joins before its fence device answers. It must not be marked as down, told to stay out
 // or fenced by a retry. It must be fenced when it is lost again.
-func TestNodeThatRebootsBeforeTheDeviceAnswersStaysAMember(t *testing.T) {
+func TestRebootedNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	for seed := range uint64(12) {
 		c := formed(t, 610+seed, fencing3())
 		c.fenceLate = 8 * time.Second
@@ -200,7 +200,7 @@ func TestNodeThatRebootsBeforeTheDeviceAnswersStaysAMember(t *testing.T) {
 
 // The target reboots and joins before its device answers. It was in another partition, so the DC has never seen
 // it.
-func TestUnseenNodeThatRebootsBeforeTheDeviceAnswersStaysAMember(t *testing.T) {
+func TestUnseenNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	for seed := range uint64(6) {
 		c := newCluster(t, 650+seed, 3, fencing3())
 		c.part[2] = 1
@@ -225,7 +225,7 @@ func TestUnseenNodeThatRebootsBeforeTheDeviceAnswersStaysAMember(t *testing.T) {
 }
 
 // The DC shuts down cleanly while a slow device is running and the device's target reboots.
-func TestDCShutdownDuringAFencingDoesNotRepeatIt(t *testing.T) {
+func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
 	for seed := range uint64(16) {
 		c := formed(t, 630+seed, fencing3())
 		c.fenceLate = time.Duration(seed%4) * 700 * time.Millisecond

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestGuestThatStopsWhileConnectingIsNotBannedFromItsHost(t *testing.T) {
+func TestGuestFailureDuringConnectCausesNoBan(t *testing.T) {
 	for seed := range uint64(5) {
 		c, _ := formedWithRemotes(t, seed, "")
 		inner := c.remote("inner")
@@ -30,7 +30,7 @@ func TestGuestThatStopsWhileConnectingIsNotBannedFromItsHost(t *testing.T) {
 	}
 }
 
-func TestAReplicaThatIsStoppedByHandIsStartedAgainAtOnce(t *testing.T) {
+func TestManuallyStoppedReplicaRestartsImmediately(t *testing.T) {
 	c := newCluster(t, 1, 3, strings.Replace(fencing3(), "</resources>", `<bundle id="box"><podman image="i"/><network control-port="3122"/>
 <primitive id="served" class="ocf" provider="pacemaker" type="Dummy"/></bundle></resources>`, 1))
 	c.addRemote("box-0", "box-podman-0")

@@ -88,7 +88,7 @@ func TestEarlierFencingDoesNotCoverALaterBoot(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestLostStatusSectionFencesOnlyNodesThatLeftResourcesActive(t *testing.T) {
+func TestStatusLossFencesOnlyNodesWithActiveResources(t *testing.T) {
 	for want, maintenance := range []string{"false", "true"} {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", maintenance)
@@ -116,7 +116,7 @@ func TestLongTokenTimeoutDoesNotRepeatAFencing(t *testing.T) {
 	c.wantFencings("node3", 1)
 }
 
-func TestFencingSucceedsIfTheNodeRebootsWithinTheTokenTimeout(t *testing.T) {
+func TestFencingSucceedsAfterAVeryFastReboot(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.nodes[0].do(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
 	c.waitFor("the device", time.Minute, func() bool { return c.fenced["node3"] > 0 })
@@ -162,7 +162,7 @@ func TestLateFencingResultDoesNotApplyToTheNextBoot(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestFencingIsWithdrawnWhenTheNodeReturnsDuringTheDelay(t *testing.T) {
+func TestDelayedFencingIsCanceledWhenTheNodeReturns(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.configure("resources", deviceParameter("pcmk_delay_base", "20s"))
 	c.split(map[int]int{2: 1})
@@ -174,7 +174,7 @@ func TestFencingIsWithdrawnWhenTheNodeReturnsDuringTheDelay(t *testing.T) {
 	c.noPending()
 }
 
-func TestFencingOfARemoteNodeThatNeverConnectedIsRecorded(t *testing.T) {
+func TestFencingIsRecordedForAnUnconnectedRemoteNode(t *testing.T) {
 	c := newCluster(t, 1, 3, fencing3()).withRemotes(reconnects)
 	c.crashRemote(c.remote("far"))
 	for i := range c.nodes {
@@ -189,7 +189,7 @@ func TestFencingOfARemoteNodeThatNeverConnectedIsRecorded(t *testing.T) {
 	}
 }
 
-func TestCrashLoopingControllerIsFencedAndDelaysNoRecovery(t *testing.T) {
+func TestControllerCrashLoopDoesNotDelayRecovery(t *testing.T) {
 	for _, lifetime := range []time.Duration{time.Millisecond, time.Second} {
 		c := formed(t, 11, eachSecond(fencing3()))
 		victim := c.nodes[(int(c.runningOn("r0")[4]-'1')+1)%3]

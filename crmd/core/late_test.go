@@ -31,7 +31,7 @@ func rebootDuringFencing(t *testing.T, seed uint64, strays ...string) *cluster {
 	return c
 }
 
-func TestNothingStartsOnARebootedNodeUntilItsFenceDeviceAnswers(t *testing.T) {
+func TestPendingFencingBlocksStartsOnARebootedNode(t *testing.T) {
 	c := rebootDuringFencing(t, 2)
 	if c.runningOn("r0") == "node3" {
 		c.fatalf("r0 started on node3 while the device was running")
@@ -45,7 +45,7 @@ func TestNothingStartsOnARebootedNodeUntilItsFenceDeviceAnswers(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestLateFencingResultAppliesToAnIdleNodeLostAtTheSameTime(t *testing.T) {
+func TestLateFencingResultAppliesToALostIdleNode(t *testing.T) {
 	c := rebootDuringFencing(t, 2)
 	c.runFor(4 * time.Second)
 	c.crash(2)
@@ -55,7 +55,7 @@ func TestLateFencingResultAppliesToAnIdleNodeLostAtTheSameTime(t *testing.T) {
 	c.noPending()
 }
 
-func TestLateFencingResultIsIgnoredIfAProbeFoundAResource(t *testing.T) {
+func TestLateFencingResultIsIgnoredForABusyNode(t *testing.T) {
 	c := rebootDuringFencing(t, 2, "r0")
 	c.runFor(4 * time.Second)
 	c.split(map[int]int{2: 1})
@@ -63,7 +63,7 @@ func TestLateFencingResultIsIgnoredIfAProbeFoundAResource(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestLateFencingResultIsIgnoredIfTheNodeWasNotProbed(t *testing.T) {
+func TestLateFencingResultIsIgnoredForAnUnprobedNode(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.fenceLate = 15 * time.Second
 	c.crash(2)
@@ -97,7 +97,7 @@ func TestManualConfirmationRecoversALostRemoteNode(t *testing.T) {
 	c.waitFor("recovery", time.Minute, func() bool { return c.runningOn("r0") != "" })
 }
 
-func TestSchedulerRunThatTimesOutMovesTheDCRole(t *testing.T) {
+func TestSchedulerTimeoutMovesTheDCRole(t *testing.T) {
 	c := formed(t, 2, fencing3())
 	old := c.dc()
 	c.computing = time.Hour

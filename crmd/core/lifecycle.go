@@ -67,10 +67,9 @@ func (c *Core) noteContact(a *graph.Action) {
 	}
 }
 
-// noteMissedJoins records that all members have joined once the DC is idle. This
-// controller has not seen the joins that were completed while it was cut off. Without this
-// record, if it became the DC, it would consider those nodes absent and delete their
-// transient attributes.
+// noteMissedJoins marks all members as joined once the DC is idle. This controller may
+// have missed some joins while it was partitioned. If it later became the DC, it would
+// otherwise consider those nodes absent and delete their transient attributes.
 func (c *Core) noteMissedJoins() {
 	if !c.dcSays.Idle {
 		return
@@ -78,7 +77,8 @@ func (c *Core) noteMissedJoins() {
 	v := c.view
 	own := v.Nodes.Get(v.UUID())
 	for _, n := range v.Peers.All() {
-		// The DC may not have seen a newer controller yet when it announced that it was idle.
+		// Skip a controller that is very new: the DC may have announced that it was idle
+		// before seeing that controller.
 		if r := v.Record(n); r.Away() && r.Working() && r.StartedBeforeJoinOf(own) {
 			r.Joined(v.Now.Mono)
 		}
@@ -126,7 +126,7 @@ func (c *Core) reconcile(replaced bool) {
 			r.AwaitsUnfencing = true
 		}
 		if unfenced := v.Seen.Attr(id, "#node-unfenced"); r.Is(nodes.Member) && !r.Away() && unfenced != "" && unfenced != "0" {
-			r.AwaitsUnfencing = false // This observer missed the unfencing.
+			r.AwaitsUnfencing = false // This controller missed the unfencing.
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // An executor that was stopped cleanly remembers nothing, so the source's record of the
 // migration disappears although the source is not fenced.
-func TestMigrationTargetIsProbedAfterSourceLosesItsHistory(t *testing.T) {
+func TestMigrationTargetIsProbedAfterSourceHistoryLoss(t *testing.T) {
 	for _, target := range []string{"node2", "far"} {
 		t.Run(target, func(t *testing.T) {
 			c := midMigration(t, target)
@@ -25,7 +25,7 @@ func TestMigrationTargetIsProbedAfterSourceLosesItsHistory(t *testing.T) {
 }
 
 // The source is the DC. It has stopped r0 on itself, and dies before its order reaches the target.
-func TestMigrationTargetIsProbedAfterStoppedSourceLosesItsHistory(t *testing.T) {
+func TestMigrationTargetIsProbedAfterSourceStopsAndDies(t *testing.T) {
 	c := midMigration(t, "node2")
 	c.lose = func(_, _ *simNode, m *wire.Message) bool {
 		return m.Invoke != nil && m.Invoke.Action.OnNode == "node2"

@@ -49,7 +49,7 @@ func (c *cluster) allJoined() bool {
 
 // If the CIB is replaced during an election between two DCs, both send join offers. The losing DC does not accept
 // the winner's offer yet.
-func TestAllNodesJoinAfterTwoPartitionsWithDCsMerge(t *testing.T) {
+func TestAllNodesJoinAfterPartitionsMerge(t *testing.T) {
 	for seed := range uint64(40) {
 		c := formed(t, 500+seed, plain())
 		c.split(map[int]int{int(seed % 3): 1})
@@ -62,7 +62,7 @@ func TestAllNodesJoinAfterTwoPartitionsWithDCsMerge(t *testing.T) {
 }
 
 // The join is retried whichever of its messages is lost.
-func TestAJoinThatLostAMessageIsRepeated(t *testing.T) {
+func TestJoinIsRetriedAfterALostMessage(t *testing.T) {
 	lost := map[string]func(*wire.Message) bool{
 		"offer":   func(m *wire.Message) bool { return m.Offer != nil && len(m.Offer.To) > 0 },
 		"request": func(m *wire.Message) bool { return m.JoinRequest != nil },
@@ -100,7 +100,7 @@ func TestAJoinThatLostAMessageIsRepeated(t *testing.T) {
 }
 
 // A member that has lost its join state announces itself, and the DC invites it again.
-func TestAMemberThatIsNotJoinedAnnouncesItself(t *testing.T) {
+func TestUnjoinedMemberAnnouncesItself(t *testing.T) {
 	c := formed(t, 601, plain())
 	for _, n := range c.nodes {
 		if n.core.dc != nil {
@@ -114,7 +114,7 @@ func TestAMemberThatIsNotJoinedAnnouncesItself(t *testing.T) {
 }
 
 // Votes arrive late because messaging is slow, and one controller hangs and never votes.
-func TestAnElectionEndsWithoutASilentMember(t *testing.T) {
+func TestSilentMemberDoesNotBlockAnElection(t *testing.T) {
 	c := formed(t, 602, plain())
 	silent := (c.dc().i + 1) % 3
 	c.killCRM(silent, 100*time.Millisecond)

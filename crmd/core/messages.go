@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// message dispatches a message from the group.
+// The message method dispatches a message from the group.
 func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	n := c.view.Peers.ByMember(from)
 	if n == nil {
@@ -34,7 +34,7 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 			c.noteMissedJoins()
 		}
 	case m.FenceEvent != nil:
-		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending { // An operation that a former DC begins would never end.
+		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending { // Ignore a fencing that a former DC begins, because it would never end.
 			c.onFenceEvent(fencing.Event(*m.FenceEvent))
 		}
 	case m.FenceHistory != nil:
@@ -72,7 +72,7 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	}
 }
 
-// hears records the identity and the protocol versions that a member announces.
+// The hears method records the identity and the protocol versions that a member announces.
 func (c *Core) hears(from messaging.MemberID, n *peer.Node, m *wire.Message) {
 	speakers := &c.view.Speakers
 	switch {

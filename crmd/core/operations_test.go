@@ -39,7 +39,7 @@ func TestNewDCWaitsForALongRunningStart(t *testing.T) {
 	c.runUnfenced(6 * time.Minute)
 }
 
-func TestTimeInTheExecutorQueueDoesNotCountTowardTheTimeout(t *testing.T) {
+func TestOperationTimeoutExcludesQueueTime(t *testing.T) {
 	c := newCluster(t, 6, 3, fencing3()).withSlowStops(7, 150*time.Second).bootAndRest()
 	c.setAttr("node3", "standby", "on")
 	c.runUnfenced(10 * time.Minute)

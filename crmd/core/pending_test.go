@@ -37,7 +37,8 @@ func (c *cluster) banPromoted() *simNode {
 	return n
 }
 
-// lastRecord returns an attribute of the last record of a resource on a node, as the DC sees it.
+// lastRecord finds a resource's latest operation record on a node in the DC's CIB, and
+// returns one attribute of that record.
 func (c *cluster) lastRecord(n *simNode, rsc, attribute string) string {
 	state := document.ChildWith(document.Section(c.dc().root, "status"), "node_state", "uname", n.name)
 	return document.Get(history.Last(document.ByID(state, "lrm_resource", rsc)), attribute)
@@ -205,7 +206,8 @@ func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
 	c.waitFor("recovery of r0", time.Minute, c.runsOnce("r0"))
 }
 
-// A new controller rebuilds its history from the executor, which knows fewer records than the CIB has seen.
+// A new controller rebuilds its history from the executor, which has fewer records than
+// were written to the CIB.
 func TestMonitorFailureCountsAfterControllerRestart(t *testing.T) {
 	c := formed(t, 9, preferNode(fencing3(), "node3", "r0"))
 	c.runFor(time.Minute)

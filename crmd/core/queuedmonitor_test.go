@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestMonitorQueuedBehindSlowMonitorsIsNotAFailure(t *testing.T) {
+func TestQueuedMonitorDoesNotCountAsFailed(t *testing.T) {
 	const primitive = `<primitive id="%[1]s" class="ocf" provider="pacemaker" type="Dummy">
 <operations><op id="%[1]s-m" name="monitor" interval="10s" timeout="5min"/></operations></primitive>`
 	mounts := []string{"nfs1", "nfs2", "nfs3", "nfs4"} // as many as the executor monitors at a time

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestFencingForLossOfQuorumIsWithdrawnWhenQuorumReturns(t *testing.T) {
+func TestSelfFencingIsCanceledWhenQuorumReturns(t *testing.T) {
 	c := newCluster(t, 1, 3, withOption(fencing3(), "no-quorum-policy", "suicide")).bootAndRest()
 	survivor := c.dc()
 	c.deadDevice = "fence"

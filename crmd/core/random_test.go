@@ -220,4 +220,4 @@ func (c *cluster) historiesAreTrue() {
 }
 
 // A DC hands over its role while it is writing its own history, and the next DC uses the same join ID.
-func TestDCThatHandsOverDuringItsOwnJoinStillJoins(t *testing.T) { randomCluster(t, 91004) }
+func TestFormerDCJoinsAfterAnEarlyHandover(t *testing.T) { randomCluster(t, 91004) }

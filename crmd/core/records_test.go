@@ -17,7 +17,7 @@ func withOption(config, name, value string) string {
 	return strings.Replace(config, "</cluster_property_set>", `<nvpair id="`+name+`" name="`+name+`" value="`+value+`"/></cluster_property_set>`, 1)
 }
 
-func TestAShutdownLockKeepsResourcesForTheirNode(t *testing.T) {
+func TestShutdownLockPinsResourcesToANode(t *testing.T) {
 	for _, end := range []string{"return", "limit", "refresh"} {
 		c := formed(t, 5, withOption(withOption(fencing3(), "shutdown-lock", "true"), "shutdown-lock-limit", "2min"))
 		n := c.nodes[c.runningOn("r0")[4]-'1']
@@ -45,7 +45,7 @@ func TestAShutdownLockKeepsResourcesForTheirNode(t *testing.T) {
 	}
 }
 
-func TestAFailureThatExpiresLeavesNoRecord(t *testing.T) {
+func TestExpiredFailureLeavesNoRecord(t *testing.T) {
 	c := formed(t, 6, strings.Replace(plain(), "<operations>", `<meta_attributes id="m"><nvpair id="m1" name="failure-timeout" value="30s"/></meta_attributes><operations>`, 1))
 	recorded := func() bool { return document.ByID(c.dc().root, "lrm_rsc_op", "r0_last_failure_0") != nil }
 	c.resourceDies(int(c.runningOn("r0")[4] - '1'))
@@ -54,7 +54,7 @@ func TestAFailureThatExpiresLeavesNoRecord(t *testing.T) {
 	c.historiesAreTrue()
 }
 
-func TestANodeIsUnfencedOnceAndAgainForOtherParameters(t *testing.T) {
+func TestUnfencingRepeatsOnlyAfterAParameterChange(t *testing.T) {
 	c := newCluster(t, 7, 3, cutsOff(fencing3()))
 	for i := range c.nodes {
 		c.boot(i)

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The helper dies makes a resource stop without the cluster's knowledge.
+// The dies method makes a resource stop without the cluster's knowledge.
 func (c *cluster) dies(rsc string) {
 	on := c.runningOn(rsc)
 	c.tracef("%s dies on %s", rsc, on)
@@ -34,7 +34,7 @@ func eachSecond(config string) string {
 		`<constraints/>`, `<constraints><rsc_location id="l" rsc="r2"><rule id="lr" score="-1"><expression id="le" attribute="load" operation="lt" value="0"/></rule></rsc_location></constraints>`).Replace(config)
 }
 
-// beat changes a node attribute periodically.
+// The beat method changes a node attribute periodically.
 func (c *cluster) beat(every time.Duration) {
 	i := 0
 	var next func()
@@ -72,7 +72,7 @@ func (c *cluster) reconfigure(every time.Duration) {
 
 // All layers must parse booleans in the same way. If the scheduler considers fencing disabled, the controller has
 // to wait for a partitioned node to stop its resources.
-func TestNoSpellingOfFalseMakesAResourceRunTwice(t *testing.T) {
+func TestEverySpellingOfFalseDisablesFencingSafely(t *testing.T) {
 	for i, word := range []string{"False", "NO", "Off", "n", "0", "FALSE", "no", "oFF", "N", "false"} {
 		for seed := range uint64(3) {
 			c := formed(t, 100+10*uint64(i)+seed, fmt.Sprintf(head, word, ""))
@@ -97,7 +97,7 @@ func TestRecoveryProceedsWhileAttributesChange(t *testing.T) {
 }
 
 // A start that takes minutes does not delay the recovery of unrelated resources.
-func TestAFailureIsRecoveredWhileAnUnrelatedStartRuns(t *testing.T) {
+func TestSlowStartDoesNotDelayResourceRecovery(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formed(t, 800+seed, eachSecond(plain()))
 		c.slow["r1 start"] = 3 * time.Minute
@@ -123,7 +123,7 @@ func TestAFailureIsRecoveredWhileAnUnrelatedStartRuns(t *testing.T) {
 }
 
 // The resources of a lost node are recovered while other resources are still starting.
-func TestALostNodeIsRecoveredWhileAnUnrelatedStartRuns(t *testing.T) {
+func TestSlowStartDoesNotDelayNodeRecovery(t *testing.T) {
 	for seed := range uint64(20) {
 		c := formed(t, 830+seed, eachSecond(plain()))
 		c.slow["r1 start"] = 3 * time.Minute
@@ -210,7 +210,7 @@ func TestRepeatedRefreshesDoNotDelayMonitors(t *testing.T) {
 }
 
 // A monitor whose first run is hours away delays neither a recovery nor the shutdown of a node.
-func TestNothingWaitsForAMonitorThatStartsLater(t *testing.T) {
+func TestDelayedMonitorBlocksNothing(t *testing.T) {
 	config := strings.Replace(eachSecond(plain()), `<op id="r1m" name="monitor" interval="1s"/>`,
 		`<op id="r1m" name="monitor" interval="24h" start-delay="3h"/>`, 1)
 	c := formed(t, 880, config)

@@ -14,7 +14,7 @@ import (
 
 // The executor cancels a monitor when its resource is refreshed. The transition that started the monitor must not
 // wait for its result.
-func TestRefreshDuringTheFirstRunOfAMonitorEndsAtOnce(t *testing.T) {
+func TestRefreshDoesNotWaitForAPendingMonitor(t *testing.T) {
 	c := newCluster(t, 800, 3, plain())
 	c.slow["r0 monitor"] = 2 * time.Second
 	for i := range c.nodes {

@@ -87,7 +87,7 @@ func TestResourcesOnARemoteNodeAreNotDisturbed(t *testing.T) {
 	}
 }
 
-func TestALostRemoteNodeIsFencedOnceAndConnectedAgain(t *testing.T) {
+func TestLostRemoteNodeReconnectsAfterOneFencing(t *testing.T) {
 	for _, params := range []string{"", reconnects} {
 		c, far := formedWithRemotes(t, 2, params)
 		c.cutRemote(far, time.Hour)
@@ -103,7 +103,7 @@ func TestALostRemoteNodeIsFencedOnceAndConnectedAgain(t *testing.T) {
 	}
 }
 
-func TestARemoteNodeThatShutsDownIsDrained(t *testing.T) {
+func TestRemoteNodeIsDrainedBeforeShutdown(t *testing.T) {
 	c, far := formedWithRemotes(t, 3, "")
 	far.far.leaves = true
 	c.waitFor("drain", 2*time.Second, func() bool { return !far.up && c.allRunning() })

@@ -83,7 +83,7 @@ func TestCleanupOfAContainerDoesNotFenceItsGuest(t *testing.T) {
 	})
 }
 
-func TestARemoteNodeIsNotUnfencedWhileItsResourcesRun(t *testing.T) {
+func TestRunningResourcesPreventRemoteNodeUnfencing(t *testing.T) {
 	fence := func(c *cluster) { c.dc().do(step.Fence{Token: 1 << 41, Node: "far", Action: "off"}) }
 	for name, cause := range map[string]func(c *cluster){
 		"operator fences it": fence,
@@ -179,7 +179,7 @@ func (c *cluster) running(rsc string) (count int) {
 	return count
 }
 
-func TestAGuestSurvivesARestartOfItsDaemonInMaintenance(t *testing.T) {
+func TestGuestSurvivesADaemonRestartDuringMaintenance(t *testing.T) {
 	for _, name := range []string{"far", "inner"} {
 		t.Run(name, func(t *testing.T) {
 			c := withEditedRemotes(t)
@@ -199,7 +199,7 @@ func TestAGuestSurvivesARestartOfItsDaemonInMaintenance(t *testing.T) {
 	}
 }
 
-func TestAGuestThatCannotBeReconnectedAfterMaintenanceIsStopped(t *testing.T) {
+func TestUnreachableGuestIsStoppedAfterMaintenance(t *testing.T) {
 	for name, obstacle := range map[string]func(c *cluster){
 		"it is unreachable":        func(c *cluster) { c.cutRemote(c.remote("inner"), time.Hour) },
 		"its container is to stop": func(c *cluster) { c.setMeta("vm", "target-role", "Stopped") },

@@ -12,7 +12,7 @@ import (
 )
 
 // The node's writes reach only its own copy of the CIB, which the DC's copy then replaces.
-func TestNodeRestoresItsHistoryWhenOnlyItsCIBIsReplaced(t *testing.T) {
+func TestNodeRestoresHistoryAfterLocalCIBReplacement(t *testing.T) {
 	c := formed(t, 1, fencing3())
 	n := c.nodes[(c.dc().i+1)%3]
 	c.part = map[int]int{n.i: 1}

@@ -28,10 +28,9 @@ func (c *Core) ringLimit() time.Duration {
 	return max(ringNotices, 2*(t.Token+t.Consensus))
 }
 
-// applyFencing updates the target's lifecycle record with the result of a fencing
-// operation. It returns that result, with Back set if the result turns out to be about an
-// earlier boot of the target. The argument ordered is the time at which the first device
-// was told to act.
+// applyFencing updates the target's lifecycle record with a fencing result, and returns
+// the result. It sets the Back field if the result is about an earlier boot of the target.
+// The "ordered" argument is the time at which the first device was told to act.
 func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
@@ -73,8 +72,9 @@ func (c *Core) reportOf(e fencing.Event) nodes.Report {
 	}
 }
 
-// confirmLate marks a lost node as fenced if a fencing result that arrived after the
-// node's reboot also applies to the new boot. It reports whether it marked the node.
+// confirmLate handles a fencing result that arrived after its target had rebooted. If the
+// node is now lost and the result also applies to the new boot, confirmLate marks the node
+// as fenced and returns true.
 func (c *Core) confirmLate(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)
@@ -118,8 +118,8 @@ func (c *Core) reviewReports() {
 	}
 }
 
-// announce tells all controllers whether a device's report of success holds, by sending a
-// new fencing result.
+// The announce method sends a new fencing result, which tells all controllers whether the
+// DC accepts a device's report of success.
 func (c *Core) announce(report fencing.Event, verdict nodes.Verdict) {
 	e := wire.FenceEvent(report)
 	e.ID = c.view.Cfg.NewID()
@@ -148,9 +148,9 @@ func (c *Core) noteCutOff(h *wire.FenceHistory) {
 	}
 }
 
-// showsProbedAndEmpty reports whether the CIB shows that nothing is active on a node, and
-// that the node has an operation result for every resource that appears in any member's
-// history.
+// showsProbedAndEmpty reports whether the CIB shows a node as idle and fully probed. A
+// node is fully probed if it has an operation result for every resource that appears in
+// any member's history.
 func (c *Core) showsProbedAndEmpty(uuid string) bool {
 	v := c.view
 	compared := false

@@ -15,7 +15,7 @@ import (
 
 type simMailbox struct {
 	watcher string
-	sound   time.Duration // when the controller last vouched for the node
+	sound   time.Duration // when the controller last told the executor that no device is fencing the node
 }
 
 func (n *simNode) vouch(e step.Vouch) {
@@ -45,7 +45,7 @@ func (c *cluster) wantSound(want ...bool) {
 	}
 }
 
-func TestPoisonPillFencesOnlyANodeThatWatchesItsSlot(t *testing.T) {
+func TestPoisonPillRequiresADiskWatcherOnTheTarget(t *testing.T) {
 	for watcher, readiness := range map[string]string{"sbd": "last proven", "": "does not watch the SBD disks"} {
 		c := withSBD(t, fencing3(), watcher)
 		c.wantReadiness(readiness)
@@ -57,7 +57,7 @@ func TestPoisonPillFencesOnlyANodeThatWatchesItsSlot(t *testing.T) {
 	}
 }
 
-func TestNodeNeedsItsSBDDisksIfAnotherPartitionMayFenceIt(t *testing.T) {
+func TestNodeNeedsSBDDisksDuringAPartition(t *testing.T) {
 	for policy, majority := range map[string]bool{"freeze": true, "ignore": false} {
 		c := withSBD(t, withOption(fencing3(), "no-quorum-policy", policy), "lrmd")
 		c.wantSound(true, true, true)
@@ -68,7 +68,7 @@ func TestNodeNeedsItsSBDDisksIfAnotherPartitionMayFenceIt(t *testing.T) {
 	}
 }
 
-func TestNodeNeedsItsSBDDisksIfItMayHaveMissedItsFencing(t *testing.T) {
+func TestNodeNeedsSBDDisksAfterPossiblyMissingAFencing(t *testing.T) {
 	c := withSBD(t, fencing3(), "lrmd")
 	c.deadDevice = "fence"
 	c.split(map[int]int{2: 1})
@@ -80,7 +80,7 @@ func TestNodeNeedsItsSBDDisksIfItMayHaveMissedItsFencing(t *testing.T) {
 	c.wantSound(true, true, true)
 }
 
-func TestHostListOfFenceWatchdogLimitsWatchdogFencing(t *testing.T) {
+func TestWatchdogFencingRespectsTheHostList(t *testing.T) {
 	config := withOption(fmt.Sprintf(head, "true", `<primitive id="watchdog" class="stonith" type="fence_watchdog"><instance_attributes id="w">
 <nvpair id="w1" name="pcmk_host_list" value="node1 node2"/></instance_attributes></primitive>`), "stonith-watchdog-timeout", "10s")
 	for lost, listed := range []bool{true, true, false} {

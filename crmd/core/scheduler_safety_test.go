@@ -57,7 +57,7 @@ func TestMonitorFailureCountsAfterClockStep(t *testing.T) {
 	c.waitFor("recovery", 5*time.Minute, c.runsOnce("r0"))
 }
 
-func TestRemoteNodeLostWithHolderDoesNotBlockRecovery(t *testing.T) {
+func TestLosingRemoteNodeAndHostDoesNotBlockRecovery(t *testing.T) {
 	c, far := formedWithRemotes(t, 1, reconnects)
 	holder := c.nodes[c.holderOf(far)]
 	c.modify("constraints", `<rsc_location id="l0" node="`+holder.name+`"/>`)

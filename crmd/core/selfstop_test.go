@@ -60,7 +60,7 @@ func TestSelfStopAfterRefreshPassesParameters(t *testing.T) {
 	}
 }
 
-func TestSelfStopEmptiesGuestBeforeItsContainer(t *testing.T) {
+func TestSelfStopStopsGuestResourcesBeforeTheContainer(t *testing.T) {
 	for name, fails := range map[string]bool{"stop succeeds": false, "stop fails": true} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := formedWithRemotes(t, 1, "")

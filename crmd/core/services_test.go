@@ -19,7 +19,7 @@ const (
 	unmanaged = "spare"
 )
 
-// An order makes one resource depend on another on the same node.
+// The order type describes a dependency between two resources on the same node.
 type order struct{ first, do, undo, then string }
 
 // withServices makes r1 depend on r0, and r0 on the promoted instance of a clone with notifications. It also lets

@@ -153,8 +153,8 @@ func (n *simNode) effectMore(e step.Action) {
 // opAttr is a pseudo operation for the update of a node attribute.
 const opAttr cib.Op = "attribute"
 
-// The method loses refuses a CIB write if the test asks for that, and reports whether it
-// did.
+// The loses method rejects a CIB write if the test has asked for that write to fail. It
+// reports whether the write was rejected.
 func (n *simNode) loses(t step.Token, req cib.Request) bool {
 	if n.c.uncertain == nil || !n.c.uncertain(n, req) {
 		return false
@@ -164,8 +164,8 @@ func (n *simNode) loses(t step.Token, req cib.Request) bool {
 	return true
 }
 
-// The method answered wraps a CIB write so that its reply is sometimes lost although the
-// write is applied.
+// The answered method wraps a CIB write so that the write is applied but its reply is
+// sometimes lost.
 func (c *cluster) answered(n *simNode, apply func(*simNode) (cib.Version, error)) func(*simNode) (cib.Version, error) {
 	if c.unanswered == nil || !c.unanswered() {
 		return apply
@@ -269,7 +269,8 @@ func (c *cluster) inRingWith(n *simNode, target string) bool {
 	})
 }
 
-// write applies a CIB change on all nodes of the partition, in one order.
+// The write method applies a CIB change on all nodes of the partition. All nodes see the
+// changes in the same order.
 func (n *simNode) write(t step.Token, apply func(*simNode) (cib.Version, error)) {
 	c := n.c
 	gen, crm := n.gen, n.crmGen
@@ -314,8 +315,8 @@ func (n *simNode) apply(req cib.Request) (cib.Version, error) {
 	return ch.out.Result.Version, nil
 }
 
-// A change caches the result of applying a request to a document, so that nodes with the same document can share
-// it.
+// The change type caches the result of one CIB request, so that nodes with identical
+// documents can share the result.
 type change struct {
 	of   *etree.Element
 	req  cib.Request

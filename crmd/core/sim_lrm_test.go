@@ -33,8 +33,8 @@ type simLRM struct {
 	active   map[string]bool
 	promoted map[string]bool
 	diskless map[string]bool // resources whose disks a fence device has cut off
-	// The field last holds the latest finished action of each resource since the machine
-	// booted. A probe is recorded only if it is the first action.
+	// The "last" map holds each resource's latest finished action since the machine
+	// booted. A probe is recorded only if it is the resource's first action.
 	last map[string]string
 	// intercept, if set, sees each request first and reports whether it has dealt with it.
 	intercept func(step.Execute) bool

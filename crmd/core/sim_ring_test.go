@@ -166,9 +166,8 @@ func (c *cluster) ringGoesOn() {
 	}
 }
 
-// notice makes the members see a partition before it heals, if one of them has missed a
-// message. This is needed because a real ring never loses a message without a membership
-// change.
+// The notice method reports a partition to the members before healing it, if any member
+// has missed a message. A real ring never loses a message without a membership change.
 func (c *cluster) notice() {
 	if c.missed {
 		c.membership()

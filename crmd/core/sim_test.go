@@ -39,8 +39,8 @@ type cluster struct {
 	seq     int
 	nodes   []*simNode
 	remotes []*simNode
-	// The field stalls is the time until which CIB writes are blocked, because the ring is
-	// broken and its members have not noticed yet.
+	// CIB writes are blocked until the time in the stalls field. This simulates a broken
+	// ring whose members have not noticed the break yet.
 	stalls time.Duration
 	// ringWaits delays the next ring until a member whose daemon died has returned or timed out.
 	ringWaits bool
@@ -62,8 +62,8 @@ type cluster struct {
 	reboots   bool // fenced machines reboot soon
 	bootIDs   bool // nodes report boot IDs, as they do unless they are of an older release or share a kernel
 	resets    int  // the number of machines that have reset themselves
-	// If spares is set, the fence devices report success without acting. The device named
-	// by deadDevice always times out.
+	// If the spares field is set, the fence devices report success without acting. The
+	// device named by deadDevice always times out.
 	spares     bool
 	deadDevice string
 	lied       time.Duration // when a device last reported a false success
@@ -88,7 +88,7 @@ type cluster struct {
 	series     operation.Series
 	// The field computing is the extra time that each scheduler run takes.
 	computing time.Duration
-	// sick holds the resources whose monitors fail although they are running.
+	// The sick map holds the running resources whose monitors fail.
 	sick map[string]bool
 	// The field hangs holds the operations that never finish, as "RSC ACTION NODE".
 	hangs map[string]bool
@@ -294,7 +294,7 @@ func (n *simNode) startCRM() {
 
 func (c *cluster) time() step.Time { return step.Time{Mono: c.now, Wall: epoch.Add(c.now)} }
 
-// The method do passes one event to the controller and executes the resulting actions.
+// The "do" method passes one event to the controller and executes the resulting actions.
 func (n *simNode) do(ev step.Event) {
 	if !n.up || !n.crm {
 		return
@@ -323,7 +323,7 @@ func wordsOf(a step.Action) string {
 	return fmt.Sprintf("%T", a)
 }
 
-// The method later delivers an event to the controller after a delay. Events on the same
+// The "later" method delivers an event to the controller after a delay. Events on the same
 // channel stay in order.
 func (n *simNode) later(channel string, d time.Duration, ev step.Event) {
 	if n.far != nil {

@@ -52,7 +52,7 @@ func TestDemotionWaitsForProbesOfDependents(t *testing.T) {
 	}
 }
 
-func TestRefreshDoesNotRestartDependentsOfPromotedRole(t *testing.T) {
+func TestRefreshDoesNotRestartResourcesOrderedAfterPromotion(t *testing.T) {
 	c := formedWithServices(t, 3, func(config string) string { return withOption(config, "batch-limit", "4") })
 	c.slow["db monitor"] = 3 * time.Second
 	starts := c.check.starts

@@ -36,8 +36,8 @@ type trialWatch struct {
 }
 
 // watchTrial starts or stops the countdown to a rollback after a configuration change. The
-// argument witnessed is true if this controller saw the write itself, in which case the
-// countdown does not depend on any wall clock.
+// "witnessed" argument is true if this controller saw the commit being written. In that
+// case the countdown does not depend on any wall clock.
 func (c *Core) watchTrial(witnessed bool) {
 	v := c.view
 	t, pending := trial.Pending(v.Root)
@@ -89,7 +89,8 @@ func (c *Core) trialEnd() (*etree.Element, error) {
 	return diff, err
 }
 
-// mayEndTrial reports whether it is this controller's turn to roll back and its CIB is authoritative. A node
+// mayEndTrial reports whether this controller may roll back an unconfirmed commit. It must
+// be this controller's turn, and the local CIB must be authoritative, because a node
 // without quorum may have missed the confirmation.
 func (c *Core) mayEndTrial() bool {
 	v := c.view

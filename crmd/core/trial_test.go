@@ -72,7 +72,7 @@ func TestUnconfirmedCommitIsRolledBackOnTime(t *testing.T) {
 	}
 }
 
-func TestNodeThatMissedTheConfirmationDoesNotRollBack(t *testing.T) {
+func TestIsolatedNodeDoesNotRollBackAConfirmedCommit(t *testing.T) {
 	c := formed(t, 1501, plain())
 	n := c.dc()
 	n.stopOnTrial(0)

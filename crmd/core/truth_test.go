@@ -93,7 +93,7 @@ func TestTransientAttributesAreDeletedAfterAReboot(t *testing.T) {
 }
 
 // The next DC has to notice that the previous DC's machine has rebooted.
-func TestTransientAttributesOfTheDCAreDeletedAfterAReboot(t *testing.T) {
+func TestDCRebootDeletesTransientAttributes(t *testing.T) {
 	for seed := range uint64(10) {
 		c := formed(t, 911+seed, plain())
 		dc := c.dc()
@@ -129,8 +129,9 @@ func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 	c.historiesAreTrue()
 }
 
-// A failure must not be forgotten because the CIB reported the outcome of its write as unknown.
-func TestAResultWhoseWriteIsUncertainIsNotForgotten(t *testing.T) {
+// The CIB cannot tell whether it has stored the record of a resource failure. The failure
+// must still be handled.
+func TestResultSurvivesAnUnconfirmedCIBWrite(t *testing.T) {
 	c := formed(t, 930, plain())
 	c.dies("r0")
 	on := 0
@@ -146,7 +147,7 @@ func TestAResultWhoseWriteIsUncertainIsNotForgotten(t *testing.T) {
 }
 
 // A replacement machine with the same name and another ID ends up with exactly one node entry.
-func TestANodeWithANewIDTakesOverItsEntry(t *testing.T) {
+func TestReplacementNodeReusesTheOldNodeEntry(t *testing.T) {
 	c := newCluster(t, 940, 3, plain())
 	c.boot(0)
 	c.boot(1)
@@ -187,7 +188,7 @@ func TestANodeWithANewIDTakesOverItsEntry(t *testing.T) {
 }
 
 // Without fencing, a node whose messaging daemon stays away must stop its own resources, or they would run twice.
-func TestNodeWithoutMessagingStopsResourcesBeforeTheyStartElsewhere(t *testing.T) {
+func TestNodeWithoutMessagingStopsResourcesInTime(t *testing.T) {
 	for i := range 3 {
 		c := formed(t, 950+uint64(i), plain())
 		c.killMessaging(i, 20*time.Second)
@@ -204,7 +205,7 @@ func TestNodeWithoutMessagingStopsResourcesBeforeTheyStartElsewhere(t *testing.T
 
 // The DC records that an operation has timed out. The node does not know that record, but a cleanup must still
 // remove it.
-func TestCleanupRemovesFailuresThatTheDCRecorded(t *testing.T) {
+func TestCleanupRemovesTimeoutsRecordedByTheDC(t *testing.T) {
 	c := formed(t, 990, plain())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
@@ -226,7 +227,7 @@ func TestCleanupRemovesFailuresThatTheDCRecorded(t *testing.T) {
 }
 
 // A DC whose disk fails hands its role to a node that can store the CIB, and no resource stops.
-func TestDCThatCannotStoreTheCIBGivesUpItsRole(t *testing.T) {
+func TestDiskFailureMovesTheDCRole(t *testing.T) {
 	c := formed(t, 995, plain())
 	starts, was := c.check.starts, c.dc()
 	c.setAttr(was.name, cib.AttrStorage, "disk full")

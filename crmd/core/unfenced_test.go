@@ -28,7 +28,7 @@ func cibWith(t *testing.T, fencing string) *etree.Element {
 
 // Both nodes of a two_node cluster have quorum after a split. If fencing is disabled, the log warns about that
 // once, in advance.
-func TestTwoNodeWithoutFencingIsWarnedOf(t *testing.T) {
+func TestTwoNodeClusterWithoutFencingLogsAWarning(t *testing.T) {
 	ring := func(flags ...string) step.Event {
 		return step.Quorum{View: messaging.QuorumView{Self: 1, Quorate: true, Flags: flags, Nodes: []messaging.Node{{ID: 1, Name: "node1", Member: true}}}}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // A lost node is known to have no watchdog. Then the status section is replaced.
-func TestNodeWithoutWatchdogDoesNotCountAsFencedAfterStatusLoss(t *testing.T) {
+func TestMissingWatchdogIsRememberedAfterStatusLoss(t *testing.T) {
 	c := newCluster(t, 11, 3, withOption(byWatchdogs(), "no-quorum-policy", "freeze"))
 	for i, n := range c.nodes {
 		n.noWatchdog = i == 2
@@ -45,12 +45,12 @@ func TestFrozenMinorityStartsNothingUnderWatchdogFencing(t *testing.T) {
 	c.runFor(5 * time.Second)
 	c.split(map[int]int{3: 1, 4: 1})
 	c.runFor(22 * time.Second)
-	c.dies("r0") // Its monitor notices, and it moves to node5. It returns when the failure has expired.
+	c.dies("r0") // The monitor fails and r0 moves to node5. r0 moves back when the failure expires.
 	c.runFor(2 * time.Minute)
 }
 
 // The stacks are stopped in maintenance mode, which disarms the watchdogs. One of them is not started again.
-func TestDisarmedNodeDoesNotCountAsFencedAfterAColdStart(t *testing.T) {
+func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
 	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
 	c.runFor(5 * time.Second)
@@ -78,7 +78,7 @@ func TestDisarmedNodeDoesNotCountAsFencedAfterAColdStart(t *testing.T) {
 }
 
 // A container that kept running through a restart of the stack counts as a resource of the node.
-func TestWatchdogIsNotFedForABundleThatOutlivedItsStack(t *testing.T) {
+func TestWatchdogCoversALeftoverBundleContainer(t *testing.T) {
 	config := strings.Replace(byWatchdogs(), "</resources>", `<bundle id="b"><podman image="web" replicas="1"/></bundle></resources>`, 1)
 	constraints := `<rsc_location id="at" rsc="b" node="node3" score="INFINITY"/>`
 	for _, r := range all {

@@ -37,7 +37,7 @@ func (c *cluster) isolateSilently(n *simNode, d time.Duration) {
 	c.split(map[int]int{n.i: 1})
 }
 
-func TestWatchdogResetsANodeThatIsCutOffDuringARefresh(t *testing.T) {
+func TestWatchdogResetsAnIsolatedNodeDuringARefresh(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
 	n := c.nodeRunning("r0")
 	c.isolateSilently(n, time.Hour)
@@ -45,7 +45,7 @@ func TestWatchdogResetsANodeThatIsCutOffDuringARefresh(t *testing.T) {
 	c.waitFor("recovery", 30*time.Second, func() bool { return c.resets == 1 && c.allRunning() })
 }
 
-func TestStartThatIsDeliveredAfterTheWatchdogWaitDoesNotRun(t *testing.T) {
+func TestDelayedStartDoesNotRunAfterWatchdogFencing(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
 	idle := c.nodes[(c.dc().i+1)%3]
 	c.setAttr(idle.name, "standby", "on")
@@ -67,7 +67,7 @@ func TestStartThatIsDeliveredAfterTheWatchdogWaitDoesNotRun(t *testing.T) {
 	}
 }
 
-func TestWatchdogWaitCoversTheLongerLeaseOfTheTarget(t *testing.T) {
+func TestWatchdogFencingWaitsForTheLongerLease(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
 	n := c.nodeRunning("r0")
 	n.do(step.RingTimeouts{Token: 30 * time.Second, Consensus: 36 * time.Second})
@@ -76,7 +76,7 @@ func TestWatchdogWaitCoversTheLongerLeaseOfTheTarget(t *testing.T) {
 	c.waitFor("recovery", 3*time.Minute, func() bool { return c.resets == 1 && c.allRunning() })
 }
 
-func TestOptionChangedWithoutQuorumDoesNotDisarmTheWatchdog(t *testing.T) {
+func TestOptionChangeWithoutQuorumKeepsTheWatchdogArmed(t *testing.T) {
 	for _, option := range [][2]string{{"stonith-watchdog-timeout", "0"}, {"no-quorum-policy", "ignore"}} {
 		c := armedCluster(t, withOption(byWatchdogs(), "no-quorum-policy", "freeze"))
 		n := c.nodeRunning("r0")
@@ -87,7 +87,7 @@ func TestOptionChangedWithoutQuorumDoesNotDisarmTheWatchdog(t *testing.T) {
 	}
 }
 
-func TestOptionChangedWithQuorumDisarmsTheWatchdog(t *testing.T) {
+func TestOptionChangeWithQuorumDisarmsTheWatchdog(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
 	c.dc().changeOption("stonith-watchdog-timeout", "0")
 	c.runFor(time.Minute)
@@ -104,7 +104,7 @@ func TestWatchdogFencesAfterItsTimeoutWasLowered(t *testing.T) {
 	c.waitFor("recovery", 3*time.Minute, c.allRunning)
 }
 
-func TestWatchdogThatRefusesANewTimeoutCountsAsDisarmedAtOnce(t *testing.T) {
+func TestWatchdogCountsAsDisarmedAfterRejectingATimeout(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
 	n := c.nodes[0]
 	n.noWatchdog = true

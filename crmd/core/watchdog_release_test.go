@@ -45,7 +45,7 @@ func TestStopWithoutMessagingLeavesTheWatchdogArmed(t *testing.T) {
 }
 
 // The network fails just as node3 is told that it may leave.
-func TestPartitionDuringAStopInMaintenanceModeDoesNotDuplicateResources(t *testing.T) {
+func TestPartitionDuringMaintenanceShutdownDuplicatesNoResource(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
 	c.pinToNode3()
 	c.dc().changeOption("maintenance-mode", "true")
@@ -97,7 +97,7 @@ func TestUnarmedAttributeOverridesAnOlderWatchdogState(t *testing.T) {
 }
 
 // node3 has recorded sbd=none. The status section is lost while it is cut off.
-func TestNoPoisonPillIsSentToANodeWithoutSBDAfterTheStatusIsLost(t *testing.T) {
+func TestMissingSBDIsRememberedAfterStatusLoss(t *testing.T) {
 	c := withSBD(t, withOption(fencing3(), "no-quorum-policy", "freeze"), "lrmd")
 	c.nodes[2].sbd.watcher = ""
 	c.pinToNode3()
@@ -111,7 +111,7 @@ func TestNoPoisonPillIsSentToANodeWithoutSBDAfterTheStatusIsLost(t *testing.T) {
 	}
 }
 
-func TestRefreshOnAFrozenNodeDoesNotMakeAResourceActiveTwice(t *testing.T) {
+func TestRefreshOnAFrozenNodeDuplicatesNoResource(t *testing.T) {
 	c := armedCluster(t, withOption(withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"), "no-quorum-policy", "freeze"))
 	c.pinToNode3()
 	n := c.nodes[2]

@@ -95,7 +95,7 @@ func TestRandomFaultsWithWatchdogsNeverMakeAResourceActiveTwice(t *testing.T) {
 	})
 }
 
-func TestBrokenDeviceIsDetectedBeforeItIsNeeded(t *testing.T) {
+func TestPeriodicCheckDetectsABrokenFenceDevice(t *testing.T) {
 	c := formed(t, 13, fencing3())
 	graphs := c.graphs
 	c.wantReadiness("is not proven")
@@ -122,7 +122,7 @@ func (n *simNode) deafen(d time.Duration) {
 	n.last["group"] = n.c.now + d
 }
 
-func TestWatchdogResetsANodeThatNeverLearnsOfThePartition(t *testing.T) {
+func TestWatchdogResetsASilentlyPartitionedNode(t *testing.T) {
 	for _, token := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 30 * time.Second} {
 		c := formed(t, 14, byWatchdogs())
 		c.setRingTimeouts(token)
@@ -147,7 +147,7 @@ func TestWatchdogIsFedWhileTheRingReforms(t *testing.T) {
 	}
 }
 
-func TestWatchdogResetsANodeWhoseControllerKeepsCrashing(t *testing.T) {
+func TestWatchdogResetsANodeDuringAControllerCrashLoop(t *testing.T) {
 	for _, lifetime := range []time.Duration{time.Millisecond, time.Second, 4 * time.Second} {
 		c := formed(t, 16, byWatchdogs())
 		c.runFor(5 * time.Second)

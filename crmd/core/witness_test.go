@@ -22,7 +22,8 @@ const (
 	lookEvery    = 250 * time.Millisecond
 )
 
-// look periodically compares the resources that run on the members with the CIB.
+// The look method periodically checks that the CIB matches the resources that really run
+// on the members.
 func (c *cluster) look() {
 	for _, n := range c.nodes {
 		n.longWithoutQuorum()
@@ -48,8 +49,8 @@ func (n *simNode) saysRuns(rsc string) bool {
 	return false
 }
 
-// The method reads scans a log message and records the nodes for which it names a cause
-// for fencing.
+// The reads method scans a log message for reasons to fence a node, and records the
+// affected nodes.
 func (c *cluster) reads(l step.Log) {
 	c.watchRefusals(l)
 	if l.Msg != "policy engine warning" {
@@ -64,7 +65,8 @@ func (c *cluster) reads(l step.Log) {
 	}
 }
 
-// judge fails the test if a node is fenced without a cause, or for a cause that no log names.
+// The judge method fails the test if a node is fenced without a cause, or if the cause was
+// never logged.
 func (c *cluster) judge(node string) {
 	recent := func(m map[string]time.Duration) bool {
 		at, known := m[node]

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The CIB refuses, in turn, each of the writes with which the DC records a lost node.
+// The DC records a lost node with several CIB writes. Each run of this test makes one of
+// those writes fail.
 func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for _, config := range []string{plain(), fencing3()} {
 		for nth := 1; nth <= 6; nth++ {
@@ -35,7 +36,7 @@ func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 
 // A write can return the version of a document that has since been replaced, for example when partitions merge.
 // The new document may never reach that version.
-func TestTheDCDoesNotWaitForAVersionThatIsGone(t *testing.T) {
+func TestDCDoesNotWaitForAReplacedCIBVersion(t *testing.T) {
 	c := formed(t, 1210, eachSecond(plain()))
 	c.dc().do(step.WriteDone{Token: 1 << 40, Version: cib.Version{Epoch: 1 << 30}})
 	c.dies("r0")
@@ -43,7 +44,7 @@ func TestTheDCDoesNotWaitForAVersionThatIsGone(t *testing.T) {
 }
 
 // A joining node that cannot write its history is asked again once a second, not in a busy loop.
-func TestAJoinWhoseHistoryIsRefusedIsTriedEachSecond(t *testing.T) {
+func TestFailedJoinIsRetriedOncePerSecond(t *testing.T) {
 	c := formed(t, 1220, plain())
 	n := c.nodes[(c.dc().i+1)%3]
 	refuse, confirms := true, 0
@@ -66,7 +67,8 @@ func TestAJoinWhoseHistoryIsRefusedIsTriedEachSecond(t *testing.T) {
 	c.historiesAreTrue()
 }
 
-// The CIB refuses, in turn, each of the writes with which a node rejoins after a shutdown.
+// A node rejoins after a shutdown with several CIB writes. Each run of this test makes one
+// of those writes fail.
 func TestNodeRejoinsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 16; nth++ {
 		c := formed(t, 1230+uint64(nth), plain())
@@ -90,7 +92,8 @@ func TestNodeRejoinsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	}
 }
 
-// The CIB refuses, in turn, each of the writes that delete the transient attributes of a rebooted node.
+// Several CIB writes delete the transient attributes of a rebooted node. Each run of this
+// test makes one of those writes fail.
 func TestTransientAttributesAreDeletedDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 12; nth++ {
 		for _, back := range []time.Duration{1200 * time.Millisecond, 6 * time.Second} {
@@ -116,7 +119,8 @@ func TestTransientAttributesAreDeletedDespiteAnyRefusedCIBWrite(t *testing.T) {
 	}
 }
 
-// The CIB refuses, in turn, each of the writes with which a cluster forms.
+// A cluster forms with several CIB writes. Each run of this test makes one of those writes
+// fail.
 func TestClusterFormsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 30; nth++ {
 		c := newCluster(t, 1250+uint64(nth), 3, plain())
@@ -137,7 +141,7 @@ func TestClusterFormsDespiteAnyRefusedCIBWrite(t *testing.T) {
 }
 
 // A node that an administrator removes stays removed, even if the CIB refuses the removal at first.
-func TestARefusedRemovalOfANodeIsRepeated(t *testing.T) {
+func TestNodeRemovalIsRetriedAfterAFailedWrite(t *testing.T) {
 	for _, entry := range []string{"//nodes/node", "//status/node_state"} {
 		c := formed(t, 2440, plain())
 		n := c.nodes[(c.dc().i+1)%3]

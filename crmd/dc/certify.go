@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A certifier attaches to each start and promotion the evidence that it is safe.
+// A certifier attaches a certificate to each start and promotion. The certificate is the
+// evidence that the action is safe.
 type certifier struct {
 	*view.Cluster
 	writer certificateWriter
@@ -31,8 +32,8 @@ type certificateWriter interface {
 	isErasing(uuid string) bool
 }
 
-// certified returns the action with its certificate, which is the evidence that the action
-// is safe.
+// The certified method returns the action with a certificate attached. The certificate is
+// the evidence that the action is safe.
 func (ce *certifier) certified(a graph.Action) graph.Action {
 	if !a.NeedsCertificate() {
 		return a
@@ -57,7 +58,7 @@ func (ce *certifier) certified(a graph.Action) graph.Action {
 	return a
 }
 
-// ground returns the evidence that a resource does not run on a node.
+// The ground method returns the evidence that a resource does not run on a node.
 func (ce *certifier) ground(rsc, uuid, name string) (certificate.Kind, string) {
 	if migration := ce.migratedTo(rsc, uuid, name); migration != nil {
 		return certificate.MayRun, document.Get(migration, "operation_key")
@@ -80,8 +81,8 @@ func (ce *certifier) ground(rsc, uuid, name string) (certificate.Kind, string) {
 	return certificate.MayRun, document.Get(last, "operation_key")
 }
 
-// waives reports whether the configuration lets a resource start although its last record
-// on a node does not say that it has stopped.
+// The waives method reports whether the configuration lets a resource start elsewhere
+// without a recorded stop on the given node.
 func (ce *certifier) waives(rsc, node string) bool {
 	c := ce.clusterState()
 	if c == nil {
@@ -121,8 +122,9 @@ func (ce *certifier) promotionGround(rsc, uuid, name string) (certificate.Kind, 
 	return certificate.Unpromoted, ""
 }
 
-// waivesPromoted reports whether the configuration allows a promotion although the last record
-// of the resource on a node leaves it promoted. A pending operation of an online node is never waived.
+// waivesPromoted reports whether the configuration allows a promotion while the history
+// still shows the resource as promoted on the given node. A pending operation on an online
+// node always blocks the promotion.
 func (ce *certifier) waivesPromoted(rsc, node string, pending bool) bool {
 	c := ce.clusterState()
 	if c == nil {

@@ -74,8 +74,9 @@ func (t *transitions) alertAttribute(uuid, name string) {
 	}
 }
 
-// watches reports whether a decision can depend on a node attribute. Monitoring agents update their
-// attributes often, and usually no rule refers to them.
+// The watches method reports whether the scheduler's decisions can depend on a node
+// attribute. Monitoring agents update their attributes often, and usually no rule refers
+// to those attributes.
 func (t *transitions) watches(attribute string) bool {
 	if t.watched == nil {
 		if t.Root == nil {
@@ -123,14 +124,14 @@ type event struct {
 
 func (e *event) failed() bool { return e.rc != e.key.TargetRC || (e.status > 1) }
 
-// found reports whether the event is a probe that found its resource running. Such a result makes the
-// plan stale, but is not a failure.
+// The found method reports whether the event is a probe that found its resource running.
+// Such a result makes the plan stale, but is not a failure.
 func (e *event) found() bool {
 	const running, promoted = 0, 8
 	return e.op == "monitor" && e.interval == "0" && e.status == 0 && (e.rc == running || e.rc == promoted)
 }
 
-// effective maps a degraded exit code to the corresponding successful one.
+// The effective function maps a degraded exit code to the corresponding successful one.
 func effective(rc int) int {
 	switch rc {
 	case 190:
@@ -184,8 +185,8 @@ func (t *transitions) unexpectedResult(what string, e event) {
 	// A monitor fails at most once per interval, so only short intervals need backoff.
 	repeatedFailure := e.failed() && !e.found() && history.Millis(e.interval) < time.Second
 	// A node stops a remote connection on its own when another node takes over the remote
-	// node. Without fencing and without backoff, the two sides of a partition would take
-	// the connection from each other as fast as they can.
+	// node. Such stops need backoff. Otherwise, if fencing is disabled, the two sides of a
+	// partition would take the connection from each other in a tight loop.
 	ownStop := e.op == "stop" && e.key.TransitionID == -1
 	if repeatedFailure || ownStop {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, what+e.opKey)
@@ -194,8 +195,9 @@ func (t *transitions) unexpectedResult(what string, e event) {
 	t.abort(what + e.opKey)
 }
 
-// repeated handles a record of an action that has already been confirmed. It ignores the second record
-// of a failure, but not a changed result of a recurring operation.
+// The repeated method handles another record for an action that is already confirmed. A
+// duplicate record of a failure is ignored, but a changed result of a recurring operation
+// is processed.
 func (t *transitions) repeated(r *run, id int, e event) {
 	if e.interval != "0" && !e.sameAs(r.results[id]) {
 		r.results[id] = e
@@ -206,7 +208,8 @@ func (t *transitions) repeated(r *run, id int, e event) {
 
 func (e *event) sameAs(o event) bool { return e.rc == o.rc && e.status == o.status && e.call == o.call }
 
-// result uses an operation result to confirm an action of the current transition.
+// The result method confirms an action of the current transition with the result of its
+// operation.
 func (t *transitions) result(r *run, id int, e event) {
 	a := r.actions[id]
 	canFail := a.Attr("CRM_meta_on_fail") == "ignore"

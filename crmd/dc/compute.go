@@ -172,7 +172,7 @@ func (t *transitions) armTimers() {
 		}
 		return
 	}
-	// Wait for the last of the conditions that end at a known time.
+	// Several delays may apply. Wait until the longest one has ended.
 	wait := max(t.notBefore-t.Now.Mono, t.startupWaitLeft(), graceLeft(t.Cluster), isolationLeft(t.Cluster))
 	if t.run != nil {
 		wait = max(wait, t.since+replanAfter-t.Now.Mono)

@@ -157,8 +157,8 @@ func (d *Controller) publishState() {
 // Phase returns how far a member has come in its join.
 func (d *Controller) Phase(m messaging.MemberID) join.Phase { return d.joins.phase(m) }
 
-// Waits returns the reason why the next scheduler run is blocked, or "" if no run is
-// requested or nothing blocks it.
+// Waits returns the reason why the next scheduler run is blocked. It returns "" if no run
+// is requested or the run is not blocked.
 func (d *Controller) Waits() string {
 	if !d.transitions.isPending() {
 		return ""

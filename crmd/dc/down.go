@@ -83,7 +83,7 @@ func (s *nodeStates) remove(name string) {
 	}
 }
 
-// removeNode deletes a node that has been removed from the cluster from the CIB.
+// removeNode deletes a node's CIB entries after the node was removed from the cluster.
 func (s *nodeStates) removeNode(name string) {
 	s.removing[name] = true
 	s.remove(name)

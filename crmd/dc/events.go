@@ -85,8 +85,8 @@ func (d *Controller) CrashLoopChanged(n *peer.Node) {
 func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messaging.Reason) {
 	d.joins.forgetMember(m)
 	if d.Record(n).Is(nodes.CrashLooping) {
-		// The node has no part in the plan, so the crashes of its controller must not
-		// cancel the recovery of other nodes.
+		// The plan does not involve this node, so a crash of the node's controller must
+		// not cancel the recovery of other nodes.
 		d.transitions.failNode(n)
 		d.fencer.runnerLost(n)
 	} else {

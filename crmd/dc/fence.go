@@ -61,7 +61,7 @@ func (f *fencer) observe(target string) fencing.Target {
 	}
 }
 
-// levels lists the devices for a target; see [fencing.LevelsTo].
+// The levels method lists the fence devices for a target; see [fencing.LevelsTo].
 func (f *fencer) levels(action, target string) [][]fencing.Device {
 	if f.Root == nil {
 		return nil
@@ -69,8 +69,8 @@ func (f *fencer) levels(action, target string) [][]fencing.Device {
 	return fencing.LevelsTo(action, f.Root, f.Devices(""), target)
 }
 
-// runners lists the nodes that may run fence devices, starting with this node. It includes nodes that
-// have not joined yet, because they already obey this DC.
+// The runners method lists the nodes that may run fence devices, starting with this node.
+// The list includes nodes that have not joined yet, because they already obey this DC.
 func (f *fencer) runners() []fencing.Runner {
 	var list []fencing.Runner
 	for _, n := range f.Peers.All() {
@@ -176,8 +176,8 @@ func (f *fencer) resumeUnfencings() {
 	}
 }
 
-// dropUnfencings fails the waiting requests to unfence a node that is about to be fenced. If they ran
-// later, they would undo the fencing.
+// dropUnfencings fails the queued unfencing requests for a node that is about to be
+// fenced. If those requests ran later, they would undo the fencing.
 func (f *fencer) dropUnfencings(target string) {
 	var kept []fencing.Request
 	for _, req := range f.unfencings {
@@ -316,9 +316,9 @@ func (f *fencer) onFenced(e fencing.Event) {
 	f.confirmDown(n, e)
 }
 
-// replanWithout handles a fencing result that neither shows the target to be down nor is a
-// device failure. The actions that wait for the fencing stay blocked, and the next plan is
-// computed from the target's present state.
+// replanWithout handles an inconclusive fencing result: no device failed, but the target
+// is not known to be down. The actions that wait for the fencing stay blocked, and the
+// next plan is computed from the target's present state.
 func (f *fencer) replanWithout(e fencing.Event) {
 	f.transitions.invalidate("the fencing of " + e.Target + " no longer applies")
 	f.transitions.confirmFencing(e, true)

@@ -83,10 +83,13 @@ func (t *transitions) noteUnfenced(target string) {
 	}
 }
 
-// awaitsFencing reports whether an action would start a resource on a node that is being fenced, or connect
-// such a remote node. The scheduler does not order these actions after the fencing. If the device
-// answered late, the machine could boot and start a resource first. The answer would then erase the
-// node's history, and the resource would start on a second node.
+// awaitsFencing reports whether an action has to wait for a fencing in progress. This
+// applies to starting a resource on the fencing target, and to connecting a target that is
+// a remote node. The scheduler does not order these actions after the fencing.
+//
+// Without the wait, the machine could reboot and start a resource before a slow device
+// answers. The answer would then erase the node's history, and the resource would start on
+// a second node.
 func (t *transitions) awaitsFencing(r *run, a *graph.Action) bool {
 	if a.Operation == "migrate_to" {
 		return t.fencer.takesDown(a.Attr("CRM_meta_migrate_target"))

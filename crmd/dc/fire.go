@@ -113,8 +113,8 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 func (t *transitions) timedOut(r *run, a *graph.Action) {
 	f := r.flights[a.ID]
 	if f != nil && t.mayBeQueued(r, f) {
-		// The transition engine has stopped waiting for the action, so a new transition
-		// takes the action over.
+		// The transition engine has stopped waiting for the action, so the next transition
+		// has to wait for the result.
 		t.Log(step.Info, "still waiting for an action that was queued", "key", a.OperationKey, "node", a.OnNode)
 		f.extended, r.lost = t.Now.Mono, true
 		t.schedule(a.OperationKey + " was queued")
@@ -125,7 +125,7 @@ func (t *transitions) timedOut(r *run, a *graph.Action) {
 	t.Log(step.Error, "timed out waiting for the result of an action", "key", a.OperationKey, "node", a.OnNode)
 	t.schedule("no result of " + a.OperationKey)
 	if f != nil && f.inherited {
-		t.overdue[f.key.String()] = true // the next plan treats it as the pending operation that it is
+		t.overdue[f.key.String()] = true // the next plan treats the action as a pending operation
 		return
 	}
 	n := nodeOf(t.Cluster, a)

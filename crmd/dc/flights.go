@@ -15,8 +15,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A run is the execution of one transition. A new run may begin while actions of the previous one are
-// in flight, and then takes those actions over (see package replan).
+// The run type represents the execution of one transition. A new run may begin while
+// actions of the previous run are in flight. The new run then takes over those actions
+// (see the replan package).
 type run struct {
 	id      int
 	source  string // the file that holds the scheduler's input
@@ -38,10 +39,11 @@ type flight struct {
 	action *graph.Action
 	key    graph.Key
 	began  time.Duration
-	// The field extended is the time at which the transition engine's timer for the action
-	// was last restarted, or 0.
+	// The "extended" field is the time when the transition engine last restarted the
+	// action's timer, or 0.
 	extended time.Duration
-	// inherited is set if this DC found the operation running and did not fire it.
+	// The inherited field is set if the operation was already running and this DC did not
+	// start it.
 	inherited bool
 }
 
@@ -50,8 +52,8 @@ const queueSlack = 10 * time.Second
 
 func (f *flight) timeout() time.Duration { return history.Millis(f.action.Attr("CRM_meta_timeout")) }
 
-// find returns the action of the current run that a transition key identifies, even if an earlier run
-// fired it.
+// The find method looks up an action of the current run by its transition key. It also
+// finds actions that an earlier run started.
 func (t *transitions) find(key graph.Key) (r *run, id int) {
 	if r = t.run; r == nil || key.UUID != t.uuid {
 		return nil, 0

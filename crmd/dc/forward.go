@@ -60,7 +60,7 @@ func (d *Controller) OnJoinRequest(from messaging.MemberID, n *peer.Node, r *wir
 	d.joins.onJoinRequest(from, n, r)
 }
 
-// Removed deletes a node that has been removed from the cluster from the CIB.
+// Removed deletes a node's CIB entries after the node was removed from the cluster.
 func (d *Controller) Removed(name string) {
 	d.states.removeNode(name)
 }

@@ -18,13 +18,14 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A node reports its running and queued operations as pending records when it joins. The DC
-// inherits those that it is not waiting for already: a former DC ordered them, or the node
-// began them on its own. No action touches a related resource until they have ended.
+// When a node joins, it reports its running and queued operations as pending records. The
+// DC may not know some of these operations, because a former DC ordered them or the node
+// began them on its own. The DC "inherits" such operations: it starts no action on a
+// related resource until they have ended.
 
-// inherit adds the pending operations that the DC is not yet waiting for to the run r,
-// which the next plan continues. If r is nil and there are such operations, inherit
-// creates the run.
+// The inherit method finds the pending operations that the DC is not yet waiting for, and
+// adds them to the run r. The next plan continues that run. If r is nil and such
+// operations exist, the method creates the run.
 func (t *transitions) inherit(r *run) *run {
 	awaited := map[string]bool{}
 	if r != nil {
@@ -129,11 +130,12 @@ func (t *transitions) stillPending(f *flight) bool {
 	})
 }
 
-// mayBeQueued reports whether an action without a result may still be within its timeout,
-// which begins only when its agent starts. A busy executor finishes at least one operation
-// within the longest timeout of its operations. An action is therefore late only if the
-// executor has been silent for longer than that. The wait is bounded, because the
-// executor's queues are first in, first out.
+// mayBeQueued reports whether an unanswered action may still be queued in the executor or
+// within its timeout. The timeout begins only when the action's agent starts.
+//
+// A busy executor finishes at least one operation within the longest timeout of its
+// operations, so an action is late only if the executor has been silent for longer than
+// that. The wait is bounded, because the executor's queues are first in, first out.
 func (t *transitions) mayBeQueued(r *run, f *flight) bool {
 	if n := nodeOf(t.Cluster, f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
 		return false

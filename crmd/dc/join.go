@@ -71,7 +71,7 @@ func (j *joins) offerAgain() {
 	}
 }
 
-// repeatJoin resends the DC's last message of a member's join.
+// repeatJoin resends the last join message that the DC sent to a member.
 func (j *joins) repeatJoin(m messaging.MemberID) {
 	id := j.round.JoinID(m)
 	if j.round.Phase(m) == join.Finalized {
@@ -91,7 +91,7 @@ func (j *joins) onAnnounce(from messaging.MemberID, a *wire.Announce) {
 	case join.Welcomed, join.Finalized:
 		j.repeatJoin(from)
 	case join.None, join.Integrated, join.Confirmed:
-		j.round.Remove(from) // the member's own view takes precedence
+		j.round.Remove(from) // the member says that it has not joined, which overrides the DC's record
 		j.offerNewcomers()
 	}
 }
@@ -124,8 +124,8 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 	j.advance()
 }
 
-// incompatible returns why a member with the given feature set cannot join, or "" if it can. The major
-// version must match.
+// The incompatible function returns why a member with the given feature set cannot join,
+// or "" if the member can join. The major version must match.
 func incompatible(featureSet string) string {
 	if major, _, _ := strings.Cut(featureSet, "."); major != "3" {
 		return "feature set " + featureSet + " is not compatible with major version 3"
@@ -139,8 +139,8 @@ func incompatible(featureSet string) string {
 func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfirm) {
 	joins := func() bool { return j.round.Phase(from) == join.Finalized && j.round.JoinID(from) == msg.JoinID }
 	if msg.Written && j.round.Phase(from) == join.Confirmed && !j.hasHistory(n, msg.LRM) && j.takeReport(from) != nil {
-		// The DC has written a history that this member reported earlier, and may have
-		// overwritten the member's own write.
+		// The DC has written an older history on this member's behalf. That write may have
+		// overwritten the newer history that the member wrote itself.
 		j.round.Remove(from)
 		j.offerNewcomers()
 		return
@@ -178,7 +178,7 @@ func (j *joins) register(n *peer.Node, leaves bool, then func(error)) {
 		gone := b.one()
 		j.states.eraseAttributes(n, func(err error) { gone(cib.Version{}, err) })
 	} else if !leaves && j.Seen.Attr(n.UUID(), "shutdown") != "" {
-		// The shutdown request belongs to an earlier incarnation.
+		// The shutdown request is left over from the node's previous controller.
 		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Delete: true}, b.one())
 	}
 	all(cib.Version{}, nil)
@@ -242,9 +242,9 @@ func (j *joins) joinTimedOut() {
 	j.advance()
 }
 
-// admitByReport admits a member that has reported its history but has not written it to
-// the CIB in time. If the member runs no resources, the DC can safely go on without the
-// member, so admitByReport does nothing and returns false.
+// admitByReport admits a member that has reported its history but has not written the
+// history to the CIB in time. If the member runs no resources, the DC can safely go on
+// without the member, so admitByReport does nothing and returns false.
 func (j *joins) admitByReport(m messaging.MemberID, n *peer.Node) bool {
 	report := j.takeReport(m)
 	if report == nil || j.round.Phase(m) != join.Finalized || !showsActivity(report) {

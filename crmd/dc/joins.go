@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// joins runs the join protocol, which admits the controllers of the group as members.
+// The joins type runs the join protocol, which admits the controllers of the group as
+// members.
 type joins struct {
 	*view.Cluster
 	states      joinStates

@@ -26,9 +26,9 @@ import (
 // the migration. The DC therefore deletes the target's history of the resource, which makes the
 // scheduler probe it there before starting it anywhere.
 
-// unprobedAttr is an attribute in the node_state of a migration's source. It lists the
-// migrations for which the target's history could not be deleted yet, as RESOURCE=TARGET
-// separated by spaces. The next DC reads it and completes the deletions.
+// unprobedAttr is a node_state attribute on the source node of a migration. It lists the
+// migrations whose history on the target still has to be deleted, as space-separated
+// RESOURCE=TARGET pairs. The next DC reads the list and completes the deletions.
 const unprobedAttr = "unprobed_migrations"
 
 // A migration is a live migration whose source was lost.
@@ -50,8 +50,8 @@ func (s *nodeStates) migrationInterrupted(resource, source, target string) {
 }
 
 // migrationSourceFenced handles the migrations away from a fenced node. Call it before
-// erasing the node's history, so that a new DC always finds a trace of the migration: its
-// record, [unprobedAttr], or a target that needs a probe.
+// erasing the node's history. A new DC then always finds one of three traces of the
+// migration: the operation record, [unprobedAttr], or a target that needs a probe.
 func (s *nodeStates) migrationSourceFenced(uuid string) {
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
 		if last := history.Last(rsc); document.Get(last, "operation") == "migrate_to" {
@@ -86,8 +86,8 @@ func (s *nodeStates) noteMigration(source, resource string, record *etree.Elemen
 }
 
 // findErasedMigrations looks for source nodes that have lost the record of an unfinished
-// migration, and treats them as if they had been fenced. The record is lost when the
-// node's executor is stopped and started, or when its history is refreshed.
+// migration, and treats those nodes as if they had been fenced. A node loses the record
+// when its executor is stopped and started, or when its history is refreshed.
 func (s *nodeStates) findErasedMigrations() {
 	if s.Root == nil {
 		return
@@ -198,7 +198,7 @@ func (s *nodeStates) reprobe(m migration) (done bool) {
 	case last == nil, history.AgentOf(records).IsConnection():
 		return true
 	case history.IsPending(last):
-		return false // the operation may have looked before the resource arrived
+		return false // the operation may have checked the resource before the migration finished
 	case history.Runs(last):
 		return true
 	case node == nil || !node.Online() || s.joins.phase(node.Member) != join.Confirmed:
@@ -206,7 +206,8 @@ func (s *nodeStates) reprobe(m migration) (done bool) {
 	}
 	s.Log(step.Warn, "the source of a migration has lost its history; probing the target", "resource", m.resource, "target", m.target)
 	s.writer.deleteStatus(uuid, view.HistoryPath(uuid, m.resource), nil)
-	// The target must forget the history too, or it would restore it when it next joins.
+	// The target must forget the history too, or its next join would write the history
+	// back.
 	s.Send(&wire.Message{Forget: &wire.Forget{ID: s.Cfg.NewID(), To: node.ID, Resource: m.resource, Remote: remote}})
 	s.transitions.invalidate(m.resource + " may have migrated to " + m.target)
 	return true

@@ -16,16 +16,17 @@ import (
 // pending, and starts no resource anywhere until that node has been probed. This is correct while the
 // node boots, but a controller that never starts must not block the cluster forever.
 
-// A presence determines how the CIB describes a node that is in the ring.
+// The presence type determines how the CIB describes a node that is in the ring.
 type presence int
 
 const (
 	// asSeen means that the state follows the ring and the group.
 	asSeen presence = iota
-	// gone means that the node counts as powered off. It shut down cleanly or was fenced, and has run
-	// nothing since.
+	// The value "gone" means that the node counts as powered off. The node shut down
+	// cleanly or was fenced, and has run nothing since.
 	gone
-	// lost means that the node must be fenced, because it may still run resources.
+	// The value "lost" means that the node must be fenced, because it may still run
+	// resources.
 	lost
 )
 
@@ -52,7 +53,7 @@ func (s *nodeStates) presence(n *peer.Node) presence {
 	case !n.Online() && limit > 0 && s.Now.Mono >= since+limit:
 		return lost
 	case expected == "down" && (!n.Online() || !s.Runs(n.UUID())):
-		return gone // Its history stays, so the scheduler fences it for any managed resource that it left active.
+		return gone // The history is kept, so the scheduler fences the node if a managed resource is still active there.
 	case expected == "" && !n.Online() && s.Options.Bool("startup-fencing"):
 		return lost // as if it were not in the ring
 	case expected == "" && !n.Online():

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// warnings logs each problem of the configuration once.
+// The warnings type logs each configuration problem once.
 type warnings struct {
 	*view.Cluster
 

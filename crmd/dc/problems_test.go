@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-func TestSettingsThatAreNotUnderstoodAreLoggedOnce(t *testing.T) {
+func TestInvalidSettingsAreLoggedOnce(t *testing.T) {
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "boot" }))
 	set := func(pairs string) {
 		root, err := document.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="o">` + pairs + `</cluster_property_set></crm_config></configuration><status/></cib>`))

@@ -31,8 +31,9 @@ func (j *joins) writeReportedHistory(n *peer.Node, report *wire.JoinConfirm) {
 	j.writer.writeThen("history of "+n.Name, replace, nil)
 }
 
-// withLocks adds to a reported history the shutdown locks that only the node's state in the CIB has.
-// The member would have kept them too if it had written the history itself.
+// withLocks copies the shutdown locks from a node's state in the CIB into the history that
+// the node has reported. The node would also have kept those locks if it had written the
+// history itself.
 func withLocks(reported []byte, state *etree.Element) []byte {
 	lrm, err := document.Parse(reported)
 	list := document.Child(lrm, "lrm_resources")
@@ -63,7 +64,8 @@ func showsActivity(report *wire.JoinConfirm) bool {
 	return false
 }
 
-// takeReport returns and forgets the unwritten report of a member's current join, or nil.
+// takeReport removes and returns the history that a member has reported in its current
+// join but has not written yet. It returns nil if there is none.
 func (j *joins) takeReport(m messaging.MemberID) *wire.JoinConfirm {
 	report := j.unwritten[m]
 	delete(j.unwritten, m)

@@ -34,7 +34,8 @@ func (t *transitions) fenceGuests() {
 	})
 }
 
-// passed reports whether an action is done. A pseudo event is done when all of its inputs are.
+// The passed method reports whether an action is done. A pseudo event is done when all of
+// its inputs are done.
 func (r *run) passed(id int, known map[int]bool) bool {
 	inputs, pseudo := r.inputs[id]
 	if !pseudo {

@@ -21,8 +21,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// begin starts to execute a graph. The argument previous is the run that continued while the graph was
-// computed, or nil.
+// The begin method starts to execute a graph. The "previous" argument is the run that was
+// still executing while the graph was computed, or nil.
 func (t *transitions) begin(g *graph.Graph, reply pengine.Reply, previous *run) {
 	if t.uuid == "" {
 		t.uuid = t.Cfg.NewID()

@@ -44,8 +44,8 @@ func TestTerminatedTransitionIsPlannedAgainWithBackoff(t *testing.T) {
 	}
 }
 
-// Some actions are confirmed when a CIB write is answered. By then a new plan may have given the ID of
-// such an action to another one.
+// Some actions are confirmed only when a CIB write is answered. By then, a new plan may
+// have reused the action's ID for a different action.
 func TestLateAnswerConfirmsTheRenumberedAction(t *testing.T) {
 	web := &graph.Primitive{ID: "web"}
 	fence := graph.Action{Kind: graph.CrmEvent, Operation: "stonith", OnNode: "node3", OnNodeUUID: "3"}

@@ -11,8 +11,9 @@ import (
 	"github.com/quorate/quorate/transition"
 )
 
-// A transition is terminated if it ends with actions that could not run although nothing aborted it.
-// No event is certain to follow, so the DC plans again after a delay that doubles each time.
+// A transition counts as "terminated" if it was not aborted but still ended with actions
+// that could not run. No further event may arrive, so the DC plans again after a delay
+// that doubles each time.
 const (
 	retryTerminated = 2 * time.Second
 	maxDoublings    = 9
@@ -39,9 +40,10 @@ func (t *transitions) invalidate(why string) {
 	t.abort(why)
 }
 
-// reconfigured cancels the scheduler run after a configuration change, unless the last maxStaleRuns
-// runs were also canceled. A plan for a slightly older configuration is no worse than a transition
-// that is already executing when a change arrives, and the next plan follows at once.
+// The reconfigured method cancels the scheduler run after a configuration change, unless
+// the last maxStaleRuns runs were also canceled. Using a slightly outdated plan is
+// acceptable: the same happens when a change arrives during a transition, and the next
+// plan follows at once.
 func (t *transitions) reconfigured(why string) {
 	if t.staleRuns >= maxStaleRuns {
 		t.abort(why)

@@ -50,8 +50,8 @@ func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
 	return attrs
 }
 
-// expectedDown reports whether the CIB may say that a node is down on purpose. For a node that left resources
-// active, that is safe only while the CIB still shows those resources.
+// expectedDown reports whether the CIB may mark a node as intentionally down. If the node
+// left resources active, the mark is safe only while the CIB still shows those resources.
 func (s *nodeStates) expectedDown(n *peer.Node) bool {
 	r := s.Record(n)
 	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))

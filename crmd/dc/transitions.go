@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// transitions runs the scheduler and executes its graphs. One scheduler run is in progress at a time.
-// An event during that run requests the next one, and cancels the current one only if its result could do harm.
+// The transitions type runs the scheduler and executes its graphs. Only one scheduler run
+// is in progress at a time. An event during a run requests another run. The event cancels
+// the current run only if the outdated plan could do harm.
 type transitions struct {
 	*view.Cluster
 	certifier transitionCertifier

@@ -43,8 +43,8 @@ func (f *fencer) settleCutOff(e fencing.Event) {
 	}
 }
 
-// unfenceAgain resets the record that a node was unfenced. The scheduler then unfences the node,
-// unless the node still needs fencing.
+// unfenceAgain clears the record that a node was unfenced. The scheduler then unfences the
+// node again, unless the node still needs fencing.
 func (f *fencer) unfenceAgain(target string) {
 	if f.Root == nil {
 		return

@@ -51,7 +51,8 @@ type batch struct {
 	then func(error)
 }
 
-// The method one adds a write to the batch and returns the handler for the write's answer.
+// The "one" method adds a write to the batch and returns the handler for the write's
+// answer.
 func (b *batch) one() func(cib.Version, error) {
 	b.left++
 	return func(_ cib.Version, err error) {
@@ -189,5 +190,6 @@ func (w *writer) writeStatus(what string, nodeState *etree.Element) {
 	w.writeThen(what, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(st)}, nil)
 }
 
-// behind reports whether the local copy of the CIB lacks a write that has been answered.
+// The behind method reports whether the local copy of the CIB still lacks a completed
+// write.
 func (w *writer) behind() bool { return w.Version.Compare(w.required) < 0 }

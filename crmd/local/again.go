@@ -20,15 +20,15 @@ import (
 // because the operation itself may be what kills the executor.
 const maxRepeats = 2
 
-// A repeat is an operation that is being run again. It gets a new transition key, because the executor
-// never runs two operations with the same key.
+// The repeat type describes an operation that is being run again. The operation gets a new
+// transition key, because the executor never runs two operations with the same key.
 type repeat struct {
 	key   string // the original transition key
 	times int
 }
 
-// The method repeats runs an operation again if its outcome is unknown, and reports
-// whether it did so.
+// The repeats method runs an operation again if its outcome is unknown. It reports whether
+// the operation was repeated.
 func (l *machine) repeats(res lrmd.Result) bool {
 	op, r := res.Op, l.repeated[res.Op.UserData]
 	if r.key == "" {
@@ -52,9 +52,10 @@ func (l *machine) repeats(res lrmd.Result) bool {
 	return true
 }
 
-// mayRepeat reports whether an operation may be run again, which requires that no other operation was
-// requested for the resource since. A controller that has just started knows neither the earlier requests
-// nor what other nodes have started, so it repeats only stops and probes.
+// mayRepeat reports whether an operation may be run again. It may not if another operation
+// has since been requested for the resource. A newly started controller repeats only stops
+// and probes, because it does not know the earlier requests or what other nodes have
+// started.
 func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.asked[op.Resource]; {
 	case last == "":
@@ -65,7 +66,8 @@ func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	return slices.Contains([]string{"start", "stop", "monitor", "promote", "demote"}, op.Action)
 }
 
-// original restores the original transition key in the result of a repeated operation.
+// The original method restores the original transition key in the result of a repeated
+// operation.
 func (l *machine) original(res lrmd.Result) lrmd.Result {
 	if r, repeated := l.repeated[res.Op.UserData]; repeated {
 		delete(l.repeated, res.Op.UserData)
@@ -74,10 +76,10 @@ func (l *machine) original(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// takeLost splits an executor's snapshot into the results that must be handled as new and
-// the rest. An example of a new result is that of an operation that was lost when the
-// executor died. If the executor never acknowledged a lost operation, takeLost drops it,
-// because crmd/engine submits that operation again.
+// takeLost splits an executor's snapshot in two: the results that must be handled as new,
+// and everything else. For example, a result is new if its operation was lost when the
+// executor died. A lost operation that the executor never acknowledged is dropped, because
+// crmd/engine submits that operation again.
 func (l *machine) takeLost(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil

@@ -48,7 +48,7 @@ func running(t *testing.T, cib string, resources ...string) *Node {
 // A node that has lost quorum stops its resources in the reverse order of their starts. If it is also the
 // DC, its plan stops the same resources. The second result for one resource must not start another stop
 // early.
-func TestNodeStopsResourcesInSequenceWhenTheDCAlsoOrdersStops(t *testing.T) {
+func TestDuplicateStopOrdersKeepTheStopSequence(t *testing.T) {
 	l := running(t, fmt.Sprintf(shedding, "false", "stop"), "fs", "ip", "web")
 	next := func() (x step.Execute) {
 		t.Helper()
@@ -82,8 +82,8 @@ func TestNodeStopsResourcesInSequenceWhenTheDCAlsoOrdersStops(t *testing.T) {
 	}
 }
 
-// The helper stops acts as the node's executor, and returns the requested operations with
-// their timeouts.
+// The stops function acts as the node's executor, and returns the requested operations
+// with their timeouts.
 func stops(l *Node) []string {
 	var list []string
 	for actions := l.Take(); len(actions) > 0; actions = l.Take() {

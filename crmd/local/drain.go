@@ -37,7 +37,8 @@ func (l *Node) Shutdown(t step.Token) {
 	}
 }
 
-// drain begins to stop this node's resources. The argument first is set for the first shutdown request.
+// The drain method begins to stop this node's resources. The "first" argument is true for
+// the first shutdown request.
 func (l *Node) drain(first bool) {
 	if first {
 		l.watchDrain()

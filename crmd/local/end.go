@@ -28,8 +28,9 @@ func (l *Node) leaveFenced() {
 	l.leave("this node was fenced, and everything here is stopped")
 }
 
-// outlive resets a machine that is still running after its fencing and cannot stop its resources. The other nodes
-// are about to start those resources.
+// The outlive method resets a machine that has survived its fencing and cannot stop its
+// resources. The reset is needed because the other nodes are about to start those
+// resources.
 func (l *Node) outlive(why string) {
 	if l.leaving {
 		return

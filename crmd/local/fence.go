@@ -54,9 +54,9 @@ type delayedRun struct {
 	due    time.Duration
 }
 
-// runDelayed starts the fence devices that are due, and withdraws the orders whose reason
-// no longer holds. The state machine waits out the delay itself, instead of leaving that
-// to crmd/engine, so that it can check the reason until the agent starts.
+// runDelayed starts the fence devices that are due, and withdraws the orders that are no
+// longer needed. The delay is handled here and not in crmd/engine, so that an order can be
+// withdrawn until the moment its agent starts.
 func (l *Node) runDelayed() {
 	var waiting []delayedRun
 	for _, d := range l.delayed {
@@ -99,8 +99,9 @@ func (l *Node) obsolete(run *wire.FenceRun, device fencing.Device) string {
 	return ""
 }
 
-// An earlyRun is an unfencing order that arrived before the configuration that it is based on. With the old
-// parameters, the device could grant access to the wrong disk, and the node would still count as unfenced.
+// An earlyRun is an unfencing order that needs a newer configuration than this node has
+// received. With the old parameters, the device could grant access to the wrong disk, and
+// the node would still count as unfenced.
 type earlyRun struct {
 	from  messaging.MemberID
 	run   wire.FenceRun
@@ -109,8 +110,8 @@ type earlyRun struct {
 
 const maxEarly = 256
 
-// holdEarly queues a run that has to wait for this node's CIB to catch up, and reports whether it has to wait. If
-// the run never starts, it times out on the DC.
+// holdEarly queues a fence device run if this node's CIB is too old for it, and reports
+// whether the run must wait. If the run never starts, the DC times it out.
 func (l *Node) holdEarly(from messaging.MemberID, f *wire.FenceRun) bool {
 	if f.Action != "on" || f.To != l.Cfg.Self || cmp.Or(cmp.Compare(l.Version.AdminEpoch, f.AdminEpoch), cmp.Compare(l.Version.Epoch, f.Epoch)) >= 0 {
 		return false
@@ -172,9 +173,10 @@ func (l *Node) OnFenced(e fencing.Event) {
 
 const straysWhy = "the stack was restarted under running services, which are not probed yet"
 
-// OnCutOff handles the news that this node was cut off from its disks while it was away. If services that the
-// cluster started earlier are still running, it resets the machine: the node is unfenced before it is probed, so
-// those services would be able to write again.
+// OnCutOff handles the news that this node was cut off from its disks while it was away.
+// It resets the machine if resources from before the fencing are still running. Otherwise
+// those resources could write to the disks again, because the node is unfenced before it
+// is probed.
 func (l *Node) OnCutOff() {
 	if l.hasStrays() {
 		l.outlive(straysWhy)

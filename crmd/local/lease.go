@@ -36,8 +36,8 @@ type lease struct {
 // after the loss of any other node, and the lease of a healthy node has to outlast that.
 func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + 2*feedEvery }
 
-// heard reports whether this node's lease is valid, which means that the other nodes have
-// heard it recently.
+// The heard method reports whether this node's lease is valid. A valid lease means that
+// the other nodes have recently received this node's messages.
 func (l *Node) heard() bool { return l.heardWithin(leaseLength(l.Timeouts)) }
 
 // heardWithin reports whether the lease is valid and younger than age.
@@ -58,8 +58,8 @@ func (l *Node) requestEcho() {
 	l.Send(&wire.Message{Ask: &wire.Ask{ID: strconv.Itoa(e.seq)}})
 }
 
-// renewLease handles a request of this node that has come back through the ring. It reports
-// whether the lease was invalid before and is valid now.
+// renewLease handles an echo request that has come back to this node through the ring. It
+// reports whether the lease changed from invalid to valid.
 func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	e := &l.lease
 	if !e.waiting || a.ID != strconv.Itoa(e.seq) {

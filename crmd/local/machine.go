@@ -23,21 +23,22 @@ type machine struct {
 	ready   bool   // the executor has sent its first snapshot
 	boot    string // identifies the executor's current run
 	calls   int    // the highest call ID seen
-	// The map accepted holds the operations that the executor has acknowledged and that
-	// have no result yet. The map handed holds the operations that it has not
-	// acknowledged, and says whether their result has arrived.
+	// The "accepted" map holds the acknowledged operations that have no result yet. The
+	// "handed" map holds the operations that the executor has not acknowledged; its values
+	// say whether the result has arrived.
 	accepted map[string]lrmd.Op // by transition key
 	handed   map[string]bool
 	asked    map[string]string             // the transition key of the last one-shot operation, by resource
 	repeated map[string]repeat             // repeated operations, by their new transition key
 	ahead    map[string]lrmd.Op            // one-shot operations without a result, sent or not, by transition key
 	heard    map[string]map[string]verdict // the last results, by resource and operation
-	// unanswered holds the keys of the accepted operations that may never have reached the executor.
+	// The "unanswered" map holds the keys of the accepted operations that may never have
+	// reached the executor.
 	unanswered map[string]bool
-	// refusals holds, by transition key, the reasons why operations did not run. These operations count as
-	// accepted until they are withdrawn.
+	// The "refusals" map says why an operation did not run, by transition key. Such an
+	// operation counts as accepted until it is withdrawn.
 	refusals map[string]error
-	// The map answers holds the callbacks for requests to the executor, and the map writes
+	// The "answers" map holds the callbacks for requests to the executor. The "writes" map
 	// holds the callbacks for CIB writes.
 	answers map[step.Token]func(err error, callID int)
 	writes  map[step.Token]func(v cib.Version, err error)
@@ -48,7 +49,7 @@ type machine struct {
 	// only reported to the DC as not done.
 	givenUp bool
 
-	// speaks reports whether this history may be written to the CIB now.
+	// The speaks function reports whether this history may be written to the CIB now.
 	speaks func() bool
 	// holdsBack is called with each result, and returns true if it has kept the result to
 	// record it later. afterRecord is called after a result was recorded. Both may be nil.
@@ -79,8 +80,8 @@ type verdict struct {
 	status lrmd.OpStatus
 }
 
-// hear remembers a result of the executor, and reports whether it differs from the previous result of that
-// operation.
+// The hear method stores a result from the executor, and reports whether the result
+// differs from the previous result of the same operation.
 func (l *machine) hear(res lrmd.Result) bool {
 	rsc := res.Op.Resource
 	if res.CallID <= 0 || res.Status == lrmd.StatusCancelled {

@@ -49,7 +49,7 @@ type Node struct {
 // New returns a Node with an empty history.
 func New(c *view.Cluster) *Node {
 	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutting: map[string]string{}}
-	l.speaks = l.Joined // before the join, its confirmation carries the history
+	l.speaks = l.Joined // until the node has joined, the join confirmation carries the history
 	l.holdsBack, l.afterRecord = l.awaitsRemote, l.stoppedAlone
 	return l
 }

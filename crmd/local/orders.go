@@ -122,9 +122,9 @@ func (l *Node) OnFail(f *wire.Fail) {
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
 
-// carriesNode reports whether a resource is running here without a failure and is the connection or the
-// container of a remote or guest node. If its history were deleted, that node would count as lost and be
-// fenced.
+// carriesNode reports whether a resource keeps a remote or guest node online. That is true
+// for a connection or container that runs here without a failure. If the resource's
+// history were deleted, the remote or guest node would count as lost and be fenced.
 func (l *machine) carriesNode(rsc string) bool {
 	r := l.history.Resource(rsc)
 	if r == nil || !r.Active() || document.Get(r.Last(), "rc-code") != "0" {

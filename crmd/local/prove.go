@@ -35,8 +35,8 @@ type prover struct {
 	proofs  map[string]fencing.Proof
 }
 
-// proveLater sets the timer for the next call of prove, which starts a round of checks if one is due or
-// the devices have changed.
+// proveLater sets the timer for the next call of the prove method. That method starts a
+// round of device checks if a round is due or the devices have changed.
 func (l *Node) proveLater() {
 	soon := min(l.Options.Duration("fencing-check-interval"), proveSoon)
 	at := l.Now.Mono + soon + soon*time.Duration(l.Cfg.Self*5%16)/16

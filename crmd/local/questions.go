@@ -48,10 +48,12 @@ func (l *machine) frozenUnderWatchdog() bool {
 	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && fencing.WatchdogWait(l.Options) > 0
 }
 
-// hasStrays reports whether a resource that a former executor left running has not been probed yet.
+// hasStrays reports whether any stray resource still needs a probe. A stray is a resource
+// that a former executor left running.
 func (l *Node) hasStrays() bool { return slices.ContainsFunc(l.strays, l.isStray) }
 
-// isStray reports whether a resource that a former executor left running is configured and has no result yet.
+// isStray reports whether a resource from a former executor is still configured and has no
+// operation result yet.
 func (l *Node) isStray(id string) bool {
 	r := l.history.Resource(id)
 	unprobed := r == nil || r.Last() == nil || history.IsPending(r.Last()) && !r.Active()
@@ -79,8 +81,8 @@ func (l *Node) primitive(rsc string) *etree.Element {
 	return document.ByID(resources, "primitive", base)
 }
 
-// unprobed lists the configured resources that a former executor left running, and that this
-// controller knows nothing else about.
+// The unprobed method lists the configured resources that a former executor left running.
+// It omits resources about which this controller has newer information.
 func (l *Node) unprobed() []string {
 	known := l.mayRun()
 	names := slices.DeleteFunc(slices.Clone(l.strays), func(id string) bool {
@@ -90,9 +92,9 @@ func (l *Node) unprobed() []string {
 	return slices.Compact(names)
 }
 
-// mayRun returns the resources that may be running here. Besides the active resources,
-// these include resources whose history was erased by a refresh or an executor restart
-// while they were active, until they are probed again.
+// mayRun returns the resources that may be running here. These are the active resources,
+// plus those that were active when a refresh or an executor restart erased their history.
+// The latter count until they are probed again.
 func (l *machine) mayRun() []*history.Resource {
 	var list []*history.Resource
 	for _, r := range l.history.Resources() {

@@ -92,8 +92,9 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	l.record(res)
 }
 
-// dropCanceled removes the traces of a canceled operation that would make it seem to be running:
-// its pending record and, for a recurring operation that this node did not cancel itself, its results.
+// dropCanceled removes the records that would make a canceled operation seem to be
+// running. It always removes the pending record. It also removes the results of a
+// recurring operation, unless this node canceled the operation itself.
 func (l *machine) dropCanceled(op lrmd.Op) {
 	a := l.agent(op.Agent)
 	a.held = slices.DeleteFunc(a.held, func(res lrmd.Result) bool {
@@ -142,7 +143,7 @@ func (l *machine) record(res lrmd.Result) {
 	l.tell(res)
 }
 
-// tell notifies the alert agents of a result.
+// The tell method notifies the alert agents of a result.
 func (l *machine) tell(res lrmd.Result) {
 	if res.Status == lrmd.StatusPending {
 		return
@@ -159,8 +160,8 @@ func (l *machine) tell(res lrmd.Result) {
 	}
 }
 
-// running returns the one-shot operations of a resource that the executor has accepted and
-// not finished. They have the transition keys that the DC knows them by.
+// The running method returns a resource's accepted but unfinished one-shot operations.
+// Each operation carries the transition key that the DC knows.
 func (l *machine) running(rsc string) []lrmd.Op {
 	var ops []lrmd.Op
 	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {

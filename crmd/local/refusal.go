@@ -29,8 +29,8 @@ const (
 
 var errNotSent = errors.New("the operation was not sent")
 
-// notAccepted handles an error from submitting an operation to the executor. The argument finished is set
-// if the operation's result has arrived despite the error.
+// notAccepted handles an error from submitting an operation to the executor. The
+// "finished" argument is true if the operation's result has arrived despite the error.
 func (l *machine) notAccepted(op lrmd.Op, err error, finished bool) {
 	switch {
 	case finished:
@@ -102,7 +102,7 @@ func (l *machine) withdraw(op lrmd.Op, cause error) {
 	}
 }
 
-// refused returns the failure of an operation that cannot run.
+// The refused function returns a failed result for an operation that cannot run.
 func refused(op lrmd.Op, err error, now time.Time) lrmd.Result {
 	res := lostResult(op, now, err.Error())
 	res.Lost = false

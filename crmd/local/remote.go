@@ -41,20 +41,20 @@ const timerRemote = "remote " // followed by the name of the remote node
 
 var errNotConnected = errors.New("the remote node is not connected")
 
-// A remote is an attachment to a remote node. A failed attachment is marked as leaving, and is kept until
-// its connection is stopped.
+// The remote type represents this node's attachment to a remote node. A failed attachment
+// is marked as leaving, and is kept until its connection is stopped.
 type remote struct {
 	*machine
 	guest     bool
 	shutsDown bool           // the remote daemon has asked to shut down
 	live      bool           // a session is open
 	shown     bool           // the node's state has been written to the CIB
-	held      []lrmd.Result  // results of the connection that are recorded once shown is set
+	held      []lrmd.Result  // connection results that are held back until the node's state is in the CIB
 	waiting   []*wire.Invoke // actions that wait for the first snapshot
 }
 
-// reach returns the attachment to a remote node, and creates it if necessary. It returns nil if the node's
-// connection does not run here.
+// The reach method returns the attachment to a remote node, and creates the attachment if
+// necessary. It returns nil if the node's connection does not run here.
 func (l *Node) reach(name string) *remote {
 	if r := l.remotes[name]; r != nil && !r.leaving {
 		return r
@@ -94,8 +94,9 @@ func (l *Node) monitorOf(rsc string) (lrmd.Op, bool) {
 	return r.Recurring[slices.Min(slices.Collect(maps.Keys(r.Recurring)))], true
 }
 
-// awaitsRemote delays the result that shows a connection as running until the CIB has the remote node's
-// history. It reports whether the caller must skip recording the result.
+// awaitsRemote holds back the result that would show a connection as running. The result
+// is recorded once the CIB has the remote node's history. awaitsRemote reports whether the
+// caller must skip recording the result.
 func (l *Node) awaitsRemote(res lrmd.Result) bool {
 	op := res.Op
 	if !op.Agent.IsConnection() || op.Action != "start" && op.Action != "migrate_from" && op.Action != "monitor" {
@@ -183,8 +184,8 @@ func (l *Node) reached(r *remote, snap lrmd.Snapshot) {
 	r.waiting = nil
 }
 
-// show writes the state of a remote node to the CIB, and then records that the node's
-// connection is running.
+// The show method writes the state of a remote node to the CIB, and then records that the
+// node's connection is running.
 func (l *Node) show(r *remote) {
 	if !r.guest && document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", r.name) == nil {
 		// The node entry survives a loss of the status section, and tells the scheduler that resources may
@@ -239,8 +240,9 @@ func (l *Node) erase(r *remote, part string) {
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
 }
 
-// beforeConnection ends an attachment before its connection stops or moves. This orders all of this node's
-// writes about the remote node before those of the next holder.
+// beforeConnection detaches from a remote node before the connection stops or moves. This
+// node's writes about the remote node then all reach the CIB before the next connection
+// holder writes.
 func (l *Node) beforeConnection(name, action string) {
 	r := l.remotes[name]
 	switch {
@@ -350,9 +352,9 @@ func (l *Node) remoteTimer(timer string) {
 	}
 }
 
-// lose handles a lost connection. It records the failure at once, because the next monitor may be a minute
-// away. If another node holds the remote node, no failure is recorded, so that the remote node is not
-// fenced.
+// The lose method handles a lost connection. It records the failure at once, because the
+// next monitor may be a minute away. If another node holds the remote node, no failure is
+// recorded, so that the remote node is not fenced.
 func (l *Node) lose(r *remote, why string, taken bool) {
 	l.Log(step.Warn, "remote node lost", "node", r.name, "why", why)
 	switch {
@@ -397,8 +399,9 @@ func (l *Node) stopConnection(name string) {
 	}
 }
 
-// remoteFenced detaches a remote node that was fenced. It deletes the node's history again, because this
-// node may have written to it after the DC erased it.
+// remoteFenced detaches a remote node that was fenced. It deletes the remote node's
+// history again, because this node may have written more results after the DC erased the
+// history.
 func (l *Node) remoteFenced(e fencing.Event) {
 	r := l.remotes[l.Remote(e.Target)]
 	if r == nil || e.State != fencing.StateSuccess || e.Action == "on" {

@@ -20,15 +20,16 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that has lost its SBD disks cannot read a poison pill. It may keep running as long as it would learn of
-// its fencing through the ring. The controller tells the executor periodically whether that is the case.
+// A node that has lost its SBD disks cannot read a poison pill. The node may keep running
+// as long as the ring would still tell it about its own fencing. The controller
+// periodically tells the executor whether this condition holds.
 
 const (
 	timerVouch = "vouch"
-	// vouchProofAge is the maximum age of the proof that a quorum of nodes hears this
-	// node. A poison pill counts as delivered after SBD's msgwait timeout, regardless of
-	// the ring's timeouts. The sum of this age, feedDelay and the watchdog's timeout must
-	// therefore be within msgwait, as it is by default.
+	// vouchProofAge limits how long ago a quorum of nodes may have last heard this node. A
+	// poison pill counts as delivered after SBD's msgwait timeout, regardless of the
+	// ring's timeouts. The sum of vouchProofAge, feedDelay and the watchdog's timeout must
+	// therefore not exceed msgwait. The defaults meet this condition.
 	vouchProofAge = 3 * time.Second
 )
 
@@ -97,7 +98,7 @@ func (l *Node) vouchTick() {
 	}
 }
 
-// sound reports whether it is certain that no device is fencing this node.
+// The sound method reports whether it is certain that no device is fencing this node.
 func (l *Node) sound() bool {
 	m := &l.mailbox
 	l.noteApart()
@@ -142,8 +143,8 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 	return true
 }
 
-// CheckedInVain returns an error if the device that is being checked cannot fence its target even if the check
-// succeeds.
+// CheckedInVain returns an error if the current device check is pointless, because the
+// device could not fence its target even if the check succeeded.
 func (l *Node) CheckedInVain() error {
 	return l.unwatched(l.prover.round[0].Device, l.prover.round[0].Target)
 }

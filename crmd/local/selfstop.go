@@ -29,7 +29,7 @@ type selfStop struct {
 	tried        map[string]bool        // resources whose stop was ordered
 	failed       map[string]bool        // resources whose stop failed
 	failedGuests map[string]bool        // guest nodes in which a stop failed
-	held         map[string]bool        // resources whose stop waited for a failed one; only a graph may stop them
+	held         map[string]bool        // resources whose stop was blocked by a failed stop; only a graph may stop them
 	outdated     bool                   // a stop has failed since the graph was computed
 }
 
@@ -245,8 +245,8 @@ func (l *Node) stopTimeout(rsc string) time.Duration {
 	return timeout
 }
 
-// stoppedAlone continues stopping the node's resources without a DC after a result was
-// recorded.
+// stoppedAlone is called after a result was recorded. If the node is stopping its
+// resources without a DC, stoppedAlone continues with the next stops.
 func (l *Node) stoppedAlone(res lrmd.Result) {
 	s := &l.selfStop
 	_, own := s.running[res.Op.UserData]
@@ -261,7 +261,8 @@ func (l *Node) stoppedAlone(res lrmd.Result) {
 	}
 }
 
-// conflicts reports whether an action of the DC would undo or repeat this node's own stops.
+// The conflicts method reports whether an action of the DC would undo or repeat this
+// node's own stops.
 func (l *Node) conflicts(a *graph.Action) bool {
 	for _, r := range l.selfStop.running {
 		if a.OfConnection() && r.node == a.Primitive.ID && l.Now.Mono < r.until {

@@ -49,7 +49,7 @@ func runOperations(l *Node, failing string) (ops []lrmd.Op, names []string) {
 	return ops, names
 }
 
-func TestFailedStopBlocksOnlyStopsWithAMandatoryOrder(t *testing.T) {
+func TestFailedStopBlocksOnlyMandatoryDependencies(t *testing.T) {
 	ignored := strings.Replace(ordered, `timeout="9s"`, `on-fail="ignore"`, 1)
 	for name, tc := range map[string]struct {
 		config string

@@ -10,12 +10,12 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A stay is the reason why a resource keeps running when its node stops its other
-// resources without a DC.
+// The stay type says why a resource keeps running while its node stops the other resources
+// without a DC.
 type stay int
 
 const (
-	// The value goes means that the resource has to be stopped.
+	// The value "goes" means that the resource has to be stopped.
 	goes stay = iota
 	// untilShutdown marks the resources that may run without quorum: fence devices, and resources with
 	// requires=nothing.

@@ -78,9 +78,9 @@ func (l *Node) unprobedToStop() []selfstop.Resource {
 	return list
 }
 
-// guest returns the machine of a guest node whose resources must be stopped before its container, or nil.
-// It returns nil for a guest that is unreachable or in which a stop failed, because stopping the container
-// ends those resources.
+// The guest method returns a guest node's machine if the guest's resources must be stopped
+// before its container. It returns nil otherwise, and also if the guest is unreachable or
+// a stop has failed there. In those two cases, stopping the container ends the resources.
 func (l *Node) guest(name string) *machine {
 	r, connection := l.remotes[name], l.history.Resource(name)
 	if r == nil || !r.guest || !r.live || connection == nil || l.selfStop.failedGuests[name] {

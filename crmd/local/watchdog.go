@@ -17,9 +17,9 @@ import (
 )
 
 // A node that holds resources feeds its watchdog only while it has quorum and a valid
-// lease (see lease.go). Another node can therefore fence it by waiting. Once the waiting
-// node has had quorum without the target for the length of the lease plus the watchdog's
-// timeout, nothing can be running on the target.
+// lease (see lease.go). Another node can therefore fence it simply by waiting. The wait is
+// the length of the lease plus the watchdog's timeout. If the waiting node has quorum
+// without the target for that whole time, nothing can still be running on the target.
 
 const (
 	timerWatchdog = "watchdog"
@@ -41,19 +41,19 @@ type watchdog struct {
 	inherited bool          // an earlier controller armed the watchdog, and no DC has invited this one yet
 	note      string        // names the watchdog, or says why there is none
 	waits     []watchdogWait
-	// The map absent holds the start time of each watchdog wait that timed out, for as
-	// long as the target stays away. The next fencing attempt continues that wait, since a
-	// target may need more time than one attempt allows.
+	// The "absent" map holds the start time of each watchdog wait that timed out. An entry
+	// is kept while its target stays away. The next fencing attempt continues the wait,
+	// because a target may need more time than one attempt allows.
 	absent map[string]time.Duration
-	// known holds the last watchdog state that each node recorded, by node UUID. It outlasts the
-	// loss of the status section.
+	// The "known" map holds each node's last recorded watchdog state, by node UUID. The
+	// map survives a loss of the status section.
 	known map[string]watchdogState
 }
 
 // A watchdogWait is a wait for another node's watchdog to reset that node.
 type watchdogWait struct {
 	run   wire.FenceRun
-	told  messaging.MemberID // the target's controller that received the order; a new one would feed again
+	told  messaging.MemberID // the target's controller that received the order; a restarted controller would feed the watchdog again
 	lasts time.Duration
 	away  time.Duration // since when this node has had quorum without the target, or 0
 	until time.Duration
@@ -96,11 +96,12 @@ func (l *Node) watchdogTick() {
 	}
 }
 
-// feedWatchdog feeds the watchdog, or disarms it if timeout is 0, unless the other nodes
-// may be relying on the watchdog to reset this node. The other nodes do not see options
-// that were changed without quorum, so disarming needs the same proof of quorum as
-// feeding. An idle node that considers itself quorate needs that proof too, because an
-// order to start a resource may still be on its way.
+// feedWatchdog feeds the watchdog, or disarms it if timeout is 0. It does neither if the
+// other nodes may be waiting for the watchdog to reset this node.
+//
+// Disarming needs the same proof of quorum as feeding, because the other nodes do not see
+// options that were changed without quorum. An idle node that considers itself quorate
+// needs that proof too, because an order to start a resource may still be on its way.
 func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
@@ -116,9 +117,10 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 	}
 }
 
-// onProbation reports whether this controller has to wait for the DC's invitation before it
-// feeds a watchdog that an earlier controller armed. The DC does not invite a controller that
-// keeps crashing. If each new process fed the watchdog, such a node could never be fenced.
+// onProbation reports whether this controller must wait for a join offer from the DC
+// before feeding the watchdog. This applies if an earlier controller armed the watchdog.
+// The DC sends no offer to a controller that keeps crashing. If each new process fed the
+// watchdog, such a node could never be fenced.
 func (l *Node) onProbation() bool {
 	electionStalls := l.DC == (messaging.MemberID{}) && l.Now.Mono >= l.Started+slowElection
 	return l.watchdog.inherited && l.Quorum.Quorate && !electionStalls
@@ -180,10 +182,10 @@ func (l *Node) showWatchdog() bool {
 	return false
 }
 
-// releaseWatchdog reports whether a node that leaves may disarm its watchdog, and if so
-// records that the watchdog is disarmed. If resources stay active, as in maintenance mode,
-// the node may disarm it only while a quorum of nodes hears this node. Otherwise the other
-// nodes would go on believing that the watchdog fences it.
+// releaseWatchdog reports whether a leaving node may disarm its watchdog. If so, it
+// records the watchdog as disarmed. If resources stay active, as in maintenance mode,
+// disarming is allowed only while a quorum of nodes hears this node. Otherwise the other
+// nodes would keep relying on the watchdog to fence this node.
 func (l *Node) releaseWatchdog() bool {
 	w := &l.watchdog
 	if !w.ticks || w.doomed {
@@ -275,8 +277,8 @@ func (l *Node) quorateWithout(target string) bool {
 	return l.Quorum.Quorate && l.connected() && (n == nil || !n.Ring)
 }
 
-// noteApart records the current time if another partition could order this node's fencing
-// without this node's knowledge. It must be called for every view of the ring.
+// noteApart records the current time if this node could miss an order to fence it, because
+// another partition may give that order. It must be called for every view of the ring.
 func (l *Node) noteApart() {
 	rival := l.unsafeWatchdog() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
 	if rival || !l.Quorum.Quorate || !l.connected() || !l.mailbox.answered {

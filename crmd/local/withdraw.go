@@ -17,14 +17,14 @@ import (
 // the controller, and the new one joins the cluster when the missing daemons are back.
 var errWithdrawn = errors.New("crmd: this node withdrew from the cluster because a daemon is unusable")
 
-// Withdraw takes this node out of the cluster because the named daemons are unusable, so that
-// the other nodes can recover its resources. canStop reports whether the executor works. The
-// caller repeats the call for as long as the outage lasts.
+// Withdraw takes this node out of the cluster because the named daemons are unusable. The
+// other nodes can then recover this node's resources. The canStop argument is true if the
+// executor works. Call Withdraw repeatedly for as long as the outage lasts.
 //
-// A node that runs nothing leaves cleanly. For a node that runs resources, Withdraw
-// reports that it must be fenced. If fencing is disabled, the node first stops its resources,
-// provided that it can (ADR 27). A node whose resources are all unmanaged stays, since
-// nobody would recover them.
+// A node that runs nothing leaves cleanly. If the node runs resources, Withdraw reports
+// that the node must be fenced. If fencing is disabled, the node first stops its resources
+// if possible (ADR 27). A node whose resources are all unmanaged stays, since nobody would
+// recover them.
 func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 	if l.leaving || l.fenced || l.Root == nil {
 		return false

@@ -31,8 +31,8 @@ func (c *crashes) died(now time.Duration) {
 	c.recent = slices.Delete(c.recent, 0, max(len(c.recent)-crashLimit, 0))
 }
 
-// beginGrace starts a grace period, unless the controller that was given the previous
-// grace period never completed a join.
+// beginGrace starts a grace period for restarting the node's controller. It does nothing
+// if a controller has already died since the node last completed a join.
 func (c *crashes) beginGrace(now time.Duration) {
 	if c.unjoined == 0 {
 		c.grace = MarkAt(now)
@@ -58,7 +58,8 @@ func (r *Record) GraceLeft(now, grace time.Duration) time.Duration {
 	return max(r.crashes.grace.At+grace-now, 0)
 }
 
-// GraceExpired reports, once for each grace period, that the period ended without a controller.
+// GraceExpired reports whether the grace period has ended and the controller has not
+// returned. It returns true only once for each period.
 func (r *Record) GraceExpired(now, grace time.Duration) bool {
 	if !r.Is(Restarting) || !r.crashes.grace.Set || now < r.crashes.grace.At+grace {
 		return false

@@ -11,9 +11,9 @@
 //
 //   - A node counts as fenced only after a fencing was confirmed. Neither a clean exit nor the fencing history
 //     leads to that state.
-//   - The confirmation ends as soon as the node shows a sign of life, and no later input restores it.
-//   - A fact about an absent node is marked as unverified once the node could have joined another partition.
-//     An unverified fact never replaces a fencing, and it yields to a CIB that contradicts it.
+//   - A node stops counting as fenced as soon as it shows a sign of life. The same fencing never counts again.
+//   - The record of an absent node is marked as unverified once the node could have joined another partition.
+//     An unverified record never makes fencing unnecessary. If the CIB contradicts such a record, the CIB wins.
 //
 // An incarnation is one boot of a machine, identified by the kernel's boot ID. Older releases and nodes that
 // share a kernel report no boot ID; see [Record.BootedAt] for what is assumed about them.

@@ -10,10 +10,12 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A device can report success while the machine keeps running. The device may be right and the ring slow to
-// notice, it may have switched off the wrong machine, or it may only cut nodes off from storage or the network.
-// A report about a node that is still present is therefore confirmed only when the node leaves the ring in time,
-// or when its controller, which receives the report too, has stopped all resources and exited.
+// A fence device can report success while the node is still in the ring. There are three
+// possible causes: the ring is slow to notice the loss, the device switched off the wrong
+// machine, or the device only cuts nodes off from storage or the network.
+//
+// Such a report is therefore confirmed in only two cases. Either the node leaves the ring
+// in time, or the node's controller receives the report, stops all resources and exits.
 
 // A Report is a successful fencing result together with the deadlines for confirming that
 // the target is down.
@@ -21,10 +23,12 @@ type Report struct {
 	Event fencing.Event
 	// CutsOff is set if the device leaves the machine running.
 	CutsOff bool
-	// LeaveBy is the time by which the ring notices a machine that was switched off. A node that leaves the
-	// ring later was still running, and may be running now.
+	// LeaveBy is the latest time at which the ring would notice that the machine was
+	// switched off. A node that leaves the ring after this time survived the fencing and
+	// may still be running.
 	LeaveBy time.Duration
-	// Deadline is the time by which a node that is still running has stopped its resources or reset itself.
+	// Deadline is the time by which a node that survived the fencing must have stopped its
+	// resources or reset itself.
 	Deadline time.Duration
 
 	controller messaging.MemberID // the controller that received the report
@@ -86,7 +90,8 @@ const (
 	LeftTooLate
 	// Rejoined means that the fencing failed because the node has a new controller and is not known to have rebooted.
 	Rejoined
-	// Repeat means that a new controller on a node that is cut off has to be told about the fencing.
+	// Repeat means that the DC must announce the fencing again, because the cut-off node
+	// has a new controller.
 	Repeat
 )
 

@@ -5,17 +5,17 @@ package nodes
 
 import "time"
 
-// identity tracks which boot of a node, and which run of its controller, the record is about.
+// The identity type tracks a node's current boot and its current controller process.
 type identity struct {
 	boot string // the boot ID that the node reported last; empty if it reports none
 	// bootInDoubt is set from the time the ring loses the node until the node reports a boot ID again.
 	bootInDoubt bool
-	run         string // the run of the controller that reported last
+	run         string // identifies the controller process that reported last
 	voted       bool   // the current controller has reported its identity
 	upSince     Mark   // see [Record.UpSince]
 
-	// The flag away is set from the time the node leaves the cluster until its controller
-	// completes a join.
+	// The "away" field is set when the node leaves the cluster, and cleared when its
+	// controller completes a join.
 	away bool
 	// runBefore identifies the controller process that the node had before it left the
 	// cluster.
@@ -43,7 +43,7 @@ type Introduction struct {
 func (r *Record) Identify(in Introduction, now time.Duration) {
 	id := &r.identity
 	if id.boot == "" && r.Is(Unconfirmed) {
-		id.boot = r.report.Event.BootID // This observer never heard from the boot that was fenced.
+		id.boot = r.report.Event.BootID // This controller never heard from the node during the boot that was fenced.
 	}
 	comparable := id.boot != "" && in.Boot != ""
 	rebooted := comparable && id.boot != in.Boot
@@ -52,7 +52,7 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 		id.bootedAt, id.upSince = now, Mark{}
 	case comparable:
 	case id.run == "" && in.Run != "" && in.Uptime > 0:
-		id.bootedAt = max(now-in.Uptime, id.bootedAt) // The node is new to this observer.
+		id.bootedAt = max(now-in.Uptime, id.bootedAt) // This controller has not seen the node before.
 	case id.away && (in.Run == "" || in.Run != id.runBefore):
 		id.bootedAt = max(id.enteredAt, id.bootedAt)
 	}
@@ -79,7 +79,8 @@ func (r *Record) Joined(now time.Duration) {
 	r.crashes.joined()
 }
 
-// StartedBeforeJoinOf reports whether the node's controller was in the group when another node last completed a join.
+// StartedBeforeJoinOf reports whether this node's controller was already in the group at
+// the time of the other node's latest join.
 func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 	return !other.Away() && r.crashes.startedAt < other.identity.joinedAt
 }
@@ -90,8 +91,8 @@ func (r *Record) Away() bool { return r.identity.away }
 // SameController reports whether run identifies the controller that the node had before it left the cluster.
 func (r *Record) SameController(run string) bool { return run != "" && run == r.identity.runBefore }
 
-// Working reports whether the node is in the ring with a controller that has introduced itself and is not
-// under suspicion.
+// Working reports whether the node is in the ring and has a healthy controller that has
+// reported its identity.
 func (r *Record) Working() bool { return r.Is(Member, Stopping) && r.inRing && r.identity.voted }
 
 // recoveredAfter is how long a new controller needs to notice and report that a daemon keeps crashing.
@@ -105,8 +106,9 @@ func (r *Record) Recovered(now time.Duration) bool {
 // LastBoot returns the boot ID that the node reported last, or "" if it reported none.
 func (r *Record) LastBoot() string { return r.identity.boot }
 
-// Boot returns the boot ID of the incarnation that a fencing requested now would end. It returns "" if that is
-// not known, which includes a node that has reentered the ring and has not introduced itself yet.
+// Boot returns the ID of the node's current boot, which a fencing requested now would end.
+// It returns "" if the ID is unknown, for example because the node has reentered the ring
+// and has not reported its identity yet.
 func (r *Record) Boot() string {
 	if r.identity.bootInDoubt && r.inRing && r.identity.enteredAt >= r.Isolated.At {
 		return ""
@@ -130,7 +132,7 @@ func (r *Record) BootedAt() time.Duration {
 // if such a time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
-// Outlived reports whether the node is known to be in a different boot than the given one.
+// Outlived reports whether the node is known to have rebooted since the given boot.
 func (r *Record) Outlived(boot string) bool {
 	return boot != "" && r.identity.boot != "" && r.identity.boot != boot
 }

@@ -5,16 +5,19 @@ package nodes
 
 import "time"
 
-// A node can reboot and return while a fence agent is still running against it. A late success then has two
-// explanations that look alike: the device ended the former boot and was slow to answer, or it has just ended the
-// new boot. Fencing the node again is safe in both cases, but with an agent that takes longer than a boot, every
-// fencing would hit the next boot and cause another one.
+// A node can reboot and return while a fence agent is still running against it. If the
+// agent then reports success, there are two possible explanations: the device ended the
+// former boot and answered slowly, or the device has just ended the new boot. Fencing the
+// node again is safe in both cases. But if the agent takes longer than a boot, every
+// fencing would hit the next boot and cause yet another fencing.
 //
-// The DC therefore probes such a node, but starts nothing on it until the device has answered. If the probes find
-// nothing and the node is lost at about the time of the answer, it runs nothing under either explanation. In all
-// other cases the node is fenced again.
+// The DC therefore probes such a node, but starts nothing there until the device has
+// answered. Suppose that the probes find nothing and the node is lost at about the time of
+// the answer. Then the node runs no resources, whichever explanation is true. In all other
+// cases the node is fenced again.
 
-// lateAnswerWithin is how long after the loss of a node a device may answer and still explain that loss.
+// lateAnswerWithin is the longest time between the loss of a node and a device's answer
+// for which the device still counts as the cause of the loss.
 const lateAnswerWithin = 5 * time.Second
 
 // A lateReport is a successful result that arrived after its target had rebooted.
@@ -24,7 +27,8 @@ type lateReport struct {
 	arrived   Mark          // not set if there is no such result
 }
 
-// MayGetResources notes that the node has been ordered to act on a resource other than by probing it.
+// MayGetResources records that the node was ordered to run a resource operation other than
+// a probe.
 func (r *Record) MayGetResources(now time.Duration) { r.usedAt = now }
 
 // MayHaveMissedOrders notes that another DC may have given the node resources without this
@@ -45,11 +49,13 @@ func (r *Record) Heard() { r.late = lateReport{} }
 // consider.
 func (r *Record) HasLate() bool { return r.late.arrived.Set }
 
-// ConfirmLate marks the node as fenced if a late fencing result explains its loss and it
-// has been given no resources since the device was ordered to act. The boolean argument is
-// true if the CIB shows that the node has been probed and runs nothing. The argument
-// counts only after the node has joined, because until then the CIB has the history of the
-// former boot.
+// ConfirmLate marks a lost node as fenced if two conditions hold: a late fencing result
+// explains the loss, and the node has received no resources since the device was ordered
+// to act.
+//
+// The "empty" argument is true if the CIB shows that the node has been probed and runs
+// nothing. It is ignored until the node has joined, because until then the CIB holds the
+// history of the former boot.
 func (r *Record) ConfirmLate(empty bool, now time.Duration) (confirmed bool) {
 	late := r.late
 	if !late.arrived.Set || r.present() {

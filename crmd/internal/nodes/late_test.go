@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestLateFencingResultAppliesOnlyToAnUnusedNodeLostAtThatTime(t *testing.T) {
+func TestConfirmLate(t *testing.T) {
 	const ordered, joined, answered = 10, 20, 30 // seconds
 	tests := []struct {
 		name                string
@@ -53,7 +53,7 @@ func TestLateFencingResultAppliesOnlyToAnUnusedNodeLostAtThatTime(t *testing.T) 
 	}
 }
 
-func TestLostNodeGetsAGracePeriodWhenItReentersTheRing(t *testing.T) {
+func TestReturningNodeGetsAGracePeriod(t *testing.T) {
 	r := (&Registry{}).Get("1")
 	r.Apply(RingEntered, 0)
 	r.SetController(messaging.MemberID{Node: 1, Client: 1}, 0)

@@ -41,7 +41,7 @@ func fencedNode(t *testing.T) (*Registry, *Record) {
 	return g, r
 }
 
-func TestFencingEndsWhenTheNodeReentersTheRing(t *testing.T) {
+func TestReturningNodeNoLongerCountsAsFenced(t *testing.T) {
 	_, r := fencedNode(t)
 	r.Apply(RingEntered, time.Minute)
 	r.Depart(RingLeft, time.Hour)
@@ -50,7 +50,7 @@ func TestFencingEndsWhenTheNodeReentersTheRing(t *testing.T) {
 	}
 }
 
-func TestMergedCIBOverridesAFencingOnlyAfterALossOfQuorum(t *testing.T) {
+func TestMergedCIBOverridesFencedStateOnlyAfterQuorumLoss(t *testing.T) {
 	g, r := fencedNode(t)
 	r.Reconcile(Entry{Up: true}, true, time.Minute)
 	if !r.IsFenced() {

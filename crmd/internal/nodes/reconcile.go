@@ -20,11 +20,12 @@ type Entry struct {
 	Active bool
 }
 
-// Reconcile compares the record with the CIB. The argument replaced is set if the whole document was replaced,
-// as happens when partitions merge.
+// Reconcile compares the record with the CIB. The "replaced" argument is true if the whole
+// document was replaced, as happens when partitions merge.
 //
-// The record learns from the CIB that a node is down, so that the fact survives the loss of the status section.
-// It also gives up an unverified fact if the CIB shows that the node has been a member since.
+// If the CIB shows the node as down, the record stores that state, which then survives a
+// loss of the status section. If the record is unverified (see [Registry.Distrust]) and
+// the CIB shows that the node has been a member since, the record's state is discarded.
 func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	if e.Up && r.ExpectedDown() && r.isContradicted(e, replaced) {
 		r.Apply(contradicted, now)
@@ -41,7 +42,8 @@ func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	}
 }
 
-// isContradicted reports whether an entry that shows the node as up is newer than the record.
+// isContradicted reports whether the record is outdated, given a CIB entry that shows the
+// node as up.
 func (r *Record) isContradicted(e Entry, replaced bool) bool {
 	if e.Remote && r.recorded {
 		return true

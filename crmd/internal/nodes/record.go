@@ -45,9 +45,11 @@ type Record struct {
 	late       lateReport
 	usedAt     time.Duration // see [Record.MayGetResources]
 	missedAt   time.Duration // see [Record.MayHaveMissedOrders]
-	// unverified is set if the node may have joined another partition since the record reached its state.
+	// The unverified field is set if the node may have joined another partition since the
+	// last change of state.
 	unverified bool
-	// recorded is set if the CIB has shown the node as down since the record reached its state.
+	// The recorded field is set if the CIB has shown the node as down since the last
+	// change of state.
 	recorded bool
 	registry *Registry
 }
@@ -68,8 +70,8 @@ func (r *Record) Is(states ...State) bool { return slices.Contains(states, r.sta
 
 func (r *Record) hasController() bool { return r.controller != messaging.MemberID{} }
 
-// present reports whether the ring or the process group still lists the node. The ring and
-// the group report changes independently.
+// The present method reports whether the ring or the process group still lists the node.
+// The ring and the group report changes independently.
 func (r *Record) present() bool { return r.inRing || r.hasController() }
 
 // ExpectedDown reports whether the node has no controller because it was stopped or fenced.
@@ -89,7 +91,8 @@ func (r *Record) Apply(in Input, now time.Duration) {
 	r.observe(in, now)
 	r.transition(in)
 	if in == RingEntered && r.hasController() && !r.Is(Stopping) {
-		// The group has already reported the controller, or never noticed the absence.
+		// The controller is already in the group: either the group reported it first, or
+		// the group never noticed that the node was away.
 		r.transition(ControllerJoined)
 	}
 	switch {
@@ -166,8 +169,8 @@ func (r *Record) transition(in Input) {
 	r.state = to
 	switch in {
 	case RingEntered, RingLeft, GroupLost, resourcesStopped:
-		// These inputs only refine an earlier fact about the node, so they do not make
-		// that fact more certain.
+		// These inputs only add detail to the current state. They do not show that the
+		// state is still true.
 	default:
 		r.unverified, r.recorded = false, false
 	}

@@ -37,7 +37,8 @@ const (
 	// Booting means that a stopped or fenced node is in the ring again and its controller has not been seen yet.
 	Booting State = "booting"
 
-	// observed is not a state. As a target in the table, it selects the state that the ring and the group imply.
+	// The value "observed" is a placeholder in the transition table. It stands for the
+	// state that follows from the node's current ring and group membership.
 	observed State = "observed"
 )
 
@@ -83,7 +84,8 @@ const (
 	contradicted      Input = "the CIB shows that it came back"
 )
 
-// transitions is the transition table. An input that a state does not list leaves the state unchanged.
+// The transitions map is the transition table. If a state has no entry for an input, that
+// input leaves the state unchanged.
 var transitions = map[State]map[Input]State{
 	Unknown: {
 		RingEntered:       Pending,

@@ -60,8 +60,8 @@ func (t *Tracker) Ongoing(now time.Duration) bool {
 	return t.IsDown() || t.started && now < t.last+Stable
 }
 
-// Length returns the time from the start of the ongoing outage to the last moment at which
-// the daemon was down. It returns 0 if there is no ongoing outage.
+// Length returns how long the ongoing outage has lasted, measured up to the last moment
+// when the daemon was down. It returns 0 if there is no ongoing outage.
 func (t *Tracker) Length(now time.Duration) time.Duration {
 	switch {
 	case t.IsDown():

@@ -30,7 +30,7 @@ func TestCrashLoopIsOneOutage(t *testing.T) {
 	}
 }
 
-func TestDaemonIsDownWhileAnySignOfAnOutageRemains(t *testing.T) {
+func TestDaemonStaysDownUntilAllSymptomsClear(t *testing.T) {
 	var d Tracker
 	d.Down(0, Disconnected)
 	d.Down(time.Second, Silent)

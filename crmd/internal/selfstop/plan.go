@@ -35,8 +35,8 @@ type Node struct {
 	Active     []Resource
 }
 
-// overrides are the cluster options that make the scheduler stop everything without waiting for fencing,
-// quorum or probes.
+// The overrides variable lists the cluster options that make the scheduler stop everything
+// without waiting for fencing, quorum or probes.
 var overrides = [][2]string{
 	{"stonith-enabled", "false"},
 	{"fencing-enabled", "false"},
@@ -60,8 +60,8 @@ func Plan(cib *etree.Element, host Node, guests []Node, now time.Time) (g *graph
 	return res.Graph, nil
 }
 
-// input builds a CIB in which the node is the only member, is in standby, and runs the resources
-// without any earlier failure.
+// The input function builds the scheduler's input. In this CIB, the node is the only
+// member, is in standby, and runs the resources without any earlier failure.
 func input(cib *etree.Element, host Node, guests []Node) *etree.Element {
 	uuid, name := host.UUID, host.Name
 	root := document.Clone(cib)
