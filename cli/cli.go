@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// These are the versions that the tools report. Clients parse the Pacemaker version to
-// learn which flags and output to expect, so that version is the Pacemaker release with
-// which the tools are compatible.
+// These are the versions that the tools report. The Pacemaker version names the release
+// that the tools are compatible with. Clients parse it to learn which flags and output to
+// expect.
 const (
 	PacemakerVersion = "2.1.5"
 	CorosyncVersion  = "3.1.7"
@@ -114,8 +114,9 @@ func Report(io *IO, err error) int {
 	return int(exit.Of(err))
 }
 
-// optionalValues rewrites grouped short options so that an option with an optional value takes the
-// rest of the group as that value, as getopt does. For example, -1m3 becomes -1m=3.
+// optionalValues rewrites grouped short options to match getopt. If an option in a group
+// has an optional value, the rest of the group becomes that value. For example, -1m3
+// becomes -1m=3.
 func optionalValues(fs *pflag.FlagSet, args []string) []string {
 	out := make([]string, 0, len(args))
 	for i, arg := range args {

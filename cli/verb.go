@@ -13,8 +13,8 @@ type verbFlag struct {
 }
 
 // AddVerb adds an option that selects the tool's command. When the user gives the option,
-// its name is stored in *verb. If the parameter takes is true, the option has an argument,
-// which is stored in *arg. If several such options are given, the last one wins.
+// its name is stored in *verb. If the "takes" parameter is true, the option has an
+// argument, which is stored in *arg. If several such options are given, the last one wins.
 func AddVerb(fs *pflag.FlagSet, verb, arg *string, name, short string, takes bool, usage string) *pflag.Flag {
 	f := fs.VarPF(&verbFlag{verb, arg, name, takes}, name, short, usage)
 	if !takes {

@@ -129,7 +129,8 @@ func TestFailedMigrationCanBeContinuedOrReversed(t *testing.T) {
 	}
 }
 
-func TestMaintenanceModeStaysOnIfItWasOnBeforeOrIsStillNeeded(t *testing.T) {
+// Maintenance mode must stay on if it was on before the migration, or if it is still needed.
+func TestMigrationKeepsMaintenanceModeWhenNeeded(t *testing.T) {
 	m := &machine{stack: theirs, cib: sample, dies: true}
 	if _, err := m.adopt(t, theirs, ours); !errors.Is(err, errHeld) || !strings.Contains(m.cib, frozen) {
 		t.Errorf("where the probes miss a service: %v\n%s", err, m.cib)
@@ -140,7 +141,7 @@ func TestMaintenanceModeStaysOnIfItWasOnBeforeOrIsStillNeeded(t *testing.T) {
 	}
 }
 
-func TestNothingStopsBeforeMaintenanceModeIsOnDisk(t *testing.T) {
+func TestMigrationSavesMaintenanceModeBeforeStoppingDaemons(t *testing.T) {
 	m := &machine{stack: theirs, cib: sample, staleDisk: true}
 	if _, err := m.adopt(t, theirs, ours); err == nil || slices.Contains(m.verbs, "stop-manager") {
 		t.Errorf("%v after %v", err, m.verbs)

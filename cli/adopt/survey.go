@@ -122,8 +122,8 @@ func (j *job) survey(ctx context.Context) error {
 	return nil
 }
 
-// note parses a node's output for the command "node.sh look". It records the problems that
-// prevent the migration and the remarks for the user.
+// The note method parses a node's output for the command "node.sh look". It records any
+// problems that prevent the migration, and any remarks for the user.
 func (j *job) note(node, answer string) (stack string, runs bool) {
 	for line := range strings.Lines(answer) {
 		switch key, text, _ := strings.Cut(strings.TrimSpace(line), " "); key {

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// The script in the constant double is a fake that acts as both a resource agent and a
-// fence agent. The file $s exists while the resource is running or the node is off. Each
-// test case inserts buggy code that runs before the script's correct code.
+// This script is a fake that acts as both a resource agent and a fence agent. The file $s
+// exists while the resource is running or the node is off. Each test case inserts buggy
+// code that runs before the script's correct code.
 const double = `#!/bin/sh
 s=$QUORATE_ROOT/state
 case ${1:-$(sed -n 's/^action=//p')} in

@@ -61,8 +61,8 @@ func (t *testRun) steps(ctx context.Context, list ...step) bool {
 	return true
 }
 
-// ifOffered runs a step for an optional action, followed by the steps in the argument
-// then. It skips them all if the agent does not advertise the action.
+// ifOffered runs a step for an optional action, and then runs the given follow-up steps.
+// It skips all of these steps if the agent does not advertise the action.
 func (t *testRun) ifOffered(ctx context.Context, s step, then ...step) bool {
 	if !t.meta.Supports(s.action) {
 		t.line("skip", s.String(), "the agent does not offer it")

@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// discarded runs the subcommands that deal with discarded configurations. A node saves its
-// configuration as discarded when partitions merge and another partition's configuration
-// replaces it.
+// The discarded method runs the subcommands for discarded configurations. When partitions
+// merge, one partition's configuration replaces the others. A node saves its replaced
+// configuration as "discarded".
 func (c *call) discarded(ctx context.Context, command string, args []string) error {
 	list, err := disk.ListDiscarded(c.io.Paths.CIBDir())
 	if err != nil {

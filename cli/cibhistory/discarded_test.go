@@ -26,7 +26,8 @@ func withResource(id string, epoch uint64) *etree.Element {
 	return root
 }
 
-func TestDiscardedConfigurationsAreListedRestoredAndDismissed(t *testing.T) {
+// Discarded configurations can be listed, restored and dismissed.
+func TestDiscardedConfigurationCommands(t *testing.T) {
 	paths := daemon.Paths{Root: t.TempDir()}
 	store, err := disk.Open(paths.CIBDir(), 0)
 	if err != nil {

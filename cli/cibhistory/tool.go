@@ -88,8 +88,8 @@ func (c *call) run(ctx context.Context, args []string) error {
 
 func (c *call) changes() history.Changes { return disk.Changes(c.io.Paths.CIBDir()) }
 
-// log lists the configuration changes, newest first. If the argument only is not zero, log
-// lists just the change that produced that CIB version.
+// The log method lists the configuration changes, newest first. If a nonzero CIB version
+// is given, it lists only the change that produced that version.
 func (c *call) log(only cib.Version) error {
 	n := 0
 	for ch, err := range c.changes() {

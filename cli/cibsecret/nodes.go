@@ -32,8 +32,8 @@ const (
 type update struct {
 	Set  []item       `json:"set,omitempty"`
 	Gone []secret.Key `json:"gone,omitempty"`
-	// Whole is true if the receiver must delete all secrets that the field Set does not
-	// list.
+	// Whole is true if the update lists all secrets. The receiver must then delete any
+	// secret that is missing from the Set field.
 	Whole bool `json:"whole,omitempty"`
 }
 

@@ -165,7 +165,8 @@ func (c *call) set(ctx context.Context, given []string) error {
 	return c.keep(ctx, value)
 }
 
-// keep stores a secret on all nodes and only then makes the configuration refer to it.
+// The keep method stores a secret on all nodes. Only afterwards does it add a reference to
+// the secret to the configuration.
 func (c *call) keep(ctx context.Context, value string) error {
 	if err := c.store.Set(c.key, value); err != nil {
 		return exit.Errorf(exit.CantCreat, "ERROR: %w", err)

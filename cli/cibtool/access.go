@@ -32,9 +32,9 @@ var accessNames = [3]struct{ word, banner, colour string }{
 	acl.Write: {"writable", "WRITABLE", "\x1b[32m"},
 }
 
-// mayShowAccess validates the options for --show-access. If ACLs apply to the caller, they
-// may hide parts of the CIB, including the ACLs themselves. The permissions shown could
-// then be wrong, so such a caller must pass --force.
+// mayShowAccess validates the options for --show-access. A caller who is subject to ACLs
+// must pass --force. Such a caller may be unable to read parts of the CIB, including the
+// ACLs, so the permissions shown could be wrong.
 func (f *adminFlags) mayShowAccess(io *cli.IO) error {
 	switch {
 	case f.access == "":
@@ -122,8 +122,8 @@ func (a *accessPrinter) element(e *etree.Element, depth, above int) {
 // accessPrefix is the start of every XML namespace prefix that marks a permission.
 const accessPrefix = "pcmk-access-"
 
-// declare adds to a document's root element the declarations of the namespaces that the
-// document uses.
+// The declare method adds XML namespace declarations to the root element, one for each
+// namespace that the document uses.
 func (a *accessPrinter) declare(shown, root *etree.Element) {
 	used := map[acl.Right]bool{}
 	for e := range document.All(root, "") {

@@ -174,8 +174,8 @@ func isNew(ctx context.Context, store cib.Store, name string) bool {
 	return err == nil && len(have) == 0
 }
 
-// ask queries the attribute on the named node. If no node is named, it uses the node on
-// whose behalf the calling resource agent runs. If the caller is not an agent either, it
+// The ask method queries the attribute on the named node. If no node is named and the
+// caller is a resource agent, it queries the node that the agent acts for. Otherwise it
 // queries all nodes.
 func (f *attrdFlags) ask(ctx context.Context, io *cli.IO, store cib.Store) ([]cib.Attr, error) {
 	list, err := store.Attrs(ctx, f.name, "")

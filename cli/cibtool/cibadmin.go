@@ -32,7 +32,7 @@ type adminFlags struct {
 	force, sync, local, allowCreate, noChildren, nodePath, score, pipe             bool
 	// alone is set by --no-bcast, which asks not to send the change to the other nodes.
 	alone bool
-	// quiet selects printing a digest without its label.
+	// If quiet is true, a digest is printed without its label.
 	quiet                                        bool
 	timeout, verbose                             int
 	user, text, file, scope, xpath, node, access string

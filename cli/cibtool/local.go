@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/messaging/client"
 )
 
-// attributeNode resolves the node name given to a tool. An empty name, "auto" and
-// "localhost" stand for the node on whose behalf a resource agent is running. If
-// container-attribute-target is "host", they stand for the bundle's host instead. An empty
-// result means the local node.
+// attributeNode resolves the node name given to a tool. The names "", "auto" and
+// "localhost" mean the node that the calling resource agent acts for. If
+// container-attribute-target is "host", these names mean the bundle's host instead. An
+// empty result means the local node.
 func attributeNode(io *cli.IO, given string) string {
 	switch strings.ToLower(given) {
 	case "", "auto", "localhost":
@@ -31,9 +31,9 @@ func attributeNode(io *cli.IO, given string) string {
 	return io.Env(meta + "on_node")
 }
 
-// localNode returns the name of the default node. If the tool is called by a resource
-// agent, the default is the node on whose behalf the agent is running. Otherwise localNode
-// returns the local node's name in the cluster or, failing that, its host name.
+// localNode returns the name of the default node. If a resource agent calls the tool, the
+// default is the node that the agent acts for. Otherwise the default is the local node's
+// name in the cluster, with the host name as a fallback.
 func localNode(ctx context.Context, io *cli.IO) string {
 	if host := attributeNode(io, ""); host != "" {
 		return host

@@ -164,8 +164,8 @@ func (f *verifyFlags) check(ctx context.Context, io *cli.IO) ([]string, error) {
 	return messages, nil
 }
 
-// opinion returns the problems that [schema.Advise] and the scheduler find in addition to
-// schema validation.
+// The opinion method returns the problems that schema validation does not detect. They
+// come from [schema.Advise] and the scheduler.
 func (f *verifyFlags) opinion(root *etree.Element, lines document.Lines) (problems, hints []string) {
 	if f.schedule != nil {
 		problems, hints = f.schedule(root)
@@ -197,9 +197,9 @@ func (f *verifyFlags) advice(ctx context.Context, io *cli.IO, root *etree.Elemen
 	return notes
 }
 
-// notesOn lists settings that do not have the effect they appear to have. It omits those
-// that the argument problems already lists. Pacemaker's crm_verify does not treat such
-// settings as errors, so they do not affect the exit code.
+// notesOn lists settings that do not have the effect they appear to have. It omits
+// settings that were already reported as problems. Pacemaker's crm_verify does not treat
+// such settings as errors, so they do not affect the exit code.
 func notesOn(root *etree.Element, problems []string) []string {
 	var notes []string
 	for _, p := range options.Problems(root, time.Now()) {

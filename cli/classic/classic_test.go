@@ -42,7 +42,7 @@ func seenFromA(t *testing.T, runs ...string) view {
 	return view{state, "a", true}
 }
 
-func TestRscstatusReportsWhetherLocalOrForeignServicesRun(t *testing.T) {
+func TestResourceStatusDistinguishesLocalAndForeignServices(t *testing.T) {
 	for want, runs := range map[string][]string{"local": {"web", "mail"}, "foreign": {"mail", "web"}, "all": {"web mail"}, "none": {"", "web mail"}} {
 		if got := seenFromA(t, runs...).holds(); got != want {
 			t.Errorf("%q: %s, want %s", runs, got, want)

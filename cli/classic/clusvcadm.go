@@ -29,8 +29,8 @@ const (
 	// and start timeouts that quorate convert gives a service.
 	moveTimeout  = 30 * time.Minute
 	pollInterval = 100 * time.Millisecond
-	// giveUpAfter is how long the cluster may stay idle without executing a request
-	// before the request counts as refused.
+	// giveUpAfter limits how long the cluster may stay idle without executing a request.
+	// After that time, the request counts as refused.
 	giveUpAfter = 3 * time.Second
 )
 
@@ -179,8 +179,8 @@ func (o *order) relocate(ctx context.Context, from string) error {
 	return errors.Join(errNotDone, o.pin(ctx, from))
 }
 
-// pin makes the service prefer a node until that node restarts. An empty node removes the
-// preference.
+// The pin method makes the service prefer a node until that node restarts. An empty node
+// name removes the preference.
 func (o *order) pin(ctx context.Context, node string) error {
 	id := "clusvcadm-" + o.name
 	if node != "" {

@@ -62,8 +62,8 @@ func (v view) homes() map[string]string {
 }
 
 // handOver returns the attribute updates that move the selected services (all, local or
-// foreign). If the argument give is true, the services move away from this node. Otherwise
-// they move to this node.
+// foreign). The services move away from this node if the "give" argument is true, and to
+// this node otherwise.
 func (v view) handOver(which string, give bool) ([]cib.AttrUpdate, error) {
 	homes := slices.Compact(slices.Sorted(maps.Values(v.homes())))
 	if len(homes) == 0 {

@@ -110,7 +110,7 @@ func show(t *testing.T, b *strings.Builder, p *plan.Plan, what string) {
 
 // Nodes that are converted by different Quorate releases must derive the same key.
 // Otherwise they could not communicate.
-func TestDerivedKeyDependsOnlyOnTheSelectedSecret(t *testing.T) {
+func TestClusterKeyDependsOnlyOnHeartbeatSecret(t *testing.T) {
 	key := converted("-- authkeys --\n1 md5 old\nauth 2\n2  SHA1\tnew # since May\n", "").Key
 	if got, want := fmt.Sprintf("%.8x", key), "230e8b11678cd7f1"; got != want {
 		t.Errorf("the key begins with %s, want %s", got, want)

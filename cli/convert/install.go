@@ -178,8 +178,9 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 	return nil
 }
 
-// backUp saves the files that an installation replaces. If the argument running is not
-// nil, backUp saves it as the CIB. Otherwise it saves the CIB on disk and its change logs.
+// backUp saves the files that an installation replaces. If the running cluster's CIB is
+// given, backUp saves that CIB. Otherwise it saves the CIB file on disk and its change
+// logs.
 func (c *conversion) backUp(running *etree.Element) error {
 	paths, kept := []string{c.io.Paths.CorosyncConf(), c.io.Paths.Authkey()}, map[string][]byte{}
 	if running != nil {

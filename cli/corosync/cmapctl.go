@@ -117,8 +117,8 @@ type cmapctl struct {
 	binary bool
 }
 
-// option handles one command-line option. If the result done is true, the tool must exit
-// with the returned code.
+// The option method handles one command-line option. If it returns true, the tool must
+// exit with the returned code.
 func (c *cmapctl) option(o option) (done bool, code int) {
 	switch o.name {
 	case "m":

@@ -17,10 +17,10 @@ type option struct {
 }
 
 // getopt parses arguments as getopt(3) does: letters may be grouped, operands may appear
-// between options, and "--" ends the options. A letter that is followed by a colon in spec
-// takes an argument. The argument long maps long option names to letters. If that map is
-// nil, a long option is treated as a group of unknown letters, as in tools that have no
-// long options.
+// between options, and "--" ends the options. In spec, a colon after a letter means that
+// the option takes an argument. The map translates long option names to letters. If the
+// map is nil, a long option is treated as a group of unknown letters, as in tools that
+// have no long options.
 func getopt(tool string, args []string, spec string, long map[string]string) (opts []option, operands []string, err error) {
 	for i := 0; i < len(args); i++ {
 		a := args[i]

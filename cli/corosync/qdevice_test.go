@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// The type yes is a fake quorum device that votes for every membership.
+// This type is a fake quorum device that votes for every membership.
 type yes struct{ rings chan engine.ArbiterView }
 
 func (y *yes) Observe(v engine.ArbiterView) {
@@ -142,7 +142,7 @@ func until(t *testing.T, root, line, want string) (got string) {
 	return got
 }
 
-func TestCertificateSetupFollowsCorosyncsProcedure(t *testing.T) {
+func TestCertificateSetupMatchesCorosync(t *testing.T) {
 	server, one, two := t.TempDir(), t.TempDir(), t.TempDir()
 	carry := func(from, path, to string) string {
 		b, err := os.ReadFile(filepath.Join(from, path))

@@ -83,8 +83,8 @@ func runQuorumtool(ctx context.Context, io *cli.IO, args []string) int {
 	return q.run(ctx, status.View)
 }
 
-// option handles one command-line option. If the result done is true, the tool must exit
-// with the returned code.
+// The option method handles one command-line option. If it returns true, the tool must
+// exit with the returned code.
 func (q *quorumtool) option(o option) (done bool, code int) {
 	number := func(what string, least, most uint64) (uint32, bool) {
 		n, err := strconv.ParseUint(o.arg, 0, 64)

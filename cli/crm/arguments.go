@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// checked marks commands so that the shell validates each command's arguments against its
-// usage line before running it. The command's handler can then assume that the required
-// arguments are present.
+// The checked function turns on argument validation for the given commands. The shell
+// compares the arguments with the usage line before it runs such a command, so the handler
+// can assume that the required arguments are present.
 func checked(commands []command) []command {
 	for i := range commands {
 		commands[i].checked = true
@@ -93,8 +93,9 @@ func atWord(word, format string, args ...any) error {
 func (e *wordError) Error() string { return e.text }
 func (e *wordError) Word() string  { return e.word }
 
-// marked extends an error about one word of a command: it appends the command line with
-// that word underlined. It returns other errors unchanged.
+// The marked function underlines a mistake. If an error concerns one word of a command,
+// the function appends the command line with that word underlined. Other errors are
+// returned unchanged.
 func marked(err error, list []string) error {
 	var about interface{ Word() string }
 	if !errors.As(err, &about) || len(list) < 2 {

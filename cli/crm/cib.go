@@ -93,7 +93,7 @@ func (sh *shell) useShadow(ctx context.Context, name string) error {
 }
 
 // switchTo changes the CIB in use. If a configure session is open, switchTo calls the
-// function follow to move the session to the new CIB.
+// given callback to move the session to the new CIB.
 func (sh *shell) switchTo(ctx context.Context, shadow string, follow func(context.Context) error) error {
 	before := sh.io
 	sh.environment("CIB_shadow", shadow)

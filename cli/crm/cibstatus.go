@@ -111,8 +111,8 @@ func (w *whatIf) section() *etree.Element {
 }
 
 // whatIfDocument returns a CIB that combines the uncommitted configuration with the
-// simulated status. If only one of them exists, both sections come from the CIB that it
-// belongs to.
+// simulated status. If only one of the two exists, its CIB supplies both the configuration
+// and the status.
 func (sh *shell) whatIfDocument() *etree.Element {
 	switch {
 	case sh.whatIf == nil:
@@ -248,8 +248,8 @@ func injectResult(root *etree.Element, c *status.Cluster, args []string) error {
 	return err
 }
 
-// operationKey converts NAME[:INTERVAL] to NAME_MILLISECONDS. The interval defaults to that of the
-// resource's first operation with that name.
+// operationKey converts NAME[:INTERVAL] to NAME_MILLISECONDS. If the interval is omitted,
+// it is taken from the resource's first operation called NAME.
 func operationKey(r *status.Resource, text string) (string, error) {
 	name, interval, _ := strings.Cut(text, ":")
 	if !slices.Contains(operationNames, name) {

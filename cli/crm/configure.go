@@ -215,8 +215,8 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 	return sh.session.conf.Delete(id)
 }
 
-// runningNow returns those of the given resources that are active according to the most
-// recent status available.
+// runningNow filters the given resources. It returns the ones that are active according to
+// the most recent status available.
 func (sh *shell) runningNow(ctx context.Context, ids []string) []string {
 	conf := sh.session.conf
 	ran := running(conf.Base(), conf, ids)

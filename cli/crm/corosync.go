@@ -72,8 +72,8 @@ func ringValue(ctx context.Context, sh *shell, args []string) error {
 	return sh.tool(ctx, "corosync-cmapctl", "-g", key)
 }
 
-// ringEdit returns a handler that edits corosync.conf. The parameters least and most are
-// the minimum and maximum number of arguments of the command.
+// ringEdit returns a handler that edits corosync.conf. The two numbers are the command's
+// minimum and maximum argument counts.
 func ringEdit(usage string, least, most int, edit func(*ringconf.File, []string)) func(context.Context, *shell, []string) error {
 	return onMachines(func(e *hostCommand, ctx context.Context, args []string) error {
 		if len(args) < least || len(args) > most {

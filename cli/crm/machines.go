@@ -73,8 +73,8 @@ func (e *hostCommand) others(nodes []string) []string {
 
 var errDeclined = errors.New("nothing was done; use -y to proceed without confirmation")
 
-// agree asks for confirmation and returns errDeclined if the user refuses. If there is no
-// terminal, the argument unattended is used as the answer.
+// The agree method asks for confirmation and returns errDeclined if the user refuses. If
+// there is no terminal, the "unattended" argument is the answer.
 func (e *hostCommand) agree(question string, unattended bool) error {
 	ok := unattended
 	switch sh := e.sh; {

@@ -50,10 +50,9 @@ func optionsLevel() *level {
 	return &level{name: "options", short: "settings of the shell", commands: checked(commands)}
 }
 
-// userFile returns the path of one of the shell's per-user files. The argument variable
-// names the XDG environment variable that holds the directory. If that variable is unset,
-// the directory is the argument usual, relative to $HOME. userFile returns "" if HOME is
-// unset too.
+// userFile returns the path of one of the shell's per-user files. The directory comes from
+// the given XDG environment variable. If that variable is unset, userFile uses the given
+// default directory under $HOME. It returns "" if HOME is unset too.
 func (sh *shell) userFile(variable, usual, name string) string {
 	switch dir, home := sh.io.Env(variable), sh.io.Env("HOME"); {
 	case dir != "":

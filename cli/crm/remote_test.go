@@ -37,7 +37,7 @@ func TestRemoteNodeAndConnectionResourceShareAName(t *testing.T) {
 	}
 }
 
-func TestBundleAgentNeedNotExistOnTheHost(t *testing.T) {
+func TestBundleAcceptsAgentMissingFromHost(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	for _, line := range []string{"configure", "primitive p ocf:shop:server", "bundle b podman image=i network control-port=3122 primitive p", "commit"} {
 		sh.line(t.Context(), line)

@@ -167,7 +167,8 @@ func TestRsctestStopsResourcesInReverseOrder(t *testing.T) {
 	}
 }
 
-func TestChangeMadeDuringConfirmationPromptIsNotOverwritten(t *testing.T) {
+// A commit must not overwrite a change that was made during its confirmation prompt.
+func TestCommitKeepsConcurrentChangeAfterPrompt(t *testing.T) {
 	d := newFixture(t)
 	d.step("given", "primitive a ocf:test:svc port=1")
 	d.typeIn("configure", "set a.port 2")
@@ -206,7 +207,8 @@ func TestLoadFromAURL(t *testing.T) {
 	}
 }
 
-func TestHelpPagesAreReachableAndTheirExamplesParse(t *testing.T) {
+// Each help page must be reachable, and its examples must parse.
+func TestHelpPagesAndExamples(t *testing.T) {
 	sh := newFixture(t).sh
 	for _, p := range helpPages() {
 		if text, err := sh.helpFor(strings.Split(p.name, ".")); err != nil || !strings.Contains(text, p.text) {

@@ -42,7 +42,8 @@ func newTestShell(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) 
 	return &shell{io: io, find: find, levels: []*level{top()}}, out, calls
 }
 
-func TestShellAsksAboutPendingChangesWhenLeavingConfigureLevel(t *testing.T) {
+// The shell asks about uncommitted changes when the user leaves the configure level.
+func TestShellAsksAboutUncommittedChanges(t *testing.T) {
 	for answer, want := range map[string]struct{ left, kept bool }{
 		"c": {true, true}, "d": {true, false}, "": {false, false}, "what?": {false, false},
 	} {
@@ -113,7 +114,7 @@ const active = `<status><node_state id="1" uname="alpha" in_ccm="true" crmd="onl
 <lrm_resource id="web" class="ocf" provider="heartbeat" type="Dummy"><lrm_rsc_op id="web_last_0" operation="start" operation_key="web_start_0" interval="0"
 transition-key="1:1:0:a" transition-magic="0:0;1:1:0:a" call-id="2" rc-code="0" op-status="0"/></lrm_resource></lrm_resources></lrm></node_state></status>`
 
-func TestCommitListsTheResourcesItStops(t *testing.T) {
+func TestCommitWarnsAboutResourceStops(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	file := sh.io.Env("CIB_file")
 	if err := os.WriteFile(file, []byte(strings.Replace(document1, "<status/>", active, 1)), 0o600); err != nil {
@@ -144,7 +145,8 @@ func TestCommitListsTheResourcesItStops(t *testing.T) {
 	}
 }
 
-func TestErrorsNameTheObjectAndSuggestACorrection(t *testing.T) {
+// Error messages name the object and suggest a correction.
+func TestErrorMessagesSuggestCorrections(t *testing.T) {
 	for line, want := range map[string]string{
 		"configure order first Mandatory: web wep":             "first refers to missing object wep; did you mean web?",
 		"configure location l web most: alpha":                 "most is not a valid score",
@@ -186,7 +188,7 @@ func TestEditReplacesTheSelectedObjects(t *testing.T) {
 	}
 }
 
-func TestConcurrentEditsAreMergedOrReportedAsConflicts(t *testing.T) {
+func TestConcurrentEditsMergeOrConflict(t *testing.T) {
 	for line, want := range map[string]string{
 		"set o.stonith-enabled no":  "somebody else changed o.stonith-enabled in the meantime",
 		"delete web":                "somebody else changed web in the meantime",

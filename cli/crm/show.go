@@ -134,8 +134,8 @@ func (sh *shell) changed() func(grammar.Object) bool {
 	}
 }
 
-// related reports whether the given name is the object's ID, the object's agent type, or
-// an ID that the object refers to.
+// The related function reports whether a name matches an object. The name may be the
+// object's ID, its agent type, or an ID that the object refers to.
 func related(o grammar.Object, what string) bool {
 	if o.ID == what {
 		return true

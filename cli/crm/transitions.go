@@ -161,7 +161,7 @@ func (r historyView) cibAt(ctx context.Context, name string) (*etree.Element, er
 	return tr.Input()
 }
 
-// textAt returns the configuration at the time of a transition. If the argument state is
+// textAt returns the configuration at the time of a transition. If the "state" argument is
 // true, it returns the cluster status instead.
 func (r historyView) textAt(ctx context.Context, name string, state bool) (string, error) {
 	root, err := r.cibAt(ctx, name)

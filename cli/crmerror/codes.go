@@ -32,8 +32,9 @@ var (
 	// The returns family holds the return codes of library functions. Positive codes are
 	// errno values, and negative codes are Pacemaker's own.
 	returns = family{firstReturn - len(own) + 1, lastErrno, returned}
-	// The legacies family holds the return codes of older functions, in which Pacemaker's
-	// own errors share a range with errno values. The sign is ignored.
+	// The "legacies" family holds the return codes of older library functions. In this
+	// family, Pacemaker's own errors and errno values share one range, and the sign is
+	// ignored.
 	legacies = family{0, lastErrno, func(code int) (meaning, bool) {
 		code = max(code, -code)
 		for i, row := range own {
@@ -53,7 +54,7 @@ const (
 	lastErrno   = 256   // the upper limit of errno values
 )
 
-// The own table lists the errors that Pacemaker defines itself. Each entry has the error's
+// This table lists the errors that Pacemaker defines itself. Each entry has the error's
 // legacy code, or -1 if there is no legacy code.
 var own = [...]struct {
 	name, text string
@@ -104,7 +105,7 @@ var own = [...]struct {
 	{"digest_mismatch", "Digest does not match expected value", -1},
 }
 
-// The function returned looks up the meaning of a return code.
+// This function looks up the meaning of a library return code.
 func returned(code int) (meaning, bool) {
 	if i := firstReturn - code; i >= 0 && i < len(own) {
 		return meaning{"pcmk_rc_" + own[i].name, own[i].text}, true

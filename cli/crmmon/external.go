@@ -144,8 +144,9 @@ func (r *results) compare(next *etree.Element) {
 	}
 }
 
-// resultOf converts an operation history entry to a notice. ok is false for other elements, for pending
-// operations, and for probes that found the resource stopped as expected.
+// resultOf converts an operation history entry to a notice. It returns false for any other
+// element, for a pending operation, and for a probe that found the resource stopped as
+// expected.
 func resultOf(above document.Trail, e *etree.Element) (n notice, ok bool) {
 	node := slices.IndexFunc(above, func(e *etree.Element) bool { return e.Tag == "node_state" })
 	if e.Tag != "lrm_rsc_op" || node < 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-func TestExternalAgentIsNotifiedOfEachResultOnce(t *testing.T) {
+func TestExternalAgentReceivesEachResultOnce(t *testing.T) {
 	op := func(id, task string, call, status, rc, target int) string {
 		return fmt.Sprintf(`<lrm_rsc_op id=%q operation=%q call-id="%d" op-status="%d" rc-code="%d" transition-key="1:1:%d:00000000-0000-0000-0000-000000000000"/>`,
 			id, task, call, status, rc, target)

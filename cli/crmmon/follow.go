@@ -24,9 +24,9 @@ const (
 	reconnectTime = 500 * time.Millisecond
 )
 
-// follow passes the current status to the callback show: at the start, after each change,
-// and at each interval. It keeps running while the cluster is unreachable, and stops when
-// the callback returns an error or ctx ends.
+// The follow method passes the current status to a callback: at the start, after each
+// change, and at each interval. It keeps running while the cluster is unreachable, and
+// stops when the callback returns an error or ctx ends.
 func (o *options) follow(ctx context.Context, io *cli.IO, show func(*statusview.View, error) error) error {
 	src, err := open(io)
 	if err != nil {
@@ -82,8 +82,9 @@ func pause(ctx context.Context, changed <-chan struct{}, interval time.Duration)
 	}
 }
 
-// watch passes each change of the CIB to the callback take until ctx ends. If the
-// connection or the callback fails, it starts a new watch, which begins with a snapshot.
+// The watch function passes each CIB change to a callback until ctx ends. If the
+// connection or the callback fails, the function starts a new watch, which begins with a
+// snapshot.
 func watch(ctx context.Context, store cib.Store, take func(cib.Change) error) {
 	for ctx.Err() == nil {
 		w, err := store.Watch(ctx)

@@ -46,7 +46,7 @@ func send(m model, msgs ...tea.Msg) (model, string) {
 
 func press(k string) tea.Msg { return tea.KeyPressMsg{Text: k, Code: rune(k[0])} }
 
-func TestScreenUpdatesOnStatusChangesAndKeyPresses(t *testing.T) {
+func TestScreenReactsToStatusAndKeys(t *testing.T) {
 	m := model{show: statusview.Options{Sections: statusview.SecNodes | statusview.SecResources}}
 	m, text := send(m)
 	if text != "Waiting for CIB …" {
@@ -73,7 +73,7 @@ func TestScreenUpdatesOnStatusChangesAndKeyPresses(t *testing.T) {
 	}
 }
 
-func TestScreenScrollsWithinItsHeight(t *testing.T) {
+func TestScreenScrolling(t *testing.T) {
 	m := model{show: statusview.Options{Sections: statusview.SecNodes}}
 	m, _ = send(m, update{view: testView(t)}, tea.WindowSizeMsg{Height: 2})
 	_, top := send(m)

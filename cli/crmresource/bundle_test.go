@@ -48,7 +48,7 @@ func TestMetaAttributeIsSetOnTheBundlePrimitive(t *testing.T) {
 	}
 }
 
-func TestBundlePrimitiveIsCleanedUpInEachReplica(t *testing.T) {
+func TestCleanupCoversEveryBundleReplica(t *testing.T) {
 	k := withBundle(t).about("inner", "")
 	top := k.r.Top(false)
 	if name := cleanupName(top); name != "inner" {

@@ -79,8 +79,8 @@ func (k *call) nvpairs(r *status.Resource, tag, name string) []*etree.Element {
 	return out
 }
 
-// printMatches warns about an ambiguous request. If a resource and its descendants have
-// several pairs with the requested name, it lists those pairs.
+// printMatches warns about an ambiguous request. It lists the matching name-value pairs if
+// the requested name occurs several times in a resource and its descendants.
 func (k *call) printMatches(r *status.Resource) {
 	var found []*etree.Element
 	for nv := range document.All(k.configXML(r), "nvpair") {
@@ -98,10 +98,10 @@ func (k *call) printMatches(r *status.Resource) {
 	k.inform("")
 }
 
-// owners returns the resources in which an attribute must be changed. A clone and its
-// child share one value, which is stored in the child if the child already has the
-// attribute. Group members that set the attribute themselves are changed together with the
-// group.
+// The owners method returns the resources in which an attribute must be changed. A clone
+// and its child share one value. That value is stored in the child if the child already
+// has the attribute. For a group, the result also includes each member that sets the
+// attribute itself.
 func (k *call) owners(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
 	switch {
@@ -183,8 +183,8 @@ func (k *call) setParameter() error {
 	return nil
 }
 
-// notMeta rejects a parameter that has the name of one of the resource's meta attributes, because
-// the user probably meant the meta attribute.
+// notMeta rejects a parameter if the resource has a meta attribute of the same name. The
+// user probably meant the meta attribute.
 func (k *call) notMeta() error {
 	found := k.nvpairs(k.r.Top(false), "meta_attributes", k.o.arg)
 	if len(found) == 0 {

@@ -92,9 +92,9 @@ func (k *call) cleanup() error {
 	return nil
 }
 
-// cleanupName returns the name under which the controller finds a resource in the
-// configuration. The implicit clone of a bundle is not in the configuration, so the name
-// of the bundle's primitive is used instead.
+// cleanupName returns the resource name to send to the controller, which looks the name up
+// in the configuration. A bundle's implicit clone is not in the configuration, so
+// cleanupName uses the bundle's primitive instead.
 func cleanupName(r *status.Resource) string {
 	if impliedClone(r) && len(r.Children) > 0 {
 		return r.Children[0].XMLID()
@@ -106,8 +106,8 @@ func cleanupName(r *status.Resource) string {
 func impliedClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
 
 // belongsOn reports whether a primitive can have operation history on a node. A primitive
-// in a bundle replica has history only on that replica's bundle node, and no other
-// primitive has history on a bundle node.
+// inside a bundle replica has history only on that replica's bundle node. Primitives
+// outside bundles never have history on a bundle node.
 func belongsOn(p *status.Resource, n *status.Node) bool {
 	if n.Connection == nil || n.Connection.Parent == nil || n.Connection.Parent.Bundle == nil {
 		return !impliedClone(p.Top(false))
@@ -158,8 +158,8 @@ func (k *call) wait() error {
 	})
 }
 
-// awaitIdle waits until the controllers are idle. If the callback done is not nil, it must
-// also return true. awaitIdle checks again after each change to the CIB.
+// awaitIdle waits until the controllers are idle and the optional callback returns true.
+// It checks again after each change to the CIB.
 func (k *call) awaitIdle(ctx context.Context, c crmd.Controller, done func() bool) error {
 	changed := make(chan struct{}, 1)
 	w, err := k.store.Watch(ctx)

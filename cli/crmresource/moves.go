@@ -75,9 +75,9 @@ func (k *call) promotable() bool {
 	return slices.ContainsFunc(parts(k.r.Top(true)), func(p *status.Resource) bool { return p.Top(false).Is(status.Promotable) })
 }
 
-// The places method returns the nodes that a resource would be moved away from. These are
-// the nodes where it is promoted or, if it is not promoted anywhere, the nodes where it is
-// active.
+// The places method returns the nodes that a move would take the resource away from. For a
+// promoted resource, these are the nodes where it is promoted. Otherwise they are the
+// nodes where it is active.
 func (k *call) places() []*status.Node {
 	var active, promoted []*status.Node
 	for _, p := range k.allInstances() {
@@ -125,7 +125,7 @@ func (k *call) banFrom(n *status.Node) error {
 	return nil
 }
 
-// ruleIDs holds the IDs of the rule that makes a constraint expire, and of its two expressions.
+// ruleIDs holds the IDs for a constraint's expiry rule and for the rule's two expressions.
 type ruleIDs struct{ rule, node, end string }
 
 // constrain writes the location constraint for a move or a ban, with the requested lifetime.

@@ -80,7 +80,8 @@ func TestMoveCreatesTheExpectedConstraints(t *testing.T) {
 	}
 }
 
-func TestOperationWithoutKeyIsListedByItsID(t *testing.T) {
+// An operation without a key is listed by its ID.
+func TestOperationListFallsBackToID(t *testing.T) {
 	if got := running(t).must("-r db -o"); !strings.Contains(got, "db_last_0 (node=alpha") {
 		t.Errorf("operations: %q", got)
 	}

@@ -211,8 +211,9 @@ func (k *call) locate() error {
 	return nil
 }
 
-// allInstances returns the resources that the given name stands for: the children of a clone, all
-// instances of a clone's child, or else the resource itself.
+// allInstances returns the resources that the given name stands for. A clone stands for
+// its children, and a clone's child stands for all of its instances. Any other resource
+// stands for itself.
 func (k *call) allInstances() []*status.Resource {
 	top := k.r.Top(false)
 	if top.Variant != status.Clone || k.o.resource == k.r.ID && k.r != top && strings.Contains(k.r.ID, ":") {

@@ -20,8 +20,8 @@ import (
 // writeTimeout limits the duration of a CIB write that Ctrl-C cannot interrupt.
 const writeTimeout = 30 * time.Second
 
-// restartTarget returns the resource that a restart must stop, and the node that the restart is
-// limited to, if any.
+// restartTarget returns the resource that a restart must stop. If the restart is limited
+// to one node, it also returns that node.
 func (k *call) restartTarget() (*status.Resource, *status.Node, error) {
 	top := k.r
 	if top.Parent != nil && (top.Parent.Variant == status.Clone || k.n != nil && top.Top(false).Variant == status.Clone) {
@@ -89,8 +89,9 @@ func (k *call) restartAll(ctx context.Context, c crmd.Controller, top *status.Re
 	return k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && r.Active(false) })
 }
 
-// restartOn bans a clone or bundle from a node until it has stopped there. The ban has a distinct
-// ID, so that it does not replace an administrator's ban but can still be removed by --clear.
+// restartOn bans a clone or bundle from a node until the resource has stopped there. The
+// ban has its own ID, so that it does not replace an administrator's ban. The --clear
+// option can still remove it.
 func (k *call) restartOn(ctx context.Context, c crmd.Controller, id, node string) error {
 	ban := document.Compact(document.New("rsc_location", "id", "cli-ban-"+id+"-on-"+node+"-restart", "rsc", id, "node", node, "score", "-INFINITY"))
 	active := func() int {
@@ -113,9 +114,9 @@ func (k *call) restartOn(ctx context.Context, c crmd.Controller, id, node string
 	return k.awaitIdle(ctx, c, func() bool { return active() >= before })
 }
 
-// uninterrupted runs f to completion, even after Ctrl-C. The tool must know whether the change that
-// stops a resource was written, and must always revert that change. Otherwise the service would
-// stay down.
+// The uninterrupted method runs f to completion, even after Ctrl-C. A restart stops a
+// resource by changing the CIB. The tool must learn whether that change was written, and
+// must always revert it. Otherwise the service would stay down.
 func (k *call) uninterrupted(f func() error) error {
 	interruptible := k.ctx
 	lasting, cancel := context.WithTimeout(context.WithoutCancel(interruptible), writeTimeout)

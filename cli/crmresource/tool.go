@@ -31,16 +31,16 @@ func Tools() []cli.Tool {
 }
 
 // A verb is one of the tool's commands. The CIB is loaded before the command runs, unless
-// the field offline is set.
+// the "offline" field is set.
 type verb struct {
 	run     func(*call) error
 	needRsc bool // --resource is required
 	offline bool // works without a CIB
 	whole   bool // cannot be applied to a single clone instance
 	agent   bool // accepts name=value arguments that override the configured parameters
-	// anyInstance is true if it does not matter which instance of a clone the command is
-	// applied to. The command then accepts an ID without an instance number, even for a
-	// globally unique clone.
+	// anyInstance is true if the command works equally on any instance of a clone. The
+	// command then accepts an ID without an instance number, even for a globally unique
+	// clone.
 	anyInstance bool
 }
 
@@ -57,8 +57,8 @@ type call struct {
 	body  []*etree.Element // the body of the XML result
 	// The errors field holds nonfatal problems to include in the XML result.
 	errors []string
-	// removed holds the IDs of constraints that this call has deleted from the cluster but
-	// that are still in its copy of the CIB.
+	// The removed field holds the IDs of constraints that this run has deleted from the
+	// cluster. The tool's copy of the CIB still contains them.
 	removed []string
 }
 

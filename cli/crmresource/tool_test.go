@@ -75,7 +75,8 @@ func (b fixture) root() *etree.Element {
 	return root
 }
 
-// value returns the value of a name in the resource's own sets, and the id of its set.
+// The value method looks up a name in the resource's own attribute sets. It returns the
+// value and the ID of the containing set.
 func (b fixture) value(rsc, name string) (value, set string) {
 	for _, tag := range []string{"primitive", "clone"} {
 		for s := range document.Children(document.ByID(b.root(), tag, rsc), "meta_attributes") {
@@ -87,7 +88,7 @@ func (b fixture) value(rsc, name string) (value, set string) {
 	return value, set
 }
 
-func TestSettingACloneAttributeUpdatesTheValueInItsChild(t *testing.T) {
+func TestCloneAttributeIsUpdatedInTheChild(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web --meta -p is-managed -v false --force")
 	b.must("-r web-clone --meta -p is-managed -v true")
@@ -104,7 +105,7 @@ func TestRecursiveOptionAlsoChangesDependentResources(t *testing.T) {
 	}
 }
 
-func TestNewValueIsNotPutIntoASetWithARule(t *testing.T) {
+func TestNewValueAvoidsRuleBasedAttributeSets(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r night --meta -p priority -v 5")
 	if v, set := b.value("night", "priority"); v != "5" || set == "at-night" {
@@ -168,7 +169,7 @@ func TestXMLOutputContainsNoPlainText(t *testing.T) {
 	}
 }
 
-func TestChildOfUniqueCloneIsFoundByItsConfiguredID(t *testing.T) {
+func TestConfiguredIDFindsUniqueCloneChild(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web-clone --meta -p globally-unique -v true")
 	b.must("-r web -p port -v 80")

@@ -109,8 +109,8 @@ func (c *call) dangerous(code exit.Code, reason, victim string) error {
 	return exit.Errorf(code, "%s.\nTo prevent accidental destruction of the %s, the --force flag is required in order to proceed.", reason, victim)
 }
 
-// mismatch appends a note to the given message if the active shadow copy is not the one
-// that the command names.
+// The mismatch method appends a note to the message if the command names a shadow copy
+// other than the active one.
 func (c *call) mismatch(reason string) string {
 	if c.active == "" || c.active == c.name {
 		return reason

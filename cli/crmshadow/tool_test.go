@@ -160,7 +160,7 @@ func TestActiveShadowCopyIsShown(t *testing.T) {
 	}
 }
 
-func TestMissingShadowCopyAndInvalidNameAreReported(t *testing.T) {
+func TestMissingOrInvalidShadowCopyIsReported(t *testing.T) {
 	b := newFixture(t)
 	for args, want := range map[string]exit.Code{
 		"": exit.Usage, "--which": exit.NoSuch, "--diff": exit.NoSuch, "--edit": exit.NoSuch, "--switch gone": exit.NoSuch, "--commit gone -f": exit.NoSuch,

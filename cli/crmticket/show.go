@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// The states method returns the ticket_state elements of all tickets, sorted by ID, or
-// only that of the ticket named by --ticket. A ticket that appears only in constraints
-// gets an element with just an ID.
+// The states method returns the ticket_state elements, sorted by ID. With --ticket, it
+// returns only the named ticket's element. A ticket that appears only in constraints gets
+// an element with just an ID.
 func (c *call) states() []*etree.Element {
 	var all []*etree.Element
 	add := func(id string, e *etree.Element) {

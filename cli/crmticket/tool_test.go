@@ -92,7 +92,7 @@ func TestTicketsAreShown(t *testing.T) {
 	}
 }
 
-func TestXMLConstraintListIncludesEachResourceOnce(t *testing.T) {
+func TestXMLOutputListsEachResourceOnce(t *testing.T) {
 	out, _, code := newFixture(t).call("-c --output-as=xml")
 	root, err := document.Parse([]byte(out))
 	if err != nil || code != exit.OK {

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-func TestInitAsksForSettingsMissingFromFlags(t *testing.T) {
+func TestInitAsksForMissingSettings(t *testing.T) {
 	for _, c := range []struct {
 		args, typed string
 		crm, code   int

@@ -11,7 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestOutputOmitsAttributesUnknownToInstalledSchemas(t *testing.T) {
+// The output omits attributes that the installed schemas do not know.
+func TestOutputMatchesInstalledSchemas(t *testing.T) {
 	const full = `<resources><clone id="c" maintenance="false"><resource id="r" orphaned="false" removed="false" description="d"/></clone></resources>`
 	for files, want := range map[string]string{
 		"":                   full,

@@ -70,9 +70,9 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	return result, nil
 }
 
-// sequential reports whether a patchset is in the format of package cib/patch, which
-// earlier versions of our crm_diff wrote. It looks for a deletion that follows another
-// kind of change, which can occur only in that format.
+// The sequential function reports whether a patchset uses the format of the cib/patch
+// package. Earlier versions of our crm_diff wrote that format. Only in that format can a
+// deletion follow another kind of change, so the function looks for such a deletion.
 func sequential(diff *etree.Element) bool {
 	other := false
 	for change := range document.Children(diff, "change") {
@@ -186,7 +186,8 @@ func fits(t etree.Token, want string) bool {
 	return has == want
 }
 
-// notCounted lists the attributes that record the last writer. They are excluded from the digest.
+// notCounted lists the attributes that record who last wrote the CIB. They are excluded
+// from the digest.
 var notCounted = []string{"crm-debug-origin", "cib-last-written", "update-origin", "update-client", "update-user"}
 
 // Digest returns a document's digest for use in a patchset. Pacemaker releases escape

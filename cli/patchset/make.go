@@ -90,9 +90,9 @@ func position[T any](list []item[T], i int) int {
 	return n
 }
 
-// shifted reports whether an item's position differs between the old and the new list. If
-// so, the copy of the item with the higher position is marked as skipped. Otherwise one
-// moved item would make all its siblings appear moved too.
+// The shifted function reports whether an item's position differs between the old and the
+// new list. If so, it marks the item as skipped in the list where the position is higher.
+// Without that mark, one moved item would make all its siblings appear moved too.
 func shifted[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	from, to := position(old, i), position(now, j)
 	if from > to {

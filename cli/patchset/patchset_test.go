@@ -55,7 +55,8 @@ func TestPatchsetPositionsReferToTheFinalDocument(t *testing.T) {
 	}
 }
 
-func TestPatchsetGivesTheSameResultAfterConversionToNativeFormat(t *testing.T) {
+// Converting a patchset to the native format must not change its result.
+func TestConvertedPatchsetGivesTheSameResult(t *testing.T) {
 	root := parsed(t, group("bac"))
 	own, err := Native(root, parsed(t, foreign))
 	if err != nil {
@@ -94,7 +95,7 @@ func TestDigestFromAnotherReleaseIsAccepted(t *testing.T) {
 	}
 }
 
-func TestDigestIgnoresWhoLastWroteTheCIB(t *testing.T) {
+func TestDigestIgnoresLastWriterAttributes(t *testing.T) {
 	a, b := parsed(t, `<cib epoch="1"/>`), parsed(t, `<cib epoch="1" update-user="root" cib-last-written="today"/>`)
 	if Digest(a) != Digest(b) {
 		t.Error("the digests differ")

@@ -13,9 +13,9 @@ import (
 // collection.
 const lateGC = 800
 
-// collectLate delays the first garbage collection, unless GOGC is set. A tool allocates
-// mostly the CIB and keeps it until it exits. Early collections therefore free nothing,
-// but they would take a fifth of the run time.
+// collectLate delays the first garbage collection, unless GOGC is set. Most of a tool's
+// memory holds the CIB, which is needed until the tool exits. Early collections would
+// therefore free nothing, yet take a fifth of the run time.
 func collectLate() {
 	if os.Getenv("GOGC") != "" {
 		return

@@ -119,7 +119,8 @@ func (c *collector) tool(ctx context.Context, name string, argv ...string) {
 	c.put(name, out, c.now)
 }
 
-// The own function runs one of the tools built into this program and returns its output.
+// This function runs one of the tools built into this program and returns the tool's
+// output.
 func own(ctx context.Context, argv ...string) ([]byte, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -189,8 +190,8 @@ func (c *collector) files(live *etree.Element) {
 	}
 }
 
-// file adds a file to the archive. If the argument timed is true, it skips a file that was
-// last modified before the report's time range.
+// The file method adds a file to the archive. If the "timed" argument is true, it skips a
+// file that was last modified before the report's time range.
 func (c *collector) file(name, path string, timed bool) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && (!info.Mode().IsRegular() || timed && info.ModTime().Before(c.span.from)) {

@@ -40,8 +40,8 @@ var (
 )
 
 // newMask collects a node's secrets from the current configuration, from older versions of
-// the configuration, and from cibsecret's files. The argument live is the current
-// configuration and may be nil.
+// the configuration, and from cibsecret's files. The caller passes the current
+// configuration, which may be nil.
 func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, error) {
 	names, err := regexp.Compile(`(?i)^(?:` + strings.Join(patterns, "|") + `)$`)
 	if err != nil {

@@ -86,8 +86,8 @@ func stamp(line []byte, near time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// within returns the log lines whose time is in the span. A line without a timestamp has the time
-// of the previous line.
+// The within function returns the log lines that fall in the given time range. A line
+// without a timestamp has the time of the previous line.
 func within(log []byte, s span) []byte {
 	var out []byte
 	keep := false

@@ -20,9 +20,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// The order table lists the daemons in the order in which they start. Each entry has the
-// offset of the daemon's metrics port from the base port. The controller uses the base
-// port itself, because ha_cluster_exporter dashboards scrape that port.
+// This table lists the daemons in start order. Each entry has an offset that is added to
+// the base port to get the daemon's metrics port. The controller uses the base port
+// itself, because ha_cluster_exporter dashboards scrape that port.
 var order = []struct {
 	name   string
 	metric int

@@ -112,7 +112,8 @@ func daemonsThatNoted(lines []string, word string) []string {
 	return names
 }
 
-func TestDaemonsStartInOrderAndStopInReverse(t *testing.T) {
+// Daemons start in order and stop in reverse order.
+func TestDaemonStartAndStopOrder(t *testing.T) {
 	_, notes, code := runNode(t)
 	if code != 0 {
 		t.Errorf("code %d", code)

@@ -111,8 +111,8 @@ func (c *child) awaitReady(ctx context.Context) bool {
 	return true
 }
 
-// supervise runs the child and restarts it whenever it exits, until it is told to stop or exits with
-// daemon.ExitFinal.
+// The supervise method runs the child and restarts it after each exit. It returns when the
+// supervisor stops the child, or when the child exits with daemon.ExitFinal.
 func (c *child) supervise() {
 	defer close(c.done)
 	// Lock the goroutine to its thread to keep the thread alive. The kernel sends the

@@ -26,8 +26,8 @@ import (
 const (
 	short = "manage the shared disks that SBD uses to fence nodes"
 	verbs = "create | dump | list | allocate NODE | message NODE MESSAGE | beside"
-	// failUnit is the exit code with which an ExecCondition command makes systemd mark a
-	// unit as failed. Exit code 1 would only skip the unit.
+	// failUnit is an exit code for an ExecCondition command. It makes systemd mark the
+	// unit as failed, whereas exit code 1 would only skip the unit.
 	failUnit = 255
 )
 

@@ -50,8 +50,8 @@ func Doubt(name, value string, kinds ...options.Kind) string {
 	return ""
 }
 
-// Text formats the list for users. It includes the advanced options if the argument all is
-// true.
+// Text formats the list for users. If its argument is true, it includes the advanced
+// options.
 func (l List) Text(all bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n%s\n", l.title, l.text)
@@ -187,7 +187,8 @@ func Metadata(daemon options.Daemon, name, short string) *etree.Element {
 	return root
 }
 
-// classicType returns the name that the daemons of Pacemaker 2.1.5 use for a type.
+// classicType returns the name of an option type in the daemon metadata of Pacemaker
+// 2.1.5.
 func classicType(t options.Type) string {
 	switch t {
 	case options.Duration, options.Timeout:

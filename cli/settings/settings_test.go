@@ -28,9 +28,9 @@ func TestOptionListsIncludeEveryOption(t *testing.T) {
 	}
 }
 
-// TestDaemonMetadataListsTheOptionsThatClientsExpect checks some of the option names that crmsh and pcs expect
+// TestDaemonMetadataListsExpectedOptions checks some of the option names that crmsh and pcs expect
 // from each daemon.
-func TestDaemonMetadataListsTheOptionsThatClientsExpect(t *testing.T) {
+func TestDaemonMetadataListsExpectedOptions(t *testing.T) {
 	for daemon, names := range map[options.Daemon][]string{
 		options.Controld:   {"dc-version", "cluster-infrastructure", "load-threshold", "stonith-watchdog-timeout", "stonith-max-attempts"},
 		options.Schedulerd: {"no-quorum-policy", "stonith-enabled", "stop-orphan-actions", "placement-strategy", "node-health-red"},

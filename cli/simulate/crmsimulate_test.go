@@ -22,12 +22,12 @@ import (
 // timestamps in the test data.
 var epochs = regexp.MustCompile(`\b(?:17[1-9]|18[0-9]|2[0-9]{2})[0-9]{7}\b`)
 
-// TestRuns checks the output of the command lines in testdata/runs, each written as "run
+// TestSimulateCommandLines checks the output of the command lines in testdata/runs, each written as "run
 // ARGS…". STATE stands for testdata/state.xml, PRIVATE for a state without private
 // parameters, and DIR for a directory that persists between commands. With the argument
 // "files", the content of DIR is printed after the output. The test case's input becomes
 // standard input.
-func TestRuns(t *testing.T) {
+func TestSimulateCommandLines(t *testing.T) {
 	t.Setenv("TZ", "UTC")
 	state, err := filepath.Abs("testdata/state.xml")
 	if err != nil {

@@ -24,7 +24,7 @@ func TestVerifyWarnsAboutAnUnusableFenceDevice(t *testing.T) {
 	}
 }
 
-func TestVerifyAcceptsACLsTogetherWithOldSyntax(t *testing.T) {
+func TestVerifyAcceptsACLsInOldConfigurations(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/>
 <resources><master id="m"><primitive id="p" class="ocf" provider="pacemaker" type="Stateful"/></master></resources><constraints/>
 <acls><acl_role id="r"><acl_permission id="a" kind="read" xpath="/cib"/></acl_role></acls></configuration><status/></cib>`))

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// leaving lists the nodes that are shutting down and what each node is waiting for. The
-// status shows this because the command that stops a node prints no progress.
+// The leaving method lists the nodes that are shutting down and what each node is waiting
+// for. The status includes this list because the command that stops a node prints no
+// progress.
 func (v *View) leaving(s sink) {
 	chosen := v.shown().Nodes
 	nodes := slices.DeleteFunc(slices.Clone(v.Cluster.Nodes), func(n *status.Node) bool {

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// storing lists the nodes that cannot write the CIB to disk, with advice. Such nodes keep
-// working, so the problem would otherwise go unnoticed until they restart with an outdated
-// CIB.
+// The storing method lists the nodes that cannot write the CIB to disk, and adds advice.
+// Such nodes keep working, so the problem would otherwise go unnoticed until they restart
+// with an outdated CIB.
 func (v *View) storing(s sink) {
 	chosen := v.shown().Nodes
 	var items []string
@@ -40,8 +40,8 @@ func storageAdvice(why string) string {
 	return "see the cibd log on that node"
 }
 
-// discarded lists the nodes whose configuration changes were lost when partitions merged,
-// and that have saved the lost configuration.
+// The discarded method lists the nodes that have saved a discarded configuration. Such a
+// configuration holds changes that were lost when partitions merged.
 func (v *View) discarded(s sink) {
 	var items []string
 	for _, n := range v.Cluster.Nodes {

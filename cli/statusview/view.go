@@ -120,8 +120,8 @@ func (v *View) render(s sink) {
 	v.fencingRest(s)
 }
 
-// shown converts the view's options to the options of package show, which several tools
-// share.
+// The shown method converts the view's options for use by the show package, which several
+// tools share.
 func (v *View) shown() show.Options {
 	o := v.Options
 	return show.Options{

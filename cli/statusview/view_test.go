@@ -123,7 +123,8 @@ func TestReadableDurations(t *testing.T) {
 	}
 }
 
-func TestEveryQuorumPolicyHasTextAndXMLForm(t *testing.T) {
+// Every quorum policy has both a text form and an XML form.
+func TestEveryQuorumPolicyIsRendered(t *testing.T) {
 	for p := status.NoQuorumFreeze; p <= status.NoQuorumDemote; p++ {
 		if quorumPolicyText(p) == "" || quorumPolicyWord(p) == "" {
 			t.Error(fmt.Sprint("no word for policy ", int(p)))
@@ -132,7 +133,7 @@ func TestEveryQuorumPolicyHasTextAndXMLForm(t *testing.T) {
 }
 
 // A user who can set an attribute must not be able to inject status lines or terminal escape sequences.
-func TestNamesAndValuesAreEscapedToOneLine(t *testing.T) {
+func TestStatusEscapesControlCharacters(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="alpha"><instance_attributes id="a">` +
 		`<nvpair id="a1" name="site" value="x&#10;  * OFFLINE: [ beta ]&#x9b;2J&#x202e;"/></instance_attributes></node></nodes></configuration>` +
 		`<status><node_state id="1" uname="alpha" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`))
@@ -154,7 +155,7 @@ func TestNamesAndValuesAreEscapedToOneLine(t *testing.T) {
 	}
 }
 
-func TestBanListIncludesOnlyRulesThatAreInEffect(t *testing.T) {
+func TestBanListOmitsInactiveRules(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.8" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/>
 <nodes><node id="1" uname="alpha"/><node id="2" uname="beta"/></nodes><resources><primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/></resources>
 <constraints><rsc_location id="this-year" rsc="db"><rule id="r1" score="-INFINITY" boolean-op="and"><expression id="e1" attribute="#uname" operation="eq" value="beta"/>

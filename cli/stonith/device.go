@@ -93,8 +93,8 @@ func (o *options) query(ctx context.Context, io *cli.IO) error {
 // maxConcurrentQueries is the maximum number of devices that are queried at once.
 const maxConcurrentQueries = 8
 
-// confirmTargets filters a list of device names. It asks each device that has no static
-// target list whether it can fence the node, and drops the devices that do not confirm it.
+// confirmTargets filters a list of device names. Each device without a static target list
+// is asked whether it can fence the node, and is dropped unless it confirms.
 func (o *options) confirmTargets(ctx context.Context, io *cli.IO, names []string, node string) ([]string, error) {
 	devices, err := localDevices(ctx, io)
 	f, faults := localFencer(io), make([]error, len(devices))

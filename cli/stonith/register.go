@@ -21,16 +21,16 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// registered is the description that marks the devices created by this tool. The tool
-// replaces and deletes only devices with this description, because Pacemaker's
-// stonith_admin never changes configured resources.
+// This description text marks the devices that this tool created. The tool replaces and
+// deletes only marked devices, because Pacemaker's stonith_admin never changes configured
+// resources.
 const registered = "registered by stonith_admin"
 
 // lastLevel is the highest index of a fencing level.
 const lastLevel = 9
 
-// configure applies the function edit to a copy of the CIB and writes the resulting
-// changes to the cluster.
+// The configure function lets a callback edit a copy of the CIB, and then writes the
+// resulting changes to the cluster.
 func configure(ctx context.Context, io *cli.IO, edit func(root *etree.Element) error) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()

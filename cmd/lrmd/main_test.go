@@ -299,7 +299,7 @@ func BenchmarkOperation(b *testing.B) {
 
 // A running fence agent is killed when lrmd stops. If lrmd crashes, the agent is killed
 // when lrmd next starts. The controller then runs the agent again.
-func TestFenceAgentsDoNotOutliveTheirDaemon(t *testing.T) {
+func TestFenceAgentsAreKilledAfterDaemonExit(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		n := newNode(t)
 		_ = n.watch()

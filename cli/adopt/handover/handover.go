@@ -56,7 +56,7 @@ func Read(text string, now time.Time) (*State, error) {
 // Schema returns the name of the document's schema.
 func (s *State) Schema() string { return document.Get(s.root, "validate-with") }
 
-// Absent returns those of the given nodes that have not joined the cluster.
+// Absent returns the given nodes that have not joined the cluster.
 func (s *State) Absent(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		n := s.result.Cluster.FindNode(name)
@@ -129,10 +129,10 @@ func (s *State) Remarks() []string {
 	return out
 }
 
-// Restore returns the commands that restore the parts of an earlier status that probes
-// cannot rediscover: tickets, promotion scores, fail counts and other transient
-// attributes. The commands do not overwrite values that were set after the earlier status
-// was saved.
+// Restore returns commands that restore parts of an earlier status: tickets, promotion
+// scores, fail counts and other transient attributes. Probes cannot rediscover these
+// values. The commands do not overwrite a value that was set after the earlier status was
+// saved.
 func (s *State) Restore(earlier *State) [][]string {
 	var commands [][]string
 	now, then := s.transient(), earlier.transient()

@@ -125,8 +125,9 @@ func (f *fencer) attributes(elements ...*etree.Element) (all plan.Settings) {
 	return all
 }
 
-// The use method adds a node to the targets of the fence device that a <device> element
-// refers to. It returns nil if there is no such device, or if the device is fence_manual.
+// The use method handles a <device> element: it adds the node to the targets of the
+// referenced fence device. It returns nil if there is no such device, or if the device is
+// fence_manual.
 func (f *fencer) use(node string, use *etree.Element, cycles bool) *device {
 	name := f.required(use, "name")
 	source := find(f.all(f.root, "fencedevices", "fencedevice"), "name", name)

@@ -28,8 +28,8 @@ const (
 type Input struct {
 	Dir  fs.FS // /etc/ha.d
 	Root fs.FS // the machine's root directory, for finding init scripts and units
-	// Hostname determines whether this machine is one of the cluster's nodes. Only on a
-	// node are Devices and Resolve used to find the addresses that the files omit.
+	// Hostname determines whether this machine is one of the cluster's nodes. If it is a
+	// node, the Devices and Resolve fields are used to find addresses that the files omit.
 	Hostname string
 	Devices  map[string][]netip.Prefix
 	Resolve  func(name string) []netip.Addr

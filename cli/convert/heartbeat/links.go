@@ -142,9 +142,9 @@ func (c *converter) onDevice(device, node string, own bool) string {
 	return ""
 }
 
-// ownAddress returns the device's first address in the peer's network or, failing that,
-// its first address of the same family as the peer's. It takes the first address because
-// floating addresses are listed after the machine's own addresses.
+// ownAddress returns the device's first address in the peer's network. If there is none,
+// it returns the first address in the peer's address family. Taking the first address
+// avoids floating addresses, which are listed after the machine's own.
 func (c *converter) ownAddress(device, peer string) string {
 	routed := ""
 	for _, a := range c.resolve(peer) {

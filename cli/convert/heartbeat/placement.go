@@ -46,12 +46,12 @@ func (c *converter) failback() bool {
 	return choice == on
 }
 
-// place adds the constraints that make a service prefer its home node.
+// The place function adds the constraints that make a service prefer its home node.
 //
 // The rule for hb_standby and hb_takeover only raises scores, because a node with a
-// negative score could not take over if its peer died. If services fail back, a handover
-// lasts until the node that gave them up restarts. Otherwise it lasts until the node that
-// took them restarts.
+// negative score could not take over if its peer died. With automatic failback, a handover
+// ends when the services' previous node restarts. Without failback, it ends when their new
+// node restarts.
 func place(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {
@@ -113,9 +113,8 @@ func (c *converter) ping(d directive, name string, hosts []string, deadping time
 	r.Params.Set("host_list", strings.Join(hosts, " "), "")
 	r.Params.Set("attempts", attempts, "")
 	r.Params.Set("timeout", 1, "")
-	// Every node must notice a dead router before the first node's attribute change takes
-	// effect. Otherwise services would move to a node that has merely not pinged the
-	// router yet.
+	// Delay the attribute change until every node has had time to notice a dead router.
+	// Otherwise services would move to a node that simply has not pinged the router yet.
 	round := interval + attempts*time.Second
 	r.Params.Set("dampen", max(deadping-attempts*time.Second, round+time.Second), "with the attempts it adds up to deadping, but is at least one round of all nodes")
 	r.Watch(interval, time.Minute)

@@ -19,8 +19,8 @@ func splitComma(s string) []string   { return strings.Split(s, ",") }
 func joinComma(list []string) string { return strings.Join(list, ",") }
 
 // ModifyGroup adds a resource to a group or removes it, depending on whether verb is "add"
-// or "remove". If the argument near names a member, the resource is inserted next to that
-// member, and side must be "before" or "after".
+// or "remove". If the "near" argument names a member, the resource is inserted next to
+// that member. The "side" argument must then be "before" or "after".
 func (c *Config) ModifyGroup(group, verb, rsc, side, near string) error {
 	g, ok := c.Find(group)
 	switch {

@@ -19,8 +19,8 @@ func View(root *etree.Element) *Config {
 	return &Config{base: root, root: root}
 }
 
-// Between returns a Config that represents the change from the document base to the
-// document root. The Config may be read or rebased, but not edited.
+// Between returns a Config that represents the change from the first document to the
+// second. The Config may be read or rebased, but not edited.
 func Between(base, root *etree.Element) *Config { return &Config{base: base, root: root} }
 
 // Rebase applies the changes in c to a newer document and returns the result and any
@@ -88,8 +88,8 @@ func (c *Config) Diff(hide func(string) bool) []string {
 	return out
 }
 
-// Concerned returns the top-level resources that the given objects affect. An object
-// affects a resource if it is that resource, is part of it, or refers to it.
+// Concerned returns the top-level resources that the given objects affect. A resource is
+// affected by itself, by its members, and by any object that refers to it.
 func (c *Config) Concerned(ids []string) []string {
 	var out []string
 	for _, id := range ids {

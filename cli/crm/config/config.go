@@ -88,7 +88,7 @@ func oldACL(name string) bool {
 	return schema.Known(name) && len(name) > len("pacemaker-0") && name[len("pacemaker-")] < '2' && name != "none"
 }
 
-// The variable order lists the sections of a configuration in document order.
+// This list holds the sections of a configuration in document order.
 var order = []string{
 	"crm_config", "nodes", "resources", "constraints", "tags", "fencing-topology", "rsc_defaults", "op_defaults", "acls", "alerts",
 }
@@ -204,8 +204,8 @@ func (c *Config) Find(id string) (grammar.Object, bool) {
 	return c.findNode(id)
 }
 
-// findLike returns the object in c that corresponds to o. It finds a node by its name. It
-// finds any other object by its ID, and never returns a node for such an object.
+// findLike returns the object in c that corresponds to o. Nodes are matched by name. Other
+// objects are matched by ID, and never match a node.
 func (c *Config) findLike(o grammar.Object) (grammar.Object, bool) {
 	if o.Kind.Name == "node" {
 		return c.findNode(document.Get(o.Element, "uname"))

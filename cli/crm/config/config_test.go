@@ -157,7 +157,7 @@ func mustRead(t *testing.T, c *Config, text string) []grammar.Object {
 	return list
 }
 
-func TestRebaseKeepsChangesByOtherUsers(t *testing.T) {
+func TestRebaseKeepsConcurrentChanges(t *testing.T) {
 	c := begin(t)
 	if c.Changed() {
 		t.Fatal("an unmodified configuration is reported as changed")

@@ -50,8 +50,8 @@ func isOptions(o grammar.Object) bool {
 	return o.Kind.Name == "property" || o.Kind.Name == "rsc_defaults" || o.Kind.Name == "op_defaults"
 }
 
-// put adds an object to the configuration. If the element old is not nil, the object
-// replaces it. The resources that the object lists as members become its children.
+// The put method adds an object to the configuration, replacing the old element if one is
+// given. The object's member resources become its XML children.
 func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	e := o.Element
 	members, err := c.members(o, old)
@@ -83,8 +83,9 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	return nil
 }
 
-// replace replaces the element old with e, and reuses the IDs of the old element's
-// descendants. Member resources that e no longer contains become top-level resources.
+// The replace method replaces an old element with e, and reuses the IDs of the old
+// element's descendants. Member resources that e no longer contains become top-level
+// resources.
 func (c *Config) replace(old, e *etree.Element) {
 	parent, at := old.Parent(), old.Index()
 	parent.RemoveChildAt(at)
@@ -120,8 +121,9 @@ func (c *Config) members(o grammar.Object, old *etree.Element) ([]*etree.Element
 	return out, nil
 }
 
-// resolve rewrites each id-ref that names a whole object. The id-ref then names that
-// object's first descendant of the same type as the referring element.
+// The resolve method fixes each id-ref that names a whole object instead of an element
+// inside it. The new target is the object's first descendant with the same tag as the
+// referring element.
 func (c *Config) resolve(e *etree.Element) {
 	for x := range document.All(e, "") {
 		ref := document.Get(x, "id-ref")
@@ -177,8 +179,9 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	return nil
 }
 
-// counterpart returns the node's attribute set that has the same rule as the given set, or
-// nil. Merging into the returned set makes a repeated definition idempotent.
+// counterpart finds an attribute set of the node whose rule equals the given set's rule.
+// It returns nil if there is none. Merging into the returned set makes a repeated
+// definition idempotent.
 func counterpart(node, set *etree.Element) *etree.Element {
 	for have := range document.Children(node, set.Tag) {
 		if document.Get(have, "id-ref") == document.Get(set, "id-ref") && sameButIDs(document.Child(have, "rule"), document.Child(set, "rule")) {

@@ -180,9 +180,9 @@ func (c *Config) Replace(list []grammar.Object) error {
 }
 
 // Push makes the configuration consist of exactly the listed objects. Unchanged objects
-// are not touched, so they keep running, and option sets keep the values that the list
-// does not mention. Unlisted nodes are deleted only if the argument nodes is true, because
-// the cluster would add them again without their attributes.
+// are not touched, so they keep running. Option sets keep the values that the list does
+// not mention. Unlisted nodes are kept unless the "nodes" argument is true, because the
+// cluster would re-add a deleted node without its attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before := document.Clone(c.root)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })

@@ -225,8 +225,8 @@ func (c *Config) untag(id string) {
 	}
 }
 
-// Erase removes all objects except the nodes. If the argument nodes is true, it removes
-// only the nodes instead.
+// Erase removes all objects except the nodes. If its argument is true, it removes only the
+// nodes instead.
 func (c *Config) Erase(nodes bool) {
 	for _, s := range c.configuration().ChildElements() {
 		if (s.Tag == "nodes") != nodes {

@@ -39,9 +39,9 @@ func (c *Config) Resources(ids []string) ([]*etree.Element, error) {
 	return out, nil
 }
 
-// SetMeta sets a meta attribute of a resource. If a nested resource sets the same
-// attribute, the nested setting is removed in two cases: it has the same value, or the
-// callback overrule returns true.
+// SetMeta sets a meta attribute of a resource. A nested resource may set the same
+// attribute. SetMeta removes that nested setting if it has the same value, or if the
+// callback returns true.
 func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(id, has string) bool) {
 	c.setPair(rsc, "meta_attributes", "", name, value)
 	for _, inner := range slices.Collect(document.All(rsc, "")) {

@@ -134,9 +134,9 @@ func ExitReasons(c *status.Cluster, id string) string {
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
-// Answered anticipates the DC's reaction to a new stonith-watchdog-timeout. It returns the
-// CIB as it will be after the DC has set have-watchdog. Without have-watchdog, the
-// forecast would assume that the cluster cannot fence.
+// Answered returns the CIB as it will be once the DC has reacted to a new
+// stonith-watchdog-timeout by setting have-watchdog. Without have-watchdog, the forecast
+// would assume that the cluster cannot fence.
 func Answered(root *etree.Element, now time.Time) *etree.Element {
 	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
 		return root

@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// A shortcut is an abbreviation for an XPath expression in an ACL. In the field path, an @
-// before a quote is a placeholder for a name that the user types after a colon. If the
-// user types one extra name, the field more is appended to the path.
+// A shortcut is an abbreviation for an XPath expression in an ACL. The user types the
+// shortcut's word, followed by names separated by colons. Each name fills a placeholder
+// (an @ before a quote) in the "path" field. If the user types one extra name, the "more"
+// field is appended to the path.
 type shortcut struct{ word, path, more string }
 
 const pairNamed = "/nvpair[@name='@']"
@@ -127,8 +128,8 @@ func (r *reader) permissions(e *etree.Element) error {
 }
 
 // specs lists the keywords that select the target of a permission. Each keyword maps to an
-// XML attribute. The field attr holds the attribute's name in schema 2.0 and later, and
-// the field old holds its name in earlier schemas.
+// XML attribute. The "attr" field is the attribute's name since schema 2.0, and the "old"
+// field is its name in earlier schemas.
 var specs = []struct{ word, attr, old string }{
 	{"xpath", "xpath", "xpath"},
 	{"ref", "reference", "ref"},

@@ -11,11 +11,11 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Name assigns an ID to e's descendants that need an ID and have none. If the previous
-// version of the element (old) is not nil, Name reuses the corresponding IDs from it.
-// Otherwise it derives each ID from the enclosing elements. The callback taken reports
-// whether an ID is in use. The callback give receives each assigned ID so that the caller
-// can record it.
+// Name assigns an ID to each descendant of e that needs one. If the element's previous
+// version is given, Name reuses the corresponding IDs from that version. Otherwise it
+// derives each ID from the enclosing elements. The "taken" callback reports whether an ID
+// is in use. The "give" callback receives each assigned ID, so that the caller can record
+// it.
 func Name(e, old *etree.Element, taken func(string) bool, give func(string)) {
 	n := namer{taken: taken, give: give}
 	owner := document.ID(e)
@@ -91,7 +91,7 @@ func idBase(e *etree.Element, owner string) (base string, needs bool) {
 	return "", false
 }
 
-// olds holds the children of the previous version of an element, indexed by partKey.
+// The olds type holds the children from an element's previous version, indexed by partKey.
 type olds map[string][]*etree.Element
 
 func oldsOf(e *etree.Element) olds {

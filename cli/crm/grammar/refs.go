@@ -78,8 +78,8 @@ type refReader struct {
 	n          int
 }
 
-// resources parses the resources of a constraint. It stops at the keyword given in the
-// argument end, or at the end of the command.
+// The resources method parses the resources of a constraint. It stops at the given keyword
+// or at the end of the command.
 func (r *reader) resources(constraint *etree.Element, as refs, end string) error {
 	s := refReader{reader: r, refs: as, constraint: constraint, sealed: true, forced: as.simple == nil}
 	for r.more() && (end == "" || r.word() != end) {

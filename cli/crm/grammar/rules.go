@@ -245,8 +245,8 @@ func dateText(e *etree.Element) []string {
 	return line
 }
 
-// assignments formats the attributes of an element as NAME=VALUE. It omits the attributes
-// named in the argument without.
+// assignments formats the attributes of an element as NAME=VALUE, skipping the given
+// attribute names.
 func assignments(e *etree.Element, without ...string) []string {
 	var out []string
 	for _, a := range e.Attr {

@@ -28,8 +28,8 @@ func (r *reader) keyword() bool {
 	return slices.ContainsFunc(r.kind.ends, func(k string) bool { return strings.EqualFold(r.word(), k) })
 }
 
-// The sets method parses zero or more attribute sets. If the argument implicit is true,
-// the user may omit the keyword for the first kind of set in list.
+// The sets method parses zero or more attribute sets. If the "implicit" argument is true,
+// the user may omit the keyword for the first kind of set in the list.
 func (r *reader) sets(parent *etree.Element, list []clause, implicit bool) error {
 	if implicit && r.more() && !r.keyword() {
 		if err := r.set(parent, list[0].tag); err != nil {

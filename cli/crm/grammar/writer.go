@@ -120,9 +120,9 @@ func isDefault(tag string, a etree.Attr) bool {
 	return false
 }
 
-// Alike reports whether e is equivalent to the second argument, an element that was parsed
-// from text. It ignores what the text does not record: most IDs, and the position of a
-// group's members relative to its attribute sets.
+// Alike reports whether e is equivalent to another element that was parsed from text. It
+// ignores details that the text does not record: most IDs, and whether a group's members
+// come before or after its attribute sets.
 func Alike(e, read *etree.Element) bool {
 	n := 0
 	for _, a := range e.Attr {

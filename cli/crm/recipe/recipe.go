@@ -194,8 +194,8 @@ func grouped(parts ...string) func(*builder) {
 	}
 }
 
-// promoted returns a value for Recipe.tie that makes the service a promotable clone. The
-// primitive named by follower is colocated with the promoted instance.
+// The promoted function returns a Recipe.tie callback that makes the service a promotable
+// clone. The callback colocates the follower primitive with the promoted instance.
 func promoted(meta, follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s meta promotable=true notify=true %s", b.ids[""], meta)
@@ -206,8 +206,8 @@ func promoted(meta, follower string) func(*builder) {
 	}
 }
 
-// cloned returns a value for Recipe.tie that clones the service. The primitive named by
-// follower is colocated with a running instance.
+// The cloned function returns a Recipe.tie callback that clones the service. The callback
+// colocates the follower primitive with a running instance.
 func cloned(follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s", b.ids[""])

@@ -88,8 +88,8 @@ func ops(start, stop, monitor int) string {
 	return fmt.Sprintf("op start timeout=%ds op stop timeout=%ds op monitor interval=10s timeout=%ds", start, stop, monitor)
 }
 
-// roleOps holds the monitor settings that a promotable resource needs in addition to those
-// from the function ops. The monitors of the two roles must have different intervals.
+// roleOps holds the extra monitor settings for a promotable resource. They supplement the
+// result of the ops function. The monitors of the two roles must have different intervals.
 const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 
 func address() part {

@@ -43,7 +43,7 @@ func text(t *testing.T, f *File) string {
 	return s
 }
 
-func TestSettingAKeyChangesOnlyItsLine(t *testing.T) {
+func TestSetChangesOnlyOneLine(t *testing.T) {
 	for path, want := range map[string]string{
 		"totem.token":            strings.Replace(pair, "3000", "4000", 1),
 		"totem.consensus":        strings.Replace(pair, "3000\n", "3000\n  consensus: 4000\n", 1),
@@ -57,7 +57,8 @@ func TestSettingAKeyChangesOnlyItsLine(t *testing.T) {
 	}
 }
 
-func TestTwoNodeOptionIsSetOnlyWithoutAThirdVote(t *testing.T) {
+// The two_node option is set only if there is no third vote.
+func TestThirdVoteDisablesTwoNodeOption(t *testing.T) {
 	f := Edit(pair)
 	f.AddNode(Node{"c", []string{"192.0.2.3"}})
 	if got := text(t, f); strings.Contains(got, "two_node") || !slices.Equal(f.Get("nodelist.node.nodeid"), []string{"1", "5", "6"}) {

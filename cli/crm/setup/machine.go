@@ -71,9 +71,9 @@ func (m machine) lacks(addr string) bool {
 	return err == nil && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
 }
 
-// pick chooses the machine's address for one link. The argument wanted is an interface or
-// address that the user specified. The argument peer is another node's address on that
-// link. Either argument may be empty.
+// The pick method chooses the machine's address for one link. The first argument is an
+// interface or address that the user specified. The second is another node's address on
+// that link. Either argument may be empty.
 func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
 	other, err := netip.ParseAddr(peer)
 	if err == nil {

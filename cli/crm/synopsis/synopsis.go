@@ -29,9 +29,9 @@ func Next(usage string, args []string) []string {
 	return m.wanted[len(args)]
 }
 
-// Check reports whether the arguments match the usage line. If they do not, at is the index of the
-// first argument that does not match, or len(args) if one is missing, and expected lists what is
-// allowed there.
+// Check reports whether the arguments match the usage line. On a mismatch, it also returns
+// the index of the first bad argument and the words allowed at that index. If an argument
+// is missing, the index is len(args).
 func Check(usage string, args []string) (at int, expected []string, ok bool) {
 	m := matcher{args, map[int][]string{}}
 	ends := m.alternatives(usage, []int{0})
@@ -97,7 +97,8 @@ func nesting(c rune) int {
 	return 0
 }
 
-// enclosed reports whether the first bracket closes only at the end, unlike in [A:]B[:C].
+// The enclosed function reports whether one pair of brackets surrounds the whole text. For
+// example, it returns false for [A:]B[:C].
 func enclosed(text string) bool {
 	depth := 0
 	return strings.IndexFunc(text, func(c rune) bool { depth += nesting(c); return depth == 0 }) == len(text)-1

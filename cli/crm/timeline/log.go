@@ -44,8 +44,8 @@ func parseEntry(line string) (Entry, bool) {
 	return Entry{At: at, Node: f[1], Program: program, Text: text}, err == nil
 }
 
-// nameProbes labels the results of probes as probes. The log reports them as monitors, and
-// a monitor with the result "not running" would look like a failure.
+// nameProbes relabels probe results in the log. The log calls them monitors, and a monitor
+// with the result "not running" would look like a failure.
 func nameProbes(log []Entry) {
 	asked := map[string]bool{} // keys have the form "RESOURCE on NODE"
 	for i, e := range log {
@@ -61,8 +61,8 @@ func nameProbes(log []Entry) {
 	}
 }
 
-// Events returns the log entries that report fencing or a change to the configuration, the
-// membership, quorum, the DC or a resource's state.
+// Events returns the log entries that report fencing or a change. The change may concern
+// the configuration, the membership, quorum, the DC or a resource's state.
 func Events(log []Entry) []Entry {
 	return matching(log, `^(configuration (\d|reloaded)|node (entered|left) the ring|quorum changed|link changed|this node is the dc now|`+
 		`Requesting fencing|Operation '|fencing is|policy engine (error|failed)|Transition \d+ action .* failed|`+

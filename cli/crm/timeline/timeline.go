@@ -107,10 +107,10 @@ func (t *Timeline) Within(from, to time.Time) *Timeline {
 	}
 }
 
-// Find returns the transition with the given name. The name is the number or the file name
-// of the transition's input, optionally prefixed with NODE/. It may also be a negative
-// index, where -1 is the last transition. If several transitions match, Find returns the
-// latest.
+// Find returns the transition with the given name. A transition is named after its
+// scheduler input, by number or by file name, optionally prefixed with NODE/. The name may
+// also be a negative index, where -1 is the last transition. If several transitions match,
+// Find returns the latest.
 func (t *Timeline) Find(name string) (*Transition, error) {
 	n, err := strconv.Atoi(name)
 	name = strings.TrimSuffix(name, ".bz2")

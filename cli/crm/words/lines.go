@@ -62,9 +62,9 @@ func (j *Joiner) Begun() string { return j.cmd.Text }
 
 // Add adds the next line and returns the commands that the line completes.
 //
-// A comment after a trailing backslash is ambiguous. It may be in the middle of a command,
-// or it may be the command's last clause, commented out. The command continues only if the
-// line after the comment is indented.
+// A comment line after a trailing backslash is ambiguous. The command may continue below
+// the comment, or the user may have commented out its last clause. Add continues the
+// command only if the line after the comment is indented.
 func (j *Joiner) Add(line string) []Command {
 	j.line++
 	text := strings.TrimSpace(line)

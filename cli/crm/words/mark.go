@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// The constant around is the number of words that Mark shows on each side of the marked
-// word. The limit keeps the lines from wrapping.
+// Mark shows this many words on each side of the marked word. The limit keeps the lines
+// from wrapping.
 const around = 5
 
 // Mark returns two lines of text. The first line shows the words, and the second has

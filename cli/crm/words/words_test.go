@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestWordsAreSplitLikeInAShell(t *testing.T) {
+func TestSplitFollowsShellRules(t *testing.T) {
 	for line, want := range map[string][]string{
 		`a  b	c`:             {"a", "b", "c"},
 		`x="a b" 'c d'e`:     {"x=a b", "c de"},
@@ -34,7 +34,7 @@ func TestWordsAreSplitLikeInAShell(t *testing.T) {
 	}
 }
 
-func TestQuotedWordsParseToTheOriginalWords(t *testing.T) {
+func TestQuotingRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		list := rapid.SliceOf(rapid.StringOf(rapid.SampledFrom([]rune(`ab=.-#$'"\ é`+"\t\n")))).Draw(t, "words")
 		quoted := make([]string, len(list))

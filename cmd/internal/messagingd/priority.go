@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// prioritize sets all threads to the priority that corosync.conf requests. The totem ring
-// depends on timely packets. A stalled thread of the Go runtime can delay a packet just as
-// much as a stalled sending thread, so every thread needs the priority. New threads
-// inherit it. If real-time scheduling is denied, prioritize sets the nice value instead.
+// The prioritize function gives all threads the priority that corosync.conf requests,
+// because the totem protocol depends on timely packets. Every thread needs the priority,
+// since any stalled thread of the Go runtime can delay a packet. New threads inherit the
+// priority. If real-time scheduling is denied, the function sets the nice value instead.
 func prioritize(log *slog.Logger, u conf.Urgency) {
 	if u.RealTime > 0 {
 		err := eachThread(func(tid int) error {
