@@ -31,7 +31,7 @@ func setting(name, value string) string {
 	return strings.NewReplacer("%", name, "@", value).Replace(meta)
 }
 
-func TestEventsReachOnlyTheAlertsThatSelectThem(t *testing.T) {
+func TestAlertsReceiveOnlySelectedEvents(t *testing.T) {
 	c := read(t, `
 		<alert id="plain" path="/a"/>
 		<alert id="off" path="/a">`+setting("enabled", "false")+`<recipient id="r0" value="x"/></alert>

@@ -61,8 +61,8 @@ func Read(root *etree.Element, now time.Time) Config {
 	return c
 }
 
-// read applies the settings of an alert or recipient element to a, overriding earlier settings. It reports whether
-// the element is enabled.
+// The read method copies the settings of an alert or recipient element into the alert,
+// overriding earlier settings. It reports whether the element is enabled.
 func (a *alert) read(e *etree.Element, now time.Time) bool {
 	in := &rule.Input{Now: now}
 	set := rule.Values{}

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-func TestDiscardedConfigurationReachesAlertsWithoutAttributeEvents(t *testing.T) {
+// An alert receives this event even if it does not select attribute events.
+func TestDiscardedConfigurationTriggersAlerts(t *testing.T) {
 	c := Config{{id: "a", kinds: map[Kind]bool{Node: true}}}
 	for name, want := range map[string]int{cib.AttrDiscarded: 1, "other": 0} {
 		if calls := c.Calls(AttributeEvent("node1", 1, name, "1 0.5"), time.Time{}, 1); len(calls) != want {

@@ -104,9 +104,11 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 	return list
 }
 
-// wants reports whether an event triggers the alert. When the cluster discards a
-// configuration, it reports an attribute event. Alerts do not receive attribute events by
-// default, so that event is also sent to alerts that select node events.
+// The wants method reports whether an event triggers the alert.
+//
+// A discarded configuration is a special case. The cluster reports it as an attribute
+// event, which alerts do not receive by default. That event therefore also goes to alerts
+// that select node events.
 func (a *alert) wants(e Event) bool {
 	if e.Kind != Attribute {
 		return a.kinds[e.Kind]

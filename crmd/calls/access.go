@@ -69,9 +69,11 @@ func (r Rights) ToFail() error {
 	return fmt.Errorf("%w to report a failure of a resource: that is for root and user %s only", crmd.ErrDenied, acl.Daemons)
 }
 
-// ToCleanup returns an error unless the user may clear a resource's history and failures. On a node without history
-// for the resource, a cleanup still causes a probe, so it requires write permission on the node's whole state. The
-// same applies to a cleanup of all resources.
+// ToCleanup returns an error unless the user may clear a resource's history and failures.
+//
+// The user needs write permission on a node's whole state in two cases. One is a cleanup
+// of all resources. The other is a node with no history for the resource, because the
+// cleanup still causes a probe there.
 func (r Rights) ToCleanup(req crmd.CleanupRequest) error {
 	if !r.bound {
 		return nil

@@ -45,7 +45,7 @@ func rightsOf(t *testing.T, on bool, user string) Rights {
 	return RightsOf(root, acl.User{Name: user})
 }
 
-func TestCallsRequireWritePermissionOnWhatTheyChange(t *testing.T) {
+func TestCallsRequireWritePermission(t *testing.T) {
 	clean := func(rsc, node string) func(Rights) error {
 		return func(r Rights) error { return r.ToCleanup(crmd.CleanupRequest{Resource: rsc, Node: node}) }
 	}

@@ -81,7 +81,8 @@ func (b *Book) machines(name string) []machine {
 	return slices.DeleteFunc(list, func(m machine) bool { return name != "" && !strings.EqualFold(cmp.Or(m.remote, m.Name), name) })
 }
 
-// unlock handles a cleanup on an offline node. It can only clear the shutdown locks that tie resources to the node.
+// unlock handles a cleanup on an offline node. Such a cleanup can only clear the shutdown
+// locks that tie resources to the node.
 func (b *Book) unlock(ev step.Cleanup, names []string) error {
 	uuid := attrs.NodeID(b.Root, ev.Req.Node)
 	names = slices.DeleteFunc(names, func(rsc string) bool { return !history.Locked(b.HistoryOf(uuid, rsc)) })

@@ -68,7 +68,7 @@ func (b *Book) Cleared(id string) {
 	}
 }
 
-// Fenced replies to the calls that are waiting for a fencing operation that has completed.
+// Fenced reports a completed fencing operation to the callers that are waiting for it.
 func (b *Book) Fenced(e fencing.Event) {
 	var err error
 	if e.State == fencing.StateFailed {

@@ -92,8 +92,8 @@ func (e *Election) Decide() (dc messaging.MemberID, changed bool) {
 	return e.settle(), true
 }
 
-// Force chooses the DC from the votes received so far, for use when a member fails to vote. All members must call
-// it at the same point of the message order.
+// Force chooses the DC from the votes received so far. It is used when a member fails to
+// vote. All members must call Force at the same point in the ordered stream of messages.
 func (e *Election) Force() (dc messaging.MemberID, changed bool) {
 	if e.decided || len(e.votes) == 0 {
 		return e.dc, false

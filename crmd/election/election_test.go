@@ -45,7 +45,7 @@ func TestOrderOfCandidates(t *testing.T) {
 	}
 }
 
-func TestMembersAgreeOnTheNextDCWithoutExchangingMessages(t *testing.T) {
+func TestMembersElectNextDCWithoutMessages(t *testing.T) {
 	e := New()
 	all := []messaging.MemberID{member(1), member(2), member(3)}
 	e.Begin("r", all)
@@ -65,7 +65,7 @@ func TestMembersAgreeOnTheNextDCWithoutExchangingMessages(t *testing.T) {
 	}
 }
 
-func TestForcedElectionUsesTheVotesReceivedSoFar(t *testing.T) {
+func TestForcedElectionUsesAvailableVotes(t *testing.T) {
 	e := New()
 	if _, changed := e.Force(); changed {
 		t.Error("decided without any vote")
@@ -82,7 +82,7 @@ func TestForcedElectionUsesTheVotesReceivedSoFar(t *testing.T) {
 
 // All members see the same changes and votes in the same order. They must therefore reach the same decision at the
 // same point, whatever they knew before.
-func TestMembersWithTheSameInputsElectTheSameDC(t *testing.T) {
+func TestElectionIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 5).Draw(t, "members")
 		old, fresh := New(), New()
@@ -130,7 +130,8 @@ func TestMembersWithTheSameInputsElectTheSameDC(t *testing.T) {
 	})
 }
 
-func TestVotesFromOtherRoundsAndNonMembersAreIgnored(t *testing.T) {
+// A vote is invalid if it belongs to another round or comes from a non-member.
+func TestElectionIgnoresInvalidVotes(t *testing.T) {
 	e := New()
 	e.Begin("r", []messaging.MemberID{member(1)})
 	e.Add(member(1), "q", vote("a", "3.16.1", 0, false))

@@ -20,16 +20,16 @@ func (e *Engine) As(u acl.User) crmd.Controller {
 	return &userController{Engine: e, user: u}
 }
 
-// A userController serves an unprivileged user. The membership, the controllers' states and agent metadata are not
-// part of the CIB, so anyone who can use the socket may read them. Package server restricts who may shut the
-// controller down.
+// A userController serves an unprivileged user. Anyone who can use the socket may read the
+// membership, the controllers' states and agent metadata, because these are not part of
+// the CIB. Shutdown requests are checked in the server package.
 type userController struct {
 	*Engine
 	user acl.User
 }
 
-// The method may runs an access check on the main loop's goroutine, which owns the CIB
-// document.
+// The may method runs an access check. The check runs on the main loop's goroutine, which
+// owns the CIB document.
 func (c *userController) may(ctx context.Context, decide func(calls.Rights) error) error {
 	denied, err := ask(ctx, c.Engine, func() error { return decide(calls.RightsOf(c.core.Document(), c.user)) })
 	if err != nil {

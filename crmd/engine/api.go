@@ -56,8 +56,8 @@ func (e *Engine) callValue(ctx context.Context, f func(step.Token) step.Event) (
 	}
 }
 
-// The method in queues f like [Engine.postLater], but returns an error if ctx is done or
-// the engine has stopped.
+// The "in" method queues f to run on the main loop. Unlike [Engine.postLater], it returns
+// an error if ctx is done or the engine has stopped.
 func (e *Engine) in(ctx context.Context, f func() step.Event) error {
 	select {
 	case e.events <- f:

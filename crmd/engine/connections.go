@@ -86,9 +86,8 @@ func (e *Engine) deliver(ev messaging.Event) {
 	}
 }
 
-// sender multicasts the queued messages in order. It may drop a message that cannot be
-// sent, because the state machine starts over when it learns that the group connection has
-// ended.
+// sender multicasts the queued messages in order. Dropping a message that cannot be sent
+// is safe, because the state machine starts over after the group connection has ended.
 func (e *Engine) sender(ctx context.Context) {
 	for {
 		m, ok := e.sends.pop(ctx)
@@ -196,9 +195,9 @@ func (e *Engine) apply(v cib.Version, diff *etree.Element, again context.CancelF
 	return step.CIBChanged{Root: next, Version: v, Patch: diff}
 }
 
-// laterLimit limits the retries of a write that the CIB refuses temporarily, because a
-// disk may stay full for days. The controller then continues without the write and repairs
-// the CIB later.
+// laterLimit is how often a write is retried while the CIB refuses it temporarily. A limit
+// is needed because a disk may stay full for days. After the last retry, the controller
+// continues without the write and repairs the CIB later.
 const laterLimit = 20
 
 // writer executes CIB writes one at a time. While the outcome of a request is unknown, it resends the request with

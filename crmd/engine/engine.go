@@ -80,7 +80,8 @@ type Config struct {
 	Clock    clock.Clock
 	Log      *slog.Logger
 	Observer Observer // may be nil
-	// Draining is called once a second with what a shutdown of the node is waiting for. It may be nil.
+	// Draining is called once a second during a shutdown of the node. The argument says
+	// what the shutdown is waiting for. Draining may be nil.
 	Draining func(waitsFor string)
 }
 
@@ -93,7 +94,8 @@ type Engine struct {
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
 	done   chan struct{}
-	// The channel flushed is closed when the CIB writes that precede LeaveGroup are done.
+	// The flushed channel is closed once all CIB writes queued before the LeaveGroup
+	// action are done.
 	flushed chan struct{}
 
 	// The queues and state of the workers.
@@ -345,7 +347,8 @@ func level(l step.Level) slog.Level {
 	return [...]slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}[l]
 }
 
-// full ends the controller if ok is false, which means that a queue has overflowed.
+// The full method ends the controller after a queue has overflowed. The caller passes
+// false to report an overflow.
 func (e *Engine) full(ok bool) {
 	if !ok {
 		e.cancel(errOverflow)

@@ -111,7 +111,7 @@ func (l *lab) configure(xml ...string) {
 	}
 }
 
-// The method until advances the fake clock until the condition holds.
+// The until method advances the fake clock until the condition holds.
 func (l *lab) until(what string, cond func() bool) time.Duration {
 	l.t.Helper()
 	began := time.Now()
@@ -148,7 +148,7 @@ var simple = []string{
 	`resources <resources><primitive id="r" class="ocf" provider="test" type="Flag"><operations><op id="rm" name="monitor" interval="10s"/></operations></primitive></resources>`,
 }
 
-func TestResourceFailsOverWhenItsNodeIsLost(t *testing.T) {
+func TestResourceFailsOverAfterNodeLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
 		defer l.close()
@@ -199,7 +199,7 @@ func TestShutdownStopsResourcesAndEndsTheEngine(t *testing.T) {
 	})
 }
 
-func TestNodeStatusReturnsAnotherNodesStatus(t *testing.T) {
+func TestNodeStatusQueriesAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
 		defer l.close()
@@ -232,8 +232,9 @@ func TestNodeStatusReturnsAnotherNodesStatus(t *testing.T) {
 	})
 }
 
-// A controller that loses the DC role during a transition and wins it again starts a new transition. Late steps of
-// the old transition must be ignored, because its action IDs are reused by the new one.
+// A controller loses the DC role during a transition, wins the role again and starts a new
+// transition. Late steps of the old transition must be ignored, because the new transition
+// reuses the same action IDs.
 func TestStepsOfAnEarlierTransitionAreIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
@@ -344,7 +345,7 @@ func (w *world) died(node string) {
 	}
 }
 
-// The type flags is a fake executor that records the state of its resources in the shared
+// The flags type is a fake executor. It records the state of its resources in the shared
 // [world].
 type flags struct {
 	world     *world

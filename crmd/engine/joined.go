@@ -14,10 +14,11 @@ import (
 // maxJoined is the size in bytes at which a batch of writes stops growing.
 const maxJoined = 64 << 10
 
-// The function joined combines a CIB write with the operation records that are queued
-// directly behind it, and returns the tokens of the added writes. Every node has to apply
-// every write, so fewer writes help a busy cluster. A batch never overwrites a result
-// before the DC has seen it.
+// The joined function builds a batch from a CIB write and the operation records queued
+// directly behind it. It returns the tokens of the added writes.
+//
+// Batching helps a busy cluster, because every node has to apply every write. A batch
+// never overwrites a result that the DC has not seen yet.
 func joined(first step.Action, waiting *queue[step.Action]) (step.Action, []step.Token) {
 	all, ok := first.(step.Write)
 	if !ok || all.History == "" {
@@ -40,16 +41,17 @@ func joined(first step.Action, waiting *queue[step.Action]) (step.Action, []step
 
 const (
 	maxLinger = 200 * time.Millisecond
-	// stillBusy is how long after a write its duration still serves as a measure of the
-	// CIB's load.
+	// stillBusy is how long the duration of the last write stays valid as an estimate of
+	// the CIB's load.
 	stillBusy = time.Second
 )
 
 // lastWrite records when the previous write began and ended.
 type lastWrite struct{ began, ended time.Duration }
 
-// linger returns how long to delay a pending-operation record so that it can be batched with other records or with
-// its result. The delay equals the duration of the last write, which is negligible on a quiet cluster.
+// linger returns how long to delay the record of a pending operation. The delay lets the
+// record share a batch with other records or with the operation's result. The delay is as
+// long as the last write took, which is negligible on a quiet cluster.
 func (l lastWrite) linger(next step.Action, now time.Duration) time.Duration {
 	if w, ok := next.(step.Write); !ok || !w.Pending || now-l.ended > stillBusy {
 		return 0

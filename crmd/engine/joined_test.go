@@ -35,7 +35,7 @@ func TestQueuedRecordsAreBatched(t *testing.T) {
 	}
 }
 
-func TestBatchingKeepsEveryResultAndTheFinalState(t *testing.T) {
+func TestBatchingLosesNoResults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		apply := func(root *etree.Element, w step.Write) *etree.Element {
 			out, err := operation.Apply(root, w.Req, operation.Meta{})
@@ -69,7 +69,7 @@ func TestBatchingKeepsEveryResultAndTheFinalState(t *testing.T) {
 	})
 }
 
-func TestOnlyPendingRecordsAreDelayedWhileTheCIBIsBusy(t *testing.T) {
+func TestBusyCIBDelaysOnlyPendingRecords(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		pending         bool

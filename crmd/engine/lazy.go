@@ -37,8 +37,9 @@ func (l *Lazy) Health(ctx context.Context) error {
 	return nil
 }
 
-// As returns a controller that checks access for the given user. If there is no engine yet, the result stays in
-// the starting state forever, so that the user never gets unchecked access to the engine.
+// As returns a controller that checks access for the given user. If there is no engine
+// yet, the returned controller reports the starting state forever. This keeps the user
+// from getting unchecked access once the engine exists.
 func (l *Lazy) As(u acl.User) crmd.Controller {
 	if e := l.e.Load(); e != nil {
 		return e.As(u)

@@ -31,7 +31,8 @@ func (d *deaf) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	return err
 }
 
-func TestAFailureCountsOnceAlthoughItsAnswersAreLost(t *testing.T) {
+// The first replies from the CIB are lost, so the engine resends the write.
+func TestRetriedWriteIncrementsFailCountOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := slog.New(slog.DiscardHandler)
 		store, err := cibengine.Open(cibengine.Config{Bus: cibtest.NewNet().Bus(1, "node1"), Clock: clock.Runtime(), Log: log})

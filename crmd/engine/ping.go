@@ -17,8 +17,8 @@ const (
 	pingTimeout = 4 * time.Second
 )
 
-// watchDaemon pings a local daemon and tells the core when it stops or resumes answering.
-// A watch cannot do that, because the connection to a hung daemon stays open.
+// watchDaemon pings a local daemon and tells the state machine when the daemon stops or
+// resumes answering. Pings are needed because the connection to a hung daemon stays open.
 func (e *Engine) watchDaemon(ctx context.Context, daemon step.Daemon) {
 	lost := false
 	for e.sleep(ctx, pingEvery) {

@@ -8,7 +8,8 @@ import (
 	"sync"
 )
 
-// A queue is a bounded FIFO queue from the main loop, which never blocks, to one worker.
+// A queue is a bounded FIFO queue that carries work from the main loop to one worker. It
+// never blocks the main loop.
 type queue[T any] struct {
 	mu   sync.Mutex
 	list []T           // guarded by mu
@@ -51,8 +52,8 @@ func (q *queue[T]) pop(ctx context.Context) (x T, ok bool) {
 	}
 }
 
-// popIf removes the first item if there is one and the function fits accepts it. It
-// reports whether it removed the item.
+// popIf removes the first item if the given function returns true for it. It reports
+// whether an item was removed.
 func (q *queue[T]) popIf(fits func(T) bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -70,8 +71,8 @@ func (q *queue[T]) clear() {
 	q.mu.Unlock()
 }
 
-// A keyed runs jobs that have the same key in order, and jobs that have different keys
-// concurrently.
+// The keyed type is a job runner. Jobs with the same key run in order, and jobs with
+// different keys run concurrently.
 type keyed struct {
 	mu   sync.Mutex
 	jobs map[string][]func() // guarded by mu; a key is present while a goroutine serves it

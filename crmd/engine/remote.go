@@ -19,10 +19,12 @@ type Remotes func(node string, params map[string]string) (Remote, error)
 // A Remote is the executor of a remote node. It answers only during a session.
 type Remote interface {
 	lrmd.Executor
-	// Session keeps trying to connect, and then calls the function use with a context that
-	// ends with the session. It returns how long the remote node had been silent when the
-	// session ended. The caller must not retry after an error. The callback leaves is
-	// called whenever the remote node asks to shut down.
+	// Session keeps trying to connect. Once connected, it calls the "use" callback with a
+	// context that ends with the session. It calls the "leaves" callback whenever the
+	// remote node asks to shut down.
+	//
+	// Session returns how long the remote node had been silent when the session ended. The
+	// caller must not retry after an error.
 	Session(ctx context.Context, leaves func(), use func(context.Context)) (time.Duration, error)
 }
 

@@ -29,8 +29,8 @@ type Agents interface {
 type Fencer struct {
 	Class Agents
 	Clock clock.Clock
-	// Node is the name of this node. If it is empty, actions that only the target may run are allowed for any
-	// target.
+	// Node is the name of this node. Some actions may run only on the target itself. If
+	// Node is empty, that restriction is not checked.
 	Node string
 
 	mu    sync.Mutex
@@ -89,9 +89,9 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 		return nil, &fencing.Failure{Cause: fencing.NoDevice, Err: fmt.Errorf("device %s: %w", d.ID, err)}
 	}
 	if err != nil {
-		// An overloaded machine may fail to fetch the metadata. Fencing can go ahead without it if the
-		// configuration lists the target. Unfencing cannot, because only the metadata says which node has to run
-		// it.
+		// An overloaded machine may fail to fetch the agent's metadata. Fencing can still
+		// go ahead if the configuration lists the target. Unfencing needs the metadata,
+		// because nothing else says which node must run the agent.
 		if can, sure := d.Targets(target); action == "on" || !can || !sure {
 			return nil, fmt.Errorf("device %s: %w", d.ID, err)
 		}
@@ -121,8 +121,8 @@ func (f *Fencer) try(ctx context.Context, j *job, action string, timeout time.Du
 	})
 }
 
-// repeat calls the function do until it succeeds, the timeout expires or all tries are
-// used up.
+// The repeat method retries the given function until it succeeds, the timeout expires or
+// all tries are used up.
 func (f *Fencer) repeat(ctx context.Context, tries int, timeout time.Duration, do func(left time.Duration) agents.Result) agents.Result {
 	began := f.Clock.Now()
 	for tried, left := 1, timeout; ; tried++ {
@@ -169,8 +169,9 @@ func (f *Fencer) check(ctx context.Context, j *job) error {
 	return nil
 }
 
-// checkStatus asks the device for the target's state. A device that knows the state can
-// fence the target. A device without a status action is assumed to be able to fence it.
+// checkStatus asks the device for the target's state. If the device knows the state, it
+// can fence the target. If the device has no status action, checkStatus assumes that it
+// can.
 func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 	if !j.info.Supports("status") {
 		return nil
@@ -196,9 +197,10 @@ func (f *Fencer) share(j *job, action string) time.Duration {
 	return min(j.device.Options.Timeout(action, AskTimeout), (j.deadline-f.Clock.Now())/2)
 }
 
-// hosts returns the nodes that a device can fence. It uses a recent cached list that contains the target, and
-// otherwise asks the device. If that fails, it falls back on the cached list of any age. The result ok is false if
-// the list does not settle whether the device can fence the target.
+// hosts returns the nodes that a device can fence. If a recently cached list contains the
+// target, hosts returns that list. Otherwise it asks the device, and falls back on an
+// older cached list if the query fails. The boolean result is false if it remains unknown
+// whether the device can fence the target.
 func (f *Fencer) hosts(ctx context.Context, j *job) (hosts []string, ok bool) {
 	last, known := f.lastList(j.device)
 	if known && f.Clock.Now()-last.at < listAge && j.device.Options.InDynamic(j.call.Target, last.hosts) {

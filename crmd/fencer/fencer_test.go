@@ -206,7 +206,7 @@ func scsiFencer(t *testing.T, node string) (f *Fencer, log func() string) {
 
 // The agent registers the key of the machine that runs it, so any other node would unfence itself instead of the
 // target.
-func TestOnTargetUnfencingRunsOnlyOnTheTarget(t *testing.T) {
+func TestSCSIUnfencingRunsOnlyOnTheTarget(t *testing.T) {
 	params := map[string]string{"pcmk_host_list": "node1 node2", "devices": "/dev/sdz", "passwd": "lrm://"}
 	opts, _ := fence.ParseOptions(params)
 	d := fencing.Device{ID: "disk", Agent: "fence_scsi", Params: params, Options: opts}

@@ -8,7 +8,9 @@ import (
 	"time"
 )
 
-func TestAbandonedFencingCountsOnlyIfItsDeviceResetsTheKnownBoot(t *testing.T) {
+// An abandoned operation counts as a success only if its device forms a whole level and
+// resets a known boot of the target.
+func TestNewDCHandlesAbandonedFencing(t *testing.T) {
 	a, b := Device{ID: "a"}, Device{ID: "b"}
 	tests := []struct {
 		name                 string

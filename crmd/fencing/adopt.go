@@ -10,10 +10,12 @@ import (
 	"time"
 )
 
-// leftoverTimeout is how long an operation from a former DC stays open in case its sender repeats the request.
+// leftoverTimeout is how long a former DC's operation stays open, so that the requester
+// has time to ask again.
 const leftoverTimeout = 5 * time.Second
 
-// A leftover is an operation that a former DC recorded and that has no device running.
+// A leftover is a fencing operation inherited from a former DC. No device is running for
+// it.
 type leftover struct {
 	req   Request
 	until time.Duration
@@ -34,7 +36,8 @@ func (c *Coordinator) Adopt(
 			Timeout: timeout, BootID: e.BootID,
 		}
 		if o := c.same(m, req); o != nil {
-			// If the DC's request had another reason too, the next plan asks again.
+			// The former DC may have had a second reason for the request. In that case the
+			// next scheduler run requests fencing again.
 			req.IfAbsent = req.own() && !req.ifUnusable() && o.condition() != always
 			o.joined = append(o.joined, req)
 			continue
@@ -53,15 +56,18 @@ func (c *Coordinator) Adopt(
 	return out
 }
 
-// await waits for a device that is still running for an abandoned operation, so that its
-// success counts and the target is not fenced twice. An operation is abandoned when its
-// partition merges with a partition that has another DC.
+// The await method waits for a fence device that is still running for an abandoned
+// operation. If the device succeeds, the target does not have to be fenced a second time.
+// An operation is abandoned when two partitions merge and the other partition's DC takes
+// over.
 //
-// A success that arrived before this DC took over counts too, unless the target may have
-// been alive since. The device must form a whole fencing level, and it must power off or
-// reset a known boot of the target. Cutting the target off from storage is not enough,
-// because the other DC may have undone that. Requests from clients are skipped, because
-// clients repeat them.
+// A success that arrived before this DC took over is accepted too, unless the target may
+// have been alive since.
+//
+// The device must form a whole fencing level, and it must power off or reset the target.
+// The target's boot ID must be known. Cutting the target off from storage is not enough,
+// because the other DC may have restored the access. Requests from clients are skipped,
+// because clients repeat their requests.
 func (c *Coordinator) await(m moment, e Event, levels func(action, target string) [][]Device) {
 	req := Request{ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin, BootID: e.BootID}
 	tries := c.log.tries(e.ID)

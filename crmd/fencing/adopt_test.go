@@ -22,10 +22,10 @@ func parseLevels(text string) [][]Device {
 	return levels
 }
 
-func TestAdoptedOperationCompletesAWholeLevel(t *testing.T) {
+func TestNewDCCompletesTheFencingLevel(t *testing.T) {
 	for _, row := range []struct {
 		name, action, levels string
-		// The field seen lists the device runs that the new DC knows of. A trailing "!"
+		// The seen field lists the device runs that the new DC knows of. A trailing "!"
 		// marks a failure. The last run is still in progress.
 		seen, want string
 	}{

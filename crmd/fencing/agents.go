@@ -64,8 +64,9 @@ func (a *Agents) Devices(root *etree.Element, now time.Time, on string) []Device
 	return list
 }
 
-// Problems returns a warning for each device whose agent requires unfencing although its configuration does not
-// say so. The scheduler reads only the configuration, so it would not unfence nodes.
+// Problems warns about each device whose agent requires unfencing but whose configuration
+// does not request it. The scheduler reads only the configuration, so it would not unfence
+// nodes.
 func (a *Agents) Problems(root *etree.Element, now time.Time) (list []string) {
 	automatic := func(i *fence.Info) bool { return i != nil && i.OnAutomatic }
 	if !slices.ContainsFunc(slices.Collect(maps.Values(a.info)), automatic) {

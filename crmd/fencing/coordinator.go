@@ -33,16 +33,17 @@ type Request struct {
 	BootID string
 	// IfAbsent is set if the only reason for the request is that the target or its controller is absent.
 	IfAbsent bool
-	// IfNoQuorum is set if the request was made by a partition without quorum, and ends when quorum returns.
+	// IfNoQuorum is set if a partition without quorum made the request. Such a request is
+	// withdrawn when quorum returns.
 	IfNoQuorum bool
 }
 
 // own reports whether the cluster made the request itself.
 func (r Request) own() bool { return strings.HasPrefix(r.Client, Controller) }
 
-// ifUnusable reports whether the request comes from a node that asks for its own fencing,
-// which it does only because of a daemon outage. A DC's request differs in that the client
-// name is followed by the DC's node ID.
+// ifUnusable reports whether a node has asked to be fenced itself. A node does that only
+// when one of its daemons is unusable. The client name tells such a request from a DC's
+// request: a DC appends its node ID to the name.
 func (r Request) ifUnusable() bool {
 	return r.Client == Controller && strings.EqualFold(r.Origin, r.Target)
 }
@@ -156,7 +157,8 @@ func (c *Coordinator) begin(m moment, req Request, levels [][]Device) *op {
 	return o
 }
 
-// carries reports whether a request is being executed, or has a result that is still in transit.
+// The carries method reports whether the coordinator is still handling a request. That
+// includes the time until the group has delivered the result.
 func (c *Coordinator) carries(id string) bool {
 	if slices.ContainsFunc(c.log.inTransit, func(e Event) bool { return e.ID == id }) {
 		return true
@@ -169,10 +171,13 @@ func (c *Coordinator) carries(id string) bool {
 	return false
 }
 
-// The method same returns an operation in progress that satisfies the request, or nil. For
-// the cluster's own requests, "off" and "reboot" are equivalent. An operation against an
-// earlier boot of the target does not qualify. Only the cluster's own requests may join an
-// abandoned operation, because the cluster repeats them after a failure.
+// The same method finds an operation in progress that satisfies the request. It returns
+// nil if there is none. An operation against an earlier boot of the target does not
+// qualify.
+//
+// Two extra rules apply to requests that the cluster makes itself. For them, "off" and
+// "reboot" are equivalent. They may also join an abandoned operation, because the cluster
+// repeats them after a failure.
 func (c *Coordinator) same(m moment, req Request) *op {
 	for _, o := range c.sorted() {
 		if strings.EqualFold(o.req.Target, req.Target) && !c.rebooted(m, o) && (!o.abandoned || req.own()) &&
@@ -183,8 +188,9 @@ func (c *Coordinator) same(m moment, req Request) *op {
 	return nil
 }
 
-// fencedJustNow returns a successful result for one of the cluster's own requests if the target has just been
-// fenced. Such a request was made while the earlier result was still in transit.
+// fencedJustNow returns a successful result if the target has just been fenced. It applies
+// only to the cluster's own requests. The cluster can make such a redundant request while
+// the earlier result is still in transit.
 func (c *Coordinator) fencedJustNow(req Request) (Event, bool) {
 	if !req.own() || req.Action == "on" {
 		return Event{}, false
@@ -199,8 +205,9 @@ func (c *Coordinator) fencedJustNow(req Request) (Event, bool) {
 	return Event{}, false
 }
 
-// next advances an operation. It runs the current step on the best node that has not tried it yet, waits for a
-// busy device, moves to the next level or finishes the operation.
+// The next method advances an operation in one of four ways. It runs the current step on
+// the best untried node, waits for a busy device, moves to the next level, or finishes the
+// operation.
 func (c *Coordinator) next(m moment, o *op) {
 	o.waits = false
 	for len(o.levels) > 0 {
@@ -344,7 +351,8 @@ func (c *Coordinator) Deadline() (at time.Duration, ok bool) {
 	return at, ok
 }
 
-// finish ends an operation. The argument why is the reason for its failure, or "" if it succeeded.
+// finish ends an operation. The last argument is the reason for the failure, or "" on
+// success.
 func (c *Coordinator) finish(m moment, o *op, why string) {
 	delete(c.ops, o.req.ID)
 	if why != "" {

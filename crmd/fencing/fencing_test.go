@@ -177,7 +177,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 }
 
-func TestAFinishedOperationIsNotMadePendingAgain(t *testing.T) {
+func TestFinishedOperationStaysFinished(t *testing.T) {
 	c := NewLog()
 	c.Record(0, Event{ID: "a", State: StateSuccess})
 	if c.Record(0, Event{ID: "a", State: StatePending}) || c.Record(0, Event{ID: "a", State: StateFailed}) {

@@ -10,9 +10,10 @@ import (
 	"strings"
 )
 
-// Nodes that were partitioned or started at different times have seen different operations. They exchange those
-// operations so that all nodes show the same history. An operation learned this way never confirms a fencing. Its
-// only effect is that a node which learns that it was cut off may reset itself.
+// Nodes that were partitioned or started at different times have seen different fencing
+// operations. They exchange those operations so that all nodes show the same history. An
+// operation learned this way is never taken as proof that a node is down. It has one
+// effect only: a node may reset itself on learning that it was cut off.
 
 // Hear records finished operations that another node has reported.
 func (l *Log) Hear(events []Event) {
@@ -31,8 +32,8 @@ func (l *Log) Shown(target string) []Event {
 // KnowsMore reports whether this node knows a result that the given history lacks.
 func (l *Log) KnowsMore(than []Event) bool { return len(beyond(l.Shown(""), than)) > 0 }
 
-// beyond returns the finished operations of the first list for which the second list has
-// no record, or only a less authoritative record.
+// The beyond function returns the finished operations in the first list that the second
+// list lacks. A less authoritative record in the second list counts as missing.
 func beyond(list, other []Event) []Event {
 	has := best(other)
 	return slices.DeleteFunc(slices.Clone(list), func(e Event) bool {

@@ -34,14 +34,18 @@ const (
 type Event struct {
 	ID, Target, Action, Device, Client, Origin, Delegate, State, Why string
 	Completed                                                        time.Time
-	// Abandoned marks a failure that is not the fault of a device, because the responsible DC left before it
-	// finished the operation. Joined marks a request that shares the operation of an earlier request. Back marks a
-	// success whose target rebooted and returned before the device answered, so the target may be running.
+	// Abandoned is set if the operation failed because its DC left, and not because of a
+	// device.
+	//
+	// Joined is set if the request shares the operation of an earlier request.
+	//
+	// Back is set if the operation succeeded, but the target rebooted and returned before
+	// the device answered. The target may therefore be running.
 	Abandoned, Joined, Back bool
 	// Cause is the [Cause] of a failure: TimedOut, NoDevice, Withdrawn or none.
 	Cause string
-	// BootID identifies the incarnation of the target that the operation is about. If it is empty, the operation
-	// is about whichever incarnation is current.
+	// BootID says which boot of the target is to be fenced. If it is empty, the operation
+	// applies to the current boot.
 	BootID string
 }
 
@@ -68,7 +72,7 @@ type attempt struct {
 	began   time.Duration
 	overdue time.Duration // the deadline for the answer
 	answer  *Answer
-	// The flag outdated is set if the target may have been alive since the device
+	// The outdated field is set if the target may have been alive since the device
 	// answered.
 	outdated bool
 }
@@ -82,8 +86,7 @@ type goal struct {
 
 func goalOf(action, target string) goal { return goal{strings.ToLower(target), action == "on"} }
 
-// A failures value counts the consecutive failed attempts to fence or to unfence one
-// target.
+// The failures type counts consecutive failed attempts to fence or unfence one target.
 type failures struct {
 	number int
 	until  time.Duration
@@ -132,7 +135,8 @@ func (l *Log) Ended(a Answer) {
 	}
 }
 
-// Outdate notes that a target ("" means any node) may be alive now, whatever devices have answered so far.
+// Outdate marks the device answers received so far as out of date, because the target may
+// be alive again. An empty target means all nodes.
 func (l *Log) Outdate(target string) {
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer != nil && (target == "" || strings.EqualFold(a.Target, target)) {
@@ -141,10 +145,11 @@ func (l *Log) Outdate(target string) {
 	}
 }
 
-// NeedsQuorum reports whether a device's "on" action needs quorum, which it does if it is
-// part of an unfencing that the cluster itself requested. A DC of an older release orders
-// the device to run before it announces the operation. The requester is then unknown, so
-// every unfencing device needs quorum.
+// NeedsQuorum reports whether a device's "on" action needs quorum. It does if the cluster
+// itself requested the unfencing.
+//
+// A DC of an older release starts the device before announcing the operation, so the
+// requester is unknown. In that case every unfencing device needs quorum.
 func (l *Log) NeedsQuorum(op string, device Device) bool {
 	for _, e := range l.open() {
 		if e.ID == op {
@@ -154,8 +159,8 @@ func (l *Log) NeedsQuorum(op string, device Device) bool {
 	return device.Unfences
 }
 
-// OrderedAt returns the time at which a device was first ordered to take down the target
-// of an unfinished operation. It returns false if this node has not seen such an order.
+// OrderedAt returns when a device was first ordered to take down the target of the given
+// unfinished operation. The boolean result is false if this node has seen no such order.
 func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
 	tries := l.tries(op)
 	if len(tries) == 0 || tries[0].Action == "on" {
@@ -260,8 +265,8 @@ func (l *Log) failed(now time.Duration, key goal) {
 	l.failures[key] = f
 }
 
-// ResetFailures forgets the failed attempts to fence a target. It is for a target that has returned: the next
-// time it is lost, it gets the full number of attempts.
+// ResetFailures forgets the failed attempts to fence a target. Call it when the target has
+// returned. If the target is lost again, the cluster then has the full number of attempts.
 func (l *Log) ResetFailures(target string) { delete(l.failures, goalOf("off", target)) }
 
 // ended returns the result of a finished operation. An abandoned operation has no result.
@@ -290,8 +295,9 @@ func (l *Log) abandoned() []Event {
 	return slices.DeleteFunc(slices.Clone(l.history), func(e Event) bool { return !l.assumed[e.ID] })
 }
 
-// Merge adds the DC's history to the log. The DC is the authority on what is in progress. An operation that only
-// this node knows as pending belonged to another DC, so Merge closes it as abandoned.
+// Merge adds the DC's history to the log. The DC decides which operations are in progress.
+// If this node has a pending operation that the DC does not know, that operation belonged
+// to another DC. Merge closes it as abandoned.
 func (l *Log) Merge(wall time.Time, history []Event) {
 	known := map[string]bool{}
 	for _, e := range history {
@@ -337,7 +343,8 @@ func about(e Event, target string) bool {
 
 // Fenced reports whether one of the latest results is a successful fencing of the target.
 //
-// Deprecated: The result may be about an earlier boot of the target, so it must not replace a fencing.
+// Deprecated: The result may be about an earlier boot of the target. Do not use it to
+// decide that fencing can be skipped.
 func (l *Log) Fenced(target string) bool {
 	return slices.ContainsFunc(l.results, func(e Event) bool {
 		return e.State == StateSuccess && e.Action != "on" && !e.Back && strings.EqualFold(e.Target, target)

@@ -24,7 +24,8 @@ type level struct {
 	at     int             // the index of the current step
 	tried  map[string]bool // the nodes that have tried the current step
 	worked bool            // a step has succeeded
-	// partial is set if the steps may be only a part of a level, so that their success does not end the operation.
+	// The partial field is set if the level may have more steps than are listed here. The
+	// success of the listed steps then does not end the operation.
 	partial bool
 }
 
@@ -41,7 +42,8 @@ type op struct {
 	// abandoned is set if the operation only waits for the device that is running, and
 	// starts no other device.
 	abandoned bool
-	// superseded is set for an unfencing whose remaining steps would undo a later fencing of its target.
+	// The superseded field is set on an unfencing operation if the target has since been
+	// ordered to be fenced. The remaining steps would undo that fencing.
 	superseded bool
 	req        Request
 	joined     []Request // later requests that share the result
@@ -177,14 +179,14 @@ func (o *op) take(a Answer) {
 		st.onTarget = true
 	case Withdrawn:
 		if o.condition() < o.runCondition {
-			delete(l.tried, o.node) // A request with a more lasting reason has joined since the run was ordered.
+			delete(l.tried, o.node) // Retry, because a request that joined later still needs the fencing.
 		}
 	}
 	o.blame(a)
 }
 
-// blame records the reason for a failure. It prefers the error of a device that ran to that of a device that could
-// not be used.
+// blame records the reason for a failure. An error from a device that ran takes precedence
+// over an error from an unusable device.
 func (o *op) blame(a Answer) {
 	switch {
 	case a.Cause != NotItsTarget && a.Cause != OnTargetOnly && a.Cause != NoDevice && a.Cause != Withdrawn:

@@ -64,7 +64,7 @@ func TestHintListsTheKnownNodes(t *testing.T) {
 	}
 }
 
-func TestAHintNamesTheDeviceThatALevelLacks(t *testing.T) {
+func TestHintNamesTheMissingDevice(t *testing.T) {
 	const level = `<fencing-level id="l%d" index="%d" target="node1" devices="%s"/>`
 	broken := fmt.Sprintf(level, 1, 1, "pdu,pdu2") + fmt.Sprintf(level, 2, 2, "ipmi")
 	for topology, want := range map[string]string{
@@ -78,7 +78,7 @@ func TestAHintNamesTheDeviceThatALevelLacks(t *testing.T) {
 }
 
 // The cluster uses the parser of package fence, so it must accept every spelling that the package accepts.
-func TestCommonSpellingsOfHostMapsAndListsAreAccepted(t *testing.T) {
+func TestCommonHostMapFormatsAreAccepted(t *testing.T) {
 	for _, params := range []string{
 		`<nvpair id="a" name="pcmk_host_map" value="node1=1;node2=2"/>`,
 		`<nvpair id="a" name="pcmk_host_map" value="node1:1 node2:2,3"/>`,

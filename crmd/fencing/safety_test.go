@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestDevicesOfALevelWithAnInvalidPatternAreOnlyUsedTogether(t *testing.T) {
+func TestInvalidPatternDoesNotSplitFencingLevel(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib><configuration><fencing-topology>
 <fencing-level id="l" index="1" target-pattern="(n)\1.*" devices="a,b"/></fencing-topology></configuration></cib>`))
 	if err != nil {
@@ -30,7 +30,7 @@ func TestDevicesOfALevelWithAnInvalidPatternAreOnlyUsedTogether(t *testing.T) {
 	}
 }
 
-func TestFencingCancelsTheRestOfAnUnfencing(t *testing.T) {
+func TestFencingCancelsPendingUnfencing(t *testing.T) {
 	a, b := Device{ID: "a", Unfences: true}, Device{ID: "b", Unfences: true}
 	runners := []Runner{{Name: "n2"}}
 	c := NewLog().Coordinator(ids("run"))
@@ -43,7 +43,7 @@ func TestFencingCancelsTheRestOfAnUnfencing(t *testing.T) {
 	}
 }
 
-func TestOnlyTheClustersOwnUnfencingNeedsQuorum(t *testing.T) {
+func TestOnlyAutomaticUnfencingNeedsQuorum(t *testing.T) {
 	log := NewLog()
 	log.Record(0, Event{ID: "own", Action: "on", Client: Controller + ".1", State: StatePending})
 	log.Record(0, Event{ID: "manual", Action: "on", Client: "stonith_admin", State: StatePending})

@@ -15,7 +15,8 @@ type Target struct {
 	BootID string
 	// BootedAt is when the node was last seen to have rebooted, or 0. It is used if a boot ID is missing.
 	BootedAt time.Duration
-	// UpSince is a time at which the node's latest boot had already begun. It is valid if HasUpSince is set.
+	// UpSince is a time by which the node had already booted. The latest boot may have
+	// begun earlier. UpSince is valid only if HasUpSince is set.
 	UpSince    time.Duration
 	HasUpSince bool
 	// Excused is the reason why the node's absence no longer justifies fencing it, or ""
@@ -46,9 +47,9 @@ func (c *Coordinator) target(m moment, name string) Target {
 	return Target{}
 }
 
-// spansBoots reports whether the effect of the operation outlasts a reboot of the target,
-// as the loss of access to storage does. If the level also has a power switch, its success
-// applies only to one boot of the target.
+// spansBoots reports whether the operation stays in effect after the target reboots.
+// Cutting off storage access does. If the level also has a power switch, the operation
+// applies to only one boot of the target.
 func (o *op) spansBoots() bool {
 	if o.req.Action == "on" {
 		return true
@@ -56,7 +57,7 @@ func (o *op) spansBoots() bool {
 	return len(o.levels) > 0 && !slices.ContainsFunc(o.levels[0].steps, func(s step) bool { return !s.device.Unfences })
 }
 
-// bootID returns the incarnation that the result of an operation is about.
+// bootID returns the boot of the target to which an operation's result applies.
 func (c *Coordinator) bootID(m moment, o *op) string {
 	if o.spansBoots() {
 		return ""
@@ -67,9 +68,9 @@ func (c *Coordinator) bootID(m moment, o *op) string {
 	return o.req.BootID
 }
 
-// A condition tells the node that runs a fence device when to cancel the run. The values
-// are ordered from the condition that holds longest to the one that ends first. For
-// example, a node that has recovered from an outage has also stopped being absent.
+// A condition says when the node running a fence device must cancel the run. The values
+// are ordered from the longest-lasting condition to the shortest. For example, a node's
+// absence ends no later than its daemon outage.
 type condition int
 
 const (
@@ -88,7 +89,8 @@ func conditionOf(ifAbsent, ifUnusable bool) condition {
 	return always
 }
 
-// condition returns the condition under which at least one request of the operation still holds.
+// The condition method returns the longest-lasting [condition] among the operation's
+// requests.
 func (o *op) condition() condition {
 	least := conditionOf(o.req.IfAbsent, o.req.ifUnusable())
 	for _, r := range o.joined {
@@ -117,8 +119,8 @@ func (o *op) keepsOff() bool {
 	return wantsOff(o.req) || slices.ContainsFunc(o.joined, wantsOff)
 }
 
-// rebooted reports whether the target has rebooted since the boot that the operation is
-// about.
+// The rebooted method reports whether the target has rebooted since the boot that was to
+// be fenced.
 func (c *Coordinator) rebooted(m moment, o *op) bool {
 	if o.spansBoots() {
 		return false
@@ -133,7 +135,8 @@ func (c *Coordinator) rebooted(m moment, o *op) bool {
 	return t.BootedAt > o.aimedAt
 }
 
-// obsolete returns why the present step of the operation must not run, or "" if it may.
+// The obsolete method returns the reason to cancel the operation's current step, or "" if
+// the step may run.
 func (c *Coordinator) obsolete(m moment, o *op) string {
 	l := o.levels[0]
 	switch {

@@ -142,8 +142,8 @@ func levelsFor(root *etree.Element, target string) map[int][]string {
 
 const byName = "name"
 
-// levelKind returns a key for the way in which a level selects its targets. Levels with the same key belong
-// together.
+// levelKind returns a key that describes how a level selects its targets. Levels with the
+// same key belong together.
 func levelKind(l *etree.Element) string {
 	if document.Get(l, "target") != "" {
 		return byName

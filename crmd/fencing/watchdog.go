@@ -26,8 +26,9 @@ const (
 	WatchdogTimeout = "watchdog"
 	// WatchdogNote names the watchdog, or says why there is none.
 	WatchdogNote = "watchdog-note"
-	// WatchdogLease is how long, in milliseconds, the node may go on feeding its watchdog
-	// after it was last heard. Earlier releases do not set it.
+	// WatchdogLease is how long the node may keep feeding its watchdog after the other
+	// nodes last heard from it. The unit is milliseconds. Earlier releases do not set this
+	// attribute.
 	WatchdogLease = "watchdog-lease-ms"
 )
 
@@ -58,9 +59,11 @@ func withWatchdog(list []Device, wait time.Duration) []Device {
 }
 
 // WatchdogFor returns the watchdog device d with timeouts that are long enough for the
-// ring. The argument reform is how long the ring may need to install a new membership. The
-// timeouts allow for the target to stop feeding its watchdog, be reset and leave the ring.
-// Only then does the wait for the target's lease and watchdog begin.
+// ring. The reform argument is how long the ring may need to install a new membership.
+//
+// The timeouts cover two phases. First the target stops feeding its watchdog, is reset and
+// leaves the ring. Then the cluster waits for the target's [WatchdogLease] and watchdog
+// timeout to expire.
 func WatchdogFor(d Device, wait, reform time.Duration) Device {
 	params := map[string]string{}
 	maps.Copy(params, d.Params)

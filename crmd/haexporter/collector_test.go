@@ -73,7 +73,7 @@ func config(t *testing.T, file string) Config {
 	}
 }
 
-func TestExportsTheMetricsThatDashboardsUse(t *testing.T) {
+func TestCollectorExportsDashboardMetrics(t *testing.T) {
 	got := gather(t, config(t, "testdata/cib.xml"))
 	want := map[string]float64{
 		"pacemaker_nodes{node=alpha,status=dc,type=member}":                                                                                         1,

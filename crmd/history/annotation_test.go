@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// An older release merges its results into our records and leaves our annotations in place. If
-// the scheduler trusted them, it would see changed parameters and restart the instance forever.
-func TestAnnotationsOfAnEarlierOperationAreIgnored(t *testing.T) {
+// An older release merges its results into records written by this release, and leaves the
+// stale annotations in place. If the scheduler trusted those annotations, it would see
+// changed parameters and restart the instance forever.
+func TestStaleAnnotationsAreIgnored(t *testing.T) {
 	n := NewNode("1", "node1")
 	result := func(call int, action string) lrmd.Result {
 		key := fmt.Sprintf("%d:1:0:00000000-0000-0000-0000-000000000000", call)

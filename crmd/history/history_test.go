@@ -46,7 +46,7 @@ func text(n *Node, res lrmd.Result, meta *Metadata) string {
 
 // The expected records have the same attributes, attribute order and digests as those of
 // Pacemaker 2.1.5.
-func TestRecordsHavePacemakersForm(t *testing.T) {
+func TestRecordsMatchPacemakerFormat(t *testing.T) {
 	meta := &Metadata{Reloads: true, Restart: []string{"state"}, Private: []string{"passwd"}}
 	n := NewNode("1", "node1")
 	for _, tc := range []struct {
@@ -81,7 +81,7 @@ func ids(n *Node, res lrmd.Result) string {
 	return strings.Join(list, " ")
 }
 
-func TestRecordIDsOfEachResult(t *testing.T) {
+func TestRecordIDs(t *testing.T) {
 	notify := op("notify", 0, "9:2:0:"+uuid)
 	notify.Params["CRM_meta_notify_type"], notify.Params["CRM_meta_notify_operation"] = "post", "start"
 	for _, tc := range []struct {
@@ -106,7 +106,7 @@ func TestRecordIDsOfEachResult(t *testing.T) {
 	}
 }
 
-func TestStopUsesTheParametersOfTheStart(t *testing.T) {
+func TestStopUsesStartParameters(t *testing.T) {
 	n := NewNode("1", "node1")
 	n.Add(result(op("start", 0, "4:2:0:"+uuid), 1, 0, 0), OriginUpdate, nil)
 	if diff := cmp.Diff(map[string]string{"state": "/run/x"}, n.Resource("web").Started); diff != "" {
@@ -124,7 +124,7 @@ func TestStopUsesTheParametersOfTheStart(t *testing.T) {
 
 // A restarted controller rebuilds its history from the executor, and keeps the digests
 // that are already in the CIB.
-func TestRestoreKeepsTheRecordOfTheSameRun(t *testing.T) {
+func TestRestoreKeepsExistingDigests(t *testing.T) {
 	meta := &Metadata{Reloads: true, Restart: []string{"state"}}
 	before := NewNode("1", "node1")
 	start := result(op("start", 0, "4:2:0:"+uuid), 1, 0, 0)

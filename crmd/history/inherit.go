@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// ContinueAfter makes the sequence numbers of new records exceed those in an <lrm_resource>
-// element, which may be nil. The CIB still holds the numbers that an earlier controller assigned.
+// ContinueAfter makes new records continue the sequence numbers found in an <lrm_resource>
+// element. This is needed because the CIB still holds the numbers that an earlier
+// controller assigned. The element may be nil.
 func (r *Resource) ContinueAfter(recorded *etree.Element) {
 	for e := range document.Children(recorded, "lrm_rsc_op") {
 		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
@@ -23,8 +24,8 @@ func (r *Resource) ContinueAfter(recorded *etree.Element) {
 	}
 }
 
-// annotate adds the sequence number and other facts that the scheduler needs to new
-// records. It must be called before they replace the old records.
+// annotate adds information for the scheduler to new records, such as the sequence number.
+// Call it before the new records replace the old ones.
 func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 	sequence := r.sequenceFloor
 	for _, e := range r.Records { // any order: only the maximum matters
@@ -51,8 +52,8 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 	}
 }
 
-// inheritDigests copies the digests of the instance's start into the record of a promotion
-// or demotion. Without them, the scheduler would miss a parameter change.
+// inheritDigests copies the parameter digests from the start operation into a promote or
+// demote record. Without the digests, the scheduler would miss a parameter change.
 func inheritDigests(e, previous *etree.Element) {
 	var started *etree.Element
 	switch document.Get(previous, "operation") {

@@ -38,13 +38,13 @@ type Resource struct {
 	// Recurring holds the recurring operations that the executor is running, by operation
 	// key.
 	Recurring map[string]lrmd.Op
-	// The flag unproven is true if the last probe was inconclusive and only stops have
+	// The unproven field is true if the last probe was inconclusive and only stops have
 	// been attempted since.
 	unproven bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
-	// The map replaced holds the records that were overwritten by pending records, by ID
-	// and oldest first.
+	// The replaced field holds the records that pending records have overwritten. It is
+	// keyed by record ID, and each list is oldest first.
 	replaced map[string][]*etree.Element
 }
 
@@ -220,9 +220,9 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	return records
 }
 
-// findsActive reports whether a result other than a successful start shows that the
-// resource may be active with the operation's parameters. That is so if a probe found the
-// resource running, or if a start failed or timed out halfway.
+// findsActive reports whether a result shows that the resource may be active with the
+// operation's parameters. That is so if a probe found the resource running, or if a start
+// failed or timed out halfway. Successful starts are not covered here.
 func findsActive(res lrmd.Result) bool {
 	switch res.Op.Action {
 	case "monitor":
@@ -303,10 +303,11 @@ func InstanceParams(params map[string]string) map[string]string {
 	return out
 }
 
-// Restore rebuilds the history from a snapshot of the executor. If the CIB has a record
-// with the same transition key and call ID, that record is kept, because it has digests
-// that need the agent's metadata. Operations that are still running become pending
-// records.
+// Restore rebuilds the history from a snapshot of the executor. Operations that are still
+// running become pending records.
+//
+// If the CIB has a record with the same transition key and call ID, Restore keeps that
+// record. Its digests cannot be recomputed without the agent's metadata.
 func (n *Node) Restore(snap lrmd.Snapshot, state *etree.Element) {
 	old := n.recorded(state)
 	for id := range n.resources {

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestAMemberPassesThePhasesInOrder(t *testing.T) {
+func TestJoinPhasesAdvanceInOrder(t *testing.T) {
 	r := New(7)
 	m := messaging.MemberID{Node: 1, Client: 5}
 	if r.Request(m, 8) || r.Finalize(m) || r.Confirm(m, 8) {

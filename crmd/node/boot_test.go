@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 )
 
-func TestBootIDOfARelocatedNodeLastsAsLongAsItsRunDirectory(t *testing.T) {
+func TestBootIDChangesWhenRunDirectoryIsEmptied(t *testing.T) {
 	paths := daemon.Paths{Root: t.TempDir()}
 	boot := func() string {
 		if err := os.RemoveAll(paths.RunDir()); err != nil {

@@ -113,16 +113,17 @@ func Mask(e *etree.Element) {
 	}
 }
 
-// isSecret reports whether the name of an nvpair suggests a secret. It excludes fail counts and promotion scores,
-// whose names contain a resource name such as token-server.
+// isSecret reports whether the name of an nvpair suggests a secret. Fail counts and
+// promotion scores are never secret, even if they are named after a resource such as
+// token-server.
 func isSecret(e *etree.Element) bool {
 	name := document.Get(e, "name")
 	return secret.Named(name) && !strings.Contains(name, "#") && !strings.HasPrefix(name, "master-")
 }
 
-// Strip removes from a saved CIB everything that ACLs could hide from a user for whom
-// [Access.Blind] is false. It does not apply the current ACLs, because they do not cover
-// resources that have since been deleted.
+// Strip prepares a saved CIB for a restricted user. It removes every part that ACLs could
+// hide without making [Access.Blind] true. Strip does not apply the current ACLs, because
+// they do not cover resources that have since been deleted.
 func Strip(root *etree.Element) {
 	Mask(root)
 	strip(root, "/cib")

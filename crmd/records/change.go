@@ -29,8 +29,9 @@ type Change struct {
 	Words              []string // one line for each modification, without secrets
 }
 
-// Describe returns a description of a stored change, for a user for whom [Access.Blind] is
-// false. It modifies the patchsets in ch. The argument zone is the time zone of the nodes.
+// Describe returns a description of a stored change. [Access.Blind] must be false for the
+// user. Describe modifies the patchsets in ch. The zone argument is the time zone of the
+// nodes.
 func Describe(ch disk.Change, a Access, zone *time.Location) Change {
 	by := history.AuthorOf(ch)
 	_, version := history.Versions(ch)

@@ -17,7 +17,8 @@ type Records interface {
 	Access(ctx context.Context) (Access, error)
 	// Changes lists the recent configuration changes that this node has stored, newest first.
 	Changes(ctx context.Context) ([]Change, error)
-	// Reverse returns a change that undoes the write that produced the given epoch.
+	// Reverse finds the write that produced the given epoch, and returns a change that
+	// undoes it.
 	Reverse(ctx context.Context, epoch uint64) (merge.Change, error)
 	// Inputs lists the saved inputs, oldest first, and the nodes that answered.
 	Inputs(ctx context.Context) (inputs []Input, nodes []string, err error)

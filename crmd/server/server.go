@@ -39,8 +39,8 @@ type Controller interface {
 	As(u acl.User) crmd.Controller
 }
 
-// New returns a gRPC server for the controller. more lists the methods of any other services that the caller will
-// register on the server.
+// New returns a gRPC server for the controller. If the caller will register other services
+// on the server, it must pass their method tables as the last arguments.
 func New(c Controller, log *slog.Logger, more ...ipc.MethodTable) *ipc.Server {
 	methods := Methods()
 	for _, m := range more {
@@ -56,7 +56,7 @@ type service struct {
 	c Controller
 }
 
-// of returns the controller, restricted by the caller's permissions.
+// The "of" method returns the controller, restricted by the caller's permissions.
 func (s *service) of(ctx context.Context) crmd.Controller {
 	return s.c.As(acl.User(ipc.CallerOf(ctx, "")))
 }

@@ -24,8 +24,8 @@ type Action interface{ action() }
 // A Token links an action to the event that answers it, or an API call to its [Reply].
 type Token int
 
-// A Machine identifies an executor. Zero is this node's executor, and any other value is one attachment to a
-// remote node.
+// A Machine identifies an executor. Zero is this node's executor. Any other value
+// identifies a connection to a remote node; see [Attach].
 type Machine int
 
 // A Level is the severity of a log message.
@@ -55,8 +55,8 @@ type (
 	Write struct {
 		Token Token
 		Req   cib.Request
-		// History is the ID of a resource if the request only adds operation records of that resource to the
-		// status section. The shell may batch such writes.
+		// History is set if the request only adds operation records for one resource to
+		// the status section. It holds that resource's ID. Such writes may be batched.
 		History string
 		// Pending is set if the records only say that an operation has begun, so a later result may overwrite
 		// them.

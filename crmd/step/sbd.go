@@ -6,8 +6,8 @@ package step
 // Vouch tells the executor whether this node may keep running without its SBD disks. The
 // result arrives as a [Vouched] event.
 type Vouch struct {
-	// Sound is set if no fencing of this node can be in progress. The shell clears it unless the messaging daemon
-	// confirms that the node has quorum.
+	// Sound is set if it is certain that this node is not being fenced. The engine clears
+	// the field unless the messaging daemon confirms that the node has quorum.
 	Sound bool
 }
 

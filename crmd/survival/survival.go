@@ -24,8 +24,8 @@ type Input struct {
 	// failures of links and of the quorum device are not simulated.
 	Ring *conf.Config
 	Now  time.Time
-	// The field Only limits the report to the listed resources and their members. It also
-	// adds the scheduler's explanation of why a resource could not be placed.
+	// The Only field limits the report to the listed resources and their members. If it is
+	// set, the report also explains why the scheduler could not place a resource.
 	Only []string
 	// Canceled, if set, is called frequently. If it returns an error, the computation stops.
 	Canceled func() error
@@ -102,8 +102,8 @@ func Assess(in Input) (*Report, error) {
 	return rep, nil
 }
 
-// A Regression is a failure that resources survive before a configuration change but not
-// after the change.
+// A Regression is a failure that resources would no longer survive after a configuration
+// change.
 type Regression struct {
 	Outcome
 	Resources []string

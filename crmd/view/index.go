@@ -54,7 +54,7 @@ type Scope struct {
 	Config, Tickets bool
 	// Routine is set if only operation results, agents' private properties and the version have changed.
 	Routine bool
-	// The flag foreign is set if the change touches a property in crm_config that is not a
+	// The foreign field is set if the change touches a crm_config property that is not a
 	// known cluster option.
 	foreign bool
 	all     bool // any node_state may have changed
@@ -242,9 +242,9 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[part]b
 	return d
 }
 
-// updateOps reindexes the operation records of the resources that are listed, with their
-// previous entries, in the argument "was". If the argument "all" is true, it reindexes
-// every resource.
+// updateOps reindexes the operation records of some resources. The "was" argument lists
+// those resources with their previous entries. If the "all" argument is true, every
+// resource is reindexed.
 func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]string, all bool, d *Difference) {
 	for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		rsc := document.ID(r)

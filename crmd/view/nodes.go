@@ -19,7 +19,8 @@ func (c *Cluster) HasHistory(uuid string) bool {
 	return document.Child(c.NodeState(uuid), "lrm") != nil
 }
 
-// Excused returns why the absence of a node is no longer a reason to fence it, or "" if it still is.
+// Excused returns the reason why a node no longer needs fencing for its absence. It
+// returns "" if there is no such reason.
 func (c *Cluster) Excused(n *peer.Node) string {
 	switch {
 	case c.Record(n).Working():
@@ -32,9 +33,9 @@ func (c *Cluster) Excused(n *peer.Node) string {
 	return ""
 }
 
-// Recovered returns why a daemon outage is no longer a reason to fence a node, or "" if it
-// still is. While a member runs an older release, outages are not reported, so an outage
-// never counts as over.
+// Recovered returns the reason why a node no longer needs fencing for a daemon outage. It
+// returns "" if there is no such reason. While any member runs an older release, outages
+// are not reported, so an outage never counts as over.
 func (c *Cluster) Recovered(n *peer.Node) string {
 	switch r := c.Record(n); {
 	case r.IsStopped():
@@ -45,8 +46,9 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 	return ""
 }
 
-// MayUnfence reports whether this partition may unfence nodes on its own initiative. Without quorum it may not,
-// because that could undo a fencing by the partition that has quorum.
+// MayUnfence reports whether this partition may unfence nodes on its own initiative. A
+// partition without quorum may not, because it could restore a node that the quorate
+// partition has fenced.
 func (c *Cluster) MayUnfence() bool {
 	return c.HaveQuorum && c.Quorum.Quorate || c.Options.Text("no-quorum-policy") == "ignore"
 }

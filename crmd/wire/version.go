@@ -49,9 +49,9 @@ func (s Speaks) span() protocol.Range {
 	return protocol.Range{Oldest: version(s.Min), Newest: version(s.Max)}
 }
 
-// Refusal returns "" if a controller that supports s has a version in common with this release. Otherwise it
-// returns an explanation that says which side has to be upgraded. The text is meant to follow the node's name, as
-// in "node3 " + why.
+// Refusal checks whether the version range s overlaps with the range of this release. If
+// so, it returns "". Otherwise it returns a message that says which side has to be
+// upgraded. The message is meant to follow the node's name, as in "node3 " + why.
 func (s Speaks) Refusal(name string) string {
 	return Spoken().span().RefusalOf("controller protocol", name, s.span())
 }

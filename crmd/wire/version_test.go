@@ -25,7 +25,7 @@ func raw(t *testing.T, m any) []byte {
 	return b
 }
 
-func TestOnlyHandshakeMessagesAreAcceptedInUnsupportedVersions(t *testing.T) {
+func TestOnlyHandshakeMessagesBypassVersionCheck(t *testing.T) {
 	for _, v := range []int{0, Newest + 1} {
 		if _, err := Decode(raw(t, &Message{V: v, Shutdown: &Shutdown{To: 1}})); !errors.Is(err, ErrBad) {
 			t.Errorf("version %d: got %v", v, err)
@@ -47,7 +47,7 @@ func TestOnlyHandshakeMessagesAreAcceptedInUnsupportedVersions(t *testing.T) {
 }
 
 // The messages of the first release carry no version range.
-func TestVoteFromTheFirstReleaseImpliesVersionOne(t *testing.T) {
+func TestLegacyVoteImpliesVersionOne(t *testing.T) {
 	type vote struct {
 		Round, Name, FeatureSet string
 		DC                      bool
@@ -78,7 +78,7 @@ func TestVoteFromTheFirstReleaseImpliesVersionOne(t *testing.T) {
 }
 
 // A later version can add both message types and fields.
-func TestNewTypesAndFieldsAreNotSentToOlderMembers(t *testing.T) {
+func TestOlderMembersReceiveNoNewFields(t *testing.T) {
 	type grown struct {
 		Old int
 		New int `since:"2"`

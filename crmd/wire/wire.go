@@ -181,8 +181,9 @@ type FenceManual struct{ Target, Client, Origin string }
 type FenceHistory struct {
 	Events []FenceEvent
 	Heard  []FenceEvent `codec:",omitempty"` // learned from other nodes, for display only
-	// CutOff lists the nodes that a device has cut off and that have not been unfenced since. Unlike the history,
-	// users cannot clear it. ListsCutOff distinguishes an empty list from a message of an earlier release.
+	// CutOff lists the nodes that a device has cut off and that have not been unfenced
+	// since. Users can clear the history, but not this list. Earlier releases do not send
+	// the list, so ListsCutOff says whether it was sent.
 	CutOff      []string `codec:",omitempty"`
 	ListsCutOff bool     `codec:",omitempty"`
 }
@@ -197,8 +198,8 @@ type DCState struct {
 	Transition int
 }
 
-// An Ask requests the status of a node's controller. If the field To is 0, no controller
-// answers, because the sender only wants to see the message come back through the ring.
+// An Ask requests the status of a node's controller. If the To field is 0, no controller
+// answers. The sender then only wants to see the message come back through the ring.
 type Ask struct {
 	ID string
 	To messaging.NodeID

@@ -65,9 +65,9 @@ func isMigration(a *graph.Action) bool {
 	return a.Operation == "migrate_to" || a.Operation == "migrate_from"
 }
 
-// nodesOf returns the nodes whose action limits apply to an action. The limit of a cluster
-// node that hosts a remote connection applies neither to the connection's own actions nor
-// to actions on the remote node.
+// nodesOf returns the nodes whose action limits apply to an action. A cluster node may
+// host the connection to a remote node. Neither the connection's actions nor the remote
+// node's actions count toward the host's limit.
 func nodesOf(a *graph.Action) []string {
 	if a.OfConnection() {
 		return nil

@@ -292,8 +292,8 @@ func (m *Machine) finish(a *action, failed bool) {
 	m.release(a)
 }
 
-// release notifies the synapses that wait for an action that the action has finished. If
-// the action failed, only synapses with infinite priority count that input as satisfied.
+// release tells the dependent synapses that an action has finished. If the action failed,
+// only synapses with infinite priority count that input as satisfied.
 func (m *Machine) release(a *action) {
 	for _, dep := range m.dependents[a.src.ID] {
 		if a.failed && dep.src.Priority < transition.Infinity {

@@ -56,9 +56,9 @@ func (r ready) remove(s *synapse) {
 	}
 }
 
-// firing iterates over the ready synapses in graph order, and yields each synapse that the
-// concurrency limits allow at that point. Once a synapse is blocked, all others with the
-// same limits are skipped for the rest of the iteration.
+// The firing method iterates over the ready synapses in graph order, and yields those that
+// the concurrency limits allow. Once a synapse is blocked, all others with the same limits
+// are skipped for the rest of the iteration.
 func (r ready) firing(may func(*synapse) bool) iter.Seq[*synapse] {
 	var lanes [][]*synapse
 	for _, l := range r {

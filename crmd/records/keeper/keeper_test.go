@@ -72,7 +72,7 @@ func start(t *testing.T) (*Keeper, *cibtest.Net) {
 	return first, ring
 }
 
-func TestInputsComeFromTheNodesThatAnswer(t *testing.T) {
+func TestInputsAreCollectedFromReachableNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, ring := start(t)
 		r := k.As(acl.User{})

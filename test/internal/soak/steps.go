@@ -13,12 +13,12 @@ import (
 	"github.com/quorate/quorate/test/internal/soak/judge"
 )
 
-// An action performs one fault or administrator action. It first logs which reactions of
-// the cluster the step justifies.
+// An action performs one fault or administrator action. It first logs how the cluster is
+// allowed to react.
 type action func(c *cluster, ctx context.Context, s step)
 
-// faults maps the name of each fault that a cluster must survive to the function that
-// injects it.
+// The faults table maps each fault name to the function that injects the fault. A cluster
+// must survive all of them.
 var faults = map[string]action{
 	"power-loss":    (*cluster).powerLoss,
 	"remote-loss":   (*cluster).remoteLoss,

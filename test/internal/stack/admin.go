@@ -23,7 +23,7 @@ func (w *world) console(l Line, needs daemon) *machine {
 	return nil
 }
 
-// configure merges sections into the configuration. Each change carries a numbered note,
+// configure merges sections into the configuration. Each change carries a unique number,
 // so that the check for lost writes (G5) can recognize the change.
 func (w *world) configure(l Line, options, sections string) {
 	m := w.console(l, cibDaemon)
@@ -40,7 +40,7 @@ func (w *world) configure(l Line, options, sections string) {
 }
 
 // configureFor changes the configuration, and undoes the change when the step's duration
-// has passed. The function change returns the arguments for configure.
+// has passed. The callback returns the arguments for the configure method.
 func (w *world) configureFor(l Line, change func(on bool) (options, sections string)) {
 	options, sections := change(true)
 	w.configure(l, options, sections)

@@ -129,7 +129,7 @@ func (r *agentRun) outlive(lasts time.Duration) {
 	}))
 }
 
-// The method after runs f later, unless the agent has been killed or the machine has gone
+// The after method runs f later, unless the agent has been killed or the machine has gone
 // down by then.
 func (r *agentRun) after(d time.Duration, f func()) {
 	if r.op.Interval == 0 && r.spec != nil {
@@ -271,8 +271,8 @@ func (r *agentRun) actAsDevice() lrmd.ExitCode {
 	return outcome.OK
 }
 
-// stop stops the service only if the parameters describe it. Like many real agents, it
-// reports success when it finds nothing to stop.
+// The stop method stops the service only if the operation's parameters match the service.
+// Like many real agents, it reports success when it finds nothing to stop.
 func (r *agentRun) stop(s *service) {
 	if s == nil {
 		return

@@ -31,8 +31,8 @@ func (w *world) checkPromote(m *machine, s *service) {
 	w.checkRivals(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
 }
 
-// checkLeak checks that a service that is still running after its stop is not also active
-// elsewhere.
+// checkLeak handles a service that is still running after its stop. It checks that the
+// service is not also active elsewhere.
 func (w *world) checkLeak(m *machine, s *service) {
 	for _, o := range w.machines {
 		if o != m && s.spec.limit() == 1 && o.services[s.name].active() {
@@ -41,8 +41,8 @@ func (w *world) checkLeak(m *machine, s *service) {
 	}
 }
 
-// checkRivals checks that the number of other machines on which the instance has a given
-// role is below limit.
+// checkRivals counts the other machines on which the instance has the given role. It
+// checks that the count is below the limit.
 func (w *world) checkRivals(m *machine, instance string, limit int, role string, inRole func(*service) bool) {
 	rivals := 0
 	for _, o := range w.machines {
@@ -102,8 +102,8 @@ func (m *machine) inGroup() bool {
 	return m.procs[messagingDaemon].alive() && m.procs[controllerDaemon].alive() && m.bus.groups[controllerGroup] != nil
 }
 
-// undisturbed reports whether every running machine is a working member of the cluster. Only
-// then can the cluster keep an order between resources on different machines.
+// The undisturbed method reports whether every running machine is a working member of the
+// cluster. Only then can the cluster enforce ordering constraints across machines.
 func (w *world) undisturbed() bool {
 	for _, m := range w.machines {
 		if m.on && m.enabled && m.standing.lost {

@@ -14,8 +14,8 @@ import (
 // This file tracks the real state of each machine, and checks that no machine is fenced
 // without a cause (part of guarantee G3).
 
-// forgiveAfter is how long a machine must be a healthy member before an earlier fault
-// stops being a cause for fencing it.
+// forgiveAfter is how long a machine must stay a healthy member after a fault. From then
+// on, the fault no longer justifies fencing.
 const forgiveAfter = 15 * time.Second
 
 // joinTakes is how long a node may need to join and write its history after rings have merged.
@@ -31,8 +31,8 @@ type standing struct {
 	recoveredAt time.Duration // when it last became healthy
 	liedAbout   bool          // a device has falsely reported that it fenced this boot
 	unplugged   bool          // a fence device cannot turn it on
-	// The flag unaccounted is set from the time the machine goes down with active services
-	// until it is fenced or probed.
+	// The unaccounted field is set when the machine goes down with active services. It is
+	// cleared when the machine is fenced or probed.
 	unaccounted bool
 	// needsTicket is set when a resource with loss-policy=fence has run or failed in this boot.
 	needsTicket bool
@@ -42,13 +42,13 @@ type standing struct {
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
 	peerChangedAt map[*machine]time.Duration // when each other machine last entered or left its ring
 
-	// The field witnesses holds the controllers that know that the machine is safely down,
-	// and the reason why it is down.
+	// These fields record which controllers know that the machine is safely down, and why
+	// the machine is down.
 	witnesses []*controller
 	downBy    string
 	claims    int // how often a cluster node has connected to the remote machine
-	// The field ghosts holds the services that the machine ran when it was lost. They are
-	// kept until the machine is fenced or returns.
+	// The ghosts field holds the services that were running when the machine was lost.
+	// They are kept until the machine is fenced or returns.
 	ghosts map[string]*service
 }
 
@@ -72,7 +72,8 @@ func (w *world) wentDown(m *machine, why string) {
 	for _, s := range m.services {
 		s.spec.vanished = true
 	}
-	// A watchdog fences by time alone, and a guest is fenced by the recovery of its container.
+	// With watchdog fencing, the cluster only waits for a timeout. A guest is fenced by
+	// recovering its container.
 	if w.cfg.fencing == "device" && (m.remote == nil || m.remote.container == "") && !m.standing.liedAbout {
 		m.standing.ghosts = m.services
 	}
@@ -146,8 +147,8 @@ func (w *world) leftInOrder(b *bus) {
 	m.standing.ghosts = nil
 	// The connection to a remote node is a resource too, and stays active in maintenance mode.
 	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })
-	// A node without a CIB daemon cannot report its last stops, so the others cannot know of them.
-	// Neither can they know the history of a node that leaves in the middle of its join.
+	// The other nodes do not know this node's resource state in two cases. Either the node
+	// had no CIB daemon to report its last stops, or it left in the middle of its join.
 	st := &m.standing
 	reported := m.procs[cibDaemon].running() && w.now > st.mergedAt+joinTakes && !st.unaccounted
 	if len(m.services) == 0 && !connected && st.guilt == "" && reported {
@@ -162,15 +163,14 @@ func (w *world) remoteLeftInOrder(m, holder *machine) {
 	}
 }
 
-// The method claimed records that a cluster node has connected to a remote machine.
+// The claimed method records that a cluster node has connected to a remote machine.
 func (w *world) claimed(m *machine) {
 	m.standing.witnesses = nil
 	m.standing.claims++
 }
 
-// The method fenced records that a fence device has reported success. The argument
-// conclusive is true if the cluster can conclude from the success that the machine is
-// down.
+// The fenced method records that a fence device has reported success. The conclusive
+// argument is true if that success proves to the cluster that the machine is down.
 func (w *world) fenced(by *controller, target *machine, conclusive bool) {
 	target.standing.ghosts = nil
 	target.standing.resets++
@@ -180,8 +180,8 @@ func (w *world) fenced(by *controller, target *machine, conclusive bool) {
 	}
 }
 
-// witness notes that the controllers of a ring know that a machine is down, provided that the
-// ring holds together for long enough to pass the news on.
+// The witness method records that the controllers in a ring know that a machine is down.
+// This takes effect only if the ring lasts long enough to deliver the message.
 func (w *world) witness(m *machine, via *bus, why string) {
 	present, boots, plans := controllersOf(via), m.boots, m.bus
 	claims := m.standing.claims
@@ -198,7 +198,7 @@ func (w *world) witness(m *machine, via *bus, why string) {
 	})
 }
 
-// The method reported records the resource failures that an executor reports.
+// The reported method records the resource failures that an executor reports.
 func (w *world) reported(m *machine, res lrmd.Result) {
 	op := res.Op
 	w.activeAt = w.now
@@ -281,8 +281,8 @@ func (w *world) causeToFence(m *machine) string {
 	return ""
 }
 
-// checkFencing checks a fencing at the last moment at which the cluster could hold it back:
-// when the delay is over and the fence agent starts.
+// checkFencing checks that fencing is justified. It runs just as the fence agent starts,
+// after any delay. That is the cluster's last chance to cancel the fencing.
 func (w *world) checkFencing(by, target *machine) {
 	st := &target.standing
 	if st.requests > 0 {

@@ -62,8 +62,8 @@ func (w *world) disturb() {
 }
 
 // beforeStep decides whether a scenario step can justify stopping a healthy service. The
-// steps listed here cannot, provided that all resources were running as configured before
-// the step.
+// steps listed here never justify a stop if all resources were running as configured
+// beforehand.
 func (w *world) beforeStep(l Line) {
 	harmless := slices.Contains([]string{"write", "refresh", "cleanup", "clear-history", "step-clock"}, l.Verb)
 	if l.Verb == "kill" && !l.has("for") {
@@ -77,7 +77,8 @@ func (w *world) beforeStep(l Line) {
 	w.faultsUntil = max(w.faultsUntil, w.now)
 }
 
-// checkRecovery reports whether a recovery is outstanding that the cluster is able to perform.
+// checkRecovery reports whether the cluster still has a recovery to perform and is able to
+// perform it.
 func (w *world) checkRecovery() bool {
 	rc := &w.recovery
 	rc.stopping = slices.DeleteFunc(rc.stopping, func(m *machine) bool { return !m.stopping })
@@ -163,7 +164,8 @@ func (rc *recovery) read(root *etree.Element) {
 
 func (rc *recovery) setting(id string) string { return document.Get(rc.settings[id], "value") }
 
-// owed returns the first recovery action that the cluster ought to have taken and has not.
+// The owed method returns the first recovery action that the cluster should have taken but
+// has not.
 func (w *world) owed(root *etree.Element, able []*machine) (kind, what string) {
 	rc := &w.recovery
 	if slices.ContainsFunc(w.cfg.resources, w.leftAlone) {
@@ -182,8 +184,8 @@ func (w *world) owed(root *etree.Element, able []*machine) (kind, what string) {
 	return "", ""
 }
 
-// leftAlone reports whether the configuration tells the cluster not to recover the resource
-// from a failure that it has had.
+// leftAlone reports whether the resource has failed and is configured not to be recovered
+// from that failure.
 func (w *world) leftAlone(r *resource) bool {
 	if !slices.Contains([]string{"block", "stop", "ignore"}, r.line.text("on-fail", "")) {
 		return false
@@ -224,8 +226,8 @@ func (w *world) owedFor(r *resource, root *etree.Element, able []*machine) strin
 	return ""
 }
 
-// The method runs reports whether the resource is running, and is promoted if it is
-// promotable. If a machine is given, only that machine is considered.
+// The runs method reports whether the resource is running. A promotable resource must also
+// be promoted. If a machine is given, only that machine is considered.
 func (w *world) runs(r *resource, able []*machine, on *machine) bool {
 	for _, m := range w.machines {
 		if on != nil && m != on || m.remote == nil && m.side != able[0].side {
@@ -240,8 +242,8 @@ func (w *world) runs(r *resource, able []*machine, on *machine) bool {
 	return false
 }
 
-// eligible reports whether nothing keeps the resource off a node. A failure counts permanently,
-// because the checker does not follow what cleanups and failure timeouts erase.
+// eligible reports whether the resource may run on a node. A failure counts permanently,
+// because the checker does not track cleanups or failure timeouts.
 func (w *world) eligible(m *machine, r *resource) bool {
 	rc := &w.recovery
 	if m.stopping || rc.setting(m.name+"-standby") == "true" {
@@ -264,8 +266,9 @@ func (w *world) eligible(m *machine, r *resource) bool {
 	return true
 }
 
-// pinned reports whether a promotable clone with a limited number of instances may be
-// impossible to promote, because an instance stays on a node where it cannot be promoted.
+// The pinned method reports whether a promotable clone may be impossible to promote. This
+// can happen if the number of instances is limited and an instance stays on a node that
+// cannot promote it.
 func (w *world) pinned(r *resource, able []*machine) bool {
 	if r.kind != "promotable" || !r.line.has("max") {
 		return false

@@ -27,8 +27,8 @@ type ledger struct {
 
 type note struct {
 	id string
-	// The flag weak is set when the administrator has replaced disks or changed the set of
-	// nodes. A majority can then form in which no node has the write.
+	// The weak field is set when the administrator has replaced disks or changed the set
+	// of nodes. A majority can then form in which no node has the write.
 	weak bool
 }
 
@@ -93,8 +93,8 @@ func (w *world) wipe(m *machine) {
 	}
 }
 
-// The method published checks that a replica does not replace its CIB with a document that
-// lacks acknowledged writes.
+// The published method runs when a replica replaces its CIB. It checks that the new
+// document contains the acknowledged writes.
 func (w *world) published(m *machine, p *replica.Publish) {
 	if document.Child(p.Old, "configuration") != document.Child(p.New, "configuration") {
 		w.activeAt = w.now
@@ -116,8 +116,8 @@ func (w *world) published(m *machine, p *replica.Publish) {
 	}
 }
 
-// checkWritesAtEnd checks that the replicas of a partition with quorum have every write, if
-// all nodes are in that partition.
+// checkWritesAtEnd checks that every replica has every write. The check applies only if
+// all nodes are in one partition with quorum.
 func (w *world) checkWritesAtEnd() {
 	away := func(m *machine) bool { return m.configured && !m.healthy() }
 	if w.ledger.rival || slices.ContainsFunc(w.nodes, away) {

@@ -244,8 +244,8 @@ func (c *controller) act(a step.Action) {
 	}
 }
 
-// asItsRelease returns a message as the node's release sends it. The first release announces only
-// version 1 of the protocol.
+// asItsRelease converts a message to the form that the node's release would send. The
+// first release announces only version 1 of the protocol.
 func (c *controller) asItsRelease(m *wire.Message) *wire.Message {
 	if !c.m.oldRelease {
 		return m

@@ -77,14 +77,14 @@ type agentStart struct {
 	controller *controller // the target's controller at that moment
 }
 
-// hidesOutcome reports whether a fence agent's success leaves the cluster unsure that the
-// target runs nothing. That is possible only if the target has been a member again since
-// the agent began, and then in two cases.
+// hidesOutcome reports whether the cluster must still doubt that the target is down after
+// a fence agent has succeeded. That is possible only if the target has rejoined since the
+// agent began. There are two cases.
 //
 // If other nodes joined or left as well, the DC may never have seen the operation, or may
 // have closed it.
 //
-// If the target has a new controller, the success may be about an earlier boot. The new
+// If the target has a new controller, the agent may have fenced an earlier boot. The new
 // boot then has to be fenced too, unless the cluster is in contact with the target and has
 // probed every resource on it.
 func (w *world) hidesOutcome(run agentStart) bool {

@@ -15,7 +15,7 @@
 //
 // The ring is modeled by its guarantees: one order of messages and virtual synchrony. Each
 // side of a partition notices it at its own time, and each daemon joins its group at its own
-// time. The shells around the cores, the service manager, clocks, disks, resource agents, the
+// time. The daemons' I/O code, the service manager, clocks, disks, resource agents, the
 // link to remote nodes, watchdogs and the fence device are models too.
 //
 // The simulation does not cover the Totem protocol itself, quorum devices, SBD, fabric

@@ -92,7 +92,8 @@ func (w *world) loopDaemon(l Line) {
 	}
 }
 
-// freezeMachine stops all daemons of a machine for a time. Its services and its watchdog go on.
+// freezeMachine pauses all daemons of a machine for a time. The machine's services and
+// watchdog keep running.
 func (w *world) freezeMachine(l Line) {
 	m := w.pick(l.text("node", "dc"))
 	if !m.on {
@@ -121,7 +122,8 @@ func (w *world) shutDown(l Line) {
 	}
 }
 
-// bringBack starts a machine again after a time, unless a later step has other plans for it.
+// bringBack starts a machine again after a delay, unless a later step has changed when the
+// machine returns.
 func (w *world) bringBack(m *machine, after time.Duration, l Line) {
 	m.plans++
 	plan := m.plans
@@ -139,9 +141,9 @@ func (w *world) bringBack(m *machine, after time.Duration, l Line) {
 	})
 }
 
-// coldStart takes all nodes down and starts them one after the other. The step's argument
-// "empty" says how many of the nodes that start first have been replaced and have empty
-// disks.
+// coldStart takes all nodes down and starts them one after the other. If the step has the
+// argument empty=N, the first N nodes start with empty disks, as if they had been
+// replaced.
 func (w *world) coldStart(l Line) {
 	left := len(w.nodes)
 	down := func() {

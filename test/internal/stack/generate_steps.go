@@ -26,7 +26,7 @@ var (
 	}
 )
 
-// The list provoked holds the moments that usually follow an outage, such as a fencing or
+// The provoked table lists the events that usually follow an outage, such as a fencing or
 // a join.
 var provoked = map[string][]string{
 	"power-off":  {"fence", "fence", "start", "join", "merge"},
@@ -36,7 +36,7 @@ var provoked = map[string][]string{
 	"cold-start": {"merge", "join", "probe", "start"},
 }
 
-// The method some draws from a list the one or two step verbs that a scenario uses.
+// The "some" method picks one or two step verbs from a list, for use in a scenario.
 func (g *generator) some(verbs []string) []string {
 	first := oneOf(g, verbs...)
 	if g.percent(40) {
@@ -97,8 +97,8 @@ func (g *generator) drawEpisode(condition, work string, interferences []string, 
 	}
 }
 
-// moment returns an event that is likely to follow a step and that the next step can wait
-// for. It prefers slow actions.
+// The moment method returns an event for the next step to wait for. It picks an event that
+// is likely to follow the given step, and prefers slow actions.
 func (g *generator) moment(verb string) string {
 	if moments := provoked[verb]; moments != nil {
 		return oneOf(g, moments...)

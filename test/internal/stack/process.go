@@ -65,7 +65,7 @@ func (p *process) alive() bool { return p != nil && !p.dead }
 // running reports whether the process exists and is not paused.
 func (p *process) running() bool { return p.alive() && p.paused == 0 }
 
-// The method after runs f in the process when the duration d has passed.
+// The after method runs f in the process when the duration d has passed.
 func (p *process) after(d time.Duration, f func()) { p.w.schedule(p.w.now+d, p, f) }
 
 // post runs f in the process after a short delay, behind the earlier events of the stream.
@@ -74,9 +74,9 @@ func (p *process) post(s stream, f func()) {
 	p.w.schedule(p.last[s], p, f)
 }
 
-// call simulates a request to a server process. It runs the function handle in the server.
-// That function replies by passing a callback to answer, and the callback runs in the
-// caller. If the server is absent or dies before it replies, the function lost runs
+// The call method simulates a request to a server process. The "handle" function runs in
+// the server. It replies by passing a callback to "answer", and that callback runs in the
+// caller. If the server is absent or dies before replying, the "lost" function runs
 // instead.
 func (p *process) call(server *process, handle func(answer func(func())), lost func()) {
 	if !server.alive() {
@@ -119,7 +119,7 @@ func (p *process) resume() {
 	}
 }
 
-// retry runs f after the pause that the daemons make between attempts to connect.
+// retry runs f after the delay that real daemons use between connection attempts.
 func (p *process) retry(attempt int, f func()) {
 	p.after(min(50*time.Millisecond<<min(attempt, 6), 2*time.Second), f)
 }

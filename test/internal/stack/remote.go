@@ -190,9 +190,9 @@ func (s *session) poll() {
 	c.after(linkPoll, s.poll)
 }
 
-// isEndlessReconnect reports whether an operation belongs to the attempts to reach a remote node
-// that stays off after the last fault. With reconnect_interval, the administrator has asked for
-// these attempts to go on forever, so they do not keep a run from ending.
+// isEndlessReconnect reports whether an operation tries to reach a remote node that will
+// never return. With reconnect_interval set, such attempts repeat forever by design. The
+// simulation therefore does not wait for them to end.
 func (w *world) isEndlessReconnect(op lrmd.Op) bool {
 	if !w.script.done() || w.now <= w.faultsUntil {
 		return false

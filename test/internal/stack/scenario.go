@@ -73,7 +73,7 @@ func (l Line) String() string {
 
 func (l Line) isStep() bool { return !slices.Contains(configVerbs, l.Verb) }
 
-// The method with returns the line with one more argument. An empty value adds nothing.
+// The "with" method returns the line with one more argument. An empty value adds nothing.
 func (l Line) with(name string, value any) Line {
 	if text := fmt.Sprint(value); text != "" {
 		l.Args = append(slices.Clip(l.Args), Arg{name, text})

@@ -28,7 +28,7 @@ func TestStoredScenariosKeepTheGuarantees(t *testing.T) {
 	}
 }
 
-func TestAScenarioSurvivesPrintingAndParsing(t *testing.T) {
+func TestScenarioTextRoundTrip(t *testing.T) {
 	for seed := range uint64(500) {
 		want := Generate(seed)
 		got, err := Parse(want.String())
@@ -41,7 +41,7 @@ func TestAScenarioSurvivesPrintingAndParsing(t *testing.T) {
 	}
 }
 
-func TestParseNamesTheLineThatIsWrong(t *testing.T) {
+func TestParseReportsTheInvalidLine(t *testing.T) {
 	for _, text := range []string{"cluster\nexplode", "cluster\nkill crmd"} {
 		if _, err := Parse(text); err == nil || !strings.HasPrefix(err.Error(), "line 2: ") {
 			t.Errorf("Parse(%q) = %v, want an error about line 2", text, err)
@@ -49,7 +49,7 @@ func TestParseNamesTheLineThatIsWrong(t *testing.T) {
 	}
 }
 
-func TestASeedAlwaysRunsTheSameWay(t *testing.T) {
+func TestSimulationIsDeterministic(t *testing.T) {
 	for seed := uint64(1); seed <= 12; seed++ {
 		var first, second bytes.Buffer
 		_ = Run(Generate(seed), &first)
@@ -63,7 +63,7 @@ func TestASeedAlwaysRunsTheSameWay(t *testing.T) {
 	}
 }
 
-func TestShrinkingRemovesStepsThatDoNotCauseTheFailure(t *testing.T) {
+func TestShrinkRemovesIrrelevantSteps(t *testing.T) {
 	s, err := Parse("cluster nodes=4\nresource name=web\nwrite times=2\nfreeze node=dc for=3s after=1s\nrefresh")
 	if err != nil {
 		t.Fatal(err)

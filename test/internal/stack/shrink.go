@@ -5,8 +5,8 @@ package stack
 
 import "slices"
 
-// Shrink returns a scenario that fails with the same signature as s, and from which no single
-// line or argument can be removed without losing that failure.
+// Shrink reduces s to a minimal scenario that fails with the same signature. Removing any
+// one line or argument from the result makes that failure disappear.
 func Shrink(s Scenario, signature string) Scenario {
 	return shrink(s, func(candidate Scenario) bool {
 		f := Run(candidate, nil)

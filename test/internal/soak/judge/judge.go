@@ -37,9 +37,9 @@ type instance struct{ resource, node string }
 type Judge struct {
 	cfg Config
 
-	// holding contains the instances that may be active. For the promotable clone, it
-	// contains the instances that may be promoted. The value is true once the start or
-	// promotion has completed.
+	// The holding field contains the instances that may be active. For the promotable
+	// clone, it contains the instances that may be promoted. The value is true once the
+	// start or promotion has completed.
 	holding  map[instance]bool
 	clones   map[instance]bool // active instances of the promotable clone
 	unfenced map[instance]bool // instances on a lost node that has been neither fenced nor probed
