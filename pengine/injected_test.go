@@ -31,8 +31,8 @@ func running(pairs ...string) string {
 	return b.String()
 }
 
-// first returns a function that removes the inputs of an action from a graph, so that the
-// action runs before all others.
+// The first function returns a graph mutation. The mutation removes an action's inputs, so
+// that the action runs before all others.
 func first(key string) func(g *graph.Graph) {
 	return func(g *graph.Graph) {
 		for i, s := range g.Synapses {
@@ -46,8 +46,8 @@ func first(key string) func(g *graph.Graph) {
 	}
 }
 
-// extra returns a function that adds a resource action to a graph. The action runs before
-// all others.
+// The extra function returns a graph mutation. The mutation adds a resource action that
+// runs before all others.
 func extra(rsc, task, node string) func(g *graph.Graph) {
 	return func(g *graph.Graph) {
 		g.Synapses = slices.Insert(g.Synapses, 0, &graph.Synapse{ID: 1000, Actions: []*graph.Action{{

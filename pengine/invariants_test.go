@@ -285,8 +285,8 @@ func checkOrder(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// inside reports whether the resource with ID a runs, or will run, on a guest node that
-// the resource with ID b launches.
+// The inside method reports whether resource a runs, or will run, on a guest node launched
+// by resource b. Both arguments are resource IDs.
 func (w *walk) inside(a, b string) bool {
 	for _, m := range w.members(a) {
 		for _, node := range append(w.where(m), w.plan.landing[historyName(m)]...) {
@@ -407,8 +407,8 @@ func checkQuorum(w *walk, a *graph.Action, r *status.Resource) string {
 }
 
 // checkCapacity checks that no start exceeds a node's capacity. It ignores unmanaged
-// resources because, as in Pacemaker, their utilization counts only against the resources
-// that are assigned after them.
+// resources. As in Pacemaker, the utilization of an unmanaged resource affects only the
+// resources that are assigned later.
 func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || !begins(a) || w.c.Options.Placement == "default" {
 		return ""

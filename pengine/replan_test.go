@@ -331,7 +331,7 @@ func (d *dc) active() string {
 
 // If no events occur, the same resources must be active in the end no matter how often the DC
 // replans. Clusters that may never become stable are excluded, as in TestClusterBecomesStable.
-func TestReplanningAloneDoesNotChangeWhichResourcesRun(t *testing.T) {
+func TestReplanningKeepsTheSameResourcesActive(t *testing.T) {
 	atLeast(t, 300)
 	rapid.Check(t, func(t *rapid.T) {
 		root := drawWorld(t)
@@ -356,9 +356,8 @@ func TestReplanningAloneDoesNotChangeWhichResourcesRun(t *testing.T) {
 	})
 }
 
-// settle executes transitions until a transition is empty, and reports whether that point
-// was reached. After each action result, it calls the function again() to decide whether
-// to replan.
+// The settle method executes transitions until one is empty, and reports whether that
+// happened. After each action result, the callback decides whether to replan.
 func (d *dc) settle(again func() bool) bool {
 	for range 6 {
 		d.compute()

@@ -125,8 +125,8 @@ func smallCluster(t *testing.T, resources, constraints string) *etree.Element {
 		`<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`, resources, constraints))
 }
 
-// until executes transitions until op is the only running action. The argument first is an
-// optional edit that triggers op. It is applied once the cluster is stable.
+// The until method executes transitions and stops when op is the only running action. The
+// optional edit is applied once the cluster is stable, in order to trigger op.
 func (d *dc) until(op string, first edit) {
 	for range 5 {
 		d.compute()
@@ -148,7 +148,7 @@ func (d *dc) until(op string, first edit) {
 // If an action succeeds while the scheduler is running, the result is merged into the new
 // plan. If the action fails, its resource waits for the next plan, which is requested
 // immediately.
-func TestPlanAccountsForResultsThatArriveDuringScheduling(t *testing.T) {
+func TestPlanIncludesLateActionResults(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		d := &dc{t: t, root: smallCluster(t, dummy("a")+dummy("b")+dummy("x"), `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`)}
 		d.until("a_start_0@node1", nil)
@@ -205,7 +205,7 @@ func TestNewDCWaitsForPendingOperations(t *testing.T) {
 }
 
 // Show must not modify the CIB, because the DC continues to use it.
-func TestLedgerShowDoesNotModifyCIB(t *testing.T) {
+func TestLedgerLeavesCIBUnchanged(t *testing.T) {
 	for _, op := range []string{"a_monitor_0@node1", "a_start_0@node1", "a_monitor_10000@node1"} {
 		d := &dc{t: t, root: smallCluster(t, dummy("a")+dummy("b"), "")}
 		d.until(op, nil)

@@ -38,8 +38,8 @@ type Keeper struct {
 	Given string   // the directory in which the administrator may put cert.pem and key.pem
 	State string   // the directory of the self-signed certificate
 	Names []string // the host names and addresses that the certificate must cover
-	// Addresses holds further IP addresses to add to a new certificate. A change to them
-	// does not trigger a renewal, because floating addresses come and go with their
+	// Addresses holds extra IP addresses for a new certificate. Changing this list does
+	// not renew the certificate, because floating addresses come and go with their
 	// services.
 	Addresses []string
 	Now       func() time.Time

@@ -34,8 +34,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Cluster simulates the daemons of one node. Set its fields before the calls that they
-// affect.
+// A Cluster simulates the daemons of one node. Set each field before calling a method that
+// uses the field.
 type Cluster struct {
 	Failures    []string     // operations that fail, as RSC_OP_INTERVAL@NODE=RC
 	Frozen      bool         // if true, the scheduler does not react to writes

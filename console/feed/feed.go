@@ -22,9 +22,9 @@ const (
 	pollPeriod = 500 * time.Millisecond
 	slowPolls  = 10 // the slow checks run only once every slowPolls polls
 	askTimeout = 3 * time.Second
-	// maxBacklog limits the number of queued CIB patchsets. Applying patchsets requires a
-	// copy of the document, so they are queued until a reader asks for the CIB or the
-	// cluster is idle.
+	// maxBacklog limits the number of queued CIB patchsets. Applying a patchset requires
+	// copying the CIB. The feed therefore queues patchsets until a reader asks for the CIB
+	// or the cluster is idle.
 	maxBacklog = 500
 )
 

@@ -34,8 +34,8 @@ type past struct {
 	moments map[records.Input]*view.Moment // nil for an input that is not a valid CIB
 }
 
-// Inputs returns the saved scheduler inputs, oldest first, and the nodes that answered the
-// request for them.
+// Inputs asks the nodes for their saved scheduler inputs. It returns the inputs, oldest
+// first, and the nodes that answered.
 func (f *Feed) Inputs(ctx context.Context) ([]records.Input, []string, error) {
 	p := &f.past
 	p.mu.Lock()
@@ -124,9 +124,9 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 	return list, wanted
 }
 
-// recall loads the requested scheduler inputs in the background, newest first. Each
-// request keeps it working for only a short time, so loading stops when no page asks for
-// the inputs anymore.
+// The recall method loads the requested scheduler inputs in the background, newest first.
+// Loading continues for only a short time after each request, so it stops once pages no
+// longer ask for the inputs.
 func (f *Feed) recall(ctx context.Context) {
 	for {
 		select {

@@ -2,11 +2,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 
 // Package form defines the console's forms, validates their input, and applies the change
-// to a configuration. It is pure. The fields come from agent metadata, cib/options and the
-// recipes of the crm shell.
+// to a configuration. It does no I/O. The fields come from agent metadata, cib/options and
+// the recipes of the crm shell.
 //
-// For each field, a form submits both the new value and the value that it originally
-// displayed. Only fields in which the two differ are applied. A form therefore never
-// reverts a concurrent change, and it can leave a secret unchanged without knowing the
+// For each field, the browser submits both the new value and the value that was originally
+// displayed. A field is applied only if the two values differ. A form therefore never
+// reverts a concurrent change, and can leave a secret unchanged without knowing the
 // secret.
 package form

@@ -211,7 +211,8 @@ func (f *Form) freeID(want string) string {
 	return id
 }
 
-// split divides fields into those to show, with the required ones first, and those to collapse.
+// The split function divides fields into two lists: visible fields and collapsed fields.
+// In the visible list, required fields come first.
 func split(fields []*Field) (shown, rest []*Field) {
 	var set []*Field
 	for _, f := range fields {

@@ -22,12 +22,12 @@ import (
 
 const (
 	tick = 200 * time.Millisecond
-	// stepTimeout is how long the console waits for one step. A move or a restart changes
-	// the configuration temporarily. The cluster itself rolls that change back after
-	// stepTimeout, in case this node has died.
+	// stepTimeout is how long the console waits for one step. It is also the lifetime of
+	// the temporary configuration change that a move or a restart makes. After this time
+	// the cluster rolls the change back, even if this node has died.
 	stepTimeout = 30 * time.Minute
-	// grace is how long the cluster must be idle before a planned action that has not
-	// happened counts as a failure.
+	// The grace period starts when the cluster becomes idle. If a planned action has not
+	// happened by the end of the period, the action counts as failed.
 	grace = 5 * time.Second
 )
 
@@ -55,8 +55,8 @@ type Job struct {
 	progress Progress // guarded by mu
 }
 
-// Begin starts a job. If the plan starts with a write, Begin performs that write. If a
-// timer is given, the cluster rolls the write back unless it is confirmed in time.
+// Begin starts a job. If the plan's first step is a write, Begin performs the write. If a
+// timer is given, the write must be confirmed in time, or else the cluster rolls it back.
 // [Job.Run] runs the remaining steps.
 func Begin(ctx context.Context, f *feed.Feed, s *view.Scene, p *plan.Plan, timer time.Duration) (*Job, error) {
 	p.After = nil // drop the resulting CIB to save memory

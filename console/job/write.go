@@ -118,8 +118,9 @@ func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoc
 	return 0, errors.New("the change was not applied because the cluster status keeps changing; try again")
 }
 
-// write applies a step's change. If the configuration was changed concurrently, it fails unless the
-// step reverts a temporary change.
+// The write method applies a step's change. It fails if someone else has changed the
+// configuration in the meantime. A step that reverts a temporary change is exempt from
+// this check.
 func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) error {
 	root, err := read(ctx, j.feed.Store, false)
 	if err != nil {

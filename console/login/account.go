@@ -51,8 +51,8 @@ func Shadow(ctx context.Context, name string, password []byte) error {
 	return nil
 }
 
-// Saslauthd returns a password check that uses the saslauthd on the given socket, with the PAM
-// service quorate-console.
+// Saslauthd returns a function that checks passwords. The function asks the saslauthd
+// daemon on the given socket, using the PAM service quorate-console.
 func Saslauthd(socket string) func(context.Context, string, []byte) error {
 	return func(ctx context.Context, name string, password []byte) error {
 		conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)

@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// A Session is a connection to a login helper process that runs as a logged-in user. It is
-// safe for concurrent use.
+// A Session is a connection to a login helper process. The process runs as the logged-in
+// user. A Session is safe for concurrent use.
 type Session struct {
 	// Identity is the same for sessions with the same user and groups.
 	Identity string

@@ -27,8 +27,8 @@ type Helper struct {
 	Log     io.Writer
 	// Verify checks a password; see [Shadow] and [Saslauthd].
 	Verify func(ctx context.Context, name string, password []byte) error
-	// Become switches this process to a user and returns a string that identifies the user
-	// and the user's groups; see [Become].
+	// Become switches this process to a user. It returns a string that identifies the user
+	// and the user's groups. See the function [Become].
 	Become func(ctx context.Context, name string) (string, error)
 }
 

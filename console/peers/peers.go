@@ -62,8 +62,9 @@ type Peer struct {
 	URL string
 }
 
-// Fetch queries the consoles that a file lists as lines of the form "NAME URL PIN TOKEN". Lines
-// with the same name are nodes of one cluster, and the first of them that answers is used.
+// Fetch queries the consoles listed in a file. Each line has the form "NAME URL PIN
+// TOKEN". Lines with the same name are nodes of one cluster, and Fetch uses the first node
+// that answers.
 func Fetch(ctx context.Context, file string) ([]Peer, error) {
 	text, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -173,8 +173,8 @@ func (b *builder) compare() {
 	}
 }
 
-// regressions lists the single failures that services survive now but would not survive
-// after the plan is applied.
+// The regressions method finds where the plan weakens fault tolerance. It lists each
+// single failure that a service survives now but would not survive after the plan.
 func (b *builder) regressions() {
 	list, err := survival.Regressions(survival.Input{CIB: b.start, Now: b.Now, Canceled: b.Hurried}, b.paper)
 	if err != nil && !errors.Is(err, survival.ErrNoNodes) {
@@ -192,8 +192,8 @@ func (b *builder) regressions() {
 	}
 }
 
-// outage estimates a service's downtime. It uses the time that each of the interrupting
-// operations took when it last ran.
+// The outage method estimates a service's downtime. The estimate is based on how long each
+// interrupting operation took the last time.
 func (b *builder) outage(s *view.Service, moves []Move) string {
 	var total time.Duration
 	interrupted, known := false, true

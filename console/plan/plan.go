@@ -85,8 +85,8 @@ type Input struct {
 	Scene    *view.Scene
 	Now      time.Time
 	Describe func(agent string) (metadata.Agent, error)
-	// Undo looks up the change that a request with do=undo refers to. It returns that
-	// change's title and its inverse.
+	// Undo handles a request with do=undo. It looks up the change to undo, and returns the
+	// change's title and the inverse change.
 	Undo func(url.Values) (string, merge.Change, error)
 	// If the callback Canceled returns an error, planning stops with that error. If the
 	// callback Hurried returns an error, planning continues but skips the analysis of
@@ -161,8 +161,8 @@ func (b *builder) write(kind Kind, next *etree.Element) error {
 	if change.Empty() && kind != TakeBack {
 		return nil
 	}
-	// If ACLs hide parts of the CIB from the user, the visible part may have been invalid
-	// even before the change. In that case, leave validation to the CIB daemon.
+	// The part of the CIB that ACLs let the user see may be invalid on its own. If that
+	// part was invalid before the change, leave validation to the CIB daemon.
 	if faults := schema.Validate(next, nil); len(faults) > 0 && len(schema.Validate(b.first, nil)) == 0 {
 		return fmt.Errorf("the configuration would not be valid: %s: %s", strings.TrimPrefix(faults[0].Path, "/cib/configuration/"), faults[0].Msg)
 	}
@@ -171,13 +171,15 @@ func (b *builder) write(kind Kind, next *etree.Element) error {
 	return b.step(Step{Kind: kind, Change: change})
 }
 
-// configure replaces the configuration section of the first CIB with that of the second.
+// The configure function copies the configuration section from the second CIB into the
+// first, replacing the existing section.
 func configure(root, from *etree.Element) {
 	root.RemoveChild(document.Child(root, "configuration"))
 	root.InsertChildAt(0, document.Clone(document.Child(schema.Current(from), "configuration")))
 }
 
-// step adds a step whose direct effect has already been applied to the simulated CIB.
+// The step method adds a step to the plan. The caller must already have applied the step's
+// direct effect to the simulated CIB.
 func (b *builder) step(s Step) error {
 	b.Steps = append(b.Steps, s)
 	return b.settle()

@@ -109,8 +109,8 @@ func planText(p *Plan) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestConsoleCanShowAndPlanEveryCIBInTheCorpus checks that third-party CIBs do not cause panics.
-func TestConsoleCanShowAndPlanEveryCIBInTheCorpus(t *testing.T) {
+// TestConsoleHandlesEveryCorpusCIB checks that third-party CIBs do not cause panics.
+func TestConsoleHandlesEveryCorpusCIB(t *testing.T) {
 	inputs, _ := filepath.Glob(cmp.Or(os.Getenv("CONSOLE_CORPUS"), "../../pengine/explain/testdata/*.xml"))
 	shown := 0
 	for _, file := range inputs {

@@ -69,7 +69,8 @@ func (b *builder) choose(name, label string, choices ...string) (string, error) 
 	return answer, nil
 }
 
-// home returns the nodes on which a service is promoted or, if it is not promotable, active.
+// The home function returns the nodes on which a service is active. For a promotable
+// service, it returns the nodes on which the service is promoted.
 func home(s *view.Service) []string {
 	if s.Promotable {
 		return s.Promoted
@@ -77,8 +78,8 @@ func home(s *view.Service) []string {
 	return s.On
 }
 
-// target adds a choice of node to the dialog. The nodes that the service could move to are
-// listed first.
+// The target method adds a node selector to the dialog. Nodes that the service could move
+// to are listed first.
 func (b *builder) target(s *view.Service) (string, error) {
 	var likely, rest []string
 	for i, n := range b.Scene.Nodes {

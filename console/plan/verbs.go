@@ -24,8 +24,8 @@ import (
 )
 
 // editTimer is the default time after which an unconfirmed edit is rolled back. Standby,
-// maintenance, start and stop are never rolled back automatically, because a node that
-// left standby in the middle of a repair could do harm.
+// maintenance, start and stop are never rolled back automatically. Such a rollback could
+// do harm, for example by ending a node's standby during a repair.
 const editTimer = 5 * time.Minute
 
 func verbs() map[string]func(*builder) error {

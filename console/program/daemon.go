@@ -117,8 +117,8 @@ func addresses() []string {
 	return list
 }
 
-// holder describes the process that listens on a port. Without root privileges, it can
-// determine only the user who owns the process.
+// The holder function describes the process that listens on a port. Without root
+// privileges, the description contains only the process's owner.
 func holder(address string) string {
 	_, port, _ := net.SplitHostPort(address)
 	port = cmp.Or(port, defaultPort)

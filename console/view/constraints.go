@@ -76,8 +76,8 @@ func order(e *etree.Element, sets []string) string {
 	return text
 }
 
-// setsOf describes a constraint's resource sets. It lists the members of a sequential set
-// separately, and any other set as one item.
+// setsOf describes a constraint's resource sets as a list. A sequential set yields one
+// item per member. Any other set yields a single item.
 func setsOf(e *etree.Element) []string {
 	var out []string
 	for set := range document.Children(e, "resource_set") {

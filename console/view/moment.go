@@ -131,11 +131,12 @@ type Chapter struct {
 	Undoable bool
 }
 
-// Story converts summaries of scheduler runs into entries for the History page. It takes
-// the runs oldest first and returns the entries newest first. It omits runs that add
-// nothing new, except the chosen run. A configuration change that caused no action has no
-// saved scheduler input, so it gets an entry without a name. If toNow is true, changes
-// after the last run are included.
+// Story converts summaries of scheduler runs into entries for the History page. The runs
+// must be sorted oldest first. The entries are returned newest first.
+//
+// Runs that add nothing new are omitted, except for the chosen run. If a configuration
+// change caused no action, no scheduler input was saved, so the change's entry has no
+// name. If toNow is true, changes after the last run are included.
 func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	var story []Chapter
 	changes := s.Recent(len(s.Changes))
@@ -229,7 +230,8 @@ type Span struct {
 	Promoted bool
 }
 
-// Strip returns the periods between from and to during which a service was placed on a node.
+// Strip returns the periods during which a service was placed on a node, within the given
+// time range.
 func Strip(moments []*Moment, service, node string, from, to time.Time) []Span {
 	percent := func(t time.Time) float64 {
 		return math.Round(1000*min(1, max(0, t.Sub(from).Seconds()/max(1, to.Sub(from).Seconds())))) / 10

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Configuration returns a copy of a CIB without its status and without the rollback record of an
-// unconfirmed commit.
+// Configuration returns a copy of a CIB with two parts removed: the status section, and
+// the data needed to roll back an unconfirmed change.
 func Configuration(root *etree.Element) *etree.Element {
 	out := &etree.Element{Tag: root.Tag, Attr: slices.Clone(root.Attr)}
 	if c := document.Child(root, "configuration"); c != nil {

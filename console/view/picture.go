@@ -136,8 +136,8 @@ func (p *Picture) Node(name string) *Node {
 	return nil
 }
 
-// Down lists the services that should be running but are not. Services on which the
-// cluster is not currently acting come first.
+// Down lists the services that should be running but are not. The list starts with the
+// services that have no action in progress.
 func (p *Picture) Down() []*Service {
 	var stuck, coming []*Service
 	for _, s := range p.Services {

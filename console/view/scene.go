@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Facts holds what the node that serves the console knows in addition to the CIB.
+// Facts holds information that is not in the CIB. The information comes from the node that
+// serves the console.
 type Facts struct {
 	Self       string
 	Ring       messaging.Status
@@ -165,7 +166,7 @@ func (s *Scene) concerns() []string {
 	return list
 }
 
-// Trial returns the commit that is waiting for confirmation, or nil.
+// Trial returns the configuration change that is waiting for confirmation, or nil.
 func (s *Scene) Trial() *trial.Trial {
 	if t, ok := trial.Pending(s.Root); ok {
 		return &t

@@ -17,8 +17,8 @@ type Cell struct {
 	Active bool
 }
 
-// A Service is a top-level resource. It can also stand for one primitive inside such a
-// resource, with all of the primitive's instances.
+// A Service is a top-level resource, or one primitive inside a top-level resource. In the
+// second case, the Service covers all instances of the primitive.
 type Service struct {
 	Mark
 	ID, Kind, Description         string

@@ -24,8 +24,8 @@ type Why struct {
 	Waits              string // the resource whose action must finish before this resource's action can run
 }
 
-// A Cause is one reason for a resource's placement. It includes the responsible
-// configuration change if the change log has it.
+// A Cause is one reason for a resource's placement. If the change log shows which
+// configuration change was responsible, the Cause includes that change.
 type Cause struct {
 	Text string
 	By   *records.Change
@@ -38,8 +38,8 @@ type Remedy struct {
 	Effect string
 }
 
-// Question returns the query for package explain that asks about the service's placement.
-// If node is not empty, the query is about that node.
+// Question builds a query about the service's placement, to be answered by the explain
+// package. If a node is given, the query is about that node.
 func (s *Service) Question(node string) explain.Question {
 	return explain.Question{Resource: s.Subject(), Node: node, Promoted: s.Promotable && (!s.Up || node != "")}
 }
@@ -47,8 +47,8 @@ func (s *Service) Question(node string) explain.Question {
 // leadingCauses is how many causes are shown without expanding the list.
 const leadingCauses = 2
 
-// Why arranges an explanation for display. Unless the question is about a specific node,
-// it drops the suggested changes that would only move or demote the service.
+// The Why method arranges an explanation for display. Suggested changes that would only
+// move or demote the service are dropped, unless the question names a node.
 func (s *Scene) Why(a *explain.Answer) *Why {
 	w := &Why{Outcome: a.Outcome, Trials: a.Trials}
 	for _, c := range a.Causes {
@@ -78,9 +78,9 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 	return w
 }
 
-// Unsafe reports whether an edit is dangerous. An edit is dangerous if it removes a
-// safeguard against running a service twice, or if it overrides an agent's decision about
-// which copy of the data may be promoted.
+// Unsafe reports whether an edit is dangerous. Two kinds of edit are dangerous. The first
+// removes a safeguard against running a service twice. The second overrides an agent's
+// choice of which copy of the data to promote.
 func Unsafe(e explain.Edit) bool {
 	return e.Kind == explain.SetMeta && (e.Name == "requires" || e.Name == "promoted-max") ||
 		e.Kind == explain.SetNodeAttr && strings.HasPrefix(e.Name, "master-") ||

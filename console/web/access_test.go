@@ -51,7 +51,7 @@ func TestEachRouteRejectsRequestsWithoutCredentials(t *testing.T) {
 	})
 }
 
-func TestViewingPagesChangesNothingAndRevealsNoSecret(t *testing.T) {
+func TestPagesAreReadOnlyAndHideSecrets(t *testing.T) {
 	for _, name := range []string{"hacluster", "writer", "reader", "blind", "unlisted"} {
 		shop(t, func(c client) {
 			c.configure("primitive import ocf:x:y params password=" + consoletest.Secret + "2 meta target-role=Stopped")
@@ -92,7 +92,7 @@ func TestEachActionRequiresItsPermission(t *testing.T) {
 	}
 }
 
-func TestActionKeyExpiresBeforeTheSessionDoes(t *testing.T) {
+func TestWriteAccessExpiresBeforeSession(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("hacluster")
 		pass(idleLimit - time.Second)
@@ -114,7 +114,7 @@ func TestActionKeyExpiresBeforeTheSessionDoes(t *testing.T) {
 	})
 }
 
-func TestEventStreamSendsHeartbeatsAndChangesUntilLogout(t *testing.T) {
+func TestEventStreamRunsUntilLogout(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("hacluster")
 		time.AfterFunc(6*time.Second, func() { c.Set(document.Clone(c.Root())) })
@@ -153,7 +153,7 @@ func TestOneUserCannotTakeAllSessions(t *testing.T) {
 	})
 }
 
-func TestCachedCIBIsSharedOnlyBetweenUsersWithTheSameView(t *testing.T) {
+func TestSharedCIBCacheRespectsACLs(t *testing.T) {
 	shop(t, func(c client) {
 		root := func(name string) *etree.Element {
 			c.as(name)
@@ -182,7 +182,7 @@ func TestLoginRedirectsOnlyWithinThisConsole(t *testing.T) {
 	})
 }
 
-func TestQueryingAnotherClusterRequiresPinnedKeyAndToken(t *testing.T) {
+func TestPeerQueryRequiresPinnedKeyAndToken(t *testing.T) {
 	c := serve(t, document.Empty(document.DefaultSchema))
 	far := httptest.NewUnstartedServer(c.server)
 	far.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, 0)

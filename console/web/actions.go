@@ -26,7 +26,8 @@ import (
 	"github.com/quorate/quorate/crmd/records"
 )
 
-// lookaheadTimeout is how long a plan may spend analyzing what a later failure would do.
+// lookaheadTimeout limits the time spent analyzing how the cluster would handle failures
+// after a plan is applied.
 const lookaheadTimeout = time.Second
 
 type timer struct {
@@ -177,8 +178,8 @@ func (c *call) showJob() error {
 	return c.render(http.StatusOK, "job", c.viewJob(j))
 }
 
-// keep confirms the pending commit, if the request names one, and dismisses a finished
-// job.
+// The keep handler dismisses a finished job. If the request names an unconfirmed change,
+// the handler also confirms the change.
 func (c *call) keep() error {
 	id := c.get("trial")
 	if id != "" {

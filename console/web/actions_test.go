@@ -101,7 +101,7 @@ func TestAnyAdministratorCanConfirmOrRollBackAChange(t *testing.T) {
 	})
 }
 
-func TestEditingTheConfigurationAsTextPreservesSecrets(t *testing.T) {
+func TestTextEditorPreservesSecrets(t *testing.T) {
 	for _, kind := range []string{"text", "xml"} {
 		shop(t, func(c client) {
 			c = c.as("hacluster")
@@ -116,7 +116,7 @@ func TestEditingTheConfigurationAsTextPreservesSecrets(t *testing.T) {
 	}
 }
 
-func TestFencingRequiresTheNodeNameAndReportsFailure(t *testing.T) {
+func TestManualFencingRequiresConfirmation(t *testing.T) {
 	shop(t, func(c client) {
 		c = c.as("hacluster")
 		c.expect("POST /apply", c.planned("do=fence&node=node1&confirm=node3"), http.StatusUnprocessableEntity, "Type node1")
@@ -127,7 +127,7 @@ func TestFencingRequiresTheNodeNameAndReportsFailure(t *testing.T) {
 	})
 }
 
-func TestReportHasNoPasswordsAndIsPrivateToItsCreator(t *testing.T) {
+func TestSupportReportProtectsPrivateData(t *testing.T) {
 	shop(t, func(c client) {
 		c.configure("primitive copy ocf:x:y params url=db://u:" + consoletest.Secret + "@host")
 		c = c.as("hacluster")

@@ -86,7 +86,8 @@ func between(text, from, to string) string {
 	return text
 }
 
-// planned returns a request with the digest of the request's plan added.
+// The planned method computes the plan for a request, and returns the request with the
+// plan's digest added.
 func (c client) planned(q string) string {
 	return q + "&digest=" + between(c.do("POST /plan", q).Body.String(), `digest="`, `"`)
 }

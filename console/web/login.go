@@ -33,16 +33,16 @@ type attempt struct {
 }
 
 // A guard limits the rate of password guesses. Failed guesses from one address do not lock
-// the user out at other addresses. The guard's memory use is bounded by the number of
-// attempts that can be checked in failureWindow.
+// the user out at other addresses. Memory use is bounded, because only a limited number of
+// attempts can be checked within failureWindow.
 type guard struct {
 	mu      sync.Mutex
 	tries   map[attempt][]time.Time // the fields tries and running are guarded by mu
 	running []netip.Addr
 }
 
-// enter starts a login attempt. The attempt counts as a failure unless the method leave is
-// later told that it succeeded.
+// The enter method starts a login attempt. The attempt counts as failed until a call to
+// the leave method reports success.
 func (g *guard) enter(a attempt) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -85,7 +85,7 @@ func large(t testing.TB, nodes, services int) client {
 	return serve(t, consoletest.CIB(t, nodes, consoletest.Shop+text.String()))
 }
 
-func TestALargeClusterShowsItsProblemsFirst(t *testing.T) {
+func TestStatusPageListsProblemsFirstInLargeCluster(t *testing.T) {
 	c := large(t, 9, 50)
 	c.configure("primitive import ocf:x:y meta target-role=Stopped")
 	c = c.as("hacluster")

@@ -116,8 +116,8 @@ func (c *call) statusPage() error { return c.show("status", "Status", c.board(c.
 
 func (c *call) servicesPage() error { return c.show("services", "Services", c.grid(c.scene, nil)) }
 
-// chosen returns the cluster state from the saved scheduler input that the request names.
-// If the request names no input, it returns the current state.
+// The chosen method returns the cluster state to show. If the request names a saved
+// scheduler input, the state comes from that input. Otherwise it is the current state.
 func (c *call) chosen() (*view.Scene, error) {
 	if c.get("at") == "" {
 		return c.scene, nil

@@ -40,8 +40,8 @@ const (
 	Most = 5000
 
 	queueSize = 16 // maximum number of inputs waiting to be written
-	// pauseFactor is how long the writer pauses after writing an input, as a multiple of
-	// the time that the write took. The pause limits compression to a quarter of one CPU.
+	// pauseFactor sets the pause after each write: the pause lasts pauseFactor times as
+	// long as the write took. This limits compression to a quarter of one CPU.
 	pauseFactor = 3
 	// warnInterval is the minimum time between two warnings about dropped inputs.
 	warnInterval = time.Minute
@@ -156,7 +156,8 @@ func (a *Archive) Save(in Item) string {
 	return j.path
 }
 
-// guard removes group access from the existing files when inputs become private.
+// The guard method removes group access from the existing files when [Item.Private]
+// becomes true.
 func (a *Archive) guard(private bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

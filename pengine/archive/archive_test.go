@@ -104,7 +104,7 @@ func TestUnlimitedSeriesIsCapped(t *testing.T) {
 }
 
 // If inputs arrive too fast, some are dropped, starting with those that resulted in no actions.
-func TestIdleInputsAreDroppedFirstUnderLoad(t *testing.T) {
+func TestOverloadedArchiveDropsIdleInputsFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := open(t, t.TempDir())
 		over := make(chan struct{}) // blocks the first write until all inputs have arrived

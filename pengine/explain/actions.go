@@ -52,8 +52,8 @@ func (x *search) noQuorum(r *status.Resource) {
 	})
 }
 
-// actionLosses finds the actions that caused the scheduler to clear the given flag, such
-// as "optional" or "runnable", of action a.
+// actionLosses finds out which other actions made the scheduler clear a flag of the given
+// action. Examples of flags are "optional" and "runnable".
 func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag string, depth int) {
 	for _, l := range a.Losses {
 		if l.Flag == "optional" && l.Resource == t.Resource.ID && l.Task == "" {
@@ -91,8 +91,8 @@ func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag
 	}
 }
 
-// within continues the search for why an action's flag was cleared, when the cause is
-// another action of the same resource or of one of its ancestors.
+// The within method traces a cleared action flag one step further back. It handles the
+// case in which the flag was cleared by an action of the same resource or of an ancestor.
 func (x *search) within(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {
@@ -125,8 +125,8 @@ func (x *search) lossText(t *sched.ResourceTrace, a *sched.ActionTrace, l sched.
 	return what + " is required because of the " + task + " of " + l.Resource
 }
 
-// whyTouched finds out why actions are scheduled for a resource on which the subject of
-// the question depends.
+// whyTouched finds out why a dependency has scheduled actions. A dependency is a resource
+// that the queried resource depends on.
 func (x *search) whyTouched(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.again("touched "+t.Resource.ID, depth) {
 		return
@@ -176,7 +176,7 @@ func (x *search) whyDisturbed(t *sched.ResourceTrace, f Fate) {
 	x.disturbed(t, f, 0)
 }
 
-// disturbed finds out why a running resource has to be stopped and started.
+// The disturbed method finds out why a running resource has to be stopped and started.
 func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
 	r := t.Resource
 	x.failures(r, f.Now)
@@ -222,7 +222,8 @@ func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
 	}
 }
 
-// changed records that the definition of a resource has changed since the resource was started.
+// The changed method records a cause: the resource's definition has changed since the
+// resource started.
 func (x *search) changed(r *status.Resource, node string) {
 	x.add(finding{
 		Cause{

@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// TestQuestionsAboutDamagedCIBsAreAnswered damages CIBs at random and checks that every question still gets an
+// TestExplainHandlesDamagedCIBs damages CIBs at random and checks that every question still gets an
 // answer.
-func TestQuestionsAboutDamagedCIBsAreAnswered(t *testing.T) {
+func TestExplainHandlesDamagedCIBs(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(corpusDir, "xml", "*.xml"))
 	files = append(files, "testdata/shop.xml")
 	cases := causeCases(dummy("web", ""))

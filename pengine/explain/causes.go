@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Kinds of Cause that do not come from a node score. Package sched defines the kinds that
-// do.
+// These kinds of [Cause] are unrelated to node scores. The sched package defines the kinds
+// that come from node scores.
 const (
 	KindUnmanaged = "unmanaged"   // the cluster does not manage the resource
 	KindBlocked   = "blocked"     // the resource is blocked until a failure is cleaned up
@@ -39,7 +39,7 @@ const (
 	KindReason    = "reason"      // the reason that the scheduler gave for an action
 )
 
-// causes finds out why the transition has outcome f for a resource instance.
+// The causes method finds the reasons for the outcome f of a resource instance.
 func (x *search) causes(f Fate, node string) {
 	t := x.instance(f)
 	switch x.goal.aim {
@@ -65,9 +65,9 @@ func (x *search) causes(f Fate, node string) {
 	x.found = append(x.awaited(t), x.found...)
 }
 
-// awaited returns a cause for each node that has to be fenced before the resource can
-// start anywhere. Users need to know about these nodes, because if the fencing fails, the
-// resource stays stopped even though healthy nodes are available.
+// The awaited method returns one cause for each node that must be fenced before the
+// resource can start. Users need to know about these nodes: if fencing fails, the resource
+// stays stopped even though healthy nodes are available.
 func (x *search) awaited(t *sched.ResourceTrace) []finding {
 	starts := slices.ContainsFunc(t.Actions, func(a sched.ActionTrace) bool { return a.Task == "start" && a.Required })
 	needs := t.Resource.ActionRequires("start")
@@ -88,8 +88,8 @@ func (x *search) awaited(t *sched.ResourceTrace) []finding {
 	return list
 }
 
-// again reports whether the search should skip a question, either because the question was
-// already examined or because a search limit has been reached.
+// The again method reports whether the search should skip a question. A question is
+// skipped if it was already examined or if a search limit has been reached.
 func (x *search) again(key string, depth int) bool {
 	if depth > maxDepth || x.seen[key] || len(x.found) >= maxFound {
 		return true
@@ -115,8 +115,8 @@ func (x *search) whyStops(t *sched.ResourceTrace, f Fate, node string) {
 	}
 }
 
-// general finds the causes that keep a resource stopped on all nodes. It returns true if there is
-// no need to look for further causes.
+// The general method finds the causes that keep a resource stopped on all nodes. It
+// returns true if there is no need to look for further causes.
 func (x *search) general(t *sched.ResourceTrace) bool {
 	r, c := t.Resource, x.v.c
 	say := func(kind, id, text string, edits ...Edit) {
@@ -146,7 +146,7 @@ func (x *search) general(t *sched.ResourceTrace) bool {
 	return false
 }
 
-// other returns the resource's ID, or "" if the resource is the subject of the question.
+// The other method returns the resource's ID, or "" if the user asked about this resource.
 func (x *search) other(r *status.Resource) string {
 	if x.subject != nil && r != nil {
 		for _, t := range x.subject.prims {
@@ -243,8 +243,8 @@ func (x *search) cleanUps(r *status.Resource, node string) []Edit {
 	return []Edit{{Kind: CleanUp, Resource: id}}
 }
 
-// failures records the failed operations of a resource on a node, or on all nodes if the
-// argument node is empty. It reports whether any operation has failed.
+// The failures method records a resource's failed operations on a node. An empty node name
+// means all nodes. The result is true if any operation has failed.
 func (x *search) failures(r *status.Resource, node string) bool {
 	any := false
 	for _, f := range x.v.c.Failed {
@@ -262,8 +262,8 @@ func (x *search) failures(r *status.Resource, node string) bool {
 	return any
 }
 
-// tickets records a cause for each ticket that the resource depends on, if the ticket is
-// not granted or is in standby.
+// The tickets method checks the tickets that the resource depends on. It records a cause
+// for each ticket that is not granted or is in standby.
 func (x *search) tickets(r *status.Resource) {
 	for i := range x.constraints {
 		k := &x.constraints[i]
@@ -297,7 +297,8 @@ func (x *search) ticket(r *status.Resource, id, node string) {
 	x.add(f)
 }
 
-// node reports whether a node is unable to run resources and, if so, records why.
+// The node method reports whether a node is unable to run resources. If so, it records
+// why.
 func (x *search) node(n *status.Node, depth int) bool {
 	if mayRun(n) && !n.Pending {
 		return false
@@ -358,8 +359,8 @@ func (x *search) fencingReason(n *status.Node) string {
 	return ""
 }
 
-// whyDown finds out why a resource is stopped or is being disrupted. It is called for
-// resources on which the subject of the question depends.
+// whyDown finds out why a dependency is stopped or is being disrupted. A dependency is a
+// resource that the queried resource depends on.
 func (x *search) whyDown(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.again("down "+t.Resource.ID, depth) {
 		return

@@ -63,8 +63,8 @@ func (k *constraint) mentions(r *status.Resource) bool {
 	return false
 }
 
-// between returns the IDs of the constraints of the given element type that refer to both
-// resources.
+// The between method returns the IDs of the constraints that refer to both resources. It
+// considers only constraints with the given XML tag.
 func (x *search) between(tag string, a, b *status.Resource) []string {
 	var out []string
 	for i := range x.constraints {
@@ -97,8 +97,9 @@ func configID(r *status.Resource) string {
 	return r.ID
 }
 
-// holder returns the resource that explicitly sets the named meta-attribute: either r or
-// its nearest ancestor that does. If neither r nor an ancestor sets it, holder returns r.
+// The holder function finds the resource that explicitly sets the named meta-attribute. It
+// checks r first and then r's ancestors, nearest first. If none sets the attribute, the
+// result is r.
 func holder(r *status.Resource, name string) *status.Resource {
 	for h := r; h != nil; h = h.Parent {
 		for b := range document.Children(h.XML, "meta_attributes") {
@@ -110,8 +111,8 @@ func holder(r *status.Resource, name string) *status.Resource {
 	return r
 }
 
-// ruleEdits returns edits of a node's attributes that might change the result of a
-// constraint's rule for that node.
+// ruleEdits suggests edits to a node's attributes. Each edit might change how the
+// constraint's rule evaluates on that node.
 func (x *search) ruleEdits(k *constraint, node *status.Node) []Edit {
 	var out []Edit
 	for e := range document.All(k.e, "expression") {

@@ -18,8 +18,8 @@ import (
 // corpusDir is the location of the optional conformance corpus, outside the module.
 const corpusDir = "../../../shared/conformance/scheduler"
 
-// The test fails if the percentage of answers or questions in each category is below these
-// values.
+// These are the minimum percentages of answers or questions in each category. The test
+// fails if a percentage is lower.
 const (
 	wantHold    = 95 // answers in which every change has the predicted effect
 	wantCauses  = 95 // questions that get a cause

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// TestManualExamplesMatchOutput checks that the examples in docs/operations/why.md show the real
+// TestDocumentationExamplesMatchOutput checks that the examples in docs/operations/why.md show the real
 // output.
-func TestManualExamplesMatchOutput(t *testing.T) {
+func TestDocumentationExamplesMatchOutput(t *testing.T) {
 	page, err := os.ReadFile("../../docs/operations/why.md")
 	if err != nil {
 		t.Fatal(err)

@@ -96,9 +96,9 @@ func (e Edit) setScore(cib *etree.Element) bool {
 	return true
 }
 
-// pair sets a name-value pair in the first child of parent that has the given tag and is
-// not conditional on a rule. An empty value deletes the pair. The result reports whether
-// anything changed.
+// The pair function sets a name-value pair and reports whether anything changed. An empty
+// value deletes the pair. The pair goes into the first child element that has the given
+// tag and no rule.
 func pair(parent *etree.Element, tag, name, value string) bool {
 	if parent == nil {
 		return false
@@ -204,8 +204,8 @@ func (e Edit) setCapacity(cib *etree.Element) bool {
 	return pair(nodeElement(cib, e.Node), "utilization", e.Name, e.Value)
 }
 
-// histories returns the lrm_resource elements of the edit's resource on the edit's node, or on all
-// nodes if Node is empty.
+// The histories method returns the lrm_resource elements for e.Resource on e.Node. An
+// empty e.Node means all nodes.
 func (e Edit) histories(cib *etree.Element) (out []*etree.Element) {
 	for st := range document.Children(document.Child(cib, "status"), "node_state") {
 		if e.Node != "" && st != nodeState(cib, e.Node) {

@@ -30,8 +30,8 @@ const (
 // A Question asks about a resource and, optionally, about a specific node.
 type Question struct {
 	Resource, Node string
-	// If Promoted is set, the question is why an unpromoted instance is not promoted,
-	// rather than why it runs on its node.
+	// Promoted changes the question for an unpromoted instance from "why does it run on
+	// this node?" to "why is it not promoted?".
 	Promoted bool
 }
 
@@ -160,9 +160,9 @@ func nodeOf(f Fate) string {
 	return f.Next
 }
 
-// focus selects the instance that the answer describes, if the name in the question refers
-// to several instances. It prefers an instance on the given node, then an instance with
-// scheduled actions, then a running instance.
+// The focus method selects one instance to describe when the question matches several. It
+// prefers an instance on the given node, then an instance with scheduled actions, then a
+// running instance.
 func (x *search) focus(subjects []subject, name, node string) Fate {
 	best, rank := Fate{}, -1
 	for i := range subjects {

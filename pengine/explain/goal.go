@@ -69,7 +69,7 @@ type goal struct {
 	node string
 }
 
-// nodeOutcome is the state of the question's subject on one node after the transition.
+// nodeOutcome is the state of the queried resource on one node after the transition.
 type nodeOutcome struct {
 	active, promoted, touched bool
 }
@@ -90,8 +90,8 @@ func on(outcomes []Fate, node string) (a nodeOutcome) {
 	return a
 }
 
-// met reports whether the outcomes of a scheduler run meet the goal. It also returns an
-// Effect that describes those outcomes.
+// The met method reports whether a scheduler run achieves the goal. It also returns an
+// [Effect] that describes the run's outcomes.
 func (g goal) met(name string, outcomes []Fate) (Effect, bool) {
 	a := on(outcomes, g.node)
 	e := Effect{Resource: name, Node: g.node}
@@ -128,8 +128,8 @@ func (g goal) met(name string, outcomes []Fate) (Effect, bool) {
 	}
 }
 
-// goalOf returns the goal that a suggested change has to meet, given that the user asked
-// about the outcome f.
+// goalOf returns the goal that a suggested change must achieve. The argument f is the
+// outcome that the user asked about.
 func goalOf(f Fate, node string, outcomes []Fate) goal {
 	a := on(outcomes, node)
 	switch {

@@ -58,8 +58,8 @@ func (x *search) whyNot(t *sched.ResourceTrace, node string, depth int) {
 	x.limits(t, depth)
 }
 
-// unplaced finds out why the scheduler unassigned a resource after it had chosen a node
-// for it.
+// The unplaced method finds out why the scheduler chose a node for a resource and later
+// withdrew that choice.
 func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 	u := t.Unplaced
 	if u == nil || x.again("unplaced "+t.Resource.ID, depth) {
@@ -85,8 +85,9 @@ func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 	x.whyDown(other, depth+1)
 }
 
-// inside explains where a resource inside a bundle runs, by explaining where its container
-// runs. It returns true if there is no need to look for further causes.
+// The inside method explains the placement of a bundled resource by explaining the
+// placement of its container. It returns true if there is no need to look for further
+// causes.
 func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool {
 	r := t.Resource
 	if !r.InBundle() || r.Is(status.ReplicaContainer) {
@@ -127,8 +128,8 @@ func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool 
 	return false
 }
 
-// shortOutcome returns a short verb phrase that describes the outcome f. It is used for
-// resources on which the subject of the question depends.
+// shortOutcome describes the outcome f in a short verb phrase. It is used for the
+// dependencies of the queried resource.
 func shortOutcome(f Fate) string {
 	switch {
 	case f.Verb == "Stop":
@@ -164,8 +165,8 @@ func (x *search) optIn(r *status.Resource, node string) {
 	})
 }
 
-// bans records a cause for each contribution that makes the resource's score on a node
-// negative.
+// The bans method explains why the resource has a negative score on a node. It records a
+// cause for each contribution that makes the score negative.
 func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	if p.Score >= 0 || x.again("bans "+t.Resource.ID+" "+p.Node, depth) {
 		return
@@ -185,7 +186,8 @@ func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	}
 }
 
-// worse finds out why the scheduler preferred the resource's assigned node to node p.
+// The worse method finds out why the scheduler ranked node p below the resource's assigned
+// node.
 func (x *search) worse(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	best := place(t, t.Assigned)
 	if best == nil || best == p || x.again("worse "+t.Resource.ID+" "+p.Node, depth) {
@@ -244,8 +246,8 @@ func (x *search) raise(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	}
 }
 
-// step records one contribution to a node score as a cause, together with the edits that
-// would remove the contribution.
+// The step method records one contribution to a node score as a cause. It also records the
+// edits that would remove the contribution.
 func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Contribution, depth int) {
 	r := t.Resource
 	f := finding{Cause: Cause{Kind: string(s.Kind), Node: p.Node, ID: s.ID, With: s.With, Score: s.Score.String()}}
@@ -355,7 +357,7 @@ func (x *search) nameOf(r *status.Resource) string {
 	return r.ID
 }
 
-// partner records a cause for a colocation's contribution to a node score.
+// The partner method records a colocation as the cause of a change to a node score.
 func (x *search) partner(
 	f finding,
 	t *sched.ResourceTrace,
@@ -479,8 +481,8 @@ func (x *search) healthEdits(node string) []Edit {
 	return append(out, Edit{Kind: SetOption, Name: "node-health-strategy", Value: "none"})
 }
 
-// utilized records the placement strategy as a cause if it takes the resource's utilization into
-// account.
+// The utilized method records the placement strategy as a cause if the strategy considers
+// the resource's utilization.
 func (x *search) utilized(r *status.Resource, node string) {
 	if x.v.c.Options.Placement == "default" || len(r.Utilization) == 0 {
 		return
@@ -532,8 +534,8 @@ func sum(a, b string) string {
 	return strconv.FormatInt(x+y, 10)
 }
 
-// exclusive returns the ID of a location constraint of the resource that has
-// resource-discovery=exclusive, or "".
+// The exclusive method looks for resource-discovery=exclusive in the resource's location
+// constraints. It returns the ID of a matching constraint, or "".
 func (x *search) exclusive(r *status.Resource) string {
 	for i := range x.constraints {
 		if k := &x.constraints[i]; k.tag == "rsc_location" && k.mentions(r) &&

@@ -184,7 +184,7 @@ What would change that:
 }
 
 // A resource cannot start on a healthy node until a lost node has been fenced.
-func TestAnswerExplainsThatStartWaitsForFencing(t *testing.T) {
+func TestAnswerMentionsPendingFencing(t *testing.T) {
 	const device = `<primitive id="fence" class="stonith" type="fence_pdu"/>`
 	for requires, waits := range map[string]bool{"fencing": true, "quorum": false, "nothing": false} {
 		s := scenario{

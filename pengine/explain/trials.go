@@ -48,9 +48,9 @@ func (x *search) changes() []Change {
 	return out
 }
 
-// candidates returns the distinct edits of all causes, with the least invasive class of
-// edit first. Within a class, the first edit of every cause comes before the second edit
-// of any cause, and so on.
+// The candidates method returns the distinct edits of all causes. They are sorted by
+// [Edit.class], least invasive first. Within a class, the causes take turns: all first
+// edits come before all second edits, and so on.
 func (x *search) candidates() []Edit {
 	var out []Edit
 	for rank, more := 0, true; more; rank++ {
@@ -107,8 +107,8 @@ func (x *search) singles(edits []Edit, override bool) []Change {
 	return out
 }
 
-// together tries several edits at once. If the combination meets the goal, the edits that
-// are not needed are removed from it.
+// The together method tries several edits at once. If the combination meets the goal, the
+// method then drops the unnecessary edits.
 func (x *search) together(edits []Edit) []Change {
 	var list []Edit
 	for _, f := range x.found {
@@ -165,8 +165,8 @@ func (x *search) replay(edits ...Edit) *view {
 	return newView(r)
 }
 
-// managed returns changes that make the subject of the question managed again, even if
-// they do not meet the goal.
+// The managed method returns changes that make the queried resource managed again. The
+// changes need not meet the goal.
 func (x *search) managed(edits []Edit) []Change {
 	isManaged := func(s *subject) bool {
 		return !slices.ContainsFunc(s.prims,
@@ -191,8 +191,8 @@ func (x *search) managed(edits []Edit) []Change {
 	return out
 }
 
-// lifted returns changes that allow the subject of the question on the node, even if it
-// would still not run there.
+// The lifted method returns changes that allow the queried resource on the node, even if
+// the resource would still not run there.
 func (x *search) lifted(edits []Edit) []Change {
 	banned := func(v *view, s *subject) bool {
 		for _, t := range s.prims {
@@ -224,8 +224,8 @@ func (x *search) lifted(edits []Edit) []Change {
 	return out
 }
 
-// overrides returns the edits, such as a ban or a move, that force the desired outcome
-// regardless of the causes.
+// The overrides method returns edits that force the desired outcome regardless of the
+// causes. Examples are a ban and a move.
 func (x *search) overrides() []Edit {
 	r := x.subject.prims[0].Resource
 	top := topID(r)

@@ -161,8 +161,8 @@ func (v *view) subjects(name string) []subject {
 	return out
 }
 
-// deciding returns the primitives that determine where a resource runs. For a bundle, these are its
-// containers.
+// The deciding method returns the primitives that determine where a resource runs. For a
+// bundle, these are the bundle's containers.
 func (v *view) deciding(r *status.Resource) []*status.Resource {
 	var out []*status.Resource
 	for _, t := range v.primitives(r) {
@@ -213,8 +213,8 @@ func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 	return append(list, s)
 }
 
-// hosts replaces each subject that runs inside a bundle with the bundle's containers. It
-// is used for questions about a node that is not a guest node.
+// The hosts method replaces each bundled resource in the list with the bundle's
+// containers. It is used when the question names a node other than a guest node.
 func (v *view) hosts(list []subject) []subject {
 	var out []subject
 	for _, s := range list {

@@ -30,8 +30,8 @@ type Ledger struct {
 	graph *graph.Graph
 	acts  map[int]*act
 	keys  map[graph.Key]int // the IDs of the fired actions, by transition key
-	// kept has one entry for each set of related resources that is still finishing actions
-	// of a former transition. The entry is the number of the set's unfinished actions.
+	// The kept field counts unfinished actions from earlier transitions. It has one count
+	// for each set of related resources that still has such actions.
 	kept []int
 }
 
@@ -40,10 +40,11 @@ type act struct {
 	syn   *graph.Synapse
 	state State
 	key   graph.Key // the transition key with which the action was fired
-	// before is the history record that the action replaces, or nil if the action replaces
-	// no record.
+	// The before field holds the history record that this action overwrites, or nil if
+	// there is none.
 	before *etree.Element
-	// unseen is set if the action's outcome was not known at the last call of Show.
+	// The unseen field is true if the action's outcome was unknown when [Ledger.Show] was
+	// last called.
 	unseen bool
 	set    int // 1 + the index in kept, or 0 if the action belongs to the current plan
 }

@@ -13,10 +13,9 @@ import (
 // infinity is the priority of the synapses that still fire after an abort.
 const infinity = 1000000
 
-// leftover returns the synapses that a transition still executes after it has been
-// aborted. These include the running actions. They also include the pseudo events and the
-// notifications with infinite priority that are ordered after running or completed
-// actions.
+// The leftover method returns the synapses that an aborted transition still executes.
+// These include the running actions. They also include pseudo events and notifications
+// that have infinite priority and follow a running or completed action.
 func (l *Ledger) leftover() map[*graph.Synapse]bool {
 	most := len(l.graph.Synapses)
 	left := map[*graph.Synapse]bool{}
@@ -95,8 +94,8 @@ func (n *next) merge() *Plan {
 	return p
 }
 
-// keep counts, for each set of related resources, the actions that must finish before the set gets a new
-// plan.
+// The keep method counts the unfinished actions in each set of related resources. A set
+// gets a new plan only after these actions finish.
 func (l *Ledger) keep(ids []int, rel *relations) {
 	index := map[string]int{}
 	for _, id := range ids {
@@ -156,8 +155,8 @@ func (m *merger) carry(s *graph.Synapse) {
 	m.out.Synapses = append(m.out.Synapses, c)
 }
 
-// plan adds the actions of the new graph to the plan. It omits the actions that have to
-// wait for another plan, everything that depends on them, and the actions that have
+// The plan method copies the new graph's actions into the plan. It omits actions that must
+// wait for a later plan, along with their dependents. It also omits actions that have
 // completed since the graph was computed.
 func (m *merger) plan() {
 	n := m.n

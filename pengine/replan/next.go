@@ -22,9 +22,9 @@ type Plan struct {
 	Running []Moved
 	// Ledger tracks the execution of Graph.
 	Ledger *Ledger
-	// Again is set if an action result that arrived after [Ledger.Show] contradicts the
-	// new graph. The affected actions have then been omitted from Graph, and the DC must
-	// run the scheduler again at once.
+	// The Again field tells the DC to rerun the scheduler at once. It is set if a result
+	// arrived after [Ledger.Show] and contradicts the new graph. The affected actions are
+	// omitted from Graph.
 	Again bool
 	// Held lists the sets of related resources that have to wait for running actions. Each set is
 	// represented by the name of one member.
@@ -58,7 +58,7 @@ func (l *Ledger) Next(cib *etree.Element, g *graph.Graph) *Plan {
 	return n.merge()
 }
 
-// next holds the state of one call of Next.
+// The next type holds the state of one call to [Ledger.Next].
 type next struct {
 	l       *Ledger
 	g       *graph.Graph
@@ -71,8 +71,8 @@ type next struct {
 	blocked map[string]bool         // the sets of related resources that get no new actions
 	nodes   map[string]bool         // nodes whose running fencing or shutdown contradicts the new graph
 	again   bool
-	// migrating holds the source and target nodes of each migration that the new graph
-	// does not continue.
+	// The migrating field lists the source and target nodes of migrations that are left
+	// out of the new graph.
 	migrating map[string]bool
 }
 
@@ -115,8 +115,8 @@ func (n *next) decide() {
 		}
 	}
 	for _, a := range begun {
-		// Fencing is exempt from this check, because it does no harm if it runs earlier
-		// than the new graph orders it.
+		// Fencing is exempt from this check, because fencing a node earlier than planned
+		// does no harm.
 		if !fencing(a) && !n.reached(n.synapse[a.ID], map[int]bool{}) {
 			n.block(n.twins[a.ID])
 		}
@@ -156,8 +156,8 @@ func (n *next) adopts(a *act) bool {
 // goesOn reports whether an action of the new graph is already running.
 func (n *next) goesOn(a *graph.Action) bool { return n.twins[a.ID] != nil && n.adopts(n.twins[a.ID]) }
 
-// keeps reports whether an action of the former transition continues even though the new
-// graph does not take it over.
+// The keeps method reports whether an action from the former transition continues without
+// being part of the new graph.
 func (n *next) keeps(a *act) bool {
 	switch {
 	case a.src.Kind == graph.PseudoEvent || !n.left[a.syn] || a.state >= Done || n.adopts(a):
@@ -215,10 +215,10 @@ func (n *next) waits(a *graph.Action) bool {
 		// A fencing action waits only for another fencing action against the same node.
 		return n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) && n.keeps(o) })
 	case isProbe(a) && n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) }):
-		// The node has rejoined while it is being fenced. Its probes must not wait for the
-		// fencing, because the DC has to learn which resources the node runs. Otherwise,
-		// if the fence device takes down the rejoined node, the DC would have to fence it
-		// again.
+		// The node has rejoined while it is being fenced. Probe the node without waiting
+		// for the fencing, so that the DC learns which resources run there. Otherwise, if
+		// the fence device took down the rejoined node, the DC would have to fence the
+		// node again.
 		return n.isBlocked(a)
 	case a.Operation == "do_shutdown":
 		return n.isBlocked(a) || n.migrating[a.OnNode] || n.runs(a.OnNode, n.keeps)
@@ -228,8 +228,8 @@ func (n *next) waits(a *graph.Action) bool {
 	return n.nodes[a.OnNode] || n.isBlocked(a)
 }
 
-// runs reports whether the predicate like is true for any action that is running on the
-// node.
+// The runs method reports whether any running action on the node satisfies the given
+// predicate.
 func (n *next) runs(node string, like func(*act) bool) bool {
 	for _, a := range n.l.acts {
 		if a.state == Running && a.src.OnNode == node && like(a) {

@@ -20,14 +20,14 @@ type relations struct {
 	// bundles holds the IDs of all bundles. They are needed to recognize a bundle's
 	// implicit resources, whose names begin with the bundle's ID.
 	bundles []string
-	// stands maps each template and tag to the resources that it stands for in a
+	// The stands field maps each template and tag to the resources that it expands to in a
 	// constraint.
 	stands map[string][]string
 }
 
-// capacity is an artificial set member. If the placement strategy uses utilization, every
-// resource that has utilization is joined with this member, so that all such resources are
-// in one set.
+// The capacity constant names a dummy resource. If the placement strategy uses
+// utilization, every resource with utilization is related to this dummy. That puts all
+// such resources in one set.
 const capacity = "\x00capacity"
 
 // relate computes the sets of related resources. The members of a group, clone or bundle
@@ -146,9 +146,9 @@ func (r *relations) set(name string) string {
 	return r.root(name)
 }
 
-// sets returns the sets of related resources that an action affects: the set that contains
-// the action's resource, and the set that contains the remote or guest node on which the
-// action runs.
+// The sets method returns the sets of related resources that an action affects. One set
+// contains the action's resource. If the action runs on a remote or guest node, the set
+// containing that node is also returned.
 func (r *relations) sets(a *graph.Action) []string {
 	var list []string
 	if a.Primitive != nil {

@@ -102,8 +102,8 @@ func (a *action) because(why string, force bool) {
 	}
 }
 
-// asReason returns a phrase such as "unrunnable db start". The phrase names this action as
-// the reason why flag f of another action was cleared.
+// asReason describes this action as the reason for clearing flag f on another action. An
+// example result is "unrunnable db start".
 func (a *action) asReason(f actionFlags) string {
 	word := "required"
 	switch f {
@@ -218,8 +218,8 @@ func (s *scheduler) newAction(key, task string, r *rsc, on *node, isOptional boo
 	return a
 }
 
-// existing returns the oldest action with the given key on a node. Matching actions that have no
-// node yet are bound to that node.
+// The existing method returns the oldest action with the given key on a node. As a side
+// effect, it assigns the node to matching actions that have no node yet.
 func (r *rsc) existing(key string, on *node) *action {
 	var oldest *action
 	for _, a := range r.actions {
@@ -427,8 +427,8 @@ func (s *scheduler) takeIntents() {
 	}
 }
 
-// takeIntent processes one intent, which is a request for an action that was recorded
-// while the history was unpacked. It returns the resource action that it created, if any.
+// takeIntent processes one [status.Intent], which requests an action because of the
+// operation history. If this creates a resource action, takeIntent returns the action.
 func (s *scheduler) takeIntent(i status.Intent, r *rsc) *action {
 	switch i.Kind {
 	case status.IntentFence:

@@ -227,8 +227,8 @@ func (b bundleVariant) replicaConstraints(rep *replica) {
 	}
 }
 
-// compatibleContainer returns the primary bundle's container that is on the same node as
-// the dependent resource, or on the best node that the dependent could use.
+// compatibleContainer selects a container of the primary bundle for a colocation. It looks
+// on the dependent resource's node, or on the best node that the dependent could use.
 func compatibleContainer(dependent, primary *rsc) *rsc {
 	host := func(n *node) *node {
 		if n != nil && n.IsGuest() && n.Connection.InBundle() {

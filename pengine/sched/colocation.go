@@ -196,8 +196,8 @@ func (c *colocation) affects(dependent, primary *rsc, preview bool) affects {
 	return affectsLocation
 }
 
-// blockDependents handles an unrunnable start or promote action. It makes the actions of
-// the colocated resources that depend on that action unrunnable too.
+// blockDependents handles an unrunnable start or promote action. If colocated resources
+// depend on that action, their own actions become unrunnable too.
 func (s *scheduler) blockDependents(a *action) {
 	if a.is(runnable) || a.task != taskStart && a.task != taskPromote || a.rsc == nil {
 		return

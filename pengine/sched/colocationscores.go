@@ -83,8 +83,8 @@ func (c *colocation) intersect(dependent *rsc, nodes []*alloc, merge bool) {
 	}
 }
 
-// spent is a special score that is used only while scores are propagated through
-// colocations. It marks a positive score that a negative score has canceled out.
+// The spent constant is a marker, used only while scores are propagated through
+// colocations. It means that a negative score has canceled out a positive one.
 const spent = infinity * -100
 
 // colocationScores returns the node scores that r contributes through a colocation. If r
@@ -104,8 +104,8 @@ func (r *rsc) colocationScores(c *colocation) table {
 	return preferred
 }
 
-// bestMatching returns the highest score in the given table. It considers only the
-// available nodes whose attribute attr has the same value as on node n.
+// bestMatching returns the highest score in the given table among nodes that match node n.
+// A node matches if it is available and has the same value as n for the given attribute.
 func (s *scheduler) bestMatching(preferred table, r *rsc, attr string, n *node, target *rsc) score {
 	if attr == status.AttrName && s.plainNames {
 		if a := preferred.get(n); a != nil && available(n) {
@@ -136,9 +136,9 @@ func (r *rsc) allowedOnOne() bool {
 	return n == 1
 }
 
-// addMatching adds a fraction of the source's scores to the table t. Each node in t gets
-// its score from the source's nodes that have the same value for the colocation's node
-// attribute.
+// addMatching adds a fraction of the source's scores to the table t. The colocation's node
+// attribute links the two tables: each node in t gets its score from the source nodes with
+// the same attribute value.
 func (s *scheduler) addMatching(t table, source, target *rsc, c *colocation, factor float32, onlyPositive bool) {
 	preferred := source.colocationScores(c)
 	for _, a := range t {

@@ -117,8 +117,9 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	return cp
 }
 
-// toSet replaces a constraint's attribute that refers to a tag with an equivalent resource
-// set. If convert is true, it also replaces an attribute that refers to a resource.
+// toSet converts a constraint attribute into an equivalent resource set. Normally only a
+// reference to a tag is converted. If the convert argument is true, a reference to a
+// resource is converted too.
 func (s *scheduler) toSet(e *etree.Element, attr string, convert bool) *etree.Element {
 	id, has := document.Lookup(e, attr)
 	if !has {

@@ -40,9 +40,9 @@ func (s *scheduler) demoteBefore(first, then *action) changed {
 	return ch
 }
 
-// endsService reports whether the action is a stop or a demotion that takes its resource
-// out of the role that dependent resources need. It returns false for a live migration,
-// and for a clone that keeps at least one instance in that role.
+// endsService reports whether the action takes away a role that dependent resources need.
+// Only a stop or a demotion can do so. The result is false for a live migration, and for a
+// clone that keeps at least one instance in the role.
 func (a *action) endsService() bool {
 	if a.task != taskStop && a.task != taskDemote || a.is(migratable) || !a.is(runnable) {
 		return false

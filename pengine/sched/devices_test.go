@@ -34,7 +34,7 @@ const fenceCIB = `<cib><configuration>
 <node_state id="2" uname="node2" in_ccm="false" crmd="offline"/>
 <node_state id="3" uname="node3" in_ccm="true" crmd="online" join="member"><transient_attributes id="3"><instance_attributes id="t3"><nvpair id="t31" name="pingd" value="100"/><nvpair id="t32" name="#health-disk" value="red"/><nvpair id="t33" name="fail-count-plain#start_0" value="INFINITY"/></instance_attributes></transient_attributes></node_state></status></cib>`
 
-func TestLocationScoresDecideWhichNodesMayUseFenceDevice(t *testing.T) {
+func TestLocationScoresRestrictFenceDevices(t *testing.T) {
 	const optIn = `<nvpair id="o2" name="symmetric-cluster" value="false"/>`
 	for _, c := range []struct{ name, options, constraints, want string }{
 		{"no constraint", "", "", "cloned: | first: | plain: | second:"},

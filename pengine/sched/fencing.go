@@ -50,8 +50,8 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 	return a
 }
 
-// unfencingDigests adds the parameter digests of the fence devices that unfence nodes to
-// the action. It reports whether any digest has changed.
+// unfencingDigests adds parameter digests to the action, covering each fence device that
+// unfences nodes. It reports whether any digest has changed.
 func (s *scheduler) unfencingDigests(a *action, n *node) bool {
 	changed := false
 	var all, secure strings.Builder

@@ -5,11 +5,15 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// A guest is down only if its container has been stopped, its host has been fenced, or no possible
-// host runs the container. A container without a history proves none of these. Pacemaker does not
-// have the rules in this file, so they are not applied if Pacemaker wrote the whole history.
+// This file decides when a guest node counts as down. One of three conditions must hold:
+// the guest's container was stopped, the container's host was fenced, or the container
+// runs on none of its possible hosts. An empty operation history does not prove any of
+// these conditions.
+//
+// Pacemaker lacks these rules, so they are skipped if Pacemaker wrote the whole history.
 
-// awaitContainer makes the fencing f of a guest wait for the proof that its container l is down.
+// awaitContainer delays a guest's fencing action f until the guest's container l is known
+// to be down.
 func (s *scheduler) awaitContainer(l *rsc, f *action) {
 	if !s.ownHistory() {
 		return
@@ -29,9 +33,9 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 	}
 }
 
-// proofsOfAbsence returns the probes and fencings that must succeed before a container that is not
-// known to be active counts as stopped. It returns false if a possible host can be neither probed
-// nor fenced.
+// proofsOfAbsence returns the probes and fencing actions that must succeed to prove that a
+// container is stopped. A container that is known to be active needs none. The second
+// result is false if a possible host can be neither probed nor fenced.
 func (r *rsc) proofsOfAbsence() (proofs []*action, possible bool) {
 	if len(r.ActiveOn) > 0 {
 		return nil, true
@@ -71,8 +75,9 @@ func (r *rsc) unrelatedToGuest(n *node) bool {
 	return r.neverInGuest() && r.s.ownHistory()
 }
 
-// awaitUnknownGuests keeps resources from starting while they may be running in a guest that
-// has no history of them. A guest that can be connected is probed instead.
+// awaitUnknownGuests delays the start of a resource that might already be running in a
+// guest node. This applies when the guest has no operation history for the resource. If
+// the cluster can connect to the guest, the resource is probed there instead.
 func (s *scheduler) awaitUnknownGuests() {
 	for _, n := range s.nodes {
 		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.ownHistory() {
@@ -89,7 +94,8 @@ func (s *scheduler) awaitUnknownGuests() {
 		if len(starts) == 0 {
 			continue
 		}
-		// One pseudo action for each guest keeps the number of inputs linear.
+		// Use one pseudo action per guest as a barrier, so that the number of graph inputs
+		// grows only linearly.
 		barrier := s.pseudoAction("probed-" + n.Name + "-host")
 		for _, proof := range proofs {
 			order(proof, barrier, relFirstImpliesThen|relUnrunnableFirstBlocks)
@@ -100,7 +106,8 @@ func (s *scheduler) awaitUnknownGuests() {
 	}
 }
 
-// proofsOfEmptyGuest returns the actions whose success shows that a guest is down.
+// proofsOfEmptyGuest returns the actions that must succeed to prove that a guest node is
+// down.
 func (s *scheduler) proofsOfEmptyGuest(n *node) []*action {
 	for _, op := range []string{"off", "reboot"} {
 		if f := s.singletons["stonith-"+n.Name+"-"+op]; f != nil && n.RemoteReset {
@@ -120,8 +127,8 @@ func (s *scheduler) proofsOfEmptyGuest(n *node) []*action {
 	return proofs
 }
 
-// startsOfPossibleTenants appends the starts of the inactive resources that may be running in a
-// guest.
+// startsOfPossibleTenants finds resources that appear inactive but might be running in the
+// guest node. It appends their start actions to the starts slice.
 func startsOfPossibleTenants(list []*rsc, guest *node, starts []*action) []*action {
 	for _, r := range list {
 		if len(r.children) > 0 {
@@ -138,8 +145,9 @@ func startsOfPossibleTenants(list []*rsc, guest *node, starts []*action) []*acti
 	return starts
 }
 
-// reconnectsAll reports whether the graph connects every reconnecting node, and leaves the
-// containers of such guests running.
+// reconnectsAll reports whether the graph starts the connection of every node marked
+// [status.Node.Reconnecting]. For a guest node, the graph must also leave the container
+// running.
 func (s *scheduler) reconnectsAll() bool {
 	for _, n := range s.nodes {
 		if !n.Reconnecting {

@@ -5,12 +5,13 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// awaitPendingStarts puts the start and running pseudo actions of a group, clone or bundle into the
-// graph while the start of one of its members is pending. A resource that is ordered after the
-// collective waits for those pseudo actions, so without them it would start before the member is up.
-// They stay optional, so they do not restart anything.
+// awaitPendingStarts handles a group, clone or bundle in which a member's start is
+// pending. It adds the parent's "start" and "running" pseudo actions to the graph.
+// Resources ordered after the parent wait for these pseudo actions, and would otherwise
+// start before the member is up. The pseudo actions stay optional, so they do not restart
+// anything.
 //
-// Pacemaker has no such rule, so it is not applied if Pacemaker wrote the whole history.
+// Pacemaker lacks this rule, so the rule is skipped if Pacemaker wrote the whole history.
 func (s *scheduler) awaitPendingStarts() {
 	var pending []*rsc
 	for _, a := range s.actions {

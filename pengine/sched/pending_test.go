@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// pendingStartCIB has a collective "first" whose member db is starting, and a resource ip that is ordered after it.
+// pendingStartCIB has a parent resource named "first", whose member "db" is starting. The
+// resource "ip" is ordered after "first".
 const pendingStartCIB = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o">
 <nvpair id="o1" name="stonith-enabled" value="false"/><nvpair id="o2" name="enable-startup-probes" value="false"/>
 </cluster_property_set></crm_config><nodes><node id="1" uname="node1"/></nodes><resources>
@@ -27,7 +28,7 @@ const pendingStartCIB = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_co
  op-status="-1" interval="0" op-sequence="1" op-digest="%[2]s" transition-key="1:1:0:dc" transition-magic="-1:193;1:1:0:dc"/>
 </lrm_resource></lrm_resources></lrm></node_state></status></cib>`
 
-func TestDependentWaitsForThePendingStartOfAMember(t *testing.T) {
+func TestDependentResourceWaitsForStartingMember(t *testing.T) {
 	for _, kind := range []string{"group", "clone"} {
 		t.Run(kind, func(t *testing.T) {
 			root, err := document.Parse(fmt.Appendf(nil, pendingStartCIB, kind, opdigest.All(nil)))

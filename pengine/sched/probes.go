@@ -177,8 +177,8 @@ func probeBeforeStarts(probe *action, after *related) {
 	}
 }
 
-// probeBeforeRestarts orders a probe before the stops of the resources that restart
-// because of the probed resource. The probe's result may show that those restarts are
+// probeBeforeRestarts finds the resources that restart because of the probed resource, and
+// makes their stops wait for the probe. The probe's result may show that the restarts are
 // unnecessary.
 func probeBeforeRestarts(probe, after *action, walk int) {
 	if probe.rsc == nil || probe.rsc.Variant != status.Primitive || probe.task != taskMonitor || after.walk == walk {
@@ -228,8 +228,8 @@ func probeBeforeRestarts(probe, after *action, walk int) {
 	}
 }
 
-// probesBeforeStops ensures that an action that waits for the stop of a resource also
-// waits for the probes of that resource.
+// probesBeforeStops extends orderings to probes: if an action waits for a resource to
+// stop, the action also waits for the resource's probes.
 func (s *scheduler) probesBeforeStops() {
 	for _, o := range s.orderings {
 		if o.rel == 0 || o.first == nil || o.first == o.then || o.thenAction == nil && o.thenKey == "" {

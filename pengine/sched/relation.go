@@ -174,9 +174,8 @@ func (s *scheduler) orderAfter(first *action, then *rsc, o *ordering) {
 	}
 }
 
-// dropInvalid removes two kinds of ordering: those that would create a loop, and those
-// that would make the resource that runs a guest node wait for an action inside that
-// guest.
+// dropInvalid removes two kinds of ordering. The first kind would create a loop. The
+// second would make a guest node's launcher wait for an action inside that guest.
 func (s *scheduler) dropInvalid() {
 	for _, a := range slices.Backward(s.actions) {
 		for _, in := range slices.Backward(a.before) {
@@ -195,7 +194,8 @@ func (r *rsc) runsGuest(n *node) bool {
 	return r != nil && len(r.launched) > 0 && n != nil && n.Connection != nil && n.Connection.Launcher == r.Resource
 }
 
-// changed records which of the two actions of an ordering have had their flags changed.
+// The changed type records whose flags have changed in an ordering: the first action's,
+// the second action's, or both.
 type changed uint
 
 const (
@@ -219,8 +219,9 @@ func (a *action) flagsFor(n *node) actionFlags {
 	return g
 }
 
-// completed returns the pseudo action that marks the completion of a collective resource's action,
-// for example "running" for "start". Other actions are returned unchanged.
+// The completed method maps an action of a group, clone or bundle to the pseudo action
+// that marks its completion. For example, "start" maps to "running". Other actions are
+// returned unchanged.
 func (a *action) completed() *action {
 	r := a.rsc
 	if r == nil || r.Variant == status.Primitive || strings.Contains(a.key, taskNotify) {

@@ -95,7 +95,8 @@ func (s *scheduler) orderRemoteConnections() {
 		if conn.attach != nil {
 			order(conn.attach, a, relOrdered)
 		}
-		// If the resource also stops on the remote node, a moving connection waits for its stops.
+		// Skip this ordering if the resource also stops on the remote node. In that case,
+		// a moving connection waits for the resource to stop.
 		if a.task == taskStart && !a.rsc.activeOn(a.node) {
 			for _, v := range slices.Backward(a.rsc.actions) {
 				if b := v; b.node != a.node && b.task == taskStop {
@@ -117,10 +118,10 @@ func (s *scheduler) orderRemoteConnections() {
 	}
 }
 
-// connectBeforeUnfencing makes the unfencing of a remote node wait for its connection, which fails
-// if resources have survived the node's fencing.
+// connectBeforeUnfencing delays the unfencing of a remote node until the node's connection
+// has started. That start fails if resources survived the fencing of the node.
 //
-// Pacemaker has no such rule, so it is not applied if Pacemaker wrote the whole history.
+// Pacemaker lacks this rule, so the rule is skipped if Pacemaker wrote the whole history.
 func (s *scheduler) connectBeforeUnfencing() {
 	for _, n := range s.nodes {
 		if !n.IsRemote() || n.Connection == nil || len(n.Connection.ActiveOn) > 0 {
@@ -138,10 +139,10 @@ func (s *scheduler) connectBeforeUnfencing() {
 	}
 }
 
-// releaseStops breaks cycles between stops and the starts of connections. A resource that moves
-// to a remote node stops only after the connection has started, so that it keeps running if the
-// connection fails. That order is only a precaution, and it is dropped if the connection cannot
-// start until the resource has stopped.
+// releaseStops breaks ordering cycles that involve remote connections. When a resource
+// moves to a remote node, its stop normally waits for the connection to start. The
+// resource then keeps running if the connection fails. This ordering is only a precaution,
+// so releaseStops drops it if the connection in turn waits for the stop.
 func (s *scheduler) releaseStops() {
 	if !s.c.HaveRemoteNodes {
 		return
@@ -163,8 +164,9 @@ func (s *scheduler) releaseStops() {
 	}
 }
 
-// waitsFor reports whether an action waits for another in the graph, directly or not. It does
-// not follow migrations, because their target may be the node that is about to stop.
+// waitsFor reports whether one action waits for another, directly or indirectly. The
+// search skips migrations, because a migration's target may be the node that is about to
+// stop.
 func (s *scheduler) waitsFor(a, other *action, seen map[*action]bool) bool {
 	if a == other {
 		return true

@@ -65,9 +65,9 @@ func (s *scheduler) awaitRelatedProbes() {
 func (a *action) isProbe() bool { return a.task == taskMonitor && a.intervalMS() == 0 }
 
 // leadingProbes searches an action and its predecessors for probes that have no inputs,
-// and appends them to list. It is safe to wait for such probes: they cannot create a
-// cycle, and they cannot delay a stop because a remote node is unreachable. For a probe on
-// a remote node, the probes of the node's connection resource are used instead.
+// and appends those probes to the list. Waiting for such a probe is safe: the wait cannot
+// create a cycle, and an unreachable remote node cannot prolong it. A probe on a remote
+// node is replaced by the probes of the node's connection resource.
 func (s *scheduler) leadingProbes(a *action, list []*action) []*action {
 	if a.walk == s.walk {
 		return list

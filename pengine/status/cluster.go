@@ -92,8 +92,9 @@ type Intent struct {
 	Task       string
 	IntervalMS uint
 	Reason     string
-	// PriorityDelay requests priority-fencing-delay. AfterRemoteFencing makes the clearing of a
-	// fail count wait until the remote node that Rsc connects to has been fenced.
+	// PriorityDelay requests priority-fencing-delay. AfterRemoteFencing applies to
+	// clearing a fail count when Rsc is a remote connection. The count is then cleared
+	// only after the remote node has been fenced.
 	PriorityDelay, AfterRemoteFencing bool
 	// Managed is true if Rsc was managed when the intent was recorded. A resource becomes unmanaged
 	// later if it turns out to run on a node in maintenance mode.

@@ -31,8 +31,8 @@ type Digest struct {
 	Result               DigestMatch
 	All, Restart, Secure string
 	restart              bool // the Restart field has been computed
-	// foreign maps each digest that Pacemaker would compute to Quorate's digest of the
-	// same parameters.
+	// The foreign field translates Pacemaker's digests into Quorate's digests of the same
+	// parameters.
 	foreign map[string]string
 }
 
@@ -48,8 +48,8 @@ func (d *Digest) sum(params map[string]string) string {
 	return own
 }
 
-// Same reports whether a recorded digest represents the same parameters as the current
-// digest. The argument now is the current digest and must be one of the digests in d.
+// Same reports whether a recorded digest and a current digest represent the same
+// parameters. The current digest (the second argument) must be one of the digests in d.
 func (d *Digest) Same(recorded, now string) bool {
 	return recorded == now || d.foreign[recorded] == now && now != ""
 }

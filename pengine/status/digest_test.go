@@ -13,7 +13,7 @@ import (
 
 // Pacemaker and Quorate escape apostrophes differently when they compute digests. Even so,
 // a history that Pacemaker wrote must not cause resources to restart.
-func TestDigestsWrittenByPacemakerMatch(t *testing.T) {
+func TestPacemakerDigestsAreAccepted(t *testing.T) {
 	root, err := document.Parse([]byte(`<cib validate-with="pacemaker-3.8" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/>
 <nodes><node id="1" uname="alpha"/></nodes><resources><primitive id="db" class="ocf" provider="pacemaker" type="Dummy">
 <instance_attributes id="i"><nvpair id="n" name="motto" value="it's"/></instance_attributes></primitive></resources><constraints/></configuration>

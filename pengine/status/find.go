@@ -5,7 +5,7 @@ package status
 
 import "slices"
 
-// Match selects which names of a resource Find compares.
+// Match selects which of a resource's names are compared in [Resource.Find].
 type Match int
 
 // Flags for [Resource.Find] and [Cluster.FindResource].

@@ -157,8 +157,8 @@ func NewerOp(a, b *etree.Element) int {
 	return 1
 }
 
-// activeOps returns the indexes of the entry that last activated the resource and of the last
-// successful stop, or -1 if there is none. The entries must be sorted.
+// activeOps returns two indexes into a sorted history: the entry that last activated the
+// resource, and the last successful stop. An index is -1 if there is no such entry.
 func activeOps(ops []*etree.Element) (start, stop int) {
 	start, stop = -1, -1
 	monitor, role := -1, -1
@@ -203,8 +203,8 @@ func (c *Cluster) recurringOps(n *Node, r *Resource, start, stop int, ops []*etr
 	}
 }
 
-// overdue is how late the first result of an operation may be before the operation is considered
-// lost.
+// The overdue constant is the grace period for an operation's first result. If the result
+// is later than this, the operation counts as lost.
 const overdue = time.Minute
 
 // startsLater reports whether a pending recurring operation has a start delay and is not
@@ -265,10 +265,9 @@ func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 	return r
 }
 
-// anonymousInstance selects the instance of an anonymous clone to which an operation
-// history on node n belongs. It prefers an instance that is already on that node, and then
-// an inactive instance. If neither exists, it creates an instance that is marked as
-// removed.
+// anonymousInstance decides which instance of an anonymous clone owns an operation history
+// on node n. It prefers an instance that is already on that node, and then an inactive
+// instance. If neither exists, it creates an instance that is marked as removed.
 func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resource {
 	var found, idle *Resource
 	skipIdle := false
@@ -532,9 +531,9 @@ func (h *entry) expiry() time.Duration {
 	return time.Duration(seconds(h.r.FailureTimeoutMS)) * time.Second
 }
 
-// SortedHistory returns the entries of an lrm_resource element from oldest to newest. It also
-// returns the indexes of the entry that last activated the resource and of the last successful
-// stop, or -1 if there is none.
+// SortedHistory returns the entries of an lrm_resource element from oldest to newest. It
+// also returns two indexes: the entry that last activated the resource, and the last
+// successful stop. An index is -1 if there is no such entry.
 func SortedHistory(e *etree.Element) (ops []*etree.Element, start, stop int) {
 	ops = entries(e)
 	SortOps(ops)

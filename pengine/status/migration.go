@@ -75,8 +75,9 @@ func (h *entry) newerStateAfterMigrate(node string, to, from *etree.Element) boo
 	return op != nil && (h.changedAfter(node, op) || h.stoppedAfter(node, op))
 }
 
-// migrationNodes returns the source and target nodes of a migration entry. The argument
-// "mine" is the name of the attribute that must refer to the node that recorded the entry.
+// migrationNodes returns the source and target nodes of a migration entry. The "mine"
+// argument names an XML attribute of the entry. That attribute must hold the node that
+// recorded the entry.
 func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	source, ok1 := document.Lookup(h.xml, "migrate_source")
 	target, ok2 := document.Lookup(h.xml, "migrate_target")
@@ -269,8 +270,8 @@ func (h *entry) migrateFromFailure() {
 	}
 }
 
-// announced reports whether the history of the migration's source already implies that the
-// resource is active on the target. The receiver must be a migrate_from entry.
+// The announced method reports whether the source node's history already implies that the
+// migrating resource is active on the target. The receiver must be a migrate_from entry.
 func (h *entry) announced() bool {
 	source := h.c.FindNode(document.Get(h.xml, "migrate_source"))
 	if source == nil || !source.Online || !h.n.Online {
@@ -280,10 +281,10 @@ func (h *entry) announced() bool {
 	return to != nil && !h.changedAfter(source.Name, to) && !h.unknownOn(h.n.Name)
 }
 
-// overtaken reports whether an unfinished migration is obsolete, because both nodes have
-// run newer operations since its migrate_to. It does not compare timestamps, because they
-// are whole seconds from two different clocks. If an obsolete migration were treated as
-// still in progress, every transition would restart the resource.
+// The overtaken method reports whether an unfinished migration is obsolete. A migration is
+// obsolete if both nodes have run newer operations since the migrate_to. Treating it as
+// still in progress would restart the resource in every transition. Timestamps are not
+// compared, because they are whole seconds from two different clocks.
 func (h *entry) overtaken(source, target string, targetNewer bool) bool {
 	last := func(node string) (*etree.Element, graph.Key) {
 		op := document.ChildWith(h.c.History(node, h.r.ID), "lrm_rsc_op", "id", h.r.ID+"_last_0")
@@ -301,8 +302,8 @@ func (h *entry) overtaken(source, target string, targetNewer bool) bool {
 		// source.
 		return true
 	case h.recordedByUs() && document.Get(there, "operation") == "monitor" && document.Get(there, "rc-code") == "0":
-		// The probe found the resource running on the target, so it must have run after
-		// the migration.
+		// The probe found the resource running on the target, so the probe must have run
+		// after the migration.
 		return true
 	case thereBy.UUID == by.UUID:
 		return thereBy.TransitionID > by.TransitionID

@@ -33,15 +33,17 @@ type Node struct {
 	IsDC                      bool
 	NoProbes                  bool // a remote node with resource-discovery-enabled=false
 	RemoteReset, RemoteFenced bool
-	// RemoteAbsent is set if the remote node was fenced or has shut down. No resources are assigned
-	// to it until it is connected again. Pacemaker has no such flag, and leaves a resource that
-	// prefers the node stopped until every cluster node has tried to connect.
+	// RemoteAbsent is set if the remote node was fenced or has shut down. The node gets no
+	// resources until it is connected again. Pacemaker has no such flag. In Pacemaker, a
+	// resource that prefers the node stays stopped until every cluster node has tried to
+	// connect.
 	RemoteAbsent      bool
 	RemoteMaintenance bool
-	// RemoteTracked is set if the node's state has the absent attribute, which only Quorate writes.
+	// RemoteTracked is set if the node's state has an attribute named "absent". Only
+	// Quorate writes that attribute.
 	RemoteTracked bool
-	// Reconnecting is set for a remote or guest node that counts as online because its connection
-	// is about to be started again.
+	// Reconnecting is set if the connection to a remote or guest node is about to be
+	// started again. Such a node counts as online.
 	Reconnecting bool
 	// MigrationPending is set while a migrate_to with this node as its target is running.
 	MigrationPending   bool
@@ -65,9 +67,9 @@ func (n *Node) IsRemote() bool {
 	return n != nil && n.Remote && (n.Connection == nil || n.Connection.Launcher == nil)
 }
 
-// Attr returns a node attribute. The target is the container-attribute-target of the resource that
-// needs the value. If it is "host" and n is a guest node, the attribute of the guest's host is
-// returned.
+// Attr returns a node attribute on behalf of a resource. The target argument is the
+// resource's container-attribute-target. If the target is "host" and n is a guest node,
+// Attr reads the attribute from the guest's host.
 func (n *Node) Attr(name, target string, host func(*Resource) *Node) (string, bool) {
 	if n == nil {
 		return "", false
@@ -219,10 +221,12 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 	}
 }
 
-// neverThere reports whether a remote node is configured but has never been used: its connection
-// has never succeeded, it has no history, and it has no entry in the nodes section. That entry
-// survives the loss of the status section, so the controller must write it before it runs anything
-// on a remote node. Pacemaker fences such a node.
+// neverThere reports whether a remote node is configured but has never been used. Such a
+// node has never been connected, has no history, and has no entry in the nodes section.
+// Pacemaker fences such a node.
+//
+// An entry in the nodes section survives the loss of the status section. The controller
+// must therefore write the entry before running anything on a remote node.
 func (c *Cluster) neverThere(n *Node) bool {
 	if n.Connection == nil ||
 		document.ChildWith(document.At(c.Root, "configuration", "nodes"), "node", "id", string(n.ID)) != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// canReconnect reports whether a guest lost its connection without any failure while its container
-// kept running. That happens when the guest's remote daemon is restarted in maintenance mode: the
-// host then stops the connection without an order from the DC.
+// canReconnect reports whether a guest node was disconnected without a failure and its
+// container is still running. This happens when the guest's remote daemon restarts in
+// maintenance mode. The host then stops the connection without being told to by the DC.
 func (c *Cluster) canReconnect(n *Node) bool {
 	if c.noReconnect || !n.IsGuest() || n.RemoteFenced || n.RemoteReset {
 		return false
@@ -31,10 +31,11 @@ func (c *Cluster) canReconnect(n *Node) bool {
 	return err == nil && key.TransitionID == -1 && n.hasActiveHistory(c)
 }
 
-// markReconnecting finds the remote nodes that still run resources although their connection has
-// been stopped, for example in the middle of its restart. Without fencing, their history would be
-// ignored and the resources started a second time. The connection is therefore tried first, unless
-// an attempt to start it has failed.
+// markReconnecting marks remote nodes that still run resources although their connection
+// is stopped, for example during a restart of the connection. Without fencing, the history
+// of such a node would be ignored, and its resources would be started a second time. The
+// cluster therefore tries to reconnect first, unless starting the connection has already
+// failed.
 func (c *Cluster) markReconnecting() {
 	if c.noReconnect || c.Options.FencingEnabled {
 		return
@@ -53,8 +54,8 @@ func (c *Cluster) markReconnecting() {
 	}
 }
 
-// hasFailed reports whether any node has recorded a failure of the resource. A probe that found it
-// running does not count.
+// hasFailed reports whether any node has recorded a failure of the resource. A probe that
+// found the resource running is not a failure.
 func (c *Cluster) hasFailed(r *Resource) bool {
 	for _, n := range c.Nodes {
 		failure := document.ChildWith(c.History(n.Name, r.ID), "lrm_rsc_op", "id", r.ID+"_last_failure_0")

@@ -9,11 +9,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// AwaitsConnection reports whether a remote node must be connected before resources are assigned to
-// it. If it returns false, the scheduler assumes that the connection will succeed and makes
-// resources wait for it. That assumption is safe only for the first attempt to reach a new node: a
-// node that is powered off would keep the resources that prefer it stopped for as long as any
-// cluster node tries to connect.
+// AwaitsConnection reports whether a remote node must be connected before it can be
+// assigned resources. If the result is false, the scheduler assigns resources right away,
+// and they wait for the connection.
+//
+// Assigning early is safe only on the first attempt to reach a new node. If the node is
+// powered off, resources that prefer it stay stopped for as long as any cluster node keeps
+// trying to connect.
 func (n *Node) AwaitsConnection() bool {
 	return n.Connection != nil && n.awaitsConnection(n.Connection) && len(n.Running) == 0
 }
@@ -22,11 +24,11 @@ func (n *Node) awaitsConnection(connection *Resource) bool {
 	return n.RemoteTracked || n.IsRemote() && connection.Is(ConnectFailed) && connection.ReconnectMS > 0
 }
 
-// HistoryLost reports whether a remote node may be running resources that the status section does
-// not show. That is the case if the node was connected once, but neither its history nor a fencing
-// or shutdown is recorded.
+// HistoryLost reports whether a remote node may be running resources that the status
+// section does not show. That is the case if the node was once connected, but the CIB
+// records no operation history, fencing or shutdown for the node.
 //
-// Pacemaker has no such rule, so it is not applied if Pacemaker wrote the whole history.
+// Pacemaker lacks this rule, so the rule is skipped if Pacemaker wrote the whole history.
 func (n *Node) HistoryLost(c *Cluster) bool {
 	if !n.IsRemote() || n.RemoteTracked || n.RemoteFenced || c.neverThere(n) {
 		return false

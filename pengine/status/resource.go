@@ -97,9 +97,9 @@ type Resource struct {
 	MigrationTarget    *Node // target of a migration in progress
 	MigrationSource    *Node
 	DanglingMigrations []*Node
-	// HandedFrom and HandedTo are the source and target of a migration whose migrate_to
-	// has succeeded but whose migrate_from has not. Unlike MigrationSource, HandedFrom may
-	// be an offline node.
+	// HandedFrom and HandedTo are the source and target of a half-finished migration:
+	// migrate_to has succeeded, but migrate_from has not. Unlike MigrationSource,
+	// HandedFrom may be an offline node.
 	HandedFrom, HandedTo *Node
 	LockNode             *Node // node that holds the resource's shutdown lock
 	LockTime             time.Time

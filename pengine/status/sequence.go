@@ -18,8 +18,8 @@ import (
 // These attributes annotate history entries with facts that Pacemaker does not record. Read them
 // with [Annotation].
 const (
-	// SequenceAttr numbers the entries of one resource on one node in the order in which they were
-	// written.
+	// SequenceAttr numbers history entries in the order of writing. Each resource has a
+	// separate sequence on each node.
 	SequenceAttr = "op-sequence"
 	// RoleAttr records the role that an instance had during a reload.
 	RoleAttr = "op-role"
@@ -27,16 +27,16 @@ const (
 	// replaces a start entry, it preserves the start's operation name and digests in
 	// attributes with this prefix.
 	StartedPrefix = "started-"
-	// runAttr is a checksum of the transition key of the operation that the annotations describe.
+	// runAttr identifies the operation that the annotations belong to. Its value is a
+	// checksum of that operation's transition key.
 	runAttr = "op-run"
 )
 
-// BindAnnotations marks the annotations of a history entry as belonging to the operation
-// that the entry now records.
+// BindAnnotations ties a history entry's annotations to the entry's current operation.
 //
-// The mark is needed because the CIB merges a new entry into the one that it replaces. A
-// writer that does not know about annotations, such as an older release, therefore leaves
-// the annotations of an earlier operation in the entry.
+// This lets readers detect stale annotations. The CIB merges each new entry into the
+// previous one. If the writer does not know about annotations (an older release, for
+// example), the previous operation's annotations remain in the entry.
 func BindAnnotations(op *etree.Element) {
 	document.Set(op, runAttr, runChecksum(op))
 }
@@ -61,9 +61,9 @@ var StartedAttrs = []string{
 	"operation", "op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest",
 }
 
-// StartedWith takes a promote or demote entry and reconstructs the entry of the operation
-// that last set the instance's parameters. It returns nil if op does not have that
-// information.
+// StartedWith reconstructs the history entry that last set an instance's parameters. The
+// data comes from op, which is a promote or demote entry. The result is nil if op lacks
+// the data.
 func StartedWith(op *etree.Element) *etree.Element {
 	task := document.Get(op, "operation")
 	if task != "promote" && task != "demote" || Annotation(op, StartedPrefix+"operation") == "" {

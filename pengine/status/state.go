@@ -258,7 +258,8 @@ func (c *Cluster) remoteOnline(n *Node) {
 	if r.Role == RoleStarted {
 		n.Online = !r.Is(StartPending) || !n.awaitsConnection(r) || n.hasActiveHistory(c)
 		if n.RemoteAbsent && n.RemoteFenced && !n.hasActiveHistory(c) {
-			// The connection's record predates the fencing. The node must not be unfenced yet.
+			// The connection's history entry is older than the fencing of the node. The
+			// node must not be unfenced yet.
 			n.Online = false
 		}
 		if r.NextRole == RoleStopped {

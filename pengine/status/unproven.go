@@ -9,15 +9,15 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// KnownActive is an attribute of the history entry of a failed stop. Its value is "false"
-// if the node has never seen the resource active, has never tried to start it, and was
-// unable to probe it.
+// KnownActive is an attribute that a failed stop records in its history entry. The value
+// is "false" if the node has never seen the resource active, has never tried to start it,
+// and was unable to probe it.
 const KnownActive = "known-active"
 
-// neverActive reports whether the entry is a failed stop of a resource that is not known
-// to have been active on any node. An example is a bundle whose container runtime is
-// missing. Pacemaker fences every node on which such a stop fails, and may thus fence the
-// whole cluster.
+// neverActive reports whether the entry is a failed stop, and the resource is not known to
+// have run on any node. An example is a bundle whose container runtime is missing.
+// Pacemaker fences every node on which such a stop fails, and may thus fence the whole
+// cluster.
 func (h *entry) neverActive() bool {
 	if h.task != "stop" || document.Get(h.xml, KnownActive) != "false" {
 		return false

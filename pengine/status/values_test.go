@@ -136,7 +136,7 @@ func TestNextIPIncrementsAddress(t *testing.T) {
 	}
 }
 
-func TestFailureAttributeNamesAreMatchedToResource(t *testing.T) {
+func TestFailureAttributeNameMatching(t *testing.T) {
 	for _, c := range []struct {
 		attr, name   string
 		unique, want bool

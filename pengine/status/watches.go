@@ -25,8 +25,8 @@ var (
 	watchedPrefixes = []string{"#", "fail-count-", "last-failure-", "master-"}
 )
 
-// ProofPrefix is the prefix of the node attributes in which a node records the results of
-// checking its fence devices. The rest of each attribute's name is the ID of the device.
+// ProofPrefix starts the name of each node attribute that records the result of a fence
+// device check. The device's ID follows the prefix.
 const ProofPrefix = "#fence-proof-"
 
 // Watches returns a function that reports whether the named node attribute can affect scheduling

@@ -5,7 +5,7 @@ package show
 
 import "testing"
 
-func TestTakeItemsKeepsTextAfterLastItem(t *testing.T) {
+func TestTakeItemsLeavesTrailingText(t *testing.T) {
 	var text Text
 	text.Begin("First")
 	text.Item("one")

@@ -45,8 +45,8 @@ func element(tag string, pairs ...any) *etree.Element {
 	return e
 }
 
-// given returns the value of a map entry in the form that the function [element] accepts,
-// or nil if the entry does not exist.
+// The given function looks up a map entry and returns it as a value for [element]. The
+// result is nil if the entry does not exist.
 func given(table map[string]string, name string) *string {
 	if v, ok := table[name]; ok {
 		return &v
