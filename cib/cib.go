@@ -97,8 +97,9 @@ type Change struct {
 	// the first change that a watch delivers, and when the document was replaced because
 	// this node joined the cluster or partitions merged.
 	Snapshot []byte
-	// Line identifies a sequence of documents within which each version number is unique. [WatchAfter] uses
-	// it to resume a watch. It is "" if a watch cannot be resumed from this change.
+	// Line identifies an unbroken sequence of changes, in which no version number occurs
+	// twice. [WatchAfter] uses Line to resume a watch. Line is "" if a watch cannot be
+	// resumed from this change.
 	Line string
 }
 
@@ -137,7 +138,7 @@ type Resumer interface {
 	WatchAfter(ctx context.Context, last Change) (Watch, error)
 }
 
-// WatchAfter resumes a watch after the change last. If the store is not a [Resumer], the watch starts with
+// WatchAfter resumes a watch after a given change. If the store is not a [Resumer], the watch starts with
 // a snapshot. A typical loop is:
 //
 //	for last := (cib.Change{}); ; {

@@ -21,8 +21,8 @@ const (
 	Write
 )
 
-// under returns a user's right to an element, given the permissions k that select the
-// element and the user's right r to its parent.
+// The under method returns a user's right to an element. The receiver r is the user's
+// right to the parent, and k holds the permissions that select the element itself.
 func (r Right) under(k kind) Right {
 	switch {
 	case k&deny != 0:
@@ -67,15 +67,16 @@ func (r Rules) On(root *etree.Element) Access {
 	return a
 }
 
-// hideTrial hides the rollback record of an unconfirmed commit (see package trial) from a user who cannot
-// read the whole configuration. The record contains the changed values from every section.
+// hideTrial hides the rollback record of an unconfirmed commit (see the trial package) if
+// the user cannot read the whole configuration. The record would reveal changed values
+// from every section.
 func (a Access) hideTrial() {
 	record := document.ChildWith(document.Section(a.root, "crm_config"), "cluster_property_set", "id", trial.SetID)
 	if record == nil {
 		return
 	}
-	// The record may contain an element that the commit removed and that a deny rule
-	// protected, so any deny rule hides the record.
+	// The record may contain a protected element that the commit removed. Hide the record
+	// if the user has any deny rule.
 	restricted := a.denies
 	for e := range document.All(document.Child(a.root, "configuration"), "") {
 		restricted = restricted || a.rights[e] == None

@@ -22,11 +22,11 @@ func parse(t testing.TB, text string) *etree.Element {
 	return root
 }
 
-// TestRulesDetermineViewsAndRights runs the scripts in testdata. The command "cib" sets
+// TestACLRulesControlAccessToElements runs the scripts in testdata. The command "cib" sets
 // the document, "view" prints the part of the document or section that a user may read,
 // and "rights" prints the user's right to each element. The type Guard is tested in the
 // package cib/operation.
-func TestRulesDetermineViewsAndRights(t *testing.T) {
+func TestACLRulesControlAccessToElements(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var root *etree.Element
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A difference collects the changes of a write whose permissions must be checked in the
-// new document. If the permissions in the old document already forbid a change, the
-// comparison sets the field err.
+// A difference collects the changed elements that still need a permission check in the new
+// document. The err field is set if the permissions in the old document already forbid a
+// change.
 type difference struct {
 	changed []*etree.Element // elements whose attributes or text changed
 	created []*etree.Element // roots of the new subtrees
@@ -107,9 +107,9 @@ func (d *difference) remove(g *Guard, e *etree.Element) {
 	}
 }
 
-// create records that the write added an element. It denies the write if the element
-// contains the placeholder for a hidden value, because the element must then have been
-// copied from hidden content.
+// The create method records that the write added an element. It denies the write if the
+// element contains a placeholder for a hidden value. Such an element can only be a copy of
+// content that the user may not read.
 func (d *difference) create(e *etree.Element) {
 	for c := range document.All(e, "") {
 		hidden := slices.ContainsFunc(c.Attr, func(a etree.Attr) bool { return strings.Contains(a.Value, placeholder) }) ||

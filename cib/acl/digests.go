@@ -21,8 +21,9 @@ func (a Access) isSecretDigest(e *etree.Element, attr *etree.Attr) bool {
 	return a.secret[e] && slices.Contains(digestAttrs, attr.Key)
 }
 
-// secrets returns the history entries of resources that have hidden parameters. If a hidden parameter is
-// outside a primitive, such as in a template or group, all resources are assumed to inherit it.
+// The secrets method returns the operation history entries of all resources that have
+// hidden parameters. A hidden parameter outside a primitive, such as in a template or
+// group, is assumed to apply to all resources.
 func (a Access) secrets(root *etree.Element) map[*etree.Element]bool {
 	resources := document.Section(root, "resources")
 	hidden := a.hidden(resources)

@@ -102,7 +102,7 @@ func (g *Guard) reveal(text string) string {
 	return text
 }
 
-// Check returns nil if the user may make the changes that produced the document after. It
+// Check returns nil if the user may make the changes that the given document contains. It
 // also replaces the placeholders in that document with the original values.
 func (g *Guard) Check(after *etree.Element) error {
 	var d difference
@@ -156,8 +156,8 @@ func (a Access) create(e *etree.Element) error {
 	return err
 }
 
-// creates checks the user's permissions for a newly created subtree, and reports whether
-// the user has write access to any element in it.
+// The creates method checks the user's permissions for a newly created subtree. It also
+// reports whether the user may write any element of the subtree.
 func (a Access) creates(e *etree.Element) (written bool, err error) {
 	written = a.To(e) == Write
 	if !written && !isScaffolding(e) {

@@ -47,8 +47,8 @@ type permission struct {
 // Rules holds the permissions of one user. The zero value denies everything.
 type Rules struct{ list []permission }
 
-// Of returns the ACL rules for a user. If the result bound is false, the user has full
-// access, because ACLs are disabled or the user is privileged.
+// Of returns the ACL rules for a user. The second result is false if the user has full
+// access, either because ACLs are disabled or because the user is privileged.
 func Of(root *etree.Element, u User) (rules Rules, bound bool) {
 	if u.Privileged() || !Enabled(root) {
 		return Rules{}, false
@@ -82,10 +82,10 @@ func List(root *etree.Element, u User) Rules {
 	return p.rules
 }
 
-// Enabled reports whether ACLs are enabled. The result must not depend on the date,
-// because the replicas' clocks differ, so date rules are not evaluated. Instead, a set of
-// options that has a rule can enable ACLs but never disable them, whether or not the rule
-// currently holds.
+// Enabled reports whether ACLs are enabled. It does not evaluate date rules, because the
+// replicas' clocks differ and all replicas must get the same result. An option set with a
+// rule can therefore enable ACLs, even while the rule is false, but can never disable
+// them.
 func Enabled(root *etree.Element) bool {
 	const option = "enable-acl"
 	config := document.Section(root, "crm_config")
@@ -113,8 +113,9 @@ type parser struct {
 	rules Rules
 }
 
-// entry collects the permissions of a user, group or role, and of the roles that it refers to. It also
-// accepts the syntax of schemas up to 1.3: acl_user, role_ref, and permissions whose tag is their kind.
+// The entry method collects the permissions of a user, group or role, following references
+// to roles. It also accepts the syntax of schemas up to 1.3: acl_user, role_ref, and
+// <read>, <write> and <deny> elements.
 func (p *parser) entry(e *etree.Element, within []string) {
 	for c := range document.Children(e, "") {
 		tag := c.Tag
@@ -139,7 +140,8 @@ func (p *parser) entry(e *etree.Element, within []string) {
 // as the user named RemotePrefix plus the node name. No real account can have such a name.
 const RemotePrefix = "node:"
 
-// remoteNode adds the permissions that the agents on a remote node need, and those of the role "pacemaker-remote".
+// remoteNode adds the permissions that resource agents need on a remote node. It also adds
+// the permissions of the "pacemaker-remote" role.
 func (p *parser) remoteNode(name string) {
 	p.rules.list = append(p.rules.list, permission{read, "/cib/configuration/nodes"}, permission{read, "/cib/status"})
 	if !strings.Contains(name, "'") {

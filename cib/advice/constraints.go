@@ -107,8 +107,8 @@ func (c *checker) locations() {
 	}
 }
 
-// allowed checks for resources that can never run because the cluster is asymmetric and no location
-// constraint mentions them.
+// The allowed method looks for resources that can never run. In an asymmetric cluster, a
+// resource cannot run unless a location constraint mentions it.
 func (c *checker) allowed() {
 	if options.Read(c.root, c.now).Bool("symmetric-cluster") {
 		return
@@ -238,8 +238,8 @@ func (c *checker) setting(names ...string) *etree.Element {
 	return found
 }
 
-// fences returns the nodes that a fence device is configured to fence. The result ok is
-// false if the device has no static list of nodes.
+// The fences method returns the nodes that a device is configured to fence. The second
+// result is false if the device has no static list of nodes.
 func (c *checker) fences(p *etree.Element) (names []string, ok bool) {
 	if document.Get(p, "template") != "" {
 		return nil, false

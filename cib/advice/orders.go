@@ -59,7 +59,8 @@ func (c *checker) orders() {
 	}
 }
 
-// implicitOrder adds the orderings between a resource's own actions and those of its members.
+// implicitOrder adds the orderings that exist without a constraint: between the actions of
+// a resource, and between a resource and its members.
 func implicitOrder(e *etree.Element, add func(from, to event, by *etree.Element, text string)) {
 	id := document.ID(e)
 	add(event{id, "start", false}, event{id, "start", true}, nil, "")
@@ -175,7 +176,7 @@ func (w *walker) walk(m event) {
 	w.state[m] = seen
 }
 
-// found records the order constraints that form a cycle.
+// The found method records the order constraints that form a cycle.
 func (w *walker) found(path []edge) {
 	var cycle []edge
 	for _, s := range path {

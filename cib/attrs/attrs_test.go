@@ -107,7 +107,7 @@ func applyAll(t *testing.T, root *etree.Element, reqs []cib.Request) *etree.Elem
 	return root
 }
 
-func TestAttributesAreFoundAndUpdatedInEachScope(t *testing.T) {
+func TestFindAndUpdateSupportEveryScope(t *testing.T) {
 	root := document.Empty("")
 	document.Add(document.Section(root, "nodes"), "node", "id", "1", "uname", "node1")
 	for _, tc := range []struct {
@@ -159,7 +159,7 @@ func TestAttributesAreFoundAndUpdatedInEachScope(t *testing.T) {
 	}
 }
 
-func TestFullTableDropsDeletedEntriesAndAcceptsDeletions(t *testing.T) {
+func TestFullTableStillAcceptsDeletions(t *testing.T) {
 	root := document.Empty("")
 	full := func(e Entry) Table {
 		var entries []Entry

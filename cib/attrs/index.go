@@ -47,9 +47,9 @@ func (s attrIndex) node(root *etree.Element, id string) *nodeIndex {
 
 func isSet(tag string) bool { return tag == "instance_attributes" || tag == "utilization" }
 
-// follow updates the index for a new version of the transient_attributes element. That is
-// possible only if every existing attribute kept its position and new attributes were
-// appended. Otherwise follow returns false, and the index must be rebuilt.
+// The follow method updates the index for a new version of the transient_attributes
+// element. It returns false if the index must be rebuilt instead. An update is possible
+// only if the existing attributes kept their positions and any new ones were appended.
 func (n *nodeIndex) follow(of *etree.Element) bool {
 	if n.of == of {
 		return true
@@ -135,9 +135,9 @@ func (n *nodeIndex) pairs(name string) []*etree.Element {
 	return all
 }
 
-// home returns the existing set to which a new nvpair should be added, or nil if there is
-// no such set. It chooses the set with the given tag and ID. If id is "", it chooses the
-// first set that has the tag and no rule.
+// The home method returns the existing attribute set that should receive a new nvpair, or
+// nil if there is none. It chooses the set with the given tag and ID. If id is "", it
+// chooses the first set that has the tag and no rule.
 func (n *nodeIndex) home(tag, id string) *etree.Element {
 	if n == nil {
 		return nil

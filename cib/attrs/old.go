@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The code in this file changes the document exactly as the first Quorate release does,
-// because replicas of that release and of this one must get the same result. The file can
-// be removed once the first release is no longer supported.
+// The code in this file changes the document exactly as the first Quorate release does, so
+// that old and new replicas get the same result. The file can be removed once the first
+// release is no longer supported.
 
 func (t *Table) applyOld(root *etree.Element, up Update) (Effect, error) {
 	if up.Name == "" || len(up.Name) > MaxName || len(up.Value) > MaxValue {
@@ -84,9 +84,9 @@ func (t *Table) one(root *etree.Element, up Update, name string, eff *Effect) er
 	return nil
 }
 
-// room reports whether the table has space for another attribute. If the table is full,
-// room first drops the entries that only record a deletion. Queries then stop listing
-// those deleted attributes.
+// The room method reports whether the table has space for another attribute. If the table
+// is full, the method first drops the entries for deleted attributes, which then no longer
+// appear in queries.
 func (t *Table) room(key Key, deletion bool) bool {
 	if _, had := t.entries[key]; had || len(t.entries) < MaxEntries {
 		return true

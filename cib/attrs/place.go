@@ -95,9 +95,9 @@ func Find(root *etree.Element, p Place) []*etree.Element {
 	return found
 }
 
-// find returns the matching nvpairs and the first set that contains one of them. If the
-// argument always is true, find skips sets that have a rule, because a new value must not
-// go into a conditional set.
+// The find method returns the matching nvpairs, and the first set that contains a match.
+// If the boolean argument is true, sets with a rule are skipped, because a new value must
+// not go into a conditional set.
 func (p Place) find(root *etree.Element, always bool) (found []*etree.Element, in *etree.Element) {
 	for set := range document.Children(p.owner(root), p.setTag()) {
 		if p.Set != "" && document.ID(set) != p.Set || always && !Always(set) {
@@ -138,10 +138,10 @@ func (p Place) setID() string {
 // Always reports whether a set applies unconditionally, that is, whether it has no rule.
 func Always(set *etree.Element) bool { return document.Child(set, "rule") == nil }
 
-// HomeSet returns the ID of the attribute set to which a new nvpair below the element
-// owner should be added. It prefers the set whose ID is the argument usual or, if anySet
-// is true, the first existing set. It skips sets that only refer to another set. It also
-// skips sets that have a rule, because the nvpair might not take effect there.
+// HomeSet chooses the attribute set that should receive a new nvpair, and returns its ID.
+// Among the owner's sets, it prefers the one with the given ID or, if anySet is true, the
+// first one. It skips sets that only refer to another set. It also skips sets with a rule,
+// because the nvpair might not take effect there.
 func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string {
 	first := ""
 	for set := range document.Children(owner, tag) {

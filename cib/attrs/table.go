@@ -65,7 +65,7 @@ type Table struct {
 	due       []Key // entries to be written now
 }
 
-// A named value summarizes the table entries, on all nodes, that share one attribute name.
+// The named type summarizes the table entries for one attribute name across all nodes.
 type named struct {
 	nodes   []string // IDs of the nodes that have an entry
 	private int      // number of private entries
@@ -75,9 +75,9 @@ type named struct {
 type Update struct {
 	cib.AttrUpdate
 	NodeID string
-	// Old makes the table apply the update as the first Quorate release does. It is set in
-	// clusters that include a node with that release. Each update is then a separate
-	// write, and properties such as Private are set per node instead of per attribute.
+	// If Old is set, the table applies the update as the first Quorate release does: each
+	// update is a separate write, and properties such as Private are set per node instead
+	// of per attribute. Old is set while any node runs that release.
 	Old bool `codec:"-"`
 }
 

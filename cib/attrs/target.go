@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A Target is one attribute that an update affects, in the form needed for an ACL check.
+// A Target describes one attribute that an update would change. It is the input to the ACL
+// check.
 type Target struct {
 	Pairs []*etree.Element // the attribute's existing nvpairs
 	Write cib.Request      // the request that would write the attribute now
@@ -60,7 +61,8 @@ func (t *Table) Readable(root *etree.Element, rules acl.Rules, name, node string
 	})
 }
 
-// written returns a copy of the document that also contains the attributes that are only in the table.
+// The written method returns a copy of the document, extended by the attributes that exist
+// only in the table.
 func (t *Table) written(root *etree.Element) *etree.Element {
 	full := document.Clone(root)
 	status := document.Section(full, "status")

@@ -170,9 +170,9 @@ func (t *Table) setDampening(name string, up Update) error {
 	return nil
 }
 
-// space reports whether the table has room for another entry. If the table is full, space
-// first drops the entries that only record a deletion. Queries then stop listing those
-// deleted attributes.
+// The space method reports whether the table has room for another entry. If the table is
+// full, the method first drops the entries for deleted attributes, which then no longer
+// appear in queries.
 func (t *Table) space() bool {
 	if len(t.entries) < MaxEntries {
 		return true

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// guarded starts a daemon whose ACLs let the user "watcher" read everything except passwords and the
-// attribute "secret". ACLs are not enabled yet.
+// The guarded helper starts a daemon with ACLs that are defined but not yet enabled. The
+// ACLs let the user "watcher" read everything except passwords and the attribute "secret".
 func guarded(t *testing.T) *Client {
 	t.Helper()
 	c, _ := serve(t)

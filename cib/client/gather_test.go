@@ -17,7 +17,7 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// The type single simulates a daemon from a release that does not support batched updates.
+// The single type simulates an older daemon that does not support batched updates.
 type single struct{ grpc.ClientConnInterface }
 
 func (s single) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
@@ -27,7 +27,7 @@ func (s single) Invoke(ctx context.Context, method string, args, reply any, opts
 	return s.ClientConnInterface.Invoke(ctx, method, args, reply, opts...)
 }
 
-func TestConcurrentUpdatesAreEachAppliedOnce(t *testing.T) {
+func TestConcurrentUpdatesApplyExactlyOnce(t *testing.T) {
 	for _, old := range []bool{false, true} {
 		c, _ := serve(t)
 		if old {

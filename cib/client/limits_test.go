@@ -18,10 +18,9 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// within fails the test if the test exceeds the given peak memory or CPU time. It measures
-// CPU time instead of elapsed time, so that load from other programs does not affect the
-// result. It skips the test in short mode, because short mode may run under the race
-// detector.
+// The within helper fails the test if peak memory or CPU time exceeds the given limit. It
+// measures CPU time rather than elapsed time, so that other programs do not affect the
+// result. The test is skipped in short mode, which may run under the race detector.
 func within(t *testing.T, bytes uint64, cpu time.Duration) {
 	t.Helper()
 	if testing.Short() {
@@ -46,7 +45,8 @@ func within(t *testing.T, bytes uint64, cpu time.Duration) {
 	})
 }
 
-// free turns off schema validation, so that the document may contain any element.
+// The free helper turns off schema validation, so that the document may contain any
+// element.
 func free(t *testing.T, c cib.Store) {
 	t.Helper()
 	if _, err := c.Do(t.Context(), cib.Request{Op: cib.OpModify, Data: []byte(`<cib validate-with="none"/>`)}); err != nil {
@@ -125,7 +125,7 @@ func TestRequestLimitsMatchTheDocumentation(t *testing.T) {
 
 // A replace or modify request can change many elements at once and must still be fast. A
 // patchset that would take minutes to apply is refused.
-func TestLongListsCanBeChangedAtOnce(t *testing.T) {
+func TestBulkChangesAreFast(t *testing.T) {
 	within(t, 1<<30, 20*time.Second)
 	c, _ := serve(t)
 	free(t, c)

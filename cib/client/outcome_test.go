@@ -16,7 +16,7 @@ import (
 
 // The outcome of a write must survive the trip through gRPC, and an unreachable daemon must be reported as
 // "not sent".
-func TestClientErrorsSayWhetherTheWriteTookEffect(t *testing.T) {
+func TestClientErrorsReportWriteOutcome(t *testing.T) {
 	c, stop := serve(t)
 	away, err := Dial(filepath.Join(t.TempDir(), "none.sock"))
 	if err != nil {

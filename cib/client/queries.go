@@ -10,9 +10,9 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// streamAfter is the number of queries that a client sends as individual calls before it
-// opens a stream. Most tools send only one or two queries and never need a stream. After a
-// stream fails, the client waits for the same number of queries before it opens another.
+// streamAfter is the number of queries that a client sends as individual calls before
+// opening a stream. Most tools send only one or two queries and never need a stream. The
+// count starts again if the stream fails.
 const streamAfter = 16
 
 // The type queries sends the queries of a busy client over one stream. A query has no side

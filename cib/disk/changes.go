@@ -30,9 +30,9 @@ const (
 	growth = 32 << 10
 )
 
-// The type changes is the log of configuration changes. The log consists of files named
-// changes-N.log, called parts, in the same directory as cib.xml. The first record of a
-// part identifies the version of cib.xml that the part applies to.
+// The changes type is the log of configuration changes. The log is split into files named
+// changes-N.log ("parts"), which are stored next to cib.xml. The first record of each part
+// names the version of cib.xml on which the part builds.
 type changes struct {
 	dir  string
 	part *os.File // the part being written, or nil
@@ -177,10 +177,10 @@ func Changes(dir string) iter.Seq2[Change, error] {
 	}
 }
 
-// since returns the changes that were logged after the cib.xml with the given digest was
-// written, oldest first. If the argument latest is true and the log refers to a newer
-// cib.xml, the function returns no changes, because someone must have restored the older
-// file on purpose.
+// The since function finds the cib.xml with the given digest in the log, and returns the
+// changes that follow, oldest first. It returns no changes if its "latest" argument is
+// true and the log mentions a newer cib.xml. In that case, someone must have restored the
+// older file on purpose.
 func since(dir, digest string, latest bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {

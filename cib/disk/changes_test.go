@@ -40,7 +40,7 @@ func add(t *testing.T, s *Store, versions ...*etree.Element) {
 	}
 }
 
-// holds fails the test unless a new process would load the expected document from dir.
+// The holds helper checks that a new process would load the expected document from dir.
 func holds(t *testing.T, dir string, want *etree.Element) {
 	t.Helper()
 	root, notes := open(t, dir).Load()
@@ -61,7 +61,7 @@ func copied(t *testing.T, dir string) string {
 	return to
 }
 
-func TestLoggedChangesAreLoadedBeforeAndAfterCIBFileIsRewritten(t *testing.T) {
+func TestLoadReplaysLoggedChanges(t *testing.T) {
 	s, v := open(t, t.TempDir()), grown(9)
 	add(t, s, v[0])
 	for _, root := range v[1:5] {
@@ -92,7 +92,7 @@ func TestLoggedChangesAreLoadedBeforeAndAfterCIBFileIsRewritten(t *testing.T) {
 }
 
 // After a power loss, any subset of the unsynced data may be on disk.
-func TestPartlyWrittenLogRecordDoesNotAffectEarlierChanges(t *testing.T) {
+func TestLoadIgnoresIncompleteLogRecord(t *testing.T) {
 	s, v := open(t, t.TempDir()), grown(4)
 	for _, root := range v[:3] {
 		add(t, s, root)
@@ -163,7 +163,7 @@ func TestFailedSyncLosesNoStoredChange(t *testing.T) {
 	}
 }
 
-func TestRemovedLogFileIsNotWrittenTo(t *testing.T) {
+func TestStoreStopsUsingDeletedLogFile(t *testing.T) {
 	s, v := open(t, filepath.Join(t.TempDir(), "cib")), grown(5)
 	add(t, s, v[0])
 	add(t, s, v[1])
@@ -180,7 +180,7 @@ func TestRemovedLogFileIsNotWrittenTo(t *testing.T) {
 	holds(t, s.dir, v[4])
 }
 
-func TestNoChangeIsLostWhenCIBFilesAreDamaged(t *testing.T) {
+func TestChangesSurviveDamagedCIBFiles(t *testing.T) {
 	s, v := open(t, t.TempDir()), grown(6)
 	for i, root := range v {
 		add(t, s, root)
@@ -199,7 +199,7 @@ func TestNoChangeIsLostWhenCIBFilesAreDamaged(t *testing.T) {
 }
 
 // If an administrator replaces cib.xml with an older file, the logged changes must not be replayed on it.
-func TestRestoredOlderFileOverridesTheLog(t *testing.T) {
+func TestRestoredBackupOverridesChangeLog(t *testing.T) {
 	s, v := open(t, t.TempDir()), grown(5)
 	for _, root := range v[:4] {
 		add(t, s, root)
@@ -214,7 +214,7 @@ func TestRestoredOlderFileOverridesTheLog(t *testing.T) {
 	holds(t, s.dir, v[1])
 }
 
-func TestLogIsBoundedAndCanBeReplayedBackwards(t *testing.T) {
+func TestChangeLogKeepsLimitedHistory(t *testing.T) {
 	s := open(t, t.TempDir())
 	s.log.full = 2000
 	var last *etree.Element
@@ -258,7 +258,7 @@ func BenchmarkAdd(b *testing.B) {
 	}
 }
 
-func TestChangeToRootAttributesAloneIsLogged(t *testing.T) {
+func TestRootAttributeChangesAreLogged(t *testing.T) {
 	s, before := open(t, t.TempDir()), doc(1)
 	add(t, s, before)
 	after := document.Clone(before)

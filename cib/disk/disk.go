@@ -49,8 +49,9 @@ type Store struct {
 	statfs  func(path string, st *unix.Statfs_t) error
 
 	log changes
-	// stored is the document that is on disk, without its status section. A change may be
-	// logged as a difference from this document only while the field consistent is true.
+	// The stored field is the document that is on disk, without its status section. A
+	// change may be logged as a difference from this document only while the "consistent"
+	// flag is true.
 	stored     *etree.Element
 	mark       Mark // the Mark of the stored document
 	consistent bool
@@ -230,8 +231,8 @@ func (s *Store) Add(versions ...*etree.Element) error {
 	return s.AddMarked(marked...)
 }
 
-// SetMark replaces the mark of a document that [Store.Load] has recovered from a damaged directory. The
-// new mark is stored when cib.xml is next written.
+// SetMark replaces the [Mark] after [Store.Load] has recovered a document from a damaged
+// directory. The new mark is stored with the next write of cib.xml.
 func (s *Store) SetMark(m Mark) {
 	s.mark, s.consistent = m, false
 }
@@ -292,8 +293,8 @@ func (s *Store) Save(root *etree.Element) error { return s.save(Marked{Root: roo
 func (s *Store) save(v Marked) error {
 	root := v.Root
 	data := encode(v)
-	// If only the Mark changed, no backup is made, because that would push an older
-	// configuration out of the backups.
+	// Make no backup if only the Mark changed, because a new backup would displace an
+	// older configuration.
 	sameConfig := s.consistent && s.unsettled == 0 && v.Mark != s.mark &&
 		document.Equal(document.Child(s.stored, "configuration"), document.Child(root, "configuration"))
 	if err := s.Room(len(data)); err != nil {

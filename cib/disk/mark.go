@@ -55,7 +55,7 @@ func markIn(data []byte) Mark {
 	return Mark{Base: base, Head: head}
 }
 
-// since returns the fields of m that must be logged, given the previous mark.
+// The since method returns the fields of m that must be logged, given the previous mark.
 func (m Mark) since(before Mark) Mark {
 	if m.Base == before.Base {
 		m.Base = ""
@@ -63,7 +63,7 @@ func (m Mark) since(before Mark) Mark {
 	return m
 }
 
-// after returns the mark that results from applying a list of changes.
+// The after method applies a list of changes to the mark and returns the result.
 func (m Mark) after(changes []Change) Mark {
 	for _, ch := range changes {
 		if ch.mark.Head == "" || ch.mark.Base != "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestMarkIsLoadedWithItsDocument(t *testing.T) {
+func TestLoadRestoresReplicationMetadata(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)
 	if err != nil {
@@ -39,7 +39,7 @@ func TestMarkIsLoadedWithItsDocument(t *testing.T) {
 	}
 }
 
-func TestDiscardedDocumentsAreLimitedInNumberAndNotWorldReadable(t *testing.T) {
+func TestDiscardLimitsFileCountAndPermissions(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)
 	if err != nil {
@@ -61,7 +61,7 @@ func TestDiscardedDocumentsAreLimitedInNumberAndNotWorldReadable(t *testing.T) {
 
 // If only the mark changes, cib.xml is replaced without a backup. The change log must
 // therefore repeat the mark, so that the mark survives the loss of cib.xml.
-func TestMarkIsRecoveredWhenTheFileIsDamaged(t *testing.T) {
+func TestReplicationMetadataSurvivesFileDamage(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)
 	if err != nil {

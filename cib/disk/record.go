@@ -81,8 +81,8 @@ type Change struct {
 	mark          Mark // Base is empty if it did not change
 }
 
-// recordLimits returns the parser limits for a log record. They allow for a record that
-// replaces the whole document, which contains both the old and the new document.
+// recordLimits returns the parser limits for a log record. The limits are large enough for
+// a record that contains two whole documents, the old one and the new one.
 func recordLimits() document.Limits {
 	lim := document.DefaultLimits()
 	lim.Size *= 3

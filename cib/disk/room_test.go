@@ -94,7 +94,7 @@ func TestMakeRoomRemovesOldestSchedulerInputs(t *testing.T) {
 }
 
 // Pacemaker signs its files. It rejects a file with a wrong signature but accepts an unsigned one.
-func TestPacemakerSignaturesAreRemovedWithTheirFiles(t *testing.T) {
+func TestStoreRemovesObsoletePacemakerSignatures(t *testing.T) {
 	s := open(t, t.TempDir())
 	sign := func(name string) string {
 		t.Helper()
@@ -117,7 +117,7 @@ func TestPacemakerSignaturesAreRemovedWithTheirFiles(t *testing.T) {
 	}
 }
 
-func TestPrivateReadOnlyMountIsDetectedAsStale(t *testing.T) {
+func TestStaleDetectsOutdatedReadOnlyMount(t *testing.T) {
 	const dir = "/var/lib/pacemaker/cib"
 	for _, c := range []struct {
 		name, mounts string

@@ -223,9 +223,8 @@ func (c *cloner) clone(e *etree.Element) *etree.Element {
 	return d
 }
 
-// CloneToken copies a child node of an XML element. If the node is itself an element, the
-// function argument makes the copy. CloneToken returns nil for anything other than an
-// element, text or comment.
+// CloneToken copies an element, a text node or a comment, and returns nil for any other
+// token. To copy an element, it calls the given function.
 func CloneToken(t etree.Token, element func(*etree.Element) *etree.Element) etree.Token {
 	switch t := t.(type) {
 	case *etree.Element:

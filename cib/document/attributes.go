@@ -9,9 +9,9 @@ import (
 	"github.com/beevik/etree"
 )
 
-// minAttrs is the number of free entries that a slab of attributes must have before the
-// parser uses it for another element. The attributes of one element must be contiguous in
-// memory.
+// minAttrs is the minimum free space in a slab (a preallocated array of attributes). With
+// fewer free entries, the parser starts a new slab for the next element, because an
+// element's attributes must be contiguous in memory.
 const minAttrs = 16
 
 // attributes parses the rest of a start tag and reports whether it is an empty-element tag.
@@ -95,7 +95,7 @@ func (r *reader) attribute(e *etree.Element, n int) error {
 	return nil
 }
 
-// The table stop marks the bytes that interrupt the fast scan of an attribute value.
+// The stop table marks the bytes that interrupt the fast scan of an attribute value.
 var stop = func() (t [256]bool) {
 	for _, c := range "\"'<&\t\n\r" {
 		t[c] = true

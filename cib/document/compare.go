@@ -5,11 +5,11 @@ package document
 
 import "github.com/beevik/etree"
 
-// Compare reports the differences between the trees a and b through two callbacks. It
-// calls gone for each element that is only in a, and come for each element that is only in
-// b. A modified element is passed to both callbacks. The callbacks also receive the
-// element's ancestors, in a slice that is valid only during the call. Subtrees that a and
-// b share (see [Draft]) are skipped.
+// Compare reports the differences between the trees a and b. It calls the first callback
+// for each element that is only in a, and the second for each element that is only in b. A
+// modified element is passed to both callbacks. The callbacks also receive the element's
+// ancestors, in a slice that is valid only during the call. Subtrees that a and b share
+// (see [Draft]) are skipped.
 func Compare(a, b *etree.Element, gone, come func(above Trail, e *etree.Element)) {
 	c := comparison{gone: gone, come: come}
 	const usualDepth = 8

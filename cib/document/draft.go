@@ -29,9 +29,10 @@ func NewDraft(root *etree.Element) *Draft {
 // Root returns the root of the new version. Its attributes may be changed.
 func (d *Draft) Root() *etree.Element { return d.root }
 
-// Edit returns a modifiable copy of the element at the end of a trail. The trail may come from the old
-// version, and is updated in place to refer to the new one. The caller may change the element's attributes,
-// and may change its children with [Append] and [Remove] or by assigning to its Child slice.
+// Edit returns a modifiable copy of the last element of a [Trail]. If the trail refers to
+// the old version of the document, Edit updates it in place to refer to the new version.
+// The caller may change the element's attributes, and may change its children with
+// [Append] and [Remove] or by assigning to its Child slice.
 func (d *Draft) Edit(t Trail) *etree.Element {
 	for i, e := range t {
 		if c := d.copies[e]; c != nil {

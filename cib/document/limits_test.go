@@ -11,7 +11,7 @@ import (
 
 // A document that is within the limits must be parsable again after it is written. Its
 // formatted text must therefore never be longer than the size in its Weight.
-func TestEstimatedSizeIsNeverLessThanFormattedSize(t *testing.T) {
+func TestSizeEstimateIsAnUpperBound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawTree(t, 4), drawTree(t, 4)
 		was, err := Weigh(a, DefaultLimits())

@@ -273,8 +273,8 @@ func join(space, key string) string {
 	return space + ":" + key
 }
 
-// short is the maximum length of an input whose elements the parser counts before parsing,
-// in order to size its allocations.
+// The short constant is a limit on the input length. Up to this length, the parser counts
+// the elements in advance, so that it can allocate the right amount of memory.
 const short = 8 << 10
 
 // reserve sizes the first slabs to fit a short text, such as a request or a patchset, to avoid wasting memory.

@@ -47,8 +47,9 @@ type Config struct {
 	Dir string
 	// Backups is the number of older documents to keep; 0 means disk.DefaultBackups.
 	Backups int
-	// RunDir is a directory that is emptied at each boot. The daemon saves state there for
-	// its successor after a restart. If RunDir is "", no such state is saved.
+	// RunDir is a directory that is emptied at each boot. The daemon saves state there, so
+	// that the state survives a restart of the daemon. If RunDir is "", no such state is
+	// saved.
 	RunDir string
 	// Inputs is the directory of the saved scheduler inputs. If the disk has no space for
 	// the CIB, the oldest inputs are removed. If Inputs is "", nothing is removed.
@@ -130,7 +131,7 @@ type identity struct {
 	named chan struct{}    // closed when the name is known
 }
 
-// The type present holds one immutable version of the document, as published to readers.
+// The present type holds one immutable version of the document, as published to readers.
 type present struct {
 	root    *etree.Element
 	version cib.Version

@@ -81,7 +81,7 @@ func text(t testing.TB, s cib.Store) string {
 	return string(res.Output)
 }
 
-func TestThreeNodesConvergeAfterCrashPartitionAndMerge(t *testing.T) {
+func TestThreeNodesConvergeAfterFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()
 		var es []*Engine
@@ -167,7 +167,7 @@ func TestWriteSurvivesRestart(t *testing.T) {
 	}
 }
 
-func TestQueriesSucceedButWritesWaitWhileMessagingIsDown(t *testing.T) {
+func TestMessagingOutageBlocksOnlyWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := cibtest.NewNet()
 		bus := net.Bus(1, "node1")

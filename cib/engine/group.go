@@ -145,8 +145,8 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 	}
 }
 
-// linger collects outgoing messages until it has one from each writer, or until the delay
-// lingerFor has passed.
+// The linger method delays sending so that messages can be batched. It collects messages
+// until every writer has supplied one, but for no longer than lingerFor.
 func (e *Engine) linger(ctx context.Context, bodies [][]byte, writers int) [][]byte {
 	t := e.clk.NewTimer(lingerFor)
 	defer t.Stop()

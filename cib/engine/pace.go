@@ -16,15 +16,14 @@ import (
 const (
 	paceBurst = 32                    // loop iterations allowed in a burst
 	paceStep  = 10 * time.Millisecond // minimum interval between iterations after a burst
-	// When at least lingerFrom writes are in flight, the sender waits up to lingerFor so
-	// that it can send several writes together. It stops waiting once it has been idle for
-	// the duration floodLasts.
+	// When at least lingerFrom writes are in flight, the sender waits up to lingerFor in
+	// order to batch them. The sender stops waiting after an idle period of floodLasts.
 	lingerFrom = 6
 	floodLasts = 50 * time.Millisecond
 	lingerFor  = 5 * time.Millisecond
 )
 
-// A pace limits the rate of iterations, called turns, of one goroutine's loop. The zero
+// A pace is a rate limiter for the iterations ("turns") of one goroutine's loop. The zero
 // value is ready to use.
 type pace struct {
 	due time.Duration // when the turns so far would end if each took paceStep
@@ -37,8 +36,8 @@ func (p *pace) turn(now time.Duration) time.Duration {
 	return max(0, p.due-now-paceBurst*paceStep)
 }
 
-// rest sleeps for d. It returns early if the channel sooner delivers a value or ctx is
-// done.
+// The rest function sleeps for d. It returns early if the given channel delivers a value
+// or ctx is done.
 func rest(ctx context.Context, clk clock.Clock, d time.Duration, sooner <-chan struct{}) {
 	if d == 0 {
 		return

@@ -30,7 +30,7 @@ func TestRateLimiterAddsDelayOnlyAfterABurst(t *testing.T) {
 	}
 }
 
-func TestWritesAreNotDelayedByPacing(t *testing.T) {
+func TestRateLimiterDoesNotDelayWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := start(t, cibtest.NewNet().Bus(1, "node1"), t.TempDir(), &logBuffer{})
 		began := time.Now()

@@ -73,8 +73,9 @@ func (p *past) add(ch queued) string {
 	return ch.Line
 }
 
-// since returns the changes that follow the given change, and the state that the given
-// change produced. The result known is false if the given change is not in the history.
+// The since method looks up a change in the history. It returns all later changes, and the
+// document state just after the given change. The boolean result is false if the change is
+// not in the history.
 func (p *past) since(last cib.Change) (changes []queued, state queued, known bool) {
 	if last.Line == "" || last.Line != p.before.Line {
 		return nil, queued{}, false
@@ -108,10 +109,10 @@ func (e *Engine) watchAll(ctx context.Context) (*watcher, error) {
 	return w, err
 }
 
-// watchFrom starts a watch after the given change if that change is still in the history.
-// It then returns the sequence number of the state that the change produced. Otherwise it
-// starts the watch with a snapshot and returns 0. An unprivileged user can resume a watch
-// only from a state in which ACLs were disabled.
+// watchFrom starts a watch after the given change, and returns the sequence number of the
+// document at that change. If the change is no longer in the history, the watch starts
+// with a snapshot and the result is 0. An unprivileged user can resume only if ACLs were
+// disabled at the given change.
 func (e *Engine) watchFrom(ctx context.Context, last cib.Change, privileged bool) (w *watcher, from uint64, err error) {
 	err = e.ask(ctx, func() {
 		p := e.present.Load()

@@ -42,7 +42,7 @@ func TestChangeHistoryIsBounded(t *testing.T) {
 }
 
 // A version number can be reused after versions go backward or the whole document is replaced.
-func TestWatchHistoryRestartsWhenVersionNumbersMayRepeat(t *testing.T) {
+func TestVersionReuseResetsChangeHistory(t *testing.T) {
 	var p past
 	p.begin(queued{Change: cib.Change{Version: version(5)}})
 	had := cib.Change{Version: version(6), Patchset: []byte("a")}
@@ -59,8 +59,9 @@ func TestWatchHistoryRestartsWhenVersionNumbersMayRepeat(t *testing.T) {
 	}
 }
 
-// A user who is subject to ACLs must not get a patchset against a document that the user never received.
-func TestWatchOfRestrictedUserResumesWithSnapshot(t *testing.T) {
+// A user who is subject to ACLs never received the full document, so a resumed watch must
+// start with a snapshot instead of a patchset.
+func TestResumedWatchSendsSnapshotToRestrictedUser(t *testing.T) {
 	e := start(t, cibtest.NewNet().Bus(1, "node1"), "", nil)
 	ctx := t.Context()
 	s := e.As(acl.User{Name: "u"})

@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// cibd recovers from a damaged cib.xml and is stopped before it has reached messagingd.
-func TestRecoveredReplicaIsNotAVoterAfterAQuickRestart(t *testing.T) {
+// cibd recovers from a damaged cib.xml and is stopped before it has connected to
+// messagingd. After the restart, the replica must still not count as a voter.
+func TestRecoveredReplicaRemainsNonVoterAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, log := filepath.Join(t.TempDir(), "cib"), &logBuffer{}
 		e := start(t, cibtest.NewNet().Bus(1, "node1"), dir, log)

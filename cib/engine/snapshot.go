@@ -24,8 +24,8 @@ const (
 	snapshotName = "cib-status"
 	// snapshotHead is the first line of the file: boot ID, nanoseconds since the boot, and checksum.
 	snapshotHead = "%s %d %08x\n"
-	// The replica's state is saved after the delay snapshotEvery if it has changed, and
-	// after snapshotRefresh if it has not.
+	// The replica's state is saved at the interval snapshotEvery while it keeps changing,
+	// and at the interval snapshotRefresh otherwise.
 	snapshotEvery   = 250 * time.Millisecond
 	snapshotRefresh = replica.MaxSnapshotAge / 4
 	// snapshotShare limits the time spent on saving large snapshots to about

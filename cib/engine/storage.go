@@ -147,10 +147,10 @@ func (e *Engine) saveOnce() bool {
 	return !e.restartIfStale()
 }
 
-// takeQueued collects the versions and the discarded documents that are queued for the
-// disk. A discarded document is always queued before the version that replaces it.
-// takeQueued reads the versions first, so that it never has a version without the
-// corresponding discarded document.
+// takeQueued collects the versions and discarded documents that are waiting to be written
+// to disk. It must never collect a version without the discarded document that the version
+// replaces. It therefore reads the versions first, since the discarded document is always
+// queued earlier.
 func (e *Engine) takeQueued() {
 	e.disk.unsaved = append(e.disk.unsaved, e.saves.all()...)
 	if n := len(e.disk.unsaved); n > 0 {
@@ -276,8 +276,8 @@ func stale(dir string) bool {
 
 func (e *Engine) rescue() string { return e.cfg.RunDir + "/cib-unsaved" }
 
-// rescued returns the newer of two documents: root, and the unsaved document that a
-// previous run of the daemon left in RunDir, if there is one.
+// The rescued method checks whether a previous run of the daemon left an unsaved document
+// in RunDir. It returns that document or root, whichever is newer.
 func (e *Engine) rescued(root *etree.Element) *etree.Element {
 	if e.cfg.RunDir == "" {
 		return root
@@ -299,8 +299,8 @@ func (e *Engine) rescued(root *etree.Element) *etree.Element {
 	return left
 }
 
-// rescuedDiscards returns the discarded documents that a previous run of the daemon left
-// in RunDir because it could not save them in the CIB directory.
+// rescuedDiscards returns the discarded documents in RunDir. A previous run of the daemon
+// leaves them there if it cannot write to the CIB directory.
 func (e *Engine) rescuedDiscards() []*etree.Element {
 	list, failure := disk.ListDiscarded(e.rescue())
 	var roots []*etree.Element

@@ -88,7 +88,7 @@ func TestUnwritableDiskRefusesOnlyConfigurationChanges(t *testing.T) {
 }
 
 // A document that the daemon could not store must survive a restart of the daemon.
-func TestUnsavedDocumentIsPassedToNextProcess(t *testing.T) {
+func TestUnsavedDocumentSurvivesDaemonRestart(t *testing.T) {
 	dir, run := t.TempDir(), t.TempDir()
 	open := func() *Engine {
 		t.Helper()
@@ -169,7 +169,7 @@ func TestCIBFileCatchesUpWithLoggedChanges(t *testing.T) {
 	})
 }
 
-func TestWriteFailsAndProblemIsReportedWhenDiskHangs(t *testing.T) {
+func TestHungDiskCausesWriteErrorAndWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := start(t, cibtest.NewNet().Bus(1, "node1"), t.TempDir(), nil)
 		if err := create(t.Context(), e, "a"); err != nil {
@@ -204,7 +204,7 @@ func TestWriteFailsAndProblemIsReportedWhenDiskHangs(t *testing.T) {
 	})
 }
 
-func TestUnsavedDiscardedDocumentIsPassedToNextProcess(t *testing.T) {
+func TestDiscardedDocumentSurvivesDaemonRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := Config{Dir: t.TempDir(), RunDir: t.TempDir(), Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)}
 		open := func() *Engine {

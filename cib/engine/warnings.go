@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/cib/replica"
 )
 
-// joinWait is the number of seconds that this node waits to join a DC before it reports a
-// discarded configuration. Only the DC sends alerts, so a report that is made while there
-// is no DC would appear only in crm_mon.
+// joinWait is how long this node waits for a DC before reporting a discarded
+// configuration, in seconds. Only the DC sends alerts, so without a DC the report would
+// appear only in crm_mon.
 const joinWait = 10
 
 // reportStorage keeps this node's attributes cib.AttrStorage and cib.AttrDiscarded up to date.

@@ -29,8 +29,8 @@ type watchers struct {
 	past    past                  // guarded by mu
 }
 
-// A queued value holds a change and the sequence number of the document that the change
-// produces.
+// The queued type holds a change, together with the sequence number of the resulting
+// document.
 type queued struct {
 	cib.Change
 	seq    uint64

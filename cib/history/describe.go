@@ -62,8 +62,8 @@ func Words(ch disk.Change) []string {
 	return lines
 }
 
-// The type past holds the values from before a change, as far as they can be read from the
-// change's reverse patchset.
+// The past type holds the values from before a change. It has only the values that appear
+// in the patchset for reverting the change.
 type past struct {
 	attributes map[string]*etree.Element // by path
 	removed    []*etree.Element
@@ -94,8 +94,8 @@ func (p past) gone(steps []string) *etree.Element {
 	return document.New(tag, "id", id)
 }
 
-// eachPair calls the function pair for e if e is an nvpair, or for each nvpair in e if e
-// is a set of nvpairs. For any other element, it calls the function other.
+// eachPair calls the first callback for e if e is an nvpair, or for each nvpair in e if e
+// is an attribute set. It passes any other element to the second callback.
 func eachPair(e *etree.Element, of string, pair func(of, name, value string), other func(*etree.Element)) {
 	switch {
 	case e.Tag == "nvpair" && document.Get(e, "name") != "":

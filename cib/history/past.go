@@ -85,9 +85,9 @@ func Around(now *etree.Element, changes Changes, version cib.Version) (before, a
 	return before, after, err
 }
 
-// walk reverts changes, newest first, until one satisfies the predicate fits. It returns
-// the documents after and before that change. If the argument there is true, walk reverts
-// nothing and returns the current configuration for both.
+// The walk function reverts changes, newest first, until it finds one that satisfies the
+// predicate. It returns the documents after and before that change. If the boolean
+// argument is true, nothing is reverted and both results are the current configuration.
 func walk(now *etree.Element, changes Changes, fits func(disk.Change) bool, there bool) (after, before *etree.Element, err error) {
 	at := document.Clone(now)
 	if st := document.Child(at, "status"); st != nil {

@@ -13,9 +13,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Undo reverts a configuration change. The documents before and after describe the change,
-// and the result is a copy of the current document, now, without that change. Parts of the
-// change that are already reverted are skipped. Undo does not modify its arguments.
+// Undo reverts a configuration change. Its arguments are the current document and the
+// documents from before and after the change. It returns a copy of the current document
+// without the change, and does not modify its arguments. Parts of the change that are
+// already reverted are skipped.
 func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	next := document.Clone(now)
 	u := undoer{}
@@ -39,8 +40,8 @@ func (u *undoer) conflict(e *etree.Element, format string, args ...any) {
 	}
 }
 
-// element reverts the change to one element. The arguments before and after are the
-// element's versions around the change, and now is its current version.
+// The element method reverts the change to one element. It takes three versions of the
+// element: the current one, the one before the change, and the one after it.
 func (u *undoer) element(now, before, after *etree.Element) {
 	if document.Equal(before, after) {
 		return
@@ -98,7 +99,7 @@ func (u *undoer) attributes(now, before, after *etree.Element, names ...string) 
 	}
 }
 
-// added reverts the addition of an element by removing it.
+// The added method removes an element that the change added.
 func (u *undoer) added(now, here, counterpart *etree.Element) {
 	switch {
 	case here == nil:
@@ -109,8 +110,8 @@ func (u *undoer) added(now, here, counterpart *etree.Element) {
 	}
 }
 
-// removed reverts the removal of an element. It inserts the element after the sibling that
-// used to precede it.
+// The removed method restores an element that the change removed. The element is inserted
+// after the sibling that used to precede it.
 func (u *undoer) removed(now, here *etree.Element, was list, i int) {
 	e := was.at[was.keys[i]]
 	if here != nil {

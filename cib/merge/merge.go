@@ -108,8 +108,8 @@ func (m *merger) conflict(e *etree.Element, attribute string, gone bool) {
 	m.conflicts = append(m.conflicts, Conflict{cmp.Or(document.ID(object), object.Tag), attribute, gone})
 }
 
-// element merges the change to one element. It applies the difference between the versions
-// before and after to the current version, now.
+// The element method merges the change to one element. It compares the element's versions
+// from before and after the change, and applies the difference to the current version.
 func (m *merger) element(now, before, after *etree.Element) {
 	if before.Tag != after.Tag {
 		now.Tag = after.Tag
@@ -170,9 +170,9 @@ func isContainer(e *etree.Element) bool {
 	return len(e.Attr) == 0 && e.Tag != "fencing-topology"
 }
 
-// add inserts the element e, which the change created, and returns the element that ends
-// up in the tree. If the target document has added an element with the same key, it is
-// passed in the argument here; otherwise that argument is nil.
+// The add method inserts an element that the change created, and returns the element that
+// ends up in the tree. The "here" argument is the element with the same key in the target
+// document, or nil if there is none.
 func (m *merger) add(parent *etree.Element, at int, here, e *etree.Element) *etree.Element {
 	switch {
 	case here == nil:
@@ -192,8 +192,8 @@ func (m *merger) add(parent *etree.Element, at int, here, e *etree.Element) *etr
 	return e
 }
 
-// remove deletes an element that the change deleted. The argument here is the element in
-// the target document, and the argument was is its content before the change.
+// The remove method deletes an element that the change deleted. It takes two versions of
+// the element: the one in the target document, and the one from before the change.
 func (m *merger) remove(here, was *etree.Element) {
 	switch {
 	case here == nil:

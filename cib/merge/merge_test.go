@@ -87,7 +87,7 @@ func anyDocument(t *rapid.T) *etree.Element {
 	return build(text)
 }
 
-func TestEncodedChangeCanBeAppliedWithoutLosingResources(t *testing.T) {
+func TestMergeLosesNoResources(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		base, ours, theirs := anyDocument(t), anyDocument(t), anyDocument(t)
 		c, err := Parse(Diff(base, ours).Bytes())

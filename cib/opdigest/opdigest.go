@@ -44,10 +44,10 @@ func Filter(params map[string]string) map[string]string {
 // Sum returns the digest of the given parameters without filtering them.
 func Sum(params map[string]string) string { return sum(params, escape) }
 
-// Foreign returns the digests that Pacemaker releases compute for the given parameters, or
-// nil if those digests equal the result of [Sum]. Pacemaker releases differ in how they
-// escape tabs, line breaks and apostrophes. An operation history that Pacemaker wrote
-// contains one of these digests.
+// Foreign returns the digests that different Pacemaker releases compute for the given
+// parameters. The releases differ in how they escape tabs, line breaks and apostrophes, so
+// a history written by Pacemaker may contain any of these digests. Foreign returns nil if
+// they all equal the result of [Sum].
 func Foreign(params map[string]string) []string {
 	for _, v := range params {
 		if strings.ContainsAny(v, "\t\n\r'") {
@@ -99,8 +99,8 @@ func Without(params map[string]string, names []string) string {
 	return Sum(keep(Filter(params), names, false))
 }
 
-// keep filters params in place. If the argument among is true, only the named parameters
-// remain. Otherwise only the other parameters remain.
+// The keep function filters params in place. If the boolean argument is true, it keeps
+// only the named parameters. Otherwise it removes them.
 func keep(params map[string]string, names []string, among bool) map[string]string {
 	set := make(map[string]bool, len(names))
 	for _, n := range names {

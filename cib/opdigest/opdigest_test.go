@@ -12,7 +12,7 @@ import (
 )
 
 // The expected digests were recorded by Pacemaker.
-func TestDigestsMatchThoseRecordedByPacemaker(t *testing.T) {
+func TestDigestsMatchPacemaker(t *testing.T) {
 	for name, c := range map[string]struct {
 		params map[string]string
 		want   string
@@ -50,7 +50,7 @@ func TestDigestsCoverOnlyTheSelectedParameters(t *testing.T) {
 	}
 }
 
-func TestDigestsOfEachPacemakerReleaseAreReproduced(t *testing.T) {
+func TestDigestsCoverEveryPacemakerRelease(t *testing.T) {
 	if got := opdigest.Foreign(map[string]string{"a": "plain <&>"}); got != nil {
 		t.Errorf("%q for parameters that all releases write alike", got)
 	}

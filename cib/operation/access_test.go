@@ -204,7 +204,7 @@ func rights(root *etree.Element) map[string]acl.Right {
 	return m
 }
 
-func TestRequestsNeverRevealContentHiddenByACLs(t *testing.T) {
+func TestRequestsNeverRevealHiddenContent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		one := anyDocument(t)
 		other := document.Clone(one)
@@ -246,7 +246,8 @@ func twice(root *etree.Element) bool {
 	return false
 }
 
-// kept lists the ids of the elements that the user may not write, in document order.
+// The kept helper lists the ids of the elements that the user may not write, in document
+// order.
 func kept(root *etree.Element, rights map[string]acl.Right) []string {
 	var ids []string
 	for e := range document.All(root, "") {
@@ -268,7 +269,7 @@ func inOwn(e *etree.Element, rights map[string]acl.Right) bool {
 	return false
 }
 
-func TestRequestsNeverChangeContentProtectedByACLs(t *testing.T) {
+func TestRequestsNeverChangeProtectedContent(t *testing.T) {
 	done := 0
 	rapid.Check(t, func(t *rapid.T) {
 		before := anyDocument(t)
@@ -285,7 +286,7 @@ func TestRequestsNeverChangeContentProtectedByACLs(t *testing.T) {
 	}
 }
 
-// denied fails the test if the request made a change that the user was not allowed to make.
+// The denied helper fails the test if the request made a forbidden change.
 func denied(t *rapid.T, before, after *etree.Element, req cib.Request) {
 	was, is := rights(before), acl.List(before, acl.User{Name: "u"}).On(after)
 	old, now := document.NewIndex(before), document.NewIndex(after)

@@ -9,18 +9,18 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The constant few is the largest number of children for which a linear search is used
-// instead of an index.
+// Lists with up to this many children are searched linearly, without an index.
 const few = 4
 
-// childIndex finds an element's children like the function find, but without scanning them for every lookup.
+// A childIndex looks up an element's children without scanning them each time. It gives
+// the same results as the find function.
 type childIndex struct {
 	byID  map[[2]string]*etree.Element // first child with each wanted tag and id
 	byTag map[string]*etree.Element    // first child with each tag that is wanted without an id
 }
 
-// indexChildren indexes the children of parent. It includes only those that match a child
-// of the element wanted.
+// indexChildren builds an index of parent's children. A child is included only if the
+// second argument has a matching child.
 func indexChildren(parent, wanted *etree.Element) *childIndex {
 	m := &childIndex{byID: make(map[[2]string]*etree.Element, len(wanted.Child)), byTag: map[string]*etree.Element{}}
 	for c := range document.Children(wanted, "") {

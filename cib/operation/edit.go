@@ -40,7 +40,9 @@ func (w *writer) create() error {
 	return nil
 }
 
-// items returns the children of the operand if it is the section element, and otherwise the operand itself.
+// The items method returns the elements that a request operates on. If the request's data
+// is a whole section, these are the section's children. Otherwise the data itself is the
+// only item.
 func (w *writer) items(in *etree.Element) []*etree.Element {
 	if in.Tag == w.req.Section {
 		return slices.Collect(document.Children(in, ""))
@@ -98,9 +100,10 @@ func (w *writer) modify() error {
 	return nil
 }
 
-// search returns the trail to the first element that has the operand's tag and satisfies
-// the predicate. If the schema guarantees that the id is unique, search tries the
-// section's direct children before it searches the whole subtree.
+// The search method finds the first element that has the same tag as the request's data
+// and satisfies the predicate. It returns the trail to that element. If the schema
+// guarantees a unique id, the section's direct children are tried before the whole
+// subtree.
 func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
 	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.books.Unique(in) {
 		if e := w.series.find(from.End(), in); e != nil && fits(e, in) {
@@ -110,8 +113,8 @@ func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in 
 	return from.Search(alike(in, fits))
 }
 
-// alike returns a predicate that matches the elements that have the operand's tag and also
-// satisfy the given predicate.
+// The alike function narrows a predicate, so that it matches only elements with the same
+// tag as the given element.
 func alike(in *etree.Element, fits func(e, in *etree.Element) bool) func(*etree.Element) bool {
 	return func(e *etree.Element) bool { return e.Tag == in.Tag && fits(e, in) }
 }
@@ -124,15 +127,15 @@ func sameIdentity(e, in *etree.Element) bool {
 	return e.Space == in.Space && hasA == hasB && a == b
 }
 
-// named reports whether e has the same namespace as the operand. If the operand has an id,
-// e must also have that id.
+// The named function reports whether e has the same namespace as the element from the
+// request. If that element has an id, the ids must match too.
 func named(e, in *etree.Element) bool {
 	id, has := document.Lookup(in, "id")
 	return e.Space == in.Space && (!has || document.ID(e) == id)
 }
 
-// matches reports whether e has the same namespace as the operand, and has every attribute
-// of the operand with the same value.
+// The matches function compares e with the element from the request. It reports whether e
+// has the same namespace and all the requested attribute values.
 func matches(e, in *etree.Element) bool {
 	if e.Space != in.Space {
 		return false
@@ -303,8 +306,8 @@ func (w *writer) replaceAll(in *etree.Element) error {
 	}
 	w.begin(next)
 	if w.req.Force && older(in, w.old) {
-		// Keep the current version number. Otherwise an older copy of the document on
-		// another node would be chosen when partitions merge.
+		// Keep the current version number. With a lower number, the next merge of
+		// partitions would prefer an older copy from another node.
 		a, e, n := document.Versions(w.old)
 		document.SetVersions(w.root, a, e, n)
 	}

@@ -28,10 +28,9 @@ type Meta struct {
 	// File is set if the document is a standalone file instead of the live CIB. The attributes that record
 	// the last writer are then left unchanged.
 	File bool
-	// Decided is set if the node that sent the write has already checked it against the
-	// ACLs. That happens when the cluster includes older releases whose replicas do not
-	// check ACLs. The write is then not checked again, and behaves as it does in those
-	// releases.
+	// Decided is set if the sending node has already checked the write against the ACLs.
+	// The sender does so when the cluster includes older releases, whose replicas do not
+	// check ACLs. The write is then applied as in those releases, without a second check.
 	Decided bool
 }
 
@@ -61,8 +60,8 @@ type writer struct {
 	versioned bool
 	// guard enforces the user's ACLs. It is nil if none apply.
 	guard *acl.Guard
-	// series is the Series that the write belongs to, or nil. The fields below hold the
-	// data with which the Series is updated after the write.
+	// The series field is the [Series] that the write belongs to, or nil. The fields below
+	// are used to update the Series after the write.
 	series *Series
 	weight document.Weight
 	commit func()

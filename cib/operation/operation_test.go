@@ -178,7 +178,7 @@ func drawRequest(t *rapid.T) cib.Request {
 }
 
 // The information that a Series caches between writes must not affect any result.
-func TestSeriesGivesSameResultsAsApply(t *testing.T) {
+func TestCachingDoesNotChangeWriteResults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := document.Empty(""), document.Empty("")
 		var series Series

@@ -11,7 +11,7 @@ import (
 )
 
 // A saved or handwritten CIB may lack validate-with.
-func TestWriteAddsMissingValidateWith(t *testing.T) {
+func TestWriteAddsMissingSchemaName(t *testing.T) {
 	for node, want := range map[string]string{"member": "pacemaker-3.9", "normal": "pacemaker-2.10"} {
 		root := document.Empty("")
 		document.Unset(root, "validate-with")
@@ -35,7 +35,7 @@ func TestWriteAddsMissingValidateWith(t *testing.T) {
 
 // A request for a standalone file may use any encoding. A request for the live CIB must be UTF-8, so that
 // replicas of every release can parse it.
-func TestOnlyFileRequestsMayUseOtherEncodings(t *testing.T) {
+func TestLiveCIBAcceptsOnlyUTF8(t *testing.T) {
 	req := cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte(
 		"<?xml version=\"1.0\" encoding=\"ISO-8859-1\"?><primitive id=\"a\" class=\"lsb\" type=\"x\" description=\"caf\xE9\"/>")}
 	out, err := Apply(document.Empty(""), req, Meta{File: true})
@@ -65,7 +65,7 @@ func TestLegacyModeBehavesLikeEarliestReleases(t *testing.T) {
 	}
 }
 
-func TestChangedRemotePortIsStoredWithoutNewEpoch(t *testing.T) {
+func TestRemotePortChangeKeepsEpoch(t *testing.T) {
 	for name, stored := range map[string]bool{"remote-tls-port": true, "remote-clear-port": true, "dc-uuid": false} {
 		data := document.Compact(document.New("cib", name, "1234"))
 		out, err := Apply(document.Empty(""), cib.Request{Op: cib.OpModify, Data: data}, meta())

@@ -60,8 +60,8 @@ func (w *writer) faulty(faults []schema.Fault) error {
 	return w.refuse(cib.CodeConfig, msgSchema+listed(w.visibleFaults(faults)))
 }
 
-// bounded refuses a write whose resulting document is too large to be parsed again from
-// disk or from the network.
+// The bounded method refuses a write that would make the document too large to parse again
+// from disk or from the network.
 func (w *writer) bounded() error {
 	var err error
 	if w.series != nil && w.series.at != nil {

@@ -27,8 +27,8 @@ func cib(t *testing.T, config string) *etree.Element {
 	return root
 }
 
-// The function with returns a CIB that has one set of cluster properties. Its arguments
-// are alternating names and values.
+// The with helper returns a CIB that has one set of cluster properties. Its arguments are
+// alternating names and values.
 func with(t *testing.T, pairs ...string) *etree.Element {
 	t.Helper()
 	set := `<cluster_property_set id="s">`
@@ -70,7 +70,7 @@ func TestAllNamesOfAnOptionAreEquivalent(t *testing.T) {
 	}
 }
 
-func TestBootstrapSetTakesPrecedenceAndRulesApply(t *testing.T) {
+func TestReadHonorsPrecedenceAndRules(t *testing.T) {
 	c := Read(cib(t, `
 		<cluster_property_set id="night" score="9"><rule id="r" score="0"><date_expression id="d" operation="lt" end="2020-01-01"/></rule>
 			<nvpair id="a" name="batch-limit" value="1"/></cluster_property_set>
@@ -84,7 +84,7 @@ func TestBootstrapSetTakesPrecedenceAndRulesApply(t *testing.T) {
 	}
 }
 
-func TestInvalidValuesAreReportedAndUseDefaults(t *testing.T) {
+func TestInvalidValuesFallBackToDefaults(t *testing.T) {
 	c := Read(with(t, "stonith-enabled", "flase", "stonith-timeout", "10 days", "no-quorum-policy", "Ignore", "stonith-max-attempts", "0",
 		"placement-strategy", "best", "stonith-action", "PowerOff", "stonith-watchdog-timeout", "-1"), noon)
 	if !c.Bool("stonith-enabled") || c.Set("stonith-enabled") || c.Duration("stonith-timeout") != time.Minute || c.Int("stonith-max-attempts") != 10 {
@@ -155,7 +155,7 @@ func table() (rows []*Option) {
 	return rows
 }
 
-func TestConfiguredOptionIsFoundUnderEachOfItsNames(t *testing.T) {
+func TestOptionIsFoundUnderAnyAlias(t *testing.T) {
 	for name, want := range map[string]bool{"stonith-enabled": true, "stonith_enabled": true, "fencing-enabled": true, "stonith-action": false} {
 		config := document.New("crm_config")
 		document.Add(document.Add(document.Add(config, "cluster_property_set"), "attributes"), "nvpair", "name", name)

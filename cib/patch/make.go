@@ -174,9 +174,8 @@ func (m *maker) children(w, b *etree.Element) {
 	}
 }
 
-// indexAfterPredecessor returns the index at which the i-th child of the target element
-// belongs in the current list of children: just after the child that precedes it in the
-// target.
+// indexAfterPredecessor returns the position in the current list of children at which the
+// target's i-th child belongs. That position is just after the target's previous child.
 func (m *maker) indexAfterPredecessor(now []etree.Token, first int, partner []etree.Token, i int) int {
 	if i == 0 {
 		return first
@@ -365,8 +364,8 @@ func (m *maker) modify(w, b *etree.Element) {
 	p.as, p.path = b, ""
 }
 
-// lookup returns the value that the element e has for the attribute a. The search starts
-// at the given index, where the attribute is most likely to be.
+// The lookup function returns the value of an attribute of e. The search starts at the
+// given index, where the attribute is most likely to be.
 func lookup(e *etree.Element, a etree.Attr, likely int) (string, bool) {
 	for n := range e.Attr {
 		if i := (likely + n) % len(e.Attr); e.Attr[i].Key == a.Key && e.Attr[i].Space == a.Space {

@@ -46,9 +46,9 @@ func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
 	return text
 }
 
-// distinct reports whether the children of an element have unique ids in both its old and
-// its new version. The argument inPlace is true if the children have the same ids in both
-// versions.
+// The distinct method reports whether an element's children have unique ids both before
+// and after a change. The inPlace argument is true if the change left the ids as they
+// were.
 func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
 	known := s.lists[path]
 	if !slices.Contains(known[:], a) && repeats(a.Child, a.Child) {
@@ -66,8 +66,8 @@ func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
 	return true
 }
 
-// repeats reports whether any child from the list named some has an id that occurs more
-// than once in the full list of children.
+// The repeats function reports whether any child in the first list has an id that occurs
+// more than once in the second list.
 func repeats(some, all []etree.Token) bool {
 	seen := make(map[string]int, len(some))
 	for _, t := range some {

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestSeriesDistinguishesDuplicateIDsInLongLists(t *testing.T) {
+func TestPatchsetsHandleDuplicateIDsInLongLists(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := document.New("list")
 		for i := range few + 4 {

@@ -57,7 +57,7 @@ func isDenied(err error) bool {
 
 // A user's permission is revoked while the user's write is in flight. Every node must
 // decide by the order in which the two messages are delivered.
-func TestEveryReplicaChecksACLsWhenItAppliesAWrite(t *testing.T) {
+func TestEveryReplicaChecksACLs(t *testing.T) {
 	r := three(t)
 	all := []messaging.NodeID{1, 2, 3}
 	r.step(1, &Write{ID: 1, Req: aclsOn("write")})
@@ -86,7 +86,7 @@ func TestEveryReplicaChecksACLsWhenItAppliesAWrite(t *testing.T) {
 }
 
 // The first release applies every write that it receives, without checking ACLs.
-func TestOnlySenderChecksACLsWithProtocolVersion1(t *testing.T) {
+func TestOldProtocolChecksACLsOnlyOnSender(t *testing.T) {
 	r, all := speaking(t, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: 1, Newest: 1})
 	r.step(1, &Write{ID: 1, Req: aclsOn("write")})
 	r.flow(all...)

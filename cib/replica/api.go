@@ -24,9 +24,9 @@ const (
 	maxPatch   = 64 << 10
 
 	// TickEvery is the interval between [Tick] events, which drive the timeouts of a
-	// synchronization. If a member has not described its document after skipAfter ticks,
-	// the synchronization continues without that member. If the members that must supply
-	// the document send nothing for restartSyncAfter ticks, the synchronization restarts.
+	// synchronization. After skipAfter ticks, the synchronization continues without the
+	// members that have not described their documents. It restarts if the transfer of the
+	// chosen document stalls for restartSyncAfter ticks.
 	TickEvery        = 500 * time.Millisecond
 	skipAfter        = 4
 	restartSyncAfter = 8
@@ -139,9 +139,9 @@ type Persist struct {
 // does.
 type Discard struct{ Root *etree.Element }
 
-// A Checkpoint action asks the caller to save a snapshot in a place that survives a
-// restart of the daemon but not a reboot. Before it runs any later action, the caller must
-// either save the snapshot or remove the previous one.
+// A Checkpoint action asks the caller to save a snapshot. The snapshot must survive a
+// restart of the daemon, but not a reboot. If saving fails, the caller must remove the
+// previous snapshot. Later actions must wait until one of the two is done.
 type Checkpoint struct{ Snapshot *Snapshot }
 
 // Answer is the reply to a [Write] or [SetAttr].

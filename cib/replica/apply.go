@@ -112,10 +112,9 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	c.settle()
 }
 
-// applyOnce executes a message. If the message retries a request whose ID is known,
-// applyOnce returns the result of the first attempt instead. If this replica sent the
-// message, o is the pending write, and applyOnce stores a separate error for each
-// attribute update in o.
+// applyOnce executes a message. If the message is a retry with a known request ID,
+// applyOnce returns the result of the first attempt instead. On the replica that sent the
+// message, o is the pending write, and receives one error for each attribute update.
 func (c *Core) applyOnce(from messaging.MemberID, m *message, o *op) (cib.Result, bool, error) {
 	if c.negotiated.version >= sinceAttributes && (m.Kind == kindAttr || m.Kind == kindAttrs) {
 		errs := c.applyAll(from, m.updates())
@@ -142,8 +141,8 @@ func (c *Core) applyOnce(from messaging.MemberID, m *message, o *op) (cib.Result
 	return res, volatile, err
 }
 
-// execute executes a message. The result volatile is true if the change affects only the
-// status section, which is not stored on disk.
+// The execute method executes a message. Its boolean result is true if the change affects
+// only the status section, which is not stored on disk.
 func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, volatile bool, err error) {
 	switch m.Kind {
 	case kindWrite:
@@ -192,8 +191,8 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, vola
 	c.root = out.Root
 	c.act(&Publish{Old: old, New: c.root, Client: meta.Client, Op: req.Op})
 	revoked := c.trackTickets(old)
-	// Writes by the controllers do not make a document more likely to be chosen in a
-	// merge, because every new DC repeats them.
+	// A merge prefers documents that have been written to. Writes by the controllers do
+	// not count for this, because every new DC repeats them.
 	if out.Config && !req.HeldOnly && c.hasTerms() {
 		c.record.count(c.group)
 		c.stampWrite()
@@ -208,8 +207,8 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, vola
 	return out.Result, !out.Config, nil
 }
 
-// updateOld applies an attribute update in the way of the protocol versions that are older
-// than sinceAttributes.
+// updateOld applies an attribute update as the protocol versions before sinceAttributes
+// do.
 func (c *Core) updateOld(from messaging.MemberID, up attrs.Update) error {
 	up.Old = true
 	eff, err := c.table.Apply(c.root, up)

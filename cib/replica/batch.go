@@ -18,8 +18,8 @@ import (
 // accumulate for the next. A batch of hundreds of updates costs one message, one document change and one
 // notification.
 
-// sinceAttributes is the protocol version that introduced batched updates, and attribute properties that
-// are shared by all nodes (see [attrs.Table.Take]).
+// sinceAttributes is the protocol version that introduced batched updates. It also made an
+// attribute's properties the same on all nodes (see [attrs.Table.Take]).
 const sinceAttributes = 4
 
 // Limits of one batch of updates. Updates that do not fit go into the next batch.
@@ -28,7 +28,7 @@ const (
 	maxUpdatesLen = 256 << 10
 )
 
-// An ask is an attribute update from a client that has not been answered yet.
+// The ask type holds a client's attribute update until the update is answered.
 type ask struct {
 	id  uint64
 	up  attrs.Update
@@ -219,8 +219,8 @@ func updateError(err error) error {
 // notWritten holds the errors of attributes that could not be written to the document.
 type notWritten map[attrs.Key]error
 
-// The method of returns the error that prevented an update from being written to the
-// document, or nil.
+// The "of" method returns the reason why an update could not be written to the document,
+// or nil.
 func (n notWritten) of(up attrs.Update) error {
 	if len(n) == 0 || !up.Pattern {
 		return n[attrs.Key{NodeID: up.NodeID, Name: up.Name}]

@@ -34,7 +34,7 @@ func (r *rig) same(nodes ...messaging.NodeID) string {
 	return fmt.Sprint(r.cores[nodes[0]].Attrs("", ""))
 }
 
-func TestUpdatesAreBatchedWhileABatchIsInFlight(t *testing.T) {
+func TestConcurrentAttributeUpdatesAreBatched(t *testing.T) {
 	r := three(t)
 	before := operation.VersionOf(r.cores[1].Root())
 	for i := range uint64(100) {
@@ -64,7 +64,7 @@ func TestUpdatesAreBatchedWhileABatchIsInFlight(t *testing.T) {
 
 // If a node that runs the first release joins while updates are in flight, each update is
 // still applied exactly once.
-func TestUpdatesInFlightApplyOnceWhenOlderReleaseJoins(t *testing.T) {
+func TestPendingUpdatesApplyOnceWhenOldReplicaJoins(t *testing.T) {
 	r := three(t)
 	for i := range uint64(10) {
 		r.set(1, 1+i, cib.AttrUpdate{Name: "count", Value: "value++"})
@@ -91,7 +91,7 @@ func TestUpdatesInFlightApplyOnceWhenOlderReleaseJoins(t *testing.T) {
 	}
 }
 
-func TestUpdateWithEverywhereFlagWaitsForAllNodes(t *testing.T) {
+func TestAttributeUpdateCanWaitForAllNodes(t *testing.T) {
 	r := three(t)
 	r.set(1, 1, cib.AttrUpdate{Name: "a", Value: "1"})
 	r.set(1, 2, cib.AttrUpdate{Name: "b", Value: "1", Everywhere: true})
@@ -158,7 +158,7 @@ func TestRetryIsExecutedAfterTemporaryFailure(t *testing.T) {
 // When the first release updates an attribute, it changes nothing else in the document. In
 // particular, it does not add validate-with. This release must do the same in a cluster
 // that includes the first release.
-func TestAttributeUpdateChangesNothingElseWithProtocolVersion1(t *testing.T) {
+func TestOldProtocolUpdatesAttributesWithoutSideEffects(t *testing.T) {
 	root := document.Empty("")
 	document.Unset(root, "validate-with")
 	r := newRig(t)

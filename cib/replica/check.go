@@ -31,8 +31,8 @@ type check struct {
 	digest string
 }
 
-// The type outcomes holds running checksums over the error codes and versions that the
-// latest writes produced.
+// The outcomes type holds running checksums of recent write results (error codes and
+// versions).
 type outcomes struct {
 	sums [maxOutcomes]uint64 // indexed by position
 	last uint64
@@ -69,7 +69,8 @@ func (c *Core) matches(m message) bool {
 	return !c.hasTerms() || !c.outcomes.contradict(m.Pos, m.Sum)
 }
 
-// diverged starts a synchronization because a member has a different document.
+// The diverged method starts a synchronization after a member is found to have a different
+// document.
 func (c *Core) diverged(from messaging.MemberID, pos uint64) {
 	if !c.resyncing {
 		c.notice(2, "replicas differ", "node", from.Node, "position", pos, "version", operation.VersionOf(c.root).String())

@@ -59,8 +59,8 @@ type membership struct {
 	tag     string               // identifies the current group and synchronization
 	lineage string               // tag of the latest group in which this replica was ready
 	group   string               // a short, unique name for the group in the field lineage
-	// continuing lists the members of the group in the field lineage that have not left
-	// since that group was formed.
+	// The continuing field lists the members that have stayed without interruption since
+	// the group named by c.lineage was formed.
 	continuing []messaging.MemberID
 	syncedSize int             // number of members at the latest synchronization
 	splitAt    cib.Version     // version at the latest synchronization, or when members last left
@@ -68,8 +68,8 @@ type membership struct {
 	// minority is set if this replica is in the smaller part of a group that split. It is cleared at the
 	// next synchronization.
 	minority bool
-	// witnesses lists the nodes in the group that count as voters according to the records
-	// on their own disks.
+	// The witnesses field lists the nodes in the group whose stored [record] has the Voter
+	// flag set.
 	witnesses []messaging.NodeID
 	auth      authority
 	hadQuorum bool // the group had quorum when its standing was last known
@@ -127,16 +127,17 @@ type op struct {
 	persist uint64 // index of the Persist that must succeed before the reply
 	enough  bool   // enough members have confirmed the write
 	durable bool   // enough members must store the write, not just apply it
-	// unconfirmed is set until the current group has stamped the write, that is, counted
-	// it in the group's own term.
+	// The unconfirmed flag is set until the current group has given the write a [stamp],
+	// which counts the write in that group's [term].
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
 	result      cib.Result
 	err         error
 }
 
-// New creates a replica for a document that has no replication record. Such a replica
-// expects no [Quorum] events and never proposes a term. The daemon uses [Start] instead.
+// New creates a replica for a document without replication metadata. Such a replica
+// expects no [Quorum] events and never proposes an election term. The daemon uses [Start]
+// instead.
 func New(root *etree.Element) *Core {
 	return &Core{
 		root:       root,
@@ -337,8 +338,9 @@ func (c *Core) finish(o *op) {
 	c.act(&Answer{ID: o.id, Result: o.result, Err: o.err})
 }
 
-// lost resets the group state after this replica has lost its group. Writes that were
-// already sent fail with an unknown outcome, because other members may have applied them.
+// The lost method resets the group state after this replica has dropped out of its group.
+// Writes that were already sent fail with an unknown outcome, because other members may
+// have applied them.
 func (c *Core) lost() {
 	for _, o := range c.ordered() {
 		if o.sent {
@@ -402,8 +404,8 @@ func (c *Core) view(ch *messaging.ConfigChange) {
 // newGroup starts a new group, in which the positions of writes are counted from zero.
 func (c *Core) newGroup(tag string) {
 	c.tag, c.lineage = tag, tag
-	// The tag alone is not a unique name, because tags repeat if the messaging layer has
-	// lost its stored ring number.
+	// The tag alone does not identify the group. Tags can repeat after the messaging layer
+	// loses its stored ring number.
 	c.group = shortHash(tag, c.record.Promised, c.record.Last, operation.VersionOf(c.root))
 	c.position = position{acked: map[messaging.MemberID]echo{}}
 	c.changes++

@@ -125,7 +125,7 @@ func three(t *testing.T) *rig {
 
 func has(root *etree.Element, id string) bool { return document.ByID(root, "", id) != nil }
 
-func TestWriteIsAcknowledgedOnlyAfterAMajorityConfirmsIt(t *testing.T) {
+func TestWriteWaitsForMajority(t *testing.T) {
 	r := three(t)
 	r.write(1, 7, "a")
 	d := r.sent[0]
@@ -150,7 +150,7 @@ func TestWriteIsAcknowledgedOnlyAfterAMajorityConfirmsIt(t *testing.T) {
 	}
 }
 
-func TestWriteIsAcknowledgedOnlyAfterItIsStored(t *testing.T) {
+func TestWriteWaitsForDisk(t *testing.T) {
 	c := New(document.Empty(""))
 	c.Step(&Joined{Self: member(1)})
 	c.Step(&View{Change: &messaging.ConfigChange{
@@ -201,7 +201,7 @@ func TestWriteIsAcknowledgedOnlyAfterItIsStored(t *testing.T) {
 	}
 }
 
-func TestOnlyMajorityAcknowledgesWritesAfterGroupShrinks(t *testing.T) {
+func TestOnlyMajorityAcknowledgesWritesAfterSplit(t *testing.T) {
 	for _, tc := range []struct {
 		nodes, left []messaging.NodeID
 		acked       bool
@@ -225,7 +225,7 @@ func TestOnlyMajorityAcknowledgesWritesAfterGroupShrinks(t *testing.T) {
 	}
 }
 
-func TestJoiningNodeSuppliesNewerConfigurationButNotStatus(t *testing.T) {
+func TestJoiningNodeSuppliesOnlyConfiguration(t *testing.T) {
 	r := newRig(t)
 	r.add(1, document.Empty(""))
 	r.add(2, document.Empty(""))
@@ -277,7 +277,7 @@ func TestDivergedReplicasResynchronize(t *testing.T) {
 	}
 }
 
-func TestWritesDuringSyncAreHeldAndApplied(t *testing.T) {
+func TestWritesWaitUntilSyncEnds(t *testing.T) {
 	r := three(t)
 	r.add(4, document.Empty(""))
 	all := []messaging.NodeID{1, 2, 3, 4}
@@ -297,7 +297,7 @@ func TestWritesDuringSyncAreHeldAndApplied(t *testing.T) {
 	}
 }
 
-func TestHeldWritesAreLimitedInSize(t *testing.T) {
+func TestWriteQueueIsBoundedDuringSync(t *testing.T) {
 	r := three(t)
 	r.group([]messaging.NodeID{1, 2, 3}, []messaging.NodeID{3}, nil)
 	r.sent = nil // drop the statements, so that the synchronization never ends

@@ -85,10 +85,10 @@ func describeChanges(from, to *etree.Element) string {
 	return text
 }
 
-// failWaiting fails the unacknowledged configuration writes when the configuration is
-// replaced by another member's. The replication records cannot prove that the new
-// configuration contains those writes. The reason is that just before a group splits, each
-// side may apply different writes at the same position.
+// failWaiting fails the unacknowledged configuration writes after this replica has adopted
+// another member's configuration. Nothing proves that the adopted configuration contains
+// those writes: just before a group splits, each side may apply a different write at the
+// same position in the message order.
 func (c *Core) failWaiting() {
 	for _, o := range c.waits {
 		if o.durable && o.err == nil {

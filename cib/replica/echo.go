@@ -27,7 +27,7 @@ type echoing struct {
 	inFlight bool
 }
 
-// An unstored value describes a [Persist] action that has not been answered yet.
+// The unstored type describes a [Persist] action that the disk has not completed yet.
 type unstored struct {
 	index uint64
 	pos   uint64 // position of the write that caused the Persist
@@ -93,9 +93,9 @@ func (c *Core) progress() echo {
 	return echo{applied: c.applied, durable: max(c.unstored[0].pos, 1) - 1, failed: c.diskFailed}
 }
 
-// The method echoes reports whether this member must acknowledge the writes that the
-// member origin sends. Only the members that follow origin in the member list acknowledge
-// them, and only as many as are needed for a majority.
+// The echoes method reports whether this member must acknowledge writes from the given
+// sender. Only the sender's successors in the member list acknowledge its writes, and only
+// as many as are needed for a majority.
 func (c *Core) echoes(origin messaging.MemberID, durable bool) bool {
 	at, own := slices.Index(c.members, origin), slices.Index(c.members, c.self)
 	if at < 0 || own < 0 {
@@ -207,9 +207,9 @@ func (c *Core) appliedByEnough(o *op) bool {
 	return needed <= 0
 }
 
-// onEnoughDisks reports whether enough members have stored a write together with its stamp
-// (its term and index). It counts the sending member as having stored the write; settle
-// checks that separately. It returns an error if the write can never be acknowledged.
+// onEnoughDisks reports whether enough members have stored a write together with its
+// [stamp]. It assumes that the sender has stored the write, because [Core.settle] checks
+// that separately. It returns an error if the write can never be acknowledged.
 func (c *Core) onEnoughDisks(o *op) (bool, error) {
 	const tooFewDisks = "but too few nodes could store it: see crm_mon for the nodes whose disks fail"
 	switch {
@@ -256,8 +256,8 @@ func (c *Core) unconfirm() {
 	}
 }
 
-// requestConfirmation asks the group to stamp and store the writes that were applied
-// before the group knew whether it had quorum.
+// requestConfirmation handles the writes that were applied before the group knew whether
+// it had quorum. It asks the members to give those writes a [stamp] and to store them.
 func (c *Core) requestConfirmation() {
 	if c.confirming || c.mode != ModeReady || !c.auth.decided() {
 		return

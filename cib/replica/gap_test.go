@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// Two of three replicas acknowledge a write and then lose power. The third replica never
-// received that write, but the ring still delivers the third replica's own later writes to
-// it.
-func TestWritesAfterAGapDoNotReplaceAnAcknowledgedWrite(t *testing.T) {
+// Two of three replicas acknowledge a write and then lose power. The third replica misses
+// that write, but goes on to apply its own later writes. Those writes must not replace the
+// acknowledged one.
+func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 	for _, allLosePower := range []bool{false, true} {
 		t.Run(fmt.Sprint("all lose power: ", allLosePower), func(t *testing.T) {
 			w := running(t, 3, nil)

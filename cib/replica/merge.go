@@ -70,8 +70,8 @@ func configDigest(root *etree.Element) string {
 func (c *Core) adoptRecord(ch choice) {
 	c.witnesses = nil
 	if !c.hasTerms() {
-		// This group does not record terms for its writes, so a stored term would soon
-		// describe the document incorrectly.
+		// This group does not number its writes with a [term], so a stored term would soon
+		// be out of date.
 		c.record = record{Revoked: c.record.Revoked}
 		return
 	}
@@ -86,15 +86,15 @@ func (c *Core) adoptRecord(ch choice) {
 }
 
 // reconcileStatus updates the chosen status section with the ticket revocations and node
-// attributes that other members reported. It reports whether root then differs from the
-// document of the member that supplied the configuration.
+// attributes from other members. It reports whether the result differs from the document
+// that supplied the configuration.
 func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	if !c.hasTerms() {
 		return ch.merged
 	}
 	source := c.sync.states[ch.status]
-	// The member that supplies the status may have lost quorum. Members that had quorum
-	// after that may have revoked tickets and then lost power.
+	// The status section may come from a member that lost quorum. In the meantime, other
+	// members may have had quorum, revoked tickets and then lost power.
 	outdated := source.Running && !source.InTerm && source.Record.ID == c.record.ID &&
 		source.Record.Term.compare(c.record.Term) < 0
 	revoked := c.revokeEnded(root, outdated)

@@ -26,7 +26,7 @@ func isGranted(c *Core) bool {
 	return document.Get(document.ByID(c.Root(), "", "main"), "granted") == "true"
 }
 
-func TestMergeKeepsTicketRevocationsAndNodeAttributesFromSmallerPartition(t *testing.T) {
+func TestMergeKeepsTicketRevocationsAndNodeAttributes(t *testing.T) {
 	r := three(t)
 	all, larger, smaller := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
 	r.ticket(1, true)
@@ -50,7 +50,7 @@ func TestMergeKeepsTicketRevocationsAndNodeAttributesFromSmallerPartition(t *tes
 	}
 }
 
-func TestSnapshotIsUsedOnlyIfItIsRecentAndFromTheSameRing(t *testing.T) {
+func TestReplicaIgnoresOutdatedSnapshot(t *testing.T) {
 	for name, tc := range map[string]struct {
 		age     time.Duration
 		newRing bool
@@ -76,7 +76,7 @@ func TestSnapshotIsUsedOnlyIfItIsRecentAndFromTheSameRing(t *testing.T) {
 	}
 }
 
-func TestLaggingNodeLogsReceivedChangesAndReportsNoLostChanges(t *testing.T) {
+func TestLaggingNodeReportsNoLostChanges(t *testing.T) {
 	r := three(t)
 	all, larger, smaller := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
 	for _, c := range r.cores {

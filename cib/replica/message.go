@@ -61,8 +61,7 @@ type message struct {
 	// Out lists the members that have not described their documents in the current
 	// synchronization.
 	Out []messaging.MemberID `codec:"x,omitempty"`
-	// Speak lists the protocol versions that are supported by the members in the field
-	// Out.
+	// Speak lists the protocol versions that each member in Out supports.
 	Speak []protocol.Range `codec:"xs,omitempty"`
 
 	Ring    *ringReport `codec:"rg,omitempty"`
@@ -105,12 +104,13 @@ type state struct {
 
 	Record     record `codec:"rc"`
 	Configured bool   `codec:"cf,omitempty"`
-	// InTerm is set if the member's group had an established term until this synchronization.
+	// InTerm is set if the member's group had agreed on a [term] before this
+	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor is set if the member's group still has quorum and made its latest write in
-	// a minor term (a term with quorum but without a majority). When a two-node cluster
-	// splits, both sides give their terms the same number. This flag makes sure that the
-	// document of the side that was not fenced is chosen.
+	// Survivor breaks the tie after a two-node cluster splits, when both sides use the
+	// same [term] number. It makes the merge choose the side that was not fenced. Survivor
+	// is set if the member's group still has quorum, and made its latest write with quorum
+	// but without a majority.
 	Survivor bool `codec:"sv,omitempty"`
 	// Resumed is set if the member's status section comes from the snapshot that it saved
 	// before a restart. ResumedAt is the version of that snapshot.

@@ -25,8 +25,10 @@ func (w *world) coldStart(list []int, up ...int) {
 }
 
 // Two of three nodes are lost, and the third goes on with a node list of its own. The two are repaired
-// and boot twice with their old list. Nobody writes to them, and they have no write that the third lacks.
-func TestRemovedNodesWithoutWritesDoNotRollBackTheCluster(t *testing.T) {
+// Two of three nodes fail, and the third continues with a node list that contains only
+// itself. The failed nodes are repaired and boot twice with their old list. They receive
+// no new writes, so they must not roll back the third node.
+func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 	for _, boots := range []int{1, 2} {
 		t.Run(fmt.Sprint("boots ", boots), func(t *testing.T) {
 			w := running(t, 3, nil)
@@ -46,7 +48,7 @@ func TestRemovedNodesWithoutWritesDoNotRollBackTheCluster(t *testing.T) {
 
 // Node 3 is down during some writes. Node 1 is taken out of the list for repair, and node 2 is
 // reinstalled. Nobody writes until node 1 is back. Two of three nodes keep their disks.
-func TestReinstalledNodeWithShortNodeListKeepsAcknowledgedWrites(t *testing.T) {
+func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 	w := running(t, 3, nil)
 	w.crash(w.nodes[2])
 	w.drain()
@@ -60,9 +62,10 @@ func TestReinstalledNodeWithShortNodeListKeepsAcknowledgedWrites(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// A stale node runs with a node list of its own. Its last write was made long ago with the vote of a
-// quorum device, and all three nodes have shared that write since.
-func TestOldWriteInAMinorTermGivesAShortNodeListNoMajorTerm(t *testing.T) {
+// An outdated node runs alone with a shortened node list. Long ago, it made a write with
+// the vote of a quorum device, and all three nodes have since received that write. The old
+// write must not make this node count as a majority.
+func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	w := running(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }
 	w.crash(w.nodes[1])

@@ -11,7 +11,7 @@ import (
 )
 
 // Every error from a write must say whether the change took effect.
-func TestFailedWritesSayWhetherTheyTookEffect(t *testing.T) {
+func TestReplicaErrorsReportWriteOutcome(t *testing.T) {
 	for name, tc := range map[string]struct {
 		end     func(r *rig)
 		want    cib.Outcome

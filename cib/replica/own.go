@@ -27,9 +27,8 @@ const (
 type ownAttrs struct {
 	// State is the node's node_state element, reduced to its transient attributes.
 	State []byte `codec:"x,omitempty"`
-	// Had lists the attributes that the node had when it was separated from other members.
-	// If an attribute is in this list but not in the field State, the node has since
-	// deleted it.
+	// Had lists the node's attributes at the time when it lost contact with other members.
+	// An attribute that is in Had but not in State has since been deleted.
 	Had     []string      `codec:"h,omitempty"`
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
 }
@@ -83,9 +82,9 @@ func (c *Core) ownAttrs() *ownAttrs {
 	return own
 }
 
-// restoreAttrs restores node attributes in the chosen status section. Each member that was
-// separated from the supplier of that section gets back the attributes that it reported
-// for its own node. restoreAttrs reports whether it changed root.
+// restoreAttrs restores node attributes in the chosen status section, and reports whether
+// it changed root. That section may come from another partition. Each member outside that
+// partition gets back the attributes that it reported for its own node.
 func (c *Core) restoreAttrs(root *etree.Element, source state) bool {
 	changed := false
 	for _, m := range c.members {

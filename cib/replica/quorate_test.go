@@ -17,7 +17,7 @@ func (r *rig) quorum(n messaging.NodeID, id uint64, value string) {
 	r.step(n, &Write{ID: id, Req: cib.Request{Op: cib.OpModify, Data: fmt.Appendf(nil, `<cib have-quorum=%q/>`, value)}})
 }
 
-func TestMergePrefersQuorateDocumentToHigherVersion(t *testing.T) {
+func TestMergeRanksQuorumAboveVersion(t *testing.T) {
 	r := three(t)
 	all, majority, alone := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{2, 3}, []messaging.NodeID{1}
 	r.quorum(1, 1, "1")
@@ -54,7 +54,7 @@ func TestMergePrefersQuorateDocumentToHigherVersion(t *testing.T) {
 	}
 }
 
-func TestMergeRejectsIsolatedNodesDocumentEvenIfItStillClaimsQuorum(t *testing.T) {
+func TestMergeIgnoresStaleQuorumClaim(t *testing.T) {
 	r := three(t)
 	all, majority, alone := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
 	r.quorum(1, 1, "1")

@@ -56,11 +56,12 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
-// succeedsOlderRelease reports whether a member's document meets three conditions: it was
-// inherited from an older release, it has since been written with quorum, and it is still
-// the cluster's current document. A document is current if its group has quorum or if a
-// majority of its voters are present. A node that missed the upgrade must not replace such
-// a document, even if that node's version is higher.
+// succeedsOlderRelease reports whether a member's document must win against a node that
+// missed an upgrade, even if that node has a higher version.
+//
+// Three conditions must hold. The document was inherited from an older release. It has
+// since been written with quorum. It is still current, which means that its group has
+// quorum or a majority of its voters are present.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -100,16 +101,16 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.byVersion(a, b))
 		})
 	}
-	// The most recent term that had a majority includes every write that an earlier
-	// majority acknowledged. A document that missed this term remains a candidate only if
-	// it was written by a group that had quorum without having a majority.
+	// The latest [term] with a majority includes all writes that earlier majorities
+	// acknowledged. A document that missed this term is ruled out, unless its group wrote
+	// with quorum but without a majority.
 	latest := s.highest(members, func(st state) uint64 { return st.Record.Term.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteApartFrom(m, latest)
 	})
-	// If there are only two voters, each of them has every acknowledged write of their
-	// common term. A higher index can then only come from writes that were still in
-	// flight. Those writes must not outrank later writes that were acknowledged.
+	// With only two voters, both have every acknowledged write from the [term] that they
+	// shared. A higher write index can then only come from unacknowledged writes, which
+	// must not win against later, acknowledged ones.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -125,8 +126,9 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	})
 }
 
-// wroteApartFrom reports whether member m has writes from a later term than all of the other members,
-// and made them with a different node list. The two majorities then need not have had a node in common.
+// wroteApartFrom reports whether member m wrote in a later [term] than all the other
+// members, and with a different node list. With different node lists, two majorities need
+// not have a node in common.
 func (s statements) wroteApartFrom(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
@@ -225,7 +227,7 @@ func (s statements) rankLegacy(members []messaging.MemberID) choice {
 	return ch
 }
 
-// The method only returns the statements of the given members.
+// The "only" method filters the statements down to those of the given members.
 func (s statements) only(members []messaging.MemberID) statements {
 	kept := statements{}
 	for _, m := range members {

@@ -27,9 +27,10 @@ const (
 	inheritedPrefix = "old-" // the document came from a release or program that keeps no record
 )
 
-// A term is the number given to a group of replicas that had quorum. If the group is a
-// majority of the replicas, it increments Major. If it has quorum without being a
-// majority, as with two_node or a quorum device, it increments Minor.
+// A term numbers a period in which one group of replicas had quorum, much like a term in
+// Raft. A group with a majority of the replicas increments Major, which starts a "major
+// term". A group with quorum but no majority, as with two_node or a quorum device,
+// increments Minor, which starts a "minor term".
 type term struct {
 	Major uint64 `codec:"a,omitempty" json:"major"`
 	Minor uint64 `codec:"i,omitempty" json:"minor"`
@@ -45,8 +46,8 @@ func (t term) String() string { return fmt.Sprintf("%d.%d", t.Major, t.Minor) }
 type stamp struct {
 	Term  term   `codec:"t"`
 	Index uint64 `codec:"i,omitempty"` // counts the writes of Term
-	// Weak counts the later writes that were made while the ring had quorum but the
-	// replicas had not established a term.
+	// Weak counts the later writes that had quorum but no [term], because the replicas had
+	// not agreed on one.
 	Weak uint64 `codec:"w,omitempty"`
 }
 
@@ -69,20 +70,19 @@ type record struct {
 	// Promised is the highest term that has been proposed. The next proposal must use a
 	// higher term.
 	Promised term `codec:"p" json:"promised"`
-	// Term is the latest established term during which the group's replicas held this
-	// document.
+	// Term is the latest agreed [term] in which a group used this document.
 	Term term `codec:"t" json:"term"`
-	// Voters lists the nodes that were configured during the latest term that had a
-	// majority.
+	// Voters is the configured node list from the last time that a group with a majority
+	// agreed on a [term].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
-	// Voter is set if this replica has stored the document during a term that had a
-	// majority. It is the only field that differs between the members of a group.
+	// Voter is set if this replica stored the document while its group had a majority and
+	// an agreed [term]. No other field differs between the members of a group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
 	// AdminEpoch is the admin_epoch that an administrator last set explicitly in this
 	// document, or 0. It ignores the increments from erasing or upgrading the CIB, because
 	// those are not meant to override the documents of other replicas.
 	AdminEpoch uint64 `codec:"ae,omitempty" json:"admin_epoch,omitempty"`
-	// Past lists the segments that precede the one in the field Last, oldest first.
+	// Past lists the segments before Last, oldest first.
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.
 	Revoked []string `codec:"r,omitempty" json:"revoked,omitempty"`
@@ -131,9 +131,9 @@ func parseMark(m Mark) record {
 	return r
 }
 
-// Doubted returns the mark to use for a document that was recovered from a backup file.
-// The replica may then have forgotten terms that it promised and writes that it stored, so
-// the returned mark no longer counts it as a voter.
+// Doubted returns the mark for a document that was recovered from a backup file. Such a
+// replica may have lost writes and election terms that it had stored. The returned mark
+// therefore no longer counts the replica as a voter.
 func (m Mark) Doubted() Mark {
 	r := parseMark(m)
 	r.Voter = false

@@ -68,9 +68,9 @@ func (w *world) isolate(n *node) {
 	w.change(1, before)
 }
 
-// splitDuringWrites separates two nodes at a moment when each has delivered its own write
-// but not the other node's write. The ring allows this, because it delivers the messages
-// that follow a lost message just before the new membership.
+// splitDuringWrites separates two nodes when each has applied only its own write. This can
+// really happen: just before a membership change, the ring delivers later messages even if
+// an earlier one was lost.
 func (w *world) splitDuringWrites() {
 	for _, n := range w.nodes {
 		w.create(n)
@@ -80,7 +80,7 @@ func (w *world) splitDuringWrites() {
 	w.isolate(w.nodes[1])
 }
 
-func TestWaitingWriteIsNotAcknowledgedAfterAMergeDroppedIt(t *testing.T) {
+func TestDiscardedWriteIsNeverAcknowledged(t *testing.T) {
 	w := running(t, 2, nil)
 	w.splitDuringWrites()
 	w.settle()
@@ -89,7 +89,7 @@ func TestWaitingWriteIsNotAcknowledgedAfterAMergeDroppedIt(t *testing.T) {
 	}
 }
 
-func TestWriteAcknowledgedAfterASplitIsSavedIfMergeDiscardsIt(t *testing.T) {
+func TestMergeBacksUpDiscardedWrite(t *testing.T) {
 	w := running(t, 2, nil)
 	w.tieBreaker = func(int) bool { return true } // two_node
 	w.splitDuringWrites()
@@ -103,7 +103,7 @@ func TestWriteAcknowledgedAfterASplitIsSavedIfMergeDiscardsIt(t *testing.T) {
 	}
 }
 
-func TestRetriedWriteIsAppliedAgainAfterAMergeDroppedIt(t *testing.T) {
+func TestRetryReappliesDiscardedWrite(t *testing.T) {
 	w := running(t, 3, nil)
 	alone := w.nodes[2]
 	send := func() {
@@ -143,7 +143,7 @@ func upgradeWithout(t *testing.T) *world {
 	return w
 }
 
-func TestNodeThatMissedTheUpgradeDoesNotReplaceWritesOfTheMajority(t *testing.T) {
+func TestMajorityWritesSurvivePartialUpgrade(t *testing.T) {
 	for _, coldStart := range []bool{false, true} {
 		t.Run(fmt.Sprint("cold start ", coldStart), func(t *testing.T) {
 			w := upgradeWithout(t)
@@ -161,7 +161,7 @@ func TestNodeThatMissedTheUpgradeDoesNotReplaceWritesOfTheMajority(t *testing.T)
 	}
 }
 
-func TestNodeThatMissedADowngradeDoesNotReplaceWritesOfTheMajority(t *testing.T) {
+func TestMajorityWritesSurvivePartialDowngrade(t *testing.T) {
 	w := running(t, 3, withoutTerms)
 	w.powerOff()
 	w.settle()
@@ -182,7 +182,7 @@ func TestNodeThatMissedADowngradeDoesNotReplaceWritesOfTheMajority(t *testing.T)
 	}
 }
 
-func TestConfigurationIsSavedWhenNodeWithOlderReleaseReplacesIt(t *testing.T) {
+func TestMergeWithOlderReleaseBacksUpConfiguration(t *testing.T) {
 	w := upgradeWithout(t)
 	w.powerOff()
 	w.releases = withoutTerms
@@ -226,7 +226,7 @@ func TestHangingDiskDoesNotBlockWritesForever(t *testing.T) {
 	}
 }
 
-func TestSurvivingNodeKeepsItsDocumentIfPeerJoinsRingBeforeItsReplicaStarts(t *testing.T) {
+func TestSurvivorKeepsDocumentWhenPeerRestartsSlowly(t *testing.T) {
 	w := running(t, 2, nil)
 	w.tieBreaker = func(int) bool { return true } // two_node
 	survivor, fenced := w.nodes[0], w.nodes[1]
@@ -244,7 +244,7 @@ func TestSurvivingNodeKeepsItsDocumentIfPeerJoinsRingBeforeItsReplicaStarts(t *t
 	}
 }
 
-func TestUnacknowledgedWriteDoesNotOutrankLaterAcknowledgedWrite(t *testing.T) {
+func TestMergePrefersAcknowledgedWrite(t *testing.T) {
 	w := running(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
 	w.powerOff()

@@ -60,7 +60,7 @@ func TestRetryOnAnyNodeIsAppliedOnce(t *testing.T) {
 
 // The first release does not remember request IDs. In a group that includes that release,
 // the other members must not remember them either.
-func TestRequestIDsAreIgnoredWithProtocolVersion1(t *testing.T) {
+func TestOldProtocolIgnoresRequestIDs(t *testing.T) {
 	this := protocol.Range{Oldest: Oldest, Newest: Newest}
 	r, all := speaking(t, this, this)
 	r.failure(1, 1, "a")
@@ -101,7 +101,7 @@ func TestRememberedResultsAreBounded(t *testing.T) {
 
 // Resource recovery must not be delayed by a slow disk. Status writes and the controllers'
 // configuration writes therefore do not wait for the disk.
-func TestStatusWritesAndMemoryOnlyWritesDoNotWaitForDisk(t *testing.T) {
+func TestControllerWritesDoNotWaitForDisk(t *testing.T) {
 	c := New(document.Empty(""))
 	c.Step(&Joined{Self: member(1)})
 	pending := c.Step(&View{Change: &messaging.ConfigChange{

@@ -27,10 +27,9 @@ type scenario struct {
 	grow bool
 	// badDisks lets disks fail and recover.
 	badDisks bool
-	// If conflicts is set, two groups with no replica in common may both accept writes
-	// with quorum. That happens when node 2 of a two-node cluster writes while node 1's
-	// replica is down, or when nodes are added while others are down. A merge then cannot
-	// keep the writes of both groups.
+	// The conflicts flag allows two disjoint groups to accept writes with quorum, so that
+	// a merge cannot keep all writes. For example, node 2 of a two-node cluster writes
+	// while node 1's replica is down, or nodes are added while others are down.
 	conflicts bool
 }
 
@@ -185,7 +184,7 @@ var scenarios = map[string]scenario{
 	"growing node list": {nodes: 5, grow: true},
 }
 
-func TestWritesWithQuorumSurvivePowerFailuresAndColdStarts(t *testing.T) {
+func TestQuorateWritesSurvivePowerFailures(t *testing.T) {
 	for name, s := range scenarios {
 		t.Run(name, func(t *testing.T) {
 			safe := 0
@@ -204,7 +203,7 @@ func TestWritesWithQuorumSurvivePowerFailuresAndColdStarts(t *testing.T) {
 	}
 }
 
-func TestConflictingWritesWithQuorumAreSaved(t *testing.T) {
+func TestMergeBacksUpConflictingWrites(t *testing.T) {
 	for _, s := range []scenario{{nodes: 2, arbiter: true, conflicts: true}, {nodes: 5, grow: true, conflicts: true}} {
 		for seed := range worlds() {
 			if missing := survive(t, seed, s, nil).unsaved(); len(missing) > 0 {

@@ -32,8 +32,7 @@ type node struct {
 	member messaging.MemberID
 	disk   *etree.Element // the stored document, or nil
 	mark   Mark
-	// inRing is set while the node's messaging daemon runs. That daemon may run even while
-	// the node's replica is down.
+	// inRing is set while the node's messaging daemon runs, even if the replica is down.
 	inRing bool
 	// absent is set for a node that has not been added to the node list yet.
 	absent    bool
@@ -63,9 +62,9 @@ type world struct {
 	safe  map[string]bool // the subset of acked that was requested and acknowledged with quorum
 	quiet bool
 	sent  map[messaging.NodeID][][]byte // messages that were sent but not yet ordered
-	// counted maps the request ID of each increment to whether it was acknowledged.
+	// The counted map records, by request ID, whether each increment was acknowledged.
 	counted map[string]bool
-	// releases, if set, lists the protocol ranges from which a starting node picks one at random.
+	// If releases is set, each starting node picks one of these protocol ranges at random.
 	releases []protocol.Range
 	// tieBreaker, if set, reports whether a partition without a majority has quorum.
 	tieBreaker func(part int) bool
@@ -521,7 +520,7 @@ func (w *world) lost() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.safe)), func(id string) bool { return have[id] != nil })
 }
 
-// checkCount verifies that no increment was applied twice and that every acknowledged one was applied.
+// checkCount verifies that increments apply at most once, and exactly once if acknowledged.
 func (w *world) checkCount(seed uint64) {
 	if w.releases != nil {
 		return // the first release does not deduplicate retries
@@ -575,8 +574,7 @@ func TestAcknowledgedWritesSurviveCrashesOfAMinority(t *testing.T) {
 	}
 }
 
-// unsaved returns the acknowledged writes that are neither in the current document nor in
-// any saved discarded document.
+// unsaved returns the acknowledged writes that no current or discarded document contains.
 func (w *world) unsaved() []string {
 	missing := maps.Clone(w.acked)
 	documents := []*etree.Element{w.nodes[0].core.Root()}

@@ -28,7 +28,7 @@ func (w *world) wantNothingLost() {
 // A node with an outdated CIB runs for a while with a node list that contains only itself,
 // and receives no writes. It must not replace the other nodes' acknowledged writes when it
 // rejoins.
-func TestAcknowledgedWritesSurviveWhenStaleNodeRunsAloneAndRejoins(t *testing.T) {
+func TestAcknowledgedWritesSurviveWhenStaleNodeRejoins(t *testing.T) {
 	w := running(t, 3, nil)
 	first, second, stale := w.nodes[0], w.nodes[1], w.nodes[2]
 	w.crash(stale)
@@ -49,7 +49,7 @@ func TestAcknowledgedWritesSurviveWhenStaleNodeRunsAloneAndRejoins(t *testing.T)
 
 // The node that runs "cibadmin --upgrade" loses power before the other nodes have received
 // the request.
-func TestUnacknowledgedSchemaUpgradeDoesNotReplaceLaterWrites(t *testing.T) {
+func TestLaterWritesSurviveInterruptedSchemaUpgrade(t *testing.T) {
 	w := running(t, 3, nil)
 	origin := w.nodes[2]
 	w.request(origin, cib.Request{Op: cib.OpModify, Data: []byte(`<cib validate-with="pacemaker-3.5"/>`)})
@@ -66,7 +66,7 @@ func TestUnacknowledgedSchemaUpgradeDoesNotReplaceLaterWrites(t *testing.T) {
 
 // An administrator runs "cibadmin --erase" on a node that has no quorum. The node then
 // rejoins the cluster.
-func TestErasingCIBWithoutQuorumDoesNotReplaceWritesOfTheMajority(t *testing.T) {
+func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 	w := running(t, 3, nil)
 	w.isolate(w.nodes[2])
 	w.drain()
@@ -77,8 +77,10 @@ func TestErasingCIBWithoutQuorumDoesNotReplaceWritesOfTheMajority(t *testing.T) 
 	w.wantNothingLost()
 }
 
-// A replica joins and leaves during one synchronization, so the next group gets the tag of the previous one.
-func TestConfirmationFromAnEarlierGroupDoesNotAcknowledgeAWrite(t *testing.T) {
+// A replica joins and leaves during one synchronization, so two successive groups get the
+// same tag. A confirmation from the first group must not acknowledge a write in the
+// second.
+func TestReplicaIgnoresStaleConfirmation(t *testing.T) {
 	w := running(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]
 	run := func() { // like drain, but without the paused node
@@ -111,8 +113,8 @@ func TestConfirmationFromAnEarlierGroupDoesNotAcknowledgeAWrite(t *testing.T) {
 	}
 	slow.paused = false
 	w.drain(slow)
-	// The second node stores the proposed term. The next write is ordered before the
-	// message in which that node confirms the term.
+	// The second node stores the proposed [term]. The group receives the next write before
+	// it receives that node's confirmation.
 	w.create(origin)
 	id := origin.asked[origin.next]
 	w.save(slow)
@@ -207,9 +209,9 @@ func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
 	}
 }
 
-// A node that has quorum acknowledges the revocation of a ticket, and loses power before
-// the revocation reaches its disk.
-func TestTicketRevokedWithQuorumButNoMajorityStaysRevoked(t *testing.T) {
+// A node with quorum but no majority acknowledges the revocation of a ticket. The node
+// loses power before the revocation reaches its disk. The ticket must stay revoked.
+func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 	w := running(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
 	w.tieBreaker = func(part int) bool { return first.core != nil && w.part[1] == part }

@@ -22,9 +22,9 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
-	// unsent is the description of this member's document, if it has not been sent yet. A
-	// member that has a snapshot delays the description while it waits for the other
-	// members listed in the snapshot.
+	// The unsent field holds the description of this member's document until it is sent. A
+	// member with a snapshot delays sending while it waits for the other members that the
+	// snapshot lists.
 	unsent *state
 	voters []messaging.MemberID // the members whose statements are ranked
 	chosen *choice

@@ -32,9 +32,8 @@ type ringReport struct {
 	Seed    string             `codec:"s"` // used to derive an identity for a document that has none
 }
 
-// An authority holds the kind of quorum and the term of the current group. It is computed
-// only from ordered messages, so all members have the same value at the same position in
-// the message order.
+// The authority type holds the current group's [term] and its kind of quorum. It is
+// computed only from ordered messages, so all members agree on it after each message.
 type authority struct {
 	standing standing
 	nodes    []messaging.NodeID // the configured nodes
@@ -42,14 +41,14 @@ type authority struct {
 	// promises has an entry for each member that has answered the proposal: true if it stored the term.
 	promises    map[messaging.MemberID]bool
 	established bool
-	// minor is the minor term (a term with quorum but without a majority) that the group
-	// has established. It is kept while some nodes of the ring have no replica in the
+	// The minor field is the [term] that the group agreed on while it had quorum but no
+	// majority. The term is kept even while some nodes in the ring have no replica in the
 	// group, because a returning node joins the ring before its replica joins the group.
 	minor term
 }
 
-// decided reports whether writes can be acknowledged. That is the case once the group has
-// either established a term or found that it cannot have one.
+// The decided method reports whether writes can be acknowledged. They can once the group
+// has agreed on a [term], or has found that it cannot have one.
 func (a *authority) decided() bool {
 	return a.established || a.standing == standingNone || a.standing == standingWeak
 }
@@ -67,10 +66,10 @@ func (c *Core) resetAuthority() {
 	c.reportRing()
 }
 
-// leaveTerm stops counting writes in the group's term, because this replica may have
-// missed some writes of that term. If the replica kept counting, its write index could
-// exceed that of the members that left. Its document could then replace a write that those
-// members have acknowledged. A new group always forms after this call.
+// leaveTerm stops counting writes in the group's [term], because this replica may have
+// missed some. Otherwise its write count could overtake that of the departed members, and
+// a merge could drop a write that they acknowledged. A new group always forms after this
+// call.
 func (c *Core) leaveTerm() {
 	c.auth, c.promiseAt = authority{}, 0
 }
@@ -138,11 +137,10 @@ func (c *Core) standingIn(report *ringReport) standing {
 	return standingWeak
 }
 
-// isMajority reports whether the nodes that are present are certain to have every write
-// that a majority has acknowledged. There are two conditions. First, the nodes must be a
-// majority of the configured nodes. Second, the nodes that have kept their disks must be a
-// majority of the previous voters. The second condition is waived if all nodes are
-// present, because there is then no absent node that could have another write.
+// isMajority reports whether the present nodes are certain to have every write that a
+// majority acknowledged. First, they must be a majority of the configured nodes. Second,
+// they must include a majority of the previous voters, counting only voters that kept
+// their disks. The second condition is waived if no node is absent.
 func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	n := countIn(present, nodes)
 	if 2*n <= len(nodes) {
@@ -155,9 +153,9 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	if len(voters) == 0 || 2*countIn(witnesses, voters) > len(voters) {
 		return true
 	}
-	// Most of the previous voters have lost their disks or have been removed from the node
-	// list. A removed voter may still have a newer document. The current document must
-	// therefore not outrank that document until somebody has written to the current one.
+	// Most of the previous voters have lost their disks or were removed from the node
+	// list. A removed voter may still have a newer document. Do not rank the current
+	// document above that one until the current document has been written to.
 	written := c.record.Written.Term
 	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
 	return n == len(nodes) && (countIn(present, voters) == len(voters) || writtenSince)
@@ -188,8 +186,8 @@ func (c *Core) answerProposal(ev *Stored) {
 	c.send(message{Kind: kindPromise, Tag: c.tag, Term: new(c.auth.term), Failed: ev.Err != nil})
 }
 
-// promised handles a member's answer to the proposed term. It establishes the term once
-// enough members have stored it.
+// The promised method handles a member's answer to a proposed [term]. The term takes
+// effect once enough members have stored it.
 func (c *Core) promised(from messaging.MemberID, m message) {
 	a := &c.auth
 	if a.promises == nil || a.established || *m.Term != a.term {
@@ -223,9 +221,10 @@ func (c *Core) establish() {
 	c.notice(0, "term established", "term", c.auth.term.String(), "members", len(c.members), "nodes", len(c.auth.nodes))
 }
 
-// disksNeeded returns two numbers: how many disks should store a write or a term, and how
-// many are enough if the disks of all other members have failed. In a term that has a
-// majority, a set of disks of either size overlaps every later majority.
+// disksNeeded returns how many disks must store a write or a [term]. The first result is
+// the normal number. The second is the minimum, which applies if all other disks have
+// failed. If the group has a majority, both numbers are large enough to overlap with any
+// later majority.
 func (c *Core) disksNeeded() (wanted, least int) {
 	if c.auth.standing < standingQuorum {
 		return len(c.members)/2 + 1, 1
@@ -244,10 +243,10 @@ func (c *Core) stampWrite() {
 	case c.auth.established:
 		*written = stamp{Term: c.auth.term, Index: 1}
 	case c.auth.standing == standingWeak:
-		// In a two-node cluster, both nodes store every acknowledged write of a major
-		// term. Suppose that this node has no write from the promised term. Then any
-		// writes that the other node has from that term were never acknowledged, and they
-		// must not outrank the current write.
+		// In a two-node cluster, both nodes store every write that is acknowledged with a
+		// majority. So if this node has no write from the last proposed [term], the other
+		// node's writes from that term were never acknowledged. They must not win against
+		// the current write.
 		promised := term{Major: c.record.Promised.Major}
 		if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
 			*written = stamp{Term: promised}
@@ -256,11 +255,10 @@ func (c *Core) stampWrite() {
 	}
 }
 
-// claimsQuorum returns the value of the Quorate flag that this member sends during a
-// synchronization. Older releases, which have no terms, prefer a document with this flag
-// to a document with a higher version. They set the flag whenever have-quorum is true.
-// This function is stricter, because have-quorum does not show which replicas have the
-// document.
+// claimsQuorum returns the Quorate flag that this member sends during a synchronization.
+// Older releases rank documents by this flag first and by version second, and set the flag
+// whenever have-quorum is true. This release is stricter, because have-quorum does not
+// show which replicas have the document.
 func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if c.lineage == "" || c.minority || c.root.SelectAttrValue("have-quorum", "0") != "1" {
 		return false
@@ -271,8 +269,8 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if c.auth.established && configured(c.root) {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
 	}
-	// The members that remain from a majority, such as the survivor of two nodes, have all
-	// the writes of that majority.
+	// When a majority shrinks, the remaining members still have all its writes. An example
+	// is the survivor in a two-node cluster.
 	return configured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.syncedSize > len(c.ring.Nodes))
 }
 

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// The type grants maps each granted ticket to the name of its current grant. Every grant
-// has a unique name, so a merge can distinguish a grant that one side has revoked from a
-// later grant of the same ticket. The map is never modified once it is in use.
+// The grants type maps each granted ticket to a unique name for its current grant. The
+// names let a merge tell a revoked grant from a later grant of the same ticket. The map is
+// never modified once it is in use.
 type grants map[string]string
 
 func ticketsOf(root *etree.Element) *etree.Element {

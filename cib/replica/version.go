@@ -41,9 +41,10 @@ type negotiated struct {
 	refused []messaging.MemberID
 }
 
-// agree finds the highest protocol version that all members support. If there is no such
-// version, it picks the version that the most running members with quorum support. Ties
-// are broken by the number of running members, and then by the number of all members.
+// The agree function finds the highest protocol version that all members support. If there
+// is none, it picks the version with the most supporters. It first counts only running
+// members that have quorum. To break a tie, it counts all running members, and then all
+// members.
 func agree(members []messaging.MemberID, supportedBy map[messaging.MemberID]protocol.Range, states map[messaging.MemberID]state) negotiated {
 	type option struct {
 		version             protocol.Version
@@ -126,7 +127,7 @@ func (c *Core) refused() error {
 	return &cib.Error{Code: cib.CodeProtocol, Msg: "Change is refused: " + c.negotiated.refusal(c.self), What: cib.OutcomeLater}
 }
 
-// The function without returns the members that are not excluded.
+// The "without" method returns the given members, minus the excluded ones.
 func (c *Core) without(members []messaging.MemberID) []messaging.MemberID {
 	return slices.DeleteFunc(slices.Clone(members), func(m messaging.MemberID) bool { return slices.Contains(c.negotiated.refused, m) })
 }

@@ -52,7 +52,7 @@ func speaking(t *testing.T, ranges ...protocol.Range) (*rig, []messaging.NodeID)
 	return r, all
 }
 
-func TestMemberWithoutCommonVersionIsExcludedWithAnExplanation(t *testing.T) {
+func TestIncompatibleMemberIsExcluded(t *testing.T) {
 	r, all := speaking(t, protocol.Range{Oldest: 2, Newest: 3}, protocol.Range{Oldest: 2, Newest: 2}, protocol.Range{Oldest: 1, Newest: 1})
 	for n, want := range map[messaging.NodeID]Mode{1: ModeReady, 2: ModeReady, 3: ModeRefused} {
 		if got := r.cores[n].Mode(); got != want {
@@ -94,7 +94,7 @@ func TestMemberWithoutCommonVersionIsExcludedWithAnExplanation(t *testing.T) {
 
 // Joining nodes with an incompatible protocol version never cause the running members to
 // be excluded, even if the joining nodes are the majority.
-func TestJoiningNodesCannotExcludeRunningCluster(t *testing.T) {
+func TestIncompatibleNewNodesCannotEvictRunningMembers(t *testing.T) {
 	old, later := protocol.Range{Oldest: 1, Newest: 1}, protocol.Range{Oldest: 2, Newest: 2}
 	r, _ := speaking(t, old)
 	for _, n := range []messaging.NodeID{2, 3} {

@@ -90,8 +90,8 @@ func (in *Input) changes(t time.Time) {
 	}
 }
 
-// The function when parses a date attribute. The result ok is false if the attribute is
-// present but malformed.
+// The "when" function parses a date attribute. Its last result is false if the
+// attribute is present but malformed.
 func when(e *etree.Element, name string, ref time.Time) (t time.Time, has, ok bool) {
 	a := e.SelectAttr(name)
 	if a == nil {
@@ -159,7 +159,8 @@ func fits(spec *etree.Element, t time.Time) Phase {
 	return InEffect
 }
 
-// The function within compares a value with a range of the form "n", "a-b", "a-" or "-b".
+// The "within" function compares a value with a range of the form "n", "a-b", "a-" or
+// "-b".
 func within(s string, v int) Phase {
 	low, high, isRange := strings.Cut(s, "-")
 	if !isRange {

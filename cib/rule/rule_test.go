@@ -66,7 +66,7 @@ func TestRuleExpressionsAreEvaluatedCorrectly(t *testing.T) {
 	}
 }
 
-func TestDateRuleReportsWhenItsResultWillChange(t *testing.T) {
+func TestDateRuleReportsNextChangeTime(t *testing.T) {
 	root, err := document.Parse([]byte(`<rule id="r"><date_expression id="e" operation="gt" start="2026-07-02"/></rule>`))
 	if err != nil {
 		t.Fatal(err)
@@ -107,7 +107,7 @@ func TestCompareVersions(t *testing.T) {
 	}
 }
 
-func TestDateExpressionReportsWhetherItsPeriodHasBegunOrEnded(t *testing.T) {
+func TestDateExpressionDistinguishesPastAndFuture(t *testing.T) {
 	for _, c := range []struct {
 		attrs, body string
 		want        rule.Phase

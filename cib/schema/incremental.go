@@ -63,9 +63,9 @@ func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	return d.enter, !v.full() && d.consistent()
 }
 
-// changedChildren returns a resources or constraints element without its unchanged
-// children. Those children need not be checked again, because both sections allow any
-// number of children of each kind. Any other element is returned as it is.
+// changedChildren returns a resources or constraints section with only its changed
+// children. The other children need no new check, because these sections allow any number
+// of children of each kind. If e is not one of these sections, it is returned unchanged.
 func changedChildren(before, e *etree.Element) *etree.Element {
 	if before.FullTag() != e.FullTag() || e.FullTag() != "resources" && e.FullTag() != "constraints" {
 		return e
@@ -87,8 +87,8 @@ type delta struct {
 
 func (b *Books) delta() *delta { return &delta{b, map[string]int{}, map[string]int{}} }
 
-// count returns a function that adds the given amount to the count of each ID that an
-// element defines or refers to.
+// The count method returns a function that adjusts the ID counts for one element. The
+// function adds the given amount for each ID that the element defines or refers to.
 func (d *delta) count(by int) func(document.Trail, *etree.Element) {
 	return func(above document.Trail, e *etree.Element) {
 		if ofStatus(above, e) {

@@ -47,7 +47,7 @@ func TestEmptyDocumentIsValid(t *testing.T) {
 	}
 }
 
-func TestEveryChildInTheVocabularyIsDefined(t *testing.T) {
+func TestSchemaTableDefinesEveryChildElement(t *testing.T) {
 	for name, e := range elements() {
 		for _, child := range e.childNames {
 			if _, ok := elements()[child]; !ok && child != "status" {

@@ -77,7 +77,7 @@ func (v *validator) need(e *etree.Element, list ...string) {
 	}
 }
 
-// The method with checks that the first of two attributes appears only together with the
+// The "with" method checks that an element has the first attribute only if it also has the
 // second.
 func (v *validator) with(e *etree.Element, name, other string) {
 	if has(e, name) && !has(e, other) {

@@ -37,8 +37,8 @@ type Upgraded struct {
 type step struct {
 	from version
 	run  func(root *etree.Element, note func(string)) error
-	// The optional function loses reports whether the CIB has a setting that the next
-	// major version would accept but ignore.
+	// The loses callback reports whether the CIB has a setting that the next major version
+	// would accept but ignore. It may be nil.
 	loses func(root *etree.Element) bool
 }
 

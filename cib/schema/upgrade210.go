@@ -17,8 +17,8 @@ import (
 type renaming struct {
 	old  string
 	name string // the new name; "" drops the setting
-	// The field only restricts the renaming to the listed values, which are separated by
-	// '|'. In a table of renamings, entries without this restriction must come last.
+	// The "only" field restricts the renaming to certain values, separated by '|'. In a
+	// table of renamings, unrestricted entries must come last.
 	only string
 	// prefix restricts the renaming to values that have this prefix and no comma. The prefix is removed.
 	prefix string
@@ -347,8 +347,8 @@ func (u *upgrader210) enter() error {
 	return nil
 }
 
-// leave undoes the method enter. It turns each copied set that still equals its original
-// back into a reference.
+// The leave method undoes [upgrader210.enter]. A copied set is turned back into a
+// reference if it still equals its original.
 func (u *upgrader210) leave() {
 	sets := map[string]*etree.Element{}
 	var copies []*etree.Element

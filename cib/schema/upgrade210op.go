@@ -74,11 +74,11 @@ func ownMeta(rsc *etree.Element) map[string]bool {
 	return out
 }
 
-// requirements converts the "requires" settings of a resource's operations into
-// meta-attribute sets for the resource. It takes the setting from, in order of precedence:
-// the last "requires" XML attribute of an operation, the operations' meta-attributes, and
-// their instance attributes. It returns nil if the argument has is true, which means that
-// the resource has its own setting.
+// The requirements function converts the "requires" settings of operations into
+// meta-attribute sets for their resource. The last "requires" XML attribute of an
+// operation takes precedence, followed by the operations' meta-attributes and then their
+// instance attributes. The result is nil if the boolean argument says that the resource
+// has its own setting.
 func requirements(rsc *etree.Element, ops []*etree.Element, has bool) []*etree.Element {
 	if has {
 		return nil

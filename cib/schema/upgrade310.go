@@ -21,9 +21,9 @@ const prefix310 = "pcmk__3_10_upgrade-"
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// The map copies marks the elements that replaced a reference or that the upgrade
-	// added. At the end of the upgrade, each marked element whose ID is also defined
-	// elsewhere is turned into a reference.
+	// The copies map marks each element that the upgrade added or substituted for a
+	// reference. At the end of the upgrade, a marked element becomes a reference if its ID
+	// is also defined elsewhere.
 	copies  map[*etree.Element]bool
 	changed bool
 }
@@ -135,8 +135,8 @@ const maxDepth = 32
 
 var setTags = []string{"cluster_property_set", "instance_attributes", "meta_attributes", "utilization"}
 
-// The method sets moves an element's attribute sets behind its other children, and sorts
-// them by precedence.
+// The "sets" method sorts an element's attribute sets by precedence, and places them after
+// its other children.
 func (u *upgrader310) sets(e *etree.Element) {
 	var other, sets []etree.Token
 	for _, t := range e.Child {
@@ -354,7 +354,8 @@ func rename(e *etree.Element, old, name, value string) {
 	}
 }
 
-// moved clones an element that is being moved, and preserves which of its descendants are marked as copies.
+// The moved method clones an element for use in a new place. Descendants that are marked
+// in u.copies stay marked in the clone.
 func (u *upgrader310) moved(e *etree.Element) *etree.Element {
 	c := document.Clone(e)
 	var mark func(from, to *etree.Element)

@@ -42,8 +42,8 @@ func (u *upgrader310) lifetimes() {
 	constraints.AddChild(keep)
 }
 
-// liveRules returns the rules that are defined in the lifetimes of colocation and order constraints and are
-// referenced elsewhere.
+// liveRules returns the <lifetime> rules of colocation and order constraints, but only the
+// rules that other elements refer to.
 func (u *upgrader310) liveRules(constraints *etree.Element) []*etree.Element {
 	inLimit, all := map[string]int{}, map[string]int{}
 	each(u.root, func(e *etree.Element) {
@@ -74,7 +74,8 @@ func (u *upgrader310) liveRules(constraints *etree.Element) []*etree.Element {
 	return live
 }
 
-// limited combines the rules of a lifetime with the location constraint's own rule or node.
+// The limited method combines the rules of a <lifetime> element with the location
+// constraint's own rule or node.
 func (u *upgrader310) limited(loc, life *etree.Element) {
 	id := prefix310 + document.ID(loc)
 	both := u.added("rule", "id", id+"-lifetime-and-rule", "boolean-op", "and")

@@ -57,7 +57,7 @@ func Validate(root *etree.Element, lines document.Lines) []Fault {
 }
 
 // faultsBy validates a CIB against the given schema version, regardless of validate-with.
-// The argument most limits the number of errors returned.
+// The "most" argument is the maximum number of errors to return.
 func faultsBy(root *etree.Element, at version, most int) []Fault {
 	v := validator{root: root, ids: map[string]*etree.Element{}, v: at, most: most}
 	v.run(root)
@@ -190,8 +190,8 @@ func (v *validator) misplaced(parent, child *etree.Element, def element) string 
 	return "is not allowed in " + parent.FullTag() + ", only " + strings.Join(list, ", ") + v.inVersion(def.children[child.FullTag()].in)
 }
 
-// inVersion returns a suffix for an error message. The suffix names the current schema,
-// and is empty unless another schema would allow the rejected construct.
+// inVersion returns an error message suffix that names the current schema. It returns ""
+// if no other schema allows the rejected construct either.
 func (v *validator) inVersion(in span) string {
 	if in == (span{}) || in.has(v.v) {
 		return ""

@@ -112,8 +112,8 @@ var always = span{0, version(len(names) - 1)}
 
 func (s span) has(v version) bool { return s.from <= v && v <= s.to }
 
-// readSpan splits the version range, written as the suffix @FROM-TO, off an item in the
-// vocabulary table. Either bound may be omitted.
+// readSpan splits an item of the vocabulary table into its text and its version range. The
+// range is written as the suffix @FROM-TO, and either bound may be omitted.
 func readSpan(word string) (rest string, s span) {
 	rest, text, ok := strings.Cut(word, "@")
 	if !ok {

@@ -18,18 +18,18 @@ var references = map[string][]string{
 	"rsc_location": {"rsc"}, "rsc_ticket": {"rsc"}, "rsc_colocation": {"rsc", "with-rsc"}, "rsc_order": {"first", "then"},
 }
 
-// contents maps the tag of each container element to the kinds of children that count as
-// its content. A container needs at least one such child.
+// The contents map lists, for each kind of container element, the child tags that count as
+// content. A container needs at least one such child.
 var contents = map[string][]string{
 	"group": {"primitive"}, "clone": {"primitive", "group"}, "master": {"primitive", "group"},
 	"tag": {"obj_ref"}, "resource_set": {"resource_ref"},
 	"rsc_location": {"resource_set"}, "rsc_ticket": {"resource_set"}, "rsc_colocation": {"resource_set"}, "rsc_order": {"resource_set"},
 }
 
-// dropDependents removes the elements of the new document that depend on something that
-// exists only in the old document, root. It returns their IDs. For example, an unconfirmed
-// commit creates a resource, and an administrator then moves the resource. When the commit
-// is rolled back, the location constraint from the move must be removed too.
+// dropDependents removes elements from the new document if they depend on something that
+// only the old document has. It returns the IDs of the removed elements. For example, an
+// unconfirmed commit creates a resource, and an administrator then moves the resource. The
+// rollback must also remove the location constraint from the move.
 func dropDependents(root, next *etree.Element) (dropped []string) {
 	had := definitions(root)
 	for again := true; again; { // terminates, because every pass but the last removes an element

@@ -141,7 +141,7 @@ func Confirm(root *etree.Element) (*etree.Element, error) {
 
 // TakeBack returns the patchset that rolls back the unconfirmed commit. Later changes are
 // kept, unless they modified the same values or depend on something that the commit added.
-// The result lost names the later changes that are not kept.
+// The second result names the later changes that are dropped.
 func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err error) {
 	t, ok := Pending(root)
 	if !ok {
@@ -162,10 +162,10 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	return t.end(root, next), lost, nil
 }
 
-// end returns a patchset from root to next that applies only while this commit is still
-// unconfirmed. The patchset starts by moving the seal to its current position, which fails
-// if the seal is gone. A source version would have the same effect, but it would also make
-// the patchset fail after any status change.
+// The end method returns a patchset from root to next that applies only while this commit
+// is unconfirmed. Its first step moves the seal (see the package comment) to the position
+// that the seal already has. That step fails if the seal is gone. A version check would
+// also work, but would fail after any status change.
 func (t Trial) end(root, next *etree.Element) *etree.Element {
 	diff := patch.Make(root, next)
 	patch.WithoutVersions(diff)

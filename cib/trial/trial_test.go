@@ -50,7 +50,7 @@ func applied(t *testing.T, root, diff *etree.Element, err error) *etree.Element 
 	return root
 }
 
-func TestRollbackRecordIsValidAndCausesNoOptionWarning(t *testing.T) {
+func TestRollbackRecordPassesValidation(t *testing.T) {
 	_, root := onTrial(t)
 	for _, name := range []string{"pacemaker-1.2", "pacemaker-2.0", "pacemaker-3.9", schema.Newest()} {
 		document.Set(root, "validate-with", name)
@@ -66,7 +66,7 @@ func TestRollbackRecordIsValidAndCausesNoOptionWarning(t *testing.T) {
 	}
 }
 
-func TestCommitCannotBeBothConfirmedAndRolledBack(t *testing.T) {
+func TestConfirmAndRollbackAreMutuallyExclusive(t *testing.T) {
 	before, root := onTrial(t)
 	keep, err := Confirm(root)
 	kept := applied(t, root, keep, err)
