@@ -35,8 +35,8 @@ var Cases = []Case{
 	{"16Nodes1000Clones", "--nodes 16 --clones 1000"},
 }
 
-// Generate writes the case's CIB to a temporary file and returns the file's path. root is the module's root
-// directory.
+// Generate writes the case's CIB to a temporary file and returns the file's path. The root
+// argument is the module's root directory.
 func (c Case) Generate(b *testing.B, root string) (path string) {
 	b.Helper()
 	program := filepath.Join(root, "..", generator)

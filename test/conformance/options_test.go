@@ -275,9 +275,9 @@ func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
 	return sameAnswer
 }
 
-// comparable removes Pacemaker's side effects from a saved CIB. Pacemaker adds attributes
-// to failed operations, creates resources for guest nodes, and gives injected attributes
-// the same ID on different nodes.
+// The comparable function removes the side effects of Pacemaker's crm_simulate from a
+// saved CIB. That program adds attributes to failed operations and creates resources for
+// guest nodes. It also gives injected attributes the same ID on different nodes.
 func comparable(text string) string {
 	root, err := document.Parse([]byte(text))
 	if err != nil || root.Tag != "cib" {
@@ -373,7 +373,8 @@ var (
 
 func maskRequest(s string) string { return requestPattern.ReplaceAllString(s, `request=""`) }
 
-// recent is the maximum distance between a timestamp and the start of the run that produced it.
+// A timestamp counts as produced by the current run if it is at most this far from the
+// start of the run.
 const recent = 10 * time.Minute
 
 // maskTimes replaces the timestamps that this run produced with "NOW".

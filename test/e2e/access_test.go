@@ -13,7 +13,7 @@ import (
 
 // This test runs the commands of docs/operations/access.md in order. The page also lists
 // commands that are denied, and each of those must fail with the documented message.
-func TestCommandsOnAccessControlPageWork(t *testing.T) {
+func TestDocumentedAccessControlCommandsWork(t *testing.T) {
 	page, err := os.ReadFile("../../docs/operations/access.md")
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func (c *cluster) onAll(line string) {
 	}
 }
 
-// The as helper runs a shell command as the given user, with the user's current groups.
+// This helper runs a shell command as the given user, with the user's current groups.
 func (c *cluster) as(n *lab.Node, user, line string) lab.Result {
 	c.t.Helper()
 	if user == "root" {

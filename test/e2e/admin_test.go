@@ -38,9 +38,9 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	c.staysOn(second, 2*time.Second)
 
-	// The group's stickiness is the sum for its three members. A location score equal to
-	// the stickiness of one member therefore does not move the group, but a much larger
-	// score does.
+	// The group's stickiness is the sum of its three members' stickiness. So the group
+	// stays if another node's location score only equals one member's stickiness. A much
+	// larger score moves the group.
 	c.locate(one, first, 50)
 	c.staysOn(second, 2*time.Second)
 	c.locate(one, first, 1000)
@@ -72,8 +72,9 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	c.maintenance(now)
 }
 
-// maintenance checks that the cluster does not recover a stopped service in maintenance mode, and that it manages
-// the resources again afterwards.
+// The maintenance method checks that the cluster does not recover a stopped service in
+// maintenance mode. It also checks that the cluster manages the resources again
+// afterwards.
 func (c *cluster) maintenance(active *lab.Node) {
 	c.t.Helper()
 	c.run(active, "crm_attribute", "-n", "maintenance-mode", "-v", "true")

@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// servers holds a definition of the test web server for each resource class that can be
-// used instead of systemd.
+// The servers map defines the test web server once for each resource class other than
+// systemd.
 var servers = map[string]string{
 	"Debian's OCF agent": `<primitive id="webserver" class="ocf" provider="heartbeat" type="nginx">
   <instance_attributes id="webserver-params"><nvpair id="webserver-config" name="configfile" value="/etc/labweb.conf"/></instance_attributes>

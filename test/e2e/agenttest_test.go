@@ -57,7 +57,7 @@ func (c *cluster) testAgent(t *testing.T, args string) {
 	}
 }
 
-func TestDebiansResourceAgentsPassAgentTest(t *testing.T) {
+func TestDebianResourceAgentsPassAgentChecks(t *testing.T) {
 	needServers(t)
 	c := recipeCluster(t)
 	for _, a := range debianAgents {
@@ -66,7 +66,7 @@ func TestDebiansResourceAgentsPassAgentTest(t *testing.T) {
 	}
 }
 
-func TestDebiansFenceAgentsPassAgentTest(t *testing.T) {
+func TestDebianFenceAgentsPassAgentChecks(t *testing.T) {
 	needServers(t)
 	c := freshMachines(t)
 	device := c.Node(2)

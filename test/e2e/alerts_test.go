@@ -31,8 +31,8 @@ func (c *cluster) installProgram(path, text string) {
 	}
 }
 
-// The constant notified is an agent script that behaves like Stateful and also logs the
-// notifications that it receives.
+// This agent script behaves like the Stateful agent, and also logs the notifications that
+// it receives.
 const notified = `if [ "$1" = notify ]; then
 	set -- $OCF_RESKEY_CRM_meta_notify_type $OCF_RESKEY_CRM_meta_notify_operation
 	echo $1-$2 $(printenv OCF_RESKEY_CRM_meta_notify_$2_uname) "(promoted:" $OCF_RESKEY_CRM_meta_notify_promoted_uname")" >>/run/notified

@@ -19,7 +19,7 @@ import (
 
 // The tests in this file check that bad input produces a clear error, loses no data and crashes no daemon.
 
-func TestNodeWithAnotherKeyStaysOutAndSaysWhy(t *testing.T) {
+func TestNodeCannotJoinWithWrongKey(t *testing.T) {
 	c := newCluster(t, 3)
 	odd := c.Node(3)
 	right := c.key
@@ -194,7 +194,7 @@ esac
 	}
 }
 
-func TestHangingOrNoisyAgentsDoNotAffectOtherResources(t *testing.T) {
+func TestMisbehavingAgentsDoNotAffectOtherResources(t *testing.T) {
 	c := newCluster(t, 3)
 	c.installBadAgents()
 	c.start(c.members()...)

@@ -54,8 +54,8 @@ func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
 	}
 }
 
-// volumes powers the nodes off and mounts a new file system on dir on each node. The
-// argument kinds gives the file system type for each node.
+// The volumes method powers the nodes off and mounts a new file system at dir on each
+// node. The "kinds" argument gives the file system type for each node.
 func (c *cluster) volumes(dir string, kinds ...string) []*lab.Volume {
 	known, _ := os.ReadFile("/proc/filesystems")
 	_, err := os.Stat("/dev/loop-control")

@@ -35,7 +35,7 @@ func containerHosts(t *testing.T, engine string) *cluster {
 	return c
 }
 
-func TestBundlesWorkAsDocumentedAndRecoverFromFailures(t *testing.T) {
+func TestDocumentedBundlesRecoverFromFailures(t *testing.T) {
 	for _, engine := range []string{"podman", "docker"} {
 		t.Run(engine, func(t *testing.T) {
 			c := containerHosts(t, engine)

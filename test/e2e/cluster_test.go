@@ -269,7 +269,8 @@ func (c *cluster) awaitStatus(n *lab.Node, limit time.Duration, what string, che
 	})
 }
 
-// holder waits until exactly one node has the web group's address, mount and server, and returns that node.
+// The holder method waits until exactly one node has the web group's address, mount and
+// server, and returns that node.
 func (c *cluster) holder(limit time.Duration) *lab.Node {
 	c.t.Helper()
 	var who *lab.Node

@@ -39,16 +39,16 @@ func daemons() []daemonName {
 	return []daemonName{{"messagingd", true}, {"cibd", true}, {"lrmd", true}, {"pengined", true}, {"transitiond", true}, {"crmd", true}}
 }
 
-// The constant connected is a constraint that bans the web group from nodes without the
-// pingd attribute, which ocf:pacemaker:ping normally sets. If a node loses the attribute
-// even briefly, the group moves away.
+// This constraint bans the web group from nodes that lack the pingd attribute. That
+// attribute is normally set by ocf:pacemaker:ping. If a node loses the attribute even
+// briefly, the group moves away.
 const connected = `<rsc_location id="connected" rsc="web"><rule id="connected-rule" boolean-op="or" score="-INFINITY">
   <expression id="connected-unknown" attribute="pingd" operation="not_defined"/>
   <expression id="connected-none" attribute="pingd" operation="lte" value="0" type="number"/>
 </rule></rsc_location>`
 
 // This test kills each daemon in turn with SIGKILL, first on the DC and then on another node.
-func TestKilledDaemonsComeBackAndNothingRunsTwice(t *testing.T) {
+func TestClusterRecoversFromKilledDaemons(t *testing.T) {
 	c := startedCluster(t, 3)
 	for _, n := range c.members() {
 		c.run(n, "attrd_updater", "-n", "pingd", "-U", "1000")

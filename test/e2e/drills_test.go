@@ -20,7 +20,7 @@ import (
 
 // This test applies several disturbances in turn to the node that runs the web group.
 // After each disturbance, the whole group must still be running on that node.
-func TestServiceStaysOnItsNodeThroughDisturbances(t *testing.T) {
+func TestMinorDisturbancesDoNotMoveService(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	for _, drill := range []struct {
@@ -45,8 +45,9 @@ func TestServiceStaysOnItsNodeThroughDisturbances(t *testing.T) {
 	}
 }
 
-// reexec makes systemd re-execute itself, as during an upgrade. That closes all its connections, including those of
-// monitor, start and stop operations in progress.
+// reexec makes systemd re-execute itself, as during an upgrade. This closes all
+// connections to systemd, even those that a running monitor, start or stop operation is
+// using.
 func (c *cluster) reexec(active *lab.Node) {
 	c.t.Helper()
 	began := time.Now()
@@ -147,9 +148,9 @@ func (c *cluster) recovers(active *lab.Node, what string) {
 	c.run(active, "crm_resource", "-C", "-r", "webserver")
 }
 
-// recovery parses a controller's journal and returns two durations. The first is the time
-// from the web server's failed monitor to the end of its restart. The second is the part
-// of that time that was spent in the agent.
+// The recovery function reads two durations from a controller's journal. The first runs
+// from the web server's failed monitor until its restart is complete. The second is how
+// much of that time the agent used.
 func recovery(journal string) (took, agents time.Duration, err error) {
 	var noticed float64
 	for _, m := range serverResult.FindAllStringSubmatch(journal, -1) {

@@ -17,7 +17,7 @@ var reservations string
 const needsKey = `[ "$1" != start ] || grep -qr "$(uname -n)" /run/lab/disks/one || exit 1
 exec quorate ocf Dummy "$1"`
 
-func TestDebiansFabricAgentsRevokeDiskAccess(t *testing.T) {
+func TestDebianFabricAgentsRevokeDiskAccess(t *testing.T) {
 	needServers(t)
 	for agent, params := range map[string]string{
 		"fence_scsi":  `pcmk_host_list="node1 node2 node3" sg_persist_path=/usr/local/bin/persist sg_turs_path=/bin/true`,
@@ -105,9 +105,9 @@ reset | off) printf 'action=off\nplug=%s\n' "$2" | fence_lab ;;
 *) exit 1 ;;
 esac`
 
-// The first device is a compiled plugin that cannot fence the node, so the cluster must
-// use the external plugin.
-func TestClusterGluePluginPassesChecksAndFences(t *testing.T) {
+// The first fence device uses a compiled cluster-glue plugin and cannot fence the node.
+// The cluster must therefore fall back to the external (script) plugin.
+func TestClusterGluePluginFencesNode(t *testing.T) {
 	c := startedCluster(t, 3)
 	one := c.Node(1)
 	c.installProgram("/usr/lib/stonith/plugins/external/lab", labPlugin)

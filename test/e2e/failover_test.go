@@ -19,12 +19,12 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// scaled extends a time limit for a slower stack or a busy machine. It multiplies the
-// limit by $E2E_PATIENCE or by a load factor, whichever is larger.
+// The scaled function extends a time limit for a slower stack or a busy machine. It
+// multiplies the limit by $E2E_PATIENCE or by a load factor, whichever is larger.
 //
-// The load matters because agents are short processes that slow down in proportion to it.
-// Only a load average above twice the number of CPUs counts, because the test nodes alone
-// can cause up to that much load.
+// Agents are short-lived processes, so they slow down in proportion to the load. The test
+// nodes alone can raise the load average to twice the number of CPUs, so only a higher
+// load extends the limit.
 func scaled(d time.Duration) time.Duration {
 	factor := 1.0
 	if f, err := strconv.ParseFloat(os.Getenv("E2E_PATIENCE"), 64); err == nil {
@@ -42,7 +42,7 @@ func scaled(d time.Duration) time.Duration {
 const failoverLimit = 4 * time.Second
 
 // The active node loses power twice: once while it is the DC, and once while it is not.
-func TestPowerLossOfTheActiveNodeIsOverInFourSeconds(t *testing.T) {
+func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	client := c.Fetch(floating)
@@ -68,10 +68,10 @@ func TestPowerLossOfTheActiveNodeIsOverInFourSeconds(t *testing.T) {
 	}
 }
 
-// slowAgents returns the extra failover time to allow if the web group's agents started
-// more slowly than on an idle machine. It counts the excess time three times: once for the
-// start itself, and twice for the wait before the start. That wait gives a disconnected
-// node time to stop its resources.
+// slowAgents returns the extra failover time to allow on a busy machine. It measures how
+// much longer than usual the web group's agents took to start, and triples that time. One
+// third covers the start itself. The rest covers the wait before the start, which gives a
+// disconnected node time to stop its resources.
 func (c *cluster) slowAgents(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond
@@ -91,8 +91,8 @@ func (c *cluster) slowAgents(n *lab.Node) time.Duration {
 
 var startTime = regexp.MustCompile(` exec-time="(\d+)"`)
 
-// takeover waits until the web page is no longer served by the given node but by another,
-// and returns the outage.
+// The takeover method waits until another node has taken over the web page from the given
+// node. It returns the outage.
 func (c *cluster) takeover(client *lab.Client, from *lab.Node) lab.Outage {
 	c.t.Helper()
 	var outage lab.Outage
@@ -108,7 +108,7 @@ func (c *cluster) takeover(client *lab.Client, from *lab.Node) lab.Outage {
 }
 
 // This test runs and fails over the web group with Quorate's own agents instead of Debian's.
-func TestWebGroupFailsOverWithOurOwnAgents(t *testing.T) {
+func TestWebGroupFailsOverWithQuorateAgents(t *testing.T) {
 	c := startedCluster(t, 3)
 	own := strings.ReplaceAll(webGroup, `provider="heartbeat"`, `provider="quorate"`)
 	c.configure(c.other(), noFencing, own)
@@ -131,7 +131,8 @@ func TestWebGroupFailsOverWithOurOwnAgents(t *testing.T) {
 	c.awaitMove(to, settleTimeout)
 }
 
-// place moves the web group to the DC, or to a node other than the DC, and then removes the move's constraint.
+// The place method moves the web group either to the DC or to another node, as requested.
+// It then removes the constraint that the move created.
 func (c *cluster) place(active *lab.Node, onDC bool) *lab.Node {
 	c.t.Helper()
 	dc := c.dc()
@@ -156,7 +157,7 @@ func (c *cluster) place(active *lab.Node, onDC bool) *lab.Node {
 
 // With fencing enabled, a lost node's resources must not start elsewhere until the device has confirmed the
 // fencing.
-func TestNothingStartsBeforeTheFenceIsConfirmed(t *testing.T) {
+func TestRecoveryWaitsForFencingConfirmation(t *testing.T) {
 	c := startedCluster(t, 3)
 	fencing := options{"stonith-enabled": "true"}
 	active := c.startWeb(fencing, fenceDevice)
@@ -209,7 +210,7 @@ func TestNothingStartsBeforeTheFenceIsConfirmed(t *testing.T) {
 
 // A frozen node still holds its IP address, so only fencing makes a takeover safe. The
 // test also checks that a short freeze has no effect.
-func TestFrozenNodeIsFencedBeforeItsResourcesMove(t *testing.T) {
+func TestFrozenNodeIsFencedBeforeFailover(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	active.Freeze()
@@ -231,7 +232,7 @@ func TestFrozenNodeIsFencedBeforeItsResourcesMove(t *testing.T) {
 }
 
 // If fencing fails, no resource may be recovered, and the status must show the reason.
-func TestFailedFencingStartsNothingElsewhere(t *testing.T) {
+func TestFailedFencingBlocksRecovery(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	c.Fence().Refuse(true)
@@ -301,7 +302,7 @@ func TestKilledServiceRestartsOnTheSameNode(t *testing.T) {
 }
 
 // A service that dies and cannot restart on its node must move to another node.
-func TestServiceMovesIfItsPortIsInUse(t *testing.T) {
+func TestServiceMovesAfterPortConflict(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	// Start a second server that listens on port 80 of the loopback address. That is enough to keep the real server

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A controller exits when it learns that its own node is still running although the node
-// was fenced. Only the administrator may restart the controller; systemd must not.
+// A controller exits when it learns that its own node was reported as fenced. Only the
+// administrator may then restart the controller; systemd must not.
 func TestControllerOfAFencedNodeStaysStopped(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{"stonith-enabled": "true"}, fenceDevice)

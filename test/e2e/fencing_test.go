@@ -26,10 +26,11 @@ const levels = `<fencing-topology>
   <fencing-level id="second" target-pattern="node.*" index="2" devices="fence"/>
 </fencing-topology>`
 
-// This test has two parts. In the first, another node requests fencing of the DC. The
-// requester must get the result, and the new DC must not fence the old DC again while it
-// boots. In the second, a node is lost and its first fence device hangs. That device must
-// be tried only once before the next fencing level is used.
+// This test has two parts. First, a node asks for the DC to be fenced. That node must get
+// the result, and the new DC must not fence the old DC a second time during the reboot.
+//
+// Second, a node is lost and its first fence device hangs. The cluster must try that
+// device only once and then use the next fencing level.
 func TestNodeIsFencedOnlyOnce(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
@@ -66,7 +67,7 @@ func TestNodeIsFencedOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestSuicidePolicyFencesNodeThatLosesQuorum(t *testing.T) {
+func TestSuicidePolicyFencesNodeAfterQuorumLoss(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{"no-quorum-policy": "suicide"}, fenceDevice)
 	c.awaitLine(c.Node(1), "crm resource locate fence", "running on")

@@ -60,7 +60,7 @@ func withoutTimestamp(text string) string {
 
 // The web group runs on one node and is reachable from all nodes. crm_mon, the kernel and
 // an HTTP client must agree on which node runs the group.
-func TestWebGroupStartsOnOneNodeAndIsReachableFromAll(t *testing.T) {
+func TestWebGroupIsReachableFromAllNodes(t *testing.T) {
 	c := startedCluster(t, 3)
 	began := time.Now()
 	active := c.startWeb(noFencing)
@@ -87,7 +87,7 @@ func TestWebGroupStartsOnOneNodeAndIsReachableFromAll(t *testing.T) {
 }
 
 // This test measures the time from systemctl start on three nodes until the first resource starts.
-func TestColdStartReachesTheFirstResourceInFiveSeconds(t *testing.T) {
+func TestFirstResourceStartsWithinFiveSeconds(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.startWeb(noFencing)
 	c.stop(c.members()...)

@@ -29,7 +29,7 @@ func hypervisors(t *testing.T) *cluster {
 	return c
 }
 
-func TestVirtualMachineIsAGuestNode(t *testing.T) {
+func TestVirtualMachineWorksAsGuestNode(t *testing.T) {
 	c := hypervisors(t)
 	one, two := c.Node(1), c.Node(2)
 	c.typePage("guests")

@@ -28,8 +28,8 @@ status) if [ -e "/run/flag-$1" ]; then echo running; else echo stopped; fi ;;
 esac
 `
 
-// A pair is a two-node cluster that has an older stack's configuration files instead of corosync.conf. A crossover
-// cable connects the nodes on eth1.
+// A pair is a two-node cluster that is configured with the files of an older stack, such
+// as Heartbeat, instead of corosync.conf. A crossover cable connects the nodes on eth1.
 type pair struct {
 	*cluster
 	one, two *lab.Node
@@ -108,7 +108,8 @@ func (p pair) settlesOn(n *lab.Node) {
 	p.awaitText(n, "clustat", n.Name+" started")
 }
 
-// outage triggers an event after which the service must run on the given node, and logs the resulting downtime.
+// The outage method triggers an event, waits until the service runs on the given node, and
+// logs the downtime.
 func (p pair) outage(what string, to *lab.Node, event func()) {
 	p.t.Helper()
 	client := p.Fetch(floating)
@@ -225,8 +226,8 @@ func TestHeartbeatWithoutFailback(t *testing.T) {
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
 	p.awaitText(p.two, "crm_resource -r flag-green --locate", "is running on")
 
-	// If configuration files are applied on a stopped node, they take precedence over the
-	// CIB of the node that kept running.
+	// Apply the configuration files on a stopped node. They must take precedence over the
+	// CIB of the other node, which kept running.
 	p.service("heartbeat", "stop", p.one)
 	p.run(p.one, "sed", "-i", "s/flag::green/flag::red/", "/etc/ha.d/haresources")
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")

@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// shared holds the lab, which all tests use in turn.
+// The shared variable holds the lab, which all tests use in turn.
 var shared struct {
 	once         sync.Once
 	lab          *lab.Lab

@@ -26,9 +26,9 @@ const maintained = `<resources>
 <primitive id="byhand" class="ocf" provider="quorate" type="Dummy"/>
 </resources>`
 
-// TestRestartInMaintenanceProbesAllResources restarts all daemons on all nodes while resources are running. One
+// TestAllResourcesAreProbedAfterMaintenanceRestart restarts all daemons on all nodes while resources are running. One
 // resource is stopped manually while the daemons are down.
-func TestRestartInMaintenanceProbesAllResources(t *testing.T) {
+func TestAllResourcesAreProbedAfterMaintenanceRestart(t *testing.T) {
 	b := startBare(t)
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
@@ -83,8 +83,8 @@ func TestRestartInMaintenanceProbesAllResources(t *testing.T) {
 	})
 	untouched()
 
-	// An executor also loses its state if it is the only daemon that restarts, so its
-	// resources must be probed again.
+	// Now restart only an executor. It loses its state in that case too, so its resources
+	// must be probed again.
 	untouched = b.watchActions("start", "stop", "demote", "promote")
 	for _, n := range b.Nodes() {
 		from := len(n.Log())
@@ -101,9 +101,9 @@ func TestRestartInMaintenanceProbesAllResources(t *testing.T) {
 	untouched()
 }
 
-// TestControllerRestartInMaintenanceProbesResources stops a service manually, and then restarts one controller
+// TestRestartedControllerProbesResourcesInMaintenanceMode stops a service manually, and then restarts one controller
 // while its executor keeps running.
-func TestControllerRestartInMaintenanceProbesResources(t *testing.T) {
+func TestRestartedControllerProbesResourcesInMaintenanceMode(t *testing.T) {
 	b := startBare(t)
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")

@@ -31,7 +31,7 @@ func TestCommandsInManualWork(t *testing.T) {
 	}
 }
 
-func TestToolsOnUnconfiguredMachineSuggestInitCommand(t *testing.T) {
+func TestToolsSuggestInitCommandOnUnconfiguredMachine(t *testing.T) {
 	c := newCluster(t, 1)
 	one := c.Node(1)
 	c.run(one, "rm", "/etc/corosync/corosync.conf", "/etc/corosync/authkey")

@@ -18,9 +18,9 @@ import (
 const pageTimeout = 2 * time.Minute
 
 // typePage runs the commands on a page of the manual in order. Each command must succeed
-// and print the text that its "# shows:" comments specify. docs/README.md explains the
-// comments and the prompts. The argument swaps holds pairs of old and new strings to
-// replace in the page before it is run.
+// and print the text given in its "# shows:" comments. docs/README.md explains the
+// comments and the prompts. The "swaps" argument holds pairs of old and new strings, which
+// are first replaced in the page.
 func (c *cluster) typePage(name string, swaps ...string) {
 	c.t.Helper()
 	page, err := os.ReadFile("../../docs/operations/" + name + ".md")

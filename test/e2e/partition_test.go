@@ -17,7 +17,7 @@ import (
 // In a three-node cluster, the node that runs the web group is disconnected. That node
 // must stop the group, and the majority must start the group. After the network is
 // repaired, the nodes must form one cluster again, and only one node may run the group.
-func TestCutNodeStopsAndTheMajorityRunsTheGroup(t *testing.T) {
+func TestMajorityTakesOverFromIsolatedNode(t *testing.T) {
 	for _, cut := range []struct {
 		name string
 		do   func(*lab.Node) error
@@ -111,7 +111,7 @@ func firstDifference(a, b string) string {
 
 // This test covers partial network failures: 20% packet loss on all nodes, and a node that can send but not
 // receive.
-func TestServiceRunsOnOneNodeDespitePartialNetworkFailures(t *testing.T) {
+func TestPartialNetworkFailuresDoNotDuplicateService(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	for _, n := range c.members() {

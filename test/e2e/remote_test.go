@@ -49,7 +49,7 @@ func (c *cluster) crmConfigure(n *lab.Node, text string) {
 	}
 }
 
-func TestServiceOnRemoteNodeSurvivesConnectionMoveAndCanFailOver(t *testing.T) {
+func TestRemoteNodeConnectionMoveAndFailover(t *testing.T) {
 	c := startedCluster(t, 2, "two_node: 1")
 	one, far := c.Node(1), c.Node(3)
 	if err := far.Boot(t.Context()); err != nil {

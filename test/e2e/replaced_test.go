@@ -13,7 +13,7 @@ import (
 
 // A machine rejoins with the same name but a new node ID. It must be listed only once, and commands that use its
 // name must apply to the new node.
-func TestNodeWithANewIDIsListedOnce(t *testing.T) {
+func TestNodeIsListedOnceAfterIDChange(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), noFencing, dummy("solo"))
 	one, three := c.Node(1), c.Node(3)

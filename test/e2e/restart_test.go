@@ -123,8 +123,8 @@ func (c *cluster) checkBlockedShutdown(id string) {
 	}
 }
 
-// promoted returns the node on which the database is promoted. It returns an error unless that node also has the
-// address.
+// The promoted method returns the node on which the database is promoted. It returns an
+// error unless that node also has the database's IP address.
 func (c *cluster) promoted(s *lab.Status) (*lab.Node, error) {
 	var on []string
 	for _, clone := range s.Clones {
@@ -140,8 +140,8 @@ func (c *cluster) promoted(s *lab.Status) (*lab.Node, error) {
 	return c.ByName(on[0]), s.RunsOn("dbip", on[0])
 }
 
-// The stayed helper fails the test if the IP address left a node at any point after the
-// given time.
+// This helper fails the test if the IP address left the node at any point after the given
+// time.
 func (c *cluster) stayed(on *lab.Node, after time.Time) {
 	c.t.Helper()
 	if err := c.left(on, after); err != nil {
@@ -149,7 +149,7 @@ func (c *cluster) stayed(on *lab.Node, after time.Time) {
 	}
 }
 
-// The left helper returns an error if the IP address left a node after the given time. The
+// This helper returns an error if the IP address left the node after the given time. The
 // error says when that first happened.
 func (c *cluster) left(on *lab.Node, after time.Time) error {
 	for _, s := range c.witness.Timeline() {

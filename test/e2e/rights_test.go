@@ -119,7 +119,7 @@ func TestHeuristicsRunAsRoot(t *testing.T) {
 // A new release is installed while the old daemons are running, and the controllers die before the nodes are
 // restarted. The old executors cannot run fence agents, so the new controllers must run them directly, without root
 // privileges.
-func TestFencingWorksBetweenUpgradeAndRestart(t *testing.T) {
+func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
 	old, present := builds(t, release.First)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {

@@ -25,10 +25,10 @@ import (
 // The tests in this file cover cluster formation, failover, daemon crashes and concurrent writes without root
 // privileges.
 
-// built is set if the programs were built, in which case TestMain must remove them.
+// The built flag is set once the programs have been built. TestMain must then remove them.
 var built bool
 
-// programs builds all programs once.
+// The programs function builds all programs once.
 var programs = sync.OnceValues(func() (string, error) {
 	built = true
 	dir, err := os.MkdirTemp("", "quorate-bin-")
@@ -196,7 +196,7 @@ func (b *bareCluster) served(limit time.Duration) *bare.Node {
 	return by
 }
 
-// The except helper returns all nodes other than the given node.
+// This helper returns all nodes other than the given node.
 func (b *bareCluster) except(not *bare.Node) []*bare.Node {
 	return slices.DeleteFunc(slices.Clone(b.Nodes()), func(n *bare.Node) bool { return n == not })
 }

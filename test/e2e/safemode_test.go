@@ -37,8 +37,7 @@ func (p safePair) arm() {
 	p.typePage("two-nodes")
 }
 
-// The holds method moves the web group to a node and waits until the node's watchdog is
-// armed.
+// This helper moves the web group to a node and waits until the node's watchdog is armed.
 func (p safePair) holds(n *lab.Node) {
 	p.t.Helper()
 	p.crmConfigure(n, "location here web inf: "+n.Name)
@@ -46,9 +45,9 @@ func (p safePair) holds(n *lab.Node) {
 	p.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name)
 }
 
-// The loses method moves the web group to a node, makes the web server's stop action hang,
-// and injects a fault. Only a watchdog reset can then keep the service from running on
-// both nodes.
+// This helper moves the web group to a node, makes the web server's stop action hang, and
+// injects a fault. Only a watchdog reset can then keep the service from running on both
+// nodes.
 func (p safePair) loses(n *lab.Node, what string, fault func(*lab.Node)) {
 	p.t.Helper()
 	p.holds(n)
@@ -103,7 +102,7 @@ func TestSafeModeWithAQuorumFile(t *testing.T) {
 	lab.For(t, 15*time.Second, "neither partition starts the service", p.notHeld(addressThing))
 }
 
-func TestSafeModeWithATieBreakerAndAPingNode(t *testing.T) {
+func TestSafeModeWithTieBreakerAndPingNode(t *testing.T) {
 	p := newSafePair(t, "true", "auto_tie_breaker: 1", "auto_tie_breaker_node: 1")
 	one, two, router := p.Node(1), p.Node(2), p.Node(3)
 	page, err := os.ReadFile("../../docs/operations/two-nodes.md")

@@ -58,9 +58,9 @@ func (c sbdCluster) powerOn(n *lab.Node) {
 	c.run(n, "systemctl", "daemon-reload")
 }
 
-// hang suspends messagingd on the node that runs the web group, so that the group can move
-// only after that node is reset. It waits for the reset and the failover, and returns the
-// node that was reset.
+// The hang method suspends messagingd on the node that runs the web group. The group can
+// then move only after a reset of that node. The method waits for the reset and the
+// failover, and returns the node that was reset.
 func (c *cluster) hang(what string) *lab.Node {
 	c.t.Helper()
 	c.run(c.other(), "crm_resource", "--wait")
@@ -131,8 +131,8 @@ func TestSBDSharesTheQuorumDisk(t *testing.T) {
 	c.awaitVotes(3, c.members()...)
 }
 
-// debianSBD returns a cluster that uses Debian's sbd with its default settings, except for those that would affect
-// the host.
+// debianSBD returns a cluster that uses Debian's sbd. It keeps the default sbd settings
+// unless they would affect the host.
 func debianSBD(t *testing.T) sbdCluster {
 	t.Helper()
 	needSBDPackages(t)
@@ -141,7 +141,7 @@ func debianSBD(t *testing.T) sbdCluster {
 	return c
 }
 
-func TestDebianSBDStartsAndStopsWithTheStack(t *testing.T) {
+func TestDebianSBDStartsAndStopsWithCluster(t *testing.T) {
 	c := debianSBD(t)
 	one := c.Node(1)
 	c.up()

@@ -39,7 +39,7 @@ type typist struct {
 	term *lab.Terminal
 }
 
-// The pattern named waiting matches a prompt or a question at the end of the output.
+// This pattern matches a prompt or a question at the end of the output.
 const waiting = `\n(crm\(live/node1\)[a-z ]*\*?#|.*\)\?) $`
 
 func (c *cluster) openShell() typist {
@@ -66,8 +66,8 @@ func (p typist) press(keys, pattern string) (screen string) {
 	return screen
 }
 
-// enter types a line and checks that the output matches all patterns. It fails on an error or a y/n question that
-// no pattern expects.
+// The enter method types a line and checks that the output matches all patterns. An error
+// message or a y/n question fails the test, unless a pattern matches it.
 func (p typist) enter(line string, patterns ...string) {
 	p.t.Helper()
 	_, answer, _ := strings.Cut(p.press(line+"\r", waiting), "\n")
@@ -84,8 +84,8 @@ func (p typist) enter(line string, patterns ...string) {
 	}
 }
 
-// agree types a command that affects running resources, checks the actions that the shell
-// predicts, and answers yes.
+// The agree method types a command that affects running resources. It checks the actions
+// that the shell predicts, and answers yes.
 func (p typist) agree(line, forecast string) {
 	p.t.Helper()
 	p.enter(line, forecast, "y/n")
@@ -243,7 +243,8 @@ func (p typist) loseTheServer() {
 	p.enter("op monitor interval=1s timeout=20s", "changes pending")
 	p.enter("c", `\+ primitive webserver lsb:httpd op monitor`)
 	lab.Until(p.t, settleTimeout, "the restart", func() error { return p.try(n, "/etc/init.d/httpd", "status").Err() })
-	// Hand the process to the other init script, so that httpd appears stopped while its port stays in use.
+	// Give the PID file to the other init script. The httpd service then appears stopped,
+	// but its port stays in use.
 	p.run(n, "mv", "/run/httpd.pid", "/run/squatter.pid")
 	p.runOn("node2", "webip", "webserver")
 	p.enter("status", "Failed Resource Actions", "webserver.start.* on node1")

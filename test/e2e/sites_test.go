@@ -52,7 +52,7 @@ func threeSites(t *testing.T) *cluster {
 	return c
 }
 
-func TestBoothAppliesEachLossPolicyWithThreeSites(t *testing.T) {
+func TestBoothAppliesEachTicketLossPolicy(t *testing.T) {
 	c := threeSites(t)
 	first := c.Node(1)
 	for _, n := range c.members() {

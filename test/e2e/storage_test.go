@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The stored helper waits until a node's CIB file contains the given ID and the cluster no
+// This helper waits until a node's CIB file contains the given ID and the cluster no
 // longer reports a storage problem.
 func (c *cluster) stored(n *lab.Node, id string) {
 	c.t.Helper()
@@ -57,7 +57,7 @@ func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
 
 // A node starts while its file system is read-only, as after a disk error. It must resume storing the CIB once the
 // file system is writable.
-func TestNodeStoresCIBOnceReadOnlyDiskBecomesWritable(t *testing.T) {
+func TestNodeSavesCIBWhenDiskBecomesWritable(t *testing.T) {
 	c := newCluster(t, 3)
 	node := c.Node(2)
 	c.run(node, "sh", "-c", "mount -t tmpfs tmpfs /var/lib/pacemaker && systemd-tmpfiles --create quorate.conf && "+

@@ -37,7 +37,7 @@ func TestTwoNodeOptionLetsSurvivorKeepQuorum(t *testing.T) {
 }
 
 // Without two_node, the surviving node loses quorum. With no-quorum-policy=ignore it runs the group anyway.
-func TestIgnoringQuorumLetsSurvivorRunResources(t *testing.T) {
+func TestSurvivorRunsResourcesWhenQuorumIsIgnored(t *testing.T) {
 	c := startedCluster(t, 2)
 	active := c.startWeb(noFencing)
 	left := c.other(active)

@@ -14,7 +14,7 @@ import (
 
 // The customary service names pacemaker and corosync control the Quorate daemons, and systemctl waits for the
 // daemons.
-func TestClassicServiceNamesStopAndStartTheDaemons(t *testing.T) {
+func TestPacemakerAndCorosyncUnitNamesControlDaemons(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	c.run(active, "systemctl", "stop", "pacemaker")
@@ -75,7 +75,7 @@ func (c *cluster) stopAndRestart(active *lab.Node, unit string) *lab.Node {
 }
 
 // When a machine shuts down, its resources move away first, and the cluster does not treat the node as lost.
-func TestShutdownOfTheMachineDrainsTheNode(t *testing.T) {
+func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	client := c.Fetch(floating)
@@ -101,7 +101,7 @@ func TestShutdownOfTheMachineDrainsTheNode(t *testing.T) {
 // The test kills the DC's scheduler during shutdown. systemd does not restart a daemon
 // while the controller is stopping, so the DC must hand over its role. Otherwise no node
 // could schedule the shutdown.
-func TestShutdownCompletesIfTheSchedulerOfTheDCDies(t *testing.T) {
+func TestShutdownCompletesAfterSchedulerCrash(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.other(), noFencing)
 	n := c.dc()

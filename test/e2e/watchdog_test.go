@@ -15,7 +15,7 @@ import (
 )
 
 // The cluster has two nodes, an arbiter and no working fence device.
-func TestWatchdogFencesANodeWhoseDaemonsHang(t *testing.T) {
+func TestWatchdogFencesHungNode(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newCluster(t, 2)
 	one, server := c.Node(1), c.Node(3)
@@ -41,10 +41,10 @@ func TestWatchdogFencesANodeWhoseDaemonsHang(t *testing.T) {
 	c.figure("messaging hangs: time until the group runs elsewhere", time.Since(hung))
 }
 
-// If a node's packets reach no other node, the node still believes that it has quorum for
-// several token timeouts. The test fails if the other nodes start the web group while that
-// node still runs it.
-func TestWatchdogFencesANodeBehindAOneWayLink(t *testing.T) {
+// The network drops all packets from one node. That node still believes for several token
+// timeouts that it has quorum. The other nodes must not start the web group while the
+// isolated node is still running the group.
+func TestWatchdogFencesNodeAfterOneWayLinkFailure(t *testing.T) {
 	requireWatchdogTests(t)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {

@@ -75,7 +75,8 @@ func (c *cluster) writesDuringLoss(victim *lab.Node) {
 	}
 }
 
-// writer returns a shell script that makes count CIB writes and prints the ID of each acknowledged write.
+// The writer function returns a shell script that makes the given number of CIB writes.
+// The script prints the ID of each acknowledged write.
 func writer(node string, count int) string {
 	return fmt.Sprintf(`i=0
 while [ $i -lt %d ]; do
@@ -84,7 +85,7 @@ while [ $i -lt %d ]; do
 done`, count, node)
 }
 
-// lines is an io.Writer that collects output and returns only the complete lines.
+// The lines type is an io.Writer that collects output and returns only the complete lines.
 type lines struct {
 	mu   sync.Mutex
 	text strings.Builder // guarded by mu

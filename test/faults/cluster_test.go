@@ -21,9 +21,8 @@ import (
 )
 
 const (
-	// The constant token is the unit in which the tests measure the durations of their
-	// faults. It is an upper bound on the token timeout, which defaults to 900 ms for
-	// three nodes.
+	// The tests express the duration of a fault as a multiple of this constant. It is an
+	// upper bound on the token timeout, which defaults to 900 ms for three nodes.
 	token = 1125 * time.Millisecond
 	// formLimit is the time that connected nodes may take to form a ring on a busy
 	// machine.
@@ -98,8 +97,8 @@ func makeCluster(t *testing.T, o options) *cluster {
 	return c
 }
 
-// add creates a node and the client that records what the node delivers. If the quiet
-// option is set, that client sends no messages.
+// The add method creates a node, and a client that records the node's deliveries. If the
+// "quiet" option is set, that client sends no messages.
 func (c *cluster) add(id int, name string) *node {
 	c.t.Helper()
 	n := &node{id: id, name: name, c: c, root: filepath.Join(c.dir, name)}
@@ -237,8 +236,8 @@ func (c *cluster) split(sides ...[]*node) {
 // heal removes all network faults.
 func (c *cluster) heal() { c.everywhere(hub.Faults{}) }
 
-// checkRing returns an error unless exactly the given nodes form one ring. The ring must
-// be quorate if and only if the nodes are a majority.
+// checkRing returns an error unless the given nodes, and no others, form one ring. The
+// ring must be quorate if and only if the nodes are a majority.
 func (c *cluster) checkRing(nodes ...*node) error {
 	want := ids(nodes)
 	slices.Sort(want)
@@ -265,8 +264,7 @@ func (c *cluster) awaitRing(limit time.Duration, nodes ...*node) time.Duration {
 	return lab.Until(c.t, limit, fmt.Sprintf("one ring of %v", ids(nodes)), func() error { return c.checkRing(nodes...) })
 }
 
-// The stays method checks that the nodes remain on their current ring for the given
-// period.
+// This helper checks that the nodes remain on their current ring for the given period.
 func (c *cluster) stays(period time.Duration, nodes ...*node) {
 	c.t.Helper()
 	began := time.Now()
@@ -324,9 +322,9 @@ func (c *cluster) progress(limit time.Duration, nodes ...*node) time.Duration {
 	})
 }
 
-// verdict stops the senders, waits until all accepted messages are delivered, and
-// reports any violations in the recordings. It also checks that the tools show the
-// given nodes on one ring.
+// The verdict method runs the final checks of a test. It stops the senders, waits until
+// all accepted messages are delivered, and reports any violated messaging guarantee. It
+// also checks that the tools show the given nodes on one ring.
 func (c *cluster) verdict(nodes ...*node) {
 	c.t.Helper()
 	for _, n := range c.nodes {

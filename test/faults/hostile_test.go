@@ -76,7 +76,7 @@ func (c *cluster) checkUndisturbed(do func()) {
 
 // An impostor joins the network. It either uses a node's ID, or has the node's address and
 // a copy of its disk. The cluster must keep working.
-func TestN12Impostors(t *testing.T) {
+func TestN12ClusterSurvivesImpostorNode(t *testing.T) {
 	onRequest(t)
 	t.Run("same id, another address", func(t *testing.T) {
 		c := newCluster(t, options{nodes: 3})
@@ -105,9 +105,9 @@ func TestN12Impostors(t *testing.T) {
 			began := time.Now()
 			x.start()
 			<-time.After(5 * time.Second)
-			// The node and its copy use the same identity and key, so their peers cannot
-			// tell them apart. No other node may be affected, and the original node must
-			// recover when the copy stops.
+			// The node and its copy have the same identity and key, so their peers cannot
+			// tell them apart. The other nodes must be unaffected, and the original node
+			// must recover when the copy stops.
 			c.quorateThroughout(began, c.others(n)...)
 			x.powerOff()
 			t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))
@@ -119,7 +119,7 @@ func TestN12Impostors(t *testing.T) {
 }
 
 // A machine on the same network uses a different key or a different cluster name.
-func TestN14OtherClusterOnTheSameNet(t *testing.T) {
+func TestN14ForeignClusterIsIgnored(t *testing.T) {
 	onRequest(t)
 	for _, what := range []string{"key", "name"} {
 		t.Run(what, func(t *testing.T) {
@@ -145,7 +145,7 @@ func TestN14OtherClusterOnTheSameNet(t *testing.T) {
 
 // All captured frames are sent again, including those from before a node restarted. Each
 // frame is also reflected back to its sender.
-func TestN15Replay(t *testing.T) {
+func TestN15ReplayedPacketsAreIgnored(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
 	c.node(2).killDaemon(syscall.SIGKILL)
@@ -173,8 +173,8 @@ func TestN15Replay(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// reflected returns the frame with its source and destination swapped, as if its
-// receiver had sent it.
+// The reflected function returns the frame with its source and destination addresses
+// swapped.
 func reflected(f []byte) []byte {
 	src, _ := netip.AddrFromSlice(f[26:30])
 	dst, _ := netip.AddrFromSlice(f[30:34])
@@ -183,7 +183,7 @@ func reflected(f []byte) []byte {
 
 // Random datagrams of many sizes arrive, both from the addresses of members and from other
 // addresses.
-func TestN16OddDatagrams(t *testing.T) {
+func TestN16RandomDatagramsAreIgnored(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	x := c.intruder("stranger")
 	c.checkUndisturbed(func() {
@@ -218,7 +218,7 @@ func TestN16OddDatagrams(t *testing.T) {
 }
 
 // The ring's UDP port is flooded with garbage.
-func TestN17Flood(t *testing.T) {
+func TestN17RingSurvivesPacketFlood(t *testing.T) {
 	onRequest(t)
 	for _, size := range []int{20, 1400} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
@@ -245,10 +245,10 @@ func TestN17Flood(t *testing.T) {
 	}
 }
 
-// A stateful firewall admits only packets of established connections. Both nodes send from
-// the port on which they listen, so the first packet that a node sends opens its firewall
-// for packets from the other node.
-func TestN20EstablishedOnly(t *testing.T) {
+// A stateful firewall admits only packets of established connections. Each node uses one
+// port for both sending and listening. A node's first outgoing packet therefore opens its
+// firewall for packets from the peer.
+func TestN20RingWorksThroughStatefulFirewall(t *testing.T) {
 	onRequest(t)
 	c := makeCluster(t, options{nodes: 3})
 	for _, n := range c.nodes {

@@ -43,7 +43,7 @@ func (n *node) limit(kind, file, value string) {
 }
 
 // The monotonic and boot clocks of the nodes differ by years.
-func TestT4MonotonicClocksDiffer(t *testing.T) {
+func TestT4RingToleratesDifferentMonotonicClocks(t *testing.T) {
 	onRequest(t)
 	c := makeCluster(t, options{nodes: 3})
 	for i, n := range c.nodes {
@@ -68,7 +68,7 @@ func TestT4MonotonicClocksDiffer(t *testing.T) {
 
 // A daemon gets 5% of a CPU for 30 seconds. It may leave the ring, but the other nodes
 // must stay quorate.
-func TestT5StarvedDaemon(t *testing.T) {
+func TestT5QuorumSurvivesCPUStarvedDaemon(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
@@ -85,7 +85,7 @@ func TestT5StarvedDaemon(t *testing.T) {
 }
 
 // A daemon shares its CPU cgroup with 200 busy loops.
-func TestT5BusyNeighbours(t *testing.T) {
+func TestT5DaemonToleratesHighCPULoad(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
@@ -119,7 +119,7 @@ func quorate(nodes []*node) error {
 }
 
 // A daemon that runs out of memory is killed and rejoins after a restart.
-func TestT6OutOfMemory(t *testing.T) {
+func TestT6DaemonRejoinsAfterOOMKill(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
@@ -149,7 +149,7 @@ func TestT6OutOfMemory(t *testing.T) {
 // A daemon runs out of file descriptors. The ring must not change, and existing clients
 // must still be served. New clients must be able to connect once descriptors are available
 // again.
-func TestT8NoDescriptors(t *testing.T) {
+func TestT8DaemonSurvivesFileDescriptorExhaustion(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(1)
@@ -192,7 +192,7 @@ func cpuTime(t *testing.T, pid int) time.Duration {
 
 // A thousand clients join groups and never read, while another node sends many messages to
 // one of the groups. These clients must not block any other client.
-func TestT10ManyClientsAndSlowReaders(t *testing.T) {
+func TestT10SlowClientsDoNotBlockOtherClients(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	c.checkUndisturbed(func() {

@@ -27,7 +27,7 @@ func (c *cluster) onLink(l int, f hub.Faults) {
 
 // The network starts to silently drop packets above a certain size. Messages of all sizes
 // must still be delivered, and no node may leave the ring.
-func TestN11SmallerPackets(t *testing.T) {
+func TestN11RingSurvivesMTUReduction(t *testing.T) {
 	onRequest(t)
 	for _, mtu := range []int{1280, 576} {
 		t.Run(strconv.Itoa(mtu), func(t *testing.T) {
@@ -46,7 +46,8 @@ func TestN11SmallerPackets(t *testing.T) {
 	}
 }
 
-// device calls the given function with the node's network interface for the given link.
+// The device method looks up the node's network interface on a link, and passes it to the
+// given function.
 func (n *node) device(l int, do func(h *netlink.Handle, dev netlink.Link) error) {
 	n.c.t.Helper()
 	h, err := netlink.NewHandleAt(n.ns)
@@ -70,7 +71,7 @@ func (n *node) interfaceUp(l int, yes bool) {
 }
 
 // An interface goes down and up again, or its address is removed and added again.
-func TestN13InterfaceAndAddress(t *testing.T) {
+func TestN13NodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
 	onRequest(t)
 	for _, what := range []string{"interface", "address"} {
 		t.Run(what, func(t *testing.T) {
@@ -101,7 +102,7 @@ func TestN13InterfaceAndAddress(t *testing.T) {
 
 // The cluster has two links. One link at a time is cut, lossy, slow or down. No node may
 // leave the ring until both links fail.
-func TestN18TwoLinks(t *testing.T) {
+func TestN18RingSurvivesLossOfOneLink(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3, links: 2})
 	c.progress(formLimit, c.nodes...)
@@ -138,7 +139,7 @@ func TestN18TwoLinks(t *testing.T) {
 }
 
 // The nodes transfer 2 MiB over a 1 Mbit/s network. No node may leave the ring.
-func TestN19SlowNetwork(t *testing.T) {
+func TestN19RingSurvivesSlowNetwork(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3, quiet: true})
 	began := time.Now()

@@ -24,7 +24,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// built is the directory that holds the programs, once they have been built.
+// The built variable is the directory of the compiled programs. It is empty until they
+// have been built.
 var built string
 
 // programs builds all programs once and returns their directory. If $QUORATE_FAULTS_BIN

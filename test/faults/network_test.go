@@ -16,7 +16,7 @@ import (
 
 // The network splits symmetrically. Each side forms a ring, only a majority is quorate,
 // and all nodes merge again when the network heals.
-func TestN1SplitInTwo(t *testing.T) {
+func TestN1OnlyMajorityKeepsQuorumAfterSplit(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
 	a, b := c.pick(1), c.pick(2, 3)
@@ -30,7 +30,7 @@ func TestN1SplitInTwo(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-func TestN1EveryShapeOfSplit(t *testing.T) {
+func TestN1ClusterRecoversFromEveryPartitionLayout(t *testing.T) {
 	onRequest(t)
 	for _, shape := range [][][]int{
 		{{1, 2}, {3}},
@@ -74,8 +74,9 @@ func TestN1EveryShapeOfSplit(t *testing.T) {
 	}
 }
 
-// clique returns an error unless each node is on a stable ring whose members can all reach
-// each other. A ring is stable once it has lasted for the duration named rest.
+// The clique method returns an error unless each node is on a stable ring whose members
+// can all reach each other. The [rest] constant defines how long a ring must last to count
+// as stable.
 func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Duration) error {
 	for _, n := range nodes {
 		v := n.rec.View()
@@ -94,8 +95,8 @@ func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Dur
 	return nil
 }
 
-// The constant rest is how long a ring must last to count as stable. It includes the 3 s
-// that a joining node waits before it displaces a member.
+// A ring must last this long to count as stable. The time includes the 3 s that a joining
+// node waits before it displaces a member.
 const rest = 3*time.Second + 2*token
 
 // oneWay blocks the traffic between the given pairs of nodes, in one direction each. It
@@ -131,15 +132,15 @@ func (c *cluster) oneWay(deaf map[[2]int]bool, quorate int) {
 	c.verdict(c.nodes...)
 }
 
-// A link works in one direction only. The longer TestN3OneWayLinks covers every way to
+// A link works in one direction only. The longer TestN3RingsStabilizeWithAnyOneWayLinks covers every way to
 // block one or two directions among three nodes. It also covers a node that cannot send
 // and a node that cannot receive.
-func TestN3OneWayLink(t *testing.T) {
+func TestN3RingsStabilizeWithOneWayLink(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.oneWay(map[[2]int]bool{{1, 3}: true}, 2)
 }
 
-func TestN3OneWayLinks(t *testing.T) {
+func TestN3RingsStabilizeWithAnyOneWayLinks(t *testing.T) {
 	onRequest(t)
 	pairs := [][2]int{{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}}
 	for i, a := range pairs {
@@ -170,7 +171,7 @@ func bothDirections(pairs ...[2]int) map[[2]int]bool {
 
 // Connectivity is not transitive: some nodes cannot reach each other, although they can
 // reach a common peer.
-func TestN4Bridge(t *testing.T) {
+func TestN4RingsStabilizeWithPartialConnectivity(t *testing.T) {
 	onRequest(t)
 	t.Run("three nodes, the middle one reaches both", func(t *testing.T) {
 		newCluster(t, options{nodes: 3}).oneWay(bothDirections([2]int{1, 3}), 2)
@@ -188,7 +189,7 @@ func TestN4Bridge(t *testing.T) {
 
 // A node's link goes down and up periodically. The ring may change at most twice per
 // period, and all nodes must merge once the link is stable.
-func TestN5Flapping(t *testing.T) {
+func TestN5FlappingLinkCausesFewRingChanges(t *testing.T) {
 	onRequest(t)
 	for _, f := range []struct{ down, up float64 }{{0.5, 0.5}, {1, 1}, {1.2, 0.3}, {2, 2}, {2, 0.5}} {
 		t.Run(fmt.Sprintf("%v down %v up", f.down, f.up), func(t *testing.T) {
@@ -222,7 +223,7 @@ func TestN5Flapping(t *testing.T) {
 }
 
 // The nodes are disconnected one by one, and reconnected one by one in a different order.
-func TestN6SwizzledHeal(t *testing.T) {
+func TestN6NodesReconnectInDifferentOrder(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 5})
 	r := rand.New(rand.NewPCG(seed(t), 6))
@@ -248,7 +249,7 @@ func TestN6SwizzledHeal(t *testing.T) {
 
 // The network loses packets. With up to 10% loss, no node may leave the ring. With 50%
 // loss, messages must still be delivered.
-func TestN7Loss(t *testing.T) {
+func TestN7RingToleratesPacketLoss(t *testing.T) {
 	onRequest(t)
 	for _, percent := range []int{1, 5, 10, 20, 30, 50} {
 		t.Run(fmt.Sprint(percent), func(t *testing.T) {
@@ -270,7 +271,7 @@ func TestN7Loss(t *testing.T) {
 }
 
 // All packets are lost during bursts that are shorter than the token timeout.
-func TestN8Bursts(t *testing.T) {
+func TestN8RingToleratesShortOutages(t *testing.T) {
 	onRequest(t)
 	for _, share := range []float64{0.2, 0.5, 0.7, 0.8, 0.9} {
 		for _, who := range []string{"all", "one"} {
@@ -296,7 +297,7 @@ func TestN8Bursts(t *testing.T) {
 }
 
 // The network delays, reorders and duplicates packets.
-func TestN9DelaysAndDuplicates(t *testing.T) {
+func TestN9RingToleratesDelayedAndDuplicatePackets(t *testing.T) {
 	onRequest(t)
 	ms := time.Millisecond
 	for _, f := range []struct {
@@ -346,7 +347,7 @@ func TestN9DelaysAndDuplicates(t *testing.T) {
 }
 
 // Corrupted and truncated packets must be dropped and have no other effect.
-func TestN10CorruptAndTruncated(t *testing.T) {
+func TestN10DamagedPacketsAreDropped(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.everywhere(hub.Faults{Corrupt: 0.05, Truncate: 0.05})
 	c.stays(3*time.Second, c.nodes...)

@@ -153,8 +153,8 @@ func (n *node) environment() []string {
 	}
 }
 
-// start starts the node's messaging daemon, or all daemons if the cluster has that
-// option. It empties /run first, as a boot does.
+// The start method empties /run, as a boot does, and starts the node's messaging daemon. A
+// cluster option makes it start all daemons instead.
 func (n *node) start() {
 	n.c.t.Helper()
 	if err := os.RemoveAll(filepath.Join(n.root, "run")); err != nil {
@@ -207,10 +207,10 @@ const (
 	memory  = "memory"
 )
 
-// group returns the path of the node's cgroup for a cgroup controller. The CPU and freezer
-// cgroups are children of the test process's own cgroups. The test process acts as the
-// nodes' network, so anything that throttles or freezes the test must also throttle or
-// freeze the nodes.
+// The group method returns the path of the node's cgroup for a cgroup controller. The
+// node's CPU and freezer cgroups are nested in those of the test process. That process
+// simulates the network, so the nodes must be throttled or frozen whenever the test
+// process is.
 func (n *node) group(kind string) string {
 	within := ""
 	if kind != memory {
@@ -312,7 +312,7 @@ func (n *node) command(argv ...string) (string, error) {
 	return out.String(), err
 }
 
-// become replaces the node's address with that of another node.
+// The become method gives this node the address of another node.
 func (n *node) become(other *node) error {
 	h, err := netlink.NewHandleAt(n.ns)
 	if err != nil {

@@ -50,7 +50,7 @@ func (c *cluster) quorateThroughout(since time.Time, nodes ...*node) {
 }
 
 // The daemon is killed and then restarted as its systemd unit would restart it.
-func TestP1KilledDaemonComesBack(t *testing.T) {
+func TestP1KilledDaemonRejoins(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
 	began := time.Now()
@@ -66,10 +66,10 @@ func TestP1KilledDaemonComesBack(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// checkAfterPause checks the cluster after node n was paused. The argument began is the
-// start of the pause, and share is its length as a multiple of the token timeout. If the
-// pause was shorter than the timeout, no node may have left the ring. Otherwise only n may
-// have left.
+// checkAfterPause checks the cluster after node n was paused. The "began" argument is the
+// start of the pause, and "share" is the pause divided by the token timeout. If the pause
+// was shorter than the timeout, all nodes must have stayed in the ring. After a longer
+// pause, only node n is allowed to have left.
 func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 	c.t.Helper()
 	c.t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
@@ -86,7 +86,7 @@ func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 // The daemon is stopped with SIGSTOP and later continued. A pause shorter than the token
 // timeout has no effect. After a longer pause, the node has been removed from the ring and
 // must rejoin without acting on stale state.
-func TestP2StoppedDaemon(t *testing.T) {
+func TestP2SuspendedDaemonResumesSafely(t *testing.T) {
 	onRequest(t)
 	for _, i := range []int{1, 2} {
 		for _, share := range []float64{0.5, 0.8, 2, 5} {
@@ -120,7 +120,7 @@ func TestP2StoppedDaemon(t *testing.T) {
 
 // A daemon crashes repeatedly. The other nodes keep quorum and message order, and readmit
 // the daemon whenever it is running.
-func TestP3CrashLoop(t *testing.T) {
+func TestP3QuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
 	onRequest(t)
 	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSEGV} {
 		t.Run(s.String(), func(t *testing.T) {
@@ -147,7 +147,7 @@ func TestP3CrashLoop(t *testing.T) {
 }
 
 // A node loses power. The other nodes must form a new ring within the time limit.
-func TestP5PowerOff(t *testing.T) {
+func TestP5NewRingFormsAfterPowerLoss(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.progress(formLimit, c.nodes...)
 	n := c.node(1)
@@ -165,7 +165,7 @@ func TestP5PowerOff(t *testing.T) {
 
 // Nodes lose power at random moments, including during the membership change that follows
 // the loss of another node.
-func TestP5PowerOffDuringChanges(t *testing.T) {
+func TestP5RingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 5})
 	r := rand.New(rand.NewPCG(seed(t), 5))
@@ -189,7 +189,7 @@ func TestP5PowerOffDuringChanges(t *testing.T) {
 }
 
 // All nodes are powered off and then started one by one, in every possible order.
-func TestP6AllOff(t *testing.T) {
+func TestP6ClusterRestartsAfterTotalPowerLoss(t *testing.T) {
 	onRequest(t)
 	for _, wait := range []bool{false, true} {
 		t.Run(fmt.Sprintf("wait_for_all %t", wait), func(t *testing.T) {
@@ -233,7 +233,7 @@ func TestP6AllOff(t *testing.T) {
 }
 
 // A node reboots before the other nodes notice that it is gone.
-func TestP7RebootFasterThanTheToken(t *testing.T) {
+func TestP7NodeRejoinsAfterFastReboot(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	began := time.Now()
@@ -256,7 +256,7 @@ func TestP7RebootFasterThanTheToken(t *testing.T) {
 }
 
 // All processes of a node are frozen and later thawed.
-func TestP8FrozenNode(t *testing.T) {
+func TestP8FrozenNodeResumesSafely(t *testing.T) {
 	onRequest(t)
 	for _, share := range []float64{0.5, 0.8, 1, 5} {
 		t.Run(fmt.Sprint(share), func(t *testing.T) {
@@ -287,7 +287,7 @@ func TestP8FrozenNode(t *testing.T) {
 
 // A daemon that is stopped at any point during startup must exit cleanly and must not
 // disturb the other nodes.
-func TestP9StopDuringStart(t *testing.T) {
+func TestP9DaemonStopsCleanlyDuringStartup(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	r := rand.New(rand.NewPCG(seed(t), 9))

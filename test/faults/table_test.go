@@ -11,9 +11,10 @@ import (
 	"testing"
 )
 
-// The table in messaging-faults.md must name only tests that exist, list every fault
-// test of this package, and mark those that always run.
-func TestFaultTableMatchesTests(t *testing.T) {
+// This test checks the table in messaging-faults.md. Every test in the table must exist,
+// and every fault test in this package must be in the table. The tests that run by default
+// must be marked.
+func TestDocumentedFaultTableListsExistingTests(t *testing.T) {
 	table, err := os.ReadFile("../../docs/design/messaging-faults.md")
 	if err != nil {
 		t.Fatal(err)

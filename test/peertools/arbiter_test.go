@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// deviceClient is the corosync program that these tests need in addition to its daemon.
+// deviceClient is the path of corosync-qdevice, which these tests need in addition to
+// corosync itself.
 const deviceClient = "/usr/sbin/corosync-qdevice"
 
 // A site consists of two nodes that run corosync and corosync-qdevice, and a third

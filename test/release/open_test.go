@@ -41,7 +41,7 @@ func eachRelease(t *testing.T, test func(t *testing.T, dir string)) {
 // later releases can read. That is true of every release except the first.
 func hasLogs(t *testing.T) bool { return path.Base(t.Name()) != First }
 
-func TestEveryStoredStateBelongsToARelease(t *testing.T) {
+func TestEveryTestdataDirectoryMatchesARelease(t *testing.T) {
 	entries, err := os.ReadDir("testdata")
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,8 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 			if root == nil {
 				t.Fatalf("no CIB was loaded: %v", notes)
 			}
-			// If there is a change log, replaying it on the backup also gives the latest configuration.
+			// If there is a change log, it is replayed on top of the backup. The result
+			// must then be the latest configuration too.
 			complete := len(notes) == 0 || hasLogs(t)
 			if got := document.Child(root, "configuration"); complete && !document.Equal(got, want) {
 				t.Errorf("loaded configuration:\n%s\nwant the one that the release reported:\n%s", document.Format(got), document.Format(want))
@@ -100,7 +101,7 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 
 // This test checks that the stored cib.xml of each release is older than its change log.
 // Otherwise TestCIBOfEachReleaseCanBeRead would not exercise the change log.
-func TestStoredChangeLogsAreNewerThanStoredCIBs(t *testing.T) {
+func TestChangeLogFixturesAreNewerThanCIBFixtures(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		if !hasLogs(t) {
 			return
@@ -132,7 +133,7 @@ func TestStoredChangeLogsAreNewerThanStoredCIBs(t *testing.T) {
 var ringID = regexp.MustCompile(`Ring ID: +1\.([0-9a-f]+)\n`)
 
 // A ring number must never be reused, even across an upgrade.
-func TestRingNumberOfEachReleaseIsNotReused(t *testing.T) {
+func TestRingNumberIsNotReusedAfterUpgrade(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		m := ringID.FindSubmatch(read(t, dir, "said/quorum"))
 		if m == nil {

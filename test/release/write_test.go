@@ -45,8 +45,8 @@ quorum {
 }
 `
 
-// These two resources put results, a recurring operation and a running operation
-// into the executor's journal.
+// These two resources fill the executor's journal with operation results, a recurring
+// operation and an operation in progress.
 const (
 	monitoredResource = `<primitive id="monitored" class="ocf" provider="heartbeat" type="Dummy">
   <instance_attributes id="monitored-params"><nvpair id="monitored-fake" name="fake" value="kept"/></instance_attributes>

@@ -21,10 +21,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A bare is a lightweight lab whose machines are only namespaces. The machines have no
-// systemd and no root overlay, and run little besides the daemon. They use few resources,
-// so 32 of them fit on a small host. They also boot in milliseconds, so the measured
-// startup time is that of the daemon alone.
+// The bare type is a lightweight lab whose machines are only namespaces. The machines have
+// no systemd and no root overlay, and run little besides the daemon. They use few
+// resources, so 32 of them fit on a small host. They also boot in milliseconds, so the
+// measured startup time covers only the daemon.
 type bare struct {
 	stack kind
 	dir   string
@@ -34,7 +34,7 @@ type bare struct {
 	phase time.Duration
 }
 
-// A kind describes how to run one cluster stack, such as Quorate or corosync, on a
+// The kind type describes how to run one cluster stack, such as Quorate or corosync, on a
 // lightweight machine.
 type kind struct {
 	name   string
@@ -228,8 +228,8 @@ func (m *bareNode) start(tb testing.TB) {
 	}
 }
 
-// power turns the machine off. If the argument silent is true, it disconnects the machine
-// before killing its processes, so that the other nodes get no notice.
+// The power method turns the machine off. If the "silent" argument is true, the machine is
+// disconnected first, so that the other nodes are not notified.
 func (m *bareNode) power(silent bool) {
 	if m.box == nil {
 		return

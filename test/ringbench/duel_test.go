@@ -106,12 +106,11 @@ func duel(b *testing.B, rings []*bare, mode string, size int) {
 	}
 }
 
-// The constant besides names the mode that measures latency under load. One client sends
-// small messages one at a time, while all nodes send messages of the given size to another
-// group.
+// This benchmark mode measures latency under load. One client sends small messages one at
+// a time, while all nodes send messages of the given size to another group.
 const besides = "beside"
 
-// turn measures one stack for the duration turnLength.
+// The turn method measures one stack for the length of one turn ([turnLength]).
 func (l *bare) turn(b *testing.B, mode string, size int) (figure, error) {
 	b.Helper()
 	if mode != besides {

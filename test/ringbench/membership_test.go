@@ -191,8 +191,8 @@ func (l *bare) awaitFullRing(tb testing.TB) {
 	settled(tb, time.Time{}, l.nodes)
 }
 
-// calm waits for the timers of the previous event to expire. The wait varies, so that
-// events do not always occur at the same point in the cycle of a periodic timer.
+// The calm method waits until the timers from the previous event have expired. The length
+// of the wait varies, so that events do not line up with periodic timers.
 func (l *bare) calm() {
 	l.phase = (l.phase + calmStep) % calmSpread
 	<-time.After(calm + l.phase)
@@ -223,8 +223,8 @@ func (l *bare) idle(tb testing.TB) atRest {
 // settling is how long to wait before measuring memory usage.
 const settling = 10 * time.Second
 
-// bulk returns the daemons' memory usage some time after a client has sent a stream of
-// large messages.
+// The bulk method makes a client send a stream of large messages, waits for a while, and
+// returns the daemons' memory usage.
 func (l *bare) bulk(tb testing.TB) atRest {
 	l.awaitFullRing(tb)
 	if _, err := l.clients(tb, "one", 64_000, 4*time.Second); err != nil {
@@ -257,8 +257,8 @@ func (l *bare) daemons(tb testing.TB) []string {
 	return pids
 }
 
-// used returns the total CPU time of all threads of all daemons, with nanosecond
-// resolution.
+// The used method returns the total CPU time of all daemons, with nanosecond resolution.
+// It includes all of their threads.
 func (l *bare) used(tb testing.TB) time.Duration {
 	tb.Helper()
 	var sum time.Duration

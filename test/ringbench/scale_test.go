@@ -92,9 +92,9 @@ func (l *bare) counts(tb testing.TB) []count {
 	return all
 }
 
-// stream sends messages from the first node for the given period. It returns the benchmark
-// result and the token rotation time. That time is averaged over each sampling interval,
-// and the shortest average is returned.
+// The stream method sends messages from the first node for the given period. It returns
+// the benchmark result and the token rotation time. The rotation time is the lowest
+// average of any sampling interval.
 func (l *bare) stream(tb testing.TB, size int, period time.Duration) (figure, time.Duration) {
 	tb.Helper()
 	var rotation time.Duration

@@ -82,8 +82,8 @@ func (w *watcher) last() (view, <-chan struct{}) {
 	return w.views[len(w.views)-1], w.come
 }
 
-// The since method returns the time at which the client's view became equal to v and
-// stayed that way. It ignores views from before the given moment.
+// The since method returns the time at which the client's view last changed to v. It
+// ignores views from before the given moment.
 func (w *watcher) since(moment time.Time, v view) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -20,8 +20,7 @@ import (
 
 // An adversary drops chosen packets while a ring recovers from a disturbance, such as a
 // membership change. Packets are chosen by number, counting from the start of the
-// disturbance. Random loss would not do, because a recovery has so few packets that they
-// would rarely be hit.
+// disturbance. A recovery uses so few packets that random loss would rarely hit them.
 type adversary struct {
 	disturb disturbance
 	lost    []int
@@ -202,10 +201,10 @@ func (s *lossSweep) lose(count *atomic.Int64, late time.Duration, lost ...int) i
 	return packets
 }
 
-// The from method tests every combination of up to three lost packets in which packet i is
-// the first. A lost packet changes the packets that follow it, so the candidates for each
-// further loss come from the run without that loss. Packets sent after the ring is stable
-// are not candidates, because losing them makes no difference.
+// This method tests every combination of up to three lost packets that starts with packet
+// i. Losing a packet changes the traffic that follows. Each further packet to drop is
+// therefore picked from a run that has only the earlier losses. Packets sent after the
+// ring is stable are never dropped, because their loss makes no difference.
 func (s *lossSweep) from(i int) {
 	n := s.lose(&s.singles, 0, i)
 	for late := 500 * time.Microsecond; late < 20*time.Millisecond; late = late * 3 / 2 {

@@ -38,7 +38,7 @@ type conn struct {
 	id          qnetd.Client
 	n           *node
 	incarnation int
-	// dead means that the connection silently drops everything.
+	// The dead field is set if the connection silently drops all messages.
 	dead           bool
 	client, server bool          // whether each side considers the connection open
 	up, down       time.Duration // arrival time of the last message in each direction
@@ -239,7 +239,8 @@ type device struct {
 	ring  messaging.RingID // the last ring reported to the client's state machine
 	quora qdevice.Quorum
 	needs bool // the synchronization is waiting for the device's vote
-	// denied means that the device refused its vote before the synchronization ended.
+	// The denied field is set if the device refused to vote before the ring finished
+	// synchronizing.
 	denied                   bool
 	looking                  bool
 	alarm, patience, silence int // generations of timers
@@ -259,7 +260,7 @@ func (d *device) start(b *ballots) {
 	d.again()
 }
 
-// The again method renews the device's vote twice per device timeout.
+// This method renews the device's vote periodically, at half the device timeout.
 func (d *device) again() {
 	d.b.n.host.After(deviceTimeout/2, func() {
 		if d.vote != nil {
@@ -366,8 +367,9 @@ func (d *device) observe() {
 	})
 }
 
-// regular handles a new regular ring configuration. It withdraws the device's vote for the
-// previous ring, and delays the synchronization if quorum depends on that vote.
+// The regular method handles a new regular (not transitional) ring configuration. It
+// withdraws the device's vote for the previous ring. If quorum depends on the device's
+// vote, it also delays the ring's synchronization.
 func (d *device) regular(b *ballots, a *totem.ConfChange) {
 	if d.core == nil {
 		return

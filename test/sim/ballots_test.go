@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// The ballots type holds a node's quorum state. It runs the real state machine and lease
-// of messaging/quorum, and drives them in the same way as the daemon.
+// The ballots type holds a node's quorum state. It uses the real state machine and lease
+// from messaging/quorum, and calls them as the daemon does.
 type ballots struct {
 	n       *node
 	g       *groups
@@ -91,7 +91,7 @@ func (b *ballots) act(as []quorum.Action) {
 	b.device.observe()
 }
 
-// order queues an operation to be multicast when the ring has room.
+// The order method queues a vote change, which is multicast once the send queue has room.
 func (b *ballots) order(op operation) {
 	b.waiting = append(b.waiting, op)
 	b.pump()
@@ -137,8 +137,8 @@ func (b *ballots) transitional(a *totem.ConfChange) {
 	b.lost = b.lost || slices.ContainsFunc(a.Left, func(id messaging.NodeID) bool { return !slices.Contains(a.LeftClean, id) })
 }
 
-// regular handles a new regular ring configuration. It determines when this node may send
-// its sync message.
+// The regular method handles a new regular (not transitional) ring configuration. It
+// determines when this node may send its sync message.
 func (b *ballots) regular(a *totem.ConfChange) []cpg.Action {
 	b.after = b.lease.Install(b.n.host.Now(), b.lost, len(a.Members) == 1)
 	b.lost = false
@@ -177,8 +177,8 @@ func (b *ballots) release() []cpg.Action {
 	return []cpg.Action{b.g.core.Word(extra)}
 }
 
-// send executes the actions of the process group layer when no ring event is being
-// processed.
+// The send method executes actions of the process group layer. It is for use outside the
+// handling of a ring event.
 func (b *ballots) send(as []cpg.Action) {
 	for _, ev := range b.g.act(as) {
 		b.n.step(ev)
@@ -244,12 +244,12 @@ func (b *ballots) service(s *cpg.Service) {
 	b.act(as)
 }
 
-// quorate reports whether the node may act now.
+// The quorate method reports whether the node currently has quorum and may act on it.
 func (b *ballots) quorate() bool {
 	return b.core.Result().Quorate && !b.device.denied && b.lease.Valid(b.n.host.Now())
 }
 
-// ask simulates an administrator's request.
+// The ask method simulates an administrator's request to change the votes.
 func (b *ballots) ask() {
 	r := b.n.c.w.Rand()
 	n := len(b.n.c.nodes)

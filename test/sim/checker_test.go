@@ -19,17 +19,18 @@ type incarnationID struct {
 	incarnation int
 }
 
-// A stream is a sequence of one sender's messages that must stay in order. Sync
-// messages overtake other messages, and small messages overtake those of other flows.
+// A stream identifies a sequence of messages from one sender that must stay in order. A
+// sender has several streams, because sync messages can overtake ordinary messages, and a
+// small message can overtake messages in other flows.
 type stream struct {
 	from incarnationID
 	sync bool
 	flow uint64
 }
 
-// A stay records what one run of a node saw in one regular configuration. It holds the
-// messages from before and after the transitional configuration that ended the regular
-// one.
+// The stay type records what a node saw during one regular configuration. A transitional
+// configuration follows each regular one, and the messages delivered before and after that
+// point are stored separately.
 type stay struct {
 	ring      messaging.RingID
 	number    int32
@@ -59,8 +60,8 @@ func (h *history) stay() *stay {
 }
 
 // A checker records what applications see and detects violations of the messaging
-// invariants, which are called rules. It keeps one list for the violations found during
-// the run and those found at the end.
+// invariants, which are called rules. Violations found during the run and after the run go
+// into the same list.
 type checker struct {
 	sent         []sent
 	incarnations map[incarnationID]*history
@@ -89,7 +90,7 @@ type sent struct {
 	ring int32 // number of the ring in which it was delivered, plus 1
 }
 
-// The often type enumerates the rules that are checked on every delivery.
+// This type enumerates the rules that are checked on every delivery.
 type often int
 
 const (
@@ -142,8 +143,8 @@ func (k *checker) submitted(id msgID, ev *totem.Submit) {
 	k.sent = append(k.sent, sent{id: id, sync: ev.Sync, flow: ev.Flow, sum: crc32.ChecksumIEEE(ev.Body)})
 }
 
-// The saw method returns 1 plus the number of the ring in which the node delivered message
-// m. It returns 0 if the node did not deliver the message.
+// This method looks up the ring in which the node delivered message m, and returns that
+// ring's number plus 1. It returns 0 if the node did not deliver the message.
 func (h *history) saw(m int) int32 {
 	if m >= len(h.seen) {
 		return 0
@@ -309,8 +310,8 @@ func (k *checker) finish() {
 	k.selfDelivery()
 }
 
-// comeAlong checks that a transitional configuration matches the rings that the members of
-// the next ring really came from.
+// comeAlong checks the members of a transitional configuration. They must be exactly the
+// nodes that moved together from this ring to the next ring.
 func (k *checker) comeAlong(ring messaging.RingID, id incarnationID, byRing map[messaging.RingID][]incarnationID) {
 	s := k.at(id, ring)
 	if !k.closed(id, s) {
@@ -323,8 +324,7 @@ func (k *checker) comeAlong(ring messaging.RingID, id incarnationID, byRing map[
 	}
 }
 
-// The before method returns the configuration that a node was in before the given
-// configuration.
+// This method returns the ring that a node was on before it joined the given ring.
 func (k *checker) before(id incarnationID, ring messaging.RingID) (r messaging.RingID) {
 	for _, s := range k.incarnations[id].stays {
 		if s.ring == ring {
@@ -364,13 +364,14 @@ func (k *checker) pair(ring messaging.RingID, a, b *stay, x, y incarnationID) {
 	k.expect("transitional agreement", slices.Contains(a.transMemb, y.node) && slices.Contains(b.transMemb, x.node), "%s to %v: not in each other's set %v", who, a.next, a.transMemb)
 }
 
-// closed reports whether the node went on to install another configuration after this one.
+// The closed method reports whether the node installed another configuration after the
+// given one.
 func (k *checker) closed(id incarnationID, s *stay) bool {
 	return s.inTrans && k.at(id, s.next) != nil
 }
 
-// selfDelivery checks that if any node delivered a message, the sender also delivered that
-// message before it moved to the next configuration.
+// selfDelivery checks that a sender delivers its own messages. If any node delivered a
+// message, the sender must have delivered it before moving to the next configuration.
 func (k *checker) selfDelivery() {
 	for m := range k.sent {
 		from := &k.sent[m]

@@ -17,9 +17,9 @@ import (
 // oneWay is a set of (sender, receiver) pairs of node indexes whose packets are dropped.
 type oneWay [][2]int
 
-// settle blocks the given one-way paths in a running ring that uses the real encryption
-// and link layer. It returns the resulting rings, and the number of ring changes during
-// the second minute after the fault.
+// The settle method runs a ring with the real encryption and link layer, and blocks the
+// given one-way paths. It returns the resulting rings. It also counts the ring changes
+// from 60 s to 120 s after the fault.
 func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, changes int) {
 	t.Helper()
 	cfg := totem.DefaultConfig(1, nodes)
@@ -63,7 +63,7 @@ func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, chan
 // The test blocks every combination of one-way paths between three nodes. The resulting
 // rings must not depend on which node notices the fault first. All members of a ring must
 // be able to receive from each other, and the rings must be stable after a minute.
-func TestOneWayLinksEndInTheSameRings(t *testing.T) {
+func TestOneWayLinksProduceDeterministicRings(t *testing.T) {
 	directions := [][2]int{{0, 1}, {1, 0}, {0, 2}, {2, 0}, {1, 2}, {2, 1}}
 	step, seeds := 1, uint64(3)
 	if testing.Short() {
@@ -91,9 +91,9 @@ func TestOneWayLinksEndInTheSameRings(t *testing.T) {
 	}
 }
 
-// maxUnrest limits the number of rings formed per minute while several links work in only
-// one direction. In that situation the rings do not always become stable, but backoff
-// limits how often they change.
+// maxUnrest limits the number of new rings per minute when several links work in only one
+// direction. The rings do not always become stable in that situation, but backoff limits
+// how often they change.
 const maxUnrest = 12
 
 // The test blocks up to three one-way paths in clusters of more than three nodes. All
@@ -186,7 +186,7 @@ func formedSealed(t *testing.T, seed uint64, nodes int) (*cluster, time.Duration
 
 // After a machine is suspended, its clock has jumped ahead and all its timers fire at
 // once. The node must not declare its peers dead.
-func TestSuspendedNodeReportsNoPeerDown(t *testing.T) {
+func TestResumedNodeDoesNotDeclarePeersDead(t *testing.T) {
 	c, _ := formedSealed(t, 1, 3)
 	c.w.Run(c.w.Now()+time.Second, nil)
 	n := c.nodes[1]

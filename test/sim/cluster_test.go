@@ -75,12 +75,12 @@ type node struct {
 	core        *totem.Core
 	incarnation int
 	disk        uint64 // persisted ring sequence
-	// tracked is the highest expected votes, as stored on disk.
+	// The tracked field is the highest expected_votes value, as stored on disk.
 	tracked  uint32
 	highest  uint32        // highest expected votes since the disk was last lost
 	resuming bool          // the node is processing events queued during a pause
 	wall     time.Duration // offset of the node's wall clock
-	// diskFree is when the last write ends.
+	// diskFree is the time at which the last pending disk write completes.
 	diskFree time.Duration
 	count    uint64 // messages submitted in this incarnation
 	gen      [16]int
@@ -112,9 +112,9 @@ type cluster struct {
 	cfg   totem.Config
 	trace func(format string, args ...any)
 	acts  uint64
-	// garble is the time until which the simulation may corrupt sync messages.
+	// The garble field is the time until which the simulation may corrupt sync messages.
 	garble time.Duration
-	// settled is how long it took to form one ring after the faults ended.
+	// The settled field is how long it took to form one ring after the faults ended.
 	settled time.Duration
 	// maxSteps limits the number of events in the simulation run.
 	maxSteps uint64
@@ -122,9 +122,8 @@ type cluster struct {
 	diskDelay time.Duration
 	cover     *coverage
 	watch     watcher
-	// These flags enable optional layers on each node. The record flag adds a recorder,
-	// the grouped flag adds process groups, and the sealed flag adds encryption and a link
-	// layer.
+	// These flags enable optional layers on each node: "record" adds a recorder, "grouped"
+	// adds process groups, and "sealed" adds encryption and a link layer.
 	record, grouped, sealed bool
 	link                    link.Config // used only if encryption and the link layer are enabled
 	lateLinks               bool        // nodes bring up their last link after a delay
@@ -150,7 +149,8 @@ func newCluster(seed uint64, n int, cfg totem.Config) *cluster {
 	return c
 }
 
-// start boots a node. If its disk was lost, it derives its ring number from the clock.
+// The start method boots a node. A node that has lost its disk derives its ring number
+// from the clock.
 func (n *node) start(lostDisk bool) {
 	n.incarnation++
 	n.count = 0
@@ -226,8 +226,8 @@ func (n *node) submit(size int) bool {
 // flows is the number of flows that a node uses, including flow 0.
 const flows = 4
 
-// message adds the next message header to a submission and registers it with the
-// checker.
+// The message method adds a header for the next message to a Submit event, and registers
+// the message with the checker.
 func (n *node) message(ev *totem.Submit) *totem.Submit {
 	n.count++
 	id := msgID{n.id, n.incarnation, n.count}
@@ -364,7 +364,7 @@ func (n *node) deliver(a *totem.Deliver) []totem.Event {
 	return []totem.Event{&totem.SyncDone{}}
 }
 
-// whole reports whether all running nodes, and only those, are on one ring.
+// This method reports whether one ring contains all running nodes and no others.
 func (c *cluster) whole() bool {
 	var first *node
 	up := 0

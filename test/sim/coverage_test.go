@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// coverage counts what a run exercised: the reasons for entering the gather state, and the
-// events and faults that occurred in each protocol state.
+// The coverage type counts the situations that occurred in a run. It counts why nodes
+// entered Totem's gather state, and which events and faults occurred in each protocol
+// state.
 type coverage struct {
 	counts  map[string]uint64
 	packets [5][8]uint64 // by state and type
@@ -34,8 +35,8 @@ func (c *coverage) add(o *coverage) {
 	}
 }
 
-// class removes the node IDs from a reason for entering the gather state, so that similar
-// reasons are counted together.
+// The class function removes the node IDs from a reason string, so that similar reasons
+// for entering the gather state are counted together.
 func class(why string) string {
 	for _, p := range []string{"join from", "leave of", "merge detect from", "links to"} {
 		if strings.HasPrefix(why, p) {

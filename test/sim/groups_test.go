@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// The groups type is a node's application in runs that use process groups. It consists of
-// the real state machine of messaging/cpg and of clients that join, leave and send.
+// The groups type simulates a node's application in runs that use process groups. It
+// combines the real state machine from messaging/cpg with clients that join, leave and
+// send.
 type groups struct {
 	n       *node
 	core    *tape.Groups
@@ -210,8 +211,8 @@ func compareMembers(a, b messaging.MemberID) int {
 	return int(int64(a.Client) - int64(b.Client))
 }
 
-// The spans type checks that clients saw the same messages between the same two views of a
-// group.
+// The spans type checks that all clients of a group saw the same messages between two
+// given membership views.
 type spans struct {
 	now  map[messaging.MemberID]*span
 	seen map[string]string // the messages seen between each pair of views
@@ -237,8 +238,9 @@ func (s *spans) view(k *checker, n *node, client uint64, ev *messaging.ConfigCha
 	// ring when a client joins and leaves again.
 	name := fmt.Sprint(ev.Ring, ev.Members)
 	if sp := s.now[id]; sp != nil {
-		// Include the joins and leaves in the key. Nodes that separate and merge again end
-		// up with the same members, but each sees the other leave and join.
+		// Include the joins and leaves in the key, because the member list is not enough.
+		// When two nodes separate and merge again, both have the same member list, but
+		// each saw the other node leave and join.
 		key := fmt.Sprint(sp.from, " to ", name, ev.Joined, ev.Left)
 		got := sp.msgs.String()
 		if want, ok := s.seen[key]; ok {

@@ -14,12 +14,13 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// A cabling is the link configuration of a run in which nodes have several links.
+// The cabling type is the link configuration of a run in which nodes have several links.
 type cabling struct {
 	ports    []int // number of links of each node, starting with link 0
 	mode     link.Mode
 	priority [link.MaxLinks]uint8
-	// If late is set, each node brings up its last link some time after it starts.
+	// If the late field is set, each node brings up its last link only some time after the
+	// node has started.
 	late bool
 }
 
@@ -63,7 +64,7 @@ func (b *cabling) String() string {
 func (b *cabling) config(s *scenario) {
 	s.link.Mode, s.link.Priority = b.mode, b.priority
 	s.link.NodeLimit = link.NodeLimit(s.cfg.Token, s.link)
-	// Losing messages because a link fails must not make a node leave the ring.
+	// A node must not leave the ring just because a failed link lost some messages.
 	s.cfg.FailToReceive = totem.DefaultConfig(1, s.nodes).FailToReceive
 }
 
@@ -86,7 +87,7 @@ type wiring struct {
 	spare bool          // inject only faults that leave each pair of nodes a working link
 }
 
-// A way is one direction between two nodes on a link.
+// The way type identifies one direction between two nodes on a link.
 type way struct{ link, from, to int }
 
 func (w way) back() way { return way{w.link, w.to, w.from} }
@@ -158,7 +159,8 @@ func (w *wiring) clearLinkFaults() { clear(w.ways) }
 // common returns the number of links that two nodes share.
 func (w *wiring) common(a, b int) int { return min(w.c.nodes[a].ports, w.c.nodes[b].ports) }
 
-// good reports whether a link has been loss-free in both directions for w.limit.
+// The good method reports whether a link has lost no packets in either direction for the
+// duration w.limit.
 func (w *wiring) good(y way) bool {
 	for _, d := range []way{y, y.back()} {
 		if s := w.ways[d]; s != nil && (s.loss > 0 || w.c.w.Now()-s.since < w.limit) {
@@ -179,9 +181,9 @@ func (w *wiring) spared(y way) bool {
 	return false
 }
 
-// fail makes some directions of a link lose packets for the duration d. It does nothing if
-// one of those directions is already lossy, or if two nodes must keep the link because
-// they have no other.
+// The fail method makes some directions of a link lose packets for the duration d. It does
+// nothing if one of those directions is already lossy. If w.spare is set, it also refuses
+// to break the last working link between two nodes.
 func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
 	if slices.ContainsFunc(ways, func(y way) bool { s := w.ways[y]; return s != nil && s.loss > 0 || w.spare && !w.spared(y) }) {
 		return
@@ -202,8 +204,8 @@ func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
 	})
 }
 
-// The of method returns the one-way paths of a link. It returns either all paths, the
-// paths of one node, or the paths between two nodes.
+// This method returns the one-way paths of a link. Depending on the arguments, it returns
+// all paths, the paths of one node, or the paths between two nodes.
 func (w *wiring) of(l int, node, peer *node) (out []way) {
 	for _, a := range w.c.nodes {
 		for _, b := range w.c.nodes {
@@ -277,8 +279,8 @@ func (s *scenario) flapLink(c *cluster, ways []way, times int, until time.Durati
 	c.w.After(d+c.w.Between(c.link.Tick(), 2*c.link.Limit), func() { s.flapLink(c, ways, times-1, until) })
 }
 
-// wear injects link faults into a ring of all nodes. Every pair of nodes always keeps a
-// link that has been working for a while, so the ring must not change.
+// The wear method injects link faults into a ring of all nodes. It always leaves one
+// stable link between every two nodes, so the ring must not change.
 func (s *scenario) wear(c *cluster) {
 	c.net.SetFaults(lan)
 	defer c.net.SetFaults(s.faults)

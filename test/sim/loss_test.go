@@ -61,7 +61,7 @@ func underLoss(t *testing.T, n int, loss float64) lossyRun {
 }
 
 // A ring must survive 30% packet loss, and must still deliver messages at 50%.
-func TestLossSlowsTheRingAndDoesNotEndIt(t *testing.T) {
+func TestRingSurvivesHeavyPacketLoss(t *testing.T) {
 	for _, c := range []struct {
 		nodes, percent int
 		rings          uint64  // maximum number of ring changes

@@ -69,7 +69,7 @@ var plans = map[string]plan{
 	"half is a majority":                                  {kind: "plain"},
 }
 
-// The pattern named usual selects the tests that run for a mutant by default.
+// This pattern selects the tests that run for a mutant by default.
 const usual = "^(TestRings|TestRingRecoversFromEveryPacketLoss)$"
 
 // oneDisk selects the simulation of nodes that share a quorum disk.
@@ -271,7 +271,7 @@ func firstRule(out string) string {
 
 // The text that a mutant replaces must appear exactly once in its file. This test checks
 // that without building the mutants, so it is fast enough to always run.
-func TestMutantsFit(t *testing.T) {
+func TestMutantsMatchCurrentSource(t *testing.T) {
 	for _, m := range mutants {
 		testkit.Changed(t, filepath.Join("..", "..", "messaging", m.path()), m.old, m.new)
 	}

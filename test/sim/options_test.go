@@ -29,12 +29,12 @@ type options struct {
 	tie       qnet.TieBreaker
 	// admin is the kind of request that an administrator makes at run time, or "".
 	admin string
-	// static is set if only fixed votes decide quorum. Any two quorate memberships of the
-	// run must then share a node.
+	// The static field is set if quorum depends only on fixed vote counts. Any two quorate
+	// memberships in the run must then share a node.
 	static bool
-	// mayBreak is set if the documentation allows two quorate partitions. That is the case
-	// with two_node, with master_wins, with last_man_standing unless wait_for_all is set,
-	// and after an administrator lowers the expected votes.
+	// mayBreak is set if the documentation allows two quorate partitions. This applies to
+	// two_node, to master_wins, and to last_man_standing without wait_for_all. It also
+	// applies after an administrator lowers the expected votes.
 	mayBreak bool
 }
 
@@ -148,9 +148,9 @@ func (o *options) lastManTie(intn func(int) int, n int, window time.Duration) {
 	o.cfg.LastManStanding, o.cfg.Window, o.cfg.WaitForAll = true, window, true
 }
 
-// expectLess sets the expected votes to one less than the number of nodes, so that the
-// value grows once all nodes are present. That is safe for an odd number of nodes n,
-// because a majority of n-1 is then also a majority of n.
+// expectLess sets the expected votes to n-1 for a cluster of n nodes. The value then grows
+// to n once all nodes are present. This is safe if n is odd, because a majority of n-1 is
+// then also a majority of n.
 func (o *options) expectLess(n int) {
 	if n%2 == 1 && n > 1 {
 		o.cfg.ExpectedVotes--
@@ -189,8 +189,8 @@ func (o *options) of(id messaging.NodeID) quorum.Config {
 	return cfg
 }
 
-// breaker returns the tie-breaker node that applies after the given members have formed a
-// quorate ring.
+// The breaker method returns the tie-breaker node, assuming that the given members formed
+// the last quorate ring.
 func (o *options) breaker(members []messaging.NodeID) messaging.NodeID {
 	for _, id := range o.cfg.TieBreakers {
 		if slices.Contains(members, id) {

@@ -89,7 +89,7 @@ func refuses(t *testing.T, n *node, packet []byte, why string) {
 	n.wire.receive(0, packet)
 }
 
-func TestAMillionMutatedPacketsChangeNothing(t *testing.T) {
+func TestCorruptedPacketsAreRejected(t *testing.T) {
 	c, _ := formedSealed(t, 1, 3)
 	came, lost := capture(t, c)
 	all := append(came, lost...)
@@ -119,7 +119,7 @@ func TestAMillionMutatedPacketsChangeNothing(t *testing.T) {
 	}
 }
 
-func TestAMillionReplaysAreRefused(t *testing.T) {
+func TestReplayedPacketsAreRejected(t *testing.T) {
 	c, _ := formedSealed(t, 1, 3)
 	came, _ := capture(t, c)
 	n := c.nodes[0]
@@ -158,7 +158,7 @@ func TestAMillionReplaysAreRefused(t *testing.T) {
 
 // An authenticated packet may come from a faulty member. It may disrupt the ring, but
 // must not cause a panic or unbounded growth.
-func TestFaultyMemberPacketsCauseNoPanicOrGrowth(t *testing.T) {
+func TestMalformedPacketsCauseNoPanicOrMemoryGrowth(t *testing.T) {
 	var states [][]byte
 	var packets [][]byte
 	for seed := range uint64(12) {

@@ -9,12 +9,12 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// partings is how many times the network is partitioned in a run whose quorum depends on
-// earlier memberships.
+// The partings constant is the number of network partitions per run. It applies only if
+// quorum depends on earlier memberships.
 const partings = 3
 
-// part partitions the network until all rings are stable. If quorum depends on earlier
-// memberships, it does so several times with different partitions.
+// The part method partitions the network and waits until all rings are stable. If quorum
+// depends on earlier memberships, the method repeats this with different partitions.
 func (s *scenario) part(c *cluster) {
 	c.w.Run(c.w.Now()+2*time.Second, func() bool { return c.failed() || c.whole() })
 	rounds := 1

@@ -51,9 +51,9 @@ func recorded(count int, f func(seed uint64, c *cluster)) {
 	}
 }
 
-// Replaying a node's recording of a random run must reproduce the recorded state of its
-// state machines after every step.
-func TestARunIsReplayedBitForBit(t *testing.T) {
+// The test records a node during a random run and replays the recording. After every step,
+// the state machines must be in the recorded state.
+func TestReplayReproducesRecordedRun(t *testing.T) {
 	events, segments := 0, 0
 	cores := map[string]int{}
 	count := 12
@@ -94,9 +94,9 @@ func TestARunIsReplayedBitForBit(t *testing.T) {
 	}
 }
 
-// If any state machine diverges from the recording even once, the replay must detect that.
-// It may do so either at the next output or from the state at the end of the recording
-// segment.
+// The replay must detect even a single difference between a state machine and its
+// recording. The difference may show in the next output, or in the state at the end of the
+// recording segment.
 func TestReplayDetectsInjectedDifference(t *testing.T) {
 	injected := map[string]int{}
 	injections := map[string]func(*tape.Cores){

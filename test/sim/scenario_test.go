@@ -184,7 +184,6 @@ type result struct {
 	settled   time.Duration // time from the end of the faults until the nodes formed one ring
 }
 
-// run runs a scenario.
 func (s *scenario) run() result {
 	_, res := s.play()
 	return res

@@ -113,7 +113,7 @@ func TestRings(t *testing.T) {
 	}
 }
 
-// The variable rules lists the invariants that a long run must have checked at least once.
+// A long run must have checked each of these invariants at least once.
 var rules = []string{
 	"no creation", "no duplication", "fifo", "one ring for a message", "message in its configuration",
 	"sender is a member", "sender is a transitional member", "member of my configuration", "alternation",
@@ -125,8 +125,7 @@ var rules = []string{
 	"one side has the device's vote", "the device decides", "only a decisive device is waited for", "one quorate side in a long partition", "all together are quorate", "window", "requests end", "ring numbers are written rarely", "replay", "sealed packets", "links go down", "links keep the ring",
 }
 
-// rare lists the invariants that apply only to individual options. A short run may never
-// check them.
+// These invariants apply only to individual options. A short run may never check them.
 var rare = []string{
 	"only corrupt sync messages are refused",
 	"two_node", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking", "requests keep quorum", "lease",
@@ -153,9 +152,9 @@ var seedsThatFailed = []uint64{
 	131824, // many requests and a narrow window
 }
 
-// TestSeedsThatFailed reruns the seeds that once exposed a bug. A change to the scenario
+// TestRegressionSeeds reruns the seeds that once exposed a bug. A change to the scenario
 // generator changes what a seed does, so each of those bugs also has its own test.
-func TestSeedsThatFailed(t *testing.T) {
+func TestRegressionSeeds(t *testing.T) {
 	for _, seed := range seedsThatFailed {
 		if res := newScenario(seed).run(); len(res.faults) > 0 {
 			report(t, seed, res)

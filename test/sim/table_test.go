@@ -37,7 +37,7 @@ func testFuncs(t *testing.T, dirs ...string) map[string]bool {
 
 // Every test, script, rule, fault and mutant named in docs/design/messaging-checks.md
 // must exist.
-func TestCheckTableNamesExistingTests(t *testing.T) {
+func TestDocumentedInvariantTableListsExistingTests(t *testing.T) {
 	table, err := os.ReadFile("../../docs/design/messaging-checks.md")
 	if err != nil {
 		t.Fatal(err)

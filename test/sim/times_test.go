@@ -58,8 +58,8 @@ func TestFreshNodesFormOneRingWithinHalfASecond(t *testing.T) {
 	t.Logf("three nodes that started within 300 ms formed one ring at most %v after the first node started", worst)
 }
 
-// survivors returns a function that reports whether all nodes other than the given node
-// have formed a ring without that node.
+// The survivors function returns a check that the given node is gone and all other nodes
+// have formed a new ring.
 func survivors(c *cluster, but *node) func() bool {
 	return func() bool {
 		for _, n := range c.nodes {
@@ -71,7 +71,7 @@ func survivors(c *cluster, but *node) func() bool {
 	}
 }
 
-func TestLinkEvidenceAvoidsConsensusTimeout(t *testing.T) {
+func TestLinkDownReportAvoidsConsensusTimeout(t *testing.T) {
 	const silence = 800 * time.Millisecond // time until the link layer reports the failure
 	worst := time.Duration(0)
 	for seed := range uint64(50) {
@@ -98,7 +98,7 @@ func TestLinkEvidenceAvoidsConsensusTimeout(t *testing.T) {
 	t.Logf("with a link timeout of 800 to 900 ms, the new ring formed at most %v after the node died", worst)
 }
 
-func TestSilentDeathWithLateEvidenceIsFoundByTheToken(t *testing.T) {
+func TestTokenTimeoutDetectsCrashBeforeLinkLayer(t *testing.T) {
 	for seed := range uint64(20) {
 		c, _ := formed(t, seed, 3, 0)
 		c.w.Run(c.w.Now()+time.Second, nil)
@@ -123,7 +123,7 @@ func TestSilentDeathWithLateEvidenceIsFoundByTheToken(t *testing.T) {
 	}
 }
 
-func TestUnreportedNodeFailureIsDetectedAfterBothTimeouts(t *testing.T) {
+func TestTimeoutsDetectCrashWithoutLinkDownReport(t *testing.T) {
 	worst := time.Duration(0)
 	for seed := range uint64(20) {
 		c, _ := formed(t, seed, 3, 0)
@@ -192,7 +192,7 @@ func TestRejoinAndMergeTakeMilliseconds(t *testing.T) {
 
 // The first JOIN is lost because the links are not up yet. When they come up, the nodes
 // must form one ring immediately, without forming single-node rings first.
-func TestLateLinksCauseNoSingleNodeRing(t *testing.T) {
+func TestSlowLinkStartupCausesNoSingleNodeRing(t *testing.T) {
 	c := newCluster(1, 3, totem.DefaultConfig(1, 3))
 	c.net.SetFaults(lan)
 	c.net.Partition([]int{0, 1, 2})
@@ -257,7 +257,7 @@ func TestDuplicatesDoNotDisturbAnIdleRing(t *testing.T) {
 	done(t, c)
 }
 
-// Large rings on a network that loses one packet in a thousand.
+// The test forms large rings on a network that loses one packet in a thousand.
 func TestManyNodesFormARing(t *testing.T) {
 	for _, nodes := range []int{32, 64, 128} {
 		if testing.Short() && nodes > 32 {

@@ -11,18 +11,18 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// A truth is a checker that observes the quorum decisions of all nodes. It compares them
-// with the guarantees of the configured quorum options.
+// The truth type is a checker that observes the quorum decisions of all nodes. It compares
+// those decisions with the guarantees of the configured quorum options.
 type truth struct {
 	c *cluster
 	o *options
-	// outcomes holds each ring's vote count after its synchronization and after each later
-	// vote change.
+	// The outcomes field holds the vote counts of each ring. A count is added when the
+	// ring has synchronized, and after each later vote change.
 	outcomes map[messaging.RingID][]outcome
 	// quorate holds the rings that some node considered quorate.
 	quorate map[messaging.RingID][]messaging.NodeID
 	order   []messaging.RingID // the keys of the quorate map, in the order in which they were added
-	// asked is true once an administrator has made a request.
+	// The asked field is true once an administrator has requested a vote change.
 	asked bool
 }
 
@@ -31,7 +31,7 @@ type outcome struct {
 	expected uint32
 }
 
-// A word is the content of a node's sync message, with extra information for the
+// The word type holds the content of a node's sync message, plus extra information for the
 // checker.
 type word struct {
 	Info quorum.Info
@@ -75,8 +75,8 @@ func (k *truth) synced(b *ballots, words map[messaging.NodeID]word) {
 	}
 }
 
-// The everybody method reports whether the given members have all the votes that
-// wait_for_all requires.
+// This method reports whether the given members have all the votes that wait_for_all
+// requires.
 func (k *truth) everybody(members []messaging.NodeID) bool {
 	votes := k.o.cfg.Device.Votes
 	for _, id := range members {
@@ -85,8 +85,8 @@ func (k *truth) everybody(members []messaging.NodeID) bool {
 	return votes >= k.o.cfg.ExpectedVotes
 }
 
-// The waits method checks that a ring waits for the quorum device only if quorum depends
-// on the device's vote.
+// This method checks that a ring waits for the quorum device only if quorum depends on the
+// device's vote.
 func (k *truth) waits(b *ballots, members []messaging.NodeID) {
 	need := (k.o.cfg.ExpectedVotes + 2) / 2
 	votes := uint32(len(members))
@@ -114,7 +114,7 @@ func (k *truth) counted(b *ballots) {
 	k.outcomes[b.ring] = append(list, now)
 }
 
-// The left method checks the votes after members have left cleanly.
+// This method checks the votes after members have left cleanly.
 func (k *truth) left(b *ballots, clean []messaging.NodeID, before quorum.Result) {
 	if !k.o.cfg.AllowDownscale || len(clean) == 0 || k.asked {
 		return
@@ -132,15 +132,15 @@ func (k *truth) expired(b *ballots) {
 	}
 }
 
-// The kept method checks that an accepted administrator request did not cause a loss of
-// quorum.
+// This method checks that the node still has quorum after it has accepted an
+// administrator's request.
 func (k *truth) kept(b *ballots, before bool, format string, args ...any) {
 	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving, "node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
 }
 
-// The look method is called whenever a node may have become quorate. It checks that no
-// node with a disjoint membership is also quorate. If the cluster uses a lease, no node
-// outside the first node's membership may be quorate at all.
+// The look method is called whenever a node may have become quorate. It checks that two
+// quorate nodes never have disjoint memberships. With a quorum lease, the rule is
+// stricter: every quorate node must be in this node's membership.
 func (k *truth) look(b *ballots) {
 	if b.core.Result().Quorate {
 		b.ever = b.ring
@@ -168,8 +168,8 @@ func (k *truth) look(b *ballots) {
 		}
 		v := n.groups.votes
 		if k.o.lease > 0 {
-			// A node that is still on an older ring does not count as lost if it is a
-			// member of the newer ring.
+			// It is not a violation if this node is still on an older ring, as long as the
+			// newer ring includes this node.
 			invited := v.ring.Seq > b.ring.Seq && slices.Contains(v.members, b.n.id)
 			k.c.check.expect("lease", v.ring == b.ring || invited || slices.Contains(b.members, n.id), "node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
 				b.n.id, b.ring, b.members, n.id, v.ring, v.members)
@@ -181,7 +181,7 @@ func (k *truth) look(b *ballots) {
 	}
 }
 
-// The first method checks a ring when a node first considers that ring quorate.
+// This method runs when a node first considers a ring quorate, and checks that ring.
 func (k *truth) first(b *ballots) {
 	if k.o.cfg.WaitForAll && len(k.order) == 0 && !k.asked && k.o.lease == 0 {
 		k.c.check.expect("wait for all", k.everybody(b.members), "ring %v of %v is the first quorate one", b.ring, b.members)
@@ -194,8 +194,8 @@ func (k *truth) first(b *ballots) {
 	}
 }
 
-// superseded reports whether a node's view is out of date. That is the case if a member of
-// the view has since been in a later quorate view.
+// The superseded method reports whether a node's membership view is out of date. A view is
+// out of date once any of its members has joined a later quorate view.
 func (k *truth) superseded(v *ballots) bool {
 	for _, ring := range k.order {
 		if ring.Seq > v.ring.Seq && !apart(k.quorate[ring], v.members) {
@@ -205,9 +205,10 @@ func (k *truth) superseded(v *ballots) bool {
 	return false
 }
 
-// oneVote checks that only one ring has the quorum device's vote. With the lms algorithm
-// and wait_for_all, two rings that share a node may both have the vote. That is because a
-// node that has lost the server keeps the vote until it learns of the next ring.
+// oneVote checks that only one ring has the quorum device's vote. There is one exception:
+// with the lms algorithm and wait_for_all, two rings that share a node may both have the
+// vote. The reason is that a node without a server connection keeps the vote until the
+// node learns of the next ring.
 func (k *truth) oneVote(b *ballots) {
 	if k.o.cfg.Device.Name == "" || !b.core.Result().DeviceCast || b.device.denied {
 		return

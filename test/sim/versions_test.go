@@ -8,9 +8,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// release returns the protocol versions that the node currently supports. They can change
-// each time the node starts, which simulates an upgrade or a downgrade. All releases
-// support version 2.
+// The release method returns the protocol versions that the node currently supports. The
+// versions can change at each start of the node, which simulates an upgrade or a
+// downgrade. All releases support version 2.
 func (n *node) release() protocol.Range {
 	at := int(n.id) + n.incarnation
 	return protocol.Range{Oldest: protocol.Version(1 + at%2), Newest: protocol.Version(2 + at/2%2)}
@@ -26,8 +26,8 @@ func (k *checker) versioned(n *node, a *totem.ConfChange) {
 	k.expect("one version on a ring", a.Version >= r.Oldest && a.Version <= r.Newest, "node %d incarnation %d %v: it speaks %v", n.id, n.incarnation, a, r)
 }
 
-// The upgraded method checks that the ring of all nodes uses the highest protocol version
-// that they all support.
+// The upgraded method checks that the final ring uses the highest protocol version that
+// all nodes support.
 func (c *cluster) upgraded() {
 	all := c.nodes[0].release()
 	for _, n := range c.nodes {

@@ -13,7 +13,7 @@ import (
 type watcher struct {
 	c      *cluster
 	window int // the largest window that any node was configured with
-	// calm means that no packets are being lost and no messages are missing.
+	// The calm field is set while no packets are being lost and no messages are missing.
 	calm  bool
 	token wire.Token
 }
@@ -32,8 +32,8 @@ func (w *watcher) sent(n *node, a *totem.Send) {
 	}
 }
 
-// The written method checks that a node does not write its ring number to disk for every
-// ring. It may do so only when it starts and when other nodes restart.
+// This method checks that a node rarely writes its ring number to disk. A write is
+// expected when this node or another node starts, but not for every new ring.
 func (n *node) written() {
 	starts := 0
 	for _, o := range n.c.nodes {

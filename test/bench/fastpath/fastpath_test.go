@@ -91,9 +91,9 @@ func BenchmarkCodec(b *testing.B) {
 	}
 }
 
-// compare measures both programs in each iteration, alternating which program runs first,
-// and reports the medians. The measure function returns the CPU time of one operation in
-// microseconds.
+// The compare function measures both programs in each iteration and reports the medians.
+// The programs take turns running first. The measure argument returns the CPU time of one
+// operation in microseconds.
 func compare(b *testing.B, ours, library string, measure func(program string) float64) {
 	order := []string{ours, library}
 	samples := map[string][]float64{}
@@ -123,8 +123,8 @@ func checkOut(b *testing.B, commit string) string {
 	return tree
 }
 
-// edited returns the text of a source file after applying the given replacements, which
-// are pairs of old and new text.
+// The edited function returns the text of a source file with the given replacements
+// applied. The replacements are pairs of old and new text.
 func edited(b *testing.B, tree, path string, pairs ...string) string {
 	text := read(b, filepath.Join(tree, path))
 	for pair := range slices.Chunk(pairs, 2) {

@@ -66,8 +66,8 @@ func (t *trial) String() string {
 	return fmt.Sprintf("seed %d of %s, round %d", t.seed, t.Name, t.round)
 }
 
-// state returns the modified cluster state. If the argument keep is not nil, only the
-// changes that it selects are applied.
+// The state method returns the modified cluster state. If the keep argument is not nil,
+// only the changes selected in keep are applied.
 func (t *trial) state(keep []bool) (*etree.Element, []mutate.Change) {
 	root, err := document.Parse(t.start)
 	if err != nil {
@@ -76,7 +76,7 @@ func (t *trial) state(keep []bool) (*etree.Element, []mutate.Change) {
 	return root, mutate.Mutate(root, t.seed+uint64(t.round)<<roundBits, t.h.maxChanges, t.now, keep) //nolint:gosec // the round number is small
 }
 
-// roundBits is the shift that gives each round a distinct seed.
+// The round number is shifted by roundBits to give each round a distinct seed.
 const roundBits = 40
 
 // try runs all rounds for one seed.

@@ -39,7 +39,7 @@ const fatalAssertion = "Triggered fatal assertion"
 // defaultDate is the time to use for states that have no execution date.
 const defaultDate = "2026-07-15 12:00:00Z"
 
-// kinds are the outputs that are compared, named as in the corpus.
+// The kinds variable lists the outputs to compare. The names are those used in the corpus.
 var kinds = []string{"code", "decisions", "summary", "dot", "exp", "scores"}
 
 // A base is an unmodified cluster state from the corpus.

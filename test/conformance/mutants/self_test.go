@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// selfComparison compares our program with a stand-in, using the test state of package mutate.
+// selfComparison compares our crm_simulate with a fake of Pacemaker's. It uses the test
+// CIB from the mutate package.
 func selfComparison(t *testing.T, real crmSimulate) *comparison {
 	t.Helper()
 	text, err := os.ReadFile("../mutate/testdata/cluster.xml")
@@ -24,7 +25,7 @@ func selfComparison(t *testing.T, real crmSimulate) *comparison {
 
 const ownSeeds = 20
 
-func TestComparingSimulatorWithItselfFindsNoDifference(t *testing.T) {
+func TestIdenticalSimulatorsShowNoDifference(t *testing.T) {
 	h := selfComparison(t, ours)
 	for seed := range uint64(ownSeeds) {
 		h.try(seed, 0)
@@ -45,7 +46,7 @@ func withReplacedOutput(from, to string) crmSimulate {
 	}
 }
 
-func TestDifferenceIsAttributedToCorrectOutput(t *testing.T) {
+func TestComparisonReportsWhichOutputDiffers(t *testing.T) {
 	for _, c := range []struct {
 		from, to, kind string
 		equal          bool

@@ -397,8 +397,8 @@ var ruleKinds = []Kind{
 	}},
 }
 
-// rule adds a rule with one or two conditions. The conditions refer to node attributes
-// only if the attributes argument is true.
+// The rule method adds a rule with one or two conditions. The conditions refer to node
+// attributes only if the "attributes" argument is true.
 func (s *state) rule(parent *etree.Element, attributes bool) *etree.Element {
 	r := document.Add(parent, "rule", "id", s.id())
 	if parent.Tag != "rsc_location" && s.chance(50) {

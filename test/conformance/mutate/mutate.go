@@ -19,8 +19,7 @@ import (
 // DefaultSteps is the default maximum number of changes for one seed.
 const DefaultSteps = 4
 
-// maxTries limits how many kinds of change are tried in the search for a change that
-// applies to the CIB.
+// maxTries limits how many kinds of change are tried until one of them applies to the CIB.
 const maxTries = 40
 
 // A Kind is one type of change to a CIB.
@@ -44,9 +43,9 @@ type Change struct {
 
 func (c Change) String() string { return c.Kind + " " + c.What }
 
-// Mutate makes between one and maxSteps changes to a CIB, as determined by the seed.
-// Timestamps are based on the argument now. If the argument keep is not nil, change number
-// i is applied only if keep[i] is true.
+// Mutate makes between one and maxSteps changes to a CIB. The seed determines the changes,
+// and timestamps are relative to the "now" argument. If the "keep" argument is not nil,
+// change number i is applied only if keep[i] is true.
 func Mutate(root *etree.Element, seed uint64, maxSteps int, now time.Time, keep []bool) []Change {
 	first := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // repeatable on purpose
 	kinds := Kinds()
@@ -67,8 +66,8 @@ func Mutate(root *etree.Element, seed uint64, maxSteps int, now time.Time, keep 
 	return out
 }
 
-// One makes a single change of the named kind and reports whether that kind applied to the
-// CIB.
+// The One function makes a single change of the named kind. It reports whether such a
+// change was possible in this CIB.
 func One(root *etree.Element, kind string, seed uint64, now time.Time) (Change, bool) {
 	s := newState(root, rand.New(rand.NewPCG(seed, 1)), now, 0) //nolint:gosec // repeatable on purpose
 	for _, k := range Kinds() {
@@ -124,7 +123,7 @@ func (s *state) ensureID(e *etree.Element, tag string) *etree.Element {
 	return document.Add(e, tag, "id", s.id())
 }
 
-// front is like ensureID, but inserts a new element as the first child.
+// The front method is like ensureID, but inserts a new element as the first child.
 func (s *state) front(e *etree.Element, tag string) *etree.Element {
 	if k := document.Child(e, tag); k != nil {
 		return k
@@ -158,7 +157,7 @@ func (s *state) oneOf(words ...string) string { return pick(s, words) }
 
 func (s *state) chance(percent int) bool { return s.IntN(100) < percent }
 
-// all returns the descendants of e that have the given tag.
+// The all function returns the descendants of e that have the given tag.
 func all(e *etree.Element, tag string) []*etree.Element { return slices.Collect(document.All(e, tag)) }
 
 func children(e *etree.Element, tag string) []*etree.Element {
@@ -222,14 +221,14 @@ func (s *state) role() string {
 	return s.oneOf("Promoted", "Unpromoted", "Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave")
 }
 
-// ago returns a random time in the past as a Unix timestamp.
+// The ago method returns a random time in the past as a Unix timestamp.
 func (s *state) ago() string {
 	back := pick(s, []int64{0, 1, 5, 30, 59, 60, 61, 119, 120, 300, 600, 3600, 86400, 31536000})
 	return strconv.FormatInt(s.now.Unix()-back, 10)
 }
 
-// setPair sets a name-value pair in one of owner's child elements. It picks a random child
-// that has the given tag.
+// setPair picks a random child of the owner element that has the given tag, and sets a
+// name-value pair in that child.
 func (s *state) setPair(owner *etree.Element, tag, name, value string) string {
 	sets := children(owner, tag)
 	set := pick(s, sets)
@@ -254,7 +253,8 @@ func (s *state) setPair(owner *etree.Element, tag, name, value string) string {
 	return document.ID(owner) + " " + tag + " " + name + "=" + value
 }
 
-// dropPair removes a random name-value pair from the child blocks of owner that have the given tag.
+// dropPair removes a random name-value pair from the owner element. It considers only the
+// child blocks that have the given tag.
 func (s *state) dropPair(owner *etree.Element, tag string) string {
 	var pairs []*etree.Element
 	for _, set := range children(owner, tag) {

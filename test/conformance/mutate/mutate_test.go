@@ -31,12 +31,10 @@ func parse(t *testing.T) *etree.Element {
 	return root
 }
 
-// The constant tries is the maximum number of seeds that a kind of change may need before
-// it changes the CIB.
+// Each kind of change must modify the CIB within this number of seeds.
 const tries = 200
 
-// The constant enough is the minimum number of seeds that are tried for each kind of
-// change.
+// Each kind of change is tested with at least this number of seeds.
 const enough = 25
 
 func TestEachMutationModifiesCIBAndDescribesChange(t *testing.T) {
@@ -77,7 +75,7 @@ func TestMutateIsDeterministic(t *testing.T) {
 	}
 }
 
-func TestOmittingLaterMutationsDoesNotChangeFirstMutation(t *testing.T) {
+func TestFirstMutationIsIndependentOfLaterMutations(t *testing.T) {
 	for seed := range uint64(100) {
 		all := Mutate(parse(t), seed, DefaultSteps, noon, nil)
 		if len(all) < 2 {

@@ -79,7 +79,7 @@ func (s *state) nodeAttr(name, value string) string {
 	return s.setPair(n, "instance_attributes", name, value)
 }
 
-// transient sets a transient attribute of a random node.
+// The transient method sets a transient attribute on a random node.
 func (s *state) transient(name, value string) string {
 	n := pick(s, s.nodeStates())
 	if n == nil {

@@ -20,7 +20,8 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// nobody is the UID and GID under which the nodes run if the test runs as root.
+// If the test runs as root, the nodes run with this UID and GID, which belong to the user
+// "nobody".
 const nobody = 65534
 
 // A Cluster is a set of nodes on this machine.
@@ -103,7 +104,7 @@ func (n *Node) write(key []byte, conf string) error {
 	return nil
 }
 
-// chownToNobody makes the user nobody the owner of the cluster's files.
+// chownToNobody gives the cluster's files to the user "nobody".
 func (c *Cluster) chownToNobody() error {
 	return filepath.Walk(c.Dir, func(path string, _ os.FileInfo, err error) error {
 		if err != nil {
@@ -266,7 +267,8 @@ func (n *Node) Configure(change func(conf string) string) error {
 	return nil
 }
 
-// Link creates a symbolic link at path on the node, pointing to a file that several nodes share.
+// Link creates a symbolic link at the given path on the node. The link points to a file
+// that several nodes share.
 func (n *Node) Link(shared, path string) error {
 	if err := os.Symlink(shared, filepath.Join(n.root, path)); err != nil {
 		return fmt.Errorf("bare: share a file with %s: %w", n.Name, err)

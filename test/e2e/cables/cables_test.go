@@ -168,8 +168,8 @@ func stat(t *testing.T, n *Node, key string) int {
 	return v
 }
 
-// A traffic is a load generator. It sends messages from each node in turn, and checks that
-// every node receives each message.
+// The traffic type is a load generator. It sends messages from each node in turn, and
+// checks that every node receives each message.
 type traffic struct {
 	groups []messaging.Group
 	count  int
@@ -186,8 +186,8 @@ func newTraffic(t *testing.T, c *Cluster) *traffic {
 		}
 		tr.groups = append(tr.groups, g)
 	}
-	// Wait until all members have joined. Join returns before the ring has delivered the
-	// join, and a member would miss any message that is delivered before its join.
+	// Wait until all members have joined. The Join call returns before the join takes
+	// effect, and a member would miss any message that is delivered in the meantime.
 	for _, g := range tr.groups {
 		conformance.Read(t, g, func(ev messaging.Event) bool { return conformance.Members(ev) == len(tr.groups) })
 	}

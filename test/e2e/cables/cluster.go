@@ -52,7 +52,8 @@ type Node struct {
 	ended  chan struct{}
 }
 
-// New creates a cluster's network, and its files in dir, but does not start it. bin is the path of the daemon.
+// New creates a cluster's network and writes its files to dir. It does not start the
+// cluster. The bin argument is the path of the daemon.
 func New(opt Options, dir, bin string) (*Cluster, error) {
 	c := &Cluster{opt: opt, dir: dir, bin: bin}
 	var err error
@@ -196,8 +197,8 @@ func (n *Node) Address(link int, there bool) error {
 	return n.space.address(ifaceName(link), Address(n.Number, link, n.c.opt.Six), there)
 }
 
-// MTU sets the MTU of the node's own interface on a link. The node's kernel knows about
-// this limit, which it would not if a packet filter imposed the limit.
+// MTU sets the MTU of the node's interface on a link. Unlike a size limit in a packet
+// filter, this limit is known to the node's kernel.
 func (n *Node) MTU(link, size int) error { return n.space.mtu(ifaceName(link), size) }
 
 // table is the name of the nftables table that holds a node's rules.

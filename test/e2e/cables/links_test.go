@@ -10,12 +10,13 @@ import (
 	"time"
 )
 
-// long reports whether to run the long variants of the tests, which cover all link modes and both IP versions.
+// The long function reports whether to run the long variants of the tests, which cover all
+// link modes and both IP versions.
 func long() bool { return os.Getenv("QUORATE_CABLES_LONG") != "" }
 
 // Each transport must support a ring over IPv4 and IPv6. Large messages are delivered, and a node leaves the ring
 // when its cable is unplugged and rejoins when it is plugged in again.
-func TestTransportsCarryARing(t *testing.T) {
+func TestRingFormsOnEveryTransport(t *testing.T) {
 	for name, opt := range map[string]Options{
 		"knet ipv4":            {Links: 1},
 		"knet ipv6":            {Links: 1, Six: true},
@@ -51,9 +52,9 @@ func TestTransportsCarryARing(t *testing.T) {
 }
 
 // With two links, messages must keep flowing and the membership must not change while
-// either link is down or lossy. The same applies if one link fails between some nodes and
-// the other link fails between others.
-func TestTwoLinksKeepTheMembership(t *testing.T) {
+// either link is down or lossy. This must also hold when both links fail, each between
+// different nodes.
+func TestRedundantLinkPreventsMembershipChange(t *testing.T) {
 	modes := []string{"rr", "active", "passive"}
 	if !long() {
 		modes = modes[:1]
@@ -126,7 +127,7 @@ func loseLinks(t *testing.T, mode string, six bool) {
 
 // With one link, a node that loses its interface (ifdown) or its address is isolated but keeps its node ID and
 // address. It rejoins without a restart when the fault is repaired.
-func TestNodeRejoinsAfterItsInterfaceReturns(t *testing.T) {
+func TestNodeRejoinsAfterInterfaceOutage(t *testing.T) {
 	for _, six := range []bool{true, false} {
 		if !six && !long() {
 			continue

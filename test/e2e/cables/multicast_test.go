@@ -14,7 +14,7 @@ import (
 // when there is no querier. Messages must keep flowing without a membership change. The
 // other nodes must report that multicast does not reach node 3, and node 3 must be able to
 // rejoin after a restart.
-func TestMulticastThatStopsCostsNoMembership(t *testing.T) {
+func TestMulticastOutageCausesNoMembershipChange(t *testing.T) {
 	c := cluster(t, Options{Nodes: 3, Links: 1, Totem: "\ttransport: udp\n"})
 	one, three := c.Nodes[0], c.Nodes[2]
 	awaitUnreached := func(want string) {

@@ -66,7 +66,7 @@ func TestLargeMessagesFlowWhenThePathMTUShrinks(t *testing.T) {
 }
 
 // With an MTU black hole on the path, no message size near the MTU may stall the ring.
-func TestNoMessageSizeStallsTheRing(t *testing.T) {
+func TestRingDeliversAllMessageSizesNearMTU(t *testing.T) {
 	c := cluster(t, Options{Nodes: 2, Links: 1})
 	two := c.Nodes[1]
 	check(t, two.Rules(LargerThan(1400)))

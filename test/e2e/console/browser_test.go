@@ -105,7 +105,8 @@ func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 
 func (b *tab) resize(s size) { b.do(chromedp.EmulateViewport(s.width, s.height)) }
 
-// ask evaluates a JavaScript expression in a fully loaded page. It formats the arguments as JSON.
+// The ask function evaluates a JavaScript expression in a fully loaded page. The arguments
+// are inserted into the expression as JSON.
 func ask[T any](b *tab, format string, args ...any) (T, error) {
 	quoted := make([]any, len(args))
 	for i, a := range args {
@@ -132,7 +133,8 @@ func get[T any](b *tab, format string, args ...any) (v T) {
 	return v
 }
 
-// see waits until the text of an element matches all patterns. A pattern that begins with ! must not match.
+// The see method waits until the text of an element matches all patterns. A pattern that
+// begins with ! must not match.
 func (b *tab) see(selector string, patterns ...string) time.Duration {
 	b.t.Helper()
 	return lab.Until(b.t, waitTimeout, selector, func() error {
@@ -163,7 +165,8 @@ func (b *tab) login(name string) {
 	b.see("header", name, "live,")
 }
 
-// reach presses Tab until a control has the focus, and checks that the focus is visible.
+// The reach method presses the Tab key until the given control has the focus. It then
+// checks that the focus is visible.
 func (b *tab) reach(within, label string) {
 	b.t.Helper()
 	for range 200 {
@@ -186,8 +189,8 @@ func (b *tab) press(within, label string) {
 		b.do(chromedp.KeyEvent(kb.Enter))
 		return
 	}
-	// A live update may move the control after its position was read. A script in the page
-	// drops such a misplaced click, and the click is retried.
+	// A live update of the page may move the control just before the click. A script in
+	// the page discards a click that misses, and this loop then clicks again.
 	lab.Until(b.t, waitTimeout, "a click on "+label, func() error {
 		at := get[[]float64](b, `probe.aim(probe.find(%s, %s))`, within, label)
 		b.do(chromedp.MouseClickXY(at[0], at[1]))
@@ -235,7 +238,7 @@ func (b *tab) fetch(label string) []byte {
 	return data
 }
 
-// spoken returns the roles and names that the page exposes to a screen reader.
+// The spoken method returns the roles and names that the page exposes to a screen reader.
 func (b *tab) spoken() string {
 	tree, err := chromedp.Call(b.ctx, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
 	b.must(err)

@@ -142,7 +142,8 @@ func (c *cluster) awaitNodes() {
 	})
 }
 
-// reset restores the initial configuration, with db and report on node1, import on node2 and shop on node3.
+// The reset method restores the initial configuration. The resources "db" and "report"
+// then run on node1, "import" on node2 and "shop" on node3.
 func (c *cluster) reset() {
 	c.t.Helper()
 	c.Fence().Refuse(false)
@@ -158,7 +159,7 @@ func (c *cluster) reset() {
 	c.pipe(2, c.baseline, replace)
 }
 
-func TestJourneys(t *testing.T) {
+func TestWebConsoleUserScenarios(t *testing.T) {
 	shared := newCluster(t)
 	for _, j := range []struct {
 		name   string

@@ -17,8 +17,9 @@ import (
 )
 
 func powerCut(b *tab) {
-	// A saved scheduler input holds the state from before that scheduler run. Trigger
-	// another run, so that a saved input shows the resource "shop" running.
+	// A saved scheduler input shows the cluster as it was before the scheduler ran.
+	// Trigger one more scheduler run, so that the latest input shows the resource "shop"
+	// running.
 	b.sh(2, "crm_resource --restart -r report")
 	b.visit(2, "/")
 	// Block the fence agent until the test has read the page, so that the result does not

@@ -133,7 +133,8 @@ func (c *Client) once() (string, error) {
 	return strings.TrimSpace(string(body)), err
 }
 
-// AnsweredSince returns the node that first responded to a request made after t, or "" if none did.
+// AnsweredSince looks at the requests made after t and returns the first node that
+// responded. It returns "" if no node responded.
 func (c *Client) AnsweredSince(t time.Time) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -145,9 +146,8 @@ func (c *Client) AnsweredSince(t time.Time) string {
 	return ""
 }
 
-// Outages returns the gaps between responses that exceed the given minimum duration. The
-// search starts at the first response, or at the client's start if no request has
-// succeeded.
+// Outages returns every gap between responses that is longer than the given minimum. The
+// time before the first response counts as a gap only if no request has succeeded at all.
 func (c *Client) Outages(least time.Duration) []Outage {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -63,8 +63,8 @@ func (f *Fence) Refuse(yes bool) {
 	f.refuse = yes
 }
 
-// Lie sets whether the switch confirms requests without powering the node off. The node
-// then keeps running after it has been fenced, as it would with fabric fencing.
+// The Lie method sets whether the switch confirms a fencing request without powering the
+// node off. The fenced node then keeps running, as it would with fabric fencing.
 func (f *Fence) Lie(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -96,8 +96,8 @@ func (f *Fence) Records() []Fencing {
 	return slices.Clone(f.records)
 }
 
-// Hung returns the number of power-off requests that were made through a fence device
-// whose "hang" parameter is set.
+// The Hung method counts the power-off requests from fence devices that have the "hang"
+// parameter set.
 func (f *Fence) Hung() int { return len(f.hung()) }
 
 func (f *Fence) hung() []string {
@@ -140,8 +140,8 @@ func (f *Fence) serve() {
 	}
 }
 
-// answer executes a request, whose file name has the form VERB.NODE.UNIQUE. It replies by creating a file with the
-// same name and the suffix .yes or .no.
+// The answer method executes a request. A request is a file named VERB.NODE.UNIQUE, and
+// the reply is a file with the same name plus the suffix .yes or .no.
 func (f *Fence) answer(request string) {
 	asked := time.Now()
 	parts := strings.SplitN(filepath.Base(request), ".", 3)

@@ -55,7 +55,7 @@ http {
 }
 `
 
-// masked lists the host's units that must not run on a node.
+// The masked variable lists the host's systemd units that must not run on a node.
 var masked = []string{
 	"apt-daily.timer", "apt-daily-upgrade.timer", "dpkg-db-backup.timer", "e2scrub_all.timer", "fstrim.timer",
 	"man-db.timer", "logrotate.timer", "systemd-networkd.service", "systemd-resolved.service",
@@ -72,8 +72,8 @@ func hostsFile(nodes int) string {
 	return b.String()
 }
 
-// CorosyncConf returns a corosync.conf for the first n nodes. quorum holds additional lines for the quorum section,
-// such as "two_node: 1".
+// CorosyncConf returns a corosync.conf for the first n nodes. The quorum argument holds
+// additional lines for the quorum section, such as "two_node: 1".
 func CorosyncConf(n int, quorum ...string) string {
 	var b strings.Builder
 	b.WriteString("totem {\n\tversion: 2\n\tcluster_name: lab\n\ttransport: udpu\n}\nnodelist {\n")

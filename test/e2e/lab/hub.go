@@ -117,7 +117,8 @@ func (h *hub) unplug(name string) {
 	}
 }
 
-// carrier connects or disconnects a cable. While it is disconnected, the node's interface has no carrier.
+// The carrier method connects or disconnects a cable. While the cable is disconnected, the
+// node's interface has no carrier.
 func (h *hub) carrier(name string, on bool) error {
 	link, err := h.links.LinkByName(name)
 	if err != nil {
@@ -129,7 +130,8 @@ func (h *hub) carrier(name string, on bool) error {
 	return h.links.LinkSetDown(link)
 }
 
-// join adds a cable to the bridge or removes it. While it is removed, the node's interface still has a carrier.
+// The join method attaches a cable to the bridge or detaches it. The node's interface
+// keeps its carrier while the cable is detached.
 func (h *hub) join(name string, on bool) error {
 	link, err := h.links.LinkByName(name)
 	if err != nil {

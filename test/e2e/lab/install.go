@@ -14,8 +14,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// layer returns the directory of the overlay layer that all nodes share on top of the host's root. It is a separate
-// file system, because the lower layers of an overlay must not be nested.
+// The layer method returns the directory that every node overlays on the host's root. The
+// directory is a separate file system, because the lower layers of an overlay must not be
+// nested.
 func (l *Lab) layer() string { return filepath.Join(l.dir, "layer") }
 
 func (l *Lab) install(ctx context.Context) error {
@@ -59,7 +60,7 @@ func moduleRoot() (string, error) {
 	}
 }
 
-// A file is a file to create on a node before it boots.
+// The file type describes a file to create on a node before the node boots.
 type file struct {
 	path string
 	mode os.FileMode

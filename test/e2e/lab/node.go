@@ -123,8 +123,9 @@ func (n *Node) disableHostServices() error {
 	return relink("/lib/systemd/system/multi-user.target", filepath.Join(units, "default.target"))
 }
 
-// disable removes a link that starts a service at boot. An init script's link is renamed instead, as update-rc.d
-// does, because update-rc.d fails if it finds no link.
+// The disable function removes the symbolic link that starts a service at boot. For an
+// init script, it renames the link instead, as update-rc.d does. Removing that link would
+// make update-rc.d fail later.
 func disable(link string) error {
 	if filepath.Ext(link) == ".service" {
 		return os.Remove(link)

@@ -10,9 +10,9 @@ import (
 
 const pollPeriod = 50 * time.Millisecond
 
-// The Until function calls check repeatedly until it returns nil, and returns the time
-// that this took. If the time limit is exceeded, Until fails the test with the last error.
-// Tests should use Until instead of sleeping.
+// The Until function calls the check function repeatedly until the result is nil, and
+// returns the time that this took. If the time limit is exceeded, the test fails with the
+// last error. Tests should use this function instead of sleeping.
 func Until(t testing.TB, limit time.Duration, what string, check func() error) time.Duration {
 	t.Helper()
 	began := time.Now()
@@ -29,8 +29,8 @@ func Until(t testing.TB, limit time.Duration, what string, check func() error) t
 	}
 }
 
-// The For function calls check repeatedly throughout a period, and fails the test as soon
-// as check returns an error.
+// The For function calls the check function repeatedly throughout a period. It fails the
+// test on the first error.
 func For(t testing.TB, period time.Duration, what string, check func() error) {
 	t.Helper()
 	for began := time.Now(); time.Since(began) < period; <-time.After(pollPeriod) {

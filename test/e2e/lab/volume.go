@@ -13,7 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// These are the ioctl and flag that shut down ext4 or xfs without flushing, and the major number of loop devices.
+// The first two constants are an ioctl and its flag, which together shut down ext4 or xfs
+// without flushing. The third is the major device number of loop devices.
 const (
 	ioctlShutdown = 0x8004587d
 	noLogFlush    = 2

@@ -109,7 +109,8 @@ func (w *Witness) run() {
 	}
 }
 
-// note checks in quick succession which nodes hold one [Thing], and records the result.
+// The note method checks all nodes in quick succession and records which of them hold one
+// [Thing], such as an address or a mount.
 func (w *Witness) note(i int, t Thing) {
 	now := time.Now()
 	var holders []string
@@ -142,7 +143,8 @@ func (w *Witness) Timeline() []Sighting {
 	return all
 }
 
-// Doubles lists the intervals in which more than one node held the same [Thing].
+// Doubles lists the intervals in which more than one node held the same address, mount or
+// port.
 func (w *Witness) Doubles() []Sighting {
 	return slices.DeleteFunc(w.Timeline(), func(s Sighting) bool { return len(s.Holders) < 2 })
 }
@@ -166,9 +168,9 @@ func (w *Witness) Holders(thing Thing) []string {
 	return nil
 }
 
-// FirstHeld returns the first time at which a node held the [Thing], ignoring samples
-// before the given time. An empty node name matches any node. FirstHeld returns the zero
-// time if no sample matches.
+// FirstHeld returns the first time at which a node held the given address, mount or port.
+// It ignores samples before the given time. An empty node name matches any node. If no
+// sample matches, the result is the zero time.
 func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time {
 	for _, s := range w.Timeline() {
 		if s.Thing != thing.Name || s.To.Before(after) || len(s.Holders) == 0 {

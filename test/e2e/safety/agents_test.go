@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// serviceAgent keeps the file MARK-NODE while the service runs on a node. MARK is a
-// parameter, so a stop without parameters stops nothing. If the file slow-ACTION exists,
-// the action takes as many seconds as that file says.
+// serviceAgent is a resource agent for a fake service. The file MARK-NODE exists while the
+// service runs on a node. MARK comes from a resource parameter, so a stop action without
+// parameters has no effect. To slow an action down, write a number of seconds to the file
+// slow-ACTION.
 const serviceAgent = `#!/bin/sh
 cd @DIR@
 file=$OCF_RESKEY_mark-${QUORATE_ROOT##*/}
@@ -29,8 +30,9 @@ monitor | migrate_from) [ -e "$file" ] || exit 7 ;;
 esac
 `
 
-// fenceAgent is a stand-in for a power switch. It records each request and confirms
-// it once the file hold-fencing does not exist. The test cuts the power itself.
+// fenceAgent simulates a power switch. It records each request, waits as long as the file
+// "hold-fencing" exists, and then reports success. The agent does not cut the power; the
+// test does.
 const fenceAgent = `#!/bin/sh
 cd @DIR@
 case $(cat) in
@@ -42,7 +44,7 @@ case $(cat) in
 esac
 `
 
-// These are parts of configurations.
+// Tests build their cluster configurations from these snippets.
 const (
 	noFencing   = "property stonith-enabled=false\n"
 	fenceDevice = "primitive switch stonith:fence_recorded params pcmk_host_list=\"node1 node2 node3 node4\"\n"

@@ -39,7 +39,7 @@ func startedCluster(t *testing.T, config string) *cluster {
 	return c
 }
 
-func TestStaleNodeThatStartsFirstKeepsNewerConfiguration(t *testing.T) {
+func TestStaleNodeDoesNotOverwriteNewerConfiguration(t *testing.T) {
 	c := startedCluster(t, noFencing)
 	c.stop(3)
 	c.addResources(1)
@@ -52,7 +52,7 @@ func TestStaleNodeThatStartsFirstKeepsNewerConfiguration(t *testing.T) {
 	c.wantResources(1, 2, 3)
 }
 
-func TestTwoReplacedNodesKeepConfiguration(t *testing.T) {
+func TestConfigurationSurvivesReplacementOfTwoNodes(t *testing.T) {
 	c := startedCluster(t, noFencing)
 	c.addResources(1)
 	c.stop(2, 3, 1)
@@ -66,7 +66,7 @@ func TestTwoReplacedNodesKeepConfiguration(t *testing.T) {
 	c.wantResources(1, 2, 3)
 }
 
-func TestWritesOfFormerMajoritySurviveMerge(t *testing.T) {
+func TestMajorityWritesSurvivePartitionMerge(t *testing.T) {
 	c := startedCluster(t, noFencing)
 	c.run(1, "crm_ticket --ticket site --grant --force")
 	c.awaitIdle(1)

@@ -22,7 +22,7 @@ import (
 
 const (
 	limit = time.Minute // the timeout for any expected event
-	// allDaemons is the daemon list for running all of a node's daemons under one supervisor.
+	// allDaemons lists every daemon of a node, in the form that "quorate run" accepts.
 	allDaemons = "messagingd,cibd,lrmd,pengined,transitiond,crmd"
 )
 
@@ -39,7 +39,7 @@ type cluster struct {
 	running  map[supervisor]*exec.Cmd
 }
 
-// A supervisor is one "quorate run" with a comma-separated list of daemons.
+// A supervisor is a "quorate run" process, which runs a list of daemons.
 type supervisor struct {
 	node    int
 	daemons string
@@ -168,8 +168,8 @@ func (c *cluster) start(nodes ...int) {
 	}
 }
 
-// startApart starts a node with one daemon under its own supervisor, so that the
-// test decides when that daemon comes back.
+// startApart starts a node, and runs the named daemon under a separate supervisor. The
+// test can then stop and restart that daemon by itself.
 func (c *cluster) startApart(node int, daemon string) {
 	others := slices.DeleteFunc(strings.Split(allDaemons, ","), func(d string) bool { return d == daemon })
 	c.startDaemons(node, strings.Join(others, ","))
@@ -228,7 +228,7 @@ func (c *cluster) run(node int, line string) string {
 	return out
 }
 
-// configure adds to the configuration, in the syntax of the crm shell.
+// The configure method adds text in crm shell syntax to the cluster configuration.
 func (c *cluster) configure(node int, text string) {
 	c.t.Helper()
 	c.write("update.crm", 0o644, text+"\n")
@@ -262,7 +262,7 @@ func (c *cluster) awaitIdle(node int) {
 	c.awaitOutput(node, "crm_resource --wait -T 2s", "")
 }
 
-// contains returns a check that a file contains a text.
+// This helper returns a function that checks whether a file contains the given text.
 func (c *cluster) contains(file, text string) func() error {
 	return func() error {
 		if !strings.Contains(c.read(file), text) {

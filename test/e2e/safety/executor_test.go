@@ -19,7 +19,7 @@ func (c *cluster) startFirst(apart string) {
 	c.pause(2 * time.Second)
 }
 
-func TestEmergencyStopHasParametersAfterRefresh(t *testing.T) {
+func TestEmergencyStopWorksAfterResourceRefresh(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(1, 2)
 	c.startApart(3, "messagingd")
@@ -61,7 +61,7 @@ func TestFullJournalDoesNotHideRunningResource(t *testing.T) {
 	c.awaitService(1, 3)
 }
 
-func TestNewDCKnowsOfRunningStart(t *testing.T) {
+func TestNewDCDoesNotDuplicatePendingStart(t *testing.T) {
 	c := newCluster(t, 3)
 	c.startFirst("crmd")
 	c.start(2)
@@ -84,7 +84,7 @@ func TestNewDCKnowsOfRunningStart(t *testing.T) {
 	c.awaitService(1, 2)
 }
 
-func TestMigrationTargetThatShutsDownLeavesOneInstance(t *testing.T) {
+func TestTargetShutdownDuringMigrationLeavesOneInstance(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(2)
 	c.pause(2 * time.Second)
@@ -101,7 +101,7 @@ func TestMigrationTargetThatShutsDownLeavesOneInstance(t *testing.T) {
 	c.check(c.runsOn(2, 3)())
 }
 
-func TestRecoveryDoesNotWaitForAbsentDaemonOfDC(t *testing.T) {
+func TestServiceRecoversWhileDCDaemonIsDown(t *testing.T) {
 	for _, daemon := range []string{"cibd", "lrmd", "pengined", "transitiond"} {
 		t.Run(daemon, func(t *testing.T) {
 			c := newCluster(t, 3)

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-func TestRestartOfCIBDaemonFencesNobodyAndKeepsTickets(t *testing.T) {
+func TestCIBDaemonRestartCausesNoFencingOrTicketLoss(t *testing.T) {
 	c := newCluster(t, 2)
 	c.startApart(1, "cibd")
 	c.start(2)
@@ -33,7 +33,7 @@ func TestRestartOfCIBDaemonFencesNobodyAndKeepsTickets(t *testing.T) {
 	}
 }
 
-func TestRecoveryWhenRemoteNodeAndItsConnectionHolderAreLost(t *testing.T) {
+func TestServiceRecoversAfterLosingRemoteAndClusterNode(t *testing.T) {
 	c := newCluster(t, 3)
 	key := string(lab.NewKey())
 	for n := 1; n <= 4; n++ {
@@ -82,7 +82,7 @@ func fencingCluster(t *testing.T, totem ...string) *cluster {
 	return c
 }
 
-func TestDeviceRunsAgainAfterHistoryIsCleared(t *testing.T) {
+func TestNodeIsFencedAgainAfterHistoryCleanup(t *testing.T) {
 	c := fencingCluster(t)
 	c.check(c.fenceNode3(func() {}).Wait())
 	c.awaitService(1, 2)
@@ -99,10 +99,10 @@ func TestDeviceRunsAgainAfterHistoryIsCleared(t *testing.T) {
 	}
 }
 
-func TestRebootWithinTokenTimeoutIsNotShownAsFailed(t *testing.T) {
+func TestFastRebootCountsAsSuccessfulFencing(t *testing.T) {
 	c := fencingCluster(t, "token: 40000", "consensus: 48000")
-	// The node is back in the ring before the others learn the device's result, and
-	// its controller starts after that.
+	// Let node3 rejoin the ring before the other nodes learn that the fencing succeeded.
+	// Start its controller only afterwards.
 	request := c.fenceNode3(func() {
 		c.startDaemons(3, "messagingd")
 		c.awaitOutput(3, "corosync-quorumtool -s", "Total votes:      3")
@@ -115,7 +115,8 @@ func TestRebootWithinTokenTimeoutIsNotShownAsFailed(t *testing.T) {
 	if out := c.run(1, "crm_mon -1"); strings.Contains(out, "Failed Fencing") {
 		t.Errorf("the reboot is shown as failed:\n%s", out)
 	}
-	// A second, successful fencing would hide the failure of the first from crm_mon.
+	// Count the fencing attempts too, because crm_mon hides a failed attempt once a later
+	// attempt has succeeded.
 	if n := c.fencings(); n != 1 {
 		t.Errorf("the device ran %d times, want once:\n%s", n, c.run(1, "stonith_admin --history node3"))
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/test/release"
 )
 
-// TestMixedReleases runs faults in clusters in which some nodes run the latest release and the
-// others run this build.
+// TestMixedReleases injects faults into clusters with mixed versions. Some nodes run the
+// latest release, and the others run this build.
 func TestMixedReleases(t *testing.T) {
 	if os.Getenv("QUORATE_SAFETY") == "" {
 		t.Skip("run it with make test-full SUITE=safety")
@@ -49,8 +49,9 @@ func (c *cluster) startFrom(bin string, nodes ...int) {
 	c.start(nodes...)
 }
 
-// remoteCluster starts node1 (the DC) and node2 with this build, node3 with the old release, and
-// the remote node4, whose connection runs on node2.
+// remoteCluster starts three cluster nodes and the remote node node4. The DC node1 and
+// node2 run this build, and node3 runs the old release. The connection to node4 runs on
+// node2.
 func remoteCluster(t *testing.T, old string) *cluster {
 	c := newCluster(t, 3)
 	key := string(lab.NewKey())
@@ -71,7 +72,8 @@ location second node4 50: node3`)
 	return c
 }
 
-// stopHolder stops node2, as the first step of changing its release does. The connection moves to node3.
+// stopHolder stops node2, as an upgrade or downgrade would. The connection to the remote
+// node then moves from node2 to node3.
 func (c *cluster) stopHolder() {
 	c.stop(2)
 	c.awaitOutput(1, "crm_resource --locate -r node4", "node3")
@@ -129,8 +131,9 @@ location home dbs inf: node4`)
 	}
 }
 
-// node1 fences node2 and acknowledges a change. node2 boots while the network is still
-// down, so it never has quorum. Its CIB then receives two writes.
+// In this scenario, node1 fences node2. Then node2 reboots while the network is down, and
+// accepts two CIB writes without quorum. Meanwhile node1 accepts one write with quorum.
+// That write must survive when the nodes merge.
 func mixedSurvivorOfTwo(t *testing.T, old string) {
 	c := newCluster(t, 2)
 	c.startApart(1, "cibd")
@@ -157,8 +160,8 @@ func mixedSurvivorOfTwo(t *testing.T, old string) {
 	}
 }
 
-// Two nodes are partitioned, and the fence device does not answer before they merge. Only
-// node1's CIB receives a write.
+// Two nodes are partitioned, and they merge again before the fence device responds. During
+// the partition, only node1 writes to its CIB. That write must survive the merge.
 func mixedSplitOfTwo(t *testing.T, old string) {
 	c := newCluster(t, 2)
 	c.startApart(1, "cibd")
@@ -193,14 +196,15 @@ func mixedPowerLoss(t *testing.T, old string) {
 	}
 }
 
-// This is like mixedRemoteFailure, but the monitor's interval is changed after the first failure,
-// so that the remote executor keeps that failure.
+// This scenario is like mixedRemoteFailure, but it changes the monitor interval after the
+// first failure. As a result, the remote executor still remembers the old monitor's
+// failure.
 func mixedRemoteFailureAfterNewInterval(t *testing.T, old string) {
 	c := remoteCluster(t, old)
 	c.configure(1, service+" op monitor interval=1s\nlocation home svc inf: node4")
 	c.awaitService(4)
 	c.awaitIdle(1)
-	// The service fails during maintenance, and its monitor is given another interval.
+	// Make the service fail while it is unmanaged, and then change its monitor interval.
 	c.run(1, "crm_resource -r svc --meta -p is-managed -v false")
 	c.check(os.Remove(c.path("active-node4")))
 	c.awaitOutput(1, "crm_mon -1 -f", "fail-count=1")

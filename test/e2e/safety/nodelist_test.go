@@ -9,13 +9,14 @@ import (
 	"time"
 )
 
-func TestShortNodeListWithoutWritesKeepsConfiguration(t *testing.T) {
+func TestConfigurationSurvivesTemporaryNodeListChange(t *testing.T) {
 	const conf = "node3/etc/corosync/corosync.conf"
 	c := startedCluster(t, noFencing)
 	c.stop(3)
 	c.addResources(1)
 
-	// Node 3 is taken out of the cluster and runs by itself. Its CIB receives no writes.
+	// Shorten the node list of node 3, so that it runs as a one-node cluster. Nothing
+	// writes to its CIB during that time.
 	full := c.read(conf)
 	head, rest, _ := strings.Cut(full, "node {\nname: node1")
 	_, tail, _ := strings.Cut(rest, "node {\nname: node3")

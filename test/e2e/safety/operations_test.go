@@ -13,8 +13,9 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Each agent knows only the instances that it started, as do an init script and a systemd
-// unit for the same daemon.
+// The test changes the agent of a running resource. The new agent cannot see the instance
+// that the old agent started, so the old agent must stop it. The same happens when a
+// systemd unit replaces an init script.
 func TestAgentChangeStopsTheOldService(t *testing.T) {
 	c := newCluster(t, 3)
 	second := strings.NewReplacer("@DIR@", c.dir, "mark-${QUORATE_ROOT##*/}", "mark-second-${QUORATE_ROOT##*/}",
@@ -33,12 +34,12 @@ func TestAgentChangeStopsTheOldService(t *testing.T) {
 	c.neverTwice(3 * time.Second)
 }
 
-func TestRefreshAfterControllerRestartFencesNobody(t *testing.T) {
+func TestRefreshCausesNoFencingAfterControllerRestart(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(1, 2)
 	c.startApart(3, "crmd")
 	c.awaitOnline(1, 2, 3)
-	// The short timeouts only shorten the test.
+	// The timeouts are short only to make the test faster.
 	c.configure(1, "property cluster-delay=2s\n"+fenceDevice+service+
 		" meta target-role=Stopped op start timeout=300s op stop timeout=3s op monitor interval=10s timeout=3s"+preferNode3)
 	c.awaitIdle(1)
@@ -61,8 +62,8 @@ func TestRefreshAfterControllerRestartFencesNobody(t *testing.T) {
 	}
 }
 
-// roleAgent keeps its role in the file role-NODE. Creating the file "sick" makes one
-// monitor of the promoted instance fail.
+// roleAgent is a promotable agent that stores its role in the file role-NODE. If the test
+// creates the file "sick", the next monitor of the promoted instance fails.
 const roleAgent = `#!/bin/sh
 cd @DIR@
 file=role-${QUORATE_ROOT##*/}

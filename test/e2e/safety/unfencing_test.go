@@ -36,7 +36,8 @@ func TestCutOffNodeDoesNotUnfenceItselfWithoutQuorum(t *testing.T) {
 	c.awaitService(3)
 	c.awaitIdle(1)
 
-	// The stack of node3 is stopped in maintenance mode, so the service keeps running. Then its network fails.
+	// Stop the daemons on node3 in maintenance mode, so that the service keeps running.
+	// Then disconnect node3 from the network.
 	c.configure(1, "property maintenance-mode=true")
 	c.awaitIdle(1)
 	c.stop(3)

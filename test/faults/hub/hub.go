@@ -194,7 +194,7 @@ func (h *Hub) read(p Port, fd int) {
 func (h *Hub) Inject(from Port, frame []byte) { h.forward(from, slices.Clone(frame)) }
 
 // Deliver writes a frame directly to a port's device, without applying faults or capturing
-// the frame. Tests that flood a node use it so that they do not slow down the switch.
+// the frame. Flood tests use this method to avoid slowing down the switch.
 func (h *Hub) Deliver(to Port, frame []byte) error {
 	h.mu.Lock()
 	fd := h.sockets[to].fd

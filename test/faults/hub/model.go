@@ -37,8 +37,9 @@ type Faults struct {
 	// Rate limits the bandwidth in bytes per second. Zero means no limit. Up to Queue
 	// bytes are buffered, and further frames are dropped.
 	Rate, Queue int
-	// If both Down and Up are set, the link flaps. Starting at time zero of the model, it
-	// drops all frames for the duration Down, then works for the duration Up, and so on.
+	// If both the Down and Up fields are set, the link flaps. It alternates between
+	// dropping all frames (for Down) and working (for Up). The first outage starts at time
+	// zero on the model's clock.
 	Down, Up time.Duration
 }
 
@@ -148,9 +149,9 @@ func (d *direction) lost(now time.Duration, frame []byte) (bool, Fate) {
 	return false, ""
 }
 
-// hit returns true with the given probability. If the probability is zero, it draws no
-// random number, so that a disabled fault does not change the random sequence for the
-// other faults.
+// The hit method returns true with the given probability. For a probability of zero, it
+// draws no random number. A disabled fault therefore does not change the random sequence
+// of the other faults.
 func (d *direction) hit(share float64) bool { return share > 0 && d.rand.Float64() < share }
 
 func (d *direction) due(at time.Duration) time.Duration {

@@ -48,7 +48,7 @@ func (c *checker) eachMembership(check func(node messaging.NodeID, s *Membership
 	}
 }
 
-// The whole check verifies that messages are delivered intact, exactly once and in their
+// This method checks that messages are delivered intact, exactly once and in their
 // sender's order. No message may be missing while its sender is a member.
 func (c *checker) whole(node messaging.NodeID, s *Membership) {
 	last := map[messaging.MemberID]uint64{}
@@ -70,8 +70,8 @@ func (c *checker) whole(node messaging.NodeID, s *Membership) {
 	}
 }
 
-// The members check verifies that each configuration change is consistent with the
-// previous change, and that every sender is a member.
+// This method checks that each configuration change is consistent with the previous
+// change, and that every sender is a member.
 func (c *checker) members(node messaging.NodeID, s *Membership) {
 	var now map[messaging.MemberID]bool
 	for i, e := range s.Events {
@@ -105,9 +105,9 @@ func (c *checker) members(node messaging.NodeID, s *Membership) {
 	}
 }
 
-// The accepted check verifies that every delivered message was really sent. It also
-// verifies that a sender that is still a member has received every message that its daemon
-// accepted from it.
+// This method checks that every delivered message was really sent. It also checks
+// self-delivery: a sender that is still a member must have received all of its own
+// accepted messages.
 func (c *checker) accepted() {
 	sent := map[messaging.MemberID]uint64{}
 	c.eachMembership(func(_ messaging.NodeID, s *Membership) { sent[s.Self] = s.Accepted })
@@ -117,8 +117,8 @@ func (c *checker) accepted() {
 			if e.Change != nil {
 				continue
 			}
-			// Allow for one more message than was accepted, because its Multicast call may
-			// not have returned yet.
+			// The last Multicast call may not have returned yet, so one delivered message
+			// may be missing from the count of accepted messages.
 			if n, known := sent[e.Message.From]; !known || e.Message.Seq == 0 || e.Message.Seq > n+1 {
 				c.find("E1 node %d: message %d from %v was never sent (%d were sent)", node, e.Message.Seq, e.Message.From, n)
 			}
@@ -177,8 +177,8 @@ func (c *checker) totalOrder() {
 	}
 }
 
-// virtualSynchrony compares members that see the same two consecutive configuration
-// changes. They must deliver the same messages between those two changes.
+// virtualSynchrony checks that two members deliver the same messages between two
+// consecutive configuration changes, provided that both members see both changes.
 func (c *checker) virtualSynchrony() {
 	type period struct {
 		node     messaging.NodeID
@@ -207,8 +207,8 @@ func (c *checker) virtualSynchrony() {
 	})
 }
 
-// The rings check verifies that a node's ring sequence number never decreases, even across
-// restarts, and that all nodes agree on the members of each ring.
+// This method checks that a node's ring sequence number never decreases, even across
+// restarts. It also checks that all nodes agree on the members of each ring.
 func (c *checker) rings() {
 	lists := map[messaging.RingID]string{}
 	for _, r := range c.recs {

@@ -54,8 +54,8 @@ type Membership struct {
 // A View is a quorum view and its arrival time.
 type View struct {
 	At time.Time
-	// Gone is set if the connection to the daemon ended. The node has no quorum view from
-	// that time on.
+	// The Gone field is set if the connection to the daemon ended. The node has no quorum
+	// view from that time on.
 	Gone bool
 	messaging.QuorumView
 }
@@ -126,8 +126,8 @@ func (r *Recorder) View() View {
 	return r.views[len(r.views)-1]
 }
 
-// Delivered returns the number of messages from a node that were delivered during the
-// latest membership.
+// Delivered counts the messages from the given node that arrived since the recorder last
+// joined the group.
 func (r *Recorder) Delivered(from messaging.NodeID) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -144,9 +144,9 @@ func (b *bench) run(ctx context.Context, d time.Duration) (*result, error) {
 		}
 		switch ev := ev.(type) {
 		case *messaging.ConfigChange:
-			// Members of the previous run may still be in the group, so the member list
-			// does not show who takes part in this run. Only hello messages do. Send the
-			// hello again whenever a member joins.
+			// The participants of this run announce themselves with hello messages,
+			// because the group may still contain members of the previous run. Send the
+			// hello message again whenever a member joins.
 			if len(ev.Joined) > 0 && started != nil {
 				if err := b.multicast(ctx, headSize, hello, sender); err != nil {
 					return nil, err

@@ -9,7 +9,7 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// BenchmarkCodec adds this file to package wire in place of the hand-written methods.
+// BenchmarkCodec adds this file to the wire package to replace the hand-written methods.
 
 func (r *Request) AppendFrame(b []byte) ([]byte, error) {
 	m := &pb.JoinRequest{Step: &pb.JoinRequest_Multicast{Multicast: &pb.Multicast{Body: r.Body, More: r.More}}}
