@@ -73,7 +73,7 @@ var plans = map[string]plan{
 const usual = "^(TestRings|TestRingRecoversFromEveryPacketLoss)$"
 
 // oneDisk selects the simulation of nodes that share a quorum disk.
-const oneDisk = "^TestTheVoteIsOnOneSideOnly$"
+const oneDisk = "^TestAtMostOnePartitionGetsDiskVote$"
 
 var mutants = []mutant{
 	{"a retransmitted token is accepted", "token.go", "if t.TokenSeq <= c.tokenSeq {", "if t.TokenSeq+100 <= c.tokenSeq {", "", ""},
@@ -108,8 +108,8 @@ var mutants = []mutant{
 	{"recovery messages are stored by their flag", "submit.go", "case c.state == Recovery && m.Ring == c.next.ring:", "case c.state == Recovery && m.Ring == c.next.ring && !m.Recovery:\ns = c.cur\ncase c.state == Recovery && m.Ring == c.next.ring:", "", ""},
 	{"counters change before the duplicate check", "token.go", "	if t.TokenSeq <= c.tokenSeq {", "	c.acceptToken(t)\n	if t.TokenSeq <= c.tokenSeq {", "", "^TestDuplicatesDoNotDisturbAnIdleRing$"},
 	{"recovery accepts the commit token of any ring", "commit.go", "case c.state == Recovery && full && ct.Ring == c.ring && members[0] == c.self &&\n\t\tct.TokenSeq >= c.lastCommitSeq && !c.originated:", "case c.state == Recovery && full && !c.originated:", "", ""},
-	{"a count is not checked", "wire/order.go", "	if len(b) != tokenFixed+8*int(n) {", "	if false {", "", "^TestFaultyMemberPacketsCauseNoPanicOrGrowth$"},
-	{"a commit token's index is not checked", "wire/membership.go", "if n == 0 || n > MaxNodes || filled > n {", "if n == 0 || n > MaxNodes {", "", "^TestFaultyMemberPacketsCauseNoPanicOrGrowth$"},
+	{"a count is not checked", "wire/order.go", "	if len(b) != tokenFixed+8*int(n) {", "	if false {", "", "^TestMalformedPacketsCauseNoPanicOrMemoryGrowth$"},
+	{"a commit token's index is not checked", "wire/membership.go", "if n == 0 || n > MaxNodes || filled > n {", "if n == 0 || n > MaxNodes {", "", "^TestMalformedPacketsCauseNoPanicOrMemoryGrowth$"},
 	{"each ring number is written", "core.go", "reserveAhead = 4096", "reserveAhead = 1024", "ring numbers are written rarely", ""},
 	{"a sequence number out of range panics", "msgset.go", "if seq <= s.released || seq > s.released+uint64(len(s.slots)) {\n\t\treturn nil", "if seq <= s.released || seq > s.released+uint64(len(s.slots)) {\n\t\tpanic(seq)", "", ""},
 	{"synchronization waits for a departed node", "cpg/cpg.go", "c.ring, c.nodes = ring, slices.Sorted(maps.Keys(now))", "c.ring, c.nodes = ring, slices.Sorted(maps.Keys(setOf(append(c.nodes, members...))))", "", ""},
@@ -121,20 +121,20 @@ var mutants = []mutant{
 	{"the retransmit flag stays", "recovery.go", "t.Retransmit, c.setRetrans = false, false", "c.setRetrans = false", "one ring after the faults", ""},
 	{"a suspicion is never cleared", "gather.go", "c.suspects = c.suspects.minus(nodeSet{n})", "_ = n", "", ""},
 	{"penalties never expire", "penalty.go", "e.until = now + min(unit<<min(over-1, 10), penaltyMax)", "e.until = now + time.Hour", "one ring after the faults", ""},
-	{"a ring admits nodes that it cannot hear", "clique.go", "	if len(best) == len(all) {", "	if true {", "", "^TestOneWayLinksEndInTheSameRings$"},
-	{"a newcomer is not told that it is refused", "clique.go", "	return set\n}\n\n// ask requests", "	return nil\n}\n\n// ask requests", "", "^TestOneWayLinksEndInTheSameRings$"},
-	{"a local pause counts as silence of the peers", "link/link.go", "step = min(elapsed, 2*step)", "step = elapsed", "", "^TestSuspendedNodeReportsNoPeerDown$"},
+	{"a ring admits nodes that it cannot hear", "clique.go", "	if len(best) == len(all) {", "	if true {", "", "^TestOneWayLinksProduceDeterministicRings$"},
+	{"a newcomer is not told that it is refused", "clique.go", "	return set\n}\n\n// ask requests", "	return nil\n}\n\n// ask requests", "", "^TestOneWayLinksProduceDeterministicRings$"},
+	{"a local pause counts as silence of the peers", "link/link.go", "step = min(elapsed, 2*step)", "step = elapsed", "", "^TestResumedNodeDoesNotDeclarePeersDead$"},
 	{"a lost token is resent on the same link only", "link/route.go", "vital || token &&", "token &&", "links keep the ring", ""},
 	{"tokens use only one link despite link trouble", "link/route.go", "vital || token && ps != nil && !ps.sure", "vital && ps != nil", "links keep the ring", ""},
 	{"a silent link is used until it is down", "link/route.go", "return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()", "return p.up", "links keep the ring", ""},
-	{"a packet is accepted twice", "auth/guard.go", "	if !s.win.fresh(h.counter) {", "	if false {", "", "^TestAMillionReplaysAreRefused$"},
-	{"packets from before the start are accepted", "auth/hello.go", "		s.win.close()\n", "", "", "^TestAMillionReplaysAreRefused$"},
+	{"a packet is accepted twice", "auth/guard.go", "	if !s.win.fresh(h.counter) {", "	if false {", "", "^TestReplayedPacketsAreRejected$"},
+	{"packets from before the start are accepted", "auth/hello.go", "		s.win.close()\n", "", "", "^TestReplayedPacketsAreRejected$"},
 	{"partitioned members stay in their groups", "cpg/cpg.go", "	c.trans = setOf(members)\n	if !c.syncing {", "	c.trans = setOf(members)\n	if false {", "virtual synchrony of groups", ""},
 	{"a member that leaves stays in its group", "cpg/cpg.go", "	case m.kind == kindLeave:\n		c.remove(id, name)\n", "	case m.kind == kindLeave:\n", "group changes once", ""},
 	{"synchronization ends without the last node", "cpg/cpg.go", "if len(c.got) == len(c.nodes) {", "if len(c.got) >= max(len(c.nodes)-1, 1) {", "", ""},
 	{"the members of a new node are not added", "cpg/cpg.go", "			c.add(id, l.pid, l.group)\n			joined", "			joined", "", ""},
 	// Bugs in the quorum options.
-	{"a silent device stalls synchronization", "engine/device.go", "if a.needs && e.ring == ring {", "if a == nil && e.ring == ring {", "", "^TestAChangeWaitsForTheDeviceWhereItDecides$"},
+	{"a silent device stalls synchronization", "engine/device.go", "if a.needs && e.ring == ring {", "if a == nil && e.ring == ring {", "", "^TestMembershipChangeWaitsForQuorumDevice$"},
 	{"two_node has no effect", "quorum/count.go", "	if c.cfg.TwoNode && nodes <= 2 {", "	if false {", "two_node", ""},
 	{"wait_for_all has no effect", "quorum/memory.go", "c.wfa = c.cfg.WaitForAll && waits", "c.wfa = false", "wait for all", ""},
 	{"each half has the tie breaker", "quorum/memory.go", "c.tie != 0 && slices.Contains(c.members, c.tie)", "c.tie != 0", "one quorate side", ""},
@@ -160,7 +160,7 @@ var mutants = []mutant{
 	{"a newcomer uses its own expected votes", "quorum/memory.go", "max(c.full, c.inside.expected)", "max(c.full, c.cfg.ExpectedVotes)", "members agree on quorum", ""},
 	{"leases of lost nodes are not waited for", "quorum/lease.go", "	return l.act\n", "	return 0\n", "lease", ""},
 	{"a lease runs from the last token", "quorum/lease.go", "	return l.before + l.length, true", "	return l.last + l.length, true", "lease", ""},
-	{"an intermediate ring ends the lease wait", "quorum/lease.go", "	l.parted = false\n", "	l.parted, l.act = false, 0\n", "", "^TestLeaseWaitSurvivesFurtherRingChanges$"},
+	{"an intermediate ring ends the lease wait", "quorum/lease.go", "	l.parted = false\n", "	l.parted, l.act = false, 0\n", "", "^TestRingChangesDoNotShortenLeaseWait$"},
 	{"tokens of the next ring renew a view", "quorum/lease.go", "	if l.gone {\n		l.started", "	if false {\n		l.started", "lease", ""},
 	{"each node has one vote", "quorum/count.go", "			votes += n.info.Votes\n			nodes++", "			votes++\n			nodes++", "one quorate side", ""},
 	{"half is a majority", "quorum/count.go", "c.quorum = max((high+2)/2, (total+2)/2)\n	if", "c.quorum = max((high+1)/2, (total+1)/2)\n	if", "one quorate side", ""},
