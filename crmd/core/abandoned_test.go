@@ -9,8 +9,9 @@ import (
 )
 
 // abandonFencing returns a cluster in which a fence device has just switched off the DC.
-// Earlier, that node was partitioned from the others, and it returned as the DC while the
-// device was already running. The device answers 20 s later.
+// The fencing began while that node was partitioned from the others. The partition healed
+// while the device was running, and the node became the DC again. The device answers 20 s
+// later.
 func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	t.Helper()
 	c = formed(t, 2, fencing3())
@@ -34,7 +35,7 @@ func TestDCAcceptsTheSuccessOfAnAbandonedFencing(t *testing.T) {
 	c.noPending()
 }
 
-func TestAbandonedFencingDoesNotApplyToTheNextBoot(t *testing.T) {
+func TestAbandonedFencingDoesNotApplyAfterTheNodeReboots(t *testing.T) {
 	c, target := abandonFencing(t)
 	c.runFor(3 * time.Second)
 	c.boot(target.i)

@@ -151,7 +151,8 @@ func TestResourcesRecoverAfterStorageFencing(t *testing.T) {
 	}
 }
 
-// An administrator can set node-pending-timeout so that a node without a controller is rebooted.
+// An administrator can set node-pending-timeout to have a node fenced if its controller
+// does not start.
 func TestPendingNodeIsFencedAfterTheTimeout(t *testing.T) {
 	c := formed(t, 2460, strings.Replace(fencing3(), `<nvpair id="o1"`, `<nvpair id="o9" name="node-pending-timeout" value="1min"/><nvpair id="o1"`, 1))
 	n := c.nodes[(c.dc().i+1)%3]

@@ -122,7 +122,7 @@ func TestNothingStartsWhileFencingFails(t *testing.T) {
 		c.fatalf("%d attempts in twenty minutes", n)
 	}
 	works = true
-	c.reasons[on] = c.now + 15*time.Minute // The reason for the fencing still holds.
+	c.reasons[on] = c.now + 15*time.Minute // The original cause still justifies the fencing.
 	c.waitFor("fencing", 15*time.Minute, func() bool { return c.idle() && c.allRunning() })
 }
 
@@ -253,8 +253,8 @@ func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
 	}
 }
 
-// Node A is partitioned from the majority, and the formerly isolated node B takes A's
-// place. The DC of the new majority saw A leave long ago, but must still wait for A to
+// Node B is isolated first. Then B returns and node A is isolated, so B is part of a new
+// majority. The DC of that majority saw A leave long ago, but must still wait for A to
 // stop its resources.
 func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
 	for seed := range uint64(10) {

@@ -32,8 +32,8 @@ const (
 	// reportAfter is how long an outage may last before the cluster status shows it and
 	// the node gives up the DC role. An ordinary restart of a daemon takes less time.
 	reportAfter = 5 * time.Second
-	// withdrawAfter is the length of an outage at which the node withdraws. It leaves the
-	// supervisor time to restart a hung daemon first.
+	// withdrawAfter is how long an outage may last before the node withdraws from the
+	// cluster. It leaves the supervisor time to restart a hung daemon first.
 	withdrawAfter = 18 * time.Second
 	// unfitFor is how long a node avoids the DC role after an outage. Without this delay,
 	// two nodes with failing schedulers could pass the role back and forth, and a healthy
@@ -49,7 +49,7 @@ const (
 type daemons struct {
 	outages    map[step.Daemon]*outage.Tracker
 	ticking    bool          // timerDaemons is set
-	reported   string        // the names that were last logged as unusable
+	reported   string        // the daemons that were last logged as unusable
 	unfitUntil time.Duration // until when this node avoids the DC role
 	handOverAt time.Duration // when this node may next try to hand over the DC role
 	dropOutAt  time.Duration // when this controller exits after asking to be fenced, or 0 if it has not asked
@@ -74,8 +74,8 @@ func newDaemons() *daemons {
 	return d
 }
 
-// The unusable method returns the names of the given daemons whose outage has lasted for
-// the duration limit or longer.
+// The unusable method checks the given daemons, and returns the names of those that have
+// had an outage for at least the given duration.
 func (d *daemons) unusable(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string
 	for _, name := range among {

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestEngineOutageMovesOnlyTheDCRole(t *testing.T) {
+func TestTransitionEngineOutageMovesOnlyTheDCRole(t *testing.T) {
 	for _, daemon := range []step.Daemon{step.SchedulerDaemon, step.TransitionDaemon} {
 		c := formed(t, 1, fencing3())
 		old, starts := c.dc(), c.check.starts
@@ -31,7 +31,7 @@ func TestEngineOutageMovesOnlyTheDCRole(t *testing.T) {
 	}
 }
 
-func TestOnlyFailedSchedulerRunsMoveTheDCRole(t *testing.T) {
+func TestDCRoleMovesIfSchedulerRunsFailButNotIfTheyAreCanceled(t *testing.T) {
 	for err, wantMove := range map[error]bool{errors.New("connection refused"): true, context.Canceled: false} {
 		c := formed(t, 2, fencing3())
 		old := c.dc()
@@ -54,7 +54,7 @@ func TestExecutorOrCIBOutageCausesPromptFencing(t *testing.T) {
 	}
 }
 
-func TestCrashLoopingExecutorIsEscalated(t *testing.T) {
+func TestNodeIsFencedIfItsExecutorKeepsCrashing(t *testing.T) {
 	c := formed(t, 4, fencing3())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	for range 14 {
@@ -74,7 +74,7 @@ func TestCIBOutageStopsResourcesWhenFencingIsDisabled(t *testing.T) {
 	c.waitFor("recovery", 30*time.Second, func() bool { return !n.crm && c.runningOn("r0") != n.name && c.allRunning() })
 }
 
-func TestNodeInMaintenanceModeDoesNotWithdraw(t *testing.T) {
+func TestNodeInMaintenanceModeStaysInTheClusterWithoutItsExecutor(t *testing.T) {
 	c := formed(t, 6, fencing3())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.setAttr(n.name, "maintenance", "true")

@@ -39,8 +39,8 @@ func (c *cluster) wantWatchdog(uuid string, timeout time.Duration, note string) 
 }
 
 func TestCleanShutdownClearsWatchdog(t *testing.T) {
-	// One of the three nodes is the DC. When that node leaves, the next DC must clear its
-	// watchdog record.
+	// Each node leaves in turn, so one run covers the DC. When the DC leaves, its
+	// successor must clear the old DC's watchdog record.
 	for i, uuid := range []string{"1", "2", "3"} {
 		c := formed(t, 1, byWatchdogs())
 		c.runFor(5 * time.Second)

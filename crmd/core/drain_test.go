@@ -83,8 +83,8 @@ func TestLoneNodeShutsDownWithoutDelay(t *testing.T) {
 	n := c.nodes[0]
 	n.shutDown()
 	c.waitFor("shutdown", time.Second, n.left)
-	// The node must also shut down at once if the request arrives before the node has
-	// become the DC.
+	// The node must also shut down at once if it is asked to do so before it has become
+	// the DC.
 	c = newCluster(t, 781, 3, plain())
 	c.boot(0)
 	n = c.nodes[0]

@@ -76,8 +76,8 @@ func (c *Core) electionTimedOut() {
 	v.Send(&wire.Message{Force: &wire.Force{Round: v.Election.Round()}})
 }
 
-// onForce decides a round in which a member has not voted. All members receive the request at the same point of
-// the message order, so they choose the same DC.
+// onForce decides an election round in which a member has not voted. All members have
+// received the same votes when this request arrives, so they choose the same DC.
 func (c *Core) onForce(f *wire.Force) {
 	if f.Round != c.view.Election.Round() {
 		return
@@ -119,8 +119,8 @@ func (c *Core) cannotStore(n *peer.Node) bool {
 	return c.view.Seen.Attr(n.UUID(), cib.AttrStorage) != ""
 }
 
-// unfitRecently is the reason to avoid the DC role after a daemon outage has ended. It is
-// the weakest such reason, because the daemons work again.
+// unfitRecently is the reason that a node gives for avoiding the DC role after a daemon
+// outage has ended. It is the weakest reason, because the daemons work again.
 const unfitRecently = "one of its daemons was unusable recently"
 
 // unfitReason returns why this node should not be the DC, or "" if there is no such reason.
@@ -143,7 +143,8 @@ func (c *Core) unfitReason() string {
 	return ""
 }
 
-// handOver starts an election if this node is the DC, is unfit for that role, and another node may be fit.
+// handOver starts an election if this node is the DC but is unfit for that role, and
+// another node may be fit for it.
 func (c *Core) handOver() {
 	v := c.view
 	why := c.unfitReason()

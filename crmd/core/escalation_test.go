@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-func TestNoNodeWithdrawsIfAllNodesLoseTheirCIB(t *testing.T) {
+func TestNoNodeLeavesTheClusterIfAllNodesLoseTheirCIB(t *testing.T) {
 	for _, config := range []string{plain(), fencing3()} {
 		c := formed(t, 42, config)
 		for _, n := range c.nodes {
@@ -30,7 +30,7 @@ func TestNoNodeWithdrawsIfAllNodesLoseTheirCIB(t *testing.T) {
 	}
 }
 
-func TestWithdrawalStopsQuorumIndependentResources(t *testing.T) {
+func TestResourceThatNeedsNoQuorumDoesNotBlockRecoveryFromACIBOutage(t *testing.T) {
 	for _, meta := range []string{`name="requires" value="nothing"`, `name="is-managed" value="false"`} {
 		location := `<constraints><rsc_location id="l0" rsc="r0" node="node2" score="100"/>` +
 			`<rsc_location id="l1" rsc="r1" node="node2" score="100"/></constraints>`
@@ -43,7 +43,7 @@ func TestWithdrawalStopsQuorumIndependentResources(t *testing.T) {
 	}
 }
 
-func TestControllerRestartDoesNotPreventCrashLoopFencing(t *testing.T) {
+func TestNodeWithACrashingDaemonIsFencedDespiteAControllerRestart(t *testing.T) {
 	c := formed(t, 44, fencing3())
 	n := c.nodeRunning("r0")
 	for i := range 150 {

@@ -31,7 +31,7 @@ func slowR0(action string) string {
 	return strings.Replace(preferNode(fencing3(), "node3", "r0"), `<op id="r0m"`, op+`<op id="r0m"`, 1)
 }
 
-func TestRefreshAfterControllerRestartDuringStart(t *testing.T) {
+func TestControllerRestartAndRefreshDuringAStartCauseNoFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, slowR0("start")).bootAndRest()
 	c.slow["r0 start"] = 8 * time.Minute
 	c.dies("r0")
@@ -42,7 +42,7 @@ func TestRefreshAfterControllerRestartDuringStart(t *testing.T) {
 	c.runUnfenced(9 * time.Minute)
 }
 
-func TestExecutorDiesAfterControllerRestartDuringStop(t *testing.T) {
+func TestControllerAndExecutorCrashesDuringAStopCauseNoFencing(t *testing.T) {
 	c := newCluster(t, 2, 3, slowR0("stop")).bootAndRest()
 	c.slow["r0 stop"] = 2 * time.Minute
 	c.setAttr("node3", "standby", "on")
@@ -55,7 +55,7 @@ func TestExecutorDiesAfterControllerRestartDuringStop(t *testing.T) {
 	c.runUnfenced(5 * time.Minute)
 }
 
-func TestShutdownWhileHistoryIsUnknown(t *testing.T) {
+func TestShutdownStopsAResourceWhoseHistoryWasErased(t *testing.T) {
 	for _, how := range []string{"refresh", "lrmd"} {
 		for i := range 3 {
 			t.Run(fmt.Sprint(how, i), func(t *testing.T) {
@@ -100,7 +100,7 @@ func orderedPromotion(t *testing.T) (*cluster, *simNode) {
 	return c, c.nodeRunning(promotedOf(cloned))
 }
 
-func TestMonitorSurvivesOrderedRepromotion(t *testing.T) {
+func TestInstanceIsStillMonitoredAfterAnOrderConstraintPromotesItAgain(t *testing.T) {
 	c, _ := orderedPromotion(t)
 	c.dies("r2")
 	c.runUnfenced(2 * time.Minute)
@@ -173,7 +173,7 @@ func TestRefreshDuringMetadataCallKeepsMonitor(t *testing.T) {
 	n := c.nodes[2]
 	c.killCRM(2, 100*time.Millisecond)
 	c.runFor(time.Minute)
-	n.last["meta"] = c.now + 2*time.Second // the agent's meta-data action takes that long
+	n.last["meta"] = c.now + 2*time.Second // the agent's meta-data action takes 2 s
 	c.modify("resources", `<primitive id="r0"><operations><op id="r0m" name="monitor" interval="5s"/></operations></primitive>`)
 	c.runFor(time.Second)
 	c.startRefresh("r0")

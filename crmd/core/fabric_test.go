@@ -32,7 +32,8 @@ func fabric(level string) string {
 	).Replace(cutsOff(fencing3()))
 }
 
-// isDevice reports whether a resource is a fence device, which moves without waiting for fencing.
+// isDevice reports whether a resource is a fence device. Such a resource may start
+// elsewhere before its former node is fenced.
 func isDevice(rsc string) bool { return rsc == "fence" || rsc == "port" }
 
 func deviceParameter(name, value string) string {

@@ -44,7 +44,7 @@ func (c *cluster) bootsWithout(i int) {
 }
 
 // deviceLies makes all fence devices report success without acting, for a while. The
-// devices still work against partitioned nodes, because the cluster could not detect a
+// devices still really fence a partitioned node, because the cluster could not detect a
 // false success for such a node.
 func (c *cluster) deviceLies(int) {
 	c.tracef("fence devices lie")

@@ -31,8 +31,8 @@ func (c *cluster) noPending() {
 	}
 }
 
-// fencing reports whether the DC has a fencing in progress. That is possible even in an
-// idle cluster if a device answers late.
+// The fencing method reports whether the DC has a fencing in progress. Even an idle
+// cluster can have one if a device answers late.
 func (c *cluster) fencing() bool {
 	return slices.ContainsFunc(c.dc().core.FenceHistory("*"), func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending })
 }
@@ -168,8 +168,9 @@ func TestFencingHistoryIsClearedOnAllNodes(t *testing.T) {
 	}
 }
 
-// The machine reboots and joins before its fence device answers. It must not be marked as down, told to stay out
-// or fenced by a retry. It must be fenced when it is lost again.
+// The machine reboots and joins before its fence device answers. It must not be marked as
+// down, told to stay out of the cluster, or fenced by a retry. If it is lost again later,
+// it must be fenced again.
 func TestRebootedNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	for seed := range uint64(12) {
 		c := formed(t, 610+seed, fencing3())

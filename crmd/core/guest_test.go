@@ -9,12 +9,13 @@ import (
 	"time"
 )
 
-func TestGuestFailureDuringConnectCausesNoBan(t *testing.T) {
+func TestGuestThatFailsWhileConnectingIsNotBannedFromItsHost(t *testing.T) {
 	for seed := range uint64(5) {
 		c, _ := formedWithRemotes(t, seed, "")
 		inner := c.remote("inner")
 		host := inner.far.host
-		// After the guest's next monitor, the executor ends the wait with the result "not running".
+		// The start of the connection waits until after the guest's next monitor, and then
+		// returns "not running".
 		c.failures["inner start "+host.name], c.slow["inner start"] = 7, 11*time.Second
 		c.crashRemote(inner)
 		c.waitFor("it boots", time.Minute, func() bool { return inner.up })

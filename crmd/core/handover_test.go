@@ -10,7 +10,7 @@ import (
 
 // The migration is abandoned, so r0 must stop on both nodes and start again on the remote
 // node "far". Meanwhile the connection to "far" must move off the node that shuts down.
-func TestRemoteConnectionHostShutsDownDuringAMigration(t *testing.T) {
+func TestMigratingResourceIsRecoveredWhenTheRemoteConnectionHostShutsDown(t *testing.T) {
 	c := midMigration(t, "far")
 	c.wantR0On("far")
 	holder := c.nodes[c.holderOf(c.remote("far"))]

@@ -75,7 +75,7 @@ func (c *cluster) stopStack(n *simNode) {
 	c.runFor(time.Minute)
 }
 
-func TestEarlierFencingDoesNotCoverALaterBoot(t *testing.T) {
+func TestEarlierFencingDoesNotCountAfterTheNodeReboots(t *testing.T) {
 	c := formedOnNode3(t, 2)
 	c.crash(2)
 	c.runFor(10 * time.Second)
@@ -88,7 +88,7 @@ func TestEarlierFencingDoesNotCoverALaterBoot(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestStatusLossFencesOnlyNodesWithActiveResources(t *testing.T) {
+func TestStoppedNodeIsFencedAfterTheStatusSectionIsErasedOnlyIfItLeftResourcesActive(t *testing.T) {
 	for want, maintenance := range []string{"false", "true"} {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", maintenance)
@@ -133,7 +133,7 @@ func TestFencingSucceedsAfterAVeryFastReboot(t *testing.T) {
 	}
 }
 
-func TestRebootFailsUnlessADeviceConfirmsIt(t *testing.T) {
+func TestRebootRequestFailsUnlessAFenceDeviceConfirmsIt(t *testing.T) {
 	for _, seed := range []uint64{2, 3} { // with and without boot IDs
 		c := formedOnNode3(t, seed)
 		c.deadDevice = "fence"

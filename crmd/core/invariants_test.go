@@ -20,7 +20,7 @@ import (
 
 // These constants say how long a temporary violation of an invariant is tolerated.
 const (
-	newsTake  = time.Second      // until all controllers of a ring have received a change
+	newsTake  = time.Second      // long enough for all controllers of a ring to receive a change
 	twoDCsFor = 10 * time.Second // long enough for an election that restarts
 )
 

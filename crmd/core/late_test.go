@@ -10,8 +10,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// rebootDuringFencing returns a cluster in which node3 has rebooted and joined, while the device that was ordered
-// to fence its former boot has 7 s left until it answers.
+// rebootDuringFencing returns a cluster in which node3 has been fenced, has rebooted and
+// has joined again. The fence device has not answered yet, and will do so in 7 s.
 func rebootDuringFencing(t *testing.T, seed uint64, strays ...string) *cluster {
 	t.Helper()
 	c := formedOnNode3(t, seed)

@@ -120,8 +120,9 @@ func (c *Core) reconcile(replaced bool) {
 		e.Active = e.Down && v.Runs(id)
 		r := v.Nodes.Get(id)
 		r.Reconcile(e, replaced, v.Now.Mono)
-		// A DC of an older release does not clear the cut_off attribute. If the node has a
-		// resource history, it has joined since it was cut off.
+		// A DC of an older release does not clear the cut_off attribute, so the attribute
+		// may be stale. A resource history shows that the node has joined again after it
+		// was cut off.
 		if e.Down && document.Get(state, nodes.CutOffAttr) == "true" && !v.HasHistory(id) {
 			r.AwaitsUnfencing = true
 		}
@@ -142,8 +143,9 @@ func (c *Core) noteIdleNodes() {
 	}
 }
 
-// showsIdle reports whether the CIB shows that nothing is active on a node. A missing history proves nothing,
-// because the status section may have been lost, unless the node was already known to be down.
+// showsIdle reports whether the CIB shows that nothing is active on a node. A node without
+// a history counts as idle only if the CIB marks it as down. The missing history alone
+// proves nothing, because the status section may have been lost.
 func (c *Core) showsIdle(uuid string) bool {
 	v := c.view
 	if !v.HasHistory(uuid) {

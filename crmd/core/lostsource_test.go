@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// An executor that was stopped cleanly remembers nothing, so the source's record of the
-// migration disappears although the source is not fenced.
-func TestMigrationTargetIsProbedAfterSourceHistoryLoss(t *testing.T) {
+// An executor loses its history when it is stopped cleanly. The record of the migration
+// therefore disappears from the source node, although that node is not fenced.
+func TestMigrationTargetIsProbedAfterTheSourceLosesItsHistory(t *testing.T) {
 	for _, target := range []string{"node2", "far"} {
 		t.Run(target, func(t *testing.T) {
 			c := midMigration(t, target)

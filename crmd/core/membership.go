@@ -67,7 +67,7 @@ func (c *Core) configChange(cc *messaging.ConfigChange) {
 		}
 	}
 	if len(cc.Joined) > 0 {
-		v.Fences.Outdate("") // The newcomers may have been in a partition with the target of a fencing.
+		v.Fences.Outdate("") // The new members may have been in the same partition as a fencing target.
 		c.beginRound(roundName(cc))
 	} else {
 		v.Election.Shrink(cc.Members)
@@ -130,7 +130,7 @@ func (c *Core) armGrace() {
 	}
 }
 
-// graceOver stops waiting for controllers that did not come back.
+// graceOver stops waiting for controllers that were not restarted within the grace period.
 func (c *Core) graceOver() {
 	v := c.view
 	for _, n := range v.Peers.All() {

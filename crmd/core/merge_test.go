@@ -61,7 +61,7 @@ func TestAllNodesJoinAfterPartitionsMerge(t *testing.T) {
 	}
 }
 
-// The join is retried whichever of its messages is lost.
+// The join is retried no matter which of its messages is lost.
 func TestJoinIsRetriedAfterALostMessage(t *testing.T) {
 	lost := map[string]func(*wire.Message) bool{
 		"offer":   func(m *wire.Message) bool { return m.Offer != nil && len(m.Offer.To) > 0 },

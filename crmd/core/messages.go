@@ -16,7 +16,7 @@ import (
 func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	n := c.view.Peers.ByMember(from)
 	if n == nil {
-		return // The sender has left the group since.
+		return // The sender has already left the group.
 	}
 	c.view.Record(n).Heard()
 	c.view.Fences.Outdate(n.Name)
@@ -34,7 +34,7 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 			c.noteMissedJoins()
 		}
 	case m.FenceEvent != nil:
-		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending { // Ignore a fencing that a former DC begins, because it would never end.
+		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending { // Only the current DC may begin a fencing. One begun by a former DC would never end.
 			c.onFenceEvent(fencing.Event(*m.FenceEvent))
 		}
 	case m.FenceHistory != nil:

@@ -22,7 +22,7 @@ func powerAndDisk(level string) string {
 	).Replace(fencing3())
 }
 
-func TestLateCombinedFencingDoesNotAffectTheNextBoot(t *testing.T) {
+func TestLatePowerAndStorageFencingDoesNotAffectTheRebootedNode(t *testing.T) {
 	for _, level := range []string{"fence,port", "port,fence"} {
 		c := newCluster(t, 2, 3, powerAndDisk(level)).bootAndRest()
 		c.fenceRuns = nil

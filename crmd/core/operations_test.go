@@ -60,7 +60,7 @@ func TestCanceledStopDoesNotSatisfyAnOrderConstraint(t *testing.T) {
 	c.runUnfenced(time.Minute)
 }
 
-func TestSelfStopDemotesAndKeepsOrderAfterRefresh(t *testing.T) {
+func TestFencedNodeDemotesAndStopsItsResourcesInOrderAfterARefresh(t *testing.T) {
 	c := newCluster(t, 3, 3, "")
 	c.withServices()
 	c.config = cutsOff(c.config)
@@ -77,7 +77,7 @@ func TestSelfStopDemotesAndKeepsOrderAfterRefresh(t *testing.T) {
 	}
 }
 
-func TestActionForUnreachableGuestBacksOff(t *testing.T) {
+func TestActionForAnUnreachableGuestIsRetriedWithBackoff(t *testing.T) {
 	c, _ := formedWithRemotes(t, 1, "")
 	c.fenceOK = func(string) bool { return false }
 	c.killCRM(c.remote("inner").far.host.i, time.Hour)

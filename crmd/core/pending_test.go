@@ -206,9 +206,9 @@ func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
 	c.waitFor("recovery of r0", time.Minute, c.runsOnce("r0"))
 }
 
-// A new controller rebuilds its history from the executor, which has fewer records than
-// were written to the CIB.
-func TestMonitorFailureCountsAfterControllerRestart(t *testing.T) {
+// A new controller rebuilds its history from the executor. The executor keeps fewer
+// records than the previous controller wrote to the CIB.
+func TestMonitorFailureIsCountedAfterAControllerRestart(t *testing.T) {
 	c := formed(t, 9, preferNode(fencing3(), "node3", "r0"))
 	c.runFor(time.Minute)
 	n := c.nodes[2]

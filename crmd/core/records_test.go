@@ -24,7 +24,8 @@ func TestShutdownLockPinsResourcesToANode(t *testing.T) {
 		n.shutDown()
 		c.waitFor("drain", 5*time.Second, n.left)
 		c.crash(n.i)
-		// Without the shutdown lock, the resource would not return to its node.
+		// Without the shutdown lock, the constraint below would keep r0 from returning to
+		// its node.
 		c.runFor(2 * time.Second)
 		c.modify("constraints", `<rsc_location id="rather-not" rsc="r0" node="`+c.dc().name+`" score="5"/>`)
 		if c.runFor(time.Minute); c.runningOn("r0") != "" {
@@ -73,7 +74,7 @@ func TestUnfencingRepeatsOnlyAfterAParameterChange(t *testing.T) {
 	want(2)
 }
 
-func TestRestartedWatchDoesNotRepeatOldResults(t *testing.T) {
+func TestUnchangedExecutorSnapshotCausesNoSchedulerRun(t *testing.T) {
 	c := formed(t, 8, plain())
 	graphs := c.graphs
 	for _, n := range c.nodes {

@@ -83,7 +83,7 @@ func TestCleanupOfAContainerDoesNotFenceItsGuest(t *testing.T) {
 	})
 }
 
-func TestRunningResourcesPreventRemoteNodeUnfencing(t *testing.T) {
+func TestRemoteNodeIsNotUnfencedWhileItRunsResources(t *testing.T) {
 	fence := func(c *cluster) { c.dc().do(step.Fence{Token: 1 << 41, Node: "far", Action: "off"}) }
 	for name, cause := range map[string]func(c *cluster){
 		"operator fences it": fence,
@@ -150,7 +150,7 @@ func TestAGuestWithoutAHistoryMayStillRunResources(t *testing.T) {
 	}
 }
 
-func TestABlockedGuestDoesNotStopAnotherRemoteNode(t *testing.T) {
+func TestBlockedGuestDoesNotStopResourcesOnAnotherRemoteNode(t *testing.T) {
 	check := func(c *cluster) {
 		if c.runFor(10 * time.Minute); c.runningOn("r0") == "" {
 			c.fatalf("the healthy r0 was stopped on far and runs nowhere; the fence device runs on %d nodes", c.running("fence"))

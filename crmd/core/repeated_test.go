@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// The stop is repeated because the executor died. The second attempt succeeds while the network is
-// down, and the controller learns of that from the snapshot of a third executor.
+// The stop is repeated because the executor died. The second attempt succeeds while the
+// network is down. The controller learns of that success only from the snapshot that the
+// executor sends after another restart.
 func TestResultOfRepeatedStopSurvivesAnotherExecutorRestart(t *testing.T) {
 	c, far := formedWithRemotes(t, 1, "")
 	c.slow["r0 stop"] = 2 * time.Second

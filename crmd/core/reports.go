@@ -29,8 +29,8 @@ func (c *Core) ringLimit() time.Duration {
 }
 
 // applyFencing updates the target's lifecycle record with a fencing result, and returns
-// the result. It sets the Back field if the result is about an earlier boot of the target.
-// The "ordered" argument is the time at which the first device was told to act.
+// the result. It sets the result's Back field if the target has rebooted since the
+// fencing. The "ordered" argument is the time at which the first device was told to act.
 func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
@@ -72,9 +72,10 @@ func (c *Core) reportOf(e fencing.Event) nodes.Report {
 	}
 }
 
-// confirmLate handles a fencing result that arrived after its target had rebooted. If the
-// node is now lost and the result also applies to the new boot, confirmLate marks the node
-// as fenced and returns true.
+// confirmLate handles a fencing result that arrived after its target had rebooted. The
+// device may have switched off the rebooted machine; see [nodes.Record.ConfirmLate]. If
+// the node is now lost and the result explains the loss, confirmLate marks the node as
+// fenced and returns true.
 func (c *Core) confirmLate(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)

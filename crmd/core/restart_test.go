@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// The executor dies while a resource moves, with or without the controller. Its current operation then has no
-// result, which must not count as a failure.
+// The executor dies while a resource moves, either alone or together with the controller.
+// The running operation then has no result, and must not count as failed.
 func TestExecutorCrashDuringAnOperationCausesNoFencing(t *testing.T) {
 	for seed := range uint64(40) {
 		c := formed(t, 1300+seed, fencing3())

@@ -11,7 +11,7 @@ import (
 
 func (c *cluster) nodeRunning(rsc string) *simNode { return c.nodes[c.runningOn(rsc)[4]-'1'] }
 
-func TestMigrationTargetWaitsBeforeLeaving(t *testing.T) {
+func TestResourceIsRecoveredWhenItsMigrationTargetShutsDown(t *testing.T) {
 	c := newCluster(t, 1, 3, strings.Replace(fencing3(), `<operations><op id="r2m"`,
 		`<meta_attributes id="r2a"><nvpair id="r2a1" name="allow-migrate" value="true"/></meta_attributes>
 		<operations><op id="r2m"`, 1))
@@ -37,7 +37,7 @@ func TestMigrationTargetWaitsBeforeLeaving(t *testing.T) {
 	c.runFor(time.Minute)
 }
 
-func TestInfinitePriorityWaitsForFencing(t *testing.T) {
+func TestResourceWithInfinitePriorityWaitsForFencing(t *testing.T) {
 	c := formed(t, 4, strings.Replace(fencing3(), `<operations><op id="r0m"`,
 		`<meta_attributes id="p"><nvpair id="p1" name="priority" value="INFINITY"/></meta_attributes>
 		<operations><op id="r0m"`, 1))
@@ -48,7 +48,7 @@ func TestInfinitePriorityWaitsForFencing(t *testing.T) {
 	c.waitFor("recovery", time.Hour, c.allRunning)
 }
 
-func TestMonitorFailureCountsAfterClockStep(t *testing.T) {
+func TestMonitorFailureIsCountedAfterTheClockJumps(t *testing.T) {
 	defer func(was time.Time) { epoch = was }(epoch)
 	c := formed(t, 9, fencing3())
 	c.runFor(time.Minute)

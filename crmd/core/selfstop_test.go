@@ -49,7 +49,7 @@ func (c *cluster) awaitAgent(n *simNode, rsc, action string, within time.Duratio
 	return found
 }
 
-func TestSelfStopAfterRefreshPassesParameters(t *testing.T) {
+func TestFencedNodePassesParametersToItsStopsAfterARefresh(t *testing.T) {
 	c := newCluster(t, 2, 3, withAddress(preferNode(cutsOff(fencing3()), "node3", "r0")))
 	c.bootAndRest().startRefresh("")
 	c.runFor(time.Minute)
@@ -60,7 +60,7 @@ func TestSelfStopAfterRefreshPassesParameters(t *testing.T) {
 	}
 }
 
-func TestSelfStopStopsGuestResourcesBeforeTheContainer(t *testing.T) {
+func TestFencedHostStopsGuestResourcesBeforeTheContainer(t *testing.T) {
 	for name, fails := range map[string]bool{"stop succeeds": false, "stop fails": true} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := formedWithRemotes(t, 1, "")

@@ -87,7 +87,7 @@ func (n *simNode) effect(e step.Action) {
 				n.do(step.TimerFired{Name: e.Name})
 			}
 		})
-	case step.StopCompute: // The simulated run still answers, and does not delay the next one.
+	case step.StopCompute: // A canceled scheduler run still answers, but does not delay the next run.
 		delete(n.last, "pengine")
 	case step.StopTimer:
 		n.timers[e.Name]++

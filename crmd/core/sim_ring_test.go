@@ -166,8 +166,9 @@ func (c *cluster) ringGoesOn() {
 	}
 }
 
-// The notice method reports a partition to the members before healing it, if any member
-// has missed a message. A real ring never loses a message without a membership change.
+// The notice method is called before a partition heals. If any member has missed a
+// message, it reports the partition to the members. A real ring never loses a message
+// without a membership change.
 func (c *cluster) notice() {
 	if c.missed {
 		c.membership()

@@ -42,7 +42,8 @@ type cluster struct {
 	// CIB writes are blocked until the time in the stalls field. This simulates a broken
 	// ring whose members have not noticed the break yet.
 	stalls time.Duration
-	// ringWaits delays the next ring until a member whose daemon died has returned or timed out.
+	// If ringWaits is set and a member's messaging daemon dies, the next ring forms only
+	// after that member has returned or timed out.
 	ringWaits bool
 	postponed []func()
 	missed    bool        // a member has missed a message from its group
@@ -86,14 +87,14 @@ type cluster struct {
 	told       []string           // the alerts that were sent, each with its sender
 	change     change             // the last CIB change, cached
 	series     operation.Series
-	// The field computing is the extra time that each scheduler run takes.
+	// The "computing" field is the extra time that each scheduler run takes.
 	computing time.Duration
 	// The sick map holds the running resources whose monitors fail.
 	sick map[string]bool
-	// The field hangs holds the operations that never finish, as "RSC ACTION NODE".
+	// The "hangs" map holds the operations that never finish, as "RSC ACTION NODE".
 	hangs map[string]bool
-	// The following fields support the checks. The map reasons holds the time of each node's latest cause for
-	// fencing.
+	// The following fields support the checks. The "reasons" map holds the time at which
+	// there was last a cause to fence each node.
 	judged           bool // a fencing without a cause fails the test
 	reasons          map[string]time.Duration
 	named            map[string]time.Duration // when a log last named a cause for fencing each node

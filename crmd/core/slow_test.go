@@ -65,7 +65,7 @@ func TestRefreshDoesNotRestartResourcesOrderedAfterPromotion(t *testing.T) {
 
 // Operations take seconds while resources are moved and refreshed and daemons are killed.
 // None of that is a reason to fence a node.
-func TestRandomChangesDuringSlowOperations(t *testing.T) {
+func TestRandomChangesDuringSlowOperationsCauseNoFencing(t *testing.T) {
 	eachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		c := formedWithServices(t, seed, func(config string) string {
 			if seed%2 == 0 {

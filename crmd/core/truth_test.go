@@ -203,8 +203,8 @@ func TestNodeWithoutMessagingStopsResourcesInTime(t *testing.T) {
 	}
 }
 
-// The DC records that an operation has timed out. The node does not know that record, but a cleanup must still
-// remove it.
+// The DC records that an operation has timed out. The node that ran the operation is
+// unaware of that record, but a cleanup must still remove it.
 func TestCleanupRemovesTimeoutsRecordedByTheDC(t *testing.T) {
 	c := formed(t, 990, plain())
 	on := c.runningOn("r0")

@@ -13,7 +13,7 @@ import (
 )
 
 // A lost node is known to have no watchdog. Then the status section is replaced.
-func TestMissingWatchdogIsRememberedAfterStatusLoss(t *testing.T) {
+func TestMissingWatchdogIsRememberedAfterTheStatusSectionIsErased(t *testing.T) {
 	c := newCluster(t, 11, 3, withOption(byWatchdogs(), "no-quorum-policy", "freeze"))
 	for i, n := range c.nodes {
 		n.noWatchdog = i == 2
@@ -49,7 +49,8 @@ func TestFrozenMinorityStartsNothingUnderWatchdogFencing(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// The stacks are stopped in maintenance mode, which disarms the watchdogs. One of them is not started again.
+// All nodes stop their cluster stacks in maintenance mode, which disarms their watchdogs.
+// One node does not start its stack again.
 func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
 	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)

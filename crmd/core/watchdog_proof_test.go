@@ -76,7 +76,7 @@ func TestWatchdogFencingWaitsForTheLongerLease(t *testing.T) {
 	c.waitFor("recovery", 3*time.Minute, func() bool { return c.resets == 1 && c.allRunning() })
 }
 
-func TestOptionChangeWithoutQuorumKeepsTheWatchdogArmed(t *testing.T) {
+func TestNodeWithoutQuorumCannotDisarmItsWatchdogByChangingClusterOptions(t *testing.T) {
 	for _, option := range [][2]string{{"stonith-watchdog-timeout", "0"}, {"no-quorum-policy", "ignore"}} {
 		c := armedCluster(t, withOption(byWatchdogs(), "no-quorum-policy", "freeze"))
 		n := c.nodeRunning("r0")
@@ -87,7 +87,7 @@ func TestOptionChangeWithoutQuorumKeepsTheWatchdogArmed(t *testing.T) {
 	}
 }
 
-func TestOptionChangeWithQuorumDisarmsTheWatchdog(t *testing.T) {
+func TestSettingTheWatchdogTimeoutToZeroWithQuorumDisarmsTheWatchdog(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
 	c.dc().changeOption("stonith-watchdog-timeout", "0")
 	c.runFor(time.Minute)

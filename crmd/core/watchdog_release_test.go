@@ -30,7 +30,7 @@ func (n *simNode) eraseStatus() {
 }
 
 // In maintenance mode, node3's messaging daemon dies, and its stack is then stopped.
-func TestStopWithoutMessagingLeavesTheWatchdogArmed(t *testing.T) {
+func TestShutdownWithoutAMessagingDaemonLeavesTheWatchdogArmed(t *testing.T) {
 	c := armedCluster(t, withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "30s"))
 	c.setRingTimeouts(3 * time.Second)
 	c.pinToNode3()
@@ -65,7 +65,7 @@ func TestPartitionDuringMaintenanceShutdownDuplicatesNoResource(t *testing.T) {
 }
 
 // node1 is cut off while node3 stops in maintenance mode and stores watchdog-unarmed.
-func TestUnarmedAttributeOverridesAnOlderWatchdogState(t *testing.T) {
+func TestWatchdogUnarmedAttributeOverridesAnOlderNodeState(t *testing.T) {
 	c := armedCluster(t, byWatchdogs())
 	c.pinToNode3()
 	c.setAttr("node1", "standby", "on")
@@ -97,7 +97,7 @@ func TestUnarmedAttributeOverridesAnOlderWatchdogState(t *testing.T) {
 }
 
 // node3 has recorded sbd=none. The status section is lost while it is cut off.
-func TestMissingSBDIsRememberedAfterStatusLoss(t *testing.T) {
+func TestMissingSBDIsRememberedAfterTheStatusSectionIsErased(t *testing.T) {
 	c := withSBD(t, withOption(fencing3(), "no-quorum-policy", "freeze"), "lrmd")
 	c.nodes[2].sbd.watcher = ""
 	c.pinToNode3()

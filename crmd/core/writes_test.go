@@ -34,8 +34,8 @@ func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 	}
 }
 
-// A write can return the version of a document that has since been replaced, for example when partitions merge.
-// The new document may never reach that version.
+// A write can return a version of a CIB that has been replaced in the meantime, for
+// example because partitions merged. The new CIB may never reach that version.
 func TestDCDoesNotWaitForAReplacedCIBVersion(t *testing.T) {
 	c := formed(t, 1210, eachSecond(plain()))
 	c.dc().do(step.WriteDone{Token: 1 << 40, Version: cib.Version{Epoch: 1 << 30}})

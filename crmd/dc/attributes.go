@@ -39,7 +39,8 @@ func (s *nodeStates) cancelExpiry(n *peer.Node, boot string) {
 	}
 }
 
-// expireAttributes drops the attributes of nodes that did not come back.
+// expireAttributes deletes the transient attributes of nodes that have not rejoined within
+// the grace period.
 func (s *nodeStates) expireAttributes() {
 	for _, n := range s.Peers.All() {
 		a := &s.Record(n).Attributes

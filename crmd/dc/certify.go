@@ -143,9 +143,9 @@ func (ce *certifier) waivesPromoted(rsc, node string, pending bool) bool {
 	})
 }
 
-// migratedTo returns the record of a resource's migration to an online node, provided that
-// the node has run no operation on the resource since. In that case the resource may be
-// running on that node.
+// migratedTo returns the record of a resource's migration to an online node, if the
+// migration is newer than the node's last operation on the resource. The resource may then
+// be running on that node.
 func (ce *certifier) migratedTo(rsc, uuid, name string) *etree.Element {
 	if n := ce.Peers.ByUUID(uuid); (n == nil || !n.Online()) && len(ce.Holders(name)) == 0 {
 		return nil

@@ -169,7 +169,7 @@ func (t *transitions) onEvent(e event) {
 		t.noteFailure(e, false, false)
 		t.unexpectedResult("foreign event: ", e)
 		if e.interval == "0" && t.computing != 0 {
-			t.invalidate("foreign event: " + e.opKey) // the scheduler saw it as pending
+			t.invalidate("foreign event: " + e.opKey) // the current scheduler run saw the operation as pending
 		}
 	default:
 		t.noteFailure(e, false, false)

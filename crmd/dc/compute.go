@@ -59,7 +59,8 @@ func (t *transitions) maybeCompute() {
 	t.Input(fsa.InPECalc, t.why)
 	t.computing, t.pending, t.stale, t.deferred = t.NextToken(), false, false, 0
 	if !t.settled {
-		// A later DC must not wait for booting nodes again.
+		// Announce that the startup wait is over, so that a later DC does not wait for
+		// booting nodes again.
 		t.settled = true
 		t.Send(&wire.Message{Offer: &wire.Offer{Settled: true}})
 	}

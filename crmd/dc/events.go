@@ -68,7 +68,8 @@ func (d *Controller) NodeGone(n *peer.Node, why messaging.Reason) {
 	d.transitions.invalidate("node " + n.Name + " left")
 }
 
-// ControllerLost handles a node of the ring whose controller did not come back.
+// ControllerLost handles a node that is still in the ring, but whose controller was not
+// restarted within the grace period.
 func (d *Controller) ControllerLost(n *peer.Node) {
 	d.Log(step.Warn, "the controller of a node did not come back", "node", n.Name)
 	d.transitions.invalidate("controller of " + n.Name + " lost")

@@ -42,7 +42,7 @@ func (f *fencer) adoptFencing() {
 	}
 }
 
-// isFenced reports whether a node was fenced and has not been seen since.
+// isFenced reports whether a node was fenced and has shown no sign of life afterward.
 func (f *fencer) isFenced(n *peer.Node) bool {
 	return n != nil && f.Record(n).IsFenced()
 }
@@ -100,7 +100,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	}
 	if n := f.Peers.ByName(target); action != "on" && n != nil && f.Record(n).Is(nodes.Unconfirmed) {
 		f.Log(step.Info, "the node has just been fenced; waiting for it to leave the ring", "target", target)
-		return // the outcome of that fencing confirms the action
+		return // the outcome of the earlier fencing confirms this action
 	}
 	if action == "on" && !f.MayUnfence() {
 		f.Log(step.Info, "postponing unfencing until this partition has quorum", "target", target)
@@ -108,7 +108,8 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		return
 	}
 	if n := f.Peers.ByName(target); action == "on" && n != nil && f.joins.phase(n.Member) != join.Confirmed {
-		// Resources may still run on the node. They must stop before it regains access to the disks.
+		// Resources may still run on the node. They must stop before the node regains
+		// access to the disks.
 		f.Log(step.Info, "postponing unfencing until the node has joined", "target", target)
 		f.transitions.skip(a)
 		return

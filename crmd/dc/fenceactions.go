@@ -108,7 +108,7 @@ func (t *transitions) awaitsFencing(r *run, a *graph.Action) bool {
 		return true
 	}
 	if _, failed := t.Fences.Pause(t.Now.Mono, "off", name); failed > 0 {
-		return false // a machine that cannot be fenced may come back by itself
+		return false // fencing has failed, but the machine may become reachable again by itself
 	}
 	for id, f := range r.actions {
 		if f.Kind == graph.CrmEvent && f.Operation == "stonith" && f.OnNode == name && len(f.Downed) > 0 && r.ledger.State(id) < replan.Done {

@@ -16,8 +16,8 @@ import (
 )
 
 // The run type represents the execution of one transition. A new run may begin while
-// actions of the previous run are in flight. The new run then takes over those actions
-// (see the replan package).
+// actions of the previous run are in flight. The new run then takes over those actions;
+// see package replan.
 type run struct {
 	id      int
 	source  string // the file that holds the scheduler's input

@@ -24,8 +24,8 @@ import (
 // related resource until they have ended.
 
 // The inherit method finds the pending operations that the DC is not yet waiting for, and
-// adds them to the run r. The next plan continues that run. If r is nil and such
-// operations exist, the method creates the run.
+// adds them to r. The next plan takes them over from r. If r is nil and such operations
+// exist, the method creates a new [run].
 func (t *transitions) inherit(r *run) *run {
 	awaited := map[string]bool{}
 	if r != nil {
@@ -130,12 +130,13 @@ func (t *transitions) stillPending(f *flight) bool {
 	})
 }
 
-// mayBeQueued reports whether an unanswered action may still be queued in the executor or
-// within its timeout. The timeout begins only when the action's agent starts.
+// mayBeQueued reports whether an unanswered action may still be queued in the executor, or
+// may still be running within its timeout. The timeout begins only when the action's agent
+// starts.
 //
 // A busy executor finishes at least one operation within the longest timeout of its
-// operations, so an action is late only if the executor has been silent for longer than
-// that. The wait is bounded, because the executor's queues are first in, first out.
+// operations. An action is therefore late only if the executor has been silent for longer
+// than that. The wait is bounded, because the executor's queues are first in, first out.
 func (t *transitions) mayBeQueued(r *run, f *flight) bool {
 	if n := nodeOf(t.Cluster, f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
 		return false

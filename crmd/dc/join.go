@@ -45,7 +45,7 @@ func (j *joins) offerNewcomers() {
 	}
 	j.Input(fsa.InNodeJoin, "new members have to join")
 	if j.transitions.isComputing() {
-		j.transitions.invalidate("new members have to join") // the run's input lacks these members
+		j.transitions.invalidate("new members have to join") // the current scheduler run does not know these members
 	}
 	id := j.round.Offer(to)
 	j.Log(step.Info, "join offered", "join_id", id, "members", len(to))
@@ -197,9 +197,9 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 	j.advance()
 }
 
-// hasHistory reports whether the CIB holds the operation history that a node has reported. If it does
-// not, the node must write the history itself, because the DC's copy may be older than a result that
-// the node has written since.
+// hasHistory reports whether the CIB holds the operation history that a node has reported.
+// If the two differ, the node must write the history itself. The DC could overwrite a
+// result that the node wrote after sending its report.
 func (j *joins) hasHistory(n *peer.Node, said []byte) bool {
 	lrm, err := document.Parse(said)
 	if err != nil {

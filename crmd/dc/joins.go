@@ -72,7 +72,8 @@ func newJoins(c *view.Cluster, onOffer func()) *joins {
 	}
 }
 
-// crashLoops reports whether a member of the group belongs to a node whose controller keeps dying.
+// crashLoops reports whether a member's node is in a crash loop, which means that its
+// controller keeps dying.
 func (j *joins) crashLoops(m messaging.MemberID) bool {
 	n := j.Peers.ByMember(m)
 	return n != nil && j.Record(n).Is(nodes.CrashLooping)

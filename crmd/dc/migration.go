@@ -21,10 +21,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// If the source of a live migration is lost, the resource can arrive on the target at any time until
-// the source is fenced, even after a stop on the target. The fencing then erases the only record of
-// the migration. The DC therefore deletes the target's history of the resource, which makes the
-// scheduler probe it there before starting it anywhere.
+// If the source of a live migration is lost, the resource can arrive on the target at any
+// time until the source is fenced, even after a stop on the target. The fencing then
+// erases the only record of the migration. The DC therefore deletes the resource's history
+// on the target. The scheduler then probes the resource there before starting it anywhere.
 
 // unprobedAttr is a node_state attribute on the source node of a migration. It lists the
 // migrations whose history on the target still has to be deleted, as space-separated
@@ -124,7 +124,9 @@ func migrateTo(records *etree.Element) *etree.Element {
 	return document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_to")
 }
 
-// targetKnows reports whether the target's own history accounts for a migration.
+// targetKnows reports whether the target's own history is enough to handle a migration
+// safely. That is so if the history is empty, shows the resource as running, or is newer
+// than the migration.
 func (s *nodeStates) targetKnows(m migration, record *etree.Element) bool {
 	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
 	last := history.Last(s.HistoryOf(uuid, m.resource))

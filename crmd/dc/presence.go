@@ -62,7 +62,8 @@ func (s *nodeStates) presence(n *peer.Node) presence {
 	return asSeen
 }
 
-// missingSince returns the time since which a node has been in the ring without a controller that joins.
+// missingSince returns when a node began to be missing. A node is missing if it is in the
+// ring, but its controller is absent or has failed to join.
 func (s *nodeStates) missingSince(n *peer.Node) (since time.Duration, missing bool) {
 	mark := s.Record(n).Missing
 	return mark.At, mark.Set && (!n.Online() || s.joins.isWaived(n.Member))

@@ -48,9 +48,9 @@ func (r *run) passed(id int, known map[int]bool) bool {
 	return known[id]
 }
 
-// noteMaintenance records which remote nodes enter or leave maintenance. Until the CIB shows the
-// change, every graph repeats the event, and a client that waits for an empty graph would wait
-// forever.
+// noteMaintenance records which remote nodes enter or leave maintenance. Without this
+// record, every graph would repeat the maintenance event, and a client that waits for an
+// empty graph would wait forever.
 func (t *transitions) noteMaintenance(g *graph.Graph) {
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {

@@ -41,9 +41,9 @@ func (t *transitions) invalidate(why string) {
 }
 
 // The reconfigured method cancels the scheduler run after a configuration change, unless
-// the last maxStaleRuns runs were also canceled. Using a slightly outdated plan is
-// acceptable: the same happens when a change arrives during a transition, and the next
-// plan follows at once.
+// the last maxStaleRuns runs were also canceled. The slightly outdated plan of such a run
+// is acceptable, because the next plan follows at once. A plan is just as outdated when a
+// change arrives during its transition.
 func (t *transitions) reconfigured(why string) {
 	if t.staleRuns >= maxStaleRuns {
 		t.abort(why)

@@ -57,10 +57,10 @@ func (s *nodeStates) expectedDown(n *peer.Node) bool {
 	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))
 }
 
-// wasLost reports whether a node left the ring unexpectedly and the CIB has not shown it
-// as down since. The CIB must then say that the node is expected to be a member, even if
-// the status section was lost. Otherwise the scheduler would assume that the absent node
-// was shut down cleanly.
+// wasLost reports whether a node left the ring unexpectedly and is not yet shown as down
+// in the CIB. The CIB must say that such a node is expected to be a member, even if the
+// status section was lost. Otherwise the scheduler would assume that the absent node was
+// shut down cleanly.
 func (s *nodeStates) wasLost(n *peer.Node) bool {
 	return s.Record(n).Is(nodes.Lost) && document.Get(s.NodeState(n.UUID()), "expected") != "down"
 }
@@ -161,7 +161,8 @@ func (s *nodeStates) stillMissing() {
 	}
 }
 
-// rewrite retries after the CIB has refused a write, and requests a scheduler run.
+// rewrite repeats the node state updates and node removals after the CIB has refused a
+// write. It also requests a scheduler run.
 func (s *nodeStates) rewrite() {
 	s.dirty = true
 	for _, name := range slices.Sorted(maps.Keys(s.removing)) {

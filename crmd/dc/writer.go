@@ -17,7 +17,7 @@ type writer struct {
 
 	inFlight      map[step.Token]func(cib.Version, error) // handlers of the writes that have no answer yet
 	required      cib.Version                             // the version that shows all answered writes
-	requiredSince time.Duration                           // when required was last raised
+	requiredSince time.Duration                           // when the required version was last raised
 	callbacks     []versionCallback
 	deleting      map[string]int // deletions in progress, by node UUID
 	erasing       map[string]int // erasures of a fenced node's history in progress, by node UUID

@@ -52,10 +52,10 @@ func (l *machine) repeats(res lrmd.Result) bool {
 	return true
 }
 
-// mayRepeat reports whether an operation may be run again. It may not if another operation
-// has since been requested for the resource. A newly started controller repeats only stops
-// and probes, because it does not know the earlier requests or what other nodes have
-// started.
+// mayRepeat reports whether an operation may be run again. An operation is not repeated if
+// a later one has been requested for the same resource. A newly started controller repeats
+// only stops and probes, because it does not know the earlier requests or what other nodes
+// have started.
 func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	switch last := l.asked[op.Resource]; {
 	case last == "":

@@ -14,8 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that is shutting down monitors its request until it has left. It repeats the request if the CIB has lost
-// it, reports what it is waiting for, and gives up after shutdown-escalation.
+// A node that is shutting down keeps checking its shutdown request until it has left. It
+// repeats a request that the CIB has lost, reports what the shutdown is waiting for, and
+// gives up after shutdown-escalation.
 
 // The intervals and limits of a shutdown.
 const (

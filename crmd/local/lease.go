@@ -12,28 +12,29 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node's quorum view does not prove that the other nodes hear it. Behind a one-way link, the
-// view stays quorate for several token timeouts after the others have formed a ring without
-// the node. The node therefore sends echo requests through the ring, and feeds its watchdog
-// only under a lease that those echoes renew.
+// A node's quorum view does not prove that the other nodes hear it. Behind a one-way link,
+// the view stays quorate for several token timeouts after the others have formed a ring
+// without the node. The node therefore sends echo requests through the ring, and feeds its
+// watchdog only under a lease that those echoes renew.
 //
-// One echo proves only that this node held the token. If a second request, sent after the
-// first one came back, also comes back, then the token has visited every member in between.
-// The lease runs from the time at which the first of the two was sent.
+// One echo proves only that this node held the token. The node therefore sends a second
+// request after the first echo. The second echo proves that the token has visited every
+// member in between. The lease begins at the time when the first request was sent.
 
 // A lease records the echoes of this node's requests.
 type lease struct {
 	seq      int           // numbers the requests
-	waiting  bool          // request seq has not come back yet
-	sentAt   time.Duration // when request seq was sent
-	echoed   bool          // an earlier request came back during this membership of the group
+	waiting  bool          // the latest request has no echo yet
+	sentAt   time.Duration // when the latest request was sent
+	echoed   bool          // an earlier request was echoed after this node last joined the group
 	echoedAt time.Duration // when that earlier request was sent
 	from     time.Duration // when the lease began
 	until    time.Duration // when the lease expires
 }
 
-// leaseLength returns how long an echo is trusted. The ring stands still while it re-forms
-// after the loss of any other node, and the lease of a healthy node has to outlast that.
+// leaseLength returns how long an echo is trusted. When the ring loses a node, it delivers
+// no messages until it has formed again. The lease of a healthy node has to outlast that
+// pause.
 func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + 2*feedEvery }
 
 // The heard method reports whether this node's lease is valid. A valid lease means that

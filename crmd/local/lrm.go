@@ -128,8 +128,8 @@ func (l *machine) pushHistory() {
 func (l *machine) writeHistory(then func(cib.Version, error)) {
 	state := document.New("node_state", "id", l.uuid, "uname", l.name)
 	if l.on != 0 {
-		// Replace the history in one write. Otherwise the DC could run the scheduler
-		// between the deletion and the second write, because a remote node has no join to
+		// Replace the history in one write. If it were deleted first and then written, the
+		// DC could run the scheduler in between, because a remote node has no join to
 		// block the scheduler.
 		document.Add(state, "lrm", "id", l.uuid)
 		l.ownWrite(update(state), nil)

@@ -70,7 +70,7 @@ func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 // Answered handles an executor's answer to a request.
 func (l *Node) Answered(t step.Token, callID int, err error) {
 	l.answered(t, callID, err)
-	for _, r := range l.remotes { // at most one has the token
+	for _, r := range l.remotes { // at most one of them is waiting for this token
 		r.answered(t, callID, err)
 	}
 }
@@ -103,8 +103,9 @@ func (l *Node) Configured() {
 	l.mailboxConfigured()
 	l.watchdog.exempt = !l.fencedByWatchdog(l.name)
 	if w := &l.watchdog; !w.ticks {
-		// A controller that was killed may have left the watchdog armed. The record in the CIB may also
-		// date from an earlier boot, so it is not trusted if the first attempt to feed the watchdog fails.
+		// A controller that was killed may have left the watchdog armed. But the CIB's
+		// record of an armed watchdog may also date from before a reboot. The record is
+		// therefore not trusted if the first attempt to feed the watchdog fails.
 		w.armed = fencing.Armed(l.NodeState(l.uuid))
 		w.fedAt = l.Now.Mono - w.armed
 		w.inherited = w.armed > 0 && l.joined == 0

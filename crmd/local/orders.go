@@ -51,8 +51,9 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 	}
 }
 
-// machineOf returns the machine of the named remote node, or this node's machine if remote is empty. If
-// the remote node is not connected here, machineOf answers the request id with an error and returns nil.
+// machineOf returns the machine of the named remote node, or this node's machine if the
+// name is empty. If the remote node is not connected here, machineOf returns nil and sends
+// an error reply to the request with the given ID.
 func (l *Node) machineOf(remote, id string) *machine {
 	if remote == "" {
 		return l.machine

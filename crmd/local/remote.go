@@ -173,7 +173,7 @@ func (l *Node) reached(r *remote, snap lrmd.Snapshot) {
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
 		if len(r.held) > 0 && r.held[0].Op.Action == "start" && len(snap.Results) == 0 {
-			l.erase(r, "transient_attributes") // they belong to an earlier boot
+			l.erase(r, "transient_attributes") // they date from before the remote node rebooted
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}
 	}
@@ -223,8 +223,8 @@ func (l *Node) compareRemotes() {
 		case r.shown && document.Get(state, "in_ccm") == "true" && document.Get(state, "node_fenced") == "0" &&
 			history.Same(document.Child(state, "lrm"), r.history.LRM()):
 		case len(r.held) == 0 && l.heldElsewhere(r):
-			// After a partition, two nodes may both claim the connection until one of them notices that it
-			// has lost it.
+			// After a partition, two cluster nodes may both claim the connection until one
+			// of them notices that it is no longer connected.
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 		default:
 			l.show(r)

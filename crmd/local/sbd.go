@@ -26,10 +26,10 @@ import (
 
 const (
 	timerVouch = "vouch"
-	// vouchProofAge limits how long ago a quorum of nodes may have last heard this node. A
-	// poison pill counts as delivered after SBD's msgwait timeout, regardless of the
-	// ring's timeouts. The sum of vouchProofAge, feedDelay and the watchdog's timeout must
-	// therefore not exceed msgwait. The defaults meet this condition.
+	// vouchProofAge is the maximum age of the proof that a quorum of nodes hears this
+	// node. A poison pill counts as delivered after SBD's msgwait timeout, regardless of
+	// the ring's timeouts. The sum of vouchProofAge, feedDelay and the watchdog's timeout
+	// must therefore not exceed msgwait. The defaults meet this condition.
 	vouchProofAge = 3 * time.Second
 )
 

@@ -24,7 +24,7 @@ import (
 // it runs the scheduler again, which omits the stops that a mandatory order forbids.
 type selfStop struct {
 	waiting      []*graph.Synapse       // synapses that have not been fired
-	open         map[int]bool           // IDs of the actions that have not ended, or are failed stops
+	open         map[int]bool           // IDs of the unfinished actions and of the failed stops
 	running      map[string]runningStep // by transition key
 	tried        map[string]bool        // resources whose stop was ordered
 	failed       map[string]bool        // resources whose stop failed
@@ -60,7 +60,7 @@ func (l *Node) endStep(key string, ok bool) {
 	r := s.running[key]
 	delete(s.running, key)
 	switch {
-	case ok || r.action != "stop": // as in a recovery, the stop follows a failed demotion
+	case ok || r.action != "stop": // as in a recovery, a failed demotion does not block the stop
 		delete(s.open, r.id)
 	case r.node == l.name:
 		s.failed[r.resource], s.outdated = true, true

@@ -49,7 +49,7 @@ func runOperations(l *Node, failing string) (ops []lrmd.Op, names []string) {
 	return ops, names
 }
 
-func TestFailedStopBlocksOnlyMandatoryDependencies(t *testing.T) {
+func TestFailedStopBlocksOnlyStopsWithAMandatoryOrder(t *testing.T) {
 	ignored := strings.Replace(ordered, `timeout="9s"`, `on-fail="ignore"`, 1)
 	for name, tc := range map[string]struct {
 		config string
@@ -69,7 +69,7 @@ func TestFailedStopBlocksOnlyMandatoryDependencies(t *testing.T) {
 	}
 }
 
-func TestSelfStopIncludesUnprobedResources(t *testing.T) {
+func TestNodeWithoutADCAlsoStopsUnprobedResources(t *testing.T) {
 	l := running(t, ordered)
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Strays: []string{"fs", "app", "deleted"}})

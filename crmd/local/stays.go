@@ -51,7 +51,7 @@ func (l *Node) readStays() {
 	}
 }
 
-// isLeft reports whether this node has to stop an active resource on its own.
+// isLeft reports whether an active resource is left for this node to stop without a DC.
 func (l *Node) isLeft(rsc string) bool {
 	if l.fenced || l.withdrawing || l.draining() && l.alone {
 		return l.stays[rsc] != unmanaged

@@ -79,8 +79,8 @@ func (l *Node) unprobedToStop() []selfstop.Resource {
 }
 
 // The guest method returns a guest node's machine if the guest's resources must be stopped
-// before its container. It returns nil otherwise, and also if the guest is unreachable or
-// a stop has failed there. In those two cases, stopping the container ends the resources.
+// before its container, and nil otherwise. It also returns nil if the guest is unreachable
+// or a stop has failed there, because stopping the container then ends the resources.
 func (l *Node) guest(name string) *machine {
 	r, connection := l.remotes[name], l.history.Resource(name)
 	if r == nil || !r.guest || !r.live || connection == nil || l.selfStop.failedGuests[name] {

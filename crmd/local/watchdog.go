@@ -38,7 +38,7 @@ type watchdog struct {
 	armed     time.Duration // the timeout that the watchdog is armed with, or 0
 	fedAt     time.Duration // when the watchdog was last fed
 	starving  bool          // the watchdog is not fed because the lease has expired
-	inherited bool          // an earlier controller armed the watchdog, and no DC has invited this one yet
+	inherited bool          // an earlier controller armed the watchdog, and the current controller has no join offer yet
 	note      string        // names the watchdog, or says why there is none
 	waits     []watchdogWait
 	// The "absent" map holds the start time of each watchdog wait that timed out. An entry
@@ -277,8 +277,8 @@ func (l *Node) quorateWithout(target string) bool {
 	return l.Quorum.Quorate && l.connected() && (n == nil || !n.Ring)
 }
 
-// noteApart records the current time if this node could miss an order to fence it, because
-// another partition may give that order. It must be called for every view of the ring.
+// noteApart records the current time if another partition could order this node's fencing
+// without this node noticing. It must be called for every view of the ring.
 func (l *Node) noteApart() {
 	rival := l.unsafeWatchdog() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
 	if rival || !l.Quorum.Quorate || !l.connected() || !l.mailbox.answered {

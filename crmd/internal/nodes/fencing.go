@@ -49,7 +49,7 @@ func (r *Record) Fence(report Report, now time.Duration) {
 	case report.Event.Manual(), !r.present(), r.Is(Stopped, Fenced):
 		in = fenceConfirmed
 	case r.Is(Unconfirmed):
-		return // A second report does not extend the limits.
+		return // A second report does not extend the deadlines.
 	case report.CutsOff && (!r.hasController() || r.Is(CutOff) && r.controller == r.report.controller):
 		in = cutOffConfirmed
 	}

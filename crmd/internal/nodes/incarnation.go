@@ -85,7 +85,7 @@ func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 	return !other.Away() && r.crashes.startedAt < other.identity.joinedAt
 }
 
-// Away reports whether the node has left the cluster and has not completed a join since.
+// Away reports whether the node has left the cluster and has not yet completed a new join.
 func (r *Record) Away() bool { return r.identity.away }
 
 // SameController reports whether run identifies the controller that the node had before it left the cluster.
@@ -116,10 +116,11 @@ func (r *Record) Boot() string {
 	return r.identity.boot
 }
 
-// BootedAt returns the time at which the node was last seen to have rebooted, or 0.
+// BootedAt returns the time of the node's last known reboot, or 0.
 //
-// Without boot IDs this is a guess: a node that leaves the ring and returns with a new controller may have
-// rebooted. The guess can only prevent a fencing from taking effect. It never confirms one.
+// Without boot IDs this is a guess: a node that leaves the ring and returns with a new
+// controller may have rebooted. The guess can only make the cluster disregard a fencing
+// result. It never confirms a fencing.
 func (r *Record) BootedAt() time.Duration {
 	id := r.identity
 	if id.boot == "" && id.away && r.hasController() && r.inRing && !id.voted {
@@ -132,7 +133,8 @@ func (r *Record) BootedAt() time.Duration {
 // if such a time is known.
 func (r *Record) UpSince() Mark { return r.identity.upSince }
 
-// Outlived reports whether the node is known to have rebooted since the given boot.
+// Outlived reports whether the node is known to have rebooted after it reported the given
+// boot ID.
 func (r *Record) Outlived(boot string) bool {
 	return boot != "" && r.identity.boot != "" && r.identity.boot != boot
 }

@@ -6,18 +6,19 @@ package nodes
 import "time"
 
 // A node can reboot and return while a fence agent is still running against it. If the
-// agent then reports success, there are two possible explanations: the device ended the
-// former boot and answered slowly, or the device has just ended the new boot. Fencing the
-// node again is safe in both cases. But if the agent takes longer than a boot, every
-// fencing would hit the next boot and cause yet another fencing.
+// agent then reports success, there are two possible explanations. Either the device
+// caused that reboot and answered slowly, or it has just switched off the rebooted
+// machine. Fencing the node again is safe in both cases. But if the agent takes longer
+// than the machine needs to boot, every fencing would hit a rebooted machine and cause yet
+// another fencing.
 //
 // The DC therefore probes such a node, but starts nothing there until the device has
 // answered. Suppose that the probes find nothing and the node is lost at about the time of
 // the answer. Then the node runs no resources, whichever explanation is true. In all other
 // cases the node is fenced again.
 
-// lateAnswerWithin is the longest time between the loss of a node and a device's answer
-// for which the device still counts as the cause of the loss.
+// lateAnswerWithin limits the time between the loss of a node and a device's answer.
+// Within this limit, the device counts as the cause of the loss.
 const lateAnswerWithin = 5 * time.Second
 
 // A lateReport is a successful result that arrived after its target had rebooted.

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestConfirmLate(t *testing.T) {
+func TestLateFencingResultAppliesOnlyToAnIdleNodeLostAtThatTime(t *testing.T) {
 	const ordered, joined, answered = 10, 20, 30 // seconds
 	tests := []struct {
 		name                string

@@ -25,7 +25,7 @@ type Entry struct {
 //
 // If the CIB shows the node as down, the record stores that state, which then survives a
 // loss of the status section. If the record is unverified (see [Registry.Distrust]) and
-// the CIB shows that the node has been a member since, the record's state is discarded.
+// the CIB shows that the node has become a member again, the record's state is discarded.
 func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	if e.Up && r.ExpectedDown() && r.isContradicted(e, replaced) {
 		r.Apply(contradicted, now)
@@ -51,9 +51,9 @@ func (r *Record) isContradicted(e Entry, replaced bool) bool {
 	return r.unverified && (replaced || r.recorded)
 }
 
-// learnsFrom reports whether a CIB entry that shows the node as down is newer than the
-// record. An entry can be out of date: it still shows a remote node as down during a
-// connection attempt, and a cluster node during its join.
+// learnsFrom reports whether the record should believe a CIB entry that shows the node as
+// down. Such an entry can be out of date. It still shows a remote node as down during a
+// connection attempt, and a cluster node as down during its join.
 func (r *Record) learnsFrom(e Entry) bool {
 	if e.Remote {
 		return r.Is(Unknown, Member)

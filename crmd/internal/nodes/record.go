@@ -25,7 +25,7 @@ func MarkAt(now time.Duration) Mark { return Mark{At: now, Set: true} }
 type Record struct {
 	// ID is the node's ID in the CIB. The ID of a remote node is its name.
 	ID string
-	// Missing is the time since which the node has been in the ring without a working controller.
+	// Missing is when the node began to be in the ring without a working controller.
 	Missing Mark
 	// Isolated is the time at which the node may have lost quorum and begun to stop its own resources.
 	Isolated Mark

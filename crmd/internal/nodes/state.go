@@ -29,7 +29,8 @@ const (
 	Stopped State = "stopped"
 	// Unconfirmed means that a device reported success while the node was still in the ring.
 	Unconfirmed State = "unconfirmed"
-	// Fenced means that a fencing was confirmed and the node has shown no sign of life since.
+	// Fenced means that a fencing was confirmed and the node has shown no sign of life
+	// afterward.
 	Fenced State = "fenced"
 	// CutOff is like Fenced, but the machine is still running and its controller has not stopped its resources.
 	// Only a device that cuts nodes off from storage or the network leads to this state.
@@ -67,7 +68,8 @@ const (
 	Contacted Input = "is being contacted"
 )
 
-// Inputs from fencing. [Record.Fence] and its relatives choose among them.
+// Inputs from fencing. [Record.Fence] and the other methods in fencing.go choose among
+// them.
 const (
 	fenceReported   Input = "a device reported success"
 	fenceConfirmed  Input = "fencing was confirmed"
