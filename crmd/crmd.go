@@ -54,8 +54,9 @@ type Status struct {
 	State string // S_IDLE, S_TRANSITION_ENGINE, S_NOT_DC, …
 	// Quorate reports whether the messaging layer has quorum.
 	Quorate bool
-	// Transition is the number of the DC's current or last transition. Idle reports whether the DC has nothing left
-	// to do. On every node, both values come from the DC.
+	// Transition is the number of the DC's current or last transition. Idle reports
+	// whether the DC has nothing left to do. Other nodes report the values that the DC
+	// sent them.
 	Transition int
 	Idle       bool
 	Version    string

@@ -10,7 +10,8 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// An alert receives this event even if it does not select attribute events.
+// An alert that selects only node events is still told about a discarded configuration,
+// although the cluster reports that as an attribute event.
 func TestDiscardedConfigurationTriggersAlerts(t *testing.T) {
 	c := Config{{id: "a", kinds: map[Kind]bool{Node: true}}}
 	for name, want := range map[string]int{cib.AttrDiscarded: 1, "other": 0} {

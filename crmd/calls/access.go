@@ -71,8 +71,8 @@ func (r Rights) ToFail() error {
 
 // ToCleanup returns an error unless the user may clear a resource's history and failures.
 //
-// The user needs write permission on a node's whole state in two cases. One is a cleanup
-// of all resources. The other is a node with no history for the resource, because the
+// The user needs write permission on a node's whole state if the cleanup covers all
+// resources. The same is true if the node has no history for the resource, because the
 // cleanup still causes a probe there.
 func (r Rights) ToCleanup(req crmd.CleanupRequest) error {
 	if !r.bound {
@@ -134,8 +134,8 @@ func failures(state *etree.Element, names []string, req crmd.CleanupRequest) []*
 	return list
 }
 
-// toWrite returns an error unless the user may write the given elements and all their descendants. If there are no
-// elements, it requires write permission on the whole CIB.
+// toWrite returns an error unless the user may write the given elements and all their
+// descendants. If no elements are given, it requires write permission on the whole CIB.
 func (r Rights) toWrite(what string, entries []*etree.Element) error {
 	if !r.bound {
 		return nil

@@ -59,7 +59,8 @@ func (b *Book) cleanup(ev step.Cleanup) error {
 	return nil
 }
 
-// A machine is a cluster node, or a remote node together with the cluster node that holds its connection.
+// A machine is a target of a cleanup. For a remote node, the remote field holds its name,
+// and Node is the cluster node that holds the connection.
 type machine struct {
 	*peer.Node
 	remote string

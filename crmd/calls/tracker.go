@@ -87,8 +87,8 @@ func (b *Book) Call(ev step.Event) bool {
 	return true
 }
 
-// The named function returns a wrapper that rejects an empty node name and otherwise calls
-// begin. Without this check, an empty name would mean all nodes.
+// The "named" function wraps begin in a check that rejects an empty node name. Without
+// this check, an empty name would mean all nodes.
 func named(node string, begin func() error) func() error {
 	if node != "" {
 		return begin

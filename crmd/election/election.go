@@ -117,7 +117,8 @@ func (e *Election) settle() messaging.MemberID {
 	}
 	e.dc = slices.MinFunc(voters, e.compare)
 	e.decided = true
-	// From now on only the winner counts as the DC, whatever the votes said.
+	// Mark only the winner as the DC in the stored votes, because later decisions reuse
+	// them.
 	for m, v := range e.votes {
 		v.DC = m == e.dc
 		e.votes[m] = v

@@ -45,7 +45,7 @@ func TestOrderOfCandidates(t *testing.T) {
 	}
 }
 
-func TestMembersElectNextDCWithoutMessages(t *testing.T) {
+func TestLostDCIsReplacedWithoutNewVotes(t *testing.T) {
 	e := New()
 	all := []messaging.MemberID{member(1), member(2), member(3)}
 	e.Begin("r", all)
@@ -80,8 +80,9 @@ func TestForcedElectionUsesAvailableVotes(t *testing.T) {
 	}
 }
 
-// All members see the same changes and votes in the same order. They must therefore reach the same decision at the
-// same point, whatever they knew before.
+// All members see the same membership changes and votes in the same order. They must
+// therefore reach the same decision at the same point, even if they took part in different
+// rounds before.
 func TestElectionIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 5).Draw(t, "members")

@@ -67,7 +67,8 @@ type Config struct {
 	// Vouch tells the executor whether the node may keep running without its SBD disks. It returns the name of the
 	// program that watches those disks.
 	Vouch func(context.Context, lrmd.Standing) (string, error)
-	// Feed feeds the watchdog and returns its name; a timeout of 0 disarms it.
+	// Feed feeds the watchdog and returns the watchdog's name. A timeout of 0 disarms the
+	// watchdog.
 	Feed func(ctx context.Context, timeout time.Duration) (string, error)
 	// Ping returns nil if a local daemon answers. If Ping is nil, hung daemons go unnoticed.
 	Ping func(context.Context, step.Daemon) error
@@ -90,7 +91,7 @@ type Engine struct {
 	cfg    Config
 	core   *core.Core
 	events chan func() step.Event // functions that the main loop runs to get the core's next event
-	ctx    context.Context        //nolint:containedctx // of the run, for goroutines that effects start
+	ctx    context.Context        //nolint:containedctx // ends with Run; used by the goroutines that actions start
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
 	done   chan struct{}
@@ -110,7 +111,7 @@ type Engine struct {
 	run      runHandle
 	leaving  atomic.Bool
 	timers   map[string]*timer // owned by the loop
-	runs     int               // transitions begun, owned by the loop
+	runs     int               // the number of transitions begun; owned by the loop
 	endRun   context.CancelFunc
 	// endCompute cancels the current scheduler run. It is owned by the main loop.
 	endCompute context.CancelFunc
@@ -295,7 +296,7 @@ func (e *Engine) report(a step.Action) {
 			ch <- x
 		}
 	case step.Log:
-		e.cfg.Log.Log(e.ctx, level(x.Level), x.Msg, x.Attrs...) //nolint:sloglint // sentences of Pacemaker that people and tools look for
+		e.cfg.Log.Log(e.ctx, level(x.Level), x.Msg, x.Attrs...) //nolint:sloglint // people and tools search for Pacemaker's wording
 	case step.StateChanged:
 		e.cfg.Log.Info("State transition "+string(x.From)+" -> "+string(x.To), "from", x.From, "to", x.To, "input", x.Input, "cause", x.Cause) //nolint:sloglint // as above
 		if o := e.cfg.Observer; o != nil {
@@ -347,8 +348,8 @@ func level(l step.Level) slog.Level {
 	return [...]slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}[l]
 }
 
-// The full method ends the controller after a queue has overflowed. The caller passes
-// false to report an overflow.
+// The full method takes the result of pushing an item onto a queue. If ok is false, the
+// queue has overflowed, and the method ends the controller.
 func (e *Engine) full(ok bool) {
 	if !ok {
 		e.cancel(errOverflow)

@@ -41,8 +41,8 @@ func joined(first step.Action, waiting *queue[step.Action]) (step.Action, []step
 
 const (
 	maxLinger = 200 * time.Millisecond
-	// stillBusy is how long the duration of the last write stays valid as an estimate of
-	// the CIB's load.
+	// stillBusy is how long the CIB is assumed to stay as busy as it was during the last
+	// write.
 	stillBusy = time.Second
 )
 

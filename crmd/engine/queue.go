@@ -75,7 +75,7 @@ func (q *queue[T]) clear() {
 // different keys run concurrently.
 type keyed struct {
 	mu   sync.Mutex
-	jobs map[string][]func() // guarded by mu; a key is present while a goroutine serves it
+	jobs map[string][]func() // guarded by mu; a key is present while a goroutine runs its jobs
 	n    int                 // guarded by mu
 }
 

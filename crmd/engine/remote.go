@@ -38,7 +38,7 @@ func (e *Engine) attach(x step.Attach) {
 			err = e.keep(ctx, x.On, r)
 		}
 		e.post(step.RemoteLost{On: x.On, Err: err, Taken: errors.Is(err, link.ErrTaken)})
-		<-ctx.Done() // Outstanding calls must keep waiting until the core has detached and failed them itself.
+		<-ctx.Done() // Keep outstanding calls waiting. The core fails them itself when it detaches.
 	})
 }
 

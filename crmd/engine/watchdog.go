@@ -72,7 +72,8 @@ func (e *Engine) vouch(x step.Vouch) {
 	e.post(step.Vouched{Watcher: watcher, Err: err})
 }
 
-// releaseMailbox lets the executor disarm the watchdog when it stops.
+// releaseMailbox tells the executor's SBD watcher that this node is leaving. The executor
+// may then disarm the watchdog when it stops.
 func (e *Engine) releaseMailbox() {
 	e.vouching.Lock()
 	defer e.vouching.Unlock()

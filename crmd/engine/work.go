@@ -24,7 +24,7 @@ const execAttempts = 100
 // A machine is the executor of this node or of a remote node.
 type machine struct {
 	lrmd.Executor
-	ctx context.Context //nolint:containedctx // of the attachment
+	ctx context.Context //nolint:containedctx // ends when the remote node is detached
 	end context.CancelFunc
 }
 
@@ -151,9 +151,11 @@ func (h *runHandle) reset() *queue[step.Action] {
 	return h.q
 }
 
-// begin starts a transition. One goroutine reads its steps, and another sends it results and aborts. Any earlier
-// transition is canceled and its remaining events are dropped. Such a transition exists if this node gave up the
-// DC role and has won it again.
+// begin starts a transition. One goroutine reads its steps, and another sends it results
+// and aborts.
+//
+// An earlier transition may still be running if this node gave up the DC role and then won
+// it again. That transition is canceled, and its remaining events are dropped.
 func (e *Engine) begin(x step.Begin) {
 	q := e.run.reset()
 	if e.endRun != nil {

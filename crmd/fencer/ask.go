@@ -26,7 +26,8 @@ func (f *Fencer) Monitor(ctx context.Context, d fencing.Device, timeout time.Dur
 	return nil
 }
 
-// Knows returns an error if [Fencer.Fence] would refuse to use the device for the target.
+// Knows checks that the device knows the target and can be used to fence it. It returns
+// the error with which [Fencer.Fence] would refuse the device.
 func (f *Fencer) Knows(ctx context.Context, d fencing.Device, target string, timeout time.Duration) error {
 	_, err := f.prepare(ctx, d, "off", target, timeout)
 	return err

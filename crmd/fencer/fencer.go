@@ -169,9 +169,9 @@ func (f *Fencer) check(ctx context.Context, j *job) error {
 	return nil
 }
 
-// checkStatus asks the device for the target's state. If the device knows the state, it
-// can fence the target. If the device has no status action, checkStatus assumes that it
-// can.
+// checkStatus asks the device for the target's state. A device that knows the state can
+// fence the target. A device without a status action is assumed to be able to fence the
+// target.
 func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 	if !j.info.Supports("status") {
 		return nil

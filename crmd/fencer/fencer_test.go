@@ -148,7 +148,7 @@ func TestFencingWithoutAgentMetadata(t *testing.T) {
 	}
 }
 
-func TestLastGoodHostListIsUsed(t *testing.T) {
+func TestCachedHostListIsUsedWhenTheListActionFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &fakeAgents{info: fence.Info{Actions: []string{"list", "status", "reboot"}}, answers: map[string][]agents.Result{"list": {listed, broken}}}
 		f := &Fencer{Class: a, Clock: clock.Runtime()}
@@ -204,8 +204,8 @@ func scsiFencer(t *testing.T, node string) (f *Fencer, log func() string) {
 	}
 }
 
-// The agent registers the key of the machine that runs it, so any other node would unfence itself instead of the
-// target.
+// The agent registers the key of the machine that runs it. If a node other than the target
+// ran the agent, that node would unfence itself instead.
 func TestSCSIUnfencingRunsOnlyOnTheTarget(t *testing.T) {
 	params := map[string]string{"pcmk_host_list": "node1 node2", "devices": "/dev/sdz", "passwd": "lrm://"}
 	opts, _ := fence.ParseOptions(params)

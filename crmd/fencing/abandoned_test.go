@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// An abandoned operation counts as a success only if its device forms a whole level and
-// resets a known boot of the target.
-func TestNewDCHandlesAbandonedFencing(t *testing.T) {
+// An abandoned operation counts as a success only if its device forms a whole level, and
+// the target is known not to have rebooted before the device reset it.
+func TestNewDCCountsAbandonedFencingOnlyIfItIsConclusive(t *testing.T) {
 	a, b := Device{ID: "a"}, Device{ID: "b"}
 	tests := []struct {
 		name                 string

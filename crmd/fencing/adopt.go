@@ -58,16 +58,16 @@ func (c *Coordinator) Adopt(
 
 // The await method waits for a fence device that is still running for an abandoned
 // operation. If the device succeeds, the target does not have to be fenced a second time.
-// An operation is abandoned when two partitions merge and the other partition's DC takes
-// over.
+// An operation is abandoned when two partitions merge and its DC loses that role to the DC
+// of the other partition.
 //
 // A success that arrived before this DC took over is accepted too, unless the target may
-// have been alive since.
+// have been alive after that success.
 //
-// The device must form a whole fencing level, and it must power off or reset the target.
-// The target's boot ID must be known. Cutting the target off from storage is not enough,
-// because the other DC may have restored the access. Requests from clients are skipped,
-// because clients repeat their requests.
+// The device must form a whole fencing level, and the target's boot ID must be known. The
+// device must also power off or reset the target. Cutting the target off from storage is
+// not enough, because the other DC may have restored the access. Requests from clients are
+// skipped, because clients repeat their requests.
 func (c *Coordinator) await(m moment, e Event, levels func(action, target string) [][]Device) {
 	req := Request{ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin, BootID: e.BootID}
 	tries := c.log.tries(e.ID)

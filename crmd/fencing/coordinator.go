@@ -41,9 +41,9 @@ type Request struct {
 // own reports whether the cluster made the request itself.
 func (r Request) own() bool { return strings.HasPrefix(r.Client, Controller) }
 
-// ifUnusable reports whether a node has asked to be fenced itself. A node does that only
-// when one of its daemons is unusable. The client name tells such a request from a DC's
-// request: a DC appends its node ID to the name.
+// ifUnusable reports whether a controller has asked for its own node to be fenced. It does
+// that only when one of the node's daemons is unusable. Such a request has the plain
+// client name [Controller], whereas a DC appends its node ID to that name.
 func (r Request) ifUnusable() bool {
 	return r.Client == Controller && strings.EqualFold(r.Origin, r.Target)
 }
@@ -157,8 +157,8 @@ func (c *Coordinator) begin(m moment, req Request, levels [][]Device) *op {
 	return o
 }
 
-// The carries method reports whether the coordinator is still handling a request. That
-// includes the time until the group has delivered the result.
+// The carries method reports whether the coordinator is still handling a request. A
+// request counts as being handled until the group has delivered its result.
 func (c *Coordinator) carries(id string) bool {
 	if slices.ContainsFunc(c.log.inTransit, func(e Event) bool { return e.ID == id }) {
 		return true
@@ -171,13 +171,13 @@ func (c *Coordinator) carries(id string) bool {
 	return false
 }
 
-// The same method finds an operation in progress that satisfies the request. It returns
-// nil if there is none. An operation against an earlier boot of the target does not
-// qualify.
+// The "same" method finds an operation in progress that satisfies the request. It returns
+// nil if there is none. An operation does not qualify if the target has rebooted since the
+// operation was requested.
 //
-// Two extra rules apply to requests that the cluster makes itself. For them, "off" and
-// "reboot" are equivalent. They may also join an abandoned operation, because the cluster
-// repeats them after a failure.
+// Two extra rules apply to requests that the cluster makes itself. First, "off" and
+// "reboot" are equivalent. Second, such a request may join an abandoned operation, because
+// the cluster repeats the request if that operation fails.
 func (c *Coordinator) same(m moment, req Request) *op {
 	for _, o := range c.sorted() {
 		if strings.EqualFold(o.req.Target, req.Target) && !c.rebooted(m, o) && (!o.abandoned || req.own()) &&

@@ -12,8 +12,9 @@ import (
 
 // Nodes that were partitioned or started at different times have seen different fencing
 // operations. They exchange those operations so that all nodes show the same history. An
-// operation learned this way is never taken as proof that a node is down. It has one
-// effect only: a node may reset itself on learning that it was cut off.
+// operation learned this way is never taken as proof that a node is down. Apart from being
+// shown, it has only one effect: a node may reset itself when it learns that a device has
+// cut it off.
 
 // Hear records finished operations that another node has reported.
 func (l *Log) Hear(events []Event) {
@@ -33,7 +34,8 @@ func (l *Log) Shown(target string) []Event {
 func (l *Log) KnowsMore(than []Event) bool { return len(beyond(l.Shown(""), than)) > 0 }
 
 // The beyond function returns the finished operations in the first list that the second
-// list lacks. A less authoritative record in the second list counts as missing.
+// list lacks. An operation also counts as lacking if the second list has only a pending or
+// less authoritative record of it.
 func beyond(list, other []Event) []Event {
 	has := best(other)
 	return slices.DeleteFunc(slices.Clone(list), func(e Event) bool {

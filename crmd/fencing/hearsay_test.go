@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestPeerHistoryDoesNotConfirmFencing(t *testing.T) {
+func TestHistoryFromAnotherNodeIsNotProofOfFencing(t *testing.T) {
 	member, dc := NewLog(), NewLog()
 	member.Record(0, Event{ID: "x", State: StateSuccess})
 	dc.Record(0, Event{ID: "x", State: StatePending})

@@ -148,8 +148,8 @@ func (l *Log) Outdate(target string) {
 // NeedsQuorum reports whether a device's "on" action needs quorum. It does if the cluster
 // itself requested the unfencing.
 //
-// A DC of an older release starts the device before announcing the operation, so the
-// requester is unknown. In that case every unfencing device needs quorum.
+// A DC of an older release starts the device before it announces the operation. The
+// requester is then unknown, so the action needs quorum on every unfencing device.
 func (l *Log) NeedsQuorum(op string, device Device) bool {
 	for _, e := range l.open() {
 		if e.ID == op {
@@ -266,7 +266,8 @@ func (l *Log) failed(now time.Duration, key goal) {
 }
 
 // ResetFailures forgets the failed attempts to fence a target. Call it when the target has
-// returned. If the target is lost again, the cluster then has the full number of attempts.
+// rejoined the cluster. If the target is lost again, the count of failed attempts then
+// starts from zero.
 func (l *Log) ResetFailures(target string) { delete(l.failures, goalOf("off", target)) }
 
 // ended returns the result of a finished operation. An abandoned operation has no result.

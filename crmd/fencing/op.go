@@ -42,8 +42,8 @@ type op struct {
 	// abandoned is set if the operation only waits for the device that is running, and
 	// starts no other device.
 	abandoned bool
-	// The superseded field is set on an unfencing operation if the target has since been
-	// ordered to be fenced. The remaining steps would undo that fencing.
+	// The superseded field is set on an unfencing operation if fencing of the same target
+	// was ordered after the operation began. The remaining steps would undo that fencing.
 	superseded bool
 	req        Request
 	joined     []Request // later requests that share the result
@@ -59,7 +59,8 @@ type op struct {
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
 	o := &op{number: number, req: req, cause: NoDevice}
-	// The cluster unfences only nodes that are up. They include remote nodes, which are not runners.
+	// Decide whether the target is up. A runner is up. So is any node that the cluster
+	// itself asks to unfence, including a remote node, which is never a runner.
 	up := req.own() || slices.ContainsFunc(runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Target) })
 	if req.Action == "on" && up {
 		levels = unfencing(levels)
@@ -120,9 +121,10 @@ func (l *level) advance() {
 	l.tried = map[string]bool{}
 }
 
-// pick chooses the node that runs a step. It prefers nodes on which the device is started, and otherwise follows
-// the order of runners. The target itself is chosen only for unfencing or if no other node could try. It never
-// runs the "on" step that would undo its own fencing.
+// pick chooses the node that runs a step. It prefers nodes on which the device is started,
+// and otherwise follows the order of runners. The target itself is chosen only for
+// unfencing, or if no other runner could try. The target never runs the "on" step that
+// would undo its own fencing.
 func (l *level) pick(st *step, target string, runners []Runner) (string, bool) {
 	const self = 2
 	rank := func(r Runner) int {
@@ -234,8 +236,9 @@ func (o *op) seek(device, action string) {
 			return
 		}
 	}
-	// The configuration has changed, or this node missed earlier device runs. Only a
-	// "reboot" action is certain to be a whole level by itself.
+	// No level has this step: the configuration has changed, or this node missed earlier
+	// device runs. Make up a level for it. Only a "reboot" action is certain to be a whole
+	// level by itself.
 	l := newLevel([]step{{device: Device{ID: device}, action: action}})
 	l.partial = action != "reboot" && !restores
 	o.levels = slices.Insert(o.levels, 0, l)

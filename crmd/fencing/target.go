@@ -15,8 +15,8 @@ type Target struct {
 	BootID string
 	// BootedAt is when the node was last seen to have rebooted, or 0. It is used if a boot ID is missing.
 	BootedAt time.Duration
-	// UpSince is a time by which the node had already booted. The latest boot may have
-	// begun earlier. UpSince is valid only if HasUpSince is set.
+	// UpSince is a time at which the node's latest boot is known to have been running.
+	// That boot may have begun earlier. UpSince is valid only if HasUpSince is set.
 	UpSince    time.Duration
 	HasUpSince bool
 	// Excused is the reason why the node's absence no longer justifies fencing it, or ""
@@ -47,9 +47,9 @@ func (c *Coordinator) target(m moment, name string) Target {
 	return Target{}
 }
 
-// spansBoots reports whether the operation stays in effect after the target reboots.
-// Cutting off storage access does. If the level also has a power switch, the operation
-// applies to only one boot of the target.
+// spansBoots reports whether the operation stays in effect after the target reboots. That
+// is true of unfencing, and of a level that only cuts off storage access. A level that
+// includes a power switch applies to only one boot of the target.
 func (o *op) spansBoots() bool {
 	if o.req.Action == "on" {
 		return true
@@ -69,8 +69,8 @@ func (c *Coordinator) bootID(m moment, o *op) string {
 }
 
 // A condition says when the node running a fence device must cancel the run. The values
-// are ordered from the longest-lasting condition to the shortest. For example, a node's
-// absence ends no later than its daemon outage.
+// are ordered from the longest-lasting condition to the shortest. For example, an absent
+// node rejoins before, or at the same time as, its daemons count as recovered.
 type condition int
 
 const (
@@ -119,15 +119,15 @@ func (o *op) keepsOff() bool {
 	return wantsOff(o.req) || slices.ContainsFunc(o.joined, wantsOff)
 }
 
-// The rebooted method reports whether the target has rebooted since the boot that was to
-// be fenced.
+// The rebooted method reports whether the target has rebooted since the fencing was
+// requested.
 func (c *Coordinator) rebooted(m moment, o *op) bool {
 	if o.spansBoots() {
 		return false
 	}
 	t := c.target(m, o.req.Target)
 	if t.wasUpAt(o.aimedAt) {
-		return false // The request may name an earlier boot, if this DC had not heard from the current one yet.
+		return false // The boot IDs may still differ, if the request was made before this DC learned the current ID.
 	}
 	if o.req.BootID != "" && t.BootID != "" {
 		return t.BootID != o.req.BootID
@@ -172,7 +172,8 @@ func (c *Coordinator) withdraw(m moment, o *op, why string) {
 func (c *Coordinator) setConditions(m moment, o *op, r *Run) {
 	first := o.levels[0].at == 0
 	if first && c.rebooted(m, o) {
-		// Only a request to switch the machine off gets here. It now applies to the new incarnation.
+		// Only a request to switch the machine off gets here after a reboot. Apply it to
+		// the target's new boot.
 		o.req.BootID, o.aimedAt = c.target(m, o.req.Target).BootID, m.now
 	}
 	o.runCondition = always

@@ -25,8 +25,8 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	if levels, found := topology(root, devices, target); found {
 		return levels
 	}
-	// A level whose pattern cannot be compiled may be meant for this target, so its
-	// devices must not be used individually.
+	// A level with an invalid target-pattern may be meant for this target. The devices of
+	// such a level must therefore not be used individually.
 	var sure, maybe [][]Device
 	grouped := map[string]bool{}
 	for _, ids := range levelsWithInvalidPatterns(root) {

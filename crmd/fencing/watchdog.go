@@ -87,7 +87,8 @@ func Lease(state *etree.Element) time.Duration {
 	return time.Duration(millis) * time.Millisecond
 }
 
-// The attribute of node_state that describes the node's SBD watcher. It is set only if a device uses SBD disks.
+// These constants are the name and a value of the node_state attribute that describes the
+// node's SBD watcher. The attribute is set only if a device uses SBD disks.
 const (
 	// MailboxWatcher names the program that watches the node's slots on the SBD disks. Earlier releases do not set
 	// it.

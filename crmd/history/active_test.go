@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// The record of a failed stop gets a mark if the resource was never seen active. This
-// happens when the probe was inconclusive and no start was attempted.
-func TestFailedStopRecordsKnownActiveFlag(t *testing.T) {
+// The record of a failed stop is marked with known-active=false if the resource was never
+// seen active. This happens when the probe was inconclusive and no start was attempted.
+func TestFailedStopIsMarkedIfResourceWasNeverSeenActive(t *testing.T) {
 	probe, start, stop := op("monitor", 0, "1:1:7:"+uuid), op("start", 0, "2:1:0:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	monitor := op("monitor", 10*time.Second, "4:1:0:"+uuid)
 	for name, tc := range map[string]struct {

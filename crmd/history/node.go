@@ -38,8 +38,8 @@ type Resource struct {
 	// Recurring holds the recurring operations that the executor is running, by operation
 	// key.
 	Recurring map[string]lrmd.Op
-	// The unproven field is true if the last probe was inconclusive and only stops have
-	// been attempted since.
+	// The unproven field is true if the last probe was inconclusive and no operation other
+	// than a stop has been attempted after it.
 	unproven bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
@@ -57,7 +57,8 @@ func (r *Resource) Last() *etree.Element {
 	return newest(r.Records[r.ID+"_last_0"], r.Records[r.ID+"_migrate_to_0"], r.Records[r.ID+"_migrate_from_0"])
 }
 
-// Last is [Resource.Last] for an <lrm_resource> element.
+// Last returns the record of the last one-shot operation in an <lrm_resource> element, or
+// nil. See also [Resource.Last].
 func Last(rsc *etree.Element) *etree.Element {
 	var last *etree.Element
 	id := document.ID(rsc)
@@ -154,8 +155,8 @@ func (n *Node) Forget(id string) {
 	delete(n.resources, id)
 }
 
-// Unconfirmed returns the resources that were active when their history was deleted and
-// that have had no result since. They are probably still running.
+// Unconfirmed returns the resources that were active when their history was deleted, and
+// for which no later result has arrived. They are probably still running.
 func (n *Node) Unconfirmed() []*Resource {
 	var list []*Resource
 	for _, id := range slices.Sorted(maps.Keys(n.unconfirmed)) {
@@ -222,7 +223,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 
 // findsActive reports whether a result shows that the resource may be active with the
 // operation's parameters. That is so if a probe found the resource running, or if a start
-// failed or timed out halfway. Successful starts are not covered here.
+// failed or timed out halfway. It returns false for a successful start.
 func findsActive(res lrmd.Result) bool {
 	switch res.Op.Action {
 	case "monitor":
@@ -233,9 +234,9 @@ func findsActive(res lrmd.Result) bool {
 	return false
 }
 
-// prove tracks whether the resource was ever seen active on this node. If it was not,
-// prove marks the records of a failed stop with known-active=false, and the scheduler does
-// not fence the node.
+// prove tracks whether the resource was ever seen active on this node. If a stop fails for
+// a resource that was never seen active, prove marks the stop's records with
+// known-active=false. The scheduler then does not fence the node.
 func (r *Resource) prove(res lrmd.Result, records []*etree.Element) {
 	ok := res.Status == lrmd.StatusDone
 	switch pending := res.Status == lrmd.StatusPending; {

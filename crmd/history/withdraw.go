@@ -28,8 +28,9 @@ func (r *Resource) store(record *etree.Element) {
 	r.Records[id] = record
 }
 
-// Withdraw removes the pending record of an operation that did not run, and restores the record
-// that it replaced. Monitors that were canceled for the operation lose their records.
+// Withdraw removes the pending record of an operation that did not run, and restores the
+// record that the pending one replaced. It also removes the records of monitors that were
+// canceled for the operation.
 func (r *Resource) Withdraw(op lrmd.Op) {
 	for _, id := range slices.Collect(maps.Keys(r.Records)) {
 		versions := append(r.replaced[id], r.Records[id])

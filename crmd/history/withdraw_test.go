@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func TestWithdrawRestoresLastResult(t *testing.T) {
+func TestRemovingAPendingRecordRestoresThePreviousOne(t *testing.T) {
 	demote, stop := op("demote", 0, "2:1:0:"+uuid), op("stop", 0, "3:1:0:"+uuid)
 	for _, order := range [][2]lrmd.Op{{demote, stop}, {stop, demote}} {
 		n := NewNode("1", "node1")
@@ -29,7 +29,7 @@ func TestWithdrawRestoresLastResult(t *testing.T) {
 	}
 }
 
-func TestRoleChangesKeepStartDigest(t *testing.T) {
+func TestPromoteAndDemoteKeepTheDigestOfTheStart(t *testing.T) {
 	n := NewNode("1", "node1")
 	start := n.Add(result(op("start", 0, "1:1:0:"+uuid), 1, 0, 0), OriginUpdate, nil)[0]
 	for i, action := range []string{"promote", "demote", "promote"} {

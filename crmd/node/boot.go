@@ -14,8 +14,9 @@ import (
 
 // bootID returns an ID for the current boot of this node, or "" if none is available.
 //
-// A node in a container or under --root shares its kernel with others, so the kernel's ID stays
-// the same when the node is reset. The ID therefore also changes when /run has been emptied.
+// The kernel's boot ID is not enough. A node in a container or under --root shares its
+// kernel with other nodes, so that ID stays the same when the node is reset. The returned
+// ID therefore also changes when /run has been emptied.
 func bootID(paths daemon.Paths) string {
 	text, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

@@ -27,9 +27,11 @@ func (n *Node) Began(boot string, at time.Duration) {
 	}
 }
 
-// Joined records that the controller that last reported its boot ID has joined.
+// Joined records that the node's controller has joined, with the boot ID that it reported
+// last.
 //
-// Deprecated: The controller tracks the lifecycle of nodes internally and no longer calls this method.
+// Deprecated: The controller tracks the lifecycle of nodes internally and no longer calls
+// this method.
 func (n *Node) Joined() {
 	if n.Doubted {
 		n.Reborn = n.Boot != n.reportedBoot

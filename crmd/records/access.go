@@ -122,8 +122,8 @@ func isSecret(e *etree.Element) bool {
 }
 
 // Strip prepares a saved CIB for a restricted user. It removes every part that ACLs could
-// hide without making [Access.Blind] true. Strip does not apply the current ACLs, because
-// they do not cover resources that have since been deleted.
+// hide from a user for whom [Access.Blind] is false. Strip does not apply the current
+// ACLs, because they do not cover resources that were deleted after the CIB was saved.
 func Strip(root *etree.Element) {
 	Mask(root)
 	strip(root, "/cib")

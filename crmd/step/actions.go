@@ -84,8 +84,9 @@ type (
 	Confirm struct{ Confirm transition.Confirm }
 	// Abort ends the transition early.
 	Abort struct{ Abort transition.Abort }
-	// Attach maintains a session with a remote node whose connection this node holds, until [Detach] or
-	// [RemoteLost]. An [LRMSnapshot] arrives each time a session is established.
+	// Attach makes this node hold the connection to a remote node. The shell maintains a
+	// session with the remote node until [Detach] or [RemoteLost]. An [LRMSnapshot]
+	// arrives each time a session is established.
 	Attach struct {
 		On     Machine
 		Node   string

@@ -42,7 +42,8 @@ func activeCount(s *state) (n int) {
 	return n
 }
 
-// electing returns the promoted resources whose agents elect a successor.
+// electing returns the IDs of the promoted resources that use the MariaDB agent, which
+// elects a successor.
 func electing(c *status.Cluster) (ids []string) {
 	for _, r := range primitives(c.Resources) {
 		if r.Role == status.RolePromoted && document.Get(r.XML, "provider") == "heartbeat" && document.Get(r.XML, "type") == "mariadb" {

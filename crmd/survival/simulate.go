@@ -157,8 +157,9 @@ func (b *baseline) canFence(s *state, target string) bool {
 	})
 }
 
-// resetsItself reports whether a partition can rely on a lost node's watchdog. That requires that the watchdog is
-// armed and that the node cannot continue as if it had quorum.
+// resetsItself reports whether a partition can rely on a lost node's watchdog. The
+// watchdog must be armed, and the lost node must be unable to continue as if it had
+// quorum.
 func (b *baseline) resetsItself(s *state, target string) bool {
 	n := s.cluster.FindNode(target)
 	if n == nil || n.Remote || !s.cluster.Quorate || s.cluster.Options.NoQuorum == status.NoQuorumIgnore || b.voting(ringID(n)).TwoNode {

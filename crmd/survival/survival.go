@@ -102,8 +102,8 @@ func Assess(in Input) (*Report, error) {
 	return rep, nil
 }
 
-// A Regression is a failure that resources would no longer survive after a configuration
-// change.
+// A Regression is a failure that some resources survive now but would not survive after a
+// configuration change.
 type Regression struct {
 	Outcome
 	Resources []string

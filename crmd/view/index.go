@@ -180,7 +180,7 @@ func (x *Index) Update(root *etree.Element, s Scope) []Difference {
 		x.nodes = map[string]*nodeIndex{}
 	}
 	if s.Config || s.foreign {
-		x.config = "" // The digest is computed only for snapshots, so the next one counts as a change.
+		x.config = "" // The digest is computed only for snapshots, so the next snapshot will count as a change.
 	}
 	status := document.Section(root, "status")
 	touched := map[part]bool{}
@@ -242,9 +242,9 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[part]b
 	return d
 }
 
-// updateOps reindexes the operation records of some resources. The "was" argument lists
-// those resources with their previous entries. If the "all" argument is true, every
-// resource is reindexed.
+// updateOps reindexes the operation records of some resources. The "was" argument maps
+// each of those resources to its previous index entries. If the "all" argument is true,
+// every resource is reindexed.
 func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]string, all bool, d *Difference) {
 	for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		rsc := document.ID(r)

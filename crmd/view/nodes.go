@@ -19,8 +19,8 @@ func (c *Cluster) HasHistory(uuid string) bool {
 	return document.Child(c.NodeState(uuid), "lrm") != nil
 }
 
-// Excused returns the reason why a node no longer needs fencing for its absence. It
-// returns "" if there is no such reason.
+// Excused returns the reason why a node's absence no longer justifies fencing it, or "" if
+// there is no such reason.
 func (c *Cluster) Excused(n *peer.Node) string {
 	switch {
 	case c.Record(n).Working():
@@ -33,9 +33,9 @@ func (c *Cluster) Excused(n *peer.Node) string {
 	return ""
 }
 
-// Recovered returns the reason why a node no longer needs fencing for a daemon outage. It
-// returns "" if there is no such reason. While any member runs an older release, outages
-// are not reported, so an outage never counts as over.
+// Recovered returns the reason why a daemon outage no longer justifies fencing a node, or
+// "" if there is no such reason. While any member runs an older release, outages are not
+// reported, so an outage never counts as over.
 func (c *Cluster) Recovered(n *peer.Node) string {
 	switch r := c.Record(n); {
 	case r.IsStopped():

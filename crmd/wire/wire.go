@@ -199,7 +199,8 @@ type DCState struct {
 }
 
 // An Ask requests the status of a node's controller. If the To field is 0, no controller
-// answers. The sender then only wants to see the message come back through the ring.
+// answers. A sender uses such a message to check that the ring delivers its own messages
+// back to it.
 type Ask struct {
 	ID string
 	To messaging.NodeID

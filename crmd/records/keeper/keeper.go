@@ -36,7 +36,7 @@ const (
 	maxInput      = 8 << 20 // the size limit, in bytes, for a compressed input that is sent over the ring
 	askTimeout    = 5 * time.Second
 	checkTimeout  = 30 * time.Second
-	maxConcurrent = 4 // the limit on concurrent user calls; also scales the limit on concurrent answers
+	maxConcurrent = 4 // the limit on concurrent user calls; the limit on concurrent answers derives from it
 )
 
 // Config holds the dependencies of a Keeper.

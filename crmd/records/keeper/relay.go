@@ -80,7 +80,7 @@ func (k *Keeper) joinAndServe(ctx context.Context) error {
 	workers.SetLimit(4 * maxConcurrent)
 	defer func() {
 		k.setMembers(nil, nil)
-		_ = g.Leave(ctx)   // on an error, the node has already left or leaves when the connection closes
+		_ = g.Leave(ctx)   // if this fails, the node has already left, or will leave when the connection closes
 		_ = workers.Wait() // if an answer could not be sent, the requester times out
 	}()
 	for {
