@@ -141,9 +141,9 @@ func (c *cluster) fenceByHand(ctx context.Context, s step) {
 	c.run(ctx, nextNode(s.node), "stonith_admin --reboot "+s.node)
 }
 
-// The temporarily method runs a command that makes a change, and runs a second command to
-// revert the change after the step's hold time. The second command is repeated when the
-// cluster is repaired, because a cluster without quorum may lose it.
+// The temporarily method runs the change command, waits for the step's hold time, and runs
+// the revert command. The revert command is repeated when the cluster is repaired, because
+// a cluster without quorum may lose its effect.
 func (c *cluster) temporarily(ctx context.Context, s step, change, revert string) {
 	c.admin(ctx, change)
 	sleep(ctx, s.hold)

@@ -36,9 +36,9 @@ type service struct {
 	sick     bool   // the service runs, but its monitor fails
 	dead     bool   // the service has crashed and has not been stopped or probed since
 
-	stopping  bool // a stop has begun at some time
+	stopping  bool // a stop has begun at least once
 	demoting  bool // a demotion has begun since the last promotion
-	forgotten bool // the administrator has erased the record of its parameters
+	forgotten bool // the administrator has erased the record of the service's parameters
 	leaked    bool // a stop with the wrong parameters has left the service running
 	waived    bool // the cluster was allowed to assume that the service had stopped
 }

@@ -123,8 +123,8 @@ type jobKey struct {
 	resource string
 }
 
-// A job is a request to an executor. It returns the event that answers the controller. If
-// the executor stays unreachable, the job is called with a nil executor.
+// A job is a request to an executor. It returns the event that tells the controller the
+// result. If the executor stays unreachable, the job is called with a nil executor.
 type job func(*executor) (step.Event, error)
 
 func (c *controller) execute(a step.Execute) {

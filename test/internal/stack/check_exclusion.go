@@ -41,8 +41,8 @@ func (w *world) checkLeak(m *machine, s *service) {
 	}
 }
 
-// checkRivals counts the other machines on which the instance has the given role. It
-// checks that the count is below the limit.
+// checkRivals counts the machines other than m on which the instance has the given role.
+// It checks that the count is below the limit.
 func (w *world) checkRivals(m *machine, instance string, limit int, role string, inRole func(*service) bool) {
 	rivals := 0
 	for _, o := range w.machines {

@@ -23,18 +23,19 @@ const joinTakes = time.Second
 
 // A standing holds the facts that decide whether the cluster may fence a machine.
 type standing struct {
-	cause       string        // the trouble that the machine is in; "" if it is a healthy member
-	lost        bool          // the trouble has separated it from other machines
-	wellSince   time.Duration // since when it has been healthy; 0 if it is not
+	cause       string        // why the machine may be fenced; "" if it is a healthy member
+	lost        bool          // the fault has separated the machine from other machines
+	wellSince   time.Duration // the start of its current healthy period; 0 if it is unhealthy
 	guilt       string        // a cause that lasts until the machine is reset, such as a failed stop
-	requests    int           // the administrator's requests to fence it that are not answered
+	requests    int           // the number of unanswered requests by the administrator to fence it
 	recoveredAt time.Duration // when it last became healthy
-	liedAbout   bool          // a device has falsely reported that it fenced this boot
+	liedAbout   bool          // a device has falsely reported fencing the machine since it booted
 	unplugged   bool          // a fence device cannot turn it on
 	// The unaccounted field is set when the machine goes down with active services. It is
 	// cleared when the machine is fenced or probed.
 	unaccounted bool
-	// needsTicket is set when a resource with loss-policy=fence has run or failed in this boot.
+	// needsTicket is set if a resource with loss-policy=fence has run or failed on the
+	// machine since it booted.
 	needsTicket bool
 	resets      int // how often a device has really fenced it
 
@@ -48,7 +49,7 @@ type standing struct {
 	downBy    string
 	claims    int // how often a cluster node has connected to the remote machine
 	// The ghosts field holds the services that were running when the machine was lost.
-	// They are kept until the machine is fenced or returns.
+	// They are kept until the machine is fenced or rejoins the cluster.
 	ghosts map[string]*service
 }
 
@@ -72,8 +73,9 @@ func (w *world) wentDown(m *machine, why string) {
 	for _, s := range m.services {
 		s.spec.vanished = true
 	}
-	// With watchdog fencing, the cluster only waits for a timeout. A guest is fenced by
-	// recovering its container.
+	// Keep the lost services as ghosts only if a fence device has to act before their
+	// recovery. With watchdog fencing, the cluster only waits for a timeout. A guest is
+	// fenced by recovering its container.
 	if w.cfg.fencing == "device" && (m.remote == nil || m.remote.container == "") && !m.standing.liedAbout {
 		m.standing.ghosts = m.services
 	}
@@ -147,8 +149,8 @@ func (w *world) leftInOrder(b *bus) {
 	m.standing.ghosts = nil
 	// The connection to a remote node is a resource too, and stays active in maintenance mode.
 	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })
-	// The other nodes do not know this node's resource state in two cases. Either the node
-	// had no CIB daemon to report its last stops, or it left in the middle of its join.
+	// The other nodes know this node's resource state only if its CIB daemon was running
+	// to report the last stops, and the node did not leave in the middle of its join.
 	st := &m.standing
 	reported := m.procs[cibDaemon].running() && w.now > st.mergedAt+joinTakes && !st.unaccounted
 	if len(m.services) == 0 && !connected && st.guilt == "" && reported {
@@ -311,7 +313,8 @@ func (w *world) checkReset(m *machine) {
 	}
 }
 
-// fencingRequested records an administrator's request and returns the check of its answer.
+// fencingRequested records an administrator's request to fence a machine. It returns a
+// function that checks the cluster's answer.
 func (w *world) fencingRequested(target *machine) func(error) {
 	st := &target.standing
 	st.requests++

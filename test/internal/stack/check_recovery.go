@@ -62,8 +62,8 @@ func (w *world) disturb() {
 }
 
 // beforeStep decides whether a scenario step can justify stopping a healthy service. The
-// steps listed here never justify a stop if all resources were running as configured
-// beforehand.
+// steps that it treats as harmless never justify a stop if all resources were running as
+// configured beforehand.
 func (w *world) beforeStep(l Line) {
 	harmless := slices.Contains([]string{"write", "refresh", "cleanup", "clear-history", "step-clock"}, l.Verb)
 	if l.Verb == "kill" && !l.has("for") {
@@ -242,7 +242,7 @@ func (w *world) runs(r *resource, able []*machine, on *machine) bool {
 	return false
 }
 
-// eligible reports whether the resource may run on a node. A failure counts permanently,
+// eligible reports whether the resource may run on a node. A failure never expires here,
 // because the checker does not track cleanups or failure timeouts.
 func (w *world) eligible(m *machine, r *resource) bool {
 	rc := &w.recovery

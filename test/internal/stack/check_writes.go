@@ -17,12 +17,12 @@ import (
 
 // A ledger records the administrator's CIB writes that were acknowledged with quorum.
 type ledger struct {
-	last    int // the number of the last note
+	last    int // the serial number of the last write
 	notes   []*note
 	ticket  int  // the serial number of the last change of the ticket
 	revoked bool // the administrator has tried to revoke the ticket
 	wiped   bool // a disk was replaced
-	rival   bool // the administrator has configured an empty document, so one configuration must lose
+	rival   bool // an empty document was configured, so two configurations compete
 }
 
 type note struct {

@@ -31,7 +31,8 @@ type cibDisk struct {
 	fullUntil time.Duration
 }
 
-// A cibSnapshot is the state that a CIB daemon saves for its successor in the same boot.
+// A cibSnapshot is the state that a CIB daemon saves so that it can resume after a
+// restart. It does not survive a reboot.
 type cibSnapshot struct {
 	state *replica.Snapshot
 	at    time.Duration

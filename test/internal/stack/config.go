@@ -32,7 +32,7 @@ type resource struct {
 	group  string
 	guest  string    // the guest node that runs inside the resource
 	first  *resource // the resource that must be started or promoted first
-	beside bool      // the resource must run on the same node as first
+	beside bool      // the resource must run on the same node as the one in the first field
 
 	// The vanished field is set when an instance ended without being stopped. The cluster
 	// cannot notice that at once, so dependent resources may keep running for a while.
@@ -113,7 +113,8 @@ func (r *resource) limit() int {
 	return 1
 }
 
-// duration returns how long an action of the resource takes in addition to the usual time.
+// duration returns the extra time that an action of the resource takes, beyond the usual
+// time.
 func (r *resource) duration(action string) time.Duration { return r.line.duration(action, 0) }
 
 // An xmlText builds an XML string.
@@ -121,7 +122,7 @@ type xmlText struct{ strings.Builder }
 
 func (x *xmlText) add(format string, args ...any) { fmt.Fprintf(x, format, args...) }
 
-// pair adds a name and a value, unless the value is empty.
+// pair adds an nvpair element, unless the value is empty.
 func (x *xmlText) pair(owner, name, value string) {
 	if value != "" {
 		x.add(`<nvpair id="%s-%s" name="%s" value="%s"/>`, owner, name, name, value)

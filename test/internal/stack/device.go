@@ -81,11 +81,11 @@ type agentStart struct {
 // a fence agent has succeeded. That is possible only if the target has rejoined since the
 // agent began. There are two cases.
 //
-// If other nodes joined or left as well, the DC may never have seen the operation, or may
-// have closed it.
+// If nodes other than the target joined or left as well, the DC may never have seen the
+// operation, or may have closed it.
 //
-// If the target has a new controller, the agent may have fenced an earlier boot. The new
-// boot then has to be fenced too, unless the cluster is in contact with the target and has
+// If the target has a new controller, the agent may have acted before the target rebooted.
+// The target then has to be fenced again, unless the cluster is in contact with it and has
 // probed every resource on it.
 func (w *world) hidesOutcome(run agentStart) bool {
 	const bootToJoin = 10 * time.Second

@@ -14,9 +14,9 @@
 // # What is modeled
 //
 // The ring is modeled by its guarantees: one order of messages and virtual synchrony. Each
-// side of a partition notices it at its own time, and each daemon joins its group at its own
-// time. The daemons' I/O code, the service manager, clocks, disks, resource agents, the
-// link to remote nodes, watchdogs and the fence device are models too.
+// side of a partition notices the split at a different time, and daemons join their groups
+// independently. The daemons' I/O code, the service manager, clocks, disks, resource agents,
+// the link to remote nodes, watchdogs and the fence device are models too.
 //
 // The simulation does not cover the Totem protocol itself, quorum devices, SBD, fabric
 // fencing, fencing levels, bundles, utilization, access control or torn writes. An older
@@ -55,19 +55,20 @@
 //	fail-action             resource action how=error|timeout|unkillable times
 //	break-device            for how=fails|hangs|lies
 //
-// These steps are the administrator's, who works on the node that "via" names:
+// These steps are administrator commands, which run on the node that "via" names:
 //
 //	write times             refresh, cleanup resource node    clear-history
 //	fence node              maintenance for                   standby node for
 //	move resource to        ban resource node for             disable resource for
 //	set resource reload     ticket revoke                     add-node, remove-node node
 //
-// A step waits until the cluster is at rest; with "healed" it also waits for the end of all
-// earlier faults. With "after" it waits for that time instead, and
-// with "on" it first waits for a moment: the beginning of an agent's action (start, stop,
-// promote, demote, migrate_to, migrate_from, probe), or queued, fence, join or merge. A machine
-// is named directly, or as dc, host:RESOURCE, it (where the moment happened) or peer (the other
-// end of a migration or fencing).
+// By default, a step waits until the cluster is at rest. With "healed", it also waits for the
+// end of all earlier faults. With "after", it waits for the given time instead. With "on", it
+// first waits for a moment. A moment is the beginning of an agent's action (start, stop,
+// promote, demote, migrate_to, migrate_from, probe), or one of queued, fence, join and merge.
+//
+// A step selects a machine by name, or with "dc", "host:RESOURCE", "it" (the machine where the
+// moment happened) or "peer" (the other end of a migration or fencing).
 //
 // # Checkers
 //
@@ -75,12 +76,13 @@
 //
 //   - G1: when an agent begins an action, the resource is not active or promoted on too many
 //     machines, and no mandatory order is broken. A stop with the wrong parameters stops nothing.
-//   - G2: nothing starts while a lost machine that ran it is not fenced, and no fencing
-//     succeeds unless something reset the machine.
+//   - G2: a resource does not start until any lost machine that ran it has been fenced. No
+//     fencing succeeds unless something reset the machine.
 //   - G3: when a fence agent starts or a machine resets itself, a cause still holds. No healthy
 //     resource stops after steps that ought to be harmless, such as a refresh.
 //   - G4: whatever can be recovered is recovered within three minutes, plus the time that agents,
-//     devices and the ring's timeouts take. Faults go on meanwhile, and nobody helps.
+//     devices and the ring's timeouts take. Faults continue meanwhile, and no administrator
+//     steps in.
 //   - G5: no replica gives up a write that a majority of replicas acknowledged.
 //
 // # Running

@@ -94,7 +94,7 @@ func startExecutor(p *process) *executor {
 	return e
 }
 
-// rewrite replaces the journal. The executor continues if that fails.
+// rewrite replaces the journal with the current state. A failure is ignored.
 func (e *executor) rewrite() { _ = e.journal.Rewrite(e.state(e.core.Saved())) }
 
 func (e *executor) save(out []queue.Output) {

@@ -122,8 +122,8 @@ func (w *world) shutDown(l Line) {
 	}
 }
 
-// bringBack starts a machine again after a delay, unless a later step has changed when the
-// machine returns.
+// bringBack starts a machine again after a delay, unless a later step has set a different
+// start time.
 func (w *world) bringBack(m *machine, after time.Duration, l Line) {
 	m.plans++
 	plan := m.plans

@@ -18,7 +18,7 @@ const (
 	groups // the number of groups
 )
 
-// A member is the membership of one process in a group.
+// A member is a process that has joined a group.
 type member struct {
 	client  *process
 	bus     *bus

@@ -46,7 +46,7 @@ type machine struct {
 	enabled  bool // the service manager keeps the daemons running
 	stopping bool
 	stopped  func()                 // runs when an orderly stop of the stack is complete
-	plans    int                    // counts the steps that decided when the machine comes back
+	plans    int                    // the number of steps that have set when the machine starts again
 	absent   [daemons]time.Duration // the earliest time at which each daemon can start
 	looping  [daemons]crashLoop
 	procs    [daemons]*process
@@ -192,7 +192,8 @@ func (m *machine) kill(d daemon) {
 	m.w.suspect(m, d.String()+" died")
 	m.procs[d].exit()
 	m.startLater(d, restartDelay+m.w.between(10*time.Millisecond, 100*time.Millisecond))
-	// An orderly stop waits for the controller, or on a remote node for its only daemon.
+	// An orderly stop continues once the controller has ended. On a remote node, it
+	// continues once the only daemon has ended.
 	if m.stopping && (d == controllerDaemon || m.remote != nil) {
 		m.stopDaemons()
 	}

@@ -23,7 +23,8 @@ type network struct {
 	forming []*formation
 }
 
-// A ring is one membership.
+// A ring is a set of messaging daemons that order messages together. A change of members
+// creates a new ring.
 type ring struct {
 	id       messaging.RingID
 	members  []*bus

@@ -14,7 +14,7 @@ import (
 const (
 	maxMomentWait = time.Minute
 	maxRestWait   = 10 * time.Minute
-	restTime      = 4 * time.Second // without activity, after which the cluster is at rest
+	restTime      = 4 * time.Second // the cluster is at rest after this long without activity
 )
 
 // A script runs the steps of a scenario one after the other.

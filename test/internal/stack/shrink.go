@@ -39,8 +39,8 @@ func dropLines(s Scenario, fails func(Scenario) bool) Scenario {
 func dropArguments(s Scenario, fails func(Scenario) bool) Scenario {
 	for i := range s {
 		for j := range slices.Backward(s[i].Args) {
-			// A step is easier to read if it names its subject instead of relying on the
-			// default.
+			// Keep the arguments that name a step's subject, because the step is easier to
+			// read with them.
 			if slices.Contains([]string{"name", "node", "daemon", "action"}, s[i].Args[j].Name) {
 				continue
 			}

@@ -90,7 +90,7 @@ func Run(s Scenario, trace io.Writer) (failure *Failure) {
 func newWorld(s Scenario, trace io.Writer) *world {
 	w := &world{cfg: readConfig(s), trace: trace}
 	w.rng = rand.New(rand.NewPCG(uint64(w.cfg.line.number("timing", 0)), 1)) //nolint:gosec // a run must be repeatable
-	w.now = time.Second                                                      // the cores use 0 for "never"
+	w.now = time.Second                                                      // the state machines use time 0 for "never"
 	w.network.w = w
 	for _, l := range s {
 		if l.isStep() {

@@ -29,8 +29,8 @@ const (
 const (
 	// A Fault event allows the cluster to fence the node and to stop its resources.
 	Fault Kind = "fault"
-	// A Disturb event is a minor fault. The node must survive it unless another fault
-	// occurs at the same time.
+	// A Disturb event is a minor fault. It does not justify fencing the node unless
+	// another fault occurs at the same time.
 	Disturb Kind = "disturb"
 	// A MayStop event allows the cluster to stop the resource, or all resources on the
 	// node.
