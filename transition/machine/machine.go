@@ -180,7 +180,7 @@ func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, erro
 	}
 	if failed && !c.Quiet {
 		m.raise(transition.Abort{
-			Priority: transition.Infinity, // a failure must abort even the resources with the highest priority
+			Priority: transition.Infinity, // a failure must hold back even the synapses with the highest priority
 			Follow:   transition.FollowRestart,
 			Why:      a.src.OperationKey + " failed",
 		})

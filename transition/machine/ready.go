@@ -57,8 +57,8 @@ func (r ready) remove(s *synapse) {
 }
 
 // The firing method iterates over the ready synapses in graph order, and yields those that
-// the concurrency limits allow. Once a synapse is blocked, all others with the same limits
-// are skipped for the rest of the iteration.
+// the concurrency limits allow. Once a limit holds a synapse back, the rest of that
+// synapse's lane is skipped in this iteration.
 func (r ready) firing(may func(*synapse) bool) iter.Seq[*synapse] {
 	var lanes [][]*synapse
 	for _, l := range r {
