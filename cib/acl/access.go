@@ -22,7 +22,8 @@ const (
 )
 
 // The under method returns a user's right to an element. The receiver r is the user's
-// right to the parent, and k holds the permissions that select the element itself.
+// right to the element's parent. The argument k holds the kinds of the permissions that
+// select the element itself.
 func (r Right) under(k kind) Right {
 	switch {
 	case k&deny != 0:
@@ -75,8 +76,8 @@ func (a Access) hideTrial() {
 	if record == nil {
 		return
 	}
-	// The record may contain a protected element that the commit removed. Hide the record
-	// if the user has any deny rule.
+	// The record may contain a protected element that the commit removed from the
+	// document. The record is therefore also hidden from any user who has a deny rule.
 	restricted := a.denies
 	for e := range document.All(document.Child(a.root, "configuration"), "") {
 		restricted = restricted || a.rights[e] == None

@@ -12,9 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A difference collects the changed elements that still need a permission check in the new
-// document. The err field is set if the permissions in the old document already forbid a
-// change.
+// A difference collects the changed elements whose permissions must still be checked in
+// the new document. The err field is set if a change has already been denied.
 type difference struct {
 	changed []*etree.Element // elements whose attributes or text changed
 	created []*etree.Element // roots of the new subtrees

@@ -53,7 +53,8 @@ func (a Access) hidden(e *etree.Element) int {
 	return n
 }
 
-// markSecretOps records for each history entry below e whether it belongs to a resource with hidden parameters.
+// markSecretOps records in list, for each operation history entry below e, whether the
+// entry's resource has hidden parameters.
 func markSecretOps(list map[*etree.Element]bool, e *etree.Element, secret func(resource string) bool, within bool) {
 	for c := range document.Children(e, "") {
 		switch c.Tag {

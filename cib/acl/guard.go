@@ -102,8 +102,9 @@ func (g *Guard) reveal(text string) string {
 	return text
 }
 
-// Check returns nil if the user may make the changes that the given document contains. It
-// also replaces the placeholders in that document with the original values.
+// Check takes the document that the write produced, and returns nil if the user may make
+// all the changes in it. Check also replaces the placeholders in that document with the
+// original values.
 func (g *Guard) Check(after *etree.Element) error {
 	var d difference
 	if after.FullTag() != g.before.FullTag() {

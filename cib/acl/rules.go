@@ -136,8 +136,9 @@ func (p *parser) entry(e *etree.Element, within []string) {
 	}
 }
 
-// RemotePrefix is the prefix of the user names of remote nodes. Tools on a remote node act
-// as the user named RemotePrefix plus the node name. No real account can have such a name.
+// RemotePrefix marks the user names that stand for remote nodes. Tools on a remote node
+// act as a user whose name is this prefix followed by the node name. No real account can
+// have such a name.
 const RemotePrefix = "node:"
 
 // remoteNode adds the permissions that resource agents need on a remote node. It also adds

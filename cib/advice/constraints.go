@@ -226,8 +226,8 @@ func (c *checker) fencing() {
 	}
 }
 
-// setting returns the element of the last cluster option that has one of the given names.
-// If no such option is set, it returns the crm_config element.
+// setting returns the last nvpair in crm_config that has one of the given names. If there
+// is none, it returns the crm_config element itself.
 func (c *checker) setting(names ...string) *etree.Element {
 	found := document.Section(c.root, "crm_config")
 	for p := range document.All(found, "nvpair") {

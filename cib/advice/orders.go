@@ -153,7 +153,7 @@ type walker struct {
 	edges  map[event][]edge
 	state  map[event]int
 	at     []event
-	path   []edge // the edges that connect the events in the field at
+	path   []edge // the edges that lead to the event being visited
 	cycles [][]edge
 }
 

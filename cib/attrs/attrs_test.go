@@ -159,7 +159,7 @@ func TestFindAndUpdateSupportEveryScope(t *testing.T) {
 	}
 }
 
-func TestFullTableStillAcceptsDeletions(t *testing.T) {
+func TestFullAttributeTableStillAcceptsDeletions(t *testing.T) {
 	root := document.Empty("")
 	full := func(e Entry) Table {
 		var entries []Entry

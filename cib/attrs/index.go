@@ -137,7 +137,7 @@ func (n *nodeIndex) pairs(name string) []*etree.Element {
 
 // The home method returns the existing attribute set that should receive a new nvpair, or
 // nil if there is none. It chooses the set with the given tag and ID. If id is "", it
-// chooses the first set that has the tag and no rule.
+// chooses the first set that has the given tag and is not restricted by a rule.
 func (n *nodeIndex) home(tag, id string) *etree.Element {
 	if n == nil {
 		return nil

@@ -31,9 +31,9 @@ type Place struct {
 	Scope    Scope
 	NodeID   string // used by the nodes, status and utilization scopes
 	NodeName string
-	Set      string // ID of the set; "" matches any set, and creates the default one
+	Set      string // ID of the set; if "", any set matches and a new set gets the default ID
 	SetType  string // tag of the set; "" means the default for the scope
-	ID       string // ID of the nvpair; "" matches any ID, and creates the default one
+	ID       string // ID of the nvpair; if "", any ID matches and a new nvpair gets the default ID
 	Name     string
 }
 
@@ -96,8 +96,8 @@ func Find(root *etree.Element, p Place) []*etree.Element {
 }
 
 // The find method returns the matching nvpairs, and the first set that contains a match.
-// If the boolean argument is true, sets with a rule are skipped, because a new value must
-// not go into a conditional set.
+// If the argument "always" is true, the method skips sets that have a rule, because a new
+// value must not go into a conditional set.
 func (p Place) find(root *etree.Element, always bool) (found []*etree.Element, in *etree.Element) {
 	for set := range document.Children(p.owner(root), p.setTag()) {
 		if p.Set != "" && document.ID(set) != p.Set || always && !Always(set) {
@@ -138,9 +138,11 @@ func (p Place) setID() string {
 // Always reports whether a set applies unconditionally, that is, whether it has no rule.
 func Always(set *etree.Element) bool { return document.Child(set, "rule") == nil }
 
-// HomeSet chooses the attribute set that should receive a new nvpair, and returns its ID.
-// Among the owner's sets, it prefers the one with the given ID or, if anySet is true, the
-// first one. It skips sets that only refer to another set. It also skips sets with a rule,
+// HomeSet returns the ID of the attribute set that should receive a new nvpair. The set
+// may not exist yet. Among the owner's existing sets, HomeSet prefers the one with the
+// given ID. If anySet is true, it takes the first one instead.
+//
+// HomeSet skips sets that only refer to another set. It also skips sets that have a rule,
 // because the nvpair might not take effect there.
 func HomeSet(root, owner *etree.Element, tag, usual string, anySet bool) string {
 	first := ""

@@ -215,7 +215,7 @@ func (t *Table) ForgetPrivate(nodeID string) {
 	}
 }
 
-// Restore adds entries from another table, as long as there is space.
+// Restore adds entries from another table until this table is full.
 func (t *Table) Restore(entries []Entry) {
 	t.init()
 	for _, e := range entries {

@@ -92,8 +92,8 @@ func (t *Table) take(root *etree.Element, up Update, name string) (Timer, error)
 		return Timer{}, fmt.Errorf("%w: %q is new and there are %d already; delete some first", ErrFull, name, MaxEntries)
 	}
 	if up.SetDampen {
-		// Even if the dampening delay cannot be stored, an existing attribute is updated.
-		// The delay then applies only to this update.
+		// If the dampening delay cannot be stored, the update of an existing attribute
+		// still goes ahead. The delay then applies only to this update.
 		if err := t.setDampening(name, up); err != nil && !known {
 			return Timer{}, err
 		}

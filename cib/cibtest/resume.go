@@ -45,8 +45,8 @@ func read(ctx context.Context, t *testing.T, w cib.Watch, have []byte, until cib
 	}
 }
 
-// watchResumes checks that a new watch can continue from the last change that a closed
-// watch delivered.
+// watchResumes closes a watch, and checks that a new watch can continue where the first
+// one stopped.
 func watchResumes(ctx context.Context, t *testing.T, s cib.Store) {
 	first := do(ctx, t, s, primitive("first"))
 	w, err := s.Watch(ctx)

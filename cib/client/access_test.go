@@ -50,7 +50,7 @@ func text(t *testing.T, s cib.Store) string {
 	return string(res.Output)
 }
 
-func TestUserWithoutACLsHasNoAccess(t *testing.T) {
+func TestUserNotListedInACLsHasNoAccess(t *testing.T) {
 	c := guarded(t)
 	stranger := c.As("stranger")
 	if !strings.Contains(text(t, stranger), "CANARY") {
@@ -111,7 +111,7 @@ func TestWatchShowsOnlyReadableContent(t *testing.T) {
 		}
 		put(t, c, "resources", fmt.Sprintf(`<nvpair id="f-pw" value="CANARY-%d"/>`, i))
 		put(t, c, "resources", fmt.Sprintf(`<primitive id="n%d" class="lsb" type="x"/>`, i))
-		if i%3 > 0 { // otherwise let several changes accumulate
+		if i%3 > 0 { // skip some rounds, so that changes accumulate
 			follow()
 		}
 	}

@@ -62,7 +62,7 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 		return cib.Result{}, &cib.Error{Code: cib.CodeDataErr, Op: req.Op, Msg: fmt.Sprintf(
 			"Request of %d bytes exceeds the limit of %d", len(req.Data), cib.MaxRequest)}
 	}
-	if text, err := document.Text(req.Data); err == nil { // on failure, the daemon reports what is wrong
+	if text, err := document.Text(req.Data); err == nil { // if this fails, the daemon reports the error
 		req.Data = text
 	}
 	req.User = cmp.Or(req.User, c.user)
@@ -119,8 +119,8 @@ func refusal(resp *cibv1.SetAttrResponse) error {
 	return nil
 }
 
-// unanswered converts the error of a call that got no reply. If the call has no peer address, it never had
-// a connection, so the request was not sent.
+// The unanswered method converts the error of a call that got no reply. A call without a
+// peer address never had a connection, so its error is marked with [cib.NotSent].
 func (c *Client) unanswered(err error, daemon *peer.Peer) error {
 	err = c.errs.FromStatus(err)
 	if daemon.Addr == nil {

@@ -177,10 +177,12 @@ func Changes(dir string) iter.Seq2[Change, error] {
 	}
 }
 
-// The since function finds the cib.xml with the given digest in the log, and returns the
-// changes that follow, oldest first. It returns no changes if its "latest" argument is
-// true and the log mentions a newer cib.xml. In that case, someone must have restored the
-// older file on purpose.
+// The since function returns the changes that were logged after a particular cib.xml was
+// written, oldest first. The digest identifies that file.
+//
+// If the log mentions a newer cib.xml, someone may have restored the older file on
+// purpose. The function then returns no changes, provided that the argument "latest" is
+// true.
 func since(dir, digest string, latest bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {

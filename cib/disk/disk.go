@@ -49,9 +49,9 @@ type Store struct {
 	statfs  func(path string, st *unix.Statfs_t) error
 
 	log changes
-	// The stored field is the document that is on disk, without its status section. A
-	// change may be logged as a difference from this document only while the "consistent"
-	// flag is true.
+	// The stored field is the document that is on disk, without its status section. While
+	// the "consistent" flag is true, a new version can be logged as a difference from this
+	// document.
 	stored     *etree.Element
 	mark       Mark // the Mark of the stored document
 	consistent bool
@@ -250,7 +250,7 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		next := withoutStatus(v.Root)
 		n := len(records)
 		logged := v.Mark
-		if base == "" { // the first record repeats the Mark in cib.xml, in case cib.xml is lost
+		if base == "" { // the first record repeats the whole Mark, in case cib.xml is lost
 			logged = logged.since(mark)
 		}
 		records = s.log.appendRecord(records, base, logged, last, next)

@@ -55,7 +55,8 @@ func markIn(data []byte) Mark {
 	return Mark{Base: base, Head: head}
 }
 
-// The since method returns the fields of m that must be logged, given the previous mark.
+// The since method returns the part of m that must be logged. It clears Base if the
+// previous mark had the same Base.
 func (m Mark) since(before Mark) Mark {
 	if m.Base == before.Base {
 		m.Base = ""

@@ -39,7 +39,7 @@ func TestLoadRestoresReplicationMetadata(t *testing.T) {
 	}
 }
 
-func TestDiscardLimitsFileCountAndPermissions(t *testing.T) {
+func TestDiscardedDocumentsAreLimitedInNumberAndPrivate(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)
 	if err != nil {
@@ -59,8 +59,8 @@ func TestDiscardLimitsFileCountAndPermissions(t *testing.T) {
 	}
 }
 
-// If only the mark changes, cib.xml is replaced without a backup. The change log must
-// therefore repeat the mark, so that the mark survives the loss of cib.xml.
+// If only the mark changes, cib.xml is replaced and no backup is made. The change log must
+// therefore hold a copy of the mark, in case cib.xml is lost.
 func TestReplicationMetadataSurvivesFileDamage(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, 0)

@@ -78,7 +78,7 @@ type Change struct {
 	// Forward is the patchset that applies the change, and Back the one that reverts it. Both include versions.
 	Forward, Back *etree.Element
 	base          string
-	mark          Mark // Base is empty if it did not change
+	mark          Mark // mark.Base is empty if the change did not alter it
 }
 
 // recordLimits returns the parser limits for a log record. The limits are large enough for

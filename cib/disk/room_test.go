@@ -117,7 +117,7 @@ func TestStoreRemovesObsoletePacemakerSignatures(t *testing.T) {
 	}
 }
 
-func TestStaleDetectsOutdatedReadOnlyMount(t *testing.T) {
+func TestOutdatedReadOnlyMountIsDetected(t *testing.T) {
 	const dir = "/var/lib/pacemaker/cib"
 	for _, c := range []struct {
 		name, mounts string

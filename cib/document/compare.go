@@ -6,10 +6,11 @@ package document
 import "github.com/beevik/etree"
 
 // Compare reports the differences between the trees a and b. It calls the first callback
-// for each element that is only in a, and the second for each element that is only in b. A
-// modified element is passed to both callbacks. The callbacks also receive the element's
-// ancestors, in a slice that is valid only during the call. Subtrees that a and b share
-// (see [Draft]) are skipped.
+// for each element that is only in the first tree, and the second callback for each
+// element that is only in the second tree. A modified element is passed to both callbacks.
+//
+// The callbacks also receive the element's ancestors, in a slice that is valid only during
+// the call. Subtrees that the two trees share (see [Draft]) are skipped.
 func Compare(a, b *etree.Element, gone, come func(above Trail, e *etree.Element)) {
 	c := comparison{gone: gone, come: come}
 	const usualDepth = 8
@@ -77,8 +78,8 @@ type identity struct{ space, tag, id string }
 
 func identityOf(e *etree.Element) identity { return identity{e.Space, e.Tag, ID(e)} }
 
-// Shared reports whether a and b are the same XML node. For elements it is several times
-// faster than ==, which matters when an element has thousands of children.
+// Shared reports whether two tokens are the same XML node in memory. For elements it is
+// several times faster than ==, which matters when an element has thousands of children.
 func Shared(a, b etree.Token) bool {
 	if x, ok := a.(*etree.Element); ok {
 		y, _ := b.(*etree.Element)

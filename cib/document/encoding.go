@@ -49,7 +49,7 @@ func text(data []byte, lim Limits) ([]byte, error) {
 			}
 		}
 		if isWide(name) {
-			return undeclared(data), nil // the declaration is in single bytes, so the encoding that it names is wrong
+			return undeclared(data), nil // the declaration is readable as ASCII, so the text is not UTF-16 or UTF-32
 		}
 	}
 	return decode(data, enc, name, lim)

@@ -67,8 +67,8 @@ func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
 	return w, err
 }
 
-// After returns the weight of a changed tree. The receiver is the weight before the
-// change, so only the changed elements need to be examined.
+// After returns the weight of a tree that has changed. The receiver is the tree's previous
+// weight, so only the changed elements need to be examined.
 func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 	var err error
 	Compare(old, next, func(above Trail, e *etree.Element) {

@@ -273,8 +273,8 @@ func join(space, key string) string {
 	return space + ":" + key
 }
 
-// The short constant is a limit on the input length. Up to this length, the parser counts
-// the elements in advance, so that it can allocate the right amount of memory.
+// The short constant is the maximum length of an input whose elements the parser counts in
+// advance. The count lets the parser allocate the right amount of memory.
 const short = 8 << 10
 
 // reserve sizes the first slabs to fit a short text, such as a request or a patchset, to avoid wasting memory.

@@ -144,7 +144,7 @@ func (w *userWatch) Next(ctx context.Context) (cib.Change, error) {
 			w.seq = ch.seq
 			return ch.Change, nil
 		}
-		had := w.seen // also nil if a change made with ACLs enabled is read after they were disabled
+		had := w.seen // nil if the last delivery was not filtered by ACLs
 		w.seq, w.seen = p.seq, view.root
 		if view == p {
 			w.seen = nil

@@ -34,7 +34,7 @@ const (
 	maxInFlight = 1024 // unanswered writes
 	maxInBytes  = 64 << 20
 	firstRetry  = 20 * time.Millisecond
-	lastRetry   = 250 * time.Millisecond // short, because retries are cheap and delay slows failover
+	lastRetry   = 250 * time.Millisecond // short, because retries are cheap and waiting slows down failover
 	logEvery    = 30 * time.Second
 	maxVersions = 256 // versions queued for the disk; further ones are merged
 )
@@ -318,8 +318,8 @@ func (e *Engine) act(actions []replica.Action) {
 			e.publish(a)
 		case *replica.Persist:
 			if e.disk.store == nil {
-				// This engine has no CIB directory, so report the document as stored as
-				// soon as the remaining actions have run.
+				// This engine has no CIB directory, so there is nothing to write. Report
+				// the document as stored once the remaining actions have run.
 				idx := a.Index
 				defer func() { e.act(e.core.Step(&replica.Stored{Index: idx})) }()
 				continue

@@ -120,7 +120,7 @@ func (e *Engine) passQuorum(ctx context.Context) error {
 }
 
 func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messaging.Group) {
-	writers, sent := 0, time.Duration(0) // writes in flight at the previous send, and the time of that send
+	writers, sent := 0, time.Duration(0) // number of writes in flight at the previous send, and when that send was
 	for {
 		bodies, ok := e.out.take(ctx)
 		if !ok {
@@ -146,7 +146,7 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 }
 
 // The linger method delays sending so that messages can be batched. It collects messages
-// until every writer has supplied one, but for no longer than lingerFor.
+// until it has as many as there are writers, or until the time lingerFor has passed.
 func (e *Engine) linger(ctx context.Context, bodies [][]byte, writers int) [][]byte {
 	t := e.clk.NewTimer(lingerFor)
 	defer t.Stop()

@@ -16,8 +16,9 @@ import (
 const (
 	paceBurst = 32                    // loop iterations allowed in a burst
 	paceStep  = 10 * time.Millisecond // minimum interval between iterations after a burst
-	// When at least lingerFrom writes are in flight, the sender waits up to lingerFor in
-	// order to batch them. The sender stops waiting after an idle period of floodLasts.
+	// If at least lingerFrom writes are in flight, the sender waits for more messages so
+	// that it can batch them. The wait is limited to lingerFor. After a pause of
+	// floodLasts without messages, the next message is sent at once.
 	lingerFrom = 6
 	floodLasts = 50 * time.Millisecond
 	lingerFor  = 5 * time.Millisecond
@@ -26,7 +27,7 @@ const (
 // A pace is a rate limiter for the iterations ("turns") of one goroutine's loop. The zero
 // value is ready to use.
 type pace struct {
-	due time.Duration // when the turns so far would end if each took paceStep
+	due time.Duration // time at which all turns so far would be over, if each lasted paceStep
 }
 
 // turn records one loop iteration and returns how long the caller should wait before

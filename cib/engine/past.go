@@ -109,10 +109,12 @@ func (e *Engine) watchAll(ctx context.Context) (*watcher, error) {
 	return w, err
 }
 
-// watchFrom starts a watch after the given change, and returns the sequence number of the
-// document at that change. If the change is no longer in the history, the watch starts
-// with a snapshot and the result is 0. An unprivileged user can resume only if ACLs were
-// disabled at the given change.
+// watchFrom starts a watch that resumes after the given change. It also returns the
+// sequence number of the document that this change produced.
+//
+// If the watch cannot be resumed, it starts with a snapshot and the sequence number is 0.
+// That happens if the change is too old, or if the user is unprivileged and ACLs were
+// enabled at the time of the change.
 func (e *Engine) watchFrom(ctx context.Context, last cib.Change, privileged bool) (w *watcher, from uint64, err error) {
 	err = e.ask(ctx, func() {
 		p := e.present.Load()

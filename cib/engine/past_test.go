@@ -42,7 +42,7 @@ func TestChangeHistoryIsBounded(t *testing.T) {
 }
 
 // A version number can be reused after versions go backward or the whole document is replaced.
-func TestVersionReuseResetsChangeHistory(t *testing.T) {
+func TestReusedVersionNumberResetsChangeHistory(t *testing.T) {
 	var p past
 	p.begin(queued{Change: cib.Change{Version: version(5)}})
 	had := cib.Change{Version: version(6), Patchset: []byte("a")}

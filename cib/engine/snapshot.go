@@ -22,7 +22,8 @@ import (
 
 const (
 	snapshotName = "cib-status"
-	// snapshotHead is the first line of the file: boot ID, nanoseconds since the boot, and checksum.
+	// snapshotHead is the format of the snapshot file's first line: the kernel's boot ID,
+	// the uptime in nanoseconds, and a checksum.
 	snapshotHead = "%s %d %08x\n"
 	// The replica's state is saved at the interval snapshotEvery while it keeps changing,
 	// and at the interval snapshotRefresh otherwise.

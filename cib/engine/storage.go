@@ -147,10 +147,12 @@ func (e *Engine) saveOnce() bool {
 	return !e.restartIfStale()
 }
 
-// takeQueued collects the versions and discarded documents that are waiting to be written
-// to disk. It must never collect a version without the discarded document that the version
-// replaces. It therefore reads the versions first, since the discarded document is always
-// queued earlier.
+// takeQueued collects the versions and the discarded documents that are waiting to be
+// written to disk.
+//
+// When a merge discards a document, that document is queued before the version that
+// replaces it. takeQueued reads the queue of versions first, so it never gets such a
+// version without also getting the discarded document.
 func (e *Engine) takeQueued() {
 	e.disk.unsaved = append(e.disk.unsaved, e.saves.all()...)
 	if n := len(e.disk.unsaved); n > 0 {
@@ -276,8 +278,8 @@ func stale(dir string) bool {
 
 func (e *Engine) rescue() string { return e.cfg.RunDir + "/cib-unsaved" }
 
-// The rescued method checks whether a previous run of the daemon left an unsaved document
-// in RunDir. It returns that document or root, whichever is newer.
+// The rescued method looks in RunDir for a document that a previous run of the daemon
+// could not store. It returns that document if it is newer than root, and root otherwise.
 func (e *Engine) rescued(root *etree.Element) *etree.Element {
 	if e.cfg.RunDir == "" {
 		return root

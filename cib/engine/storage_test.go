@@ -24,7 +24,7 @@ import (
 
 // An unwritable directory blocks only configuration changes. The node reports the problem in an attribute
 // and recovers automatically.
-func TestUnwritableDiskRefusesOnlyConfigurationChanges(t *testing.T) {
+func TestUnwritableDiskBlocksOnlyConfigurationChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, log := filepath.Join(t.TempDir(), "cib"), &logBuffer{}
 		e := start(t, cibtest.NewNet().Bus(1, "node1"), dir, log)
@@ -196,7 +196,7 @@ func TestHungDiskCausesWriteErrorAndWarning(t *testing.T) {
 			t.Errorf("the others see %q", got)
 		}
 		e.saves.more = wake
-		e.size.Add(0) // synchronizes with the disk writer, which loads size before it reads the field
+		e.size.Add(0) // avoids a data race: the disk writer loads e.size before it reads e.saves.more
 		wake <- struct{}{}
 		if got := reported(); got != "" {
 			t.Errorf("after the disk has answered the others see %q", got)

@@ -94,8 +94,9 @@ func (p past) gone(steps []string) *etree.Element {
 	return document.New(tag, "id", id)
 }
 
-// eachPair calls the first callback for e if e is an nvpair, or for each nvpair in e if e
-// is an attribute set. It passes any other element to the second callback.
+// eachPair passes name-value pairs to the first callback. If e is an nvpair, it passes
+// that pair. If e is an attribute set, it passes each pair in the set. Elements of other
+// kinds go to the second callback.
 func eachPair(e *etree.Element, of string, pair func(of, name, value string), other func(*etree.Element)) {
 	switch {
 	case e.Tag == "nvpair" && document.Get(e, "name") != "":

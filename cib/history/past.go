@@ -85,9 +85,11 @@ func Around(now *etree.Element, changes Changes, version cib.Version) (before, a
 	return before, after, err
 }
 
-// The walk function reverts changes, newest first, until it finds one that satisfies the
-// predicate. It returns the documents after and before that change. If the boolean
-// argument is true, nothing is reverted and both results are the current configuration.
+// The walk function reverts changes, newest first, up to and including the first one that
+// satisfies the predicate. It returns the documents after and before that change.
+//
+// The argument "there" says that the current document is already the wanted one. If it is
+// true, nothing is reverted and both results are the current configuration.
 func walk(now *etree.Element, changes Changes, fits func(disk.Change) bool, there bool) (after, before *etree.Element, err error) {
 	at := document.Clone(now)
 	if st := document.Child(at, "status"); st != nil {

@@ -107,8 +107,8 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 	return out
 }
 
-// placements chooses one parent for each resource. If the change and the target document
-// put a resource in different places, the place from the change is used.
+// placements chooses one parent for each resource. If the change puts a resource in one
+// place and the target document has it in another, the change wins.
 func (m *merger) placements(flat *etree.Element) map[string]*etree.Element {
 	out := map[string]*etree.Element{}
 	for member := range document.All(flat, tagMember) {

@@ -74,7 +74,8 @@ func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 	return next, slices.CompactFunc(m.conflicts, func(a, b Conflict) bool { return a.String() == b.String() })
 }
 
-// prune replaces the children that are equal on both sides with stubs that have only a name.
+// prune finds the children that are the same before and after the change, and reduces them
+// to stubs that have only a name.
 func prune(before, after *etree.Element) {
 	is := childrenOf(after)
 	for k, a := range childrenOf(before).at {
@@ -210,7 +211,8 @@ func (m *merger) remove(here, was *etree.Element) {
 }
 
 // order reorders an element's children as the change did. It moves only the children that
-// exist before the change, after the change and in the target document.
+// exist in all three versions: before the change, after the change, and in the target
+// document.
 func (m *merger) order(now *etree.Element, was, is, here siblings) {
 	old, wanted, present := was.shared(is, here), is.shared(was, here), here.shared(was, is)
 	if slices.Equal(old, wanted) || slices.Equal(present, wanted) {

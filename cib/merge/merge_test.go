@@ -66,7 +66,7 @@ func TestApplyMergesChangesAndReportsConflicts(t *testing.T) {
 	}
 }
 
-func TestChangeOmitsUnchangedValues(t *testing.T) {
+func TestDiffOmitsUnchangedValues(t *testing.T) {
 	c := Diff(build("a:p=secret:x=1 b:p=secret"), build("g( a:p=secret:x=2 b:p=secret )"))
 	if bytes.Contains(c.Bytes(), []byte("secret")) {
 		t.Errorf("%s", c.Bytes())

@@ -99,8 +99,8 @@ func Without(params map[string]string, names []string) string {
 	return Sum(keep(Filter(params), names, false))
 }
 
-// The keep function filters params in place. If the boolean argument is true, it keeps
-// only the named parameters. Otherwise it removes them.
+// The keep function filters params in place. If the argument "among" is true, it keeps
+// only the named parameters. If that argument is false, it keeps all the others.
 func keep(params map[string]string, names []string, among bool) map[string]string {
 	set := make(map[string]bool, len(names))
 	for _, n := range names {
@@ -147,8 +147,8 @@ func escapeLater(b *strings.Builder, s string) {
 
 var laterReferences = strings.NewReplacer("&#x9;", "&#x09;", "&#xA;", "&#x0A;", "&#xD;", "&#x0D;")
 
-// escapeClassic escapes a value as Pacemaker 2.1.7 and earlier do. They stop escaping at the first
-// non-ASCII character.
+// escapeClassic escapes a value as Pacemaker 2.1.7 and earlier do. Those releases stop
+// escaping at the first non-ASCII character.
 func escapeClassic(b *strings.Builder, s string) {
 	end := strings.IndexFunc(s, func(r rune) bool { return r >= 0x80 })
 	if end < 0 {

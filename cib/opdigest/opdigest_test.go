@@ -50,7 +50,7 @@ func TestDigestsCoverOnlyTheSelectedParameters(t *testing.T) {
 	}
 }
 
-func TestDigestsCoverEveryPacemakerRelease(t *testing.T) {
+func TestDigestsOfEveryPacemakerReleaseAreComputed(t *testing.T) {
 	if got := opdigest.Foreign(map[string]string{"a": "plain <&>"}); got != nil {
 		t.Errorf("%q for parameters that all releases write alike", got)
 	}

@@ -33,7 +33,7 @@ func CheckAgents(root *etree.Element, req cib.Request) error {
 	if len(brought) == 0 {
 		return nil
 	}
-	// The result must not reveal hidden resources.
+	// Use only what the user may read, so that the result cannot reveal hidden resources.
 	seen, err := View(root, acl.User{Name: req.User, Groups: req.Groups})
 	if err != nil {
 		return err

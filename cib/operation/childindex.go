@@ -15,12 +15,12 @@ const few = 4
 // A childIndex looks up an element's children without scanning them each time. It gives
 // the same results as the find function.
 type childIndex struct {
-	byID  map[[2]string]*etree.Element // first child with each wanted tag and id
-	byTag map[string]*etree.Element    // first child with each tag that is wanted without an id
+	byID  map[[2]string]*etree.Element // for each tag and id to look up, the first matching child
+	byTag map[string]*etree.Element    // the same for tags that are looked up without an id
 }
 
-// indexChildren builds an index of parent's children. A child is included only if the
-// second argument has a matching child.
+// indexChildren builds an index of parent's children. The index covers only the tags and
+// ids that occur among the children of the second argument.
 func indexChildren(parent, wanted *etree.Element) *childIndex {
 	m := &childIndex{byID: make(map[[2]string]*etree.Element, len(wanted.Child)), byTag: map[string]*etree.Element{}}
 	for c := range document.Children(wanted, "") {

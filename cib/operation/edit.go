@@ -102,8 +102,7 @@ func (w *writer) modify() error {
 
 // The search method finds the first element that has the same tag as the request's data
 // and satisfies the predicate. It returns the trail to that element. If the schema
-// guarantees a unique id, the section's direct children are tried before the whole
-// subtree.
+// guarantees that the id is unique, the method tries the section's direct children first.
 func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
 	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.books.Unique(in) {
 		if e := w.series.find(from.End(), in); e != nil && fits(e, in) {
@@ -306,8 +305,8 @@ func (w *writer) replaceAll(in *etree.Element) error {
 	}
 	w.begin(next)
 	if w.req.Force && older(in, w.old) {
-		// Keep the current version number. With a lower number, the next merge of
-		// partitions would prefer an older copy from another node.
+		// Keep the current version number. If the number went down, the next merge of
+		// partitions would prefer another node's outdated copy of the document.
 		a, e, n := document.Versions(w.old)
 		document.SetVersions(w.root, a, e, n)
 	}

@@ -29,8 +29,8 @@ type Meta struct {
 	// the last writer are then left unchanged.
 	File bool
 	// Decided is set if the sending node has already checked the write against the ACLs.
-	// The sender does so when the cluster includes older releases, whose replicas do not
-	// check ACLs. The write is then applied as in those releases, without a second check.
+	// The sender does so when some nodes run an older release that does not check ACLs
+	// while applying a write. All replicas then apply the write without a second check.
 	Decided bool
 }
 
@@ -247,9 +247,10 @@ func (w *writer) rootSettingChanged() bool {
 	})
 }
 
-// sameRoot reports whether a write left the root element with the same number of children
-// and the same attributes, ignoring the version numbers. If the write also left the
-// configuration unchanged, it changed only the status section and needs no validation.
+// sameRoot reports whether the root element has the same attributes and the same number of
+// children as before the write. It ignores the version numbers. If both the root element
+// and the configuration are unchanged, the write affected only the status section and
+// needs no validation.
 func (w *writer) sameRoot() bool {
 	if len(w.root.Child) != len(w.old.Child) || len(w.root.Attr) != len(w.old.Attr) {
 		return false

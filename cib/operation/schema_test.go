@@ -11,7 +11,7 @@ import (
 )
 
 // A saved or handwritten CIB may lack validate-with.
-func TestWriteAddsMissingSchemaName(t *testing.T) {
+func TestWriteAddsValidateWithIfMissing(t *testing.T) {
 	for node, want := range map[string]string{"member": "pacemaker-3.9", "normal": "pacemaker-2.10"} {
 		root := document.Empty("")
 		document.Unset(root, "validate-with")
@@ -65,7 +65,7 @@ func TestLegacyModeBehavesLikeEarliestReleases(t *testing.T) {
 	}
 }
 
-func TestRemotePortChangeKeepsEpoch(t *testing.T) {
+func TestChangingRemoteAccessPortIsStoredWithoutNewEpoch(t *testing.T) {
 	for name, stored := range map[string]bool{"remote-tls-port": true, "remote-clear-port": true, "dc-uuid": false} {
 		data := document.Compact(document.New("cib", name, "1234"))
 		out, err := Apply(document.Empty(""), cib.Request{Op: cib.OpModify, Data: data}, meta())

@@ -18,7 +18,7 @@ type Series struct {
 	at     *etree.Element // the document that the other fields describe, or nil
 	weight document.Weight
 	books  *schema.Books  // nil if not computed yet
-	places map[string]int // last known index of each section child, by id
+	places map[string]int // maps the id of a section's child to the child's last known position
 }
 
 // Next applies a write like [Apply], but the result shares its unchanged elements with root (see [document.Draft]).

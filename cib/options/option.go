@@ -96,8 +96,8 @@ func (o *Option) Names() []string {
 	return names
 }
 
-// spellings returns the names of an option, plus the Pacemaker 1 spelling with underscores, such as
-// stonith_enabled, which newer schemas forbid.
+// spellings returns the names of an option. For a cluster option, it adds the Pacemaker 1
+// spelling with underscores, such as stonith_enabled. Newer schemas forbid that spelling.
 func (o *Option) spellings() []string {
 	names := o.Names()
 	if o.Kind == OfCluster {

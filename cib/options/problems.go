@@ -166,7 +166,8 @@ func (f *finder) pairs(place string, set *etree.Element, kinds ...Kind) {
 			continue
 		}
 		o := find(kinds, name)
-		// This value is not currently in effect.
+		// The value is invalid but not currently in effect, so the message names no
+		// substitute.
 		if o != nil && o.Kind == OfCluster && !o.Valid(v) && f.cluster.values[name] != v {
 			f.add(Problem{place, name, v, fmt.Sprintf("%s: %q is not a %s", name, v, o.expects())})
 		} else if p, bad := Check(place, name, v, kinds...); bad {

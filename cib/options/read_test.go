@@ -38,7 +38,7 @@ func with(t *testing.T, pairs ...string) *etree.Element {
 	return cib(t, set+`</cluster_property_set>`)
 }
 
-func TestDefaultsComeFromTheTable(t *testing.T) {
+func TestUnsetOptionsHaveValidDefaults(t *testing.T) {
 	for _, c := range []Cluster{{}, Read(nil, noon), Read(with(t), noon), Read(document.New("cib"), noon)} {
 		if !c.Bool("stonith-enabled") || c.Duration("stonith-timeout") != time.Minute || c.Int("node-health-red") != -value.Infinity ||
 			c.Text("no-quorum-policy") != "stop" || c.Set("stonith-enabled") || c.Int("load-threshold") != 80 {
@@ -113,7 +113,7 @@ func TestInvalidValuesFallBackToDefaults(t *testing.T) {
 	}
 }
 
-func TestUnknownNameOrWrongTypePanics(t *testing.T) {
+func TestReadingOptionWithUnknownNameOrWrongTypePanics(t *testing.T) {
 	for name, f := range map[string]func(){
 		"unknown": func() { Cluster{}.Text("stonith-enbled") },
 		"type":    func() { Cluster{}.Bool("stonith-timeout") },
@@ -130,7 +130,7 @@ func TestUnknownNameOrWrongTypePanics(t *testing.T) {
 	}
 }
 
-func TestNamesAreUnique(t *testing.T) {
+func TestOptionNamesAreUnique(t *testing.T) {
 	type key struct {
 		kind Kind
 		name string

@@ -292,8 +292,8 @@ var operationAttributes = []Option{
 	},
 }
 
-// sections lists the configuration sections that have an effect only if Quorate implements
-// the corresponding feature.
+// sections lists the configuration sections that belong to optional features. Such a
+// section has an effect only if Quorate implements its feature.
 var sections = []Option{
 	{
 		Name:   "alerts",

@@ -3,8 +3,9 @@
 
 package options
 
-// Unsupported explains why an agent that works in Pacemaker 2 cannot run in Quorate, and what to use
-// instead. It returns "" for any other agent.
+// Unsupported returns a message for an agent that works in Pacemaker 2 but cannot run in
+// Quorate. The message gives the reason and says what to use instead. For all other
+// agents, the result is "".
 func Unsupported(class, provider, typ string) string {
 	switch {
 	case class == "nagios":

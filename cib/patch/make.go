@@ -34,7 +34,7 @@ func (s *Series) makeFrom(from *pool, a, b *etree.Element) *etree.Element {
 	if len(m.changes) == 0 {
 		return nil
 	}
-	if document.ID(a) == document.ID(b) { // otherwise the paths depend on the order of the changes
+	if document.ID(a) == document.ID(b) { // if the root's id changes, every path depends on the order of the changes
 		m.deletesFirst()
 	}
 	diff := m.pool.add(nil, "diff", "format", "2")
@@ -129,7 +129,7 @@ func (m *maker) element(w, b *etree.Element) {
 	if inPlace {
 		for i, t := range is {
 			if e, ok := t.(*etree.Element); ok && !document.Shared(t, was[i]) {
-				m.child(w.Child, was[i].(*etree.Element), e) //nolint:forcetypeassert // aligned has checked that both are elements
+				m.child(w.Child, was[i].(*etree.Element), e) //nolint:forcetypeassert // inPlace implies that both are elements
 			}
 		}
 		return
@@ -169,13 +169,14 @@ func (m *maker) children(w, b *etree.Element) {
 			now = m.move(now, m.indexAfterPredecessor(now, same, partner, i), match)
 		}
 		if e, ok := match.(*etree.Element); ok {
-			m.child(now, e, t.(*etree.Element)) //nolint:forcetypeassert // pair matches elements only with elements
+			m.child(now, e, t.(*etree.Element)) //nolint:forcetypeassert // an element only matches an element
 		}
 	}
 }
 
-// indexAfterPredecessor returns the position in the current list of children at which the
-// target's i-th child belongs. That position is just after the target's previous child.
+// indexAfterPredecessor returns the position at which the target's i-th child belongs in
+// the current list of children. That position is just after the child that precedes it in
+// the target.
 func (m *maker) indexAfterPredecessor(now []etree.Token, first int, partner []etree.Token, i int) int {
 	if i == 0 {
 		return first
@@ -293,7 +294,7 @@ func (m *maker) pair(now *[]etree.Token, first, tail int, wanted []etree.Token) 
 	return partner
 }
 
-// mustRecreate reports whether the element a must be deleted and the element b created in
+// mustRecreate reports whether the old element must be deleted and the new one created in
 // its place. That is necessary if the patchset format cannot express their difference, or
 // would need too many changes.
 func mustRecreate(a, b *etree.Element) bool { return mixed(a, b) || tooManyChanges(a, b) }

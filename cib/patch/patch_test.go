@@ -51,7 +51,7 @@ func TestApplyProducesExpectedDocuments(t *testing.T) {
 }
 
 // Each change scans all siblings, so rewriting a list of 30,000 elements one change at a time would take a minute.
-func TestHeavilyChangedLongListIsRecreated(t *testing.T) {
+func TestElementWithManyChangedChildrenIsRecreated(t *testing.T) {
 	list := func(from, to, step int) *etree.Element {
 		root := document.New("cib")
 		e := document.Add(document.Add(root, "status"), "list", "id", "l")

@@ -9,7 +9,8 @@ import (
 	"github.com/beevik/etree"
 )
 
-// maxPoolSize is the maximum number of pooled elements. A larger patchset allocates the rest.
+// maxPoolSize is the maximum number of elements in a pool. If a patchset needs more, they
+// are allocated normally.
 const maxPoolSize = 64
 
 // A pool holds reusable elements for patchsets that are formatted and then discarded, because allocating

@@ -47,8 +47,7 @@ func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
 }
 
 // The distinct method reports whether an element's children have unique ids both before
-// and after a change. The inPlace argument is true if the change left the ids as they
-// were.
+// and after a change. The inPlace argument is true if the change altered no id.
 func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
 	known := s.lists[path]
 	if !slices.Contains(known[:], a) && repeats(a.Child, a.Child) {

@@ -58,8 +58,8 @@ func (c *Core) mayWrite(req cib.Request, meta operation.Meta) error {
 	if err != nil || c.negotiated.version >= sinceAccess {
 		return nil
 	}
-	// Replicas of older releases apply the write to the whole document, without hiding
-	// anything from the user. Deny the write if that would give a different result.
+	// Replicas of older releases apply the write without first replacing the values that
+	// the user may not read. Deny the write if they would get a different result.
 	meta.Decided = true
 	if raw, err := operation.Apply(c.root, req, meta); err != nil || !document.Equal(raw.Root, out.Root) {
 		return &cib.Error{Code: cib.CodeNoPriv, Op: req.Op, Msg: "Permission denied"}

@@ -140,8 +140,9 @@ type Persist struct {
 type Discard struct{ Root *etree.Element }
 
 // A Checkpoint action asks the caller to save a snapshot. The snapshot must survive a
-// restart of the daemon, but not a reboot. If saving fails, the caller must remove the
-// previous snapshot. Later actions must wait until one of the two is done.
+// restart of the daemon, but need not survive a reboot. If saving fails, the caller must
+// remove the previous snapshot. Later actions must wait until the new snapshot is saved or
+// the previous one is removed.
 type Checkpoint struct{ Snapshot *Snapshot }
 
 // Answer is the reply to a [Write] or [SetAttr].

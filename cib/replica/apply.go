@@ -14,7 +14,7 @@ import (
 
 func (c *Core) deliver(from messaging.MemberID, body []byte) {
 	if c.mode == ModeAlone || c.mode == ModeRefused || slices.Contains(c.negotiated.refused, from) {
-		return // this replica is in no group yet, or this replica or the sender is excluded
+		return // this replica is in no group or is excluded, or the sender is excluded
 	}
 	m, err := decodeMessage(body)
 	if err != nil {
@@ -80,7 +80,7 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 		}
 	}
 	if m.Kind == kindAttrs && c.negotiated.version < sinceAttributes {
-		if o != nil { // no member applies the message, and older releases do not even count it
+		if o != nil { // no member applies this batch; older releases do not even give it a position
 			delete(c.ops, o.seq)
 			c.resubmitSeparately(o.asks, o.seq)
 		}
@@ -183,16 +183,17 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, vola
 		return cib.Result{}, false, err
 	}
 	if !out.Changed || req.DryRun {
-		// A write that changes nothing may still rely on a configuration change that is
-		// not on disk yet, so its reply may have to wait for the disk.
+		// This write changed nothing. Its reply may still have to wait for the disk,
+		// because the write may rely on an earlier configuration change that is not stored
+		// yet.
 		return out.Result, req.Section == "status", nil
 	}
 	old := c.root
 	c.root = out.Root
 	c.act(&Publish{Old: old, New: c.root, Client: meta.Client, Op: req.Op})
 	revoked := c.trackTickets(old)
-	// A merge prefers documents that have been written to. Writes by the controllers do
-	// not count for this, because every new DC repeats them.
+	// A merge prefers a document that has received writes. The controllers' own writes are
+	// not counted, because every new DC repeats them.
 	if out.Config && !req.HeldOnly && c.hasTerms() {
 		c.record.count(c.group)
 		c.stampWrite()

@@ -119,7 +119,7 @@ func (c *Core) gather() {
 			size += len(c.asks[n].up.Name) + len(c.asks[n].up.Value)
 			n++
 			if c.asks[n-1].up.Everywhere {
-				break // this update waits for all nodes; end the batch so that later ones need not
+				break // this update waits for all nodes, so keep later updates out of its batch
 			}
 		}
 		list := c.asks[:n:n]
@@ -228,8 +228,8 @@ func (n notWritten) of(up attrs.Update) error {
 	return n.first(up.NodeID)
 }
 
-// first returns one of the errors for a node's attributes. All replicas choose the same
-// error. An empty node matches all nodes.
+// The first method returns one of the errors for the given node's attributes, or for any
+// node's if node is "". All replicas choose the same error.
 func (n notWritten) first(node string) error {
 	var first error
 	for key, err := range n {

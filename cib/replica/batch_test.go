@@ -130,7 +130,7 @@ func TestFlushWritesDampenedValues(t *testing.T) {
 }
 
 // An update that was refused because the table was full succeeds on retry once there is room.
-func TestRetryIsExecutedAfterTemporaryFailure(t *testing.T) {
+func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 	r := three(t)
 	var entries []attrs.Entry
 	for i := range attrs.MaxEntries {

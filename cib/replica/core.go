@@ -58,9 +58,9 @@ type membership struct {
 	members []messaging.MemberID // does not include excluded members
 	tag     string               // identifies the current group and synchronization
 	lineage string               // tag of the latest group in which this replica was ready
-	group   string               // a short, unique name for the group in the field lineage
-	// The continuing field lists the members that have stayed without interruption since
-	// the group named by c.lineage was formed.
+	group   string               // a short, unique name for that same group
+	// The continuing field lists the members that have never left since the group with the
+	// tag c.lineage was formed.
 	continuing []messaging.MemberID
 	syncedSize int             // number of members at the latest synchronization
 	splitAt    cib.Version     // version at the latest synchronization, or when members last left
@@ -68,11 +68,11 @@ type membership struct {
 	// minority is set if this replica is in the smaller part of a group that split. It is cleared at the
 	// next synchronization.
 	minority bool
-	// The witnesses field lists the nodes in the group whose stored [record] has the Voter
-	// flag set.
+	// The witnesses field lists the nodes of the group that are voters, according to the
+	// Voter flag in each node's stored [record].
 	witnesses []messaging.NodeID
 	auth      authority
-	hadQuorum bool // the group had quorum when its standing was last known
+	hadQuorum bool // the group had quorum the last time that its quorum state was known
 }
 
 // ringState is what a replica knows about the ring.
@@ -107,7 +107,7 @@ type storage struct {
 	diskFailed bool   // the latest Stored reported an error
 	diskTicks  int    // ticks spent waiting for the disk since the latest Stored
 	overdue    uint64 // index of the latest Persist that timed out
-	promiseAt  uint64 // index of the Persist with the proposed term; 0 once reported
+	promiseAt  uint64 // index of the Persist that stores the proposed term; 0 once the group is told
 
 	resume        *savedStatus // snapshot of the previous process; nil after the first synchronization
 	changes       uint64
@@ -127,8 +127,8 @@ type op struct {
 	persist uint64 // index of the Persist that must succeed before the reply
 	enough  bool   // enough members have confirmed the write
 	durable bool   // enough members must store the write, not just apply it
-	// The unconfirmed flag is set until the current group has given the write a [stamp],
-	// which counts the write in that group's [term].
+	// The unconfirmed flag is set while the write still needs a [stamp] from the current
+	// group. The stamp counts the write as part of that group's [term].
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
 	result      cib.Result
@@ -388,8 +388,9 @@ func (c *Core) view(ch *messaging.ConfigChange) {
 	}
 	if c.mode == ModeReady && len(ch.Joined) == 0 {
 		c.notice(0, "member left", "members", len(c.members))
-		// The same members may have formed a group before, so the member list alone would
-		// not give a unique tag. Derive the new tag from the current tag instead.
+		// A tag made from the member list alone might not be unique, because the same
+		// members may have formed a group before. Derive the new tag from the current one
+		// instead.
 		c.newGroup(chain(c.tag, ch))
 		c.settle()
 		if c.table.Pending() && c.members[0] == c.self {

@@ -225,7 +225,7 @@ func TestOnlyMajorityAcknowledgesWritesAfterSplit(t *testing.T) {
 	}
 }
 
-func TestJoiningNodeSuppliesOnlyConfiguration(t *testing.T) {
+func TestJoiningNodeSuppliesConfigurationButNotStatus(t *testing.T) {
 	r := newRig(t)
 	r.add(1, document.Empty(""))
 	r.add(2, document.Empty(""))
@@ -277,7 +277,7 @@ func TestDivergedReplicasResynchronize(t *testing.T) {
 	}
 }
 
-func TestWritesWaitUntilSyncEnds(t *testing.T) {
+func TestWritesWaitUntilSynchronizationEnds(t *testing.T) {
 	r := three(t)
 	r.add(4, document.Empty(""))
 	all := []messaging.NodeID{1, 2, 3, 4}

@@ -31,7 +31,7 @@ func (c *Core) losesChanges(chosen state, root *etree.Element) bool {
 	case strings.HasPrefix(own.ID, createdPrefix) && chosen.Record.ID != "":
 		return true
 	case own.Last.Count > 0:
-		return true // nothing shows that the chosen document has the changes that were made under own.ID
+		return true // this document has changes, and nothing shows that the chosen one has them
 	}
 	// An older release wrote one of the two documents, so they have no recorded history
 	// that could be compared.

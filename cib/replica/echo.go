@@ -17,7 +17,7 @@ import (
 type echo struct {
 	applied uint64 // position of the last write that the member applied
 	durable uint64 // position up to which the member has stored the writes
-	failed  bool   // the member's disk failed at a position after durable
+	failed  bool   // the member's disk failed to store one of the later writes
 }
 
 // The type echoing tracks the acknowledgements (echoes) that this member sends.
@@ -151,7 +151,7 @@ func (c *Core) echoed(from messaging.MemberID, m message) {
 		return
 	}
 	if m.Pos > c.applied {
-		return // an echo never precedes its write, so this is from an earlier group with this tag
+		return // an echo never precedes its write, so this one is from an earlier group with the same tag
 	}
 	if !c.matches(m) {
 		c.diverged(from, m.Pos)
@@ -208,8 +208,8 @@ func (c *Core) appliedByEnough(o *op) bool {
 }
 
 // onEnoughDisks reports whether enough members have stored a write together with its
-// [stamp]. It assumes that the sender has stored the write, because [Core.settle] checks
-// that separately. It returns an error if the write can never be acknowledged.
+// [stamp]. It assumes that this member, which sent the write, has stored it; [Core.settle]
+// checks that separately. It returns an error if the write can never be acknowledged.
 func (c *Core) onEnoughDisks(o *op) (bool, error) {
 	const tooFewDisks = "but too few nodes could store it: see crm_mon for the nodes whose disks fail"
 	switch {
@@ -286,7 +286,7 @@ func (c *Core) confirm(from messaging.MemberID, m message) {
 	c.applied++
 	c.outcomes.add(c.applied, c.root, nil)
 	if m.Stamp {
-		c.record.count(c.group) // the other side of a split may have counted a different write
+		c.record.count(c.group) // count it again: the other side of a split may have counted a different write
 		c.stampWrite()
 	}
 	c.persist()

@@ -20,9 +20,9 @@ import (
 func (c *Core) install(ch choice) {
 	root, status, err := assemble(c.sync.config.data.Bytes(), c.sync.status.data.Bytes())
 	if err != nil {
-		// All members received the same chunks, so all of them fail here. Each member
-		// keeps its own document until the next digest comparison or synchronization finds
-		// the difference.
+		// All members received the same chunks, so all of them get this error. Each member
+		// keeps its own document. The next digest comparison or synchronization detects if
+		// those documents differ.
 		c.notice(2, "document of the meeting is unusable", "from", ch.config.Node, "err", err)
 		c.ready()
 		return
@@ -70,8 +70,8 @@ func configDigest(root *etree.Element) string {
 func (c *Core) adoptRecord(ch choice) {
 	c.witnesses = nil
 	if !c.hasTerms() {
-		// This group does not number its writes with a [term], so a stored term would soon
-		// be out of date.
+		// This group does not use terms, so the [term] in the record would soon be out of
+		// date.
 		c.record = record{Revoked: c.record.Revoked}
 		return
 	}
@@ -93,8 +93,9 @@ func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 		return ch.merged
 	}
 	source := c.sync.states[ch.status]
-	// The status section may come from a member that lost quorum. In the meantime, other
-	// members may have had quorum, revoked tickets and then lost power.
+	// The status section may come from a member that lost quorum. It is outdated if other
+	// members continued with quorum, because they may have revoked tickets before they
+	// lost power.
 	outdated := source.Running && !source.InTerm && source.Record.ID == c.record.ID &&
 		source.Record.Term.compare(c.record.Term) < 0
 	revoked := c.revokeEnded(root, outdated)

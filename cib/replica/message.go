@@ -107,10 +107,10 @@ type state struct {
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor breaks the tie after a two-node cluster splits, when both sides use the
-	// same [term] number. It makes the merge choose the side that was not fenced. Survivor
-	// is set if the member's group still has quorum, and made its latest write with quorum
-	// but without a majority.
+	// Survivor is set if the member's group still has quorum, and made its latest write
+	// with quorum but without a majority. When a two-node cluster splits, both sides may
+	// use the same [term] number. Survivor breaks that tie in favor of the side that was
+	// not fenced.
 	Survivor bool `codec:"sv,omitempty"`
 	// Resumed is set if the member's status section comes from the snapshot that it saved
 	// before a restart. ResumedAt is the version of that snapshot.

@@ -24,10 +24,9 @@ func (w *world) coldStart(list []int, up ...int) {
 	w.drain()
 }
 
-// Two of three nodes are lost, and the third goes on with a node list of its own. The two are repaired
 // Two of three nodes fail, and the third continues with a node list that contains only
-// itself. The failed nodes are repaired and boot twice with their old list. They receive
-// no new writes, so they must not roll back the third node.
+// itself. The failed nodes are repaired, and boot once or twice with their old node list.
+// They receive no new writes, so they must not roll back the third node's configuration.
 func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 	for _, boots := range []int{1, 2} {
 		t.Run(fmt.Sprint("boots ", boots), func(t *testing.T) {
@@ -46,8 +45,9 @@ func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 	}
 }
 
-// Node 3 is down during some writes. Node 1 is taken out of the list for repair, and node 2 is
-// reinstalled. Nobody writes until node 1 is back. Two of three nodes keep their disks.
+// Node 3 is down during some writes. Node 1 is then removed from the node list for repair,
+// and node 2 is reinstalled with an empty disk. Nobody writes until node 1 is back. The
+// writes must survive, because two of the three nodes kept their disks.
 func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 	w := running(t, 3, nil)
 	w.crash(w.nodes[2])
@@ -62,9 +62,9 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 	w.wantNothingLost()
 }
 
-// An outdated node runs alone with a shortened node list. Long ago, it made a write with
-// the vote of a quorum device, and all three nodes have since received that write. The old
-// write must not make this node count as a majority.
+// A node makes a write while it has quorum only through a quorum device. All three nodes
+// later receive that write. Node 3 then misses further writes, and runs with a node list
+// that contains only itself. The first write must not make node 3 count as a majority.
 func TestStaleNodeCannotClaimMajority(t *testing.T) {
 	w := running(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }

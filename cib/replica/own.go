@@ -33,8 +33,9 @@ type ownAttrs struct {
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
 }
 
-// aboutNode reports whether an attribute is set by the cluster rather than by the node, such as the time of
-// unfencing. A node must not restore such an attribute after the cluster has erased it.
+// aboutNode reports whether an attribute is one that the cluster sets on a node, such as
+// the time of unfencing. The node must not restore such an attribute after the cluster has
+// erased it.
 func aboutNode(name string) bool {
 	return name == "terminate" || strings.HasPrefix(name, "#") && !strings.HasPrefix(name, "#health")
 }
@@ -83,8 +84,9 @@ func (c *Core) ownAttrs() *ownAttrs {
 }
 
 // restoreAttrs restores node attributes in the chosen status section, and reports whether
-// it changed root. That section may come from another partition. Each member outside that
-// partition gets back the attributes that it reported for its own node.
+// it changed root. The status section may come from just one of the merging partitions.
+// Each member of the other partitions gets back the attributes that it reported for its
+// own node.
 func (c *Core) restoreAttrs(root *etree.Element, source state) bool {
 	changed := false
 	for _, m := range c.members {

@@ -56,12 +56,12 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	return choice{config: config, status: status, merged: config != status}
 }
 
-// succeedsOlderRelease reports whether a member's document must win against a node that
-// missed an upgrade, even if that node has a higher version.
+// succeedsOlderRelease reports whether a member's document must win against the document
+// of a node that missed an upgrade, even if the latter has a higher version.
 //
-// Three conditions must hold. The document was inherited from an older release. It has
-// since been written with quorum. It is still current, which means that its group has
-// quorum or a majority of its voters are present.
+// Three conditions must hold. First, the member's document was inherited from an older
+// release. Second, it was later written with quorum. Third, it is still current: its group
+// has quorum, or a majority of its voters are present.
 func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 	rec := s[m].Record
 	if !strings.HasPrefix(rec.ID, inheritedPrefix) || rec.Written.Term == (term{}) || rec.precedesTerms() {
@@ -101,16 +101,17 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.byVersion(a, b))
 		})
 	}
-	// The latest [term] with a majority includes all writes that earlier majorities
-	// acknowledged. A document that missed this term is ruled out, unless its group wrote
-	// with quorum but without a majority.
+	// The latest [term] that had a majority includes all writes that earlier majorities
+	// acknowledged. Rule out the documents that missed this term. There are two
+	// exceptions: a document that was written with quorum but without a majority, and one
+	// that was written later under a different node list.
 	latest := s.highest(members, func(st state) uint64 { return st.Record.Term.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
 		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteApartFrom(m, latest)
 	})
-	// With only two voters, both have every acknowledged write from the [term] that they
-	// shared. A higher write index can then only come from unacknowledged writes, which
-	// must not win against later, acknowledged ones.
+	// If there are only two voters, each has every acknowledged write from their shared
+	// [term]. A higher write index in that term can therefore only come from
+	// unacknowledged writes. Those must not win against later, acknowledged writes.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -126,9 +127,9 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	})
 }
 
-// wroteApartFrom reports whether member m wrote in a later [term] than all the other
-// members, and with a different node list. With different node lists, two majorities need
-// not have a node in common.
+// wroteApartFrom reports whether member m wrote in a later [term] than each of the given
+// other members, and used a different node list than they did. Majorities of two different
+// node lists need not have a node in common.
 func (s statements) wroteApartFrom(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {

@@ -46,8 +46,8 @@ func (t term) String() string { return fmt.Sprintf("%d.%d", t.Major, t.Minor) }
 type stamp struct {
 	Term  term   `codec:"t"`
 	Index uint64 `codec:"i,omitempty"` // counts the writes of Term
-	// Weak counts the later writes that had quorum but no [term], because the replicas had
-	// not agreed on one.
+	// Weak counts the later writes that were made with quorum while the replicas had not
+	// agreed on a [term].
 	Weak uint64 `codec:"w,omitempty"`
 }
 
@@ -76,7 +76,8 @@ type record struct {
 	// agreed on a [term].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
 	// Voter is set if this replica stored the document while its group had a majority and
-	// an agreed [term]. No other field differs between the members of a group.
+	// an agreed [term]. It is the only field that can differ between the members of a
+	// group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
 	// AdminEpoch is the admin_epoch that an administrator last set explicitly in this
 	// document, or 0. It ignores the increments from erasing or upgrading the CIB, because
@@ -140,8 +141,8 @@ func (m Mark) Doubted() Mark {
 	return r.mark()
 }
 
-// precedesTerms reports whether the document came from an older release and has not been
-// part of any term since.
+// precedesTerms reports whether the document came from an older release and has never been
+// used in a [term].
 func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }

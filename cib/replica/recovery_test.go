@@ -226,7 +226,7 @@ func TestHangingDiskDoesNotBlockWritesForever(t *testing.T) {
 	}
 }
 
-func TestSurvivorKeepsDocumentWhenPeerRestartsSlowly(t *testing.T) {
+func TestSurvivingNodeKeepsItsCIBWhenFencedPeerRejoinsSlowly(t *testing.T) {
 	w := running(t, 2, nil)
 	w.tieBreaker = func(int) bool { return true } // two_node
 	survivor, fenced := w.nodes[0], w.nodes[1]

@@ -67,15 +67,15 @@ func (w *world) work(steps int, mayWrite func(*node) bool) {
 // fault injects one random fault or repair.
 func (w *world) fault(s scenario) {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
-	// Node 1 must not give node 2 quorum while node 1's replica is down. Otherwise node 2
-	// would acknowledge its waiting writes alone.
+	// Node 1 must not be in the ring without a running replica. It would give node 2
+	// quorum, and node 2 would then acknowledge its waiting writes alone.
 	needsReplica := s.arbiter && !s.conflicts && n.id == 1
 	switch r := w.rng.IntN(20); {
 	case n.absent:
 	case r < 8 && n.core == nil:
 		w.start(n)
 	case r < 10 && !needsReplica:
-		w.boot(n) // the ring counts the node before its replica runs
+		w.boot(n) // the node joins the ring, but its replica does not run yet
 	case r < 11 && n.core != nil && !needsReplica:
 		w.kill(n)
 	case r < 13 && n.inRing:

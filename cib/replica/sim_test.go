@@ -258,7 +258,7 @@ func (w *world) order(n *node) {
 	body := w.mutated(w.sent[n.id][0])
 	w.sent[n.id] = w.sent[n.id][1:]
 	if w.rng.IntN(200) == 0 && !w.quiet && w.mayCrash(n) {
-		// The sender receives its own message and crashes before any other member does.
+		// The sender receives its own message and crashes before the others get it.
 		n.paused = false
 		w.run(n, -1)
 		w.handle(n, &Deliver{From: n.member, Body: body})

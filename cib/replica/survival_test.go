@@ -80,7 +80,7 @@ func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 // A replica joins and leaves during one synchronization, so two successive groups get the
 // same tag. A confirmation from the first group must not acknowledge a write in the
 // second.
-func TestReplicaIgnoresStaleConfirmation(t *testing.T) {
+func TestReplicaIgnoresConfirmationFromEarlierGroup(t *testing.T) {
 	w := running(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]
 	run := func() { // like drain, but without the paused node
@@ -113,8 +113,8 @@ func TestReplicaIgnoresStaleConfirmation(t *testing.T) {
 	}
 	slow.paused = false
 	w.drain(slow)
-	// The second node stores the proposed [term]. The group receives the next write before
-	// it receives that node's confirmation.
+	// The second node stores the proposed [term] and reports that it has done so. The
+	// group receives the next write before it receives that report.
 	w.create(origin)
 	id := origin.asked[origin.next]
 	w.save(slow)
@@ -192,7 +192,7 @@ func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
 			pingd(w, n, "0")
 			fault(w, n)
 			w.drain()
-			for range 10 { // later monitors of the agent
+			for range 10 { // the agent's later monitor operations
 				pingd(w, n, "0")
 				for _, n := range w.nodes {
 					if n.core != nil {

@@ -22,9 +22,9 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
-	// The unsent field holds the description of this member's document until it is sent. A
-	// member with a snapshot delays sending while it waits for the other members that the
-	// snapshot lists.
+	// The unsent field holds the description of this member's document until the
+	// description is sent. If this member has a snapshot, it first waits for the other
+	// members that the snapshot lists.
 	unsent *state
 	voters []messaging.MemberID // the members whose statements are ranked
 	chosen *choice
@@ -229,8 +229,8 @@ func (c *Core) agreed() bool {
 	return true
 }
 
-// offersSnapshot reports whether any member has state from a snapshot, which its digest
-// does not cover.
+// offersSnapshot reports whether the member has state from a snapshot. The member's digest
+// does not cover that state.
 func (s *state) offersSnapshot() bool {
 	return s.Resumed || !s.Running && s.Own != nil && len(s.Own.Entries) > 0
 }

@@ -42,13 +42,14 @@ type authority struct {
 	promises    map[messaging.MemberID]bool
 	established bool
 	// The minor field is the [term] that the group agreed on while it had quorum but no
-	// majority. The term is kept even while some nodes in the ring have no replica in the
-	// group, because a returning node joins the ring before its replica joins the group.
+	// majority. A node that restarts joins the ring before its replica joins the group.
+	// The term is therefore kept even while some nodes in the ring have no replica in the
+	// group.
 	minor term
 }
 
-// The decided method reports whether writes can be acknowledged. They can once the group
-// has agreed on a [term], or has found that it cannot have one.
+// The decided method reports whether the group has either agreed on a [term] or found that
+// it cannot have one. Only then can writes be acknowledged.
 func (a *authority) decided() bool {
 	return a.established || a.standing == standingNone || a.standing == standingWeak
 }
@@ -66,10 +67,10 @@ func (c *Core) resetAuthority() {
 	c.reportRing()
 }
 
-// leaveTerm stops counting writes in the group's [term], because this replica may have
-// missed some. Otherwise its write count could overtake that of the departed members, and
-// a merge could drop a write that they acknowledged. A new group always forms after this
-// call.
+// leaveTerm stops counting writes in the group's [term]. It is called when this replica
+// may have missed writes. If the replica kept counting, its count could overtake that of
+// the members that left, and a merge could drop a write that they acknowledged. A new
+// group always forms after this call.
 func (c *Core) leaveTerm() {
 	c.auth, c.promiseAt = authority{}, 0
 }
@@ -154,8 +155,8 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 		return true
 	}
 	// Most of the previous voters have lost their disks or were removed from the node
-	// list. A removed voter may still have a newer document. Do not rank the current
-	// document above that one until the current document has been written to.
+	// list. A removed voter may still have a newer document. The current document must
+	// receive a write before it can rank above such a document.
 	written := c.record.Written.Term
 	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
 	return n == len(nodes) && (countIn(present, voters) == len(voters) || writtenSince)
@@ -243,10 +244,10 @@ func (c *Core) stampWrite() {
 	case c.auth.established:
 		*written = stamp{Term: c.auth.term, Index: 1}
 	case c.auth.standing == standingWeak:
-		// In a two-node cluster, both nodes store every write that is acknowledged with a
-		// majority. So if this node has no write from the last proposed [term], the other
-		// node's writes from that term were never acknowledged. They must not win against
-		// the current write.
+		// In a two-node cluster, a write that is acknowledged with a majority is stored on
+		// both nodes. If this node has no write from the last proposed [term], the other
+		// node's writes from that term therefore had no such acknowledgement. They must
+		// not win against the current write.
 		promised := term{Major: c.record.Promised.Major}
 		if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
 			*written = stamp{Term: promised}
@@ -264,7 +265,7 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 		return false
 	}
 	if sameGroup {
-		return true // older members claim quorum too, so the version must decide
+		return true // members with an older release claim quorum too, so let the version decide
 	}
 	if c.auth.established && configured(c.root) {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it

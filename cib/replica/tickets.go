@@ -22,8 +22,8 @@ func ticketsOf(root *etree.Element) *etree.Element {
 	return document.Child(document.Child(root, "status"), "tickets")
 }
 
-// follow returns the ticket grants in a document. A newly granted ticket gets a grant name
-// that is derived from the argument origin.
+// follow returns the ticket grants in a document. The name of each new grant is derived
+// from the "origin" argument.
 func (g grants) follow(root *etree.Element, origin string) grants {
 	next := grants{}
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {

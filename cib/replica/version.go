@@ -42,9 +42,8 @@ type negotiated struct {
 }
 
 // The agree function finds the highest protocol version that all members support. If there
-// is none, it picks the version with the most supporters. It first counts only running
-// members that have quorum. To break a tie, it counts all running members, and then all
-// members.
+// is no such version, it picks the one that the most running members with quorum support.
+// A tie is broken by counting all running members, and then by counting all members.
 func agree(members []messaging.MemberID, supportedBy map[messaging.MemberID]protocol.Range, states map[messaging.MemberID]state) negotiated {
 	type option struct {
 		version             protocol.Version
@@ -62,7 +61,7 @@ func agree(members []messaging.MemberID, supportedBy map[messaging.MemberID]prot
 			}
 			o.n++
 			st, stated := states[other]
-			if st.Running || !stated { // an unresponsive member was in a group with a running member
+			if st.Running || !stated { // an unresponsive member was in a running group, so it counts too
 				o.running++
 			}
 			if st.Running && st.Quorate {

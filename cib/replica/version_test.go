@@ -16,7 +16,7 @@ import (
 )
 
 // Each time a node starts, it runs a randomly chosen release.
-func TestMixedReleasesUseHighestCommonVersion(t *testing.T) {
+func TestMixedReleasesUseHighestCommonProtocolVersion(t *testing.T) {
 	releases := []protocol.Range{{Oldest: 1, Newest: 1}, {Oldest: 1, Newest: 2}, {Oldest: 1, Newest: 3}, {Oldest: 1, Newest: 4}, {Oldest: 1, Newest: 5}}
 	used := map[protocol.Version]int{}
 	for seed := range worlds() {

@@ -15,12 +15,12 @@ import (
 // Values maps names to values.
 type Values = map[string]string
 
-// Blocks reads name-value pairs from the child elements of parent that have the given tag
-// (instance_attributes, meta_attributes, cluster_property_set or utilization), and stores
-// them in the map values. The first value found for each name is used, and a set whose
-// rule is false is skipped.
+// Blocks reads the name-value pairs in parent's attribute sets and stores them in the
+// given map. The tag selects the sets: instance_attributes, meta_attributes,
+// cluster_property_set or utilization. A set whose rule is false is skipped. If a name
+// occurs more than once, the value that is read first wins.
 //
-// The set whose ID is the argument first is read first, and the other sets follow by
+// The argument "first" is the ID of the set to start with. The other sets follow by
 // descending score. If two sets have equal scores, the later one in the document is read
 // first. Pacemaker does the same, although its manual says the opposite.
 func Blocks(parent *etree.Element, tag, first string, in *Input, values Values) {

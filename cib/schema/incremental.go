@@ -36,8 +36,8 @@ func Open(root *etree.Element) (*Books, []Fault) {
 }
 
 // Next reports whether the next version of the CIB is certain to be valid. If so, it also
-// returns a function that updates the index to that version. Otherwise, call [Validate] to
-// get the errors.
+// returns a function that updates the index to that version. If Next returns false, call
+// [Validate] to find any errors.
 func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	if document.Get(next, "validate-with") != b.with {
 		return nil, false
@@ -63,9 +63,9 @@ func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	return d.enter, !v.full() && d.consistent()
 }
 
-// changedChildren returns a resources or constraints section with only its changed
-// children. The other children need no new check, because these sections allow any number
-// of children of each kind. If e is not one of these sections, it is returned unchanged.
+// changedChildren reduces a resources or constraints section to the children that have
+// changed. The unchanged children need no new check, because these sections allow any
+// number of children of each kind. For other elements, the result is e itself.
 func changedChildren(before, e *etree.Element) *etree.Element {
 	if before.FullTag() != e.FullTag() || e.FullTag() != "resources" && e.FullTag() != "constraints" {
 		return e

@@ -77,7 +77,7 @@ func (v *validator) need(e *etree.Element, list ...string) {
 	}
 }
 
-// The "with" method checks that an element has the first attribute only if it also has the
+// The "with" method reports an error if an element has the first attribute but lacks the
 // second.
 func (v *validator) with(e *etree.Element, name, other string) {
 	if has(e, name) && !has(e, other) {

@@ -21,7 +21,7 @@ import (
 const suiteVariable = "QUORATE_SCHEMA_SUITE"
 
 // Like Pacemaker's test runner, this test runs the transformation on every file, whether or not the file needs it.
-func TestUpgradeStepsMatchPacemakerSuite(t *testing.T) {
+func TestUpgradeStepsPassPacemakerRegressionTests(t *testing.T) {
 	dir := os.Getenv(suiteVariable)
 	if dir == "" {
 		t.Skipf("%s is not set to the directory of Pacemaker's upgrade tests", suiteVariable)

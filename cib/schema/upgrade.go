@@ -26,8 +26,9 @@ type Upgraded struct {
 	From, To string
 	// Notes describe what was dropped or should be reviewed. Each begins with "WARNING:" or "INFO:".
 	Notes []string
-	// If the upgrade failed, Faults holds the validation errors. Stuck is then the newest
-	// schema that the CIB could be upgraded to, or "" if the CIB is valid in no schema.
+	// If the upgrade failed, Faults holds the validation errors, and Stuck names the
+	// newest schema that the upgrade reached. Stuck is "" if the CIB is not valid in any
+	// schema.
 	Faults []Fault
 	Stuck  string
 }

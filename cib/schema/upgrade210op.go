@@ -75,10 +75,12 @@ func ownMeta(rsc *etree.Element) map[string]bool {
 }
 
 // The requirements function converts the "requires" settings of operations into
-// meta-attribute sets for their resource. The last "requires" XML attribute of an
-// operation takes precedence, followed by the operations' meta-attributes and then their
-// instance attributes. The result is nil if the boolean argument says that the resource
-// has its own setting.
+// meta-attribute sets for their resource. An XML attribute of an op element has the
+// highest precedence; if several operations have one, the last wins. Next come the
+// operations' meta-attributes, and then their instance attributes.
+//
+// The argument "has" is true if the resource has its own "requires" setting. The result is
+// then nil.
 func requirements(rsc *etree.Element, ops []*etree.Element, has bool) []*etree.Element {
 	if has {
 		return nil

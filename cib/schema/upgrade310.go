@@ -21,9 +21,9 @@ const prefix310 = "pcmk__3_10_upgrade-"
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// The copies map marks each element that the upgrade added or substituted for a
-	// reference. At the end of the upgrade, a marked element becomes a reference if its ID
-	// is also defined elsewhere.
+	// The copies map marks each element that the upgrade added, or that it put in place of
+	// a reference. At the end of the upgrade, a marked element is turned into a reference
+	// if another element has the same ID.
 	copies  map[*etree.Element]bool
 	changed bool
 }

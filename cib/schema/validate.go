@@ -190,8 +190,9 @@ func (v *validator) misplaced(parent, child *etree.Element, def element) string 
 	return "is not allowed in " + parent.FullTag() + ", only " + strings.Join(list, ", ") + v.inVersion(def.children[child.FullTag()].in)
 }
 
-// inVersion returns an error message suffix that names the current schema. It returns ""
-// if no other schema allows the rejected construct either.
+// inVersion returns a suffix for an error message that names the current schema. The
+// argument gives the schemas that allow the rejected construct. The suffix is "" if the
+// choice of schema is not the cause of the error.
 func (v *validator) inVersion(in span) string {
 	if in == (span{}) || in.has(v.v) {
 		return ""

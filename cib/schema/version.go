@@ -107,7 +107,7 @@ func mustVersion(s string) version {
 // A span is the inclusive range of versions in which something is allowed.
 type span struct{ from, to version }
 
-// The span always includes all schema versions.
+// The span named "always" covers every schema version.
 var always = span{0, version(len(names) - 1)}
 
 func (s span) has(v version) bool { return s.from <= v && v <= s.to }

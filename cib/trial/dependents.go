@@ -27,9 +27,11 @@ var contents = map[string][]string{
 }
 
 // dropDependents removes elements from the new document if they depend on something that
-// only the old document has. It returns the IDs of the removed elements. For example, an
-// unconfirmed commit creates a resource, and an administrator then moves the resource. The
-// rollback must also remove the location constraint from the move.
+// only the old document has. It returns the IDs of the removed elements.
+//
+// For example, an unconfirmed commit creates a resource. An administrator then moves the
+// resource, which adds a location constraint. The rollback must remove that constraint
+// together with the resource.
 func dropDependents(root, next *etree.Element) (dropped []string) {
 	had := definitions(root)
 	for again := true; again; { // terminates, because every pass but the last removes an element

@@ -162,10 +162,12 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	return t.end(root, next), lost, nil
 }
 
-// The end method returns a patchset from root to next that applies only while this commit
-// is unconfirmed. Its first step moves the seal (see the package comment) to the position
-// that the seal already has. That step fails if the seal is gone. A version check would
-// also work, but would fail after any status change.
+// The end method returns a patchset that turns the first document into the second, but
+// applies only while this commit is unconfirmed.
+//
+// The patchset's first step moves the seal (see the package comment) to its current
+// position. That step changes nothing, but fails if the seal is gone. A version check is
+// not used, because it would also fail after any status change.
 func (t Trial) end(root, next *etree.Element) *etree.Element {
 	diff := patch.Make(root, next)
 	patch.WithoutVersions(diff)

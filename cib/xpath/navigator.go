@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// element is the value of navigator.attr and navigator.text when the navigator is on an element.
+// The constant "element" is the value of navigator.attr and navigator.text while the
+// navigator is positioned on an element.
 const element = -1
 
 // navigator walks a tree. Its position is the document node (at is nil), an element, one of that element's
@@ -30,7 +31,7 @@ type navigator struct {
 type node struct {
 	*etree.Element
 	up    *node // nil for the root
-	index int   // index among the children of up
+	index int   // index among the parent's children
 }
 
 func (s *node) trail() document.Trail {
