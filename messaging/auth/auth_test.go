@@ -235,7 +235,7 @@ func TestUnlistedAddressIsRefused(t *testing.T) {
 	wantReason(t, err, UnknownNode)
 }
 
-func TestPacketCounterTriggersKeyChange(t *testing.T) {
+func TestKeyChangesWhenPacketCounterReachesNextEpoch(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	shake(t, a, b)
 	a.counter = 1<<32 - 2
@@ -250,7 +250,7 @@ func TestPacketCounterTriggersKeyChange(t *testing.T) {
 	}
 }
 
-func TestWindowAgreesWithAModel(t *testing.T) {
+func TestReplayWindowAgreesWithASimpleModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var w window
 		seen := map[uint64]bool{}
@@ -326,7 +326,7 @@ func BenchmarkSealOpen1400(bm *testing.B) {
 }
 
 // Node 1 restarts while node 2 keeps running. Node 1 must reject the packets that node 2
-// sent before the restart, although node 2 still has the same boot ID and key.
+// sent before that restart, even though node 2's boot ID and key have not changed.
 func TestRestartedReceiverRejectsEarlierPackets(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	shake(t, a, b)

@@ -73,8 +73,8 @@ func (p *pair) untouched() bool {
 	return len(p.b.peers) <= 2 && known.proven.boot == p.proven.boot && known.proven.win == p.proven.win && known.unproven == nil
 }
 
-// The forges method gives guard b a forged packet, and checks that b rejects the packet
-// without side effects.
+// The forges method passes a forged packet to guard b. It checks that b rejects the
+// packet, counts the rejection, and changes nothing else.
 func (p *pair) forges(t testing.TB, packet []byte) {
 	t.Helper()
 	p.back()

@@ -29,7 +29,7 @@ const (
 	Data  Kind = 1 // a ring protocol packet
 	Token Kind = 2 // a ring protocol token
 	Beat  Kind = 3 // a heartbeat
-	Hello Kind = 4 // challenge and response; accepted even if the sender's boot ID is unverified
+	Hello Kind = 4 // a handshake message; accepted even if the sender's boot ID is unverified
 	Part  Kind = 5 // a fragment of a packet that exceeds the path MTU
 )
 
@@ -63,7 +63,8 @@ type Config struct {
 	Key  Key
 	Rand io.Reader
 	// Known reports whether the given node may send from the given address. If Known is
-	// nil, any address is accepted, for up to maxPeers nodes.
+	// nil, every node may send from any address, and only the number of nodes is limited
+	// (to maxPeers).
 	Known func(from messaging.NodeID, src netip.Addr) bool
 	// Speaks is the range of protocol versions advertised in hellos. The zero value
 	// selects the range of this release.
@@ -82,7 +83,7 @@ type Guard struct {
 	sends   Key         // guarded by sealMu; the key that sealer is derived from
 
 	mu      sync.Mutex
-	keys    []Key                      // guarded by mu; the accepted keys, see rotate.go
+	keys    []Key                      // guarded by mu; the keys accepted from peers (see rotate.go)
 	peers   map[messaging.NodeID]*peer // guarded by mu
 	refused map[Reason]uint64          // guarded by mu
 }
@@ -90,7 +91,7 @@ type Guard struct {
 // A peer is a guard's state for one other node.
 type peer struct {
 	proven    *session
-	unproven  *session // the latest session that sent a hello but is not verified yet
+	unproven  *session // the session of the latest hello with an unverified boot ID
 	challenge [challengeLen]byte
 	echo      [challengeLen]byte // the latest challenge received from the peer
 	derived   int                // keys derived in this second
@@ -395,12 +396,13 @@ func (g *Guard) unseal(dst []byte, p *peer, s *session, h header, packet []byte,
 	return plain[len(dst):], ""
 }
 
-// aead returns the cipher for the packet's key epoch (the upper half of its counter).
-// Unless the session is new, that epoch must be the session's current or next epoch. Key
-// derivation is rate limited, because forged packets can trigger it.
+// aead returns the cipher for the packet's key epoch, which is the upper half of the
+// packet counter. In a new session, any epoch is allowed. Afterwards, only the current
+// epoch and the next one are. Key derivation is rate limited, because forged packets can
+// trigger it.
 func (g *Guard) aead(p *peer, s *session, h header, now time.Duration) (cipher.AEAD, Reason) {
 	epoch := uint32(h.counter >> 32)
-	if s.win.top == 0 { // no packet of this boot has been opened yet
+	if s.win.top == 0 { // no packet of this session has been opened yet
 		s.epoch = epoch
 	}
 	i := epoch - s.epoch

@@ -110,8 +110,8 @@ func (g *Guard) helloLocked(p *peer, s *session, h hello) (newBoot, reply bool) 
 		return false, reply
 	}
 	if newBoot = s != p.proven; newBoot {
-		// Reject all packets that the peer sent before this answer. They could be replays
-		// from before this node started.
+		// Reject all packets that the peer sent before it answered the challenge. They may
+		// have been captured before this node started, and replayed now.
 		s.win.close()
 	}
 	p.proven, p.unproven = s, nil

@@ -69,7 +69,7 @@ func TestKeyRotationRejectsNoPackets(t *testing.T) {
 	}
 }
 
-func TestStagedKeyIsForgotten(t *testing.T) {
+func TestRetireDiscardsAnUnusedStagedKey(t *testing.T) {
 	a, b := newGuard(t, 1, 1, "c"), newGuard(t, 2, 1, "c")
 	shake(t, a, b)
 	b.Stage(keyOf(t, 2))

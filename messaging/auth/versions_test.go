@@ -22,8 +22,8 @@ func speaking(t testing.TB, id messaging.NodeID, oldest, newest protocol.Version
 }
 
 // meet runs the handshake between two nodes, and appends the given extra bytes to each
-// hello. It returns the number of hellos sent and the errors from opening the last two
-// hellos.
+// hello. It returns how many hellos were sent. It also returns the errors, if any, from
+// opening the last two hellos.
 func meet(t testing.TB, a, b *Guard, more string) (hellos int, last [2]error) {
 	t.Helper()
 	for from, to := a, b; ; from, to = to, from {

@@ -187,7 +187,7 @@ func TestStalledClientIsDisconnected(t *testing.T) {
 	conformance.Read(t, sender, func(ev messaging.Event) bool { return conformance.Members(ev) == 3 })
 	ahead := make(chan struct{}, 10_000) // keeps the sender from outrunning the reader
 	done := make(chan struct{})
-	go func() { // read until the client that does not read has been removed
+	go func() { // keep reading until the stalled client has been removed
 		defer close(done)
 		gone := func(ev messaging.Event) bool {
 			cc, ok := ev.(*messaging.ConfigChange)
@@ -223,8 +223,8 @@ func TestStalledClientIsDisconnected(t *testing.T) {
 	if t.Failed() {
 		return // a reader gave up, so the idle client may never be disconnected
 	}
-	// The client that stopped reading first gets the events that the daemon had already
-	// sent, and then gets the error.
+	// When the stalled client reads again, it gets the events that the daemon had already
+	// sent, followed by the error.
 	var err error
 	for err == nil {
 		_, err = sleeper.Next(t.Context())
@@ -272,8 +272,9 @@ func BenchmarkOrder(b *testing.B) {
 	}
 }
 
-// A group must use a direct stream instead of gRPC, whatever call options the generated
-// client adds. The test uses a group for which the server checks the caller's credentials.
+// A group must use a direct stream instead of gRPC, no matter which call options the
+// generated client adds. The test joins the CIB's group, because the server checks the
+// credentials of anyone who joins it.
 func TestGroupsUseDirectStreams(t *testing.T) {
 	_, path := serveOne(t)
 	g, err := dial(t, path).Join(t.Context(), messaging.GroupCIB)

@@ -11,8 +11,8 @@ import (
 )
 
 // A frame is a reference-counted buffer that holds several message bodies. The receiving
-// goroutine and each message's reader hold a reference. The frame is freed when all
-// references are released.
+// goroutine holds one reference, and so does the reader of each message. The frame is
+// freed when all references are released.
 type frame struct {
 	ipc.Memory
 	users atomic.Int32

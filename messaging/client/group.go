@@ -24,12 +24,13 @@ const eventsAhead = 256
 
 type joinStream = grpc.BidiStreamingClient[pb.JoinRequest, pb.JoinResponse]
 
-// A group is one membership in a process group, carried over a stream to the daemon. One
-// goroutine receives events. If the stream uses gRPC, a second goroutine sends messages.
+// A group is the client's side of one process group member. It talks to the daemon over a
+// stream. One goroutine receives events. If the stream uses gRPC, a second goroutine sends
+// messages.
 type group struct {
 	bus     *Bus
 	stream  joinStream
-	direct  *ipc.DirectStream // nil over gRPC
+	direct  *ipc.DirectStream // nil if the stream uses gRPC
 	sending chan struct{}     // semaphore held while a message is sent on a direct stream
 	cancel  context.CancelFunc
 	self    messaging.MemberID
@@ -165,8 +166,9 @@ func (g *group) receive() {
 	}
 }
 
-// The deliveries method receives a batch of events. If f is not nil, the bodies are stored
-// in f's buffer. The last parameter is the previous batch, whose storage may be reused.
+// The deliveries method receives a batch of events. The caller passes the previous batch,
+// so that its storage can be reused. If f is not nil, the message bodies are stored in f's
+// buffer.
 func (g *group) deliveries(last wire.Deliveries, f *frame) (wire.Deliveries, error) {
 	if g.direct == nil {
 		r, err := g.stream.Recv()
@@ -245,7 +247,7 @@ func (g *group) sendDirect(ctx context.Context, body []byte) error {
 	}
 }
 
-// Self returns the member ID of this membership.
+// Self returns the ID that identifies the caller within the group.
 func (g *group) Self() messaging.MemberID { return g.self }
 
 // Multicast passes body to the daemon. It blocks while the stream is full.
@@ -262,7 +264,8 @@ func (g *group) Multicast(ctx context.Context, body []byte) error {
 	return g.sendDirect(ctx, body)
 }
 
-// The over method returns the reason why the membership ended, or nil if it has not ended.
+// The over method returns nil while the caller is a member of the group. Afterwards, it
+// returns the reason why the membership ended.
 func (g *group) over() error {
 	select {
 	case <-g.ended:
@@ -299,8 +302,8 @@ func (g *group) Next(ctx context.Context) (messaging.Event, error) {
 	case ev := <-g.events:
 		return g.give(ev), nil
 	case <-g.ended:
-		// The membership has ended. First return the events that were received before it
-		// ended.
+		// The membership has ended. Return any events that are still queued before
+		// reporting that.
 		select {
 		case ev := <-g.events:
 			return g.give(ev), nil

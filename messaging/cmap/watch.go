@@ -15,8 +15,9 @@ import (
 // Limits on watches.
 const (
 	maxWatches = 1024
-	// maxPending is how many changes may be queued for a watcher in addition to its
-	// initial keys. A watcher that falls further behind is disconnected.
+	// maxPending is how many changes may be queued for a watcher, not counting the keys
+	// that existed when the watch began. A watcher that falls further behind is
+	// disconnected.
 	maxPending = maxEntries
 )
 
@@ -111,8 +112,8 @@ func (w *Watch) Close() error {
 	return nil
 }
 
-// Replace replaces all keys that have one of the prefixes with the given entries. Entries
-// that stay the same are not reported to watches.
+// Replace stores the given entries, and deletes every other key that starts with one of
+// the prefixes. Entries that stay the same are not reported to watches.
 func (m *Map) Replace(prefixes []string, es []messaging.CmapEntry) error {
 	for _, e := range es {
 		if err := check(e); err != nil {

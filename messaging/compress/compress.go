@@ -36,8 +36,9 @@ const (
 type Packer struct {
 	format    byte
 	threshold int
-	// pack compresses src and appends the result to dst. The spare capacity of dst is less
-	// than len(src), and pack returns false if the result does not fit into it.
+	// pack compresses src and appends the result to dst. It returns false if the result
+	// does not fit into the spare capacity of dst. That capacity is always less than
+	// len(src).
 	pack func(dst, src []byte) (out []byte, ok bool)
 }
 

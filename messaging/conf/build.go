@@ -103,9 +103,9 @@ func (b *builder) warn(line int, format string, args ...any) {
 	b.cfg.Warnings = append(b.cfg.Warnings, Warning{b.cfg.File, line, fmt.Sprintf(format, args...)})
 }
 
-// section interprets one section of the file. The path argument is the section's path in
-// the schema, and prefix is its path in cmap. The two differ for sections that cmap
-// numbers, such as nodes.
+// The section method interprets one section of the file. The path argument names the
+// section in the schema, and the prefix argument names it in cmap. The two differ for
+// repeated sections, such as nodes, because cmap numbers them.
 func (b *builder) section(s *Section, path, prefix string) {
 	seen := map[string]string{}
 	for _, k := range s.Keys {
@@ -223,7 +223,7 @@ func (b *builder) key(k Key, path, prefix string) {
 	}
 	if path == "uidgid" {
 		b.cfg.Access = append(b.cfg.Access, Principal{Group: k.Name == "gid", Name: k.Value, File: b.cfg.File, Line: k.Line})
-		return // cmap gets the numeric IDs later
+		return // the numeric user and group IDs are added to cmap later
 	}
 	e := messaging.CmapEntry{Key: join(prefix, k.Name), Type: typ, Value: k.Value}
 	if err := cmap.CheckKey(e.Key); err != nil {
@@ -334,8 +334,8 @@ func (b *builder) assignTotem(k Key) {
 	}
 }
 
-// This table maps each unsupported knet compression model to a substitute of similar
-// strength or speed.
+// This table maps knet's compression models that Quorate does not support to substitutes
+// with a similar compression ratio or speed.
 var instead = map[string]string{"bzip2": "zstd", "lzma": "zstd", "lzo2": "lz4"}
 
 // timerField returns the field for a numeric key of the totem section, or nil.

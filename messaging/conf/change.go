@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// fixed reports whether a key is read only at startup, in which case a reload keeps its
-// running value. The path argument is the path of the key's section.
+// fixed reports whether a key takes effect only at startup. A reload does not change such
+// a key. The path argument identifies the key's section.
 func fixed(path, name string) bool {
 	switch path {
 	case "totem":

@@ -201,8 +201,8 @@ type Warning struct {
 // String formats the warning with its file and line.
 func (w Warning) String() string { return fmt.Sprintf("%s:%d: %s", w.File, w.Line, w.Text) }
 
-// Token returns the effective token timeout: the base value plus the coefficient for
-// each node in the nodelist above two.
+// Token returns the effective token timeout. It starts with the base value, and adds the
+// coefficient once for each node in the nodelist after the second.
 func (c *Config) Token() time.Duration {
 	t := c.Timers.Token.Millis(DefaultToken)
 	if n := len(c.Nodes); n > 2 {

@@ -70,7 +70,7 @@ func (c *Config) FindLocal(m Machine) (*NodeConf, error) {
 	for i := range c.Nodes {
 		as, err := m.Addresses(c.Nodes[i].Addrs[0])
 		if err != nil {
-			continue // the name of another node may not resolve here
+			continue // another node's host name may not resolve on this machine
 		}
 		if slices.ContainsFunc(as, m.Has) {
 			found = append(found, &c.Nodes[i])

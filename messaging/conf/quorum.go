@@ -221,9 +221,9 @@ func (c *Config) DeviceVotes() uint32 {
 }
 
 // ExpectedVotes returns the configured expected votes, including those of the quorum
-// device. This differs from corosync, which leaves an explicit device.votes out of the sum
-// until it has seen all nodes. Until then, corosync can make both halves of a split
-// cluster quorate.
+// device. In contrast, corosync leaves an explicit device.votes out of the sum until it
+// has seen all nodes. During that time, it can make both halves of a split cluster
+// quorate.
 func (c *Config) ExpectedVotes() uint32 {
 	if c.Quorum.ExpectedVotes.Set && c.Quorum.ExpectedVotes.Value > 0 {
 		return uint32(c.Quorum.ExpectedVotes.Value)

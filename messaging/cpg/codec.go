@@ -18,8 +18,8 @@ const (
 	MaxName = 128
 	// MaxLocal is the maximum number of members on one node, across all groups.
 	MaxLocal = 16384
-	// MaxExtra is the maximum size in bytes of the data that the layer above adds to a
-	// sync message or sends in a service message.
+	// MaxExtra is the maximum size in bytes of the data that the layer above may put in a
+	// sync message or a service message.
 	MaxExtra = 64 << 10
 	// HeadLen is the maximum size of a multicast message's header, in bytes.
 	HeadLen = 1 + binary.MaxVarintLen64
@@ -61,7 +61,8 @@ const (
 	kindPacked  = 6 // a multicast with a compressed body
 )
 
-// The local type describes a group member as it is listed in its node's sync message.
+// The local type is an entry in a node's sync message. It describes one group member on
+// that node.
 type local struct {
 	client uint64
 	pid    uint32

@@ -87,7 +87,7 @@ type Core struct {
 	ring    messaging.RingID
 	nodes   []messaging.NodeID // members of the ring
 	trans   map[messaging.NodeID]bool
-	known   map[messaging.NodeID]bool // nodes whose members are included in groups
+	known   map[messaging.NodeID]bool // nodes whose clients are recorded in Core.groups
 	syncing bool
 	got     map[messaging.NodeID]message // sync messages of the round
 	refused map[messaging.NodeID]bool    // nodes refused in this round
@@ -161,7 +161,7 @@ func (c *Core) Transitional(members []messaging.NodeID) {
 	}
 }
 
-// The part method removes the group members whose nodes are not in the next ring. Each
+// The part method removes the group members on nodes that are not in the next ring. Each
 // departure is reported with the group's next membership change.
 func (c *Core) part() {
 	maps.DeleteFunc(c.known, func(id messaging.NodeID, _ bool) bool { return !c.trans[id] })
@@ -189,8 +189,8 @@ func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra 
 	return []Action{c.Word(extra)}
 }
 
-// Word returns this node's sync message for the current round again, with new opaque data.
-// Callers use it if they have delayed the message that [Core.Regular] returned.
+// Word rebuilds this node's sync message for the current round, with new opaque data. It
+// is for callers that have delayed sending the message from [Core.Regular].
 func (c *Core) Word(extra []byte) *Submit {
 	return &Submit{Body: encodeSync(c.ring, extra, c.locals(c.self)), Sync: true}
 }

@@ -32,7 +32,7 @@ type wnode struct {
 	next   uint64              // next client
 	seen   map[uint64][]string // events of each client, as text
 	spans  map[uint64][]string // like seen, but views include their ring
-	joined map[uint64]bool     // clients that have requested to join and not to leave
+	joined map[uint64]bool     // clients that have asked to join and have not asked to leave
 	last   map[uint64][]messaging.MemberID
 	fail   func(string, ...any)
 }
@@ -149,10 +149,10 @@ func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 				}
 				continue
 			}
-			// The nodes deliver messages up to the first one that none of them has
-			// received. That missing message must come from a sender outside this set of
-			// nodes. After the transitional configuration, the nodes deliver those of
-			// their own messages that follow the gap.
+			// Choose a gap: a message that none of these nodes has received. Its sender
+			// must be outside this set of nodes. The nodes deliver all messages before the
+			// gap. After the transitional configuration, they also deliver the later
+			// messages that they sent themselves.
 			gaps := []int{len(old.log)}
 			lo := 0
 			for _, id := range ids {
@@ -403,9 +403,9 @@ func TestBadNamesAndSizesAreRefused(t *testing.T) {
 	}
 }
 
-// A faulty node may list one client as a member of two groups. The client must not remain
-// in one of those groups after it has left.
-func TestDuplicateClientJoinsOnlyOneGroup(t *testing.T) {
+// A faulty node may list one client as a member of two groups. Once that client has left,
+// it must not be in either group.
+func TestClientListedInTwoGroupsIsInNeitherAfterLeaving(t *testing.T) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	c := New(1)
 	c.Regular(ring, []messaging.NodeID{1, 2}, nil)

@@ -117,14 +117,14 @@ func (e *Engine) confChange(c *totem.ConfChange) {
 	e.publishMembers(c)
 	e.actReload(e.reload.core.Changing(c.Ring))
 	round := e.groups.Regular(c.Ring, c.Members)
-	e.actGroups(round[:len(round)-1]) // holdSync sends the last action, which is this node's sync message
+	e.actGroups(round[:len(round)-1]) // omit this node's sync message, which holdSync sends
 	e.holdSync(c)
 }
 
 // send queues a ring packet for one node, or for all nodes if the destination is 0. A
-// packet for all nodes goes to the multicast group, if there is one. In addition, a
-// unicast copy goes to each live node that multicast does not reach. Nodes that are down
-// receive only hellos and heartbeats until they answer.
+// packet for all nodes goes to the multicast group, if there is one. Each live node that
+// multicast does not reach gets a unicast copy. A node that is down is sent only hellos
+// and heartbeats until it answers.
 func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	sealed := e.seal(kind, to, packet)
 	if sealed == nil {

@@ -32,8 +32,8 @@ const (
 	// token, because all messages must then wait in the engine. It leaves room for two
 	// messages of the maximum size.
 	maxWaiting = 2 * (messaging.MaxMessage + sendOverhead)
-	// maxJoins limits the number of requests to join a group that are waiting for the
-	// ring. Each of them may be followed by a request to leave.
+	// maxJoins limits how many join requests may be waiting for the ring. Each of them may
+	// be followed by a leave request.
 	maxJoins = cpg.MaxLocal
 	// sendOverhead is added to the size of each message when the message is counted
 	// against maxAhead and maxWaiting.
@@ -61,7 +61,7 @@ func (e *Engine) Bus(pid uint32) *Bus {
 	return &Bus{e: e, pid: pid, groups: map[*member]bool{}}
 }
 
-// A member is one membership of a local client in a group.
+// A member represents a local client in one process group.
 type member struct {
 	e     *Engine
 	bus   *Bus
@@ -211,8 +211,8 @@ func (m *member) Multicast(ctx context.Context, body []byte) error {
 	return nil
 }
 
-// letRead throttles a sender. It waits while the sender has too many unread events; see
-// crowdedEvents.
+// letRead slows down a member that sends faster than it reads. It waits, for at most
+// crowdTimeout, while the member has too many unread events.
 func (m *member) letRead(ctx context.Context) error {
 	timeout := m.e.cfg.Clock.NewTimer(crowdTimeout)
 	defer timeout.Stop()
@@ -331,7 +331,7 @@ func (w *watch) Close() error {
 	return nil
 }
 
-// ask multicasts an operation and waits until this node has executed it.
+// ask multicasts an operation to all nodes and waits until the local node has executed it.
 func (b *Bus) ask(ctx context.Context, op operation) error {
 	answer := make(chan error, 1)
 	var failed error

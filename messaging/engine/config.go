@@ -80,9 +80,9 @@ type Config struct {
 	// Read rereads the node's configuration for a reload. If it is nil, reloads are
 	// rejected.
 	Read func(context.Context) (*Draft, error)
-	// Stranded reports whether this node's addresses have changed: the machine has lost
-	// the addresses that the node is using, and has the addresses that corosync.conf now
-	// lists. The function may be nil.
+	// Stranded reports whether this node has moved to new addresses: the machine no longer
+	// has the addresses in use, but does have those that corosync.conf now lists. The
+	// function may be nil.
 	Stranded func(context.Context) bool
 	// ReopenLogs reopens the log files. It is nil if the daemon has no log files.
 	ReopenLogs func() error

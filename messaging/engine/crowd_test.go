@@ -44,8 +44,8 @@ func TestFastSenderIsThrottledInsteadOfDisconnected(t *testing.T) {
 				}
 			}
 		}
-		// The sender had to wait, except for the messages that fit in its queue and in the
-		// ring's.
+		// Nobody reads now, so each send must wait once the member's event queue and the
+		// ring's send queue have filled up.
 		start := time.Now()
 		for range 6000 {
 			if err := g.Multicast(t.Context(), []byte("x")); err != nil {

@@ -32,8 +32,8 @@ type Arbiter interface {
 }
 
 // A Poll function tells the engine whether this node has the quorum device's vote in the
-// given ring. The engine has applied the vote by the time the call returns. A vote for any
-// ring other than the current one is ignored.
+// given ring. The engine applies the vote before the call returns. It ignores the vote
+// unless the given ring is the current one.
 type Poll func(ctx context.Context, ring messaging.RingID, cast bool) error
 
 // An ArbiterView is the state of the ring and of quorum that an [Arbiter] needs.
@@ -76,9 +76,9 @@ type arbitration struct {
 	device    clock.Timer  // fires if the device stops polling
 	start     func()       // starts the configured device
 	stop      context.CancelFunc
-	denied    bool // quorum is withheld, because the device refused its vote or our sync message was rejected
+	denied    bool // quorum is withheld: the device refused its vote, or our sync message was rejected
 	holding   bool // this node's sync message is being delayed
-	lost      bool // members left without announcing it
+	lost      bool // a member has dropped out without sending a leave message
 	needs     bool // the sync message is waiting for the device
 	after     time.Duration
 	release   clock.Timer
@@ -94,7 +94,7 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	a.after = a.lease.Install(now, a.lost, len(c.Members) == 1)
 	a.lost = false
 	if e.votes.Hopeless(c.Members) || e.complete(c.Members) {
-		a.after = 0 // no need to wait if the ring cannot be quorate or no node is outside it
+		a.after = 0 // no need to wait if the ring cannot be quorate or contains all nodes
 	}
 	alive := e.votes.DeviceAlive()
 	e.votes.DeviceStale()
@@ -311,8 +311,9 @@ func (e *Engine) tell() {
 	e.orderOwn(operation{Op: opInfo, Info: &info})
 }
 
-// orderOwn multicasts one of the engine's own operations without waiting for its delivery.
-// If a synchronization is in progress, the operation is sent afterward.
+// orderOwn multicasts an operation on the engine's own behalf, and does not wait for its
+// delivery. During a synchronization, the operation stays queued until the synchronization
+// ends.
 func (e *Engine) orderOwn(op operation) {
 	body, err := encodeMsgpack(&op)
 	if err != nil {

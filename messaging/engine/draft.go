@@ -34,8 +34,8 @@ type Draft struct {
 	// Compare lists the differences between the local settings and another node's
 	// settings. The other node's settings are given in the format of the Text field.
 	Compare func(node messaging.NodeID, theirs []byte) []string
-	// Report lists the settings that the reload changes, and the settings that would need
-	// a restart to change.
+	// Report lists the settings that the reload changes, and those that can change only
+	// with a restart.
 	Report messaging.ReloadReport
 	// Publish stores the configuration in cmap.
 	Publish func() error
@@ -127,8 +127,8 @@ func (e *Engine) check(d *Draft) (out []string) {
 			out = append(out, fmt.Sprintf("node %d is a member of the ring and not in the new nodelist: stop it first", id))
 		}
 	}
-	// Skip the check below if the new configuration sets two_node. A single node that
-	// gains a second node then keeps quorum.
+	// Skip the check of the expected votes if the new configuration sets two_node. With
+	// that option, a single-node cluster keeps quorum when a second node is added.
 	next, _ := c.Quorum.Normalize()
 	pair := next.TwoNode && next.ExpectedVotes == 2
 	if want := next.ExpectedVotes; want > e.votes.Result().ExpectedVotes && !pair {

@@ -28,7 +28,7 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// clientBits is the number of low bits in a client ID that count the clients. The higher
+// clientBits is how many low bits of a client ID serve as a counter of clients. The higher
 // bits hold the ring sequence number.
 const clientBits = 12
 
@@ -65,10 +65,10 @@ type Engine struct {
 	joins    int // number of group joins in Engine.waiting
 	todo     []totem.Event
 	stepping bool
-	now      time.Duration // time at which the current event's processing began
+	now      time.Duration // when the engine began to process the current event
 	fresh    []*eventQueue // queues whose readers have not been woken yet
 	fan      []target      // recipients of broadcasts in the current step
-	fanVital bool          // fan was computed for packets that are sent on all links
+	fanVital bool          // Engine.fan was computed for packets that go out on all links
 	one      []target      // reusable buffer for the paths to one node
 	out      []transport.Datagram
 	arena    []byte // backing memory for the encrypted packets in out
@@ -80,7 +80,7 @@ type Engine struct {
 	ring     messaging.RingID
 	ringSet  []messaging.NodeID
 	protocol protocol.Version // the protocol version of the current ring
-	// The counted field is the last ring whose votes were counted for quorum. The
+	// The counted field identifies the last ring for which quorum was calculated. The
 	// countedSet field lists the members of that ring.
 	counted    messaging.RingID
 	countedSet []messaging.NodeID

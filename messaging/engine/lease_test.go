@@ -130,8 +130,8 @@ func TestLeaseDoesNotDelayAHealthyRing(t *testing.T) {
 	})
 }
 
-// The asked type is a fake quorum device that records its requests and answers when the
-// test tells it to.
+// The asked type is a fake quorum device. It records the views that the engine passes to
+// it, and votes only when the test tells it to.
 type asked struct {
 	views chan engine.ArbiterView
 	poll  chan engine.Poll

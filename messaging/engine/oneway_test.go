@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-// The path between two of three nodes fails in one direction, while both can still reach
-// the third node. The two nodes with the lowest IDs must keep quorum in a stable ring.
-// When the path works again, all three must form one ring.
+// In a three-node cluster, the path between nodes 1 and 3 fails in one direction. Both can
+// still reach node 2. Nodes 1 and 2 must keep quorum in a stable ring. When the path works
+// again, all three nodes must form one ring.
 func TestQuorumSurvivesOneWayLinkFailure(t *testing.T) {
 	for _, cut := range [][2]messaging.NodeID{{1, 3}, {3, 1}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -51,9 +51,9 @@ func TestQuorumSurvivesOneWayLinkFailure(t *testing.T) {
 	}
 }
 
-// A faulty node stops receiving from one peer, and half a second later from the other. The
-// faulty node reports the first peer as dead. That report must not separate the two
-// healthy nodes.
+// A faulty node stops hearing one of its two healthy peers. Half a second later, it stops
+// hearing the second peer too. The faulty node reports the first peer as dead. That report
+// must not separate the healthy peers from each other.
 func TestFailingNodeDoesNotSplitHealthyNodes(t *testing.T) {
 	for _, c := range []struct{ deaf, first, then messaging.NodeID }{{2, 3, 1}, {1, 2, 3}, {3, 1, 2}} {
 		synctest.Test(t, func(t *testing.T) {

@@ -30,9 +30,10 @@ const (
 	loneBody  = 8 << 10
 )
 
-// A member is throttled while its unread events exceed crowdedEvents or crowdedBytes. Each
-// send then waits for the member's reader to catch up. The wait lasts at most
-// crowdTimeout, so a member that never reads is disconnected instead of deadlocking.
+// A member is throttled while its unread events exceed crowdedEvents in number or
+// crowdedBytes in size. Each send then waits for the member's reader to catch up, for at
+// most crowdTimeout. Because of this timeout, a member that never reads is eventually
+// disconnected instead of blocking forever.
 const (
 	crowdedEvents = 2048
 	crowdedBytes  = 8 << 20

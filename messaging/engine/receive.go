@@ -56,8 +56,7 @@ func (e *Engine) Receive(batch []transport.Packet) {
 			e.cfg.Log.Info("peer started", "node", uint32(o.From), "addr", p.Src.Addr().String())
 		}
 		// A peer counts as up only after the handshake is complete in both directions.
-		// Until then the peer would drop our packets, and one of them might be a commit
-		// token.
+		// Before that, the peer would drop our packets, possibly including a commit token.
 		if !o.Proven || o.Kind == auth.Hello && !o.Believed {
 			continue
 		}

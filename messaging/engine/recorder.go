@@ -44,8 +44,9 @@ func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	return actions
 }
 
-// recording serializes the flight recorder. If the final argument is true, the result also
-// includes the current state of the state machines, which must then be consistent.
+// The recording method serializes the flight recorder. If final is true, the result also
+// includes the current state of the state machines. Pass true only if that state is
+// consistent.
 func (e *Engine) recording(why string, final bool) []byte {
 	return e.tape.Dump(recorder.Header{Node: uint32(e.cfg.Self), Program: program(), Wall: e.cfg.Clock.Wall(), Why: why}, final)
 }
@@ -131,8 +132,8 @@ func dropDumps(dir string) error {
 	return nil
 }
 
-// dumpTrouble writes a flight recording if the engine stops with an error or a panic.
-// After a panic, it then panics again with the same value.
+// dumpTrouble writes a flight recording if the engine stops with an error or a panic. If
+// it recovers a panic, it raises that panic again after writing the recording.
 func (e *Engine) dumpTrouble() {
 	p := recover()
 	why, final := "", false

@@ -207,10 +207,10 @@ func (e *Engine) missedKey(id uint64) {
 	})
 }
 
-// seekAddress reloads the configuration on this node alone after the node's address has
-// changed. It does so if the node is alone, the machine no longer has the addresses in
-// use, and corosync.conf has been corrected. The node must do this itself, because a
-// reload that is started on another node could not reach it.
+// seekAddress reloads the local configuration after this node's address has changed. Three
+// conditions must hold: the node is alone in its ring, the machine no longer has the
+// addresses in use, and corosync.conf has been corrected. The node must reload by itself,
+// because its peers can no longer reach it.
 func (e *Engine) seekAddress() {
 	now := e.cfg.Clock.Now()
 	alone := func() bool { return len(e.ringSet) == 1 && len(e.cfg.Nodes) > 1 && !e.reload.core.Open() }

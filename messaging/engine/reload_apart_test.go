@@ -45,7 +45,7 @@ func TestRemovedNodeCannotRejoinAfterPartition(t *testing.T) {
 // A node is partitioned just before it would receive the vote that decides a reload. It
 // returns either quickly, or only after the other nodes have stopped accepting the old
 // key. In both cases it must end up with the new configuration.
-func TestNodeCatchesUpAfterMissedReload(t *testing.T) {
+func TestPartitionedNodeAppliesTheReloadThatItMissed(t *testing.T) {
 	for _, away := range []time.Duration{0, 10 * engine.Overlap} {
 		t.Run(away.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { missTheDecision(t, away) }) })
 	}
@@ -67,8 +67,8 @@ func missTheDecision(t *testing.T, away time.Duration) {
 	close(gate)
 	l.Await(3, false, 3)
 	l.Await(1, true, 1, 2)
-	// Without node 3, the reload either succeeds or must be retried. Both sides must agree
-	// on the result later.
+	// With node 3 partitioned, the reload either succeeds or must be retried. Once node 3
+	// is back, all nodes must agree on the result.
 	if err := <-asked; err != nil && !errors.Is(err, messaging.ErrAgain) {
 		t.Fatal(err)
 	} else if err != nil {

@@ -38,7 +38,8 @@ type file struct {
 	fault string // if set, reading the file fails with this error
 }
 
-// The runs constant is the cmap key that shows which file the last reload applied.
+// The runs constant is a cmap key. Its value identifies the file that the last reload
+// applied.
 const runs = "totem.text"
 
 func (f file) text() []byte { return fmt.Appendf(nil, "%v %v %v %v", f.nodes, f.token, f.net, f.key) }
@@ -68,7 +69,7 @@ type fileLab struct {
 	t     testing.TB
 	mu    sync.Mutex
 	files map[messaging.NodeID]file          // guarded by mu
-	gates map[messaging.NodeID]chan any      // guarded by mu; reading a file blocks on the node's channel
+	gates map[messaging.NodeID]chan any      // guarded by mu; a node waits on its channel when it reads its file
 	bases map[messaging.NodeID]engine.Config // guarded by mu; the configurations that the nodes started with
 }
 
@@ -284,7 +285,7 @@ func TestReloadRemovesOfflineNode(t *testing.T) {
 	})
 }
 
-func TestReloadChangesTimersWhileMessagesFlow(t *testing.T) {
+func TestReloadCanChangeTimersWhileMessagesAreSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -355,7 +356,7 @@ func TestInvalidFileAbortsReloadOnAllNodes(t *testing.T) {
 	})
 }
 
-func TestInitiatorCrashAbortsReload(t *testing.T) {
+func TestReloadIsAbortedIfItsInitiatorCrashes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()
@@ -497,7 +498,7 @@ func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 // A reload changes the addresses, and one node misses the deciding vote. That node is
 // still at its old address after the others have moved, and they must retransmit the vote
 // to it.
-func TestReloadChangesAddressesDespiteDelayedVote(t *testing.T) {
+func TestReloadChangesAddressesEvenIfANodeGetsTheLastVoteLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLab(t, three(), 1, 2, 3)
 		defer l.StopAll()

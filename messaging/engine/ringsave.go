@@ -5,12 +5,13 @@ package engine
 
 import "github.com/quorate/quorate/messaging/totem"
 
-// ringsAhead is how many ring numbers the engine reserves on disk at startup. The amount
-// covers the Totem state machine's first request, so startup needs only one disk write.
+// ringsAhead is how many ring numbers the engine reserves on disk at startup. That is
+// enough for the Totem state machine's first request, so startup needs only one disk
+// write.
 const ringsAhead = 1 << 13
 
-// A ringSave tracks the persisting of ring numbers. Writes run one at a time in a separate
-// goroutine, so that a slow disk does not stall the ring.
+// A ringSave tracks the writing of ring numbers to disk. Writes run one at a time in a
+// separate goroutine, so that a slow disk does not stall the ring.
 type ringSave struct {
 	durable uint64 // the highest number that has been persisted
 	writing bool

@@ -236,7 +236,7 @@ func (c *linkCounters) sum() (out packetCounters) {
 type packetCounters struct {
 	rxPackets, rxBytes uint64
 	txPackets, txBytes uint64
-	// These count the sends that failed and the sends that had to be retried.
+	// These fields count the sends that failed and the sends that had to be retried.
 	txErrors, txRetries uint64
 }
 

@@ -31,8 +31,8 @@ type traffic struct {
 	taken   uint64                     // number of tokens that the core accepted
 	gaps    tokengap.Record            // the intervals between accepted tokens
 	advised time.Duration              // when a token timeout was last suggested, or 0
-	// These fields count the consensus timeouts and send errors that had occurred when the
-	// current ring was formed.
+	// These fields hold the totals of consensus timeouts and of send errors at the time
+	// when the current ring was formed.
 	consensus, errors uint64
 	// The services field counts all delivered messages by kind. The own field counts only
 	// the messages that this node sent.
@@ -138,7 +138,7 @@ func (e *Engine) trafficStatistics() []statistic {
 	gauge("firewall_enabled_or_nic_failure", 8, blocked)
 	gauge("time_since_token_last_received", 64, uint64((e.cfg.Clock.Now()-t.tokenAt)/time.Millisecond))
 	gauge("avg_backlog_calc", 32, uint64(s.QueuedMessages))
-	gauge("avg_token_workload", 32, 0) // a token is forwarded in the step that receives it
+	gauge("avg_token_workload", 32, 0) // always 0, because a token is forwarded in the step that receives it
 	return out
 }
 

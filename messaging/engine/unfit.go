@@ -19,14 +19,14 @@ const (
 
 // unfitness tracks the members whose sync messages were rejected.
 type unfitness struct {
-	known map[messaging.NodeID]bool // rejected members that have not synchronized successfully since
+	known map[messaging.NodeID]bool // members whose latest sync message was rejected
 	retry time.Duration             // this node's last retry delay, or 0 if its message was accepted
 }
 
-// refuse excludes a member whose sync message is invalid. All members have received the
-// same message, so they make the same decision. They treat the excluded member like a lost
-// node: they remove its votes and its clients, and readmit it with backoff. The excluded
-// member itself loses quorum, regardless of its votes, and forms a ring of its own.
+// refuse excludes a member that has sent an invalid sync message. All members have
+// received the same message, so they make the same decision. They treat the sender like a
+// lost node: they remove its votes and its clients, and readmit it with backoff. The
+// sender itself loses quorum, regardless of its votes, and forms a ring of its own.
 func (e *Engine) refuse(id messaging.NodeID, why string) {
 	e.stats.refused++
 	if !e.unfit.known[id] {

@@ -55,8 +55,8 @@ func (e *Engine) nameOf(id messaging.NodeID) string {
 }
 
 // keepApart logs that a peer's protocol version is too old or too new, and tells the ring
-// that the peer is down. Even if a third node is compatible with both sides, it then forms
-// a ring with only one of them.
+// that the peer is down. As a result, a third node that is compatible with both this node
+// and the peer forms a ring with only one of them.
 func (e *Engine) keepApart(id messaging.NodeID) {
 	why := e.tooOld(id)
 	if why == "" {

@@ -28,7 +28,7 @@ func (noRings) Save(uint64) error     { return nil }
 // If a ring ends before its votes are counted, the engine must not publish that ring's ID
 // together with the members of the previous ring. Otherwise two nodes could each report
 // that they are the only member of the same ring.
-func TestQuorumViewRingIDMatchesMembership(t *testing.T) {
+func TestQuorumViewNeverPairsANewRingIDWithOldMembers(t *testing.T) {
 	key, err := auth.NewKey(make([]byte, 128), "view")
 	if err != nil {
 		t.Fatal(err)

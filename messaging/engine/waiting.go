@@ -63,8 +63,8 @@ func (e *Engine) absence(id messaging.NodeID) string {
 	return "no link since " + e.cfg.Clock.Wall().Add(-silence).Format(time.DateTime)
 }
 
-// unable logs a warning if the nodes have repeatedly failed to agree on a membership. It
-// warns at most once until the next ring is formed.
+// The unable method logs a warning if the nodes have repeatedly failed to agree on a
+// membership. After a warning, it stays silent until a new ring has been formed.
 func (e *Engine) unable() {
 	if e.core.Stats().ConsensusLost-e.traffic.consensus == maxGathers+1 {
 		e.announce("warning", "TOTEM", "Totem is unable to form a cluster because of an operating system or network fault (reason: totem is continuously in gather state). "+

@@ -10,10 +10,10 @@ const BeatLen = 17
 
 // A Beat is the content of a heartbeat on one link.
 type Beat struct {
-	// Hears is set if the sender receives the other node's packets on this link. Well is
-	// set if the sender also receives almost all of that node's heartbeats.
+	// Hears is set if the sender receives the recipient's packets on this link. Well is
+	// set if, in addition, almost none of the recipient's heartbeats are lost.
 	Hears, Well bool
-	// Group is set if the sender also receives the other node's multicast packets on this
+	// Group is set if the sender also receives the recipient's multicast packets on this
 	// link.
 	Group bool
 	// Probe requests an immediate reply.

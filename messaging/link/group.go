@@ -25,9 +25,9 @@ import (
 // a link.
 type SendGroup struct{ Link int }
 
-// A GroupChange action reports that multicast to a peer has stopped or resumed working on
-// a link. It is emitted only if the peer can hear this node by unicast. Nothing is
-// reported as long as multicast works.
+// A GroupChange action reports that multicast to a peer has stopped working on a link, or
+// works again. It is emitted only if the peer can hear this node by unicast. If multicast
+// works from the start, no action reports that.
 type GroupChange struct {
 	Peer    messaging.NodeID
 	Link    int
@@ -44,7 +44,7 @@ type reach struct {
 	hearsUs bool          // the peer reports that it receives our multicast
 	told    bool          // the value of reach.heard that was sent in our last heartbeat
 	barred  bool          // a multicast failure has been reported
-	news    time.Duration // how long reach.barred has differed from the observed state
+	news    time.Duration // how long reach.barred has been out of date
 }
 
 const (

@@ -62,8 +62,8 @@ const (
 	RestartGrace = 1100 * time.Millisecond
 	// MinIntervals is the minimum ratio of Limit to Interval.
 	MinIntervals = 3
-	// limitShare is the default for Config.Limit, and nodeShare is how long a whole node
-	// may be silent by default. Both are percentages of the token timeout.
+	// limitShare gives the default Config.Limit. nodeShare gives the default time for
+	// which a peer may be silent on all links. Both are percentages of the token timeout.
 	limitShare = 60
 	nodeShare  = 90
 	// intervalShare is the default Interval in percent of the token timeout. The result
@@ -71,9 +71,9 @@ const (
 	intervalShare = 12
 	leastInterval = 10 * time.Millisecond
 	// loneShare is the default heartbeat interval for nodes with a single link, as a
-	// percentage of the token timeout. The result is at most maxLone. A longer interval
-	// also increases NodeLimit by the same amount, because a peer may have been idle for
-	// one interval when an outage begins.
+	// percentage of the token timeout. The interval is capped at maxLone. Lengthening the
+	// interval lengthens NodeLimit by the same amount, because a peer may already have
+	// been idle for one interval when an outage begins.
 	loneShare = 10
 	maxLone   = 250 * time.Millisecond
 )
@@ -207,8 +207,9 @@ type Core struct {
 	begun bool
 	late  time.Duration
 	// The returned field holds the time left in a grace period, during which no peer is
-	// declared dead. The period starts when a peer comes back after almost NodeLimit of
-	// silence, because the other peers may be about to come back too.
+	// declared dead. The period starts when a peer is heard again after a silence almost
+	// as long as NodeLimit. The remaining silent peers may then be about to be heard again
+	// too.
 	returned time.Duration
 	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
@@ -322,9 +323,9 @@ func (c *Core) beat(id messaging.NodeID, p *path, size int) *SendBeat {
 	return &SendBeat{Peer: id, Link: p.link, Beat: b}
 }
 
-// The hears method computes [Beat.Hears] for a heartbeat to a peer. If the peer has other
-// links, the result turns false before this link is declared down, so that the peer can
-// switch links early.
+// The hears method computes [Beat.Hears] for a heartbeat on one link. If the peer has
+// several links, the result turns false before the link is declared down. This lets the
+// peer switch links early.
 func (c *Core) hears(id messaging.NodeID, p *path) bool {
 	if len(c.peers[id].links) == 1 {
 		return p.up

@@ -229,13 +229,13 @@ func show(b *strings.Builder, now time.Duration, as []Action) {
 	}
 }
 
-func TestTooShortLinkTimeoutIsRejected(t *testing.T) {
+func TestLinkTimeoutIsRejectedIfTooShort(t *testing.T) {
 	if _, err := New(Config{Interval: time.Second, Limit: 2 * time.Second, Refusals: 1}); err == nil {
 		t.Error("accepted")
 	}
 }
 
-func TestPausedProcessReportsNoPeerDown(t *testing.T) {
+func TestPausedProcessDoesNotDeclarePeersDead(t *testing.T) {
 	c, err := New(DefaultConfig(time.Second))
 	if err != nil {
 		t.Fatal(err)
@@ -257,9 +257,9 @@ func TestPausedProcessReportsNoPeerDown(t *testing.T) {
 	}
 }
 
-// If a peer's daemon is gone but its machine is up, the peer must not be reported down
-// until the grace period for a restart has passed. This holds even if the limit on silence
-// is shorter.
+// If a peer's daemon has died but its machine is up, the daemon must get time to restart.
+// The peer must not be reported down during that grace period, even if the normal limit on
+// silence is shorter.
 func TestCrashedPeerGetsTimeToRestart(t *testing.T) {
 	for _, token := range []time.Duration{500 * time.Millisecond, 5 * time.Second} {
 		t.Run(token.String(), func(t *testing.T) { refusedPeer(t, DefaultConfig(token)) })

@@ -76,8 +76,8 @@ func (p *pair) run(d time.Duration) {
 }
 
 // As long as one link works, the peer must never be reported down. Soon after the last
-// fault or repair, both sides must use the working links that the link mode selects, and
-// must know their path MTU.
+// fault or repair, both sides must be using the working links, as selected by the link
+// mode. They must also know the path MTU of those links.
 func TestWorkingLinksAreUsedAfterAnyFaults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
@@ -157,7 +157,7 @@ func containsAll(got map[int]bool, want []int) bool {
 
 // If a link fails in one direction, both sides must stop using it even before it is
 // declared down. That is well before the token timeout.
-func TestTrafficLeavesDeadLinkBeforeTimeout(t *testing.T) {
+func TestDeadLinkIsAvoidedBeforeItIsDeclaredDown(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cfg := DefaultConfig(time.Second)
 		p := newPair(t, cfg, 2, rapid.Uint64().Draw(t, "seed"))

@@ -95,8 +95,8 @@ func (c *Core) fresh(p *path) bool {
 	return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()
 }
 
-// lateBeats is a bit mask for the last eight heartbeats. All eight must have arrived for a
-// link to count as trouble-free; see Core.sure.
+// lateBeats is a bit mask for the last eight heartbeats. A link counts as trouble-free
+// only if all eight have arrived; see Core.sure.
 const lateBeats = 1<<8 - 1
 
 // sure reports whether a link is good and shows no sign of trouble: no heartbeat is

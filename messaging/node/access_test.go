@@ -99,12 +99,12 @@ func TestAccessErrorsHaveLineNumbers(t *testing.T) {
 	}
 }
 
-func TestSocketPermissionsFollowAccessKeys(t *testing.T) {
+func TestSocketPermissionsDependOnUIDGIDEntries(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "run", "messagingd.sock")
 	if err := os.Mkdir(filepath.Dir(path), 0o750); err != nil {
 		t.Fatal(err)
 	}
-	// A plain file is enough to test the mode.
+	// A plain file can stand in for the socket, because only its permissions matter.
 	if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chmod(path, closedSocket)); err != nil {
 		t.Fatal(err)
 	}

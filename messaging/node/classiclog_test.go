@@ -104,8 +104,9 @@ func TestClassicLogFiltersBySubsystem(t *testing.T) {
 	}
 }
 
-// announce imitates the engine's function of the same name. The sourceLocked method skips
-// that function when it looks for the origin of a message.
+// announce has the same name as the engine's function that writes log messages. The
+// sourceLocked method skips functions with this name when it looks for the origin of a
+// message.
 func announce(c *ClassicLog) {
 	c.Write(engine.Announcement{Level: "notice", Subsys: "CFG", Text: "said"})
 }

@@ -131,9 +131,8 @@ func isOf(m conf.Machine, a netip.Addr) bool {
 	return len(m.Prefixes) == 0 || a.IsLoopback() || m.Has(a)
 }
 
-// Stranded reports whether this node's addresses have changed: the machine has none of the
-// addresses that the node is using, but has the new addresses that corosync.conf
-// specifies.
+// Stranded reports whether this node has moved to new addresses: the machine has none of
+// the addresses in use, but does have those that corosync.conf now lists.
 func (r *Reader) Stranded(ctx context.Context) bool {
 	s, err := r.refreshed(ctx)
 	r.mu.Lock()

@@ -140,8 +140,9 @@ func place(s Source, c *conf.Config, cfg *engine.Config) error {
 		n := &c.Nodes[i]
 		name := n.Name
 		if name == "" {
-			// The nodelist gives this node no name. If its address is a host name, use
-			// that. Otherwise the name stays unknown, unless this is the local node.
+			// The nodelist gives this entry no name. If its address is a host name, use
+			// that as the name. If it is an IP address, the local node uses the machine's
+			// host name, and a remote node has no name.
 			if _, err := netip.ParseAddr(n.Addrs[0]); err != nil {
 				name = n.Addrs[0]
 			} else if n == local {

@@ -82,7 +82,7 @@ func (f *filed) key(t *testing.T, key string) string {
 	return es[0].Value
 }
 
-func TestReloadOfRealFiles(t *testing.T) {
+func TestReloadSucceedsOnlyIfAllFilesAreValidAndEqual(t *testing.T) {
 	old := confText(36, 2, "")
 	a, b := startFiled(t, 1, old, 1), startFiled(t, 2, old, 1)
 	await(t, a.realNode, 2)
@@ -173,7 +173,7 @@ func TestReloadRejectsNonLocalAddress(t *testing.T) {
 	}
 }
 
-func TestNodeFollowsAddressChange(t *testing.T) {
+func TestNodeSwitchesToCorrectedAddressByItself(t *testing.T) {
 	good := confText(39, 2, "")
 	a := startFiled(t, 1, good, 1)
 	b := startWithEdit(t, 2, strings.Replace(good, "127.0.39.2", "192.0.2.2", 1), good, 1)

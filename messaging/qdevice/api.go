@@ -9,9 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LeaseFactor is how long the server's vote stays valid, in heartbeat intervals. The
-// period starts when the client sends a request, and counts only if the server answers
-// that request.
+// LeaseFactor is how long the server's vote stays valid, in heartbeat intervals. The time
+// is measured from when the client sent the last request that the server has answered.
 const LeaseFactor = 1.25
 
 // Limits and defaults.

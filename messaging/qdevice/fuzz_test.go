@@ -12,8 +12,8 @@ import (
 )
 
 // The hears function feeds arbitrary server messages to a client. The first byte of the
-// input selects the client's options. Each message then consists of the elapsed time, the
-// type, a two-byte length and the options.
+// input selects the client's configuration. Each message after that consists of the
+// elapsed time, the message type, a two-byte length and the encoded options.
 func hears(t testing.TB, data []byte) {
 	t.Helper()
 	if len(data) == 0 {

@@ -104,7 +104,7 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// An empty list of numbers is not sent.
+		// Treat an empty list of numbers as nil, because the encoder omits it.
 		for _, l := range []*[]uint16{&m.Messages, &m.Options, &m.Algorithms} {
 			if len(*l) == 0 {
 				*l = nil

@@ -184,7 +184,7 @@ const (
 	ByID    TieMode = 3
 )
 
-// A TieBreaker is the node that decides between equal halves.
+// A TieBreaker selects the node that decides between two partitions of equal size.
 type TieBreaker struct {
 	Mode TieMode
 	Node uint32 // used only with ByID

@@ -217,7 +217,7 @@ func (c *Core) drop(cl *client, orderly bool) {
 		k.ghosts[cl.node] = max(k.ghosts[cl.node], cl.heard+cl.silence())
 	}
 	cl.cluster = nil
-	c.decide(k) // expire removes the cluster once it has no clients
+	c.decide(k) // if k is now empty, Core.expire removes it later
 }
 
 // reply sends a reply with the sequence number of its request.

@@ -19,7 +19,7 @@ type cluster struct {
 	// field is true while that choice is still current.
 	winners []uint32
 	decided bool
-	// granted lists the winners that were last given the vote.
+	// The granted field lists the nodes that were most recently given the vote.
 	granted []uint32
 	// The ghosts field tracks nodes that held the vote when their connection broke. Each
 	// such node may still use the vote until the recorded time.
@@ -92,7 +92,8 @@ func (c *Core) grant(k *cluster) {
 	}
 }
 
-// tell sends a vote to a client, unless the client already has it.
+// tell sends a vote (such as ACK or NACK) to a client, unless the same vote has already
+// been sent for the client's current ring.
 func (c *Core) tell(cl *client, v qnet.Vote) {
 	t := &cl.told
 	if t.vote == v && t.ring == cl.lists.ring && t.seq > 0 {
@@ -138,7 +139,7 @@ type partition struct {
 	ring    qnet.RingID
 	members []qnet.Node
 	clients []*client
-	score   int // number of clients, plus 1 per passed and minus 1 per failed heuristics result
+	score   int // number of clients, +1 for each that passes its heuristics, -1 for each that fails
 }
 
 func partitions(k *cluster) (out []*partition) {
@@ -271,8 +272,8 @@ func most(parts []*partition, value func(*partition) int) (out []*partition) {
 	return out
 }
 
-// The first function returns the partition that contains the tie breaker node. If there is
-// none, it returns the partition with the lowest connected node ID.
+// The first function returns the partition that contains the tie breaker node. If no
+// partition does, it returns the one that contains the connected node with the lowest ID.
 func first(parts []*partition, tie uint32) *partition {
 	for _, p := range parts {
 		if has(p.members, tie) {

@@ -13,8 +13,8 @@ import (
 )
 
 // The hears function feeds arbitrary messages from three connections to a server. Each
-// message in the input consists of the client and elapsed time, the type, a two-byte
-// length and the options.
+// message in the input starts with a byte that encodes both the client and the elapsed
+// time. The message type, a two-byte length and the options follow.
 func hears(t testing.TB, data []byte) {
 	t.Helper()
 	c, now := New(Config{TLS: qnet.TLSSupported}, 0), time.Minute

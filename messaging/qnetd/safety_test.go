@@ -112,7 +112,7 @@ func (v *voter) hear(w *world) {
 		v.leased = max(v.leased, time.Duration(m.Seq.Value)*time.Millisecond)
 	case qnet.InitReply:
 		if m.Error.Value != qnet.NoError {
-			v.hangUp() // the server still counts the old connection
+			v.hangUp() // the server has not noticed yet that the old connection is gone
 		}
 	}
 }
@@ -154,8 +154,8 @@ func (w *world) check() {
 	}
 }
 
-// At most one partition may have the vote, despite delayed messages, connections that
-// close or silently break, reconnecting clients and server restarts.
+// At most one partition may have the vote. This must hold even if messages are delayed,
+// connections close or silently break, clients reconnect, and the server restarts.
 func TestAtMostOnePartitionHasTheVote(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &world{t: t, alg: rapid.SampledFrom([]qnet.Algorithm{qnet.FFSplit, qnet.LMS}).Draw(t, "algorithm"), now: time.Minute}

@@ -138,8 +138,8 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 	c.reply(cl, m, answer)
 }
 
-// replaceStranger lets a client that has a valid certificate take over its node ID. It
-// disconnects any unauthenticated client that claims the same ID.
+// replaceStranger disconnects any unauthenticated client that uses the same node ID as cl,
+// provided that cl has a valid certificate.
 func (c *Core) replaceStranger(cl *client, m *qnet.Message) {
 	k := c.clusters[cl.name]
 	if k == nil || !cl.proven() || cl.cluster != nil {

@@ -14,9 +14,9 @@ import (
 // expected votes.
 const MaxVotes = 1 << 20
 
-// maxSum is the upper limit on sums of votes. It exceeds the total votes of the largest
-// possible cluster and its quorum device. A lower limit would be unsafe, because the
-// expected votes must be able to rise to the total votes.
+// maxSum caps any sum of votes. It exceeds the total votes of the largest possible cluster
+// and its quorum device. A lower cap would be unsafe, because the expected votes must be
+// able to rise to that total.
 const maxSum = 512 * MaxVotes
 
 // DefaultWindow is the default time that last_man_standing waits after losing a node
@@ -117,9 +117,9 @@ type Info struct {
 	// view.
 	Tie   messaging.NodeID
 	Epoch uint64
-	// Base is the ring number at which the expected votes were lowered, or 0 if they were
-	// never lowered. After a lowering, a member's votes count only if it has been in a
-	// quorate partition since that ring.
+	// Base is the number of the ring in which the expected votes were lowered, or 0 if
+	// they never were. After they have been lowered, a member's votes count only if the
+	// member has been quorate in that ring or a later one.
 	Base uint64
 }
 

@@ -19,18 +19,19 @@ type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// The parted field is set once the node has left the ring of its current quorum view.
-	// The started and ended fields then hold that ring's lease start and last token time.
+	// The parted field is set once the node has left the ring that its current quorum view
+	// describes. For that ring, the started field then holds the start of the lease, and
+	// the ended field holds the time of the last token.
 	parted          bool
 	started, ended  time.Duration
-	alone, wasAlone bool // the current ring, or the ended one, has a single member
+	alone, wasAlone bool // whether the current ring, and the ring that was left, have a single member
 	// The gone field is set once the node has also left the most recently installed ring.
 	// The late field then holds that ring's lease start, in case the ring's quorum view is
 	// delivered afterwards.
 	gone, lateAlone bool
 	late            time.Duration
-	// The node must not act on quorum before this time, because a lost member may still be
-	// active.
+	// The act field is the earliest time at which the node may act on quorum. Before then,
+	// a lost member may still be active.
 	act time.Duration
 }
 
@@ -55,8 +56,8 @@ func NewLease(length, now time.Duration) Lease {
 	return l
 }
 
-// The end method takes the time of this node's last token, and returns when all members'
-// leases will have expired.
+// The end method returns the time by which all members' leases will have expired. Its
+// argument is the time of this node's last token.
 func (l *Lease) end(last time.Duration) time.Duration { return last + l.length + l.Margin() }
 
 // On reports whether the lease is enabled.
@@ -112,8 +113,8 @@ func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Durat
 }
 
 // View records that the quorum view of the most recently installed ring is now in effect.
-// That ring may already have ended, because a ring's last messages are delivered while the
-// next ring forms. In that case, tokens of the next ring do not renew the lease on the
+// A ring's last messages are delivered while the next ring forms, so the view's ring may
+// already have ended. If it has, tokens of the next ring do not renew the lease on the
 // view.
 func (l *Lease) View() {
 	if l.gone {

@@ -20,11 +20,13 @@ type electorate struct {
 	outside  uint32 // votes of the other members of this partition
 }
 
-// carries reports whether this partition has a majority of the members whose votes count,
-// or half of them and the tie breaker. Counting all members instead could cause a split
-// brain. For example, nodes 1, 2 and 3 of four lower the expected votes to three
-// (last_man_standing). Then node 3 is separated from nodes 1 and 2, and joins node 4. Both
-// sides would have two of three votes.
+// The carries method reports whether this partition has enough of the electorate's votes:
+// a majority, or exactly half plus the tie breaker.
+//
+// Counting the votes of all members instead could cause a split brain. For example, in a
+// four-node cluster, nodes 1, 2 and 3 lower the expected votes to three
+// (last_man_standing). Then node 3 is separated from nodes 1 and 2, and joins node 4. Each
+// side would have two of three votes.
 func (e electorate) carries(tieHere bool) bool {
 	return e.base == 0 || e.full || 2*e.votes > e.expected || 2*e.votes == e.expected && tieHere
 }
@@ -97,9 +99,9 @@ func (c *Core) admit() {
 	}
 }
 
-// The rebased method checks whether the expected votes have dropped below the before
-// parameter while the partition is quorate. If so, only the current members' votes count
-// from now on. The actions are returned unchanged.
+// The rebased method checks whether a quorate partition has lowered its expected votes.
+// The first argument is their previous value. If they are lower now, only the current
+// members' votes count from here on. The method returns the given actions unchanged.
 func (c *Core) rebased(before uint32, out []Action) []Action {
 	now := c.nodes[c.cfg.Self].info.Expected
 	if !c.quorate || c.cfg.Off || now >= before {

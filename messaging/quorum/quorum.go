@@ -120,7 +120,7 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 		if !ok {
 			in = Info{Expected: c.cfg.ExpectedVotes}
 			if id == c.cfg.Self {
-				in = c.nodes[id].info // keep them for the next announcement
+				in = c.nodes[id].info // keep this node's own Info for its next announcement
 			}
 		}
 		c.take(id, in)
@@ -168,9 +168,9 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 	return c.recalculate(nil, false)
 }
 
-// configuredAgain reports whether the expected votes should return to the configured
-// value. That is the case if they were raised only by extra votes that a reload has since
-// removed.
+// configuredAgain reports whether the expected votes should drop back to the configured
+// value. They should if they were raised only by extra votes, and a reload has removed
+// those votes.
 func (c *Core) configuredAgain() bool {
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {

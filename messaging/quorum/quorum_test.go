@@ -236,8 +236,8 @@ func runStep(t *testing.T, s *strings.Builder, b *bench, cfg Config, f []string)
 	}
 }
 
-// drawPromise returns a random configuration under which at most one partition can be
-// quorate.
+// drawPromise returns a random configuration that guarantees at most one quorate
+// partition.
 func drawPromise(t *rapid.T) (cfg Config, nodes int) {
 	n := rapid.IntRange(1, 7).Draw(t, "nodes")
 	cfg = Config{Votes: 1, ExpectedVotes: uint32(n), WaitForAll: rapid.Bool().Draw(t, "wait_for_all")}
@@ -280,7 +280,7 @@ func TestNoTwoDisjointPartitionsAreQuorate(t *testing.T) {
 		for id := 1; id <= n; id++ {
 			start(messaging.NodeID(id))
 		}
-		raised := false // the expected votes exceed the real total
+		raised := false // whether the expected votes exceed the real total
 		for range rapid.IntRange(1, 25).Draw(t, "steps") {
 			if rapid.IntRange(0, 5).Draw(t, "restarts") == 0 {
 				start(messaging.NodeID(rapid.IntRange(1, n).Draw(t, "restarted")))
@@ -375,7 +375,7 @@ func checkPartitions(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeI
 
 // Node 2 was alone and has joined a ring whose other members have not announced their
 // state yet.
-func TestOldRingIgnoresNewDeviceVote(t *testing.T) {
+func TestDeviceVoteForNextRingDoesNotMakeOldRingQuorate(t *testing.T) {
 	core, err := New(Config{Self: 2, Votes: 1, ExpectedVotes: 7, Device: Device{Name: "Qdevice", Votes: 3}})
 	if err != nil {
 		t.Fatal(err)

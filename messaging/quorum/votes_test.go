@@ -9,8 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A member whose Info is missing contributes no votes, but still remembers its own.
-func TestMemberWithoutInfoHasNoVotes(t *testing.T) {
+// If a node's Info is missing, the node contributes no votes. It must still remember how
+// many votes it has.
+func TestMemberThatAnnouncedNothingHasNoVotes(t *testing.T) {
 	ids := []messaging.NodeID{1, 2}
 	c, err := New(Config{Self: 1, Votes: 1, ExpectedVotes: 3})
 	if err != nil {

@@ -22,9 +22,9 @@ const (
 // A Header describes a recording.
 type Header struct {
 	Cores   string // name of the recorded cores, such as "messaging"
-	Layout  uint32 // checksum of the state and event types, which a reader must match
+	Layout  uint32 // checksum of the state and event types; a reader must use the same types
 	Node    uint32
-	Program string    // the program that recorded; other builds may replay differently
+	Program string    // the build that made the recording; other builds may replay differently
 	Wall    time.Time // time of the dump
 	Why     string    // reason for the dump
 }
@@ -68,10 +68,10 @@ func New(size int) *Recorder {
 	return &Recorder{size: max(size, MinSegment)}
 }
 
-// A segment grows to at least stateShare times the size of its snapshot. Otherwise the
-// large state of a state machine with full queues would be copied constantly. However, a
-// segment never grows beyond maxGrowth times the configured size. Otherwise a burst of
-// large messages would stay in memory for hours.
+// A segment may grow beyond the configured size, to stateShare times the size of its
+// snapshot. This keeps a large state, such as one with full queues, from being copied
+// constantly. The growth stops at maxGrowth times the configured size, so that a burst of
+// large messages does not stay in memory for hours.
 const (
 	stateShare = 4
 	maxGrowth  = 2

@@ -240,13 +240,13 @@ func (c *Core) prepare(from messaging.NodeID, m Message) []Action {
 		c.asked = nil
 		return []Action{&Answer{ErrBusy}}
 	}
-	c.catch = nil // the round replaces the catch-up
+	c.catch = nil // this reload makes catching up unnecessary
 	c.open, c.votes = &m.Round, map[messaging.NodeID]Message{}
 	if mine {
 		return []Action{&Submit{vote(m.Round, c.own)}}
 	}
 	out := []Action{&Read{Round: m.Round, Theirs: m.Text, Digest: m.Digest}}
-	if c.asked != nil { // the other node's round came first
+	if c.asked != nil { // another node's reload was delivered before ours
 		c.asked = nil
 		out = append(out, &Answer{ErrBusy})
 	}

@@ -187,7 +187,7 @@ func TestReloadScripts(t *testing.T) {
 				for _, id := range nodes {
 					c.read(id, res)
 				}
-			case "restart": // with a different file
+			case "restart": // the node restarts with a different file
 				var digest string
 				d.ScanArgs(t, "digest", &digest)
 				for _, id := range nodes {

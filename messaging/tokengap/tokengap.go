@@ -41,8 +41,8 @@ func (r *Record) Break(now time.Duration, late bool) {
 }
 
 // Formed records that a new ring was formed. The caller passes true if every member of the
-// old ring is in the new one. No node has died in that case, and the token was merely
-// late. The wait that ended the old ring then counts as a gap.
+// old ring is also in the new one. Then the token was merely late, so the wait that ended
+// the old ring counts as a gap.
 func (r *Record) Formed(now time.Duration, all bool) {
 	if r.broken > 0 && all {
 		r.note(now, r.broken)

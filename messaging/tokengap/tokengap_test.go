@@ -23,7 +23,7 @@ func TestRecommendedTokenTimeout(t *testing.T) {
 		{1000 * ms, 501 * ms, 1050 * ms, false},
 		{1000 * ms, 666 * ms, 1350 * ms, false},
 		{1000 * ms, 667 * ms, 1350 * ms, true},
-		{1000 * ms, 2900 * ms, 5800 * ms, true}, // while all members were heard
+		{1000 * ms, 2900 * ms, 5800 * ms, true}, // a gap can exceed the timeout while all members are heard
 		{3000 * ms, 900 * ms, 1800 * ms, false},
 	} {
 		if got := Least(tc.worst); got != tc.least {
@@ -83,9 +83,9 @@ func TestTheLongestGapOfEachHourIsKept(t *testing.T) {
 	}
 }
 
-// The time between two rings is not a gap, unless the ring was abandoned because of a
-// late token and all of its members came back.
-func TestSpuriousTimeoutIsRecordedAsTokenGap(t *testing.T) {
+// The time between two rings normally does not count as a gap. It counts only if the old
+// ring was abandoned because of a late token and all of its members are in the new ring.
+func TestTokenTimeoutCountsAsAGapIfNoNodeDied(t *testing.T) {
 	for _, tc := range []struct {
 		name      string
 		late, all bool

@@ -76,9 +76,9 @@ type SyncDone struct{}
 // administrator's request.
 type ForceGather struct{}
 
-// An Exclude event removes members from an operational ring. It is for members that are
-// reachable, but that the layer above cannot work with. They may rejoin, with increasing
-// backoff if they are excluded repeatedly.
+// An Exclude event removes members from an operational ring. Use it when a member is
+// reachable but the layer above cannot work with it. The member may rejoin, but must wait
+// longer and longer if it is excluded repeatedly.
 type Exclude struct{ Nodes []messaging.NodeID }
 
 // A Reconfigure event changes the timers and limits while the protocol runs, without

@@ -25,7 +25,7 @@ func span(first messaging.NodeID, n int) (out nodeSet) {
 // A faulty member can list any number of arbitrary nodes in its JOIN packets. This node's
 // own JOIN packets must remain small enough to decode. Otherwise this node could never
 // join a ring again.
-func TestNodeSetsStayBoundedWithFaultyMember(t *testing.T) {
+func TestFaultyMemberCannotMakeJoinPacketsTooLarge(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	c := s.cores[1]
 	seq := c.ring.Seq
@@ -71,7 +71,7 @@ func TestFragmentsFromNonMembersAreSkipped(t *testing.T) {
 
 // In a cluster of the maximum size, one half may be unable to hear the other. Computing
 // the best ring must be fast enough not to cause a token timeout.
-func TestCliqueSearchIsFastInLargeCluster(t *testing.T) {
+func TestChoosingTheBestRingIsFastInALargeCluster(t *testing.T) {
 	c, err := New(DefaultConfig(1, MaxNodes))
 	if err != nil {
 		t.Fatal(err)
@@ -96,7 +96,7 @@ func TestCliqueSearchIsFastInLargeCluster(t *testing.T) {
 }
 
 // Node IDs use all 32 bits, so their difference overflows an int on some platforms.
-func TestReportsHandleLargeNodeIDs(t *testing.T) {
+func TestConnectivityReportsStaySortedWithLargeNodeIDs(t *testing.T) {
 	var c Core
 	ids := nodeSet{1, 2, 1<<31 - 1, 1 << 31, 1<<32 - 1}
 	for i := range ids {
@@ -118,7 +118,7 @@ func TestReportsHandleLargeNodeIDs(t *testing.T) {
 // Compare the clique method with a direct implementation of its rule. The rule removes the
 // node with the most broken connections, or the one with the highest ID on a tie, until no
 // broken connection is left.
-func TestCliqueRemovesLeastConnectedNode(t *testing.T) {
+func TestLeastConnectedNodeIsDroppedFromTheRingFirst(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := Core{self: 1}
 		some := rapid.SliceOfNDistinct(rapid.Custom(func(t *rapid.T) messaging.NodeID {

@@ -90,7 +90,7 @@ func (c *Core) enterCommit(ct *wire.Commit) {
 // that its packets are recognized as stale.
 func (c *Core) bury(ring messaging.RingID) {
 	if ring == c.oldRing {
-		return // it stays in use until the next ring is installed
+		return // the installed ring stays in use until the next one is installed
 	}
 	c.deadRings[c.deadNext%len(c.deadRings)] = ring
 	c.deadNext++

@@ -32,7 +32,7 @@ type Core struct {
 	state         State
 	timers        [numTimers]timer
 	lastStep      time.Duration // time of the last step, for detecting pauses
-	flushUntil    time.Duration // after a pause, JOINs are dropped until then
+	flushUntil    time.Duration // until this time, JOINs are dropped because of a pause
 	forgiven      time.Duration // token timer extension since the last token
 	graceUsed     bool          // the post-pause grace period has been used
 	patient       bool          // the token timer was extended by Patience
@@ -53,7 +53,7 @@ type Core struct {
 	maxRingSeq    uint64        // highest ring sequence number seen
 	reserved      uint64        // highest number requested to be persisted
 	durable       uint64        // highest number known to be persisted
-	diskWait      int           // times that a needed number was not durable
+	diskWait      int           // how often the protocol has waited for a ring number to reach the disk
 	reports       reports       // which nodes the other nodes cannot hear
 	doubts        []doubt       // newcomers without full connectivity
 	asked         time.Duration // when this node last requested reports
@@ -66,13 +66,13 @@ type Core struct {
 	version       protocol.Version // protocol version of ring, once negotiated
 
 	// These fields implement message ordering.
-	cur, next *msgSet // messages of oldRing, and of ring in recovery
+	cur, next *msgSet // messages of Core.oldRing and, during recovery, of Core.ring
 	token     wire.Token
 	tokenSeq  uint64 // TokenSeq of the last accepted token
 	lastSeq   uint64 // token.Seq of the last accepted token
 	unchanged int    // consecutive tokens with the same Seq
 	lastAru   uint64
-	aruCount  int           // consecutive tokens whose Aru (all received up to) was limited by this node
+	aruCount  int           // consecutive tokens whose Aru field this node has held down
 	aruSince  time.Duration // when aruCount started counting
 	lastMine  uint64        // sequence number of this node's last message
 	spoke     time.Duration // when this node last sent a message
@@ -192,7 +192,7 @@ func (c *Core) reconfigure(cfg Config) {
 		return
 	}
 	if cfg.MTU < c.cfg.MTU {
-		c.queue.Admit(&c.quick) // the messages may no longer fit in one packet
+		c.queue.Admit(&c.quick) // a small message may no longer fit in one packet
 	}
 	c.cfg = cfg
 	if !cfg.HoldForSync {

@@ -209,7 +209,7 @@ func TestLargestMessageIsDelivered(t *testing.T) {
 	}
 }
 
-func TestTimerChangeKeepsRingIntact(t *testing.T) {
+func TestChangingTheTokenTimeoutKeepsTheRingIntact(t *testing.T) {
 	s := formedScript(t, 3, nil)
 	cfg := s.cfg
 	cfg.Token, cfg.Window, cfg.MTU = 2*time.Second, 20, 600
@@ -286,7 +286,7 @@ func TestLaterStepsDoNotOverwriteReturnedData(t *testing.T) {
 }
 
 // Check that a msgSet behaves like a plain map.
-func TestMessageSetStoresMessages(t *testing.T) {
+func TestMessageSetBehavesLikeAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newMsgSet(messaging.RingID{Rep: 1, Seq: 4})
 		start := rapid.SampledFrom([]uint64{0, 0xfffffe00, 1<<63 - 5000}).Draw(t, "start")

@@ -74,7 +74,7 @@ func (c *Core) joinExpired() {
 func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 	c.stats.JoinsReceived++
 	if c.now < c.flushUntil {
-		c.stats.Foreign++ // stale: it was queued while this process was paused
+		c.stats.Foreign++ // the JOIN is stale: it was queued while this process was paused
 		return
 	}
 	c.heardOf(j.RingSeq)
@@ -150,9 +150,10 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 	case c.memb.has(from):
 		failed = failed.union(theirs)
 	case len(theirs.minus(c.memb)) < len(theirs) && !c.agreesToPart(from, theirProc, theirs):
-		// Only a member of this node's last ring may declare other members of that ring
-		// failed. A newcomer with wrong information must not be able to evict them. The
-		// newcomer would keep repeating its claim, so leave it out of the ring for now.
+		// Only a member of this node's last ring may declare that its fellow members have
+		// failed. A newcomer with wrong information must not be able to evict them. Such a
+		// newcomer would keep repeating its claim, so leave the newcomer out of the ring
+		// for now.
 		failed = failed.with(from)
 	default:
 		failed = failed.union(theirs)
@@ -273,7 +274,7 @@ func (c *Core) suspect(dead []messaging.NodeID) {
 		}
 	}
 	if len(concerned) > 0 {
-		c.lossy = 0 // the tokens were lost to a dead node, not a lossy link
+		c.lossy = 0 // a dead node, not a lossy link, explains the lost tokens
 		c.failed = c.failed.union(concerned)
 		c.enterGather("links to " + concerned.names() + " are down")
 	}

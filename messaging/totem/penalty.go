@@ -9,13 +9,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A node that is evicted from the ring often must wait before it is admitted again.
-// Without this backoff, a node with one-way connectivity would join and be evicted
-// forever, and would stall the whole ring each time.
+// A node that is evicted repeatedly must wait before it is admitted again. Without this
+// backoff, a node with one-way connectivity would join and be evicted forever, and would
+// stall the whole ring each time.
 //
-// While this node refuses to admit another node, it sends no merge detect packets.
-// Otherwise the other node would try to merge, time out, and apply backoff to this node in
-// turn. The two backoff periods might then never end at the same time.
+// The local node sends no merge detect packets while it keeps an evicted node waiting.
+// Otherwise the evicted node would try to merge, time out, and apply backoff to the local
+// node in turn. The two backoff periods might then never end at the same time.
 const (
 	penaltyFree   = 4               // evictions per penaltyWindow without backoff
 	penaltyWindow = 2 * time.Minute // measured from the first eviction
@@ -26,7 +26,7 @@ type penalty struct {
 	node  messaging.NodeID
 	count int
 	since time.Duration // time of the first eviction
-	last  time.Duration // time of the last eviction, or 0 if it was canceled
+	last  time.Duration // time of the last eviction, or 0 if that eviction no longer counts
 	until time.Duration
 }
 

@@ -36,7 +36,7 @@ func (c *Core) enterRecovery(ct *wire.Commit) {
 func (c *Core) planRetrans(ct *wire.Commit) {
 	c.retrans = nil
 	low, high := c.cur.aru, c.cur.high
-	lower := uint64(0) // a lower member has all messages up to here
+	lower := uint64(0) // a member with a lower ID has all messages up to here
 	for i := range ct.Members {
 		m := &ct.Members[i]
 		if !c.transMemb.has(m.Node) {

@@ -32,9 +32,9 @@ func (c *Core) Room(size int) bool {
 	return waits < c.cfg.SendQueue/2 || waits+size+messageCost <= c.cfg.SendQueue
 }
 
-// These constants limit the small messages that overtake the regular queue. One limits
-// their total size in bytes. The other limits how many consecutive packets they may fill
-// before the regular queue is served.
+// These constants limit the small messages that overtake the regular queue. maxQuick
+// limits their total size in bytes. maxQuickRun limits how many consecutive packets they
+// may fill before the regular queue gets a turn.
 const (
 	maxQuick    = 16 << 10
 	maxQuickRun = 32

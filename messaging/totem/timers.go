@@ -96,10 +96,10 @@ func (c *Core) notePause() {
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// When this process is paused, the token timeout is extended. The cap on the extension is
-// never lower than this constant. The cap is generous because suspending or migrating a
-// virtual machine stops it for seconds, possibly together with all other nodes on the same
-// host. If the other nodes kept running instead, their packets reveal that.
+// When this process is paused, the token timeout is extended, up to a cap. This constant
+// is the minimum value of that cap. It is generous because suspending or migrating a
+// virtual machine stops it for seconds, possibly together with all nodes on the same host.
+// If the peers did keep running, their packets will show that.
 const forgivable = 4 * time.Second
 
 // forgive extends the token timeout by the time for which this process was paused,

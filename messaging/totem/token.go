@@ -60,8 +60,8 @@ func (c *Core) onToken(t *wire.Token) {
 }
 
 // markAru updates the token's Aru field, the sequence number up to which all messages have
-// been received. It writes the local value in three cases: the local value is lower, this
-// node set the token's value, or no node has set it.
+// been received. It overwrites the field with this node's value in three cases: this
+// node's value is lower, this node was the last to set the field, or no node has set it.
 func (c *Core) markAru(t *wire.Token, s *msgSet) {
 	if s.aru < t.Aru || t.AruAddr == c.self || t.AruAddr == 0 {
 		t.Aru, t.AruAddr = s.aru, c.self
@@ -220,9 +220,9 @@ func (c *Core) serve(t *wire.Token, s *msgSet, allowed int) int {
 	return sent
 }
 
-// A member is reported as lossy once blameWorth packets have been retransmitted for it
-// within blameTime. The member's name is more useful to an administrator than a list of
-// lost sequence numbers.
+// A member is reported as lossy once the number of packets retransmitted for it within
+// blameTime reaches blameWorth. The report names the member, which is more useful to an
+// administrator than a list of lost sequence numbers.
 const (
 	blameTime  = 10 * time.Second
 	blameWorth = 100
@@ -391,7 +391,7 @@ func (c *Core) releaseHold(stay bool) {
 		c.deliverContiguous()
 		return
 	}
-	c.held = c.storedSeq == 0 // only the last sender holds it, so no other node will
+	c.held = c.storedSeq == 0 // once a message has been sent, only the last sender holds the token
 	c.sendStored()
 	c.awaitSign()
 }

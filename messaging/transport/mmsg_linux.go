@@ -58,7 +58,7 @@ type name [unix.SizeofSockaddrInet6]byte
 // in its own buffer.
 type message struct {
 	to    *name
-	size  uint32 // length of the address in to
+	size  uint32 // length of the destination address
 	parts [][]byte
 	// segment is the size of the packets into which the kernel should split the
 	// message, or 0 for a single packet.

@@ -146,8 +146,8 @@ func listen(l LinkConfig, at netip.AddrPort, group bool) (*socket, error) {
 	return s, nil
 }
 
-// A train holds all packets for one destination in one call to Send. The cars field lists
-// the packets.
+// A train holds all packets for one destination in one call to Send. The packets are
+// listed in the cars field.
 type train struct {
 	to   netip.AddrPort
 	cars [][]byte
@@ -155,9 +155,9 @@ type train struct {
 }
 
 // Send transmits datagrams on a best-effort basis. Datagrams to the same destination stay
-// in order and are sent together, so that the kernel can process them as one. If the batch
-// contains a token, it is the last datagram. The destination of the last datagram is
-// therefore served after all other destinations.
+// in order and are sent together, so that the kernel can process them as one. A token is
+// always the last datagram of its batch, so Send serves the last datagram's destination
+// after all others.
 func (u *UDP) Send(batch []Datagram) {
 	for i, d := range batch {
 		s := u.byLink[d.Link]
@@ -179,8 +179,8 @@ func (u *UDP) Send(batch []Datagram) {
 // The train method returns the [train] (packet list) for a destination, and creates it if
 // needed.
 func (s *socket) train(to netip.AddrPort) *train {
-	// Packets for all nodes cycle through the same destinations in the same order, so
-	// first try the destination that follows the previous one.
+	// Packets for all nodes visit the same destinations in the same order. So start by
+	// trying the destination after the one used last.
 	if s.lastTrain++; s.lastTrain >= len(s.trains) {
 		s.lastTrain = 0
 	}

@@ -130,7 +130,7 @@ func TestSocketOpensBeforeAddressExists(t *testing.T) {
 	openAt(t, newSink(), LinkConfig{Bind: netip.MustParseAddrPort("192.0.2.250:15405")})
 }
 
-func TestSegmentedPacketsHaveEqualLength(t *testing.T) {
+func TestOnlyTheLastPacketOfASegmentedSendMayBeShorter(t *testing.T) {
 	cars := func(sizes ...int) (out [][]byte) {
 		for _, n := range sizes {
 			out = append(out, make([]byte, n))

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A node whose disk hangs must be denied the vote quickly. Until it gets a decision, the
-// node keeps the quorum of its old ring and keeps feeding its watchdog.
+// A node must lose the disk's vote quickly if its access to the disk hangs. Until the vote
+// is decided, the node keeps the quorum of its old ring and keeps feeding its watchdog.
 func TestIsolatedNodeLosesVoteWhenDiskHangs(t *testing.T) {
 	worlds(t, 20, func(w *world) {
 		w.calm = true

@@ -180,7 +180,7 @@ func New(cfg Config) *Core {
 // Step processes one event and returns the resulting actions.
 func (c *Core) Step(now time.Duration, ev Event) []Action {
 	c.now, c.out = now, nil
-	c.expire() // first, so that nothing relies on an expired lease
+	c.expire() // expire the lease first, so that no event relies on an outdated one
 	switch ev := ev.(type) {
 	case *Ring:
 		if !c.known || ev.Rep != c.ring.Rep || ev.Seq != c.ring.Seq {
@@ -299,8 +299,8 @@ func (c *Core) take(s *seen, ev *Read, block int, kind uint8) {
 	}
 	rec, ok, _ := decode(data, kind, c.cfg.Cluster)
 	*s = seen{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
-	// If the previous read was this long ago, this node may have missed a value in
-	// between. The current value could then be an old write that reached the disk late.
+	// After a long gap between reads, this node may have missed a value. The current value
+	// could then be an old write that reached the disk late.
 	if c.reads == 0 || c.now-c.lastRead >= 2*c.cfg.limit() {
 		s.changed = false
 	}
@@ -366,8 +366,8 @@ func (c *Core) resign() {
 	c.emit(&Write{Block: leaderBlock, Data: r.encode(c.cfg.Cluster)})
 }
 
-// fresh reports whether the node with index i has recently written its slot and has the
-// same node list as this node.
+// fresh reports whether the node with index i has recently written its slot, and uses the
+// same node list as the local node.
 func (c *Core) fresh(i int) bool {
 	s := &c.slots[i]
 	return s.ok && s.changed && s.rec.List == c.list && s.rec.Node == c.ids[i] && c.now-s.since < c.cfg.lease()

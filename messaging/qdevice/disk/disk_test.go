@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRecordEncoding(t *testing.T) {
+func TestRecordsRoundTripAndInvalidBlocksAreRejected(t *testing.T) {
 	r := record{Kind: kindSlot, Pass: true, Node: 1<<32 - 1, Boot: 7, Seq: 9, List: 3, RingRep: 1, RingSeq: 1 << 40}
 	r.Members.set(0)
 	r.Evicted.set(MaxNodes - 1)
@@ -78,7 +78,7 @@ type world struct {
 	sides []int
 	seq   uint64
 	calm  bool
-	odds  int // each kind of fault affects one in this many operations
+	odds  int // each kind of fault has a chance of about 1 in world.odds
 	late  []landing
 }
 
@@ -171,7 +171,8 @@ func (w *world) delay(what string) time.Duration {
 	if w.calm {
 		return tick
 	}
-	// Most operations must succeed, or there would never be a leader to disturb.
+	// Most operations must be fast. Otherwise no leader would ever be elected, and the
+	// faults would test nothing.
 	switch k := w.between(0, w.odds-1); k {
 	case 1, 2, 3:
 		return time.Duration(k) * 80 * time.Millisecond
@@ -356,8 +357,8 @@ func TestHealthyDiskElectsALeader(t *testing.T) {
 			w.takeUp(i)
 			w.act(s, s.core.Step(w.clock(s), &Checked{Pass: true}))
 		}
-		// Allow time for hung operations to end, an outnumbered leader to step down,
-		// and a new one to take over.
+		// Allow time for three things: hung operations must end, an outnumbered leader
+		// must step down, and a new leader must take over.
 		w.run(4*time.Second + 3*w.nodes[0].core.cfg.Failover())
 		side := -1
 		for i, s := range w.nodes {

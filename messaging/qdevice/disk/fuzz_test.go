@@ -19,7 +19,7 @@ func sealedBlock(b []byte) []byte {
 	return out
 }
 
-// start returns a record's block without the padding and checksum.
+// The start function encodes a record as a block, and strips the padding and the checksum.
 func start(r *record, cluster string) []byte {
 	return bytes.TrimRight(r.encode(cluster)[:BlockSize-sumSize], "\x00")
 }
@@ -38,8 +38,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// FuzzRead feeds a node arbitrary blocks that carry its cluster's name. The input is a
-// sequence of the time since the last read, a block number and a record.
+// FuzzRead feeds a node arbitrary blocks that carry its cluster's name. Each entry of the
+// input consists of the time since the last read, a block number, a length and a record.
 func FuzzRead(f *testing.F) {
 	put := func(b []byte, block byte, r *record) []byte {
 		says := start(r, "c")[recordAt:]

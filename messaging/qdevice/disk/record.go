@@ -79,8 +79,8 @@ type record struct {
 	Evicted bitmap // leader block only
 }
 
-// content returns the start of a record's block. It is followed by zeros and a
-// checksum.
+// The content method returns the first part of a record's block. On disk, that part is
+// followed by zeros and a checksum.
 func (r *record) content(cluster string) []byte {
 	var b bytes.Buffer
 	b.WriteString(magic)

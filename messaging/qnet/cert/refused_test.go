@@ -63,7 +63,7 @@ func TestExpiringCertificateIsReported(t *testing.T) {
 	}
 }
 
-func TestClusterCannotUseServerName(t *testing.T) {
+func TestClusterCannotGetACertificateInTheServersName(t *testing.T) {
 	server, first, _ := set(t)
 	req, err := NewRequest(first, qnet.ServerName)
 	if err == nil {

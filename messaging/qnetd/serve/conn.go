@@ -27,7 +27,7 @@ type conn struct {
 	id      qnetd.Client
 	raw     net.Conn
 	out     chan *qnet.Message
-	verdict chan bool // receives whether a STARTTLS request was granted
+	verdict chan bool // reports whether a STARTTLS request was granted
 	gone    chan struct{}
 	once    sync.Once
 

@@ -79,8 +79,8 @@ func New(rec *recorder.Recorder, now func() time.Duration, ring *totem.Core) *Ta
 // Recorder returns the tape's recorder, or nil.
 func (t *Tape) Recorder() *recorder.Recorder { return t.rec }
 
-// Dump returns the content of a recording file. If the final argument is true, the file
-// also includes the current state of the state machines, which must then be consistent.
+// Dump returns the content of a recording file. If final is true, the file also includes
+// the current state of the state machines. Pass true only if that state is consistent.
 func (t *Tape) Dump(h recorder.Header, final bool) []byte {
 	h.Cores, h.Layout = coresName, layout()
 	if !final {

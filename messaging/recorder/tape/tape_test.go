@@ -288,9 +288,10 @@ func TestReplayChecksEveryStateMachine(t *testing.T) {
 	}
 }
 
-// The output of the process group state machine is not stored, but a replay compares its
-// checksum. In this test, the replay differs because it delivers a message to no member.
-func TestReplayComparesGroupOutput(t *testing.T) {
+// A recording stores only a checksum of the process group output, and a replay must
+// compare that checksum. This test removes a group member during the replay, so a message
+// is no longer delivered and the checksum differs.
+func TestReplayDetectsDifferentProcessGroupOutput(t *testing.T) {
 	l := record(t, 0, 3)
 	r := parse(t, dump(l))
 	_, err := replay(r, func(p Played) {

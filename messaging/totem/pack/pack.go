@@ -43,7 +43,7 @@ type Item struct {
 type Queue struct {
 	msgs   []Item
 	head   int // index in msgs of the first queued message
-	offset int // bytes of that message already packed
+	offset int // bytes of the first message that are already packed
 	bytes  int // bytes queued, including one header word per message
 }
 

@@ -115,7 +115,7 @@ func TestWholeMessagesOvertakeFragmentedOnes(t *testing.T) {
 	})
 }
 
-func TestRestartResendsWholeMessage(t *testing.T) {
+func TestRestartedQueueResendsAPartlySentMessageInFull(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		msg := bytes.Repeat([]byte("quorate "), rapid.IntRange(20, 200).Draw(t, "size"))
 		var q Queue

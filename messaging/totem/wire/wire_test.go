@@ -164,7 +164,7 @@ func TestCommitTokenRoundTrip(t *testing.T) {
 	})
 }
 
-func TestCountsAreBoundedBeforeAllocation(t *testing.T) {
+func TestDecodersRejectOutOfRangeCounts(t *testing.T) {
 	token := (&Token{Ring: messaging.RingID{Rep: 1, Seq: 4}}).Append(nil)
 	le.PutUint32(token[tokenFixed-4:], 0xffff_fff0) // negative if read as a signed count
 	join := (&Join{}).Append(nil)

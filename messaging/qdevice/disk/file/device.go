@@ -166,7 +166,7 @@ func (d *Device) step(ctx context.Context, ev disk.Event) {
 	}
 	switch ev.(type) {
 	case *disk.Read:
-		d.orders <- writes // the I/O goroutine is waiting for them
+		d.orders <- writes // the I/O goroutine waits for these writes after each read
 	}
 }
 

@@ -140,7 +140,7 @@ func (b *bench) entry(t *testing.T, id messaging.NodeID, key string) string {
 	return list[0].Value
 }
 
-func TestOnlyLeaderPartitionGetsVote(t *testing.T) {
+func TestOnlyTheLeadersPartitionGetsTheDiskVote(t *testing.T) {
 	b := newBench(t, 2, 1)
 	b.votes(t, 1, 3)
 	b.votes(t, 2, 3)
