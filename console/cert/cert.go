@@ -39,8 +39,8 @@ type Keeper struct {
 	State string   // the directory of the self-signed certificate
 	Names []string // the host names and addresses that the certificate must cover
 	// Addresses holds extra IP addresses for a new certificate. Changing this list does
-	// not renew the certificate, because floating addresses come and go with their
-	// services.
+	// not renew the certificate, because the list includes service addresses, which often
+	// move between nodes.
 	Addresses []string
 	Now       func() time.Time
 	Log       *slog.Logger
@@ -50,8 +50,9 @@ type Keeper struct {
 	checked time.Time
 }
 
-// Get implements [tls.Config.GetCertificate]. If only one of the certificate and key files
-// has been replaced so far, Get returns the last valid pair.
+// Get implements [tls.Config.GetCertificate]. While the administrator replaces the
+// certificate and the key, the two files may not match. Until they do, Get returns the
+// last valid pair.
 func (k *Keeper) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -34,13 +34,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A Cluster simulates the daemons of one node. Set each field before calling a method that
-// uses the field.
+// A Cluster simulates the daemons of one node. Set its exported fields before calling the
+// methods that read them.
 type Cluster struct {
 	Failures    []string     // operations that fail, as RSC_OP_INTERVAL@NODE=RC
 	Frozen      bool         // if true, the scheduler does not react to writes
 	BeforeWrite func()       // called once, just before the next write
-	Calls       atomic.Int32 // the number of calls that asked the controller to act
+	Calls       atomic.Int32 // the number of requests for an action that the controller has received
 	Open        atomic.Int32 // the number of open backends
 
 	mu       sync.Mutex

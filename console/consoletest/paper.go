@@ -94,7 +94,8 @@ func settle(root *etree.Element, failures []string) error {
 		if err != nil || len(r.Graph.Synapses) == 0 {
 			return err
 		}
-		// Give the operations caused by each write a different timestamp.
+		// Add the epoch to the time, so that operations from different writes get
+		// different timestamps.
 		(&simulate.Run{CIB: root, Graph: r.Graph, Cluster: r.Cluster, Now: Now.Add(time.Duration(epoch) * time.Second), Failures: failures}).Execute()
 	}
 	return nil

@@ -20,7 +20,7 @@ import (
 
 const (
 	pollPeriod = 500 * time.Millisecond
-	slowPolls  = 10 // the slow checks run only once every slowPolls polls
+	slowPolls  = 10 // the number of polls between two runs of the slow checks
 	askTimeout = 3 * time.Second
 	// maxBacklog limits the number of queued CIB patchsets. Applying a patchset requires
 	// copying the CIB. The feed therefore queues patchsets until a reader asks for the CIB

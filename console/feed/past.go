@@ -94,8 +94,8 @@ func (f *Feed) Past(ctx context.Context, input string) (*view.Scene, error) {
 }
 
 // Moments returns the summaries of the given scheduler inputs. It waits briefly for inputs
-// that have not been loaded yet, and also returns the number of inputs that are still
-// missing.
+// that have not been loaded yet. The second result is the number of inputs that are still
+// not loaded after the wait.
 func (f *Feed) Moments(ctx context.Context, inputs []records.Input) (list []*view.Moment, missing int) {
 	changed := f.Changed()
 	list, wanted := f.past.lookUp(inputs)
@@ -125,8 +125,8 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 }
 
 // The recall method loads the requested scheduler inputs in the background, newest first.
-// Loading continues for only a short time after each request, so it stops once pages no
-// longer ask for the inputs.
+// It spends only a short time on each request. Loading therefore stops soon after the
+// pages stop asking.
 func (f *Feed) recall(ctx context.Context) {
 	for {
 		select {

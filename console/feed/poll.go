@@ -25,7 +25,7 @@ type poller struct {
 	lastVersion cib.Version
 	epoch       uint64 // the CIB epoch at which the user's permissions were read
 	known       bool   // the user's permissions have been read
-	retries     int    // remaining attempts to find the epoch in the change log, which lags behind the CIB
+	retries     int    // how many more times to look for the epoch in the change log; the log lags behind the CIB
 	fencesAt    time.Time
 }
 
@@ -45,7 +45,7 @@ func (p *poller) poll(ctx context.Context) {
 	if wg.Wait(); errCIB == nil {
 		p.round++
 	}
-	p.Ring.Rotation = 0 // ignore the rotation time, or every poll would count as a change
+	p.Ring.Rotation = 0 // the rotation time varies, which would make every poll look like a change
 	p.Self = cmp.Or(p.Ring.Name, p.Self)
 	p.Denied, p.Silent = errors.Is(errCIB, cib.ErrDenied), nil
 	for i, err := range []error{errRing, errCIB, errController} {

@@ -27,10 +27,10 @@ func newEdition(root *etree.Element) *edition {
 
 func emptyEdition() *edition { return newEdition(document.Empty(document.DefaultSchema)) }
 
-// A Shelf is a cache that lets feeds share CIB documents. These documents account for most
-// of the console's memory use. Each feed still reads its own document, and gets the shared
-// copy only if the two are equal. A user therefore never sees another user's private data.
-// The zero value is ready to use.
+// A Shelf is a cache that lets feeds share CIB documents, which account for most of the
+// console's memory use. Each feed still reads its own document. The feed switches to a
+// shared copy only if that copy equals its own. A user therefore never sees another user's
+// private data. The zero value is ready to use.
 type Shelf struct {
 	mu       sync.Mutex
 	editions []weak.Pointer[edition] // guarded by mu

@@ -31,7 +31,7 @@ type answer struct {
 	*explain.Answer
 	err     error
 	version cib.Version   // the CIB version that was explained
-	pending chan struct{} // open while a newer answer is being computed
+	pending chan struct{} // closed when the computation of a newer answer ends
 }
 
 type inquiry struct {
@@ -91,7 +91,7 @@ func (f *Feed) explain(ctx context.Context) {
 			}
 			cancel()
 			if found != nil {
-				found.Fates = nil // drop the placements, which keep the whole scheduler result in memory
+				found.Fates = nil // Fates would keep the whole scheduler result in memory
 			}
 			f.update(func() bool {
 				close(in.into.pending)

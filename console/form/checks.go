@@ -57,7 +57,7 @@ func parameterField(agent string, p metadata.Parameter) *Field {
 	f := &Field{
 		Name: "p:" + p.Name, Label: p.Name, Help: strings.TrimSpace(cmp.Or(p.Long, p.Short)), Default: p.Default,
 		Required: p.Required && p.Default == "" && !p.Deprecated,
-		Secret:   p.Private && p.Name != "user", // "user" is marked private only to keep it out of digests
+		Secret:   p.Private && p.Name != "user", // agents mark "user" as private only to keep it out of digests
 	}
 	switch p.Type {
 	case "integer":
@@ -72,7 +72,8 @@ func parameterField(agent string, p metadata.Parameter) *Field {
 }
 
 // addressCheck returns the validation function for a parameter of the IP address agents.
-// Their metadata cannot be used for this, because it declares every parameter as a string.
+// The agents' metadata is of no help here, because it declares every parameter as a
+// string.
 func addressCheck(name string) func(string) error {
 	switch name {
 	case "ip":

@@ -114,7 +114,7 @@ func (f *Field) fill(q url.Values, creates bool) {
 	case !f.Lines:
 		f.Value = quote.Line(f.Value)
 	}
-	if f.Choices != nil && !slices.Contains(f.Choices, f.Value) { // keep an unlisted current value, such as "on" for "true"
+	if f.Choices != nil && !slices.Contains(f.Choices, f.Value) { // offer the current value even if it is not listed, such as "on" instead of "true"
 		f.Choices = append([]string{f.Value}, f.Choices...)
 	}
 	was := f.Value
@@ -147,8 +147,8 @@ func (f *Field) fill(q url.Values, creates bool) {
 	}
 }
 
-// pair binds a field to a name-value pair of an element. It ignores attribute sets with
-// rules, which can be changed only in the text editor.
+// The pair method binds a field to a name-value pair of an element. It ignores attribute
+// sets that have rules. Such sets can be changed only in the text editor.
 func (f *Form) pair(field *Field, owner *etree.Element, tag string, names ...string) *Field {
 	var nv *etree.Element
 	for _, set := range plainSets(owner, tag) {

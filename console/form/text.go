@@ -67,9 +67,9 @@ func (f *Form) xml(src Source, q url.Values) error {
 	return nil
 }
 
-// editor turns f into a form with a single text field. Only the user's edits to the
-// displayed text are merged into the real configuration, so secrets that were masked in
-// the text are preserved.
+// editor turns f into a form with a single text field. Secrets are masked in the displayed
+// text. They keep their real values, because only the user's edits are merged into the
+// configuration.
 func (f *Form) editor(q url.Values, shown *etree.Element, label, text string, read func(string) (*etree.Element, error)) {
 	f.Intro += "Objects that you remove from the text are deleted. Secrets are shown as " + records.Hidden + " and keep their values unless you replace them."
 	unix := strings.NewReplacer("\r\n", "\n").Replace

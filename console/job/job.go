@@ -22,12 +22,12 @@ import (
 
 const (
 	tick = 200 * time.Millisecond
-	// stepTimeout is how long the console waits for one step. It is also the lifetime of
-	// the temporary configuration change that a move or a restart makes. After this time
-	// the cluster rolls the change back, even if this node has died.
+	// stepTimeout is how long the console waits for one step. It also limits how long a
+	// move or a restart keeps its temporary configuration change. After this time the
+	// cluster rolls the change back, even if this node has died.
 	stepTimeout = 30 * time.Minute
-	// The grace period starts when the cluster becomes idle. If a planned action has not
-	// happened by the end of the period, the action counts as failed.
+	// The grace constant is how long to wait for a planned action once the cluster is
+	// idle. If the action has not happened by then, it counts as failed.
 	grace = 5 * time.Second
 )
 
@@ -47,7 +47,7 @@ type Job struct {
 	feed    *feed.Feed
 	before  *view.Scene // the scene at the start of the current step
 	epoch   uint64      // the epoch that the next write expects
-	fenced  bool        // the job fenced a node, which may have changed the configuration when it rejoined
+	fenced  bool        // the job fenced a node; a node that rejoins may change the configuration
 	written bool        // Begin has already run the first step
 	moves   map[*plan.Move]view.Mark
 
@@ -55,9 +55,9 @@ type Job struct {
 	progress Progress // guarded by mu
 }
 
-// Begin starts a job. If the plan's first step is a write, Begin performs the write. If a
-// timer is given, the write must be confirmed in time, or else the cluster rolls it back.
-// [Job.Run] runs the remaining steps.
+// Begin starts a job. If the plan's first step is a write, Begin performs the write. If
+// timer is not zero, the write must be confirmed within that time, or else the cluster
+// rolls it back. [Job.Run] runs the remaining steps.
 func Begin(ctx context.Context, f *feed.Feed, s *view.Scene, p *plan.Plan, timer time.Duration) (*Job, error) {
 	p.After = nil // drop the resulting CIB to save memory
 	j := &Job{ID: rand.Text(), Plan: p, feed: f, before: s, epoch: p.Epoch, moves: map[*plan.Move]view.Mark{}}

@@ -88,10 +88,10 @@ func do(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, 
 	return res, fmt.Errorf("the change may or may not have been applied; check the History page: %w", err)
 }
 
-// swap replaces the old configuration (root) with the new one (next), unless the
-// configuration was changed concurrently. A patchset applies to exactly one CIB version,
-// but status updates also change the version. If only the status has changed, swap updates
-// the patchset's version and retries.
+// swap replaces the old configuration (root) with the new one (next), unless someone else
+// has changed the configuration. It sends a patchset, which applies to exactly one CIB
+// version. A status update also changes that version. If only the status has changed, swap
+// puts the new version into the patchset and retries.
 func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoch uint64, err error) {
 	was := operation.VersionOf(root)
 	diff := patch.Make(root, next)

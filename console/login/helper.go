@@ -34,7 +34,7 @@ type Helper struct {
 
 // Serve handles requests until the other side closes the connection or the login is refused.
 func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
-	_ = c.SetReadDeadline(time.Now().Add(replyTimeout)) // if this fails, the read fails too
+	_ = c.SetReadDeadline(time.Now().Add(replyTimeout)) // if the deadline cannot be set, the read below fails too
 	q, err := readRequest(c)
 	if err != nil {
 		return err

@@ -173,8 +173,9 @@ func (b *builder) compare() {
 	}
 }
 
-// The regressions method finds where the plan weakens fault tolerance. It lists each
-// single failure that a service survives now but would not survive after the plan.
+// The regressions method finds out whether the plan weakens fault tolerance. It lists the
+// single failures that a service survives now but would not survive once the plan is
+// applied.
 func (b *builder) regressions() {
 	list, err := survival.Regressions(survival.Input{CIB: b.start, Now: b.Now, Canceled: b.Hurried}, b.paper)
 	if err != nil && !errors.Is(err, survival.ErrNoNodes) {

@@ -113,7 +113,8 @@ func (b *builder) drill(n *view.Node) (err error) {
 	return cmp.Or(err, b.step(Step{Kind: AwaitNode, Name: n.Name}), b.write(Write, b.first))
 }
 
-// votesOf returns the votes that a node adds to this partition.
+// votesOf returns the number of votes that a node has, or 0 if the node is not in this
+// partition.
 func (b *builder) votesOf(name string) uint32 {
 	if m := b.member(name); m.Member {
 		return m.Votes

@@ -53,7 +53,7 @@ type Plan struct {
 	Epoch   uint64
 	Digest  string
 	Reverse merge.Change // the change that undoes the plan
-	Back    string       // the request that undoes the plan, if Reverse cannot
+	Back    string       // the request that undoes the plan, for plans that Reverse cannot undo
 }
 
 // A Kind is the type of a plan step.
@@ -85,8 +85,8 @@ type Input struct {
 	Scene    *view.Scene
 	Now      time.Time
 	Describe func(agent string) (metadata.Agent, error)
-	// Undo handles a request with do=undo. It looks up the change to undo, and returns the
-	// change's title and the inverse change.
+	// Undo handles a request with do=undo. It looks up the change that the request names,
+	// and returns that change's title and its inverse.
 	Undo func(url.Values) (string, merge.Change, error)
 	// If the callback Canceled returns an error, planning stops with that error. If the
 	// callback Hurried returns an error, planning continues but skips the analysis of
@@ -119,8 +119,8 @@ type builder struct {
 	*Plan
 	Input
 	q            url.Values
-	first, conf  *etree.Element // the initial and the current configuration
-	start, paper *etree.Element // the initial and the current CIB with their status, ready for the scheduler
+	first, conf  *etree.Element // the configuration before the first step and after the latest step
+	start, paper *etree.Element // the whole CIB at the same two points, as input for the scheduler
 	baseline     *sched.Result
 	votes        uint32
 }
@@ -171,8 +171,8 @@ func (b *builder) write(kind Kind, next *etree.Element) error {
 	return b.step(Step{Kind: kind, Change: change})
 }
 
-// The configure function copies the configuration section from the second CIB into the
-// first, replacing the existing section.
+// The configure function replaces the configuration section of the first CIB with a copy
+// of that section from the second CIB.
 func configure(root, from *etree.Element) {
 	root.RemoveChild(document.Child(root, "configuration"))
 	root.InsertChildAt(0, document.Clone(document.Child(schema.Current(from), "configuration")))

@@ -23,9 +23,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// editTimer is the default time after which an unconfirmed edit is rolled back. Standby,
-// maintenance, start and stop are never rolled back automatically. Such a rollback could
-// do harm, for example by ending a node's standby during a repair.
+// editTimer is the default time after which an unconfirmed edit is rolled back. The
+// actions "standby", "maintenance", "start" and "stop" have no such timer, because a
+// rollback could do harm. For example, it could end a node's standby during a repair.
 const editTimer = 5 * time.Minute
 
 func verbs() map[string]func(*builder) error {

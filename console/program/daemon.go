@@ -107,7 +107,7 @@ func (h quietHandshakes) Handle(ctx context.Context, r slog.Record) error {
 }
 
 func addresses() []string {
-	all, _ := net.InterfaceAddrs() // on an error, the certificate has only the names
+	all, _ := net.InterfaceAddrs() // on an error, the certificate gets no extra addresses
 	var list []string
 	for _, a := range all {
 		if n, ok := a.(*net.IPNet); ok && !n.IP.IsLinkLocalUnicast() {

@@ -32,8 +32,8 @@ const (
 	topDir    = "report/"
 )
 
-// Write writes a .tar.gz report, starting at the time given by the from argument. It
-// returns a description of each part that is missing from the report.
+// Write writes a .tar.gz report that covers the period since the given time. It returns a
+// description of each part that is missing from the report.
 func Write(ctx context.Context, to io.Writer, f *feed.Feed, from time.Time, progress func(string)) (gaps []string, err error) {
 	s, err := f.Scene(ctx)
 	if err != nil {

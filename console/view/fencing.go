@@ -70,8 +70,8 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 		}
 	}
 	for _, e := range s.Fences {
-		// If fencing succeeded, the event names one device from the successful level. If
-		// fencing failed, the event names no device, and all levels have failed.
+		// A success event names one device of the fencing level that worked. A failure
+		// event names no device, and means that all levels have failed.
 		switch {
 		case e.Target != node || e.Action == "on":
 		case e.State == fencing.StateSuccess && slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == e.Device }):

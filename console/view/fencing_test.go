@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-func TestFencingFailureInvalidatesEarlierSuccess(t *testing.T) {
+func TestFailedFencingMarksEveryDeviceAsFailing(t *testing.T) {
 	s := &Scene{Picture: &Picture{levels: map[string][][]fencing.Device{"n": {{{ID: "ipmi"}}, {{ID: "pdu-a"}, {ID: "pdu-b"}}}}}}
 	for _, step := range [][3]string{
 		{fencing.StateSuccess, "pdu-b", "untested, worked and worked"},

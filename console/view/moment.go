@@ -134,9 +134,10 @@ type Chapter struct {
 // Story converts summaries of scheduler runs into entries for the History page. The runs
 // must be sorted oldest first. The entries are returned newest first.
 //
-// Runs that add nothing new are omitted, except for the chosen run. If a configuration
-// change caused no action, no scheduler input was saved, so the change's entry has no
-// name. If toNow is true, changes after the last run are included.
+// A run that adds nothing new is omitted, unless the argument "chosen" names it. A
+// configuration change that caused no action has no saved scheduler input, so its entry
+// has no input name. If toNow is true, the entries include the changes made after the last
+// run.
 func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	var story []Chapter
 	changes := s.Recent(len(s.Changes))
@@ -147,7 +148,7 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	for i, m := range moments {
 		before := moments[max(0, i-1)]
 		c := Chapter{Moment: m, Tone: Good, Undoable: undoable}
-		if i == 0 { // there is no earlier input to compare with; it may be on a DC that has died
+		if i == 0 { // no earlier input is available for comparison; a DC that has died may hold it
 			before = &Moment{Epoch: m.Epoch, Quorate: m.Quorate, Failures: m.Failures, Nodes: maps.Clone(m.Nodes)}
 			maps.DeleteFunc(before.Nodes, func(_, state string) bool { return state == "lost" && m.Quorate })
 		}

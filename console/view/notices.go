@@ -134,7 +134,8 @@ func (s *Scene) waiting(n *Node) string {
 	return fmt.Sprintf("%s %s for the fencing: until %s is known to be off, %s could run twice.", List(ids), agree(len(ids), "is waiting", "are waiting"), n.Name, agree(len(ids), ids[0], "they"))
 }
 
-// FenceAct returns the button for a plan. The button requires permission to fence a node.
+// FenceAct is like [Scene.Act], but also disables the button if the user may not fence the
+// node.
 func (s *Scene) FenceAct(label, do, node string) Action {
 	a := s.Act(label, "status", "do", do, "node", node)
 	if a.Off == "" && slices.Contains(s.Access.Protected, node) {

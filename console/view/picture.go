@@ -94,7 +94,7 @@ func Draw(root *etree.Element, now time.Time) (*Picture, error) {
 	d := drawer{p: p, c: c, ops: lastOps(root), banned: bans(c), column: map[*status.Node]int{}}
 	for _, n := range c.Nodes {
 		if n.IsGuest() && n.Connection.InBundle() {
-			continue // the node is shown as part of its host
+			continue // a bundle's guest node is shown as part of its host
 		}
 		d.column[n] = len(p.Nodes)
 		p.Nodes = append(p.Nodes, nodeOf(n))
@@ -136,8 +136,8 @@ func (p *Picture) Node(name string) *Node {
 	return nil
 }
 
-// Down lists the services that should be running but are not. The list starts with the
-// services that have no action in progress.
+// Down lists the services that should be running but are not. Services with an action in
+// progress come last.
 func (p *Picture) Down() []*Service {
 	var stuck, coming []*Service
 	for _, s := range p.Services {

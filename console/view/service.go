@@ -111,7 +111,7 @@ func (d drawer) service(r *status.Resource) *Service {
 		m.settle(d.p.Nodes)
 	}
 	if id := document.ID(r.ChildXML); id != "" && d.p.byID[id] == nil {
-		d.p.byID[id] = s // the ID of a cloned group refers to its clone
+		d.p.byID[id] = s // looking up a cloned group's ID returns the clone
 	}
 	for _, name := range s.On {
 		n := d.p.Node(name)
@@ -243,7 +243,7 @@ func (s *Service) settle(nodes []*Node) {
 		s.Tone, s.Word = Good, "up"
 	case busy != "":
 		s.Tone, s.Word = Busy, busy
-	case broken: // clear Since and Stopped: an older stop is unrelated to this outage, and a failed stop does not count as stopped
+	case broken: // Since may date from an unrelated stop, and a failed stop is not a real stop, so reset both fields
 		s.Mark, s.Stopped = Mark{Tone: Bad, Word: "down"}, false
 	case s.Stopped && len(s.On) > 0:
 		s.Tone, s.Word = Off, "partly stopped"

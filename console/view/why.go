@@ -21,7 +21,7 @@ type Why struct {
 	Causes, MoreCauses []Cause
 	Remedies           []Remedy
 	Trials             int
-	Waits              string // the resource whose action must finish before this resource's action can run
+	Waits              string // the other resource that this one is waiting for
 }
 
 // A Cause is one reason for a resource's placement. If the change log shows which
@@ -47,8 +47,8 @@ func (s *Service) Question(node string) explain.Question {
 // leadingCauses is how many causes are shown without expanding the list.
 const leadingCauses = 2
 
-// The Why method arranges an explanation for display. Suggested changes that would only
-// move or demote the service are dropped, unless the question names a node.
+// The Why method arranges an explanation for display. If the question names no node, the
+// method drops suggestions that would only move or demote the service.
 func (s *Scene) Why(a *explain.Answer) *Why {
 	w := &Why{Outcome: a.Outcome, Trials: a.Trials}
 	for _, c := range a.Causes {

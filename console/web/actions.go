@@ -104,8 +104,8 @@ func (c *call) apply() error {
 	var j *job.Job
 	log := c.cfg.Log.With("user", c.user, "from", c.r.RemoteAddr, "action", p.Title)
 	err = c.spawn(func() (func(context.Context), error) {
-		// If the browser disconnects now, the write must still complete, so that the later steps
-		// can follow it.
+		// Complete the write even if the browser disconnects, because the later steps
+		// depend on it.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.r.Context()), requestTimeout)
 		defer cancel()
 		j, err = job.Begin(ctx, c.feed, c.scene, p, span)

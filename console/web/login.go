@@ -24,7 +24,7 @@ const (
 	maxFailures      = 5 // per user and address within failureWindow
 	failureWindow    = time.Minute
 	checksAtOnce     = 20
-	checksPerAddress = 5 // concurrent password checks; one address must not be able to block all logins
+	checksPerAddress = 5 // limits concurrent password checks, so that one address cannot block all logins
 )
 
 type attempt struct {
@@ -32,9 +32,9 @@ type attempt struct {
 	from netip.Addr
 }
 
-// A guard limits the rate of password guesses. Failed guesses from one address do not lock
-// the user out at other addresses. Memory use is bounded, because only a limited number of
-// attempts can be checked within failureWindow.
+// A guard limits the rate of password guesses. Failed guesses from one address do not stop
+// the user from logging in from another. Memory use is bounded, because only a limited
+// number of attempts can be checked within failureWindow.
 type guard struct {
 	mu      sync.Mutex
 	tries   map[attempt][]time.Time // the fields tries and running are guarded by mu

@@ -34,7 +34,8 @@ func (c *call) openForm(q url.Values) (*form.Form, error) {
 }
 
 func (c *call) formPage() error {
-	// The query of a link may select a form, but it must not fill in the form's fields.
+	// A link may select a form, but must not be able to fill it in. Drop all other query
+	// parameters.
 	maps.DeleteFunc(c.r.Form, func(name string, _ []string) bool {
 		return !slices.Contains([]string{"form", "id", "agent", "recipe", "kind"}, name)
 	})

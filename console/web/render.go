@@ -37,7 +37,7 @@ type page struct {
 	Now               time.Time
 	Consoles          []link // links to the other nodes' consoles
 	Jobs              []jobView
-	OnTrial           *trial.Trial // the unconfirmed commit; nil if one of the jobs already displays it
+	OnTrial           *trial.Trial // the unconfirmed commit; nil if an entry of Jobs already shows it
 	Data              any
 }
 
@@ -64,9 +64,9 @@ func address(path string, pairs ...string) string {
 	return strings.TrimSuffix(path+"?"+view.Query(pairs...), "?")
 }
 
-// timeTag formats a time in the node's time zone. The page's script replaces the text
-// according to the first argument: "at" selects the browser's local time, "since" the time
-// elapsed, and "until" a countdown.
+// timeTag formats a time in the node's time zone. In the browser, the page's script then
+// replaces the text. The first argument selects the replacement: "at" for the browser's
+// local time, "since" for the elapsed time, or "until" for a countdown.
 func timeTag(as string, t time.Time) template.HTML {
 	if t.IsZero() {
 		return ""

@@ -120,7 +120,7 @@ func (c *call) begin(name string, b feed.Backend) (string, error) {
 	if old := c.sessionLocked(); old != nil {
 		c.endLocked(old)
 	}
-	if len(c.sessions) >= maxSessions { // evict the least recently used session of the account that has the most
+	if len(c.sessions) >= maxSessions { // find the account with the most sessions and evict its least recently used one
 		c.endLocked(slices.MaxFunc(slices.Collect(maps.Values(c.sessions)), func(x, y *session) int {
 			return cmp.Or(x.holds-y.holds, y.active.Compare(x.active))
 		}))

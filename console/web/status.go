@@ -40,7 +40,7 @@ type board struct {
 	Trouble      []view.Failure
 	MoreProblems int
 	Rows         []row
-	Narrow       bool // list the nodes in one column instead of one column each
+	Narrow       bool // use one column for all nodes instead of one column per node
 	Plain        bool // render without links
 	Folded       int
 	Next         string
@@ -79,8 +79,8 @@ func (c *call) board(s *view.Scene) *board {
 	return b
 }
 
-// grid lists the services that match the filter. In a large cluster, the services passed
-// as the second argument come before all others.
+// grid lists the services that match the filter. In a large cluster, it moves the given
+// services to the top of the list.
 func (c *call) grid(s *view.Scene, first []*view.Service) *board {
 	b := &board{Scene: s, Input: c.get("at"), Narrow: len(s.Nodes) > maxColumns}
 	list := slices.Clone(s.Services)
