@@ -139,9 +139,8 @@ func (c *corpusCase) run(t *testing.T) []string {
 
 var functionName = regexp.MustCompile(`^\w+:`)
 
-// scoreLines normalizes all lines of the scores section of an output, including the lines
-// about node capacities. Unlike view.Scores, it expects text that contains only that
-// section.
+// scoreLines normalizes and sorts the lines of a scores section, including the lines about
+// node capacities. Unlike view.Scores, it takes only that section, not the whole output.
 func scoreLines(s string) []string {
 	out := view.Squeeze(s)
 	for i := range out {

@@ -101,8 +101,9 @@ func checkBan(w *walk, a *graph.Action, r *status.Resource) string {
 		return ""
 	}
 	for x := r; x != nil; x = x.Parent {
-		// A ban that names the cloned resource instead of the clone applies only to the first
-		// instance. A ban of a bundle applies only to its containers.
+		// Check the resource and its ancestors. A ban that names a clone's child applies
+		// only to the first instance. Skip bundles, because a bundle's ban applies only to
+		// its containers.
 		if w.plan.bans[x.ID][a.OnNode] && x.Variant != status.BundleVariant {
 			return r.ID + " is banned from " + a.OnNode
 		}
@@ -148,7 +149,7 @@ func checkLimit(w *walk, a *graph.Action, r *status.Resource) string {
 	for p := range w.first {
 		on[p.rsc]++
 		if on[p.rsc] > 1 && top.Is(status.Unique) && status.StripInstance(p.rsc) == r.XMLID() {
-			return "" // an instance that is active twice violates a different invariant
+			return "" // a separate invariant covers an instance that is active on two nodes
 		}
 	}
 	count := func(roles map[place]status.Role, least status.Role) int {
@@ -314,8 +315,8 @@ func (w *walk) holdsBundle(id string) bool {
 	return r == nil || r.Variant == status.BundleVariant || r.InBundle()
 }
 
-// checkColocation checks that a resource with a mandatory colocation starts only on a node on which
-// its primary runs or will run.
+// checkColocation checks mandatory colocations. The dependent resource may start only on a
+// node on which the primary resource runs or will run.
 func checkColocation(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp {
 		return ""

@@ -35,7 +35,7 @@ type pairOf struct {
 	aTask, bTask string // for orders
 	oneWay       bool
 	again        bool // another ordering exists between the same two resources
-	sameNode     bool // the resources are members of a cloned group, so compare on the same node only
+	sameNode     bool // a and b are members of a cloned group, so the constraint applies per node
 }
 
 func readPlan(w *walk) *plan {

@@ -174,7 +174,8 @@ func idle(g *graph.Graph) bool {
 	return true
 }
 
-// The same input must produce the same graph, scores and summary, and must not be modified.
+// The same input must always produce the same graph, scores and summary. The scheduler
+// must not modify the input.
 func TestScheduleIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		root := drawWorld(t)

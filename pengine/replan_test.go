@@ -114,8 +114,8 @@ func (d *dc) begin(res *sched.Result) {
 	d.take(m.Start(0))
 }
 
-// remember copies the model's state of the resources that have running actions, because the CIB
-// does not show that state.
+// remember copies part of the previous model into w: the state of the resources that have
+// running actions. The CIB does not show that state.
 func (d *dc) remember(w *walk) {
 	busy := map[string]bool{}
 	for _, a := range d.flight {
@@ -178,7 +178,7 @@ func (d *dc) take(out machine.Output) {
 		d.fired = append(d.fired, a.OperationKey+"@"+a.OnNode)
 		begin(d.root, a, key)
 		if r := d.w.resource(a); r != nil && begins(a) {
-			// From now on, the resource may be active on this node.
+			// Once the action has been fired, the resource may be active on its node.
 			p := place{historyName(r), a.OnNode}
 			d.w.roles[p], d.w.unsure[p] = max(d.w.roles[p], status.RoleStarted), true
 		}

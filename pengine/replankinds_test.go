@@ -148,7 +148,7 @@ func (d *dc) until(op string, first edit) {
 // If an action succeeds while the scheduler is running, the result is merged into the new
 // plan. If the action fails, its resource waits for the next plan, which is requested
 // immediately.
-func TestPlanIncludesLateActionResults(t *testing.T) {
+func TestResultThatArrivesDuringSchedulingIsAppliedToThePlan(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		d := &dc{t: t, root: smallCluster(t, dummy("a")+dummy("b")+dummy("x"), `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`)}
 		d.until("a_start_0@node1", nil)

@@ -114,9 +114,9 @@ func (w *walk) finished() error {
 		return nil
 	}
 	// As in Pacemaker, the remaining synapses may wait for an unrunnable action that is
-	// not in the graph. However, they must not wait for each other. Loops through a guest
-	// node or a live migration are tolerated, because Pacemaker accepts a configuration in
-	// which a resource on a guest node is ordered before the resource that runs the guest.
+	// not in the graph. However, they must not wait for each other in a loop. Loops
+	// through a guest node or a live migration are tolerated. The reason is that Pacemaker
+	// lets a resource inside a guest be ordered before the guest's own launcher.
 	left := w.waiting()
 	for more := true; more; {
 		more = false
@@ -236,8 +236,8 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 			w.takeDown(a.OnNode)
 		}
 	case a.Operation == "stonith" && a.Kind == graph.PseudoEvent:
-		// The guest node went down with the resource that runs it, in this transition or
-		// an earlier one.
+		// A guest node is down if its launcher is not active. The launcher may have
+		// stopped in this transition or in an earlier one.
 		if n := w.c.FindNode(a.OnNode); n.IsGuest() && len(w.where(n.Connection.Launcher)) == 0 {
 			w.emptyNode(a.OnNode)
 		}
@@ -251,7 +251,8 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 	case a.Kind == graph.RscOp && r != nil && a.Attr("CRM_meta_interval") == "":
 		w.operate(a, r, bad)
 	case a.Kind == graph.RscOp && r != nil:
-		// Pacemaker's graphs can monitor a resource that has moved away from a restarting guest.
+		// A graph may monitor a resource on a restarting guest node after the resource has
+		// moved away. Pacemaker's graphs do the same.
 		if _, here := w.roles[place{historyName(r), a.OnNode}]; !here {
 			w.unsure[place{historyName(r), a.OnNode}] = true
 		}
@@ -327,7 +328,7 @@ func (w *walk) operate(a *graph.Action, r *status.Resource, bad bool) {
 		w.unsure[place{p.rsc, a.Attr("CRM_meta_migrate_target")}] = true
 	case "migrate_from":
 		delete(w.unsure, p)
-		w.unsure[place{p.rsc, a.Attr("CRM_meta_migrate_source")}] = true // until the stop on the source
+		w.unsure[place{p.rsc, a.Attr("CRM_meta_migrate_source")}] = true // until the source has stopped the resource
 		w.roles[p] = status.RoleStarted
 		delete(w.roles, place{p.rsc, a.Attr("CRM_meta_migrate_source")})
 	case "promote":
@@ -410,7 +411,7 @@ func (w *walk) agrees(after *status.Cluster) error {
 			p := place{historyName(r), n.Name}
 			seen[p] = true
 			if w.joined[n.Name] && n.IsRemote() {
-				continue // the node's old history applies again after it reconnects
+				continue // once a remote node reconnects, the CIB shows its old history again
 			}
 			if _, has := w.roles[p]; !has && !w.unsure[p] && (n.Online || n.Unclean) {
 				return fmt.Errorf("%s is active on %s in the CIB but not in the model\nsteps:\n%s", p.rsc, p.node, strings.Join(w.trace, "\n"))

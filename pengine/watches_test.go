@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-func TestWatchesIncludesReferencedAttributes(t *testing.T) {
+func TestAttributesUsedInConfigurationAreWatched(t *testing.T) {
 	root := parse(t, `<cib><configuration><crm_config/><nodes><node id="1" uname="n1"><utilization id="u"><nvpair id="u1" name="cpu" value="1"/></utilization></node></nodes><resources/>`+
 		`<constraints><rsc_location id="l" rsc="a"><rule id="r" score-attribute="weight"><expression id="e" attribute="pingd" operation="gt" value="0"/></rule></rsc_location>`+
 		`<rsc_colocation id="c" rsc="a" with-rsc="b" score="1" node-attribute="rack"/></constraints></configuration><status/></cib>`)

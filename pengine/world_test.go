@@ -302,8 +302,8 @@ func (w *world) constraints() string {
 	return b.String()
 }
 
-// role returns its text argument with a probability of 1/2 if the resource is promotable.
-// In all other cases, it returns "".
+// The role method returns either the given text or "". It returns the text only for a
+// promotable resource, and then with a probability of 1/2.
 func (w *world) role(rsc, text string) string {
 	if w.promoted[rsc] && one(w.t, 2, "role") {
 		return text

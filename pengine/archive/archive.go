@@ -35,8 +35,8 @@ const (
 )
 
 const (
-	// Most is the maximum number of files in a series whose configured limit is negative
-	// (unlimited). Pacemaker keeps such inputs until the disk is full.
+	// Most is the maximum number of files in a series that is configured as unlimited (a
+	// negative limit). Pacemaker lets such a series grow until the disk is full.
 	Most = 5000
 
 	queueSize = 16 // maximum number of inputs waiting to be written
@@ -118,8 +118,8 @@ func fingerprint(texts ...[]byte) [sha256.Size]byte {
 }
 
 // Save queues an input for writing and returns the path of its file, or "" if the input is
-// dropped. If the input and its graph are the same as those saved last, Save returns the
-// path of the existing file.
+// dropped. If neither the input nor its graph has changed since the last save, Save
+// returns the path of the existing file.
 func (a *Archive) Save(in Item) string {
 	a.guard(in.Private)
 	if in.Most == 0 {

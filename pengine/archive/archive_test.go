@@ -31,7 +31,7 @@ func cib(epoch int) []byte {
 	return []byte(`<cib epoch="` + strconv.Itoa(epoch) + `" num_updates="7"><configuration n="` + strconv.Itoa(epoch) + `"/></cib>`)
 }
 
-func TestInputsAreNumberedAcrossRestarts(t *testing.T) {
+func TestInputNumberingContinuesAfterRestart(t *testing.T) {
 	dir := t.TempDir()
 	for i := range 3 {
 		a := open(t, dir)

@@ -52,8 +52,8 @@ func (x *search) noQuorum(r *status.Resource) {
 	})
 }
 
-// actionLosses finds out which other actions made the scheduler clear a flag of the given
-// action. Examples of flags are "optional" and "runnable".
+// actionLosses finds out why the scheduler cleared a flag of an action, such as "optional"
+// or "runnable". It looks for the other actions that were responsible.
 func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag string, depth int) {
 	for _, l := range a.Losses {
 		if l.Flag == "optional" && l.Resource == t.Resource.ID && l.Task == "" {
@@ -91,8 +91,8 @@ func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag
 	}
 }
 
-// The within method traces a cleared action flag one step further back. It handles the
-// case in which the flag was cleared by an action of the same resource or of an ancestor.
+// The within method follows the cause of a cleared flag one step further back. It is used
+// when the responsible action belongs to the same resource or to one of its ancestors.
 func (x *search) within(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {
@@ -125,8 +125,8 @@ func (x *search) lossText(t *sched.ResourceTrace, a *sched.ActionTrace, l sched.
 	return what + " is required because of the " + task + " of " + l.Resource
 }
 
-// whyTouched finds out why a dependency has scheduled actions. A dependency is a resource
-// that the queried resource depends on.
+// whyTouched finds out why actions are scheduled for a resource that the queried resource
+// depends on.
 func (x *search) whyTouched(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.again("touched "+t.Resource.ID, depth) {
 		return

@@ -39,7 +39,7 @@ const (
 	KindReason    = "reason"      // the reason that the scheduler gave for an action
 )
 
-// The causes method finds the reasons for the outcome f of a resource instance.
+// The causes method finds the reasons for the outcome of one resource instance.
 func (x *search) causes(f Fate, node string) {
 	t := x.instance(f)
 	switch x.goal.aim {
@@ -146,7 +146,7 @@ func (x *search) general(t *sched.ResourceTrace) bool {
 	return false
 }
 
-// The other method returns the resource's ID, or "" if the user asked about this resource.
+// The other method returns the ID of r, or "" if r is the queried resource.
 func (x *search) other(r *status.Resource) string {
 	if x.subject != nil && r != nil {
 		for _, t := range x.subject.prims {
@@ -359,8 +359,8 @@ func (x *search) fencingReason(n *status.Node) string {
 	return ""
 }
 
-// whyDown finds out why a dependency is stopped or is being disrupted. A dependency is a
-// resource that the queried resource depends on.
+// whyDown examines a resource that the queried resource depends on. It finds out why that
+// resource is stopped or is being disrupted.
 func (x *search) whyDown(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.again("down "+t.Resource.ID, depth) {
 		return

@@ -50,8 +50,8 @@ type Cause struct {
 type Change struct {
 	Edits  []Edit
 	Effect Effect
-	// Override is true if the edit overrides all causes instead of removing one, as a
-	// manual ban or move does.
+	// Override is true if the change forces the outcome instead of removing a cause.
+	// Examples are a manual ban and a manual move.
 	Override bool
 }
 
@@ -206,8 +206,8 @@ func rankOf(f Fate, name, node string) int {
 	return rank
 }
 
-// outcomesAt returns the outcomes to include in the answer: the outcome f, and the
-// outcomes of the other instances on the given node.
+// outcomesAt returns the outcomes to include in the answer. The given outcome comes first,
+// followed by those of the other instances on the given node.
 func (x *search) outcomesAt(f Fate, node string) []Fate {
 	out := []Fate{f}
 	for _, o := range x.outcomes {
@@ -231,5 +231,5 @@ func (x *search) add(f finding) {
 	x.found = append(x.found, f)
 }
 
-// instance returns the scheduler's trace of the instance whose outcome is f.
+// instance returns the scheduler's trace of the instance that the outcome describes.
 func (x *search) instance(f Fate) *sched.ResourceTrace { return x.v.byID[f.Instance] }

@@ -128,8 +128,8 @@ func (g goal) met(name string, outcomes []Fate) (Effect, bool) {
 	}
 }
 
-// goalOf returns the goal that a suggested change must achieve. The argument f is the
-// outcome that the user asked about.
+// goalOf returns the goal that a suggested change must achieve to alter the outcome that
+// the user asked about.
 func goalOf(f Fate, node string, outcomes []Fate) goal {
 	a := on(outcomes, node)
 	switch {

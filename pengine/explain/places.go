@@ -58,8 +58,8 @@ func (x *search) whyNot(t *sched.ResourceTrace, node string, depth int) {
 	x.limits(t, depth)
 }
 
-// The unplaced method finds out why the scheduler chose a node for a resource and later
-// withdrew that choice.
+// The unplaced method finds out why the scheduler assigned a resource to a node and later
+// unassigned it.
 func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 	u := t.Unplaced
 	if u == nil || x.again("unplaced "+t.Resource.ID, depth) {
@@ -128,8 +128,8 @@ func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool 
 	return false
 }
 
-// shortOutcome describes the outcome f in a short verb phrase. It is used for the
-// dependencies of the queried resource.
+// shortOutcome describes an outcome in a short verb phrase. It is used for the resources
+// that the queried resource depends on.
 func shortOutcome(f Fate) string {
 	switch {
 	case f.Verb == "Stop":
@@ -186,8 +186,8 @@ func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	}
 }
 
-// The worse method finds out why the scheduler ranked node p below the resource's assigned
-// node.
+// The worse method finds out why the scheduler preferred the resource's assigned node to
+// the node in p.
 func (x *search) worse(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	best := place(t, t.Assigned)
 	if best == nil || best == p || x.again("worse "+t.Resource.ID+" "+p.Node, depth) {
@@ -221,7 +221,8 @@ func (x *search) worse(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	x.utilized(t.Resource, p.Node)
 }
 
-// raise suggests higher scores for the location constraints that apply to node p.
+// raise suggests raising the score of a location constraint, so that the node in p
+// outranks the best node.
 func (x *search) raise(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	need := best.Score - p.Score + 1
 	for i := range p.Steps {

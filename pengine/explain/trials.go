@@ -48,9 +48,9 @@ func (x *search) changes() []Change {
 	return out
 }
 
-// The candidates method returns the distinct edits of all causes. They are sorted by
-// [Edit.class], least invasive first. Within a class, the causes take turns: all first
-// edits come before all second edits, and so on.
+// The candidates method returns the edits of all causes, without duplicates. They are
+// sorted by [Edit.class], least invasive first. Within a class, the first edit of every
+// cause comes before the second edit of any cause, and so on.
 func (x *search) candidates() []Edit {
 	var out []Edit
 	for rank, more := 0, true; more; rank++ {

@@ -17,7 +17,7 @@ type view struct {
 	c       *status.Cluster
 	traces  []*sched.ResourceTrace
 	byID    map[string]*sched.ResourceTrace
-	changes map[string]*sched.Change // the first change of each resource
+	changes map[string]*sched.Change // each resource's first line in the transition summary
 }
 
 func newView(r *sched.Result) *view {
@@ -112,7 +112,7 @@ func (v *view) outcome(r *status.Resource, assigned string) Fate {
 
 // subject is what a question refers to: one primitive, or a set of equivalent instances.
 type subject struct {
-	name      string // the name that the user knows
+	name      string // the name by which the user refers to the subject
 	anonymous bool   // the instances are interchangeable
 	prims     []*sched.ResourceTrace
 }
@@ -214,7 +214,7 @@ func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 }
 
 // The hosts method replaces each bundled resource in the list with the bundle's
-// containers. It is used when the question names a node other than a guest node.
+// containers. It is used when the question is about a node that is not a guest node.
 func (v *view) hosts(list []subject) []subject {
 	var out []subject
 	for _, s := range list {

@@ -30,8 +30,8 @@ type Ledger struct {
 	graph *graph.Graph
 	acts  map[int]*act
 	keys  map[graph.Key]int // the IDs of the fired actions, by transition key
-	// The kept field counts unfinished actions from earlier transitions. It has one count
-	// for each set of related resources that still has such actions.
+	// The kept field counts the unfinished actions from earlier transitions. It has one
+	// entry for each set of related resources that has such actions.
 	kept []int
 }
 
@@ -46,7 +46,7 @@ type act struct {
 	// The unseen field is true if the action's outcome was unknown when [Ledger.Show] was
 	// last called.
 	unseen bool
-	set    int // 1 + the index in kept, or 0 if the action belongs to the current plan
+	set    int // the index into Ledger.kept plus 1; 0 if the action belongs to the current plan
 }
 
 // NewLedger returns a ledger for a graph in which no action has been fired.

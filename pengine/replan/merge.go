@@ -120,7 +120,7 @@ func (l *Ledger) keep(ids []int, rel *relations) {
 type merger struct {
 	n        *next
 	out      *graph.Graph
-	ids      map[int]int // maps the former ID of each action that the new graph takes over to its new ID
+	ids      map[int]int // old action ID to new action ID, for the actions that the new graph takes over
 	next     int         // the next unused action ID
 	synapses int         // the next unused synapse ID
 	carried  []int

@@ -67,7 +67,7 @@ type next struct {
 	does    map[ident]*graph.Action // the actions of the new graph, by identity
 	synapse map[int]*graph.Synapse  // the synapses of the new graph, by action ID
 	twins   map[int]*act            // fired actions of the former transition, by their ID in the new graph
-	has     map[*act]bool           // the set of the values in the map twins
+	has     map[*act]bool           // the actions that are values in the twins map
 	blocked map[string]bool         // the sets of related resources that get no new actions
 	nodes   map[string]bool         // nodes whose running fencing or shutdown contradicts the new graph
 	again   bool
@@ -76,8 +76,8 @@ type next struct {
 	migrating map[string]bool
 }
 
-// An ident identifies an action across graphs. The operation key is unsuitable for this,
-// because the key of a clone instance changes once the instance has an operation history.
+// An ident identifies an action across graphs. The operation key cannot serve this
+// purpose: a clone instance's key changes once the instance has an operation history.
 type ident struct {
 	kind                          graph.Kind
 	operation, resource, node     string
@@ -215,10 +215,10 @@ func (n *next) waits(a *graph.Action) bool {
 		// A fencing action waits only for another fencing action against the same node.
 		return n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) && n.keeps(o) })
 	case isProbe(a) && n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) }):
-		// The node has rejoined while it is being fenced. Probe the node without waiting
-		// for the fencing, so that the DC learns which resources run there. Otherwise, if
-		// the fence device took down the rejoined node, the DC would have to fence the
-		// node again.
+		// The node rejoined while it was being fenced. Probe it without waiting for the
+		// fencing to end, so that the DC learns which resources run there. The fence
+		// device may still take the node down. Without the probe results, the DC would
+		// then have to fence the node a second time.
 		return n.isBlocked(a)
 	case a.Operation == "do_shutdown":
 		return n.isBlocked(a) || n.migrating[a.OnNode] || n.runs(a.OnNode, n.keeps)

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// relations is a union-find forest that groups resources into sets. Resources are in the
-// same set if their placement or order depends on each other. Besides resources, the sets
-// contain the remote nodes, guest nodes and containers that resources create.
+// relations is a union-find forest that groups resources into sets. Two resources are in
+// the same set if one affects the placement or order of the other. A set also contains the
+// remote nodes, guest nodes and containers that its resources create.
 type relations struct {
 	above map[string]string
 	// bundles holds the IDs of all bundles. They are needed to recognize a bundle's

@@ -218,8 +218,8 @@ func (s *scheduler) newAction(key, task string, r *rsc, on *node, isOptional boo
 	return a
 }
 
-// The existing method returns the oldest action with the given key on a node. As a side
-// effect, it assigns the node to matching actions that have no node yet.
+// The existing method returns the oldest action with the given key on the given node. As a
+// side effect, it binds matching actions that have no node yet to the given node.
 func (r *rsc) existing(key string, on *node) *action {
 	var oldest *action
 	for _, a := range r.actions {
@@ -267,7 +267,7 @@ func (r *rsc) findExact(key string, on *node) []*action {
 	return out
 }
 
-// findTask returns the non-recurring actions of a task.
+// findTask returns the resource's non-recurring actions for the given task.
 func (r *rsc) findTask(task string, on *node, exact bool) []*action {
 	if exact {
 		return r.findExact(r.key(task), on)

@@ -78,8 +78,8 @@ func (r *rsc) inContainer() *rsc {
 	return nil
 }
 
-// inBundle reports whether n is the guest node of a bundle and r is part of a clone that
-// runs inside a bundle.
+// inBundle reports whether both r and n belong to a bundle: r as part of the inner clone,
+// and n as a guest node.
 func (r *rsc) inBundle(n *node) bool {
 	b := r.bundleOf()
 	return b != nil && b.child != nil && r.top() == b.child && n.Connection != nil && n.Connection.InBundle()
@@ -292,8 +292,8 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	return sum
 }
 
-// seesColocations reports whether the bundle's colocations also apply to the resource
-// orig.
+// seesColocations reports whether the bundle's colocations apply to the given resource,
+// which is the bundle or one of its parts.
 func (b bundleVariant) seesColocations(orig *rsc) bool {
 	r := b.rsc
 	if orig == r || orig.Is(status.ReplicaContainer) {

@@ -196,8 +196,8 @@ func (c *colocation) affects(dependent, primary *rsc, preview bool) affects {
 	return affectsLocation
 }
 
-// blockDependents handles an unrunnable start or promote action. If colocated resources
-// depend on that action, their own actions become unrunnable too.
+// blockDependents handles a start or promote action that is unrunnable. It makes the
+// actions of the dependent colocated resources unrunnable too.
 func (s *scheduler) blockDependents(a *action) {
 	if a.is(runnable) || a.task != taskStart && a.task != taskPromote || a.rsc == nil {
 		return

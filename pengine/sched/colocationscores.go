@@ -104,8 +104,8 @@ func (r *rsc) colocationScores(c *colocation) table {
 	return preferred
 }
 
-// bestMatching returns the highest score in the given table among nodes that match node n.
-// A node matches if it is available and has the same value as n for the given attribute.
+// bestMatching returns the highest score in the table among the nodes that match n. A node
+// matches if it is available and its value for the given attribute equals n's value.
 func (s *scheduler) bestMatching(preferred table, r *rsc, attr string, n *node, target *rsc) score {
 	if attr == status.AttrName && s.plainNames {
 		if a := preferred.get(n); a != nil && available(n) {
@@ -136,9 +136,9 @@ func (r *rsc) allowedOnOne() bool {
 	return n == 1
 }
 
-// addMatching adds a fraction of the source's scores to the table t. The colocation's node
-// attribute links the two tables: each node in t gets its score from the source nodes with
-// the same attribute value.
+// addMatching adds a fraction of the source resource's node scores to the table t. For
+// each node in t, it uses the source's best score among the matching nodes. Nodes match if
+// they have the same value for the colocation's node attribute.
 func (s *scheduler) addMatching(t table, source, target *rsc, c *colocation, factor float32, onlyPositive bool) {
 	preferred := source.colocationScores(c)
 	for _, a := range t {

@@ -76,9 +76,9 @@ func (s *scheduler) tagRefs(id string) []string {
 // each other in a loop.
 const maxSetRefs = 100_000
 
-// expandSets returns a copy of a constraint in which the tags in resource sets are
-// expanded. It returns nil if the sets contain no tags, or if a set refers to an unknown
-// ID. After a nil result, the caller uses the original constraint.
+// expandSets returns a copy of a constraint with the tags in its resource sets expanded.
+// It returns nil if there are no tags to expand, or if a set refers to an unknown ID. The
+// caller then uses the original constraint.
 func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	if document.Child(e, "resource_set") == nil {
 		return nil
@@ -244,7 +244,8 @@ func (s *scheduler) constraintRole(id, spec string, has bool) (status.Role, bool
 	}
 }
 
-// location holds a resource's scores for nodes, from a location constraint or from node health.
+// location holds node scores for one resource. They come from a location constraint or
+// from node health.
 type location struct {
 	kind  CauseKind
 	id    string

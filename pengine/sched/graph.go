@@ -137,8 +137,8 @@ func (s *scheduler) wantedInput(a *action, in *related) bool {
 	return true
 }
 
-// hasLoop reports whether the action "start" can be reached by following the given input
-// and, recursively, the inputs of that input.
+// hasLoop reports whether the given input depends, directly or indirectly, on the action
+// passed as the first argument.
 func (s *scheduler) hasLoop(start, a *action, in *related) bool {
 	if in.action.is(detectLoop) || !s.wantedInput(a, in) {
 		return false

@@ -56,7 +56,8 @@ func (r *rsc) proofsOfAbsence() (proofs []*action, possible bool) {
 	return proofs, possible
 }
 
-// nests reports whether the container of a guest may itself run on a remote node.
+// nests reports whether r is the container of a guest node and may itself run on a remote
+// node.
 func (r *rsc) nests() bool {
 	conn := r.guestConnection()
 	return conn != nil && conn.has(nestingAllowed)
@@ -76,8 +77,9 @@ func (r *rsc) unrelatedToGuest(n *node) bool {
 }
 
 // awaitUnknownGuests delays the start of a resource that might already be running in a
-// guest node. This applies when the guest has no operation history for the resource. If
-// the cluster can connect to the guest, the resource is probed there instead.
+// guest node. The resource might be running there if the guest has no operation history
+// for it. No such delay is needed if the cluster can connect to the guest, because it can
+// then probe the resource there.
 func (s *scheduler) awaitUnknownGuests() {
 	for _, n := range s.nodes {
 		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.ownHistory() {

@@ -96,8 +96,8 @@ func compareInstances(x, y *rsc) int {
 	return x.number - y.number
 }
 
-// mayRun reports whether the resource is allowed on node *n. If the resource is not
-// allowed there, mayRun sets *n to nil.
+// mayRun reports whether the resource is allowed on the node that n points to. If not, it
+// sets *n to nil.
 func (r *rsc) mayRun(n **node) bool {
 	if *n == nil {
 		return true

@@ -116,7 +116,7 @@ func (p primitive) createActions() {
 	switch {
 	case r.MigrationSource != nil && r.MigrationTarget != nil && migrate && all == 2 &&
 		current == r.MigrationSource && r.node() == r.MigrationTarget:
-		// Continue the partial migration.
+		// A migration to the assigned node is half finished. Let it continue.
 	case r.MigrationSource != nil || r.MigrationTarget != nil:
 		needStop, migrate = true, false
 		r.MigrationSource, r.MigrationTarget = nil, nil

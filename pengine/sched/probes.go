@@ -96,9 +96,8 @@ func (p primitive) createProbe(n *node) bool {
 	return true
 }
 
-// guestProbe reports whether the resource can be probed on a guest node. If it cannot,
-// guestProbe orders the resource's start after the guest itself has been probed or
-// stopped.
+// guestProbe reports whether the resource can be probed on a guest node. If not, it makes
+// the resource's start wait until the guest's launcher has been probed or stopped.
 func (r *rsc) guestProbe(n *node, top *rsc) bool {
 	guest := r.s.of[n.Connection.Launcher]
 	if guest.Role == status.RoleStopped {

@@ -194,8 +194,8 @@ func (r *rsc) runsGuest(n *node) bool {
 	return r != nil && len(r.launched) > 0 && n != nil && n.Connection != nil && n.Connection.Launcher == r.Resource
 }
 
-// The changed type records whose flags have changed in an ordering: the first action's,
-// the second action's, or both.
+// The changed type records which of two ordered actions had its flags changed: "first",
+// "then" or both.
 type changed uint
 
 const (
@@ -496,8 +496,8 @@ func asymmetric(first, then *action) {
 	then.lose(runnable, first)
 }
 
-// restart makes the stop of a restarting resource required if the start is required. The
-// argument "first" is the stop, and "then" is the start.
+// restart updates the stop of a restarting resource. If the start is required, the stop
+// becomes required too. The argument "first" is the stop, and "then" is the start.
 func restart(first, then *action, filter actionFlags) {
 	needed := filter.is(optional) && !then.is(optional)
 	stop := filter.is(runnable) && !then.is(runnable) && then.rsc.Is(status.Managed) && first.rsc == then.rsc

@@ -95,8 +95,9 @@ func (s *scheduler) orderRemoteConnections() {
 		if conn.attach != nil {
 			order(conn.attach, a, relOrdered)
 		}
-		// Skip this ordering if the resource also stops on the remote node. In that case,
-		// a moving connection waits for the resource to stop.
+		// Make the resource's stops on other nodes wait for the connection to start. Skip
+		// this if the resource is also active on the remote node, because a moving
+		// connection waits for the resource to stop there.
 		if a.task == taskStart && !a.rsc.activeOn(a.node) {
 			for _, v := range slices.Backward(a.rsc.actions) {
 				if b := v; b.node != a.node && b.task == taskStop {
@@ -119,7 +120,8 @@ func (s *scheduler) orderRemoteConnections() {
 }
 
 // connectBeforeUnfencing delays the unfencing of a remote node until the node's connection
-// has started. That start fails if resources survived the fencing of the node.
+// has started. The connection fails to start if resources are still running on the fenced
+// node.
 //
 // Pacemaker lacks this rule, so the rule is skipped if Pacemaker wrote the whole history.
 func (s *scheduler) connectBeforeUnfencing() {
@@ -140,9 +142,9 @@ func (s *scheduler) connectBeforeUnfencing() {
 }
 
 // releaseStops breaks ordering cycles that involve remote connections. When a resource
-// moves to a remote node, its stop normally waits for the connection to start. The
-// resource then keeps running if the connection fails. This ordering is only a precaution,
-// so releaseStops drops it if the connection in turn waits for the stop.
+// moves to a remote node, its stop on the old node normally waits for the connection to
+// start. That way, the resource keeps running if the connection fails. This ordering is
+// only a precaution, so releaseStops drops it if the connection also waits for the stop.
 func (s *scheduler) releaseStops() {
 	if !s.c.HaveRemoteNodes {
 		return
@@ -249,7 +251,8 @@ func (s *scheduler) orderInGuest(a *action, conn *rsc) {
 		}
 	default:
 		if a.isProbe() && conn.CurrentNode() != nil && s.remoteState(a.node) == remoteStopped && s.ownHistory() {
-			// The resource may be running, and this is the last chance to find out.
+			// The connection is about to stop, so probe first. This is the last chance to
+			// learn whether the resource is running on the node.
 			beforeStop(a, conn, relUnrunnableFirstBlocks)
 			return
 		}

@@ -51,7 +51,8 @@ func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
 	s, err := runStages(in, set)
 	if err == nil && !s.reconnectsAll() {
-		// A node that stays disconnected has to be recovered like a lost one.
+		// The graph does not reconnect every disconnected remote or guest node. Schedule
+		// again, and this time treat such nodes as lost.
 		set.NoReconnect = true
 		s, err = runStages(in, set)
 	}

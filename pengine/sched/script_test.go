@@ -26,9 +26,9 @@ import (
 // testTime is the time of all scheduler runs: 2027-01-15 08:00:00 UTC.
 var testTime = time.Unix(1_800_000_000, 0).UTC()
 
-// real is the name of an environment variable that holds the path of Pacemaker's
-// crm_simulate, with which the results are compared. That program must have the same
-// feature set as the graphs.
+// The real constant names an environment variable that holds the path of Pacemaker's
+// crm_simulate. The tests compare their graphs with that program's. It must use the same
+// feature set as this scheduler's graphs.
 const real = "QUORATE_REAL_SIMULATE"
 
 // TestScripts runs the scheduler on the scripts in testdata. The input of each case is a CIB in

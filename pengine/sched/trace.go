@@ -18,7 +18,7 @@ const (
 	CauseHealth     CauseKind = "health"         // node health; ID is the strategy
 	CauseStickiness CauseKind = "stickiness"     // the resource already runs on the node
 	CauseFailCount  CauseKind = "fail-count"     // the resource named by With reached its migration-threshold
-	CauseDiscovery  CauseKind = "discovery"      // resource-discovery=exclusive names only other nodes
+	CauseDiscovery  CauseKind = "discovery"      // resource-discovery=exclusive excludes this node
 	CauseLock       CauseKind = "shutdown-lock"  // the resource is locked to another node
 	CauseColocation CauseKind = "colocation"     // the resource is colocated with the resource named by With
 	CauseElsewhere  CauseKind = "colocated"      // the primary named by With is assigned elsewhere or nowhere
@@ -27,12 +27,12 @@ const (
 	CauseTicket     CauseKind = "ticket"         // ID is the name of the ticket
 	CausePromotion  CauseKind = "promotion"      // a promotion score
 	CauseCapacity   CauseKind = "utilization"    // the node has too little free capacity
-	CauseInstances  CauseKind = "instance-limit" // the resource in With is at its total or per-node instance limit
+	CauseInstances  CauseKind = "instance-limit" // the resource named by With has reached its total or per-node instance limit
 	CauseRemote     CauseKind = "remote"         // the resource can run only on cluster nodes
 	CauseContainer  CauseKind = "container"      // the resource must run in the container named by With
 	CauseHistory    CauseKind = "history"        // required by the operation history; ID is the reason
 	CauseNode       CauseKind = "node"           // the node cannot run any resources
-	CauseOrder      CauseKind = "order"          // the resource in With must start first but is not on the node
+	CauseOrder      CauseKind = "order"          // the resource named by With must start first but is not on the node
 )
 
 // A Cause describes the source of a score.

@@ -32,8 +32,8 @@ func keysOf(m map[string]string) []string {
 	return keys
 }
 
-// compareCapacity returns a negative number if the first node has more free capacity than
-// the second for most utilization attributes.
+// compareCapacity compares the free capacity of two nodes, one utilization attribute at a
+// time. The result is negative if the first node wins more of the comparisons.
 func (s *scheduler) compareCapacity(a, b *node) int {
 	x, y := s.capacity[a.Index], s.capacity[b.Index]
 	result := 0
@@ -78,10 +78,12 @@ func contains(list []*rsc, r *rsc) bool {
 	return slices.Contains(list, r)
 }
 
-// banInsufficient bans the resource from nodes with too little capacity. If some node has
-// enough capacity for the resource and everything colocated with it, all smaller nodes are
-// banned and the result is nil. Otherwise, only the nodes that are too small for the
-// resource alone are banned, and the result is the node with the most free capacity.
+// banInsufficient bans the resource from nodes with too little capacity.
+//
+// If some node can hold the resource and everything colocated with it, banInsufficient
+// bans the nodes that cannot, and returns nil. If no node can, it bans only the nodes that
+// are too small for the resource alone. It then returns the node with the most free
+// capacity.
 func (r *rsc) banInsufficient() *node {
 	s := r.s
 	if s.c.Options.Placement == "default" {

@@ -76,5 +76,5 @@ func timeOf(t *timestamppb.Timestamp) time.Time {
 	if t == nil {
 		return time.Unix(0, 0)
 	}
-	return t.AsTime().Local() //nolint:gosmopolitan // see above
+	return t.AsTime().Local() //nolint:gosmopolitan // rules use local time
 }

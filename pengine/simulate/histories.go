@@ -53,9 +53,9 @@ func newNodeHistory(state *etree.Element) *nodeHistory {
 	return n
 }
 
-// mergeDuplicates merges the resource histories that have the same ID by copying their
-// operations into the first of them. The CIB manager does the same when it receives such a
-// node_state.
+// mergeDuplicates merges resource histories that have the same ID. It copies the
+// operations of each duplicate into the first history with that ID. The CIB manager does
+// the same when it receives such a node_state.
 func mergeDuplicates(state *etree.Element) {
 	first := map[string]*etree.Element{}
 	for e := range document.All(state, "lrm_resource") {

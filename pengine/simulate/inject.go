@@ -97,7 +97,7 @@ func (j *injector) nodes(i *Injections) error {
 			}
 			state := stateOf(t.up, "crm_simulate")
 			if t.action == "Failing" {
-				state[1] = "false" // in_ccm
+				state[1] = "false" // the value of the in_ccm attribute
 			}
 			update(j.cib, e, state...)
 			if t.action == "Offline" {

@@ -20,7 +20,8 @@ type setting struct{ name, value string }
 
 func (s setting) Text() string { return "Setting " + s.name + ": " + s.value }
 
-// XML is not used, because settings are written as attributes of the enclosing list.
+// XML exists only to implement [Item]. The XML output writes settings as attributes of the
+// enclosing list instead.
 func (s setting) XML() *etree.Element { return document.New("setting", s.name, s.value) }
 
 // nodeChange reports that a node is brought up, taken down or failed.
@@ -150,7 +151,7 @@ func (p injectedFailure) Text() string {
 	return fmt.Sprintf("Pretending action %d failed with rc=%d", p.action, p.rc)
 }
 
-// XML is not used, because messages appear only in text output.
+// XML exists only to implement [Item]. Messages appear only in text output.
 func (p injectedFailure) XML() *etree.Element {
 	return document.New("pretence", "action", strconv.Itoa(p.action), "rc", strconv.Itoa(p.rc))
 }

@@ -92,15 +92,16 @@ type Intent struct {
 	Task       string
 	IntervalMS uint
 	Reason     string
-	// PriorityDelay requests priority-fencing-delay. AfterRemoteFencing applies to
-	// clearing a fail count when Rsc is a remote connection. The count is then cleared
-	// only after the remote node has been fenced.
+	// PriorityDelay applies priority-fencing-delay to a fencing intent. AfterRemoteFencing
+	// is for an intent that clears the fail count of a remote connection. It delays the
+	// clearing until the remote node has been fenced.
 	PriorityDelay, AfterRemoteFencing bool
 	// Managed is true if Rsc was managed when the intent was recorded. A resource becomes unmanaged
 	// later if it turns out to run on a node in maintenance mode.
 	Managed bool
-	// Offline is true if Node could not run actions when the intent was recorded. The action stays
-	// unrunnable even if Node is a remote node that turns out to be online.
+	// Offline is true if Node could not run actions when the intent was recorded. The
+	// action then stays unrunnable, even if Node is a remote node that is later found to
+	// be online.
 	Offline bool
 }
 

@@ -60,9 +60,9 @@ type digestKey struct {
 	op   string
 }
 
-// parameters returns all parameters that go into an operation's digest, and separately the
-// resource's own parameters. The overrides take precedence over configured values. The
-// boolean result is true if the operation has instance attributes of its own.
+// parameters returns two sets of parameters: all those that go into an operation's digest,
+// and those of the resource alone. The overrides take precedence over configured values.
+// The third result is true if the operation has instance attributes of its own.
 func (c *Cluster) parameters(
 	r *Resource, n *Node, task string, intervalMS uint, overrides map[string]string,
 ) (all, own map[string]string, operation bool) {
@@ -174,11 +174,12 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 	return document.Lookup(op, "op-restart-digest")
 }
 
-// CompareDigest compares the parameters of a history entry with the configured ones. Like
-// Pacemaker, it computes the digests of an operation only once, using the first entry that
-// it sees. If a later entry of the same operation has its own lists of excluded
-// parameters, they are ignored. The restart digest of a later entry is also ignored if the
-// first entry had no restart digest.
+// CompareDigest compares the parameters of a history entry with the configured ones.
+//
+// Like Pacemaker, it computes the digests of an operation only once, for the first entry
+// that it sees. This has two effects on later entries of the same operation. Their lists
+// of excluded parameters are ignored. Their restart digests are also ignored if the first
+// entry had none.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
 	key := digestKey{n, graph.OpKey(r.ID, task, intervalMS)}

@@ -4,7 +4,7 @@
 package status
 
 import (
-	"crypto/md5" //nolint:gosec // the format of the field
+	"crypto/md5" //nolint:gosec // Pacemaker's digests use MD5
 	"encoding/hex"
 	"testing"
 
@@ -30,7 +30,7 @@ func TestPacemakerDigestsAreAccepted(t *testing.T) {
 		` <parameters motto="it's"/>`:      DigestSame,
 		` <parameters motto="its"/>`:       DigestChanged,
 	} {
-		sum := md5.Sum([]byte(text + "\n")) //nolint:gosec // see the import
+		sum := md5.Sum([]byte(text + "\n")) //nolint:gosec // Pacemaker's digests use MD5
 		op := document.New("lrm_rsc_op", "operation", "start", "interval", "0", "op-digest", hex.EncodeToString(sum[:]))
 		if got := c.CompareDigest(c.Resources[0], op, c.Nodes[0]).Result; got != want {
 			t.Errorf("%s: %v, want %v", text, got, want)

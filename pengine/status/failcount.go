@@ -88,8 +88,9 @@ func (n *Node) HasFailCounts() bool {
 }
 
 // FailCount returns how often the resource has failed on the node, and the time of the
-// last failure. Failures do not expire if an operation with on-fail=block has failed. If
-// op is not nil, only that history entry is checked for such an operation.
+// last failure. Failures do not expire if an operation with on-fail=block has failed. To
+// find such an operation, FailCount looks only at the history entry op, or at all entries
+// if op is nil.
 func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element) (count Score, last time.Time) {
 	name, unique := r.failName(), r.Is(Unique)
 	var lastUnix int64

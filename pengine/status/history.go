@@ -203,8 +203,8 @@ func (c *Cluster) recurringOps(n *Node, r *Resource, start, stop int, ops []*etr
 	}
 }
 
-// The overdue constant is the grace period for an operation's first result. If the result
-// is later than this, the operation counts as lost.
+// The overdue constant is the grace period for the first result of a delayed operation. If
+// no result arrives within this period, the operation counts as lost.
 const overdue = time.Minute
 
 // startsLater reports whether a pending recurring operation has a start delay and is not
@@ -388,7 +388,7 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 // fenceForActive fences a lost node on which the resource was active.
 func (c *Cluster) fenceForActive(r *Resource, n *Node) {
 	reason := r.ID + " is thought to be active there"
-	n.RemoteAbsent = false // the history shows an active resource, so the node cannot be absent
+	n.RemoteAbsent = false // the history shows an active resource, so the node is not known to be down
 	switch {
 	case n.IsGuest():
 		r.Set(Failed | StopIfFailed)

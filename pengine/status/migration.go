@@ -75,9 +75,9 @@ func (h *entry) newerStateAfterMigrate(node string, to, from *etree.Element) boo
 	return op != nil && (h.changedAfter(node, op) || h.stoppedAfter(node, op))
 }
 
-// migrationNodes returns the source and target nodes of a migration entry. The "mine"
-// argument names an XML attribute of the entry. That attribute must hold the node that
-// recorded the entry.
+// migrationNodes returns the source and target nodes of a migration entry. The argument
+// "mine" is "migrate_source" or "migrate_target". The entry is invalid unless that
+// attribute names the node that recorded the entry.
 func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	source, ok1 := document.Lookup(h.xml, "migrate_source")
 	target, ok2 := document.Lookup(h.xml, "migrate_target")
@@ -112,9 +112,9 @@ func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element 
 	if sameTransition(from, h.xml) || !h.changedAfter(target, from) {
 		return from
 	}
-	// The migrate_from entry is from an earlier migration: the resource has left the
-	// target since that entry, and the source has done nothing since its migrate_to. Treat
-	// the current migration as unfinished, which causes one extra stop at worst.
+	// The migrate_from entry belongs to an earlier migration. The resource left the target
+	// after that entry was recorded, and the source has done nothing after its migrate_to.
+	// Treat the current migration as unfinished. At worst, this causes one extra stop.
 	return nil
 }
 
@@ -123,8 +123,8 @@ func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element 
 func (h *entry) targetActed(source, target string, from *etree.Element) bool {
 	if from == nil && !h.changedAfter(source, h.xml) && h.recordedByUs() {
 		// The resource has to be stopped on the source anyway, so an extra stop on the
-		// target is harmless. Do not use timestamps to skip the extra stop, because they
-		// come from two different clocks.
+		// target is harmless. Compare transitions instead of timestamps, because the
+		// timestamps come from two different clocks.
 		for op := range document.Children(h.c.History(target, h.r.ID), "lrm_rsc_op") {
 			if order, known := compareTransitions(op, h.xml); known && order > 0 && changesState(op) {
 				return true
@@ -298,8 +298,7 @@ func (h *entry) overtaken(source, target string, targetNewer bool) bool {
 	case err != nil || here == nil || there == nil || NewerOp(here, h.xml) <= 0:
 		return false
 	case targetNewer || document.Get(there, "operation") == "start":
-		// A start on the target cannot have happened before the resource last ran on the
-		// source.
+		// A start on the target must be newer than the resource's last run on the source.
 		return true
 	case h.recordedByUs() && document.Get(there, "operation") == "monitor" && document.Get(there, "rc-code") == "0":
 		// The probe found the resource running on the target, so the probe must have run
@@ -308,5 +307,5 @@ func (h *entry) overtaken(source, target string, targetNewer bool) bool {
 	case thereBy.UUID == by.UUID:
 		return thereBy.TransitionID > by.TransitionID
 	}
-	return thereBy.UUID == hereBy.UUID // both operations were initiated by a later DC
+	return thereBy.UUID == hereBy.UUID // true if one DC, a later one, initiated both operations
 }

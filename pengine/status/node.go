@@ -29,13 +29,13 @@ type Node struct {
 	Online, Unclean, Pending  bool
 	Standby, StandbyOnFail    bool
 	Maintenance, Shutdown     bool
-	Seen, ExpectedUp          bool // the node has a node_state; the node is expected to be a member
+	Seen, ExpectedUp          bool // Seen: the node has a node_state; ExpectedUp: it should be a member
 	IsDC                      bool
 	NoProbes                  bool // a remote node with resource-discovery-enabled=false
 	RemoteReset, RemoteFenced bool
 	// RemoteAbsent is set if the remote node was fenced or has shut down. The node gets no
-	// resources until it is connected again. Pacemaker has no such flag. In Pacemaker, a
-	// resource that prefers the node stays stopped until every cluster node has tried to
+	// resources until it is connected again. Pacemaker has no such flag, so it keeps a
+	// resource that prefers the node stopped until every cluster node has tried to
 	// connect.
 	RemoteAbsent      bool
 	RemoteMaintenance bool
@@ -225,8 +225,9 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 // node has never been connected, has no history, and has no entry in the nodes section.
 // Pacemaker fences such a node.
 //
-// An entry in the nodes section survives the loss of the status section. The controller
-// must therefore write the entry before running anything on a remote node.
+// If the status section is erased, only the entry in the nodes section shows that the node
+// was used. The controller must therefore write that entry before it runs anything on a
+// remote node.
 func (c *Cluster) neverThere(n *Node) bool {
 	if n.Connection == nil ||
 		document.ChildWith(document.At(c.Root, "configuration", "nodes"), "node", "id", string(n.ID)) != nil {

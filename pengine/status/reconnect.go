@@ -8,9 +8,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// canReconnect reports whether a guest node was disconnected without a failure and its
+// canReconnect reports whether a guest node was disconnected without a failure while its
 // container is still running. This happens when the guest's remote daemon restarts in
-// maintenance mode. The host then stops the connection without being told to by the DC.
+// maintenance mode. The guest's host then stops the connection by itself, without a
+// request from the DC.
 func (c *Cluster) canReconnect(n *Node) bool {
 	if c.noReconnect || !n.IsGuest() || n.RemoteFenced || n.RemoteReset {
 		return false
@@ -32,10 +33,10 @@ func (c *Cluster) canReconnect(n *Node) bool {
 }
 
 // markReconnecting marks remote nodes that still run resources although their connection
-// is stopped, for example during a restart of the connection. Without fencing, the history
-// of such a node would be ignored, and its resources would be started a second time. The
-// cluster therefore tries to reconnect first, unless starting the connection has already
-// failed.
+// is stopped, for example during a restart of the connection. When fencing is disabled,
+// the scheduler would otherwise ignore such a node's history and start its resources a
+// second time. The mark makes the cluster try to reconnect first. A node is not marked if
+// its connection has already failed to start.
 func (c *Cluster) markReconnecting() {
 	if c.noReconnect || c.Options.FencingEnabled {
 		return

@@ -11,11 +11,11 @@ import (
 
 // AwaitsConnection reports whether a remote node must be connected before it can be
 // assigned resources. If the result is false, the scheduler assigns resources right away,
-// and they wait for the connection.
+// and their starts wait for the connection.
 //
-// Assigning early is safe only on the first attempt to reach a new node. If the node is
-// powered off, resources that prefer it stay stopped for as long as any cluster node keeps
-// trying to connect.
+// Assigning early is safe only on the first attempt to reach a new node. The risk is that
+// the node is powered off. Resources that prefer the node then stay stopped for as long as
+// any cluster node keeps trying to connect.
 func (n *Node) AwaitsConnection() bool {
 	return n.Connection != nil && n.awaitsConnection(n.Connection) && len(n.Running) == 0
 }

@@ -493,9 +493,9 @@ func (h *entry) pending(lastFailure *etree.Element) {
 		r.Set(PromotePending)
 		r.Role = RolePromoted
 	case "stop":
-		// The entry of this pending stop has replaced the entry of the start, but the
-		// resource keeps running until the stop finishes. Schedule another stop, so that
-		// dependent actions and a node shutdown have a stop to wait for.
+		// The pending stop has overwritten the start in the history, but the resource
+		// keeps running until the stop finishes. Schedule the stop again, so that
+		// dependent actions and a node shutdown have something to wait for.
 		if r.Role < RoleStarted {
 			r.setActive()
 		}

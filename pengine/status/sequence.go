@@ -23,20 +23,21 @@ const (
 	SequenceAttr = "op-sequence"
 	// RoleAttr records the role that an instance had during a reload.
 	RoleAttr = "op-role"
-	// StartedPrefix is a prefix for attribute names. When a promote or demote entry
-	// replaces a start entry, it preserves the start's operation name and digests in
-	// attributes with this prefix.
+	// StartedPrefix is a prefix for attribute names. A promote or demote entry overwrites
+	// the start entry. It keeps the start's operation name and digests in attributes with
+	// this prefix.
 	StartedPrefix = "started-"
 	// runAttr identifies the operation that the annotations belong to. Its value is a
 	// checksum of that operation's transition key.
 	runAttr = "op-run"
 )
 
-// BindAnnotations ties a history entry's annotations to the entry's current operation.
+// BindAnnotations records which operation a history entry's annotations belong to, so that
+// readers can detect stale annotations.
 //
-// This lets readers detect stale annotations. The CIB merges each new entry into the
-// previous one. If the writer does not know about annotations (an older release, for
-// example), the previous operation's annotations remain in the entry.
+// Annotations can become stale because the CIB merges each new entry into the previous
+// one. A writer that does not know about annotations, such as an older release, leaves
+// those of the previous operation in the entry.
 func BindAnnotations(op *etree.Element) {
 	document.Set(op, runAttr, runChecksum(op))
 }

@@ -46,7 +46,7 @@ func (c *Cluster) unpackStatus() {
 			c.remoteOnline(n)
 		}
 		if n.Unclean && n.IsRemote() && n.Connection != nil && n.Connection.Is(ConnectFailed) && c.neverThere(n) {
-			n.Unclean = false // the node is unseen only because it was never connected
+			n.Unclean = false // the node's state is unknown only because it was never connected
 		}
 	}
 	c.stopArrivals()
@@ -92,7 +92,8 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	}
 	n := c.findNodeAny(id, document.Get(e, "uname"))
 	if n == nil {
-		// Every guest node that was stopped and deleted leaves such an entry behind.
+		// Do not warn about a node that is marked "absent". Every guest node that was
+		// stopped and deleted leaves such an entry behind.
 		if !value.True(document.Get(e, "absent")) {
 			c.warnf("ignoring recorded state for removed node %s", id)
 		}
@@ -258,8 +259,9 @@ func (c *Cluster) remoteOnline(n *Node) {
 	if r.Role == RoleStarted {
 		n.Online = !r.Is(StartPending) || !n.awaitsConnection(r) || n.hasActiveHistory(c)
 		if n.RemoteAbsent && n.RemoteFenced && !n.hasActiveHistory(c) {
-			// The connection's history entry is older than the fencing of the node. The
-			// node must not be unfenced yet.
+			// The history shows the connection as started, but that entry is older than
+			// the fencing of the node. Keep the node offline, so that it is not unfenced
+			// yet.
 			n.Online = false
 		}
 		if r.NextRole == RoleStopped {

@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// KnownActive is an attribute that a failed stop records in its history entry. The value
-// is "false" if the node has never seen the resource active, has never tried to start it,
-// and was unable to probe it.
+// KnownActive is an attribute in the history entry of a failed stop. Its value is "false"
+// if three things are true: the node has never seen the resource active, has never tried
+// to start it, and was unable to probe it.
 const KnownActive = "known-active"
 
 // neverActive reports whether the entry is a failed stop, and the resource is not known to

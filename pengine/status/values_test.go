@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestScoreAddition(t *testing.T) {
+func TestScoreAdditionSaturatesAtInfinity(t *testing.T) {
 	for _, c := range []struct{ a, b, want Score }{
 		{1, 2, 3},
 		{Infinity, 1, Infinity},
@@ -46,7 +46,7 @@ func TestScoreAdditionIsCommutative(t *testing.T) {
 	})
 }
 
-func TestParseScore(t *testing.T) {
+func TestParseScoreAcceptsNumbersAndInfinity(t *testing.T) {
 	for text, want := range map[string]Score{
 		"0": 0, "7": 7, "-7": -7, "+7": 7, "INFINITY": Infinity, "+INFINITY": Infinity, "-INFINITY": -Infinity,
 		"1000001": Infinity, "-99999999999999999999": -Infinity, "99999999999999999999": Infinity, "12abc": 12, " 3": 3, "": 5,
@@ -71,7 +71,7 @@ func TestHealthColorsParseAsScores(t *testing.T) {
 	}
 }
 
-func TestParseAmount(t *testing.T) {
+func TestParseAmountClampsTo32Bits(t *testing.T) {
 	for text, want := range map[string]int64{"4": 4, "-4": -4, "4GB": 4, "9999999999": math.MaxInt32, "-9999999999": math.MinInt32} {
 		if got, ok := ParseAmount(text); got != want || !ok {
 			t.Errorf("%q: %d, %t; want %d", text, got, ok, want)
@@ -117,7 +117,7 @@ func TestParseRoleAcceptsCurrentAndLegacyNames(t *testing.T) {
 	}
 }
 
-func TestStripInstance(t *testing.T) {
+func TestStripInstanceRemovesOnlyANumericSuffix(t *testing.T) {
 	for id, want := range map[string]string{"a:0": "a", "a:12": "a", "a": "a", "a:": "a:", ":3": ":3", "a:b": "a:b", "a:1:2": "a:1", "7": "7"} {
 		if got := StripInstance(id); got != want {
 			t.Errorf("%q: %q, want %q", id, got, want)
@@ -136,7 +136,7 @@ func TestNextIPIncrementsAddress(t *testing.T) {
 	}
 }
 
-func TestFailureAttributeNameMatching(t *testing.T) {
+func TestFailCountAttributeMatchesOnlyItsOwnResource(t *testing.T) {
 	for _, c := range []struct {
 		attr, name   string
 		unique, want bool

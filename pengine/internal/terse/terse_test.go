@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestCIB(t *testing.T) {
+func TestTerseNotationIsConvertedToXML(t *testing.T) {
 	root, err := CIB("node n1 attr.a=1\nclone c\n  primitive p stonith:fence_x op.monitor=10s,on-fail=block\norder o c p kind=Optional\nran n1 p monitor rc=1 interval=10s\n")
 	if err != nil {
 		t.Fatal(err)

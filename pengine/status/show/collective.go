@@ -46,7 +46,7 @@ func inactiveMembers(r *status.Resource) string {
 type instances struct {
 	full              []*status.Resource
 	promoted, started []string
-	stopped           map[string]string // state by instance or node name
+	stopped           map[string]string // the state to show, keyed by instance ID or node name
 }
 
 func clone(t List, r *status.Resource, o Options) bool {

@@ -17,8 +17,8 @@ type Options struct {
 	Implicit bool // include implicit resources
 	Brief    bool // show counts of primitives instead of their names
 	ByNode   bool // group resources by node
-	// If Alone is set, the output omits the node on which a resource runs and shows the
-	// resource's description. If only Descriptions is set, the output shows both.
+	// Descriptions adds each resource's description to the output. Alone does the same,
+	// and also omits the node on which the resource runs.
 	Alone, Descriptions bool
 	// Nodes and Resources limit the output to the selected nodes and resources.
 	Nodes, Resources Choice

@@ -45,8 +45,8 @@ func element(tag string, pairs ...any) *etree.Element {
 	return e
 }
 
-// The given function looks up a map entry and returns it as a value for [element]. The
-// result is nil if the entry does not exist.
+// The function named "given" returns a map entry as a value for [element], or nil if the
+// entry does not exist.
 func given(table map[string]string, name string) *string {
 	if v, ok := table[name]; ok {
 		return &v
