@@ -40,8 +40,9 @@ type Tool struct {
 	// Computes is true if the tool runs long computations without checking its context. A
 	// signal must then terminate the process immediately.
 	Computes bool
-	// Brief is true if the tool usually finishes within milliseconds on a live cluster,
-	// and if killing it with a signal cannot leave a change half applied.
+	// Brief is true if the tool meets two conditions. It usually finishes within
+	// milliseconds on a live cluster, and a signal that kills it cannot leave a change
+	// half applied.
 	Brief bool
 	// Run runs the tool and returns its exit code. The arguments do not include the tool's name.
 	Run func(ctx context.Context, io *IO, args []string) int

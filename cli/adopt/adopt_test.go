@@ -31,7 +31,7 @@ const (
 </lrm_resource></lrm_resources></lrm></node_state><tickets>` + ticket + `</tickets></status></cib>`
 )
 
-// A machine is a fake one-node cluster, which loses its status when it stops.
+// A machine is a fake one-node cluster. Stopping it erases the status section of its CIB.
 type machine struct {
 	stack, cib, record string
 	stopped            bool

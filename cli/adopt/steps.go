@@ -39,7 +39,8 @@ func (s step) run(ctx context.Context) error {
 	return remote.Each(s.nodes, func(_ int, node string) error { return s.do(ctx, node) })
 }
 
-// remaining returns the nodes that this run of the command does not migrate.
+// The remaining method returns the nodes that will still run the old stack after this run
+// of the command.
 func (j *job) remaining() []string { return without(without(j.nodes, j.done), j.chosen) }
 
 func (j *job) plan() []step {
@@ -116,8 +117,8 @@ func (j *job) freeze(ctx context.Context, node string) error {
 }
 
 // awaitFrozen waits until a node has written maintenance-mode=true to the CIB on its disk.
-// Without that setting, stopping the stack would stop the services, and a restarted node
-// would fence the nodes that are not back yet.
+// Without that setting, stopping the stack would stop the services. Also, the first node
+// to start the new stack would fence the nodes that have not started it yet.
 func (j *job) awaitFrozen(ctx context.Context, node string) error {
 	return await(ctx, func() error {
 		s, err := j.stored(ctx, node, cibFile)

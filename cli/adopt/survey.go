@@ -52,7 +52,7 @@ type job struct {
 	chosen   []string // the nodes to change in this run
 
 	// The remaining fields are set by survey.
-	old, done          []string        // old nodes do not have the new stack yet; done nodes already run it
+	old, done          []string        // old lists the nodes that lack the new stack; done lists those that run it
 	fresh              bool            // all nodes still run the old stack
 	before             *handover.State // the state before the migration; nil if there is nothing to migrate
 	obstacles, remarks []string

@@ -29,13 +29,13 @@ func (t *testRun) device(ctx context.Context, class *fence.Class) error {
 		}
 		return class.Call(ctx, call)
 	}
-	monitor := step{action: "monitor"} // the cluster starts a fence device by running this action
+	monitor := step{action: "monitor"} // the action that the cluster runs to start a fence device
 	if !t.steps(ctx, monitor) {
 		return nil
 	}
 	t.ifOffered(ctx, step{action: "list"})
 	// Check that the device still works after a timeout. Some devices allow only one
-	// session, and keep the session of a killed agent open.
+	// session at a time, and do not close it when the agent is killed.
 	if t.forceTimeout(ctx, monitor, func() {}) {
 		t.steps(ctx, step{action: "monitor", when: "after the timeout"})
 	}

@@ -122,9 +122,9 @@ func (t *testRun) verdict(ok bool, what, text string) {
 
 func (t *testRun) line(word, what, text string) { t.io.Printf("%-4s  %-26s  %s\n", word, what, text) }
 
-// forceTimeout tries to make a step time out, and reports whether it succeeded. It reruns
-// the step with a timeout of half the step's previous duration. If the step still
-// finishes, forceTimeout calls undo and tries again with a shorter timeout.
+// forceTimeout tries to make a step time out, and reports whether the step did time out.
+// It reruns the step with a timeout of half the step's previous duration. If the step
+// finishes in time, forceTimeout calls undo, halves the timeout and tries again.
 func (t *testRun) forceTimeout(ctx context.Context, s step, undo func()) bool {
 	what := s.action + " that times out"
 	for limit := t.took[s] / 2; limit >= time.Millisecond && ctx.Err() == nil; limit /= 2 {

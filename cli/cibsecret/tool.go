@@ -101,7 +101,7 @@ func (c *call) run(ctx context.Context, args []string) error {
 	return c.removeSecret(ctx)
 }
 
-// crm calls crm_resource for the resource and returns what it prints.
+// The crm method runs crm_resource on the resource, and returns the output and exit code.
 func (c *call) crm(ctx context.Context, args ...string) (string, exit.Code) {
 	var out, stderr bytes.Buffer
 	quiet := *c.io
@@ -136,7 +136,7 @@ func (c *call) configured(ctx context.Context) string {
 	return value
 }
 
-// configure changes the configuration.
+// configure runs crm_resource to change the configuration, unless c.noCIB is set.
 func (c *call) configure(ctx context.Context, args ...string) error {
 	if c.noCIB {
 		return nil

@@ -99,8 +99,8 @@ func shellQuote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`").Replace(s) + `"`
 }
 
-// waitUsage is the help text of --wait. A change that has reached a majority of the nodes
-// survives a crash of the remaining nodes.
+// waitUsage is the help text of --wait. It mentions a majority of the nodes because a
+// change that they hold is not lost if the rest of the nodes crash.
 const waitUsage = "How long to wait: no or local (until this node and a majority of the nodes have the change), or " +
 	"cluster (until all nodes have it)"
 

@@ -417,7 +417,7 @@ func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, roo
 		if err := store.SetAttr(ctx, f.attrUpdate(place)); err != nil {
 			return failed("crm_attribute", err)
 		}
-		if cibsource.File(io) != "" { // a live cluster deletes asynchronously, so report only for files
+		if cibsource.File(io) != "" { // report only for a file, because a live cluster deletes asynchronously
 			f.deleted(io, pairs)
 		}
 		return nil

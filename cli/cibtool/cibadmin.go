@@ -30,7 +30,8 @@ type adminFlags struct {
 	upgrade, query, erase, bump, create, modify, patch, replace, remove, removeAll bool
 	empty, md5, md5Versioned, feature                                              bool
 	force, sync, local, allowCreate, noChildren, nodePath, score, pipe             bool
-	// alone is set by --no-bcast, which asks not to send the change to the other nodes.
+	// The alone field is set by --no-bcast. That option requests that the change stay on
+	// this node.
 	alone bool
 	// If quiet is true, a digest is printed without its label.
 	quiet                                        bool

@@ -177,11 +177,11 @@ func (f *verifyFlags) opinion(root *etree.Element, lines document.Lines) (proble
 }
 
 // advice lists settings that are valid but probably unintended. Pacemaker's crm_verify
-// accepts them, so they do not affect the exit code.
+// accepts such settings, so they do not affect the exit code.
 //
-// Cluster shells run crm_verify before each change, with -p, -VVV or XML output, and treat
-// every line as a problem. With those options, advice therefore lists only clear mistakes
-// and omits settings that may be deliberate.
+// With -p, -VVV or XML output, the list has only clear mistakes and omits settings that
+// may be deliberate. Cluster shells run crm_verify with those options before each change,
+// and treat every line of output as a problem.
 func (f *verifyFlags) advice(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []string {
 	hints := advice.Check(root, lines, time.Now())
 	if f.pipe || f.verbose > 2 || f.as == string(output.XML) {

@@ -90,7 +90,7 @@ func (f *nodeFlags) standby(ctx context.Context, io *cli.IO, base []string, upda
 	if f.lifetime != "" {
 		return run(io, append(quiet, "--lifetime", f.lifetime, "--default", "off")...)
 	}
-	// The permanent value is reported in preference to the transient one.
+	// Report the permanent value if there is one, and the transient value otherwise.
 	mute := *io
 	mute.Stderr = &bytes.Buffer{}
 	if err := run(&mute, append(quiet, "--lifetime", "forever")...); exit.Of(err) != exit.NoSuch {

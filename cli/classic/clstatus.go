@@ -107,9 +107,9 @@ func (v view) peers() []peer {
 		peers = append(peers, p)
 	}
 	for e := range document.All(document.Section(v.Root, "resources"), "primitive") {
-		// quorate convert turns each ping node into a resource. The resource's description
-		// holds heartbeat's name for the ping node, and the resource's ID is also the name
-		// of the node attribute that it sets.
+		// "quorate convert" turns each ping node into a resource. The resource's
+		// description is heartbeat's name for the ping node. The resource sets a node
+		// attribute that is named after the resource's ID.
 		if name := document.Get(e, "description"); name != "" && document.Get(e, "type") == "ping" {
 			p := peer{name: name, kind: "ping", state: "dead"}
 			if n := v.FindNode(v.self); n != nil && cmp.Or(n.Attrs[document.ID(e)], "0") != "0" {

@@ -158,8 +158,9 @@ func (o *order) disable(ctx context.Context) error {
 	return o.await(ctx, "disabled", "")
 }
 
-// relocate moves the service to the requested member, or tries each other node in turn. If no node
-// starts it, the service is pinned to its original node.
+// relocate moves the service to the requested member. If no member was requested, it tries
+// each available node in turn, except the service's original node. If the service starts
+// on none of them, relocate pins it to its original node.
 func (o *order) relocate(ctx context.Context, from string) error {
 	targets := []string{o.member}
 	if o.member == "" {
@@ -215,7 +216,8 @@ func (o *order) clearFailures(ctx context.Context, node string) error {
 	return nil
 }
 
-// await waits until the service reaches a state and, if node is not empty, is on that node.
+// await waits until the service reaches the given state. If a node is given, the service
+// must also be on that node.
 func (o *order) await(ctx context.Context, state, node string) error {
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()

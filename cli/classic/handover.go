@@ -27,7 +27,7 @@ func handOverTool(name, short string, give bool) cli.Tool {
 			if len(args) > 1 || !slices.Contains([]string{"all", "foreign", "local", "failback"}, which) {
 				return errors.New("usage: " + cmd.Use)
 			}
-			if which == "failback" { // services return to their preferred nodes, wherever the command runs
+			if which == "failback" { // return services to their preferred nodes, whichever node runs the command
 				which = either(give, "foreign", "local")
 			}
 			return withCluster(cmd.Context(), io, requestTimeout, func(ctx context.Context, c *cluster) error {

@@ -102,10 +102,11 @@ func (c *conversion) mayInstall(p *plan.Plan) error {
 func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	path := filepath.Join(c.io.Paths.CIBDir(), "cib.xml")
 	// Choose the version of the new CIB. A first conversion gets a low version, so that it
-	// does not override a cluster that is already running. A conversion that replaces a
-	// CIB gets a higher admin_epoch, so that it overrides the other nodes' copies. With
-	// --at-start, an existing CIB without resources is ignored, because a daemon that ran
-	// without a configuration left it behind.
+	// does not override a running cluster. A conversion that replaces a CIB gets a higher
+	// admin_epoch, so that it overrides the other nodes' copies.
+	//
+	// With --at-start, ignore an existing CIB that has no resources. Such a CIB was left
+	// behind by a daemon that ran without a configuration.
 	if data, err := os.ReadFile(path); err == nil {
 		if old, err := document.Parse(data); err == nil && (!c.atStart || hasResources(old)) {
 			admin, _, _ := document.Versions(old)

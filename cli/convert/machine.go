@@ -70,7 +70,7 @@ func Devices() (map[string][]netip.Prefix, error) {
 // managers ran at once, each would start every service.
 func (c *conversion) oldStackStopped() error {
 	for _, name := range []string{"heartbeat", "rgmanager", "fenced", "qdiskd"} {
-		text, _ := os.ReadFile(c.io.Paths.Abs("/run/" + name + ".pid")) // a missing file fails to parse below
+		text, _ := os.ReadFile(c.io.Paths.Abs("/run/" + name + ".pid")) // if the file is missing, Atoi fails below
 		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 		if err != nil {
 			continue

@@ -56,8 +56,8 @@ func runBlackbox(ctx context.Context, io *cli.IO, args []string) int {
 }
 
 // The dumped function asks messagingd to save its flight recording and returns the file's
-// path. If the daemon is not running, the function returns the given path of the last
-// saved recording.
+// path. If the daemon is not running, the function returns the "newest" argument, which is
+// the path of the last saved recording.
 func dumped(ctx context.Context, io *cli.IO, newest string) (file string, code int) {
 	bus, _, err := dial(ctx, io)
 	if err != nil {

@@ -63,7 +63,7 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 		io.Printf("%s", cfgtoolUsage)
 		return exitOK
 	}
-	// These two actions print a message before they contact the daemon.
+	// For -R and -k, print a message before contacting the daemon.
 	switch action {
 	case "R":
 		io.Printf("Reloading corosync.conf...\n")

@@ -194,7 +194,7 @@ func (c *cmapctl) print(e messaging.CmapEntry) {
 	value := e.Value
 	switch e.Type {
 	case "bin":
-		// This matches the output of corosync's tool, with and without -q.
+		// Print the same heading as corosync's tool. With -q, it omits the key.
 		head := e.Key + " ("
 		if c.quiet {
 			head = ""

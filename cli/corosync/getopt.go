@@ -16,11 +16,12 @@ type option struct {
 	arg  string
 }
 
-// getopt parses arguments as getopt(3) does: letters may be grouped, operands may appear
+// getopt parses arguments as getopt(3) does. Letters may be grouped, operands may appear
 // between options, and "--" ends the options. In spec, a colon after a letter means that
-// the option takes an argument. The map translates long option names to letters. If the
-// map is nil, a long option is treated as a group of unknown letters, as in tools that
-// have no long options.
+// the option takes an argument.
+//
+// The "long" argument maps long option names to letters. It is nil for a tool that has no
+// long options. Such a tool treats a long option as a group of unknown letters.
 func getopt(tool string, args []string, spec string, long map[string]string) (opts []option, operands []string, err error) {
 	for i := 0; i < len(args); i++ {
 		a := args[i]

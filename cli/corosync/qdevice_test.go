@@ -142,7 +142,7 @@ func until(t *testing.T, root, line, want string) (got string) {
 	return got
 }
 
-func TestCertificateSetupMatchesCorosync(t *testing.T) {
+func TestCertificateToolsFollowTheSameStepsAsCorosync(t *testing.T) {
 	server, one, two := t.TempDir(), t.TempDir(), t.TempDir()
 	carry := func(from, path, to string) string {
 		b, err := os.ReadFile(filepath.Join(from, path))

@@ -69,9 +69,9 @@ func (q *quickStart) all(ctx context.Context, server, first string, others []str
 	if err := q.remote(ctx, first, nodeCertutil+" -r -n "+name); err != nil {
 		return err
 	}
-	// Copy the certificate to a file with a fixed name. The original file name contains
-	// the cluster name, which is unsafe because some copy programs pass file names to a
-	// shell.
+	// Copy the signed certificate to a file with a fixed name before transferring it. Its
+	// original file name contains the cluster name. That name is unsafe to transfer,
+	// because some copy programs pass file names to a shell.
 	signed := path.Join(cert.ServerDir, "cluster-"+q.cluster+".crt")
 	request, out, in := path.Join(q.tempDirs[server], cert.Request), path.Join(q.tempDirs[server], "cluster.crt"), path.Join(q.tempDirs[first], "cluster.crt")
 	if err := q.step(ctx, first, path.Join(cert.NodeDir, cert.Request), server, request,

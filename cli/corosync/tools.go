@@ -91,8 +91,8 @@ func csError(err error) string {
 	return err.Error()
 }
 
-// addresses returns a node's addresses in link order. For a current member, it returns the
-// addresses in use. For any other node, it returns the addresses in the nodelist.
+// addresses returns a node's addresses in link order. If the node is a member, these are
+// the addresses in use. Otherwise the result is the node's address in the nodelist.
 func addresses(ctx context.Context, bus *client.Bus, v messaging.QuorumView, id messaging.NodeID) []string {
 	var out []string
 	if es, err := bus.Cmap(ctx, fmt.Sprintf("runtime.members.%d.ip", id)); err == nil && len(es) == 1 {

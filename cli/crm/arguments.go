@@ -93,9 +93,9 @@ func atWord(word, format string, args ...any) error {
 func (e *wordError) Error() string { return e.text }
 func (e *wordError) Word() string  { return e.word }
 
-// The marked function underlines a mistake. If an error concerns one word of a command,
-// the function appends the command line with that word underlined. Other errors are
-// returned unchanged.
+// The marked function shows where a mistake is. If an error concerns one word of a
+// command, the function appends the command line to the error, with that word underlined.
+// An error that concerns no particular word is returned unchanged.
 func marked(err error, list []string) error {
 	var about interface{ Word() string }
 	if !errors.As(err, &about) || len(list) < 2 {

@@ -36,7 +36,7 @@ func cibLevel() *level {
 		}},
 		{name: "new", usage: "[NAME] [withstatus|force|--force|empty]…", short: "create a shadow copy and switch to it", run: newShadow},
 		{name: "use", usage: "[SHADOW|live] [withstatus]", short: "switch to a shadow copy, or back to the live cluster", run: func(ctx context.Context, sh *shell, args []string) error {
-			args, _ = takeWord(args, "withstatus") // a shadow copy always includes the status from when it was created
+			args, _ = takeWord(args, "withstatus") // ignored, because a shadow copy always includes the status
 			return sh.useShadow(ctx, argument(args, 0))
 		}},
 		{name: "commit", usage: "[SHADOW]", short: "replace the cluster's configuration with a shadow copy", run: commitShadow},

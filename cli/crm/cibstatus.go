@@ -110,9 +110,9 @@ func (w *whatIf) section() *etree.Element {
 	return cmp.Or(document.Child(w.root, "status"), document.New("status"))
 }
 
-// whatIfDocument returns a CIB that combines the uncommitted configuration with the
-// simulated status. If only one of the two exists, its CIB supplies both the configuration
-// and the status.
+// whatIfDocument returns a CIB that combines the session's uncommitted configuration with
+// the simulated status. Without a simulated status, it returns the session's whole CIB.
+// Without a session, the configuration comes from the CIB that the status was loaded from.
 func (sh *shell) whatIfDocument() *etree.Element {
 	switch {
 	case sh.whatIf == nil:

@@ -49,8 +49,8 @@ func (e *hostCommand) enableSBD(ctx context.Context, o *sbdOptions) error {
 		return err
 	}
 	if len(o.devices) > 0 {
-		// The device has a random delay, which makes it unlikely that two partitioned
-		// nodes reset each other.
+		// The fence device has a random delay, so that two partitioned nodes are unlikely
+		// to reset each other.
 		const device = "primitive stonith-sbd stonith:fence_quorate_sbd params pcmk_delay_max=15s op monitor interval=1h"
 		if err := e.sh.addService(ctx, device, e.sh.force); err != nil {
 			return err

@@ -225,8 +225,8 @@ func parameterNames(list []metadata.Parameter) []string {
 	return out
 }
 
-// resourceWords lists the resource IDs to offer for a command. It omits running resources
-// for "start", and disabled resources for "stop".
+// resourceWords lists the resource IDs to offer for a command. For "start", it omits the
+// running resources. For "stop", it omits the disabled ones.
 func (sh *shell) resourceWords(ctx context.Context, command string) []string {
 	ids := sh.ids(ctx, anyResource)
 	if command != "start" && command != "stop" {

@@ -44,8 +44,8 @@ func nodeLevel() *level {
 	})}
 }
 
-// cluster reads and unpacks the CIB. If the argument state is false, the operation history
-// is not unpacked.
+// The cluster method reads and unpacks the CIB. It unpacks the operation history only if
+// the "state" argument is true.
 func (sh *shell) cluster(ctx context.Context, state bool) (*status.Cluster, error) {
 	root, err := sh.loadCIB(ctx)
 	if err != nil {
@@ -112,10 +112,12 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// setNode returns a handler that sets an attribute on nodes. The permanent values of all
-// the nodes are written in one change, so that no resource moves to a node that is about
-// to enter standby too. If the user turns an attribute off without giving a lifetime, both
-// its permanent and its transient value are cleared.
+// setNode returns a handler that sets an attribute on nodes. The handler writes the
+// permanent values of all the nodes in one change. Otherwise a resource could move to a
+// node that is about to enter standby too.
+//
+// If the user turns an attribute off without giving a lifetime, the handler clears both
+// the permanent and the transient value.
 func setNode(verb, name, val string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		args, reboot := takeWord(args, "reboot")

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestRemoteNodeAndConnectionResourceShareAName(t *testing.T) {
+func TestRemoteNodeAndItsConnectionResourceAreEditedSeparately(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	saved := filepath.Join(t.TempDir(), "saved")
 	for _, row := range [][2]string{
@@ -37,7 +37,7 @@ func TestRemoteNodeAndConnectionResourceShareAName(t *testing.T) {
 	}
 }
 
-func TestBundleAcceptsAgentMissingFromHost(t *testing.T) {
+func TestAgentInABundleNeedNotBeInstalledOnTheHost(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	for _, line := range []string{"configure", "primitive p ocf:shop:server", "bundle b podman image=i network control-port=3122 primitive p", "commit"} {
 		sh.line(t.Context(), line)

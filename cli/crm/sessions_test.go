@@ -168,7 +168,7 @@ func TestRsctestStopsResourcesInReverseOrder(t *testing.T) {
 }
 
 // A commit must not overwrite a change that was made during its confirmation prompt.
-func TestCommitKeepsConcurrentChangeAfterPrompt(t *testing.T) {
+func TestCommitDetectsAChangeMadeDuringItsPrompt(t *testing.T) {
 	d := newFixture(t)
 	d.step("given", "primitive a ocf:test:svc port=1")
 	d.typeIn("configure", "set a.port 2")
@@ -208,7 +208,7 @@ func TestLoadFromAURL(t *testing.T) {
 }
 
 // Each help page must be reachable, and its examples must parse.
-func TestHelpPagesAndExamples(t *testing.T) {
+func TestHelpPagesAreReachableAndTheirExamplesParse(t *testing.T) {
 	sh := newFixture(t).sh
 	for _, p := range helpPages() {
 		if text, err := sh.helpFor(strings.Split(p.name, ".")); err != nil || !strings.Contains(text, p.text) {

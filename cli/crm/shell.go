@@ -52,7 +52,7 @@ type shell struct {
 	io          *cli.IO
 	find        func(name string) (cli.Tool, bool)
 	levels      []*level // the stack of entered levels, starting with the top level
-	force, deny bool     // answer every question with yes (force) or with no (deny)
+	force, deny bool     // force answers every question with yes; deny answers no
 	wait        bool
 	interactive bool // a user is typing at the prompt
 	single      bool // the command was given on the command line
@@ -64,7 +64,7 @@ type shell struct {
 	prefs   prefs.Values     // the options in effect
 	chosen  prefs.Values     // the options to save; excludes those set system-wide or on the command line
 	agents  *agentCache      // nil until first used
-	undos   []*config.Config // the changes that would undo each commit to the current CIB, oldest first
+	undos   []*config.Config // the inverse of each commit made to the CIB in use, oldest first
 	whatIf  *whatIf          // the cibstatus level's simulated status; nil until first used
 	scratch string           // the path of a temporary shadow copy to delete on exit
 }

@@ -22,8 +22,8 @@ const defaultTraceDir = "/var/lib/heartbeat/trace_ra"
 // operationNames are the operations that the cluster runs.
 var operationNames = []string{"start", "stop", "monitor", "probe", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload", "reload-agent"}
 
-// withoutProbe translates "probe" to its form in the CIB, a monitor with interval 0. It returns
-// other operations unchanged.
+// withoutProbe translates "probe" to its form in the CIB, which is a monitor with interval
+// 0. It does not change an operation that is not a probe.
 func withoutProbe(name, interval string) (string, string) {
 	if name == "probe" {
 		return "monitor", "0"

@@ -35,10 +35,9 @@ func (sh *shell) remember(done *config.Config) {
 	sh.undos = append(sh.undos[max(0, len(sh.undos)-maxUndos+1):], config.Between(done.Root(), done.Base()))
 }
 
-// withTrial returns the CIB that a commit should write. A positive span is the time within
-// which the user must confirm the commit. In that case, withTrial adds a rollback record
-// to the CIB. Otherwise the CIB keeps the rollback record of any earlier unconfirmed
-// commit.
+// withTrial returns the CIB that a commit should write. If span is positive, the user must
+// confirm the commit within that time, and withTrial adds a rollback record to the CIB.
+// Otherwise the CIB keeps the rollback record of any earlier unconfirmed commit.
 func (sh *shell) withTrial(now *etree.Element, merged *config.Config, span time.Duration) (*etree.Element, error) {
 	_, pending := trial.Pending(now)
 	switch {

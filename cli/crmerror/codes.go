@@ -50,7 +50,7 @@ var (
 )
 
 const (
-	firstReturn = -1001 // the code of own[0]; later entries count down from it
+	firstReturn = -1001 // the code of the first entry in the "own" table; later entries count down
 	lastErrno   = 256   // the upper limit of errno values
 )
 

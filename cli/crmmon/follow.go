@@ -143,7 +143,7 @@ func writePID(path string, pid int) error {
 			return err
 		}
 	default:
-		flags = os.O_WRONLY | syscall.O_NOFOLLOW // a device such as /dev/null
+		flags = os.O_WRONLY | syscall.O_NOFOLLOW // the path is a device, such as /dev/null
 	}
 	f, err := os.OpenFile(path, flags, 0o644)
 	if err != nil {

@@ -151,7 +151,7 @@ func (o *adminOptions) state(ctx context.Context, io *cli.IO, c crmd.Controller,
 	if !strings.EqualFold(o.arg, st.Node) {
 		var err error
 		if st, err = c.NodeStatus(ctx, o.arg); errors.Is(err, crmd.ErrNoNode) {
-			err = context.DeadlineExceeded // Pacemaker's crmadmin times out in this case
+			err = context.DeadlineExceeded // Pacemaker's crmadmin times out if the node is unknown
 		}
 		if err != nil {
 			return err
@@ -197,7 +197,7 @@ func (o *adminOptions) nodes(ctx context.Context, io *cli.IO) error {
 	return nil
 }
 
-// A node is a node that appears in the configuration.
+// A node is one entry in the output of crmadmin --nodes.
 type node struct{ kind, name, id string }
 
 // configured lists the nodes in the configuration, grouped by kind. It omits the nodes that bundles

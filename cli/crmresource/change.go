@@ -98,9 +98,9 @@ func (k *call) printMatches(r *status.Resource) {
 	k.inform("")
 }
 
-// The owners method returns the resources in which an attribute must be changed. A clone
-// and its child share one value. That value is stored in the child if the child already
-// has the attribute. For a group, the result also includes each member that sets the
+// The owners method returns the resources in which an attribute must be changed. For a
+// clone or its child, the result is the child if the child already has the attribute, and
+// the clone otherwise. For a group, the result is the group and each member that sets the
 // attribute itself.
 func (k *call) owners(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()

@@ -178,7 +178,7 @@ func (k *call) awaitIdle(ctx context.Context, c crmd.Controller, done func() boo
 			}
 		}
 	}()
-	var since time.Time // when the cluster became idle
+	var since time.Time // the time at which the cluster became idle
 	for {
 		st, err := c.Status(ctx)
 		if err != nil {

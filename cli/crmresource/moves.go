@@ -152,7 +152,7 @@ func (k *call) constrain(id, score string, n *status.Node, ids ruleIDs) error {
 	}
 	req := cib.Request{Op: cib.OpModify, Section: "constraints", Data: document.Compact(loc), CanCreate: true}
 	if document.ByID(document.Section(k.root, "constraints"), "rsc_location", id) != nil && !slices.Contains(k.removed, id) {
-		req.Op = cib.OpReplace // a modification could not add or remove the constraint's rule
+		req.Op = cib.OpReplace // OpModify cannot add or remove the constraint's rule
 	}
 	return k.write(req)
 }
@@ -204,7 +204,7 @@ func (k *call) removeOwn(n *status.Node, tell bool) error {
 // n is not nil, the constraint must also be for that node.
 func (k *call) own(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
-	if k.r == nil { // --clear --expired without a resource
+	if k.r == nil { // the user gave --clear --expired and named no resource
 		return strings.HasPrefix(id, "cli-")
 	}
 	subject := k.subject()

@@ -81,7 +81,7 @@ func TestMoveCreatesTheExpectedConstraints(t *testing.T) {
 }
 
 // An operation without a key is listed by its ID.
-func TestOperationListFallsBackToID(t *testing.T) {
+func TestOperationWithoutAKeyIsListedByItsID(t *testing.T) {
 	if got := running(t).must("-r db -o"); !strings.Contains(got, "db_last_0 (node=alpha") {
 		t.Errorf("operations: %q", got)
 	}

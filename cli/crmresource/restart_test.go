@@ -75,7 +75,7 @@ func TestUnmanagedResourceIsNotRestarted(t *testing.T) {
 }
 
 // A restart fails on a node where the resource is not running.
-func TestRestartFailsOnTheWrongNode(t *testing.T) {
+func TestRestartFailsOnANodeWhereTheResourceIsNotRunning(t *testing.T) {
 	if _, code := running(t).call("--restart -r db -N beta"); code != exit.NoSuch {
 		t.Errorf("db runs on alpha: exit code %s, want %s", code, exit.NoSuch)
 	}

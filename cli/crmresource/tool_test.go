@@ -88,7 +88,7 @@ func (b fixture) value(rsc, name string) (value, set string) {
 	return value, set
 }
 
-func TestCloneAttributeIsUpdatedInTheChild(t *testing.T) {
+func TestSettingACloneAttributeUpdatesTheChildThatHasIt(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web --meta -p is-managed -v false --force")
 	b.must("-r web-clone --meta -p is-managed -v true")
@@ -105,7 +105,7 @@ func TestRecursiveOptionAlsoChangesDependentResources(t *testing.T) {
 	}
 }
 
-func TestNewValueAvoidsRuleBasedAttributeSets(t *testing.T) {
+func TestNewValueIsNotAddedToASetWithARule(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r night --meta -p priority -v 5")
 	if v, set := b.value("night", "priority"); v != "5" || set == "at-night" {
@@ -113,7 +113,7 @@ func TestNewValueAvoidsRuleBasedAttributeSets(t *testing.T) {
 	}
 }
 
-func TestAttributeOfAnElementIsDeleted(t *testing.T) {
+func TestElementOptionDeletesAnXMLAttribute(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r db -d description --element")
 	if v, has := document.Lookup(document.ByID(b.root(), "primitive", "db"), "description"); has {
@@ -169,7 +169,7 @@ func TestXMLOutputContainsNoPlainText(t *testing.T) {
 	}
 }
 
-func TestConfiguredIDFindsUniqueCloneChild(t *testing.T) {
+func TestChildOfAUniqueCloneIsFoundWithoutAnInstanceNumber(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web-clone --meta -p globally-unique -v true")
 	b.must("-r web -p port -v 80")

@@ -71,7 +71,7 @@ func TestUnsupportedRulesAreReported(t *testing.T) {
 	}
 }
 
-func TestStandardInputAndInputErrors(t *testing.T) {
+func TestRuleIsReadFromStdinAndBadInputIsRejected(t *testing.T) {
 	const text = `<rule id="r"><date_expression id="d" operation="lt" end="2020"/></rule>`
 	if out, _, code := call(t, text, "-c -r r -X -"); code != exit.Expired {
 		t.Errorf("from standard input: exit code %d, %q", code, out)

@@ -130,7 +130,7 @@ func (c *call) create(ctx context.Context) error {
 			return exit.Errorf(exit.Usage, "no schema is named %q; the newest is %s", c.schema, schema.Newest())
 		}
 		root = document.Empty(c.schema)
-		for _, name := range []string{"epoch", "num_updates"} { // move these after admin_epoch, as in Pacemaker 3
+		for _, name := range []string{"epoch", "num_updates"} { // move these attributes after admin_epoch, as in Pacemaker 3
 			v := document.Get(root, name)
 			document.Unset(root, name)
 			document.Set(root, name, v)

@@ -23,7 +23,7 @@ func Tools() []cli.Tool {
 
 // A call is one run of the tool.
 type call struct {
-	io, real *cli.IO // real ignores CIB_shadow
+	io, real *cli.IO // the "real" field is a copy of io that ignores CIB_shadow
 	out      *output.Report
 	verb     string
 	name     string // the name of the copy to operate on

@@ -107,7 +107,7 @@ func applyChange(top, change *etree.Element) (placement, error) {
 	target := find(top, path, commentAt)
 	if target == nil {
 		if operation == "delete" {
-			return placement{}, nil // already deleted
+			return placement{}, nil // the target is already gone
 		}
 		return placement{}, ErrMismatch
 	}
@@ -119,7 +119,7 @@ func applyChange(top, change *etree.Element) (placement, error) {
 	case "move":
 		parent := target.Parent()
 		parent.RemoveChildAt(target.Index())
-		parent.AddChild(target) // temporarily place it after the siblings that do not move
+		parent.AddChild(target) // for now, put the target after the siblings that do not move
 		return placement{parent, max(position, 0), target}, nil
 	case "create":
 		if what := nodes(change); isElement && len(what) > 0 {

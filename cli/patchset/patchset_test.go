@@ -56,7 +56,7 @@ func TestPatchsetPositionsReferToTheFinalDocument(t *testing.T) {
 }
 
 // Converting a patchset to the native format must not change its result.
-func TestConvertedPatchsetGivesTheSameResult(t *testing.T) {
+func TestConvertingAPatchsetToTheNativeFormatKeepsItsEffect(t *testing.T) {
 	root := parsed(t, group("bac"))
 	own, err := Native(root, parsed(t, foreign))
 	if err != nil {

@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	// maxFile is the maximum size of one file in the report. A longer log is truncated at the
-	// beginning.
+	// maxFile is the maximum size of one file in the report. If a log is longer, only its
+	// end is kept.
 	maxFile = 64 << 20
 	// sourceTimeout limits the time to collect from one source.
 	sourceTimeout = 30 * time.Second

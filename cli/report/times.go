@@ -30,7 +30,7 @@ var ago = lazy.Regexp(`^-?(\d{1,5})([YmdHhM])$`)
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	text = strings.TrimSpace(text)
 	if m := ago().FindStringSubmatch(text); m != nil {
-		n, _ := strconv.Atoi(m[1]) // five digits at most
+		n, _ := strconv.Atoi(m[1]) // cannot fail: the pattern allows at most five digits
 		back := map[string]int{m[2]: -n}
 		minutes := 60*(back["H"]+back["h"]) + back["M"]
 		return now.AddDate(back["Y"], back["m"], back["d"]).Add(time.Duration(minutes) * time.Minute), nil

@@ -20,9 +20,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// This table lists the daemons in start order. Each entry has an offset that is added to
-// the base port to get the daemon's metrics port. The controller uses the base port
-// itself, because ha_cluster_exporter dashboards scrape that port.
+// This table lists the daemons in start order. A daemon's metrics port is the base port
+// plus the offset in its entry. The controller uses the base port itself, because
+// dashboards made for ha_cluster_exporter scrape that port.
 var order = []struct {
 	name   string
 	metric int

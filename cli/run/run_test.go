@@ -113,7 +113,7 @@ func daemonsThatNoted(lines []string, word string) []string {
 }
 
 // Daemons start in order and stop in reverse order.
-func TestDaemonStartAndStopOrder(t *testing.T) {
+func TestDaemonsStartInOrderAndStopInReverse(t *testing.T) {
 	_, notes, code := runNode(t)
 	if code != 0 {
 		t.Errorf("code %d", code)

@@ -141,8 +141,8 @@ func writeCIB(path string, root *etree.Element) error {
 }
 
 // asGiven returns the document to save. The scheduler works on a configuration that was
-// upgraded to the newest schema. The saved file keeps the original configuration, so that
-// older tools and nodes can still read it.
+// upgraded to the newest schema. The saved document has the configuration from before that
+// upgrade, so that older tools and nodes can still read it.
 func (f *flags) asGiven(root *etree.Element) *etree.Element {
 	if f.given == nil || document.Get(f.given, "validate-with") == document.Get(root, "validate-with") || f.o.Inject.Watchdog != "" {
 		return root

@@ -6,7 +6,7 @@ package statusview
 import "github.com/quorate/quorate/crmd"
 
 // unusableDaemons lists the nodes on which a daemon is down, hung or crashing. Such a node
-// still appears as online until it withdraws from the cluster.
+// appears as online until it leaves the cluster.
 func (v *View) unusableDaemons(s sink) {
 	chosen := v.shown().Nodes
 	var items []string

@@ -24,9 +24,9 @@ func (v *View) shownFailures() []*status.FailedOp {
 	return v.chosen(show.ShownFailures(v.Cluster))
 }
 
-// missingEverywhere returns the probes that reported a missing agent or service. It
-// includes a resource only if the agent or service is missing on every online node. If the
-// resource can run on another node, such a probe is not shown as a failure.
+// missingEverywhere returns the probes of resources whose agent or service is missing on
+// every online node. If even one online node has the agent or service, the resource can
+// run there, so its probes are not shown as failures.
 func (v *View) missingEverywhere() []*status.FailedOp {
 	reported := show.ShownFailures(v.Cluster)
 	type place struct {

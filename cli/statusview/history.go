@@ -58,8 +58,8 @@ func (v *View) histories() []nodeHistory {
 	return out
 }
 
-// historyChosen reports whether to show a resource's history. Selecting one member of a group does not
-// select the other members.
+// historyChosen reports whether to show a resource's history. A group member's history is
+// shown only if that member or the whole group is selected.
 func historyChosen(chosen show.Choice, r *status.Resource) bool {
 	if top := r.Top(false); top.Variant == status.Group {
 		return chosen.Has(r.PrintableID()) || chosen.Has(top.PrintableID())

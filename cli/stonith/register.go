@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// This description text marks the devices that this tool created. The tool replaces and
+// This tool marks each device that it creates with this description. It replaces and
 // deletes only marked devices, because Pacemaker's stonith_admin never changes configured
 // resources.
 const registered = "registered by stonith_admin"

@@ -23,7 +23,7 @@ func TestDevicesAndLevelsAreRegistered(t *testing.T) {
 	for _, step := range []struct {
 		args       string
 		code       exit.Code
-		has, lacks string // text that the CIB must and must not contain afterwards
+		has, lacks string // after the step, the CIB must contain the first text but not the second
 	}{
 		{"-R ilo", exit.Usage, `"pdu"`, `"ilo"`},
 		{"-R ilo -a fence_ilo -e passwd", exit.Usage, `"pdu"`, `"ilo"`},

@@ -230,7 +230,7 @@ func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action 
 	events, err := c.FenceHistory(ctx, o.arg)
 	for _, e := range events {
 		if e.State == "success" && (e.Action == "on") != (action == "on") {
-			break // the opposite action happened later, so earlier events no longer count
+			break // the opposite action succeeded more recently, so older events do not count
 		}
 		if e.State == "success" && e.Action == action && time.Since(e.Completed) < time.Duration(o.tolerance)*time.Second {
 			return true, nil

@@ -80,8 +80,8 @@ func (o *options) run(ctx context.Context, io *cli.IO, ids []string) error {
 	return o.check(rep)
 }
 
-// loadRing loads corosync.conf. It returns nil for a saved CIB without --config, because that CIB
-// may belong to another cluster.
+// loadRing loads corosync.conf. If the tool reads a saved CIB and --config is not given,
+// loadRing returns nil, because that CIB may belong to another cluster.
 func (o *options) loadRing(io *cli.IO) (*conf.Config, error) {
 	if o.ring == "" && io.Env("CIB_file") != "" {
 		if slices.Contains(o.require, string(survival.Link)) || slices.Contains(o.require, string(survival.Arbiter)) {

@@ -210,10 +210,10 @@ func died(fd, ms int) bool {
 	}
 }
 
-// TestCleanStopLeavesNoHistory simulates a cluster restart in maintenance mode. An
+// TestDaemonHasNoOperationHistoryAfterACleanRestart simulates a cluster restart in maintenance mode. An
 // administrator may start or stop resources while the cluster is down, so the restarted
 // daemon must have no operation history.
-func TestCleanStopLeavesNoHistory(t *testing.T) {
+func TestDaemonHasNoOperationHistoryAfterACleanRestart(t *testing.T) {
 	n := newNode(t)
 	w := n.watch()
 	n.execute(lrmd.Op{Resource: "web", Action: "monitor", Interval: time.Hour})
@@ -297,9 +297,9 @@ func BenchmarkOperation(b *testing.B) {
 	}
 }
 
-// A running fence agent is killed when lrmd stops. If lrmd crashes, the agent is killed
-// when lrmd next starts. The controller then runs the agent again.
-func TestFenceAgentsAreKilledAfterDaemonExit(t *testing.T) {
+// When lrmd stops, it kills any running fence agent. If lrmd crashes instead, it kills the
+// agent at its next start. The controller then runs the agent again.
+func TestFenceAgentsAreKilledAfterTheDaemonStopsOrCrashes(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		n := newNode(t)
 		_ = n.watch()

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	for _, t := range tools() {
 		commands[t.Name] = func() { os.Exit(dispatch(context.Background(), append([]string{t.Name}, os.Args[1:]...))) }
 	}
-	delete(commands, "install") // it would shadow install(1)
+	delete(commands, "install") // this tool would hide the system's install(1)
 	testscript.Main(m, commands)
 }
 

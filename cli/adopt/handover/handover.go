@@ -56,7 +56,8 @@ func Read(text string, now time.Time) (*State, error) {
 // Schema returns the name of the document's schema.
 func (s *State) Schema() string { return document.Get(s.root, "validate-with") }
 
-// Absent returns the given nodes that have not joined the cluster.
+// Absent filters the given nodes. It returns the ones that are offline, pending, unclean
+// or unknown.
 func (s *State) Absent(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		n := s.result.Cluster.FindNode(name)

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// A device is a <fencedevice> together with the nodes that use it with identical parameters.
+// A device is a <fencedevice> and the nodes that it fences. All of these nodes use the
+// same parameters for it.
 type device struct {
 	*plan.Fence
 	source  *etree.Element
@@ -26,7 +27,7 @@ type device struct {
 type fencer struct {
 	*converter
 	devices []*device
-	delay   time.Duration // post_fail_delay
+	delay   time.Duration // the value of post_fail_delay
 }
 
 func (c *converter) fencing() {

@@ -52,7 +52,7 @@ func (c *converter) totem() {
 
 	e = c.section("cman")
 	c.Port = c.number(e, "port", 0)
-	c.markRead(e, "broadcast", "transport", "cluster_id") // not needed, because packets are sent to each listed node
+	c.markRead(e, "broadcast", "transport", "cluster_id") // ignored, because packets are sent to each listed node
 	for _, m := range c.all(e, "multicast") {
 		c.markRead(m, "addr", "ttl")
 		c.Port = c.number(m, "port", c.Port)

@@ -28,8 +28,9 @@ const (
 type Input struct {
 	Dir  fs.FS // /etc/ha.d
 	Root fs.FS // the machine's root directory, for finding init scripts and units
-	// Hostname determines whether this machine is one of the cluster's nodes. If it is a
-	// node, the Devices and Resolve fields are used to find addresses that the files omit.
+	// Hostname is this machine's name. If it names one of the cluster's nodes, the
+	// conversion uses the Devices and Resolve fields to find addresses that the files
+	// omit.
 	Hostname string
 	Devices  map[string][]netip.Prefix
 	Resolve  func(name string) []netip.Addr

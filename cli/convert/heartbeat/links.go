@@ -18,7 +18,7 @@ const defaultPort = 694
 type medium struct {
 	directive // the first directive that names the device
 	device    string
-	peers     []string // the addresses from its ucast lines
+	peers     []string // the addresses in the device's ucast directives
 }
 
 // The links method gives each node an address on each network device. ha.cf lists no
@@ -142,9 +142,10 @@ func (c *converter) onDevice(device, node string, own bool) string {
 	return ""
 }
 
-// ownAddress returns the device's first address in the peer's network. If there is none,
-// it returns the first address in the peer's address family. Taking the first address
-// avoids floating addresses, which are listed after the machine's own.
+// ownAddress returns this machine's address on a network device. It prefers the first
+// address that is in the peer's network, and falls back to the first one in the peer's
+// address family. Taking the first match avoids floating addresses, because they are
+// listed after the machine's permanent addresses.
 func (c *converter) ownAddress(device, peer string) string {
 	routed := ""
 	for _, a := range c.resolve(peer) {

@@ -14,10 +14,10 @@ import (
 // scores listed before it.
 const (
 	homeScore     = "100"
-	stickiness    = 1000 // for each member of a service
+	stickiness    = 1000 // counts once for each resource in a service
 	handOverScore = "50000"
 	pingScore     = "100000"
-	maxPings      = 9 // the scores of more ping nodes would add up to INFINITY
+	maxPings      = 9 // with more ping nodes, the scores would add up to INFINITY
 )
 
 // hb_standby and hb_takeover move services with transient node attributes. All services
@@ -50,8 +50,8 @@ func (c *converter) failback() bool {
 //
 // The rule for hb_standby and hb_takeover only raises scores, because a node with a
 // negative score could not take over if its peer died. With automatic failback, a handover
-// ends when the services' previous node restarts. Without failback, it ends when their new
-// node restarts.
+// lasts until the node that gave the services up restarts. Without failback, it lasts
+// until the node that took them over restarts.
 func place(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {

@@ -81,7 +81,7 @@ func (c *converter) fence(d directive, from, plugin string, words []string) {
 	f := &plan.Fence{Resource: plan.Resource{Class: "stonith", Type: plugin, Why: d.why(d.name), Params: c.fenceParameters(d, plugin, words)}}
 	targets := strings.Fields(strings.ToLower(strings.ReplaceAll(f.Params.Get("hostname")+" "+f.Params.Get("hostlist"), ",", " ")))
 	for i, t := range targets {
-		targets[i], _, _ = strings.Cut(t, ":") // node:guest
+		targets[i], _, _ = strings.Cut(t, ":") // an entry may have the form NODE:GUEST
 	}
 	if len(targets) == 0 {
 		targets = slices.DeleteFunc(c.Names(), func(n string) bool { return n == from })

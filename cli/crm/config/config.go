@@ -204,8 +204,8 @@ func (c *Config) Find(id string) (grammar.Object, bool) {
 	return c.findNode(id)
 }
 
-// findLike returns the object in c that corresponds to o. Nodes are matched by name. Other
-// objects are matched by ID, and never match a node.
+// findLike returns the object in c that corresponds to o. If o is a node, it is matched by
+// name. Otherwise it is matched by ID, and the result is never a node.
 func (c *Config) findLike(o grammar.Object) (grammar.Object, bool) {
 	if o.Kind.Name == "node" {
 		return c.findNode(document.Get(o.Element, "uname"))

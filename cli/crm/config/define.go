@@ -179,9 +179,9 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	return nil
 }
 
-// counterpart finds an attribute set of the node whose rule equals the given set's rule.
-// It returns nil if there is none. Merging into the returned set makes a repeated
-// definition idempotent.
+// counterpart returns the node's attribute set that has the same rule as the given set, or
+// nil if there is none. The caller merges the given set into the result, so that repeating
+// a definition changes nothing.
 func counterpart(node, set *etree.Element) *etree.Element {
 	for have := range document.Children(node, set.Tag) {
 		if document.Get(have, "id-ref") == document.Get(set, "id-ref") && sameButIDs(document.Child(have, "rule"), document.Child(set, "rule")) {

@@ -179,10 +179,12 @@ func (c *Config) Replace(list []grammar.Object) error {
 	return nil
 }
 
-// Push makes the configuration consist of exactly the listed objects. Unchanged objects
-// are not touched, so they keep running. Option sets keep the values that the list does
-// not mention. Unlisted nodes are kept unless the "nodes" argument is true, because the
-// cluster would re-add a deleted node without its attributes.
+// Push makes the configuration consist of exactly the listed objects. It does not touch
+// unchanged objects, so their resources keep running. Option sets keep the values that the
+// list does not mention.
+//
+// Push deletes unlisted nodes only if the "nodes" argument is true. The cluster would add
+// a deleted node again, but the node's attributes would be lost.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before := document.Clone(c.root)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })

@@ -77,7 +77,8 @@ func (c *Config) tidy(con *etree.Element) {
 			ends++
 		}
 	}
-	// hanging is true if the constraint names resources only in resource sets.
+	// The variable hanging is true if the constraint names no resource outside its
+	// resource sets.
 	hanging := first == "" && second == "" && document.Get(con, "rsc-pattern") == ""
 	switch {
 	case hanging && len(refs) >= ends && len(refs) > 0:

@@ -39,9 +39,9 @@ func (c *Config) Resources(ids []string) ([]*etree.Element, error) {
 	return out, nil
 }
 
-// SetMeta sets a meta attribute of a resource. A nested resource may set the same
-// attribute. SetMeta removes that nested setting if it has the same value, or if the
-// callback returns true.
+// SetMeta sets a meta attribute of a resource. If a nested resource sets the same
+// attribute to the same value, SetMeta removes the nested setting. If the nested value
+// differs, SetMeta removes it only if the overrule callback returns true.
 func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(id, has string) bool) {
 	c.setPair(rsc, "meta_attributes", "", name, value)
 	for _, inner := range slices.Collect(document.All(rsc, "")) {
@@ -101,7 +101,7 @@ func (c *Config) Untrace(rsc *etree.Element, name, interval string) {
 		for _, nv := range traced {
 			c.dropPair(nv)
 		}
-		const least = 3 // id, name and interval
+		const least = 3 // every operation has an id, a name and an interval
 		if all := op.Parent(); len(traced) > 0 && len(op.Child) == 0 && len(op.Attr) == least && document.Get(op, "interval") == "0" {
 			if all.RemoveChild(op); len(all.Child)+len(all.Attr) == 0 {
 				rsc.RemoveChild(all)
@@ -136,10 +136,11 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 }
 
 // setPair sets a name-value pair in the element's plain sets, which are those without a
-// rule or an id-ref. It updates every plain set that has the name, or else adds the pair
-// to the first plain set. If a set must be created, the new set gets the ID setID if that
-// ID is free. The new set is placed before the sets with rules or references, so that it
-// takes precedence.
+// rule or an id-ref. It updates every plain set that has the name. If none has it, setPair
+// adds the pair to the first plain set.
+//
+// If there is no plain set, setPair creates one, using setID as its ID if that ID is free.
+// The new set goes before the sets with rules or references, so that it takes precedence.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	if found := pairs(e, tag, name); len(found) > 0 {
 		for _, nv := range found {

@@ -31,7 +31,7 @@ type Forecast struct {
 	// Disturbs is true if an action affects a node or a running resource.
 	Disturbs  bool
 	Lost      []string // resources that will run nowhere
-	Unmanaged []string // running resources that will not be recovered any more
+	Unmanaged []string // running resources that the cluster will no longer recover after a failure
 }
 
 // Of returns the forecast for a change. It compares the scheduler's decisions for the CIBs
@@ -134,9 +134,9 @@ func ExitReasons(c *status.Cluster, id string) string {
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
-// Answered returns the CIB as it will be once the DC has reacted to a new
-// stonith-watchdog-timeout by setting have-watchdog. Without have-watchdog, the forecast
-// would assume that the cluster cannot fence.
+// Answered predicts the DC's reaction to a new stonith-watchdog-timeout: it returns the
+// CIB with have-watchdog set to true. Without have-watchdog, the forecast would assume
+// that the cluster cannot fence.
 func Answered(root *etree.Element, now time.Time) *etree.Element {
 	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
 		return root

@@ -72,7 +72,7 @@ type refReader struct {
 	refs
 	constraint *etree.Element
 	sets       []*etree.Element
-	open       string // the bracket that is open
+	open       string // the opening bracket that has not been closed yet
 	sealed     bool   // the next resource starts a new set
 	forced     bool   // use resource sets regardless of the number of resources
 	n          int

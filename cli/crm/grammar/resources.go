@@ -57,7 +57,7 @@ func writeNode(w *writer, e *etree.Element) {
 		head = append(head, w.prefix(id))
 	}
 	typ := document.Get(e, "type")
-	if typ == "normal" { // older schemas call a member "normal"
+	if typ == "normal" { // the type of a member node in older schemas
 		typ = ""
 	}
 	head = append(head, withSuffix(name, typ))
@@ -182,7 +182,7 @@ func (r *reader) operation(ops *etree.Element) error {
 		return err
 	}
 	op := document.Add(ops, "op", "name", name)
-	var own *etree.Element // the set for agent parameters that are given among the attributes
+	var own *etree.Element // holds the agent parameters typed among the operation's attributes
 	for r.more() && !r.keyword() {
 		name, value, ok := strings.Cut(r.word(), "=")
 		switch {

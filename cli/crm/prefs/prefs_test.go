@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestWritePreservesCrmshSettings(t *testing.T) {
+func TestSavingOptionsPreservesTheSettingsOfCrmsh(t *testing.T) {
 	const old = "; mine\n[core]\nwait = true\nignore_missing_metadata = yes\ncheck_mode = odd\n[path]\neditor = no option\n"
 	v := Values{"output": "plain"}
 	v.Read(old)

@@ -40,7 +40,7 @@ func TestEveryRecipeMakesAValidConfiguration(t *testing.T) {
 }
 
 // Recipes combine resources and reject bad parameters.
-func TestRecipeOutputAndValidation(t *testing.T) {
+func TestRecipesCombineResourcesAndRejectBadParameters(t *testing.T) {
 	const disk = " device=/dev/drbd0 directory=/srv fstype=ext4"
 	for line, want := range map[string]string{
 		"nginx id=w ip=192.0.2.7":                        "group g-w w-ip w\n",

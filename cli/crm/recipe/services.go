@@ -34,8 +34,8 @@ func All() []Recipe {
 			parts: []part{webServer("nginx", "/etc/nginx/nginx.conf"), ip, disk.ifAsked()}, tie: grouped(fs, vip, itself),
 		},
 		{
-			// The address starts last, so that clients cannot reach the server before the export
-			// exists.
+			// The IP address starts last, so that clients cannot reach the server before
+			// the export exists.
 			Name: "nfsserver", Short: "an NFS server with an export and a virtual IP address", Needs: "the kernel NFS server, with its systemd unit disabled; " + shared,
 			parts: []part{nfsServer(), nfsExport().as(export, "export"), ip, disk.ifAsked()}, tie: grouped(fs, itself, export, vip),
 		},

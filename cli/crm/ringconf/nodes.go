@@ -66,7 +66,8 @@ func (f *File) Index(name string) int {
 	})
 }
 
-// AddNode appends a node with the next higher node ID, and adjusts the quorum settings.
+// AddNode appends a node and adjusts the quorum settings. The node's ID is one more than
+// the highest ID in use.
 func (f *File) AddNode(n Node) {
 	for _, name := range append([]string{n.Name}, n.Addrs...) {
 		if f.Index(name) >= 0 {

@@ -115,8 +115,8 @@ esac`
 )
 
 // installBooth returns a plan that writes the booth files to the hosts that lack them. It
-// never replaces a file, because booth members with different lists of members could form
-// two majorities.
+// never replaces a file. If the sites and arbitrators had different lists of members, they
+// could form two majorities.
 func (c Cluster) installBooth(ctx context.Context, b Booth, hosts []string, program, pkg string) (Plan, error) {
 	if err := (Step{nodes: hosts}).each(ctx, c.command(remote.Script(needProgram, program, pkg)...)); err != nil {
 		return nil, err

@@ -66,7 +66,8 @@ func (c Cluster) Add(ctx context.Context, hosts []string) (Plan, error) {
 	return c.grow(ctx, machines[0], machines[1:], Options{})
 }
 
-// selfAnd probes this machine and the given hosts, and returns them without duplicates.
+// selfAnd probes this machine and the given hosts. It returns one entry for each distinct
+// machine.
 func (c Cluster) selfAnd(ctx context.Context, hosts []string) ([]machine, error) {
 	all, err := c.probe(ctx, append([]string{c.Fleet.Self}, hosts...))
 	if err != nil {

@@ -71,9 +71,9 @@ func (m machine) lacks(addr string) bool {
 	return err == nil && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
 }
 
-// The pick method chooses the machine's address for one link. The first argument is an
-// interface or address that the user specified. The second is another node's address on
-// that link. Either argument may be empty.
+// The pick method chooses the machine's address for one link. The "wanted" argument is an
+// interface or address that the user specified. The "peer" argument is another node's
+// address on the link. Either may be empty.
 func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
 	other, err := netip.ParseAddr(peer)
 	if err == nil {
@@ -105,7 +105,7 @@ func (m machine) links(wanted, peer []string, ipv6 bool) ([]string, error) {
 		return nil, fmt.Errorf("%s: %d interfaces were given, but the cluster has only %d link(s)", m.host, len(wanted), len(peer))
 	}
 	addrs := make([]string, max(1, len(wanted), len(peer)))
-	wanted, peer = slices.Concat(wanted, addrs), slices.Concat(peer, addrs) // pad both to the number of links
+	wanted, peer = slices.Concat(wanted, addrs), slices.Concat(peer, addrs) // pad both lists to the number of links
 	for i := range addrs {
 		a, err := m.pick(wanted[i], peer[i], ipv6)
 		if err != nil {

@@ -75,7 +75,7 @@ func About(log []Entry, names []string) []Entry {
 	for _, n := range names {
 		quoted = append(quoted, regexp.QuoteMeta(strings.ToValidUTF8(n, "")))
 	}
-	// The name may also be the prefix of an operation key.
+	// Also match a name at the start of an operation key, as in web_start_0.
 	return matching(log, `(^|[^\w.-])(`+strings.Join(quoted, "|")+`)(_(start|stop|monitor|promote|demote|migrate_to|migrate_from)_\d+)?($|[^\w.-])`)
 }
 
