@@ -60,9 +60,8 @@ type Request struct {
 	Params map[string]string
 	// Env holds KEY=value entries that are added unchanged to the agent's environment.
 	Env []string
-	// The Started callback is called for each process that the request starts. The call
-	// happens right after the process starts and before the agent class waits for the
-	// process.
+	// Started is called for each process that is launched for this request. It is called
+	// right after the launch, before the agent class waits for the process.
 	Started func(Process)
 }
 

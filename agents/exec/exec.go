@@ -55,8 +55,8 @@ type Command struct {
 type Outcome struct {
 	Code   int            // exit code, if the program exited normally
 	Signal syscall.Signal // signal that killed the program; not set if Run itself sent the signal
-	// Err is the reason why the program could not be started. If the system is short of
-	// memory, processes or file descriptors, Run first retries for half of the timeout.
+	// Err says why the program could not be started. A shortage of memory, processes or
+	// file descriptors is reported only after Run has retried for half of the timeout.
 	Err error
 	// TimedOut and Cancelled report that the process group was killed because the timeout
 	// expired or the context was canceled.

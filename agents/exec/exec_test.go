@@ -128,9 +128,9 @@ func TestProgramInheritsNoDescriptorsOrSignalState(t *testing.T) {
 	c := sh("ls /proc/self/fd; cat /proc/self/oom_score_adj; grep -E 'Sig(Blk|Ign)' /proc/self/status")
 	c.Dir = "/"
 	o := Runner{}.Run(t.Context(), c)
-	// Descriptor 3 is expected, because ls opens the directory that it lists. Signals 32
-	// and 33 are not checked: the C library reserves them, so the test cannot change how
-	// they are handled.
+	// Descriptor 3 is the directory that ls itself opened. Signals 32 and 33 are not
+	// checked: the C library reserves them, so the test cannot change how they are
+	// handled.
 	got := regexp.MustCompile(`SigIgn:\t0000000[0-3]80000000|SigIgn:\t0000000[0-3]00000000`).ReplaceAllString(string(o.Stdout), "SigIgn: none")
 	want := "0\n1\n2\n3\n0\nSigBlk:\t0000000000000000\nSigIgn: none\n"
 	if got != want {
@@ -163,8 +163,8 @@ func TestFailureToStartProgramIsReported(t *testing.T) {
 	}
 }
 
-// A recoveringClock is a clock that restores the file descriptor limit when a timer is
-// created, which simulates the end of a descriptor shortage.
+// A recoveringClock simulates the end of a file descriptor shortage. It restores the
+// descriptor limit as soon as a timer is created.
 type recoveringClock struct {
 	clock.Clock
 	restoreLimit func()
@@ -216,7 +216,7 @@ func TestIOErrorIsNotReportedAsMissingAgent(t *testing.T) {
 }
 
 // A triggeredClock lets the test decide when one-minute timers fire. They fire when the
-// test closes the channel in the due field.
+// test closes the "due" channel.
 type triggeredClock struct {
 	clock.Clock
 	due chan struct{}
@@ -324,7 +324,7 @@ func TestKillLeftOverChecksProcessStartTime(t *testing.T) {
 	}
 }
 
-func TestProcessSearchSkipsDaemons(t *testing.T) {
+func TestFindMarkedFindsAgentButNotItsDaemon(t *testing.T) {
 	path, line := fifo(t)
 	agent := filepath.Join(t.TempDir(), "agent")
 	script := "#!/bin/sh\nsetsid sleep 1000 & echo $! >" + path + "\nwait\n"

@@ -94,11 +94,11 @@ func KillLeftOver(p agents.Process) bool {
 }
 
 // FindMarked finds processes that an earlier run of this program started but did not
-// record. It looks for session leaders whose environment contains the given KEY=value
-// mark, and returns those accepted by the match function.
+// record. It looks for session leaders that have mark, a KEY=value entry, in their
+// environment. It returns those that the match function accepts.
 //
-// A daemon started by such a process inherits the mark, so the match function must reject
-// daemons.
+// If one of these processes starts a daemon, the daemon inherits the mark. The match
+// function must therefore reject daemons.
 func FindMarked(mark string, match func(args, env []string) bool) []agents.Process {
 	names, err := os.ReadDir("/proc")
 	if err != nil {
@@ -142,11 +142,12 @@ func Errno(err error) (syscall.Errno, bool) {
 	return errno, ok
 }
 
-// awaitExit waits for a child to exit. It uses a pidfd and the runtime's network poller,
-// which needs Linux 5.10.
+// awaitExit waits for a child to exit. It waits on a pidfd through the runtime's network
+// poller. This needs Linux 5.10.
 //
-// A blocking system call would keep Go's background monitor thread (sysmon) busy. That
-// overhead used to be a quarter of the executor's CPU time per monitor operation.
+// A blocking system call would keep Go's background monitor thread (sysmon) busy. When
+// measured, that thread took a quarter of the CPU time that the executor spent on a
+// monitor operation.
 func awaitExit(pid int) {
 	fd, err := unix.PidfdOpen(pid, unix.PIDFD_NONBLOCK)
 	if err != nil {

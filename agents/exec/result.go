@@ -40,8 +40,8 @@ func (o Outcome) Result(kind, name string, timeout time.Duration, code func(int)
 }
 
 // startError fills in the result for a program that could not be started. It reports "not
-// installed" only if the kernel says that the program is missing or not executable. Any
-// other error says nothing about the state of the resource.
+// installed" only if the kernel says that the program is missing or is not a valid
+// executable. Other errors do not prove that the resource is stopped.
 func startError(r *agents.Result, name string, err error) {
 	errno, _ := Errno(err)
 	r.Reason = name + ": " + errText(err)

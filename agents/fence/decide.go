@@ -25,8 +25,8 @@ type Info struct {
 	// OnAutomatic means that a node must be unfenced when it joins. OnTarget means that
 	// the action must run on the node that is being unfenced.
 	OnAutomatic, OnTarget bool
-	// The Undescribed field is set if the agent's metadata is unavailable. In that case,
-	// both the "plug" and the "port" parameter are set to the node to fence.
+	// Undescribed is set if the agent's metadata is unavailable. The node to fence is then
+	// passed in both the "plug" and the "port" parameter.
 	Undescribed bool
 }
 
@@ -105,9 +105,9 @@ func containsFold(list []string, s string) bool {
 	return slices.ContainsFunc(list, func(e string) bool { return strings.EqualFold(e, s) })
 }
 
-// Answers reports whether a device can fence a node, given the result of a status action.
-// It returns true if the node was reported as powered on (exit code 0) or powered off
-// (exit code 2).
+// Answers reports whether r, the result of a status action for a node, shows that the
+// device can fence that node. The device can if it found the node powered on (exit code 0)
+// or powered off (exit code 2).
 func Answers(r agents.Result) bool {
 	return r.Status == agents.StatusDone && (r.Exit == agents.OK || r.Exit == agents.InvalidParam)
 }
@@ -129,9 +129,9 @@ func (o Options) Verb(action string) string {
 	return action
 }
 
-// Timeout returns the timeout of an action on this device, or def if no timeout is
-// configured. A reboot without a configured timeout gets at least the timeout of the "off"
-// action, because a reboot may be replaced by "off".
+// Timeout returns the configured timeout of an action on this device, or def if there is
+// none. For a reboot, the fallback is the longer of def and the "off" timeout, because
+// "off" may be run in place of the reboot.
 func (o Options) Timeout(action string, def time.Duration) time.Duration {
 	if d := o.timeouts[action]; d > 0 {
 		return d

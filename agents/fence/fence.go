@@ -146,7 +146,7 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 
 // command returns the command line and the standard input for a call to a fence agent.
 func (c *Class) command(ctx context.Context, path string, call Call) (exec.Command, error) {
-	// Invalid options are reported when the device is registered. Here they are ignored.
+	// Ignore invalid options, which were already reported when the device was registered.
 	opts, _ := ParseOptions(call.Params)
 	if isPlugin(call.Agent) {
 		return c.pluginCommand(call, opts)

@@ -70,7 +70,7 @@ func TestInputRejectsMultilineValues(t *testing.T) {
 	}
 }
 
-func TestOptions(t *testing.T) {
+func TestPcmkDeviceOptionsAreParsed(t *testing.T) {
 	o, err := ParseOptions(map[string]string{
 		"pcmk_host_map":  `Node1:1;node2=2,3 a\:b:c\;d`,
 		"pcmk_host_list": "node1, node3;node4 node1", "pcmk_action_limit": "-1", "pcmk_delay_max": "10s",
@@ -150,7 +150,7 @@ func TestHostCheckMethodIsDerivedFromOptions(t *testing.T) {
 	}
 }
 
-func TestParseHosts(t *testing.T) {
+func TestHostListIsParsedIntoNodeNames(t *testing.T) {
 	for in, want := range map[string]string{
 		"node1,\nnode2,alias,OFF\r\n":  "node1 node2 alias",
 		"1,node1,on\n2,node2,UNKNOWN":  "1 node1 2 node2 UNKNOWN",
@@ -184,7 +184,7 @@ func TestRebootTimeoutDefaultsToPowerOffTimeout(t *testing.T) {
 	}
 }
 
-func TestMayRetry(t *testing.T) {
+func TestRetryNeedsAttemptsAndTimeLeft(t *testing.T) {
 	failed := agents.Result{Exit: agents.GenericError}
 	for _, c := range []struct {
 		name  string
@@ -242,7 +242,7 @@ func TestCallFetchesMetadataOnce(t *testing.T) {
 
 // On an overloaded machine, an agent's metadata action may fail even though fencing still
 // works.
-func TestFencingSetsPlugAndPortWithoutMetadata(t *testing.T) {
+func TestAgentWithoutMetadataGetsBothPlugAndPort(t *testing.T) {
 	c, log := agent(t, "exit 0")
 	path, err := c.Find("fence_x")
 	if err != nil {

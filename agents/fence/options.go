@@ -158,9 +158,9 @@ func (o *Options) parseDelayBase(v string) bool {
 // agent's "list" action. Names are separated by commas, semicolons, white space or a
 // literal \n.
 //
-// Agents print aliases after each node name, and the result includes these aliases. It
-// omits power states, duplicates and error messages about parameters. Each name is cut off
-// at its first invalid character.
+// Agents may print aliases after a node name, and the result includes them. The result
+// omits duplicates, the power states "on" and "off", and lines that look like error
+// messages. Each name is cut off at its first invalid character.
 func ParseHosts(s string) []string {
 	seen := map[string]bool{}
 	var names []string

@@ -80,9 +80,9 @@ func pluginAction(verb, target string) ([]string, error) {
 	return []string{"-T", verb, target}, nil
 }
 
-// withPluginActions adds actions to a plugin's metadata. All plugins support these actions
-// but do not declare them. If the "list" action were missing, the cluster would assume
-// that the device can fence any node.
+// withPluginActions adds the list, on, off and reboot actions to a plugin's metadata.
+// Every plugin supports them, but none declares them. Without "list", the cluster would
+// assume that the device can fence any node.
 func withPluginActions(text string) string {
 	const actions = `<action name="list"/><action name="on"/><action name="off"/><action name="reboot"/>`
 	return strings.Replace(text, "</actions>", actions+"\n</actions>", 1)

@@ -30,7 +30,7 @@ const sample = `<?xml version="1.0" encoding="ISO-8859-1"?>
 </actions>
 </resource-agent>`
 
-func TestParse(t *testing.T) {
+func TestAgentMetadataIsParsed(t *testing.T) {
 	got, err := Parse([]byte(sample))
 	if err != nil {
 		t.Fatal(err)

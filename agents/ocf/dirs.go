@@ -17,9 +17,9 @@ const (
 )
 
 // Dirs returns the directories to search for agents on a node with the given root
-// directory ("" means /). If agentPath is set, its colon-separated directories replace the
-// distribution's directory, as OCF_RA_PATH does. If the root is not /, the result also
-// includes the agent directories of the host machine as a fallback.
+// directory ("" means /). agentPath is an optional colon-separated list, like OCF_RA_PATH,
+// that replaces the distribution's directory. If root is not /, the host machine's agent
+// directories are added as a fallback.
 func Dirs(root, agentPath string) []string {
 	var dirs []string
 	if agentPath != "" {

@@ -69,9 +69,9 @@ const (
 )
 
 // passableParams returns the parameters that can be passed to an agent as environment
-// variables. It also returns the names of the parameters whose values cannot be passed
-// that way. Parameters whose names are not valid variable names are dropped silently,
-// because no agent could read them.
+// variables. It also returns the names of those left out because their values are too long
+// or contain a NUL byte. A parameter with an invalid name is dropped silently, because no
+// agent could read it.
 func passableParams(params map[string]string) (kept map[string]string, left []string) {
 	kept = make(map[string]string, len(params))
 	total := 0

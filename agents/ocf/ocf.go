@@ -45,9 +45,8 @@ var (
 type Config struct {
 	// Dirs are the resource.d directories, in order of preference.
 	Dirs []string
-	// Root is the fallback value of OCF_ROOT. An agent gets this value if there is no OCF
-	// shell library next to the agent's resource.d directory. If the library is not under
-	// Root either, the agent gets /usr/lib/ocf.
+	// Root is the value of OCF_ROOT for an agent that has no OCF shell library next to its
+	// resource.d directory. If Root has no such library either, /usr/lib/ocf is used.
 	Root string
 	// Env is the base environment of every agent. See [BaseEnv].
 	Env []string
@@ -112,8 +111,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	secrets := secret.Among(req.Params, params)
 	var left []string
 	if req.Params, left = passableParams(params); len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
-		// Fail the action. Probes and stops are exempt and run without the invalid
-		// parameters, which is safe because the resource can never have started with them.
+		// Fail the action. Only monitors and stops go ahead, without the invalid
+		// parameters. That is safe because a start with these parameters always fails
+		// here.
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid,
 			"cannot pass %s to the agent: the value contains a NUL byte or is too long", strings.Join(left, ", "))
 	}
@@ -147,11 +147,12 @@ func (c *Class) verb(ctx context.Context, req agents.Request) string {
 	return req.Action
 }
 
-// The root method returns OCF_ROOT for the agent at path. Normally this is the directory
-// above the agent's resource.d, provided that the OCF shell library is installed there.
+// The root method returns OCF_ROOT for the agent at path. That is the parent of the
+// agent's resource.d directory if the OCF shell library is installed there, and
+// Config.Root otherwise.
 //
-// The value can differ between agents. A node that has its own root directory runs both
-// its own agents and the host machine's agents.
+// The value can differ between agents, because a node that has its own root directory runs
+// both its own agents and the host machine's.
 func (c *Class) root(path string) string {
 	own := filepath.Dir(filepath.Dir(filepath.Dir(path)))
 	if hasLibrary(own) {

@@ -99,7 +99,7 @@ func TestAgentsFindTheirOwnShellLibrary(t *testing.T) {
 	}
 }
 
-func TestProbesHaveNoInterval(t *testing.T) {
+func TestProbeEnvironmentHasNoIntervalVariable(t *testing.T) {
 	env := New(Config{}).environ("/a/b/c", request("monitor"))
 	if slices.ContainsFunc(env, func(e string) bool { return strings.Contains(e, "CRM_meta_interval") }) {
 		t.Error(env)

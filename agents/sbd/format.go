@@ -93,8 +93,9 @@ func (t Timeouts) Check() error {
 }
 
 // The fresh method returns how long a node may keep feeding its watchdog after it last
-// read its mailbox. A quarter of the available time is reserved as a safety margin,
-// because the watchdog may fire late and clocks may drift.
+// read its mailbox. The upper bound is msgwait minus the watchdog timeout. A quarter of
+// that is kept as a safety margin, because the watchdog may fire late and clocks may
+// drift.
 func (t Timeouts) fresh() time.Duration { return (t.MsgWait - t.Watchdog) * 3 / 4 }
 
 // A Header describes a disk.

@@ -119,7 +119,7 @@ func TestNodeIgnoresStalePoisonPillAfterDiskRecovery(t *testing.T) {
 	}
 }
 
-func TestCleanStartModeDelaysStartup(t *testing.T) {
+func TestCleanStartModeWaitsUntilPoisonPillIsCleared(t *testing.T) {
 	w := newWorld(1, 2)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
@@ -152,7 +152,7 @@ func TestReplacementDiskMustBeCompatible(t *testing.T) {
 	}
 }
 
-func TestSettings(t *testing.T) {
+func TestSBDVariablesAreParsedAndValidated(t *testing.T) {
 	got, err := ParseVariables("#SBD_DEVICE=/x\nSBD_DEVICE=\"/a; /b;\"\nSBD_OPTS='-n one'\nSBD_STARTMODE=clean\n" +
 		"SBD_DELAY_START=yes\nSBD_PACEMAKER=no\nSBD_TIMEOUT_ACTION=noflush,off").Settings("host")
 	if diff := cmp.Diff(Settings{[]string{"/a", "/b"}, "one", true, -1, true, Off}, got); err != nil || diff != "" {

@@ -30,7 +30,7 @@ type Sender struct {
 	message  Message
 	stamp    uint64
 	began    time.Duration
-	timeouts Timeouts // the longest timeouts of any disk
+	timeouts Timeouts // the largest value of each timeout across all disks
 	disks    []delivery
 }
 
@@ -145,8 +145,8 @@ func (s *Sender) Done(now time.Duration) (bool, error) {
 	return true, fmt.Errorf("%s for %s: %w", s.message, s.to, Describe(s.settings.Devices, faults))
 }
 
-// heldFrom returns the number of disks that held a poison pill for a full msgwait after
-// the given time.
+// heldFrom counts the disks that held a poison pill for the whole msgwait period that
+// begins at the given time.
 func (s *Sender) heldFrom(from time.Duration) (n int) {
 	for _, d := range s.disks {
 		if d.pill.Used && d.since <= from && d.until >= from+s.timeouts.MsgWait {

@@ -141,8 +141,8 @@ func (v Variables) Idle() (lines []string) {
 // The Beside function reports whether the sbd daemon should run alongside Quorate. The
 // first argument holds the sbd daemon's variables, and the second holds Quorate's.
 //
-// It also returns warnings for the administrator. Most warnings arise because sbd cannot
-// communicate with Quorate's daemons.
+// The function also returns warnings for the administrator. Most of them arise because sbd
+// cannot communicate with Quorate's daemons.
 func Beside(its, ours Variables) (runs bool, remarks []string) {
 	say := func(when bool, text string) {
 		if when {

@@ -237,7 +237,7 @@ func TestRunningNodeIsNeverConsideredFenced(t *testing.T) {
 	}
 }
 
-func TestCheckerDetectsInjectedBugs(t *testing.T) {
+func TestSimulationDetectsInjectedBugs(t *testing.T) {
 	for name, tamper := range map[string]func(r *Reading, sender bool){
 		"a slow reading counts from its end": func(r *Reading, _ bool) { r.Began = r.Ended },
 		"the sender waits only for the watchdog": func(r *Reading, sender bool) {

@@ -44,7 +44,7 @@ type Watcher struct {
 type watched struct {
 	fault   error         // error from the last reading
 	until   time.Duration // the watchdog may be fed until this time without another successful read
-	settled time.Duration // after this time, a competing claim for the slot would have been seen
+	settled time.Duration // when any competing claim to the slot must have become visible
 	// The live field is set once the mailbox has been seen empty since startup. Any poison
 	// pill found after that is new.
 	live       bool
@@ -57,8 +57,8 @@ type Order struct {
 	// Feed is the timeout with which to feed the watchdog, or 0 if it must not be fed. No
 	// resource may run on the node before the watchdog is first fed.
 	Feed time.Duration
-	// The End field holds a poison pill if the machine must fence itself immediately. In
-	// that case, the Why field holds the reason.
+	// End is set to a poison pill if the machine must fence itself immediately. Why then
+	// gives the reason.
 	End Message
 	Why string
 }
@@ -126,15 +126,15 @@ func (w *Watcher) read(d *watched, r Reading) (*Write, error) {
 	if r.Slots[at].Message == Clear {
 		return nil, nil
 	}
-	// Clearing the mailbox is how a node answers a test message. An exit message is
-	// cleared without being obeyed, because nothing would monitor the node if the watcher
-	// exited.
+	// A node answers a test message by clearing its mailbox. An exit message is also
+	// cleared, but it is not obeyed: if the watcher exited, nothing would monitor the
+	// node.
 	return r.post(at, Clear, "", 0), nil
 }
 
-// pill handles a poison pill in the mailbox. A new pill is obeyed. A pill that was written
-// before startup stays in the mailbox until its sender has finished waiting. Otherwise the
-// sender could declare the node fenced right after the node has rejoined the cluster.
+// pill handles a poison pill in the mailbox. A new pill is obeyed. A pill from before
+// startup is not cleared until its sender has finished waiting. If the node cleared it
+// sooner and rejoined the cluster, the sender could still declare the running node fenced.
 func (w *Watcher) pill(d *watched, r Reading, at int) (*Write, error) {
 	slot := r.Slots[at]
 	d.until = 0
@@ -175,7 +175,7 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	case enough || healthy && !w.settings.DisksOnly:
 		w.fed = now
 		return Order{Feed: w.timeouts.Watchdog}
-	case now >= w.fed+w.timeouts.Watchdog-2*Tick: // act before the watchdog fires, because the watchdog can only reset
+	case now >= w.fed+w.timeouts.Watchdog-2*Tick: // act before the watchdog fires: it always resets, whatever action is configured
 		w.end = Order{End: w.settings.OnTimeout, Why: fmt.Sprintf("too many SBD disks are unavailable: %v", w.Faults(now))}
 	}
 	return w.end

@@ -44,7 +44,7 @@ type Blanker struct{ values [][]byte }
 
 // Among returns a Blanker that redacts an agent's secret parameters. The first map holds
 // the parameters as configured, and the second holds them with the secrets filled in. A
-// parameter is secret if its name suggests so, or if its configured value is the
+// parameter is secret if [Named] accepts its name, or if its configured value is the
 // placeholder "lrm://".
 func Among(given, whole map[string]string) Blanker {
 	var values []string

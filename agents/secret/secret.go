@@ -29,10 +29,10 @@ const (
 // ErrMissing means that a secret is missing or corrupt on this node.
 var ErrMissing = errors.New("secret: not available on this node")
 
-// ForAction returns the parameters for running an action, with secrets substituted. If a
-// secret is unavailable, it returns a failure result to use instead of running the
-// action. The exception is stop, because a resource must be stopped even if its secrets
-// are gone.
+// ForAction returns the parameters for an action, with the secrets filled in. If a secret
+// is unavailable, it returns a failure result instead, and the action must not run. A stop
+// gets the parameters unchanged and runs anyway, because a resource must be stopped even
+// if its secrets are gone.
 func ForAction(dir, resource, action string, params map[string]string) (map[string]string, *agents.Result) {
 	whole, err := Resolve(dir, resource, params)
 	switch {

@@ -53,7 +53,8 @@ func (d Folder) Set(k Key, value string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("secret: %w", err)
 	}
-	// An agent that runs between the two writes fails with a checksum error.
+	// If an agent is started after the value is written but before the checksum is, its
+	// action fails with a checksum error.
 	return errors.Join(atomicfile.WriteFile(file, []byte(value+"\n"), 0o600), atomicfile.WriteFile(file+".sign", []byte(sumOf(value)+"\n"), 0o600))
 }
 

@@ -24,9 +24,10 @@ func dummyActions() map[string]action {
 	}
 }
 
-// dummyState returns the path of the state file. As ocf:pacemaker:Dummy, the agent uses
-// the same path as Pacemaker, because users delete that file to simulate a failure.
-// Earlier releases used a different path, which takes precedence if a file exists there.
+// dummyState returns the path of the state file. When the agent runs as
+// ocf:pacemaker:Dummy, it uses Pacemaker's path, because users delete that file to
+// simulate a failure. But if a state file exists where earlier Quorate releases kept it,
+// that file is used.
 func (c *Call) dummyState() string {
 	file := c.stateFile("state")
 	if c.Getenv("OCF_RESOURCE_PROVIDER") == "pacemaker" && c.Getenv("HA_RSCTMP") == "" {

@@ -30,9 +30,9 @@ type filesystem struct {
 	device, dir, fstype, options string
 }
 
-// filesystem parses the parameters of the Filesystem agent. An error means that the
-// parameters are invalid, so no earlier start can have mounted anything. Even after an
-// error, the dir field is usable unless it is empty.
+// filesystem parses the parameters of the Filesystem agent. An error means that they are
+// invalid, so no start action can have mounted anything with them. The dir field, if not
+// empty, is valid even after an error.
 func (c *Call) filesystem() (filesystem, error) {
 	f := filesystem{device: source(c.param("device", "")), fstype: c.param("fstype", ""), options: c.param("options", "")}
 	dir := strings.TrimRight(c.param("directory", ""), "/")

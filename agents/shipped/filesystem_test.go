@@ -118,7 +118,7 @@ func TestFilesystemAgentMountsBlockDevice(t *testing.T) {
 	}
 }
 
-func TestFilesystemParameters(t *testing.T) {
+func TestFilesystemDeviceMayBeUUIDOrLabel(t *testing.T) {
 	for device, want := range map[string]string{
 		"-U 1234-abcd": "UUID=1234-abcd", "-U1234-abcd": "UUID=1234-abcd", "--uuid=1234-abcd": "UUID=1234-abcd", "-L data": "LABEL=data",
 		"--label data": "LABEL=data", "LABEL=data": "LABEL=data", "/dev/sdb1": "/dev/sdb1", "server:/path": "server:/path",

@@ -82,10 +82,10 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// The holders method looks up the IP address on the configured interface and returns the
-// kernel's entries. If no interface is configured, it searches all interfaces except
-// loopback. An address on loopback serves load balancing or routing and does not belong to
-// the resource.
+// The holders method returns the kernel's entries for the IP address on the configured
+// interface. If no interface is configured, it searches all interfaces except loopback. An
+// address on loopback is there for load balancing or routing and does not belong to the
+// resource.
 func (a address) holders() ([]netlink.Addr, error) {
 	list, err := netlink.AddrList(nil, a.family())
 	if err != nil {
@@ -218,9 +218,9 @@ func (c *Call) system(err error, what string) agents.ExitCode {
 	return c.fail(agents.GenericError, "%s: %v", what, err)
 }
 
-// The place method returns the interface and the prefix length for the address. If either
-// is not configured, it is taken from the directly connected network that contains the
-// address. The most specific network wins.
+// The place method returns the interface and the prefix length for the address. A value
+// that is not configured is taken from the most specific directly connected network that
+// contains the address.
 func (a address) place() (netlink.Link, int, error) {
 	var link netlink.Link
 	var err error

@@ -62,8 +62,8 @@ func under(path, dir string) bool {
 }
 
 // The views function finds the bind mounts that expose m's files elsewhere. It returns
-// them and their submounts in unmount order. It ignores mounts older than m, which cannot
-// be bind mounts of m.
+// them and their submounts in unmount order. It searches only mounts made after m, because
+// an earlier mount cannot be a bind mount of m.
 func views(list []mount, m mount) []mount {
 	var found []mount
 	after := list[slices.IndexFunc(list, func(o mount) bool { return o.id == m.id })+1:]

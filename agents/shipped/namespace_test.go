@@ -381,7 +381,7 @@ func TestPingCountsReachableHosts(t *testing.T) {
 	}
 }
 
-func TestLastAddressOfANetwork(t *testing.T) {
+func TestBroadcastAddressIsLastAddressOfNetwork(t *testing.T) {
 	for in, want := range map[string]string{"192.0.2.10/24": "192.0.2.255", "192.0.2.10/29": "192.0.2.15", "192.0.2.10/31": "<nil>", "192.0.2.10/32": "<nil>"} {
 		ip, n, err := net.ParseCIDR(in)
 		if err = errors.Join(err); err != nil {

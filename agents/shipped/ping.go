@@ -36,7 +36,7 @@ type pinger struct {
 	timeout    time.Duration
 	name       string
 	dampen     string
-	minimum    int // failure_score
+	minimum    int // the failure_score parameter
 }
 
 func (c *Call) pinger() (pinger, error) {

@@ -203,7 +203,8 @@ func (c *Call) fail(code agents.ExitCode, format string, args ...any) agents.Exi
 }
 
 // misconfigured returns the exit code for parameters that are invalid on every node. The
-// resource cannot be running, so a stop succeeds and a probe reports "not running".
+// resource cannot be running with such parameters, so a stop succeeds and a probe reports
+// "not running".
 func (c *Call) misconfigured(format string, args ...any) agents.ExitCode {
 	return c.nothingRuns(agents.NotConfigured, format, args...)
 }

@@ -33,7 +33,7 @@ const connectTimeout = 5 * time.Second
 // A connection is a D-Bus connection to systemd.
 type connection struct {
 	*sd.Conn
-	ended  []<-chan struct{} // one channel each for the method-call and signal connections; closed on disconnect
+	ended  []<-chan struct{} // closed on disconnect; one for the method-call socket, one for the signal socket
 	cancel context.CancelFunc
 }
 

@@ -60,8 +60,8 @@ var suffixes = []string{
 	".target", ".snapshot", ".slice", ".scope",
 }
 
-// [Class.List] includes only the first few unit types in the suffixes slice. The listed
-// constant says how many.
+// The "listed" constant is how many unit types [Class.List] includes, counted from the
+// start of the suffixes slice.
 const listed = 5
 
 // UnitName returns the unit name for a resource type. It appends ".service" unless the
@@ -331,7 +331,7 @@ func (c *Class) installDropIn(ctx context.Context, name string) error {
 	}
 	u, err := c.unitState(ctx, name)
 	if err == nil && !u.stale && slices.Contains(u.dropIns, path) {
-		return nil // the drop-in is already loaded, and a reload costs more than the start itself
+		return nil // already loaded; skip the reload, which takes longer than starting the unit
 	}
 	return c.reload(ctx)
 }

@@ -319,7 +319,7 @@ func TestDropInFileExistsWhileUnitIsStarted(t *testing.T) {
 	}
 }
 
-func TestUnitNamesListingAndMetadata(t *testing.T) {
+func TestUnitsAreNamedListedAndDescribed(t *testing.T) {
 	for in, want := range map[string]string{"web": "web.service", "web.service": "web.service", "x.socket": "x.socket", "a.b": "a.b.service", "t@i": "t@i.service"} {
 		if got := UnitName(in); got != want {
 			t.Errorf("%s is %s, not %s", in, got, want)

@@ -77,8 +77,8 @@ func uncommented(d ast.Decl) []string {
 	return bare
 }
 
-// onExported reports whether d needs a doc comment. Functions need a comment. Methods of
-// exported types also need one, unless the method implements a well-known interface.
+// onExported reports whether d needs a doc comment. Every function does. A method does if
+// its type is exported, unless it implements a well-known interface.
 func onExported(d *ast.FuncDecl) bool {
 	if d.Recv == nil {
 		return true

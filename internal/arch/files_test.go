@@ -18,7 +18,7 @@ import (
 // a change can affect.
 var oneWay = []string{"crmd/core", "crmd/dc", "crmd/local", "crmd/calls"}
 
-func TestFilesDoNotDependOnEachOther(t *testing.T) {
+func TestNoTwoFilesCallEachOther(t *testing.T) {
 	for _, dir := range oneWay {
 		calls := callsOf(t, filepath.Join(root, dir))
 		if len(calls) == 0 {

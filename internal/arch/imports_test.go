@@ -17,7 +17,7 @@ type layer struct {
 	may    []string
 }
 
-// The variable everything lists the layers that programs and whole-system tests may
+// The "everything" variable lists the layers that programs and whole-system tests may
 // import.
 var everything = []string{"proto", "internal", "messaging", "agents", "cib", "lrmd", "transition", "pengine", "crmd"}
 
@@ -36,7 +36,7 @@ var layers = []layer{
 	{"crmd", everything},
 	{"cli", append([]string{"cli"}, everything...)},
 	{"console", append([]string{"console", "cli/crm"}, everything...)},
-	{"cmd/consoled", []string{"console", "internal"}}, // importing the command-line tools would slow down its startup
+	{"cmd/consoled", []string{"console", "internal"}}, // importing the command-line tools would slow down consoled's startup
 	{"cmd/console-login", []string{"console/login", "internal/paths"}},
 	{"cmd", append([]string{"cli", "cmd/internal"}, everything...)},
 	{"test", append([]string{"test", "cli"}, everything...)},

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/settings"
 )
 
-// The acting variable lists the directories whose code implements options. Other code only
-// displays or validates options.
+// The "acting" variable lists the directories that hold the code that acts on options.
+// Code elsewhere only displays or validates options.
 var acting = []string{"pengine", "crmd", "agents", "lrmd", "transition"}
 
 // TestOptionTableMatchesImplementation checks the table in cib/options against the code. Every

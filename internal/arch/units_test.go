@@ -14,8 +14,8 @@ import (
 	"testing"
 )
 
-// units parses the shipped systemd units. It returns the values of each setting in order,
-// by unit and setting name.
+// units parses the shipped systemd units. The result maps a unit name and a setting name
+// to that setting's values, in file order.
 func units(t *testing.T) map[string]map[string][]string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(root, "dist/systemd/*.*"))
@@ -148,9 +148,10 @@ func TestMessagingDaemonGetsMinimalPrivileges(t *testing.T) {
 }
 
 // exposures holds the highest exposure level that "systemd-analyze security" may report
-// for each unit, in tenths. The limit for messagingd is higher because that daemon needs
-// more privileges. It reads root's files, tunes its sockets, has real-time priority,
-// writes its log to any path in corosync.conf and inspects its clients' processes.
+// for each unit, in tenths (20 means 2.0). The limit for messagingd is higher because that
+// daemon needs more privileges. It reads root's files, tunes its sockets, has real-time
+// priority, inspects its clients' processes and writes to whichever log file corosync.conf
+// names.
 var exposures = map[string]int{
 	"corosync-qnetd.service": 20, "quorate-cibd.service": 20, "quorate-crmd.service": 20, "quorate-pengined.service": 20,
 	"quorate-transitiond.service": 20, "quorate-messagingd.service": 25, "quorate-console.service": 20,

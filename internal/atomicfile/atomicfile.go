@@ -11,12 +11,13 @@ import (
 	"path/filepath"
 )
 
-// WriteFile atomically replaces the file at path with data. The mode is perm, regardless
-// of the umask. It writes a temporary file in the same directory, syncs it, renames it to
-// path and syncs the directory. The owner and group of an existing file are preserved if
-// the caller has permission. After an error, path is unchanged, unless syncing the
-// directory failed: in that case the new content is visible but may not survive a power
-// loss.
+// WriteFile atomically replaces the file at path with data. It writes a temporary file in
+// the same directory, syncs it, renames it to path and syncs the directory. The mode is
+// perm, regardless of the umask. The owner and group of an existing file are preserved if
+// the caller has permission.
+//
+// After an error, the file is normally unchanged. But if only the directory sync failed,
+// the new content is visible and may not survive a power loss.
 func WriteFile(path string, data []byte, perm fs.FileMode) error {
 	dir := filepath.Dir(path)
 	f, err := os.CreateTemp(dir, "."+filepath.Base(path)+".*")

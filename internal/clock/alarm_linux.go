@@ -116,7 +116,8 @@ func (a *alarms) due() []func() {
 }
 
 // armLocked rearms the timerfd if the next alarm is due before the timerfd would fire. It
-// does not postpone the timerfd, because firing too early only causes an extra wakeup.
+// never moves the timerfd to a later time, because firing too early costs only an extra
+// wakeup.
 func (a *alarms) armLocked() {
 	if len(a.queue) == 0 || a.queue[0].at >= a.armed {
 		return

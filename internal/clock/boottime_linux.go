@@ -36,10 +36,10 @@ const (
 	// offsetInterval is how often the offset is refreshed.
 	offsetInterval = 2 * time.Millisecond
 	// minSuspend is the smallest change of the offset that counts as a suspend. Smaller
-	// changes are just the time between reading the two clocks.
+	// changes are noise, because the two clocks are not read at the same instant.
 	minSuspend = time.Millisecond
-	// offsetTries is how many measurements must show a suspend before it is accepted,
-	// because the thread may have been preempted between reading the two clocks.
+	// offsetTries is how many measurements must agree that the machine was suspended. One
+	// is not enough, because the thread may be preempted between reading the two clocks.
 	offsetTries = 3
 )
 
@@ -73,8 +73,8 @@ func (b *boottime) updateOffset() {
 
 func readBoottime() time.Duration {
 	var ts unix.Timespec
-	// The call does not block, so use RawSyscall. Notifying the scheduler would wake the
-	// sysmon thread.
+	// Use RawSyscall, because the call does not block. An ordinary system call would
+	// notify the Go scheduler and wake the sysmon thread.
 	_, _, errno := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&ts)), 0) //nolint:gosec // the system call takes a pointer
 	invariant.Check(errno == 0, "CLOCK_BOOTTIME must be readable: %v", errno)
 	return time.Duration(ts.Nano())

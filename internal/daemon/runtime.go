@@ -13,8 +13,8 @@ const maxProcessors = 4
 
 // LimitProcessors sets GOMAXPROCS to half the number of CPUs, unless GOMAXPROCS is set in
 // the environment. It is meant for daemons in which one goroutine does most of the work.
-// Without the limit, such a daemon spends a quarter of its time on a two-CPU machine
-// passing small tasks between the CPUs.
+// On a two-CPU machine, such a daemon would otherwise spend a quarter of its time passing
+// small tasks between the CPUs.
 func LimitProcessors() {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(min(max(runtime.GOMAXPROCS(0)/2, 1), maxProcessors))

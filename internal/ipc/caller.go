@@ -41,7 +41,7 @@ func CallerOf(ctx context.Context, named string) Caller {
 	case cred.UID == 0:
 		own = "root"
 	case known && cred.UID == daemons, cred.UID == uint32(os.Geteuid()):
-		own = UserName // applies even if an ordinary user runs all the daemons
+		own = UserName // also for an ordinary user who runs the daemons
 	}
 	switch {
 	case own != "" && named != "":

@@ -14,9 +14,8 @@ import (
 // Root and the daemons' user are exempt.
 const maxPerUser = 256
 
-// The callers type is a listener that counts connections per user. A connection counts
-// from the moment it is accepted, so the count includes idle connections and those that
-// bypass gRPC.
+// The callers type is a listener that counts connections per user. A connection is counted
+// as soon as it is accepted, even if it stays idle or does not use gRPC.
 type callers struct {
 	net.Listener
 	log    *slog.Logger
@@ -24,7 +23,7 @@ type callers struct {
 
 	mu      sync.Mutex
 	open    map[uint32]int  // guarded by mu
-	refused map[uint32]bool // guarded by mu; users already logged as refused, until their last connection closes
+	refused map[uint32]bool // guarded by mu; users whose refusal was logged; cleared when the user has no connections
 }
 
 func newCallers(lis net.Listener, log *slog.Logger, exempt func(Cred) bool) *callers {

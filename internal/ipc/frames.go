@@ -46,8 +46,8 @@ const (
 	// maxPending limits the bytes that are queued while a write is in progress. The limit
 	// can be exceeded by one message.
 	maxPending = 1 << 20
-	// maxKept is the capacity of the largest buffer that is kept for reuse. It is larger
-	// than maxPending because a buffer that grows gets spare capacity.
+	// maxKept is the capacity of the largest buffer that is kept for reuse. It exceeds
+	// maxPending because append allocates more capacity than it needs.
 	maxKept = 3 * maxPending
 	// burst is the maximum gap between two messages that are batched into one write.
 	burst = 20 * time.Microsecond
@@ -378,9 +378,9 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
-		// Update the timestamp after the write, because a high-priority reader can preempt
-		// this thread during the write. That delay must not be mistaken for a gap between
-		// two messages.
+		// Take the timestamp after the write, because a high-priority reader can preempt
+		// this thread during the write. The time spent preempted must not count as a gap
+		// between two messages.
 		w.last = time.Now()
 	}
 	defer w.mu.Unlock()

@@ -150,8 +150,8 @@ func (l *unlinkListener) Close() error {
 	return errors.Join(rm, l.Listener.Close())
 }
 
-// giveToGroup sets the group of path to haclient. If that group does not exist or the
-// process is not root, the file keeps its group. That is safe, because fewer users then
+// giveToGroup sets the group of path to haclient. If haclient does not exist or the
+// process is not root, the file is left unchanged. That is safe, because fewer users then
 // have access.
 func giveToGroup(path string) {
 	if gid, ok := lookupGroup(GroupName); ok && os.Geteuid() == 0 {
@@ -183,10 +183,10 @@ func removeStale(path string) error {
 // maxSunPath is the longest path that fits in a sockaddr_un.
 const maxSunPath = len(unix.RawSockaddrUnix{}.Path) - 1
 
-// sockAddr returns a socket address for path. The path can be too long for a socket
-// address if the node has its own root directory. In that case, sockAddr opens the
-// socket's directory and returns an address under /proc/self/fd. The returned function
-// closes the directory.
+// sockAddr returns a socket address for path. Under a node's own root directory, a path
+// can be too long for a socket address. For such a path, sockAddr opens the socket's
+// directory and returns an address under /proc/self/fd. The returned function closes the
+// directory.
 func sockAddr(path string) (addr *net.UnixAddr, done func(), err error) {
 	if len(path) <= maxSunPath {
 		return &net.UnixAddr{Name: path, Net: "unix"}, func() {}, nil

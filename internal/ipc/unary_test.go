@@ -123,7 +123,7 @@ func TestClientReconnectsAfterServerRestart(t *testing.T) {
 	}
 }
 
-func TestCallToMissingServerReportsNoPeer(t *testing.T) {
+func TestCallToMissingServerLeavesPeerAddressUnset(t *testing.T) {
 	c, _ := dialEcho(t)
 	var server peer.Peer
 	if _, err := callSay(t.Context(), c, "", grpc.Peer(&server)); status.Code(err) != codes.Unavailable || server.Addr != nil {

@@ -10,8 +10,8 @@ import (
 )
 
 // ParseInterval parses an interval of the form START/END, where either START or END may be
-// a duration. A duration by itself is an interval that starts at the time now. Times
-// without a zone are in loc. Both ends must be in the years 1 to 9999.
+// a duration. If s is only a duration, the "now" argument is the start. Times without a
+// zone are in loc. Both ends must be in the years 1 to 9999.
 func ParseInterval(s string, loc *time.Location, now time.Time) (start, end time.Time, err error) {
 	first, second, two := strings.Cut(s, "/")
 	isLength := func(s string) bool { return strings.HasPrefix(s, "P") }

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/iso8601"
 )
 
-func TestDurations(t *testing.T) {
+func TestOnlyValidDurationsAreParsed(t *testing.T) {
 	for text, want := range map[string]int64{
 		"P40S": 40_000, "PT40S": 40_000, "PT1M": 60_000, "P1M": 30 * 86_400_000, "P1D": 86_400_000, "P1W": 7 * 86_400_000, "P9000000000000000000Y": 1 << 60,
 		"P-1D": -86_400_000, "PT+1H-1M": 59 * 60_000, "P-9000000000000000000Y": -1 << 60,
@@ -27,7 +27,7 @@ func TestDurations(t *testing.T) {
 	}
 }
 
-func TestTimes(t *testing.T) {
+func TestOnlyValidDatesAndTimesAreParsed(t *testing.T) {
 	ref := time.Date(2026, 7, 1, 9, 30, 0, 0, time.UTC)
 	for text, want := range map[string]time.Time{
 		"2005-020":             time.Date(2005, 1, 20, 0, 0, 0, 0, time.UTC),
@@ -74,7 +74,7 @@ func TestAddingYearsKeepsTheDayOfTheYear(t *testing.T) {
 	}
 }
 
-func TestLongDurationsAreAdded(t *testing.T) {
+func TestAddingCenturiesDoesNotOverflow(t *testing.T) {
 	d := iso8601.Duration{Hours: 24 * 146_097} // 400 years
 	at := time.Date(2000, 2, 29, 1, 2, 3, 4, time.UTC)
 	if got := d.AddTo(at); !got.Equal(time.Date(2400, 2, 29, 1, 2, 3, 4, time.UTC)) || !d.Back().AddTo(got).Equal(at) {
@@ -82,7 +82,7 @@ func TestLongDurationsAreAdded(t *testing.T) {
 	}
 }
 
-func TestIntervals(t *testing.T) {
+func TestOnlyValidIntervalsAreParsed(t *testing.T) {
 	now := time.Date(2026, 7, 1, 9, 30, 0, 0, time.UTC)
 	const form = "2006-01-02 15:04"
 	for text, want := range map[string]string{

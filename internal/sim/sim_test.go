@@ -163,7 +163,7 @@ func TestNetworkPartitionsBlockPackets(t *testing.T) {
 	}
 }
 
-func TestFaultRatesMatchProbabilities(t *testing.T) {
+func TestPacketsAreLostAndDuplicatedAtConfiguredRates(t *testing.T) {
 	w := New(1)
 	hosts := []*Host{NewHost(w), NewHost(w)}
 	hosts[1].Start()
@@ -180,7 +180,7 @@ func TestFaultRatesMatchProbabilities(t *testing.T) {
 	}
 }
 
-func TestResumeTimersFirst(t *testing.T) {
+func TestResumedHostCanRunTimersBeforePackets(t *testing.T) {
 	w := New(1)
 	h := NewHost(w)
 	h.Start()

@@ -64,8 +64,8 @@ func (w *World) After(d time.Duration, f func()) {
 	w.events.push(event{at: w.now + max(d, 0), order: w.made, run: f})
 }
 
-// Run runs events until the given time. It calls the stop function after each event, and
-// returns true as soon as that function does. Otherwise it returns false.
+// Run runs events until the given time and then returns false. If stop is not nil, it is
+// called after each event. When stop returns true, Run ends early and returns true.
 func (w *World) Run(until time.Duration, stop func() bool) bool {
 	for len(w.events) > 0 && w.events[0].at <= until {
 		e := w.events.pop()

@@ -62,7 +62,7 @@ func Duration(s string) (d time.Duration, ok bool) {
 // space lists the white space characters that may surround a number.
 const space = " \t\n\v\f\r"
 
-// unitOf returns the length of the unit that s starts with.
+// unitOf returns the duration of the time unit named at the start of s.
 func unitOf(s string) (time.Duration, bool) {
 	s = strings.ToLower(s)
 	for _, u := range []struct {

@@ -47,7 +47,7 @@ func TestDurationsAreParsedAsInPacemaker(t *testing.T) {
 	}
 }
 
-func TestNumbers(t *testing.T) {
+func TestIntegersAndScoresAreParsed(t *testing.T) {
 	for s, want := range map[string]int64{"0": 0, "-1": -1, " 12": 12, "+3": 3, "80%": 80, "99999999999999999999999": maxInt} {
 		if n, ok := Int(s); n != want || !ok {
 			t.Errorf("Int(%q) = %d, %v; want %d, true", s, n, ok, want)

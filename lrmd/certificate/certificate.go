@@ -32,7 +32,7 @@ const (
 	Stopped  Kind = "stopped"        // the call ID of the operation that stopped or migrated the resource
 	Probed   Kind = "probe-negative" // the probe that found the resource stopped
 	Fenced   Kind = "fenced"         // the fencing operation, if known
-	NeverRan Kind = "never-ran"      // the node has no history for the resource
+	NeverRan Kind = "never-ran"      // no evidence; the node has no history for the resource
 	// LeaseExpired is used in clusters without fencing. It means that the node is lost and
 	// its deadline for stopping its resources has passed.
 	LeaseExpired Kind = "lease-expired"
@@ -105,7 +105,7 @@ func Check(op lrmd.Op) error {
 		return fmt.Errorf("%s refused: no certificate shows that %s is stopped on all other nodes", op.Action, op.Resource)
 	}
 	grounds := []Kind{Stopped, Probed, Fenced, NeverRan, LeaseExpired, Waived}
-	others, state := 0, "run" // how many other nodes may have the resource in the named state
+	others, state := 0, "run" // on how many other nodes the resource may run (or, below, be promoted)
 	if op.Action == "promote" {
 		limit, _ := strconv.Atoi(op.Params["CRM_meta_promoted_max"])
 		grounds, others, state = append(grounds, Unpromoted), max(limit-1, 0), "be promoted"

@@ -17,14 +17,15 @@ import (
 )
 
 // releaseTimeout limits how long a stop action tries to notify the remote node. The stop
-// succeeds even without a reply. Otherwise a dead remote node could never be fenced,
-// because the cluster stops the connection resource before fencing.
+// succeeds even without a reply, because the cluster stops the connection resource before
+// it fences a remote node. If the stop needed a reply, a dead remote node could never be
+// fenced.
 const releaseTimeout = time.Second
 
 // The connections type implements the ocf:pacemaker:remote agent. Only one cluster node at
 // a time, called the holder, may control a remote node. The start action makes the local
-// node the holder, and the monitor action checks the connection. The local controller then
-// opens a session to the remote node.
+// node the holder, after which the local controller opens a session to the remote node.
+// The monitor action checks the connection.
 type connections struct {
 	dialer link.Dialer
 	dir    string // contains one file for each connection that is started on this node
@@ -87,7 +88,7 @@ func resultOf(ctx context.Context, err error) agents.Result {
 	case err == nil:
 		return agents.Result{}
 	case errors.Is(err, link.ErrKey):
-		return agents.Failed(agents.InvalidParam, status, "%v", err) // another node may have the right key
+		return agents.Failed(agents.InvalidParam, status, "%v", err) // another cluster node may have the right key
 	case errors.Is(ctx.Err(), context.Canceled):
 		status = agents.StatusCancelled
 	case ctx.Err() != nil:

@@ -5,7 +5,7 @@ package classes
 
 import (
 	"context"
-	_ "embed" // the metadata
+	_ "embed" // for the embedded agent metadata
 	"maps"
 	"os"
 	"os/exec"

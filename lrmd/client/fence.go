@@ -45,13 +45,13 @@ type Devices struct {
 	Client *Client
 	Clock  clock.Clock
 	Log    *slog.Logger
-	// The Own field runs fence agents in this process, as a fallback. It is used if the
-	// executor does not respond or is too old to run fence agents. (An old executor keeps
-	// running after an upgrade until the node is restarted.) Without this fallback, the
-	// cluster could neither fence nor recover.
+	// The Own field runs fence agents in this process if the executor does not respond or
+	// is too old to run them. (After an upgrade, the old executor keeps running until the
+	// node is restarted.) Without this fallback, the cluster could neither fence nor
+	// recover.
 	//
-	// The agents then have only this process's privileges, which are enough for network
-	// devices.
+	// Agents run this way have only this process's privileges. Those are enough for fence
+	// devices that are reached over the network.
 	Own *fence.Class
 
 	mu           sync.Mutex
@@ -190,9 +190,9 @@ func (d *Devices) await(ctx context.Context) error {
 	}
 }
 
-// The silence method returns how long the executor has been unresponsive, including during
-// recent calls. That way, a fencing operation with several steps waits for the executor
-// only once.
+// The silence method returns how long the executor has been unresponsive. The time carries
+// over from recent calls, so that a fencing operation with several steps waits for the
+// executor only once.
 func (d *Devices) silence(answered bool) time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -54,13 +54,14 @@ type State struct {
 	// is still running.
 	Kernel string
 	queue.Saved
-	// The Running field lists the agent processes that may still be running. A rewrite of
-	// the file does not record which operation each process belongs to. These entries are
-	// therefore removed only by the next rewrite, not when the operation ends.
+	// The Running field lists the agent processes that may still be running. Rewriting the
+	// file loses the link between a process and its operation. A process from before a
+	// rewrite therefore stays listed until the next rewrite, even if its operation has
+	// ended.
 	Running []agents.Process
-	// Gap is set if a line could not be read, unless it was an incomplete last line. The
-	// Strays field then lists every resource in the journal as possibly running, because
-	// the unreadable line may have recorded the start of any of them.
+	// Gap is set if any line other than an incomplete last line is unreadable. That line
+	// may have recorded the start of any resource, so the Strays field then lists every
+	// resource in the journal as possibly running.
 	Gap bool
 }
 
@@ -110,9 +111,9 @@ func Read(r io.Reader) (State, error) {
 		if json.Unmarshal(line, &rec) == nil {
 			st.apply(rec)
 		} else if err == nil {
-			// Treat the unreadable line as a missing record. The exception is a last line
-			// without a newline, which is harmless because the executor died before it
-			// acted on that record.
+			// Treat the unreadable line as a missing record. A last line without a newline
+			// is exempt: the executor died while writing that record, so it never acted on
+			// it.
 			st.skip()
 		}
 		if errors.Is(err, io.EOF) {
@@ -199,8 +200,8 @@ func (j *Journal) Ended(run queue.Run) error { return j.append(record{Run: run, 
 
 var errGap = errors.New("journal: an earlier write failed")
 
-// append adds a record. If the write fails, append empties the file. Otherwise the next
-// executor would mistake the incomplete journal for a complete one. An empty journal is
+// append adds a record. If the write fails, append empties the file, so that the next
+// executor cannot mistake an incomplete journal for a complete one. An empty journal is
 // safe, because it causes all resources to be probed.
 func (j *Journal) append(rec record) error {
 	b, err := json.Marshal(rec)

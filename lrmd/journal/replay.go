@@ -76,8 +76,8 @@ func (r *replay) apply(rec record) {
 	}
 }
 
-// skip handles an unreadable line. That line may have used the next call ID, so the ID is
-// skipped to keep it from being assigned twice.
+// skip handles an unreadable line. The line may have assigned a call ID, so the counter is
+// advanced by one to keep that ID from being reused.
 func (r *replay) skip() {
 	r.gap = true
 	if r.lastCall < math.MaxInt {

@@ -65,9 +65,9 @@ type Dialer struct {
 	Connect func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// Ask sends a request to a remote node. If the remote node does not respond, Ask retries
-// until ctx is done. If the remote node refuses connections, Ask gives up after
-// [RestartGrace], except that it keeps retrying a [Claim] request.
+// Ask sends a request to a remote node and retries until the node responds or ctx is done.
+// If the node refuses connections, Ask gives up after [RestartGrace]. That limit does not
+// apply to a [Claim] request.
 func (d Dialer) Ask(ctx context.Context, t Target, v Verb) error {
 	conn, err := d.askWithRetry(ctx, t, v)
 	if err == nil {

@@ -260,9 +260,9 @@ func (c *Core) find(k Key) *entry {
 	return nil
 }
 
-// cancel cancels e immediately or, if e is running, when the run ends. In both cases it
-// removes e from the saved state immediately. Otherwise, if the executor crashed before
-// the run ended, the next executor would resume a canceled monitor.
+// cancel cancels e. If e is running, the agent is killed and the cancellation completes
+// when the run ends. Either way, e is removed from the saved state at once, so that a
+// crash cannot make the next executor resume a canceled monitor.
 func (c *Core) cancel(now time.Duration, e *entry) {
 	c.emit(Save{Change{Dropped: true, CallID: e.call}})
 	if e.recurs() {
@@ -291,8 +291,8 @@ func (c *Core) cancel(now time.Duration, e *entry) {
 	c.drop(e)
 }
 
-// cancelled returns the final result of a canceled call. The remaining fields are taken
-// from r.
+// The "cancelled" function returns a copy of r, turned into the final result of a canceled
+// call.
 func cancelled(op lrmd.Op, call int, r lrmd.Result) lrmd.Result {
 	r.Op, r.CallID = op, call
 	r.Status, r.ExitCode = lrmd.StatusCancelled, 0
@@ -390,8 +390,8 @@ func (c *Core) Next() (at time.Duration, ok bool) {
 	return c.timers[0].due, true
 }
 
-// Finished handles the end of a run. It adds the operation, the call ID and the queuing
-// time to the result. An unknown run is ignored.
+// Finished handles the end of a run. It fills in the Op, CallID and Queued fields of res.
+// An unknown run is ignored.
 func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	e := c.running[run]
 	if e == nil {

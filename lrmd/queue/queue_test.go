@@ -16,10 +16,10 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// TestQueue runs the scenarios in testdata/scripts. The commands are new, submit RESOURCE
-// ACTION, finish RUN, cancel RESOURCE ACTION, forget RESOURCE, tick, state, snapshot and
-// restart. Any command can set the time with at=TIME.
-func TestQueue(t *testing.T) {
+// TestScriptedQueueScenarios runs the scripts in testdata/scripts. The commands are new,
+// submit RESOURCE ACTION, finish RUN, cancel RESOURCE ACTION, forget RESOURCE, tick,
+// state, snapshot and restart. Any command can set the time with at=TIME.
+func TestScriptedQueueScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		s := &script{core: New(Config{MaxOnce: 2, MaxRecurring: 2, MaxOps: 100})}
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

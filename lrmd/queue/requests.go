@@ -9,8 +9,8 @@ import "github.com/quorate/quorate/lrmd"
 // because a retry arrives within the few seconds that it takes to reconnect.
 const maxEnded = 4096
 
-// A request identifies one request from the controller by its transition key. It also
-// includes the operation, in case two requests have the same transition key.
+// A request identifies one Execute call from the controller. It holds the transition key
+// and, because transition keys may not be unique, the operation's [Key].
 type request struct {
 	key      Key
 	userData string

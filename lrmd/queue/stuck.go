@@ -74,8 +74,8 @@ func (c *Core) expire(now time.Duration, e *entry) {
 	})
 }
 
-// Unsettled returns the resources that an agent left over from the previous executor may
-// still change.
+// Unsettled returns the resources that may still be changed by agents that the previous
+// executor left running.
 func (s Saved) Unsettled() []string {
 	names := slices.Clone(s.Strays)
 	for _, p := range s.Once {

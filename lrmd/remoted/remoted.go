@@ -118,8 +118,8 @@ func (m *machine) take(s link.Service, stream net.Conn) {
 }
 
 // The forget method deletes the operation history, so that all resources are probed when a
-// cluster node next attaches. An administrator may start or stop resources in the
-// meantime.
+// cluster node next attaches. The probes are needed because an administrator may start or
+// stop resources before then.
 //
 // The executor still remembers which resources may be running, so that a fenced node is
 // not unfenced too early.

@@ -118,7 +118,7 @@ func (g *Guard) saveLocked() error {
 }
 
 // Watch starts monitoring the SBD disks configured in v, if any. It blocks until resources
-// may run, and periodically tells the callback why it is still waiting.
+// may run. While it blocks, it periodically passes the reason to the callback.
 //
 // The returned function stops the monitoring. The watchdog then stays armed, unless the
 // controller has left the cluster.
@@ -154,9 +154,8 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 	return stop, nil
 }
 
-// The prepare method creates the SBD watcher. After an executor restart, the cluster may
-// still rely on the previous watcher's settings. In that case, the saved settings are used
-// instead of the current ones.
+// The prepare method creates the SBD watcher. After an executor restart, it uses the saved
+// settings instead of those in v if the cluster still relies on the previous watcher.
 func (g *Guard) prepare(v sbd.Variables) (sbd.Settings, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

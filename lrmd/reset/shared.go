@@ -14,8 +14,8 @@ const (
 	byDisks
 )
 
-// A claim is one user's watchdog deadline. The machine must be reset at that deadline
-// unless the user renews it. The zero value has no deadline.
+// A claim is the deadline of one of the watchdog's two users. The machine must be reset at
+// that deadline unless the user renews the claim. The zero value has no deadline.
 type claim struct{ timeout, deadline time.Duration }
 
 type claims [2]claim
@@ -24,8 +24,9 @@ type claims [2]claim
 // It also reports whether feeding is allowed now. Feeding is not allowed if it would delay
 // the reset past a deadline.
 //
-// The controller and the SBD watcher renew their deadlines at different times. If both are
-// active, the device therefore gets the shorter of their timeouts minus one second.
+// If both the controller and the SBD watcher have a claim, the device gets one second less
+// than the shorter timeout. That margin is needed because the two renew their claims at
+// different times.
 func (c claims) feeding(now time.Duration) (time.Duration, bool) {
 	a, b := c[byQuorum].timeout, c[byDisks].timeout
 	timeout := max(a, b)

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/agents/exec"
 )
 
-// fencingMark is an environment entry that marks a fence agent as fencing a node for the
-// controller. Fence agents that run a resource operation do not have it.
+// fencingMark is an environment entry for fence agents that run on behalf of the
+// controller. It tells them apart from fence agents that run a resource operation.
 const fencingMark = "QUORATE_FENCING=1"
 
 // FenceEnv returns the environment entries for a fence agent that runs for the

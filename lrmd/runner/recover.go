@@ -27,7 +27,7 @@ func kernelBoot() string {
 }
 
 // The mark method returns the environment entry that tags an executor's child processes.
-// The argument is that executor's boot ID.
+// The argument identifies the executor process (see Boot in [lrmd.Snapshot]).
 func (e *Executor) mark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 
 // killLeftOvers kills the agents that a crashed executor left running, including agents

@@ -230,8 +230,8 @@ func (e *Executor) state() journal.State {
 }
 
 // The saved method is called after each write to the journal. It rewrites the journal if
-// the write failed or the file is large. The executor continues even without a journal,
-// because running an operation unrecorded is better than not running it.
+// the write failed or the file is large. The executor keeps working even if the journal
+// cannot be written, because an unrecorded operation is better than a refused one.
 func (e *Executor) saved(err error) {
 	if err != nil || e.journal.Grown() {
 		e.rewrite()

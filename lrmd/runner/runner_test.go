@@ -54,7 +54,7 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-func TestIntervalStartsWhenPreviousRunEnds(t *testing.T) {
+func TestMonitorIntervalIsMeasuredFromEndOfPreviousRun(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		d := conformance.NewDouble()
@@ -186,9 +186,9 @@ func TestCleanShutdownEndsOperationsAndClearsHistory(t *testing.T) {
 	})
 }
 
-// The hanging script is a test agent that hangs in every action except monitor. It first
-// writes three PIDs to a FIFO: its own, its child's, and the PID of a service in a
-// separate session.
+// The "hanging" constant is the script of a test agent that hangs in every action except
+// monitor. Before it hangs, it writes three PIDs to a FIFO: its own, its child's, and that
+// of a service that it starts in a separate session.
 const hanging = `#!/bin/sh
 [ "$1" = monitor ] && exit 0
 trap '' TERM

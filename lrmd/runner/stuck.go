@@ -17,7 +17,7 @@ const stuckPoll = time.Second
 
 // A stuckAgent is a process group that survived SIGKILL.
 type stuckAgent struct {
-	process agents.Process // zero if unknown, in which case the agent never counts as exited
+	process agents.Process // zero if unknown; the agent then never counts as exited
 	blocks  []string       // names of the blocked resources
 }
 

@@ -98,8 +98,8 @@ func (s *service) Feed(_ context.Context, req *lrmdv1.FeedRequest) (*lrmdv1.Feed
 }
 
 // Vouch passes the controller's report on the node's health to the SBD disk watcher. If
-// the controller has already canceled the call, the report is stale and the node does not
-// count as healthy.
+// the controller has already canceled the call, the report is stale, so the node is
+// reported as not healthy.
 func (s *service) Vouch(ctx context.Context, req *lrmdv1.VouchRequest) (*lrmdv1.VouchResponse, error) {
 	if s.power.Vouch == nil {
 		return &lrmdv1.VouchResponse{}, nil

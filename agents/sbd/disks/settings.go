@@ -32,8 +32,8 @@ func variables(node paths.Tree, files ...string) (sbd.Variables, error) {
 	return nil, nil
 }
 
-// Configured returns the settings that a node uses to send messages. If devices is empty,
-// it uses the devices that lrmd or sbd monitors on the node.
+// Configured returns the settings with which a node sends SBD messages. If the devices
+// argument is empty, the settings list the disks that lrmd or sbd watches on the node.
 func Configured(node paths.Tree, devices []string) (sbd.Settings, error) {
 	v, err := Ours(node)
 	if err == nil && len(v.Devices()) == 0 {
