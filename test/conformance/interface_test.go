@@ -35,9 +35,9 @@ func TestXMLOutputMatchesAPISchema(t *testing.T) {
 	for i, file := range files {
 		s := newSubject(t, file, i)
 		for k := range optionSets {
-			// Some option sets produce output that cannot be validated. The schema does
-			// not allow fail counts in the revised cluster status, or attributes that are
-			// set during the transition.
+			// Skip the output that cannot be validated. The schema allows neither fail
+			// counts in the revised cluster status nor attributes that are set during the
+			// transition.
 			set := &optionSets[k]
 			line := set.args(s)
 			if !strings.HasPrefix(set.name, "xml") || k%3 != i%3 || set.name == "xml all" || set.name == "xml op fails" {
@@ -63,7 +63,7 @@ func TestXMLOutputMatchesAPISchema(t *testing.T) {
 			args = append(args, path)
 		}
 	}
-	text, _ := exec.Command("xmllint", args...).CombinedOutput() //nolint:gosec // a test
+	text, _ := exec.Command("xmllint", args...).CombinedOutput() //nolint:gosec // the test itself builds the arguments
 	good := 0
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)

@@ -275,9 +275,10 @@ func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
 	return sameAnswer
 }
 
-// The comparable function removes the side effects of Pacemaker's crm_simulate from a
-// saved CIB. That program adds attributes to failed operations and creates resources for
-// guest nodes. It also gives injected attributes the same ID on different nodes.
+// The comparable function removes from a saved CIB the details that are peculiar to
+// Pacemaker's crm_simulate. That program adds XML attributes to failed operations and
+// creates resources for guest nodes. It also reuses the ID of an injected node attribute
+// on different nodes.
 func comparable(text string) string {
 	root, err := document.Parse([]byte(text))
 	if err != nil || root.Tag != "cib" {
@@ -373,8 +374,8 @@ var (
 
 func maskRequest(s string) string { return requestPattern.ReplaceAllString(s, `request=""`) }
 
-// A timestamp counts as produced by the current run if it is at most this far from the
-// start of the run.
+// This is the maximum distance between a timestamp and the start of a run for the
+// timestamp to be attributed to that run.
 const recent = 10 * time.Minute
 
 // maskTimes replaces the timestamps that this run produced with "NOW".

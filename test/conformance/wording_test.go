@@ -85,7 +85,7 @@ const (
 	wrongOrder = `<constraints><rsc_order id="x" first="d" first-action="break" then="d"/></constraints>`
 )
 
-func TestIntentionalWordingDifferences(t *testing.T) {
+func TestToolsPrintIntentionallyRewordedMessages(t *testing.T) {
 	tools := slices.Concat(quick.Tools(), simulate.Tools())
 	tests := 0
 	for _, w := range wordings {

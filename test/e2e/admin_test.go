@@ -20,9 +20,8 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	client := c.Fetch(floating)
 	defer client.Stop()
 
-	// Putting the node in standby moves the group away. Bringing the node back online does
-	// not move the group back, because that node scores no higher than the group's new
-	// node.
+	// Putting the node in standby moves the group away. When the node comes back online,
+	// the group stays where it is, because the original node has no higher score.
 	c.run(one, "crm_standby", "-v", "on", "-N", first.Name)
 	second := c.awaitMove(first, settleTimeout)
 	c.awaitStatus(one, settleTimeout, "the group is started on "+second.Name, webRuns(second))
@@ -38,9 +37,9 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	c.staysOn(second, 2*time.Second)
 
-	// The group's stickiness is the sum of its three members' stickiness. So the group
-	// stays if another node's location score only equals one member's stickiness. A much
-	// larger score moves the group.
+	// The group's stickiness is the sum over its three members. A location score equal to
+	// the stickiness of one member is therefore too low to move the group. A much higher
+	// score does move it.
 	c.locate(one, first, 50)
 	c.staysOn(second, 2*time.Second)
 	c.locate(one, first, 1000)

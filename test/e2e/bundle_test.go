@@ -57,7 +57,7 @@ func (c *cluster) injectBundleFailures(engine string) {
 		}
 		return ids
 	}
-	const ofHost = -1 // stands for the number of replicas on the host
+	const ofHost = -1 // means that all containers on the host must be recreated
 	first := "shop-" + engine + "-0"
 	for _, row := range []struct {
 		line, failure string

@@ -81,8 +81,8 @@ func (c *cluster) configureNode(n *lab.Node, conf string) {
 	}
 }
 
-// finish fails the test if a resource was ever seen active on two nodes. If the test has
-// failed, finish saves the nodes' logs.
+// finish fails the test if a resource was ever seen active on two nodes. It also saves the
+// nodes' logs if the test has failed for any reason.
 func (c *cluster) finish() {
 	if c.witness != nil {
 		c.witness.Stop()
@@ -170,8 +170,9 @@ func (c *cluster) boot(nodes ...*lab.Node) {
 	c.start(nodes...)
 }
 
-// awaitOnline waits until each of the nodes has quorum, knows a DC and sees exactly these nodes online. It returns
-// the time that this took.
+// awaitOnline waits until each of the given nodes has quorum and knows a DC. Each must
+// also report that the given nodes, and no others, are online. awaitOnline returns how
+// long it waited.
 func (c *cluster) awaitOnline(nodes ...*lab.Node) time.Duration {
 	c.t.Helper()
 	want := names(nodes)

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A daemonName names a daemon to kill. keepsGoing is set if the node's resources must keep running, without a
-// restart, when the daemon dies.
+// A daemonName identifies a daemon to kill. Its keepsGoing field is true if the node's
+// resources must run without interruption when that daemon dies.
 type daemonName struct {
 	name       string
 	keepsGoing bool

@@ -148,9 +148,9 @@ func (c *cluster) recovers(active *lab.Node, what string) {
 	c.run(active, "crm_resource", "-C", "-r", "webserver")
 }
 
-// The recovery function reads two durations from a controller's journal. The first runs
-// from the web server's failed monitor until its restart is complete. The second is how
-// much of that time the agent used.
+// The recovery function reads two durations from a controller's journal. The first is the
+// time from the web server's failed monitor to the end of its restart. The second is the
+// part of that time that was spent in the resource agent.
 func recovery(journal string) (took, agents time.Duration, err error) {
 	var noticed float64
 	for _, m := range serverResult.FindAllStringSubmatch(journal, -1) {

@@ -69,9 +69,9 @@ func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 }
 
 // slowAgents returns the extra failover time to allow on a busy machine. It measures how
-// much longer than usual the web group's agents took to start, and triples that time. One
-// third covers the start itself. The rest covers the wait before the start, which gives a
-// disconnected node time to stop its resources.
+// much longer than usual the web group's agents took to start, and returns three times
+// that delay. One delay is for the start itself. The other two are for the wait before the
+// start, during which a disconnected node stops its resources.
 func (c *cluster) slowAgents(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond
@@ -91,8 +91,8 @@ func (c *cluster) slowAgents(n *lab.Node) time.Duration {
 
 var startTime = regexp.MustCompile(` exec-time="(\d+)"`)
 
-// The takeover method waits until another node has taken over the web page from the given
-// node. It returns the outage.
+// The takeover method waits until the client gets the web page from a node other than the
+// given one. It returns the outage that the client saw.
 func (c *cluster) takeover(client *lab.Client, from *lab.Node) lab.Outage {
 	c.t.Helper()
 	var outage lab.Outage
@@ -131,8 +131,9 @@ func TestWebGroupFailsOverWithQuorateAgents(t *testing.T) {
 	c.awaitMove(to, settleTimeout)
 }
 
-// The place method moves the web group either to the DC or to another node, as requested.
-// It then removes the constraint that the move created.
+// The place method makes the web group run on the DC if onDC is true, and on a different
+// node if onDC is false. If it has to move the group, it removes the resulting constraint
+// afterwards.
 func (c *cluster) place(active *lab.Node, onDC bool) *lab.Node {
 	c.t.Helper()
 	dc := c.dc()

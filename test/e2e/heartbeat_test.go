@@ -181,9 +181,9 @@ func TestHeartbeatAcceptanceTests(t *testing.T) {
 		p.settleWithPings()
 	})
 
-	// The next step causes an expected split brain, because the cluster has no fencing. So
-	// check now that no resource has run on two nodes, and restart that monitoring
-	// afterwards.
+	// The next step causes a split brain, which is expected because the cluster has no
+	// fencing. So check now that no resource has run on two nodes. The witness is
+	// restarted after the split brain.
 	if twice := p.witness.Doubles(); len(twice) > 0 {
 		t.Errorf("these resources were active on more than one node: %v", twice)
 	}
@@ -211,7 +211,7 @@ func (p pair) settleWithPings() {
 	p.run(p.one, "crm_resource", "--wait")
 }
 
-func TestHeartbeatWithoutFailback(t *testing.T) {
+func TestHeartbeatServicesStayPutWhenFailbackIsOff(t *testing.T) {
 	longHeartbeatRun(t)
 	p := heartbeatPair(t, "udpport 1694\ndeadtime 4\nauto_failback off")
 	p.settleWithPings()
@@ -219,15 +219,15 @@ func TestHeartbeatWithoutFailback(t *testing.T) {
 	p.outage("1c start again, failback off", p.two, p.settleWithPings)
 	p.awaitText(p.one, "cl_status rscstatus", "none")
 	p.outage("hb_standby", p.one, func() { p.run(p.two, "hb_standby") })
-	p.pullPublicCable() // a node that gave up its services with hb_standby can still take them over
+	p.pullPublicCable() // a node that ran hb_standby must still be able to take the services back
 	p.check(p.one.Heal())
 
 	p.run(p.one, "sed", "-i", "s/flag::blue/flag::green/", "/etc/ha.d/haresources")
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
 	p.awaitText(p.two, "crm_resource -r flag-green --locate", "is running on")
 
-	// Apply the configuration files on a stopped node. They must take precedence over the
-	// CIB of the other node, which kept running.
+	// Apply new configuration files on a node while its daemons are stopped. The files
+	// must take precedence over the CIB of the node that kept running.
 	p.service("heartbeat", "stop", p.one)
 	p.run(p.one, "sed", "-i", "s/flag::green/flag::red/", "/etc/ha.d/haresources")
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")

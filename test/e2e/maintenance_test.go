@@ -26,9 +26,9 @@ const maintained = `<resources>
 <primitive id="byhand" class="ocf" provider="quorate" type="Dummy"/>
 </resources>`
 
-// TestAllResourcesAreProbedAfterMaintenanceRestart restarts all daemons on all nodes while resources are running. One
+// TestAllResourcesAreProbedAfterRestartInMaintenanceMode restarts all daemons on all nodes while resources are running. One
 // resource is stopped manually while the daemons are down.
-func TestAllResourcesAreProbedAfterMaintenanceRestart(t *testing.T) {
+func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 	b := startBare(t)
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
@@ -83,8 +83,8 @@ func TestAllResourcesAreProbedAfterMaintenanceRestart(t *testing.T) {
 	})
 	untouched()
 
-	// Now restart only an executor. It loses its state in that case too, so its resources
-	// must be probed again.
+	// Now restart only the executor on each node. The executor loses its state again, so
+	// the node's resources must be probed once more.
 	untouched = b.watchActions("start", "stop", "demote", "promote")
 	for _, n := range b.Nodes() {
 		from := len(n.Log())
@@ -145,7 +145,8 @@ func TestRestartedControllerProbesResourcesInMaintenanceMode(t *testing.T) {
 	b.awaitOnline(b.Nodes()...)
 }
 
-// stateOf returns a Dummy resource's state files. There is one for each node on which the resource is running.
+// stateOf returns a Dummy resource's state files. Each node that runs the resource has one
+// such file.
 func (b *bareCluster) stateOf(rsc string) []string {
 	files, _ := filepath.Glob(filepath.Join(b.Dir, "*", "run/resource-agents", "*"+rsc+"*"))
 	return files

@@ -73,7 +73,8 @@ func (c *cluster) typeStep(n *lab.Node, user, line string) error {
 	return r.Err()
 }
 
-// annotations returns the remaining text of each shell comment that starts with the given words.
+// annotations finds the shell comments that start with the given words. For each of them,
+// it returns the text after those words.
 func annotations(text, words string) []string {
 	var list []string
 	for line := range strings.Lines(text) {

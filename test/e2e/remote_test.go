@@ -49,7 +49,7 @@ func (c *cluster) crmConfigure(n *lab.Node, text string) {
 	}
 }
 
-func TestRemoteNodeConnectionMoveAndFailover(t *testing.T) {
+func TestRemoteConnectionCanMoveAndFailOver(t *testing.T) {
 	c := startedCluster(t, 2, "two_node: 1")
 	one, far := c.Node(1), c.Node(3)
 	if err := far.Boot(t.Context()); err != nil {
@@ -143,7 +143,7 @@ func needLongRemoteTests(t *testing.T) {
 }
 
 // All the remote daemons run on one machine, each with its own root directory and key.
-func TestFiftyRemoteNodes(t *testing.T) {
+func TestFiftyRemoteNodesSurviveLossOfClusterNode(t *testing.T) {
 	needLongRemoteTests(t)
 	const count = 50
 	c := startedCluster(t, 2, "two_node: 1")

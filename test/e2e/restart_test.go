@@ -59,7 +59,7 @@ func TestDatabaseStaysPromotedWhileAllDaemonsRestart(t *testing.T) {
 	began := time.Now()
 	c.systemctl("stop", c.members()...)
 	for _, n := range c.members() {
-		c.run(n, "rm", "-f", "/run/lab-plain") // the service runs on one of the nodes
+		c.run(n, "rm", "-f", "/run/lab-plain") // stop the service on whichever node runs it
 	}
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)

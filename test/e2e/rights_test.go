@@ -72,7 +72,7 @@ func TestDaemonsWorkWithoutRoot(t *testing.T) {
 		if out := c.run(n, "journalctl", "-q", "-u", "quorate-messagingd", "-p", "warning"); out != "" {
 			t.Errorf("%s: messagingd logged warnings:\n%s", n.Name, out)
 		}
-		c.run(n, "mv", log, log+".1") // as logrotate does
+		c.run(n, "mv", log, log+".1") // rename the log file, as logrotate does
 	}
 	one, two := c.members()[0], c.members()[1]
 	c.run(one, "corosync-cfgtool", "-L")
@@ -129,7 +129,8 @@ func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	for _, n := range c.members() {
-		// Make the device accessible to all users, as a network device would be.
+		// Let all users access the lab's fence device. A real device on the network would
+		// need no root privileges either.
 		if err := n.WriteFile("/etc/systemd/system/quorate-crmd.service.d/lab.conf", 0o644, "[Service]\nReadWritePaths=/run/lab\n"); err != nil {
 			t.Fatal(err)
 		}

@@ -46,8 +46,8 @@ func (p safePair) holds(n *lab.Node) {
 }
 
 // This helper moves the web group to a node, makes the web server's stop action hang, and
-// injects a fault. Only a watchdog reset can then keep the service from running on both
-// nodes.
+// injects a fault. The node then cannot stop the service, so its watchdog must reset it
+// before the other node takes over.
 func (p safePair) loses(n *lab.Node, what string, fault func(*lab.Node)) {
 	p.t.Helper()
 	p.holds(n)
@@ -71,7 +71,7 @@ func stall(n *lab.Node) { n.Signal("messagingd", syscall.SIGSTOP) }
 
 // The quorum disk is a file. Each node accesses it through its own bindfs mount, which the test can suspend to
 // simulate a hung NFS mount.
-func TestSafeModeWithAQuorumFile(t *testing.T) {
+func TestSafeModeFailsOverWithQuorumFile(t *testing.T) {
 	needSBDPackages(t)
 	p := newSafePair(t, "truncate -s 2M /run/lab/witness && mkdir -p /srv/server && { [ -e /dev/fuse ] || mknod /dev/fuse c 10 229; } && bindfs /run/lab /srv/server",
 		"device {", "model: disk", "votes: 1", "disk {", "path: /srv/server/witness", "}", "}")
@@ -102,7 +102,7 @@ func TestSafeModeWithAQuorumFile(t *testing.T) {
 	lab.For(t, 15*time.Second, "neither partition starts the service", p.notHeld(addressThing))
 }
 
-func TestSafeModeWithTieBreakerAndPingNode(t *testing.T) {
+func TestSafeModeFailsOverWithTieBreakerAndPingNode(t *testing.T) {
 	p := newSafePair(t, "true", "auto_tie_breaker: 1", "auto_tie_breaker_node: 1")
 	one, two, router := p.Node(1), p.Node(2), p.Node(3)
 	page, err := os.ReadFile("../../docs/operations/two-nodes.md")
@@ -128,7 +128,7 @@ func TestSafeModeWithTieBreakerAndPingNode(t *testing.T) {
 	p.awaitWebOn(two)
 }
 
-func TestSafeModeWithAnArbitrationServer(t *testing.T) {
+func TestSafeModeFailsOverWithArbitrationServer(t *testing.T) {
 	requireWatchdogTests(t)
 	p := safePair{newCluster(t, 2), "true"}
 	for _, n := range p.members() {

@@ -58,8 +58,8 @@ func (c sbdCluster) powerOn(n *lab.Node) {
 	c.run(n, "systemctl", "daemon-reload")
 }
 
-// The hang method suspends messagingd on the node that runs the web group. The group can
-// then move only after a reset of that node. The method waits for the reset and the
+// The hang method suspends messagingd on the node that runs the web group. That node must
+// then be reset before the group can move. The method waits for the reset and the
 // failover, and returns the node that was reset.
 func (c *cluster) hang(what string) *lab.Node {
 	c.t.Helper()
@@ -212,7 +212,7 @@ func needSBDPackages(t *testing.T) {
 	}
 }
 
-// A frozen file system simulates a disk that has lost all its paths. In both cases, a
+// A frozen file system simulates a disk that has lost all its paths. As on such a disk, a
 // write blocks and cannot be interrupted.
 func TestSBDFencesDespiteOneHungDisk(t *testing.T) {
 	requireWatchdogTests(t)

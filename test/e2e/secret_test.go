@@ -4,7 +4,7 @@
 package e2e
 
 import (
-	"crypto/md5" //nolint:gosec // the format of cibsecret
+	"crypto/md5" //nolint:gosec // cibsecret uses MD5 checksums
 	"encoding/hex"
 	"errors"
 	"os"
@@ -28,7 +28,7 @@ esac
 // The configuration has lrm:// in place of the password, which is stored in a file on each node.
 func TestFencingUsesTheStoredPassword(t *testing.T) {
 	b := startBare(t)
-	sum := md5.Sum([]byte("geheim")) //nolint:gosec // the format of cibsecret
+	sum := md5.Sum([]byte("geheim")) //nolint:gosec // cibsecret uses MD5 checksums
 	for _, n := range b.Nodes() {
 		for path, f := range map[string]struct {
 			text string

@@ -243,8 +243,8 @@ func (p typist) loseTheServer() {
 	p.enter("op monitor interval=1s timeout=20s", "changes pending")
 	p.enter("c", `\+ primitive webserver lsb:httpd op monitor`)
 	lab.Until(p.t, settleTimeout, "the restart", func() error { return p.try(n, "/etc/init.d/httpd", "status").Err() })
-	// Give the PID file to the other init script. The httpd service then appears stopped,
-	// but its port stays in use.
+	// Rename the PID file so that it belongs to the "squatter" init script. The httpd
+	// service then appears stopped, but its port stays in use.
 	p.run(n, "mv", "/run/httpd.pid", "/run/squatter.pid")
 	p.runOn("node2", "webip", "webserver")
 	p.enter("status", "Failed Resource Actions", "webserver.start.* on node1")

@@ -13,7 +13,7 @@ import (
 )
 
 // With two_node: 1, the surviving node keeps quorum and takes over.
-func TestTwoNodeOptionLetsSurvivorKeepQuorum(t *testing.T) {
+func TestSurvivorKeepsQuorumInTwoNodeMode(t *testing.T) {
 	c := startedCluster(t, 2, "two_node: 1")
 	active := c.startWeb(noFencing)
 	if out := c.run(active, "corosync-quorumtool", "-s"); !strings.Contains(out, "2Node") || !strings.Contains(out, "WaitForAll") {

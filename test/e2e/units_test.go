@@ -14,7 +14,7 @@ import (
 
 // The customary service names pacemaker and corosync control the Quorate daemons, and systemctl waits for the
 // daemons.
-func TestPacemakerAndCorosyncUnitNamesControlDaemons(t *testing.T) {
+func TestDaemonsCanBeControlledByPacemakerAndCorosyncUnitNames(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	c.run(active, "systemctl", "stop", "pacemaker")
@@ -98,9 +98,9 @@ func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 	c.awaitOnline(c.members()...)
 }
 
-// The test kills the DC's scheduler during shutdown. systemd does not restart a daemon
-// while the controller is stopping, so the DC must hand over its role. Otherwise no node
-// could schedule the shutdown.
+// The test kills the DC's scheduler during shutdown. systemd does not restart the
+// scheduler while the controller is stopping. The DC must therefore hand over its role, or
+// no node could schedule the shutdown.
 func TestShutdownCompletesAfterSchedulerCrash(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.other(), noFencing)

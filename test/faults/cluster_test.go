@@ -21,8 +21,9 @@ import (
 )
 
 const (
-	// The tests express the duration of a fault as a multiple of this constant. It is an
-	// upper bound on the token timeout, which defaults to 900 ms for three nodes.
+	// This constant is an upper bound on the token timeout, which defaults to 900 ms for
+	// three nodes. The tests express the duration of a fault as a multiple of this
+	// constant.
 	token = 1125 * time.Millisecond
 	// formLimit is the time that connected nodes may take to form a ring on a busy
 	// machine.

@@ -106,8 +106,8 @@ func TestN12ClusterSurvivesImpostorNode(t *testing.T) {
 			x.start()
 			<-time.After(5 * time.Second)
 			// The node and its copy have the same identity and key, so their peers cannot
-			// tell them apart. The other nodes must be unaffected, and the original node
-			// must recover when the copy stops.
+			// tell them apart. Those peers must keep working, and the original node must
+			// recover when the copy stops.
 			c.quorateThroughout(began, c.others(n)...)
 			x.powerOff()
 			t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))
@@ -207,7 +207,7 @@ func TestN16RandomDatagramsAreIgnored(t *testing.T) {
 					return err
 				}
 				for range 50 {
-					_, _ = conn.Write(make([]byte, 65000)) // the closed ports cause errors
+					_, _ = conn.Write(make([]byte, 65000)) // writes to a closed port fail, as expected
 				}
 				_ = conn.Close()
 			}
@@ -228,7 +228,7 @@ func TestN17RingSurvivesPacketFlood(t *testing.T) {
 				before := n.resident()
 				garbage := make([]byte, size)
 				_, _ = rand.Read(garbage)
-				f := frameTo(n, 1, garbage) // with a member's source address
+				f := frameTo(n, 1, garbage) // use a member's address as the source
 				began, sent := time.Now(), 0
 				for time.Since(began) < 10*time.Second {
 					if c.hub.Deliver(n.ports[0], f) == nil {

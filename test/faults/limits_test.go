@@ -89,7 +89,7 @@ func TestT5DaemonToleratesHighCPULoad(t *testing.T) {
 	onRequest(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
-	n.limit(cpu, "cpu.shares", "1024") // skips the test if the loops would slow down all nodes
+	n.limit(cpu, "cpu.shares", "1024") // skip the test unless the cgroup can confine the busy loops to this node
 	loops := exec.Command("/bin/sh", "-c", `echo $$ >"$0"; i=0; while [ $((i+=1)) -le 200 ]; do while :; do :; done & done; wait`, filepath.Join(n.group(cpu), "cgroup.procs"))
 	loops.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	must(t, loops.Start())
@@ -204,7 +204,7 @@ func TestT10SlowClientsDoNotBlockOtherClients(t *testing.T) {
 			must(t, err)
 		}
 		sender := c.join(c.node(2), "group7")
-		for range 2000 { // ten members on node1 do not read
+		for range 2000 { // ten members of this group, all on node1, never read these messages
 			must(t, sender.Multicast(t.Context(), make([]byte, 8<<10)))
 		}
 		c.progress(formLimit, c.nodes...)

@@ -74,9 +74,9 @@ func TestN1ClusterRecoversFromEveryPartitionLayout(t *testing.T) {
 	}
 }
 
-// The clique method returns an error unless each node is on a stable ring whose members
-// can all reach each other. The [rest] constant defines how long a ring must last to count
-// as stable.
+// The clique method checks that each node is on a stable ring, and that all members of
+// each ring can reach each other. It returns an error otherwise. A ring is stable once it
+// has lasted for the duration [rest].
 func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Duration) error {
 	for _, n := range nodes {
 		v := n.rec.View()
@@ -95,8 +95,8 @@ func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Dur
 	return nil
 }
 
-// A ring must last this long to count as stable. The time includes the 3 s that a joining
-// node waits before it displaces a member.
+// A ring must last this long to count as stable. A joining node waits 3 s before it
+// displaces a member, so this duration has to be longer than that.
 const rest = 3*time.Second + 2*token
 
 // oneWay blocks the traffic between the given pairs of nodes, in one direction each. It

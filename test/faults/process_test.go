@@ -67,9 +67,9 @@ func TestP1KilledDaemonRejoins(t *testing.T) {
 }
 
 // checkAfterPause checks the cluster after node n was paused. The "began" argument is the
-// start of the pause, and "share" is the pause divided by the token timeout. If the pause
-// was shorter than the timeout, all nodes must have stayed in the ring. After a longer
-// pause, only node n is allowed to have left.
+// start of the pause. The "share" argument is the length of the pause as a multiple of the
+// token timeout. After a pause shorter than the timeout, no node may have left the ring.
+// After any pause, all nodes except n must have kept quorum.
 func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 	c.t.Helper()
 	c.t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))

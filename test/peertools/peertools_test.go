@@ -116,7 +116,8 @@ func (s stack) run(t *testing.T, table []step) []string {
 			if members > 0 && !strings.Contains(out.Stdout, fmt.Sprintf("Nodes:            %d", members)) || members == 0 && out.Code != 1 {
 				return errors.New(out.String())
 			}
-			// The links to stopped nodes may stay up a little longer.
+			// A link to a stopped node can briefly remain connected, so check the links
+			// too.
 			out = first.Exec(ctx, "corosync-cfgtool", "-s")
 			if members > 0 && strings.Count(out.Stdout, ":\tconnected\n") != members-1 {
 				return errors.New(out.String())
@@ -157,7 +158,7 @@ var volatile = []struct{ re, with string }{
 	{`(?m)^Ring ID: .*`, "Ring ID: SOME"},
 	{`(?m)^(Waiting for: |runtime\.votequorum\.waiting_for ).*\n`, ""}, // only our tool prints this
 	{`mtu: [0-9]+`, "mtu: SOME"},
-	{`[A-Z][a-z]{2} +[0-9]+ [0-9:]{5} `, "TIME "}, // in ls output
+	{`[A-Z][a-z]{2} +[0-9]+ [0-9:]{5} `, "TIME "}, // timestamps in the output of ls
 }
 
 func normal(r lab.Result) string {

@@ -78,8 +78,9 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 			if root == nil {
 				t.Fatalf("no CIB was loaded: %v", notes)
 			}
-			// If there is a change log, it is replayed on top of the backup. The result
-			// must then be the latest configuration too.
+			// Loading from the backup normally gives an older configuration. But if the
+			// release has a change log, the log is replayed on top of the backup, and the
+			// result must be the latest configuration.
 			complete := len(notes) == 0 || hasLogs(t)
 			if got := document.Child(root, "configuration"); complete && !document.Equal(got, want) {
 				t.Errorf("loaded configuration:\n%s\nwant the one that the release reported:\n%s", document.Format(got), document.Format(want))

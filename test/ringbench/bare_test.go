@@ -64,7 +64,7 @@ type box struct {
 	cmd    *exec.Cmd
 	stdin  io.Closer
 	stderr *bytes.Buffer
-	pid    int // PID of the first process inside
+	pid    int // PID of the first process in the namespaces
 }
 
 // bareInit is the script that sets up a machine inside its namespaces. It overlays the

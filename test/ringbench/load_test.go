@@ -149,7 +149,7 @@ func (l *loaded) joined(ctx context.Context) error {
 	return nil
 }
 
-// runtime returns the command that lists the members.
+// The runtime method returns the command that prints the cmap keys under runtime.members.
 func (k kind) runtime() []string {
 	return append(append([]string{}, k.cmap...), "runtime.members.")
 }
@@ -190,8 +190,8 @@ func (l *loaded) sample(t *testing.T, at time.Duration) {
 	}
 }
 
-// changes returns the highest number of new rings that any node counted, and the highest
-// number of gather phases.
+// The changes method returns the number of new rings and the number of gather phases since
+// the load began. Each is the maximum over all nodes.
 func (l *loaded) changes() (rings, gathers int64) {
 	for i := range l.nodes {
 		rings = max(rings, l.last[i].rings-l.quiet[i].rings)

@@ -20,7 +20,7 @@ type view struct {
 	at      time.Time
 	quorate bool
 	ring    string
-	members string // "1,2,3"
+	members string // node IDs, such as "1,2,3"
 }
 
 // A watcher is a client on a node that records each view.

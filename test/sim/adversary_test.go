@@ -162,8 +162,8 @@ func (c *cluster) drained() bool {
 	return true
 }
 
-// depth returns the percentage of all combinations of three lost packets to test. All
-// combinations of one or two lost packets are always tested.
+// depth returns the percentage of three-packet losses to test. Losses of one or two
+// packets are always tested in every combination.
 func depth(t *testing.T) int {
 	percent := 5
 	if testing.Short() {
@@ -184,7 +184,8 @@ type lossSweep struct {
 	t       *testing.T
 	d       disturbance
 	percent int
-	// The number of runs of each kind, and of failed runs.
+	// These fields count the runs with one, two or three lost packets, the runs with
+	// delayed packets, and the failed runs.
 	singles, pairs, triples, late, bad atomic.Int64
 }
 
@@ -201,10 +202,10 @@ func (s *lossSweep) lose(count *atomic.Int64, late time.Duration, lost ...int) i
 	return packets
 }
 
-// This method tests every combination of up to three lost packets that starts with packet
-// i. Losing a packet changes the traffic that follows. Each further packet to drop is
-// therefore picked from a run that has only the earlier losses. Packets sent after the
-// ring is stable are never dropped, because their loss makes no difference.
+// This method tests the combinations of up to three lost packets in which packet i is the
+// first loss. Losing a packet changes the traffic that follows. The candidates for the
+// next loss therefore come from a run with only the earlier losses. Packets that are sent
+// after the ring is stable are never dropped, because their loss makes no difference.
 func (s *lossSweep) from(i int) {
 	n := s.lose(&s.singles, 0, i)
 	for late := 500 * time.Microsecond; late < 20*time.Millisecond; late = late * 3 / 2 {

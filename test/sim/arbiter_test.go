@@ -198,8 +198,8 @@ func (a *arbiter) heal() {
 	}
 }
 
-// The decides method reports whether one of these partitions needs the quorum device's
-// vote to be quorate.
+// The decides method reports whether the quorum device's vote determines which of the
+// given partitions is quorate.
 func (a *arbiter) decides(sides [][]*node) bool {
 	for _, side := range sides {
 		for _, n := range side {
@@ -234,7 +234,7 @@ type device struct {
 	b     *ballots
 	core  *qdevice.Core
 	conn  *conn
-	gen   int // generation of the connection attempt
+	gen   int // incremented to invalidate an earlier connection attempt
 	vote  *qdevice.Vote
 	ring  messaging.RingID // the last ring reported to the client's state machine
 	quora qdevice.Quorum
@@ -243,7 +243,7 @@ type device struct {
 	// synchronizing.
 	denied                   bool
 	looking                  bool
-	alarm, patience, silence int // generations of timers
+	alarm, patience, silence int // incremented to invalidate earlier timers
 }
 
 func (d *device) start(b *ballots) {

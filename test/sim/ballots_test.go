@@ -39,7 +39,7 @@ type ballots struct {
 	ever     messaging.RingID // the last quorate ring since the node started
 	tracked  uint32           // highest expected votes from before the node's latest start
 	moving   bool             // the transitional configuration has been delivered
-	standing bool             // at the last check, the node was quorate on the ring named by stood
+	standing bool             // whether the node was quorate at the last check; the stood field holds its ring
 	stood    messaging.RingID
 }
 
@@ -177,8 +177,8 @@ func (b *ballots) release() []cpg.Action {
 	return []cpg.Action{b.g.core.Word(extra)}
 }
 
-// The send method executes actions of the process group layer. It is for use outside the
-// handling of a ring event.
+// The send method executes actions of the process group layer. Use it only when no ring
+// event is being handled.
 func (b *ballots) send(as []cpg.Action) {
 	for _, ev := range b.g.act(as) {
 		b.n.step(ev)

@@ -47,7 +47,7 @@ type stay struct {
 type history struct {
 	id      incarnationID
 	stays   []*stay
-	seen    []int32           // by message number: 1 + the number of the ring that delivered it, or 0
+	seen    []int32           // for each message, the number of the ring that delivered it plus 1; 0 if undelivered
 	last    map[stream]uint64 // highest message count delivered per stream
 	crashed bool
 }
@@ -87,7 +87,7 @@ type sent struct {
 	sync bool
 	flow uint64
 	sum  uint32
-	ring int32 // number of the ring in which it was delivered, plus 1
+	ring int32 // number of the ring that delivered the message, plus 1
 }
 
 // This type enumerates the rules that are checked on every delivery.
@@ -311,7 +311,7 @@ func (k *checker) finish() {
 }
 
 // comeAlong checks the members of a transitional configuration. They must be exactly the
-// nodes that moved together from this ring to the next ring.
+// nodes that moved from the given ring to the same next ring as the given node.
 func (k *checker) comeAlong(ring messaging.RingID, id incarnationID, byRing map[messaging.RingID][]incarnationID) {
 	s := k.at(id, ring)
 	if !k.closed(id, s) {

@@ -147,7 +147,8 @@ func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
 			if !c.whole() {
 				t.Errorf("seed %d: after a pause of %v: %s", seed, pause, c.describe())
 			}
-			// A pause below the failure detector's limit must not cause a ring change.
+			// A pause that is shorter than the failure detector's timeout must not cause a
+			// ring change.
 			if pause < c.link.Limit-2*c.link.Interval && len(c.check.rings) != rings {
 				t.Errorf("seed %d: a pause of %v caused %d ring changes", seed, pause, len(c.check.rings)-rings)
 			}

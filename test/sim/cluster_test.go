@@ -257,7 +257,7 @@ func (n *node) step(ev totem.Event) {
 		n.digests = append(n.digests, n.core.Digest())
 	}
 	c.check.expect("bounded work", len(actions) <= maxActions, "node %d: %d actions of %T", n.id, len(actions), ev)
-	var later []totem.Event // the application's responses, fed in after this step
+	var later []totem.Event // the application's responses, which are processed after this step
 	for _, a := range actions {
 		c.acts++
 		if c.trace != nil {

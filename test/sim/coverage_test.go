@@ -15,7 +15,7 @@ import (
 // state.
 type coverage struct {
 	counts  map[string]uint64
-	packets [5][8]uint64 // by state and type
+	packets [5][8]uint64 // indexed by protocol state and packet type
 	timers  [5][16]uint64
 }
 

@@ -118,7 +118,8 @@ func (g *groups) act(as []cpg.Action) (out []totem.Event) {
 	return out
 }
 
-// garble returns the time until which sync messages may be corrupted, or 0.
+// The garble method returns the time until which sync messages may be corrupted. It
+// returns 0 if this run never corrupts them.
 func (s *scenario) garble() time.Duration {
 	if s.seed%3 == 1 {
 		return s.chaos
@@ -211,8 +212,8 @@ func compareMembers(a, b messaging.MemberID) int {
 	return int(int64(a.Client) - int64(b.Client))
 }
 
-// The spans type checks that all clients of a group saw the same messages between two
-// given membership views.
+// The spans type checks that clients of a group saw the same messages whenever they went
+// through the same two consecutive membership views.
 type spans struct {
 	now  map[messaging.MemberID]*span
 	seen map[string]string // the messages seen between each pair of views

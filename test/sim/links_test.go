@@ -64,7 +64,8 @@ func (b *cabling) String() string {
 func (b *cabling) config(s *scenario) {
 	s.link.Mode, s.link.Priority = b.mode, b.priority
 	s.link.NodeLimit = link.NodeLimit(s.cfg.Token, s.link)
-	// A node must not leave the ring just because a failed link lost some messages.
+	// Use the default limit, so that a node does not leave the ring just because a failed
+	// link lost some messages.
 	s.cfg.FailToReceive = totem.DefaultConfig(1, s.nodes).FailToReceive
 }
 
@@ -204,8 +205,9 @@ func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
 	})
 }
 
-// This method returns the one-way paths of a link. Depending on the arguments, it returns
-// all paths, the paths of one node, or the paths between two nodes.
+// This method returns one-way paths on link l. If node is nil, it returns all of them. If
+// only peer is nil, it returns the paths to and from node. Otherwise it returns the two
+// paths between node and peer.
 func (w *wiring) of(l int, node, peer *node) (out []way) {
 	for _, a := range w.c.nodes {
 		for _, b := range w.c.nodes {
@@ -284,7 +286,7 @@ func (s *scenario) flapLink(c *cluster, ways []way, times int, until time.Durati
 func (s *scenario) wear(c *cluster) {
 	c.net.SetFaults(lan)
 	defer c.net.SetFaults(s.faults)
-	for _, n := range c.nodes { // restore the timers that match the link limits
+	for _, n := range c.nodes { // restore the scenario's timeouts, which were chosen to suit the link timeouts
 		n.step(&totem.Reconfigure{Config: s.cfg})
 	}
 	c.net.clearLinkFaults()

@@ -65,7 +65,7 @@ func TestRingSurvivesHeavyPacketLoss(t *testing.T) {
 	for _, c := range []struct {
 		nodes, percent int
 		rings          uint64  // maximum number of ring changes
-		delivered      float64 // minimum fraction of the sent messages
+		delivered      float64 // minimum fraction of the sent messages that must be delivered
 	}{
 		{3, 0, 0, 0.99},
 		{3, 5, 0, 0.99},

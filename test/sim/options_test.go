@@ -148,9 +148,9 @@ func (o *options) lastManTie(intn func(int) int, n int, window time.Duration) {
 	o.cfg.LastManStanding, o.cfg.Window, o.cfg.WaitForAll = true, window, true
 }
 
-// expectLess sets the expected votes to n-1 for a cluster of n nodes. The value then grows
-// to n once all nodes are present. This is safe if n is odd, because a majority of n-1 is
-// then also a majority of n.
+// expectLess lowers the expected votes to n-1 for a cluster of n nodes, but only if n is
+// odd. That is safe, because a majority of n-1 is then also a majority of n. The expected
+// votes grow to n once all nodes are present.
 func (o *options) expectLess(n int) {
 	if n%2 == 1 && n > 1 {
 		o.cfg.ExpectedVotes--
@@ -189,8 +189,8 @@ func (o *options) of(id messaging.NodeID) quorum.Config {
 	return cfg
 }
 
-// The breaker method returns the tie-breaker node, assuming that the given members formed
-// the last quorate ring.
+// The breaker method returns the node that breaks a tie, given the members of the last
+// quorate ring.
 func (o *options) breaker(members []messaging.NodeID) messaging.NodeID {
 	for _, id := range o.cfg.TieBreakers {
 		if slices.Contains(members, id) {

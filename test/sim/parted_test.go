@@ -9,8 +9,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// The partings constant is the number of network partitions per run. It applies only if
-// quorum depends on earlier memberships.
+// If quorum depends on earlier memberships, a run partitions the network this many times.
 const partings = 3
 
 // The part method partitions the network and waits until all rings are stable. If quorum

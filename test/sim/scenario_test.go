@@ -371,7 +371,7 @@ func (s *scenario) inject(c *cluster, name string, n *node) {
 	case "reconfigure":
 		s.reconfigure(c)
 	case "clock_jump":
-		// Skew the wall clock only if no node loses its disk and so needs that clock.
+		// Do not skew the clock if disks can be lost: ring numbers then depend on it.
 		if !s.on["lose_disk"] {
 			n.wall += c.w.Between(-time.Hour, time.Hour)
 		}
@@ -539,7 +539,7 @@ func (s *scenario) recover(c *cluster) {
 		}
 	}
 	for before := -1; before < c.sent(); {
-		before = c.sent() // a small send window is slow, so only require that packets keep being sent
+		before = c.sent() // sending is slow with a small window, so keep waiting while there is progress
 		if c.w.Run(c.w.Now()+5*time.Second+2*s.cfg.Token, func() bool { return c.failed() || c.idle() }) {
 			break
 		}

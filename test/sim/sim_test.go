@@ -125,7 +125,8 @@ var rules = []string{
 	"one side has the device's vote", "the device decides", "only a decisive device is waited for", "one quorate side in a long partition", "all together are quorate", "window", "requests end", "ring numbers are written rarely", "replay", "sealed packets", "links go down", "links keep the ring",
 }
 
-// These invariants apply only to individual options. A short run may never check them.
+// These invariants apply only when a particular option is enabled, so a short run might
+// not check them at all.
 var rare = []string{
 	"only corrupt sync messages are refused",
 	"two_node", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking", "requests keep quorum", "lease",
@@ -149,7 +150,7 @@ var seedsThatFailed = []uint64{
 	17, 62, // a stale connectivity report prevented a merge
 	87, 231, 354, // two partitions saw different messages between the same group views
 	115402, 121280, 123540, 125802, 126792, 200338, 203904, // members of a ring disagreed on quorum
-	131824, // many requests and a narrow window
+	131824, // a bug that needed many requests and a narrow window
 }
 
 // TestRegressionSeeds reruns the seeds that once exposed a bug. A change to the scenario

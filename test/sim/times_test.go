@@ -71,7 +71,7 @@ func survivors(c *cluster, but *node) func() bool {
 	}
 }
 
-func TestLinkDownReportAvoidsConsensusTimeout(t *testing.T) {
+func TestRingFormsBeforeConsensusTimeoutIfLinkIsReportedDown(t *testing.T) {
 	const silence = 800 * time.Millisecond // time until the link layer reports the failure
 	worst := time.Duration(0)
 	for seed := range uint64(50) {
@@ -98,7 +98,7 @@ func TestLinkDownReportAvoidsConsensusTimeout(t *testing.T) {
 	t.Logf("with a link timeout of 800 to 900 ms, the new ring formed at most %v after the node died", worst)
 }
 
-func TestTokenTimeoutDetectsCrashBeforeLinkLayer(t *testing.T) {
+func TestRingFormsPromptlyAfterLateLinkDownReport(t *testing.T) {
 	for seed := range uint64(20) {
 		c, _ := formed(t, seed, 3, 0)
 		c.w.Run(c.w.Now()+time.Second, nil)
@@ -106,8 +106,8 @@ func TestTokenTimeoutDetectsCrashBeforeLinkLayer(t *testing.T) {
 		died := c.w.Now()
 		victim.crash()
 		cfg := c.cfg
-		// The link layer reports the failure in the gather state, after the token
-		// timeout.
+		// The link layer reports the failure only after the token timeout, when the nodes
+		// are already in the gather state.
 		for _, n := range c.nodes {
 			if n != victim {
 				n.host.After(cfg.Token+cfg.Token/5, func() { n.step(&totem.SuspectDown{Nodes: []messaging.NodeID{victim.id}}) })
@@ -192,7 +192,7 @@ func TestRejoinAndMergeTakeMilliseconds(t *testing.T) {
 
 // The first JOIN is lost because the links are not up yet. When they come up, the nodes
 // must form one ring immediately, without forming single-node rings first.
-func TestSlowLinkStartupCausesNoSingleNodeRing(t *testing.T) {
+func TestNoSingleNodeRingFormsWhenLinksComeUpLate(t *testing.T) {
 	c := newCluster(1, 3, totem.DefaultConfig(1, 3))
 	c.net.SetFaults(lan)
 	c.net.Partition([]int{0, 1, 2})
@@ -214,7 +214,7 @@ func TestSlowLinkStartupCausesNoSingleNodeRing(t *testing.T) {
 	done(t, c)
 }
 
-func TestIdleRingIsQuiet(t *testing.T) {
+func TestIdleRingSendsFewPackets(t *testing.T) {
 	for n := 1; n <= 5; n++ {
 		c, _ := formed(t, 1, n, 0)
 		c.w.Run(c.w.Now()+3*time.Second, nil)

@@ -114,7 +114,8 @@ func (k *truth) counted(b *ballots) {
 	k.outcomes[b.ring] = append(list, now)
 }
 
-// This method checks the votes after members have left cleanly.
+// This method checks that allow_downscale lowers the expected votes after members have
+// left cleanly.
 func (k *truth) left(b *ballots, clean []messaging.NodeID, before quorum.Result) {
 	if !k.o.cfg.AllowDownscale || len(clean) == 0 || k.asked {
 		return
@@ -132,8 +133,8 @@ func (k *truth) expired(b *ballots) {
 	}
 }
 
-// This method checks that the node still has quorum after it has accepted an
-// administrator's request.
+// This method checks that an accepted administrator's request did not make the node lose
+// quorum.
 func (k *truth) kept(b *ballots, before bool, format string, args ...any) {
 	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving, "node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
 }
@@ -168,8 +169,8 @@ func (k *truth) look(b *ballots) {
 		}
 		v := n.groups.votes
 		if k.o.lease > 0 {
-			// It is not a violation if this node is still on an older ring, as long as the
-			// newer ring includes this node.
+			// This node may still be on an older ring than the other node. That is allowed
+			// if this node is a member of the newer ring.
 			invited := v.ring.Seq > b.ring.Seq && slices.Contains(v.members, b.n.id)
 			k.c.check.expect("lease", v.ring == b.ring || invited || slices.Contains(b.members, n.id), "node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
 				b.n.id, b.ring, b.members, n.id, v.ring, v.members)
@@ -194,8 +195,8 @@ func (k *truth) first(b *ballots) {
 	}
 }
 
-// The superseded method reports whether a node's membership view is out of date. A view is
-// out of date once any of its members has joined a later quorate view.
+// The superseded method reports whether a node's membership view is out of date. That is
+// the case once a later quorate ring contains any member of the view.
 func (k *truth) superseded(v *ballots) bool {
 	for _, ring := range k.order {
 		if ring.Seq > v.ring.Seq && !apart(k.quorate[ring], v.members) {
@@ -207,8 +208,8 @@ func (k *truth) superseded(v *ballots) bool {
 
 // oneVote checks that only one ring has the quorum device's vote. There is one exception:
 // with the lms algorithm and wait_for_all, two rings that share a node may both have the
-// vote. The reason is that a node without a server connection keeps the vote until the
-// node learns of the next ring.
+// vote. This is because a node that is disconnected from the server keeps the vote until
+// it learns of the next ring.
 func (k *truth) oneVote(b *ballots) {
 	if k.o.cfg.Device.Name == "" || !b.core.Result().DeviceCast || b.device.denied {
 		return

@@ -59,8 +59,8 @@ func BenchmarkClient(b *testing.B) {
 }
 
 // BenchmarkCodec measures the cost of delivering one ordered message from a client to the
-// clients on three nodes. It runs BenchmarkClients of messaging/node, which has all the
-// nodes and clients in one process.
+// clients on three nodes. It does so by running BenchmarkClients from package
+// messaging/node. That benchmark runs all the nodes and clients in one process.
 func BenchmarkCodec(b *testing.B) {
 	overlay := map[string]string{
 		"messaging/server/wire/fast.go": edited(b, top, "messaging/server/wire/fast.go",

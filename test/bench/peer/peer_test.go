@@ -101,7 +101,7 @@ func compare(b *testing.B, option string, cases []bench.Case) {
 			b.ReportMetric(their.wall.Seconds()/float64(runs), "their-s/run")
 			b.ReportMetric(float64(our.rss)/1024, "our-MiB")
 			b.ReportMetric(float64(their.rss)/1024, "their-MiB")
-			b.ReportMetric(0, "ns/op") // suppress the combined time of both programs, which is meaningless
+			b.ReportMetric(0, "ns/op") // hide the total time of the two programs, which is meaningless
 		})
 	}
 }

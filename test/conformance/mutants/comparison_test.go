@@ -37,7 +37,7 @@ type comparison struct {
 	keep, tmp  string
 	bases      []*base
 	maxChanges int // maximum number of changes to one state
-	rounds     int // number of rounds; each starts from the previous round's result
+	rounds     int // number of rounds; each round modifies the state that the previous round produced
 
 	mu      sync.Mutex // guards the following fields
 	tried   int        // states that both programs accepted
@@ -66,8 +66,8 @@ func (t *trial) String() string {
 	return fmt.Sprintf("seed %d of %s, round %d", t.seed, t.Name, t.round)
 }
 
-// The state method returns the modified cluster state. If the keep argument is not nil,
-// only the changes selected in keep are applied.
+// The state method returns the modified cluster state and the list of changes. If the
+// "keep" argument is not nil, change number i is applied only if keep[i] is true.
 func (t *trial) state(keep []bool) (*etree.Element, []mutate.Change) {
 	root, err := document.Parse(t.start)
 	if err != nil {
@@ -237,8 +237,8 @@ func ours(args []string, out *bytes.Buffer) (code int) {
 	return simulate.Tools()[0].Run(context.Background(), stdio, args)
 }
 
-// shrink minimizes a failing case. It removes as many changes as it can without making the
-// two programs agree, and saves the resulting cluster state.
+// shrink minimizes a case in which the two programs disagree. It removes every change that
+// is not needed for the disagreement, and saves the resulting cluster state.
 func (t *trial) shrink(changes []mutate.Change, want, got outcome, wrong []string) {
 	keep := slices.Repeat([]bool{true}, t.h.maxChanges)
 	for i := range keep {

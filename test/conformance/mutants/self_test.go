@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// selfComparison compares our crm_simulate with a fake of Pacemaker's. It uses the test
-// CIB from the mutate package.
+// selfComparison returns a comparison in which the given function stands in for
+// Pacemaker's crm_simulate. It uses the test CIB from the mutate package.
 func selfComparison(t *testing.T, real crmSimulate) *comparison {
 	t.Helper()
 	text, err := os.ReadFile("../mutate/testdata/cluster.xml")

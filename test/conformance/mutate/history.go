@@ -218,7 +218,8 @@ func (s *state) historyList(n *etree.Element) *etree.Element {
 	return ensure(lrm, "lrm_resources")
 }
 
-// freshHistory replaces the history of a random primitive on a random node with an empty one.
+// freshHistory picks a random primitive and a random node, and gives the primitive an
+// empty history on that node. It returns the new history and the node.
 func (s *state) freshHistory() (h, node *etree.Element) {
 	r, n := pick(s, s.primitives()), pick(s, s.nodeStates())
 	if r == nil || n == nil || r.SelectAttr("type") == nil {
@@ -329,7 +330,8 @@ var failureKinds = []Kind{
 	}},
 }
 
-// sameNode calls f with a random node_state element.
+// sameNode picks one node_state element at random and passes it to f, so that all of f's
+// changes affect the same node.
 func (s *state) sameNode(f func(n *etree.Element)) {
 	if n := pick(s, s.nodeStates()); n != nil {
 		f(n)

@@ -96,7 +96,7 @@ func (s *state) transient(name, value string) string {
 	return ""
 }
 
-// addNode adds a node that is online, offline or unseen.
+// addNode adds a node that is online, is offline, or has no status entry.
 func addNode(s *state) string {
 	id, name := strconv.Itoa(900+s.IntN(90)), "mutnode"+strconv.Itoa(s.IntN(10))
 	if document.ChildWith(s.nodes, "node", "uname", name) != nil ||
@@ -203,8 +203,8 @@ func (s *state) setState(inCCM, crmd, join, expected string) string {
 	return document.Get(n, "uname") + " " + inCCM + "/" + crmd + "/" + join + "/" + expected
 }
 
-// ticketIDs returns the IDs of the tickets in the constraints and the status, and one additional
-// ID.
+// ticketIDs returns the ticket IDs that appear in the constraints or in the status
+// section. It also includes the made-up ID "mut-ticket".
 func (s *state) ticketIDs() []string {
 	out := []string{"mut-ticket"}
 	for e := range document.All(s.constraints, "rsc_ticket") {

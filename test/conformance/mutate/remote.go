@@ -74,8 +74,8 @@ var remoteKinds = []Kind{
 	}},
 }
 
-// remoteRunning adds a history for a remote connection on a random node. Occasionally it
-// adds nothing.
+// remoteRunning usually adds an operation history for the given remote connection resource
+// to a random node. Sometimes it does nothing.
 func (s *state) remoteRunning(id string) {
 	n := pick(s, s.nodeStates())
 	if n == nil || s.chance(40) {

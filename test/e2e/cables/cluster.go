@@ -18,7 +18,7 @@ import (
 // Options describes the cluster to create.
 type Options struct {
 	Nodes, Links int
-	// If Six is set, the nodes use IPv6 instead of IPv4 addresses.
+	// The Six field makes the nodes use IPv6 addresses instead of IPv4 addresses.
 	Six bool
 	// Totem holds additional lines for the totem section of corosync.conf. Interface holds lines for the interface
 	// sections, keyed by link number.
@@ -197,8 +197,8 @@ func (n *Node) Address(link int, there bool) error {
 	return n.space.address(ifaceName(link), Address(n.Number, link, n.c.opt.Six), there)
 }
 
-// MTU sets the MTU of the node's interface on a link. Unlike a size limit in a packet
-// filter, this limit is known to the node's kernel.
+// MTU sets the MTU of the node's interface on a link. The node's kernel knows this limit,
+// whereas it does not know about a size limit in a packet filter.
 func (n *Node) MTU(link, size int) error { return n.space.mtu(ifaceName(link), size) }
 
 // table is the name of the nftables table that holds a node's rules.

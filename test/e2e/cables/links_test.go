@@ -51,9 +51,9 @@ func TestRingFormsOnEveryTransport(t *testing.T) {
 	}
 }
 
-// With two links, messages must keep flowing and the membership must not change while
-// either link is down or lossy. This must also hold when both links fail, each between
-// different nodes.
+// With two links, messages must keep flowing and the membership must not change while one
+// link is down or lossy. The same must hold if each link fails between a different pair of
+// nodes.
 func TestRedundantLinkPreventsMembershipChange(t *testing.T) {
 	modes := []string{"rr", "active", "passive"}
 	if !long() {

@@ -26,7 +26,7 @@ func threads(t *testing.T, n *Node) map[string]int {
 		tid, err := strconv.Atoi(filepath.Base(dir))
 		check(t, err)
 		a, err := unix.SchedGetAttr(tid, 0)
-		if err == nil { // on an error, the thread has exited
+		if err == nil { // an error means that the thread has exited
 			out[fmt.Sprintf("policy %d priority %d nice %d", a.Policy, a.Priority, a.Nice)]++
 		}
 	}
@@ -54,8 +54,9 @@ func mayLock(t *testing.T) bool {
 	return caps&(1<<unix.CAP_IPC_LOCK) != 0
 }
 
-// Every thread of the daemon must have the configured priority, including threads created under load, and its
-// memory must be locked. If the system denies that, the daemon logs a warning and continues.
+// Every thread of the daemon must have the configured priority, including threads that are
+// created under load. The daemon's memory must be locked. If the system denies either
+// request, the daemon must log a warning and continue.
 func TestThreadsHaveTheConfiguredPriority(t *testing.T) {
 	own, err := unix.Getpriority(unix.PRIO_PROCESS, 0)
 	check(t, err)

@@ -30,8 +30,9 @@ property enable-acl=true`)
 			b.t.Errorf("%s: %d", q, got)
 		}
 	}
-	// Only the controller can reject this request. A rejection therefore proves that the
-	// console passes the logged-in user on to the daemons.
+	// The console does not check permissions for this request; only the controller does. A
+	// rejection therefore proves that the console tells the daemons which user is logged
+	// in.
 	if got := b.post("/check-device", "id=power"); got != http.StatusForbidden {
 		b.t.Errorf("device check: got status %d, want 403", got)
 	}

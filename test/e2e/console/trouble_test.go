@@ -35,7 +35,7 @@ func powerCut(b *tab) {
 	b.press("nav", "Fencing")
 	b.see("#proof-3", `worked \d+ s ago`)
 	b.audit("fencing")
-	b.awaitNodes() // node3 may have been the DC, and then only it has the earlier scheduler inputs
+	b.awaitNodes() // wait for node3; if it was the DC, no other node has the earlier scheduler inputs
 	b.press("nav", "History")
 	b.see("#content", `node3 is lost.*node3 is fenced.*shop-web goes down with node3, starts on.*node3 was fenced \(reboot\) with power`, "!No response", "!reading")
 	b.focus("", "Moment")

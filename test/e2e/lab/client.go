@@ -146,8 +146,9 @@ func (c *Client) AnsweredSince(t time.Time) string {
 	return ""
 }
 
-// Outages returns every gap between responses that is longer than the given minimum. The
-// time before the first response counts as a gap only if no request has succeeded at all.
+// Outages returns every gap between responses that is longer than the given minimum. It
+// ignores the time before the first response. If there has been no response at all, the
+// whole time since the client started is one gap.
 func (c *Client) Outages(least time.Duration) []Outage {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -171,8 +172,9 @@ func (c *Client) Outages(least time.Duration) []Outage {
 	return out
 }
 
-// Takeover returns the outage between the last response from one node and the first response from another. ok is
-// false if no other node has responded yet.
+// Takeover returns the outage between the last response from the given node and the first
+// response from a different node. The ok result is false until a different node has
+// responded.
 func (c *Client) Takeover(from string) (o Outage, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -92,7 +92,8 @@ func (n *Node) command(ctx context.Context, pid int, argv []string) *exec.Cmd {
 	args := []string{"-t", strconv.Itoa(pid), "-m", "-u", "-i", "-n", "-p", "-C", "--"}
 	cmd := exec.CommandContext(ctx, "nsenter", append(args, argv...)...)
 	cmd.Env = environment
-	// nsenter forks a child inside the node. Kill the whole process group when the context is canceled.
+	// The command runs as a child of nsenter, so killing only nsenter is not enough. Kill
+	// the whole process group when the context is canceled.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second

@@ -186,9 +186,9 @@ func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time
 	return time.Time{}
 }
 
-// hasAddress reports whether the node has an IP address. It reads the kernel's tables in
-// /proc, because other methods need a kernel lock that an unrelated network change could
-// be holding.
+// hasAddress reports whether the node has the given IP address. It reads the kernel's
+// tables in /proc. Other ways to list addresses need a kernel lock, which an unrelated
+// network change could be holding.
 func (n *Node) hasAddress(a netip.Addr) bool {
 	if a.Is6() {
 		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/if_inet6", n.pid()))

@@ -76,7 +76,7 @@ func TestMajorityWritesSurvivePartitionMerge(t *testing.T) {
 	c.awaitOnline(3)
 	c.configure(1, "primitive kept ocf:test:service")
 	c.run(1, "crm_ticket --ticket site --revoke --force")
-	for _, value := range []string{"a", "b", "c"} { // The minority's version overtakes the majority's.
+	for _, value := range []string{"a", "b", "c"} { // These writes give the minority a higher CIB version than the majority.
 		c.run(3, "crm_attribute -N node3 -l forever -n state -v "+value)
 	}
 	c.stop(2)

@@ -19,7 +19,7 @@ func (c *cluster) startFirst(apart string) {
 	c.pause(2 * time.Second)
 }
 
-func TestEmergencyStopWorksAfterResourceRefresh(t *testing.T) {
+func TestRefreshedResourceStopsWhenMessagingDaemonExits(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(1, 2)
 	c.startApart(3, "messagingd")
@@ -33,7 +33,7 @@ func TestEmergencyStopWorksAfterResourceRefresh(t *testing.T) {
 	c.awaitService(1, 2)
 }
 
-func TestFullJournalDoesNotHideRunningResource(t *testing.T) {
+func TestRunningResourceIsFoundAlthoughJournalDiskIsFull(t *testing.T) {
 	c := newCluster(t, 3)
 	journal := c.path("node3/run/quorate/lrmd")
 	c.check(os.MkdirAll(journal, 0o700))
@@ -41,7 +41,8 @@ func TestFullJournalDoesNotHideRunningResource(t *testing.T) {
 	c.start(1, 2)
 	c.startApart(3, "lrmd")
 	c.awaitOnline(1, 2, 3)
-	// The padding makes each record need a new page of the file system.
+	// The padding makes each journal record so large that it needs a new page in the file
+	// system.
 	c.configure(1, noFencing+service+" padding="+strings.Repeat("x", 4096)+
 		" meta target-role=Stopped resource-stickiness=1000 op monitor interval=2s"+preferNode3)
 	c.awaitIdle(1)
@@ -61,7 +62,7 @@ func TestFullJournalDoesNotHideRunningResource(t *testing.T) {
 	c.awaitService(1, 3)
 }
 
-func TestNewDCDoesNotDuplicatePendingStart(t *testing.T) {
+func TestNewDCDoesNotStartResourceThatIsStartingElsewhere(t *testing.T) {
 	c := newCluster(t, 3)
 	c.startFirst("crmd")
 	c.start(2)
@@ -84,7 +85,7 @@ func TestNewDCDoesNotDuplicatePendingStart(t *testing.T) {
 	c.awaitService(1, 2)
 }
 
-func TestTargetShutdownDuringMigrationLeavesOneInstance(t *testing.T) {
+func TestServiceRunsOnOneNodeAfterMigrationTargetShutsDown(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(2)
 	c.pause(2 * time.Second)
@@ -101,7 +102,7 @@ func TestTargetShutdownDuringMigrationLeavesOneInstance(t *testing.T) {
 	c.check(c.runsOn(2, 3)())
 }
 
-func TestServiceRecoversWhileDCDaemonIsDown(t *testing.T) {
+func TestServiceRecoversWhileADaemonOnTheDCIsDown(t *testing.T) {
 	for _, daemon := range []string{"cibd", "lrmd", "pengined", "transitiond"} {
 		t.Run(daemon, func(t *testing.T) {
 			c := newCluster(t, 3)

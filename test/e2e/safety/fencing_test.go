@@ -33,7 +33,7 @@ func TestCIBDaemonRestartCausesNoFencingOrTicketLoss(t *testing.T) {
 	}
 }
 
-func TestServiceRecoversAfterLosingRemoteAndClusterNode(t *testing.T) {
+func TestServiceRecoversWhenRemoteNodeAndClusterNodeAreLost(t *testing.T) {
 	c := newCluster(t, 3)
 	key := string(lab.NewKey())
 	for n := 1; n <= 4; n++ {
@@ -82,7 +82,7 @@ func fencingCluster(t *testing.T, totem ...string) *cluster {
 	return c
 }
 
-func TestNodeIsFencedAgainAfterHistoryCleanup(t *testing.T) {
+func TestNodeIsFencedAgainAfterFencingHistoryIsCleared(t *testing.T) {
 	c := fencingCluster(t)
 	c.check(c.fenceNode3(func() {}).Wait())
 	c.awaitService(1, 2)

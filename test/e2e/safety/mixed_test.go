@@ -72,8 +72,8 @@ location second node4 50: node3`)
 	return c
 }
 
-// stopHolder stops node2, as an upgrade or downgrade would. The connection to the remote
-// node then moves from node2 to node3.
+// stopHolder stops node2, which runs the connection to the remote node. This imitates an
+// upgrade or downgrade of node2. The connection then moves to node3.
 func (c *cluster) stopHolder() {
 	c.stop(2)
 	c.awaitOutput(1, "crm_resource --locate -r node4", "node3")
@@ -121,7 +121,7 @@ location home dbs inf: node4`)
 	c.stopHolder()
 	before := strings.Count(c.read("db.log"), "stop node4")
 	c.run(1, "crm_resource -r db -p size -v 2")
-	for _, v := range []string{"1", "2", "3", "4"} { // Anything that makes the scheduler run.
+	for _, v := range []string{"1", "2", "3", "4"} { // These changes only serve to trigger the scheduler.
 		c.pause(2 * time.Second)
 		c.run(1, "crm_attribute -N node1 -n unrelated -v "+v)
 	}

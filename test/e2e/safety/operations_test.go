@@ -16,7 +16,7 @@ import (
 // The test changes the agent of a running resource. The new agent cannot see the instance
 // that the old agent started, so the old agent must stop it. The same happens when a
 // systemd unit replaces an init script.
-func TestAgentChangeStopsTheOldService(t *testing.T) {
+func TestChangingResourceAgentStopsTheOldService(t *testing.T) {
 	c := newCluster(t, 3)
 	second := strings.NewReplacer("@DIR@", c.dir, "mark-${QUORATE_ROOT##*/}", "mark-second-${QUORATE_ROOT##*/}",
 		`echo "$1 `, `echo "second $1 `).Replace(serviceAgent)
@@ -54,7 +54,7 @@ func TestRefreshCausesNoFencingAfterControllerRestart(t *testing.T) {
 	if c.fencings() > 0 {
 		t.Fatal("the node was fenced before the refresh")
 	}
-	_, _ = c.try(1, "crm_resource --refresh -r svc") // only its effect matters
+	_, _ = c.try(1, "crm_resource --refresh -r svc") // the exit code does not matter here
 	for range 60 {
 		if c.pause(time.Second); c.fencings() > 0 {
 			t.Fatalf("a healthy node was fenced\n%s", c.run(1, "crm_mon -1"))
@@ -80,7 +80,7 @@ monitor)
 esac
 `
 
-func TestPromotedInstanceStaysMonitored(t *testing.T) {
+func TestInstanceIsStillMonitoredAfterSecondPromotion(t *testing.T) {
 	for how, tc := range map[string]struct{ onFail, order string }{
 		"demote": {onFail: " on-fail=demote"},
 		"order":  {order: "\norder o Mandatory: svc:start dbs:promote"},

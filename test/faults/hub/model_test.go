@@ -87,7 +87,7 @@ func TestFaultsOccurAtConfiguredRates(t *testing.T) {
 	}
 }
 
-func TestDelayAndJitter(t *testing.T) {
+func TestJitterReordersFramesUnlessOrderedIsSet(t *testing.T) {
 	m := NewModel(1)
 	m.Set(there, Faults{Delay: 10 * time.Millisecond, Jitter: 20 * time.Millisecond})
 	out, _ := run(m, 1000, testFrame(10))

@@ -103,7 +103,7 @@ func TestInjectedViolationsAreFound(t *testing.T) {
 	}
 }
 
-func TestComposedMessageCanBeParsed(t *testing.T) {
+func TestParseAcceptsOnlyIntactMessages(t *testing.T) {
 	from := messaging.MemberID{Node: 7, Client: 1 << 40}
 	for seq := uint64(1); seq < 50; seq++ {
 		b := compose(from, seq)

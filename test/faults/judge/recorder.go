@@ -20,8 +20,8 @@ import (
 
 const (
 	groupName   = "judge"
-	retryPeriod = 20 * time.Millisecond // between attempts to connect to the daemon
-	maxEvents   = 1 << 20               // per recorder
+	retryPeriod = 20 * time.Millisecond // time between attempts to connect to the daemon
+	maxEvents   = 1 << 20               // maximum number of events per recorder
 )
 
 // A Delivery is a group event and its arrival time. Message is valid only if Change is
@@ -164,7 +164,7 @@ func (r *Recorder) watch(ctx context.Context, b *client.Bus) {
 	for {
 		v, err := w.Next(ctx)
 		if ctx.Err() != nil {
-			return // the recorder was stopped; the daemon is not gone
+			return // the recorder was stopped, so do not record the daemon as gone
 		}
 		r.mu.Lock()
 		if err == nil || len(r.views) > 0 && !r.views[len(r.views)-1].Gone {

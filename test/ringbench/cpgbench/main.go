@@ -64,7 +64,7 @@ func run(args []string) error {
 		return err
 	}
 	defer func() { _ = bus.Close() }()
-	bus.ReuseMemory() // as a libcpg client does
+	bus.ReuseMemory() // reuse the receive buffer, as a libcpg client does
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	g, err := bus.Join(ctx, group)
