@@ -31,7 +31,7 @@ func running(pairs ...string) string {
 	return b.String()
 }
 
-// The first function returns a graph mutation. The mutation removes an action's inputs, so
+// Function first returns a graph mutation. The mutation removes an action's inputs, so
 // that the action runs before all others.
 func first(key string) func(g *graph.Graph) {
 	return func(g *graph.Graph) {
@@ -46,7 +46,7 @@ func first(key string) func(g *graph.Graph) {
 	}
 }
 
-// The extra function returns a graph mutation. The mutation adds a resource action that
+// Function extra returns a graph mutation. The mutation adds a resource action that
 // runs before all others.
 func extra(rsc, task, node string) func(g *graph.Graph) {
 	return func(g *graph.Graph) {

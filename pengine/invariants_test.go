@@ -286,7 +286,7 @@ func checkOrder(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// The inside method reports whether resource a runs, or will run, on a guest node launched
+// Method inside reports whether resource a runs, or will run, on a guest node launched
 // by resource b. Both arguments are resource IDs.
 func (w *walk) inside(a, b string) bool {
 	for _, m := range w.members(a) {

@@ -356,7 +356,7 @@ func TestReplanningKeepsTheSameResourcesActive(t *testing.T) {
 	})
 }
 
-// The settle method executes transitions until one is empty, and reports whether that
+// Method settle executes transitions until one is empty, and reports whether that
 // happened. After each action result, the callback decides whether to replan.
 func (d *dc) settle(again func() bool) bool {
 	for range 6 {

@@ -125,7 +125,7 @@ func smallCluster(t *testing.T, resources, constraints string) *etree.Element {
 		`<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`, resources, constraints))
 }
 
-// The until method executes transitions and stops when op is the only running action. The
+// Method until executes transitions and stops when op is the only running action. The
 // optional edit is applied once the cluster is stable, in order to trigger op.
 func (d *dc) until(op string, first edit) {
 	for range 5 {

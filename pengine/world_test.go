@@ -302,7 +302,7 @@ func (w *world) constraints() string {
 	return b.String()
 }
 
-// The role method returns either the given text or "". It returns the text only for a
+// Method role returns either the given text or "". It returns the text only for a
 // promotable resource, and then with a probability of 1/2.
 func (w *world) role(rsc, text string) string {
 	if w.promoted[rsc] && one(w.t, 2, "role") {

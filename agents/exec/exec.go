@@ -322,7 +322,7 @@ func (c *capture) drain() {
 	}
 }
 
-// The rest method reads the data that remains in the pipe and then closes the pipe.
+// Method rest reads the data that remains in the pipe and then closes the pipe.
 func (c *capture) rest() {
 	defer func() { _ = c.pipe.Close() }()
 	if c.pipe.SetReadDeadline(time.Time{}) != nil {

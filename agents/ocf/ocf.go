@@ -147,7 +147,7 @@ func (c *Class) verb(ctx context.Context, req agents.Request) string {
 	return req.Action
 }
 
-// The root method returns OCF_ROOT for the agent at path. That is the parent of the
+// Method root returns OCF_ROOT for the agent at path. That is the parent of the
 // agent's resource.d directory if the OCF shell library is installed there, and
 // Config.Root otherwise.
 //

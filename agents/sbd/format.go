@@ -92,7 +92,7 @@ func (t Timeouts) Check() error {
 	return nil
 }
 
-// The fresh method returns how long a node may keep feeding its watchdog after it last
+// Method fresh returns how long a node may keep feeding its watchdog after it last
 // read its mailbox. The upper bound is msgwait minus the watchdog timeout. A quarter of
 // that is kept as a safety margin, because the watchdog may fire late and clocks may
 // drift.

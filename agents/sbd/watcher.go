@@ -45,7 +45,7 @@ type watched struct {
 	fault   error         // error from the last reading
 	until   time.Duration // the watchdog may be fed until this time without another successful read
 	settled time.Duration // when any competing claim to the slot must have become visible
-	// The live field is set once the mailbox has been seen empty since startup. Any poison
+	// Field live is set once the mailbox has been seen empty since startup. Any poison
 	// pill found after that is new.
 	live       bool
 	stale      Slot

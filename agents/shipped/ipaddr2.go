@@ -82,7 +82,7 @@ func addressValidate(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// The holders method returns the kernel's entries for the IP address on the configured
+// Method holders returns the kernel's entries for the IP address on the configured
 // interface. If no interface is configured, it searches all interfaces except loopback. An
 // address on loopback is there for load balancing or routing and does not belong to the
 // resource.
@@ -210,7 +210,7 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// The system method reports a failed system call and returns the matching exit code.
+// Method system reports a failed system call and returns the matching exit code.
 func (c *Call) system(err error, what string) agents.ExitCode {
 	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EACCES) {
 		return c.fail(agents.InsufficientPriv, "%s: %v", what, err)
@@ -218,7 +218,7 @@ func (c *Call) system(err error, what string) agents.ExitCode {
 	return c.fail(agents.GenericError, "%s: %v", what, err)
 }
 
-// The place method returns the interface and the prefix length for the address. A value
+// Method place returns the interface and the prefix length for the address. A value
 // that is not configured is taken from the most specific directly connected network that
 // contains the address.
 func (a address) place() (netlink.Link, int, error) {

@@ -46,7 +46,7 @@ func toMounts(infos []*mountinfo.Info) []mount {
 	return list
 }
 
-// The at function returns the topmost file system mounted on dir.
+// Function at returns the topmost file system mounted on dir.
 func at(list []mount, dir string) (mount, bool) {
 	for _, m := range slices.Backward(list) {
 		if m.dir == dir {
@@ -56,12 +56,12 @@ func at(list []mount, dir string) (mount, bool) {
 	return mount{}, false
 }
 
-// The under function reports whether path is dir or is inside dir.
+// Function under reports whether path is dir or is inside dir.
 func under(path, dir string) bool {
 	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// The views function finds the bind mounts that expose m's files elsewhere. It returns
+// Function views finds the bind mounts that expose m's files elsewhere. It returns
 // them and their submounts in unmount order. It searches only mounts made after m, because
 // an earlier mount cannot be a bind mount of m.
 func views(list []mount, m mount) []mount {
@@ -75,7 +75,7 @@ func views(list []mount, m mount) []mount {
 	return found
 }
 
-// The below function returns the mounts at and below dir, in unmount order.
+// Function below returns the mounts at and below dir, in unmount order.
 func below(list []mount, dir string) []mount {
 	var found []mount
 	for _, m := range slices.Backward(list) {
@@ -204,7 +204,7 @@ func (u usageCheck) usedBy(proc string, sameNamespace bool) bool {
 	return sameNamespace && u.maps(proc)
 }
 
-// The maps method reports whether the process has memory-mapped a file on the mount.
+// Method maps reports whether the process has memory-mapped a file on the mount.
 func (u usageCheck) maps(proc string) bool {
 	b, err := os.ReadFile(filepath.Join(proc, "maps"))
 	if err != nil {

@@ -28,7 +28,7 @@ type sensor struct {
 	// prepare validates the parameters and returns the function that takes the
 	// measurement.
 	prepare func(*Call) (measurement, error)
-	// The cleared function names the node attribute to delete on stop. If the function is
+	// Function cleared names the node attribute to delete on stop. If the function is
 	// nil, the attributes keep their last values.
 	cleared func(*Call) string
 }

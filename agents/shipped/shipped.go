@@ -209,7 +209,7 @@ func (c *Call) misconfigured(format string, args ...any) agents.ExitCode {
 	return c.nothingRuns(agents.NotConfigured, format, args...)
 }
 
-// The absent method returns the exit code to use when this node lacks something that the
+// Method absent returns the exit code to use when this node lacks something that the
 // resource needs. A stop still succeeds, and a probe reports "not running".
 func (c *Call) absent(format string, args ...any) agents.ExitCode {
 	return c.nothingRuns(agents.NotInstalled, format, args...)

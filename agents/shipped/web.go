@@ -164,7 +164,7 @@ func terminate(pid int) bool {
 	return false
 }
 
-// The gone function waits for a process to exit and reports whether it exited in time.
+// Function gone waits for a process to exit and reports whether it exited in time.
 func gone(fd int, within time.Duration) bool {
 	for {
 		n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(within.Milliseconds()))

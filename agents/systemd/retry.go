@@ -44,7 +44,7 @@ func (c *Class) reload(ctx context.Context) error {
 	return err
 }
 
-// The job method runs a systemd job and returns the result. If the result is lost, the
+// Method job runs a systemd job and returns the result. If the result is lost, the
 // request is sent again, unless the unit has already reached the desired state. Resending
 // is safe because systemd merges the request with any job that is still queued or running.
 func (c *Class) job(ctx context.Context, verb, name string) (string, error) {

@@ -21,7 +21,7 @@ const (
 	Write
 )
 
-// The under method returns a user's right to an element. The receiver r is the user's
+// Method under returns a user's right to an element. The receiver r is the user's
 // right to the element's parent. The argument k holds the kinds of the permissions that
 // select the element itself.
 func (r Right) under(k kind) Right {

@@ -106,7 +106,7 @@ func (d *difference) remove(g *Guard, e *etree.Element) {
 	}
 }
 
-// The create method records that the write added an element. It denies the write if the
+// Method create records that the write added an element. It denies the write if the
 // element contains a placeholder for a hidden value. Such an element can only be a copy of
 // content that the user may not read.
 func (d *difference) create(e *etree.Element) {

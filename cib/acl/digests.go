@@ -21,7 +21,7 @@ func (a Access) isSecretDigest(e *etree.Element, attr *etree.Attr) bool {
 	return a.secret[e] && slices.Contains(digestAttrs, attr.Key)
 }
 
-// The secrets method returns the operation history entries of all resources that have
+// Method secrets returns the operation history entries of all resources that have
 // hidden parameters. A hidden parameter outside a primitive, such as in a template or
 // group, is assumed to apply to all resources.
 func (a Access) secrets(root *etree.Element) map[*etree.Element]bool {

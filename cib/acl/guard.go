@@ -157,7 +157,7 @@ func (a Access) create(e *etree.Element) error {
 	return err
 }
 
-// The creates method checks the user's permissions for a newly created subtree. It also
+// Method creates checks the user's permissions for a newly created subtree. It also
 // reports whether the user may write any element of the subtree.
 func (a Access) creates(e *etree.Element) (written bool, err error) {
 	written = a.To(e) == Write

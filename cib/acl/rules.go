@@ -113,7 +113,7 @@ type parser struct {
 	rules Rules
 }
 
-// The entry method collects the permissions of a user, group or role, following references
+// Method entry collects the permissions of a user, group or role, following references
 // to roles. It also accepts the syntax of schemas up to 1.3: acl_user, role_ref, and
 // <read>, <write> and <deny> elements.
 func (p *parser) entry(e *etree.Element, within []string) {

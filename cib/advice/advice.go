@@ -92,7 +92,7 @@ func (c *checker) hint(e *etree.Element, format string, args ...any) {
 	}
 }
 
-// The chosen method adds a hint about a setting that may be deliberate.
+// Method chosen adds a hint about a setting that may be deliberate.
 func (c *checker) chosen(e *etree.Element, format string, args ...any) {
 	before := len(c.hints)
 	c.hint(e, format, args...)

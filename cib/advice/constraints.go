@@ -107,7 +107,7 @@ func (c *checker) locations() {
 	}
 }
 
-// The allowed method looks for resources that can never run. In an asymmetric cluster, a
+// Method allowed looks for resources that can never run. In an asymmetric cluster, a
 // resource cannot run unless a location constraint mentions it.
 func (c *checker) allowed() {
 	if options.Read(c.root, c.now).Bool("symmetric-cluster") {
@@ -238,7 +238,7 @@ func (c *checker) setting(names ...string) *etree.Element {
 	return found
 }
 
-// The fences method returns the nodes that a device is configured to fence. The second
+// Method fences returns the nodes that a device is configured to fence. The second
 // result is false if the device has no static list of nodes.
 func (c *checker) fences(p *etree.Element) (names []string, ok bool) {
 	if document.Get(p, "template") != "" {

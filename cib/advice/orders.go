@@ -176,7 +176,7 @@ func (w *walker) walk(m event) {
 	w.state[m] = seen
 }
 
-// The found method records the order constraints that form a cycle.
+// Method found records the order constraints that form a cycle.
 func (w *walker) found(path []edge) {
 	var cycle []edge
 	for _, s := range path {

@@ -47,7 +47,7 @@ func (s attrIndex) node(root *etree.Element, id string) *nodeIndex {
 
 func isSet(tag string) bool { return tag == "instance_attributes" || tag == "utilization" }
 
-// The follow method updates the index for a new version of the transient_attributes
+// Method follow updates the index for a new version of the transient_attributes
 // element. It returns false if the index must be rebuilt instead. An update is possible
 // only if the existing attributes kept their positions and any new ones were appended.
 func (n *nodeIndex) follow(of *etree.Element) bool {
@@ -135,7 +135,7 @@ func (n *nodeIndex) pairs(name string) []*etree.Element {
 	return all
 }
 
-// The home method returns the existing attribute set that should receive a new nvpair, or
+// Method home returns the existing attribute set that should receive a new nvpair, or
 // nil if there is none. It chooses the set with the given tag and ID. If id is "", it
 // chooses the first set that has the given tag and is not restricted by a rule.
 func (n *nodeIndex) home(tag, id string) *etree.Element {

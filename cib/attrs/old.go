@@ -84,7 +84,7 @@ func (t *Table) one(root *etree.Element, up Update, name string, eff *Effect) er
 	return nil
 }
 
-// The room method reports whether the table has space for another attribute. If the table
+// Method room reports whether the table has space for another attribute. If the table
 // is full, the method first drops the entries for deleted attributes, which then no longer
 // appear in queries.
 func (t *Table) room(key Key, deletion bool) bool {

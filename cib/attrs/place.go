@@ -95,7 +95,7 @@ func Find(root *etree.Element, p Place) []*etree.Element {
 	return found
 }
 
-// The find method returns the matching nvpairs, and the first set that contains a match.
+// Method find returns the matching nvpairs, and the first set that contains a match.
 // If the argument "always" is true, the method skips sets that have a rule, because a new
 // value must not go into a conditional set.
 func (p Place) find(root *etree.Element, always bool) (found []*etree.Element, in *etree.Element) {

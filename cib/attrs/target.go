@@ -61,7 +61,7 @@ func (t *Table) Readable(root *etree.Element, rules acl.Rules, name, node string
 	})
 }
 
-// The written method returns a copy of the document, extended by the attributes that exist
+// Method written returns a copy of the document, extended by the attributes that exist
 // only in the table.
 func (t *Table) written(root *etree.Element) *etree.Element {
 	full := document.Clone(root)

@@ -170,7 +170,7 @@ func (t *Table) setDampening(name string, up Update) error {
 	return nil
 }
 
-// The space method reports whether the table has room for another entry. If the table is
+// Method space reports whether the table has room for another entry. If the table is
 // full, the method first drops the entries for deleted attributes, which then no longer
 // appear in queries.
 func (t *Table) space() bool {

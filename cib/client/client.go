@@ -119,7 +119,7 @@ func refusal(resp *cibv1.SetAttrResponse) error {
 	return nil
 }
 
-// The unanswered method converts the error of a call that got no reply. A call without a
+// Method unanswered converts the error of a call that got no reply. A call without a
 // peer address never had a connection, so its error is marked with [cib.NotSent].
 func (c *Client) unanswered(err error, daemon *peer.Peer) error {
 	err = c.errs.FromStatus(err)

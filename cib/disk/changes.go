@@ -177,7 +177,7 @@ func Changes(dir string) iter.Seq2[Change, error] {
 	}
 }
 
-// The since function returns the changes that were logged after a particular cib.xml was
+// Function since returns the changes that were logged after a particular cib.xml was
 // written, oldest first. The digest identifies that file.
 //
 // If the log mentions a newer cib.xml, someone may have restored the older file on

@@ -49,7 +49,7 @@ type Store struct {
 	statfs  func(path string, st *unix.Statfs_t) error
 
 	log changes
-	// The stored field is the document that is on disk, without its status section. While
+	// Field stored is the document that is on disk, without its status section. While
 	// the "consistent" flag is true, a new version can be logged as a difference from this
 	// document.
 	stored     *etree.Element

@@ -55,7 +55,7 @@ func markIn(data []byte) Mark {
 	return Mark{Base: base, Head: head}
 }
 
-// The since method returns the part of m that must be logged. It clears Base if the
+// Method since returns the part of m that must be logged. It clears Base if the
 // previous mark had the same Base.
 func (m Mark) since(before Mark) Mark {
 	if m.Base == before.Base {
@@ -64,7 +64,7 @@ func (m Mark) since(before Mark) Mark {
 	return m
 }
 
-// The after method applies a list of changes to the mark and returns the result.
+// Method after applies a list of changes to the mark and returns the result.
 func (m Mark) after(changes []Change) Mark {
 	for _, ch := range changes {
 		if ch.mark.Head == "" || ch.mark.Base != "" {

@@ -145,7 +145,7 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 	}
 }
 
-// The linger method delays sending so that messages can be batched. It collects messages
+// Method linger delays sending so that messages can be batched. It collects messages
 // until it has as many as there are writers, or until the time lingerFor has passed.
 func (e *Engine) linger(ctx context.Context, bodies [][]byte, writers int) [][]byte {
 	t := e.clk.NewTimer(lingerFor)

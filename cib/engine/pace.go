@@ -37,7 +37,7 @@ func (p *pace) turn(now time.Duration) time.Duration {
 	return max(0, p.due-now-paceBurst*paceStep)
 }
 
-// The rest function sleeps for d. It returns early if the given channel delivers a value
+// Function rest sleeps for d. It returns early if the given channel delivers a value
 // or ctx is done.
 func rest(ctx context.Context, clk clock.Clock, d time.Duration, sooner <-chan struct{}) {
 	if d == 0 {

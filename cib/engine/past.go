@@ -73,7 +73,7 @@ func (p *past) add(ch queued) string {
 	return ch.Line
 }
 
-// The since method looks up a change in the history. It returns all later changes, and the
+// Method since looks up a change in the history. It returns all later changes, and the
 // document state just after the given change. The boolean result is false if the change is
 // not in the history.
 func (p *past) since(last cib.Change) (changes []queued, state queued, known bool) {

@@ -278,7 +278,7 @@ func stale(dir string) bool {
 
 func (e *Engine) rescue() string { return e.cfg.RunDir + "/cib-unsaved" }
 
-// The rescued method looks in RunDir for a document that a previous run of the daemon
+// Method rescued looks in RunDir for a document that a previous run of the daemon
 // could not store. It returns that document if it is newer than root, and root otherwise.
 func (e *Engine) rescued(root *etree.Element) *etree.Element {
 	if e.cfg.RunDir == "" {

@@ -85,7 +85,7 @@ func Around(now *etree.Element, changes Changes, version cib.Version) (before, a
 	return before, after, err
 }
 
-// The walk function reverts changes, newest first, up to and including the first one that
+// Function walk reverts changes, newest first, up to and including the first one that
 // satisfies the predicate. It returns the documents after and before that change.
 //
 // The argument "there" says that the current document is already the wanted one. If it is

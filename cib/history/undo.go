@@ -40,7 +40,7 @@ func (u *undoer) conflict(e *etree.Element, format string, args ...any) {
 	}
 }
 
-// The element method reverts the change to one element. It takes three versions of the
+// Method element reverts the change to one element. It takes three versions of the
 // element: the current one, the one before the change, and the one after it.
 func (u *undoer) element(now, before, after *etree.Element) {
 	if document.Equal(before, after) {
@@ -99,7 +99,7 @@ func (u *undoer) attributes(now, before, after *etree.Element, names ...string) 
 	}
 }
 
-// The added method removes an element that the change added.
+// Method added removes an element that the change added.
 func (u *undoer) added(now, here, counterpart *etree.Element) {
 	switch {
 	case here == nil:
@@ -110,7 +110,7 @@ func (u *undoer) added(now, here, counterpart *etree.Element) {
 	}
 }
 
-// The removed method restores an element that the change removed. The element is inserted
+// Method removed restores an element that the change removed. The element is inserted
 // after the sibling that used to precede it.
 func (u *undoer) removed(now, here *etree.Element, was list, i int) {
 	e := was.at[was.keys[i]]

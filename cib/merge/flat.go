@@ -153,7 +153,7 @@ func childrenOf(e *etree.Element) siblings {
 	return s
 }
 
-// The shared method returns the keys that s, a and b have in common, ordered as in s.
+// Method shared returns the keys that s, a and b have in common, ordered as in s.
 func (s siblings) shared(a, b siblings) []key {
 	return slices.DeleteFunc(slices.Clone(s.keys), func(k key) bool { return a.at[k] == nil || b.at[k] == nil })
 }

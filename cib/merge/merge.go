@@ -109,7 +109,7 @@ func (m *merger) conflict(e *etree.Element, attribute string, gone bool) {
 	m.conflicts = append(m.conflicts, Conflict{cmp.Or(document.ID(object), object.Tag), attribute, gone})
 }
 
-// The element method merges the change to one element. It compares the element's versions
+// Method element merges the change to one element. It compares the element's versions
 // from before and after the change, and applies the difference to the current version.
 func (m *merger) element(now, before, after *etree.Element) {
 	if before.Tag != after.Tag {
@@ -171,7 +171,7 @@ func isContainer(e *etree.Element) bool {
 	return len(e.Attr) == 0 && e.Tag != "fencing-topology"
 }
 
-// The add method inserts an element that the change created, and returns the element that
+// Method add inserts an element that the change created, and returns the element that
 // ends up in the tree. The "here" argument is the element with the same key in the target
 // document, or nil if there is none.
 func (m *merger) add(parent *etree.Element, at int, here, e *etree.Element) *etree.Element {
@@ -193,7 +193,7 @@ func (m *merger) add(parent *etree.Element, at int, here, e *etree.Element) *etr
 	return e
 }
 
-// The remove method deletes an element that the change deleted. It takes two versions of
+// Method remove deletes an element that the change deleted. It takes two versions of
 // the element: the one in the target document, and the one from before the change.
 func (m *merger) remove(here, was *etree.Element) {
 	switch {

@@ -99,7 +99,7 @@ func Without(params map[string]string, names []string) string {
 	return Sum(keep(Filter(params), names, false))
 }
 
-// The keep function filters params in place. If the argument "among" is true, it keeps
+// Function keep filters params in place. If the argument "among" is true, it keeps
 // only the named parameters. If that argument is false, it keeps all the others.
 func keep(params map[string]string, names []string, among bool) map[string]string {
 	set := make(map[string]bool, len(names))

@@ -40,7 +40,7 @@ func (w *writer) create() error {
 	return nil
 }
 
-// The items method returns the elements that a request operates on. If the request's data
+// Method items returns the elements that a request operates on. If the request's data
 // is a whole section, these are the section's children. Otherwise the data itself is the
 // only item.
 func (w *writer) items(in *etree.Element) []*etree.Element {
@@ -100,7 +100,7 @@ func (w *writer) modify() error {
 	return nil
 }
 
-// The search method finds the first element that has the same tag as the request's data
+// Method search finds the first element that has the same tag as the request's data
 // and satisfies the predicate. It returns the trail to that element. If the schema
 // guarantees that the id is unique, the method tries the section's direct children first.
 func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
@@ -112,7 +112,7 @@ func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in 
 	return from.Search(alike(in, fits))
 }
 
-// The alike function narrows a predicate, so that it matches only elements with the same
+// Function alike narrows a predicate, so that it matches only elements with the same
 // tag as the given element.
 func alike(in *etree.Element, fits func(e, in *etree.Element) bool) func(*etree.Element) bool {
 	return func(e *etree.Element) bool { return e.Tag == in.Tag && fits(e, in) }
@@ -126,14 +126,14 @@ func sameIdentity(e, in *etree.Element) bool {
 	return e.Space == in.Space && hasA == hasB && a == b
 }
 
-// The named function reports whether e has the same namespace as the element from the
+// Function named reports whether e has the same namespace as the element from the
 // request. If that element has an id, the ids must match too.
 func named(e, in *etree.Element) bool {
 	id, has := document.Lookup(in, "id")
 	return e.Space == in.Space && (!has || document.ID(e) == id)
 }
 
-// The matches function compares e with the element from the request. It reports whether e
+// Function matches compares e with the element from the request. It reports whether e
 // has the same namespace and all the requested attribute values.
 func matches(e, in *etree.Element) bool {
 	if e.Space != in.Space {

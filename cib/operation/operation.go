@@ -60,7 +60,7 @@ type writer struct {
 	versioned bool
 	// guard enforces the user's ACLs. It is nil if none apply.
 	guard *acl.Guard
-	// The series field is the [Series] that the write belongs to, or nil. The fields below
+	// Field series is the [Series] that the write belongs to, or nil. The fields below
 	// are used to update the Series after the write.
 	series *Series
 	weight document.Weight

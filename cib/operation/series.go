@@ -60,7 +60,7 @@ func (w *writer) faulty(faults []schema.Fault) error {
 	return w.refuse(cib.CodeConfig, msgSchema+listed(w.visibleFaults(faults)))
 }
 
-// The bounded method refuses a write that would make the document too large to parse again
+// Method bounded refuses a write that would make the document too large to parse again
 // from disk or from the network.
 func (w *writer) bounded() error {
 	var err error

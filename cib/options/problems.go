@@ -261,7 +261,7 @@ func invalidValue(o *Option, place, name, v string) Problem {
 	return Problem{place, name, v, fmt.Sprintf("%s%s: %q is not a %s; %s", at(place), name, v, o.expects(), using)}
 }
 
-// The expects method describes an option's valid values. The text completes a message of
+// Method expects describes an option's valid values. The text completes a message of
 // the form "X is not a ...".
 func (o *Option) expects() string {
 	switch o.Type {

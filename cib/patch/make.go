@@ -365,7 +365,7 @@ func (m *maker) modify(w, b *etree.Element) {
 	p.as, p.path = b, ""
 }
 
-// The lookup function returns the value of an attribute of e. The search starts at the
+// Function lookup returns the value of an attribute of e. The search starts at the
 // given index, where the attribute is most likely to be.
 func lookup(e *etree.Element, a etree.Attr, likely int) (string, bool) {
 	for n := range e.Attr {

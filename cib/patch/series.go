@@ -46,7 +46,7 @@ func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
 	return text
 }
 
-// The distinct method reports whether an element's children have unique ids both before
+// Method distinct reports whether an element's children have unique ids both before
 // and after a change. The inPlace argument is true if the change altered no id.
 func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
 	known := s.lists[path]
@@ -65,7 +65,7 @@ func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
 	return true
 }
 
-// The repeats function reports whether any child in the first list has an id that occurs
+// Function repeats reports whether any child in the first list has an id that occurs
 // more than once in the second list.
 func repeats(some, all []etree.Token) bool {
 	seen := make(map[string]int, len(some))

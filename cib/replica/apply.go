@@ -141,7 +141,7 @@ func (c *Core) applyOnce(from messaging.MemberID, m *message, o *op) (cib.Result
 	return res, volatile, err
 }
 
-// The execute method executes a message. Its boolean result is true if the change affects
+// Method execute executes a message. Its boolean result is true if the change affects
 // only the status section, which is not stored on disk.
 func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, volatile bool, err error) {
 	switch m.Kind {

@@ -228,7 +228,7 @@ func (n notWritten) of(up attrs.Update) error {
 	return n.first(up.NodeID)
 }
 
-// The first method returns one of the errors for the given node's attributes, or for any
+// Method first returns one of the errors for the given node's attributes, or for any
 // node's if node is "". All replicas choose the same error.
 func (n notWritten) first(node string) error {
 	var first error

@@ -69,7 +69,7 @@ func (c *Core) matches(m message) bool {
 	return !c.hasTerms() || !c.outcomes.contradict(m.Pos, m.Sum)
 }
 
-// The diverged method starts a synchronization after a member is found to have a different
+// Method diverged starts a synchronization after a member is found to have a different
 // document.
 func (c *Core) diverged(from messaging.MemberID, pos uint64) {
 	if !c.resyncing {

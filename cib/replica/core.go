@@ -59,7 +59,7 @@ type membership struct {
 	tag     string               // identifies the current group and synchronization
 	lineage string               // tag of the latest group in which this replica was ready
 	group   string               // a short, unique name for that same group
-	// The continuing field lists the members that have never left since the group with the
+	// Field continuing lists the members that have never left since the group with the
 	// tag c.lineage was formed.
 	continuing []messaging.MemberID
 	syncedSize int             // number of members at the latest synchronization
@@ -68,7 +68,7 @@ type membership struct {
 	// minority is set if this replica is in the smaller part of a group that split. It is cleared at the
 	// next synchronization.
 	minority bool
-	// The witnesses field lists the nodes of the group that are voters, according to the
+	// Field witnesses lists the nodes of the group that are voters, according to the
 	// Voter flag in each node's stored [record].
 	witnesses []messaging.NodeID
 	auth      authority
@@ -338,7 +338,7 @@ func (c *Core) finish(o *op) {
 	c.act(&Answer{ID: o.id, Result: o.result, Err: o.err})
 }
 
-// The lost method resets the group state after this replica has dropped out of its group.
+// Method lost resets the group state after this replica has dropped out of its group.
 // Writes that were already sent fail with an unknown outcome, because other members may
 // have applied them.
 func (c *Core) lost() {

@@ -93,7 +93,7 @@ func (c *Core) progress() echo {
 	return echo{applied: c.applied, durable: max(c.unstored[0].pos, 1) - 1, failed: c.diskFailed}
 }
 
-// The echoes method reports whether this member must acknowledge writes from the given
+// Method echoes reports whether this member must acknowledge writes from the given
 // sender. Only the sender's successors in the member list acknowledge its writes, and only
 // as many as are needed for a majority.
 func (c *Core) echoes(origin messaging.MemberID, durable bool) bool {

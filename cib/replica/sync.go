@@ -22,7 +22,7 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
-	// The unsent field holds the description of this member's document until the
+	// Field unsent holds the description of this member's document until the
 	// description is sent. If this member has a snapshot, it first waits for the other
 	// members that the snapshot lists.
 	unsent *state

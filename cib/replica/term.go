@@ -41,14 +41,14 @@ type authority struct {
 	// promises has an entry for each member that has answered the proposal: true if it stored the term.
 	promises    map[messaging.MemberID]bool
 	established bool
-	// The minor field is the [term] that the group agreed on while it had quorum but no
+	// Field minor is the [term] that the group agreed on while it had quorum but no
 	// majority. A node that restarts joins the ring before its replica joins the group.
 	// The term is therefore kept even while some nodes in the ring have no replica in the
 	// group.
 	minor term
 }
 
-// The decided method reports whether the group has either agreed on a [term] or found that
+// Method decided reports whether the group has either agreed on a [term] or found that
 // it cannot have one. Only then can writes be acknowledged.
 func (a *authority) decided() bool {
 	return a.established || a.standing == standingNone || a.standing == standingWeak
@@ -187,7 +187,7 @@ func (c *Core) answerProposal(ev *Stored) {
 	c.send(message{Kind: kindPromise, Tag: c.tag, Term: new(c.auth.term), Failed: ev.Err != nil})
 }
 
-// The promised method handles a member's answer to a proposed [term]. The term takes
+// Method promised handles a member's answer to a proposed [term]. The term takes
 // effect once enough members have stored it.
 func (c *Core) promised(from messaging.MemberID, m message) {
 	a := &c.auth

@@ -41,7 +41,7 @@ type negotiated struct {
 	refused []messaging.MemberID
 }
 
-// The agree function finds the highest protocol version that all members support. If there
+// Function agree finds the highest protocol version that all members support. If there
 // is no such version, it picks the one that the most running members with quorum support.
 // A tie is broken by counting all running members, and then by counting all members.
 func agree(members []messaging.MemberID, supportedBy map[messaging.MemberID]protocol.Range, states map[messaging.MemberID]state) negotiated {

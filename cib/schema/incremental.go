@@ -87,7 +87,7 @@ type delta struct {
 
 func (b *Books) delta() *delta { return &delta{b, map[string]int{}, map[string]int{}} }
 
-// The count method returns a function that adjusts the ID counts for one element. The
+// Method count returns a function that adjusts the ID counts for one element. The
 // function adds the given amount for each ID that the element defines or refers to.
 func (d *delta) count(by int) func(document.Trail, *etree.Element) {
 	return func(above document.Trail, e *etree.Element) {

@@ -347,7 +347,7 @@ func (u *upgrader210) enter() error {
 	return nil
 }
 
-// The leave method undoes [upgrader210.enter]. A copied set is turned back into a
+// Method leave undoes [upgrader210.enter]. A copied set is turned back into a
 // reference if it still equals its original.
 func (u *upgrader210) leave() {
 	sets := map[string]*etree.Element{}

@@ -74,7 +74,7 @@ func ownMeta(rsc *etree.Element) map[string]bool {
 	return out
 }
 
-// The requirements function converts the "requires" settings of operations into
+// Function requirements converts the "requires" settings of operations into
 // meta-attribute sets for their resource. An XML attribute of an op element has the
 // highest precedence; if several operations have one, the last wins. Next come the
 // operations' meta-attributes, and then their instance attributes.

@@ -354,7 +354,7 @@ func rename(e *etree.Element, old, name, value string) {
 	}
 }
 
-// The moved method clones an element for use in a new place. Descendants that are marked
+// Method moved clones an element for use in a new place. Descendants that are marked
 // in u.copies stay marked in the clone.
 func (u *upgrader310) moved(e *etree.Element) *etree.Element {
 	c := document.Clone(e)

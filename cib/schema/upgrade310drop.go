@@ -74,7 +74,7 @@ func (u *upgrader310) liveRules(constraints *etree.Element) []*etree.Element {
 	return live
 }
 
-// The limited method combines the rules of a <lifetime> element with the location
+// Method limited combines the rules of a <lifetime> element with the location
 // constraint's own rule or node.
 func (u *upgrader310) limited(loc, life *etree.Element) {
 	id := prefix310 + document.ID(loc)

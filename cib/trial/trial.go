@@ -162,7 +162,7 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	return t.end(root, next), lost, nil
 }
 
-// The end method returns a patchset that turns the first document into the second, but
+// Method end returns a patchset that turns the first document into the second, but
 // applies only while this commit is unconfirmed.
 //
 // The patchset's first step moves the seal (see the package comment) to its current

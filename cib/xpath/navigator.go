@@ -68,7 +68,7 @@ func (b *budget) node(e *etree.Element, up *node, index int) *node {
 
 func (n *navigator) step() { n.budget.spend(n.budget.step) }
 
-// The read method returns s unchanged. It charges the budget for the XPath functions that
+// Method read returns s unchanged. It charges the budget for the XPath functions that
 // may process s.
 func (n *navigator) read(s string) string {
 	n.budget.spend(len(s) * (1 + n.budget.price.value) / bytesPerStep)

@@ -39,7 +39,7 @@ func (s step) run(ctx context.Context) error {
 	return remote.Each(s.nodes, func(_ int, node string) error { return s.do(ctx, node) })
 }
 
-// The remaining method returns the nodes that will still run the old stack after this run
+// Method remaining returns the nodes that will still run the old stack after this run
 // of the command.
 func (j *job) remaining() []string { return without(without(j.nodes, j.done), j.chosen) }
 
@@ -74,7 +74,7 @@ func (j *job) verb(verb string) func(context.Context, string) error {
 	}
 }
 
-// The commands method runs the given commands on a node in order, and stops at the first
+// Method commands runs the given commands on a node in order, and stops at the first
 // failure.
 func (j *job) commands(ctx context.Context, node string, list ...[]string) error {
 	for _, argv := range list {

@@ -122,7 +122,7 @@ func (j *job) survey(ctx context.Context) error {
 	return nil
 }
 
-// The note method parses a node's output for the command "node.sh look". It records any
+// Method note parses a node's output for the command "node.sh look". It records any
 // problems that prevent the migration, and any remarks for the user.
 func (j *job) note(node, answer string) (stack string, runs bool) {
 	for line := range strings.Lines(answer) {

@@ -51,7 +51,7 @@ func (s step) passed(r agents.Result) bool {
 	return r.Status == agents.StatusDone && (r.Exit == s.want || degraded)
 }
 
-// The steps method runs the given steps until one fails, and reports whether all passed.
+// Method steps runs the given steps until one fails, and reports whether all passed.
 func (t *testRun) steps(ctx context.Context, list ...step) bool {
 	for _, s := range list {
 		if ctx.Err() != nil || !t.judge(s, t.do(ctx, s)) {

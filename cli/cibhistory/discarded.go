@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// The discarded method runs the subcommands for discarded configurations. When partitions
+// Method discarded runs the subcommands for discarded configurations. When partitions
 // merge, one partition's configuration replaces the others. A node saves its replaced
 // configuration as "discarded".
 func (c *call) discarded(ctx context.Context, command string, args []string) error {

@@ -88,7 +88,7 @@ func (c *call) run(ctx context.Context, args []string) error {
 
 func (c *call) changes() history.Changes { return disk.Changes(c.io.Paths.CIBDir()) }
 
-// The log method lists the configuration changes, newest first. If a nonzero CIB version
+// Method log lists the configuration changes, newest first. If a nonzero CIB version
 // is given, it lists only the change that produced that version.
 func (c *call) log(only cib.Version) error {
 	n := 0

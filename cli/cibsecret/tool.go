@@ -101,7 +101,7 @@ func (c *call) run(ctx context.Context, args []string) error {
 	return c.removeSecret(ctx)
 }
 
-// The crm method runs crm_resource on the resource, and returns the output and exit code.
+// Method crm runs crm_resource on the resource, and returns the output and exit code.
 func (c *call) crm(ctx context.Context, args ...string) (string, exit.Code) {
 	var out, stderr bytes.Buffer
 	quiet := *c.io
@@ -165,7 +165,7 @@ func (c *call) set(ctx context.Context, given []string) error {
 	return c.keep(ctx, value)
 }
 
-// The keep method stores a secret on all nodes. Only afterwards does it add a reference to
+// Method keep stores a secret on all nodes. Only afterwards does it add a reference to
 // the secret to the configuration.
 func (c *call) keep(ctx context.Context, value string) error {
 	if err := c.store.Set(c.key, value); err != nil {

@@ -122,7 +122,7 @@ func (a *accessPrinter) element(e *etree.Element, depth, above int) {
 // accessPrefix is the start of every XML namespace prefix that marks a permission.
 const accessPrefix = "pcmk-access-"
 
-// The declare method adds XML namespace declarations to the root element, one for each
+// Method declare adds XML namespace declarations to the root element, one for each
 // namespace that the document uses.
 func (a *accessPrinter) declare(shown, root *etree.Element) {
 	used := map[acl.Right]bool{}

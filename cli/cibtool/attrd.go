@@ -174,7 +174,7 @@ func isNew(ctx context.Context, store cib.Store, name string) bool {
 	return err == nil && len(have) == 0
 }
 
-// The ask method queries the attribute on the named node. If no node is named and the
+// Method ask queries the attribute on the named node. If no node is named and the
 // caller is a resource agent, it queries the node that the agent acts for. Otherwise it
 // queries all nodes.
 func (f *attrdFlags) ask(ctx context.Context, io *cli.IO, store cib.Store) ([]cib.Attr, error) {

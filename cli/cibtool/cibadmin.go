@@ -30,7 +30,7 @@ type adminFlags struct {
 	upgrade, query, erase, bump, create, modify, patch, replace, remove, removeAll bool
 	empty, md5, md5Versioned, feature                                              bool
 	force, sync, local, allowCreate, noChildren, nodePath, score, pipe             bool
-	// The alone field is set by --no-bcast. That option requests that the change stay on
+	// Field alone is set by --no-bcast. That option requests that the change stay on
 	// this node.
 	alone bool
 	// If quiet is true, a digest is printed without its label.

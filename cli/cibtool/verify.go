@@ -164,7 +164,7 @@ func (f *verifyFlags) check(ctx context.Context, io *cli.IO) ([]string, error) {
 	return messages, nil
 }
 
-// The opinion method returns the problems that schema validation does not detect. They
+// Method opinion returns the problems that schema validation does not detect. They
 // come from [schema.Advise] and the scheduler.
 func (f *verifyFlags) opinion(root *etree.Element, lines document.Lines) (problems, hints []string) {
 	if f.schedule != nil {

@@ -180,7 +180,7 @@ func (o *order) relocate(ctx context.Context, from string) error {
 	return errors.Join(errNotDone, o.pin(ctx, from))
 }
 
-// The pin method makes the service prefer a node until that node restarts. An empty node
+// Method pin makes the service prefer a node until that node restarts. An empty node
 // name removes the preference.
 func (o *order) pin(ctx context.Context, node string) error {
 	id := "clusvcadm-" + o.name

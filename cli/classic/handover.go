@@ -89,7 +89,7 @@ func (v view) handOver(which string, give bool) ([]cib.AttrUpdate, error) {
 	return updates, nil
 }
 
-// The holds method returns heartbeat's term for the set of services that this node runs,
+// Method holds returns heartbeat's term for the set of services that this node runs,
 // such as "local" or "all".
 func (v view) holds() string {
 	if !v.idle {

@@ -55,7 +55,7 @@ func runBlackbox(ctx context.Context, io *cli.IO, args []string) int {
 	return printRecording(io, file, replay)
 }
 
-// The dumped function asks messagingd to save its flight recording and returns the file's
+// Function dumped asks messagingd to save its flight recording and returns the file's
 // path. If the daemon is not running, the function returns the "newest" argument, which is
 // the path of the last saved recording.
 func dumped(ctx context.Context, io *cli.IO, newest string) (file string, code int) {

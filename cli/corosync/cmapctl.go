@@ -117,7 +117,7 @@ type cmapctl struct {
 	binary bool
 }
 
-// The option method handles one command-line option. If it returns true, the tool must
+// Method option handles one command-line option. If it returns true, the tool must
 // exit with the returned code.
 func (c *cmapctl) option(o option) (done bool, code int) {
 	switch o.name {
@@ -180,7 +180,7 @@ func (c *cmapctl) run(ctx context.Context, operands []string) int {
 	return c.list(ctx, operands)
 }
 
-// The each method calls f for every key and stops at the first failure.
+// Method each calls f for every key and stops at the first failure.
 func (c *cmapctl) each(keys []string, f func(string) int) int {
 	for _, k := range keys {
 		if code := f(k); code != exitOK {

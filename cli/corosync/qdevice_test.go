@@ -131,7 +131,7 @@ Membership information
 	}
 }
 
-// The until function reruns a tool until the tool prints the wanted text. The number of
+// Function until reruns a tool until the tool prints the wanted text. The number of
 // attempts is limited.
 func until(t *testing.T, root, line, want string) (got string) {
 	for range 200 {

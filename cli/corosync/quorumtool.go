@@ -83,7 +83,7 @@ func runQuorumtool(ctx context.Context, io *cli.IO, args []string) int {
 	return q.run(ctx, status.View)
 }
 
-// The option method handles one command-line option. If it returns true, the tool must
+// Method option handles one command-line option. If it returns true, the tool must
 // exit with the returned code.
 func (q *quorumtool) option(o option) (done bool, code int) {
 	number := func(what string, least, most uint64) (uint32, bool) {
@@ -348,7 +348,7 @@ func (q *quorumtool) name(n messaging.Node) string {
 	return n.Name
 }
 
-// The names method returns a node's name. With the option -a, it also returns the
+// Method names returns a node's name. With the option -a, it also returns the
 // addresses of the node's other links.
 func (q *quorumtool) names(ctx context.Context, v messaging.QuorumView, n messaging.Node) string {
 	out := []string{q.name(n)}

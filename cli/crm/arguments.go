@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// The checked function turns on argument validation for the given commands. The shell
+// Function checked turns on argument validation for the given commands. The shell
 // compares the arguments with the usage line before it runs such a command, so the handler
 // can assume that the required arguments are present.
 func checked(commands []command) []command {
@@ -93,7 +93,7 @@ func atWord(word, format string, args ...any) error {
 func (e *wordError) Error() string { return e.text }
 func (e *wordError) Word() string  { return e.word }
 
-// The marked function shows where a mistake is. If an error concerns one word of a
+// Function marked shows where a mistake is. If an error concerns one word of a
 // command, the function appends the command line to the error, with that word underlined.
 // An error that concerns no particular word is returned unchanged.
 func marked(err error, list []string) error {

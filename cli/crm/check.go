@@ -26,7 +26,7 @@ import (
 // findings holds the errors and warnings from checking a configuration.
 type findings struct{ errors, warnings []string }
 
-// The without method returns the findings in f that are not among the given findings.
+// Method without returns the findings in f that are not among the given findings.
 func (f findings) without(other findings) findings {
 	known := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
 	return findings{

@@ -49,7 +49,7 @@ func cibLevel() *level {
 	})}
 }
 
-// The live method reports whether commands act on the live cluster rather than on a file
+// Method live reports whether commands act on the live cluster rather than on a file
 // or a shadow copy.
 func (sh *shell) live() bool { return cibsource.File(sh.io) == "" }
 

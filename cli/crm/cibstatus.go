@@ -92,7 +92,7 @@ func (sh *shell) loadStatus(ctx context.Context, origin string) (err error) {
 	return nil
 }
 
-// The into method returns a copy of root in which the status section is replaced by the
+// Method into returns a copy of root in which the status section is replaced by the
 // simulated status.
 func (w *whatIf) into(root *etree.Element) *etree.Element {
 	root = document.Clone(root)

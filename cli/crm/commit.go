@@ -125,7 +125,7 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 	return nil, errConcurrentChange
 }
 
-// The merged method rebases the changes onto the current CIB, which the caller supplies.
+// Method merged rebases the changes onto the current CIB, which the caller supplies.
 // Conflicts are errors unless the commit is forced.
 func (sh *shell) merged(conf *config.Config, now *etree.Element, mode commitMode) (*config.Config, error) {
 	force := mode.force || sh.force

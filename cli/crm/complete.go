@@ -138,7 +138,7 @@ func (sh *shell) ids(ctx context.Context, fits picker) []string {
 
 func ofKind(name string) picker { return func(o grammar.Object) bool { return o.Kind.Name == name } }
 
-// The arguments method lists the candidates for a command's next argument, based on the
+// Method arguments lists the candidates for a command's next argument, based on the
 // command's usage line.
 func (sh *shell) arguments(ctx context.Context, c *command, args []string, begun string) []string {
 	var out []string

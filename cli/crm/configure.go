@@ -168,7 +168,7 @@ func changing(change func(*config.Config, []string) error) handler {
 	}
 }
 
-// The notes method prints the side effects of the last change, such as constraints that
+// Method notes prints the side effects of the last change, such as constraints that
 // were deleted with a resource.
 func (sh *shell) notes() {
 	for _, n := range sh.session.conf.Notes() {

@@ -64,7 +64,7 @@ type call struct {
 	rest                   []string
 }
 
-// The options method parses the options that precede the first command word.
+// Method options parses the options that precede the first command word.
 func (sh *shell) options(args []string) (call, error) {
 	var c call
 	flags := pflag.NewFlagSet("crm", pflag.ContinueOnError)

@@ -50,7 +50,7 @@ func (sh *shell) formsDir() string {
 	return filepath.Join(cmp.Or(sh.io.Env("XDG_CONFIG_HOME"), filepath.Join(sh.io.Env("HOME"), ".config")), "crm", "forms")
 }
 
-// The with method wraps a callback in a handler. The callback receives the path of the
+// Method with wraps a callback in a handler. The callback receives the path of the
 // named form, or of the current form if none is named.
 func (f *forms) with(run func(ctx context.Context, sh *shell, path string) error) func(context.Context, *shell, []string) error {
 	return func(ctx context.Context, sh *shell, args []string) error {

@@ -66,14 +66,14 @@ func (e *hostCommand) chosen(ctx context.Context, names []string) ([]string, err
 	return e.sh.nodes(ctx, c, []string{"--all"})
 }
 
-// The others method returns the given nodes except the local node.
+// Method others returns the given nodes except the local node.
 func (e *hostCommand) others(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return n == e.Fleet.Self })
 }
 
 var errDeclined = errors.New("nothing was done; use -y to proceed without confirmation")
 
-// The agree method asks for confirmation and returns errDeclined if the user refuses. If
+// Method agree asks for confirmation and returns errDeclined if the user refuses. If
 // there is no terminal, the "unattended" argument is the answer.
 func (e *hostCommand) agree(question string, unattended bool) error {
 	ok := unattended

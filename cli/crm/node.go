@@ -44,7 +44,7 @@ func nodeLevel() *level {
 	})}
 }
 
-// The cluster method reads and unpacks the CIB. It unpacks the operation history only if
+// Method cluster reads and unpacks the CIB. It unpacks the operation history only if
 // the "state" argument is true.
 func (sh *shell) cluster(ctx context.Context, state bool) (*status.Cluster, error) {
 	root, err := sh.loadCIB(ctx)
@@ -80,7 +80,7 @@ func nodeNamed(c *status.Cluster, name string) (*status.Node, error) {
 	return nil, atWord(name, "node %s is not known to the cluster%s", name, didYouMean(name, namesOfNodes(c)))
 }
 
-// The nodes method validates the named nodes and returns their names. If no node is named,
+// Method nodes validates the named nodes and returns their names. If no node is named,
 // it returns the local node.
 func (sh *shell) nodes(ctx context.Context, c *status.Cluster, args []string) ([]string, error) {
 	if slices.Contains(args, "--all") {

@@ -280,7 +280,7 @@ func resourceSecret(ctx context.Context, sh *shell, args []string) error {
 	return sh.tool(ctx, "cibsecret", append([]string{verb, args[0], args[2]}, args[3:]...)...)
 }
 
-// The running function filters the given resources, keeping the ones that are active
+// Function running filters the given resources, keeping the ones that are active
 // according to the CIB. A group or clone is active if any of its primitives is active.
 func running(root *etree.Element, conf *config.Config, ids []string) []string {
 	c, err := status.Unpack(root, status.Settings{Now: time.Now(), Sanitized: true})

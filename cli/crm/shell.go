@@ -105,7 +105,7 @@ func (sh *shell) confirm(format string, args ...any) bool {
 	return strings.HasPrefix(strings.ToLower(sh.ask(question+" (y/n)? ")), "y")
 }
 
-// The do method runs one command at the current level. If the command is preceded by level
+// Method do runs one command at the current level. If the command is preceded by level
 // names, the shell enters those levels first and leaves them afterwards.
 func (sh *shell) do(ctx context.Context, list []string) error {
 	if topic, ok := sh.asksForHelp(list); ok { // entering a level may need the cluster, but help must work without one
@@ -157,7 +157,7 @@ func (sh *shell) enter(ctx context.Context, l *level) error {
 // errStay keeps the shell in its current level because the user has unfinished work there.
 var errStay = errors.New("")
 
-// The back method leaves levels until only the given number of levels remains. If err is
+// Method back leaves levels until only the given number of levels remains. If err is
 // not nil, the pending changes of those levels are discarded. If leaving a level fails in
 // an interactive session, the shell stays in that level.
 func (sh *shell) back(ctx context.Context, depth int, err error) error {
@@ -281,7 +281,7 @@ func (sh *shell) toolAndWait(ctx context.Context, name string, args ...string) e
 	return sh.await(ctx)
 }
 
-// The silently method runs a tool and returns the tool's output instead of printing it.
+// Method silently runs a tool and returns the tool's output instead of printing it.
 func (sh *shell) silently(ctx context.Context, name string, args ...string) (string, error) {
 	var output strings.Builder
 	quiet := &shell{io: as(sh.io, name), find: sh.find}
@@ -299,7 +299,7 @@ func (sh *shell) loadCIB(ctx context.Context) (*etree.Element, error) {
 	return root, nil
 }
 
-// The as function returns a copy of io for running the named tool.
+// Function as returns a copy of io for running the named tool.
 func as(io *cli.IO, tool string) *cli.IO {
 	other := *io
 	other.Tool = tool

@@ -134,7 +134,7 @@ func (sh *shell) changed() func(grammar.Object) bool {
 	}
 }
 
-// The related function reports whether a name matches an object. The name may be the
+// Function related reports whether a name matches an object. The name may be the
 // object's ID, its agent type, or an ID that the object refers to.
 func related(o grammar.Object, what string) bool {
 	if o.ID == what {

@@ -24,7 +24,7 @@ const (
 	reconnectTime = 500 * time.Millisecond
 )
 
-// The follow method passes the current status to a callback: at the start, after each
+// Method follow passes the current status to a callback: at the start, after each
 // change, and at each interval. It keeps running while the cluster is unreachable, and
 // stops when the callback returns an error or ctx ends.
 func (o *options) follow(ctx context.Context, io *cli.IO, show func(*statusview.View, error) error) error {
@@ -82,7 +82,7 @@ func pause(ctx context.Context, changed <-chan struct{}, interval time.Duration)
 	}
 }
 
-// The watch function passes each CIB change to a callback until ctx ends. If the
+// Function watch passes each CIB change to a callback until ctx ends. If the
 // connection or the callback fails, the function starts a new watch, which begins with a
 // snapshot.
 func watch(ctx context.Context, store cib.Store, take func(cib.Change) error) {

@@ -98,7 +98,7 @@ func (k *call) printMatches(r *status.Resource) {
 	k.inform("")
 }
 
-// The owners method returns the resources in which an attribute must be changed. For a
+// Method owners returns the resources in which an attribute must be changed. For a
 // clone or its child, the result is the child if the child already has the attribute, and
 // the clone otherwise. For a group, the result is the group and each member that sets the
 // attribute itself.

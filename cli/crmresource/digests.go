@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The digests method shows the digests that the cluster uses to detect parameter changes.
+// Method digests shows the digests that the cluster uses to detect parameter changes.
 func (k *call) digests() error {
 	if k.n == nil {
 		return exit.Errorf(exit.Usage, "crm_resource: Must supply a node name with -N/--node")

@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The bans method lists the constraints that ban a resource, or one of its parents, from
+// Method bans lists the constraints that ban a resource, or one of its parents, from
 // any node.
 func (k *call) bans(r *status.Resource) []statusview.Ban {
 	return slices.DeleteFunc(statusview.Bans(k.c), func(b statusview.Ban) bool {
@@ -75,7 +75,7 @@ func (k *call) promotable() bool {
 	return slices.ContainsFunc(parts(k.r.Top(true)), func(p *status.Resource) bool { return p.Top(false).Is(status.Promotable) })
 }
 
-// The places method returns the nodes that a move would take the resource away from. For a
+// Method places returns the nodes that a move would take the resource away from. For a
 // promoted resource, these are the nodes where it is promoted. Otherwise they are the
 // nodes where it is active.
 func (k *call) places() []*status.Node {
@@ -200,7 +200,7 @@ func (k *call) removeOwn(n *status.Node, tell bool) error {
 	return nil
 }
 
-// The own method reports whether crm_resource created the constraint for the resource. If
+// Method own reports whether crm_resource created the constraint for the resource. If
 // n is not nil, the constraint must also be for that node.
 func (k *call) own(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)

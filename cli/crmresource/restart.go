@@ -114,7 +114,7 @@ func (k *call) restartOn(ctx context.Context, c crmd.Controller, id, node string
 	return k.awaitIdle(ctx, c, func() bool { return active() >= before })
 }
 
-// The uninterrupted method runs f to completion, even after Ctrl-C. A restart stops a
+// Method uninterrupted runs f to completion, even after Ctrl-C. A restart stops a
 // resource by changing the CIB. The tool must learn whether that change was written, and
 // must always revert it. Otherwise the service would stay down.
 func (k *call) uninterrupted(f func() error) error {

@@ -55,9 +55,9 @@ type call struct {
 	r     *status.Resource // the resource named by --resource, or nil
 	n     *status.Node     // the node named by --node, or nil
 	body  []*etree.Element // the body of the XML result
-	// The errors field holds nonfatal problems to include in the XML result.
+	// Field errors holds nonfatal problems to include in the XML result.
 	errors []string
-	// The removed field holds the IDs of constraints that this run has deleted from the
+	// Field removed holds the IDs of constraints that this run has deleted from the
 	// cluster. The tool's copy of the CIB still contains them.
 	removed []string
 }

@@ -75,7 +75,7 @@ func (b fixture) root() *etree.Element {
 	return root
 }
 
-// The value method looks up a name in the resource's own attribute sets. It returns the
+// Method value looks up a name in the resource's own attribute sets. It returns the
 // value and the ID of the containing set.
 func (b fixture) value(rsc, name string) (value, set string) {
 	for _, tag := range []string{"primitive", "clone"} {

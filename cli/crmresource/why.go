@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The why method implements --why. It shows which resources are running, and why the
+// Method why implements --why. It shows which resources are running, and why the
 // others are not.
 func (k *call) why() error {
 	if k.o.as == "xml" {
@@ -79,7 +79,7 @@ func (k *call) whyXML() *etree.Element {
 	return reason
 }
 
-// The checks method returns an XML element that lists the settings that prevent a resource
+// Method checks returns an XML element that lists the settings that prevent a resource
 // from running or being promoted.
 func (k *call) checks(r *status.Resource) *etree.Element {
 	e := document.New("check", "id", r.Top(false).ID)

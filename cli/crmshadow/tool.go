@@ -109,7 +109,7 @@ func (c *call) dangerous(code exit.Code, reason, victim string) error {
 	return exit.Errorf(code, "%s.\nTo prevent accidental destruction of the %s, the --force flag is required in order to proceed.", reason, victim)
 }
 
-// The mismatch method appends a note to the message if the command names a shadow copy
+// Method mismatch appends a note to the message if the command names a shadow copy
 // other than the active one.
 func (c *call) mismatch(reason string) string {
 	if c.active == "" || c.active == c.name {

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// The states method returns the ticket_state elements, sorted by ID. With --ticket, it
+// Method states returns the ticket_state elements, sorted by ID. With --ticket, it
 // returns only the named ticket's element. A ticket that appears only in constraints gets
 // an element with just an ID.
 func (c *call) states() []*etree.Element {

@@ -70,7 +70,7 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	return result, nil
 }
 
-// The sequential function reports whether a patchset uses the format of the cib/patch
+// Function sequential reports whether a patchset uses the format of the cib/patch
 // package. Earlier versions of our crm_diff wrote that format. Only in that format can a
 // deletion follow another kind of change, so the function looks for such a deletion.
 func sequential(diff *etree.Element) bool {

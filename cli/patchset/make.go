@@ -90,7 +90,7 @@ func position[T any](list []item[T], i int) int {
 	return n
 }
 
-// The shifted function reports whether an item's position differs between the old and the
+// Function shifted reports whether an item's position differs between the old and the
 // new list. If so, it marks the item as skipped in the list where the position is higher.
 // Without that mark, one moved item would make all its siblings appear moved too.
 func shifted[O, N any](old []item[O], i int, now []item[N], j int) bool {
@@ -103,7 +103,7 @@ func shifted[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	return from != to
 }
 
-// The nodes function returns an element's child elements and comments. Other XML nodes are
+// Function nodes returns an element's child elements and comments. Other XML nodes are
 // not significant in a CIB.
 func nodes(e *etree.Element) []item[etree.Token] {
 	var out []item[etree.Token]

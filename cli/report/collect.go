@@ -165,7 +165,7 @@ func (c *collector) state(ctx context.Context, live *etree.Element) {
 	c.metrics(ctx)
 }
 
-// The files method adds the configuration files to the archive. It also adds the state
+// Method files adds the configuration files to the archive. It also adds the state
 // files that were written during the report's time range.
 func (c *collector) files(live *etree.Element) {
 	p := c.io.Paths
@@ -190,7 +190,7 @@ func (c *collector) files(live *etree.Element) {
 	}
 }
 
-// The file method adds a file to the archive. If the "timed" argument is true, it skips a
+// Method file adds a file to the archive. If the "timed" argument is true, it skips a
 // file that was last modified before the report's time range.
 func (c *collector) file(name, path string, timed bool) {
 	info, err := os.Stat(path)

@@ -45,7 +45,7 @@ func (c *collector) journals(ctx context.Context) {
 	}
 }
 
-// The changes method adds the configuration changes in the report's time range to the
+// Method changes adds the configuration changes in the report's time range to the
 // archive. They are formatted like journal lines, so that they can be merged with the
 // journal.
 func (c *collector) changes() {

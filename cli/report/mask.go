@@ -79,7 +79,7 @@ func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, e
 	return m, nil
 }
 
-// The text method returns its argument with all secrets masked.
+// Method text returns its argument with all secrets masked.
 func (m *mask) text(text []byte) []byte {
 	text = m.values.Blank(text)
 	var out []byte

@@ -86,7 +86,7 @@ func stamp(line []byte, near time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// The within function returns the log lines that fall in the given time range. A line
+// Function within returns the log lines that fall in the given time range. A line
 // without a timestamp has the time of the previous line.
 func within(log []byte, s span) []byte {
 	var out []byte

@@ -111,7 +111,7 @@ func (c *child) awaitReady(ctx context.Context) bool {
 	return true
 }
 
-// The supervise method runs the child and restarts it after each exit. It returns when the
+// Method supervise runs the child and restarts it after each exit. It returns when the
 // supervisor stops the child, or when the child exits with daemon.ExitFinal.
 func (c *child) supervise() {
 	defer close(c.done)
@@ -147,7 +147,7 @@ func (c *child) supervise() {
 	}
 }
 
-// The once method runs the child until it exits. It terminates the child if asked to, or
+// Method once runs the child until it exits. It terminates the child if asked to, or
 // if the child hangs.
 func (c *child) once() error {
 	cmd := exec.Command(c.path, c.args...)

@@ -150,7 +150,7 @@ func (t *tool) list(_ string, table sbd.Table) {
 	}
 }
 
-// The beside method implements the ExecCondition of sbd.service. It decides whether sbd
+// Method beside implements the ExecCondition of sbd.service. It decides whether sbd
 // may run alongside Quorate.
 func (t *tool) beside() error {
 	its, err1 := disks.Theirs(t.Paths)

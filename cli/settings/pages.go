@@ -62,7 +62,7 @@ func cell(o *options.Option) string {
 	return text
 }
 
-// The takes function describes the values that an option accepts. It encloses literal
+// Function takes describes the values that an option accepts. It encloses literal
 // values in the given quote string.
 func takes(o *options.Option, quote string) string {
 	switch {

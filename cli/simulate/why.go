@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// The questions method declares the option --why, which Pacemaker's crm_simulate does not
+// Method questions declares the option --why, which Pacemaker's crm_simulate does not
 // have.
 func (f *flags) questions(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&f.why, "why", nil, "Explain why a resource is on its node, is not on a given node, stops, "+

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The leaving method lists the nodes that are shutting down and what each node is waiting
+// Method leaving lists the nodes that are shutting down and what each node is waiting
 // for. The status includes this list because the command that stops a node prints no
 // progress.
 func (v *View) leaving(s sink) {

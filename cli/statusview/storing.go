@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// The storing method lists the nodes that cannot write the CIB to disk, and adds advice.
+// Method storing lists the nodes that cannot write the CIB to disk, and adds advice.
 // Such nodes keep working, so the problem would otherwise go unnoticed until they restart
 // with an outdated CIB.
 func (v *View) storing(s sink) {
@@ -40,7 +40,7 @@ func storageAdvice(why string) string {
 	return "see the cibd log on that node"
 }
 
-// The discarded method lists the nodes that have saved a discarded configuration. Such a
+// Method discarded lists the nodes that have saved a discarded configuration. Such a
 // configuration holds changes that were lost when partitions merged.
 func (v *View) discarded(s sink) {
 	var items []string

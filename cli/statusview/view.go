@@ -120,7 +120,7 @@ func (v *View) render(s sink) {
 	v.fencingRest(s)
 }
 
-// The shown method converts the view's options for use by the show package, which several
+// Method shown converts the view's options for use by the show package, which several
 // tools share.
 func (v *View) shown() show.Options {
 	o := v.Options

@@ -30,7 +30,7 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// The targets method lists the nodes that a device can fence. It uses the configured list
+// Method targets lists the nodes that a device can fence. It uses the configured list
 // if there is one. Otherwise it runs the agent on this node to ask the device.
 func (o *options) targets(ctx context.Context, io *cli.IO) error {
 	d, err := o.device(ctx, io)

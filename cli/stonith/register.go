@@ -29,7 +29,7 @@ const registered = "registered by stonith_admin"
 // lastLevel is the highest index of a fencing level.
 const lastLevel = 9
 
-// The configure function lets a callback edit a copy of the CIB, and then writes the
+// Function configure lets a callback edit a copy of the CIB, and then writes the
 // resulting changes to the cluster.
 func configure(ctx context.Context, io *cli.IO, edit func(root *etree.Element) error) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)

@@ -239,7 +239,7 @@ func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action 
 	return false, err
 }
 
-// The devices method lists the registered fence devices. If node is not "", it lists only
+// Method devices lists the registered fence devices. If node is not "", it lists only
 // the devices that can fence that node.
 func (o *options) devices(ctx context.Context, io *cli.IO, c crmd.Controller, node string) error {
 	names, err := c.FenceDevices(ctx, node)
@@ -292,7 +292,7 @@ func (o *options) nodeName(ctx context.Context, c crmd.Controller) (string, erro
 	return o.arg, err
 }
 
-// The last method shows when a node was most recently fenced.
+// Method last shows when a node was most recently fenced.
 func (o *options) last(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	node, err := o.nodeName(ctx, c)
 	if err != nil {

@@ -83,7 +83,7 @@ func list(w io.Writer) {
 	}
 }
 
-// The links function prints the installation directory and the name of each tool, for
+// Function links prints the installation directory and the name of each tool, for
 // "make install".
 func links(w io.Writer) {
 	for _, t := range tools() {

@@ -124,7 +124,7 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 	return list, wanted
 }
 
-// The recall method loads the requested scheduler inputs in the background, newest first.
+// Method recall loads the requested scheduler inputs in the background, newest first.
 // It spends only a short time on each request. Loading therefore stops soon after the
 // pages stop asking.
 func (f *Feed) recall(ctx context.Context) {

@@ -147,7 +147,7 @@ func (f *Field) fill(q url.Values, creates bool) {
 	}
 }
 
-// The pair method binds a field to a name-value pair of an element. It ignores attribute
+// Method pair binds a field to a name-value pair of an element. It ignores attribute
 // sets that have rules. Such sets can be changed only in the text editor.
 func (f *Form) pair(field *Field, owner *etree.Element, tag string, names ...string) *Field {
 	var nv *etree.Element
@@ -186,7 +186,7 @@ func plainSets(owner *etree.Element, tag string) []*etree.Element {
 	})
 }
 
-// The others method adds a field for each of the element's name-value pairs that has no
+// Method others adds a field for each of the element's name-value pairs that has no
 // field yet.
 func (f *Form) others(known []*Field, prefix string, owner *etree.Element, tag string) []*Field {
 	for _, set := range plainSets(owner, tag) {
@@ -211,7 +211,7 @@ func (f *Form) freeID(want string) string {
 	return id
 }
 
-// The split function divides fields into two lists: visible fields and collapsed fields.
+// Function split divides fields into two lists: visible fields and collapsed fields.
 // In the visible list, required fields come first.
 func split(fields []*Field) (shown, rest []*Field) {
 	var set []*Field

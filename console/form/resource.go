@@ -80,7 +80,7 @@ func (f *Form) newResource(src Source, q url.Values) error {
 	return nil
 }
 
-// The advise function adds the operations that an agent recommends. The operations get
+// Function advise adds the operations that an agent recommends. The operations get
 // their IDs when the form is applied.
 func advise(ops *etree.Element, about metadata.Agent) {
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%ds", d/time.Second) }

@@ -72,7 +72,7 @@ func read(ctx context.Context, store cib.Store, headOnly bool) (*etree.Element, 
 	return document.Parse(res.Output)
 }
 
-// The do function retries a write as long as its outcome is unknown. The request ID
+// Function do retries a write as long as its outcome is unknown. The request ID
 // prevents the write from being applied twice.
 func do(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, err error) {
 	req.ID, req.Client = rand.Text(), Client
@@ -118,7 +118,7 @@ func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoc
 	return 0, errors.New("the change was not applied because the cluster status keeps changing; try again")
 }
 
-// The write method applies a step's change. It fails if someone else has changed the
+// Method write applies a step's change. It fails if someone else has changed the
 // configuration in the meantime. A step that reverts a temporary change is exempt from
 // this check.
 func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) error {

@@ -173,7 +173,7 @@ func (b *builder) compare() {
 	}
 }
 
-// The regressions method finds out whether the plan weakens fault tolerance. It lists the
+// Method regressions finds out whether the plan weakens fault tolerance. It lists the
 // single failures that a service survives now but would not survive once the plan is
 // applied.
 func (b *builder) regressions() {
@@ -193,7 +193,7 @@ func (b *builder) regressions() {
 	}
 }
 
-// The outage method estimates a service's downtime. The estimate is based on how long each
+// Method outage estimates a service's downtime. The estimate is based on how long each
 // interrupting operation took the last time.
 func (b *builder) outage(s *view.Service, moves []Move) string {
 	var total time.Duration

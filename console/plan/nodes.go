@@ -44,7 +44,7 @@ func (b *builder) maintenance(verb, v string) error {
 	return err
 }
 
-// The next method plans one round of a rolling update. It takes the given node out of
+// Method next plans one round of a rolling update. It takes the given node out of
 // standby and puts the next healthy node into standby.
 func (b *builder) next(n *view.Node) error {
 	rest := b.Scene.Nodes[slices.Index(b.Scene.Nodes, n)+1:]

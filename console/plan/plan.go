@@ -171,14 +171,14 @@ func (b *builder) write(kind Kind, next *etree.Element) error {
 	return b.step(Step{Kind: kind, Change: change})
 }
 
-// The configure function replaces the configuration section of the first CIB with a copy
+// Function configure replaces the configuration section of the first CIB with a copy
 // of that section from the second CIB.
 func configure(root, from *etree.Element) {
 	root.RemoveChild(document.Child(root, "configuration"))
 	root.InsertChildAt(0, document.Clone(document.Child(schema.Current(from), "configuration")))
 }
 
-// The step method adds a step to the plan. The caller must already have applied the step's
+// Method step adds a step to the plan. The caller must already have applied the step's
 // direct effect to the simulated CIB.
 func (b *builder) step(s Step) error {
 	b.Steps = append(b.Steps, s)

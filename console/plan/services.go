@@ -69,7 +69,7 @@ func (b *builder) choose(name, label string, choices ...string) (string, error) 
 	return answer, nil
 }
 
-// The home function returns the nodes on which a service is active. For a promotable
+// Function home returns the nodes on which a service is active. For a promotable
 // service, it returns the nodes on which the service is promoted.
 func home(s *view.Service) []string {
 	if s.Promotable {
@@ -78,7 +78,7 @@ func home(s *view.Service) []string {
 	return s.On
 }
 
-// The target method adds a node selector to the dialog. Nodes that the service could move
+// Method target adds a node selector to the dialog. Nodes that the service could move
 // to are listed first.
 func (b *builder) target(s *view.Service) (string, error) {
 	var likely, rest []string

@@ -83,7 +83,7 @@ func (b *builder) remedy() error {
 	return b.edits(edits...)
 }
 
-// The edits method applies all configuration edits in one write, and then applies the
+// Method edits applies all configuration edits in one write, and then applies the
 // status edits one at a time.
 func (b *builder) edits(edits ...explain.Edit) error {
 	b.Title = view.Labels(edits)

@@ -117,7 +117,7 @@ func addresses() []string {
 	return list
 }
 
-// The holder function describes the process that listens on a port. Without root
+// Function holder describes the process that listens on a port. Without root
 // privileges, the description contains only the process's owner.
 func holder(address string) string {
 	_, port, _ := net.SplitHostPort(address)

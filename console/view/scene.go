@@ -131,7 +131,7 @@ func (s *Scene) noQuorum() string {
 	}[s.Options.NoQuorum] + " (no-quorum-policy)."
 }
 
-// The concerns method lists the problems that exist even though all services are up, most
+// Method concerns lists the problems that exist even though all services are up, most
 // severe first.
 func (s *Scene) concerns() []string {
 	var list, away, failed, unmanaged []string

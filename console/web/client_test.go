@@ -86,7 +86,7 @@ func between(text, from, to string) string {
 	return text
 }
 
-// The planned method computes the plan for a request, and returns the request with the
+// Method planned computes the plan for a request, and returns the request with the
 // plan's digest added.
 func (c client) planned(q string) string {
 	return q + "&digest=" + between(c.do("POST /plan", q).Body.String(), `digest="`, `"`)

@@ -41,7 +41,7 @@ type guard struct {
 	running []netip.Addr
 }
 
-// The enter method starts a login attempt. The attempt counts as failed until a call to
+// Method enter starts a login attempt. The attempt counts as failed until a call to
 // the leave method reports success.
 func (g *guard) enter(a attempt) error {
 	g.mu.Lock()

@@ -96,7 +96,7 @@ func (c *call) setCookie(v string, maxAge int) {
 	http.SetCookie(c.w, &http.Cookie{Name: cookieName, Value: v, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode})
 }
 
-// The begin method creates a session and takes ownership of the backend. It returns the
+// Method begin creates a session and takes ownership of the backend. It returns the
 // session's action key, which is the secret that allows changes.
 func (c *call) begin(name string, b feed.Backend) (string, error) {
 	c.mu.Lock()
@@ -169,7 +169,7 @@ func (s *Server) releaseLocked(a *account) {
 	maps.DeleteFunc(s.accounts, func(_ string, other *account) bool { return other == a })
 }
 
-// The spawn method obtains a task from the start callback and runs the task in the
+// Method spawn obtains a task from the start callback and runs the task in the
 // background. Logging out does not cancel the task, because a resource move must still
 // remove its temporary constraint.
 func (c *call) spawn(start func() (func(context.Context), error)) error {

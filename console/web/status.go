@@ -116,7 +116,7 @@ func (c *call) statusPage() error { return c.show("status", "Status", c.board(c.
 
 func (c *call) servicesPage() error { return c.show("services", "Services", c.grid(c.scene, nil)) }
 
-// The chosen method returns the cluster state to show. If the request names a saved
+// Method chosen returns the cluster state to show. If the request names a saved
 // scheduler input, the state comes from that input. Otherwise it is the current state.
 func (c *call) chosen() (*view.Scene, error) {
 	if c.get("at") == "" {
@@ -160,7 +160,7 @@ func (c *call) servicePage() error {
 	return c.show("service", v.ID, d)
 }
 
-// The strips method returns the recent periods during which a service ran on each node. It
+// Method strips returns the recent periods during which a service ran on each node. It
 // returns nothing if the history takes too long to load.
 func (c *call) strips(v *view.Service) (from time.Time, strips [][]view.Span) {
 	ctx, cancel := context.WithTimeout(c.r.Context(), 10*whyWait)

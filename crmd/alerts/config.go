@@ -61,7 +61,7 @@ func Read(root *etree.Element, now time.Time) Config {
 	return c
 }
 
-// The read method copies the settings of an alert or recipient element into the alert,
+// Method read copies the settings of an alert or recipient element into the alert,
 // overriding earlier settings. It reports whether the element is enabled.
 func (a *alert) read(e *etree.Element, now time.Time) bool {
 	in := &rule.Input{Now: now}

@@ -104,7 +104,7 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 	return list
 }
 
-// The wants method reports whether an event triggers the alert.
+// Method wants reports whether an event triggers the alert.
 //
 // A discarded configuration is a special case. The cluster reports it as an attribute
 // event, which alerts do not receive by default. That event therefore also goes to alerts

@@ -74,7 +74,7 @@ func newDaemons() *daemons {
 	return d
 }
 
-// The unusable method checks the given daemons, and returns the names of those that have
+// Method unusable checks the given daemons, and returns the names of those that have
 // had an outage for at least the given duration.
 func (d *daemons) unusable(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string

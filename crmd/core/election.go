@@ -94,7 +94,7 @@ func (c *Core) decide() {
 	}
 }
 
-// The settle method acts on the outcome of an election.
+// Method settle acts on the outcome of an election.
 func (c *Core) settle(winner messaging.MemberID) {
 	v := c.view
 	v.Emit(step.StopTimer{Name: timerElection})

@@ -141,7 +141,7 @@ func (c *Core) graceOver() {
 	c.armGrace()
 }
 
-// The quorum method handles a new quorum view.
+// Method quorum handles a new quorum view.
 func (c *Core) quorum(q messaging.QuorumView) {
 	v := c.view
 	if !slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return n.Member }) {

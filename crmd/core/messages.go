@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The message method dispatches a message from the group.
+// Method message dispatches a message from the group.
 func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	n := c.view.Peers.ByMember(from)
 	if n == nil {
@@ -72,7 +72,7 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	}
 }
 
-// The hears method records the identity and the protocol versions that a member announces.
+// Method hears records the identity and the protocol versions that a member announces.
 func (c *Core) hears(from messaging.MemberID, n *peer.Node, m *wire.Message) {
 	speakers := &c.view.Speakers
 	switch {

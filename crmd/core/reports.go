@@ -119,7 +119,7 @@ func (c *Core) reviewReports() {
 	}
 }
 
-// The announce method sends a new fencing result, which tells all controllers whether the
+// Method announce sends a new fencing result, which tells all controllers whether the
 // DC accepts a device's report of success.
 func (c *Core) announce(report fencing.Event, verdict nodes.Verdict) {
 	e := wire.FenceEvent(report)

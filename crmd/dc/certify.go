@@ -32,7 +32,7 @@ type certificateWriter interface {
 	isErasing(uuid string) bool
 }
 
-// The certified method returns the action with a certificate attached. The certificate is
+// Method certified returns the action with a certificate attached. The certificate is
 // the evidence that the action is safe.
 func (ce *certifier) certified(a graph.Action) graph.Action {
 	if !a.NeedsCertificate() {
@@ -58,7 +58,7 @@ func (ce *certifier) certified(a graph.Action) graph.Action {
 	return a
 }
 
-// The ground method returns the evidence that a resource does not run on a node.
+// Method ground returns the evidence that a resource does not run on a node.
 func (ce *certifier) ground(rsc, uuid, name string) (certificate.Kind, string) {
 	if migration := ce.migratedTo(rsc, uuid, name); migration != nil {
 		return certificate.MayRun, document.Get(migration, "operation_key")
@@ -81,7 +81,7 @@ func (ce *certifier) ground(rsc, uuid, name string) (certificate.Kind, string) {
 	return certificate.MayRun, document.Get(last, "operation_key")
 }
 
-// The waives method reports whether the configuration lets a resource start elsewhere
+// Method waives reports whether the configuration lets a resource start elsewhere
 // without a recorded stop on the given node.
 func (ce *certifier) waives(rsc, node string) bool {
 	c := ce.clusterState()

@@ -74,7 +74,7 @@ func (t *transitions) alertAttribute(uuid, name string) {
 	}
 }
 
-// The watches method reports whether the scheduler's decisions can depend on a node
+// Method watches reports whether the scheduler's decisions can depend on a node
 // attribute. Monitoring agents update their attributes often, and usually no rule refers
 // to those attributes.
 func (t *transitions) watches(attribute string) bool {
@@ -124,14 +124,14 @@ type event struct {
 
 func (e *event) failed() bool { return e.rc != e.key.TargetRC || (e.status > 1) }
 
-// The found method reports whether the event is a probe that found its resource running.
+// Method found reports whether the event is a probe that found its resource running.
 // Such a result makes the plan stale, but is not a failure.
 func (e *event) found() bool {
 	const running, promoted = 0, 8
 	return e.op == "monitor" && e.interval == "0" && e.status == 0 && (e.rc == running || e.rc == promoted)
 }
 
-// The effective function maps a degraded exit code to the corresponding successful one.
+// Function effective maps a degraded exit code to the corresponding successful one.
 func effective(rc int) int {
 	switch rc {
 	case 190:
@@ -195,7 +195,7 @@ func (t *transitions) unexpectedResult(what string, e event) {
 	t.abort(what + e.opKey)
 }
 
-// The repeated method handles another record for an action that is already confirmed. A
+// Method repeated handles another record for an action that is already confirmed. A
 // duplicate record of a failure is ignored, but a changed result of a recurring operation
 // is processed.
 func (t *transitions) repeated(r *run, id int, e event) {
@@ -208,7 +208,7 @@ func (t *transitions) repeated(r *run, id int, e event) {
 
 func (e *event) sameAs(o event) bool { return e.rc == o.rc && e.status == o.status && e.call == o.call }
 
-// The result method confirms an action of the current transition with the result of its
+// Method result confirms an action of the current transition with the result of its
 // operation.
 func (t *transitions) result(r *run, id int, e event) {
 	a := r.actions[id]

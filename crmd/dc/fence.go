@@ -61,7 +61,7 @@ func (f *fencer) observe(target string) fencing.Target {
 	}
 }
 
-// The levels method lists the fence devices for a target; see [fencing.LevelsTo].
+// Method levels lists the fence devices for a target; see [fencing.LevelsTo].
 func (f *fencer) levels(action, target string) [][]fencing.Device {
 	if f.Root == nil {
 		return nil
@@ -69,7 +69,7 @@ func (f *fencer) levels(action, target string) [][]fencing.Device {
 	return fencing.LevelsTo(action, f.Root, f.Devices(""), target)
 }
 
-// The runners method lists the nodes that may run fence devices, starting with this node.
+// Method runners lists the nodes that may run fence devices, starting with this node.
 // The list includes nodes that have not joined yet, because they already obey this DC.
 func (f *fencer) runners() []fencing.Runner {
 	var list []fencing.Runner

@@ -42,7 +42,7 @@ type flight struct {
 	// The "extended" field is the time when the transition engine last restarted the
 	// action's timer, or 0.
 	extended time.Duration
-	// The inherited field is set if the operation was already running and this DC did not
+	// Field inherited is set if the operation was already running and this DC did not
 	// start it.
 	inherited bool
 }
@@ -52,7 +52,7 @@ const queueSlack = 10 * time.Second
 
 func (f *flight) timeout() time.Duration { return history.Millis(f.action.Attr("CRM_meta_timeout")) }
 
-// The find method looks up an action of the current run by its transition key. It also
+// Method find looks up an action of the current run by its transition key. It also
 // finds actions that an earlier run started.
 func (t *transitions) find(key graph.Key) (r *run, id int) {
 	if r = t.run; r == nil || key.UUID != t.uuid {

@@ -23,7 +23,7 @@ import (
 // began them on its own. The DC "inherits" such operations: it starts no action on a
 // related resource until they have ended.
 
-// The inherit method finds the pending operations that the DC is not yet waiting for, and
+// Method inherit finds the pending operations that the DC is not yet waiting for, and
 // adds them to r. The next plan takes them over from r. If r is nil and such operations
 // exist, the method creates a new [run].
 func (t *transitions) inherit(r *run) *run {

@@ -124,7 +124,7 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 	j.advance()
 }
 
-// The incompatible function returns why a member with the given feature set cannot join,
+// Function incompatible returns why a member with the given feature set cannot join,
 // or "" if the member can join. The major version must match.
 func incompatible(featureSet string) string {
 	if major, _, _ := strings.Cut(featureSet, "."); major != "3" {

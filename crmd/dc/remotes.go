@@ -34,7 +34,7 @@ func (t *transitions) fenceGuests() {
 	})
 }
 
-// The passed method reports whether an action is done. A pseudo event is done when all of
+// Method passed reports whether an action is done. A pseudo event is done when all of
 // its inputs are done.
 func (r *run) passed(id int, known map[int]bool) bool {
 	inputs, pseudo := r.inputs[id]

@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The begin method starts to execute a graph. The "previous" argument is the run that was
+// Method begin starts to execute a graph. The "previous" argument is the run that was
 // still executing while the graph was computed, or nil.
 func (t *transitions) begin(g *graph.Graph, reply pengine.Reply, previous *run) {
 	if t.uuid == "" {

@@ -40,7 +40,7 @@ func (t *transitions) invalidate(why string) {
 	t.abort(why)
 }
 
-// The reconfigured method cancels the scheduler run after a configuration change, unless
+// Method reconfigured cancels the scheduler run after a configuration change, unless
 // the last maxStaleRuns runs were also canceled. The slightly outdated plan of such a run
 // is acceptable, because the next plan follows at once. A plan is just as outdated when a
 // change arrives during its transition.

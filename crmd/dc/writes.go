@@ -190,6 +190,6 @@ func (w *writer) writeStatus(what string, nodeState *etree.Element) {
 	w.writeThen(what, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(st)}, nil)
 }
 
-// The behind method reports whether the local copy of the CIB still lacks a completed
+// Method behind reports whether the local copy of the CIB still lacks a completed
 // write.
 func (w *writer) behind() bool { return w.Version.Compare(w.required) < 0 }

@@ -28,7 +28,7 @@ type userController struct {
 	user acl.User
 }
 
-// The may method runs an access check. The check runs on the main loop's goroutine, which
+// Method may runs an access check. The check runs on the main loop's goroutine, which
 // owns the CIB document.
 func (c *userController) may(ctx context.Context, decide func(calls.Rights) error) error {
 	denied, err := ask(ctx, c.Engine, func() error { return decide(calls.RightsOf(c.core.Document(), c.user)) })

@@ -348,7 +348,7 @@ func level(l step.Level) slog.Level {
 	return [...]slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}[l]
 }
 
-// The full method takes the result of pushing an item onto a queue. If ok is false, the
+// Method full takes the result of pushing an item onto a queue. If ok is false, the
 // queue has overflowed, and the method ends the controller.
 func (e *Engine) full(ok bool) {
 	if !ok {

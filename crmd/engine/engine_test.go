@@ -111,7 +111,7 @@ func (l *lab) configure(xml ...string) {
 	}
 }
 
-// The until method advances the fake clock until the condition holds.
+// Method until advances the fake clock until the condition holds.
 func (l *lab) until(what string, cond func() bool) time.Duration {
 	l.t.Helper()
 	began := time.Now()

@@ -14,7 +14,7 @@ import (
 // maxJoined is the size in bytes at which a batch of writes stops growing.
 const maxJoined = 64 << 10
 
-// The joined function builds a batch from a CIB write and the operation records queued
+// Function joined builds a batch from a CIB write and the operation records queued
 // directly behind it. It returns the tokens of the added writes.
 //
 // Batching helps a busy cluster, because every node has to apply every write. A batch

@@ -121,7 +121,7 @@ func (f *Fencer) try(ctx context.Context, j *job, action string, timeout time.Du
 	})
 }
 
-// The repeat method retries the given function until it succeeds, the timeout expires or
+// Method repeat retries the given function until it succeeds, the timeout expires or
 // all tries are used up.
 func (f *Fencer) repeat(ctx context.Context, tries int, timeout time.Duration, do func(left time.Duration) agents.Result) agents.Result {
 	began := f.Clock.Now()

@@ -56,7 +56,7 @@ func (c *Coordinator) Adopt(
 	return out
 }
 
-// The await method waits for a fence device that is still running for an abandoned
+// Method await waits for a fence device that is still running for an abandoned
 // operation. If the device succeeds, the target does not have to be fenced a second time.
 // An operation is abandoned when two partitions merge and its DC loses that role to the DC
 // of the other partition.

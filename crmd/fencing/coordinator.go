@@ -157,7 +157,7 @@ func (c *Coordinator) begin(m moment, req Request, levels [][]Device) *op {
 	return o
 }
 
-// The carries method reports whether the coordinator is still handling a request. A
+// Method carries reports whether the coordinator is still handling a request. A
 // request counts as being handled until the group has delivered its result.
 func (c *Coordinator) carries(id string) bool {
 	if slices.ContainsFunc(c.log.inTransit, func(e Event) bool { return e.ID == id }) {
@@ -205,7 +205,7 @@ func (c *Coordinator) fencedJustNow(req Request) (Event, bool) {
 	return Event{}, false
 }
 
-// The next method advances an operation in one of four ways. It runs the current step on
+// Method next advances an operation in one of four ways. It runs the current step on
 // the best untried node, waits for a busy device, moves to the next level, or finishes the
 // operation.
 func (c *Coordinator) next(m moment, o *op) {

@@ -33,7 +33,7 @@ func (l *Log) Shown(target string) []Event {
 // KnowsMore reports whether this node knows a result that the given history lacks.
 func (l *Log) KnowsMore(than []Event) bool { return len(beyond(l.Shown(""), than)) > 0 }
 
-// The beyond function returns the finished operations in the first list that the second
+// Function beyond returns the finished operations in the first list that the second
 // list lacks. An operation also counts as lacking if the second list has only a pending or
 // less authoritative record of it.
 func beyond(list, other []Event) []Event {

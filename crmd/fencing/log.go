@@ -72,7 +72,7 @@ type attempt struct {
 	began   time.Duration
 	overdue time.Duration // the deadline for the answer
 	answer  *Answer
-	// The outdated field is set if the target may have been alive since the device
+	// Field outdated is set if the target may have been alive since the device
 	// answered.
 	outdated bool
 }

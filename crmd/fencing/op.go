@@ -24,7 +24,7 @@ type level struct {
 	at     int             // the index of the current step
 	tried  map[string]bool // the nodes that have tried the current step
 	worked bool            // a step has succeeded
-	// The partial field is set if the level may have more steps than are listed here. The
+	// Field partial is set if the level may have more steps than are listed here. The
 	// success of the listed steps then does not end the operation.
 	partial bool
 }
@@ -42,7 +42,7 @@ type op struct {
 	// abandoned is set if the operation only waits for the device that is running, and
 	// starts no other device.
 	abandoned bool
-	// The superseded field is set on an unfencing operation if fencing of the same target
+	// Field superseded is set on an unfencing operation if fencing of the same target
 	// was ordered after the operation began. The remaining steps would undo that fencing.
 	superseded bool
 	req        Request

@@ -89,7 +89,7 @@ func conditionOf(ifAbsent, ifUnusable bool) condition {
 	return always
 }
 
-// The condition method returns the longest-lasting [condition] among the operation's
+// Method condition returns the longest-lasting [condition] among the operation's
 // requests.
 func (o *op) condition() condition {
 	least := conditionOf(o.req.IfAbsent, o.req.ifUnusable())
@@ -119,7 +119,7 @@ func (o *op) keepsOff() bool {
 	return wantsOff(o.req) || slices.ContainsFunc(o.joined, wantsOff)
 }
 
-// The rebooted method reports whether the target has rebooted since the fencing was
+// Method rebooted reports whether the target has rebooted since the fencing was
 // requested.
 func (c *Coordinator) rebooted(m moment, o *op) bool {
 	if o.spansBoots() {
@@ -135,7 +135,7 @@ func (c *Coordinator) rebooted(m moment, o *op) bool {
 	return t.BootedAt > o.aimedAt
 }
 
-// The obsolete method returns the reason to cancel the operation's current step, or "" if
+// Method obsolete returns the reason to cancel the operation's current step, or "" if
 // the step may run.
 func (c *Coordinator) obsolete(m moment, o *op) string {
 	l := o.levels[0]

@@ -38,12 +38,12 @@ type Resource struct {
 	// Recurring holds the recurring operations that the executor is running, by operation
 	// key.
 	Recurring map[string]lrmd.Op
-	// The unproven field is true if the last probe was inconclusive and no operation other
+	// Field unproven is true if the last probe was inconclusive and no operation other
 	// than a stop has been attempted after it.
 	unproven bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
-	// The replaced field holds the records that pending records have overwritten. It is
+	// Field replaced holds the records that pending records have overwritten. It is
 	// keyed by record ID, and each list is oldest first.
 	replaced map[string][]*etree.Element
 }

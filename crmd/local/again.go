@@ -27,7 +27,7 @@ type repeat struct {
 	times int
 }
 
-// The repeats method runs an operation again if its outcome is unknown. It reports whether
+// Method repeats runs an operation again if its outcome is unknown. It reports whether
 // the operation was repeated.
 func (l *machine) repeats(res lrmd.Result) bool {
 	op, r := res.Op, l.repeated[res.Op.UserData]
@@ -66,7 +66,7 @@ func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	return slices.Contains([]string{"start", "stop", "monitor", "promote", "demote"}, op.Action)
 }
 
-// The original method restores the original transition key in the result of a repeated
+// Method original restores the original transition key in the result of a repeated
 // operation.
 func (l *machine) original(res lrmd.Result) lrmd.Result {
 	if r, repeated := l.repeated[res.Op.UserData]; repeated {

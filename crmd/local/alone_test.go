@@ -82,7 +82,7 @@ func TestDuplicateStopOrdersKeepTheStopSequence(t *testing.T) {
 	}
 }
 
-// The stops function acts as the node's executor, and returns the requested operations
+// Function stops acts as the node's executor, and returns the requested operations
 // with their timeouts.
 func stops(l *Node) []string {
 	var list []string

@@ -38,7 +38,7 @@ func (l *Node) Shutdown(t step.Token) {
 	}
 }
 
-// The drain method begins to stop this node's resources. The "first" argument is true for
+// Method drain begins to stop this node's resources. The "first" argument is true for
 // the first shutdown request.
 func (l *Node) drain(first bool) {
 	if first {

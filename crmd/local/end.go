@@ -28,7 +28,7 @@ func (l *Node) leaveFenced() {
 	l.leave("this node was fenced, and everything here is stopped")
 }
 
-// The outlive method resets a machine that has survived its fencing and cannot stop its
+// Method outlive resets a machine that has survived its fencing and cannot stop its
 // resources. The reset is needed because the other nodes are about to start those
 // resources.
 func (l *Node) outlive(why string) {

@@ -203,7 +203,7 @@ func (l *machine) prepare(op lrmd.Op) {
 // execute hands an operation to the executor.
 func (l *machine) execute(op lrmd.Op) { l.Emit(l.hand(op)) }
 
-// The hand method returns the action that submits an operation to the executor. It also
+// Method hand returns the action that submits an operation to the executor. It also
 // registers the handler for the executor's answer.
 func (l *machine) hand(op lrmd.Op) step.Execute {
 	l.handed[op.UserData] = false
@@ -226,7 +226,7 @@ func (l *machine) hand(op lrmd.Op) step.Execute {
 	return step.Execute{On: l.on, Token: t, Op: op}
 }
 
-// The recorded method returns a map with one entry for each resource that has a history on
+// Method recorded returns a map with one entry for each resource that has a history on
 // this machine. The value is true if that history contains a failure. The method also
 // reads the CIB, because only the DC records operations that were not answered in time.
 func (l *machine) recorded() map[string]bool {
@@ -253,7 +253,7 @@ func stopParams(given, started map[string]string) map[string]string {
 	return out
 }
 
-// The activates function reports whether an action makes a resource active or promoted on
+// Function activates reports whether an action makes a resource active or promoted on
 // its node.
 func activates(action string) bool {
 	return action == "start" || action == "promote" || action == "migrate_from"
@@ -267,7 +267,7 @@ func changesState(action string) bool {
 	return false
 }
 
-// The answered method handles the executor's answer to a request.
+// Method answered handles the executor's answer to a request.
 func (l *machine) answered(t step.Token, callID int, err error) {
 	if f := l.answers[t]; f != nil {
 		delete(l.answers, t)

@@ -37,7 +37,7 @@ type lease struct {
 // pause.
 func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + 2*feedEvery }
 
-// The heard method reports whether this node's lease is valid. A valid lease means that
+// Method heard reports whether this node's lease is valid. A valid lease means that
 // the other nodes have recently received this node's messages.
 func (l *Node) heard() bool { return l.heardWithin(leaseLength(l.Timeouts)) }
 

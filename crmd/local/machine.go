@@ -49,7 +49,7 @@ type machine struct {
 	// only reported to the DC as not done.
 	givenUp bool
 
-	// The speaks function reports whether this history may be written to the CIB now.
+	// Function speaks reports whether this history may be written to the CIB now.
 	speaks func() bool
 	// holdsBack is called with each result, and returns true if it has kept the result to
 	// record it later. afterRecord is called after a result was recorded. Both may be nil.
@@ -80,7 +80,7 @@ type verdict struct {
 	status lrmd.OpStatus
 }
 
-// The hear method stores a result from the executor, and reports whether the result
+// Method hear stores a result from the executor, and reports whether the result
 // differs from the previous result of the same operation.
 func (l *machine) hear(res lrmd.Result) bool {
 	rsc := res.Op.Resource

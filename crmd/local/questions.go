@@ -81,7 +81,7 @@ func (l *Node) primitive(rsc string) *etree.Element {
 	return document.ByID(resources, "primitive", base)
 }
 
-// The unprobed method lists the configured resources that a former executor left running.
+// Method unprobed lists the configured resources that a former executor left running.
 // It omits resources about which this controller has newer information.
 func (l *Node) unprobed() []string {
 	known := l.mayRun()

@@ -143,7 +143,7 @@ func (l *machine) record(res lrmd.Result) {
 	l.tell(res)
 }
 
-// The tell method notifies the alert agents of a result.
+// Method tell notifies the alert agents of a result.
 func (l *machine) tell(res lrmd.Result) {
 	if res.Status == lrmd.StatusPending {
 		return
@@ -160,7 +160,7 @@ func (l *machine) tell(res lrmd.Result) {
 	}
 }
 
-// The running method returns a resource's accepted but unfinished one-shot operations.
+// Method running returns a resource's accepted but unfinished one-shot operations.
 // Each operation carries the transition key that the DC knows.
 func (l *machine) running(rsc string) []lrmd.Op {
 	var ops []lrmd.Op

@@ -102,7 +102,7 @@ func (l *machine) withdraw(op lrmd.Op, cause error) {
 	}
 }
 
-// The refused function returns a failed result for an operation that cannot run.
+// Function refused returns a failed result for an operation that cannot run.
 func refused(op lrmd.Op, err error, now time.Time) lrmd.Result {
 	res := lostResult(op, now, err.Error())
 	res.Lost = false

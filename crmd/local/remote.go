@@ -53,7 +53,7 @@ type remote struct {
 	waiting   []*wire.Invoke // actions that wait for the first snapshot
 }
 
-// The reach method returns the attachment to a remote node, and creates the attachment if
+// Method reach returns the attachment to a remote node, and creates the attachment if
 // necessary. It returns nil if the node's connection does not run here.
 func (l *Node) reach(name string) *remote {
 	if r := l.remotes[name]; r != nil && !r.leaving {
@@ -184,7 +184,7 @@ func (l *Node) reached(r *remote, snap lrmd.Snapshot) {
 	r.waiting = nil
 }
 
-// The show method writes the state of a remote node to the CIB, and then records that the
+// Method show writes the state of a remote node to the CIB, and then records that the
 // node's connection is running.
 func (l *Node) show(r *remote) {
 	if !r.guest && document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", r.name) == nil {
@@ -352,7 +352,7 @@ func (l *Node) remoteTimer(timer string) {
 	}
 }
 
-// The lose method handles a lost connection. It records the failure at once, because the
+// Method lose handles a lost connection. It records the failure at once, because the
 // next monitor may be a minute away. If another node holds the remote node, no failure is
 // recorded, so that the remote node is not fenced.
 func (l *Node) lose(r *remote, why string, taken bool) {

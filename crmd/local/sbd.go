@@ -98,7 +98,7 @@ func (l *Node) vouchTick() {
 	}
 }
 
-// The sound method reports whether it is certain that no device is fencing this node.
+// Method sound reports whether it is certain that no device is fencing this node.
 func (l *Node) sound() bool {
 	m := &l.mailbox
 	l.noteApart()

@@ -261,7 +261,7 @@ func (l *Node) stoppedAlone(res lrmd.Result) {
 	}
 }
 
-// The conflicts method reports whether an action of the DC would undo or repeat this
+// Method conflicts reports whether an action of the DC would undo or repeat this
 // node's own stops.
 func (l *Node) conflicts(a *graph.Action) bool {
 	for _, r := range l.selfStop.running {

@@ -78,7 +78,7 @@ func (l *Node) unprobedToStop() []selfstop.Resource {
 	return list
 }
 
-// The guest method returns a guest node's machine if the guest's resources must be stopped
+// Method guest returns a guest node's machine if the guest's resources must be stopped
 // before its container, and nil otherwise. It also returns nil if the guest is unreachable
 // or a stop has failed there, because stopping the container then ends the resources.
 func (l *Node) guest(name string) *machine {

@@ -54,7 +54,7 @@ type Scope struct {
 	Config, Tickets bool
 	// Routine is set if only operation results, agents' private properties and the version have changed.
 	Routine bool
-	// The foreign field is set if the change touches a crm_config property that is not a
+	// Field foreign is set if the change touches a crm_config property that is not a
 	// known cluster option.
 	foreign bool
 	all     bool // any node_state may have changed

@@ -60,7 +60,7 @@ func newAlarms() (*alarms, error) {
 	return a, nil
 }
 
-// The run method dispatches expired alarms until the process exits. It holds a reference
+// Method run dispatches expired alarms until the process exits. It holds a reference
 // to f, so that the garbage collector does not close the file.
 func (a *alarms) run(f *os.File) {
 	for a.file.Read(a.expired) == nil {
@@ -101,7 +101,7 @@ func (a *alarms) expired(uintptr) bool {
 	return time.Since(a.start) >= a.armed
 }
 
-// The due method removes the expired alarms, rearms the timerfd and returns the alarms'
+// Method due removes the expired alarms, rearms the timerfd and returns the alarms'
 // callbacks.
 func (a *alarms) due() []func() {
 	a.mu.Lock()
@@ -128,7 +128,7 @@ func (a *alarms) armLocked() {
 	_, _, _ = unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, a.fd, 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0) //nolint:gosec // the system call takes a pointer
 }
 
-// The after method creates an alarm that calls f once d has passed.
+// Method after creates an alarm that calls f once d has passed.
 func (a *alarms) after(d time.Duration, f func()) *alarm {
 	t := &alarm{of: a, f: f, index: -1}
 	t.Reset(d)

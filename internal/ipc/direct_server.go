@@ -153,7 +153,7 @@ func peek(c net.Conn) (byte, error) {
 	return b[0], u.SetReadDeadline(time.Time{})
 }
 
-// The enter method registers a direct connection, and the leave method unregisters it.
+// Method enter registers a direct connection, and the leave method unregisters it.
 func (s *Server) enter(c net.Conn) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

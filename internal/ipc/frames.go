@@ -128,7 +128,7 @@ func newFrameReader(r io.Reader) frameReader { return frameReader{bufio.NewReade
 // errEnd means that a stream ended normally.
 var errEnd = errors.New("ipc: end of stream")
 
-// The next method reads one frame into m. When the stream ends, it returns errEnd for an
+// Method next reads one frame into m. When the stream ends, it returns errEnd for an
 // OK status and the status error otherwise. It returns io.EOF if the connection was
 // closed.
 func (f frameReader) next(m any) error {
@@ -179,7 +179,7 @@ func (f frameReader) next(m any) error {
 	return decodeFrame(kind, *buf, m)
 }
 
-// The framed method reads a frame's body into a buffer. The message may keep that buffer.
+// Method framed reads a frame's body into a buffer. The message may keep that buffer.
 func (f frameReader) framed(m Framed, size int) ([]byte, error) {
 	if l, ok := m.(Lender); ok && size <= maxPrealloc {
 		b := l.FrameMemory(size)
@@ -314,7 +314,7 @@ func (w *frameWriter) hasPending() bool {
 	return (w.partial != nil || len(w.pending) > 0) && w.err == nil
 }
 
-// The written method records the result of a write and recycles the buffer.
+// Method written records the result of a write and recycles the buffer.
 func (w *frameWriter) written(b []byte, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

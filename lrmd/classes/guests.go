@@ -18,7 +18,7 @@ type awaitedGuests struct {
 	waits sync.Map // maps a guest's resource ID to a context.CancelCauseFunc
 }
 
-// The await method returns a context that is canceled with errGuestDown if the guest
+// Method await returns a context that is canceled with errGuestDown if the guest
 // stops. The container argument names the resource that runs the guest, and is empty for
 // an ordinary remote node.
 func (g *awaitedGuests) await(ctx context.Context, container string) (_ context.Context, done func()) {

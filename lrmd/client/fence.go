@@ -96,7 +96,7 @@ func (d *Devices) Hosts(ctx context.Context, call fence.Call) ([]string, agents.
 	return hosts, r
 }
 
-// The run method runs a fence agent through the executor. If the executor dies, the agent
+// Method run runs a fence agent through the executor. If the executor dies, the agent
 // dies too, and the call is retried. Retries stop at the action's timeout, because a later
 // attempt could fence a node that has already rejoined.
 func (d *Devices) run(ctx context.Context, call fence.Call) (r agents.Result, hosts []string) {
@@ -190,7 +190,7 @@ func (d *Devices) await(ctx context.Context) error {
 	}
 }
 
-// The silence method returns how long the executor has been unresponsive. The time carries
+// Method silence returns how long the executor has been unresponsive. The time carries
 // over from recent calls, so that a fencing operation with several steps waits for the
 // executor only once.
 func (d *Devices) silence(answered bool) time.Duration {

@@ -51,7 +51,7 @@ type DoorConfig struct {
 type Door struct {
 	cfg      DoorConfig
 	logLimit rate.Sometimes
-	// The published field is a copy of the state, so that the State method need not lock
+	// Field published is a copy of the state, so that the State method need not lock
 	// mu. Locking could deadlock: the Released callback runs with mu held and may wait for
 	// a goroutine that is calling State.
 	published atomic.Pointer[state]

@@ -113,7 +113,7 @@ func (f Files) CheckShared() error {
 	return err
 }
 
-// The shared method derives two keys from the shared secret: one for the cluster node and
+// Method shared derives two keys from the shared secret: one for the cluster node and
 // one for the remote node.
 func (f Files) shared() (cluster, remote crypto.Signer, err error) {
 	secret, err := os.ReadFile(f.Authkey)
@@ -130,7 +130,7 @@ func (f Files) shared() (cluster, remote crypto.Signer, err error) {
 	return ed25519.NewKeyFromSeed(seeds[:ed25519.SeedSize]), ed25519.NewKeyFromSeed(seeds[ed25519.SeedSize:]), nil
 }
 
-// The client method returns the TLS configuration for a cluster node. The remote node's
+// Method client returns the TLS configuration for a cluster node. The remote node's
 // key must match one of the given fingerprints. If none are given, the shared key is used.
 func (f Files) client(pins []string) (*tls.Config, error) {
 	if len(pins) > 0 {

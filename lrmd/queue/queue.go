@@ -26,7 +26,7 @@ type Core struct {
 	timers    timers
 	once      lane
 	recurring lane
-	// The connecting field is a separate concurrency limit for operations that connect to
+	// Field connecting is a separate concurrency limit for operations that connect to
 	// remote nodes. These operations only wait, and can wait a long time for a dead node,
 	// so they must not count against the limit for agents.
 	connecting lane
@@ -299,7 +299,7 @@ func cancelled(op lrmd.Op, call int, r lrmd.Result) lrmd.Result {
 	return r
 }
 
-// The cancellation method returns the final result for a canceled entry. The result keeps
+// Method cancellation returns the final result for a canceled entry. The result keeps
 // the last reported exit code, so that a failed monitor does not appear successful when it
 // is canceled.
 func (e *entry) cancellation(r lrmd.Result) lrmd.Result {

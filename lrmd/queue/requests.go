@@ -42,7 +42,7 @@ func (r *requests) accept(op lrmd.Op, call int) {
 	}
 }
 
-// The end method marks a request as finished. The oldest finished requests are dropped
+// Method end marks a request as finished. The oldest finished requests are dropped
 // when there are too many.
 func (r *requests) end(op lrmd.Op) {
 	q := requestOf(op)

@@ -23,7 +23,7 @@ const (
 	maxTools = 100
 )
 
-// The relay method forwards connections from local tools to a service on the attached
+// Method relay forwards connections from local tools to a service on the attached
 // cluster node. The cluster node attributes all these connections to this remote node,
 // whichever local user made them.
 func (m *machine) relay(ctx context.Context, socket net.Listener, to link.Service) {

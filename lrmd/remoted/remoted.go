@@ -117,7 +117,7 @@ func (m *machine) take(s link.Service, stream net.Conn) {
 	m.tunnel.Take(stream)
 }
 
-// The forget method deletes the operation history, so that all resources are probed when a
+// Method forget deletes the operation history, so that all resources are probed when a
 // cluster node next attaches. The probes are needed because an administrator may start or
 // stop resources before then.
 //

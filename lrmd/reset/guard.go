@@ -154,7 +154,7 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 	return stop, nil
 }
 
-// The prepare method creates the SBD watcher. After an executor restart, it uses the saved
+// Method prepare creates the SBD watcher. After an executor restart, it uses the saved
 // settings instead of those in v if the cluster still relies on the previous watcher.
 func (g *Guard) prepare(v sbd.Variables) (sbd.Settings, error) {
 	g.mu.Lock()

@@ -72,7 +72,7 @@ func (m *machine) start() error {
 	return err
 }
 
-// The after method advances the fake clock by d. Twice per simulated second, it calls the
+// Method after advances the fake clock by d. Twice per simulated second, it calls the
 // given functions, which play the controller. It then checks whether and how the machine
 // was reset.
 func (m *machine) after(d time.Duration, ended any, controller ...func()) {

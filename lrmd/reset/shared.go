@@ -20,7 +20,7 @@ type claim struct{ timeout, deadline time.Duration }
 
 type claims [2]claim
 
-// The feeding method returns the timeout to set on the watchdog device, or 0 to disarm it.
+// Method feeding returns the timeout to set on the watchdog device, or 0 to disarm it.
 // It also reports whether feeding is allowed now. Feeding is not allowed if it would delay
 // the reset past a deadline.
 //

@@ -26,7 +26,7 @@ func kernelBoot() string {
 	return strings.TrimSpace(string(b))
 }
 
-// The mark method returns the environment entry that tags an executor's child processes.
+// Method mark returns the environment entry that tags an executor's child processes.
 // The argument identifies the executor process (see Boot in [lrmd.Snapshot]).
 func (e *Executor) mark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 

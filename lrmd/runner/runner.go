@@ -229,7 +229,7 @@ func (e *Executor) state() journal.State {
 	return journal.State{Boot: e.boot, Kernel: e.kernel, Saved: e.core.Saved(), Running: e.stuckProcesses()}
 }
 
-// The saved method is called after each write to the journal. It rewrites the journal if
+// Method saved is called after each write to the journal. It rewrites the journal if
 // the write failed or the file is large. The executor keeps working even if the journal
 // cannot be written, because an unrecorded operation is better than a refused one.
 func (e *Executor) saved(err error) {

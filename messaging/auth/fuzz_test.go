@@ -53,7 +53,7 @@ func newPair(t testing.TB) *pair {
 	return p
 }
 
-// The keep method saves the state of guard b, so that the back method can restore it.
+// Method keep saves the state of guard b, so that the back method can restore it.
 func (p *pair) keep() {
 	p.peer, p.counter = *p.b.peers[1], p.a.counter
 	p.proven = *p.peer.proven
@@ -73,7 +73,7 @@ func (p *pair) untouched() bool {
 	return len(p.b.peers) <= 2 && known.proven.boot == p.proven.boot && known.proven.win == p.proven.win && known.unproven == nil
 }
 
-// The forges method passes a forged packet to guard b. It checks that b rejects the
+// Method forges passes a forged packet to guard b. It checks that b rejects the
 // packet, counts the rejection, and changes nothing else.
 func (p *pair) forges(t testing.TB, packet []byte) {
 	t.Helper()
@@ -114,7 +114,7 @@ func FuzzOpen(f *testing.F) {
 	f.Fuzz(func(t *testing.T, packet []byte) { p.forges(t, packet) })
 }
 
-// The says method sends arbitrary packets from a node that has the key. Each packet must
+// Method says sends arbitrary packets from a node that has the key. Each packet must
 // either be rejected or decrypt to its original content. No packet may be accepted twice.
 func (p *pair) says(t testing.TB, data []byte) {
 	t.Helper()

@@ -104,7 +104,7 @@ type session struct {
 	win   window
 	slots [maxKeys]slot
 	epoch uint32
-	// The speaks field holds the protocol versions listed in the session's latest hello.
+	// Field speaks holds the protocol versions listed in the session's latest hello.
 	// The foreign field is set if this node supports none of them.
 	speaks  protocol.Range
 	foreign bool
@@ -116,7 +116,7 @@ type slot struct {
 	aeads   [2]cipher.AEAD // for the current and the next epoch
 }
 
-// The slot method returns the session's ciphers for a cluster key. A new key reuses the
+// Method slot returns the session's ciphers for a cluster key. A new key reuses the
 // slot of a key that is no longer accepted.
 func (s *session) slot(cluster uint64, keys []Key) *slot {
 	var free *slot

@@ -166,7 +166,7 @@ func (g *group) receive() {
 	}
 }
 
-// The deliveries method receives a batch of events. The caller passes the previous batch,
+// Method deliveries receives a batch of events. The caller passes the previous batch,
 // so that its storage can be reused. If f is not nil, the message bodies are stored in f's
 // buffer.
 func (g *group) deliveries(last wire.Deliveries, f *frame) (wire.Deliveries, error) {
@@ -264,7 +264,7 @@ func (g *group) Multicast(ctx context.Context, body []byte) error {
 	return g.sendDirect(ctx, body)
 }
 
-// The over method returns nil while the caller is a member of the group. Afterwards, it
+// Method over returns nil while the caller is a member of the group. Afterwards, it
 // returns the reason why the membership ended.
 func (g *group) over() error {
 	select {

@@ -84,7 +84,7 @@ type builder struct {
 	lines   map[string]int // line numbers of keys and sections, by schema path
 }
 
-// The at method returns the line number of a key or section. It tries the given paths in
+// Method at returns the line number of a key or section. It tries the given paths in
 // order, and returns 1 if the file has none of them.
 func (b *builder) at(paths ...string) int {
 	for _, p := range paths {
@@ -103,7 +103,7 @@ func (b *builder) warn(line int, format string, args ...any) {
 	b.cfg.Warnings = append(b.cfg.Warnings, Warning{b.cfg.File, line, fmt.Sprintf(format, args...)})
 }
 
-// The section method interprets one section of the file. The path argument names the
+// Method section interprets one section of the file. The path argument names the
 // section in the schema, and the prefix argument names it in cmap. The two differ for
 // repeated sections, such as nodes, because cmap numbers them.
 func (b *builder) section(s *Section, path, prefix string) {

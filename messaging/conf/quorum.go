@@ -384,7 +384,7 @@ func (b *builder) checkNet() {
 	}
 }
 
-// The word method checks that a value is either unset or one of the allowed words.
+// Method word checks that a value is either unset or one of the allowed words.
 func (b *builder) word(key, value string, allowed ...string) {
 	if value != "" && !slices.Contains(allowed, value) {
 		b.quorumFault(fmt.Sprintf("quorum.%s is %q: use one of %s", key, value, strings.Join(allowed, ", ")), key)

@@ -10,7 +10,7 @@ import (
 
 const ownLine = "a comment needs a line of its own"
 
-// The slip function returns a hint if a value contains likely typos, such as characters
+// Function slip returns a hint if a value contains likely typos, such as characters
 // inserted by an editor or syntax from another file format. It does not correct the value.
 // Quorate must read the value as corosync does, or a node's name could change during an
 // upgrade.
@@ -50,7 +50,7 @@ func lineSlip(line string) string {
 	return ""
 }
 
-// The because function appends a cause, if there is one, to corosync's error message.
+// Function because appends a cause, if there is one, to corosync's error message.
 func because(fault, cause string) string {
 	if cause == "" {
 		return fault

@@ -161,7 +161,7 @@ func (c *Core) Transitional(members []messaging.NodeID) {
 	}
 }
 
-// The part method removes the group members on nodes that are not in the next ring. Each
+// Method part removes the group members on nodes that are not in the next ring. Each
 // departure is reported with the group's next membership change.
 func (c *Core) part() {
 	maps.DeleteFunc(c.known, func(id messaging.NodeID, _ bool) bool { return !c.trans[id] })
@@ -299,7 +299,7 @@ func setOfNames(a, b map[string][]messaging.MemberChange) []string {
 	return slices.Compact(names)
 }
 
-// The compare method checks the group members listed in another node's sync message
+// Method compare checks the group members listed in another node's sync message
 // against the local records. The two lists should be equal. If they differ, the sync
 // message wins and a [Protest] action is emitted.
 func (c *Core) compare(out []Action, node messaging.NodeID, says []local) []Action {

@@ -183,7 +183,7 @@ func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 	}
 }
 
-// The wholly function can be passed to the change method to simulate a ring change that
+// Function wholly can be passed to the change method to simulate a ring change that
 // loses no message.
 func wholly(_, _ int) int { return 0 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// The hears function delivers arbitrary messages from nodes 2 and 3 to node 1. The input
+// Function hears delivers arbitrary messages from nodes 2 and 3 to node 1. The input
 // is a sequence of (sender, length, message) records.
 func hears(t testing.TB, data []byte) {
 	t.Helper()

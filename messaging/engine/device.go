@@ -350,7 +350,7 @@ func (e *Engine) withDevice(out []messaging.CmapEntry, prefix string) []messagin
 	return merge(out, e.cfg.Device.Arbiter.Entries(), prefix)
 }
 
-// The merge function adds cmap entries to a list and sorts the result. It adds only
+// Function merge adds cmap entries to a list and sorts the result. It adds only
 // entries whose keys start with the given prefix.
 func merge(out, entries []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
 	for _, k := range entries {

@@ -103,7 +103,7 @@ func (k *knownSource) allowOn(id messaging.NodeID, src netip.Addr, link int) boo
 // reload.
 const maxFaultText = reload.MaxFault * reload.MaxFaults
 
-// The faults function splits an error into lines, to be sent in this node's vote on a
+// Function faults splits an error into lines, to be sent in this node's vote on a
 // reload.
 func faults(err error) []string {
 	text := err.Error()

@@ -80,7 +80,7 @@ type Engine struct {
 	ring     messaging.RingID
 	ringSet  []messaging.NodeID
 	protocol protocol.Version // the protocol version of the current ring
-	// The counted field identifies the last ring for which quorum was calculated. The
+	// Field counted identifies the last ring for which quorum was calculated. The
 	// countedSet field lists the members of that ring.
 	counted    messaging.RingID
 	countedSet []messaging.NodeID

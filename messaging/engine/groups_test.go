@@ -32,7 +32,7 @@ func joinMany(t testing.TB, l *conformance.Lab, id messaging.NodeID) []messaging
 	return out
 }
 
-// The one function expects exactly one event from each group, and checks the event with f.
+// Function one expects exactly one event from each group, and checks the event with f.
 func one(t testing.TB, groups []messaging.Group, f func(messaging.Event) bool) {
 	t.Helper()
 	for i, g := range groups {

@@ -56,7 +56,7 @@ func watchViews(ctx context.Context, n *conformance.Node) *moments {
 	return m
 }
 
-// The first method returns the earliest matching change at or after the given time.
+// Method first returns the earliest matching change at or after the given time.
 func (m *moments) first(from time.Time, so func(moment) bool) (moment, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

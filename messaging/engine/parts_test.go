@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging/auth"
 )
 
-// The joins function reassembles packets from the length-prefixed parts in data. It checks
+// Function joins reassembles packets from the length-prefixed parts in data. It checks
 // that each resulting packet uses every input byte at most once.
 func joins(t testing.TB, data []byte) {
 	t.Helper()

@@ -88,7 +88,7 @@ func (q *eventQueue) push(ev messaging.Event) bool {
 	return true
 }
 
-// The alone function copies a small message, so that its body no longer keeps a larger
+// Function alone copies a small message, so that its body no longer keeps a larger
 // buffer in memory.
 func alone(ev messaging.Event) messaging.Event {
 	switch m := ev.(type) {

@@ -44,7 +44,7 @@ func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 	return actions
 }
 
-// The recording method serializes the flight recorder. If final is true, the result also
+// Method recording serializes the flight recorder. If final is true, the result also
 // includes the current state of the state machines. Pass true only if that state is
 // consistent.
 func (e *Engine) recording(why string, final bool) []byte {

@@ -171,7 +171,7 @@ func (e *Engine) vote(a *reload.Read, d *Draft, err error) {
 	e.actReload(e.reload.core.Read(a.Round, res))
 }
 
-// The follow method applies a reload that this node missed.
+// Method follow applies a reload that this node missed.
 func (e *Engine) follow(a *reload.Behind, d *Draft, err error) {
 	if e.reload.core.Catching(*a) {
 		e.actReload(e.reload.core.Follow(*a, e.result(d, err)))

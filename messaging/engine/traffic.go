@@ -34,7 +34,7 @@ type traffic struct {
 	// These fields hold the totals of consensus timeouts and of send errors at the time
 	// when the current ring was formed.
 	consensus, errors uint64
-	// The services field counts all delivered messages by kind. The own field counts only
+	// Field services counts all delivered messages by kind. The own field counts only
 	// the messages that this node sent.
 	services, own [serviceKinds]uint64
 }

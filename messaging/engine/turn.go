@@ -64,7 +64,7 @@ func (e *Engine) handleHere(ev any) bool {
 	return true
 }
 
-// The take method acquires the engine's lock, and the pass method releases it.
+// Method take acquires the engine's lock, and the pass method releases it.
 func (t *turn) take() { <-t.free }
 func (t *turn) pass() { t.free <- struct{}{} }
 

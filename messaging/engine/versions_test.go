@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// The releases function gives each node of a lab its own range of supported protocol
+// Function releases gives each node of a lab its own range of supported protocol
 // versions.
 func releases(l *conformance.Lab) map[messaging.NodeID]protocol.Range {
 	speak := map[messaging.NodeID]protocol.Range{}

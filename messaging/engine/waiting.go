@@ -63,7 +63,7 @@ func (e *Engine) absence(id messaging.NodeID) string {
 	return "no link since " + e.cfg.Clock.Wall().Add(-silence).Format(time.DateTime)
 }
 
-// The unable method logs a warning if the nodes have repeatedly failed to agree on a
+// Method unable logs a warning if the nodes have repeatedly failed to agree on a
 // membership. After a warning, it stays silent until a new ring has been formed.
 func (e *Engine) unable() {
 	if e.core.Stats().ConsensusLost-e.traffic.consensus == maxGathers+1 {

@@ -206,7 +206,7 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// The returned field holds the time left in a grace period, during which no peer is
+	// Field returned holds the time left in a grace period, during which no peer is
 	// declared dead. The period starts when a peer is heard again after a silence almost
 	// as long as NodeLimit. The remaining silent peers may then be about to be heard again
 	// too.
@@ -323,7 +323,7 @@ func (c *Core) beat(id messaging.NodeID, p *path, size int) *SendBeat {
 	return &SendBeat{Peer: id, Link: p.link, Beat: b}
 }
 
-// The hears method computes [Beat.Hears] for a heartbeat on one link. If the peer has
+// Method hears computes [Beat.Hears] for a heartbeat on one link. If the peer has
 // several links, the result turns false before the link is declared down. This lets the
 // peer switch links early.
 func (c *Core) hears(id messaging.NodeID, p *path) bool {

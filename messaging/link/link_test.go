@@ -172,7 +172,7 @@ func nextSeq(c *Core, peer messaging.NodeID, link int) uint32 {
 	return 1
 }
 
-// The beats function delivers a number of heartbeats on both links of a peer, one every
+// Function beats delivers a number of heartbeats on both links of a peer, one every
 // three ticks. On link 1, one in every lostEvery heartbeats is lost. The function prints
 // all actions except outgoing heartbeats.
 func beats(b *strings.Builder, c *Core, now *time.Duration, peer messaging.NodeID, count, lostEvery int) {

@@ -65,7 +65,7 @@ type quality struct {
 	good  bool
 }
 
-// The note method records the sequence number of a received heartbeat. The least parameter
+// Method note records the sequence number of a received heartbeat. The least parameter
 // is how many heartbeats, received or lost, must be observed before the link can count as
 // good.
 func (q *quality) note(seq uint32, least int) {

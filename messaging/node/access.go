@@ -112,7 +112,7 @@ func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 	}
 }
 
-// The reach function opens the socket to all users, or restricts access again. Opening it
+// Function reach opens the socket to all users, or restricts access again. Opening it
 // also makes the directory searchable by all users, and this is never undone. That is
 // safe, because each socket in the directory has its own permissions.
 func reach(path string, all bool) error {

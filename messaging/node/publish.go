@@ -117,7 +117,7 @@ func packets(c *conf.Config) []messaging.CmapEntry {
 	}
 }
 
-// The said function returns the configured number for a key in the totem section, or def
+// Function said returns the configured number for a key in the totem section, or def
 // if the key is not set.
 func said(c *conf.Config, key string, def int64) int64 {
 	for _, e := range c.Entries {

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// The hears function feeds arbitrary server messages to a client. The first byte of the
+// Function hears feeds arbitrary server messages to a client. The first byte of the
 // input selects the client's configuration. Each message after that consists of the
 // elapsed time, the message type, a two-byte length and the encoded options.
 func hears(t testing.TB, data []byte) {

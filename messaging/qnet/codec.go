@@ -245,7 +245,7 @@ func Decode(t Type, body []byte) (*Message, error) {
 	return m, options(body, m.take)
 }
 
-// The options function calls the given function for each option that is encoded in b.
+// Function options calls the given function for each option that is encoded in b.
 func options(b []byte, take func(opt uint16, v []byte) bool) error {
 	for len(b) > 0 {
 		if len(b) < optionHead {

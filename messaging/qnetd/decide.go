@@ -15,13 +15,13 @@ type cluster struct {
 	name    string
 	since   time.Duration
 	clients []*client // sorted by node
-	// The winners field lists the nodes that were last chosen to get the vote. The decided
+	// Field winners lists the nodes that were last chosen to get the vote. The decided
 	// field is true while that choice is still current.
 	winners []uint32
 	decided bool
-	// The granted field lists the nodes that were most recently given the vote.
+	// Field granted lists the nodes that were most recently given the vote.
 	granted []uint32
-	// The ghosts field tracks nodes that held the vote when their connection broke. Each
+	// Field ghosts tracks nodes that held the vote when their connection broke. Each
 	// such node may still use the vote until the recorded time.
 	ghosts map[uint32]time.Duration
 }
@@ -73,7 +73,7 @@ func (c *Core) decide(k *cluster) (decided bool) {
 	return true
 }
 
-// The grant method sends the vote to the winning nodes. It does so only after every losing
+// Method grant sends the vote to the winning nodes. It does so only after every losing
 // node has certainly given up the vote.
 func (c *Core) grant(k *cluster) {
 	if k == nil || !k.decided || c.now < k.embargo(c) {
@@ -258,7 +258,7 @@ func (p *partition) newcomers() bool {
 	return !slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.told.ever })
 }
 
-// The most function returns the partitions with the highest value, as computed by the
+// Function most returns the partitions with the highest value, as computed by the
 // callback.
 func most(parts []*partition, value func(*partition) int) (out []*partition) {
 	for _, p := range parts {
@@ -272,7 +272,7 @@ func most(parts []*partition, value func(*partition) int) (out []*partition) {
 	return out
 }
 
-// The first function returns the partition that contains the tie breaker node. If no
+// Function first returns the partition that contains the tie breaker node. If no
 // partition does, it returns the one that contains the connected node with the lowest ID.
 func first(parts []*partition, tie uint32) *partition {
 	for _, p := range parts {

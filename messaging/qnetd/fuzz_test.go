@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// The hears function feeds arbitrary messages from three connections to a server. Each
+// Function hears feeds arbitrary messages from three connections to a server. Each
 // message in the input starts with a byte that encodes both the client and the elapsed
 // time. The message type, a two-byte length and the options follow.
 func hears(t testing.TB, data []byte) {

@@ -19,18 +19,18 @@ type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// The parted field is set once the node has left the ring that its current quorum view
+	// Field parted is set once the node has left the ring that its current quorum view
 	// describes. For that ring, the started field then holds the start of the lease, and
 	// the ended field holds the time of the last token.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // whether the current ring, and the ring that was left, have a single member
-	// The gone field is set once the node has also left the most recently installed ring.
+	// Field gone is set once the node has also left the most recently installed ring.
 	// The late field then holds that ring's lease start, in case the ring's quorum view is
 	// delivered afterwards.
 	gone, lateAlone bool
 	late            time.Duration
-	// The act field is the earliest time at which the node may act on quorum. Before then,
+	// Field act is the earliest time at which the node may act on quorum. Before then,
 	// a lost member may still be active.
 	act time.Duration
 }
@@ -56,7 +56,7 @@ func NewLease(length, now time.Duration) Lease {
 	return l
 }
 
-// The end method returns the time by which all members' leases will have expired. Its
+// Method end returns the time by which all members' leases will have expired. Its
 // argument is the time of this node's last token.
 func (l *Lease) end(last time.Duration) time.Duration { return last + l.length + l.Margin() }
 

@@ -20,7 +20,7 @@ type electorate struct {
 	outside  uint32 // votes of the other members of this partition
 }
 
-// The carries method reports whether this partition has enough of the electorate's votes:
+// Method carries reports whether this partition has enough of the electorate's votes:
 // a majority, or exactly half plus the tie breaker.
 //
 // Counting the votes of all members instead could cause a split brain. For example, in a
@@ -31,7 +31,7 @@ func (e electorate) carries(tieHere bool) bool {
 	return e.base == 0 || e.full || 2*e.votes > e.expected || 2*e.votes == e.expected && tieHere
 }
 
-// The learn method finds the most recent quorate view among all members. From that view it
+// Method learn finds the most recent quorate view among all members. From that view it
 // copies the tie breaker, the expected votes, and whether wait_for_all has been satisfied.
 // All members reach the same result.
 //
@@ -99,7 +99,7 @@ func (c *Core) admit() {
 	}
 }
 
-// The rebased method checks whether a quorate partition has lowered its expected votes.
+// Method rebased checks whether a quorate partition has lowered its expected votes.
 // The first argument is their previous value. If they are lower now, only the current
 // members' votes count from here on. The method returns the given actions unchanged.
 func (c *Core) rebased(before uint32, out []Action) []Action {

@@ -24,7 +24,7 @@ type Core struct {
 	members []messaging.NodeID
 	quorate bool
 	quorum  uint32
-	// The expected field holds the expected votes that carry over to the next membership.
+	// Field expected holds the expected votes that carry over to the next membership.
 	// The value in effect now is stored in Core.nodes.
 	expected uint32
 	barrier  uint32 // lower limit for allow_downscale

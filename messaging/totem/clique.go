@@ -49,7 +49,7 @@ type doubt struct {
 	since, last time.Duration
 }
 
-// The doubted method records that the joining node n cannot communicate with some members.
+// Method doubted records that the joining node n cannot communicate with some members.
 // It returns true once the problem has lasted long enough to justify evicting a member in
 // favor of n.
 func (c *Core) doubted(n messaging.NodeID) bool {
@@ -125,7 +125,7 @@ func (r *reports) archive(a *archive) {
 	}
 }
 
-// The apart method finds the pairs of nodes that lack two-way connectivity. It also counts
+// Method apart finds the pairs of nodes that lack two-way connectivity. It also counts
 // these broken connections for each node. Both results are indexed by position in the set.
 func (c *Core) apart(set nodeSet) (pairs [][]bool, lacks []int) {
 	pairs, lacks = make([][]bool, len(set)), make([]int, len(set))
@@ -180,7 +180,7 @@ func (c *Core) clique(set nodeSet) nodeSet {
 	}
 }
 
-// The admits method reports whether a joining node and its ring mates would make the ring
+// Method admits reports whether a joining node and its ring mates would make the ring
 // better (larger, or of equal size with lower IDs). If so, it marks as failed any current
 // members that do not fit into the better ring.
 func (c *Core) admits(from messaging.NodeID, others nodeSet) bool {

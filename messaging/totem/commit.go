@@ -86,7 +86,7 @@ func (c *Core) enterCommit(ct *wire.Commit) {
 	c.passCommit(ct)
 }
 
-// The bury method remembers the ID of a ring that was agreed on and then abandoned, so
+// Method bury remembers the ID of a ring that was agreed on and then abandoned, so
 // that its packets are recognized as stale.
 func (c *Core) bury(ring messaging.RingID) {
 	if ring == c.oldRing {

@@ -23,7 +23,7 @@ type moment struct {
 // maxNext limits the size of moment.next, in bytes.
 const maxNext = 400
 
-// The moments function runs a three-node ring and takes snapshots of one node. The run
+// Function moments runs a three-node ring and takes snapshots of one node. The run
 // includes the formation of the ring, lost messages, and a member that crashes and
 // restarts.
 func moments(t testing.TB) (out []moment) {
@@ -107,7 +107,7 @@ func event(c *Core, what, who byte, text []byte) Event {
 	return &Recv{From: messaging.NodeID(who), Packet: near(text)}
 }
 
-// The near function reduces the sequence number in a message or token to less than 256. A
+// Function near reduces the sequence number in a message or token to less than 256. A
 // larger number would make the receiver allocate thousands of slots, which would make the
 // fuzz target a hundred times slower.
 func near(packet []byte) []byte {
@@ -130,7 +130,7 @@ func near(packet []byte) []byte {
 // maxPlayed is the maximum number of events in one fuzz input.
 const maxPlayed = 32
 
-// The plays function restores a snapshot and feeds it arbitrary events. The state machine
+// Function plays restores a snapshot and feeds it arbitrary events. The state machine
 // must not panic, loop or grow without limit, and its final state must be serializable.
 func plays(t testing.TB, from []moment, data []byte) {
 	t.Helper()

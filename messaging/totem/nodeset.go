@@ -58,7 +58,7 @@ func (s nodeSet) subsetOf(o nodeSet) bool {
 
 func (s nodeSet) equal(o nodeSet) bool { return slices.Equal(s, o) }
 
-// The after method returns the member that follows node n in the ring.
+// Method after returns the member that follows node n in the ring.
 func (s nodeSet) after(n messaging.NodeID) messaging.NodeID {
 	i, found := slices.BinarySearch(s, n)
 	if found {

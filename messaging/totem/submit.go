@@ -79,7 +79,7 @@ func (c *Core) sendable() bool {
 	return c.syncQueue.Len() > 0 || !c.waitSync && c.waits()
 }
 
-// The waits method reports whether any messages other than sync messages are queued.
+// Method waits reports whether any messages other than sync messages are queued.
 func (c *Core) waits() bool { return c.queue.Len() > 0 || c.quick.Len() > 0 }
 
 // backlog returns the approximate number of packets queued.

@@ -91,7 +91,7 @@ func (c *Core) acceptToken(t *wire.Token) {
 	}
 }
 
-// The holds method reports whether this node should keep the token for a while instead of
+// Method holds reports whether this node should keep the token for a while instead of
 // forwarding it. Once all members have all messages, the most recent sender keeps the
 // token, so that it can send again without waiting. Before the first message, the member
 // with the lowest ID keeps the token.
@@ -228,7 +228,7 @@ const (
 	blameWorth = 100
 )
 
-// The blame method attributes retransmitted packets to member n, which is furthest behind
+// Method blame attributes retransmitted packets to member n, which is furthest behind
 // in receiving messages.
 func (c *Core) blame(n messaging.NodeID, resent int) {
 	if n == 0 || n == c.self || resent == 0 {

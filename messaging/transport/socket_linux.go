@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The bind function creates and binds a socket. It avoids the net package, which would
+// Function bind creates and binds a socket. It avoids the net package, which would
 // bind a multicast socket to the wildcard address. The socket would then collide with the
 // unicast socket on the same port.
 func bind(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {

@@ -176,7 +176,7 @@ func (u *UDP) Send(batch []Datagram) {
 	}
 }
 
-// The train method returns the [train] (packet list) for a destination, and creates it if
+// Method train returns the [train] (packet list) for a destination, and creates it if
 // needed.
 func (s *socket) train(to netip.AddrPort) *train {
 	// Packets for all nodes visit the same destinations in the same order. So start by
@@ -415,7 +415,7 @@ func (u *UDP) receiveFailed(s *socket, err error) bool {
 // longAgo is a deadline in the past.
 var longAgo = time.Unix(1, 0)
 
-// The answers method passes each distinct error in the socket's error queue to the
+// Method answers passes each distinct error in the socket's error queue to the
 // handler, and reports whether there were any errors.
 func (u *UDP) answers(s *socket) (found bool) {
 	said := s.read()

@@ -156,7 +156,7 @@ func (a *Archive) Save(in Item) string {
 	return j.path
 }
 
-// The guard method removes group access from the existing files when [Item.Private]
+// Method guard removes group access from the existing files when [Item.Private]
 // becomes true.
 func (a *Archive) guard(private bool) {
 	a.mu.Lock()

@@ -144,7 +144,7 @@ var limits = map[archive.Series]string{
 	archive.Input: "pe-input-series-max", archive.Warn: "pe-warn-series-max", archive.Error: "pe-error-series-max",
 }
 
-// The keep method archives the input and the time at which it was evaluated. An input is
+// Method keep archives the input and the time at which it was evaluated. An input is
 // skipped if it produced no actions, warnings or errors. Most CIB writes produce such
 // inputs, which are useless for troubleshooting.
 func (e *Engine) keep(req pengine.Request, s archive.Series, res *sched.Result, g []byte, private bool) string {

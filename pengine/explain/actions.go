@@ -91,7 +91,7 @@ func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag
 	}
 }
 
-// The within method follows the cause of a cleared flag one step further back. It is used
+// Method within follows the cause of a cleared flag one step further back. It is used
 // when the responsible action belongs to the same resource or to one of its ancestors.
 func (x *search) within(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
@@ -176,7 +176,7 @@ func (x *search) whyDisturbed(t *sched.ResourceTrace, f Fate) {
 	x.disturbed(t, f, 0)
 }
 
-// The disturbed method finds out why a running resource has to be stopped and started.
+// Method disturbed finds out why a running resource has to be stopped and started.
 func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
 	r := t.Resource
 	x.failures(r, f.Now)
@@ -222,7 +222,7 @@ func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
 	}
 }
 
-// The changed method records a cause: the resource's definition has changed since the
+// Method changed records a cause: the resource's definition has changed since the
 // resource started.
 func (x *search) changed(r *status.Resource, node string) {
 	x.add(finding{

@@ -39,7 +39,7 @@ const (
 	KindReason    = "reason"      // the reason that the scheduler gave for an action
 )
 
-// The causes method finds the reasons for the outcome of one resource instance.
+// Method causes finds the reasons for the outcome of one resource instance.
 func (x *search) causes(f Fate, node string) {
 	t := x.instance(f)
 	switch x.goal.aim {
@@ -65,7 +65,7 @@ func (x *search) causes(f Fate, node string) {
 	x.found = append(x.awaited(t), x.found...)
 }
 
-// The awaited method returns one cause for each node that must be fenced before the
+// Method awaited returns one cause for each node that must be fenced before the
 // resource can start. Users need to know about these nodes: if fencing fails, the resource
 // stays stopped even though healthy nodes are available.
 func (x *search) awaited(t *sched.ResourceTrace) []finding {
@@ -88,7 +88,7 @@ func (x *search) awaited(t *sched.ResourceTrace) []finding {
 	return list
 }
 
-// The again method reports whether the search should skip a question. A question is
+// Method again reports whether the search should skip a question. A question is
 // skipped if it was already examined or if a search limit has been reached.
 func (x *search) again(key string, depth int) bool {
 	if depth > maxDepth || x.seen[key] || len(x.found) >= maxFound {
@@ -115,7 +115,7 @@ func (x *search) whyStops(t *sched.ResourceTrace, f Fate, node string) {
 	}
 }
 
-// The general method finds the causes that keep a resource stopped on all nodes. It
+// Method general finds the causes that keep a resource stopped on all nodes. It
 // returns true if there is no need to look for further causes.
 func (x *search) general(t *sched.ResourceTrace) bool {
 	r, c := t.Resource, x.v.c
@@ -146,7 +146,7 @@ func (x *search) general(t *sched.ResourceTrace) bool {
 	return false
 }
 
-// The other method returns the ID of r, or "" if r is the queried resource.
+// Method other returns the ID of r, or "" if r is the queried resource.
 func (x *search) other(r *status.Resource) string {
 	if x.subject != nil && r != nil {
 		for _, t := range x.subject.prims {
@@ -243,7 +243,7 @@ func (x *search) cleanUps(r *status.Resource, node string) []Edit {
 	return []Edit{{Kind: CleanUp, Resource: id}}
 }
 
-// The failures method records a resource's failed operations on a node. An empty node name
+// Method failures records a resource's failed operations on a node. An empty node name
 // means all nodes. The result is true if any operation has failed.
 func (x *search) failures(r *status.Resource, node string) bool {
 	any := false
@@ -262,7 +262,7 @@ func (x *search) failures(r *status.Resource, node string) bool {
 	return any
 }
 
-// The tickets method checks the tickets that the resource depends on. It records a cause
+// Method tickets checks the tickets that the resource depends on. It records a cause
 // for each ticket that is not granted or is in standby.
 func (x *search) tickets(r *status.Resource) {
 	for i := range x.constraints {
@@ -297,7 +297,7 @@ func (x *search) ticket(r *status.Resource, id, node string) {
 	x.add(f)
 }
 
-// The node method reports whether a node is unable to run resources. If so, it records
+// Method node reports whether a node is unable to run resources. If so, it records
 // why.
 func (x *search) node(n *status.Node, depth int) bool {
 	if mayRun(n) && !n.Pending {

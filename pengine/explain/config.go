@@ -63,7 +63,7 @@ func (k *constraint) mentions(r *status.Resource) bool {
 	return false
 }
 
-// The between method returns the IDs of the constraints that refer to both resources. It
+// Method between returns the IDs of the constraints that refer to both resources. It
 // considers only constraints with the given XML tag.
 func (x *search) between(tag string, a, b *status.Resource) []string {
 	var out []string
@@ -97,7 +97,7 @@ func configID(r *status.Resource) string {
 	return r.ID
 }
 
-// The holder function finds the resource that explicitly sets the named meta-attribute. It
+// Function holder finds the resource that explicitly sets the named meta-attribute. It
 // checks r first and then r's ancestors, nearest first. If none sets the attribute, the
 // result is r.
 func holder(r *status.Resource, name string) *status.Resource {

@@ -96,7 +96,7 @@ func (e Edit) setScore(cib *etree.Element) bool {
 	return true
 }
 
-// The pair function sets a name-value pair and reports whether anything changed. An empty
+// Function pair sets a name-value pair and reports whether anything changed. An empty
 // value deletes the pair. The pair goes into the first child element that has the given
 // tag and no rule.
 func pair(parent *etree.Element, tag, name, value string) bool {
@@ -204,7 +204,7 @@ func (e Edit) setCapacity(cib *etree.Element) bool {
 	return pair(nodeElement(cib, e.Node), "utilization", e.Name, e.Value)
 }
 
-// The histories method returns the lrm_resource elements for e.Resource on e.Node. An
+// Method histories returns the lrm_resource elements for e.Resource on e.Node. An
 // empty e.Node means all nodes.
 func (e Edit) histories(cib *etree.Element) (out []*etree.Element) {
 	for st := range document.Children(document.Child(cib, "status"), "node_state") {

@@ -160,7 +160,7 @@ func nodeOf(f Fate) string {
 	return f.Next
 }
 
-// The focus method selects one instance to describe when the question matches several. It
+// Method focus selects one instance to describe when the question matches several. It
 // prefers an instance on the given node, then an instance with scheduled actions, then a
 // running instance.
 func (x *search) focus(subjects []subject, name, node string) Fate {

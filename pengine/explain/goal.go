@@ -90,7 +90,7 @@ func on(outcomes []Fate, node string) (a nodeOutcome) {
 	return a
 }
 
-// The met method reports whether a scheduler run achieves the goal. It also returns an
+// Method met reports whether a scheduler run achieves the goal. It also returns an
 // [Effect] that describes the run's outcomes.
 func (g goal) met(name string, outcomes []Fate) (Effect, bool) {
 	a := on(outcomes, g.node)

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// The limits method records clone-max as a cause if all instances of the clone are already
+// Method limits records clone-max as a cause if all instances of the clone are already
 // assigned.
 func (x *search) limits(t *sched.ResourceTrace, depth int) {
 	r := t.Resource

@@ -58,7 +58,7 @@ func (x *search) whyNot(t *sched.ResourceTrace, node string, depth int) {
 	x.limits(t, depth)
 }
 
-// The unplaced method finds out why the scheduler assigned a resource to a node and later
+// Method unplaced finds out why the scheduler assigned a resource to a node and later
 // unassigned it.
 func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 	u := t.Unplaced
@@ -85,7 +85,7 @@ func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 	x.whyDown(other, depth+1)
 }
 
-// The inside method explains the placement of a bundled resource by explaining the
+// Method inside explains the placement of a bundled resource by explaining the
 // placement of its container. It returns true if there is no need to look for further
 // causes.
 func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool {
@@ -165,7 +165,7 @@ func (x *search) optIn(r *status.Resource, node string) {
 	})
 }
 
-// The bans method explains why the resource has a negative score on a node. It records a
+// Method bans explains why the resource has a negative score on a node. It records a
 // cause for each contribution that makes the score negative.
 func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	if p.Score >= 0 || x.again("bans "+t.Resource.ID+" "+p.Node, depth) {
@@ -186,7 +186,7 @@ func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	}
 }
 
-// The worse method finds out why the scheduler preferred the resource's assigned node to
+// Method worse finds out why the scheduler preferred the resource's assigned node to
 // the node in p.
 func (x *search) worse(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	best := place(t, t.Assigned)
@@ -247,7 +247,7 @@ func (x *search) raise(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	}
 }
 
-// The step method records one contribution to a node score as a cause. It also records the
+// Method step records one contribution to a node score as a cause. It also records the
 // edits that would remove the contribution.
 func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Contribution, depth int) {
 	r := t.Resource
@@ -358,7 +358,7 @@ func (x *search) nameOf(r *status.Resource) string {
 	return r.ID
 }
 
-// The partner method records a colocation as the cause of a change to a node score.
+// Method partner records a colocation as the cause of a change to a node score.
 func (x *search) partner(
 	f finding,
 	t *sched.ResourceTrace,
@@ -482,7 +482,7 @@ func (x *search) healthEdits(node string) []Edit {
 	return append(out, Edit{Kind: SetOption, Name: "node-health-strategy", Value: "none"})
 }
 
-// The utilized method records the placement strategy as a cause if the strategy considers
+// Method utilized records the placement strategy as a cause if the strategy considers
 // the resource's utilization.
 func (x *search) utilized(r *status.Resource, node string) {
 	if x.v.c.Options.Placement == "default" || len(r.Utilization) == 0 {
@@ -535,7 +535,7 @@ func sum(a, b string) string {
 	return strconv.FormatInt(x+y, 10)
 }
 
-// The exclusive method looks for resource-discovery=exclusive in the resource's location
+// Method exclusive looks for resource-discovery=exclusive in the resource's location
 // constraints. It returns the ID of a matching constraint, or "".
 func (x *search) exclusive(r *status.Resource) string {
 	for i := range x.constraints {

@@ -48,7 +48,7 @@ func (x *search) changes() []Change {
 	return out
 }
 
-// The candidates method returns the edits of all causes, without duplicates. They are
+// Method candidates returns the edits of all causes, without duplicates. They are
 // sorted by [Edit.class], least invasive first. Within a class, the first edit of every
 // cause comes before the second edit of any cause, and so on.
 func (x *search) candidates() []Edit {
@@ -107,7 +107,7 @@ func (x *search) singles(edits []Edit, override bool) []Change {
 	return out
 }
 
-// The together method tries several edits at once. If the combination meets the goal, the
+// Method together tries several edits at once. If the combination meets the goal, the
 // method then drops the unnecessary edits.
 func (x *search) together(edits []Edit) []Change {
 	var list []Edit
@@ -165,7 +165,7 @@ func (x *search) replay(edits ...Edit) *view {
 	return newView(r)
 }
 
-// The managed method returns changes that make the queried resource managed again. The
+// Method managed returns changes that make the queried resource managed again. The
 // changes need not meet the goal.
 func (x *search) managed(edits []Edit) []Change {
 	isManaged := func(s *subject) bool {
@@ -191,7 +191,7 @@ func (x *search) managed(edits []Edit) []Change {
 	return out
 }
 
-// The lifted method returns changes that allow the queried resource on the node, even if
+// Method lifted returns changes that allow the queried resource on the node, even if
 // the resource would still not run there.
 func (x *search) lifted(edits []Edit) []Change {
 	banned := func(v *view, s *subject) bool {
@@ -224,7 +224,7 @@ func (x *search) lifted(edits []Edit) []Change {
 	return out
 }
 
-// The overrides method returns edits that force the desired outcome regardless of the
+// Method overrides returns edits that force the desired outcome regardless of the
 // causes. Examples are a ban and a move.
 func (x *search) overrides() []Edit {
 	r := x.subject.prims[0].Resource

@@ -161,7 +161,7 @@ func (v *view) subjects(name string) []subject {
 	return out
 }
 
-// The deciding method returns the primitives that determine where a resource runs. For a
+// Method deciding returns the primitives that determine where a resource runs. For a
 // bundle, these are the bundle's containers.
 func (v *view) deciding(r *status.Resource) []*status.Resource {
 	var out []*status.Resource
@@ -213,7 +213,7 @@ func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 	return append(list, s)
 }
 
-// The hosts method replaces each bundled resource in the list with the bundle's
+// Method hosts replaces each bundled resource in the list with the bundle's
 // containers. It is used when the question is about a node that is not a guest node.
 func (v *view) hosts(list []subject) []subject {
 	var out []subject

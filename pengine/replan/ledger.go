@@ -30,7 +30,7 @@ type Ledger struct {
 	graph *graph.Graph
 	acts  map[int]*act
 	keys  map[graph.Key]int // the IDs of the fired actions, by transition key
-	// The kept field counts the unfinished actions from earlier transitions. It has one
+	// Field kept counts the unfinished actions from earlier transitions. It has one
 	// entry for each set of related resources that has such actions.
 	kept []int
 }
@@ -40,10 +40,10 @@ type act struct {
 	syn   *graph.Synapse
 	state State
 	key   graph.Key // the transition key with which the action was fired
-	// The before field holds the history record that this action overwrites, or nil if
+	// Field before holds the history record that this action overwrites, or nil if
 	// there is none.
 	before *etree.Element
-	// The unseen field is true if the action's outcome was unknown when [Ledger.Show] was
+	// Field unseen is true if the action's outcome was unknown when [Ledger.Show] was
 	// last called.
 	unseen bool
 	set    int // the index into Ledger.kept plus 1; 0 if the action belongs to the current plan

@@ -13,7 +13,7 @@ import (
 // infinity is the priority of the synapses that still fire after an abort.
 const infinity = 1000000
 
-// The leftover method returns the synapses that an aborted transition still executes.
+// Method leftover returns the synapses that an aborted transition still executes.
 // These include the running actions. They also include pseudo events and notifications
 // that have infinite priority and follow a running or completed action.
 func (l *Ledger) leftover() map[*graph.Synapse]bool {
@@ -94,7 +94,7 @@ func (n *next) merge() *Plan {
 	return p
 }
 
-// The keep method counts the unfinished actions in each set of related resources. A set
+// Method keep counts the unfinished actions in each set of related resources. A set
 // gets a new plan only after these actions finish.
 func (l *Ledger) keep(ids []int, rel *relations) {
 	index := map[string]int{}
@@ -155,7 +155,7 @@ func (m *merger) carry(s *graph.Synapse) {
 	m.out.Synapses = append(m.out.Synapses, c)
 }
 
-// The plan method copies the new graph's actions into the plan. It omits actions that must
+// Method plan copies the new graph's actions into the plan. It omits actions that must
 // wait for a later plan, along with their dependents. It also omits actions that have
 // completed since the graph was computed.
 func (m *merger) plan() {

@@ -71,7 +71,7 @@ type next struct {
 	blocked map[string]bool         // the sets of related resources that get no new actions
 	nodes   map[string]bool         // nodes whose running fencing or shutdown contradicts the new graph
 	again   bool
-	// The migrating field lists the source and target nodes of migrations that are left
+	// Field migrating lists the source and target nodes of migrations that are left
 	// out of the new graph.
 	migrating map[string]bool
 }
@@ -156,7 +156,7 @@ func (n *next) adopts(a *act) bool {
 // goesOn reports whether an action of the new graph is already running.
 func (n *next) goesOn(a *graph.Action) bool { return n.twins[a.ID] != nil && n.adopts(n.twins[a.ID]) }
 
-// The keeps method reports whether an action from the former transition continues without
+// Method keeps reports whether an action from the former transition continues without
 // being part of the new graph.
 func (n *next) keeps(a *act) bool {
 	switch {
@@ -228,7 +228,7 @@ func (n *next) waits(a *graph.Action) bool {
 	return n.nodes[a.OnNode] || n.isBlocked(a)
 }
 
-// The runs method reports whether any running action on the node satisfies the given
+// Method runs reports whether any running action on the node satisfies the given
 // predicate.
 func (n *next) runs(node string, like func(*act) bool) bool {
 	for _, a := range n.l.acts {

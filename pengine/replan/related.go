@@ -20,7 +20,7 @@ type relations struct {
 	// bundles holds the IDs of all bundles. They are needed to recognize a bundle's
 	// implicit resources, whose names begin with the bundle's ID.
 	bundles []string
-	// The stands field maps each template and tag to the resources that it expands to in a
+	// Field stands maps each template and tag to the resources that it expands to in a
 	// constraint.
 	stands map[string][]string
 }
@@ -146,7 +146,7 @@ func (r *relations) set(name string) string {
 	return r.root(name)
 }
 
-// The sets method returns the sets of related resources that an action affects. One set
+// Method sets returns the sets of related resources that an action affects. One set
 // contains the action's resource. If the action runs on a remote or guest node, the set
 // containing that node is also returned.
 func (r *relations) sets(a *graph.Action) []string {

@@ -218,7 +218,7 @@ func (s *scheduler) newAction(key, task string, r *rsc, on *node, isOptional boo
 	return a
 }
 
-// The existing method returns the oldest action with the given key on the given node. As a
+// Method existing returns the oldest action with the given key on the given node. As a
 // side effect, it binds matching actions that have no node yet to the given node.
 func (r *rsc) existing(key string, on *node) *action {
 	var oldest *action

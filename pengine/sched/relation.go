@@ -219,7 +219,7 @@ func (a *action) flagsFor(n *node) actionFlags {
 	return g
 }
 
-// The completed method maps an action of a group, clone or bundle to the pseudo action
+// Method completed maps an action of a group, clone or bundle to the pseudo action
 // that marks its completion. For example, "start" maps to "running". Other actions are
 // returned unchanged.
 func (a *action) completed() *action {

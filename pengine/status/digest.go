@@ -31,7 +31,7 @@ type Digest struct {
 	Result               DigestMatch
 	All, Restart, Secure string
 	restart              bool // the Restart field has been computed
-	// The foreign field translates Pacemaker's digests into Quorate's digests of the same
+	// Field foreign translates Pacemaker's digests into Quorate's digests of the same
 	// parameters.
 	foreign map[string]string
 }

@@ -270,7 +270,7 @@ func (h *entry) migrateFromFailure() {
 	}
 }
 
-// The announced method reports whether the source node's history already implies that the
+// Method announced reports whether the source node's history already implies that the
 // migrating resource is active on the target. The receiver must be a migrate_from entry.
 func (h *entry) announced() bool {
 	source := h.c.FindNode(document.Get(h.xml, "migrate_source"))
@@ -281,7 +281,7 @@ func (h *entry) announced() bool {
 	return to != nil && !h.changedAfter(source.Name, to) && !h.unknownOn(h.n.Name)
 }
 
-// The overtaken method reports whether an unfinished migration is obsolete. A migration is
+// Method overtaken reports whether an unfinished migration is obsolete. A migration is
 // obsolete if both nodes have run newer operations since the migrate_to. Treating it as
 // still in progress would restart the resource in every transition. Timestamps are not
 // compared, because they are whole seconds from two different clocks.

@@ -275,7 +275,7 @@ func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
 	return sameAnswer
 }
 
-// The comparable function removes from a saved CIB the details that are peculiar to
+// Function comparable removes from a saved CIB the details that are peculiar to
 // Pacemaker's crm_simulate. That program adds XML attributes to failed operations and
 // creates resources for guest nodes. It also reuses the ID of an injected node attribute
 // on different nodes.

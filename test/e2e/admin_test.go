@@ -71,7 +71,7 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	c.maintenance(now)
 }
 
-// The maintenance method checks that the cluster does not recover a stopped service in
+// Method maintenance checks that the cluster does not recover a stopped service in
 // maintenance mode. It also checks that the cluster manages the resources again
 // afterwards.
 func (c *cluster) maintenance(active *lab.Node) {

@@ -54,7 +54,7 @@ func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
 	}
 }
 
-// The volumes method powers the nodes off and mounts a new file system at dir on each
+// Method volumes powers the nodes off and mounts a new file system at dir on each
 // node. The "kinds" argument gives the file system type for each node.
 func (c *cluster) volumes(dir string, kinds ...string) []*lab.Volume {
 	known, _ := os.ReadFile("/proc/filesystems")

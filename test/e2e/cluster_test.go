@@ -270,7 +270,7 @@ func (c *cluster) awaitStatus(n *lab.Node, limit time.Duration, what string, che
 	})
 }
 
-// The holder method waits until exactly one node has the web group's address, mount and
+// Method holder waits until exactly one node has the web group's address, mount and
 // server, and returns that node.
 func (c *cluster) holder(limit time.Duration) *lab.Node {
 	c.t.Helper()

@@ -148,7 +148,7 @@ func (c *cluster) recovers(active *lab.Node, what string) {
 	c.run(active, "crm_resource", "-C", "-r", "webserver")
 }
 
-// The recovery function reads two durations from a controller's journal. The first is the
+// Function recovery reads two durations from a controller's journal. The first is the
 // time from the web server's failed monitor to the end of its restart. The second is the
 // part of that time that was spent in the resource agent.
 func recovery(journal string) (took, agents time.Duration, err error) {

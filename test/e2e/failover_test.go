@@ -19,7 +19,7 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The scaled function extends a time limit for a slower stack or a busy machine. It
+// Function scaled extends a time limit for a slower stack or a busy machine. It
 // multiplies the limit by $E2E_PATIENCE or by a load factor, whichever is larger.
 //
 // Agents are short-lived processes, so they slow down in proportion to the load. The test
@@ -91,7 +91,7 @@ func (c *cluster) slowAgents(n *lab.Node) time.Duration {
 
 var startTime = regexp.MustCompile(` exec-time="(\d+)"`)
 
-// The takeover method waits until the client gets the web page from a node other than the
+// Method takeover waits until the client gets the web page from a node other than the
 // given one. It returns the outage that the client saw.
 func (c *cluster) takeover(client *lab.Client, from *lab.Node) lab.Outage {
 	c.t.Helper()
@@ -131,7 +131,7 @@ func TestWebGroupFailsOverWithQuorateAgents(t *testing.T) {
 	c.awaitMove(to, settleTimeout)
 }
 
-// The place method makes the web group run on the DC if onDC is true, and on a different
+// Method place makes the web group run on the DC if onDC is true, and on a different
 // node if onDC is false. If it has to move the group, it removes the resulting constraint
 // afterwards.
 func (c *cluster) place(active *lab.Node, onDC bool) *lab.Node {

@@ -108,7 +108,7 @@ func (p pair) settlesOn(n *lab.Node) {
 	p.awaitText(n, "clustat", n.Name+" started")
 }
 
-// The outage method triggers an event, waits until the service runs on the given node, and
+// Method outage triggers an event, waits until the service runs on the given node, and
 // logs the downtime.
 func (p pair) outage(what string, to *lab.Node, event func()) {
 	p.t.Helper()

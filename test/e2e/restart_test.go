@@ -123,7 +123,7 @@ func (c *cluster) checkBlockedShutdown(id string) {
 	}
 }
 
-// The promoted method returns the node on which the database is promoted. It returns an
+// Method promoted returns the node on which the database is promoted. It returns an
 // error unless that node also has the database's IP address.
 func (c *cluster) promoted(s *lab.Status) (*lab.Node, error) {
 	var on []string

@@ -28,7 +28,7 @@ import (
 // The built flag is set once the programs have been built. TestMain must then remove them.
 var built bool
 
-// The programs function builds all programs once.
+// Function programs builds all programs once.
 var programs = sync.OnceValues(func() (string, error) {
 	built = true
 	dir, err := os.MkdirTemp("", "quorate-bin-")

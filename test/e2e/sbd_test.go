@@ -58,7 +58,7 @@ func (c sbdCluster) powerOn(n *lab.Node) {
 	c.run(n, "systemctl", "daemon-reload")
 }
 
-// The hang method suspends messagingd on the node that runs the web group. That node must
+// Method hang suspends messagingd on the node that runs the web group. That node must
 // then be reset before the group can move. The method waits for the reset and the
 // failover, and returns the node that was reset.
 func (c *cluster) hang(what string) *lab.Node {

@@ -66,7 +66,7 @@ func (p typist) press(keys, pattern string) (screen string) {
 	return screen
 }
 
-// The enter method types a line and checks that the output matches all patterns. An error
+// Method enter types a line and checks that the output matches all patterns. An error
 // message or a y/n question fails the test, unless a pattern matches it.
 func (p typist) enter(line string, patterns ...string) {
 	p.t.Helper()
@@ -84,7 +84,7 @@ func (p typist) enter(line string, patterns ...string) {
 	}
 }
 
-// The agree method types a command that affects running resources. It checks the actions
+// Method agree types a command that affects running resources. It checks the actions
 // that the shell predicts, and answers yes.
 func (p typist) agree(line, forecast string) {
 	p.t.Helper()

@@ -75,7 +75,7 @@ func (c *cluster) writesDuringLoss(victim *lab.Node) {
 	}
 }
 
-// The writer function returns a shell script that makes the given number of CIB writes.
+// Function writer returns a shell script that makes the given number of CIB writes.
 // The script prints the ID of each acknowledged write.
 func writer(node string, count int) string {
 	return fmt.Sprintf(`i=0

@@ -98,7 +98,7 @@ func makeCluster(t *testing.T, o options) *cluster {
 	return c
 }
 
-// The add method creates a node, and a client that records the node's deliveries. If the
+// Method add creates a node, and a client that records the node's deliveries. If the
 // "quiet" option is set, that client sends no messages.
 func (c *cluster) add(id int, name string) *node {
 	c.t.Helper()
@@ -209,7 +209,7 @@ func (c *cluster) change(a, b *node, change func(*hub.Faults)) {
 	}
 }
 
-// The everywhere method sets the same faults between all pairs of nodes, in both
+// Method everywhere sets the same faults between all pairs of nodes, in both
 // directions.
 func (c *cluster) everywhere(f hub.Faults) {
 	for _, a := range c.nodes {
@@ -273,7 +273,7 @@ func (c *cluster) stays(period time.Duration, nodes ...*node) {
 	c.unchanged(began, nodes...)
 }
 
-// The unchanged method checks that the nodes have stayed on one ring since the given time.
+// Method unchanged checks that the nodes have stayed on one ring since the given time.
 func (c *cluster) unchanged(since time.Time, nodes ...*node) {
 	c.t.Helper()
 	for _, n := range nodes {
@@ -323,7 +323,7 @@ func (c *cluster) progress(limit time.Duration, nodes ...*node) time.Duration {
 	})
 }
 
-// The verdict method runs the final checks of a test. It stops the senders, waits until
+// Method verdict runs the final checks of a test. It stops the senders, waits until
 // all accepted messages are delivered, and reports any violated messaging guarantee. It
 // also checks that the tools show the given nodes on one ring.
 func (c *cluster) verdict(nodes ...*node) {

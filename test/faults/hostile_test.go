@@ -173,7 +173,7 @@ func TestN15ReplayedPacketsAreIgnored(t *testing.T) {
 	c.verdict(c.nodes...)
 }
 
-// The reflected function returns the frame with its source and destination addresses
+// Function reflected returns the frame with its source and destination addresses
 // swapped.
 func reflected(f []byte) []byte {
 	src, _ := netip.AddrFromSlice(f[26:30])

@@ -46,7 +46,7 @@ func TestN11RingSurvivesMTUReduction(t *testing.T) {
 	}
 }
 
-// The device method looks up the node's network interface on a link, and passes it to the
+// Method device looks up the node's network interface on a link, and passes it to the
 // given function.
 func (n *node) device(l int, do func(h *netlink.Handle, dev netlink.Link) error) {
 	n.c.t.Helper()

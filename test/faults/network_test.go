@@ -74,7 +74,7 @@ func TestN1ClusterRecoversFromEveryPartitionLayout(t *testing.T) {
 	}
 }
 
-// The clique method checks that each node is on a stable ring, and that all members of
+// Method clique checks that each node is on a stable ring, and that all members of
 // each ring can reach each other. It returns an error otherwise. A ring is stable once it
 // has lasted for the duration [rest].
 func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Duration) error {

@@ -58,7 +58,7 @@ func hardware(i, link int) net.HardwareAddr {
 	return net.HardwareAddr{2, 0, 0, 0, byte(link), byte(i)}
 }
 
-// The inside method runs the given function on a new thread in the node's network
+// Method inside runs the given function on a new thread in the node's network
 // namespace. The thread exits afterwards.
 func (n *node) inside(do func() error) error {
 	done := make(chan error)
@@ -153,7 +153,7 @@ func (n *node) environment() []string {
 	}
 }
 
-// The start method empties /run, as a boot does, and starts the node's messaging daemon. A
+// Method start empties /run, as a boot does, and starts the node's messaging daemon. A
 // cluster option makes it start all daemons instead.
 func (n *node) start() {
 	n.c.t.Helper()
@@ -207,7 +207,7 @@ const (
 	memory  = "memory"
 )
 
-// The group method returns the path of the node's cgroup for a cgroup controller. The
+// Method group returns the path of the node's cgroup for a cgroup controller. The
 // node's CPU and freezer cgroups are nested in those of the test process. That process
 // simulates the network, so the nodes must be throttled or frozen whenever the test
 // process is.
@@ -312,7 +312,7 @@ func (n *node) command(argv ...string) (string, error) {
 	return out.String(), err
 }
 
-// The become method gives this node the address of another node.
+// Method become gives this node the address of another node.
 func (n *node) become(other *node) error {
 	h, err := netlink.NewHandleAt(n.ns)
 	if err != nil {

@@ -228,7 +228,7 @@ func (m *bareNode) start(tb testing.TB) {
 	}
 }
 
-// The power method turns the machine off. If the "silent" argument is true, the machine is
+// Method power turns the machine off. If the "silent" argument is true, the machine is
 // disconnected first, so that the other nodes are not notified.
 func (m *bareNode) power(silent bool) {
 	if m.box == nil {
@@ -261,7 +261,7 @@ type count struct {
 	ring                 string // ID of the current ring
 }
 
-// The counted method reads the membership statistics of a node.
+// Method counted reads the membership statistics of a node.
 func (m *bareNode) counted(ctx context.Context) (count, error) {
 	out, err := m.command(ctx, append(append([]string{}, m.lab.stack.cmap...), "-m", "stats")...).Output()
 	if err != nil {

@@ -110,7 +110,7 @@ func duel(b *testing.B, rings []*bare, mode string, size int) {
 // a time, while all nodes send messages of the given size to another group.
 const besides = "beside"
 
-// The turn method measures one stack for the length of one turn ([turnLength]).
+// Method turn measures one stack for the length of one turn ([turnLength]).
 func (l *bare) turn(b *testing.B, mode string, size int) (figure, error) {
 	b.Helper()
 	if mode != besides {

@@ -135,7 +135,7 @@ func formLoaded(t *testing.T, k kind, group, title string) *loaded {
 	return r
 }
 
-// The joined method returns an error unless every node's cmap lists all nodes as joined.
+// Method joined returns an error unless every node's cmap lists all nodes as joined.
 func (l *loaded) joined(ctx context.Context) error {
 	for _, m := range l.nodes {
 		out, err := m.command(ctx, m.lab.stack.runtime()...).Output()
@@ -149,7 +149,7 @@ func (l *loaded) joined(ctx context.Context) error {
 	return nil
 }
 
-// The runtime method returns the command that prints the cmap keys under runtime.members.
+// Method runtime returns the command that prints the cmap keys under runtime.members.
 func (k kind) runtime() []string {
 	return append(append([]string{}, k.cmap...), "runtime.members.")
 }
@@ -190,7 +190,7 @@ func (l *loaded) sample(t *testing.T, at time.Duration) {
 	}
 }
 
-// The changes method returns the number of new rings and the number of gather phases since
+// Method changes returns the number of new rings and the number of gather phases since
 // the load began. Each is the maximum over all nodes.
 func (l *loaded) changes() (rings, gathers int64) {
 	for i := range l.nodes {

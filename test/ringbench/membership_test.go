@@ -191,7 +191,7 @@ func (l *bare) awaitFullRing(tb testing.TB) {
 	settled(tb, time.Time{}, l.nodes)
 }
 
-// The calm method waits until the timers from the previous event have expired. The length
+// Method calm waits until the timers from the previous event have expired. The length
 // of the wait varies, so that events do not line up with periodic timers.
 func (l *bare) calm() {
 	l.phase = (l.phase + calmStep) % calmSpread
@@ -223,7 +223,7 @@ func (l *bare) idle(tb testing.TB) atRest {
 // settling is how long to wait before measuring memory usage.
 const settling = 10 * time.Second
 
-// The bulk method makes a client send a stream of large messages, waits for a while, and
+// Method bulk makes a client send a stream of large messages, waits for a while, and
 // returns the daemons' memory usage.
 func (l *bare) bulk(tb testing.TB) atRest {
 	l.awaitFullRing(tb)
@@ -257,7 +257,7 @@ func (l *bare) daemons(tb testing.TB) []string {
 	return pids
 }
 
-// The used method returns the total CPU time of all daemons, with nanosecond resolution.
+// Method used returns the total CPU time of all daemons, with nanosecond resolution.
 // It includes all of their threads.
 func (l *bare) used(tb testing.TB) time.Duration {
 	tb.Helper()

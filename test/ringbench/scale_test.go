@@ -92,7 +92,7 @@ func (l *bare) counts(tb testing.TB) []count {
 	return all
 }
 
-// The stream method sends messages from the first node for the given period. It returns
+// Method stream sends messages from the first node for the given period. It returns
 // the benchmark result and the token rotation time. The rotation time is the lowest
 // average of any sampling interval.
 func (l *bare) stream(tb testing.TB, size int, period time.Duration) (figure, time.Duration) {

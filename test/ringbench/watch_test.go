@@ -82,7 +82,7 @@ func (w *watcher) last() (view, <-chan struct{}) {
 	return w.views[len(w.views)-1], w.come
 }
 
-// The since method returns the time at which the client's view last changed to v. It
+// Method since returns the time at which the client's view last changed to v. It
 // ignores views from before the given moment.
 func (w *watcher) since(moment time.Time, v view) time.Time {
 	w.mu.Lock()
@@ -97,7 +97,7 @@ func (w *watcher) since(moment time.Time, v view) time.Time {
 	return at
 }
 
-// The settled function waits until the nodes agree on one ring with exactly the given
+// Function settled waits until the nodes agree on one ring with exactly the given
 // members. It returns the time at which the last client learned of that ring.
 func settled(tb testing.TB, moment time.Time, nodes []*bareNode) time.Time {
 	tb.Helper()

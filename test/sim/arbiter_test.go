@@ -38,7 +38,7 @@ type conn struct {
 	id          qnetd.Client
 	n           *node
 	incarnation int
-	// The dead field is set if the connection silently drops all messages.
+	// Field dead is set if the connection silently drops all messages.
 	dead           bool
 	client, server bool          // whether each side considers the connection open
 	up, down       time.Duration // arrival time of the last message in each direction
@@ -198,7 +198,7 @@ func (a *arbiter) heal() {
 	}
 }
 
-// The decides method reports whether the quorum device's vote determines which of the
+// Method decides reports whether the quorum device's vote determines which of the
 // given partitions is quorate.
 func (a *arbiter) decides(sides [][]*node) bool {
 	for _, side := range sides {
@@ -239,7 +239,7 @@ type device struct {
 	ring  messaging.RingID // the last ring reported to the client's state machine
 	quora qdevice.Quorum
 	needs bool // the synchronization is waiting for the device's vote
-	// The denied field is set if the device refused to vote before the ring finished
+	// Field denied is set if the device refused to vote before the ring finished
 	// synchronizing.
 	denied                   bool
 	looking                  bool
@@ -367,7 +367,7 @@ func (d *device) observe() {
 	})
 }
 
-// The regular method handles a new regular (not transitional) ring configuration. It
+// Method regular handles a new regular (not transitional) ring configuration. It
 // withdraws the device's vote for the previous ring. If quorum depends on the device's
 // vote, it also delays the ring's synchronization.
 func (d *device) regular(b *ballots, a *totem.ConfChange) {
@@ -392,7 +392,7 @@ func (d *device) regular(b *ballots, a *totem.ConfChange) {
 	})
 }
 
-// The polled method handles a vote from the quorum device.
+// Method polled handles a vote from the quorum device.
 func (d *device) polled(v *qdevice.Vote) {
 	b := d.b
 	if b.n.c.trace != nil {

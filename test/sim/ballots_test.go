@@ -91,7 +91,7 @@ func (b *ballots) act(as []quorum.Action) {
 	b.device.observe()
 }
 
-// The order method queues a vote change, which is multicast once the send queue has room.
+// Method order queues a vote change, which is multicast once the send queue has room.
 func (b *ballots) order(op operation) {
 	b.waiting = append(b.waiting, op)
 	b.pump()
@@ -137,7 +137,7 @@ func (b *ballots) transitional(a *totem.ConfChange) {
 	b.lost = b.lost || slices.ContainsFunc(a.Left, func(id messaging.NodeID) bool { return !slices.Contains(a.LeftClean, id) })
 }
 
-// The regular method handles a new regular (not transitional) ring configuration. It
+// Method regular handles a new regular (not transitional) ring configuration. It
 // determines when this node may send its sync message.
 func (b *ballots) regular(a *totem.ConfChange) []cpg.Action {
 	b.after = b.lease.Install(b.n.host.Now(), b.lost, len(a.Members) == 1)
@@ -177,7 +177,7 @@ func (b *ballots) release() []cpg.Action {
 	return []cpg.Action{b.g.core.Word(extra)}
 }
 
-// The send method executes actions of the process group layer. Use it only when no ring
+// Method send executes actions of the process group layer. Use it only when no ring
 // event is being handled.
 func (b *ballots) send(as []cpg.Action) {
 	for _, ev := range b.g.act(as) {
@@ -185,7 +185,7 @@ func (b *ballots) send(as []cpg.Action) {
 	}
 }
 
-// The synced method counts the votes of a ring once its synchronization has ended.
+// Method synced counts the votes of a ring once its synchronization has ended.
 func (b *ballots) synced(a *cpg.Synced) {
 	infos, words := map[messaging.NodeID]quorum.Info{}, map[messaging.NodeID]word{}
 	for id, x := range a.Extras {
@@ -244,12 +244,12 @@ func (b *ballots) service(s *cpg.Service) {
 	b.act(as)
 }
 
-// The quorate method reports whether the node currently has quorum and may act on it.
+// Method quorate reports whether the node currently has quorum and may act on it.
 func (b *ballots) quorate() bool {
 	return b.core.Result().Quorate && !b.device.denied && b.lease.Valid(b.n.host.Now())
 }
 
-// The ask method simulates an administrator's request to change the votes.
+// Method ask simulates an administrator's request to change the votes.
 func (b *ballots) ask() {
 	r := b.n.c.w.Rand()
 	n := len(b.n.c.nodes)

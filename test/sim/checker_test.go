@@ -163,7 +163,7 @@ func (k *checker) number(r messaging.RingID) int32 {
 	return n
 }
 
-// The synced method checks that all nodes have the same process groups at the end of a
+// Method synced checks that all nodes have the same process groups at the end of a
 // synchronization.
 func (k *checker) synced(n messaging.NodeID, incarnation int, ring messaging.RingID, table uint64) {
 	if other, ok := k.tables[ring]; ok {
@@ -172,7 +172,7 @@ func (k *checker) synced(n messaging.NodeID, incarnation int, ring messaging.Rin
 	k.tables[ring] = table
 }
 
-// The delivered method checks the rules that apply to each delivered message.
+// Method delivered checks the rules that apply to each delivered message.
 func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync, ok bool) {
 	rule := func(r often, ok bool, format string, args ...any) {
 		if k.often[r]++; !ok {
@@ -249,7 +249,7 @@ func (k *checker) counts() map[string]uint64 {
 	return k.checks
 }
 
-// The configured method checks that a configuration change is valid, and that it is
+// Method configured checks that a configuration change is valid, and that it is
 // consistent with the node's previous configuration.
 func (k *checker) configured(n messaging.NodeID, incarnation int, c *totem.ConfChange) {
 	h := k.incarnations[incarnationID{n, incarnation}]
@@ -364,7 +364,7 @@ func (k *checker) pair(ring messaging.RingID, a, b *stay, x, y incarnationID) {
 	k.expect("transitional agreement", slices.Contains(a.transMemb, y.node) && slices.Contains(b.transMemb, x.node), "%s to %v: not in each other's set %v", who, a.next, a.transMemb)
 }
 
-// The closed method reports whether the node installed another configuration after the
+// Method closed reports whether the node installed another configuration after the
 // given one.
 func (k *checker) closed(id incarnationID, s *stay) bool {
 	return s.inTrans && k.at(id, s.next) != nil
@@ -411,7 +411,7 @@ func (k *checker) everythingArrived() {
 	}
 }
 
-// The arrived method returns the number of messages that at least one node delivered.
+// Method arrived returns the number of messages that at least one node delivered.
 func (k *checker) arrived() (n int) {
 	for m := range k.sent {
 		if k.sent[m].ring != 0 {

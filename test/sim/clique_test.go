@@ -17,7 +17,7 @@ import (
 // oneWay is a set of (sender, receiver) pairs of node indexes whose packets are dropped.
 type oneWay [][2]int
 
-// The settle method runs a ring with the real encryption and link layer, and blocks the
+// Method settle runs a ring with the real encryption and link layer, and blocks the
 // given one-way paths. It returns the resulting rings. It also counts the ring changes
 // from 60 s to 120 s after the fault.
 func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, changes int) {

@@ -75,7 +75,7 @@ type node struct {
 	core        *totem.Core
 	incarnation int
 	disk        uint64 // persisted ring sequence
-	// The tracked field is the highest expected_votes value, as stored on disk.
+	// Field tracked is the highest expected_votes value, as stored on disk.
 	tracked  uint32
 	highest  uint32        // highest expected votes since the disk was last lost
 	resuming bool          // the node is processing events queued during a pause
@@ -112,9 +112,9 @@ type cluster struct {
 	cfg   totem.Config
 	trace func(format string, args ...any)
 	acts  uint64
-	// The garble field is the time until which the simulation may corrupt sync messages.
+	// Field garble is the time until which the simulation may corrupt sync messages.
 	garble time.Duration
-	// The settled field is how long it took to form one ring after the faults ended.
+	// Field settled is how long it took to form one ring after the faults ended.
 	settled time.Duration
 	// maxSteps limits the number of events in the simulation run.
 	maxSteps uint64
@@ -149,7 +149,7 @@ func newCluster(seed uint64, n int, cfg totem.Config) *cluster {
 	return c
 }
 
-// The start method boots a node. A node that has lost its disk derives its ring number
+// Method start boots a node. A node that has lost its disk derives its ring number
 // from the clock.
 func (n *node) start(lostDisk bool) {
 	n.incarnation++
@@ -226,7 +226,7 @@ func (n *node) submit(size int) bool {
 // flows is the number of flows that a node uses, including flow 0.
 const flows = 4
 
-// The message method adds a header for the next message to a Submit event, and registers
+// Method message adds a header for the next message to a Submit event, and registers
 // the message with the checker.
 func (n *node) message(ev *totem.Submit) *totem.Submit {
 	n.count++
@@ -331,7 +331,7 @@ func (n *node) transmit(a *totem.Send) {
 	}
 }
 
-// The configured method starts the application's synchronization after a configuration
+// Method configured starts the application's synchronization after a configuration
 // change.
 func (n *node) configured(a *totem.ConfChange) []totem.Event {
 	n.since = n.c.w.Now()

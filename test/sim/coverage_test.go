@@ -35,7 +35,7 @@ func (c *coverage) add(o *coverage) {
 	}
 }
 
-// The class function removes the node IDs from a reason string, so that similar reasons
+// Function class removes the node IDs from a reason string, so that similar reasons
 // for entering the gather state are counted together.
 func class(why string) string {
 	for _, p := range []string{"join from", "leave of", "merge detect from", "links to"} {
@@ -76,7 +76,7 @@ var packetNames = [8]string{"nothing", "token", "mcast", "merge detect", "join",
 
 func (c *coverage) fault(name string, s totem.State) { c.counts["fault "+name+" in "+s.String()]++ }
 
-// The demanded function lists the situations that a long run must have exercised.
+// Function demanded lists the situations that a long run must have exercised.
 func demanded() []string {
 	var out []string
 	states := []totem.State{totem.Operational, totem.Gather, totem.Commit, totem.Recovery}

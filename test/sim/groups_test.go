@@ -118,7 +118,7 @@ func (g *groups) act(as []cpg.Action) (out []totem.Event) {
 	return out
 }
 
-// The garble method returns the time until which sync messages may be corrupted. It
+// Method garble returns the time until which sync messages may be corrupted. It
 // returns 0 if this run never corrupts them.
 func (s *scenario) garble() time.Duration {
 	if s.seed%3 == 1 {
@@ -127,7 +127,7 @@ func (s *scenario) garble() time.Duration {
 	return 0
 }
 
-// The garbled method returns the message body to submit. In some runs, it occasionally
+// Method garbled returns the message body to submit. In some runs, it occasionally
 // corrupts a sync message during the fault phase.
 func (n *node) garbled(a *cpg.Submit) []byte {
 	if a.Sync && n.c.w.Now() < n.c.garble && garbles(n.ring, n.id) {
@@ -136,7 +136,7 @@ func (n *node) garbled(a *cpg.Submit) []byte {
 	return a.Body
 }
 
-// The garbles method reports whether the simulation may corrupt a node's sync message for
+// Method garbles reports whether the simulation may corrupt a node's sync message for
 // a ring.
 func garbles(ring messaging.RingID, id messaging.NodeID) bool {
 	return (ring.Seq/4+uint64(id))%5 == 0

@@ -160,7 +160,7 @@ func (w *wiring) clearLinkFaults() { clear(w.ways) }
 // common returns the number of links that two nodes share.
 func (w *wiring) common(a, b int) int { return min(w.c.nodes[a].ports, w.c.nodes[b].ports) }
 
-// The good method reports whether a link has lost no packets in either direction for the
+// Method good reports whether a link has lost no packets in either direction for the
 // duration w.limit.
 func (w *wiring) good(y way) bool {
 	for _, d := range []way{y, y.back()} {
@@ -171,7 +171,7 @@ func (w *wiring) good(y way) bool {
 	return true
 }
 
-// The spared method reports whether two nodes have another working link besides the given
+// Method spared reports whether two nodes have another working link besides the given
 // one.
 func (w *wiring) spared(y way) bool {
 	for l := range w.common(y.from, y.to) {
@@ -182,7 +182,7 @@ func (w *wiring) spared(y way) bool {
 	return false
 }
 
-// The fail method makes some directions of a link lose packets for the duration d. It does
+// Method fail makes some directions of a link lose packets for the duration d. It does
 // nothing if one of those directions is already lossy. If w.spare is set, it also refuses
 // to break the last working link between two nodes.
 func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
@@ -281,7 +281,7 @@ func (s *scenario) flapLink(c *cluster, ways []way, times int, until time.Durati
 	c.w.After(d+c.w.Between(c.link.Tick(), 2*c.link.Limit), func() { s.flapLink(c, ways, times-1, until) })
 }
 
-// The wear method injects link faults into a ring of all nodes. It always leaves one
+// Method wear injects link faults into a ring of all nodes. It always leaves one
 // stable link between every two nodes, so the ring must not change.
 func (s *scenario) wear(c *cluster) {
 	c.net.SetFaults(lan)

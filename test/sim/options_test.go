@@ -29,7 +29,7 @@ type options struct {
 	tie       qnet.TieBreaker
 	// admin is the kind of request that an administrator makes at run time, or "".
 	admin string
-	// The static field is set if quorum depends only on fixed vote counts. Any two quorate
+	// Field static is set if quorum depends only on fixed vote counts. Any two quorate
 	// memberships in the run must then share a node.
 	static bool
 	// mayBreak is set if the documentation allows two quorate partitions. This applies to
@@ -179,7 +179,7 @@ func (o *options) administrator(asks string) {
 	}
 }
 
-// The of method returns the quorum configuration of one node.
+// Method of returns the quorum configuration of one node.
 func (o *options) of(id messaging.NodeID) quorum.Config {
 	cfg := o.cfg
 	cfg.Self = id
@@ -189,7 +189,7 @@ func (o *options) of(id messaging.NodeID) quorum.Config {
 	return cfg
 }
 
-// The breaker method returns the node that breaks a tie, given the members of the last
+// Method breaker returns the node that breaks a tie, given the members of the last
 // quorate ring.
 func (o *options) breaker(members []messaging.NodeID) messaging.NodeID {
 	for _, id := range o.cfg.TieBreakers {

@@ -12,7 +12,7 @@ import (
 // If quorum depends on earlier memberships, a run partitions the network this many times.
 const partings = 3
 
-// The part method partitions the network and waits until all rings are stable. If quorum
+// Method part partitions the network and waits until all rings are stable. If quorum
 // depends on earlier memberships, the method repeats this with different partitions.
 func (s *scenario) part(c *cluster) {
 	c.w.Run(c.w.Now()+2*time.Second, func() bool { return c.failed() || c.whole() })

@@ -243,7 +243,7 @@ func (s *scenario) play() (*cluster, result) {
 	return c, res
 }
 
-// The bounded method checks the limits on retained packets, queued bytes and pending
+// Method bounded checks the limits on retained packets, queued bytes and pending
 // events.
 func (c *cluster) bounded() {
 	for _, n := range c.nodes {

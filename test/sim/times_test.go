@@ -58,7 +58,7 @@ func TestFreshNodesFormOneRingWithinHalfASecond(t *testing.T) {
 	t.Logf("three nodes that started within 300 ms formed one ring at most %v after the first node started", worst)
 }
 
-// The survivors function returns a check that the given node is gone and all other nodes
+// Function survivors returns a check that the given node is gone and all other nodes
 // have formed a new ring.
 func survivors(c *cluster, but *node) func() bool {
 	return func() bool {

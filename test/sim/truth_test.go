@@ -16,13 +16,13 @@ import (
 type truth struct {
 	c *cluster
 	o *options
-	// The outcomes field holds the vote counts of each ring. A count is added when the
+	// Field outcomes holds the vote counts of each ring. A count is added when the
 	// ring has synchronized, and after each later vote change.
 	outcomes map[messaging.RingID][]outcome
 	// quorate holds the rings that some node considered quorate.
 	quorate map[messaging.RingID][]messaging.NodeID
 	order   []messaging.RingID // the keys of the quorate map, in the order in which they were added
-	// The asked field is true once an administrator has requested a vote change.
+	// Field asked is true once an administrator has requested a vote change.
 	asked bool
 }
 
@@ -46,7 +46,7 @@ func apart(a, b []messaging.NodeID) bool {
 	return !slices.ContainsFunc(a, func(n messaging.NodeID) bool { return slices.Contains(b, n) })
 }
 
-// The synced method checks a node's first vote count on a ring.
+// Method synced checks a node's first vote count on a ring.
 func (k *truth) synced(b *ballots, words map[messaging.NodeID]word) {
 	k.counted(b)
 	r, check, o := b.core.Result(), k.c.check, k.o
@@ -94,7 +94,7 @@ func (k *truth) waits(b *ballots, members []messaging.NodeID) {
 		"node %d waits for the device on a ring of %v, %d votes are expected", b.n.id, members, k.o.cfg.ExpectedVotes)
 }
 
-// The counted method checks that all nodes of a ring have the same vote count at the same
+// Method counted checks that all nodes of a ring have the same vote count at the same
 // point in the message order.
 func (k *truth) counted(b *ballots) {
 	r := b.core.Result()
@@ -125,7 +125,7 @@ func (k *truth) left(b *ballots, clean []messaging.NodeID, before quorum.Result)
 	k.c.check.expect("allow_downscale", r.ExpectedVotes == want, "node %d expects %d votes after %v left, was %d: want %d", b.n.id, r.ExpectedVotes, clean, before.ExpectedVotes, want)
 }
 
-// The expired method checks the votes at the end of the last_man_standing window.
+// Method expired checks the votes at the end of the last_man_standing window.
 func (k *truth) expired(b *ballots) {
 	r := b.core.Result()
 	if r.Quorate && !k.asked {
@@ -139,7 +139,7 @@ func (k *truth) kept(b *ballots, before bool, format string, args ...any) {
 	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving, "node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
 }
 
-// The look method is called whenever a node may have become quorate. It checks that two
+// Method look is called whenever a node may have become quorate. It checks that two
 // quorate nodes never have disjoint memberships. With a quorum lease, the rule is
 // stricter: every quorate node must be in this node's membership.
 func (k *truth) look(b *ballots) {
@@ -195,7 +195,7 @@ func (k *truth) first(b *ballots) {
 	}
 }
 
-// The superseded method reports whether a node's membership view is out of date. That is
+// Method superseded reports whether a node's membership view is out of date. That is
 // the case once a later quorate ring contains any member of the view.
 func (k *truth) superseded(v *ballots) bool {
 	for _, ring := range k.order {
@@ -224,7 +224,7 @@ func (k *truth) oneVote(b *ballots) {
 	}
 }
 
-// The sides method checks the steady state after a long partition, when each side has
+// Method sides checks the steady state after a long partition, when each side has
 // formed its own ring.
 func (k *truth) sides(sides [][]*node) {
 	quorate := 0
@@ -245,7 +245,7 @@ func (k *truth) sides(sides [][]*node) {
 	}
 }
 
-// The together method checks that a ring of all nodes is quorate.
+// Method together checks that a ring of all nodes is quorate.
 func (k *truth) together() {
 	if k.asked {
 		return

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// The release method returns the protocol versions that the node currently supports. The
+// Method release returns the protocol versions that the node currently supports. The
 // versions can change at each start of the node, which simulates an upgrade or a
 // downgrade. All releases support version 2.
 func (n *node) release() protocol.Range {
@@ -16,7 +16,7 @@ func (n *node) release() protocol.Range {
 	return protocol.Range{Oldest: protocol.Version(1 + at%2), Newest: protocol.Version(2 + at/2%2)}
 }
 
-// The versioned method checks that all members of a ring use the same protocol version,
+// Method versioned checks that all members of a ring use the same protocol version,
 // and that this node supports that version.
 func (k *checker) versioned(n *node, a *totem.ConfChange) {
 	was, known := k.versions[a.Ring]
@@ -26,7 +26,7 @@ func (k *checker) versioned(n *node, a *totem.ConfChange) {
 	k.expect("one version on a ring", a.Version >= r.Oldest && a.Version <= r.Newest, "node %d incarnation %d %v: it speaks %v", n.id, n.incarnation, a, r)
 }
 
-// The upgraded method checks that the final ring uses the highest protocol version that
+// Method upgraded checks that the final ring uses the highest protocol version that
 // all nodes support.
 func (c *cluster) upgraded() {
 	all := c.nodes[0].release()

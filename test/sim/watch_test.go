@@ -13,7 +13,7 @@ import (
 type watcher struct {
 	c      *cluster
 	window int // the largest window that any node was configured with
-	// The calm field is set while no packets are being lost and no messages are missing.
+	// Field calm is set while no packets are being lost and no messages are missing.
 	calm  bool
 	token wire.Token
 }

@@ -56,7 +56,7 @@ func (r ready) remove(s *synapse) {
 	}
 }
 
-// The firing method iterates over the ready synapses in graph order, and yields those that
+// Method firing iterates over the ready synapses in graph order, and yields those that
 // the concurrency limits allow. Once a limit holds a synapse back, the rest of that
 // synapse's lane is skipped in this iteration.
 func (r ready) firing(may func(*synapse) bool) iter.Seq[*synapse] {

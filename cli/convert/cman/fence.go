@@ -126,7 +126,7 @@ func (f *fencer) attributes(elements ...*etree.Element) (all plan.Settings) {
 	return all
 }
 
-// The use method handles a <device> element: it adds the node to the targets of the
+// Method use handles a <device> element: it adds the node to the targets of the
 // referenced fence device. It returns nil if there is no such device, or if the device is
 // fence_manual.
 func (f *fencer) use(node string, use *etree.Element, cycles bool) *device {

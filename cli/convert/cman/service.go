@@ -157,7 +157,7 @@ func (c *converter) depend(s *plan.Service, e *etree.Element, named map[string]*
 	}
 }
 
-// The exclusive method converts rgmanager's exclusive services to utilization attributes.
+// Method exclusive converts rgmanager's exclusive services to utilization attributes.
 // It does not use a negative colocation, which could evict the service that was on the
 // node first.
 func (c *converter) exclusive(elements []*etree.Element) {

@@ -21,7 +21,7 @@ type medium struct {
 	peers     []string // the addresses in the device's ucast directives
 }
 
-// The links method gives each node an address on each network device. ha.cf lists no
+// Method links gives each node an address on each network device. ha.cf lists no
 // addresses for broadcast, and only the peer's address for unicast. The missing addresses
 // are derived from this machine's networks.
 func (c *converter) links() {

@@ -46,7 +46,7 @@ func (c *converter) failback() bool {
 	return choice == on
 }
 
-// The place function adds the constraints that make a service prefer its home node.
+// Function place adds the constraints that make a service prefer its home node.
 //
 // The rule for hb_standby and hb_takeover only raises scores, because a node with a
 // negative score could not take over if its peer died. With automatic failback, a handover
@@ -66,7 +66,7 @@ func place(s *plan.Service, home string, failback bool) {
 	s.Locations = []plan.Location{{Score: homeScore, Node: home, Why: "the first word of its line"}, handOver}
 }
 
-// The pings method adds a clone for each ping node and returns the location rules to add
+// Method pings adds a clone for each ping node and returns the location rules to add
 // to every service.
 func (c *converter) pings(ipfail directive, deadping time.Duration) []plan.Location {
 	var rules []plan.Location

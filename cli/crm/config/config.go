@@ -283,7 +283,7 @@ func isReference(e *etree.Element) bool {
 	return false
 }
 
-// The name method assigns IDs to the child elements of an object that is being added to
+// Method name assigns IDs to the child elements of an object that is being added to
 // the configuration.
 func (c *Config) name(e, old *etree.Element) {
 	c.taken("")

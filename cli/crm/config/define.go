@@ -50,7 +50,7 @@ func isOptions(o grammar.Object) bool {
 	return o.Kind.Name == "property" || o.Kind.Name == "rsc_defaults" || o.Kind.Name == "op_defaults"
 }
 
-// The put method adds an object to the configuration, replacing the old element if one is
+// Method put adds an object to the configuration, replacing the old element if one is
 // given. The object's member resources become its XML children.
 func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	e := o.Element
@@ -83,7 +83,7 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	return nil
 }
 
-// The replace method replaces an old element with e, and reuses the IDs of the old
+// Method replace replaces an old element with e, and reuses the IDs of the old
 // element's descendants. Member resources that e no longer contains become top-level
 // resources.
 func (c *Config) replace(old, e *etree.Element) {
@@ -121,7 +121,7 @@ func (c *Config) members(o grammar.Object, old *etree.Element) ([]*etree.Element
 	return out, nil
 }
 
-// The resolve method fixes each id-ref that names a whole object instead of an element
+// Method resolve fixes each id-ref that names a whole object instead of an element
 // inside it. The new target is the object's first descendant with the same tag as the
 // referring element.
 func (c *Config) resolve(e *etree.Element) {

@@ -55,7 +55,7 @@ func readLocation(r *reader) (*etree.Element, error) {
 	return e, nil
 }
 
-// The where method parses the end of a location constraint: either "SCORE: NODE" or a list
+// Method where parses the end of a location constraint: either "SCORE: NODE" or a list
 // of rules.
 func (r *reader) where(e *etree.Element) error {
 	if strings.EqualFold(r.word(), "rule") {

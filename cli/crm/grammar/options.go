@@ -139,7 +139,7 @@ func writeTopology(w *writer, e *etree.Element) {
 	}
 }
 
-// The same function reports whether the targets are exactly the given nodes, and all of
+// Function same reports whether the targets are exactly the given nodes, and all of
 // them have identical fencing levels.
 func same(order []target, levels map[target][]string, nodes []string) bool {
 	if len(order) == 0 || len(order) != len(nodes) {

@@ -40,7 +40,7 @@ func (r *reader) take() string {
 	return w
 }
 
-// The is method consumes the next word if that word is the given keyword, and reports
+// Method is consumes the next word if that word is the given keyword, and reports
 // whether it did so.
 func (r *reader) is(keyword string) bool {
 	if r.more() && strings.EqualFold(r.word(), keyword) {
@@ -96,7 +96,7 @@ func (r *reader) description(e *etree.Element) {
 	}
 }
 
-// The attributes method consumes assignments and sets them as XML attributes of e. If the
+// Method attributes consumes assignments and sets them as XML attributes of e. If the
 // list known is not nil, only the names in that list are allowed.
 func (r *reader) attributes(e *etree.Element, known []string) error {
 	for r.more() {

@@ -78,7 +78,7 @@ type refReader struct {
 	n          int
 }
 
-// The resources method parses the resources of a constraint. It stops at the given keyword
+// Method resources parses the resources of a constraint. It stops at the given keyword
 // or at the end of the command.
 func (r *reader) resources(constraint *etree.Element, as refs, end string) error {
 	s := refReader{reader: r, refs: as, constraint: constraint, sealed: true, forced: as.simple == nil}

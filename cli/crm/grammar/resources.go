@@ -146,7 +146,7 @@ func (r *reader) agent(e *etree.Element) error {
 	return nil
 }
 
-// The operations method parses the clauses "operations $id=ID" and "op …".
+// Method operations parses the clauses "operations $id=ID" and "op …".
 func (r *reader) operations(e *etree.Element) error {
 	for {
 		switch {

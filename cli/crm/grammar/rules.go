@@ -160,7 +160,7 @@ func (r *reader) date(rule *etree.Element) error {
 	return nil
 }
 
-// The fields method consumes assignments to known names and returns how many it consumed.
+// Method fields consumes assignments to known names and returns how many it consumed.
 func (r *reader) fields(e *etree.Element, known []string) int {
 	n := 0
 	for r.more() {

@@ -28,7 +28,7 @@ func (r *reader) keyword() bool {
 	return slices.ContainsFunc(r.kind.ends, func(k string) bool { return strings.EqualFold(r.word(), k) })
 }
 
-// The sets method parses zero or more attribute sets. If the "implicit" argument is true,
+// Method sets parses zero or more attribute sets. If the "implicit" argument is true,
 // the user may omit the keyword for the first kind of set in the list.
 func (r *reader) sets(parent *etree.Element, list []clause, implicit bool) error {
 	if implicit && r.more() && !r.keyword() {
@@ -50,7 +50,7 @@ func (r *reader) sets(parent *etree.Element, list []clause, implicit bool) error
 	return nil
 }
 
-// The set method parses one attribute set: [$id=ID] [SCORE:] [rule …]… [NAME[=VALUE]]…, or
+// Method set parses one attribute set: [$id=ID] [SCORE:] [rule …]… [NAME[=VALUE]]…, or
 // $id-ref=ID.
 func (r *reader) set(parent *etree.Element, tag string) error {
 	e := document.Add(parent, tag)
@@ -107,7 +107,7 @@ func (r *reader) pair(set *etree.Element) error {
 	return nil
 }
 
-// The set method formats an attribute set, preceded by its keyword.
+// Method set formats an attribute set, preceded by its keyword.
 func (w *writer) set(word string, e *etree.Element) {
 	line := []string{word}
 	if ref := document.Get(e, "id-ref"); ref != "" {
@@ -151,7 +151,7 @@ func (w *writer) pair(nv *etree.Element) string {
 	return id + name + "=" + words.Quote(value)
 }
 
-// The sets method formats a child element if it is one of the listed kinds of attribute
+// Method sets formats a child element if it is one of the listed kinds of attribute
 // set, and reports whether it did so.
 func (w *writer) sets(e *etree.Element, list []clause) bool {
 	for _, c := range list {

@@ -170,7 +170,7 @@ func parts(e *etree.Element) (members, others []*etree.Element) {
 	return members, others
 }
 
-// The rules function returns a sort key that puts rules before other elements.
+// Function rules returns a sort key that puts rules before other elements.
 func rules(e *etree.Element) int {
 	if e.Tag == "rule" {
 		return 0

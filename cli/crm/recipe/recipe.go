@@ -194,7 +194,7 @@ func grouped(parts ...string) func(*builder) {
 	}
 }
 
-// The promoted function returns a Recipe.tie callback that makes the service a promotable
+// Function promoted returns a Recipe.tie callback that makes the service a promotable
 // clone. The callback colocates the follower primitive with the promoted instance.
 func promoted(meta, follower string) func(*builder) {
 	return func(b *builder) {
@@ -206,7 +206,7 @@ func promoted(meta, follower string) func(*builder) {
 	}
 }
 
-// The cloned function returns a Recipe.tie callback that clones the service. The callback
+// Function cloned returns a Recipe.tie callback that clones the service. The callback
 // colocates the follower primitive with a running instance.
 func cloned(follower string) func(*builder) {
 	return func(b *builder) {

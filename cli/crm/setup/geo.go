@@ -53,7 +53,7 @@ func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err erro
 	return b, err
 }
 
-// The has method reports whether booth.conf lists addr as the given kind of member, "site"
+// Method has reports whether booth.conf lists addr as the given kind of member, "site"
 // or "arbitrator".
 func (b Booth) has(kind string, addr netip.Addr) bool {
 	return slices.ContainsFunc(boothconf.Values(b.conf, kind), func(v string) bool {

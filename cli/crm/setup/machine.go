@@ -71,7 +71,7 @@ func (m machine) lacks(addr string) bool {
 	return err == nil && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
 }
 
-// The pick method chooses the machine's address for one link. The "wanted" argument is an
+// Method pick chooses the machine's address for one link. The "wanted" argument is an
 // interface or address that the user specified. The "peer" argument is another node's
 // address on the link. Either may be empty.
 func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
@@ -98,7 +98,7 @@ func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
 	return "", fmt.Errorf("%s: choose an interface or address with -i; the machine has [%s]", m.host, strings.Join(has, ", "))
 }
 
-// The links method chooses the machine's address for each link. If a peer's addresses are
+// Method links chooses the machine's address for each link. If a peer's addresses are
 // given, it chooses addresses in the same networks.
 func (m machine) links(wanted, peer []string, ipv6 bool) ([]string, error) {
 	if len(peer) > 0 && len(wanted) > len(peer) {

@@ -172,7 +172,7 @@ func (c Cluster) readRing(ctx context.Context, hosts []string) (*ring, error) {
 	})
 }
 
-// The rewrite method returns a step that applies the same edit to every member's
+// Method rewrite returns a step that applies the same edit to every member's
 // corosync.conf, and records the result in r. If the "via" argument names a node, the step
 // then reloads the configuration through that node.
 func (c Cluster) rewrite(r *ring, via, what string, edit func(*ringconf.File)) (Step, error) {

@@ -97,7 +97,7 @@ func nesting(c rune) int {
 	return 0
 }
 
-// The enclosed function reports whether one pair of brackets surrounds the whole text. For
+// Function enclosed reports whether one pair of brackets surrounds the whole text. For
 // example, it returns false for [A:]B[:C].
 func enclosed(text string) bool {
 	depth := 0

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// The prioritize function gives all threads the priority that corosync.conf requests,
+// Function prioritize gives all threads the priority that corosync.conf requests,
 // because the totem protocol depends on timely packets. Every thread needs the priority,
 // since any stalled thread of the Go runtime can delay a packet. New threads inherit the
 // priority. If real-time scheduling is denied, the function sets the nice value instead.

@@ -45,10 +45,10 @@ type Record struct {
 	late       lateReport
 	usedAt     time.Duration // see [Record.MayGetResources]
 	missedAt   time.Duration // see [Record.MayHaveMissedOrders]
-	// The unverified field is set if the node may have joined another partition since the
+	// Field unverified is set if the node may have joined another partition since the
 	// last change of state.
 	unverified bool
-	// The recorded field is set if the CIB has shown the node as down since the last
+	// Field recorded is set if the CIB has shown the node as down since the last
 	// change of state.
 	recorded bool
 	registry *Registry
@@ -70,7 +70,7 @@ func (r *Record) Is(states ...State) bool { return slices.Contains(states, r.sta
 
 func (r *Record) hasController() bool { return r.controller != messaging.MemberID{} }
 
-// The present method reports whether the ring or the process group still lists the node.
+// Method present reports whether the ring or the process group still lists the node.
 // The ring and the group report changes independently.
 func (r *Record) present() bool { return r.inRing || r.hasController() }
 

@@ -60,7 +60,7 @@ func Plan(cib *etree.Element, host Node, guests []Node, now time.Time) (g *graph
 	return res.Graph, nil
 }
 
-// The input function builds the scheduler's input. In this CIB, the node is the only
+// Function input builds the scheduler's input. In this CIB, the node is the only
 // member, is in standby, and runs the resources without any earlier failure.
 func input(cib *etree.Element, host Node, guests []Node) *etree.Element {
 	uuid, name := host.UUID, host.Name

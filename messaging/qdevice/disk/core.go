@@ -33,7 +33,7 @@ type Config struct {
 	Misses   int
 }
 
-// The lease method returns the length of a leader's lease, and the limit method returns
+// Method lease returns the length of a leader's lease, and the limit method returns
 // the longest time that a write may take. The package comment calls these T and D.
 func (c *Config) lease() time.Duration { return c.Interval * time.Duration(c.Misses) }
 func (c *Config) limit() time.Duration { return c.lease() / 4 }
@@ -386,7 +386,7 @@ func (c *Core) outnumbered() bool {
 	return false
 }
 
-// The candidate method reports whether this node should be the leader. The leader should
+// Method candidate reports whether this node should be the leader. The leader should
 // be in the largest partition. Within that partition, it should be the lowest-numbered
 // node whose heuristics pass.
 func (c *Core) candidate() bool {

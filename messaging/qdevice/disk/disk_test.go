@@ -98,7 +98,7 @@ const (
 // between returns a random number in [least, most].
 func (w *world) between(least, most int) int { return least + w.rand.IntN(most-least+1) }
 
-// The worlds function runs a simulation with many seeds. QUORATE_SEED selects one seed,
+// Function worlds runs a simulation with many seeds. QUORATE_SEED selects one seed,
 // and QUORATE_SEEDS sets the number of seeds.
 func worlds(t *testing.T, count uint64, f func(w *world)) {
 	first := uint64(0)

@@ -19,7 +19,7 @@ func sealedBlock(b []byte) []byte {
 	return out
 }
 
-// The start function encodes a record as a block, and strips the padding and the checksum.
+// Function start encodes a record as a block, and strips the padding and the checksum.
 func start(r *record, cluster string) []byte {
 	return bytes.TrimRight(r.encode(cluster)[:BlockSize-sumSize], "\x00")
 }

@@ -79,7 +79,7 @@ type record struct {
 	Evicted bitmap // leader block only
 }
 
-// The content method returns the first part of a record's block. On disk, that part is
+// Method content returns the first part of a record's block. On disk, that part is
 // followed by zeros and a checksum.
 func (r *record) content(cluster string) []byte {
 	var b bytes.Buffer

@@ -92,7 +92,7 @@ func TestDifferentTypesHaveDifferentLayouts(t *testing.T) {
 	}
 }
 
-// The loads function decodes arbitrary data. Decoding must not panic, and any decoded
+// Function loads decodes arbitrary data. Decoding must not panic, and any decoded
 // value must survive a round trip.
 func loads(t testing.TB, b []byte) {
 	t.Helper()

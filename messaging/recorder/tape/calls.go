@@ -75,7 +75,7 @@ var places = func() map[string]byte {
 	return out
 }()
 
-// The do function calls a method of a state machine and records the call, even if the call
+// Function do calls a method of a state machine and records the call, even if the call
 // panics.
 func do[R any](t *Tape, now time.Duration, name string, f func() R, args ...any) (answer R) {
 	if t.rec == nil {
@@ -93,7 +93,7 @@ func do[R any](t *Tape, now time.Duration, name string, f func() R, args ...any)
 	return f()
 }
 
-// The note function records a call as the do function does, but for a method without a
+// Function note records a call as the do function does, but for a method without a
 // result.
 func note(t *Tape, now time.Duration, name string, f func(), args ...any) {
 	do(t, now, name, func() any { f(); return nil }, args...)

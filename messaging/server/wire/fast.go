@@ -213,7 +213,7 @@ func parseMessage(b []byte) (d Delivery, err error) {
 	return d, err
 }
 
-// The fields function calls f for each field of a protobuf message, and passes it the
+// Function fields calls f for each field of a protobuf message, and passes it the
 // field's bytes or varint value.
 func fields(b []byte, f func(num protowire.Number, v []byte, n uint64) error) error {
 	for len(b) > 0 {

@@ -185,7 +185,7 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 	return b
 }
 
-// The pop method removes the first message. The rest parameter is how many of the
+// Method pop removes the first message. The rest parameter is how many of the
 // message's bytes are still counted in q.bytes.
 func (q *Queue) pop(rest int) {
 	q.msgs[q.head] = Item{}

@@ -91,7 +91,7 @@ func BenchmarkCodec(b *testing.B) {
 	}
 }
 
-// The compare function measures both programs in each iteration and reports the medians.
+// Function compare measures both programs in each iteration and reports the medians.
 // The programs take turns running first. The measure argument returns the CPU time of one
 // operation in microseconds.
 func compare(b *testing.B, ours, library string, measure func(program string) float64) {
@@ -123,7 +123,7 @@ func checkOut(b *testing.B, commit string) string {
 	return tree
 }
 
-// The edited function returns the text of a source file with the given replacements
+// Function edited returns the text of a source file with the given replacements
 // applied. The replacements are pairs of old and new text.
 func edited(b *testing.B, tree, path string, pairs ...string) string {
 	text := read(b, filepath.Join(tree, path))

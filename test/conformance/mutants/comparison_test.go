@@ -66,7 +66,7 @@ func (t *trial) String() string {
 	return fmt.Sprintf("seed %d of %s, round %d", t.seed, t.Name, t.round)
 }
 
-// The state method returns the modified cluster state and the list of changes. If the
+// Method state returns the modified cluster state and the list of changes. If the
 // "keep" argument is not nil, change number i is applied only if keep[i] is true.
 func (t *trial) state(keep []bool) (*etree.Element, []mutate.Change) {
 	root, err := document.Parse(t.start)

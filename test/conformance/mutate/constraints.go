@@ -397,7 +397,7 @@ var ruleKinds = []Kind{
 	}},
 }
 
-// The rule method adds a rule with one or two conditions. The conditions refer to node
+// Method rule adds a rule with one or two conditions. The conditions refer to node
 // attributes only if the "attributes" argument is true.
 func (s *state) rule(parent *etree.Element, attributes bool) *etree.Element {
 	r := document.Add(parent, "rule", "id", s.id())

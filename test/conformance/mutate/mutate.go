@@ -123,7 +123,7 @@ func (s *state) ensureID(e *etree.Element, tag string) *etree.Element {
 	return document.Add(e, tag, "id", s.id())
 }
 
-// The front method is like ensureID, but inserts a new element as the first child.
+// Method front is like ensureID, but inserts a new element as the first child.
 func (s *state) front(e *etree.Element, tag string) *etree.Element {
 	if k := document.Child(e, tag); k != nil {
 		return k
@@ -157,7 +157,7 @@ func (s *state) oneOf(words ...string) string { return pick(s, words) }
 
 func (s *state) chance(percent int) bool { return s.IntN(100) < percent }
 
-// The all function returns the descendants of e that have the given tag.
+// Function all returns the descendants of e that have the given tag.
 func all(e *etree.Element, tag string) []*etree.Element { return slices.Collect(document.All(e, tag)) }
 
 func children(e *etree.Element, tag string) []*etree.Element {
@@ -221,7 +221,7 @@ func (s *state) role() string {
 	return s.oneOf("Promoted", "Unpromoted", "Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave")
 }
 
-// The ago method returns a random time in the past as a Unix timestamp.
+// Method ago returns a random time in the past as a Unix timestamp.
 func (s *state) ago() string {
 	back := pick(s, []int64{0, 1, 5, 30, 59, 60, 61, 119, 120, 300, 600, 3600, 86400, 31536000})
 	return strconv.FormatInt(s.now.Unix()-back, 10)

@@ -79,7 +79,7 @@ func (s *state) nodeAttr(name, value string) string {
 	return s.setPair(n, "instance_attributes", name, value)
 }
 
-// The transient method sets a transient attribute on a random node.
+// Method transient sets a transient attribute on a random node.
 func (s *state) transient(name, value string) string {
 	n := pick(s, s.nodeStates())
 	if n == nil {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The long function reports whether to run the long variants of the tests, which cover all
+// Function long reports whether to run the long variants of the tests, which cover all
 // link modes and both IP versions.
 func long() bool { return os.Getenv("QUORATE_CABLES_LONG") != "" }
 

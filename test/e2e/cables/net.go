@@ -114,7 +114,7 @@ func (s *space) mtu(name string, n int) error {
 	return s.h.LinkSetMTU(l, n)
 }
 
-// The command method prepares a command to run inside the namespace. It also returns a
+// Method command prepares a command to run inside the namespace. It also returns a
 // function that releases the command's file descriptor for the namespace.
 func (s *space) command(argv ...string) (*exec.Cmd, func()) {
 	f := os.NewFile(uintptr(must(unix.FcntlInt(uintptr(s.ns), unix.F_DUPFD_CLOEXEC, 3))), "namespace")

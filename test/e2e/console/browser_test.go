@@ -105,7 +105,7 @@ func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 
 func (b *tab) resize(s size) { b.do(chromedp.EmulateViewport(s.width, s.height)) }
 
-// The ask function evaluates a JavaScript expression in a fully loaded page. The arguments
+// Function ask evaluates a JavaScript expression in a fully loaded page. The arguments
 // are inserted into the expression as JSON.
 func ask[T any](b *tab, format string, args ...any) (T, error) {
 	quoted := make([]any, len(args))
@@ -133,7 +133,7 @@ func get[T any](b *tab, format string, args ...any) (v T) {
 	return v
 }
 
-// The see method waits until the text of an element matches all patterns. A pattern that
+// Method see waits until the text of an element matches all patterns. A pattern that
 // begins with ! must not match.
 func (b *tab) see(selector string, patterns ...string) time.Duration {
 	b.t.Helper()
@@ -165,7 +165,7 @@ func (b *tab) login(name string) {
 	b.see("header", name, "live,")
 }
 
-// The reach method presses the Tab key until the given control has the focus. It then
+// Method reach presses the Tab key until the given control has the focus. It then
 // checks that the focus is visible.
 func (b *tab) reach(within, label string) {
 	b.t.Helper()
@@ -238,7 +238,7 @@ func (b *tab) fetch(label string) []byte {
 	return data
 }
 
-// The spoken method returns the roles and names that the page exposes to a screen reader.
+// Method spoken returns the roles and names that the page exposes to a screen reader.
 func (b *tab) spoken() string {
 	tree, err := chromedp.Call(b.ctx, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
 	b.must(err)

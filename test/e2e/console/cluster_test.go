@@ -142,7 +142,7 @@ func (c *cluster) awaitNodes() {
 	})
 }
 
-// The reset method restores the initial configuration. The resources "db" and "report"
+// Method reset restores the initial configuration. The resources "db" and "report"
 // then run on node1, "import" on node2 and "shop" on node3.
 func (c *cluster) reset() {
 	c.t.Helper()

@@ -140,7 +140,7 @@ func (f *Fence) serve() {
 	}
 }
 
-// The answer method executes a request. A request is a file named VERB.NODE.UNIQUE, and
+// Method answer executes a request. A request is a file named VERB.NODE.UNIQUE, and
 // the reply is a file with the same name plus the suffix .yes or .no.
 func (f *Fence) answer(request string) {
 	asked := time.Now()

@@ -117,7 +117,7 @@ func (h *hub) unplug(name string) {
 	}
 }
 
-// The carrier method connects or disconnects a cable. While the cable is disconnected, the
+// Method carrier connects or disconnects a cable. While the cable is disconnected, the
 // node's interface has no carrier.
 func (h *hub) carrier(name string, on bool) error {
 	link, err := h.links.LinkByName(name)
@@ -130,7 +130,7 @@ func (h *hub) carrier(name string, on bool) error {
 	return h.links.LinkSetDown(link)
 }
 
-// The join method attaches a cable to the bridge or detaches it. The node's interface
+// Method join attaches a cable to the bridge or detaches it. The node's interface
 // keeps its carrier while the cable is detached.
 func (h *hub) join(name string, on bool) error {
 	link, err := h.links.LinkByName(name)

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The layer method returns the directory that every node overlays on the host's root. The
+// Method layer returns the directory that every node overlays on the host's root. The
 // directory is a separate file system, because the lower layers of an overlay must not be
 // nested.
 func (l *Lab) layer() string { return filepath.Join(l.dir, "layer") }

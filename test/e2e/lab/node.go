@@ -123,7 +123,7 @@ func (n *Node) disableHostServices() error {
 	return relink("/lib/systemd/system/multi-user.target", filepath.Join(units, "default.target"))
 }
 
-// The disable function removes the symbolic link that starts a service at boot. For an
+// Function disable removes the symbolic link that starts a service at boot. For an
 // init script, it renames the link instead, as update-rc.d does. Removing that link would
 // make update-rc.d fail later.
 func disable(link string) error {

@@ -109,7 +109,7 @@ func (w *Witness) run() {
 	}
 }
 
-// The note method checks all nodes in quick succession and records which of them hold one
+// Method note checks all nodes in quick succession and records which of them hold one
 // [Thing], such as an address or a mount.
 func (w *Witness) note(i int, t Thing) {
 	now := time.Now()

@@ -228,7 +228,7 @@ func (c *cluster) run(node int, line string) string {
 	return out
 }
 
-// The configure method adds text in crm shell syntax to the cluster configuration.
+// Method configure adds text in crm shell syntax to the cluster configuration.
 func (c *cluster) configure(node int, text string) {
 	c.t.Helper()
 	c.write("update.crm", 0o644, text+"\n")

@@ -149,7 +149,7 @@ func (d *direction) lost(now time.Duration, frame []byte) (bool, Fate) {
 	return false, ""
 }
 
-// The hit method returns true with the given probability. For a probability of zero, it
+// Method hit returns true with the given probability. For a probability of zero, it
 // draws no random number. A disabled fault therefore does not change the random sequence
 // of the other faults.
 func (d *direction) hit(share float64) bool { return share > 0 && d.rand.Float64() < share }

@@ -141,7 +141,7 @@ func (c *cluster) fenceByHand(ctx context.Context, s step) {
 	c.run(ctx, nextNode(s.node), "stonith_admin --reboot "+s.node)
 }
 
-// The temporarily method runs the change command, waits for the step's hold time, and runs
+// Method temporarily runs the change command, waits for the step's hold time, and runs
 // the revert command. The revert command is repeated when the cluster is repaired, because
 // a cluster without quorum may lose its effect.
 func (c *cluster) temporarily(ctx context.Context, s step, change, revert string) {

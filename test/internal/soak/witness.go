@@ -95,7 +95,7 @@ func (w *witness) holders(resource string) []string {
 	return w.judge.Holders(resource)
 }
 
-// The served method returns an error unless every service is running.
+// Method served returns an error unless every service is running.
 func (w *witness) served() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -129,7 +129,7 @@ func (r *agentRun) outlive(lasts time.Duration) {
 	}))
 }
 
-// The after method runs f later, unless the agent has been killed or the machine has gone
+// Method after runs f later, unless the agent has been killed or the machine has gone
 // down by then.
 func (r *agentRun) after(d time.Duration, f func()) {
 	if r.op.Interval == 0 && r.spec != nil {
@@ -271,7 +271,7 @@ func (r *agentRun) actAsDevice() lrmd.ExitCode {
 	return outcome.OK
 }
 
-// The stop method stops the service only if the operation's parameters match the service.
+// Method stop stops the service only if the operation's parameters match the service.
 // Like many real agents, it reports success when it finds nothing to stop.
 func (r *agentRun) stop(s *service) {
 	if s == nil {

@@ -102,7 +102,7 @@ func (m *machine) inGroup() bool {
 	return m.procs[messagingDaemon].alive() && m.procs[controllerDaemon].alive() && m.bus.groups[controllerGroup] != nil
 }
 
-// The undisturbed method reports whether every running machine is a working member of the
+// Method undisturbed reports whether every running machine is a working member of the
 // cluster. Only then can the cluster enforce ordering constraints across machines.
 func (w *world) undisturbed() bool {
 	for _, m := range w.machines {

@@ -31,7 +31,7 @@ type standing struct {
 	recoveredAt time.Duration // when it last became healthy
 	liedAbout   bool          // a device has falsely reported fencing the machine since it booted
 	unplugged   bool          // a fence device cannot turn it on
-	// The unaccounted field is set when the machine goes down with active services. It is
+	// Field unaccounted is set when the machine goes down with active services. It is
 	// cleared when the machine is fenced or probed.
 	unaccounted bool
 	// needsTicket is set if a resource with loss-policy=fence has run or failed on the
@@ -48,7 +48,7 @@ type standing struct {
 	witnesses []*controller
 	downBy    string
 	claims    int // how often a cluster node has connected to the remote machine
-	// The ghosts field holds the services that were running when the machine was lost.
+	// Field ghosts holds the services that were running when the machine was lost.
 	// They are kept until the machine is fenced or rejoins the cluster.
 	ghosts map[string]*service
 }
@@ -165,13 +165,13 @@ func (w *world) remoteLeftInOrder(m, holder *machine) {
 	}
 }
 
-// The claimed method records that a cluster node has connected to a remote machine.
+// Method claimed records that a cluster node has connected to a remote machine.
 func (w *world) claimed(m *machine) {
 	m.standing.witnesses = nil
 	m.standing.claims++
 }
 
-// The fenced method records that a fence device has reported success. The conclusive
+// Method fenced records that a fence device has reported success. The conclusive
 // argument is true if that success proves to the cluster that the machine is down.
 func (w *world) fenced(by *controller, target *machine, conclusive bool) {
 	target.standing.ghosts = nil
@@ -182,7 +182,7 @@ func (w *world) fenced(by *controller, target *machine, conclusive bool) {
 	}
 }
 
-// The witness method records that the controllers in a ring know that a machine is down.
+// Method witness records that the controllers in a ring know that a machine is down.
 // This takes effect only if the ring lasts long enough to deliver the message.
 func (w *world) witness(m *machine, via *bus, why string) {
 	present, boots, plans := controllersOf(via), m.boots, m.bus
@@ -200,7 +200,7 @@ func (w *world) witness(m *machine, via *bus, why string) {
 	})
 }
 
-// The reported method records the resource failures that an executor reports.
+// Method reported records the resource failures that an executor reports.
 func (w *world) reported(m *machine, res lrmd.Result) {
 	op := res.Op
 	w.activeAt = w.now

@@ -164,7 +164,7 @@ func (rc *recovery) read(root *etree.Element) {
 
 func (rc *recovery) setting(id string) string { return document.Get(rc.settings[id], "value") }
 
-// The owed method returns the first recovery action that the cluster should have taken but
+// Method owed returns the first recovery action that the cluster should have taken but
 // has not.
 func (w *world) owed(root *etree.Element, able []*machine) (kind, what string) {
 	rc := &w.recovery
@@ -226,7 +226,7 @@ func (w *world) owedFor(r *resource, root *etree.Element, able []*machine) strin
 	return ""
 }
 
-// The runs method reports whether the resource is running. A promotable resource must also
+// Method runs reports whether the resource is running. A promotable resource must also
 // be promoted. If a machine is given, only that machine is considered.
 func (w *world) runs(r *resource, able []*machine, on *machine) bool {
 	for _, m := range w.machines {
@@ -266,7 +266,7 @@ func (w *world) eligible(m *machine, r *resource) bool {
 	return true
 }
 
-// The pinned method reports whether a promotable clone may be impossible to promote. This
+// Method pinned reports whether a promotable clone may be impossible to promote. This
 // can happen if the number of instances is limited and an instance stays on a node that
 // cannot promote it.
 func (w *world) pinned(r *resource, able []*machine) bool {

@@ -27,7 +27,7 @@ type ledger struct {
 
 type note struct {
 	id string
-	// The weak field is set when the administrator has replaced disks or changed the set
+	// Field weak is set when the administrator has replaced disks or changed the set
 	// of nodes. A majority can then form in which no node has the write.
 	weak bool
 }
@@ -93,7 +93,7 @@ func (w *world) wipe(m *machine) {
 	}
 }
 
-// The published method runs when a replica replaces its CIB. It checks that the new
+// Method published runs when a replica replaces its CIB. It checks that the new
 // document contains the acknowledged writes.
 func (w *world) published(m *machine, p *replica.Publish) {
 	if document.Child(p.Old, "configuration") != document.Child(p.New, "configuration") {

@@ -34,7 +34,7 @@ type resource struct {
 	first  *resource // the resource that must be started or promoted first
 	beside bool      // the resource must run on the same node as the one in the first field
 
-	// The vanished field is set when an instance ended without being stopped. The cluster
+	// Field vanished is set when an instance ended without being stopped. The cluster
 	// cannot notice that at once, so dependent resources may keep running for a while.
 	vanished bool
 }
@@ -105,7 +105,7 @@ func (r *resource) top() string {
 	return r.name
 }
 
-// The limit method returns how many nodes may run an instance with the same name at once.
+// Method limit returns how many nodes may run an instance with the same name at once.
 func (r *resource) limit() int {
 	if r.kind == "clone" || r.kind == "promotable" {
 		return r.line.number("max", 100)

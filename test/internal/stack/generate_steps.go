@@ -97,7 +97,7 @@ func (g *generator) drawEpisode(condition, work string, interferences []string, 
 	}
 }
 
-// The moment method returns an event for the next step to wait for. It picks an event that
+// Method moment returns an event for the next step to wait for. It picks an event that
 // is likely to follow the given step, and prefers slow actions.
 func (g *generator) moment(verb string) string {
 	if moments := provoked[verb]; moments != nil {

@@ -77,7 +77,7 @@ func (m *machine) wall() time.Time { return epoch.Add(m.w.now + m.skew) }
 // bootID returns the kernel's ID of the current boot.
 func (m *machine) bootID() string { return fmt.Sprintf("%s-boot-%d", m.name, m.boots) }
 
-// The during method wraps f. The wrapper does nothing if the machine has lost power since
+// Method during wraps f. The wrapper does nothing if the machine has lost power since
 // the wrapper was created.
 func (m *machine) during(f func()) func() {
 	boots := m.boots

@@ -65,7 +65,7 @@ func (p *process) alive() bool { return p != nil && !p.dead }
 // running reports whether the process exists and is not paused.
 func (p *process) running() bool { return p.alive() && p.paused == 0 }
 
-// The after method runs f in the process when the duration d has passed.
+// Method after runs f in the process when the duration d has passed.
 func (p *process) after(d time.Duration, f func()) { p.w.schedule(p.w.now+d, p, f) }
 
 // post runs f in the process after a short delay, behind the earlier events of the stream.
@@ -74,7 +74,7 @@ func (p *process) post(s stream, f func()) {
 	p.w.schedule(p.last[s], p, f)
 }
 
-// The call method simulates a request to a server process. The "handle" function runs in
+// Method call simulates a request to a server process. The "handle" function runs in
 // the server. It replies by passing a callback to "answer", and that callback runs in the
 // caller. If the server is absent or dies before replying, the "lost" function runs
 // instead.

@@ -108,7 +108,7 @@ func newBench(t *testing.T, nodes int, votes uint32) *bench {
 	return b
 }
 
-// The votes method waits until a node reports the given total number of votes.
+// Method votes waits until a node reports the given total number of votes.
 func (b *bench) votes(t *testing.T, id messaging.NodeID, total uint32) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)

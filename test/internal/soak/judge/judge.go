@@ -37,7 +37,7 @@ type instance struct{ resource, node string }
 type Judge struct {
 	cfg Config
 
-	// The holding field contains the instances that may be active. For the promotable
+	// Field holding contains the instances that may be active. For the promotable
 	// clone, it contains the instances that may be promoted. The value is true once the
 	// start or promotion has completed.
 	holding  map[instance]bool
