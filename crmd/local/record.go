@@ -92,9 +92,8 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	l.record(res)
 }
 
-// dropCanceled removes the records that would make a canceled operation seem to be
-// running. It always removes the pending record. It also removes the results of a
-// recurring operation, unless this node canceled the operation itself.
+// dropCanceled removes what would make a canceled operation seem to be running: its pending record,
+// and successful results that are still waiting for the agent's metadata.
 func (l *machine) dropCanceled(op lrmd.Op) {
 	a := l.agent(op.Agent)
 	a.held = slices.DeleteFunc(a.held, func(res lrmd.Result) bool {
@@ -104,14 +103,8 @@ func (l *machine) dropCanceled(op lrmd.Op) {
 	if r == nil {
 		return
 	}
-	key := history.OpKey(op.Resource, op.Action, op.Interval)
-	recurring, known := r.Recurring[key]
-	unexpected := known && recurring.UserData == op.UserData
-	if unexpected {
-		delete(r.Recurring, key)
-	}
 	for id, rec := range r.Records { // at most one matches
-		if (history.IsPending(rec) || unexpected && id == key) && document.Get(rec, "transition-key") == op.UserData {
+		if history.IsPending(rec) && document.Get(rec, "transition-key") == op.UserData {
 			l.history.ForgetRecord(op.Resource, id)
 			l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.RecordPath(l.uuid, op.Resource, id)}, nil)
 		}
