@@ -258,9 +258,9 @@ func (p typist) findOutWhy() {
 		"op monitor interval=20s timeout=40s op start timeout=60s op stop timeout=60s")
 	p.enter("group webservice webip webstore webserver")
 	p.enter("commit", "Restart +webserver", "y/n")
-	p.enter("y", "webstore is not running", "/srv/shared")
+	p.enter("y", "webstore is stopped", "/srv/shared")
 	p.enter("up")
-	p.enter("resource why webservice", "webstore is not running", "/srv/shared", "cleanup")
+	p.enter("resource why webservice", "webstore is stopped", "/srv/shared", "cleanup")
 	p.configure("set webstore.device " + lab.WebSource)
 	p.enter("resource cleanup webstore")
 	lab.Until(p.t, settleTimeout, "the server serves the page from the mount", func() error {
