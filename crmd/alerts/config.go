@@ -42,7 +42,7 @@ func Read(root *etree.Element, now time.Time) Config {
 			id: document.ID(e), path: document.Get(e, "path"), timeout: defaultTimeout, format: defaultFormat,
 			kinds: map[Kind]bool{Node: true, Fencing: true, Resource: true}, env: map[string]string{},
 		}
-		if a.path == "" || !a.read(e, now) {
+		if a.path == "" || !a.applySettings(e, now) {
 			continue
 		}
 		recipients := 0
@@ -50,7 +50,7 @@ func Read(root *etree.Element, now time.Time) Config {
 			recipients++
 			to := a
 			to.env, to.recipient = maps.Clone(a.env), document.Get(r, "value")
-			if to.read(r, now) {
+			if to.applySettings(r, now) {
 				c = append(c, to)
 			}
 		}
@@ -61,9 +61,9 @@ func Read(root *etree.Element, now time.Time) Config {
 	return c
 }
 
-// Method read copies the settings of an alert or recipient element into the alert,
+// applySettings copies the settings of an alert or recipient element into the alert,
 // overriding earlier settings. It reports whether the element is enabled.
-func (a *alert) read(e *etree.Element, now time.Time) bool {
+func (a *alert) applySettings(e *etree.Element, now time.Time) bool {
 	in := &rule.Input{Now: now}
 	set := rule.Values{}
 	rule.Blocks(e, "instance_attributes", "", in, set)
@@ -79,13 +79,13 @@ func (a *alert) read(e *etree.Element, now time.Time) bool {
 	if f, ok := meta["timestamp-format"]; ok {
 		a.format = f
 	}
-	a.choose(document.Child(e, "select"))
+	a.applySelect(document.Child(e, "select"))
 	return true
 }
 
-// choose applies a select element, which lists the kinds of event to report. A recipient that selects nothing
-// inherits the selection of its alert.
-func (a *alert) choose(e *etree.Element) {
+// applySelect applies a select element, which lists the kinds of event to report. A recipient
+// that selects nothing inherits the selection of its alert.
+func (a *alert) applySelect(e *etree.Element) {
 	kinds := map[Kind]bool{}
 	for k := range document.Children(e, "") {
 		switch k.Tag {

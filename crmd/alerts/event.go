@@ -35,7 +35,11 @@ type Event struct {
 
 // NodeEvent returns the event for a node that joined (state "member") or left (state "lost").
 func NodeEvent(name string, id uint32, state string) Event {
-	return Event{Node, map[string]string{"CRM_alert_node": name, "CRM_alert_nodeid": strconv.FormatUint(uint64(id), 10), "CRM_alert_desc": state}}
+	return Event{Node, map[string]string{
+		"CRM_alert_node":   name,
+		"CRM_alert_nodeid": strconv.FormatUint(uint64(id), 10),
+		"CRM_alert_desc":   state,
+	}}
 }
 
 // FencingEvent returns the event for a completed fencing operation. rc is 0 if the fencing succeeded.
@@ -48,7 +52,10 @@ func FencingEvent(target, text string, rc int) Event {
 // AttributeEvent returns the event for a changed node attribute. The value is "" if the attribute was deleted.
 func AttributeEvent(node string, id uint32, name, value string) Event {
 	return Event{Attribute, map[string]string{
-		"CRM_alert_node": node, "CRM_alert_nodeid": strconv.FormatUint(uint64(id), 10), "CRM_alert_attribute_name": name, "CRM_alert_attribute_value": value,
+		"CRM_alert_node":            node,
+		"CRM_alert_nodeid":          strconv.FormatUint(uint64(id), 10),
+		"CRM_alert_attribute_name":  name,
+		"CRM_alert_attribute_value": value,
 	}}
 }
 
@@ -66,7 +73,9 @@ func ResourceEvent(o Operation) (e Event, ok bool) {
 	ms := func(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
 	e = Event{Resource, map[string]string{
 		"CRM_alert_node": o.Node, "CRM_alert_rsc": o.Resource, "CRM_alert_task": o.Task, "CRM_alert_interval": ms(o.Interval),
-		"CRM_alert_rc": strconv.Itoa(o.RC), "CRM_alert_target_rc": strconv.Itoa(o.TargetRC), "CRM_alert_status": strconv.Itoa(o.Status),
+		"CRM_alert_rc":        strconv.Itoa(o.RC),
+		"CRM_alert_target_rc": strconv.Itoa(o.TargetRC),
+		"CRM_alert_status":    strconv.Itoa(o.Status),
 		"CRM_alert_exec_time": ms(o.Took), "CRM_alert_desc": o.Text,
 	}}
 	return e, o.Task != "monitor" || o.Interval > 0 || o.RC != o.TargetRC
@@ -85,7 +94,7 @@ type Call struct {
 func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 	var list []Call
 	for _, a := range c {
-		if !a.wants(e) {
+		if !a.isTriggeredBy(e) {
 			continue
 		}
 		env := maps.Clone(e.Env)
@@ -94,7 +103,7 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 		env["CRM_alert_node_sequence"] = strconv.FormatUint(sequence, 10)
 		env["CRM_alert_timestamp"] = Stamp(a.format, at)
 		env["CRM_alert_timestamp_epoch"] = strconv.FormatInt(at.Unix(), 10)
-		env["CRM_alert_timestamp_usec"] = fraction(at, 6)
+		env["CRM_alert_timestamp_usec"] = fractionalSeconds(at, 6)
 		for name, value := range maps.Clone(env) { // older agents read the CRM_notify_ names
 			env["CRM_notify_"+strings.TrimPrefix(name, "CRM_alert_")] = value
 		}
@@ -104,12 +113,12 @@ func (c Config) Calls(e Event, at time.Time, sequence uint64) []Call {
 	return list
 }
 
-// Method wants reports whether an event triggers the alert.
+// isTriggeredBy reports whether an event triggers the alert.
 //
 // A discarded configuration is a special case. The cluster reports it as an attribute
 // event, which alerts do not receive by default. That event therefore also goes to alerts
 // that select node events.
-func (a *alert) wants(e Event) bool {
+func (a *alert) isTriggeredBy(e Event) bool {
 	if e.Kind != Attribute {
 		return a.kinds[e.Kind]
 	}

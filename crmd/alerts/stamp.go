@@ -34,7 +34,7 @@ func Stamp(format string, at time.Time) string {
 		}
 		switch layout, known := layouts[format[i]]; {
 		case format[i] == 'N':
-			b.WriteString(fraction(at, width))
+			b.WriteString(fractionalSeconds(at, width))
 		case known:
 			b.WriteString(at.Format(layout))
 		case format[i] == 's':
@@ -59,7 +59,8 @@ func Stamp(format string, at time.Time) string {
 	return b.String()
 }
 
-// fraction returns the given number of digits of fractional seconds. The number must be at most six.
-func fraction(at time.Time, digits int) string {
+// fractionalSeconds returns the given number of digits of fractional seconds. The number must be
+// at most six.
+func fractionalSeconds(at time.Time, digits int) string {
 	return fmt.Sprintf("%06d", at.Nanosecond()/1000)[:digits]
 }

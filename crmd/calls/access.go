@@ -20,9 +20,9 @@ import (
 // Rights determine which controller calls the ACLs allow a user to make. The user needs write permission on every
 // CIB element that the call changes, including its descendants. The zero value allows everything.
 type Rights struct {
-	root   *etree.Element
-	access acl.Access
-	bound  bool
+	root       *etree.Element
+	access     acl.Access
+	restricted bool
 }
 
 // RightsOf returns a user's rights according to a CIB. root is nil if the CIB is not known yet. The result is valid
@@ -32,38 +32,38 @@ func RightsOf(root *etree.Element, u acl.User) Rights {
 		return Rights{}
 	}
 	if root == nil {
-		return Rights{bound: true}
+		return Rights{restricted: true}
 	}
 	rules, bound := acl.Of(root, u)
 	if !bound {
 		return Rights{}
 	}
-	return Rights{root: root, access: rules.On(root), bound: true}
+	return Rights{root: root, access: rules.On(root), restricted: true}
 }
 
 // ToFence returns an error unless the user may fence a node, confirm its fencing or clear its fencing history.
 // These calls require write permission on the node's state. The names "" and "*" mean all nodes.
 func (r Rights) ToFence(node string) error {
 	if node == "" || node == "*" {
-		return r.toWrite("change the state of all nodes", r.states(""))
+		return r.checkWrite("change the state of all nodes", r.nodeStates(""))
 	}
-	return r.toWrite("change the state of node "+node, r.states(node))
+	return r.checkWrite("change the state of node "+node, r.nodeStates(node))
 }
 
 // ToRemove returns an error unless the user may remove a node from the cluster.
 func (r Rights) ToRemove(node string) error {
-	entries := r.states(node)
+	entries := r.nodeStates(node)
 	for e := range document.Children(document.Section(r.root, "nodes"), "node") {
 		if strings.EqualFold(document.Get(e, "uname"), node) {
 			entries = append(entries, e)
 		}
 	}
-	return r.toWrite("remove node "+node, entries)
+	return r.checkWrite("remove node "+node, entries)
 }
 
 // ToFail returns an error unless the user may inject a resource failure. As in Pacemaker, no ACL grants this.
 func (r Rights) ToFail() error {
-	if !r.bound {
+	if !r.restricted {
 		return nil
 	}
 	return fmt.Errorf("%w to report a failure of a resource: that is for root and user %s only", crmd.ErrDenied, acl.Daemons)
@@ -75,15 +75,15 @@ func (r Rights) ToFail() error {
 // resources. The same is true if the node has no history for the resource, because the
 // cleanup still causes a probe there.
 func (r Rights) ToCleanup(req crmd.CleanupRequest) error {
-	if !r.bound {
+	if !r.restricted {
 		return nil
 	}
-	names, err := primitives(r.root, req.Resource)
+	names, err := primitiveIDs(r.root, req.Resource)
 	if err != nil {
 		return err
 	}
 	var entries []*etree.Element
-	for _, state := range r.states(req.Node) {
+	for _, state := range r.nodeStates(req.Node) {
 		for _, name := range names {
 			found := historyOf(state, name)
 			if len(found) == 0 {
@@ -91,13 +91,13 @@ func (r Rights) ToCleanup(req crmd.CleanupRequest) error {
 			}
 			entries = append(entries, found...)
 		}
-		entries = append(entries, failures(state, names, req)...)
+		entries = append(entries, failureAttrs(state, names, req)...)
 	}
-	return r.toWrite("clean up "+cmp.Or(req.Resource, "all resources"), entries)
+	return r.checkWrite("clean up "+cmp.Or(req.Resource, "all resources"), entries)
 }
 
-// states returns the node_state elements of a node, or of all nodes if node is "".
-func (r Rights) states(node string) []*etree.Element {
+// nodeStates returns the node_state elements of a node, or of all nodes if node is "".
+func (r Rights) nodeStates(node string) []*etree.Element {
 	var list []*etree.Element
 	for e := range document.Children(document.Section(r.root, "status"), "node_state") {
 		if node == "" || strings.EqualFold(document.Get(e, "uname"), node) {
@@ -118,8 +118,8 @@ func historyOf(state *etree.Element, name string) []*etree.Element {
 	return list
 }
 
-// failures returns the failure attributes that a cleanup would delete.
-func failures(state *etree.Element, names []string, req crmd.CleanupRequest) []*etree.Element {
+// failureAttrs returns the failure attributes that a cleanup would delete.
+func failureAttrs(state *etree.Element, names []string, req crmd.CleanupRequest) []*etree.Element {
 	updates := failureUpdates("", names, req)
 	var list []*etree.Element
 	for nv := range document.All(document.Child(state, "transient_attributes"), "nvpair") {
@@ -134,10 +134,10 @@ func failures(state *etree.Element, names []string, req crmd.CleanupRequest) []*
 	return list
 }
 
-// toWrite returns an error unless the user may write the given elements and all their
+// checkWrite returns an error unless the user may write the given elements and all their
 // descendants. If no elements are given, it requires write permission on the whole CIB.
-func (r Rights) toWrite(what string, entries []*etree.Element) error {
-	if !r.bound {
+func (r Rights) checkWrite(what string, entries []*etree.Element) error {
+	if !r.restricted {
 		return nil
 	}
 	if r.root == nil {
@@ -158,21 +158,21 @@ func (r Rights) toWrite(what string, entries []*etree.Element) error {
 
 // Devices returns the fence devices that the user may read.
 func (r Rights) Devices(ids []string) []string {
-	return slices.DeleteFunc(ids, func(id string) bool { return !r.reads("resources", "primitive", "id", id) })
+	return slices.DeleteFunc(ids, func(id string) bool { return !r.canRead("resources", "primitive", "id", id) })
 }
 
 // History returns the fencing operations whose target node the user may read. If the user may not read an
 // operation's device, the device and the failure reason are omitted.
 func (r Rights) History(events []crmd.FenceEvent) []crmd.FenceEvent {
-	if !r.bound {
+	if !r.restricted {
 		return events
 	}
 	var list []crmd.FenceEvent
 	for _, e := range events {
-		if !r.reads("nodes", "node", "uname", e.Target) && !r.reads("status", "node_state", "uname", e.Target) {
+		if !r.canRead("nodes", "node", "uname", e.Target) && !r.canRead("status", "node_state", "uname", e.Target) {
 			continue
 		}
-		if e.Device != "" && !r.reads("resources", "primitive", "id", e.Device) {
+		if e.Device != "" && !r.canRead("resources", "primitive", "id", e.Device) {
 			e.Device, e.Reason = "", ""
 		}
 		list = append(list, e)
@@ -180,10 +180,10 @@ func (r Rights) History(events []crmd.FenceEvent) []crmd.FenceEvent {
 	return list
 }
 
-// reads reports whether the user may read an element of a CIB section. If the element no
+// canRead reports whether the user may read an element of a CIB section. If the element no
 // longer exists, the user's permission on the whole section applies.
-func (r Rights) reads(section, tag, attr, value string) bool {
-	if !r.bound {
+func (r Rights) canRead(section, tag, attr, value string) bool {
+	if !r.restricted {
 		return true
 	}
 	in := document.Section(r.root, section)

@@ -32,13 +32,13 @@ func (b *Book) cleanup(ev step.Cleanup) error {
 		return crmd.ErrNoDC
 	}
 	req := ev.Req
-	names, err := primitives(b.Root, req.Resource)
+	names, err := primitiveIDs(b.Root, req.Resource)
 	if err != nil {
 		return err
 	}
-	nodes := b.machines(req.Node)
+	nodes := b.onlineTargets(req.Node)
 	if len(nodes) == 0 {
-		return b.unlock(ev, names)
+		return b.clearShutdownLocks(ev, names)
 	}
 	id := b.Cfg.NewID()
 	call := &forgetCall{token: ev.Token, waiting: map[string]messaging.NodeID{}}
@@ -52,54 +52,67 @@ func (b *Book) cleanup(ev step.Cleanup) error {
 			call.waiting[mid] = n.ID
 			b.byID[mid] = id
 			b.Send(&wire.Message{Forget: &wire.Forget{
-				ID: mid, To: n.ID, Remote: n.remote, Resource: rsc, Operation: req.Operation, Interval: req.Interval, FailuresOnly: req.FailuresOnly,
+				ID:           mid,
+				To:           n.ID,
+				Remote:       n.remote,
+				Resource:     rsc,
+				Operation:    req.Operation,
+				Interval:     req.Interval,
+				FailuresOnly: req.FailuresOnly,
 			}})
 		}
 	}
 	return nil
 }
 
-// A machine is a target of a cleanup. For a remote node, the remote field holds its name,
+// A cleanupTarget is a target of a cleanup. For a remote node, the remote field holds its name,
 // and Node is the cluster node that holds the connection.
-type machine struct {
+type cleanupTarget struct {
 	*peer.Node
 	remote string
 }
 
-// machines returns the online cluster and remote nodes with the given name, or all of them if name is "".
-func (b *Book) machines(name string) []machine {
-	var list []machine
+// onlineTargets returns the online cluster and remote nodes with the given name, or all of them
+// if name is "".
+func (b *Book) onlineTargets(name string) []cleanupTarget {
+	var list []cleanupTarget
 	for _, n := range b.Peers.All() {
 		if n.Online() {
-			list = append(list, machine{Node: n})
+			list = append(list, cleanupTarget{Node: n})
 		}
 	}
 	for _, remote := range b.Remotes() {
-		if holders := b.Holders(remote); len(holders) == 1 && document.Get(b.NodeState(remote), "in_ccm") == "true" && b.Speakers.Version() >= 2 {
-			list = append(list, machine{holders[0], remote})
+		if holders := b.Holders(remote); len(holders) == 1 && document.Get(b.NodeState(remote), "in_ccm") == "true" &&
+			b.Speakers.Version() >= 2 {
+			list = append(list, cleanupTarget{holders[0], remote})
 		}
 	}
-	return slices.DeleteFunc(list, func(m machine) bool { return name != "" && !strings.EqualFold(cmp.Or(m.remote, m.Name), name) })
+	return slices.DeleteFunc(list, func(m cleanupTarget) bool {
+		return name != "" && !strings.EqualFold(cmp.Or(m.remote, m.Name), name)
+	})
 }
 
-// unlock handles a cleanup on an offline node. Such a cleanup can only clear the shutdown
-// locks that tie resources to the node.
-func (b *Book) unlock(ev step.Cleanup, names []string) error {
+// clearShutdownLocks handles a cleanup on an offline node. Such a cleanup can only clear the
+// shutdown locks that tie resources to the node.
+func (b *Book) clearShutdownLocks(ev step.Cleanup, names []string) error {
 	uuid := attrs.NodeID(b.Root, ev.Req.Node)
 	names = slices.DeleteFunc(names, func(rsc string) bool { return !history.Locked(b.HistoryOf(uuid, rsc)) })
 	if len(names) == 0 || ev.Req.FailuresOnly {
 		return fmt.Errorf("%w: node %s is not online", crmd.ErrNoNode, ev.Req.Node)
 	}
 	for _, rsc := range names {
-		b.Emit(step.Write{Token: b.NextToken(), Req: cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(uuid, rsc), Client: "crmd"}})
+		b.Emit(step.Write{
+			Token: b.NextToken(),
+			Req:   cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(uuid, rsc), Client: "crmd"},
+		})
 	}
 	b.reply(ev.Token, nil)
 	return nil
 }
 
-// implied returns the IDs of the implicit resources that the scheduler creates for a resource: the connection of a
-// guest node, and the containers and addresses of a bundle.
-func implied(root, e *etree.Element) []string {
+// implicitResources returns the IDs of the implicit resources that the scheduler creates for a
+// resource: the connection of a guest node, and the containers and addresses of a bundle.
+func implicitResources(root, e *etree.Element) []string {
 	var list []string
 	for nv := range document.All(e, "nvpair") {
 		if guest := document.Get(nv, "value"); document.Get(nv, "name") == "remote-node" && guest != "" {
@@ -137,9 +150,10 @@ func failureUpdates(node string, names []string, req crmd.CleanupRequest) []cib.
 	return list
 }
 
-// primitives returns the primitives that a resource name refers to: the resource itself, or the members of a group,
-// clone or bundle. For the name "", which means all resources, it returns one empty name.
-func primitives(root *etree.Element, name string) ([]string, error) {
+// primitiveIDs returns the primitives that a resource name refers to: the resource itself, or
+// the members of a group, clone or bundle. For the name "", which means all resources, it
+// returns one empty name.
+func primitiveIDs(root *etree.Element, name string) ([]string, error) {
 	if name == "" {
 		return []string{""}, nil
 	}
@@ -156,7 +170,7 @@ func primitives(root *etree.Element, name string) ([]string, error) {
 	if found == nil {
 		return []string{name}, nil // the resource is no longer configured, but may still have history
 	}
-	list := implied(root, found)
+	list := implicitResources(root, found)
 	if found.Tag == "primitive" {
 		return append(list, base), nil
 	}
@@ -170,9 +184,9 @@ func primitives(root *etree.Element, name string) ([]string, error) {
 }
 
 // OnForgotten handles a node's answer to a cleanup or to an injected failure.
-func (b *Book) OnForgotten(f *wire.Forgotten) { b.forgotten(f.ID, f.Why) }
+func (b *Book) OnForgotten(f *wire.Forgotten) { b.recordAnswer(f.ID, f.Why) }
 
-func (b *Book) forgotten(mid, why string) {
+func (b *Book) recordAnswer(mid, why string) {
 	id := b.byID[mid]
 	delete(b.byID, mid)
 	call := b.forgets[id]
@@ -189,9 +203,9 @@ func (b *Book) forgotten(mid, why string) {
 	}
 }
 
-// fail injects a failure of a resource.
-func (b *Book) fail(ev step.Fail) error {
-	nodes := b.machines(ev.Node)
+// injectFailure injects a failure of a resource.
+func (b *Book) injectFailure(ev step.Fail) error {
+	nodes := b.onlineTargets(ev.Node)
 	if len(nodes) == 0 || ev.Node == "" {
 		return fmt.Errorf("%w: node %s is not online", crmd.ErrNoNode, ev.Node)
 	}

@@ -19,8 +19,9 @@ import (
 // maxTag limits the length of a caller's tag, which is stored in the fencing history on every node.
 const maxTag = 64
 
-// fence asks the DC to fence a node. If there is no DC, the request is sent after the election.
-func (b *Book) fence(ev step.Fence) error {
+// requestFencing asks the DC to fence a node. If there is no DC, the request is sent after the
+// election.
+func (b *Book) requestFencing(ev step.Fence) error {
 	if !slices.Contains([]string{"off", "reboot", "on"}, ev.Action) {
 		return fmt.Errorf("%w: unknown fencing action %q; expected off, reboot or on", crmd.ErrInvalid, ev.Action)
 	}

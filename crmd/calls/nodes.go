@@ -25,8 +25,8 @@ func (b *Book) removeNode(ev step.RemoveNode) error {
 	return nil
 }
 
-// online returns the named node, or an error if the node is not online.
-func (b *Book) online(node string) (*peer.Node, error) {
+// onlineNode returns the named node, or an error if the node is not online.
+func (b *Book) onlineNode(node string) (*peer.Node, error) {
 	n := b.Peers.ByName(node)
 	if n == nil || !n.Online() {
 		return nil, fmt.Errorf("%w: node %s is not online", crmd.ErrNoNode, node)
@@ -34,9 +34,9 @@ func (b *Book) online(node string) (*peer.Node, error) {
 	return n, nil
 }
 
-// nodeStatus requests the status of another node's controller.
-func (b *Book) nodeStatus(ev step.NodeStatus) error {
-	n, err := b.online(ev.Node)
+// requestNodeStatus requests the status of another node's controller.
+func (b *Book) requestNodeStatus(ev step.NodeStatus) error {
+	n, err := b.onlineNode(ev.Node)
 	if err != nil {
 		return err
 	}

@@ -60,21 +60,21 @@ func (b *Book) Call(ev step.Event) bool {
 	var begin func() error
 	switch ev := ev.(type) {
 	case step.Fence:
-		t, begin = ev.Token, named(ev.Node, func() error { return b.fence(ev) })
+		t, begin = ev.Token, requireNodeName(ev.Node, func() error { return b.requestFencing(ev) })
 	case step.ConfirmFenced:
-		t, begin = ev.Token, named(ev.Node, func() error { return b.confirmFenced(ev) })
+		t, begin = ev.Token, requireNodeName(ev.Node, func() error { return b.confirmFenced(ev) })
 	case step.ClearFencing:
 		t, begin = ev.Token, func() error { return b.clearFencing(ev) }
 	case step.Cleanup:
 		t, begin = ev.Token, func() error { return b.cleanup(ev) }
 	case step.Fail:
-		t, begin = ev.Token, func() error { return b.fail(ev) }
+		t, begin = ev.Token, func() error { return b.injectFailure(ev) }
 	case step.RemoveNode:
-		t, begin = ev.Token, named(ev.Node, func() error { return b.removeNode(ev) })
+		t, begin = ev.Token, requireNodeName(ev.Node, func() error { return b.removeNode(ev) })
 	case step.NodeStatus:
-		t, begin = ev.Token, named(ev.Node, func() error { return b.nodeStatus(ev) })
+		t, begin = ev.Token, requireNodeName(ev.Node, func() error { return b.requestNodeStatus(ev) })
 	case step.Abandon:
-		b.abandon(ev.Token)
+		b.dropCall(ev.Token)
 		return true
 	default:
 		return false
@@ -87,17 +87,17 @@ func (b *Book) Call(ev step.Event) bool {
 	return true
 }
 
-// The "named" function wraps begin in a check that rejects an empty node name. Without
-// this check, an empty name would mean all nodes.
-func named(node string, begin func() error) func() error {
+// requireNodeName wraps a call's handler in a check that rejects an empty node name.
+// Without this check, an empty name would mean all nodes.
+func requireNodeName(node string, begin func() error) func() error {
 	if node != "" {
 		return begin
 	}
 	return func() error { return fmt.Errorf("%w: the node name is empty", crmd.ErrInvalid) }
 }
 
-// abandon drops a call whose caller has stopped waiting.
-func (b *Book) abandon(t step.Token) {
+// dropCall drops a call whose caller has stopped waiting.
+func (b *Book) dropCall(t step.Token) {
 	maps.DeleteFunc(b.fences, func(_ string, f fenceCall) bool { return f.token == t })
 	maps.DeleteFunc(b.clears, func(_ string, o step.Token) bool { return o == t })
 	for id, f := range b.forgets {
@@ -127,7 +127,7 @@ func (b *Book) NodeGone(n *peer.Node) {
 	for _, id := range slices.Sorted(maps.Keys(b.forgets)) {
 		for _, mid := range slices.Sorted(maps.Keys(b.forgets[id].waiting)) {
 			if b.forgets[id] != nil && b.forgets[id].waiting[mid] == n.ID {
-				b.forgotten(mid, n.Name+" left the cluster")
+				b.recordAnswer(mid, n.Name+" left the cluster")
 			}
 		}
 	}

@@ -25,12 +25,12 @@ type Core struct {
 	dc    *dc.Controller // nil while this node is not the DC
 	calls *calls.Book
 
-	asked    bool // JoinGroup has been emitted
-	unfenced bool // the warning about two_node without fencing has been logged
-	unfit    bool // this DC has started an election to hand over its role
-	dcSays   wire.DCState
-	trial    trialWatch
-	daemons  *daemons
+	joinRequested   bool // JoinGroup has been emitted
+	warnedNoFencing bool // the warning about a two_node cluster without fencing has been logged
+	handingOver     bool // this DC has started an election to hand over its role
+	dcState         wire.DCState
+	trial           rollbackCountdown
+	daemons         *daemons
 }
 
 // New returns a controller in the starting state.
@@ -47,14 +47,14 @@ func New(cfg view.Config, now step.Time) *Core {
 func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 	v := c.view
 	v.Now = now
-	if c.over() {
-		refuse(v, ev)
+	if c.hasEnded() {
+		rejectCall(v, ev)
 		return v.Take()
 	}
 	c.observeDaemons(ev)
 	c.handle(ev)
-	if !c.over() {
-		c.enter()
+	if !c.hasEnded() {
+		c.joinGroupIfReady()
 		c.node.Proceed()
 		if c.dc != nil && !c.node.Leaving() {
 			c.dc.Proceed()
@@ -63,21 +63,22 @@ func (c *Core) Step(now step.Time, ev step.Event) []step.Action {
 	return v.Take()
 }
 
-func (c *Core) over() bool { return c.view.State == fsa.Terminate || c.view.State == fsa.Halt }
+func (c *Core) hasEnded() bool { return c.view.State == fsa.Terminate || c.view.State == fsa.Halt }
 
-// refuse fails an API call that arrives after the controller has ended.
-func refuse(v *view.Cluster, ev step.Event) {
+// rejectCall fails an API call that arrives after the controller has ended.
+func rejectCall(v *view.Cluster, ev step.Event) {
 	if call, ok := ev.(step.Call); ok {
 		v.Emit(step.Reply{Token: call.Caller(), Err: crmd.ErrClosed})
 	}
 }
 
-// enter joins the group once the CIB, the executor's state and the quorum view are known.
-func (c *Core) enter() {
-	if c.asked || c.node.Left() || c.view.Root == nil || !c.node.Ready() || !c.view.HaveQuorum {
+// joinGroupIfReady joins the group once the CIB, the executor's state and the quorum view are
+// known.
+func (c *Core) joinGroupIfReady() {
+	if c.joinRequested || c.node.Left() || c.view.Root == nil || !c.node.Ready() || !c.view.HaveQuorum {
 		return
 	}
-	c.asked = true
+	c.joinRequested = true
 	c.view.Emit(step.JoinGroup{})
 }
 

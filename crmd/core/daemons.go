@@ -27,20 +27,20 @@ import (
 
 const (
 	timerDaemons = "daemons"
-	// checkDaemonsEvery is how often the daemons are checked during an outage.
-	checkDaemonsEvery = time.Second
+	// daemonCheckInterval is how often the daemons are checked during an outage.
+	daemonCheckInterval = time.Second
 	// reportAfter is how long an outage may last before the cluster status shows it and
 	// the node gives up the DC role. An ordinary restart of a daemon takes less time.
 	reportAfter = 5 * time.Second
 	// withdrawAfter is how long an outage may last before the node withdraws from the
 	// cluster. It leaves the supervisor time to restart a hung daemon first.
 	withdrawAfter = 18 * time.Second
-	// unfitFor is how long a node avoids the DC role after an outage. Without this delay,
+	// avoidDCFor is how long a node avoids the DC role after an outage. Without this delay,
 	// two nodes with failing schedulers could pass the role back and forth, and a healthy
 	// third node would never get it.
-	unfitFor = 2 * time.Minute
-	// handOverEvery is the least time between two attempts to hand over the DC role.
-	handOverEvery = 10 * time.Second
+	avoidDCFor = 2 * time.Minute
+	// handoverInterval is the least time between two attempts to hand over the DC role.
+	handoverInterval = 10 * time.Second
 	// dropOutAfter is how long a node waits after requesting its own fencing, so that the request reaches the DC.
 	dropOutAfter = 2 * time.Second
 )
@@ -74,9 +74,9 @@ func newDaemons() *daemons {
 	return d
 }
 
-// Method unusable checks the given daemons, and returns the names of those that have
-// had an outage for at least the given duration.
-func (d *daemons) unusable(now, limit time.Duration, among ...step.Daemon) string {
+// unusableNames returns the names of the given daemons whose outage has lasted for at least
+// the given duration.
+func (d *daemons) unusableNames(now, limit time.Duration, among ...step.Daemon) string {
 	var names []string
 	for _, name := range among {
 		if d.outages[name].Length(now) >= limit {
@@ -123,14 +123,15 @@ func (c *Core) observeDaemons(ev step.Event) {
 				c.view.Record(n).VitalOutage = hasVitalOutage(ev.Msg.Outage.Daemons)
 			}
 		}
-		if ev.Msg.JoinConfirm == nil || ev.From != c.view.Member || c.shownDaemons() == "" {
+		if ev.Msg.JoinConfirm == nil || ev.From != c.view.Member || c.daemonsInStatus() == "" {
 			return
 		}
-		// The status still shows an outage that an earlier controller reported.
+		// The cluster status still shows an outage that this node's previous controller
+		// reported.
 	default:
 		return
 	}
-	c.armDaemons()
+	c.setDaemonTimer()
 }
 
 // observeRun records the result of a scheduler run. Consecutive failures are one outage,
@@ -139,28 +140,28 @@ func (d *daemons) observeRun(now time.Duration, err error) {
 	switch scheduler := d.outages[step.SchedulerDaemon]; {
 	case err == nil:
 		d.runFailed = 0
-	case !canceled(err):
+	case !isCanceled(err):
 		scheduler.Down(cmp.Or(d.runFailed, now), outage.Failing)
 		scheduler.Up(now, outage.Failing)
 		d.runFailed = now
 	}
 }
 
-// armDaemons sets the timer for the next check while a daemon has an outage or the cluster
+// setDaemonTimer sets the timer for the next check while a daemon has an outage or the cluster
 // status still shows an outage.
-func (c *Core) armDaemons() {
+func (c *Core) setDaemonTimer() {
 	v, d := c.view, c.daemons
 	ongoing := slices.ContainsFunc(step.Daemons(), func(name step.Daemon) bool {
 		return d.outages[name].Ongoing(v.Now.Mono)
 	})
-	if !d.ticking && (ongoing || c.shownDaemons() != "") {
+	if !d.ticking && (ongoing || c.daemonsInStatus() != "") {
 		d.ticking = true
-		v.Emit(step.SetTimer{Name: timerDaemons, At: v.Now.Mono + checkDaemonsEvery})
+		v.Emit(step.SetTimer{Name: timerDaemons, At: v.Now.Mono + daemonCheckInterval})
 	}
 }
 
-// shownDaemons returns the daemons of this node that the cluster status shows as unusable.
-func (c *Core) shownDaemons() string {
+// daemonsInStatus returns the daemons of this node that the cluster status shows as unusable.
+func (c *Core) daemonsInStatus() string {
 	return c.view.Seen.Attr(c.view.UUID(), crmd.AttrUnusableDaemons)
 }
 
@@ -168,16 +169,16 @@ func (c *Core) shownDaemons() string {
 func (c *Core) checkDaemons() {
 	v, d := c.view, c.daemons
 	d.ticking = false
-	names := d.unusable(v.Now.Mono, reportAfter, step.Daemons()...)
+	names := d.unusableNames(v.Now.Mono, reportAfter, step.Daemons()...)
 	c.reportDaemons(names)
 	if names != "" {
-		d.unfitUntil = v.Now.Mono + unfitFor
+		d.unfitUntil = v.Now.Mono + avoidDCFor
 		if v.Now.Mono >= d.handOverAt && c.anyPeer(func(unusable string) bool { return unusable == "" }) {
-			c.unfit = false // An earlier election may have found no better node.
+			c.handingOver = false // An earlier election may have found no better node.
 		}
 		c.handOver()
 	}
-	vital := d.unusable(v.Now.Mono, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon)
+	vital := d.unusableNames(v.Now.Mono, withdrawAfter, step.CIBDaemon, step.ExecutorDaemon)
 	if vital == "" {
 		d.dropOutAt = 0
 		c.node.EndWithdrawal()
@@ -185,23 +186,23 @@ func (c *Core) checkDaemons() {
 	switch {
 	case vital != "" && c.canBeReplaced():
 		if c.node.Withdraw(vital, d.outages[step.ExecutorDaemon].Length(v.Now.Mono) < reportAfter) {
-			c.seekFencing(vital)
+			c.requestOwnFencing(vital)
 		}
-	case c.dc != nil && d.unusable(v.Now.Mono, withdrawAfter, step.Daemons()...) != "":
+	case c.dc != nil && d.unusableNames(v.Now.Mono, withdrawAfter, step.Daemons()...) != "":
 		// No other node has taken the DC role, so nobody will complete a shutdown of this node.
 		c.node.ShutDownWithoutDC()
 	}
 	// A node that has asked to be fenced is about to drop out anyway.
-	if d.dropOutAt == 0 && d.unusable(v.Now.Mono, withdrawAfter, step.ExecutorDaemon) != "" {
+	if d.dropOutAt == 0 && d.unusableNames(v.Now.Mono, withdrawAfter, step.ExecutorDaemon) != "" {
 		c.node.GiveUpShutdown()
 	}
-	c.armDaemons()
+	c.setDaemonTimer()
 }
 
-// seekFencing asks the DC to fence this node. The controller also exits, in case the DC
+// requestOwnFencing asks the DC to fence this node. The controller also exits, in case the DC
 // cannot fence it. Exiting alone is not enough: if the faulty daemon works between its
 // crashes, the restarted controller joins again before the node counts as lost.
-func (c *Core) seekFencing(names string) {
+func (c *Core) requestOwnFencing(names string) {
 	v, d := c.view, c.daemons
 	switch {
 	case d.dropOutAt == 0:
@@ -231,7 +232,7 @@ func (c *Core) reportDaemons(names string) {
 	default:
 		v.Log(step.Error, "local daemons are down, hung or crashing; check their logs", "daemons", names)
 	}
-	due := names != "" || d.reported != "" || c.shownDaemons() != "" && c.node.Joined()
+	due := names != "" || d.reported != "" || c.daemonsInStatus() != "" && c.node.Joined()
 	d.reported = names
 	if due && v.Member != (messaging.MemberID{}) && v.Speakers.Version() >= wire.OutageSince {
 		v.Send(&wire.Message{Outage: &wire.Outage{Daemons: names}})
@@ -249,7 +250,7 @@ func (c *Core) anyPeer(ok func(unusable string) bool) bool {
 	v := c.view
 	return slices.ContainsFunc(v.Peers.All(), func(n *peer.Node) bool {
 		report := c.daemons.peers[n.ID]
-		if v.Now.Mono > report.at+v.Timeouts.Reform()+2*checkDaemonsEvery {
+		if v.Now.Mono > report.at+v.Timeouts.Reform()+2*daemonCheckInterval {
 			report.daemons = ""
 		}
 		return n.Online() && n.ID != v.Cfg.Self && ok(report.daemons)
@@ -262,5 +263,5 @@ func hasVitalOutage(names string) bool {
 	return slices.Contains(list, string(step.CIBDaemon)) || slices.Contains(list, string(step.ExecutorDaemon))
 }
 
-// canceled reports whether a scheduler run ended because the controller canceled it.
-func canceled(err error) bool { return errors.Is(err, context.Canceled) }
+// isCanceled reports whether a scheduler run ended because the controller canceled it.
+func isCanceled(err error) bool { return errors.Is(err, context.Canceled) }

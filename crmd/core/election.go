@@ -38,11 +38,11 @@ func (c *Core) beginRound(round string) {
 		Round: round, Name: v.Cfg.Name, FeatureSet: history.FeatureSet, Uptime: v.Now.Mono - v.Started, DC: c.dc != nil, Boot: v.Boot,
 		BootID: v.Cfg.BootID,
 	}
-	// Controllers of all releases elect the node with the longest uptime, so a node that
-	// is unfit to be the DC ranks itself last by reporting no uptime.
+	// The election prefers the controller with the longest uptime. A node that should not be the
+	// DC therefore reports no uptime, which controllers of every release understand.
 	switch why := c.unfitReason(); why {
 	case "":
-	case unfitRecently:
+	case reasonRecentOutage:
 		vote.Uptime, vote.DC = 0, false
 	default:
 		vote.Uptime, vote.DC = -1, false
@@ -61,8 +61,8 @@ func (c *Core) onVote(from messaging.MemberID, n *peer.Node, vote *wire.Vote) {
 	c.decide()
 }
 
-// electionTimedOut asks the group to decide from the votes received so far.
-func (c *Core) electionTimedOut() {
+// onElectionTimeout asks the group to decide from the votes received so far.
+func (c *Core) onElectionTimeout() {
 	v := c.view
 	missing := v.Election.Missing()
 	if len(missing) == 0 || v.Election.Decided() {
@@ -84,18 +84,18 @@ func (c *Core) onForce(f *wire.Force) {
 	}
 	if winner, changed := c.view.Election.Force(); changed {
 		c.view.Log(step.Warn, "election decided without all votes", "missing", len(c.view.Election.Missing()))
-		c.settle(winner)
+		c.applyElectionResult(winner)
 	}
 }
 
 func (c *Core) decide() {
 	if winner, changed := c.view.Election.Decide(); changed {
-		c.settle(winner)
+		c.applyElectionResult(winner)
 	}
 }
 
-// Method settle acts on the outcome of an election.
-func (c *Core) settle(winner messaging.MemberID) {
+// applyElectionResult acts on the outcome of an election.
+func (c *Core) applyElectionResult(winner messaging.MemberID) {
 	v := c.view
 	v.Emit(step.StopTimer{Name: timerElection})
 	v.Emit(step.Note{What: "election"})
@@ -105,7 +105,7 @@ func (c *Core) settle(winner messaging.MemberID) {
 	case winner == v.Member && wasDC:
 		c.dc.OfferNewcomers()
 	case winner == v.Member:
-		c.takeOver()
+		c.becomeDC()
 		c.calls.DCChanged()
 	case was != winner || v.State == fsa.Election:
 		v.Input(fsa.InPending, "waiting for the DC's join offer")
@@ -119,9 +119,9 @@ func (c *Core) cannotStore(n *peer.Node) bool {
 	return c.view.Seen.Attr(n.UUID(), cib.AttrStorage) != ""
 }
 
-// unfitRecently is the reason that a node gives for avoiding the DC role after a daemon
-// outage has ended. It is the weakest reason, because the daemons work again.
-const unfitRecently = "one of its daemons was unusable recently"
+// reasonRecentOutage is the reason that a node gives for avoiding the DC role after a daemon outage
+// has ended. Such a node still ranks above nodes that have a current problem.
+const reasonRecentOutage = "one of its daemons was unusable recently"
 
 // unfitReason returns why this node should not be the DC, or "" if there is no such reason.
 func (c *Core) unfitReason() string {
@@ -130,15 +130,16 @@ func (c *Core) unfitReason() string {
 	case c.node.Fenced():
 		return "it was fenced"
 	case c.dc != nil && c.daemons.reported == "" && c.dc.IsFencing():
-		// The remaining reasons do not justify a handover during a fencing. A new DC that
-		// has just joined would not know of the fencing, and would fence the target again.
+		// While a fencing is in progress, the DC keeps its role unless one of its daemons is
+		// unusable. A new DC that has just joined would not know of the fencing, and would fence
+		// the target again.
 		return ""
 	case c.cannotStore(v.Peers.Get(v.Cfg.Self)):
 		return "it cannot store the cib"
 	case c.daemons.reported != "":
 		return "one of its daemons is unusable"
 	case v.Now.Mono < c.daemons.unfitUntil:
-		return unfitRecently
+		return reasonRecentOutage
 	}
 	return ""
 }
@@ -149,20 +150,20 @@ func (c *Core) handOver() {
 	v := c.view
 	why := c.unfitReason()
 	if c.dc == nil || why == "" {
-		c.unfit = false
+		c.handingOver = false
 		return
 	}
 	candidate := func(n *peer.Node) bool { return n.Online() && n.ID != v.Cfg.Self && !c.cannotStore(n) }
-	if !c.unfit && slices.ContainsFunc(v.Peers.All(), candidate) {
-		c.unfit = true
-		c.daemons.handOverAt = v.Now.Mono + handOverEvery
+	if !c.handingOver && slices.ContainsFunc(v.Peers.All(), candidate) {
+		c.handingOver = true
+		c.daemons.handOverAt = v.Now.Mono + handoverInterval
 		v.Log(step.Warn, "handing over the dc role", "why", why)
 		v.Send(&wire.Message{NewRound: &wire.NewRound{Round: v.Cfg.NewID()}})
 	}
 }
 
-// takeOver starts the DC role on this node.
-func (c *Core) takeOver() {
+// becomeDC starts the DC role on this node.
+func (c *Core) becomeDC() {
 	v := c.view
 	for _, n := range v.Peers.All() {
 		v.Record(n).GrantGrace(v.Now.Mono)
@@ -183,7 +184,7 @@ func (c *Core) setDC(member messaging.MemberID, cause string) {
 			name = n.Name
 		}
 		v.Log(step.Info, "dc changed", "dc", name, "cause", cause)
-		c.mayHaveMissedOrders()
+		c.noteMissedOrders()
 	}
 	v.DC = member
 	if c.dc != nil && (member != v.Member || member == (messaging.MemberID{})) {

@@ -14,23 +14,23 @@ import (
 func (c *Core) handle(ev step.Event) {
 	switch ev := ev.(type) {
 	case step.GroupJoined:
-		c.groupJoined(ev.Self)
+		c.onGroupJoined(ev.Self)
 	case step.GroupLost:
-		c.groupLost()
+		c.onGroupLost()
 		c.node.AwaitWatchdogs()
 	case step.ConfigChange:
-		c.configChange(ev.Change)
+		c.onConfigChange(ev.Change)
 	case step.Quorum:
-		c.quorum(ev.View)
+		c.onQuorum(ev.View)
 		c.node.AwaitWatchdogs()
 	case step.RingTimeouts:
 		c.view.Timeouts = ev
 	case step.Message:
-		c.message(ev.From, ev.Msg)
+		c.onMessage(ev.From, ev.Msg)
 	case step.CIBSnapshot:
-		c.cibSnapshot(ev)
+		c.onCIBSnapshot(ev)
 	case step.CIBChanged:
-		c.cibChanged(ev)
+		c.onCIBChanged(ev)
 	case step.CIBLost:
 		c.view.Stale = true
 	case step.WriteDone:
@@ -39,18 +39,19 @@ func (c *Core) handle(ev step.Event) {
 		}
 		c.node.WriteDone(ev.Token, ev.Version, ev.Err)
 	case step.TimerFired:
-		c.timer(ev.Name)
+		c.onTimer(ev.Name)
 	case step.Shutdown:
 		c.node.Shutdown(ev.Token)
 	default:
-		if !c.calls.Call(ev) && !c.toNode(ev) && c.dc != nil {
-			c.toDC(ev)
+		if !c.calls.Call(ev) && !c.dispatchToNode(ev) && c.dc != nil {
+			c.dispatchToDC(ev)
 		}
 	}
 }
 
-// toNode passes an event from an executor or an agent to the local node. It returns false for other events.
-func (c *Core) toNode(ev step.Event) bool {
+// dispatchToNode passes an event from an executor or an agent to the local node. It returns
+// false for other events.
+func (c *Core) dispatchToNode(ev step.Event) bool {
 	if on := machineOf(ev); on != 0 {
 		c.node.OfRemote(on, ev)
 		return true
@@ -105,8 +106,8 @@ func machineOf(ev step.Event) step.Machine {
 	return 0
 }
 
-// toDC passes an event from the scheduler or the transition engine to the DC.
-func (c *Core) toDC(ev step.Event) {
+// dispatchToDC passes an event from the scheduler or the transition engine to the DC.
+func (c *Core) dispatchToDC(ev step.Event) {
 	switch ev := ev.(type) {
 	case step.Computed:
 		c.dc.Computed(ev)
@@ -117,15 +118,15 @@ func (c *Core) toDC(ev step.Event) {
 	}
 }
 
-func (c *Core) cibSnapshot(ev step.CIBSnapshot) {
+func (c *Core) onCIBSnapshot(ev step.CIBSnapshot) {
 	v := c.view
 	first := v.Root == nil
 	v.Root, v.Version, v.Stale = ev.Root, ev.Version, false
 	v.ReadOptions()
-	c.warnUnfenced()
-	c.describeAgents()
+	c.warnIfNoFencing()
+	c.requestAgentMetadata()
 	c.node.Configured()
-	c.watchTrial(false)
+	c.updateRollbackTimer(false)
 	configured, diffs := v.Seen.Replace(ev.Root)
 	c.reconcile(true)
 	if !first {
@@ -136,7 +137,7 @@ func (c *Core) cibSnapshot(ev step.CIBSnapshot) {
 	}
 }
 
-func (c *Core) cibChanged(ev step.CIBChanged) {
+func (c *Core) onCIBChanged(ev step.CIBChanged) {
 	v := c.view
 	v.Root, v.Version = ev.Root, ev.Version
 	scope := view.ScopeOf(ev.Patch)
@@ -147,10 +148,10 @@ func (c *Core) cibChanged(ev step.CIBChanged) {
 	c.noteIdleNodes()
 	if scope.Config {
 		v.ReadOptions()
-		c.warnUnfenced()
-		c.describeAgents()
+		c.warnIfNoFencing()
+		c.requestAgentMetadata()
 		c.node.Configured()
-		c.watchTrial(true)
+		c.updateRollbackTimer(true)
 	}
 	if c.dc != nil {
 		c.dc.CIBChanged(scope, diffs)
@@ -158,21 +159,21 @@ func (c *Core) cibChanged(ev step.CIBChanged) {
 	c.handOver()
 }
 
-func (c *Core) timer(name string) {
+func (c *Core) onTimer(name string) {
 	switch name {
 	case timerElection:
-		c.electionTimedOut()
+		c.onElectionTimeout()
 	case timerDaemons:
 		c.checkDaemons()
 	case timerGrace:
-		c.graceOver()
+		c.onGraceExpired()
 	case timerCrashLoop:
 		c.checkCrashLoops()
 	case timerTrial:
-		c.trialOver()
+		c.onRollbackTimer()
 	case timerDescribe:
 		c.view.FenceAgents.Retry()
-		c.describeAgents()
+		c.requestAgentMetadata()
 	case timerReports:
 		c.reviewReports()
 	default:

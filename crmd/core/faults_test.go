@@ -54,7 +54,9 @@ func (c *cluster) deviceLies(int) {
 
 // liedJustNow reports whether a fence device has just reported a false success. A node
 // that left the ring now would seem to have been fenced.
-func (c *cluster) liedJustNow() bool { return c.lied > 0 && c.now < c.lied+c.fenceLate+ringNotices }
+func (c *cluster) liedJustNow() bool {
+	return c.lied > 0 && c.now < c.lied+c.fenceLate+minLossDetection
+}
 
 func (c *cluster) controllerDies(i int) {
 	c.killCRM(i, 50*time.Millisecond+c.jitter(5*time.Second))

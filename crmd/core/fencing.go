@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// followFencing records each run of a fence device and its result, so that this node can
+// recordDeviceRun records each run of a fence device and its result, so that this node can
 // continue the fencing operation if it becomes the DC.
-func (c *Core) followFencing(from messaging.MemberID, sender *peer.Node, m *wire.Message) {
+func (c *Core) recordDeviceRun(from messaging.MemberID, sender *peer.Node, m *wire.Message) {
 	v := c.view
 	switch {
 	case m.FenceRun != nil && from == v.DC:
@@ -29,7 +29,8 @@ func (c *Core) followFencing(from messaging.MemberID, sender *peer.Node, m *wire
 			Timeout: r.Timeout, Delay: r.Delay, IfAbsent: r.IfAbsent, IfUnusable: r.IfUnusable,
 		})
 	case m.FenceRan != nil:
-		v.Log(step.Debug, "a fence device answered", "run", m.FenceRan.ID, "on", sender.Name, "ok", m.FenceRan.OK, "why", m.FenceRan.Why)
+		v.Log(step.Debug, "a fence device answered", "run", m.FenceRan.ID,
+			"on", sender.Name, "ok", m.FenceRan.OK, "why", m.FenceRan.Why)
 		v.Fences.Ended(answerOf(m.FenceRan))
 	}
 }
@@ -98,12 +99,12 @@ func (c *Core) onFenceHistory(from messaging.MemberID, h *wire.FenceHistory) {
 
 const (
 	timerDescribe = "describe"
-	// describeAgain is the delay before retrying an agent that returned no metadata.
-	describeAgain = 30 * time.Second
+	// metadataRetryDelay is the delay before retrying an agent that returned no metadata.
+	metadataRetryDelay = 30 * time.Second
 )
 
-// describeAgents asks for the metadata of the fence agents that are new in the configuration.
-func (c *Core) describeAgents() {
+// requestAgentMetadata asks for the metadata of the fence agents that are new in the configuration.
+func (c *Core) requestAgentMetadata() {
 	for _, agent := range c.view.FenceAgents.Track(c.view.Root) {
 		c.view.Emit(step.DescribeFence{Agent: agent})
 	}
@@ -113,7 +114,7 @@ func (c *Core) fenceDescribed(ev step.FenceDescribed) {
 	v := c.view
 	v.FenceAgents.Learn(ev.Agent, ev.Info, ev.Err)
 	if ev.Err != nil {
-		v.Emit(step.SetTimer{Name: timerDescribe, At: v.Now.Mono + describeAgain})
+		v.Emit(step.SetTimer{Name: timerDescribe, At: v.Now.Mono + metadataRetryDelay})
 	}
 	if c.dc != nil {
 		c.dc.FenceDescribed()

@@ -31,7 +31,7 @@ func (c *cluster) noPending() {
 	}
 }
 
-// Method fencing reports whether the DC has a fencing in progress. Even an idle
+// fencing reports whether the DC has a fencing in progress. Even an idle
 // cluster can have one if a device answers late.
 func (c *cluster) fencing() bool {
 	return slices.ContainsFunc(c.dc().core.FenceHistory("*"), func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending })

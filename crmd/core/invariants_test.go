@@ -30,7 +30,7 @@ func (c *cluster) broken(format string, args ...any) {
 	}
 }
 
-// Method lasts reports whether a condition has been continuously true for longer than
+// lasts reports whether a condition has been continuously true for longer than
 // limit.
 func (c *cluster) lasts(what string, is bool, limit time.Duration) bool {
 	since, known := c.since[what]

@@ -56,8 +56,9 @@ func (c *Core) checkCrashLoop(n *peer.Node) {
 	}
 }
 
-// noteContact stops treating a remote node as down once the DC tries to reach it.
-func (c *Core) noteContact(a *graph.Action) {
+// noteRemoteContact stops treating a remote node as down once the DC sends an action to it or
+// starts its connection.
+func (c *Core) noteRemoteContact(a *graph.Action) {
 	v := c.view
 	switch {
 	case a.OfConnection() && (a.Operation == "start" || a.Operation == "migrate_from"):
@@ -71,7 +72,7 @@ func (c *Core) noteContact(a *graph.Action) {
 // have missed some joins while it was partitioned. If it later became the DC, it would
 // otherwise consider those nodes absent and delete their transient attributes.
 func (c *Core) noteMissedJoins() {
-	if !c.dcSays.Idle {
+	if !c.dcState.Idle {
 		return
 	}
 	v := c.view
@@ -85,8 +86,9 @@ func (c *Core) noteMissedJoins() {
 	}
 }
 
-// noteUse records which nodes may have an active resource after an action. Probes are ignored.
-func (c *Core) noteUse(inv *wire.Invoke) {
+// noteActivation records which nodes may have an active resource after an action. Probes are
+// ignored.
+func (c *Core) noteActivation(inv *wire.Invoke) {
 	v, a := c.view, &inv.Action
 	if a.Operation == "monitor" && cmp.Or(a.Attr("CRM_meta_interval"), "0") == "0" {
 		return
@@ -98,8 +100,9 @@ func (c *Core) noteUse(inv *wire.Invoke) {
 	}
 }
 
-// mayHaveMissedOrders records that another DC may have started resources without this node's knowledge.
-func (c *Core) mayHaveMissedOrders() {
+// noteMissedOrders records that another DC may have started resources without this node's
+// knowledge.
+func (c *Core) noteMissedOrders() {
 	v := c.view
 	for _, n := range v.Peers.All() {
 		v.Record(n).MayHaveMissedOrders(v.Now.Mono)
@@ -127,7 +130,7 @@ func (c *Core) reconcile(replaced bool) {
 			r.AwaitsUnfencing = true
 		}
 		if unfenced := v.Seen.Attr(id, "#node-unfenced"); r.Is(nodes.Member) && !r.Away() && unfenced != "" && unfenced != "0" {
-			r.AwaitsUnfencing = false // This controller missed the unfencing.
+			r.AwaitsUnfencing = false // The node was unfenced, but this controller did not see the result.
 		}
 	}
 }

@@ -22,20 +22,20 @@ const (
 	timerCrashLoop = "crash loop"
 )
 
-func (c *Core) groupJoined(self messaging.MemberID) {
+func (c *Core) onGroupJoined(self messaging.MemberID) {
 	c.view.Member = self
 	c.view.Input(fsa.InPending, "joined the group")
 	c.node.GroupJoined()
 }
 
-// groupLost handles the loss of the connection to the process group. The controller then
+// onGroupLost handles the loss of the connection to the process group. The controller then
 // joins the group again.
-func (c *Core) groupLost() {
+func (c *Core) onGroupLost() {
 	c.view.WasQuorate = false // A restarted messaging daemon is alone at first, which is not a loss of quorum.
 	const why = "the messaging daemon went away"
 	v := c.view
 	v.Member, v.Members = messaging.MemberID{}, nil
-	c.asked = false
+	c.joinRequested = false
 	for _, n := range v.Peers.All() {
 		n.Member = messaging.MemberID{}
 		v.Record(n).Apply(nodes.GroupLost, v.Now.Mono)
@@ -47,8 +47,8 @@ func (c *Core) groupLost() {
 	c.node.GroupLost()
 }
 
-// configChange handles a change of the group's membership.
-func (c *Core) configChange(cc *messaging.ConfigChange) {
+// onConfigChange handles a change of the group's membership.
+func (c *Core) onConfigChange(cc *messaging.ConfigChange) {
 	v := c.view
 	if v.Ring != cc.Ring {
 		v.RingSince = v.Now.Mono
@@ -56,7 +56,7 @@ func (c *Core) configChange(cc *messaging.ConfigChange) {
 	v.Ring, v.Members = cc.Ring, slices.Clone(cc.Members)
 	v.Speakers.Members(cc.Members)
 	for _, l := range cc.Left {
-		c.memberLeft(l)
+		c.onMemberLeft(l)
 	}
 	for _, m := range cc.Members {
 		n := v.Peers.Get(m.Node)
@@ -79,8 +79,8 @@ func (c *Core) configChange(cc *messaging.ConfigChange) {
 	}
 }
 
-// memberLeft handles a controller that has left the group.
-func (c *Core) memberLeft(l messaging.MemberChange) {
+// onMemberLeft handles a controller that has left the group.
+func (c *Core) onMemberLeft(l messaging.MemberChange) {
 	v := c.view
 	n := v.Peers.Get(l.Member.Node)
 	if n.Member != l.Member {
@@ -100,7 +100,7 @@ func (c *Core) memberLeft(l messaging.MemberChange) {
 	wasUnconfirmed, wasLooping := r.Is(nodes.Unconfirmed), r.Is(nodes.CrashLooping)
 	r.Depart(in, v.Now.Mono)
 	c.noteIdleNodes()
-	c.armGrace()
+	c.setGraceTimer()
 	if l.Member == v.DC {
 		c.setDC(messaging.MemberID{}, "DC "+n.Name+" left")
 		v.Input(fsa.InElection, "the DC left")
@@ -111,13 +111,13 @@ func (c *Core) memberLeft(l messaging.MemberChange) {
 	if c.dc != nil {
 		c.dc.MemberLeft(l.Member, n, l.Reason)
 	}
-	if c.confirmLate(n) || wasUnconfirmed {
-		c.tellIfDown(n)
+	if c.confirmLateFencing(n) || wasUnconfirmed {
+		c.notifyIfDown(n)
 	}
 }
 
-// armGrace sets the timer for the grace period that ends first.
-func (c *Core) armGrace() {
+// setGraceTimer sets the timer for the grace period that ends first.
+func (c *Core) setGraceTimer() {
 	v := c.view
 	var next time.Duration
 	for _, r := range v.Nodes.All() {
@@ -130,19 +130,19 @@ func (c *Core) armGrace() {
 	}
 }
 
-// graceOver stops waiting for controllers that were not restarted within the grace period.
-func (c *Core) graceOver() {
+// onGraceExpired stops waiting for controllers that were not restarted within the grace period.
+func (c *Core) onGraceExpired() {
 	v := c.view
 	for _, n := range v.Peers.All() {
 		if v.Record(n).GraceExpired(v.Now.Mono, v.Cfg.Grace) && c.dc != nil {
 			c.dc.ControllerLost(n)
 		}
 	}
-	c.armGrace()
+	c.setGraceTimer()
 }
 
-// Method quorum handles a new quorum view.
-func (c *Core) quorum(q messaging.QuorumView) {
+// onQuorum handles a new quorum view.
+func (c *Core) onQuorum(q messaging.QuorumView) {
 	v := c.view
 	if !slices.ContainsFunc(q.Nodes, func(n messaging.Node) bool { return n.Member }) {
 		// A messaging daemon that has just started has no ring yet, and does not even count
@@ -171,8 +171,8 @@ func (c *Core) quorum(q messaging.QuorumView) {
 		if c.dc != nil {
 			c.dc.NodeGone(n, messaging.ReasonNodeDown)
 		}
-		if c.confirmLate(n) || wasUnconfirmed {
-			c.tellIfDown(n)
+		if c.confirmLateFencing(n) || wasUnconfirmed {
+			c.notifyIfDown(n)
 			c.reviewReports()
 		}
 	}
@@ -180,7 +180,7 @@ func (c *Core) quorum(q messaging.QuorumView) {
 		v.Nodes.Distrust()
 	}
 	if q.Quorate && !had {
-		c.mayHaveMissedOrders()
+		c.noteMissedOrders()
 		v.Fences.Outdate("")
 		// The absent nodes may have had quorum until now, and may still be stopping their resources.
 		for _, n := range v.Peers.All() {
@@ -198,16 +198,16 @@ func (c *Core) quorum(q messaging.QuorumView) {
 		c.dc.SyncQuorum()
 		c.dc.SyncNodeStates()
 	}
-	c.warnUnfenced()
+	c.warnIfNoFencing()
 }
 
-// warnUnfenced warns once if a two-node cluster has no fencing, because both nodes would run the resources after a
-// network split.
-func (c *Core) warnUnfenced() {
+// warnIfNoFencing warns once if a two-node cluster has no fencing, because both nodes would run
+// the resources after a network split.
+func (c *Core) warnIfNoFencing() {
 	v := c.view
 	unfenced := v.Root != nil && slices.Contains(v.Quorum.Flags, "2Node") && !v.Options.Bool("stonith-enabled")
-	if unfenced && !c.unfenced {
+	if unfenced && !c.warnedNoFencing {
 		v.Log(step.Warn, "two_node without fencing: both nodes will run the resources after a network split; set up fencing, or use a quorum device")
 	}
-	c.unfenced = unfenced
+	c.warnedNoFencing = unfenced
 }

@@ -12,15 +12,15 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Method message dispatches a message from the group.
-func (c *Core) message(from messaging.MemberID, m *wire.Message) {
+// onMessage dispatches a message from the group.
+func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 	n := c.view.Peers.ByMember(from)
 	if n == nil {
 		return // The sender has already left the group.
 	}
 	c.view.Record(n).Heard()
 	c.view.Fences.Outdate(n.Name)
-	c.hears(from, n, m)
+	c.recordSenderInfo(from, n, m)
 	switch {
 	case m.Vote != nil:
 		c.onVote(from, n, m.Vote)
@@ -30,11 +30,12 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 		c.onForce(m.Force)
 	case m.DCState != nil:
 		if from == c.view.DC {
-			c.dcSays = *m.DCState
+			c.dcState = *m.DCState
 			c.noteMissedJoins()
 		}
 	case m.FenceEvent != nil:
-		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending { // Only the current DC may begin a fencing. One begun by a former DC would never end.
+		// Only the current DC may begin a fencing operation. A former DC would never finish it.
+		if from == c.view.DC || m.FenceEvent.State != fencing.StatePending {
 			c.onFenceEvent(fencing.Event(*m.FenceEvent))
 		}
 	case m.FenceHistory != nil:
@@ -44,7 +45,8 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 		c.view.Fences.Clear(m.FenceForget.Target)
 		c.calls.Cleared(m.FenceForget.ID)
 	case m.FenceManual != nil:
-		c.view.Log(step.Warn, "an administrator has confirmed that a node is down", "target", m.FenceManual.Target, "client", m.FenceManual.Client)
+		c.view.Log(step.Warn, "an administrator has confirmed that a node is down",
+			"target", m.FenceManual.Target, "client", m.FenceManual.Client)
 		if c.dc != nil {
 			c.dc.OnFenceManual(m.FenceManual)
 		}
@@ -61,7 +63,7 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	case m.Forgotten != nil:
 		c.calls.OnForgotten(m.Forgotten)
 	default:
-		c.followFencing(from, n, m)
+		c.recordDeviceRun(from, n, m)
 		c.messageToNode(from, m)
 		if c.dc != nil {
 			c.messageToDC(from, n, m)
@@ -72,8 +74,8 @@ func (c *Core) message(from messaging.MemberID, m *wire.Message) {
 	}
 }
 
-// Method hears records the identity and the protocol versions that a member announces.
-func (c *Core) hears(from messaging.MemberID, n *peer.Node, m *wire.Message) {
+// recordSenderInfo records the identity and the protocol versions that a member announces.
+func (c *Core) recordSenderInfo(from messaging.MemberID, n *peer.Node, m *wire.Message) {
 	speakers := &c.view.Speakers
 	switch {
 	case m.Vote != nil:
@@ -101,8 +103,8 @@ func (c *Core) messageToNode(from messaging.MemberID, m *wire.Message) {
 	case m.JoinAck != nil:
 		c.node.OnJoinAck(from, m.JoinAck)
 	case m.Invoke != nil:
-		c.noteContact(&m.Invoke.Action)
-		c.noteUse(m.Invoke)
+		c.noteRemoteContact(&m.Invoke.Action)
+		c.noteActivation(m.Invoke)
 		c.node.OnInvoke(from, m.Invoke)
 	case m.Shutdown != nil:
 		if from == c.view.DC {

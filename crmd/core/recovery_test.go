@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// Method dies makes a resource stop without the cluster's knowledge.
+// dies makes a resource stop without the cluster's knowledge.
 func (c *cluster) dies(rsc string) {
 	on := c.runningOn(rsc)
 	c.tracef("%s dies on %s", rsc, on)
@@ -34,7 +34,7 @@ func eachSecond(config string) string {
 		`<constraints/>`, `<constraints><rsc_location id="l" rsc="r2"><rule id="lr" score="-1"><expression id="le" attribute="load" operation="lt" value="0"/></rule></rsc_location></constraints>`).Replace(config)
 }
 
-// Method beat changes a node attribute periodically.
+// beat changes a node attribute periodically.
 func (c *cluster) beat(every time.Duration) {
 	i := 0
 	var next func()

@@ -18,19 +18,21 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// ringNotices is the minimum time that the ring is given to notice that a machine was switched off.
-const ringNotices = 10 * time.Second
+// minLossDetection is the minimum time that the ring is given to notice that a machine was
+// switched off.
+const minLossDetection = 10 * time.Second
 
-// ringLimit returns how long the ring may take to notice that a machine was switched off. That takes a token
-// timeout and a consensus timeout; the factor allows for a second round if another node fails meanwhile.
-func (c *Core) ringLimit() time.Duration {
+// lossDetectionLimit returns how long the ring may take to notice that a machine was switched
+// off. That takes a token timeout and a consensus timeout; the factor allows for a second round
+// if another node fails meanwhile.
+func (c *Core) lossDetectionLimit() time.Duration {
 	t := c.view.Timeouts
-	return max(ringNotices, 2*(t.Token+t.Consensus))
+	return max(minLossDetection, 2*(t.Token+t.Consensus))
 }
 
-// applyFencing updates the target's lifecycle record with a fencing result, and returns
-// the result. It sets the result's Back field if the target has rebooted since the
-// fencing. The "ordered" argument is the time at which the first device was told to act.
+// applyFencing updates the target's lifecycle record with a fencing result, and returns the
+// result. It sets the result's Back field if the target has rebooted since the fencing. The
+// argument ordered is the time at which the first fence device was told to act.
 func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 	v := c.view
 	n, succeeded := v.Peers.ByName(e.Target), e.State == fencing.StateSuccess
@@ -50,33 +52,33 @@ func (c *Core) applyFencing(e fencing.Event, ordered nodes.Mark) fencing.Event {
 		}
 	case e.Back || r.Outlived(e.BootID):
 		if ordered.Set {
-			r.FenceLate(c.reportOf(e), ordered.At, v.Now.Mono)
+			r.FenceLate(c.newFencingReport(e), ordered.At, v.Now.Mono)
 		}
-		e.Back = !c.confirmLate(n)
+		e.Back = !c.confirmLateFencing(n)
 	default:
-		r.Fence(c.reportOf(e), v.Now.Mono)
+		r.Fence(c.newFencingReport(e), v.Now.Mono)
 		c.reviewReports()
 	}
 	return e
 }
 
-// reportOf turns a successful fencing result that has just arrived into a report, by
-// adding the deadlines for confirming that the target is down.
-func (c *Core) reportOf(e fencing.Event) nodes.Report {
+// newFencingReport combines a successful fencing result with the deadlines by which the target
+// must be confirmed to be down.
+func (c *Core) newFencingReport(e fencing.Event) nodes.Report {
 	v := c.view
 	return nodes.Report{
 		Event:    e,
 		CutsOff:  v.CutsOff(e.Device),
-		LeaveBy:  v.Now.Mono + c.ringLimit(),
-		Deadline: v.Now.Mono + local.FencedLimit + c.ringLimit(),
+		LeaveBy:  v.Now.Mono + c.lossDetectionLimit(),
+		Deadline: v.Now.Mono + local.FencedLimit + c.lossDetectionLimit(),
 	}
 }
 
-// confirmLate handles a fencing result that arrived after its target had rebooted. The
-// device may have switched off the rebooted machine; see [nodes.Record.ConfirmLate]. If
-// the node is now lost and the result explains the loss, confirmLate marks the node as
-// fenced and returns true.
-func (c *Core) confirmLate(n *peer.Node) bool {
+// confirmLateFencing handles a fencing result that arrived after its target had rebooted. The
+// device may have switched off the rebooted machine; see [nodes.Record.ConfirmLate]. If the node
+// is now lost and the result explains the loss, confirmLateFencing marks the node as fenced and
+// returns true.
+func (c *Core) confirmLateFencing(n *peer.Node) bool {
 	v := c.view
 	r := v.Record(n)
 	confirmed := r.HasLate() && r.ConfirmLate(c.showsProbedAndEmpty(n.UUID()), v.Now.Mono)
@@ -87,8 +89,9 @@ func (c *Core) confirmLate(n *peer.Node) bool {
 	return confirmed
 }
 
-// tellIfDown notifies the DC if the fencing of a node, which was unconfirmed until now, has been confirmed.
-func (c *Core) tellIfDown(n *peer.Node) {
+// notifyIfDown notifies the DC if a node's fencing is now confirmed. Call it for a node whose
+// fencing was unconfirmed before.
+func (c *Core) notifyIfDown(n *peer.Node) {
 	if r := c.view.Record(n); c.dc != nil && r.Is(nodes.Fenced, nodes.CutOff) {
 		c.dc.Down(n, r.Report().Event)
 	}
@@ -104,11 +107,11 @@ func (c *Core) reviewReports() {
 		wasUnconfirmed := r.Is(nodes.Unconfirmed)
 		verdict, due := r.Review(v.Now.Mono)
 		if wasUnconfirmed {
-			c.tellIfDown(n)
+			c.notifyIfDown(n)
 		}
 		if verdict != nodes.NoVerdict && c.dc != nil && n.ID != v.Cfg.Self {
 			r.SetAnnounced(true)
-			c.announce(r.Report().Event, verdict)
+			c.announceVerdict(r.Report().Event, verdict)
 		}
 		if due.Set && (!next.Set || due.At < next.At) {
 			next = due
@@ -119,9 +122,9 @@ func (c *Core) reviewReports() {
 	}
 }
 
-// Method announce sends a new fencing result, which tells all controllers whether the
+// announceVerdict sends a new fencing result, which tells all controllers whether the
 // DC accepts a device's report of success.
-func (c *Core) announce(report fencing.Event, verdict nodes.Verdict) {
+func (c *Core) announceVerdict(report fencing.Event, verdict nodes.Verdict) {
 	e := wire.FenceEvent(report)
 	e.ID = c.view.Cfg.NewID()
 	switch verdict {

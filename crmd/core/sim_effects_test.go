@@ -153,7 +153,7 @@ func (n *simNode) effectMore(e step.Action) {
 // opAttr is a pseudo operation for the update of a node attribute.
 const opAttr cib.Op = "attribute"
 
-// Method loses rejects a CIB write if the test has asked for that write to fail. It
+// loses rejects a CIB write if the test has asked for that write to fail. It
 // reports whether the write was rejected.
 func (n *simNode) loses(t step.Token, req cib.Request) bool {
 	if n.c.uncertain == nil || !n.c.uncertain(n, req) {
@@ -164,7 +164,7 @@ func (n *simNode) loses(t step.Token, req cib.Request) bool {
 	return true
 }
 
-// Method answered wraps a CIB write so that the write is applied but its reply is
+// answered wraps a CIB write so that the write is applied but its reply is
 // sometimes lost.
 func (c *cluster) answered(n *simNode, apply func(*simNode) (cib.Version, error)) func(*simNode) (cib.Version, error) {
 	if c.unanswered == nil || !c.unanswered() {
@@ -269,7 +269,7 @@ func (c *cluster) inRingWith(n *simNode, target string) bool {
 	})
 }
 
-// Method write applies a CIB change on all nodes of the partition. All nodes see the
+// write applies a CIB change on all nodes of the partition. All nodes see the
 // changes in the same order.
 func (n *simNode) write(t step.Token, apply func(*simNode) (cib.Version, error)) {
 	c := n.c

@@ -33,7 +33,7 @@ type simLRM struct {
 	active   map[string]bool
 	promoted map[string]bool
 	diskless map[string]bool // resources whose disks a fence device has cut off
-	// The "last" map holds each resource's latest finished action since the machine
+	// last holds each resource's latest finished action since the machine
 	// booted. A probe is recorded only if it is the resource's first action.
 	last map[string]string
 	// intercept, if set, sees each request first and reports whether it has dealt with it.

@@ -191,7 +191,7 @@ func (s *session) flush() {
 	s.calls = nil
 }
 
-// Method beat detects that a session has ended, and starts the next session.
+// beat detects that a session has ended, and starts the next session.
 func (s *session) beat() {
 	c, far := s.by.c, s.to.far
 	switch {

@@ -166,7 +166,7 @@ func (c *cluster) ringGoesOn() {
 	}
 }
 
-// Method notice is called before a partition heals. If any member has missed a
+// notice is called before a partition heals. If any member has missed a
 // message, it reports the partition to the members. A real ring never loses a message
 // without a membership change.
 func (c *cluster) notice() {

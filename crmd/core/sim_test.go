@@ -87,11 +87,11 @@ type cluster struct {
 	told       []string           // the alerts that were sent, each with its sender
 	change     change             // the last CIB change, cached
 	series     operation.Series
-	// The "computing" field is the extra time that each scheduler run takes.
+	// computing is the extra time that each scheduler run takes.
 	computing time.Duration
 	// The sick map holds the running resources whose monitors fail.
 	sick map[string]bool
-	// The "hangs" map holds the operations that never finish, as "RSC ACTION NODE".
+	// hangs holds the operations that never finish, as "RSC ACTION NODE".
 	hangs map[string]bool
 	// The following fields support the checks. The "reasons" map holds the time at which
 	// there was last a cause to fence each node.
@@ -295,7 +295,7 @@ func (n *simNode) startCRM() {
 
 func (c *cluster) time() step.Time { return step.Time{Mono: c.now, Wall: epoch.Add(c.now)} }
 
-// The "do" method passes one event to the controller and executes the resulting actions.
+// do passes one event to the controller and executes the resulting actions.
 func (n *simNode) do(ev step.Event) {
 	if !n.up || !n.crm {
 		return
@@ -324,7 +324,7 @@ func wordsOf(a step.Action) string {
 	return fmt.Sprintf("%T", a)
 }
 
-// The "later" method delivers an event to the controller after a delay. Events on the same
+// later delivers an event to the controller after a delay. Events on the same
 // channel stay in order.
 func (n *simNode) later(channel string, d time.Duration, ev step.Event) {
 	if n.far != nil {

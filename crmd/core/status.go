@@ -16,7 +16,7 @@ func (c *Core) Status() crmd.Status {
 	v := c.view
 	s := crmd.Status{
 		Node: v.Cfg.Name, ID: uint32(v.Cfg.Self), State: string(v.State), Quorate: v.Quorum.Quorate,
-		Transition: c.dcSays.Transition, Idle: c.dcSays.Idle && v.State == fsa.NotDC,
+		Transition: c.dcState.Transition, Idle: c.dcState.Idle && v.State == fsa.NotDC,
 		Version: v.Cfg.Version, FeatureSet: history.FeatureSet,
 	}
 	if n := v.Peers.ByMember(v.DC); n != nil {

@@ -18,33 +18,36 @@ import (
 const timerTrial = "trial"
 
 const (
-	// trialStandIn is how long the other controllers wait for the DC to roll a commit back before they do it
-	// themselves. The DC may run a release without confirmed commits.
-	trialStandIn = 3 * time.Second
-	// trialRetry and trialRetryMost are the first and the longest delay between attempts to roll back.
-	trialRetry     = time.Second
-	trialRetryMost = time.Minute
+	// rollbackTakeoverDelay is how long the other controllers wait for the DC to roll back an
+	// unconfirmed commit. They then roll it back themselves, because the DC may run an older
+	// release that cannot.
+	rollbackTakeoverDelay = 3 * time.Second
+	// minRollbackRetry and maxRollbackRetry are the first and the longest delay between attempts
+	// to roll back.
+	minRollbackRetry = time.Second
+	maxRollbackRetry = time.Minute
 )
 
-// A trialWatch counts down to the rollback of an unconfirmed commit; see package cib/trial. Every controller runs
-// its own countdown, so that the rollback survives the loss of any node.
-type trialWatch struct {
+// A rollbackCountdown counts down to the rollback of an unconfirmed commit; see package
+// cib/trial. Every controller runs its own countdown, so that the rollback survives the loss of
+// any node.
+type rollbackCountdown struct {
 	id       string // "" while no commit is waiting for confirmation
 	due      time.Duration
 	pause    time.Duration
-	restored bool // the commit's record was restored with a backup of the configuration
+	restored bool // the record of the unconfirmed commit came from a restored configuration backup
 }
 
-// watchTrial starts or stops the countdown to a rollback after a configuration change. The
-// "witnessed" argument is true if this controller saw the commit being written. In that
-// case the countdown does not depend on any wall clock.
-func (c *Core) watchTrial(witnessed bool) {
+// updateRollbackTimer starts or stops the countdown to a rollback after a configuration change. The
+// argument is true if this controller saw the commit being written. In that case the countdown
+// does not depend on any wall clock.
+func (c *Core) updateRollbackTimer(witnessed bool) {
 	v := c.view
 	t, pending := trial.Pending(v.Root)
 	if t.ID == c.trial.id {
 		return
 	}
-	c.trial = trialWatch{id: t.ID, pause: trialRetry}
+	c.trial = rollbackCountdown{id: t.ID, pause: minRollbackRetry}
 	if !pending {
 		v.Emit(step.StopTimer{Name: timerTrial})
 		return
@@ -58,28 +61,33 @@ func (c *Core) watchTrial(witnessed bool) {
 	v.Emit(step.SetTimer{Name: timerTrial, At: c.trial.due})
 }
 
-// trialOver rolls the commit back, and retries until the commit's record is gone from the CIB.
-func (c *Core) trialOver() {
+// onRollbackTimer rolls back a commit that was not confirmed in time. It retries until the commit's
+// record is gone from the CIB.
+func (c *Core) onRollbackTimer() {
 	v, w := c.view, &c.trial
 	if w.id == "" {
 		return
 	}
-	if !c.mayEndTrial() {
-		v.Emit(step.SetTimer{Name: timerTrial, At: v.Now.Mono + trialRetry})
+	if !c.mayRollBack() {
+		v.Emit(step.SetTimer{Name: timerTrial, At: v.Now.Mono + minRollbackRetry})
 		return
 	}
 	v.Emit(step.SetTimer{Name: timerTrial, At: v.Now.Mono + w.pause})
-	w.pause = min(2*w.pause, trialRetryMost)
-	diff, err := c.trialEnd()
+	w.pause = min(2*w.pause, maxRollbackRetry)
+	diff, err := c.rollbackPatch()
 	if err != nil {
-		v.Log(step.Error, "cannot roll back an unconfirmed commit; correct it by hand, then run crm configure confirm", "error", err.Error())
+		v.Log(step.Error, "cannot roll back an unconfirmed commit; correct it by hand, then run crm configure confirm",
+			"error", err.Error())
 		return
 	}
-	v.Emit(step.Write{Token: v.NextToken(), Req: cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), Client: trial.Client}})
+	v.Emit(step.Write{
+		Token: v.NextToken(),
+		Req:   cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff), Client: trial.Client},
+	})
 }
 
-func (c *Core) trialEnd() (*etree.Element, error) {
-	if c.trial.restored { // A restored backup must stay as it is.
+func (c *Core) rollbackPatch() (*etree.Element, error) {
+	if c.trial.restored { // Confirm the commit, because a rollback would alter the restored backup.
 		return trial.Confirm(c.view.Root)
 	}
 	diff, lost, err := trial.TakeBack(c.view.Root)
@@ -89,17 +97,17 @@ func (c *Core) trialEnd() (*etree.Element, error) {
 	return diff, err
 }
 
-// mayEndTrial reports whether this controller may roll back an unconfirmed commit. It must
-// be this controller's turn, and the local CIB must be authoritative, because a node
-// without quorum may have missed the confirmation.
-func (c *Core) mayEndTrial() bool {
+// mayRollBack reports whether this controller may roll back an unconfirmed commit. The deadline
+// must have passed, and a node that is not the DC waits a little longer. The local CIB must also
+// be authoritative, because a node without quorum may have missed the confirmation.
+func (c *Core) mayRollBack() bool {
 	v := c.view
 	counts := v.Quorum.Quorate || strings.EqualFold(v.Options.Text("no-quorum-policy"), "ignore")
-	if v.Stale || !counts || v.Now.Mono < v.RingSince+trialRetry {
+	if v.Stale || !counts || v.Now.Mono < v.RingSince+minRollbackRetry {
 		return false
 	}
 	if c.dc != nil {
 		return v.Now.Mono >= c.trial.due
 	}
-	return v.Now.Mono >= c.trial.due+trialStandIn
+	return v.Now.Mono >= c.trial.due+rollbackTakeoverDelay
 }

@@ -60,7 +60,7 @@ func TestUnconfirmedCommitIsRolledBackOnTime(t *testing.T) {
 		},
 		"the DC knows no trials": func(c *cluster) {
 			c.dc().stopOnTrial(0)
-			c.dc().core.trial = trialWatch{}
+			c.dc().core.trial = rollbackCountdown{}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

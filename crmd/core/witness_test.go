@@ -22,7 +22,7 @@ const (
 	lookEvery    = 250 * time.Millisecond
 )
 
-// Method look periodically checks that the CIB matches the resources that really run
+// look periodically checks that the CIB matches the resources that really run
 // on the members.
 func (c *cluster) look() {
 	for _, n := range c.nodes {
@@ -49,7 +49,7 @@ func (n *simNode) saysRuns(rsc string) bool {
 	return false
 }
 
-// Method reads scans a log message for reasons to fence a node, and records the
+// reads scans a log message for reasons to fence a node, and records the
 // affected nodes.
 func (c *cluster) reads(l step.Log) {
 	c.watchRefusals(l)
@@ -65,7 +65,7 @@ func (c *cluster) reads(l step.Log) {
 	}
 }
 
-// Method judge fails the test if a node is fenced without a cause, or if the cause was
+// judge fails the test if a node is fenced without a cause, or if the cause was
 // never logged.
 func (c *cluster) judge(node string) {
 	recent := func(m map[string]time.Duration) bool {

@@ -23,7 +23,7 @@ func (s *nodeStates) startExpiry(n *peer.Node) {
 		return
 	}
 	a.Expiry = nodes.MarkAt(s.Now.Mono + s.Cfg.Grace)
-	s.armAttributes()
+	s.setExpiryTimer()
 }
 
 // cancelExpiry ends the grace period when a node joins again. The node keeps its transient attributes
@@ -52,11 +52,11 @@ func (s *nodeStates) expireAttributes() {
 			s.eraseAttributes(n, nil)
 		}
 	}
-	s.armAttributes()
+	s.setExpiryTimer()
 }
 
-// armAttributes sets the timer for the grace period that ends first.
-func (s *nodeStates) armAttributes() {
+// setExpiryTimer sets the timer for the grace period that ends first.
+func (s *nodeStates) setExpiryTimer() {
 	var next nodes.Mark
 	for _, r := range s.Nodes.All() {
 		if at := r.Attributes.Expiry; at.Set && (!next.Set || at.At < next.At) {

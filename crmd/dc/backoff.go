@@ -14,11 +14,11 @@ import (
 
 // Limits of the backoff.
 const (
-	freeFailures  = 3 // consecutive failures that are handled at once
-	minBackoff    = 500 * time.Millisecond
-	maxBackoff    = 30 * time.Second
-	streakTimeout = time.Minute // a streak ends after this time without a failure
-	maxStreaks    = 4096
+	failuresBeforeBackoff = 3 // consecutive failures that are handled at once
+	minBackoff            = 500 * time.Millisecond
+	maxBackoff            = 30 * time.Second
+	streakTimeout         = time.Minute // a streak ends after this time without a failure
+	maxStreaks            = 4096
 )
 
 // A backoff holds the current streak of failures for each key.
@@ -42,7 +42,7 @@ func (b backoff) next(key string, now time.Duration) time.Duration {
 		clear(b)
 	}
 	b[key] = s
-	over := s.count - freeFailures
+	over := s.count - failuresBeforeBackoff
 	if over <= 0 {
 		return 0
 	}

@@ -32,15 +32,15 @@ type certificateWriter interface {
 	isErasing(uuid string) bool
 }
 
-// Method certified returns the action with a certificate attached. The certificate is
+// withCertificate returns the action with a certificate attached. The certificate is
 // the evidence that the action is safe.
-func (ce *certifier) certified(a graph.Action) graph.Action {
+func (ce *certifier) withCertificate(a graph.Action) graph.Action {
 	if !a.NeedsCertificate() {
 		return a
 	}
-	ground := ce.ground
+	ground := ce.inactiveEvidence
 	if a.Operation == "promote" {
-		ground = ce.promotionGround
+		ground = ce.unpromotedEvidence
 	}
 	c := certificate.Certificate{Resource: a.Primitive.ID}
 	for state := range document.Children(document.Section(ce.Root, "status"), "node_state") {
@@ -58,9 +58,9 @@ func (ce *certifier) certified(a graph.Action) graph.Action {
 	return a
 }
 
-// Method ground returns the evidence that a resource does not run on a node.
-func (ce *certifier) ground(rsc, uuid, name string) (certificate.Kind, string) {
-	if migration := ce.migratedTo(rsc, uuid, name); migration != nil {
+// inactiveEvidence returns the evidence that a resource does not run on a node.
+func (ce *certifier) inactiveEvidence(rsc, uuid, name string) (certificate.Kind, string) {
+	if migration := ce.findMigrationTo(rsc, uuid, name); migration != nil {
 		return certificate.MayRun, document.Get(migration, "operation_key")
 	}
 	last, n := history.Last(ce.HistoryOf(uuid, rsc)), ce.Peers.ByUUID(uuid)
@@ -73,17 +73,17 @@ func (ce *certifier) ground(rsc, uuid, name string) (certificate.Kind, string) {
 		return certificate.Probed, document.Get(last, "call-id")
 	case !history.Runs(last):
 		return certificate.Stopped, document.Get(last, "call-id")
-	case n != nil && !n.Online() && !ce.Options.Bool("stonith-enabled") && isolationLeft(ce.Cluster) == 0:
+	case n != nil && !n.Online() && !ce.Options.Bool("stonith-enabled") && isolationWaitLeft(ce.Cluster) == 0:
 		return certificate.LeaseExpired, ""
-	case ce.waives(rsc, name):
+	case ce.allowsStartWithoutStop(rsc, name):
 		return certificate.Waived, ""
 	}
 	return certificate.MayRun, document.Get(last, "operation_key")
 }
 
-// Method waives reports whether the configuration lets a resource start elsewhere
+// allowsStartWithoutStop reports whether the configuration lets a resource start elsewhere
 // without a recorded stop on the given node.
-func (ce *certifier) waives(rsc, node string) bool {
+func (ce *certifier) allowsStartWithoutStop(rsc, node string) bool {
 	c := ce.clusterState()
 	if c == nil {
 		return false
@@ -104,8 +104,8 @@ func (ce *certifier) clusterState() *status.Cluster {
 	return ce.cached
 }
 
-// promotionGround returns the evidence that no instance of a resource is promoted on a node.
-func (ce *certifier) promotionGround(rsc, uuid, name string) (certificate.Kind, string) {
+// unpromotedEvidence returns the evidence that no instance of a resource is promoted on a node.
+func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kind, string) {
 	for instance := range document.All(ce.NodeState(uuid), "lrm_resource") {
 		last := history.Last(instance)
 		if status.StripInstance(document.ID(instance)) != status.StripInstance(rsc) || !history.MayBePromoted(last) {
@@ -114,7 +114,7 @@ func (ce *certifier) promotionGround(rsc, uuid, name string) (certificate.Kind, 
 		if ce.writer.isErasing(uuid) {
 			return certificate.Fenced, ""
 		}
-		if ce.waivesPromoted(rsc, name, history.IsPending(last)) {
+		if ce.allowsPromotion(rsc, name, history.IsPending(last)) {
 			return certificate.Waived, ""
 		}
 		return certificate.MayRun, document.Get(last, "operation_key")
@@ -122,10 +122,10 @@ func (ce *certifier) promotionGround(rsc, uuid, name string) (certificate.Kind, 
 	return certificate.Unpromoted, ""
 }
 
-// waivesPromoted reports whether the configuration allows a promotion while the history
+// allowsPromotion reports whether the configuration allows a promotion while the history
 // still shows the resource as promoted on the given node. A pending operation on an online
 // node always blocks the promotion.
-func (ce *certifier) waivesPromoted(rsc, node string, pending bool) bool {
+func (ce *certifier) allowsPromotion(rsc, node string, pending bool) bool {
 	c := ce.clusterState()
 	if c == nil {
 		return false
@@ -143,10 +143,10 @@ func (ce *certifier) waivesPromoted(rsc, node string, pending bool) bool {
 	})
 }
 
-// migratedTo returns the record of a resource's migration to an online node, if the
+// findMigrationTo returns the record of a resource's migration to an online node, if the
 // migration is newer than the node's last operation on the resource. The resource may then
 // be running on that node.
-func (ce *certifier) migratedTo(rsc, uuid, name string) *etree.Element {
+func (ce *certifier) findMigrationTo(rsc, uuid, name string) *etree.Element {
 	if n := ce.Peers.ByUUID(uuid); (n == nil || !n.Online()) && len(ce.Holders(name)) == 0 {
 		return nil
 	}
@@ -157,7 +157,8 @@ func (ce *certifier) migratedTo(rsc, uuid, name string) *etree.Element {
 	for state := range document.Children(document.Section(ce.Root, "status"), "node_state") {
 		record := document.ChildWith(ce.HistoryOf(document.ID(state), rsc), "lrm_rsc_op", "id", rsc+"_migrate_to_0")
 		key, err := graph.ParseKey(document.Get(record, "transition-key"))
-		if err == nil && document.Get(record, "migrate_target") == name && key.UUID == last.UUID && key.TransitionID > last.TransitionID {
+		if err == nil && document.Get(record, "migrate_target") == name && key.UUID == last.UUID &&
+			key.TransitionID > last.TransitionID {
 			return record
 		}
 	}

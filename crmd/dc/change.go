@@ -23,8 +23,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// statusChanged handles changes in the status of nodes.
-func (t *transitions) statusChanged(diffs []view.Difference) {
+// onStatusChanged handles changes in the status of nodes.
+func (t *transitions) onStatusChanged(diffs []view.Difference) {
 	for _, diff := range diffs {
 		expected := t.writer.isDeleting(diff.UUID)
 		for i, o := range diff.Ops {
@@ -32,7 +32,7 @@ func (t *transitions) statusChanged(diffs []view.Difference) {
 		}
 		for _, id := range diff.GoneOps {
 			switch {
-			case t.expectedRemoval(diff.UUID, id):
+			case t.isExpectedRemoval(diff.UUID, id):
 			case !expected:
 				t.invalidate("resource operation removal: " + id.Record)
 			case !t.writer.isErasing(diff.UUID):
@@ -43,18 +43,18 @@ func (t *transitions) statusChanged(diffs []view.Difference) {
 		}
 		for _, name := range diff.Attrs {
 			t.alertAttribute(diff.UUID, name)
-			if !t.ownFailure(diff.UUID, name) && t.watches(name) {
+			if !t.isWritingFailure(diff.UUID, name) && t.isWatchedAttr(name) {
 				t.schedule("transient attribute change: " + name)
 			}
 		}
 		for _, name := range diff.GoneAttrs {
 			t.alertAttribute(diff.UUID, name)
 		}
-		if i := slices.IndexFunc(diff.GoneAttrs, t.watches); i >= 0 && !expected {
+		if i := slices.IndexFunc(diff.GoneAttrs, t.isWatchedAttr); i >= 0 && !expected {
 			t.schedule("transient attribute removal: " + diff.GoneAttrs[i])
 		}
 	}
-	t.settleInherited()
+	t.finishInheritedOps()
 }
 
 // alertAttribute notifies alert agents that an attribute was set or deleted. The DC does this for all
@@ -74,10 +74,10 @@ func (t *transitions) alertAttribute(uuid, name string) {
 	}
 }
 
-// Method watches reports whether the scheduler's decisions can depend on a node
+// isWatchedAttr reports whether the scheduler's decisions can depend on a node
 // attribute. Monitoring agents update their attributes often, and usually no rule refers
 // to those attributes.
-func (t *transitions) watches(attribute string) bool {
+func (t *transitions) isWatchedAttr(attribute string) bool {
 	if t.watched == nil {
 		if t.Root == nil {
 			return true
@@ -104,7 +104,7 @@ func (t *transitions) onRecord(uuid, rsc string, o *etree.Element) {
 	rc, _ := strconv.Atoi(document.Get(o, "rc-code"))
 	opKey := document.Get(o, "operation_key")
 	ev := event{
-		uuid: uuid, rsc: rsc, opKey: opKey, key: key, rc: effective(rc), status: status,
+		uuid: uuid, rsc: rsc, opKey: opKey, key: key, rc: normalizeExitCode(rc), status: status,
 		interval: document.Get(o, "interval"), refresh: document.Get(o, "crm-debug-origin") == string(history.OriginRefresh),
 		timeout: document.Get(o, "crm-debug-origin") == string(history.OriginTimeout), call: document.Get(o, "call-id"),
 	}
@@ -124,15 +124,15 @@ type event struct {
 
 func (e *event) failed() bool { return e.rc != e.key.TargetRC || (e.status > 1) }
 
-// Method found reports whether the event is a probe that found its resource running.
-// Such a result makes the plan stale, but is not a failure.
-func (e *event) found() bool {
+// isActiveProbe reports whether the event is a probe that found its resource running. Such a
+// result makes the current transition graph outdated, but is not a failure.
+func (e *event) isActiveProbe() bool {
 	const running, promoted = 0, 8
 	return e.op == "monitor" && e.interval == "0" && e.status == 0 && (e.rc == running || e.rc == promoted)
 }
 
-// Function effective maps a degraded exit code to the corresponding successful one.
-func effective(rc int) int {
+// normalizeExitCode maps a degraded exit code to the corresponding successful one.
+func normalizeExitCode(rc int) int {
 	switch rc {
 	case 190:
 		return 0
@@ -143,7 +143,7 @@ func effective(rc int) int {
 }
 
 func (t *transitions) onEvent(e event) {
-	r, id := t.find(e.key)
+	r, id := t.findAction(e.key)
 	if r == nil && e.interval == "0" && !e.timeout && !e.refresh {
 		// Actions of this DC may have been queued behind the operation.
 		t.noteProgress(attrs.NodeName(t.Root, e.uuid))
@@ -160,30 +160,30 @@ func (t *transitions) onEvent(e event) {
 		t.invalidate("history refreshed: " + e.opKey)
 	case e.key.TransitionID == -1:
 		t.noteFailure(e, false, true)
-		t.unexpectedResult("unexpected event: ", e)
+		t.onUnexpectedResult("unexpected event: ", e)
 	case r != nil && r.ledger.State(id) >= replan.Done:
-		t.repeated(r, id, e)
+		t.onRepeatedResult(r, id, e)
 	case r != nil:
-		t.result(r, id, e)
+		t.onActionResult(r, id, e)
 	case e.key.UUID != t.uuid:
 		t.noteFailure(e, false, false)
-		t.unexpectedResult("foreign event: ", e)
+		t.onUnexpectedResult("foreign event: ", e)
 		if e.interval == "0" && t.computing != 0 {
 			t.invalidate("foreign event: " + e.opKey) // the current scheduler run saw the operation as pending
 		}
 	default:
 		t.noteFailure(e, false, false)
-		t.unexpectedResult("old event: ", e)
+		t.onUnexpectedResult("old event: ", e)
 	}
 }
 
-// unexpectedResult requests a scheduler run for a result that no action is waiting for.
-func (t *transitions) unexpectedResult(what string, e event) {
+// onUnexpectedResult requests a scheduler run for a result that no action is waiting for.
+func (t *transitions) onUnexpectedResult(what string, e event) {
 	if e.interval != "0" {
 		what = "change in recurring result: "
 	}
 	// A monitor fails at most once per interval, so only short intervals need backoff.
-	repeatedFailure := e.failed() && !e.found() && history.Millis(e.interval) < time.Second
+	repeatedFailure := e.failed() && !e.isActiveProbe() && history.Millis(e.interval) < time.Second
 	// A node stops a remote connection on its own when another node takes over the remote
 	// node. Such stops need backoff. Otherwise, if fencing is disabled, the two sides of a
 	// partition would take the connection from each other in a tight loop.
@@ -195,22 +195,22 @@ func (t *transitions) unexpectedResult(what string, e event) {
 	t.abort(what + e.opKey)
 }
 
-// Method repeated handles another record for an action that is already confirmed. A
+// onRepeatedResult handles another record for an action that is already confirmed. A
 // duplicate record of a failure is ignored, but a changed result of a recurring operation
 // is processed.
-func (t *transitions) repeated(r *run, id int, e event) {
+func (t *transitions) onRepeatedResult(r *run, id int, e event) {
 	if e.interval != "0" && !e.sameAs(r.results[id]) {
 		r.results[id] = e
 		t.noteFailure(e, false, false)
-		t.unexpectedResult("", e)
+		t.onUnexpectedResult("", e)
 	}
 }
 
 func (e *event) sameAs(o event) bool { return e.rc == o.rc && e.status == o.status && e.call == o.call }
 
-// Method result confirms an action of the current transition with the result of its
+// onActionResult confirms an action of the current transition with the result of its
 // operation.
-func (t *transitions) result(r *run, id int, e event) {
+func (t *transitions) onActionResult(r *run, id int, e event) {
 	a := r.actions[id]
 	canFail := a.Attr("CRM_meta_on_fail") == "ignore"
 	level, verdict := step.Info, "confirmed"
@@ -220,7 +220,7 @@ func (t *transitions) result(r *run, id int, e event) {
 	t.Log(level, "Transition "+strconv.Itoa(r.id)+" action "+strconv.Itoa(id)+" ("+e.opKey+" on "+a.OnNode+") "+verdict,
 		"rc", e.rc, "target_rc", e.key.TargetRC, "op_status", e.status, "call_id", e.call)
 	r.results[id] = e
-	if e.failed() && e.found() {
+	if e.failed() && e.isActiveProbe() {
 		t.abort(e.opKey + " failed")
 	} else if e.failed() {
 		t.abortWithBackoff(e.opKey+" "+e.uuid, e.opKey+" failed")

@@ -21,11 +21,11 @@ import (
 
 // Timeouts and limits of scheduler runs.
 const (
-	runRetry      = 250 * time.Millisecond // delay before the transition engine is tried again
-	computeRetry  = time.Second            // delay after the scheduler or the transition engine failed
-	computeLimit  = 2 * time.Minute        // timeout of one scheduler run
-	quorumTimeout = time.Second            // wait for the quorum view to follow the membership
-	recheckFloor  = time.Second            // minimum delay of a recheck
+	runRetry        = 250 * time.Millisecond // delay before the transition engine is tried again
+	computeRetry    = time.Second            // delay after the scheduler or the transition engine failed
+	computeLimit    = 2 * time.Minute        // timeout of one scheduler run
+	quorumTimeout   = time.Second            // wait for the quorum view to follow the membership
+	minRecheckDelay = time.Second            // minimum delay of a recheck
 	// maxStaleRuns is the number of consecutive scheduler runs that configuration changes may cancel.
 	// Without a limit, a configuration that keeps changing would prevent all recovery.
 	maxStaleRuns = 2
@@ -35,8 +35,8 @@ const (
 	replanAfter = 200 * time.Millisecond
 )
 
-// maybeCompute starts a scheduler run if one has been requested and nothing blocks it.
-func (t *transitions) maybeCompute() {
+// maybeRunScheduler starts a scheduler run if one has been requested and nothing blocks it.
+func (t *transitions) maybeRunScheduler() {
 	if t.released {
 		return
 	}
@@ -53,7 +53,7 @@ func (t *transitions) maybeCompute() {
 	if t.blockedBy() != "" {
 		return
 	}
-	if t.endShutdowns() {
+	if t.clearRemoteShutdowns() {
 		return
 	}
 	t.Input(fsa.InPECalc, t.why)
@@ -68,7 +68,8 @@ func (t *transitions) maybeCompute() {
 	t.ReadOptions()
 	t.warnings.checkDevices()
 	root := t.Root
-	if t.concurrent = t.run; t.concurrent != nil {
+	t.concurrent = t.run
+	if t.concurrent != nil {
 		root = t.concurrent.ledger.Show(root)
 	}
 	t.Emit(step.SetTimer{Name: timerCompute, At: t.Now.Mono + computeLimit})
@@ -91,13 +92,13 @@ func (t *transitions) blockedBy() string {
 		return "a transition is in progress"
 	case t.Now.Mono < t.notBefore:
 		return "waiting for transition-delay, or to retry after a failure"
-	case t.writer.writing() || t.writer.behind():
+	case t.writer.isWriting() || t.writer.isCIBBehind():
 		return "the CIB does not show the DC's writes yet"
 	case !t.joins.joinsSettled() || (t.State != fsa.PolicyEngine && t.State != fsa.TransitionEngine && t.State != fsa.Idle):
 		return "members are joining"
 	case graceLeft(t.Cluster) > 0:
 		return "waiting for a controller to restart"
-	case isolationLeft(t.Cluster) > 0:
+	case isolationWaitLeft(t.Cluster) > 0:
 		return "a node that is cut off may be stopping its resources"
 	case t.startupWaitLeft() > 0:
 		return "nodes are still starting"
@@ -125,8 +126,8 @@ func (t *transitions) startupWaitLeft() time.Duration {
 	return 0
 }
 
-// computeTimedOut cancels a scheduler run that has not answered in time.
-func (t *transitions) computeTimedOut() {
+// onSchedulerTimeout cancels a scheduler run that has not answered in time.
+func (t *transitions) onSchedulerTimeout() {
 	if t.computing != 0 {
 		t.Emit(step.StopCompute{})
 		t.onComputed(step.Computed{Token: t.computing, Err: errNoPlan})
@@ -162,11 +163,11 @@ func (t *transitions) onComputed(ev step.Computed) {
 		t.Log(step.Warn, "policy engine warning", "text", w)
 	}
 	t.recheckBy = ev.Reply.RecheckBy
-	t.begin(ev.Graph, ev.Reply, previous)
+	t.startTransition(ev.Graph, ev.Reply, previous)
 }
 
-// armTimers sets the timer for the time at which a delayed scheduler run may begin.
-func (t *transitions) armTimers() {
+// setHoldTimer sets the timer for the time at which a delayed scheduler run may begin.
+func (t *transitions) setHoldTimer() {
 	if !t.pending {
 		if t.deferred > 0 {
 			t.Emit(step.SetTimer{Name: timerHold, At: t.deferred})
@@ -174,11 +175,11 @@ func (t *transitions) armTimers() {
 		return
 	}
 	// Several delays may apply. Wait until the longest one has ended.
-	wait := max(t.notBefore-t.Now.Mono, t.startupWaitLeft(), graceLeft(t.Cluster), isolationLeft(t.Cluster))
+	wait := max(t.notBefore-t.Now.Mono, t.startupWaitLeft(), graceLeft(t.Cluster), isolationWaitLeft(t.Cluster))
 	if t.run != nil {
 		wait = max(wait, t.since+replanAfter-t.Now.Mono)
 	}
-	if t.writer.behind() {
+	if t.writer.isCIBBehind() {
 		wait = max(wait, t.writer.waitDeadline()-t.Now.Mono)
 	}
 	if t.Quorum.Ring.Seq < t.Ring.Seq {

@@ -29,8 +29,8 @@ type Controller struct {
 	published *wire.DCState // the state that was last sent to the members
 }
 
-// assemble creates the parts of a controller and connects them.
-func assemble(c *view.Cluster) *Controller {
+// newController creates the parts of a controller and connects them.
+func newController(c *view.Cluster) *Controller {
 	d := &Controller{Cluster: c, certifier: &certifier{Cluster: c}, warnings: &warnings{Cluster: c}}
 	d.fencer = newFencer(c)
 	d.states = newNodeStates(c)
@@ -60,7 +60,7 @@ func assemble(c *view.Cluster) *Controller {
 
 // New takes on the DC role, to which this node has just been elected.
 func New(c *view.Cluster) *Controller {
-	d := assemble(c)
+	d := newController(c)
 	for _, r := range d.Nodes.All() {
 		r.Attributes = nodes.Attributes{}
 	}
@@ -84,20 +84,20 @@ func New(c *view.Cluster) *Controller {
 // Release resigns the DC role. No new action starts, and the next DC plans from the CIB.
 func (d *Controller) Release(cause string) {
 	d.Input(fsa.InReleaseDC, cause)
-	d.transitions.halt(cause)
+	d.transitions.haltTransition(cause)
 	d.Input(fsa.InReleaseSuccess, cause)
 }
 
 // Proceed does the work that the last event has made possible. Call it after every event.
 func (d *Controller) Proceed() {
 	d.writer.expireVersionWait()
-	d.transitions.fenceGuests()
+	d.transitions.markGuestsDown()
 	d.states.reprobeTargets()
-	d.states.verify()
-	d.transitions.maybeCompute()
+	d.states.verifyCIB()
+	d.transitions.maybeRunScheduler()
 	d.publishState()
-	d.fencer.armFenceTimer()
-	d.transitions.armTimers()
+	d.fencer.setFenceTimer()
+	d.transitions.setHoldTimer()
 }
 
 // The names of the DC's timers.
@@ -118,29 +118,29 @@ const (
 func (d *Controller) Timer(name string) {
 	switch name {
 	case timerJoin:
-		d.joins.joinTimedOut()
+		d.joins.onJoinTimeout()
 	case timerOffer:
-		d.joins.offerAgain()
+		d.joins.retryJoins()
 	case timerRecheck:
 		d.transitions.recheck()
 	case timerRefence:
 		d.transitions.schedule("retrying a failed fencing")
 	case timerCompute:
-		d.transitions.computeTimedOut()
+		d.transitions.onSchedulerTimeout()
 	case timerMissing:
-		d.states.stillMissing()
+		d.states.onMissingTimeout()
 	case timerRewrite:
-		d.states.rewrite()
+		d.states.retryWrites()
 	case timerAttributes:
 		d.states.expireAttributes()
 	case timerFence:
-		d.fencer.tick()
+		d.fencer.onDeadline()
 	}
 }
 
 // Idle reports whether this DC has nothing left to do.
 func (d *Controller) Idle() bool {
-	return d.State == fsa.Idle && d.transitions.idle() && !d.writer.writing()
+	return d.State == fsa.Idle && d.transitions.isIdle() && !d.writer.isWriting()
 }
 
 // Transition returns the number of the last transition.

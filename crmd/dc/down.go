@@ -26,7 +26,7 @@ func (s *nodeStates) markDown(n *peer.Node, then func(error)) {
 	s.written[n.ID] = fmt.Sprint([][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}, {"expected", "down"}})
 	s.writer.writeStatus("fencing of "+n.Name, e)
 	s.eraseAttributes(n, nil)
-	s.migrationSourceFenced(n.UUID())
+	s.onMigrationSourceFenced(n.UUID())
 	s.writer.eraseHistory(n.UUID(), then)
 }
 
@@ -63,15 +63,16 @@ func (s *nodeStates) clearCutOff(n *peer.Node) {
 	}
 }
 
-// remoteDown records in the CIB that a remote or guest node is down and runs no resources.
-func (s *nodeStates) remoteDown(name string, then func(error)) {
-	s.writer.writeStatus("fencing of "+name, view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(s.Now.Wall.Unix(), 10)))
+// markRemoteDown records in the CIB that a remote or guest node is down and runs no resources.
+func (s *nodeStates) markRemoteDown(name string, then func(error)) {
+	s.writer.writeStatus("fencing of "+name,
+		view.RemoteState(name, "in_ccm", "false", "absent", "true", "node_fenced", strconv.FormatInt(s.Now.Wall.Unix(), 10)))
 	s.writer.deleteStatus(name, view.StatePath(name, "transient_attributes"), nil)
-	s.migrationSourceFenced(name)
+	s.onMigrationSourceFenced(name)
 	s.writer.eraseHistory(name, then)
 }
 
-// remove deletes a node's entries. If the CIB refuses, [nodeStates.rewrite] tries again.
+// remove deletes a node's entries. If the CIB refuses, [nodeStates.retryWrites] tries again.
 func (s *nodeStates) remove(name string) {
 	b := &batch{then: func(err error) {
 		if err == nil {
@@ -79,7 +80,7 @@ func (s *nodeStates) remove(name string) {
 		}
 	}}
 	for _, x := range []string{"//nodes/node[@uname='%s']", "//status/node_state[@uname='%s']"} {
-		s.writer.writeThen("removal of "+name, cib.Request{Op: cib.OpDelete, XPath: fmt.Sprintf(x, xpathSafe(name))}, b.one())
+		s.writer.writeThen("removal of "+name, cib.Request{Op: cib.OpDelete, XPath: fmt.Sprintf(x, xpathSafe(name))}, b.add())
 	}
 }
 

@@ -19,7 +19,7 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 		d.configChanged()
 		d.transitions.invalidate("the configuration was replaced")
 	}
-	d.transitions.statusChanged(diffs)
+	d.transitions.onStatusChanged(diffs)
 	d.states.noteMigrations(diffs)
 	d.writer.runCallbacks(true)
 	d.transitions.invalidate("the CIB was replaced")
@@ -29,7 +29,7 @@ func (d *Controller) CIBReplaced(configured bool, diffs []view.Difference) {
 	d.states.syncQuorum()
 	d.states.syncNodeStates()
 	d.states.restoreRemoteStates()
-	d.joins.rejoin()
+	d.joins.rejoinAll()
 }
 
 // CIBChanged handles one change of the CIB.
@@ -38,12 +38,12 @@ func (d *Controller) CIBChanged(s view.Scope, diffs []view.Difference) {
 		d.configChanged()
 		d.states.syncWatchdog()
 		d.states.syncNodeStates() // node states depend on the cluster options
-		d.transitions.reconfigured("configuration change")
+		d.transitions.onConfigChange("configuration change")
 	}
 	if s.Tickets {
 		d.transitions.invalidate("ticket change")
 	}
-	d.transitions.statusChanged(diffs)
+	d.transitions.onStatusChanged(diffs)
 	d.states.noteMigrations(diffs)
 	if !s.Routine {
 		d.states.markDirty()
@@ -60,8 +60,8 @@ func (d *Controller) configChanged() {
 
 // NodeGone handles the loss of a node's controller or of its ring membership.
 func (d *Controller) NodeGone(n *peer.Node, why messaging.Reason) {
-	d.transitions.failNode(n)
-	d.fencer.runnerLost(n)
+	d.transitions.failActionsOn(n)
+	d.fencer.onRunnerLost(n)
 	if why != messaging.ReasonProcDown {
 		d.states.startExpiry(n)
 	}
@@ -88,12 +88,12 @@ func (d *Controller) MemberLeft(m messaging.MemberID, n *peer.Node, why messagin
 	if d.Record(n).Is(nodes.CrashLooping) {
 		// The plan does not involve this node, so a crash of the node's controller must
 		// not cancel the recovery of other nodes.
-		d.transitions.failNode(n)
-		d.fencer.runnerLost(n)
+		d.transitions.failActionsOn(n)
+		d.fencer.onRunnerLost(n)
 	} else {
 		d.NodeGone(n, why)
 	}
-	d.joins.advance() // the join may have been waiting only for this member
+	d.joins.advanceState() // the join may have been waiting only for this member
 }
 
 // FenceDescribed resumes the work that waited for the metadata of a fence agent.

@@ -14,10 +14,11 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// The DC's own requests change the CIB too. Those changes must not trigger a scheduler run.
+// This file tracks the CIB changes that the DC causes itself, which must not trigger a scheduler
+// run.
 
-// A removal identifies the history that an action of this DC removes: one record, or all records of
-// the resource if record is "".
+// A removal identifies operation history that an action of this DC deletes. If the record field
+// is empty, the removal covers all records of the resource.
 type removal struct {
 	uuid, resource, record string
 	at                     time.Duration
@@ -53,10 +54,11 @@ func (t *transitions) endRemoval(key string, v cib.Version) {
 	}
 }
 
-// expectedRemoval reports whether an action of this DC explains the removal of a record.
-func (t *transitions) expectedRemoval(uuid string, id view.OpID) bool {
+// isExpectedRemoval reports whether an action of this DC explains the removal of a record.
+func (t *transitions) isExpectedRemoval(uuid string, id view.OpID) bool {
 	for _, r := range t.removals {
-		if r.uuid == uuid && r.resource == id.Resource && (r.record == "" || r.record == id.Record) && t.Now.Mono-r.at <= removalTimeout {
+		if r.uuid == uuid && r.resource == id.Resource && (r.record == "" || r.record == id.Record) &&
+			t.Now.Mono-r.at <= removalTimeout {
 			return true
 		}
 	}
@@ -77,7 +79,7 @@ func (t *transitions) setFailure(uuid string, up cib.AttrUpdate) {
 	})
 }
 
-// ownFailure reports whether this DC is writing the given failure attribute.
-func (t *transitions) ownFailure(uuid, name string) bool {
+// isWritingFailure reports whether this DC is writing the given failure attribute.
+func (t *transitions) isWritingFailure(uuid, name string) bool {
 	return (strings.HasPrefix(name, "fail-count-") || strings.HasPrefix(name, "last-failure-")) && t.failures[uuid+" "+name] > 0
 }

@@ -22,14 +22,14 @@ import (
 
 func newFencer(c *view.Cluster) *fencer {
 	f := &fencer{Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID)}
-	f.coordinator.Observe = f.observe
+	f.coordinator.Observe = f.describeTarget
 	return f
 }
 
 // adoptFencing takes over the previous DC's unfinished work: operations in progress, and fenced nodes
 // that the CIB does not yet show as down.
 func (f *fencer) adoptFencing() {
-	f.send(f.coordinator.Adopt(f.Now.Mono, f.Now.Wall, f.levels, f.Options.Duration("stonith-timeout"), f.runners()))
+	f.sendOutput(f.coordinator.Adopt(f.Now.Mono, f.Now.Wall, f.levelsFor, f.Options.Duration("stonith-timeout"), f.eligibleRunners()))
 	for _, n := range f.Peers.All() {
 		if f.isFenced(n) && f.HasHistory(n.UUID()) {
 			f.states.markDown(n, nil)
@@ -37,7 +37,7 @@ func (f *fencer) adoptFencing() {
 	}
 	for _, r := range f.Nodes.All() {
 		if r.IsFenced() && f.Remote(r.ID) != "" && (!r.Recorded() || f.HasHistory(r.ID)) {
-			f.states.remoteDown(r.ID, nil)
+			f.states.markRemoteDown(r.ID, nil)
 		}
 	}
 }
@@ -47,9 +47,9 @@ func (f *fencer) isFenced(n *peer.Node) bool {
 	return n != nil && f.Record(n).IsFenced()
 }
 
-// observe returns what is known about a fencing target, for use by the fencing
+// describeTarget returns what is known about a fencing target, for use by the fencing
 // coordinator.
-func (f *fencer) observe(target string) fencing.Target {
+func (f *fencer) describeTarget(target string) fencing.Target {
 	n := f.Peers.ByName(target)
 	if n == nil {
 		return fencing.Target{}
@@ -61,17 +61,17 @@ func (f *fencer) observe(target string) fencing.Target {
 	}
 }
 
-// Method levels lists the fence devices for a target; see [fencing.LevelsTo].
-func (f *fencer) levels(action, target string) [][]fencing.Device {
+// levelsFor lists the fence devices for a target; see [fencing.LevelsTo].
+func (f *fencer) levelsFor(action, target string) [][]fencing.Device {
 	if f.Root == nil {
 		return nil
 	}
 	return fencing.LevelsTo(action, f.Root, f.Devices(""), target)
 }
 
-// Method runners lists the nodes that may run fence devices, starting with this node.
+// eligibleRunners lists the nodes that may run fence devices, starting with this node.
 // The list includes nodes that have not joined yet, because they already obey this DC.
-func (f *fencer) runners() []fencing.Runner {
+func (f *fencer) eligibleRunners() []fencing.Runner {
 	var list []fencing.Runner
 	for _, n := range f.Peers.All() {
 		if f.Record(n).Is(nodes.Unconfirmed, nodes.CrashLooping) || !n.Online() || f.joins.phase(n.Member) == join.Nacked {
@@ -100,18 +100,18 @@ func (f *fencer) fireFencing(a *graph.Action) {
 	}
 	if n := f.Peers.ByName(target); action != "on" && n != nil && f.Record(n).Is(nodes.Unconfirmed) {
 		f.Log(step.Info, "the node has just been fenced; waiting for it to leave the ring", "target", target)
-		return // the outcome of the earlier fencing confirms this action
+		return // this action is confirmed when the earlier fencing is confirmed
 	}
 	if action == "on" && !f.MayUnfence() {
 		f.Log(step.Info, "postponing unfencing until this partition has quorum", "target", target)
-		f.transitions.skip(a)
+		f.transitions.skipAction(a)
 		return
 	}
 	if n := f.Peers.ByName(target); action == "on" && n != nil && f.joins.phase(n.Member) != join.Confirmed {
 		// Resources may still run on the node. They must stop before the node regains
 		// access to the disks.
 		f.Log(step.Info, "postponing unfencing until the node has joined", "target", target)
-		f.transitions.skip(a)
+		f.transitions.skipAction(a)
 		return
 	}
 	n := f.Peers.ByName(target)
@@ -120,18 +120,18 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		// No plan is computed while a node is joining, so this plan must have been
 		// computed before the node returned.
 		f.transitions.invalidate(target + " is joining")
-		f.transitions.skip(a)
+		f.transitions.skipAction(a)
 		return
 	}
 	if action != "on" && n != nil && f.states.dropFenceDevices(n) {
 		f.transitions.invalidate("the fence devices of " + target + " stopped with it")
-		f.transitions.skip(a)
+		f.transitions.skipAction(a)
 		return
 	}
 	if wait, failed := f.Fences.Pause(f.Now.Mono, action, target); wait > 0 {
 		f.Log(step.Warn, "delaying fencing after repeated failures", "target", target, "failed", failed, "wait", wait)
 		f.scheduleRetry(action, target)
-		f.transitions.skip(a)
+		f.transitions.skipAction(a)
 		return
 	}
 	f.Log(step.Warn, "Requesting fencing ("+action+") targeting node "+target, "action", a.ID)
@@ -159,7 +159,7 @@ func (f *fencer) scheduleRetry(action, target string) (wait time.Duration, again
 	if failed >= f.Options.Int("stonith-max-attempts") {
 		return 0, false
 	}
-	wait = max(wait, recheckFloor)
+	wait = max(wait, minRecheckDelay)
 	f.Emit(step.SetTimer{Name: timerRefence, At: f.Now.Mono + wait})
 	return wait, true
 }
@@ -183,7 +183,7 @@ func (f *fencer) dropUnfencings(target string) {
 	var kept []fencing.Request
 	for _, req := range f.unfencings {
 		if strings.EqualFold(req.Target, target) {
-			f.send(fencing.Refuse(req, "the node is being fenced", f.Now.Wall))
+			f.sendOutput(fencing.Refuse(req, "the node is being fenced", f.Now.Wall))
 		} else {
 			kept = append(kept, req)
 		}
@@ -204,12 +204,12 @@ func (f *fencer) startFencing(req fencing.Request) {
 		req.BootID = f.Record(n).Boot()
 	}
 	req.Hint = fencing.Hint(f.Root, req.Target)
-	f.send(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, f.levels(req.Action, req.Target), f.runners()))
+	f.sendOutput(f.coordinator.Start(f.Now.Mono, f.Now.Wall, req, f.levelsFor(req.Action, req.Target), f.eligibleRunners()))
 }
 
-// send turns the fencing coordinator's output into messages. It sends results first,
+// sendOutput turns the fencing coordinator's output into messages. It sends results first,
 // because a result can make it unnecessary to run a device.
-func (f *fencer) send(out fencing.Output) {
+func (f *fencer) sendOutput(out fencing.Output) {
 	for _, e := range out.Events {
 		we := wire.FenceEvent(e)
 		f.Send(&wire.Message{FenceEvent: &we})
@@ -231,8 +231,8 @@ func (f *fencer) send(out fencing.Output) {
 	}
 }
 
-// jitter returns a number below n that varies from node to node and from one device run to
-// the next.
+// jitter returns a pseudo-random number below n for a fencing delay. The number varies from node
+// to node and from one device run to the next.
 func (f *fencer) jitter(id string, n int64) int64 {
 	h := uint64(14695981039346656037)
 	for _, b := range []byte(f.Boot + id) {
@@ -261,12 +261,12 @@ func (f *fencer) onFenceRan(a fencing.Answer) {
 	if a.CutOff != "" {
 		f.noteCutOff(a.CutOff)
 	}
-	f.send(f.coordinator.Answered(f.Now.Mono, f.Now.Wall, a, f.runners()))
+	f.sendOutput(f.coordinator.Answered(f.Now.Mono, f.Now.Wall, a, f.eligibleRunners()))
 }
 
 // onFenced handles a finished fencing operation.
 func (f *fencer) onFenced(e fencing.Event) {
-	f.settleCutOff(e)
+	f.checkUnfencingNeeded(e)
 	if e.Abandoned {
 		if f.Remote(e.Target) != "" {
 			f.transitions.schedule("the fencing of a remote node was abandoned")
@@ -274,15 +274,17 @@ func (f *fencer) onFenced(e fencing.Event) {
 		return // the operation belonged to another DC
 	}
 	if e.Withdrawn() {
-		f.replanWithout(e)
+		f.onInconclusiveFencing(e)
 		return
 	}
 	if e.State == fencing.StateFailed {
 		f.transitions.confirmFencing(e, true)
 		if wait, again := f.scheduleRetry(e.Action, e.Target); e.Action == "on" {
-			f.Log(step.Error, "unfencing failed; resources that require it cannot start on the node", "target", e.Target, "will_retry", again)
+			f.Log(step.Error, "unfencing failed; resources that require it cannot start on the node",
+				"target", e.Target, "will_retry", again)
 		} else if again {
-			f.Log(step.Error, "fencing failed; the node's resources cannot be recovered until it is fenced", "target", e.Target, "retry_in", wait)
+			f.Log(step.Error, "fencing failed; the node's resources cannot be recovered until it is fenced",
+				"target", e.Target, "retry_in", wait)
 		} else {
 			f.Log(step.Error, "giving up on fencing until the cluster changes; fence the node by hand, or confirm that it is off",
 				"target", e.Target, "stonith_max_attempts", f.Options.Int("stonith-max-attempts"))
@@ -294,7 +296,7 @@ func (f *fencer) onFenced(e fencing.Event) {
 		f.transitions.noteUnfenced(e.Target)
 		f.states.clearCutOff(n)
 	} else if name := f.Remote(e.Target); n == nil && name != "" {
-		f.states.remoteDown(name, f.transitions.confirmFencingLater(e))
+		f.states.markRemoteDown(name, f.transitions.confirmFencingLater(e))
 		f.transitions.invalidate("remote node " + name + " was fenced")
 		return
 	}
@@ -303,7 +305,7 @@ func (f *fencer) onFenced(e fencing.Event) {
 		return
 	}
 	if e.Back || !f.Record(n).Is(nodes.Unconfirmed, nodes.Fenced, nodes.CutOff) {
-		f.replanWithout(e)
+		f.onInconclusiveFencing(e)
 		return
 	}
 	if f.Record(n).Is(nodes.Unconfirmed) {
@@ -317,10 +319,10 @@ func (f *fencer) onFenced(e fencing.Event) {
 	f.confirmDown(n, e)
 }
 
-// replanWithout handles an inconclusive fencing result: no device failed, but the target
+// onInconclusiveFencing handles an inconclusive fencing result: no device failed, but the target
 // is not known to be down. The actions that wait for the fencing stay blocked, and the
 // next plan is computed from the target's present state.
-func (f *fencer) replanWithout(e fencing.Event) {
+func (f *fencer) onInconclusiveFencing(e fencing.Event) {
 	f.transitions.invalidate("the fencing of " + e.Target + " no longer applies")
 	f.transitions.confirmFencing(e, true)
 	f.states.syncNodeStates()
@@ -352,10 +354,12 @@ func (f *fencer) isConnected(target string) bool {
 	return name != "" && document.Get(f.NodeState(name), "in_ccm") == "true" && len(f.Holders(name)) > 0
 }
 
-// tick handles the expired deadlines of the fencing coordinator.
-func (f *fencer) tick() { f.send(f.coordinator.Tick(f.Now.Mono, f.Now.Wall, f.runners())) }
+// onDeadline handles the expired deadlines of the fencing coordinator.
+func (f *fencer) onDeadline() {
+	f.sendOutput(f.coordinator.Tick(f.Now.Mono, f.Now.Wall, f.eligibleRunners()))
+}
 
-// runnerLost handles the loss of a node that may have been running a fence device.
-func (f *fencer) runnerLost(n *peer.Node) {
-	f.send(f.coordinator.Lost(f.Now.Mono, f.Now.Wall, n.Name, f.runners()))
+// onRunnerLost handles the loss of a node that may have been running a fence device.
+func (f *fencer) onRunnerLost(n *peer.Node) {
+	f.sendOutput(f.coordinator.Lost(f.Now.Mono, f.Now.Wall, n.Name, f.eligibleRunners()))
 }

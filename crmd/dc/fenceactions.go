@@ -29,7 +29,7 @@ func (t *transitions) firedFencing(target string) bool {
 // confirmFencing confirms the graph's fencing actions that were waiting for the given
 // result.
 func (t *transitions) confirmFencing(e fencing.Event, failed bool) {
-	for _, id := range t.fencingActions(e) {
+	for _, id := range t.waitingFenceActions(e) {
 		t.confirm(id, failed, false, failed)
 	}
 }
@@ -39,19 +39,19 @@ func (t *transitions) confirmFencing(e fencing.Event, failed bool) {
 // because a new plan may have renumbered them by the time it is called.
 func (t *transitions) confirmFencingLater(e fencing.Event) func(error) {
 	var keys []graph.Key
-	for _, id := range t.fencingActions(e) {
+	for _, id := range t.waitingFenceActions(e) {
 		keys = append(keys, t.run.flights[id].key)
 	}
 	return func(err error) {
 		for _, key := range keys {
-			t.confirmIn(key, err)
+			t.confirmByKey(key, err)
 		}
 	}
 }
 
-// fencingActions returns the IDs of the running actions that are waiting for the given
+// waitingFenceActions returns the IDs of the running actions that are waiting for the given
 // fencing result.
-func (t *transitions) fencingActions(e fencing.Event) []int {
+func (t *transitions) waitingFenceActions(e fencing.Event) []int {
 	if t.run == nil {
 		return nil
 	}
@@ -78,40 +78,45 @@ func (t *transitions) noteUnfenced(target string) {
 		if a := f.action; a.Attr("CRM_meta_stonith_action") == "on" && strings.EqualFold(a.OnNode, target) {
 			t.writer.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-all", Value: a.Attr("CRM_meta_digests_all")}, nil)
 			t.writer.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#digests-secure", Value: a.Attr("CRM_meta_digests_secure")}, nil)
-			t.writer.setAttr(cib.AttrUpdate{Node: a.OnNode, Name: "#node-unfenced", Value: strconv.FormatInt(t.Now.Wall.Unix(), 10)}, nil)
+			t.writer.setAttr(cib.AttrUpdate{
+				Node:  a.OnNode,
+				Name:  "#node-unfenced",
+				Value: strconv.FormatInt(t.Now.Wall.Unix(), 10),
+			}, nil)
 		}
 	}
 }
 
-// awaitsFencing reports whether an action has to wait for a fencing in progress. This
+// mustAwaitFencing reports whether an action has to wait for a fencing in progress. This
 // applies to starting a resource on the fencing target, and to connecting a target that is
 // a remote node. The scheduler does not order these actions after the fencing.
 //
 // Without the wait, the machine could reboot and start a resource before a slow device
 // answers. The answer would then erase the node's history, and the resource would start on
 // a second node.
-func (t *transitions) awaitsFencing(r *run, a *graph.Action) bool {
+func (t *transitions) mustAwaitFencing(r *run, a *graph.Action) bool {
 	if a.Operation == "migrate_to" {
-		return t.fencer.takesDown(a.Attr("CRM_meta_migrate_target"))
+		return t.fencer.mayTakeDown(a.Attr("CRM_meta_migrate_target"))
 	}
 	if a.Operation != "start" && a.Operation != "promote" && a.Operation != "migrate_from" {
 		return false
 	}
-	if t.fencer.takesDown(a.OnNode) {
+	if t.fencer.mayTakeDown(a.OnNode) {
 		return true
 	}
 	if !a.OfConnection() {
 		return false
 	}
 	name := a.Primitive.ID
-	if t.fencer.takesDown(name) {
+	if t.fencer.mayTakeDown(name) {
 		return true
 	}
 	if _, failed := t.Fences.Pause(t.Now.Mono, "off", name); failed > 0 {
 		return false // fencing has failed, but the machine may become reachable again by itself
 	}
 	for id, f := range r.actions {
-		if f.Kind == graph.CrmEvent && f.Operation == "stonith" && f.OnNode == name && len(f.Downed) > 0 && r.ledger.State(id) < replan.Done {
+		if f.Kind == graph.CrmEvent && f.Operation == "stonith" && f.OnNode == name && len(f.Downed) > 0 &&
+			r.ledger.State(id) < replan.Done {
 			return true
 		}
 	}

@@ -22,9 +22,9 @@ type fencer struct {
 	transitions fenceTransitions
 	writer      fenceWriter
 
-	coordinator *fencing.Coordinator
-	unfencings  []fencing.Request // requests that wait for the metadata of fence agents
-	halfFenced  []string          // targets that a device has cut off in an operation still in progress
+	coordinator   *fencing.Coordinator
+	unfencings    []fencing.Request // requests that wait for the metadata of fence agents
+	cutOffTargets []string          // nodes that an unfinished fencing has already cut off from storage
 }
 
 // fenceJoins is what a [fencer] needs from the join protocol.
@@ -38,7 +38,7 @@ type fenceStates interface {
 	markDown(n *peer.Node, then func(error))
 	clearCutOff(n *peer.Node)
 	dropFenceDevices(n *peer.Node) bool
-	remoteDown(name string, then func(error))
+	markRemoteDown(name string, then func(error))
 	syncNodeStates()
 }
 
@@ -51,7 +51,7 @@ type fenceTransitions interface {
 	invalidate(why string)
 	noteUnfenced(target string)
 	schedule(why string)
-	skip(a *graph.Action)
+	skipAction(a *graph.Action)
 }
 
 // fenceWriter is what a [fencer] needs from the CIB writer.
@@ -59,18 +59,18 @@ type fenceWriter interface {
 	setAttr(up cib.AttrUpdate, then func(cib.Version, error))
 }
 
-// takesDown reports whether a fencing in progress may take a target down and erase its
+// mayTakeDown reports whether a fencing in progress may take a target down and erase its
 // history. For a cluster node, this matters only if the node has rebooted since the
 // fencing began; see [nodes.Record.ConfirmLate].
-func (f *fencer) takesDown(target string) bool {
+func (f *fencer) mayTakeDown(target string) bool {
 	if f.Peers.ByName(target) != nil {
 		return f.coordinator.Endangers(target)
 	}
 	return f.coordinator.TakesDown(target)
 }
 
-// armFenceTimer sets the timer for the coordinator's next deadline.
-func (f *fencer) armFenceTimer() {
+// setFenceTimer sets the timer for the coordinator's next deadline.
+func (f *fencer) setFenceTimer() {
 	if at, ok := f.coordinator.Deadline(); ok {
 		f.Emit(step.SetTimer{Name: timerFence, At: at})
 	}

@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// fire executes one action of the graph.
-func (t *transitions) fire(r *run, a *graph.Action) {
-	if t.awaitsFencing(r, a) {
+// executeAction executes one action of the graph.
+func (t *transitions) executeAction(r *run, a *graph.Action) {
+	if t.mustAwaitFencing(r, a) {
 		t.Log(step.Info, "an action waits for the fencing of its node", "key", a.OperationKey, "node", a.OnNode)
 		t.confirm(a.ID, true, false, true)
 		return
@@ -26,7 +26,7 @@ func (t *transitions) fire(r *run, a *graph.Action) {
 	targetRC, _ := strconv.Atoi(a.Attr("CRM_meta_op_target_rc"))
 	id := graph.Key{ActionID: a.ID, TransitionID: r.id, TargetRC: targetRC, UUID: t.uuid}
 	key := id.String()
-	r.flights[a.ID] = &flight{action: a, key: id, began: t.Now.Mono}
+	r.flights[a.ID] = &runningAction{action: a, key: id, began: t.Now.Mono}
 	r.ledger.Fired(a.ID, id, t.Root)
 	t.expectRemoval(a, key)
 	t.Emit(step.Note{What: "action", Label: a.Operation})
@@ -43,14 +43,17 @@ func (t *transitions) fire(r *run, a *graph.Action) {
 	case "clear_failcount":
 		t.fireClearFailcount(a)
 	case "lrm_delete":
-		if n := nodeOf(t.Cluster, a); a.Primitive != nil && (n == nil || !n.Online() || a.RouterNode != "" && len(t.Holders(a.OnNode)) == 0) {
+		if n := nodeOf(t.Cluster, a); a.Primitive != nil &&
+			(n == nil || !n.Online() || a.RouterNode != "" && len(t.Holders(a.OnNode)) == 0) {
 			// A shutdown lock has expired, and its node is still away.
-			t.writer.deleteStatus(a.OnNodeUUID, view.HistoryPath(a.OnNodeUUID, a.Primitive.ID), func(err error) { t.confirmIn(id, err) })
+			t.writer.deleteStatus(a.OnNodeUUID, view.HistoryPath(a.OnNodeUUID, a.Primitive.ID),
+				func(err error) { t.confirmByKey(id, err) })
 			return
 		}
 		t.invoke(a, key)
 	default:
-		t.Log(step.Info, "confirming a cluster event of the transition that requires no action", "operation", a.Operation, "node", a.OnNode)
+		t.Log(step.Info, "confirming a cluster event of the transition that requires no action",
+			"operation", a.Operation, "node", a.OnNode)
 		t.confirm(a.ID, false, false, false)
 	}
 }
@@ -58,10 +61,10 @@ func (t *transitions) fire(r *run, a *graph.Action) {
 func (t *transitions) invoke(a *graph.Action, key string) {
 	n := nodeOf(t.Cluster, a)
 	if n == nil || !n.Online() {
-		t.notRun(a, "the node has no controller")
+		t.abandonAction(a, "the node has no controller")
 		return
 	}
-	t.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: t.certifier.certified(*a)}})
+	t.Send(&wire.Message{Invoke: &wire.Invoke{To: n.ID, Key: key, Action: t.certifier.withCertificate(*a)}})
 }
 
 // fireShutdown tells a node to leave after its resources have stopped. The action is confirmed when
@@ -108,15 +111,16 @@ func (t *transitions) fireClearFailcount(a *graph.Action) {
 	}
 }
 
-// timedOut handles an action that has no result in time. The transition engine has already failed the
-// action and aborted the graph. The timeout is also written to the CIB, so that the scheduler sees it.
-func (t *transitions) timedOut(r *run, a *graph.Action) {
+// onActionTimeout handles an action that has no result in time. The transition engine has
+// already failed the action and aborted the graph. The timeout is also written to the CIB, so
+// that the scheduler sees it.
+func (t *transitions) onActionTimeout(r *run, a *graph.Action) {
 	f := r.flights[a.ID]
 	if f != nil && t.mayBeQueued(r, f) {
 		// The transition engine has stopped waiting for the action, so the next transition
 		// has to wait for the result.
 		t.Log(step.Info, "still waiting for an action that was queued", "key", a.OperationKey, "node", a.OnNode)
-		f.extended, r.lost = t.Now.Mono, true
+		f.timerResetAt, r.lost = t.Now.Mono, true
 		t.schedule(a.OperationKey + " was queued")
 		return
 	}
@@ -178,12 +182,12 @@ func (t *transitions) onAck(a *wire.Ack) {
 	v, _ := parseVersion(a.Version)
 	t.writer.requireVersion(v)
 	t.endRemoval(a.Key, v)
-	r, id := t.find(key)
+	r, id := t.findAction(key)
 	if r == nil || r.flights[id] == nil {
 		return
 	}
 	if !a.OK {
-		t.notRun(r.actions[id], a.Why)
+		t.abandonAction(r.actions[id], a.Why)
 		return
 	}
 	t.confirm(id, false, false, false)

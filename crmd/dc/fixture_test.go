@@ -21,7 +21,7 @@ func controllerWith(t *testing.T, states string) *Controller {
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "00000000-0000-4000-8000-000000000001" }))
 	v.Now.Mono = time.Second
 	v.Root = cibWith(t, states)
-	return assemble(v)
+	return newController(v)
 }
 
 func cibWith(t *testing.T, states string) *etree.Element {

@@ -25,7 +25,7 @@ type run struct {
 	ledger  *replan.Ledger
 	actions map[int]*graph.Action
 	prio    map[int]int
-	flights map[int]*flight
+	flights map[int]*runningAction
 	results map[int]event
 	inputs  map[int][]graph.Input // the inputs of each pseudo event
 	guests  []*graph.Action       // pseudo events that fence a guest node and are not complete yet
@@ -34,15 +34,15 @@ type run struct {
 	lost    bool // the transition engine is gone, so no more actions are fired
 }
 
-// A flight is an action that has been started and has no result yet.
-type flight struct {
+// A runningAction is an action that has been started and has no result yet.
+type runningAction struct {
 	action *graph.Action
 	key    graph.Key
 	began  time.Duration
-	// The "extended" field is the time when the transition engine last restarted the
-	// action's timer, or 0.
-	extended time.Duration
-	// Field inherited is set if the operation was already running and this DC did not
+	// timerResetAt is the time when the transition engine last restarted the action's
+	// timer, or 0.
+	timerResetAt time.Duration
+	// inherited is set if the operation was already running and this DC did not
 	// start it.
 	inherited bool
 }
@@ -50,11 +50,13 @@ type flight struct {
 // queueSlack is the time that an executor gets to kill an agent and to report the result.
 const queueSlack = 10 * time.Second
 
-func (f *flight) timeout() time.Duration { return history.Millis(f.action.Attr("CRM_meta_timeout")) }
+func (f *runningAction) timeout() time.Duration {
+	return history.Millis(f.action.Attr("CRM_meta_timeout"))
+}
 
-// Method find looks up an action of the current run by its transition key. It also
+// findAction looks up an action of the current run by its transition key. It also
 // finds actions that an earlier run started.
-func (t *transitions) find(key graph.Key) (r *run, id int) {
+func (t *transitions) findAction(key graph.Key) (r *run, id int) {
 	if r = t.run; r == nil || key.UUID != t.uuid {
 		return nil, 0
 	}
@@ -83,16 +85,16 @@ func (t *transitions) confirm(id int, failed, canFail, quiet bool) {
 	}
 }
 
-// confirmIn confirms the action with the given transition key. The action's ID may have changed since
-// it was fired.
-func (t *transitions) confirmIn(key graph.Key, err error) {
-	if r, id := t.find(key); r != nil {
+// confirmByKey confirms the action with the given transition key. The action's ID may have
+// changed since it was fired.
+func (t *transitions) confirmByKey(key graph.Key, err error) {
+	if r, id := t.findAction(key); r != nil {
 		t.confirm(id, err != nil, false, err != nil)
 	}
 }
 
 // noteCompletion notes the end of an action that was in flight.
-func (t *transitions) noteCompletion(f *flight, failed bool) {
+func (t *transitions) noteCompletion(f *runningAction, failed bool) {
 	switch {
 	case f.action.Kind == graph.RscOp:
 		t.noteProgress(f.action.OnNode)
@@ -114,13 +116,13 @@ func (t *transitions) noteProgress(node string) {
 // a new plan may have given the action's ID to another action by the time they run.
 func (t *transitions) confirmLater(a *graph.Action) func(error) {
 	key := t.run.flights[a.ID].key
-	return func(err error) { t.confirmIn(key, err) }
+	return func(err error) { t.confirmByKey(key, err) }
 }
 
-// notRun ends an action that was refused, was canceled or could not be sent. Dependent
+// abandonAction ends an action that was refused, was canceled or could not be sent. Dependent
 // actions are skipped, the resource does not count as failed, and the next attempt is
 // subject to backoff.
-func (t *transitions) notRun(a *graph.Action, why string) {
+func (t *transitions) abandonAction(a *graph.Action, why string) {
 	t.Log(step.Warn, "action did not run", "key", a.OperationKey, "node", a.OnNode, "why", why)
 	t.abortWithBackoff(a.OperationKey+" "+a.OnNode, a.OperationKey+" did not run")
 	t.confirm(a.ID, true, false, true)
@@ -137,5 +139,5 @@ func nodeOf(v *view.Cluster, a *graph.Action) *peer.Node {
 	return v.Peers.ByName(a.OnNode)
 }
 
-// skip ends an action that did not run, so that nothing that depends on it runs either.
-func (t *transitions) skip(a *graph.Action) { t.confirm(a.ID, true, false, true) }
+// skipAction ends an action that did not run, so that nothing that depends on it runs either.
+func (t *transitions) skipAction(a *graph.Action) { t.confirm(a.ID, true, false, true) }

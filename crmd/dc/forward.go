@@ -99,7 +99,7 @@ func (d *Controller) Step(s transition.Step) {
 // TransitionLost handles a transition engine that has exited or has refused a graph. The next
 // transition takes over the actions in flight.
 func (d *Controller) TransitionLost(err error) {
-	d.transitions.transitionLost(err)
+	d.transitions.onEngineLost(err)
 }
 
 // WriteDone handles the answer to a [step.Write] or [step.Attr]. Call it for the local node's writes

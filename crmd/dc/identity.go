@@ -36,7 +36,12 @@ func (s *nodeStates) writeIdentity() {
 	}
 	e := document.New("crm_config")
 	e.AddChild(set)
-	s.writer.write("cluster properties", cib.Request{Op: cib.OpModify, Section: "crm_config", CanCreate: true, Data: document.Compact(e)})
+	s.writer.write("cluster properties", cib.Request{
+		Op:        cib.OpModify,
+		Section:   "crm_config",
+		CanCreate: true,
+		Data:      document.Compact(e),
+	})
 }
 
 // property returns the value of a cluster property in the CIB, without applying defaults.

@@ -23,10 +23,10 @@ import (
 // began them on its own. The DC "inherits" such operations: it starts no action on a
 // related resource until they have ended.
 
-// Method inherit finds the pending operations that the DC is not yet waiting for, and
-// adds them to r. The next plan takes them over from r. If r is nil and such operations
-// exist, the method creates a new [run].
-func (t *transitions) inherit(r *run) *run {
+// adoptPendingOps adds to the run r the pending operations that the DC is not yet waiting for, so
+// that the next plan accounts for them. If r is nil and such operations exist, it creates a new
+// [run].
+func (t *transitions) adoptPendingOps(r *run) *run {
 	awaited := map[string]bool{}
 	if r != nil {
 		for _, f := range r.flights {
@@ -48,10 +48,10 @@ func (t *transitions) inherit(r *run) *run {
 				continue
 			}
 			if r == nil {
-				r = &run{ledger: replan.NewLedger(&graph.Graph{}), flights: map[int]*flight{}}
+				r = &run{ledger: replan.NewLedger(&graph.Graph{}), flights: map[int]*runningAction{}}
 			}
 			t.Log(step.Info, "waiting for an operation that is already running", "key", a.OperationKey, "node", a.OnNode)
-			r.flights[r.ledger.Inherit(a)] = &flight{action: a, key: key, began: t.Now.Mono, inherited: true}
+			r.flights[r.ledger.Inherit(a)] = &runningAction{action: a, key: key, began: t.Now.Mono, inherited: true}
 		}
 	}
 	t.overdue = overdue
@@ -103,8 +103,8 @@ func (t *transitions) actionOf(state, resource, record *etree.Element) *graph.Ac
 	return a
 }
 
-// settleInherited stops waiting for the inherited operations that are no longer pending.
-func (t *transitions) settleInherited() {
+// finishInheritedOps stops waiting for the inherited operations that are no longer pending.
+func (t *transitions) finishInheritedOps() {
 	r := t.run
 	if r == nil {
 		return
@@ -122,7 +122,7 @@ func (t *transitions) settleInherited() {
 	}
 }
 
-func (t *transitions) stillPending(f *flight) bool {
+func (t *transitions) stillPending(f *runningAction) bool {
 	records := t.HistoryOf(f.action.OnNodeUUID, f.action.Primitive.ID)
 	return slices.ContainsFunc(slices.Collect(document.Children(records, "lrm_rsc_op")), func(record *etree.Element) bool {
 		key, _ := graph.ParseKey(document.Get(record, "transition-key"))
@@ -137,11 +137,11 @@ func (t *transitions) stillPending(f *flight) bool {
 // A busy executor finishes at least one operation within the longest timeout of its
 // operations. An action is therefore late only if the executor has been silent for longer
 // than that. The wait is bounded, because the executor's queues are first in, first out.
-func (t *transitions) mayBeQueued(r *run, f *flight) bool {
+func (t *transitions) mayBeQueued(r *run, f *runningAction) bool {
 	if n := nodeOf(t.Cluster, f.action); f.action.Kind != graph.RscOp || n == nil || !n.Online() {
 		return false
 	}
-	var others []*flight
+	var others []*runningAction
 	for o := range maps.Values(r.flights) {
 		if o.action.Kind == graph.RscOp && o.action.OnNode == f.action.OnNode {
 			others = append(others, o)

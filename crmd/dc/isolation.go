@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/crmd/view"
 )
 
-// isolationLeft returns how much longer the DC waits for isolated nodes to stop their own resources. A
-// DC without quorum does not wait, because its own partition must stop. If fencing is enabled, the DC
-// waits for the fencing instead.
-func isolationLeft(v *view.Cluster) time.Duration {
+// isolationWaitLeft returns how much longer the DC waits for isolated nodes to stop their own
+// resources. A DC without quorum does not wait, because its own partition must stop. If fencing
+// is enabled, the DC waits for the fencing instead.
+func isolationWaitLeft(v *view.Cluster) time.Duration {
 	if v.Options.Bool("stonith-enabled") || (!v.Quorum.Quorate && v.Options.Text("no-quorum-policy") != "ignore") {
 		return 0
 	}
@@ -41,7 +41,7 @@ func stopTime(v *view.Cluster, n *peer.Node, state *etree.Element) time.Duration
 			wait += estimateStops(v.NodeState(document.ID(r)))
 		}
 	}
-	least := oldIsolation
+	least := legacyIsolationWait
 	if n != nil && n.Sheds {
 		least = v.Cfg.Isolation
 	}
@@ -68,9 +68,9 @@ func estimateStops(state *etree.Element) time.Duration {
 }
 
 const (
-	// oldIsolation is the minimum wait for an isolated node that runs the first release.
+	// legacyIsolationWait is the minimum wait for an isolated node that runs the first release.
 	// Such a node elects its own DC and runs the scheduler before it stops anything.
-	oldIsolation = 500 * time.Millisecond
+	legacyIsolationWait = 500 * time.Millisecond
 	// stopOverhead allows for recording a stop and starting its agent.
 	stopOverhead = 40 * time.Millisecond
 )

@@ -47,7 +47,7 @@ func TestIsolatedNodeGetsEnoughTimeToStopItsResources(t *testing.T) {
 				want = tc.sheds
 			}
 			v.Peers.Get(2).Sheds = sheds
-			if got := isolationLeft(v); got != want {
+			if got := isolationWaitLeft(v); got != want {
 				t.Errorf("the DC waits %v, want %v, after a node (sheds %v) ran\n%s", got, want, sheds, tc.ops)
 			}
 		}

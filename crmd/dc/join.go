@@ -26,7 +26,7 @@ import (
 
 // Timing of the join protocol.
 const (
-	offerEvery = time.Second // the interval between retries
+	joinRetryInterval = time.Second // the interval between retries
 )
 
 // offerNewcomers invites the members that have not joined.
@@ -36,7 +36,7 @@ func (j *joins) offerNewcomers() {
 	}
 	var to []messaging.MemberID
 	for _, m := range j.Members {
-		if j.round.Phase(m) == join.None && !j.crashLoops(m) {
+		if j.round.Phase(m) == join.None && !j.isCrashLooping(m) {
 			to = append(to, m)
 		}
 	}
@@ -53,12 +53,12 @@ func (j *joins) offerNewcomers() {
 	j.TellFencings()
 	j.onOffer()
 	j.Emit(step.SetTimer{Name: timerJoin, At: j.Now.Mono + j.Options.Duration("join-integration-timeout")})
-	j.Emit(step.SetTimer{Name: timerOffer, At: j.Now.Mono + offerEvery})
+	j.Emit(step.SetTimer{Name: timerOffer, At: j.Now.Mono + joinRetryInterval})
 	j.states.syncNodeStates()
 }
 
-// offerAgain repeats the messages that joining members have not answered.
-func (j *joins) offerAgain() {
+// retryJoins repeats the messages that joining members have not answered.
+func (j *joins) retryJoins() {
 	left := false
 	for _, m := range j.Members {
 		if p := j.round.Phase(m); p == join.Welcomed || p == join.Finalized {
@@ -67,7 +67,7 @@ func (j *joins) offerAgain() {
 		}
 	}
 	if left {
-		j.Emit(step.SetTimer{Name: timerOffer, At: j.Now.Mono + offerEvery})
+		j.Emit(step.SetTimer{Name: timerOffer, At: j.Now.Mono + joinRetryInterval})
 	}
 }
 
@@ -104,7 +104,7 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 	j.speaks[from] = r.Speaks
 	j.states.cancelExpiry(n, r.Boot)
 	ack := &wire.JoinAck{JoinID: r.JoinID, To: from, OK: true}
-	why := incompatible(r.FeatureSet)
+	why := whyIncompatible(r.FeatureSet)
 	if refusal := r.Refusal(n.Name); why == "" && refusal != "" {
 		why = n.Name + " " + refusal
 	}
@@ -121,12 +121,12 @@ func (j *joins) onJoinRequest(from messaging.MemberID, n *peer.Node, r *wire.Joi
 	if len(j.pendingJoins(join.Welcomed)) == 0 {
 		j.Emit(step.SetTimer{Name: timerJoin, At: j.Now.Mono + j.Options.Duration("join-finalization-timeout")})
 	}
-	j.advance()
+	j.advanceState()
 }
 
-// Function incompatible returns why a member with the given feature set cannot join,
+// whyIncompatible returns why a member with the given feature set cannot join,
 // or "" if the member can join. The major version must match.
-func incompatible(featureSet string) string {
+func whyIncompatible(featureSet string) string {
 	if major, _, _ := strings.Cut(featureSet, "."); major != "3" {
 		return "feature set " + featureSet + " is not compatible with major version 3"
 	}
@@ -172,14 +172,14 @@ func (j *joins) onJoinConfirm(from messaging.MemberID, n *peer.Node, msg *wire.J
 // register makes the CIB writes that must succeed before a node is admitted.
 func (j *joins) register(n *peer.Node, leaves bool, then func(error)) {
 	b := &batch{then: then}
-	all := b.one()
+	all := b.add()
 	j.addNode(n, b)
 	if j.Record(n).Attributes.Stale {
-		gone := b.one()
+		gone := b.add()
 		j.states.eraseAttributes(n, func(err error) { gone(cib.Version{}, err) })
 	} else if !leaves && j.Seen.Attr(n.UUID(), "shutdown") != "" {
 		// The shutdown request is left over from the node's previous controller.
-		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Delete: true}, b.one())
+		j.writer.setAttr(cib.AttrUpdate{Node: n.Name, Name: "shutdown", Delete: true}, b.add())
 	}
 	all(cib.Version{}, nil)
 }
@@ -194,7 +194,7 @@ func (j *joins) admit(from messaging.MemberID, n *peer.Node, msg *wire.JoinConfi
 	j.syncFeatureSet(from, n)
 	j.states.syncNodeStates()
 	j.transitions.invalidate("node " + n.Name + " joined")
-	j.advance()
+	j.advanceState()
 }
 
 // hasHistory reports whether the CIB holds the operation history that a node has reported.
@@ -213,8 +213,8 @@ func (j *joins) hasHistory(n *peer.Node, said []byte) bool {
 	return was != nil && history.Same(was, lrm)
 }
 
-// advance moves the state machine forward when all members have completed a phase of the join.
-func (j *joins) advance() {
+// advanceState moves the state machine forward when all members have completed a phase of the join.
+func (j *joins) advanceState() {
 	if j.State == fsa.Integration && len(j.pendingJoins(join.Welcomed)) == 0 {
 		j.Input(fsa.InIntegrated, "all members have answered the offer")
 	}
@@ -224,12 +224,12 @@ func (j *joins) advance() {
 	}
 }
 
-// joinTimedOut stops waiting for the members that have not answered.
-func (j *joins) joinTimedOut() {
+// onJoinTimeout stops waiting for the members that have not answered.
+func (j *joins) onJoinTimeout() {
 	for _, m := range j.pendingJoins(join.Welcomed, join.Integrated, join.Finalized) {
 		name := ""
 		if n := j.Peers.ByMember(m); n != nil {
-			if j.admitByReport(m, n) {
+			if j.admitWithReportedHistory(m, n) {
 				continue
 			}
 			name = n.Name
@@ -239,13 +239,14 @@ func (j *joins) joinTimedOut() {
 		j.waived[m] = true
 	}
 	j.states.syncNodeStates()
-	j.advance()
+	j.advanceState()
 }
 
-// admitByReport admits a member that has reported its history but has not written the
-// history to the CIB in time. If the member runs no resources, the DC can safely go on
-// without the member, so admitByReport does nothing and returns false.
-func (j *joins) admitByReport(m messaging.MemberID, n *peer.Node) bool {
+// admitWithReportedHistory admits a member that has reported its operation history but has not
+// written it to the CIB in time. The DC writes the history on the member's behalf. If the member
+// runs no resources, the DC can safely go on without the member, so admitWithReportedHistory
+// does nothing and returns false.
+func (j *joins) admitWithReportedHistory(m messaging.MemberID, n *peer.Node) bool {
 	report := j.takeReport(m)
 	if report == nil || j.round.Phase(m) != join.Finalized || !showsActivity(report) {
 		return false
@@ -258,9 +259,9 @@ func (j *joins) admitByReport(m messaging.MemberID, n *peer.Node) bool {
 	return true
 }
 
-// rejoin makes all members join again after the CIB was replaced, because the new CIB may hold an
-// outdated history for them.
-func (j *joins) rejoin() {
+// rejoinAll makes all members join again after the CIB was replaced, because the new CIB may
+// hold an outdated history for them.
+func (j *joins) rejoinAll() {
 	for _, m := range j.round.In(join.Confirmed) {
 		j.round.Remove(m)
 	}

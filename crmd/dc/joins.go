@@ -72,9 +72,9 @@ func newJoins(c *view.Cluster, onOffer func()) *joins {
 	}
 }
 
-// crashLoops reports whether a member's node is in a crash loop, which means that its
+// isCrashLooping reports whether a member's node is in a crash loop, which means that its
 // controller keeps dying.
-func (j *joins) crashLoops(m messaging.MemberID) bool {
+func (j *joins) isCrashLooping(m messaging.MemberID) bool {
 	n := j.Peers.ByMember(m)
 	return n != nil && j.Record(n).Is(nodes.CrashLooping)
 }
@@ -82,7 +82,7 @@ func (j *joins) crashLoops(m messaging.MemberID) bool {
 // electionSettled reports whether the election is decided, or waits only for controllers that keep dying. Such a
 // controller has just started, so its vote cannot unseat this DC.
 func (j *joins) electionSettled() bool {
-	awaited := func(m messaging.MemberID) bool { return !j.crashLoops(m) }
+	awaited := func(m messaging.MemberID) bool { return !j.isCrashLooping(m) }
 	return j.Election.Decided() || !slices.ContainsFunc(j.Election.Missing(), awaited)
 }
 
@@ -105,7 +105,7 @@ func (j *joins) pendingJoins(phases ...join.Phase) []messaging.MemberID {
 // allOffered reports whether each member was invited to join.
 func (j *joins) allOffered() bool {
 	for _, m := range j.Members {
-		if j.phase(m) == join.None && !j.crashLoops(m) {
+		if j.phase(m) == join.None && !j.isCrashLooping(m) {
 			return false
 		}
 	}

@@ -40,22 +40,22 @@ type migration struct {
 	listed   bool   // the source's unprobedAttr has the migration
 }
 
-// migrationInterrupted records that a node was lost while it ran a migrate_to. The CIB may hold no
-// pending record of that operation.
-func (s *nodeStates) migrationInterrupted(resource, source, target string) {
+// noteInterruptedMigration records that a node was lost while it ran a migrate_to. The CIB may
+// hold no pending record of that operation.
+func (s *nodeStates) noteInterruptedMigration(resource, source, target string) {
 	m := migration{resource: resource, source: source, target: target}
 	if !slices.Contains(s.migrations, m) {
 		s.migrations = append(s.migrations, m)
 	}
 }
 
-// migrationSourceFenced handles the migrations away from a fenced node. Call it before
+// onMigrationSourceFenced handles the migrations away from a fenced node. Call it before
 // erasing the node's history. A new DC then always finds one of three traces of the
 // migration: the operation record, [unprobedAttr], or a target that needs a probe.
-func (s *nodeStates) migrationSourceFenced(uuid string) {
+func (s *nodeStates) onMigrationSourceFenced(uuid string) {
 	for rsc := range document.All(s.NodeState(uuid), "lrm_resource") {
 		if last := history.Last(rsc); document.Get(last, "operation") == "migrate_to" {
-			s.migrationInterrupted(document.ID(rsc), uuid, document.Get(last, "migrate_target"))
+			s.noteInterruptedMigration(document.ID(rsc), uuid, document.Get(last, "migrate_target"))
 		}
 	}
 	for i := range s.migrations {
@@ -97,7 +97,7 @@ func (s *nodeStates) findErasedMigrations() {
 		for state := range document.Children(document.Section(s.Root, "status"), "node_state") {
 			s.readUnprobed(state)
 			for rsc := range document.All(state, "lrm_resource") {
-				s.noteMigration(document.ID(state), document.ID(rsc), migrateTo(rsc))
+				s.noteMigration(document.ID(state), document.ID(rsc), migrateToRecord(rsc))
 			}
 		}
 	}
@@ -109,32 +109,32 @@ func (s *nodeStates) findErasedMigrations() {
 		switch {
 		case joining, document.Get(history.Last(records), "operation") == "migrate_to":
 			unfinished = append(unfinished, m)
-		case migrateTo(records) == nil:
+		case migrateToRecord(records) == nil:
 			m.fenced = true
 			s.migrations = append(s.migrations, m)
-		case !s.targetKnows(m, migrateTo(records)):
-			unfinished = append(unfinished, m) // a stop on the source says nothing about the target
+		case !s.targetHistorySuffices(m, migrateToRecord(records)):
+			unfinished = append(unfinished, m) // the resource may run on the target even though it was stopped on the source
 		}
 	}
 	s.unfinished = unfinished
 }
 
-// migrateTo returns the migrate_to record of an <lrm_resource> element, or nil.
-func migrateTo(records *etree.Element) *etree.Element {
+// migrateToRecord returns the migrate_to record of an <lrm_resource> element, or nil.
+func migrateToRecord(records *etree.Element) *etree.Element {
 	return document.ChildWith(records, "lrm_rsc_op", "operation", "migrate_to")
 }
 
-// targetKnows reports whether the target's own history is enough to handle a migration
-// safely. That is so if the history is empty, shows the resource as running, or is newer
-// than the migration.
-func (s *nodeStates) targetKnows(m migration, record *etree.Element) bool {
+// targetHistorySuffices reports whether the scheduler can handle a migration safely from the
+// target's history alone. That is so if the history is empty, shows the resource as running, or
+// is newer than the migration.
+func (s *nodeStates) targetHistorySuffices(m migration, record *etree.Element) bool {
 	uuid := cmp.Or(s.Remote(m.target), attrs.NodeID(s.Root, m.target))
 	last := history.Last(s.HistoryOf(uuid, m.resource))
 	return last == nil || history.Runs(last) || status.NewerOp(last, record) > 0
 }
 
-// reprobeTargets makes the scheduler probe the target of each migration again once the
-// source has been fenced.
+// reprobeTargets makes the scheduler probe the target of each interrupted migration after the
+// migration's source has been fenced.
 func (s *nodeStates) reprobeTargets() {
 	s.findErasedMigrations()
 	var waiting []migration
@@ -160,7 +160,7 @@ func (s *nodeStates) reprobeTargets() {
 	}
 }
 
-// readUnprobed takes over the migrations that a DC has listed in a node's state.
+// readUnprobed loads the interrupted migrations that a DC has listed in a node's [unprobedAttr].
 func (s *nodeStates) readUnprobed(state *etree.Element) {
 	for entry := range strings.FieldsSeq(document.Get(state, unprobedAttr)) {
 		resource, target, _ := strings.Cut(entry, "=")
@@ -171,7 +171,7 @@ func (s *nodeStates) readUnprobed(state *etree.Element) {
 	}
 }
 
-// writeUnprobed updates [unprobedAttr] in the state of a source.
+// writeUnprobed updates [unprobedAttr] in the node_state of a migration's source node.
 func (s *nodeStates) writeUnprobed(source string) {
 	if s.NodeState(source) == nil {
 		return

@@ -24,7 +24,7 @@ func TestNextDCProbesMigrationTargetAfterSourceFencing(t *testing.T) {
 
 	// The source is fenced while the target has not joined, so the probe has to wait.
 	first := controllerWith(t, target+source)
-	first.states.remoteDown("3", nil)
+	first.states.markRemoteDown("3", nil)
 	before, _, erased := strings.Cut(writesOf(first.Take()), view.StatePath("3", "lrm"))
 	if !erased || !strings.Contains(before, note) {
 		t.Fatalf("the migration is not noted before the source's history is erased:\n%s", before)

@@ -23,30 +23,35 @@ func (j *joins) addNode(n *peer.Node, b *batch) {
 	j.states.cancelRemoval(n.Name)
 	nodes := document.Section(j.Root, "nodes")
 	own := document.ChildWith(nodes, "node", "id", n.UUID())
-	for _, former := range namesakes(nodes, "node", n) {
+	for _, former := range entriesWithSameName(nodes, "node", n) {
 		xpath := fmt.Sprintf("//nodes/node[@id='%s']", xpathSafe(document.ID(former)))
 		if own != nil {
-			j.writer.writeThen("removal of the former "+n.Name, cib.Request{Op: cib.OpDelete, XPath: xpath}, b.one())
+			j.writer.writeThen("removal of the former "+n.Name, cib.Request{Op: cib.OpDelete, XPath: xpath}, b.add())
 			continue
 		}
 		j.Log(step.Warn, "the ID of a node has changed", "node", n.Name, "was", document.ID(former), "is", n.UUID())
 		own = document.Clone(former)
 		document.Set(own, "id", n.UUID())
 		document.Set(own, "uname", n.Name)
-		j.writer.writeThen("id of "+n.Name, cib.Request{Op: cib.OpReplace, XPath: xpath, Data: document.Compact(own)}, b.one())
+		j.writer.writeThen("id of "+n.Name, cib.Request{Op: cib.OpReplace, XPath: xpath, Data: document.Compact(own)}, b.add())
 	}
-	for _, former := range namesakes(document.Section(j.Root, "status"), "node_state", n) {
+	for _, former := range entriesWithSameName(document.Section(j.Root, "status"), "node_state", n) {
 		j.writer.deleteStatus(document.ID(former), fmt.Sprintf("//node_state[@id='%s']", xpathSafe(document.ID(former))), nil)
 	}
 	if own == nil || document.Get(own, "uname") != n.Name {
-		j.listNode(n, b.one())
+		j.listNode(n, b.add())
 	}
 }
 
 func (j *joins) listNode(n *peer.Node, then func(cib.Version, error)) {
 	e := document.New("nodes")
 	document.Add(e, "node", "id", n.UUID(), "uname", n.Name)
-	j.writer.writeThen("node "+n.Name, cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(e)}, then)
+	j.writer.writeThen("node "+n.Name, cib.Request{
+		Op:        cib.OpModify,
+		Section:   "nodes",
+		CanCreate: true,
+		Data:      document.Compact(e),
+	}, then)
 }
 
 // restoreMembers restores the node entries and feature sets of members that the CIB has lost.
@@ -65,8 +70,8 @@ func (j *joins) restoreMembers() {
 	}
 }
 
-// namesakes lists the entries that have a node's name but another ID.
-func namesakes(section *etree.Element, tag string, n *peer.Node) []*etree.Element {
+// entriesWithSameName lists the entries that have a node's name but another ID.
+func entriesWithSameName(section *etree.Element, tag string, n *peer.Node) []*etree.Element {
 	var list []*etree.Element
 	if section == nil {
 		return nil

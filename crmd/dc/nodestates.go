@@ -45,13 +45,13 @@ type stateTransitions interface {
 
 // stateWriter is what [nodeStates] needs from the CIB writer.
 type stateWriter interface {
-	behind() bool
+	isCIBBehind() bool
 	deleteStatus(uuid, xpath string, then func(error))
 	eraseHistory(uuid string, then func(error))
 	write(what string, req cib.Request)
 	writeStatus(what string, nodeState *etree.Element)
 	writeThen(what string, req cib.Request, then func(v cib.Version, err error))
-	writing() bool
+	isWriting() bool
 }
 
 func newNodeStates(c *view.Cluster) *nodeStates {

@@ -20,14 +20,14 @@ import (
 type presence int
 
 const (
-	// asSeen means that the state follows the ring and the group.
-	asSeen presence = iota
-	// The value "gone" means that the node counts as powered off. The node shut down
-	// cleanly or was fenced, and has run nothing since.
-	gone
-	// The value "lost" means that the node must be fenced, because it may still run
-	// resources.
-	lost
+	// presenceActual means that the CIB shows the node's actual membership in the ring and the
+	// process group.
+	presenceActual presence = iota
+	// presenceDown means that the node counts as powered off. The node shut down cleanly or was
+	// fenced, and has run nothing since.
+	presenceDown
+	// presenceLost means that the node must be fenced, because it may still run resources.
+	presenceLost
 )
 
 func (s *nodeStates) presence(n *peer.Node) presence {
@@ -36,30 +36,30 @@ func (s *nodeStates) presence(n *peer.Node) presence {
 	expected := document.Get(s.NodeState(n.UUID()), "expected")
 	switch {
 	case !n.Ring || !s.Options.Bool("stonith-enabled"):
-		return asSeen
+		return presenceActual
 	case r.Is(nodes.CrashLooping) && expected == "down" && !s.Runs(n.UUID()):
-		return gone
+		return presenceDown
 	case r.Is(nodes.Unconfirmed, nodes.CrashLooping):
-		return lost
+		return presenceLost
 	case r.Clean():
-		return gone
+		return presenceDown
 	case !missing || s.Now.Mono < since+s.Options.Duration("dc-deadtime"):
-		return asSeen
+		return presenceActual
 	}
 	limit := s.Options.Duration("node-pending-timeout")
 	switch {
 	case expected == "member" && !n.Online():
-		return lost
+		return presenceLost
 	case !n.Online() && limit > 0 && s.Now.Mono >= since+limit:
-		return lost
+		return presenceLost
 	case expected == "down" && (!n.Online() || !s.Runs(n.UUID())):
-		return gone // The history is kept, so the scheduler fences the node if a managed resource is still active there.
+		return presenceDown // The history is kept, so the scheduler fences the node if a managed resource is still active there.
 	case expected == "" && !n.Online() && s.Options.Bool("startup-fencing"):
-		return lost // as if it were not in the ring
+		return presenceLost // startup fencing applies, as it does to a node outside the ring
 	case expected == "" && !n.Online():
-		return gone
+		return presenceDown
 	}
-	return asSeen
+	return presenceActual
 }
 
 // missingSince returns when a node began to be missing. A node is missing if it is in the
@@ -69,9 +69,9 @@ func (s *nodeStates) missingSince(n *peer.Node) (since time.Duration, missing bo
 	return mark.At, mark.Set && (!n.Online() || s.joins.isWaived(n.Member))
 }
 
-// watchMissing sets the timer for the next time at which a controller will have been
+// setMissingTimer sets the timer for the next time at which a controller will have been
 // missing for too long.
-func (s *nodeStates) watchMissing() {
+func (s *nodeStates) setMissingTimer() {
 	var next time.Duration
 	for _, n := range s.Peers.All() {
 		since, missing := s.missingSince(n)

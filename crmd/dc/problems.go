@@ -22,8 +22,8 @@ type warnings struct {
 // maxProblems limits the number of warnings for one configuration.
 const maxProblems = 100
 
-// checkSettings warns of settings that are invalid or have no effect. Each is logged once for as long
-// as it stays in the configuration.
+// checkSettings warns of settings that are invalid or have no effect. Each problem is logged
+// only once while it stays in the configuration.
 func (w *warnings) checkSettings() {
 	if w.Root == nil {
 		return

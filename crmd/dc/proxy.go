@@ -27,7 +27,11 @@ func (j *joins) writeReportedHistory(n *peer.Node, report *wire.JoinConfirm) {
 	state := document.New("node_state", "id", n.UUID(), "uname", n.Name)
 	document.Add(state, "lrm", "id", n.UUID())
 	j.writer.writeStatus("state of "+n.Name, state)
-	replace := cib.Request{Op: cib.OpReplace, XPath: view.StatePath(n.UUID(), "lrm"), Data: withLocks(report.LRM, j.NodeState(n.UUID()))}
+	replace := cib.Request{
+		Op:    cib.OpReplace,
+		XPath: view.StatePath(n.UUID(), "lrm"),
+		Data:  withLocks(report.LRM, j.NodeState(n.UUID())),
+	}
 	j.writer.writeThen("history of "+n.Name, replace, nil)
 }
 

@@ -16,34 +16,35 @@ import (
 // The node that holds the connection to a remote node writes that node's state. The DC writes only the
 // facts that the holder cannot know.
 
-// fenceGuests marks a guest node as down once its container has stopped or its host has been fenced.
-// The graph represents that moment as a pseudo event, which the transition engine does not report.
-func (t *transitions) fenceGuests() {
+// markGuestsDown marks a guest node as down once its container has stopped or its host has been
+// fenced. The graph represents that moment as a pseudo event, which the transition engine does
+// not report.
+func (t *transitions) markGuestsDown() {
 	r := t.run
 	if r == nil || len(r.guests) == 0 {
 		return
 	}
 	known := map[int]bool{}
 	r.guests = slices.DeleteFunc(r.guests, func(a *graph.Action) bool {
-		if !r.passed(a.ID, known) {
+		if !r.isDone(a.ID, known) {
 			return false
 		}
 		t.Log(step.Info, "a guest node is down", "node", a.OnNode)
-		t.states.remoteDown(a.OnNode, nil)
+		t.states.markRemoteDown(a.OnNode, nil)
 		return true
 	})
 }
 
-// Method passed reports whether an action is done. A pseudo event is done when all of
+// isDone reports whether an action is done. A pseudo event is done when all of
 // its inputs are done.
-func (r *run) passed(id int, known map[int]bool) bool {
+func (r *run) isDone(id int, known map[int]bool) bool {
 	inputs, pseudo := r.inputs[id]
 	if !pseudo {
 		return r.ledger.State(id) == replan.Done
 	}
 	if _, seen := known[id]; !seen {
 		known[id] = false
-		known[id] = !slices.ContainsFunc(inputs, func(in graph.Input) bool { return !r.passed(in.ActionID, known) })
+		known[id] = !slices.ContainsFunc(inputs, func(in graph.Input) bool { return !r.isDone(in.ActionID, known) })
 	}
 	return known[id]
 }
@@ -55,17 +56,21 @@ func (t *transitions) noteMaintenance(g *graph.Graph) {
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			for _, m := range a.MaintenanceNodes {
-				t.writer.writeStatus("maintenance of "+m.Node, view.RemoteState(m.Node, "node_in_maintenance", map[bool]string{true: "1", false: "0"}[m.InMaintenance]))
+				flag := "0"
+				if m.InMaintenance {
+					flag = "1"
+				}
+				t.writer.writeStatus("maintenance of "+m.Node, view.RemoteState(m.Node, "node_in_maintenance", flag))
 			}
 		}
 	}
 }
 
-// endShutdowns deletes the shutdown requests of remote nodes that have lost their
-// connection, because such a node would otherwise never be reconnected. A node that still
-// wants to shut down repeats its request on the next connection. endShutdowns reports
-// whether it deleted any request.
-func (t *transitions) endShutdowns() (found bool) {
+// clearRemoteShutdowns deletes the shutdown requests of remote nodes that have lost their
+// connection, because such a node would otherwise never be reconnected. A node that still wants
+// to shut down repeats its request on the next connection. clearRemoteShutdowns reports whether
+// it deleted any request.
+func (t *transitions) clearRemoteShutdowns() (found bool) {
 	for _, name := range t.Remotes() {
 		if t.Seen.Attr(name, "shutdown") != "" && len(t.Holders(name)) == 0 && t.backoff.next("shutdown of "+name, t.Now.Mono) == 0 {
 			t.writer.setAttr(cib.AttrUpdate{Node: name, Name: "shutdown", Delete: true}, nil)

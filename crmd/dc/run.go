@@ -21,9 +21,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Method begin starts to execute a graph. The "previous" argument is the run that was
-// still executing while the graph was computed, or nil.
-func (t *transitions) begin(g *graph.Graph, reply pengine.Reply, previous *run) {
+// startTransition starts to execute a transition graph. The argument previous is the transition
+// that was still executing while the graph was computed, or nil.
+func (t *transitions) startTransition(g *graph.Graph, reply pengine.Reply, previous *run) {
 	if t.uuid == "" {
 		t.uuid = t.Cfg.NewID()
 	}
@@ -32,12 +32,12 @@ func (t *transitions) begin(g *graph.Graph, reply pengine.Reply, previous *run) 
 		id = t.last + 1
 	}
 	source := cmp.Or(reply.InputFile, "an input that is not kept")
-	r := &run{id: id, source: source, began: t.Now.Mono, flights: map[int]*flight{}, results: map[int]event{}}
+	r := &run{id: id, source: source, began: t.Now.Mono, flights: map[int]*runningAction{}, results: map[int]event{}}
 	opts := transition.Options{
 		BatchLimit: batchLimit(g), NodeLimit: t.nodeLimit(), MigrationLimit: t.Options.Int("migration-limit"),
 	}
 	replan.ShutDownAfterProbes(g)
-	previous = t.inherit(previous)
+	previous = t.adoptPendingOps(previous)
 	if previous == nil {
 		r.ledger = replan.NewLedger(g)
 	} else {
@@ -71,7 +71,7 @@ func (t *transitions) continueRun(r, previous *run, g *graph.Graph) (*graph.Grap
 	for _, m := range plan.Running {
 		f := previous.flights[m.Former]
 		r.flights[m.ID] = f
-		running = append(running, transition.Running{ActionID: m.ID, For: t.Now.Mono - max(f.began, f.extended)})
+		running = append(running, transition.Running{ActionID: m.ID, For: t.Now.Mono - max(f.began, f.timerResetAt)})
 	}
 	return plan.Graph, running
 }
@@ -136,17 +136,17 @@ func (t *transitions) onStep(s transition.Step) {
 			t.confirm(s.Action.ID, true, true, true)
 			return
 		}
-		t.fire(r, s.Action)
+		t.executeAction(r, s.Action)
 	case *transition.Timeout:
-		t.timedOut(r, s.Action)
+		t.onActionTimeout(r, s.Action)
 	case *transition.Done:
-		t.runDone(r, *s)
+		t.onTransitionDone(r, *s)
 	}
 }
 
-// transitionLost handles a transition engine that has exited or has refused a graph. The next
+// onEngineLost handles a transition engine that has exited or has refused a graph. The next
 // transition takes over the actions in flight.
-func (t *transitions) transitionLost(err error) {
+func (t *transitions) onEngineLost(err error) {
 	r := t.run
 	if r == nil {
 		return
@@ -161,7 +161,7 @@ func (t *transitions) transitionLost(err error) {
 	t.schedule("the transition engine was lost")
 }
 
-func (t *transitions) runDone(r *run, done transition.Done) {
+func (t *transitions) onTransitionDone(r *run, done transition.Done) {
 	level := step.Info
 	if done.Status == "Terminated" {
 		level = step.Warn
@@ -178,7 +178,7 @@ func (t *transitions) runDone(r *run, done transition.Done) {
 		t.schedule(done.Why)
 	}
 	if !r.leaves {
-		t.followUp(r)
+		t.scheduleFollowUp(r)
 	}
 	if r.leaves && !t.pending {
 		t.Log(step.Info, "the transition is complete; the DC now shuts itself down")
@@ -188,13 +188,13 @@ func (t *transitions) runDone(r *run, done transition.Done) {
 	}
 	if !t.pending && t.computing == 0 {
 		t.Input(fsa.InTESuccess, "the transition is done")
-		t.armRecheck()
+		t.setRecheckTimer()
 	}
 }
 
-// failNode fails all unfinished actions of a node that is gone, except its fencing. A shutdown in
-// flight is confirmed instead.
-func (t *transitions) failNode(n *peer.Node) {
+// failActionsOn fails all unfinished actions of a node that is gone, except its fencing. A
+// shutdown in flight is confirmed instead.
+func (t *transitions) failActionsOn(n *peer.Node) {
 	r := t.run
 	if r == nil {
 		return
@@ -210,7 +210,7 @@ func (t *transitions) failNode(n *peer.Node) {
 		case inFlight:
 			t.Log(step.Warn, "a node left the cluster while it was running an action", "key", a.OperationKey, "node", n.Name)
 			if a.Operation == "migrate_to" && a.Primitive != nil {
-				t.states.migrationInterrupted(a.Primitive.ID, a.OnNodeUUID, a.Attr("CRM_meta_migrate_target"))
+				t.states.noteInterruptedMigration(a.Primitive.ID, a.OnNodeUUID, a.Attr("CRM_meta_migrate_target"))
 			}
 			t.confirm(id, true, false, true)
 		default:

@@ -30,7 +30,7 @@ func TestTerminatedTransitionIsPlannedAgainWithBackoff(t *testing.T) {
 	d := controllerWith(t, "")
 	var got []time.Duration
 	for _, status := range []string{"Terminated", "Terminated", "Terminated", "Complete", "Terminated"} {
-		d.transitions.begin(graphOf(), pengine.Reply{}, nil)
+		d.transitions.startTransition(graphOf(), pengine.Reply{}, nil)
 		d.Step(&transition.Done{Status: status})
 		for _, timer := range actionsOf[step.SetTimer](d.Take()) {
 			if timer.Name == timerRecheck {
@@ -73,14 +73,14 @@ func TestLateAnswerConfirmsTheRenumberedAction(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := controllerWith(t, "")
-			d.transitions.begin(graphOf(tc.action), pengine.Reply{}, nil)
+			d.transitions.startTransition(graphOf(tc.action), pengine.Reply{}, nil)
 			first := d.transitions.run
 			tc.fire(d, first.actions[1])
 			sent := d.Take()
 
 			first.ledger.Show(d.Root)
 			other := graph.Action{Kind: graph.CrmEvent, Operation: "stonith", OnNode: "node1", OnNodeUUID: "1"}
-			d.transitions.begin(graphOf(other, tc.action), pengine.Reply{}, first)
+			d.transitions.startTransition(graphOf(other, tc.action), pengine.Reply{}, first)
 			for _, w := range actionsOf[step.Write](sent) {
 				d.WriteDone(w.Token, cib.Version{}, nil)
 			}

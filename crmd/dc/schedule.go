@@ -40,11 +40,11 @@ func (t *transitions) invalidate(why string) {
 	t.abort(why)
 }
 
-// Method reconfigured cancels the scheduler run after a configuration change, unless
-// the last maxStaleRuns runs were also canceled. The slightly outdated plan of such a run
-// is acceptable, because the next plan follows at once. A plan is just as outdated when a
-// change arrives during its transition.
-func (t *transitions) reconfigured(why string) {
+// onConfigChange cancels the scheduler run in progress after a configuration change. If the
+// last maxStaleRuns runs were all canceled, it lets this run finish. The slightly outdated plan
+// is acceptable because another plan follows at once, as it does when the configuration changes
+// during a transition.
+func (t *transitions) onConfigChange(why string) {
 	if t.staleRuns >= maxStaleRuns {
 		t.abort(why)
 		return
@@ -66,13 +66,14 @@ func (t *transitions) abort(why string) {
 	t.Emit(step.Abort{Abort: transition.Abort{Priority: transition.Infinity, Follow: transition.FollowRestart, Why: why}})
 }
 
-// armRecheck sets the timer for the next periodic scheduler run: after cluster-recheck-interval, or
-// earlier if the scheduler expects its result to change with time or the last transition was terminated.
-func (t *transitions) armRecheck() {
+// setRecheckTimer sets the timer for the next periodic scheduler run: after
+// cluster-recheck-interval, or earlier if the scheduler expects its result to change with time
+// or the last transition was terminated.
+func (t *transitions) setRecheckTimer() {
 	wait := t.Options.Duration("cluster-recheck-interval")
 	if !t.recheckBy.IsZero() {
-		if until := t.recheckBy.Sub(t.Now.Wall) + recheckFloor; wait == 0 || until < wait {
-			wait = max(until, recheckFloor)
+		if until := t.recheckBy.Sub(t.Now.Wall) + minRecheckDelay; wait == 0 || until < wait {
+			wait = max(until, minRecheckDelay)
 		}
 	}
 	if t.terminated > 0 {
@@ -103,8 +104,8 @@ func (t *transitions) abortWithBackoff(key, why string) {
 	}
 }
 
-// halt stops the current transition without requesting another one.
-func (t *transitions) halt(why string) {
+// haltTransition stops the current transition without requesting another one.
+func (t *transitions) haltTransition(why string) {
 	if t.run != nil {
 		t.Emit(step.Abort{Abort: transition.Abort{Priority: transition.Infinity, Follow: transition.FollowWait, Why: why}})
 	}
@@ -117,16 +118,16 @@ func (t *transitions) recheck() {
 	}
 }
 
-// maxFollowUps limits the number of consecutive scheduler runs that [transitions.followUp]
-// requests, in case a placement never settles.
+// maxFollowUps limits the number of consecutive scheduler runs that
+// [transitions.scheduleFollowUp] requests, in case a placement never settles.
 const maxFollowUps = 3
 
-// followUp requests another scheduler run after a transition that started an instance of a
+// scheduleFollowUp requests another scheduler run after a transition that started an instance of a
 // globally unique clone. As in Pacemaker, the scheduler may need several runs to gather
 // such instances on the node that a colocated resource prefers. Without the extra run, the
 // remaining moves would restart that resource at some later time, after an unrelated
 // event.
-func (t *transitions) followUp(r *run) {
+func (t *transitions) scheduleFollowUp(r *run) {
 	started := false
 	for id, a := range r.actions { // any order: one match is enough
 		if a.Operation == "start" && a.Attr("CRM_meta_globally_unique") == "true" && r.ledger.State(id) == replan.Done {

@@ -21,10 +21,10 @@ import (
 func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
 	attrs := [][2]string{{"in_ccm", "false"}, {"crmd", "offline"}, {"join", "down"}}
 	switch s.presence(n) {
-	case asSeen:
-	case gone:
+	case presenceActual:
+	case presenceDown:
 		return append(attrs, [2]string{"expected", "down"})
-	case lost:
+	case presenceLost:
 		attrs[0][1] = "true"
 		return append(attrs, [2]string{"expected", "member"})
 	}
@@ -42,7 +42,7 @@ func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
 		case join.Welcomed, join.Integrated, join.Finalized:
 			attrs[2][1] = "pending"
 		}
-	} else if s.expectedDown(n) {
+	} else if s.isExpectedDown(n) {
 		attrs = append(attrs, [2]string{"expected", "down"})
 	} else if s.wasLost(n) {
 		attrs = append(attrs, [2]string{"expected", "member"})
@@ -50,9 +50,9 @@ func (s *nodeStates) desiredState(n *peer.Node) [][2]string {
 	return attrs
 }
 
-// expectedDown reports whether the CIB may mark a node as intentionally down. If the node
+// isExpectedDown reports whether the CIB may mark a node as intentionally down. If the node
 // left resources active, the mark is safe only while the CIB still shows those resources.
-func (s *nodeStates) expectedDown(n *peer.Node) bool {
+func (s *nodeStates) isExpectedDown(n *peer.Node) bool {
 	r := s.Record(n)
 	return r.ExpectedDown() && (!r.Is(nodes.Detached) || s.HasHistory(n.UUID()))
 }
@@ -69,10 +69,10 @@ func (s *nodeStates) wasLost(n *peer.Node) bool {
 // that is known to be down had no entry, the scheduler would treat it as never seen and
 // would fence it.
 func (s *nodeStates) needsState(n *peer.Node) bool {
-	return n.Ring || (s.expectedDown(n) || s.wasLost(n)) && s.listed(n.UUID())
+	return n.Ring || (s.isExpectedDown(n) || s.wasLost(n)) && s.isInNodesSection(n.UUID())
 }
 
-func (s *nodeStates) listed(uuid string) bool {
+func (s *nodeStates) isInNodesSection(uuid string) bool {
 	return document.ChildWith(document.Section(s.Root, "nodes"), "node", "id", uuid) != nil
 }
 
@@ -80,7 +80,7 @@ func (s *nodeStates) listed(uuid string) bool {
 // replaced.
 func (s *nodeStates) restoreRemoteStates() {
 	for _, r := range s.Nodes.All() {
-		if r.Clean() && s.NodeState(r.ID) == nil && s.Remote(r.ID) != "" && s.listed(r.ID) {
+		if r.Clean() && s.NodeState(r.ID) == nil && s.Remote(r.ID) != "" && s.isInNodesSection(r.ID) {
 			s.writer.writeStatus("state of "+r.ID, view.RemoteState(r.ID, "in_ccm", "false", "absent", "true"))
 		}
 	}
@@ -91,7 +91,7 @@ func (s *nodeStates) syncNodeStates() {
 	if s.Root == nil || !s.HaveQuorum {
 		return
 	}
-	s.watchMissing()
+	s.setMissingTimer()
 	s.clearWatchdogs()
 	for _, n := range s.Peers.All() {
 		state := s.NodeState(n.UUID())
@@ -127,11 +127,11 @@ func hasAttrs(state *etree.Element, attrs [][2]string) bool {
 	return true
 }
 
-// verify corrects the CIB if it contradicts what this DC knows. The DC of a partition that has just
-// merged may have overwritten this DC's updates. verify does nothing until the CIB shows all of this
-// DC's writes.
-func (s *nodeStates) verify() {
-	if !s.dirty || s.Root == nil || s.writer.writing() || s.writer.behind() {
+// verifyCIB corrects the CIB if it contradicts what this DC knows. The DC of a partition that
+// has just merged may have overwritten this DC's updates. verifyCIB does nothing until the CIB
+// shows all of this DC's writes.
+func (s *nodeStates) verifyCIB() {
+	if !s.dirty || s.Root == nil || s.writer.isWriting() || s.writer.isCIBBehind() {
 		return
 	}
 	s.dirty = false
@@ -151,8 +151,8 @@ func (s *nodeStates) verify() {
 	s.syncNodeStates()
 }
 
-// stillMissing stops waiting for controllers that have not started in time.
-func (s *nodeStates) stillMissing() {
+// onMissingTimeout stops waiting for controllers that have not started in time.
+func (s *nodeStates) onMissingTimeout() {
 	s.syncNodeStates()
 	for _, n := range s.Peers.All() {
 		if _, missing := s.missingSince(n); missing {
@@ -161,9 +161,9 @@ func (s *nodeStates) stillMissing() {
 	}
 }
 
-// rewrite repeats the node state updates and node removals after the CIB has refused a
+// retryWrites repeats the node state updates and node removals after the CIB has refused a
 // write. It also requests a scheduler run.
-func (s *nodeStates) rewrite() {
+func (s *nodeStates) retryWrites() {
 	s.dirty = true
 	for _, name := range slices.Sorted(maps.Keys(s.removing)) {
 		s.remove(name)

@@ -34,19 +34,19 @@ type transitions struct {
 	run  *run   // the transition in progress, or nil
 
 	pending   bool          // a scheduler run has been requested
-	why       string        // the reason for that request
-	since     time.Duration // when the request was first made
+	why       string        // the reason for the requested scheduler run
+	since     time.Duration // when the scheduler run was first requested
 	deferred  time.Duration // when the backoff of a repeated failure ends, or 0
 	notBefore time.Duration // the earliest time for the next scheduler run
 	recheckBy time.Time     // when the scheduler expects its result to change, or zero
 
 	terminated int // the number of consecutive transitions that left actions undone without an abort
-	followUps  int // the number of consecutive scheduler runs that followUp has requested
+	followUps  int // the number of consecutive scheduler runs that scheduleFollowUp has requested
 
 	computing  step.Token // the scheduler run in progress, or 0
-	stale      bool       // that run was canceled
+	stale      bool       // the scheduler run in progress was canceled
 	staleRuns  int        // the number of consecutive canceled runs
-	concurrent *run       // the transition that was in progress when that run began, or nil
+	concurrent *run       // the transition that was running when the scheduler run began, or nil
 
 	settled  bool // some DC has run the scheduler since the cluster started
 	released bool // this node was told to shut down, so it makes no more decisions
@@ -61,7 +61,7 @@ type transitions struct {
 
 // transitionCertifier is what [transitions] needs from the certifier.
 type transitionCertifier interface {
-	certified(a graph.Action) graph.Action
+	withCertificate(a graph.Action) graph.Action
 	clusterState() *status.Cluster
 	dropCache()
 }
@@ -69,7 +69,7 @@ type transitionCertifier interface {
 // transitionFencer is what [transitions] needs from fencing.
 type transitionFencer interface {
 	fireFencing(a *graph.Action)
-	takesDown(target string) bool
+	mayTakeDown(target string) bool
 }
 
 // transitionJoins is what [transitions] needs from the join protocol.
@@ -82,8 +82,8 @@ type transitionJoins interface {
 
 // transitionStates is what [transitions] needs from the node states.
 type transitionStates interface {
-	migrationInterrupted(resource, source, target string)
-	remoteDown(name string, then func(error))
+	noteInterruptedMigration(resource, source, target string)
+	markRemoteDown(name string, then func(error))
 }
 
 // transitionWarnings is what [transitions] needs from the configuration checks.
@@ -93,7 +93,7 @@ type transitionWarnings interface {
 
 // transitionWriter is what [transitions] needs from the CIB writer.
 type transitionWriter interface {
-	behind() bool
+	isCIBBehind() bool
 	deleteStatus(uuid, xpath string, then func(error))
 	isDeleting(uuid string) bool
 	isErasing(uuid string) bool
@@ -102,7 +102,7 @@ type transitionWriter interface {
 	waitDeadline() time.Duration
 	whenSeen(v cib.Version, f func())
 	writeStatus(what string, nodeState *etree.Element)
-	writing() bool
+	isWriting() bool
 }
 
 func newTransitions(c *view.Cluster) *transitions {
@@ -115,8 +115,8 @@ func newTransitions(c *view.Cluster) *transitions {
 	}
 }
 
-// idle reports whether no scheduler run or transition is in progress or requested.
-func (t *transitions) idle() bool {
+// isIdle reports whether no scheduler run or transition is in progress or requested.
+func (t *transitions) isIdle() bool {
 	return t.run == nil && !t.pending && t.deferred == 0 && t.computing == 0
 }
 

@@ -18,34 +18,34 @@ import (
 // level may fail, or the DC may be gone by the time the device acts. Unless it is unfenced, the node
 // would stay a member and receive resources that cannot write.
 
-// noteCutOff records that a device has cut a node off.
+// noteCutOff records that a fence device has cut a node off from storage or the network.
 func (f *fencer) noteCutOff(target string) {
 	if !f.coordinator.Busy(target) {
-		f.unfenceAgain(target)
-	} else if key := strings.ToLower(target); !slices.Contains(f.halfFenced, key) {
-		f.halfFenced = append(f.halfFenced, key)
+		f.requireUnfencing(target)
+	} else if key := strings.ToLower(target); !slices.Contains(f.cutOffTargets, key) {
+		f.cutOffTargets = append(f.cutOffTargets, key)
 	}
 }
 
-// settleCutOff checks at the end of a fencing operation whether the target needs
+// checkUnfencingNeeded checks at the end of a fencing operation whether the target needs
 // unfencing. An abandoned operation may have cut its target off from storage without
 // reporting it.
-func (f *fencer) settleCutOff(e fencing.Event) {
-	at := slices.Index(f.halfFenced, strings.ToLower(e.Target))
+func (f *fencer) checkUnfencingNeeded(e fencing.Event) {
+	at := slices.Index(f.cutOffTargets, strings.ToLower(e.Target))
 	if e.Action == "on" || at < 0 && !e.Abandoned {
 		return
 	}
 	if at >= 0 {
-		f.halfFenced = slices.Delete(f.halfFenced, at, at+1)
+		f.cutOffTargets = slices.Delete(f.cutOffTargets, at, at+1)
 	}
 	if e.State == fencing.StateFailed || e.Back {
-		f.unfenceAgain(e.Target)
+		f.requireUnfencing(e.Target)
 	}
 }
 
-// unfenceAgain clears the record that a node was unfenced. The scheduler then unfences the
+// requireUnfencing clears the record that a node was unfenced. The scheduler then unfences the
 // node again, unless the node still needs fencing.
-func (f *fencer) unfenceAgain(target string) {
+func (f *fencer) requireUnfencing(target string) {
 	if f.Root == nil {
 		return
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/crmd/peer"
 )
 
-// A controller records in its node_state that it has armed a watchdog, and the other nodes rely on
-// that record to fence the node by waiting. The record must not outlive the watchdog, so the DC
-// clears it for nodes that cannot do so themselves.
+// A controller records in its node_state that it has armed a watchdog, and the other nodes rely
+// on that record to fence the node by waiting. The record must be cleared once the watchdog is
+// disarmed. The DC clears it on behalf of nodes that cannot do so themselves.
 
 // clearWatchdogs clears the record of every watchdog that is known not to be armed.
 func (s *nodeStates) clearWatchdogs() {

@@ -16,7 +16,7 @@ type writer struct {
 	*view.Cluster
 
 	inFlight      map[step.Token]func(cib.Version, error) // handlers of the writes that have no answer yet
-	required      cib.Version                             // the version that shows all answered writes
+	required      cib.Version                             // the CIB version that contains all completed writes
 	requiredSince time.Duration                           // when the required version was last raised
 	callbacks     []versionCallback
 	deleting      map[string]int // deletions in progress, by node UUID
@@ -36,8 +36,8 @@ func newWriter(c *view.Cluster, onEraseFailed func(why string)) *writer {
 	}
 }
 
-// writing reports whether any write is waiting for its answer.
-func (w *writer) writing() bool { return len(w.inFlight) > 0 }
+// isWriting reports whether any write is waiting for its answer.
+func (w *writer) isWriting() bool { return len(w.inFlight) > 0 }
 
 // waitDeadline returns when the writer stops waiting for the CIB to show its writes.
 func (w *writer) waitDeadline() time.Duration { return w.requiredSince + versionTimeout }

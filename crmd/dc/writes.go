@@ -51,9 +51,9 @@ type batch struct {
 	then func(error)
 }
 
-// The "one" method adds a write to the batch and returns the handler for the write's
+// add adds a write to the batch and returns the handler for the write's
 // answer.
-func (b *batch) one() func(cib.Version, error) {
+func (b *batch) add() func(cib.Version, error) {
 	b.left++
 	return func(_ cib.Version, err error) {
 		if b.err == nil {
@@ -74,8 +74,9 @@ func (w *writer) requireVersion(v cib.Version) {
 
 // expireVersionWait stops waiting for the required version after versionTimeout.
 func (w *writer) expireVersionWait() {
-	if w.behind() && w.Now.Mono >= w.requiredSince+versionTimeout {
-		w.Log(step.Warn, "the CIB has not reached the version of a write; assuming that it was replaced", "version", w.Version.String(), "awaited", w.required.String())
+	if w.isCIBBehind() && w.Now.Mono >= w.requiredSince+versionTimeout {
+		w.Log(step.Warn, "the CIB has not reached the version of a write; assuming that it was replaced",
+			"version", w.Version.String(), "awaited", w.required.String())
 		w.required = cib.Version{}
 		w.runCallbacks(true)
 	}
@@ -190,6 +191,6 @@ func (w *writer) writeStatus(what string, nodeState *etree.Element) {
 	w.writeThen(what, cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(st)}, nil)
 }
 
-// Method behind reports whether the local copy of the CIB still lacks a completed
+// isCIBBehind reports whether the local copy of the CIB still lacks a completed
 // write.
-func (w *writer) behind() bool { return w.Version.Compare(w.required) < 0 }
+func (w *writer) isCIBBehind() bool { return w.Version.Compare(w.required) < 0 }

@@ -28,10 +28,10 @@ type userController struct {
 	user acl.User
 }
 
-// Method may runs an access check. The check runs on the main loop's goroutine, which
+// checkAccess runs an access check. The check runs on the main loop's goroutine, which
 // owns the CIB document.
-func (c *userController) may(ctx context.Context, decide func(calls.Rights) error) error {
-	denied, err := ask(ctx, c.Engine, func() error { return decide(calls.RightsOf(c.core.Document(), c.user)) })
+func (c *userController) checkAccess(ctx context.Context, decide func(calls.Rights) error) error {
+	denied, err := queryLoop(ctx, c.Engine, func() error { return decide(calls.RightsOf(c.core.Document(), c.user)) })
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (c *userController) may(ctx context.Context, decide func(calls.Rights) erro
 
 // Fence implements [crmd.Controller].
 func (c *userController) Fence(ctx context.Context, node, action string, timeout, delay time.Duration) error {
-	if err := c.may(ctx, func(r calls.Rights) error { return r.ToFence(node) }); err != nil {
+	if err := c.checkAccess(ctx, func(r calls.Rights) error { return r.ToFence(node) }); err != nil {
 		return err
 	}
 	return c.Engine.Fence(ctx, node, action, timeout, delay)
@@ -51,7 +51,7 @@ func (c *userController) Fence(ctx context.Context, node, action string, timeout
 
 // ConfirmFenced implements [crmd.Controller].
 func (c *userController) ConfirmFenced(ctx context.Context, node string) error {
-	if err := c.may(ctx, func(r calls.Rights) error { return r.ToFence(node) }); err != nil {
+	if err := c.checkAccess(ctx, func(r calls.Rights) error { return r.ToFence(node) }); err != nil {
 		return err
 	}
 	return c.Engine.ConfirmFenced(ctx, node)
@@ -59,14 +59,14 @@ func (c *userController) ConfirmFenced(ctx context.Context, node string) error {
 
 // FenceHistory implements [crmd.Controller].
 func (c *userController) FenceHistory(ctx context.Context, node string) ([]crmd.FenceEvent, error) {
-	return ask(ctx, c.Engine, func() []crmd.FenceEvent {
+	return queryLoop(ctx, c.Engine, func() []crmd.FenceEvent {
 		return calls.RightsOf(c.core.Document(), c.user).History(c.core.FenceHistory(node))
 	})
 }
 
 // ClearFenceHistory implements [crmd.Controller].
 func (c *userController) ClearFenceHistory(ctx context.Context, node string) error {
-	if err := c.may(ctx, func(r calls.Rights) error { return r.ToFence(node) }); err != nil {
+	if err := c.checkAccess(ctx, func(r calls.Rights) error { return r.ToFence(node) }); err != nil {
 		return err
 	}
 	return c.Engine.ClearFenceHistory(ctx, node)
@@ -74,14 +74,14 @@ func (c *userController) ClearFenceHistory(ctx context.Context, node string) err
 
 // FenceDevices implements [crmd.Controller].
 func (c *userController) FenceDevices(ctx context.Context, node string) ([]string, error) {
-	return ask(ctx, c.Engine, func() []string {
+	return queryLoop(ctx, c.Engine, func() []string {
 		return calls.RightsOf(c.core.Document(), c.user).Devices(c.core.FenceDevices(node))
 	})
 }
 
 // Cleanup implements [crmd.Controller].
 func (c *userController) Cleanup(ctx context.Context, req crmd.CleanupRequest) error {
-	if err := c.may(ctx, func(r calls.Rights) error { return r.ToCleanup(req) }); err != nil {
+	if err := c.checkAccess(ctx, func(r calls.Rights) error { return r.ToCleanup(req) }); err != nil {
 		return err
 	}
 	return c.Engine.Cleanup(ctx, req)
@@ -89,7 +89,7 @@ func (c *userController) Cleanup(ctx context.Context, req crmd.CleanupRequest) e
 
 // Fail implements [crmd.Controller].
 func (c *userController) Fail(ctx context.Context, resource, node string) error {
-	if err := c.may(ctx, calls.Rights.ToFail); err != nil {
+	if err := c.checkAccess(ctx, calls.Rights.ToFail); err != nil {
 		return err
 	}
 	return c.Engine.Fail(ctx, resource, node)
@@ -97,7 +97,7 @@ func (c *userController) Fail(ctx context.Context, resource, node string) error 
 
 // RemoveNode implements [crmd.Controller].
 func (c *userController) RemoveNode(ctx context.Context, node string) error {
-	if err := c.may(ctx, func(r calls.Rights) error { return r.ToRemove(node) }); err != nil {
+	if err := c.checkAccess(ctx, func(r calls.Rights) error { return r.ToRemove(node) }); err != nil {
 		return err
 	}
 	return c.Engine.RemoveNode(ctx, node)

@@ -46,7 +46,7 @@ func TestReadOnlyUserCannotChangeAnything(t *testing.T) {
 			`acls <acls><acl_role id="look"><acl_permission id="w" kind="read" xpath="/cib"/></acl_role><acl_target id="watcher"><role id="look"/></acl_target></acls>`)
 		for _, n := range l.nodes {
 			l.until("lists", func() bool { // A controller can be idle before its CIB watch has delivered the ACLs.
-				seen, _ := ask(t.Context(), n.eng, func() bool { return document.ByID(n.eng.core.Document(), "acl_target", "watcher") != nil })
+				seen, _ := queryLoop(t.Context(), n.eng, func() bool { return document.ByID(n.eng.core.Document(), "acl_target", "watcher") != nil })
 				return seen && l.idle()
 			})
 			lazy := &Lazy{}

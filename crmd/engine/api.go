@@ -29,7 +29,7 @@ func (e *Engine) call(ctx context.Context, f func(step.Token) step.Event) error 
 func (e *Engine) callValue(ctx context.Context, f func(step.Token) step.Event) (any, error) {
 	reply := make(chan step.Reply, 1)
 	var t step.Token
-	if err := e.in(ctx, func() step.Event {
+	if err := e.enqueue(ctx, func() step.Event {
 		e.tokens++
 		t = firstToken + e.tokens
 		e.replies[t] = reply
@@ -56,9 +56,9 @@ func (e *Engine) callValue(ctx context.Context, f func(step.Token) step.Event) (
 	}
 }
 
-// The "in" method queues f to run on the main loop. Unlike [Engine.postLater], it returns
+// enqueue queues f to run on the main loop. Unlike [Engine.postLater], it returns
 // an error if ctx is done or the engine has stopped.
-func (e *Engine) in(ctx context.Context, f func() step.Event) error {
+func (e *Engine) enqueue(ctx context.Context, f func() step.Event) error {
 	select {
 	case e.events <- f:
 		return nil
@@ -69,11 +69,11 @@ func (e *Engine) in(ctx context.Context, f func() step.Event) error {
 	}
 }
 
-// ask runs f on the main loop's goroutine and returns its result.
-func ask[T any](ctx context.Context, e *Engine, f func() T) (T, error) {
+// queryLoop runs f on the main loop's goroutine and returns its result.
+func queryLoop[T any](ctx context.Context, e *Engine, f func() T) (T, error) {
 	ch := make(chan T, 1)
 	var none T
-	if err := e.in(ctx, func() step.Event { ch <- f(); return nil }); err != nil {
+	if err := e.enqueue(ctx, func() step.Event { ch <- f(); return nil }); err != nil {
 		return none, err
 	}
 	select {
@@ -88,7 +88,7 @@ func ask[T any](ctx context.Context, e *Engine, f func() T) (T, error) {
 
 // Status implements [crmd.Controller].
 func (e *Engine) Status(ctx context.Context) (crmd.Status, error) {
-	return ask(ctx, e, e.core.Status)
+	return queryLoop(ctx, e, e.core.Status)
 }
 
 // NodeStatus implements [crmd.Controller].
@@ -100,7 +100,7 @@ func (e *Engine) NodeStatus(ctx context.Context, node string) (crmd.Status, erro
 
 // Peers implements [crmd.Controller].
 func (e *Engine) Peers(ctx context.Context) ([]crmd.Peer, error) {
-	return ask(ctx, e, e.core.Peers)
+	return queryLoop(ctx, e, e.core.Peers)
 }
 
 // Fence implements [crmd.Controller].
@@ -117,7 +117,7 @@ func (e *Engine) ConfirmFenced(ctx context.Context, node string) error {
 
 // FenceHistory implements [crmd.Controller].
 func (e *Engine) FenceHistory(ctx context.Context, node string) ([]crmd.FenceEvent, error) {
-	return ask(ctx, e, func() []crmd.FenceEvent { return e.core.FenceHistory(node) })
+	return queryLoop(ctx, e, func() []crmd.FenceEvent { return e.core.FenceHistory(node) })
 }
 
 // ClearFenceHistory implements [crmd.Controller].
@@ -127,7 +127,7 @@ func (e *Engine) ClearFenceHistory(ctx context.Context, node string) error {
 
 // FenceDevices implements [crmd.Controller].
 func (e *Engine) FenceDevices(ctx context.Context, node string) ([]string, error) {
-	return ask(ctx, e, func() []string { return e.core.FenceDevices(node) })
+	return queryLoop(ctx, e, func() []string { return e.core.FenceDevices(node) })
 }
 
 // Cleanup implements [crmd.Controller].
@@ -162,7 +162,7 @@ func (e *Engine) Snapshot(ctx context.Context) (*etree.Element, messaging.Quorum
 		root *etree.Element
 		view messaging.QuorumView
 	}
-	p, err := ask(ctx, e, func() pair {
+	p, err := queryLoop(ctx, e, func() pair {
 		p := pair{view: e.core.View()}
 		if root := e.core.Document(); root != nil {
 			p.root = document.Clone(root)

@@ -49,7 +49,7 @@ func (e *Engine) joinGroup(ctx context.Context) {
 		if attempt == 0 {
 			e.cfg.Log.Warn("cannot join the controllers' group; retrying", "error", err.Error())
 		}
-		if !e.pause(ctx, attempt) {
+		if !e.sleepBackoff(ctx, attempt) {
 			return
 		}
 	}
@@ -86,9 +86,9 @@ func (e *Engine) deliver(ev messaging.Event) {
 	}
 }
 
-// sender multicasts the queued messages in order. Dropping a message that cannot be sent
+// runSender multicasts the queued messages in order. Dropping a message that cannot be sent
 // is safe, because the state machine starts over after the group connection has ended.
-func (e *Engine) sender(ctx context.Context) {
+func (e *Engine) runSender(ctx context.Context) {
 	for {
 		m, ok := e.sends.pop(ctx)
 		if !ok {
@@ -125,7 +125,7 @@ func (e *Engine) watchQuorum(ctx context.Context) {
 		if w != nil {
 			_ = w.Close()
 		}
-		if !e.pause(ctx, attempt) {
+		if !e.sleepBackoff(ctx, attempt) {
 			return
 		}
 	}
@@ -140,7 +140,7 @@ func (e *Engine) watchCIB(ctx context.Context) {
 		for err == nil {
 			var ch cib.Change
 			if ch, err = w.Next(again); err == nil {
-				err = e.change(ch, cancel)
+				err = e.onCIBChange(ch, cancel)
 				attempt = 0
 			}
 		}
@@ -153,13 +153,13 @@ func (e *Engine) watchCIB(ctx context.Context) {
 		}
 		e.cfg.Log.Warn("cannot watch the CIB; retrying", "error", err.Error())
 		e.post(step.CIBLost{})
-		if !e.pause(ctx, attempt) {
+		if !e.sleepBackoff(ctx, attempt) {
 			return
 		}
 	}
 }
 
-func (e *Engine) change(ch cib.Change, again context.CancelFunc) error {
+func (e *Engine) onCIBChange(ch cib.Change, again context.CancelFunc) error {
 	if ch.Snapshot != nil {
 		root, err := document.Parse(ch.Snapshot)
 		if err != nil {
@@ -172,13 +172,13 @@ func (e *Engine) change(ch cib.Change, again context.CancelFunc) error {
 	if err != nil {
 		return err
 	}
-	e.postLater(func() step.Event { return e.apply(ch.Version, diff, again) })
+	e.postLater(func() step.Event { return e.applyPatchset(ch.Version, diff, again) })
 	return nil
 }
 
-// apply applies a patchset to the state machine's copy of the CIB. If that fails, it
+// applyPatchset applies a patchset to the state machine's copy of the CIB. If that fails, it
 // restarts the CIB watch.
-func (e *Engine) apply(v cib.Version, diff *etree.Element, again context.CancelFunc) step.Event {
+func (e *Engine) applyPatchset(v cib.Version, diff *etree.Element, again context.CancelFunc) step.Event {
 	root := e.core.Document()
 	if root == nil {
 		return nil
@@ -195,15 +195,16 @@ func (e *Engine) apply(v cib.Version, diff *etree.Element, again context.CancelF
 	return step.CIBChanged{Root: next, Version: v, Patch: diff}
 }
 
-// laterLimit is how often a write is retried while the CIB refuses it temporarily. A limit
+// maxWriteRetries is how often a write is retried while the CIB refuses it temporarily. A limit
 // is needed because a disk may stay full for days. After the last retry, the controller
 // continues without the write and repairs the CIB later.
-const laterLimit = 20
+const maxWriteRetries = 20
 
-// writer executes CIB writes one at a time. While the outcome of a request is unknown, it resends the request with
-// the same ID, so that an operation result is neither lost nor applied twice.
-func (e *Engine) writer(ctx context.Context) {
-	numbered := numbering()
+// runWriter executes CIB writes one at a time. While the outcome of a request is unknown, it
+// resends the request with the same ID, so that an operation result is neither lost nor applied
+// twice.
+func (e *Engine) runWriter(ctx context.Context) {
+	numbered := newRequestNumberer()
 	var last lastWrite
 	for {
 		eff, ok := e.writes.pop(ctx)
@@ -214,20 +215,20 @@ func (e *Engine) writer(ctx context.Context) {
 			close(e.flushed)
 			return
 		}
-		if wait := last.linger(eff, e.cfg.Clock.Now()); wait > 0 && !e.sleep(ctx, wait) {
+		if wait := last.batchDelay(eff, e.cfg.Clock.Now()); wait > 0 && !e.sleep(ctx, wait) {
 			return
 		}
 		last.began = e.cfg.Clock.Now()
-		eff, along := joined(eff, e.writes)
+		eff, along := batchWrites(eff, e.writes)
 		eff = numbered(eff)
 		for attempt := 0; ; attempt++ {
 			t, v, err := e.write(ctx, eff)
 			outcome := cib.OutcomeOf(err)
-			if transient(err) || outcome == cib.OutcomeLater && attempt < laterLimit {
+			if isTransient(err) || outcome == cib.OutcomeLater && attempt < maxWriteRetries {
 				if attempt == 0 {
 					e.cfg.Log.Warn("the CIB has not accepted a write; retrying", "error", err.Error())
 				}
-				if e.pause(ctx, attempt) {
+				if e.sleepBackoff(ctx, attempt) {
 					continue
 				}
 				return
@@ -264,8 +265,9 @@ func (e *Engine) write(ctx context.Context, eff step.Action) (step.Token, cib.Ve
 	return 0, cib.Version{}, nil
 }
 
-// transient reports whether an error leaves the outcome of a request unknown, as a lost connection does.
-func transient(err error) bool {
+// isTransient reports whether an error leaves the outcome of a request unknown, as a lost
+// connection does.
+func isTransient(err error) bool {
 	if answer, ok := errors.AsType[*cib.Error](err); ok {
 		return answer.Outcome() == cib.OutcomeOpen
 	}
@@ -277,7 +279,7 @@ func transient(err error) bool {
 // when the watch fails.
 func (e *Engine) watchExecutor(ctx context.Context) {
 	for attempt := 0; ctx.Err() == nil; attempt++ {
-		watched, err := e.follow(ctx, 0, e.cfg.Exec)
+		watched, err := e.streamResults(ctx, 0, e.cfg.Exec)
 		if watched {
 			attempt = 0
 		}
@@ -288,15 +290,15 @@ func (e *Engine) watchExecutor(ctx context.Context) {
 			e.cfg.Log.Warn("cannot watch the executor; retrying", "error", err.Error())
 			e.post(step.LRMLost{})
 		}
-		if !e.pause(ctx, attempt) {
+		if !e.sleepBackoff(ctx, attempt) {
 			return
 		}
 	}
 }
 
-// follow delivers an executor's snapshot and then its results to the state machine, until
+// streamResults delivers an executor's snapshot and then its results to the state machine, until
 // the watch fails.
-func (e *Engine) follow(ctx context.Context, on step.Machine, x lrmd.Executor) (watched bool, err error) {
+func (e *Engine) streamResults(ctx context.Context, on step.Machine, x lrmd.Executor) (watched bool, err error) {
 	w, err := x.Watch(ctx)
 	if err != nil {
 		return false, err

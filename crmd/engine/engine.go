@@ -105,8 +105,8 @@ type Engine struct {
 	vouching vouching
 	timeouts ringTimeouts
 	feeding  sync.Mutex // held while the watchdog is fed
-	execs    *keyed
-	machines map[step.Machine]*machine // owned by the loop
+	execs    *keyedRunner
+	machines map[step.Machine]*executorConn // owned by the loop
 	group    groupHandle
 	run      runHandle
 	leaving  atomic.Bool
@@ -132,8 +132,8 @@ func New(cfg Config) *Engine {
 	return &Engine{
 		cfg: cfg, core: core.New(cfg.Core, step.Time{Mono: cfg.Clock.Now(), Wall: cfg.Clock.Wall()}), ctx: ctx, cancel: cancel,
 		events: make(chan func() step.Event, maxEvents), done: make(chan struct{}), flushed: make(chan struct{}),
-		sends: newQueue[*wire.Message](), writes: newQueue[step.Action](), execs: newKeyed(),
-		machines: map[step.Machine]*machine{0: {Executor: cfg.Exec, ctx: ctx}},
+		sends: newQueue[*wire.Message](), writes: newQueue[step.Action](), execs: newKeyedRunner(),
+		machines: map[step.Machine]*executorConn{0: {Executor: cfg.Exec, ctx: ctx}},
 		timers:   map[string]*timer{}, replies: map[step.Token]chan step.Reply{},
 	}
 }
@@ -150,8 +150,8 @@ func (e *Engine) Run(parent context.Context) error {
 	e.wg.Go(func() { e.watchTimeouts(ctx) })
 	e.wg.Go(func() { e.watchCIB(ctx) })
 	e.wg.Go(func() { e.watchExecutor(ctx) })
-	e.wg.Go(func() { e.sender(ctx) })
-	e.wg.Go(func() { e.writer(ctx) })
+	e.wg.Go(func() { e.runSender(ctx) })
+	e.wg.Go(func() { e.runWriter(ctx) })
 	if e.cfg.Ping != nil {
 		for _, daemon := range step.Daemons() {
 			e.wg.Go(func() { e.watchDaemon(ctx, daemon) })
@@ -214,30 +214,30 @@ func (e *Engine) Health(ctx context.Context) error {
 // step passes an event to the state machine and executes the resulting actions.
 func (e *Engine) step(ev step.Event) {
 	for _, a := range e.core.Step(e.now(), ev) {
-		e.act(a)
+		e.executeAction(a)
 	}
 }
 
-func (e *Engine) act(a step.Action) {
+func (e *Engine) executeAction(a step.Action) {
 	switch x := a.(type) {
 	case step.JoinGroup:
 		e.wg.Go(func() { e.joinGroup(e.ctx) })
 	case step.LeaveGroup:
 		e.cfg.Log.Info("leaving the cluster", "cause", x.Why)
 		e.leaving.Store(true)
-		e.full(e.writes.push(x))
+		e.checkOverflow(e.writes.push(x))
 		e.wg.Go(func() {
 			if x.Disarm {
 				e.disarm()
 			}
-			e.releaseMailbox()
+			e.releaseSBDWatcher()
 			e.awaitWrites()
-			e.leave(cmp.Or(x.Err, errLeft))
+			e.leaveGroup(cmp.Or(x.Err, errLeft))
 		})
 	case step.Send:
-		e.full(e.sends.push(x.Msg))
+		e.checkOverflow(e.sends.push(x.Msg))
 	case step.Write, step.Attr:
-		e.full(e.writes.push(x))
+		e.checkOverflow(e.writes.push(x))
 	case step.Compute:
 		e.compute(x)
 	case step.StopCompute:
@@ -245,20 +245,20 @@ func (e *Engine) act(a step.Action) {
 			e.endCompute()
 		}
 	case step.Begin:
-		e.begin(x)
+		e.beginTransition(x)
 	case step.Confirm, step.Abort:
-		e.full(e.run.push(x))
+		e.checkOverflow(e.run.push(x))
 	case step.Attach:
 		e.attach(x)
 	case step.Detach:
 		e.machines[x.On].end()
 		delete(e.machines, x.On)
 	case step.Execute:
-		e.inOrder(x.On, x.Op.Resource, func(m *machine) { e.execute(m, x) })
+		e.enqueueJob(x.On, x.Op.Resource, func(m *executorConn) { e.execute(m, x) })
 	case step.CancelOp:
-		e.inOrder(x.On, x.Resource, func(m *machine) { e.cancelOp(m, x) })
+		e.enqueueJob(x.On, x.Resource, func(m *executorConn) { e.cancelOp(m, x) })
 	case step.ForgetRsc:
-		e.inOrder(x.On, x.Resource, func(m *machine) { e.forget(m, x) })
+		e.enqueueJob(x.On, x.Resource, func(m *executorConn) { e.forget(m, x) })
 	case step.Metadata:
 		if m := e.machines[x.On]; m != nil {
 			e.wg.Go(func() { e.metadata(m, x) })
@@ -283,12 +283,12 @@ func (e *Engine) act(a step.Action) {
 			t.gen++
 		}
 	default:
-		e.report(a)
+		e.executeReport(a)
 	}
 }
 
-// report executes the actions that log, update metrics, answer callers or end the process.
-func (e *Engine) report(a step.Action) {
+// executeReport executes the actions that log, update metrics, answer callers or end the process.
+func (e *Engine) executeReport(a step.Action) {
 	switch x := a.(type) {
 	case step.Reply:
 		if ch := e.replies[x.Token]; ch != nil {
@@ -348,9 +348,9 @@ func level(l step.Level) slog.Level {
 	return [...]slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError}[l]
 }
 
-// Method full takes the result of pushing an item onto a queue. If ok is false, the
-// queue has overflowed, and the method ends the controller.
-func (e *Engine) full(ok bool) {
+// checkOverflow ends the controller if a worker's queue is full. The argument is the result of the
+// queue's push method.
+func (e *Engine) checkOverflow(ok bool) {
 	if !ok {
 		e.cancel(errOverflow)
 	}
@@ -377,8 +377,8 @@ func (e *Engine) setTimer(x step.SetTimer) {
 	})
 }
 
-// pause sleeps for the backoff of the given attempt. It returns false if ctx is done first.
-func (e *Engine) pause(ctx context.Context, attempt int) bool {
+// sleepBackoff sleeps for the backoff of the given attempt. It returns false if ctx is done first.
+func (e *Engine) sleepBackoff(ctx context.Context, attempt int) bool {
 	d := longRetry
 	if attempt < 6 {
 		d = min(firstRetry<<attempt, longRetry)
@@ -411,8 +411,8 @@ func (e *Engine) awaitWrites() {
 	}
 }
 
-// leave clears the executor's history, leaves the group and ends the controller.
-func (e *Engine) leave(cause error) {
+// leaveGroup clears the executor's history, leaves the group and ends the controller.
+func (e *Engine) leaveGroup(cause error) {
 	ctx, cancel := context.WithTimeout(e.ctx, stopTimeout)
 	defer cancel()
 	// Resources that stay active in maintenance mode may be changed by hand before the node rejoins. The next

@@ -111,7 +111,7 @@ func (l *lab) configure(xml ...string) {
 	}
 }
 
-// Method until advances the fake clock until the condition holds.
+// until advances the fake clock until the condition holds.
 func (l *lab) until(what string, cond func() bool) time.Duration {
 	l.t.Helper()
 	began := time.Now()
@@ -242,9 +242,9 @@ func TestStepsOfAnEarlierTransitionAreIgnored(t *testing.T) {
 		e.ctx, e.cancel = ctx, cancel
 		engine := &scripted{}
 		e.cfg.Engine = engine
-		e.begin(step.Begin{Graph: &graph.Graph{}})
+		e.beginTransition(step.Begin{Graph: &graph.Graph{}})
 		synctest.Wait()
-		e.begin(step.Begin{Graph: &graph.Graph{}})
+		e.beginTransition(step.Begin{Graph: &graph.Graph{}})
 		synctest.Wait()
 		if len(engine.begun) != 2 || engine.begun[0].Err() == nil || engine.begun[1].Err() != nil {
 			t.Errorf("%d transitions were begun, the first is not the only one that ended", len(engine.begun))

@@ -60,11 +60,11 @@ func TestLeavingWaitsForQueuedWrites(t *testing.T) {
 					Clock: clock.Runtime(),
 					Log:   slog.New(slog.DiscardHandler),
 				})
-				e.wg.Go(func() { e.writer(e.ctx) })
+				e.wg.Go(func() { e.runWriter(e.ctx) })
 				began := time.Now()
-				e.act(step.Write{Token: 1, Req: cib.Request{Op: cib.OpModify, Section: "status"}})
-				e.act(step.Write{Token: 2, Req: cib.Request{Op: cib.OpModify, Section: "status"}})
-				e.act(step.LeaveGroup{Why: "test"})
+				e.executeAction(step.Write{Token: 1, Req: cib.Request{Op: cib.OpModify, Section: "status"}})
+				e.executeAction(step.Write{Token: 2, Req: cib.Request{Op: cib.OpModify, Section: "status"}})
+				e.executeAction(step.LeaveGroup{Why: "test"})
 				<-e.ctx.Done()
 				done, after := store.done.Load(), time.Since(began)
 				if done != tc.wantDone || after != tc.wantAfter {

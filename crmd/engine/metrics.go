@@ -28,10 +28,22 @@ type Metrics struct {
 // NewMetrics creates the metrics and registers them with reg.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	m := &Metrics{
-		isDC:      prometheus.NewGauge(prometheus.GaugeOpts{Name: "quorate_crmd_is_dc", Help: "Whether this node is the DC (1) or not (0)."}),
-		state:     prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "quorate_crmd_state", Help: "The controller's state: 1 for the current state and 0 for the others."}, []string{"state"}),
-		elections: prometheus.NewCounter(prometheus.CounterOpts{Name: "quorate_crmd_elections_total", Help: "Number of DC elections that were decided."}),
-		joins:     prometheus.NewCounter(prometheus.CounterOpts{Name: "quorate_crmd_joins_total", Help: "Number of join rounds that this node started as the DC."}),
+		isDC: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "quorate_crmd_is_dc",
+			Help: "Whether this node is the DC (1) or not (0).",
+		}),
+		state: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "quorate_crmd_state",
+			Help: "The controller's state: 1 for the current state and 0 for the others.",
+		}, []string{"state"}),
+		elections: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "quorate_crmd_elections_total",
+			Help: "Number of DC elections that were decided.",
+		}),
+		joins: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "quorate_crmd_joins_total",
+			Help: "Number of join rounds that this node started as the DC.",
+		}),
 		transitions: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "quorate_crmd_transitions_total", Help: "Number of transitions that ended while this node was the DC, by status.",
 		}, []string{"status"}),

@@ -10,9 +10,10 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// numbering returns a function that gives each CIB write a unique request ID, so that the write can be resent
-// safely. It also sets HeldOnly, so that recovery never waits for a write to reach a disk.
-func numbering() func(step.Action) step.Action {
+// newRequestNumberer returns a function that gives each CIB write a unique request ID, so that
+// the write can be resent safely. It also sets HeldOnly, so that recovery never waits for a
+// write to reach a disk.
+func newRequestNumberer() func(step.Action) step.Action {
 	run, n := rand.Text(), 0
 	return func(a step.Action) step.Action {
 		n++

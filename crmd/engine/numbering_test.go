@@ -47,7 +47,7 @@ func TestRetriedWriteIncrementsFailCountOnce(t *testing.T) {
 			events: make(chan func() step.Event, 8), writes: newQueue[step.Action](),
 		}
 		ended := make(chan struct{})
-		go func() { defer close(ended); e.writer(ctx) }()
+		go func() { defer close(ended); e.runWriter(ctx) }()
 		for i := range 2 {
 			e.writes.push(step.Attr{Token: step.Token(i + 1), Up: cib.AttrUpdate{Node: "node1", Name: "fail-count", Value: "value++"}})
 			if done, ok := (<-e.events)().(step.WriteDone); !ok || done.Err != nil {

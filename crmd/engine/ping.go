@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// pingEvery is the pause between two pings of a local daemon.
-	pingEvery = 2 * time.Second
+	// pingInterval is the pause between two pings of a local daemon.
+	pingInterval = 2 * time.Second
 	// pingTimeout is how long a daemon may take to answer a ping.
 	pingTimeout = 4 * time.Second
 )
@@ -21,7 +21,7 @@ const (
 // resumes answering. Pings are needed because the connection to a hung daemon stays open.
 func (e *Engine) watchDaemon(ctx context.Context, daemon step.Daemon) {
 	lost := false
-	for e.sleep(ctx, pingEvery) {
+	for e.sleep(ctx, pingInterval) {
 		limited, cancel := context.WithTimeout(ctx, pingTimeout)
 		err := e.cfg.Ping(limited, daemon)
 		cancel()

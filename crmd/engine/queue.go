@@ -71,17 +71,17 @@ func (q *queue[T]) clear() {
 	q.mu.Unlock()
 }
 
-// The keyed type is a job runner. Jobs with the same key run in order, and jobs with
+// A keyedRunner runs jobs in the background. Jobs with the same key run in order, and jobs with
 // different keys run concurrently.
-type keyed struct {
+type keyedRunner struct {
 	mu   sync.Mutex
 	jobs map[string][]func() // guarded by mu; a key is present while a goroutine runs its jobs
 	n    int                 // guarded by mu
 }
 
-func newKeyed() *keyed { return &keyed{jobs: map[string][]func(){}} }
+func newKeyedRunner() *keyedRunner { return &keyedRunner{jobs: map[string][]func(){}} }
 
-func (k *keyed) push(e *Engine, key string, job func()) bool {
+func (k *keyedRunner) push(e *Engine, key string, job func()) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.n >= maxQueued {
@@ -96,7 +96,7 @@ func (k *keyed) push(e *Engine, key string, job func()) bool {
 	return true
 }
 
-func (k *keyed) serve(key string) {
+func (k *keyedRunner) serve(key string) {
 	for {
 		k.mu.Lock()
 		list := k.jobs[key]

@@ -15,7 +15,8 @@ import (
 )
 
 func (e *Engine) checkFence(x step.CheckFence) {
-	e.post(step.FenceChecked{Err: e.cfg.Fencer.Fence(e.ctx, x.Device, "status", x.Target, x.Device.Options.Timeout("status", fencer.AskTimeout))})
+	timeout := x.Device.Options.Timeout("status", fencer.AskTimeout)
+	e.post(step.FenceChecked{Err: e.cfg.Fencer.Fence(e.ctx, x.Device, "status", x.Target, timeout)})
 }
 
 func (e *Engine) describeFence(x step.DescribeFence) {
@@ -26,9 +27,11 @@ func (e *Engine) describeFence(x step.DescribeFence) {
 // Readiness returns a collector of the metrics that show whether each node can be fenced.
 func (e *Engine) Readiness() prometheus.Collector {
 	return readiness{
-		e:      e,
-		proven: prometheus.NewDesc("quorate_fencing_proven_timestamp_seconds", "Time of the last successful check of a way to fence the node, or 0 if there is none.", []string{"node"}, nil),
-		broken: prometheus.NewDesc("quorate_fencing_impossible", "Whether the node cannot be fenced by any device (1) or not (0).", []string{"node"}, nil),
+		e: e,
+		proven: prometheus.NewDesc("quorate_fencing_proven_timestamp_seconds",
+			"Time of the last successful check of a way to fence the node, or 0 if there is none.", []string{"node"}, nil),
+		broken: prometheus.NewDesc("quorate_fencing_impossible",
+			"Whether the node cannot be fenced by any device (1) or not (0).", []string{"node"}, nil),
 	}
 }
 

@@ -31,25 +31,26 @@ type Remote interface {
 func (e *Engine) attach(x step.Attach) {
 	r, err := e.cfg.Remotes(x.Node, x.Params)
 	ctx, end := context.WithCancel(e.ctx)
-	e.machines[x.On] = &machine{Executor: r, ctx: ctx, end: end}
+	e.machines[x.On] = &executorConn{Executor: r, ctx: ctx, end: end}
 	e.wg.Go(func() {
 		if err == nil {
 			defer r.Close()
-			err = e.keep(ctx, x.On, r)
+			err = e.maintainSession(ctx, x.On, r)
 		}
 		e.post(step.RemoteLost{On: x.On, Err: err, Taken: errors.Is(err, link.ErrTaken)})
 		<-ctx.Done() // Keep outstanding calls waiting. The core fails them itself when it detaches.
 	})
 }
 
-// keep maintains a session with a remote node, and reconnects until a permanent error occurs.
-func (e *Engine) keep(ctx context.Context, on step.Machine, r Remote) error {
+// maintainSession maintains a session with a remote node, and reconnects until a permanent error
+// occurs.
+func (e *Engine) maintainSession(ctx context.Context, on step.Machine, r Remote) error {
 	for {
 		watched := false
 		silent, err := r.Session(ctx, func() { e.post(step.RemoteLeaves{On: on}) }, func(ctx context.Context) {
 			for !watched && ctx.Err() == nil {
-				if watched, _ = e.follow(ctx, on, r); !watched {
-					e.pause(ctx, 0)
+				if watched, _ = e.streamResults(ctx, on, r); !watched {
+					e.sleepBackoff(ctx, 0)
 				}
 			}
 		})
@@ -59,7 +60,7 @@ func (e *Engine) keep(ctx context.Context, on step.Machine, r Remote) error {
 		if watched {
 			e.post(step.RemoteSilent{On: on, For: silent})
 		}
-		if !e.pause(ctx, 0) {
+		if !e.sleepBackoff(ctx, 0) {
 			return ctx.Err()
 		}
 	}

@@ -15,9 +15,9 @@ import (
 const (
 	// totemKeys is the prefix of the cmap keys that hold the ring's effective settings.
 	totemKeys = "runtime.config.totem."
-	// timeoutsEvery is how often the ring's timeouts are read. A reload can change them
+	// timeoutPollInterval is how often the ring's timeouts are read. A reload can change them
 	// without changing the quorum view.
-	timeoutsEvery = 5 * time.Second
+	timeoutPollInterval = 5 * time.Second
 )
 
 // ringTimeouts holds the timeouts that were last reported to the core.
@@ -28,7 +28,7 @@ type ringTimeouts struct {
 
 // watchTimeouts reports changes of the ring's timeouts to the core.
 func (e *Engine) watchTimeouts(ctx context.Context) {
-	for e.sleep(ctx, timeoutsEvery) {
+	for e.sleep(ctx, timeoutPollInterval) {
 		e.readTimeouts(ctx)
 	}
 }
@@ -38,7 +38,7 @@ func (e *Engine) watchTimeouts(ctx context.Context) {
 func (e *Engine) readTimeouts(ctx context.Context) {
 	e.timeouts.mu.Lock()
 	defer e.timeouts.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, timeoutsEvery)
+	ctx, cancel := context.WithTimeout(ctx, timeoutPollInterval)
 	defer cancel()
 	entries, err := e.cfg.Bus.Cmap(ctx, totemKeys)
 	if err != nil {

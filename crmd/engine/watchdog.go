@@ -72,9 +72,9 @@ func (e *Engine) vouch(x step.Vouch) {
 	e.post(step.Vouched{Watcher: watcher, Err: err})
 }
 
-// releaseMailbox tells the executor's SBD watcher that this node is leaving. The executor
+// releaseSBDWatcher tells the executor's SBD watcher that this node is leaving. The executor
 // may then disarm the watchdog when it stops.
-func (e *Engine) releaseMailbox() {
+func (e *Engine) releaseSBDWatcher() {
 	e.vouching.Lock()
 	defer e.vouching.Unlock()
 	ctx, cancel := context.WithTimeout(e.ctx, stopTimeout)

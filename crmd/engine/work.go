@@ -21,21 +21,21 @@ import (
 // the daemon to restart.
 const execAttempts = 100
 
-// A machine is the executor of this node or of a remote node.
-type machine struct {
+// A executorConn is the executor of this node or of a remote node.
+type executorConn struct {
 	lrmd.Executor
 	ctx context.Context //nolint:containedctx // ends when the remote node is detached
 	end context.CancelFunc
 }
 
-// inOrder queues a job behind the earlier jobs for the same resource and machine.
-func (e *Engine) inOrder(on step.Machine, resource string, job func(*machine)) {
+// enqueueJob queues a job behind the earlier jobs for the same resource and machine.
+func (e *Engine) enqueueJob(on step.Machine, resource string, job func(*executorConn)) {
 	if m := e.machines[on]; m != nil {
-		e.full(e.execs.push(e, strconv.Itoa(int(on))+" "+resource, func() { job(m) }))
+		e.checkOverflow(e.execs.push(e, strconv.Itoa(int(on))+" "+resource, func() { job(m) }))
 	}
 }
 
-func (e *Engine) execute(m *machine, x step.Execute) {
+func (e *Engine) execute(m *executorConn, x step.Execute) {
 	var call int
 	err := e.withRetries(m, func() (err error) {
 		call, err = m.Execute(m.ctx, x.Op)
@@ -44,7 +44,7 @@ func (e *Engine) execute(m *machine, x step.Execute) {
 	e.post(step.Accepted{Token: x.Token, CallID: call, Err: err})
 }
 
-func (e *Engine) cancelOp(m *machine, x step.CancelOp) {
+func (e *Engine) cancelOp(m *executorConn, x step.CancelOp) {
 	var known bool
 	err := e.withRetries(m, func() (err error) {
 		known, err = m.Cancel(m.ctx, x.Resource, x.Action, x.Interval)
@@ -53,16 +53,16 @@ func (e *Engine) cancelOp(m *machine, x step.CancelOp) {
 	e.post(step.Cancelled{Token: x.Token, Known: known, Err: err})
 }
 
-func (e *Engine) forget(m *machine, x step.ForgetRsc) {
+func (e *Engine) forget(m *executorConn, x step.ForgetRsc) {
 	err := e.withRetries(m, func() error { return m.Forget(m.ctx, x.Resource) })
 	e.post(step.Cancelled{Token: x.Token, Known: true, Err: err})
 }
 
 // withRetries calls f again for as long as the executor does not answer, up to execAttempts times.
-func (e *Engine) withRetries(m *machine, f func() error) error {
+func (e *Engine) withRetries(m *executorConn, f func() error) error {
 	var err error
 	for attempt := range execAttempts {
-		if err = f(); !transient(err) || !e.pause(m.ctx, attempt) {
+		if err = f(); !isTransient(err) || !e.sleepBackoff(m.ctx, attempt) {
 			break
 		}
 	}
@@ -72,7 +72,7 @@ func (e *Engine) withRetries(m *machine, f func() error) error {
 // metadataTimeout is the timeout of an agent's meta-data action.
 const metadataTimeout = 10 * time.Second
 
-func (e *Engine) metadata(m *machine, x step.Metadata) {
+func (e *Engine) metadata(m *executorConn, x step.Metadata) {
 	ctx, cancel := context.WithTimeout(m.ctx, metadataTimeout)
 	defer cancel()
 	text, err := m.Metadata(ctx, x.Agent)
@@ -151,12 +151,12 @@ func (h *runHandle) reset() *queue[step.Action] {
 	return h.q
 }
 
-// begin starts a transition. One goroutine reads its steps, and another sends it results
+// beginTransition starts a transition. One goroutine reads its steps, and another sends it results
 // and aborts.
 //
 // An earlier transition may still be running if this node gave up the DC role and then won
 // it again. That transition is canceled, and its remaining events are dropped.
-func (e *Engine) begin(x step.Begin) {
+func (e *Engine) beginTransition(x step.Begin) {
 	q := e.run.reset()
 	if e.endRun != nil {
 		e.endRun()
@@ -180,7 +180,7 @@ func (e *Engine) begin(x step.Begin) {
 			present(step.TransitionLost{Err: err})
 			return
 		}
-		e.wg.Go(func() { e.tell(ctx, run, q) })
+		e.wg.Go(func() { e.forwardResults(ctx, run, q) })
 		for {
 			s, err := run.Next(ctx)
 			if err != nil {
@@ -195,7 +195,7 @@ func (e *Engine) begin(x step.Begin) {
 	})
 }
 
-func (e *Engine) tell(ctx context.Context, run transition.Run, q *queue[step.Action]) {
+func (e *Engine) forwardResults(ctx context.Context, run transition.Run, q *queue[step.Action]) {
 	for {
 		eff, ok := q.pop(ctx)
 		if !ok {

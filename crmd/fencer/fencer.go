@@ -47,8 +47,8 @@ type hostList struct {
 const (
 	// retryPause is the delay between two attempts of an action.
 	retryPause = time.Second
-	// listAge is how long a device's host list is cached.
-	listAge = time.Minute
+	// hostListTTL is how long a device's host list is cached.
+	hostListTTL = time.Minute
 	// AskTimeout is the default timeout of the list and status actions.
 	AskTimeout = time.Minute
 )
@@ -70,13 +70,13 @@ func (f *Fencer) Fence(ctx context.Context, d fencing.Device, action, target str
 		return err
 	}
 	if action == "status" {
-		return f.prove(ctx, j)
+		return f.checkPoweredOn(ctx, j)
 	}
-	res := f.try(ctx, j, d.Options.Remap(action, j.info), j.deadline-f.Clock.Now())
+	res := f.runAction(ctx, j, d.Options.Remap(action, j.info), j.deadline-f.Clock.Now())
 	if succeeded(res) {
 		return nil
 	}
-	return failure(res, "device %s: %s of %s: %s", d.ID, action, target, words(res))
+	return resultError(res, "device %s: %s of %s: %s", d.ID, action, target, describeResult(res))
 }
 
 // prepare checks that this node can use the device to run the action against the target.
@@ -103,27 +103,30 @@ func (f *Fencer) prepare(ctx context.Context, d fencing.Device, action, target s
 		}
 	}
 	if f.Clock.Now() >= deadline {
-		return nil, &fencing.Failure{Cause: fencing.TimedOut, Err: fmt.Errorf("device %s: %s did not return its metadata in time", d.ID, d.Agent)}
+		return nil, &fencing.Failure{
+			Cause: fencing.TimedOut,
+			Err:   fmt.Errorf("device %s: %s did not return its metadata in time", d.ID, d.Agent),
+		}
 	}
 	j := &job{
 		device: d, info: info, deadline: deadline,
 		call: fence.Call{Device: d.ID, Agent: d.Agent, Params: d.Params, Target: target},
 	}
-	return j, f.check(ctx, j)
+	return j, f.checkTarget(ctx, j)
 }
 
-// try runs an action with the configured number of retries, within the timeout.
-func (f *Fencer) try(ctx context.Context, j *job, action string, timeout time.Duration) agents.Result {
-	return f.repeat(ctx, j.device.Options.Retries(action), timeout, func(left time.Duration) agents.Result {
+// runAction runs an action with the configured number of retries, within the timeout.
+func (f *Fencer) runAction(ctx context.Context, j *job, action string, timeout time.Duration) agents.Result {
+	return f.retry(ctx, j.device.Options.Retries(action), timeout, func(left time.Duration) agents.Result {
 		call := j.call
 		call.Action, call.Timeout = action, left
 		return f.Class.Call(ctx, call)
 	})
 }
 
-// Method repeat retries the given function until it succeeds, the timeout expires or
+// retry retries the given function until it succeeds, the timeout expires or
 // all tries are used up.
-func (f *Fencer) repeat(ctx context.Context, tries int, timeout time.Duration, do func(left time.Duration) agents.Result) agents.Result {
+func (f *Fencer) retry(ctx context.Context, tries int, timeout time.Duration, do func(left time.Duration) agents.Result) agents.Result {
 	began := f.Clock.Now()
 	for tried, left := 1, timeout; ; tried++ {
 		res := do(max(left, time.Millisecond))
@@ -146,15 +149,15 @@ func (f *Fencer) sleep(ctx context.Context) bool {
 	}
 }
 
-// check returns an error if the device cannot fence the target.
-func (f *Fencer) check(ctx context.Context, j *job) error {
+// checkTarget returns an error if the device cannot fence the target.
+func (f *Fencer) checkTarget(ctx context.Context, j *job) error {
 	o, target := j.device.Options, j.call.Target
 	known := true
 	switch o.Check(j.info) {
 	case fence.StaticList:
 		known = o.InStatic(target)
 	case fence.DynamicList:
-		hosts, listed := f.hosts(ctx, j)
+		hosts, listed := f.listHosts(ctx, j)
 		if !listed {
 			return f.checkStatus(ctx, j)
 		}
@@ -176,7 +179,7 @@ func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 	if !j.info.Supports("status") {
 		return nil
 	}
-	res := f.repeat(ctx, j.device.Options.Retries("status"), f.share(j, "status"), func(left time.Duration) agents.Result {
+	res := f.retry(ctx, j.device.Options.Retries("status"), f.queryTimeout(j, "status"), func(left time.Duration) agents.Result {
 		call := j.call
 		call.Action, call.Timeout = "status", left
 		r := f.Class.Call(ctx, call)
@@ -188,25 +191,25 @@ func (f *Fencer) checkStatus(ctx context.Context, j *job) error {
 	if succeeded(res) {
 		return nil
 	}
-	return failure(res, "device %s cannot fence %s: %s", j.device.ID, j.call.Target, words(res))
+	return resultError(res, "device %s cannot fence %s: %s", j.device.ID, j.call.Target, describeResult(res))
 }
 
-// share returns the timeout of a list or status query. It is at most half of the remaining time, so that the
-// fencing action gets the rest.
-func (f *Fencer) share(j *job, action string) time.Duration {
+// queryTimeout returns the timeout of a list or status query. It is at most half of the
+// remaining time, so that the fencing action gets the rest.
+func (f *Fencer) queryTimeout(j *job, action string) time.Duration {
 	return min(j.device.Options.Timeout(action, AskTimeout), (j.deadline-f.Clock.Now())/2)
 }
 
-// hosts returns the nodes that a device can fence. If a recently cached list contains the
-// target, hosts returns that list. Otherwise it asks the device, and falls back on an
-// older cached list if the query fails. The boolean result is false if it remains unknown
-// whether the device can fence the target.
-func (f *Fencer) hosts(ctx context.Context, j *job) (hosts []string, ok bool) {
+// listHosts returns the nodes that a device can fence. If a recently cached list contains the
+// target, it returns that list. Otherwise it asks the device, and falls back on an older cached
+// list if the query fails. The boolean result is false if it remains unknown whether the device
+// can fence the target.
+func (f *Fencer) listHosts(ctx context.Context, j *job) (hosts []string, ok bool) {
 	last, known := f.lastList(j.device)
-	if known && f.Clock.Now()-last.at < listAge && j.device.Options.InDynamic(j.call.Target, last.hosts) {
+	if known && f.Clock.Now()-last.at < hostListTTL && j.device.Options.InDynamic(j.call.Target, last.hosts) {
 		return last.hosts, true
 	}
-	res := f.repeat(ctx, j.device.Options.Retries("list"), f.share(j, "list"), func(left time.Duration) (r agents.Result) {
+	res := f.retry(ctx, j.device.Options.Retries("list"), f.queryTimeout(j, "list"), func(left time.Duration) (r agents.Result) {
 		call := j.call
 		call.Timeout = left
 		hosts, r = f.Class.Hosts(ctx, call)
@@ -240,8 +243,9 @@ func (f *Fencer) keepList(d fencing.Device, hosts []string) {
 
 func succeeded(r agents.Result) bool { return r.Status == agents.StatusDone && r.Exit == agents.OK }
 
-// failure returns an error for a failed result, with the [fencing.Cause] that its status implies.
-func failure(r agents.Result, format string, args ...any) error {
+// resultError returns an error for a failed result, with the [fencing.Cause] that its status
+// implies.
+func resultError(r agents.Result, format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	switch r.Status {
 	case agents.StatusNotInstalled:
@@ -252,7 +256,7 @@ func failure(r agents.Result, format string, args ...any) error {
 	return err
 }
 
-func words(r agents.Result) string {
+func describeResult(r agents.Result) string {
 	if r.Reason != "" {
 		return r.Reason
 	}

@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// leftoverTimeout is how long a former DC's operation stays open, so that the requester
+// inheritedOpTimeout is how long a former DC's operation stays open, so that the requester
 // has time to ask again.
-const leftoverTimeout = 5 * time.Second
+const inheritedOpTimeout = 5 * time.Second
 
-// A leftover is a fencing operation inherited from a former DC. No device is running for
+// A inheritedOp is a fencing operation inherited from a former DC. No device is running for
 // it.
-type leftover struct {
+type inheritedOp struct {
 	req   Request
 	until time.Duration
 }
@@ -29,34 +29,34 @@ func (c *Coordinator) Adopt(
 	now time.Duration, wall time.Time, levels func(action, target string) [][]Device, timeout time.Duration, runners []Runner,
 ) Output {
 	var out Output
-	m := moment{now, wall, runners, &out}
-	for _, e := range c.log.open() {
+	m := callContext{now, wall, runners, &out}
+	for _, e := range c.log.pendingOps() {
 		req := Request{
 			ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin,
 			Timeout: timeout, BootID: e.BootID,
 		}
-		if o := c.same(m, req); o != nil {
+		if o := c.findEquivalent(m, req); o != nil {
 			// The former DC may have had a second reason for the request. In that case the
 			// next scheduler run requests fencing again.
-			req.IfAbsent = req.own() && !req.ifUnusable() && o.condition() != always
+			req.IfAbsent = req.isFromCluster() && !req.isForOutage() && o.longestCondition() != always
 			o.joined = append(o.joined, req)
 			continue
 		}
-		tries := c.log.tries(e.ID)
+		tries := c.log.attemptsOf(e.ID)
 		if len(tries) == 0 || tries[len(tries)-1].overdue <= now {
-			c.left[e.ID] = leftover{req, now + leftoverTimeout}
+			c.left[e.ID] = inheritedOp{req, now + inheritedOpTimeout}
 			continue
 		}
 		req.IfAbsent = tries[0].IfAbsent
 		c.resume(m, c.begin(m, req, levels(e.Action, e.Target)), tries)
 	}
-	for _, e := range c.log.abandoned() {
-		c.await(m, e, levels)
+	for _, e := range c.log.abandonedOps() {
+		c.awaitAbandoned(m, e, levels)
 	}
 	return out
 }
 
-// Method await waits for a fence device that is still running for an abandoned
+// awaitAbandoned waits for a fence device that is still running for an abandoned
 // operation. If the device succeeds, the target does not have to be fenced a second time.
 // An operation is abandoned when two partitions merge and its DC loses that role to the DC
 // of the other partition.
@@ -68,14 +68,14 @@ func (c *Coordinator) Adopt(
 // device must also power off or reset the target. Cutting the target off from storage is
 // not enough, because the other DC may have restored the access. Requests from clients are
 // skipped, because clients repeat their requests.
-func (c *Coordinator) await(m moment, e Event, levels func(action, target string) [][]Device) {
+func (c *Coordinator) awaitAbandoned(m callContext, e Event, levels func(action, target string) [][]Device) {
 	req := Request{ID: e.ID, Target: e.Target, Action: e.Action, Client: e.Client, Origin: e.Origin, BootID: e.BootID}
-	tries := c.log.tries(e.ID)
-	if len(tries) == 0 || !req.own() || req.Action == "on" || c.Busy(req.Target) {
+	tries := c.log.attemptsOf(e.ID)
+	if len(tries) == 0 || !req.isFromCluster() || req.Action == "on" || c.Busy(req.Target) {
 		return
 	}
 	run := tries[len(tries)-1]
-	succeeded := run.answer != nil && run.answer.OK && !run.outdated
+	succeeded := run.answer != nil && run.answer.OK && !run.isOutdated
 	running := run.answer == nil &&
 		slices.ContainsFunc(m.runners, func(r Runner) bool { return strings.EqualFold(r.Name, run.Node) })
 	target := c.target(m, req.Target)
@@ -94,23 +94,23 @@ func (c *Coordinator) await(m moment, e Event, levels func(action, target string
 }
 
 // resume replays the known runs and answers of an operation, and continues it if no device is running.
-func (c *Coordinator) resume(m moment, o *op, tries []attempt) {
-	o.began, o.aimedAt = tries[0].began, tries[0].began
+func (c *Coordinator) resume(m callContext, o *op, tries []attempt) {
+	o.began, o.bootIDSetAt = tries[0].began, tries[0].began
 	for _, t := range tries {
-		o.seek(t.Device, t.Action)
-		o.try(t.Node, t.ID, t.overdue)
+		o.seekStep(t.Device, t.Action)
+		o.recordRun(t.Node, t.ID, t.overdue)
 		o.runCondition = conditionOf(t.IfAbsent, t.IfUnusable)
 		if t.answer != nil {
-			o.take(*t.answer)
+			o.recordAnswer(*t.answer)
 		}
 	}
 	if o.runID == "" {
-		c.next(m, o)
+		c.advance(m, o)
 	}
 }
 
-// closeLeftovers fails the operations of a former DC that were not requested again in time.
-func (c *Coordinator) closeLeftovers(m moment) {
+// expireInheritedOps fails the operations of a former DC that were not requested again in time.
+func (c *Coordinator) expireInheritedOps(m callContext) {
 	for _, id := range slices.Sorted(maps.Keys(c.left)) {
 		if l := c.left[id]; l.until <= m.now {
 			delete(c.left, id)

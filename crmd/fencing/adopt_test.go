@@ -25,7 +25,7 @@ func parseLevels(text string) [][]Device {
 func TestNewDCCompletesTheFencingLevel(t *testing.T) {
 	for _, row := range []struct {
 		name, action, levels string
-		// Field seen lists the device runs that the new DC knows of. A trailing "!"
+		// seen lists the device runs that the new DC knows of. A trailing "!"
 		// marks a failure. The last run is still in progress.
 		seen, want string
 	}{

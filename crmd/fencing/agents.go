@@ -28,7 +28,8 @@ func (a *Agents) Track(root *etree.Element) (ask []string) {
 		}
 		name := document.Get(e, "type")
 		known, asked := a.info[name]
-		if info[name] = known; !asked && !slices.Contains(ask, name) {
+		info[name] = known
+		if !asked && !slices.Contains(ask, name) {
 			ask = append(ask, name)
 		}
 	}
@@ -74,7 +75,8 @@ func (a *Agents) Problems(root *etree.Element, now time.Time) (list []string) {
 	}
 	for _, d := range Registered(root, now, "") {
 		if !d.Unfences && automatic(a.info[d.Agent]) {
-			list = append(list, d.ID+": "+d.Agent+" has to unfence each node before the node runs resources: add meta provides=unfencing")
+			list = append(list,
+				d.ID+": "+d.Agent+" has to unfence each node before the node runs resources: add meta provides=unfencing")
 		}
 	}
 	return list

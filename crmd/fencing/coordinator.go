@@ -14,9 +14,9 @@ import (
 // The limits of the coordinator.
 const (
 	maxOps = 256
-	// slack is how long the coordinator keeps waiting for a device's answer after the
+	// answerGrace is how long the coordinator keeps waiting for a device's answer after the
 	// device's timeout.
-	slack = 5 * time.Second
+	answerGrace = 5 * time.Second
 )
 
 // Controller is the prefix of the client name in requests that the cluster makes itself.
@@ -38,13 +38,13 @@ type Request struct {
 	IfNoQuorum bool
 }
 
-// own reports whether the cluster made the request itself.
-func (r Request) own() bool { return strings.HasPrefix(r.Client, Controller) }
+// isFromCluster reports whether the cluster made the request itself.
+func (r Request) isFromCluster() bool { return strings.HasPrefix(r.Client, Controller) }
 
-// ifUnusable reports whether a controller has asked for its own node to be fenced. It does
+// isForOutage reports whether a controller has asked for its own node to be fenced. It does
 // that only when one of the node's daemons is unusable. Such a request has the plain
 // client name [Controller], whereas a DC appends its node ID to that name.
-func (r Request) ifUnusable() bool {
+func (r Request) isForOutage() bool {
 	return r.Client == Controller && strings.EqualFold(r.Origin, r.Target)
 }
 
@@ -83,7 +83,7 @@ type Coordinator struct {
 
 	log   *Log
 	ops   map[string]*op
-	left  map[string]leftover // the idle operations of a former DC, by ID
+	left  map[string]inheritedOp // the idle operations of a former DC, by ID
 	begun int
 	newID func() string
 }
@@ -92,11 +92,11 @@ type Coordinator struct {
 // updating. The function newID returns unique IDs for runs.
 func (l *Log) Coordinator(newID func() string) *Coordinator {
 	l.inTransit = nil
-	return &Coordinator{log: l, ops: map[string]*op{}, left: map[string]leftover{}, newID: newID}
+	return &Coordinator{log: l, ops: map[string]*op{}, left: map[string]inheritedOp{}, newID: newID}
 }
 
-// A moment holds the arguments and the output of one call of the coordinator.
-type moment struct {
+// A callContext holds the arguments and the output of one call to a [Coordinator] method.
+type callContext struct {
 	now     time.Duration
 	wall    time.Time
 	runners []Runner
@@ -107,22 +107,22 @@ type moment struct {
 // operation is in progress, the request shares that operation's result.
 func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, levels [][]Device, runners []Runner) Output {
 	var out Output
-	m := moment{now, wall, runners, &out}
+	m := callContext{now, wall, runners, &out}
 	delete(c.left, req.ID)
-	if e, ended := c.log.ended(req.ID); ended {
+	if e, ended := c.log.resultOf(req.ID); ended {
 		m.event(e) // The sender has missed the result, so repeat it.
 		return out
 	}
-	if c.carries(req.ID) {
+	if c.isHandling(req.ID) {
 		return out
 	}
-	if o := c.same(m, req); o != nil {
+	if o := c.findEquivalent(m, req); o != nil {
 		o.joined = append(o.joined, req)
 		m.event(eventOf(req, StatePending))
 		return out
 	}
 	m.event(eventOf(req, StatePending))
-	if e, ok := c.fencedJustNow(req); ok {
+	if e, ok := c.recentSuccess(req); ok {
 		m.event(e)
 		return out
 	}
@@ -134,7 +134,7 @@ func (c *Coordinator) Start(now time.Duration, wall time.Time, req Request, leve
 		e.Cause = string(NoDevice)
 		m.event(e)
 	default:
-		c.next(m, c.begin(m, req, levels))
+		c.advance(m, c.begin(m, req, levels))
 	}
 	return out
 }
@@ -144,10 +144,10 @@ func Refuse(req Request, why string, wall time.Time) Output {
 	return Output{Events: []Event{failure(req, why, wall)}}
 }
 
-func (c *Coordinator) begin(m moment, req Request, levels [][]Device) *op {
+func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
 	c.begun++
 	o := newOp(c.begun, req, levels, m.runners)
-	o.began, o.aimedAt = m.now, m.now
+	o.began, o.bootIDSetAt = m.now, m.now
 	for _, other := range c.ops {
 		if req.Action != "on" && other.req.Action == "on" && strings.EqualFold(other.req.Target, req.Target) {
 			other.superseded = true
@@ -157,9 +157,9 @@ func (c *Coordinator) begin(m moment, req Request, levels [][]Device) *op {
 	return o
 }
 
-// Method carries reports whether the coordinator is still handling a request. A
+// isHandling reports whether the coordinator is still handling a request. A
 // request counts as being handled until the group has delivered its result.
-func (c *Coordinator) carries(id string) bool {
+func (c *Coordinator) isHandling(id string) bool {
 	if slices.ContainsFunc(c.log.inTransit, func(e Event) bool { return e.ID == id }) {
 		return true
 	}
@@ -171,28 +171,28 @@ func (c *Coordinator) carries(id string) bool {
 	return false
 }
 
-// The "same" method finds an operation in progress that satisfies the request. It returns
+// findEquivalent finds a fencing operation in progress that satisfies the request. It returns
 // nil if there is none. An operation does not qualify if the target has rebooted since the
 // operation was requested.
 //
 // Two extra rules apply to requests that the cluster makes itself. First, "off" and
 // "reboot" are equivalent. Second, such a request may join an abandoned operation, because
 // the cluster repeats the request if that operation fails.
-func (c *Coordinator) same(m moment, req Request) *op {
-	for _, o := range c.sorted() {
-		if strings.EqualFold(o.req.Target, req.Target) && !c.rebooted(m, o) && (!o.abandoned || req.own()) &&
-			(o.req.Action == req.Action || (req.own() && o.req.Action != "on" && req.Action != "on")) {
+func (c *Coordinator) findEquivalent(m callContext, req Request) *op {
+	for _, o := range c.sortedOps() {
+		if strings.EqualFold(o.req.Target, req.Target) && !c.hasRebooted(m, o) && (!o.abandoned || req.isFromCluster()) &&
+			(o.req.Action == req.Action || (req.isFromCluster() && o.req.Action != "on" && req.Action != "on")) {
 			return o
 		}
 	}
 	return nil
 }
 
-// fencedJustNow returns a successful result if the target has just been fenced. It applies
+// recentSuccess returns a successful result if the target has just been fenced. It applies
 // only to the cluster's own requests. The cluster can make such a redundant request while
 // the earlier result is still in transit.
-func (c *Coordinator) fencedJustNow(req Request) (Event, bool) {
-	if !req.own() || req.Action == "on" {
+func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
+	if !req.isFromCluster() || req.Action == "on" {
 		return Event{}, false
 	}
 	for _, e := range c.log.inTransit {
@@ -205,34 +205,38 @@ func (c *Coordinator) fencedJustNow(req Request) (Event, bool) {
 	return Event{}, false
 }
 
-// Method next advances an operation in one of four ways. It runs the current step on
+// advance advances an operation in one of four ways. It runs the current step on
 // the best untried node, waits for a busy device, moves to the next level, or finishes the
 // operation.
-func (c *Coordinator) next(m moment, o *op) {
+func (c *Coordinator) advance(m callContext, o *op) {
 	o.waits = false
 	for len(o.levels) > 0 {
 		l := o.levels[0]
-		st := l.present()
+		st := l.currentStep()
 		switch {
-		case st == nil && l.worked && !l.partial:
+		case st == nil && l.worked && !l.incomplete:
 			c.finish(m, o, "")
 			return
 		case st == nil:
 			o.levels = o.levels[1:]
 			continue
 		}
-		if why := c.obsolete(m, o); why != "" {
+		if why := c.whyObsolete(m, o); why != "" {
 			c.withdraw(m, o, why)
 			return
 		}
-		node, ok := l.pick(st, o.req.Target, m.runners)
+		node, ok := l.pickRunner(st, o.req.Target, m.runners)
 		switch {
 		case !ok && st.onTarget && len(l.tried) == 0:
-			o.blame(Answer{Cause: OnTargetOnly, Why: "device " + st.device.ID + " has to run on " + o.req.Target + " itself, which is not a member or is banned from running it"})
-			o.skip()
+			o.recordFailure(Answer{
+				Cause: OnTargetOnly,
+				Why: "device " + st.device.ID + " has to run on " + o.req.Target +
+					" itself, which is not a member or is banned from running it",
+			})
+			o.skipStep()
 		case !ok:
-			o.skip()
-		case c.full(st.device):
+			o.skipStep()
+		case c.isDeviceBusy(st.device):
 			o.waits = true
 			return
 		default:
@@ -246,8 +250,8 @@ func (c *Coordinator) next(m moment, o *op) {
 	c.finish(m, o, cmp.Or(o.lastWhy, "no node may run a fence device for "+o.req.Target))
 }
 
-// full reports whether a device has reached its limit of concurrent actions.
-func (c *Coordinator) full(d Device) bool {
+// isDeviceBusy reports whether a device has reached its limit of concurrent actions.
+func (c *Coordinator) isDeviceBusy(d Device) bool {
 	running := 0
 	for _, o := range c.ops {
 		if o.runID != "" && o.device == d.ID {
@@ -257,16 +261,16 @@ func (c *Coordinator) full(d Device) bool {
 	return d.Options.ActionLimit >= 0 && running >= max(1, d.Options.ActionLimit)
 }
 
-// wake resumes the operations that were waiting for a busy device.
-func (c *Coordinator) wake(m moment) {
-	for _, o := range c.sorted() {
+// resumeWaiting resumes the operations that were waiting for a busy device.
+func (c *Coordinator) resumeWaiting(m callContext) {
+	for _, o := range c.sortedOps() {
 		if o.waits {
-			c.next(m, o)
+			c.advance(m, o)
 		}
 	}
 }
 
-func (c *Coordinator) run(m moment, o *op, st *step, node string) {
+func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 	r := Run{
 		ID: c.newID(), Op: o.req.ID,
 		Node: node, Device: st.device, Target: o.req.Target, Action: st.action,
@@ -279,15 +283,15 @@ func (c *Coordinator) run(m moment, o *op, st *step, node string) {
 		r.DelayLimit += o.req.Delay
 		o.req.Delay = 0
 	}
-	o.try(node, r.ID, m.now+r.DelayLimit+r.Timeout+slack)
+	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+answerGrace)
 	m.out.Runs = append(m.out.Runs, r)
 }
 
 // Answered handles the result of running a fence device.
 func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runners []Runner) Output {
 	var out Output
-	m := moment{now, wall, runners, &out}
-	for _, o := range c.sorted() {
+	m := callContext{now, wall, runners, &out}
+	for _, o := range c.sortedOps() {
 		if o.runID != "" && o.runID == a.ID {
 			c.answer(m, o, a)
 		}
@@ -295,37 +299,37 @@ func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runn
 	return out
 }
 
-func (c *Coordinator) answer(m moment, o *op, a Answer) {
+func (c *Coordinator) answer(m callContext, o *op, a Answer) {
 	if a.Cause == TimedOut {
-		for _, other := range c.sorted() {
-			if other.waits && other.levels[0].present().device.ID == o.device {
-				other.postpone() // The device would probably hang for this operation too.
+		for _, other := range c.sortedOps() {
+			if other.waits && other.levels[0].currentStep().device.ID == o.device {
+				other.postponeLevel() // The device that timed out would probably hang for this waiting operation too.
 			}
 		}
 	}
-	o.take(a)
-	c.next(m, o)
-	c.wake(m)
+	o.recordAnswer(a)
+	c.advance(m, o)
+	c.resumeWaiting(m)
 }
 
 // Tick fails the runs that have not answered in time, and closes the expired operations of a former DC.
 func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) Output {
 	var out Output
-	m := moment{now, wall, runners, &out}
-	for _, o := range c.sorted() {
+	m := callContext{now, wall, runners, &out}
+	for _, o := range c.sortedOps() {
 		if o.runID != "" && o.deadline <= now {
 			c.answer(m, o, Answer{ID: o.runID, Why: "no answer from " + o.node + " in time", Cause: TimedOut})
 		}
 	}
-	c.closeLeftovers(m)
+	c.expireInheritedOps(m)
 	return out
 }
 
 // Lost marks the device runs on a node as failed after the node has left.
 func (c *Coordinator) Lost(now time.Duration, wall time.Time, node string, runners []Runner) Output {
 	var out Output
-	m := moment{now, wall, runners, &out}
-	for _, o := range c.sorted() {
+	m := callContext{now, wall, runners, &out}
+	for _, o := range c.sortedOps() {
 		if o.runID != "" && strings.EqualFold(o.node, node) {
 			c.answer(m, o, Answer{ID: o.runID, Why: lostWhy(o.node)})
 		}
@@ -353,7 +357,7 @@ func (c *Coordinator) Deadline() (at time.Duration, ok bool) {
 
 // finish ends an operation. The last argument is the reason for the failure, or "" on
 // success.
-func (c *Coordinator) finish(m moment, o *op, why string) {
+func (c *Coordinator) finish(m callContext, o *op, why string) {
 	delete(c.ops, o.req.ID)
 	if why != "" {
 		why = joinWhy(why, o.req.Hint)
@@ -362,7 +366,7 @@ func (c *Coordinator) finish(m moment, o *op, why string) {
 		e := failure(req, why, m.wall)
 		e.Delegate, e.Joined, e.BootID = o.node, i > 0, c.bootID(m, o)
 		if why == "" {
-			e.State, e.Device, e.Back = StateSuccess, o.levels[0].steps[0].device.ID, c.rebooted(m, o)
+			e.State, e.Device, e.Back = StateSuccess, o.levels[0].steps[0].device.ID, c.hasRebooted(m, o)
 		} else {
 			e.Cause = string(o.cause)
 		}
@@ -383,13 +387,13 @@ func (c *Coordinator) Busy(target string) bool {
 
 // Running reports whether any device is running.
 func (c *Coordinator) Running() bool {
-	return slices.ContainsFunc(c.sorted(), func(o *op) bool { return o.runID != "" })
+	return slices.ContainsFunc(c.sortedOps(), func(o *op) bool { return o.runID != "" })
 }
 
 // TakesDown reports whether a target is being switched off or rebooted. That includes an operation whose result
 // the group has not delivered yet.
 func (c *Coordinator) TakesDown(target string) bool {
-	open := c.log.open()
+	open := c.log.pendingOps()
 	for _, o := range c.ops {
 		open = append(open, eventOf(o.req, StatePending))
 	}
@@ -400,7 +404,7 @@ func (c *Coordinator) TakesDown(target string) bool {
 // rebooted since the request. The device may still take the rebooted node down.
 func (c *Coordinator) Endangers(target string) bool {
 	for _, o := range c.ops {
-		if o.runID != "" && strings.EqualFold(o.req.Target, target) && c.rebooted(moment{}, o) {
+		if o.runID != "" && strings.EqualFold(o.req.Target, target) && c.hasRebooted(callContext{}, o) {
 			return true
 		}
 	}
@@ -414,7 +418,7 @@ func joinWhy(why, hint string) string {
 	return why + "; " + hint
 }
 
-func (m moment) event(e Event) { m.out.Events = append(m.out.Events, e) }
+func (m callContext) event(e Event) { m.out.Events = append(m.out.Events, e) }
 
 func eventOf(req Request, state string) Event {
 	return Event{
@@ -429,8 +433,8 @@ func failure(req Request, why string, wall time.Time) Event {
 	return e
 }
 
-// sorted returns the operations, oldest first.
-func (c *Coordinator) sorted() []*op {
+// sortedOps returns the operations, oldest first.
+func (c *Coordinator) sortedOps() []*op {
 	return slices.SortedFunc(maps.Values(c.ops), func(a, b *op) int { return cmp.Compare(a.number, b.number) })
 }
 

@@ -43,14 +43,14 @@ func Registered(root *etree.Element, now time.Time, on string) []Device {
 		opts, _ := fence.ParseOptions(d.Params) // Problems reports invalid parameters.
 		list = append(list, Device{
 			ID: d.ID, Agent: d.Agent, Params: d.Params, Options: opts, Unfences: d.Unfences,
-			Banned: d.Banned, Active: active(root, d.ID),
+			Banned: d.Banned, Active: activeNodes(root, d.ID),
 		})
 	}
 	return withWatchdog(list, WatchdogWait(options.Read(root, now)))
 }
 
-// active returns the nodes whose history shows the resource as started.
-func active(root *etree.Element, rsc string) map[string]bool {
+// activeNodes returns the nodes whose history shows the resource as started.
+func activeNodes(root *etree.Element, rsc string) map[string]bool {
 	m := map[string]bool{}
 	status := document.Section(root, "status")
 	if status == nil {

@@ -15,7 +15,8 @@
 // times out is tried from other nodes only after all other levels have failed. A request that is equivalent to an
 // operation in progress shares its result.
 //
-// An operation succeeds only if a device or an administrator confirms it, and it is about one incarnation of its
-// target. It is withdrawn if the target reboots, or if it was requested only because of an absence or a daemon
-// outage that has ended. The history, which users can clear, is only for display.
+// An operation succeeds only if a device or an administrator confirms it. Each operation applies
+// to one boot of its target. It is withdrawn if the target reboots, or if it was requested only
+// because of an absence or a daemon outage that has ended. The history, which users can clear,
+// is only for display.
 package fencing

@@ -72,22 +72,24 @@ type attempt struct {
 	began   time.Duration
 	overdue time.Duration // the deadline for the answer
 	answer  *Answer
-	// Field outdated is set if the target may have been alive since the device
+	// isOutdated is set if the target may have been alive since the device
 	// answered.
-	outdated bool
+	isOutdated bool
 }
 
-// A goal is either the fencing or the unfencing of a target. The two have separate backoffs, so that failures to
-// unfence a node never delay its fencing.
-type goal struct {
+// A backoffKey is either the fencing or the unfencing of a target. The two have separate
+// backoffs, so that failures to unfence a node never delay its fencing.
+type backoffKey struct {
 	target string
 	on     bool
 }
 
-func goalOf(action, target string) goal { return goal{strings.ToLower(target), action == "on"} }
+func backoffKeyOf(action, target string) backoffKey {
+	return backoffKey{strings.ToLower(target), action == "on"}
+}
 
-// The failures type counts consecutive failed attempts to fence or unfence one target.
-type failures struct {
+// The failureStreak type counts consecutive failed attempts to fence or unfence one target.
+type failureStreak struct {
 	number int
 	until  time.Duration
 }
@@ -99,7 +101,7 @@ type Log struct {
 	history  []Event // oldest first
 	heard    []Event
 	attempts []attempt
-	failures map[goal]failures
+	failures map[backoffKey]failureStreak
 	assumed  map[string]bool // the IDs of the operations that Merge closed without a result
 
 	// The following fields are separate from the history because users can clear the history.
@@ -112,7 +114,7 @@ type Log struct {
 
 // NewLog returns an empty log.
 func NewLog() *Log {
-	return &Log{failures: map[goal]failures{}, assumed: map[string]bool{}}
+	return &Log{failures: map[backoffKey]failureStreak{}, assumed: map[string]bool{}}
 }
 
 // Began records that a node was ordered to run a device.
@@ -120,7 +122,7 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 	if slices.ContainsFunc(l.attempts, func(b attempt) bool { return b.ID == a.ID }) {
 		return
 	}
-	l.attempts = append(l.attempts, attempt{Attempt: a, began: now, overdue: now + a.Delay + a.Timeout + slack})
+	l.attempts = append(l.attempts, attempt{Attempt: a, began: now, overdue: now + a.Delay + a.Timeout + answerGrace})
 	if over := len(l.attempts) - maxAttempts; over > 0 {
 		l.attempts = slices.Delete(l.attempts, 0, over)
 	}
@@ -140,7 +142,7 @@ func (l *Log) Ended(a Answer) {
 func (l *Log) Outdate(target string) {
 	for i := range l.attempts {
 		if a := &l.attempts[i]; a.answer != nil && (target == "" || strings.EqualFold(a.Target, target)) {
-			a.outdated = true
+			a.isOutdated = true
 		}
 	}
 }
@@ -151,9 +153,9 @@ func (l *Log) Outdate(target string) {
 // A DC of an older release starts the device before it announces the operation. The
 // requester is then unknown, so the action needs quorum on every unfencing device.
 func (l *Log) NeedsQuorum(op string, device Device) bool {
-	for _, e := range l.open() {
+	for _, e := range l.pendingOps() {
 		if e.ID == op {
-			return e.Action == "on" && Request{Client: e.Client}.own()
+			return e.Action == "on" && Request{Client: e.Client}.isFromCluster()
 		}
 	}
 	return device.Unfences
@@ -162,7 +164,7 @@ func (l *Log) NeedsQuorum(op string, device Device) bool {
 // OrderedAt returns when a device was first ordered to take down the target of the given
 // unfinished operation. The boolean result is false if this node has seen no such order.
 func (l *Log) OrderedAt(op string) (at time.Duration, known bool) {
-	tries := l.tries(op)
+	tries := l.attemptsOf(op)
 	if len(tries) == 0 || tries[0].Action == "on" {
 		return 0, false
 	}
@@ -180,8 +182,8 @@ func (l *Log) Lost(node string) {
 
 func lostWhy(node string) string { return node + " was lost while it ran the device" }
 
-// tries returns the device runs of a fencing operation, in order.
-func (l *Log) tries(op string) []attempt {
+// attemptsOf returns the device runs of a fencing operation, in order.
+func (l *Log) attemptsOf(op string) []attempt {
 	var list []attempt
 	for _, a := range l.attempts {
 		if a.Op == op {
@@ -204,22 +206,22 @@ func (l *Log) Record(now time.Duration, e Event) bool {
 		return true
 	}
 	l.attempts = slices.DeleteFunc(l.attempts, func(a attempt) bool { return a.Op == e.ID })
-	key := goalOf(e.Action, e.Target)
+	key := backoffKeyOf(e.Action, e.Target)
 	switch {
 	case e.State == StateSuccess:
 		delete(l.failures, key)
 		if e.Action != "on" && !e.Back {
-			delete(l.failures, goalOf("on", e.Target))
+			delete(l.failures, backoffKeyOf("on", e.Target))
 		}
 	case !e.Abandoned && !e.Joined && !e.Manual() && !e.Withdrawn():
-		l.failed(now, key)
+		l.countFailure(now, key)
 	}
 	return true
 }
 
 // put stores an event, replacing any earlier state of the same operation. It reports whether the log has changed.
 func (l *Log) put(e Event) bool {
-	if _, done := l.ended(e.ID); done {
+	if _, done := l.resultOf(e.ID); done {
 		return false
 	}
 	if !l.putInHistory(e) {
@@ -254,7 +256,7 @@ func (l *Log) putInHistory(e Event) bool {
 	return true
 }
 
-func (l *Log) failed(now time.Duration, key goal) {
+func (l *Log) countFailure(now time.Duration, key backoffKey) {
 	f := l.failures[key]
 	f.number++
 	pause := longPause
@@ -268,10 +270,10 @@ func (l *Log) failed(now time.Duration, key goal) {
 // ResetFailures forgets the failed attempts to fence a target. Call it when the target has
 // rejoined the cluster. If the target is lost again, the count of failed attempts then
 // starts from zero.
-func (l *Log) ResetFailures(target string) { delete(l.failures, goalOf("off", target)) }
+func (l *Log) ResetFailures(target string) { delete(l.failures, backoffKeyOf("off", target)) }
 
-// ended returns the result of a finished operation. An abandoned operation has no result.
-func (l *Log) ended(id string) (Event, bool) {
+// resultOf returns the result of a finished operation. An abandoned operation has no result.
+func (l *Log) resultOf(id string) (Event, bool) {
 	for _, e := range l.results {
 		if e.ID == id {
 			return e, true
@@ -280,8 +282,8 @@ func (l *Log) ended(id string) (Event, bool) {
 	return Event{}, false
 }
 
-// open returns the pending operations, oldest first.
-func (l *Log) open() []Event {
+// pendingOps returns the pending operations, oldest first.
+func (l *Log) pendingOps() []Event {
 	var list []Event
 	for _, e := range l.history {
 		if e.State == StatePending {
@@ -291,8 +293,9 @@ func (l *Log) open() []Event {
 	return list
 }
 
-// abandoned lists the operations that [Log.Merge] has closed and whose result is unknown, the oldest first.
-func (l *Log) abandoned() []Event {
+// abandonedOps lists the operations that [Log.Merge] has closed and whose result is unknown, the
+// oldest first.
+func (l *Log) abandonedOps() []Event {
 	return slices.DeleteFunc(slices.Clone(l.history), func(e Event) bool { return !l.assumed[e.ID] })
 }
 
@@ -319,7 +322,7 @@ const abandonedWhy = "the DC that was responsible for the operation has left"
 func (l *Log) History(target string) []Event {
 	var list []Event
 	for _, e := range slices.Backward(l.history) {
-		if about(e, target) {
+		if matchesTarget(e, target) {
 			list = append(list, e)
 		}
 	}
@@ -328,9 +331,9 @@ func (l *Log) History(target string) []Event {
 
 // Clear deletes the finished operations against a target from the history.
 func (l *Log) Clear(target string) {
-	l.heard = slices.DeleteFunc(l.heard, func(e Event) bool { return about(e, target) })
+	l.heard = slices.DeleteFunc(l.heard, func(e Event) bool { return matchesTarget(e, target) })
 	l.history = slices.DeleteFunc(l.history, func(e Event) bool {
-		if e.State == StatePending || !about(e, target) {
+		if e.State == StatePending || !matchesTarget(e, target) {
 			return false
 		}
 		delete(l.assumed, e.ID)
@@ -338,7 +341,7 @@ func (l *Log) Clear(target string) {
 	})
 }
 
-func about(e Event, target string) bool {
+func matchesTarget(e Event, target string) bool {
 	return target == "" || target == "*" || strings.EqualFold(target, e.Target)
 }
 
@@ -355,6 +358,6 @@ func (l *Log) Fenced(target string) bool {
 // Pause returns how long the cluster has to wait before it repeats an action against a target, and the number of
 // consecutive failures.
 func (l *Log) Pause(now time.Duration, action, target string) (wait time.Duration, failed int) {
-	f := l.failures[goalOf(action, target)]
+	f := l.failures[backoffKeyOf(action, target)]
 	return max(f.until-now, 0), f.number
 }

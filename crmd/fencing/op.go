@@ -24,9 +24,9 @@ type level struct {
 	at     int             // the index of the current step
 	tried  map[string]bool // the nodes that have tried the current step
 	worked bool            // a step has succeeded
-	// Field partial is set if the level may have more steps than are listed here. The
+	// incomplete is set if the level may have more steps than are listed here. The
 	// success of the listed steps then does not end the operation.
-	partial bool
+	incomplete bool
 }
 
 func newLevel(steps []step) *level { return &level{steps: steps, tried: map[string]bool{}} }
@@ -34,15 +34,15 @@ func newLevel(steps []step) *level { return &level{steps: steps, tried: map[stri
 // An op is one fencing operation. It has a queue of levels, and succeeds when all steps of one level have
 // succeeded.
 type op struct {
-	number  int // orders the operations by age
-	began   time.Duration
-	aimedAt time.Duration // when req.BootID was last set
+	number      int // orders the operations by age
+	began       time.Duration
+	bootIDSetAt time.Duration // when req.BootID was last set
 	// runCondition is the condition under which the current device run was ordered.
 	runCondition condition
 	// abandoned is set if the operation only waits for the device that is running, and
 	// starts no other device.
 	abandoned bool
-	// Field superseded is set on an unfencing operation if fencing of the same target
+	// superseded is set on an unfencing operation if fencing of the same target
 	// was ordered after the operation began. The remaining steps would undo that fencing.
 	superseded bool
 	req        Request
@@ -59,21 +59,21 @@ type op struct {
 
 func newOp(number int, req Request, levels [][]Device, runners []Runner) *op {
 	o := &op{number: number, req: req, cause: NoDevice}
-	// Decide whether the target is up. A runner is up. So is any node that the cluster
-	// itself asks to unfence, including a remote node, which is never a runner.
-	up := req.own() || slices.ContainsFunc(runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Target) })
+	// The target is up if it can run fence devices. It is also up if the cluster itself asks to
+	// unfence it. The second case covers remote nodes, which never run fence devices.
+	up := req.isFromCluster() || slices.ContainsFunc(runners, func(r Runner) bool { return strings.EqualFold(r.Name, req.Target) })
 	if req.Action == "on" && up {
-		levels = unfencing(levels)
+		levels = unfencingLevel(levels)
 	}
 	for _, devices := range levels {
-		o.levels = append(o.levels, newLevel(plan(devices, req.Action)))
+		o.levels = append(o.levels, newLevel(planSteps(devices, req.Action)))
 	}
 	return o
 }
 
-// unfencing returns a single level with all unfencing devices, because a running node needs every one of them. If
-// there are no such devices, it returns the levels unchanged.
-func unfencing(levels [][]Device) [][]Device {
+// unfencingLevel returns a single level with all unfencing devices, because a running node needs
+// every one of them. If there are no such devices, it returns the levels unchanged.
+func unfencingLevel(levels [][]Device) [][]Device {
 	var all []Device
 	for _, d := range slices.Concat(levels...) {
 		if d.Unfences && !slices.ContainsFunc(all, func(o Device) bool { return o.ID == d.ID }) {
@@ -86,10 +86,11 @@ func unfencing(levels [][]Device) [][]Device {
 	return [][]Device{all}
 }
 
-// plan returns the steps of a level. A reboot with several devices becomes "off" on all of them, followed by "on".
-// The "on" is omitted for devices that are configured to leave the node off. It is also omitted for devices that
-// only cut the node off from storage: the machine may still be running, and is unfenced after it has rejoined.
-func plan(devices []Device, action string) []step {
+// planSteps returns the steps of a level. A reboot with several devices becomes "off" on all of
+// them, followed by "on". The "on" is omitted for devices that are configured to leave the node
+// off. It is also omitted for devices that only cut the node off from storage: the machine may
+// still be running, and is unfenced after it has rejoined.
+func planSteps(devices []Device, action string) []step {
 	var steps []step
 	first := action
 	if action == "reboot" && len(devices) > 1 {
@@ -108,8 +109,8 @@ func plan(devices []Device, action string) []step {
 	return steps
 }
 
-// present returns the current step, or nil if the level has no more steps.
-func (l *level) present() *step {
+// currentStep returns the current step, or nil if the level has no more steps.
+func (l *level) currentStep() *step {
 	if l.at < len(l.steps) {
 		return &l.steps[l.at]
 	}
@@ -121,11 +122,11 @@ func (l *level) advance() {
 	l.tried = map[string]bool{}
 }
 
-// pick chooses the node that runs a step. It prefers nodes on which the device is started,
+// pickRunner chooses the node that runs a step. It prefers nodes on which the device is started,
 // and otherwise follows the order of runners. The target itself is chosen only for
 // unfencing, or if no other runner could try. The target never runs the "on" step that
 // would undo its own fencing.
-func (l *level) pick(st *step, target string, runners []Runner) (string, bool) {
+func (l *level) pickRunner(st *step, target string, runners []Runner) (string, bool) {
 	const self = 2
 	rank := func(r Runner) int {
 		switch {
@@ -150,15 +151,15 @@ func (l *level) pick(st *step, target string, runners []Runner) (string, bool) {
 	return "", false
 }
 
-// try records that a node is running the current step.
-func (o *op) try(node, runID string, deadline time.Duration) {
+// recordRun records that a node is running the current step.
+func (o *op) recordRun(node, runID string, deadline time.Duration) {
 	l := o.levels[0]
 	l.tried[node] = true
-	o.node, o.runID, o.device, o.deadline = node, runID, l.present().device.ID, deadline
+	o.node, o.runID, o.device, o.deadline = node, runID, l.currentStep().device.ID, deadline
 }
 
-// take records the result of the device that was running.
-func (o *op) take(a Answer) {
+// recordAnswer records the result of the device that was running.
+func (o *op) recordAnswer(a Answer) {
 	o.runID = ""
 	l := o.levels[0]
 	if a.OK {
@@ -166,30 +167,30 @@ func (o *op) take(a Answer) {
 		l.advance()
 		return
 	}
-	st := l.present()
+	st := l.currentStep()
 	switch a.Cause {
 	case TimedOut:
-		o.postpone()
+		o.postponeLevel()
 	case NotItsTarget:
 		// An unfencing device that does not know this node is not needed for it.
 		if st.device.Unfences && st.action == "on" {
 			l.advance()
 		} else {
-			o.skip()
+			o.skipStep()
 		}
 	case OnTargetOnly:
 		st.onTarget = true
 	case Withdrawn:
-		if o.condition() < o.runCondition {
+		if o.longestCondition() < o.runCondition {
 			delete(l.tried, o.node) // Retry, because a request that joined later still needs the fencing.
 		}
 	}
-	o.blame(a)
+	o.recordFailure(a)
 }
 
-// blame records the reason for a failure. An error from a device that ran takes precedence
+// recordFailure records the reason for a failure. An error from a device that ran takes precedence
 // over an error from an unusable device.
-func (o *op) blame(a Answer) {
+func (o *op) recordFailure(a Answer) {
 	switch {
 	case a.Cause != NotItsTarget && a.Cause != OnTargetOnly && a.Cause != NoDevice && a.Cause != Withdrawn:
 		o.lastWhy, o.cause = a.Why, a.Cause
@@ -198,30 +199,31 @@ func (o *op) blame(a Answer) {
 	}
 }
 
-// postpone moves the current level to the end of the queue after its device has timed out. The device might hang
-// just as long on another node, whereas the next level may work at once.
-func (o *op) postpone() {
+// postponeLevel moves the current level to the end of the queue after its device has timed out.
+// The device might hang just as long on another node, whereas the next level may work at once.
+func (o *op) postponeLevel() {
 	l := o.levels[0]
-	if l.present().lenient {
+	if l.currentStep().lenient {
 		l.advance()
 		return
 	}
 	o.levels = append(o.levels[1:], l)
 }
 
-// skip abandons a step that no remaining node can try. Unless the step is optional, that fails the level.
-func (o *op) skip() {
-	if l := o.levels[0]; l.present().lenient {
+// skipStep abandons a step that no remaining node can try. Unless the step is optional, that
+// fails the level.
+func (o *op) skipStep() {
+	if l := o.levels[0]; l.currentStep().lenient {
 		l.advance()
 		return
 	}
 	o.levels = o.levels[1:]
 }
 
-// seek advances the operation to a step that a former DC is known to have tried. It never
+// seekStep advances the operation to a step that a former DC is known to have tried. It never
 // skips a required step, because levels can share devices and the steps tried earlier may
 // belong to a level that failed.
-func (o *op) seek(device, action string) {
+func (o *op) seekStep(device, action string) {
 	// The "on" steps of a reboot begin only after all devices of a level have switched the target off.
 	restores := action == "on" && o.req.Action != "on"
 	for i, l := range o.levels {
@@ -236,10 +238,10 @@ func (o *op) seek(device, action string) {
 			return
 		}
 	}
-	// No level has this step: the configuration has changed, or this node missed earlier
-	// device runs. Make up a level for it. Only a "reboot" action is certain to be a whole
-	// level by itself.
+	// No level has this step: the configuration has changed, or this node missed earlier device
+	// runs. Make up a level for it. The step is known to be the whole level only if its action
+	// is "reboot".
 	l := newLevel([]step{{device: Device{ID: device}, action: action}})
-	l.partial = action != "reboot" && !restores
+	l.incomplete = action != "reboot" && !restores
 	o.levels = slices.Insert(o.levels, 0, l)
 }

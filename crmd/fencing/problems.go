@@ -45,24 +45,24 @@ func (d *Device) problems(c *status.Cluster) []string {
 		}
 	}
 	for _, name := range d.Options.HostList {
-		list = append(list, unknown(c, d.ID+": pcmk_host_list", name)...)
+		list = append(list, warnUnknownNode(c, d.ID+": pcmk_host_list", name)...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.Options.HostMap)) {
-		list = append(list, unknown(c, d.ID+": pcmk_host_map", name)...)
+		list = append(list, warnUnknownNode(c, d.ID+": pcmk_host_map", name)...)
 	}
 	return list
 }
 
-// unknown returns a warning if no node has the given name. It returns no warning if the
+// warnUnknownNode returns a warning if no node has the given name. It returns no warning if the
 // CIB has no nodes yet.
-func unknown(c *status.Cluster, where, name string) []string {
+func warnUnknownNode(c *status.Cluster, where, name string) []string {
 	if len(c.Nodes) == 0 || c.FindNode(name) != nil || strings.ContainsAny(name, `"'`) {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s names %s, which is not a node: %s", where, name, whoIsThere(c))}
+	return []string{fmt.Sprintf("%s names %s, which is not a node: %s", where, name, describeNodes(c))}
 }
 
-func whoIsThere(c *status.Cluster) string {
+func describeNodes(c *status.Cluster) string {
 	const shown = 20
 	var names []string
 	for _, n := range c.Nodes {
@@ -82,7 +82,7 @@ func Hint(root *etree.Element, name string) string {
 	case err != nil || len(c.Nodes) == 0:
 		return ""
 	case c.FindNode(name) == nil:
-		return fmt.Sprintf("there is no node named %s: %s", name, whoIsThere(c))
+		return fmt.Sprintf("there is no node named %s: %s", name, describeNodes(c))
 	}
 	ids := levelsFor(root, name)
 	if len(ids) == 0 {
@@ -107,7 +107,7 @@ func topologyProblems(c *status.Cluster, devices []Device) []string {
 	for l := range document.Children(document.At(c.Root, "configuration", "fencing-topology"), "fencing-level") {
 		where := "fencing level " + document.ID(l)
 		if target := document.Get(l, "target"); target != "" {
-			list = append(list, unknown(c, where, target)...)
+			list = append(list, warnUnknownNode(c, where, target)...)
 		}
 		if _, err := patternOf(l); err != nil {
 			list = append(list, fmt.Sprintf("%s has an invalid target-pattern; correct it: %v", where, err))

@@ -40,7 +40,7 @@ type Readiness struct {
 	// yet.
 	Fault string
 
-	foreign bool // no device for this node was checked, so any other fault is more informative
+	foreign bool // no device that covers this node was checked; this fault ranks lowest
 }
 
 // Text describes the readiness in one line.
@@ -86,7 +86,7 @@ func Ready(c *status.Cluster) []Readiness {
 		}
 		best := Readiness{Fault: "no fence device is configured for it", foreign: true}
 		for _, level := range slices.Backward(Levels(c.Root, devices, n.Name)) {
-			if r := levelReady(c, level, n); r.rank() >= best.rank() {
+			if r := levelReadiness(c, level, n); r.rank() >= best.rank() {
 				best = r
 			}
 		}
@@ -106,12 +106,13 @@ func (r Readiness) rank() int64 {
 	return max(r.Proven.Unix(), 0)
 }
 
-// levelReady returns the readiness of a level, which is that of its worst device.
-func levelReady(c *status.Cluster, level []Device, target *status.Node) (worst Readiness) {
+// levelReadiness returns the readiness of a level, which is that of its worst device.
+func levelReadiness(c *status.Cluster, level []Device, target *status.Node) (worst Readiness) {
 	var by []string
 	for i, d := range level {
-		r := deviceReady(c, d, target)
-		if by = append(by, r.By); i == 0 || r.rank() < worst.rank() {
+		r := deviceReadiness(c, d, target)
+		by = append(by, r.By)
+		if i == 0 || r.rank() < worst.rank() {
 			worst = r
 		}
 	}
@@ -119,8 +120,9 @@ func levelReady(c *status.Cluster, level []Device, target *status.Node) (worst R
 	return worst
 }
 
-// deviceReady returns the readiness of a device, which is the best result among the nodes that may run it.
-func deviceReady(c *status.Cluster, d Device, target *status.Node) Readiness {
+// deviceReadiness returns the readiness of a device, which is the best result among the nodes
+// that may run it.
+func deviceReadiness(c *status.Cluster, d Device, target *status.Node) Readiness {
 	if can, _ := d.Targets(target.Name); !can {
 		return Readiness{Fault: "it is not among the hosts of " + d.ID}
 	}

@@ -19,11 +19,11 @@ type Target struct {
 	// That boot may have begun earlier. UpSince is valid only if HasUpSince is set.
 	UpSince    time.Duration
 	HasUpSince bool
-	// Excused is the reason why the node's absence no longer justifies fencing it, or ""
-	// if there is no such reason.
+	// Excused says why a node that was absent no longer needs fencing. It is "" if the node
+	// still needs fencing.
 	Excused string
-	// Recovered is the reason why a daemon outage no longer justifies fencing the node, or
-	// "" if there is no such reason.
+	// Recovered says why a node that had a daemon outage no longer needs fencing. It is "" if
+	// the node still needs fencing.
 	Recovered string
 	// Quorate is set if the node is a member of a partition that has quorum.
 	Quorate bool
@@ -35,7 +35,7 @@ func (t Target) wasUpAt(at time.Duration) bool { return t.HasUpSince && t.UpSinc
 // Withdrawn reports whether the operation ended because the reason for it no longer held.
 func (e Event) Withdrawn() bool { return e.Cause == string(Withdrawn) }
 
-func (c *Coordinator) target(m moment, name string) Target {
+func (c *Coordinator) target(m callContext, name string) Target {
 	if c.Observe != nil {
 		return c.Observe(name)
 	}
@@ -58,19 +58,19 @@ func (o *op) spansBoots() bool {
 }
 
 // bootID returns the boot of the target to which an operation's result applies.
-func (c *Coordinator) bootID(m moment, o *op) string {
+func (c *Coordinator) bootID(m callContext, o *op) string {
 	if o.spansBoots() {
 		return ""
 	}
-	if t := c.target(m, o.req.Target); t.wasUpAt(o.aimedAt) {
+	if t := c.target(m, o.req.Target); t.wasUpAt(o.bootIDSetAt) {
 		return t.BootID
 	}
 	return o.req.BootID
 }
 
-// A condition says when the node running a fence device must cancel the run. The values
-// are ordered from the longest-lasting condition to the shortest. For example, an absent
-// node rejoins before, or at the same time as, its daemons count as recovered.
+// A condition says how long an order to run a fence device stays valid. The values are sorted
+// from the longest-lasting to the shortest. For example, whileAbsent ends no later than
+// whileUnusable, because a node must rejoin before its daemons count as recovered.
 type condition int
 
 const (
@@ -89,78 +89,78 @@ func conditionOf(ifAbsent, ifUnusable bool) condition {
 	return always
 }
 
-// Method condition returns the longest-lasting [condition] among the operation's
+// longestCondition returns the longest-lasting [longestCondition] among the operation's
 // requests.
-func (o *op) condition() condition {
-	least := conditionOf(o.req.IfAbsent, o.req.ifUnusable())
+func (o *op) longestCondition() condition {
+	least := conditionOf(o.req.IfAbsent, o.req.isForOutage())
 	for _, r := range o.joined {
-		least = min(least, conditionOf(r.IfAbsent, r.ifUnusable()))
+		least = min(least, conditionOf(r.IfAbsent, r.isForOutage()))
 	}
 	return least
 }
 
-// lapsed returns why the reason for the request no longer holds, or "" if it still does.
-func (r Request) lapsed(t Target) string {
+// whyUnneeded returns why the fencing request is no longer needed, or "" if it is still needed.
+func (r Request) whyUnneeded(t Target) string {
 	switch {
 	case r.IfNoQuorum && t.Quorate:
 		return "the partition of " + r.Target + " has quorum again"
 	case r.IfAbsent:
 		return t.Excused
-	case r.ifUnusable():
+	case r.isForOutage():
 		return t.Recovered
 	}
 	return ""
 }
 
-// keepsOff reports whether a client has asked for the machine to be switched off. Such a request applies to any
-// boot.
-func (o *op) keepsOff() bool {
-	wantsOff := func(r Request) bool { return r.Action == "off" && !r.own() }
+// isClientPowerOff reports whether a client has asked for the machine to be switched off. Such a
+// request applies to any boot.
+func (o *op) isClientPowerOff() bool {
+	wantsOff := func(r Request) bool { return r.Action == "off" && !r.isFromCluster() }
 	return wantsOff(o.req) || slices.ContainsFunc(o.joined, wantsOff)
 }
 
-// Method rebooted reports whether the target has rebooted since the fencing was
+// hasRebooted reports whether the target has rebooted since the fencing was
 // requested.
-func (c *Coordinator) rebooted(m moment, o *op) bool {
+func (c *Coordinator) hasRebooted(m callContext, o *op) bool {
 	if o.spansBoots() {
 		return false
 	}
 	t := c.target(m, o.req.Target)
-	if t.wasUpAt(o.aimedAt) {
+	if t.wasUpAt(o.bootIDSetAt) {
 		return false // The boot IDs may still differ, if the request was made before this DC learned the current ID.
 	}
 	if o.req.BootID != "" && t.BootID != "" {
 		return t.BootID != o.req.BootID
 	}
-	return t.BootedAt > o.aimedAt
+	return t.BootedAt > o.bootIDSetAt
 }
 
-// Method obsolete returns the reason to cancel the operation's current step, or "" if
+// whyObsolete returns the reason to cancel the operation's current step, or "" if
 // the step may run.
-func (c *Coordinator) obsolete(m moment, o *op) string {
+func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	l := o.levels[0]
 	switch {
 	case o.abandoned:
 		return abandonedWhy
 	case o.superseded:
 		return o.req.Target + " is being fenced"
-	case l.present().lenient:
+	case l.currentStep().lenient:
 		return "" // The step only restores power.
-	case c.rebooted(m, o) && !o.keepsOff():
+	case c.hasRebooted(m, o) && !o.isClientPowerOff():
 		return o.req.Target + " has restarted since the request, and no device confirmed the fencing"
 	case l.at > 0:
-		return "" // Once the first step of a level has run, the level is completed.
+		return "" // A level whose first step has run is never canceled halfway.
 	}
 	t := c.target(m, o.req.Target)
-	if slices.ContainsFunc(o.joined, func(r Request) bool { return r.lapsed(t) == "" }) {
+	if slices.ContainsFunc(o.joined, func(r Request) bool { return r.whyUnneeded(t) == "" }) {
 		return ""
 	}
-	return o.req.lapsed(t)
+	return o.req.whyUnneeded(t)
 }
 
 // withdraw ends an obsolete operation. The operation counts as failed, because no device
 // has confirmed it.
-func (c *Coordinator) withdraw(m moment, o *op, why string) {
+func (c *Coordinator) withdraw(m callContext, o *op, why string) {
 	if o.cause != NoDevice {
 		why = joinWhy(o.lastWhy, why)
 	}
@@ -169,20 +169,20 @@ func (c *Coordinator) withdraw(m moment, o *op, why string) {
 }
 
 // setConditions adds the conditions that the node running the device has to check.
-func (c *Coordinator) setConditions(m moment, o *op, r *Run) {
+func (c *Coordinator) setConditions(m callContext, o *op, r *Run) {
 	first := o.levels[0].at == 0
-	if first && c.rebooted(m, o) {
-		// Only a request to switch the machine off gets here after a reboot. Apply it to
-		// the target's new boot.
-		o.req.BootID, o.aimedAt = c.target(m, o.req.Target).BootID, m.now
+	if first && c.hasRebooted(m, o) {
+		// The target has rebooted, so the request must be a client's request to power it off.
+		// Such a request also applies to the new boot.
+		o.req.BootID, o.bootIDSetAt = c.target(m, o.req.Target).BootID, m.now
 	}
 	o.runCondition = always
 	if first {
-		o.runCondition = o.condition()
+		o.runCondition = o.longestCondition()
 	}
 	r.IfAbsent = o.runCondition == whileAbsent
 	r.IfUnusable = o.runCondition == whileUnusable
-	if first && !o.keepsOff() {
+	if first && !o.isClientPowerOff() {
 		r.BootID = c.bootID(m, o)
 	}
 }

@@ -22,7 +22,7 @@ const maxLevels = 9
 // Levels returns the devices to try for a target, level by level. If the target has no topology, each device that
 // may be able to fence it forms its own level. Devices whose parameters list the target then come first.
 func Levels(root *etree.Element, devices []Device, target string) [][]Device {
-	if levels, found := topology(root, devices, target); found {
+	if levels, found := topologyLevels(root, devices, target); found {
 		return levels
 	}
 	// A level with an invalid target-pattern may be meant for this target. The devices of
@@ -30,7 +30,7 @@ func Levels(root *etree.Element, devices []Device, target string) [][]Device {
 	var sure, maybe [][]Device
 	grouped := map[string]bool{}
 	for _, ids := range levelsWithInvalidPatterns(root) {
-		if level, complete := lookUp(devices, ids); complete {
+		if level, complete := findDevices(devices, ids); complete {
 			maybe = append(maybe, level)
 		}
 		for _, id := range ids {
@@ -63,23 +63,23 @@ func LevelsTo(action string, root *etree.Element, devices []Device, target strin
 	return levels
 }
 
-// topology returns the target's levels from fencing-topology, and reports whether any are
+// topologyLevels returns the target's levels from fencing-topology, and reports whether any are
 // configured. It omits a level that has a missing or stopped device. Otherwise the level's
 // remaining devices might cut only one of two power supplies, and a running node would
 // count as fenced.
-func topology(root *etree.Element, devices []Device, target string) ([][]Device, bool) {
+func topologyLevels(root *etree.Element, devices []Device, target string) ([][]Device, bool) {
 	ids := levelsFor(root, target)
 	var out [][]Device
 	for _, index := range slices.Sorted(maps.Keys(ids)) {
-		if level, complete := lookUp(devices, ids[index]); complete {
+		if level, complete := findDevices(devices, ids[index]); complete {
 			out = append(out, level)
 		}
 	}
 	return out, len(ids) > 0
 }
 
-// lookUp returns the devices with the given IDs, and reports whether all of them exist.
-func lookUp(devices []Device, ids []string) (level []Device, complete bool) {
+// findDevices returns the devices with the given IDs, and reports whether all of them exist.
+func findDevices(devices []Device, ids []string) (level []Device, complete bool) {
 	for _, id := range ids {
 		if at := slices.IndexFunc(devices, func(d Device) bool { return d.ID == id }); at >= 0 {
 			level = append(level, devices[at])
@@ -148,7 +148,8 @@ func levelKind(l *etree.Element) string {
 	if document.Get(l, "target") != "" {
 		return byName
 	}
-	return strings.Join([]string{document.Get(l, "target-pattern"), document.Get(l, "target-attribute"), document.Get(l, "target-value")}, "\x00")
+	return strings.Join([]string{document.Get(l, "target-pattern"), document.Get(l, "target-attribute"),
+		document.Get(l, "target-value")}, "\x00")
 }
 
 func levelMatches(root, l *etree.Element, target string) bool {

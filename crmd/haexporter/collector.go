@@ -47,22 +47,22 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 	s := &scrape{ch: ch, seen: map[string]bool{}, hide: c.cfg.Hidden}
 	root, view, err := c.cfg.Snapshot(ctx)
 	if err == nil {
-		err = s.pacemaker(root, began)
+		err = s.addPacemaker(root, began)
 	}
-	s.outcome("pacemaker", c.cfg.Now().Sub(began), err == nil)
-	s.quorum(view)
-	err = c.links(ctx, s)
-	s.outcome("corosync", c.cfg.Now().Sub(began), err == nil)
+	s.addOutcome("pacemaker", c.cfg.Now().Sub(began), err == nil)
+	s.addQuorum(view)
+	err = c.addLinks(ctx, s)
+	s.addOutcome("corosync", c.cfg.Now().Sub(began), err == nil)
 }
 
-// links adds the metrics of the ring's links.
-func (c *Collector) links(ctx context.Context, s *scrape) error {
+// addLinks adds the metrics of the ring's links.
+func (c *Collector) addLinks(ctx context.Context, s *scrape) error {
 	if c.cfg.Status == nil {
 		return nil
 	}
 	st, err := c.cfg.Status(ctx)
 	if err == nil {
-		s.rings(st)
+		s.addRings(st)
 	}
 	return err
 }
@@ -99,7 +99,7 @@ func (s *scrape) metric(kind prometheus.ValueType, name, help string, value floa
 	s.ch <- m
 }
 
-func (s *scrape) outcome(half string, took time.Duration, ok bool) {
+func (s *scrape) addOutcome(half string, took time.Duration, ok bool) {
 	s.gauge("scrape_duration_seconds", "Duration of a collector scrape", took.Seconds(), "collector", half)
 	s.gauge("scrape_success", "Whether a collector succeeded", number(ok), "collector", half)
 }

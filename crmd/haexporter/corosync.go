@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// quorum adds the quorum and vote metrics.
-func (s *scrape) quorum(v messaging.QuorumView) {
+// addQuorum adds the quorum and vote metrics.
+func (s *scrape) addQuorum(v messaging.QuorumView) {
 	s.gauge("corosync_quorate", "Whether or not the cluster is quorate", number(v.Quorate))
 	for _, q := range []struct {
 		name string
@@ -25,14 +25,16 @@ func (s *scrape) quorum(v messaging.QuorumView) {
 	}
 	for _, n := range v.Nodes {
 		if n.Member {
-			s.gauge("corosync_member_votes", "How many votes each member node has contributed with to the current quorum", float64(n.Votes),
+			s.gauge("corosync_member_votes", "How many votes each member node has contributed with to the current quorum",
+				float64(n.Votes),
 				"node_id", strconv.FormatUint(uint64(n.ID), 10), "node", n.Name, "local", strconv.FormatBool(n.ID == v.Self))
 		}
 	}
 }
 
-// rings adds the metrics of this node's links. A link is faulty if it cannot reach one of the current members.
-func (s *scrape) rings(st messaging.Status) {
+// addRings adds the metrics of this node's links. A link is faulty if it cannot reach one of the
+// current members.
+func (s *scrape) addRings(st messaging.Status) {
 	member := map[messaging.NodeID]bool{}
 	for _, n := range st.View.Nodes {
 		member[n.ID] = n.Member
@@ -54,7 +56,8 @@ func (s *scrape) rings(st messaging.Status) {
 			faulty++
 		}
 		s.gauge("corosync_rings", "The status of each Corosync ring; 1 means healthy, 0 means faulty.", number(healthy[n]),
-			"ring_id", st.View.Ring.String(), "node_id", strconv.FormatUint(uint64(st.Self), 10), "number", strconv.Itoa(n), "address", addr[n])
+			"ring_id", st.View.Ring.String(), "node_id", strconv.FormatUint(uint64(st.Self), 10), "number", strconv.Itoa(n),
+			"address", addr[n])
 	}
 	s.gauge("corosync_ring_errors", "The total number of faulty corosync rings", faulty)
 }

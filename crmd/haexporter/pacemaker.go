@@ -17,30 +17,32 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// pacemaker adds the metrics that are derived from the CIB.
-func (s *scrape) pacemaker(root *etree.Element, now time.Time) error {
+// addPacemaker adds the metrics that are derived from the CIB.
+func (s *scrape) addPacemaker(root *etree.Element, now time.Time) error {
 	c, err := status.Unpack(root, status.Settings{Now: now})
 	if err != nil {
 		return err
 	}
 	s.gauge("pacemaker_stonith_enabled", "Whether or not stonith is enabled", number(c.Options.FencingEnabled))
-	s.gauge("pacemaker_maintenance_mode_enabled", "Whether or not cluster wide maintenance-mode is enabled", number(c.Options.Maintenance))
+	s.gauge("pacemaker_maintenance_mode_enabled", "Whether or not cluster wide maintenance-mode is enabled",
+		number(c.Options.Maintenance))
 	if t, err := time.ParseInLocation(time.ANSIC, document.Get(c.Root, "cib-last-written"), time.Local); err == nil {
-		s.metric(prometheus.CounterValue, "pacemaker_config_last_change", "The timestamp of the last change of the cluster configuration",
+		s.metric(prometheus.CounterValue, "pacemaker_config_last_change",
+			"The timestamp of the last change of the cluster configuration",
 			float64(t.Unix()), nil)
 	}
 	for _, n := range c.Nodes {
-		s.node(n)
+		s.addNode(n)
 	}
 	for _, r := range c.Resources {
-		s.resource(r, "", "")
+		s.addResource(r, "", "")
 	}
-	s.history(c)
-	s.locations(c)
+	s.addFailCounts(c)
+	s.addLocations(c)
 	return nil
 }
 
-func (s *scrape) node(n *status.Node) {
+func (s *scrape) addNode(n *status.Node) {
 	typ := "member"
 	if n.Remote {
 		typ = "remote"
@@ -63,16 +65,17 @@ func (s *scrape) node(n *status.Node) {
 			number(st.on), "node", n.Name, "type", typ, "status", st.name)
 	}
 	for name, value := range n.Attrs {
-		if !n.Online || s.hidden(name) {
+		if !n.Online || s.isHidden(name) {
 			continue
 		}
-		s.gauge("pacemaker_node_attributes", "The raw values of some common node attributes", 1, "node", n.Name, "name", name, "value", value)
+		s.gauge("pacemaker_node_attributes", "The raw values of some common node attributes",
+			1, "node", n.Name, "name", name, "value", value)
 	}
 }
 
-// hidden reports whether a node attribute is omitted. That is the case if the configuration hides it, or if crm_mon
-// does not list it, because ha_cluster_exporter reads crm_mon's output.
-func (s *scrape) hidden(name string) bool {
+// isHidden reports whether a node attribute is omitted. That is the case if the configuration
+// hides it, or if crm_mon does not list it, because ha_cluster_exporter reads crm_mon's output.
+func (s *scrape) isHidden(name string) bool {
 	for _, pattern := range s.hide {
 		if ok, _ := path.Match(pattern, name); ok {
 			return true
@@ -85,23 +88,23 @@ func (s *scrape) hidden(name string) bool {
 	return strings.HasPrefix(name, "#") || strings.HasPrefix(name, "fail-count-") || strings.HasPrefix(name, "last-failure-")
 }
 
-// resource adds the metrics of r and all its descendants.
-func (s *scrape) resource(r *status.Resource, group, clone string) {
+// addResource adds the metrics of r and all its descendants.
+func (s *scrape) addResource(r *status.Resource, group, clone string) {
 	switch r.Variant {
 	case status.Group:
 		group = r.XMLID()
 	case status.Clone:
 		clone = r.ID
 	case status.Primitive:
-		s.primitive(r, group, clone)
+		s.addPrimitive(r, group, clone)
 		return
 	}
 	for _, k := range r.Children {
-		s.resource(k, group, clone)
+		s.addResource(k, group, clone)
 	}
 }
 
-func (s *scrape) primitive(r *status.Resource, group, clone string) {
+func (s *scrape) addPrimitive(r *status.Resource, group, clone string) {
 	role := r.Role
 	if role == status.RoleStarted && r.Top(false).Is(status.Promotable) {
 		role = status.RoleUnpromoted
@@ -124,15 +127,18 @@ func (s *scrape) primitive(r *status.Resource, group, clone string) {
 			{"failed", r.Is(status.Failed)},
 			{"failure_ignored", r.Is(status.IgnoreFailure)},
 		} {
-			s.gauge("pacemaker_resources", "The status of each resource in the cluster; 1 means the resource is in that status, 0 otherwise",
+			s.gauge("pacemaker_resources",
+				"The status of each resource in the cluster; 1 means the resource is in that status, 0 otherwise",
 				number(st.on), "node", node, "resource", r.PrintableID(), "role", strings.ToLower(role.String()),
-				"managed", strconv.FormatBool(r.Is(status.Managed)), "status", st.name, "agent", r.Agent(), "group", group, "clone", clone)
+				"managed", strconv.FormatBool(r.Is(status.Managed)), "status", st.name, "agent", r.Agent(), "group", group,
+				"clone", clone)
 		}
 	}
 }
 
-// history adds the fail count and migration threshold of every resource on each node that has history for it.
-func (s *scrape) history(c *status.Cluster) {
+// addFailCounts adds the fail count and migration threshold of every resource on each node that
+// has history for it.
+func (s *scrape) addFailCounts(c *status.Cluster) {
 	for state := range document.Children(document.Child(c.Root, "status"), "node_state") {
 		n := c.FindNodeID(document.Get(state, "id"))
 		if n == nil {
@@ -144,21 +150,23 @@ func (s *scrape) history(c *status.Cluster) {
 				continue
 			}
 			count, _ := c.FailCount(n, r, status.FailAll, nil)
-			s.gauge("pacemaker_fail_count", "The Fail count number per node and resource id", scoreNumber(count), "node", n.Name, "resource", document.ID(e))
+			s.gauge("pacemaker_fail_count", "The Fail count number per node and resource id",
+				scoreNumber(count), "node", n.Name, "resource", document.ID(e))
 			s.gauge("pacemaker_migration_threshold", "The migration_threshold number per node and resource id",
 				float64(r.MigrationThreshold), "node", n.Name, "resource", document.ID(e))
 		}
 	}
 }
 
-func (s *scrape) locations(c *status.Cluster) {
+func (s *scrape) addLocations(c *status.Cluster) {
 	for loc := range document.Children(document.At(c.Root, "configuration", "constraints"), "rsc_location") {
 		score, ok := status.ParseScore(document.Get(loc, "score"), 0)
 		if !ok {
 			continue
 		}
 		s.gauge("pacemaker_location_constraints", "Resource location constraints. The value indicates the score.", scoreNumber(score),
-			"constraint", document.ID(loc), "node", document.Get(loc, "node"), "resource", document.Get(loc, "rsc"), "role", document.Get(loc, "role"))
+			"constraint", document.ID(loc), "node", document.Get(loc, "node"), "resource", document.Get(loc, "rsc"),
+			"role", document.Get(loc, "role"))
 	}
 }
 

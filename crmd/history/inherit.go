@@ -45,7 +45,7 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 		case "promote", "demote":
 			inheritDigests(e, previous)
 		case "reload", "reload-agent":
-			if leftPromoted(previous) {
+			if showsPromoted(previous) {
 				document.Set(e, status.RoleAttr, status.RolePromoted.String())
 			}
 		}
@@ -67,8 +67,8 @@ func inheritDigests(e, previous *etree.Element) {
 	}
 }
 
-// leftPromoted reports whether a record says that its instance is promoted.
-func leftPromoted(e *etree.Element) bool {
+// showsPromoted reports whether a record says that its instance is promoted.
+func showsPromoted(e *etree.Element) bool {
 	return document.Get(e, "operation") == "promote" ||
 		document.Get(e, "rc-code") == strconv.Itoa(int(outcome.RunningPromoted)) ||
 		status.Annotation(e, status.RoleAttr) == status.RolePromoted.String()

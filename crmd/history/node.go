@@ -38,14 +38,14 @@ type Resource struct {
 	// Recurring holds the recurring operations that the executor is running, by operation
 	// key.
 	Recurring map[string]lrmd.Op
-	// Field unproven is true if the last probe was inconclusive and no operation other
-	// than a stop has been attempted after it.
-	unproven bool
+	// probeInconclusive is true if the last probe could not tell whether the resource is active,
+	// and only stops have been attempted since.
+	probeInconclusive bool
 	// sequenceFloor is the highest sequence number that was seen in the CIB.
 	sequenceFloor int
-	// Field replaced holds the records that pending records have overwritten. It is
+	// overwrittenRecords holds the records that pending records have overwritten. It is
 	// keyed by record ID, and each list is oldest first.
-	replaced map[string][]*etree.Element
+	overwrittenRecords map[string][]*etree.Element
 }
 
 // Active reports whether the resource may be running, according to its last one-shot
@@ -54,7 +54,7 @@ func (r *Resource) Active() bool { return Runs(r.Last()) }
 
 // Last returns the record of the last one-shot operation, or nil.
 func (r *Resource) Last() *etree.Element {
-	return newest(r.Records[r.ID+"_last_0"], r.Records[r.ID+"_migrate_to_0"], r.Records[r.ID+"_migrate_from_0"])
+	return newestRecord(r.Records[r.ID+"_last_0"], r.Records[r.ID+"_migrate_to_0"], r.Records[r.ID+"_migrate_from_0"])
 }
 
 // Last returns the record of the last one-shot operation in an <lrm_resource> element, or
@@ -65,15 +65,15 @@ func Last(rsc *etree.Element) *etree.Element {
 	for o := range document.Children(rsc, "lrm_rsc_op") {
 		switch strings.TrimPrefix(document.ID(o), id) {
 		case "_last_0", "_migrate_to_0", "_migrate_from_0":
-			last = newest(last, o)
+			last = newestRecord(last, o)
 		}
 	}
 	return last
 }
 
-// newest returns the record with the highest call ID. A pending record has no call ID and
+// newestRecord returns the record with the highest call ID. A pending record has no call ID and
 // is the newest.
-func newest(records ...*etree.Element) (last *etree.Element) {
+func newestRecord(records ...*etree.Element) (last *etree.Element) {
 	latest := 0
 	for _, e := range records {
 		call, _ := strconv.Atoi(document.Get(e, "call-id"))
@@ -103,14 +103,14 @@ func Runs(last *etree.Element) bool {
 		// A pending reload is recorded as a monitor, like a probe. Unlike a probe, it
 		// expects the exit code for success.
 		key, err := graph.ParseKey(document.Get(last, "transition-key"))
-		return !absent(last) || IsPending(last) && err == nil && key.TargetRC == int(outcome.OK)
+		return !showsNotRunning(last) || IsPending(last) && err == nil && key.TargetRC == int(outcome.OK)
 	}
 	return true
 }
 
-// absent reports whether a probe's record shows no running resource. That is the case if
+// showsNotRunning reports whether a probe's record shows no running resource. That is the case if
 // the agent said so, if the agent is not installed, or if the probe is still pending.
-func absent(probe *etree.Element) bool {
+func showsNotRunning(probe *etree.Element) bool {
 	opStatus, _ := strconv.Atoi(document.Get(probe, "op-status"))
 	rc, _ := strconv.Atoi(document.Get(probe, "rc-code"))
 	switch outcome.Status(opStatus) {
@@ -126,7 +126,7 @@ func absent(probe *etree.Element) bool {
 type Node struct {
 	uuid, name string
 	resources  map[string]*Resource
-	// unconfirmed are the resources that were active when their history was dropped.
+	// The unconfirmed map holds the resources that were active when their history was dropped.
 	unconfirmed map[string]*Resource
 }
 
@@ -188,7 +188,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	op := res.Op
 	r := n.Know(op.Resource, op.Agent)
 	records := Records(res, n.name, origin, meta)
-	r.prove(res, records)
+	r.markIfNeverActive(res, records)
 	r.annotate(res, records)
 	r.Given = op.Params
 	for _, e := range records {
@@ -212,7 +212,7 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 		r.Recurring[key] = op
 	case (op.Action == "start" || op.Action == "reload" || op.Action == "reload-agent" || op.Action == "migrate_from") && ok:
 		r.Started, r.StartedBy = InstanceParams(op.Params), op.Agent
-	case r.Started == nil && findsActive(res):
+	case r.Started == nil && suggestsActive(res):
 		r.Started, r.StartedBy = InstanceParams(op.Params), op.Agent
 	case op.Action == "stop" && ok:
 		r.Started = nil
@@ -221,33 +221,34 @@ func (n *Node) Add(res lrmd.Result, origin Origin, meta *Metadata) []*etree.Elem
 	return records
 }
 
-// findsActive reports whether a result shows that the resource may be active with the
+// suggestsActive reports whether a result shows that the resource may be active with the
 // operation's parameters. That is so if a probe found the resource running, or if a start
 // failed or timed out halfway. It returns false for a successful start.
-func findsActive(res lrmd.Result) bool {
+func suggestsActive(res lrmd.Result) bool {
 	switch res.Op.Action {
 	case "monitor":
-		return res.Status == lrmd.StatusDone && res.ExitCode != outcome.NotRunning && slices.Contains(conclusive, res.ExitCode)
+		return res.Status == lrmd.StatusDone && res.ExitCode != outcome.NotRunning &&
+			slices.Contains(conclusiveExitCodes, res.ExitCode)
 	case "start", "migrate_from":
 		return res.ExitCode == outcome.GenericError
 	}
 	return false
 }
 
-// prove tracks whether the resource was ever seen active on this node. If a stop fails for
-// a resource that was never seen active, prove marks the stop's records with
+// markIfNeverActive tracks whether the resource was ever seen active on this node. If a stop
+// fails for a resource that was never seen active, it marks the stop's records with
 // known-active=false. The scheduler then does not fence the node.
-func (r *Resource) prove(res lrmd.Result, records []*etree.Element) {
+func (r *Resource) markIfNeverActive(res lrmd.Result, records []*etree.Element) {
 	ok := res.Status == lrmd.StatusDone
 	switch pending := res.Status == lrmd.StatusPending; {
 	case res.Op.Action == "monitor" && res.Op.Interval == 0:
 		if !pending {
-			r.unproven = cannotRun(res)
+			r.probeInconclusive = cannotRun(res)
 		}
 	case res.Op.Action != "stop":
-		r.unproven = false
+		r.probeInconclusive = false
 	case res.Status == lrmd.StatusTimeout: // a stop that hangs suggests that something is running
-	case r.unproven && !pending && (!ok || res.ExitCode != 0):
+	case r.probeInconclusive && !pending && (!ok || res.ExitCode != 0):
 		for _, e := range records {
 			document.Set(e, "known-active", "false")
 		}
@@ -260,7 +261,7 @@ func (r *Resource) prove(res lrmd.Result, records []*etree.Element) {
 func cannotRun(probe lrmd.Result) bool {
 	switch probe.Status {
 	case lrmd.StatusDone:
-		return !slices.Contains(conclusive, probe.ExitCode)
+		return !slices.Contains(conclusiveExitCodes, probe.ExitCode)
 	case lrmd.StatusError:
 		return probe.ExitCode != outcome.GenericError
 	}
@@ -288,8 +289,8 @@ func MayBePromoted(last *etree.Element) bool {
 	return false
 }
 
-// conclusive lists the exit codes of a probe that show whether the resource is active.
-var conclusive = []lrmd.ExitCode{
+// conclusiveExitCodes lists the exit codes of a probe that show whether the resource is active.
+var conclusiveExitCodes = []lrmd.ExitCode{
 	outcome.OK, outcome.NotRunning, outcome.RunningPromoted, outcome.FailedPromoted, outcome.Degraded, outcome.DegradedPromoted,
 }
 

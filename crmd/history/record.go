@@ -135,7 +135,7 @@ func record(id, key, task, reason, node string, origin Origin, res lrmd.Result, 
 		document.Set(e, "migrate_source", op.Params["CRM_meta_migrate_source"])
 		document.Set(e, "migrate_target", op.Params["CRM_meta_migrate_target"])
 	}
-	digests(e, op, meta)
+	setDigests(e, op, meta)
 	return e
 }
 
@@ -144,23 +144,23 @@ func Magic(res lrmd.Result) string {
 	return strconv.Itoa(int(res.Status)) + ":" + strconv.Itoa(int(res.ExitCode)) + ";" + res.Op.UserData
 }
 
-func digests(e *etree.Element, op lrmd.Op, meta *Metadata) {
+func setDigests(e *etree.Element, op lrmd.Op, meta *Metadata) {
 	document.Set(e, "op-digest", opdigest.All(op.Params))
 	if meta == nil || !needsMetadata(op.Action) {
 		return
 	}
 	if meta.Reloads && op.Interval == 0 {
-		document.Set(e, "op-force-restart", words(meta.Restart))
+		document.Set(e, "op-force-restart", spacedList(meta.Restart))
 		document.Set(e, "op-restart-digest", opdigest.Only(op.Params, meta.Restart))
 	}
 	if len(meta.Private) > 0 {
-		document.Set(e, "op-secure-params", words(meta.Private))
+		document.Set(e, "op-secure-params", spacedList(meta.Private))
 		document.Set(e, "op-secure-digest", opdigest.Without(op.Params, meta.Private))
 	}
 }
 
-// words joins names so that each has a space on both sides.
-func words(names []string) string {
+// spacedList joins names so that each has a space on both sides.
+func spacedList(names []string) string {
 	if len(names) == 0 {
 		return ""
 	}

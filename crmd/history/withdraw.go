@@ -18,12 +18,12 @@ import (
 func (r *Resource) store(record *etree.Element) {
 	id := document.ID(record)
 	if old := r.Records[id]; old != nil && IsPending(record) {
-		if r.replaced == nil {
-			r.replaced = map[string][]*etree.Element{}
+		if r.overwrittenRecords == nil {
+			r.overwrittenRecords = map[string][]*etree.Element{}
 		}
-		r.replaced[id] = append(r.replaced[id], old)
+		r.overwrittenRecords[id] = append(r.overwrittenRecords[id], old)
 	} else {
-		delete(r.replaced, id)
+		delete(r.overwrittenRecords, id)
 	}
 	r.Records[id] = record
 }
@@ -33,7 +33,7 @@ func (r *Resource) store(record *etree.Element) {
 // canceled for the operation.
 func (r *Resource) Withdraw(op lrmd.Op) {
 	for _, id := range slices.Collect(maps.Keys(r.Records)) {
-		versions := append(r.replaced[id], r.Records[id])
+		versions := append(r.overwrittenRecords[id], r.Records[id])
 		delete(r.Records, id)
 		for _, e := range versions {
 			if !IsPending(e) || document.Get(e, "transition-key") != op.UserData {

@@ -14,31 +14,32 @@ import (
 
 // Timeouts of a node that stops its resources without a DC.
 const (
-	alonePatience = 5 * time.Second // how long a shutdown waits for a DC
-	aloneStop     = time.Minute     // the minimum timeout of a stop that the scheduler did not plan
-	// cutOffAfter is how long the node waits for its messaging daemon to return. The other nodes consider
-	// a node lost 1.1 s after its kernel begins to refuse their packets (link.RestartGrace), and then wait
-	// for it to stop its resources.
-	cutOffAfter = 950 * time.Millisecond
+	dcWaitTimeout  = 5 * time.Second // how long a shutdown waits for a DC
+	minStopTimeout = time.Minute     // the minimum timeout of a stop that the scheduler did not plan
+	// messagingTimeout is how long the node waits for its messaging daemon to return. The other
+	// nodes consider a node lost 1.1 s after its kernel begins to refuse their packets
+	// (link.RestartGrace), and then wait for it to stop its resources.
+	messagingTimeout = 950 * time.Millisecond
 )
 
 // GroupLost handles the loss of the connection to the messaging daemon, which usually returns at once.
 func (l *Node) GroupLost() {
 	l.forgetEchoes()
-	if l.draining() {
-		l.Emit(step.SetTimer{Name: timerAlone, At: l.Now.Mono + alonePatience})
+	if l.isShuttingDown() {
+		l.Emit(step.SetTimer{Name: timerAlone, At: l.Now.Mono + dcWaitTimeout})
 	}
-	l.Emit(step.SetTimer{Name: timerCutOff, At: l.Now.Mono + cutOffAfter})
+	l.Emit(step.SetTimer{Name: timerCutOff, At: l.Now.Mono + messagingTimeout})
 }
 
-// cutOff stops this node's resources if the messaging daemon has not returned in time, because the other
-// nodes will consider this node lost and start them. It does nothing if fencing is enabled, if quorum is
-// ignored, or in maintenance mode.
-func (l *Node) cutOff() {
-	if l.connected() || l.leaving || l.alone || l.Root == nil || !l.anyActive() {
+// onMessagingTimeout stops this node's resources if the messaging daemon has not returned in
+// time, because the other nodes will consider this node lost and start them. It does nothing if
+// fencing is enabled, if quorum is ignored, or in maintenance mode.
+func (l *Node) onMessagingTimeout() {
+	if l.isConnected() || l.leaving || l.alone || l.Root == nil || !l.anyActive() {
 		return
 	}
-	if policy := l.Options.Text("no-quorum-policy"); l.Options.Bool("stonith-enabled") || policy == "ignore" || l.Options.Bool("maintenance-mode") {
+	if policy := l.Options.Text("no-quorum-policy"); l.Options.Bool("stonith-enabled") || policy == "ignore" ||
+		l.Options.Bool("maintenance-mode") {
 		return
 	}
 	l.Log(step.Error, "the messaging daemon is down and fencing is disabled; stopping all resources because other nodes will start them")
@@ -48,10 +49,10 @@ func (l *Node) cutOff() {
 
 // GroupJoined lets the node obey a DC again once it is in the group and knows the ring.
 func (l *Node) GroupJoined() {
-	if len(l.shutdown) == 0 && !l.fenced && !l.withdrawing && l.connected() {
+	if len(l.shutdown) == 0 && !l.fenced && !l.withdrawing && l.isConnected() {
 		l.alone = false
 	}
-	if l.watchdog.ticks {
+	if l.watchdog.timerSet {
 		l.requestEcho()
 	}
 }
@@ -65,7 +66,7 @@ func (l *Node) QuorumLost() {
 		return
 	}
 	l.Log(step.Warn, "quorum is lost and fencing is disabled; stopping all resources before other nodes start them")
-	l.shedding = true
+	l.stoppingAfterQuorumLoss = true
 	l.stopAll()
 }
 
@@ -78,7 +79,7 @@ func (l *Node) shutDownAlone() {
 		l.leave("the executor has not reported which resources are running")
 		return
 	}
-	if l.DC != (messaging.MemberID{}) && l.joined > 0 && !l.coldStart() {
+	if l.DC != (messaging.MemberID{}) && l.joined > 0 && !l.isColdStart() {
 		return
 	}
 	l.alone = true

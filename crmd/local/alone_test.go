@@ -82,7 +82,7 @@ func TestDuplicateStopOrdersKeepTheStopSequence(t *testing.T) {
 	}
 }
 
-// Function stops acts as the node's executor, and returns the requested operations
+// stops acts as the node's executor, and returns the requested operations
 // with their timeouts.
 func stops(l *Node) []string {
 	var list []string

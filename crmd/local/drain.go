@@ -20,9 +20,9 @@ import (
 
 // The intervals and limits of a shutdown.
 const (
-	drainEvery     = time.Second
-	drainTellEvery = 10 * time.Second
-	maxShutdowns   = 64 // the limit of API calls that wait for the shutdown
+	shutdownCheckInterval = time.Second
+	shutdownLogInterval   = 10 * time.Second
+	maxShutdowns          = 64 // the limit of API calls that wait for the shutdown
 )
 
 // Shutdown stops this node's resources and leaves the cluster. The reply is sent once the node has left.
@@ -32,62 +32,62 @@ func (l *Node) Shutdown(t step.Token) {
 		return
 	}
 	l.shutdown = append(l.shutdown, t)
-	l.Emit(step.SetTimer{Name: timerAlone, At: l.Now.Mono + alonePatience})
+	l.Emit(step.SetTimer{Name: timerAlone, At: l.Now.Mono + dcWaitTimeout})
 	if l.ready { // Otherwise the shutdown begins when the executor's snapshot arrives.
-		l.drain(len(l.shutdown) == 1)
+		l.beginShutdown(len(l.shutdown) == 1)
 	}
 }
 
-// Method drain begins to stop this node's resources. The "first" argument is true for
-// the first shutdown request.
-func (l *Node) drain(first bool) {
+// beginShutdown begins to stop this node's resources for a shutdown. The argument is true for the
+// first shutdown request.
+func (l *Node) beginShutdown(first bool) {
 	if first {
-		l.watchDrain()
+		l.startShutdownTimer()
 	}
 	switch {
-	case l.coldStart():
+	case l.isColdStart():
 		l.shutDownAlone()
 	case l.Member == (messaging.MemberID{}):
 		// The controller may be joining the group. If it exited now, the other nodes would consider it lost.
 	case first:
-		l.askDrain()
+		l.requestShutdown()
 	}
 }
 
-// watchDrain starts the timer that monitors a new shutdown request.
-func (l *Node) watchDrain() {
+// startShutdownTimer starts the timer that monitors a new shutdown request.
+func (l *Node) startShutdownTimer() {
 	l.drainSince, l.drainTold = l.Now.Mono, l.Now.Mono
-	l.Emit(step.SetTimer{Name: timerDrain, At: l.Now.Mono + drainEvery})
+	l.Emit(step.SetTimer{Name: timerDrain, At: l.Now.Mono + shutdownCheckInterval})
 }
 
 func (l *Node) drainTick() {
-	if !l.draining() {
+	if !l.isShuttingDown() {
 		return
 	}
 	limit := l.Options.Duration("shutdown-escalation")
 	if limit > 0 && l.Now.Mono-l.drainSince >= limit {
-		l.giveUpDrain("the shutdown takes too long")
+		l.abandonShutdown("the shutdown takes too long")
 		return
 	}
-	if l.coldStart() {
+	if l.isColdStart() {
 		l.shutDownAlone()
 	} else if !l.alone && l.joined > 0 && l.Seen.Attr(l.UUID(), "shutdown") == "" {
-		l.askDrain()
+		l.requestShutdown()
 	}
 	if l.leaving {
 		return
 	}
 	since := l.Now.Mono - l.drainSince
-	l.Emit(step.Draining{WaitsFor: fmt.Sprintf("%s (for %v, at most %v)", l.drainWaitsFor(), since.Round(time.Second), limit)})
-	if l.Now.Mono-l.drainTold >= drainTellEvery {
+	l.Emit(step.Draining{WaitsFor: fmt.Sprintf("%s (for %v, at most %v)", l.shutdownBlocker(), since.Round(time.Second), limit)})
+	if l.Now.Mono-l.drainTold >= shutdownLogInterval {
 		l.drainTold = l.Now.Mono
-		l.Log(step.Warn, "the shutdown is still waiting", "for", l.drainWaitsFor(), "since", since, "at_most", limit)
+		l.Log(step.Warn, "the shutdown is still waiting", "for", l.shutdownBlocker(), "since", since, "at_most", limit)
 	}
-	l.Emit(step.SetTimer{Name: timerDrain, At: l.Now.Mono + drainEvery})
+	l.Emit(step.SetTimer{Name: timerDrain, At: l.Now.Mono + shutdownCheckInterval})
 }
 
-// askDrain sets the shutdown attribute in the CIB, where any later DC finds it too.
-func (l *Node) askDrain() {
+// requestShutdown sets the shutdown attribute in the CIB, where any later DC finds it too.
+func (l *Node) requestShutdown() {
 	l.Log(step.Info, "shutdown requested", "node", l.Cfg.Name)
 	tok := l.NextToken()
 	l.writes[tok] = func(_ cib.Version, err error) {

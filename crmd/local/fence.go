@@ -24,13 +24,13 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 	if f.To != l.Cfg.Self && !strings.EqualFold(f.Target, l.name) || from != l.DC || l.Root == nil {
 		return
 	}
-	if l.holdEarly(from, f) {
+	if l.deferUntilConfigured(from, f) {
 		return
 	}
 	devices := l.Devices(l.Cfg.Name)
 	at := slices.IndexFunc(devices, func(d fencing.Device) bool { return d.ID == f.Device })
 	if at >= 0 && devices[at].Agent == fencing.WatchdogAgent {
-		l.byWatchdog(f)
+		l.fenceByWatchdog(f)
 		return
 	}
 	if f.To != l.Cfg.Self {
@@ -61,7 +61,7 @@ func (l *Node) runDelayed() {
 	var waiting []delayedRun
 	for _, d := range l.delayed {
 		run := &d.action.Run
-		switch why := l.obsolete(run, d.action.Device); {
+		switch why := l.whyObsolete(run, d.action.Device); {
 		case why != "":
 			l.Log(step.Warn, "fencing withdrawn", "target", run.Target, "device", run.Device, "why", why)
 			l.FenceRan(run.ID, run.Op, &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)})
@@ -69,7 +69,7 @@ func (l *Node) runDelayed() {
 			waiting = append(waiting, d)
 		default:
 			if d.action.Device.Unfences && run.Action != "on" {
-				l.cutting[run.ID] = run.Target
+				l.cutOffTargets[run.ID] = run.Target
 			}
 			run.Delay = 0
 			l.Emit(d.action)
@@ -82,8 +82,8 @@ func (l *Node) runDelayed() {
 	}
 }
 
-// obsolete returns why a device must not be run any more, or "".
-func (l *Node) obsolete(run *wire.FenceRun, device fencing.Device) string {
+// whyObsolete returns why a device must not be run any more, or "".
+func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	n := l.Peers.ByName(run.Target)
 	switch {
 	case run.Action == "on" && !l.MayUnfence() && l.Fences.NeedsQuorum(run.Op, device):
@@ -99,34 +99,36 @@ func (l *Node) obsolete(run *wire.FenceRun, device fencing.Device) string {
 	return ""
 }
 
-// An earlyRun is an unfencing order that needs a newer configuration than this node has
+// An deferredRun is an unfencing order that needs a newer configuration than this node has
 // received. With the old parameters, the device could grant access to the wrong disk, and
 // the node would still count as unfenced.
-type earlyRun struct {
+type deferredRun struct {
 	from  messaging.MemberID
 	run   wire.FenceRun
 	since time.Duration
 }
 
-const maxEarly = 256
+const maxDeferredRuns = 256
 
-// holdEarly queues a fence device run if this node's CIB is too old for it, and reports
+// deferUntilConfigured queues a fence device run if this node's CIB is too old for it, and reports
 // whether the run must wait. If the run never starts, the DC times it out.
-func (l *Node) holdEarly(from messaging.MemberID, f *wire.FenceRun) bool {
-	if f.Action != "on" || f.To != l.Cfg.Self || cmp.Or(cmp.Compare(l.Version.AdminEpoch, f.AdminEpoch), cmp.Compare(l.Version.Epoch, f.Epoch)) >= 0 {
+func (l *Node) deferUntilConfigured(from messaging.MemberID, f *wire.FenceRun) bool {
+	if f.Action != "on" || f.To != l.Cfg.Self ||
+		cmp.Or(cmp.Compare(l.Version.AdminEpoch, f.AdminEpoch), cmp.Compare(l.Version.Epoch, f.Epoch)) >= 0 {
 		return false
 	}
-	if len(l.early) < maxEarly {
-		l.early = append(l.early, earlyRun{from, *f, l.Now.Mono})
+	if len(l.early) < maxDeferredRuns {
+		l.early = append(l.early, deferredRun{from, *f, l.Now.Mono})
 	}
 	return true
 }
 
-func (l *Node) runEarly() {
+func (l *Node) runDeferred() {
 	held := l.early
 	l.early = nil
 	for _, e := range held {
-		if e.run.Timeout -= l.Now.Mono - e.since; e.run.Timeout > 0 && !l.fenced {
+		e.run.Timeout -= l.Now.Mono - e.since
+		if e.run.Timeout > 0 && !l.fenced {
 			l.OnFenceRun(e.from, &e.run)
 		}
 	}
@@ -138,9 +140,9 @@ func (l *Node) FenceRan(id, op string, err error) {
 	if err != nil {
 		ran.Why, ran.Cause = err.Error(), string(fencing.CauseOf(err))
 	} else {
-		ran.CutOff = l.cutting[id]
+		ran.CutOff = l.cutOffTargets[id]
 	}
-	delete(l.cutting, id)
+	delete(l.cutOffTargets, id)
 	l.Send(&wire.Message{FenceRan: ran})
 }
 
@@ -151,7 +153,7 @@ const FencedLimit = 30 * time.Second
 // OnFenced handles a fencing result. A node that learns of its own fencing stops all resources and stays out of
 // the cluster, or resets the machine if fence-reaction says so.
 func (l *Node) OnFenced(e fencing.Event) {
-	l.remoteFenced(e)
+	l.onRemoteFenced(e)
 	reaction := fencing.React(e, l.Cfg.Name, l.Options.Text("fence-reaction"))
 	if reaction == fencing.GoOn || l.fenced || l.leaving {
 		return
@@ -162,9 +164,9 @@ func (l *Node) OnFenced(e fencing.Event) {
 	case reaction == fencing.Panic:
 		l.reset()
 	case l.Root == nil || !l.ready:
-		l.outlive("the state of this node's resources is unknown")
+		l.resetAfterFencing("the state of this node's resources is unknown")
 	case l.hasStrays():
-		l.outlive(straysWhy)
+		l.resetAfterFencing(straysWhy)
 	default:
 		l.Emit(step.SetTimer{Name: timerFenced, At: l.Now.Mono + FencedLimit})
 		l.stopAll()
@@ -179,7 +181,7 @@ const straysWhy = "the stack was restarted under running services, which are not
 // is probed.
 func (l *Node) OnCutOff() {
 	if l.hasStrays() {
-		l.outlive(straysWhy)
+		l.resetAfterFencing(straysWhy)
 	}
 }
 
@@ -190,6 +192,6 @@ func (l *Node) OnFenceHistory() {
 	history := l.Fences.Shown(l.name)
 	last := slices.IndexFunc(history, func(e fencing.Event) bool { return e.State == fencing.StateSuccess })
 	if last >= 0 && history[last].Action != "on" && l.hasStrays() && l.CutsOff(history[last].Device) {
-		l.outlive(straysWhy)
+		l.resetAfterFencing(straysWhy)
 	}
 }

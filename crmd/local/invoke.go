@@ -31,7 +31,7 @@ func (l *machine) invoke(m *wire.Invoke) {
 		l.invokeCancel(m)
 	case a.Operation == "lrm_delete", a.Operation == "delete":
 		l.forgetResource(a.Primitive.ID, l.ackAfter(m.Key))
-	case activates(a.Operation) && l.frozenUnderWatchdog():
+	case isActivating(a.Operation) && l.isFrozenForWatchdog():
 		l.ack(m.Key, "with watchdog fencing, a node without quorum starts and promotes nothing", cib.Version{})
 	default:
 		op := history.Operation(a, m.Key)
@@ -39,7 +39,7 @@ func (l *machine) invoke(m *wire.Invoke) {
 		// migrations.
 		version := l.Speakers.Version()
 		if a.StartsExclusive() && version >= 2 || a.NeedsCertificate() && (version >= 3 || op.Params[certificate.Param] != "") {
-			op.Params[certificate.RivalsParam] = certificate.Rivals(l.rivals())
+			op.Params[certificate.RivalsParam] = certificate.Rivals(l.otherJoinedNodes())
 		}
 		// The executor checks the certificate again. Refusing the action here leaves no
 		// record, so the resource does not count as failed.
@@ -52,8 +52,8 @@ func (l *machine) invoke(m *wire.Invoke) {
 	}
 }
 
-// rivals lists the other cluster nodes that have ever joined.
-func (l *machine) rivals() []string {
+// otherJoinedNodes lists the other cluster nodes that have ever joined.
+func (l *machine) otherJoinedNodes() []string {
 	var names []string
 	for _, n := range l.Peers.All() {
 		if state := l.NodeState(n.UUID()); n.UUID() != l.uuid && document.Child(state, "lrm") != nil {
@@ -101,12 +101,12 @@ func (l *machine) forgetResource(rsc string, then func(cib.Version, error)) {
 			return
 		}
 		l.history.Forget(rsc)
-		delete(l.asked, rsc)
-		delete(l.heard, rsc)
+		delete(l.lastRequested, rsc)
+		delete(l.lastResults, rsc)
 		req := cib.Request{Op: cib.OpDelete, XPath: view.HistoryPath(l.uuid, rsc)}
 		// An agent that is already running continues. Its pending record must never be
 		// missing from the CIB, or the DC could plan conflicting actions.
-		for _, op := range l.running(rsc) {
+		for _, op := range l.runningOps(rsc) {
 			l.history.Know(rsc, op.Agent).ContinueAfter(l.HistoryOf(l.uuid, rsc))
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginUpdate, nil)
 			req.Op, req.Data = cib.OpReplace, document.Compact(l.history.Resource(rsc).Element())
@@ -125,7 +125,7 @@ func (l *machine) cancelOp(rsc, op string, every time.Duration, then func(error,
 // invokeOp runs an operation of a resource agent.
 func (l *machine) invokeOp(op lrmd.Op) {
 	if op.Interval == 0 {
-		l.asked[op.Resource] = op.UserData
+		l.lastRequested[op.Resource] = op.UserData
 	}
 	if r := l.history.Resource(op.Resource); r != nil && r.Started != nil {
 		// The configuration may name another agent or other parameters by now.
@@ -136,45 +136,45 @@ func (l *machine) invokeOp(op lrmd.Op) {
 			op.Agent = r.StartedBy
 		}
 	}
-	if l.on != 0 && activates(op.Action) {
-		l.writeAhead(op)
+	if l.on != 0 && isActivating(op.Action) {
+		l.recordThenExecute(op)
 		return
 	}
-	l.begin(op)
+	l.recordPending(op)
 	l.execute(op)
 }
 
 var errNoQuorum = errors.New("the node that holds the connection has lost quorum")
 
-// writeAhead runs an operation on a remote node only after the CIB has its pending record.
+// recordThenExecute runs an operation on a remote node only after the CIB has its pending record.
 // Otherwise this node could die after sending a start but before recording it. Fencing
 // this node does not stop the remote node, so the resource would keep running there while
 // the cluster started it on a second node.
-func (l *machine) writeAhead(op lrmd.Op) {
+func (l *machine) recordThenExecute(op lrmd.Op) {
 	l.prepare(op)
-	run := l.hand(op)
+	run := l.prepareExecute(op)
 	l.writeResult(history.Pending(op, l.Now.Wall), nil, func(_ cib.Version, err error) {
 		if err == nil && l.lacksQuorum() {
 			err = errNoQuorum
 		}
 		switch {
 		case l.answers[run.Token] == nil: // the connection has ended
-		case l.asked[op.Resource] != op.UserData:
+		case l.lastRequested[op.Resource] != op.UserData:
 			delete(l.answers, run.Token)
-			delete(l.ahead, op.UserData)
-			delete(l.handed, op.UserData)
+			delete(l.unfinishedOps, op.UserData)
+			delete(l.unacknowledged, op.UserData)
 			l.ack(op.UserData, "another operation has overtaken it", cib.Version{})
 		case err != nil:
-			l.answered(run.Token, 0, fmt.Errorf("%w: %w", errNotSent, err))
+			l.onAnswer(run.Token, 0, fmt.Errorf("%w: %w", errNotSent, err))
 		default:
 			l.Emit(run)
 		}
 	})
 }
 
-// begin records an operation as pending. A new DC learns of running operations from their pending records,
-// so record-pending=false applies to monitors only.
-func (l *machine) begin(op lrmd.Op) {
+// recordPending records an operation as pending. A new DC learns of running operations from
+// their pending records, so record-pending=false applies to monitors only.
+func (l *machine) recordPending(op lrmd.Op) {
 	l.prepare(op)
 	record, said := value.Bool(op.Params["CRM_meta_record_pending"])
 	if op.Action != "notify" && (op.Action != "monitor" || record || !said) {
@@ -197,27 +197,27 @@ func (l *machine) prepare(op lrmd.Op) {
 		// A later stop must cancel this monitor even if the monitor has no result yet.
 		r.Recurring[history.OpKey(op.Resource, op.Action, op.Interval)] = op
 	}
-	l.askMetadata(op)
+	l.requestMetadata(op)
 }
 
 // execute hands an operation to the executor.
-func (l *machine) execute(op lrmd.Op) { l.Emit(l.hand(op)) }
+func (l *machine) execute(op lrmd.Op) { l.Emit(l.prepareExecute(op)) }
 
-// Method hand returns the action that submits an operation to the executor. It also
+// prepareExecute returns the action that submits an operation to the executor. It also
 // registers the handler for the executor's answer.
-func (l *machine) hand(op lrmd.Op) step.Execute {
-	l.handed[op.UserData] = false
+func (l *machine) prepareExecute(op lrmd.Op) step.Execute {
+	l.unacknowledged[op.UserData] = false
 	if op.Interval == 0 && op.Action != "notify" {
-		l.ahead[op.UserData] = op
+		l.unfinishedOps[op.UserData] = op
 	}
 	t := l.NextToken()
 	l.answers[t] = func(err error, call int) {
-		finished := l.handed[op.UserData]
-		delete(l.handed, op.UserData)
+		finished := l.unacknowledged[op.UserData]
+		delete(l.unacknowledged, op.UserData)
 		l.calls = max(l.calls, call)
 		switch {
 		case err != nil:
-			l.notAccepted(op, err, finished)
+			l.onSubmitError(op, err, finished)
 		case !finished:
 			l.accepted[op.UserData] = op
 		}
@@ -226,10 +226,10 @@ func (l *machine) hand(op lrmd.Op) step.Execute {
 	return step.Execute{On: l.on, Token: t, Op: op}
 }
 
-// Method recorded returns a map with one entry for each resource that has a history on
+// resourcesWithHistory returns a map with one entry for each resource that has a history on
 // this machine. The value is true if that history contains a failure. The method also
 // reads the CIB, because only the DC records operations that were not answered in time.
-func (l *machine) recorded() map[string]bool {
+func (l *machine) resourcesWithHistory() map[string]bool {
 	list := map[string]bool{}
 	for _, r := range l.history.Resources() {
 		list[r.ID] = slices.ContainsFunc(slices.Collect(maps.Values(r.Records)), history.IsFailure)
@@ -253,9 +253,9 @@ func stopParams(given, started map[string]string) map[string]string {
 	return out
 }
 
-// Function activates reports whether an action makes a resource active or promoted on
+// isActivating reports whether an action makes a resource active or promoted on
 // its node.
-func activates(action string) bool {
+func isActivating(action string) bool {
 	return action == "start" || action == "promote" || action == "migrate_from"
 }
 
@@ -267,8 +267,8 @@ func changesState(action string) bool {
 	return false
 }
 
-// Method answered handles the executor's answer to a request.
-func (l *machine) answered(t step.Token, callID int, err error) {
+// onAnswer handles the executor's answer to a request.
+func (l *machine) onAnswer(t step.Token, callID int, err error) {
 	if f := l.answers[t]; f != nil {
 		delete(l.answers, t)
 		f(err, callID)

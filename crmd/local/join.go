@@ -21,8 +21,8 @@ import (
 
 // Timing of the join protocol.
 const (
-	offerEvery    = time.Second            // the interval between retries
-	announceAfter = 500 * time.Millisecond // how long a node waits for an offer before it announces itself
+	joinRetryInterval = time.Second            // the interval between retries
+	announceAfter     = 500 * time.Millisecond // how long a node waits for an offer before it announces itself
 )
 
 // OnOffer answers the DC's invitation.
@@ -34,7 +34,7 @@ func (l *Node) OnOffer(from messaging.MemberID, o *wire.Offer) {
 		if m == l.Member {
 			l.joined, l.ackedBy = 0, 0
 			l.watchdog.inherited = false
-			l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + offerEvery})
+			l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + joinRetryInterval})
 			l.Send(&wire.Message{JoinRequest: &wire.JoinRequest{
 				JoinID: o.JoinID, FeatureSet: history.FeatureSet, CIBVersion: l.Version.String(), Boot: l.Boot,
 				BootID: l.Cfg.BootID,
@@ -65,8 +65,8 @@ func (l *Node) Proceed() {
 	id := l.ackedBy
 	l.joined, l.ackedBy = id, 0
 	l.compareRemotes()
-	if l.watchdog.ticks {
-		l.showWatchdog() // must be written before any resource can start here
+	if l.watchdog.timerSet {
+		l.publishWatchdog() // the watchdog's state must be in the CIB before any resource starts here
 	}
 	if l.writesFor == id {
 		return // the DC repeated its request; it gets a confirmation when the write is done
@@ -89,7 +89,7 @@ func (l *Node) Proceed() {
 
 func (l *Node) sendConfirm(id int, written bool, v cib.Version) {
 	l.Send(&wire.Message{JoinConfirm: &wire.JoinConfirm{
-		JoinID: id, LRM: document.Compact(l.history.LRM()), Shutdown: l.draining(), Written: written, Version: v.String(),
+		JoinID: id, LRM: document.Compact(l.history.LRM()), Shutdown: l.isShuttingDown(), Written: written, Version: v.String(),
 	}})
 }
 
@@ -99,15 +99,15 @@ func (l *Node) AwaitOffer() {
 	l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + announceAfter})
 }
 
-// announce notifies the DC that this node has not joined.
-func (l *Node) announce() {
+// announceNotJoined notifies the DC that this node has not joined.
+func (l *Node) announceNotJoined() {
 	if l.DC == (messaging.MemberID{}) || l.joined > 0 || l.leaving || l.fenced {
 		return
 	}
 	if l.ackedBy == 0 {
 		l.Send(&wire.Message{Announce: &wire.Announce{To: l.DC}})
 	}
-	l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + offerEvery})
+	l.Emit(step.SetTimer{Name: timerAnnounce, At: l.Now.Mono + joinRetryInterval})
 }
 
 // OnShutdown leaves the cluster on the order of the DC, which has stopped all of this node's resources.

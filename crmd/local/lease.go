@@ -35,19 +35,19 @@ type lease struct {
 // leaseLength returns how long an echo is trusted. When the ring loses a node, it delivers
 // no messages until it has formed again. The lease of a healthy node has to outlast that
 // pause.
-func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + 2*feedEvery }
+func leaseLength(t step.RingTimeouts) time.Duration { return t.Reform() + 2*feedInterval }
 
-// Method heard reports whether this node's lease is valid. A valid lease means that
+// hasValidLease reports whether this node's lease is valid. A valid lease means that
 // the other nodes have recently received this node's messages.
-func (l *Node) heard() bool { return l.heardWithin(leaseLength(l.Timeouts)) }
+func (l *Node) hasValidLease() bool { return l.hasLeaseYoungerThan(leaseLength(l.Timeouts)) }
 
-// heardWithin reports whether the lease is valid and younger than age.
-func (l *Node) heardWithin(age time.Duration) bool {
+// hasLeaseYoungerThan reports whether the lease is valid and younger than age.
+func (l *Node) hasLeaseYoungerThan(age time.Duration) bool {
 	return l.Now.Mono < min(l.lease.until, l.lease.from+age)
 }
 
 // requestEcho sends an echo request unless one is still on its way. The request is an Ask
-// message that is addressed to no node, so controllers of all releases ignore it.
+// message without a recipient, so controllers of all releases ignore it.
 func (l *Node) requestEcho() {
 	e := &l.lease
 	if l.Member == (messaging.MemberID{}) || e.waiting && l.Now.Mono < e.sentAt+l.Timeouts.Reform() {
@@ -66,19 +66,19 @@ func (l *Node) renewLease(a *wire.Ask) (regained bool) {
 	if !e.waiting || a.ID != strconv.Itoa(e.seq) {
 		return false
 	}
-	wasHeard, first := l.heard(), !e.echoed
+	wasHeard, first := l.hasValidLease(), !e.echoed
 	if e.echoed && l.Quorum.Quorate {
 		e.from = e.echoedAt
 		e.until = e.from + leaseLength(l.Timeouts)
 	}
-	stale := l.Now.Mono-e.sentAt > feedEvery
+	stale := l.Now.Mono-e.sentAt > feedInterval
 	e.waiting = false
 	e.echoed = true
 	e.echoedAt = e.sentAt
 	if first || stale {
 		l.requestEcho() // The lease is missing or old, so do not wait for the next tick.
 	}
-	return l.heard() && !wasHeard
+	return l.hasValidLease() && !wasHeard
 }
 
 // forgetEchoes discards the echoes of a ring membership that has ended. The current lease

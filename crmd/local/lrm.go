@@ -24,26 +24,27 @@ const maxHeld = 1024
 // compareAfter is the delay before this node's history is compared with the CIB.
 const compareAfter = time.Second
 
-// takeSnapshot handles the executor's snapshot, which arrives whenever a watch of the executor begins.
-func (l *machine) takeSnapshot(snap lrmd.Snapshot) {
-	l.settleUnanswered(snap)
+// onSnapshot handles the executor's snapshot, which arrives whenever a watch of the executor
+// begins.
+func (l *machine) onSnapshot(snap lrmd.Snapshot) {
+	l.withdrawUnsent(snap)
 	switch {
 	case !l.ready && l.boot == "":
-		kept, lost := l.takeLost(snap)
+		kept, lost := l.splitLostResults(snap)
 		l.history.Restore(kept, l.NodeState(l.uuid))
 		l.adoptRunning(snap)
 		for _, r := range lost {
 			l.LRMResult(r)
 		}
 	case l.boot == snap.Boot:
-		l.catchUp(snap)
+		l.recordMissedResults(snap)
 	default:
 		l.Log(step.Warn, "the executor restarted", "resources", len(snap.Results))
-		l.executorRestarted(snap)
+		l.onExecutorRestart(snap)
 	}
 	for _, r := range snap.Results {
 		l.calls = max(l.calls, r.CallID)
-		l.hear(r)
+		l.storeResult(r)
 	}
 	l.ready, l.boot = true, snap.Boot
 }
@@ -53,27 +54,27 @@ func (l *machine) takeSnapshot(snap lrmd.Snapshot) {
 func (l *machine) adoptRunning(snap lrmd.Snapshot) {
 	for _, op := range snap.InFlight {
 		if op.Interval == 0 && op.Action != "notify" {
-			l.accepted[op.UserData], l.ahead[op.UserData] = op, op
+			l.accepted[op.UserData], l.unfinishedOps[op.UserData] = op, op
 		}
 	}
 }
 
-// catchUp records the results that arrived while the controller was not watching the
+// recordMissedResults records the results that arrived while the controller was not watching the
 // executor. Comparing the snapshot with the history would not find them, because a newer
 // record replaces an older one. For example, the record of a start replaces the record of
 // the preceding probe.
-func (l *machine) catchUp(snap lrmd.Snapshot) {
+func (l *machine) recordMissedResults(snap lrmd.Snapshot) {
 	for _, res := range sortedResults(snap) {
-		if _, waited := l.accepted[res.Op.UserData]; l.hear(res) || waited {
+		if _, waited := l.accepted[res.Op.UserData]; l.storeResult(res) || waited {
 			l.LRMResult(res)
 		}
 	}
 }
 
-// executorRestarted replaces the history with the snapshot of a new executor. An operation that was in
-// flight and that the new executor does not know is handled as lost.
-func (l *machine) executorRestarted(snap lrmd.Snapshot) {
-	kept, lost := l.takeLost(snap)
+// onExecutorRestart replaces the history with the snapshot of a new executor. An operation that
+// was in flight and that the new executor does not know is handled as lost.
+func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
+	kept, lost := l.splitLostResults(snap)
 	known := map[string]bool{}
 	for _, op := range snap.InFlight {
 		known[op.UserData] = true
@@ -87,8 +88,8 @@ func (l *machine) executorRestarted(snap lrmd.Snapshot) {
 		}
 	}
 	l.history.Restore(kept, l.NodeState(l.uuid))
-	for _, key := range slices.Sorted(maps.Keys(l.ahead)) {
-		if op := l.ahead[key]; !known[op.UserData] && l.isHanded(key) {
+	for _, key := range slices.Sorted(maps.Keys(l.unfinishedOps)) {
+		if op := l.unfinishedOps[key]; !known[op.UserData] && l.isHanded(key) {
 			op.UserData = cmp.Or(l.repeated[key].key, key)
 			l.history.Add(history.Pending(op, l.Now.Wall), history.OriginRefresh, nil) // not submitted yet
 		}
@@ -96,7 +97,7 @@ func (l *machine) executorRestarted(snap lrmd.Snapshot) {
 	l.pushHistory()
 	for _, r := range kept.Results {
 		delete(l.accepted, r.Op.UserData)
-		delete(l.ahead, r.Op.UserData)
+		delete(l.unfinishedOps, r.Op.UserData)
 	}
 	for _, r := range lost {
 		l.LRMResult(r)
@@ -105,13 +106,13 @@ func (l *machine) executorRestarted(snap lrmd.Snapshot) {
 
 // isHanded reports whether an operation was sent to the executor and has not been acknowledged.
 func (l *machine) isHanded(key string) bool {
-	_, handed := l.handed[key]
+	_, handed := l.unacknowledged[key]
 	return handed
 }
 
 // pushHistory replaces this node's history in the CIB if it is out of date.
 func (l *machine) pushHistory() {
-	if !l.speaks() {
+	if !l.mayWriteHistory() {
 		return
 	}
 	lrm := l.history.LRM()
@@ -132,12 +133,12 @@ func (l *machine) writeHistory(then func(cib.Version, error)) {
 		// DC could run the scheduler in between, because a remote node has no join to
 		// block the scheduler.
 		document.Add(state, "lrm", "id", l.uuid)
-		l.ownWrite(update(state), nil)
+		l.ownWrite(statusUpdate(state), nil)
 		l.ownWrite(cib.Request{Op: cib.OpReplace, XPath: view.StatePath(l.uuid, "lrm"), Data: document.Compact(l.history.LRM())}, then)
 		return
 	}
 	l.history.KeepLocks(l.NodeState(l.uuid))
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(l.uuid, "lrm")}, nil)
 	state.AddChild(l.history.LRM())
-	l.ownWrite(update(state), then)
+	l.ownWrite(statusUpdate(state), then)
 }

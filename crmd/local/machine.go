@@ -23,37 +23,37 @@ type machine struct {
 	ready   bool   // the executor has sent its first snapshot
 	boot    string // identifies the executor's current run
 	calls   int    // the highest call ID seen
-	// The "accepted" map holds the acknowledged operations that have no result yet. The
-	// "handed" map holds the operations that the executor has not acknowledged; its values
-	// say whether the result has arrived.
-	accepted map[string]lrmd.Op // by transition key
-	handed   map[string]bool
-	asked    map[string]string             // the transition key of the last one-shot operation, by resource
-	repeated map[string]repeat             // repeated operations, by their new transition key
-	ahead    map[string]lrmd.Op            // one-shot operations without a result, sent or not, by transition key
-	heard    map[string]map[string]verdict // the last results, by resource and operation
-	// The "unanswered" map holds the keys of the accepted operations that may never have
-	// reached the executor.
+	// The accepted map holds the operations that the executor has acknowledged and that have no
+	// result yet. The unacknowledged map holds the operations that were sent but not
+	// acknowledged. Its values say whether the result has arrived.
+	accepted       map[string]lrmd.Op // by transition key
+	unacknowledged map[string]bool
+	lastRequested  map[string]string                   // the transition key of the last one-shot operation, by resource
+	repeated       map[string]repeatedOp               // repeated operations, by their new transition key
+	unfinishedOps  map[string]lrmd.Op                  // one-shot operations without a result, sent or not, by transition key
+	lastResults    map[string]map[string]resultSummary // the last results, by resource and operation
+	// The unanswered map holds the keys of the accepted operations that may never have reached
+	// the executor.
 	unanswered map[string]bool
-	// The "refusals" map says why an operation did not run, by transition key. Such an
-	// operation counts as accepted until it is withdrawn.
+	// The refusals map says why an operation did not run, by transition key. Such an operation
+	// counts as accepted until it is withdrawn.
 	refusals map[string]error
-	// The "answers" map holds the callbacks for requests to the executor. The "writes" map
-	// holds the callbacks for CIB writes.
+	// The answers map holds the callbacks for requests to the executor. The writes map holds the
+	// callbacks for CIB writes.
 	answers map[step.Token]func(err error, callID int)
 	writes  map[step.Token]func(v cib.Version, err error)
 	agents  map[lrmd.Agent]*agent
 
 	leaving bool
-	// givenUp is set when another node has taken over writing this history. Unfinished operations are then
-	// only reported to the DC as not done.
-	givenUp bool
+	// handedOver is set when another node has taken over writing this history. Unfinished
+	// operations are then only reported to the DC as not done.
+	handedOver bool
 
-	// Function speaks reports whether this history may be written to the CIB now.
-	speaks func() bool
-	// holdsBack is called with each result, and returns true if it has kept the result to
+	// mayWriteHistory reports whether this history may be written to the CIB now.
+	mayWriteHistory func() bool
+	// deferResult is called with each result, and returns true if it has kept the result to
 	// record it later. afterRecord is called after a result was recorded. Both may be nil.
-	holdsBack   func(lrmd.Result) bool
+	deferResult func(lrmd.Result) bool
 	afterRecord func(lrmd.Result)
 }
 
@@ -67,31 +67,36 @@ type agent struct {
 func newMachine(c *view.Cluster, uuid, name string) *machine {
 	return &machine{
 		Cluster: c, uuid: uuid, name: name, history: history.NewNode(uuid, name),
-		accepted: map[string]lrmd.Op{}, handed: map[string]bool{}, asked: map[string]string{}, repeated: map[string]repeat{},
-		ahead: map[string]lrmd.Op{}, unanswered: map[string]bool{}, refusals: map[string]error{},
-		heard:   map[string]map[string]verdict{},
-		answers: map[step.Token]func(error, int){}, writes: map[step.Token]func(cib.Version, error){}, agents: map[lrmd.Agent]*agent{},
+		accepted:       map[string]lrmd.Op{},
+		unacknowledged: map[string]bool{},
+		lastRequested:  map[string]string{},
+		repeated:       map[string]repeatedOp{},
+		unfinishedOps:  map[string]lrmd.Op{}, unanswered: map[string]bool{}, refusals: map[string]error{},
+		lastResults: map[string]map[string]resultSummary{},
+		answers:     map[step.Token]func(error, int){},
+		writes:      map[step.Token]func(cib.Version, error){},
+		agents:      map[lrmd.Agent]*agent{},
 	}
 }
 
-type verdict struct {
+type resultSummary struct {
 	call   int
 	exit   lrmd.ExitCode
 	status lrmd.OpStatus
 }
 
-// Method hear stores a result from the executor, and reports whether the result
+// storeResult stores a result from the executor, and reports whether the result
 // differs from the previous result of the same operation.
-func (l *machine) hear(res lrmd.Result) bool {
+func (l *machine) storeResult(res lrmd.Result) bool {
 	rsc := res.Op.Resource
 	if res.CallID <= 0 || res.Status == lrmd.StatusCancelled {
 		return false
 	}
-	if l.heard[rsc] == nil {
-		l.heard[rsc] = map[string]verdict{}
+	if l.lastResults[rsc] == nil {
+		l.lastResults[rsc] = map[string]resultSummary{}
 	}
-	key, now := history.OpKey("", res.Op.Action, res.Op.Interval), verdict{res.CallID, res.ExitCode, res.Status}
-	was := l.heard[rsc][key]
-	l.heard[rsc][key] = now
+	key, now := history.OpKey("", res.Op.Action, res.Op.Interval), resultSummary{res.CallID, res.ExitCode, res.Status}
+	was := l.lastResults[rsc][key]
+	l.lastResults[rsc][key] = now
 	return was != now
 }

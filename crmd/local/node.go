@@ -20,13 +20,13 @@ type Node struct {
 	strays  []string           // resources that a former executor left running
 	remotes map[string]*remote // remote nodes whose connections run here, by name
 
-	early    []earlyRun
-	delayed  []delayedRun
-	cutting  map[string]string // the targets that devices are cutting off, by device run
-	prover   prover
-	watchdog watchdog
-	lease    lease
-	mailbox  mailbox
+	early         []deferredRun
+	delayed       []delayedRun
+	cutOffTargets map[string]string // the targets that devices are cutting off, by device run
+	prover        deviceChecker
+	watchdog      watchdog
+	lease         lease
+	mailbox       sbdState
 
 	// The state of the join.
 	joined    int  // the ID of the join in which the DC accepted this node, or 0
@@ -35,22 +35,22 @@ type Node struct {
 	writesFor int  // the ID of the join for which the history is being written, or 0
 
 	// The state of a shutdown, and of stops without a DC.
-	shutdown    []step.Token  // API calls that wait for this node to leave
-	drainSince  time.Duration // when the first of those calls arrived
-	drainTold   time.Duration // when the node last logged what the shutdown waits for
-	alone       bool          // this node stops its resources without a DC
-	shedding    bool          // this node stops its resources after losing quorum, in parallel with the DC
-	withdrawing bool          // this node stops its resources because its CIB daemon is unusable
-	selfStop    selfStop
-	stays       map[string]stay // the resources that those stops leave running, and why
-	fenced      bool            // this node has heard of its own fencing, and stops everything
+	shutdown                []step.Token  // API calls that wait for this node to leave
+	drainSince              time.Duration // when the first shutdown request arrived
+	drainTold               time.Duration // when the node last logged what the shutdown waits for
+	alone                   bool          // this node stops its resources without a DC
+	stoppingAfterQuorumLoss bool          // this node stops its resources after losing quorum, in parallel with the DC
+	withdrawing             bool          // this node stops its resources because its CIB daemon is unusable
+	selfStop                selfStop
+	exemptions              map[string]exemption // the resources that keep running during stops without a DC, and why
+	fenced                  bool                 // this node has heard of its own fencing, and stops everything
 }
 
 // New returns a Node with an empty history.
 func New(c *view.Cluster) *Node {
-	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutting: map[string]string{}}
-	l.speaks = l.Joined // until the node has joined, the join confirmation carries the history
-	l.holdsBack, l.afterRecord = l.awaitsRemote, l.stoppedAlone
+	l := &Node{machine: newMachine(c, c.UUID(), c.Cfg.Name), remotes: map[string]*remote{}, cutOffTargets: map[string]string{}}
+	l.mayWriteHistory = l.Joined // until the node has joined, the join confirmation carries the history
+	l.deferResult, l.afterRecord = l.deferConnectionResult, l.continueSelfStop
 	return l
 }
 
@@ -58,20 +58,20 @@ func New(c *view.Cluster) *Node {
 func (l *Node) LRMSnapshot(snap lrmd.Snapshot) {
 	first := !l.ready
 	l.strays = snap.Strays
-	l.takeSnapshot(snap)
+	l.onSnapshot(snap)
 	for _, r := range l.history.Resources() {
-		l.reach(r.ID)
+		l.ensureAttached(r.ID)
 	}
-	if first && l.draining() {
-		l.drain(true)
+	if first && l.isShuttingDown() {
+		l.beginShutdown(true)
 	}
 }
 
 // Answered handles an executor's answer to a request.
 func (l *Node) Answered(t step.Token, callID int, err error) {
-	l.answered(t, callID, err)
+	l.onAnswer(t, callID, err)
 	for _, r := range l.remotes { // at most one of them is waiting for this token
-		r.answered(t, callID, err)
+		r.onAnswer(t, callID, err)
 	}
 }
 
@@ -98,11 +98,11 @@ func (l *Node) CIBReplaced() {
 
 // Configured handles a possible change of the configuration.
 func (l *Node) Configured() {
-	l.runEarly()
-	l.proveLater()
-	l.mailboxConfigured()
-	l.watchdog.exempt = !l.fencedByWatchdog(l.name)
-	if w := &l.watchdog; !w.ticks {
+	l.runDeferred()
+	l.scheduleDeviceChecks()
+	l.configureSBD()
+	l.watchdog.exempt = !l.usesWatchdogFencing(l.name)
+	if w := &l.watchdog; !w.timerSet {
 		// A controller that was killed may have left the watchdog armed. But the CIB's
 		// record of an armed watchdog may also date from before a reboot. The record is
 		// therefore not trusted if the first attempt to feed the watchdog fails.
@@ -139,26 +139,26 @@ func (l *Node) Timer(name string) {
 			l.shutDownAlone()
 		}
 	case timerFenced:
-		l.outlive("stopping the resources takes too long")
+		l.resetAfterFencing("stopping the resources takes too long")
 	case timerFenceDelay:
 		l.runDelayed()
 	case timerProve:
-		l.prove()
+		l.startDeviceChecks()
 	case timerWatchdog:
 		l.watchdogTick()
 	case timerVouch:
 		l.vouchTick()
 	case timerCutOff:
-		l.cutOff()
+		l.onMessagingTimeout()
 	case timerDrain:
 		l.drainTick()
 	case timerAnnounce:
-		l.announce()
+		l.announceNotJoined()
 	case timerCompare:
 		l.pushHistory()
 		l.compareRemotes()
 	default:
-		l.remoteTimer(name)
+		l.onMachineTimer(name)
 	}
 }
 

@@ -24,24 +24,25 @@ func (l *Node) OnInvoke(from messaging.MemberID, m *wire.Invoke) {
 		return
 	}
 	if from != l.DC || l.joined == 0 || l.leaving || l.alone {
-		l.Log(step.Warn, "refused an action because this node does not take orders from its sender", "key", m.Action.OperationKey, "from", from.Node)
+		l.Log(step.Warn, "refused an action because this node does not take orders from its sender",
+			"key", m.Action.OperationKey, "from", from.Node)
 		// Answer at once, so that the sender does not have to wait for the action to time out.
 		l.ack(m.Key, "refused: this node has not joined the sender as its DC, or is leaving", cib.Version{})
 		return
 	}
 	a := &m.Action
-	if l.conflicts(a) {
+	if l.conflictsWithSelfStop(a) {
 		l.ack(m.Key, "refused: this node stops the resource on its own", cib.Version{})
 		return
 	}
 	if a.RouterNode == "" || a.RouterNode == a.OnNode {
 		if a.OfConnection() {
-			l.beforeConnection(a.Primitive.ID, a.Operation)
+			l.detachBeforeAction(a.Primitive.ID, a.Operation)
 		}
 		l.invoke(m)
 		return
 	}
-	switch r := l.reach(a.OnNode); {
+	switch r := l.ensureAttached(a.OnNode); {
 	case r == nil || len(r.waiting) >= maxHeld:
 		l.ack(m.Key, a.OnNode+" is not connected to "+l.name, cib.Version{})
 	case !r.ready:
@@ -75,7 +76,7 @@ func (l *Node) OnForget(f *wire.Forget) {
 		return
 	}
 	var list []string
-	for rsc, failed := range m.recorded() {
+	for rsc, failed := range m.resourcesWithHistory() {
 		base, _, _ := strings.Cut(rsc, ":")
 		if (f.Resource == "" || f.Resource == rsc || f.Resource == base) && (failed || !f.FailuresOnly) {
 			list = append(list, rsc)
@@ -90,7 +91,7 @@ func (l *Node) OnForget(f *wire.Forget) {
 	why := ""
 	for _, rsc := range list {
 		forget := m.forgetResource
-		if m.carriesNode(rsc) {
+		if m.keepsRemoteOnline(rsc) {
 			forget = m.forgetFailure
 		}
 		forget(rsc, func(v cib.Version, err error) {
@@ -123,10 +124,10 @@ func (l *Node) OnFail(f *wire.Fail) {
 	l.Send(&wire.Message{Forgotten: &wire.Forgotten{ID: f.ID}})
 }
 
-// carriesNode reports whether a resource keeps a remote or guest node online. That is true
+// keepsRemoteOnline reports whether a resource keeps a remote or guest node online. That is true
 // for a connection or container that runs here without a failure. If the resource's
 // history were deleted, the remote or guest node would count as lost and be fenced.
-func (l *machine) carriesNode(rsc string) bool {
+func (l *machine) keepsRemoteOnline(rsc string) bool {
 	r := l.history.Resource(rsc)
 	if r == nil || !r.Active() || document.Get(r.Last(), "rc-code") != "0" {
 		return false
@@ -135,7 +136,9 @@ func (l *machine) carriesNode(rsc string) bool {
 		return false
 	}
 	return r.Agent.IsConnection() || slices.ContainsFunc(l.Remotes(), func(guest string) bool {
-		return slices.ContainsFunc(l.Holders(guest), func(n *peer.Node) bool { return document.Get(l.HistoryOf(n.UUID(), guest), "container") == rsc })
+		return slices.ContainsFunc(l.Holders(guest), func(n *peer.Node) bool {
+			return document.Get(l.HistoryOf(n.UUID(), guest), "container") == rsc
+		})
 	})
 }
 

@@ -21,8 +21,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// askMetadata requests the metadata of an operation's agent, unless it has been requested already.
-func (l *machine) askMetadata(op lrmd.Op) {
+// requestMetadata requests the metadata of an operation's agent, unless it has been requested
+// already.
+func (l *machine) requestMetadata(op lrmd.Op) {
 	if op.Agent.Class != "ocf" || l.agent(op.Agent).asked {
 		return
 	}
@@ -61,23 +62,23 @@ func (l *machine) agent(name lrmd.Agent) *agent {
 
 // LRMResult handles a result from the executor.
 func (l *machine) LRMResult(res lrmd.Result) {
-	if l.givenUp {
-		l.ack(l.original(res).Op.UserData, res.ExitReason, cib.Version{})
+	if l.handedOver {
+		l.ack(l.withOriginalKey(res).Op.UserData, res.ExitReason, cib.Version{})
 		return
 	}
-	l.hear(res)
-	delete(l.ahead, res.Op.UserData)
+	l.storeResult(res)
+	delete(l.unfinishedOps, res.Op.UserData)
 	_, waited := l.accepted[res.Op.UserData]
 	delete(l.accepted, res.Op.UserData)
-	if finished, handed := l.handed[res.Op.UserData]; handed {
+	if finished, handed := l.unacknowledged[res.Op.UserData]; handed {
 		waited = waited || !finished
-		l.handed[res.Op.UserData] = true
+		l.unacknowledged[res.Op.UserData] = true
 	}
 	l.calls = max(l.calls, res.CallID)
-	if l.repeats(res) {
+	if l.repeatIfLost(res) {
 		return
 	}
-	res = l.original(res)
+	res = l.withOriginalKey(res)
 	if res.Status == lrmd.StatusCancelled {
 		l.dropCanceled(res.Op)
 		if waited { // a canceled operation leaves no record, so the DC needs an acknowledgment
@@ -113,7 +114,7 @@ func (l *machine) dropCanceled(op lrmd.Op) {
 
 // record writes a result to the CIB, where the DC reads it.
 func (l *machine) record(res lrmd.Result) {
-	if l.holdsBack != nil && l.holdsBack(res) {
+	if l.deferResult != nil && l.deferResult(res) {
 		return
 	}
 	if res.CallID <= 0 && res.Status != lrmd.StatusPending {
@@ -126,18 +127,18 @@ func (l *machine) record(res lrmd.Result) {
 	if res.Op.Interval == 0 && res.Op.Action != "notify" {
 		// Writing the result has overwritten the pending record of any operation that is
 		// queued behind this one.
-		for _, op := range l.running(res.Op.Resource) {
+		for _, op := range l.runningOps(res.Op.Resource) {
 			l.writeResult(history.Pending(op, l.Now.Wall), nil, nil)
 		}
 	}
 	if l.afterRecord != nil {
 		l.afterRecord(res)
 	}
-	l.tell(res)
+	l.sendAlerts(res)
 }
 
-// Method tell notifies the alert agents of a result.
-func (l *machine) tell(res lrmd.Result) {
+// sendAlerts notifies the alert agents of a result.
+func (l *machine) sendAlerts(res lrmd.Result) {
 	if res.Status == lrmd.StatusPending {
 		return
 	}
@@ -153,12 +154,12 @@ func (l *machine) tell(res lrmd.Result) {
 	}
 }
 
-// Method running returns a resource's accepted but unfinished one-shot operations.
+// runningOps returns a resource's accepted but unfinished one-shot operations.
 // Each operation carries the transition key that the DC knows.
-func (l *machine) running(rsc string) []lrmd.Op {
+func (l *machine) runningOps(rsc string) []lrmd.Op {
 	var ops []lrmd.Op
 	for _, key := range slices.Sorted(maps.Keys(l.accepted)) {
-		op, oneShot := l.ahead[key]
+		op, oneShot := l.unfinishedOps[key]
 		if !oneShot || op.Resource != rsc {
 			continue
 		}
@@ -181,13 +182,13 @@ func (l *machine) writeResult(res lrmd.Result, meta *history.Metadata, then func
 	l.history.Know(res.Op.Resource, res.Op.Agent).ContinueAfter(l.HistoryOf(l.uuid, res.Op.Resource))
 	records := l.history.Add(res, history.OriginUpdate, meta)
 	l.emitWrite(step.Write{
-		Req:     update(l.history.Update(res.Op.Resource, records, history.OriginUpdate)),
+		Req:     statusUpdate(l.history.Update(res.Op.Resource, records, history.OriginUpdate)),
 		History: res.Op.Resource, Pending: res.Status == lrmd.StatusPending && then == nil,
 	}, then)
 }
 
-// update returns the request that writes a fragment of this node's state.
-func update(state *etree.Element) cib.Request {
+// statusUpdate returns the request that writes a fragment of this node's state.
+func statusUpdate(state *etree.Element) cib.Request {
 	st := document.New("status")
 	st.AddChild(state)
 	return cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: document.Compact(st)}

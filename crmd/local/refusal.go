@@ -29,13 +29,13 @@ const (
 
 var errNotSent = errors.New("the operation was not sent")
 
-// notAccepted handles an error from submitting an operation to the executor. The
-// "finished" argument is true if the operation's result has arrived despite the error.
-func (l *machine) notAccepted(op lrmd.Op, err error, finished bool) {
+// onSubmitError handles an error from submitting an operation to the executor. The argument
+// finished is true if the operation's result has arrived despite the error.
+func (l *machine) onSubmitError(op lrmd.Op, err error, finished bool) {
 	switch {
 	case finished:
 	case errors.Is(err, lrmd.ErrNoAgent), errors.Is(err, lrmd.ErrInvalid), errors.Is(err, errNotConnected):
-		l.LRMResult(refused(op, err, l.Now.Wall))
+		l.LRMResult(refusedResult(op, err, l.Now.Wall))
 	case errors.Is(err, lrmd.ErrBusy), errors.Is(err, errNotSent):
 		if len(l.refusals) == 0 {
 			l.Emit(step.SetTimer{Name: timerRefused + l.name, At: l.Now.Mono + refusalDelay})
@@ -61,10 +61,10 @@ func (l *machine) withdrawRefused() {
 	}
 }
 
-// settleUnanswered withdraws the operations that did not reach the executor while it was
+// withdrawUnsent withdraws the operations that did not reach the executor while it was
 // unreachable. If the executor has restarted, it is unknown whether a one-shot operation
 // reached the previous executor process, so such an operation counts as lost instead.
-func (l *machine) settleUnanswered(snap lrmd.Snapshot) {
+func (l *machine) withdrawUnsent(snap lrmd.Snapshot) {
 	known := slices.Concat(snap.InFlight, snap.Recurring)
 	for _, res := range snap.Results {
 		known = append(known, res.Op)
@@ -88,7 +88,7 @@ func (l *machine) withdraw(op lrmd.Op, cause error) {
 	}
 	l.Log(step.Warn, "an operation did not run", "resource", op.Resource, "action", op.Action, "why", cause.Error())
 	delete(l.accepted, op.UserData)
-	delete(l.ahead, op.UserData)
+	delete(l.unfinishedOps, op.UserData)
 	tell := func(v cib.Version, _ error) { l.ack(op.UserData, cause.Error(), v) }
 	if r := l.history.Resource(op.Resource); r != nil {
 		r.Withdraw(op)
@@ -98,12 +98,12 @@ func (l *machine) withdraw(op lrmd.Op, cause error) {
 		tell(cib.Version{}, nil)
 	}
 	if l.afterRecord != nil {
-		l.afterRecord(refused(op, cause, l.Now.Wall))
+		l.afterRecord(refusedResult(op, cause, l.Now.Wall))
 	}
 }
 
-// Function refused returns a failed result for an operation that cannot run.
-func refused(op lrmd.Op, err error, now time.Time) lrmd.Result {
+// refusedResult returns a failed result for an operation that cannot run.
+func refusedResult(op lrmd.Op, err error, now time.Time) lrmd.Result {
 	res := lostResult(op, now, err.Error())
 	res.Lost = false
 	if errors.Is(err, errNotConnected) {

@@ -33,8 +33,8 @@ import (
 
 // Limits on how long a remote node may be silent.
 const (
-	usualSilence = 30 * time.Second // the default; the timeout of the connection's monitor overrides it
-	leastSilence = 3 * time.Second  // the minimum after a session ends, in case this node was the one that paused
+	defaultSilenceLimit = 30 * time.Second // the default; the timeout of the connection's monitor overrides it
+	minSilenceLimit     = 3 * time.Second  // the minimum after a session ends, since this node may have been paused
 )
 
 const timerRemote = "remote " // followed by the name of the remote node
@@ -53,9 +53,9 @@ type remote struct {
 	waiting   []*wire.Invoke // actions that wait for the first snapshot
 }
 
-// Method reach returns the attachment to a remote node, and creates the attachment if
+// ensureAttached returns the attachment to a remote node, and creates the attachment if
 // necessary. It returns nil if the node's connection does not run here.
-func (l *Node) reach(name string) *remote {
+func (l *Node) ensureAttached(name string) *remote {
 	if r := l.remotes[name]; r != nil && !r.leaving {
 		return r
 	}
@@ -69,21 +69,21 @@ func (l *Node) reach(name string) *remote {
 func (l *Node) attach(name string, params map[string]string) *remote {
 	r := &remote{machine: newMachine(l.Cluster, name, name), guest: params["CRM_meta_container"] != ""}
 	r.on, r.writes = step.Machine(l.NextToken()), l.writes
-	r.speaks = func() bool { return r.live }
-	r.afterRecord = l.stoppedAlone
+	r.mayWriteHistory = func() bool { return r.live }
+	r.afterRecord = l.continueSelfStop
 	l.remotes[name] = r
 	l.Emit(step.Attach{On: r.on, Node: name, Params: history.InstanceParams(params)})
-	l.awaitWord(r, 0)
+	l.setSilenceTimer(r, 0)
 	return r
 }
 
-func (l *Node) awaitWord(r *remote, silent time.Duration) {
+func (l *Node) setSilenceTimer(r *remote, silent time.Duration) {
 	r.live = false
-	limit := usualSilence
+	limit := defaultSilenceLimit
 	if monitor, ok := l.monitorOf(r.name); ok {
 		limit = monitor.Timeout
 	}
-	l.Emit(step.SetTimer{Name: timerRemote + r.name, At: l.Now.Mono + max(limit-silent, leastSilence)})
+	l.Emit(step.SetTimer{Name: timerRemote + r.name, At: l.Now.Mono + max(limit-silent, minSilenceLimit)})
 }
 
 func (l *Node) monitorOf(rsc string) (lrmd.Op, bool) {
@@ -94,19 +94,19 @@ func (l *Node) monitorOf(rsc string) (lrmd.Op, bool) {
 	return r.Recurring[slices.Min(slices.Collect(maps.Keys(r.Recurring)))], true
 }
 
-// awaitsRemote holds back the result that would show a connection as running. The result
-// is recorded once the CIB has the remote node's history. awaitsRemote reports whether the
-// caller must skip recording the result.
-func (l *Node) awaitsRemote(res lrmd.Result) bool {
+// deferConnectionResult holds back the result that would show a connection as running. The
+// result is recorded once the CIB has the remote node's history. deferConnectionResult reports
+// whether the caller must skip recording the result.
+func (l *Node) deferConnectionResult(res lrmd.Result) bool {
 	op := res.Op
 	if !op.Agent.IsConnection() || op.Action != "start" && op.Action != "migrate_from" && op.Action != "monitor" {
 		return false
 	}
 	runs, r := !history.Failed(res, 0), l.remotes[op.Resource]
-	switch asked := l.asked[op.Resource]; {
+	switch asked := l.lastRequested[op.Resource]; {
 	case op.Interval > 0:
 		if runs {
-			l.reach(op.Resource)
+			l.ensureAttached(op.Resource)
 		}
 		return false
 	case asked != "" && asked != op.UserData: // a stop of the connection is in progress
@@ -118,7 +118,7 @@ func (l *Node) awaitsRemote(res lrmd.Result) bool {
 		l.ack(op.UserData, "the guest has stopped", cib.Version{})
 		return true
 	case !runs:
-		l.letGo(op.Resource, "its connection does not run here")
+		l.releaseRemote(op.Resource, "its connection does not run here")
 		return false
 	case r == nil || r.leaving:
 		r = l.attach(op.Resource, op.Params)
@@ -142,51 +142,51 @@ func (l *Node) OfRemote(on step.Machine, ev step.Event) {
 	}
 	switch ev := ev.(type) {
 	case step.LRMSnapshot:
-		l.reached(r, ev.Snapshot)
+		l.onRemoteSnapshot(r, ev.Snapshot)
 	case step.LRMResult:
 		r.LRMResult(ev.Result)
 	case step.GotMetadata:
 		r.GotMetadata(ev.Agent, ev.Text, ev.Err)
 	case step.RemoteSilent:
 		l.Log(step.Warn, "a remote node does not answer; reconnecting", "node", r.name, "silent", ev.For)
-		l.awaitWord(r, ev.For)
+		l.setSilenceTimer(r, ev.For)
 	case step.RemoteLost:
-		l.lose(r, ev.Err.Error(), ev.Taken)
+		l.onConnectionLost(r, ev.Err.Error(), ev.Taken)
 	case step.RemoteLeaves:
 		l.drainRemote(r)
 	}
 }
 
-func (l *Node) reached(r *remote, snap lrmd.Snapshot) {
+func (l *Node) onRemoteSnapshot(r *remote, snap lrmd.Snapshot) {
 	l.Emit(step.StopTimer{Name: timerRemote + r.name})
 	first := !r.ready
 	if first {
-		if names := l.survivors(r, snap); len(names) > 0 {
+		if names := l.resourcesAfterCutOff(r, snap); len(names) > 0 {
 			why := fmt.Sprintf("%s was fenced but may still run %s; reboot it, and then clean up the resource %s",
 				r.name, strings.Join(names, ", "), r.name)
-			l.lose(r, why, false)
+			l.onConnectionLost(r, why, false)
 			return
 		}
 	}
 	r.live = true
-	r.takeSnapshot(snap)
+	r.onSnapshot(snap)
 	if first {
 		l.Log(step.Info, "remote node attached", "node", r.name, "resources", len(r.history.Resources()))
 		if len(r.held) > 0 && r.held[0].Op.Action == "start" && len(snap.Results) == 0 {
-			l.erase(r, "transient_attributes") // they date from before the remote node rebooted
+			l.erase(r, "transient_attributes") // the attributes date from before the remote node rebooted
 			l.Tell(alerts.NodeEvent(r.name, 0, "member"))
 		}
 	}
-	l.show(r)
+	l.writeRemoteState(r)
 	for _, m := range r.waiting {
 		r.invoke(m)
 	}
 	r.waiting = nil
 }
 
-// Method show writes the state of a remote node to the CIB, and then records that the
+// writeRemoteState writes the state of a remote node to the CIB, and then records that the
 // node's connection is running.
-func (l *Node) show(r *remote) {
+func (l *Node) writeRemoteState(r *remote) {
 	if !r.guest && document.ChildWith(document.Section(l.Root, "nodes"), "node", "id", r.name) == nil {
 		// The node entry survives a loss of the status section, and tells the scheduler that resources may
 		// run on the remote node.
@@ -195,7 +195,8 @@ func (l *Node) show(r *remote) {
 		l.ownWrite(cib.Request{Op: cib.OpModify, Section: "nodes", CanCreate: true, Data: document.Compact(nodes)}, nil)
 	}
 	whole := true
-	l.ownWrite(update(view.RemoteState(r.name, "in_ccm", "true", "absent", "false")), func(_ cib.Version, err error) { whole = err == nil })
+	l.ownWrite(statusUpdate(view.RemoteState(r.name, "in_ccm", "true", "absent", "false")),
+		func(_ cib.Version, err error) { whole = err == nil })
 	r.writeHistory(func(_ cib.Version, err error) {
 		if !whole || err != nil {
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
@@ -209,7 +210,7 @@ func (l *Node) show(r *remote) {
 		// Clear node_fenced last. While the connection's start is pending, the scheduler still sees the
 		// earlier failure and would fence the node again.
 		if !r.leaving {
-			l.ownWrite(update(view.RemoteState(r.name, "node_fenced", "0")), nil)
+			l.ownWrite(statusUpdate(view.RemoteState(r.name, "node_fenced", "0")), nil)
 		}
 	})
 }
@@ -227,7 +228,7 @@ func (l *Node) compareRemotes() {
 			// of them notices that it is no longer connected.
 			l.Emit(step.SetTimer{Name: timerCompare, At: l.Now.Mono + compareAfter})
 		default:
-			l.show(r)
+			l.writeRemoteState(r)
 		}
 	}
 }
@@ -240,15 +241,15 @@ func (l *Node) erase(r *remote, part string) {
 	l.ownWrite(cib.Request{Op: cib.OpDelete, XPath: view.StatePath(r.name, part)}, nil)
 }
 
-// beforeConnection detaches from a remote node before the connection stops or moves. This
+// detachBeforeAction detaches from a remote node before the connection stops or moves. This
 // node's writes about the remote node then all reach the CIB before the next connection
 // holder writes.
-func (l *Node) beforeConnection(name, action string) {
+func (l *Node) detachBeforeAction(name, action string) {
 	r := l.remotes[name]
 	switch {
 	case r == nil:
 	case action == "migrate_to", action == "stop" && l.heldElsewhere(r):
-		l.letGo(name, "its connection moves")
+		l.releaseRemote(name, "its connection moves")
 	case action == "stop":
 		l.detach(r, "its connection stops")
 		delete(l.remotes, name)
@@ -259,19 +260,19 @@ func (l *Node) beforeConnection(name, action string) {
 			document.Set(state, "absent", "true")
 		}
 		if idle && drained {
-			l.replicaEnds(r)
+			l.failBundleContainer(r)
 		}
-		l.ownWrite(update(state), nil)
+		l.ownWrite(statusUpdate(state), nil)
 		l.erase(r, "transient_attributes")
 		l.Tell(alerts.NodeEvent(name, 0, "lost"))
 	}
 }
 
-// replicaEnds records a failure of a bundle's container when the remote daemon in it shuts
-// down, because the container exits with the daemon. Otherwise the container's monitor
-// might notice only a minute later. Meanwhile, one node after another would fail to
-// connect and be banned, until no node was allowed to connect to the recovered container.
-func (l *Node) replicaEnds(r *remote) {
+// failBundleContainer records a failure of a bundle's container when the remote daemon in it
+// shuts down, because the container exits with the daemon. Otherwise the container's monitor
+// might notice only a minute later. Meanwhile, one node after another would fail to connect and
+// be banned, until no node was allowed to connect to the recovered container.
+func (l *Node) failBundleContainer(r *remote) {
 	c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall, LocationOnly: true})
 	if err != nil {
 		return
@@ -293,12 +294,12 @@ func (l *Node) replicaEnds(r *remote) {
 	}
 }
 
-// letGo stops managing a remote node without changing that node's state, so that another
+// releaseRemote stops managing a remote node without changing that node's state, so that another
 // cluster node can take over.
-func (l *Node) letGo(name, why string) {
+func (l *Node) releaseRemote(name, why string) {
 	if r := l.remotes[name]; r != nil {
 		delete(l.remotes, name)
-		r.givenUp = true
+		r.handedOver = true
 		l.detach(r, why)
 	}
 }
@@ -312,7 +313,9 @@ func (l *Node) detach(r *remote, why string) {
 	l.Emit(step.Detach{On: r.on})
 	l.Emit(step.StopTimer{Name: timerRemote + r.name})
 	err := fmt.Errorf("%w: %s", errNotConnected, why)
-	for _, name := range slices.SortedFunc(maps.Keys(r.agents), func(a, b lrmd.Agent) int { return strings.Compare(a.Provider+a.Type, b.Provider+b.Type) }) {
+	for _, name := range slices.SortedFunc(maps.Keys(r.agents), func(a, b lrmd.Agent) int {
+		return strings.Compare(a.Provider+a.Type, b.Provider+b.Type)
+	}) {
 		a := r.agents[name]
 		a.asked = false
 		for _, res := range a.held {
@@ -320,10 +323,10 @@ func (l *Node) detach(r *remote, why string) {
 		}
 	}
 	for _, t := range slices.Sorted(maps.Keys(r.answers)) {
-		r.answered(t, 0, err)
+		r.onAnswer(t, 0, err)
 	}
 	for _, key := range slices.Sorted(maps.Keys(r.accepted)) {
-		r.LRMResult(refused(r.accepted[key], err, l.Now.Wall))
+		r.LRMResult(refusedResult(r.accepted[key], err, l.Now.Wall))
 	}
 	for _, m := range r.waiting {
 		l.ack(m.Key, err.Error(), cib.Version{})
@@ -336,8 +339,8 @@ func (l *Node) detach(r *remote, why string) {
 	}
 }
 
-// remoteTimer handles the timers whose names end with the name of a machine.
-func (l *Node) remoteTimer(timer string) {
+// onMachineTimer handles the timers whose names end with the name of a machine.
+func (l *Node) onMachineTimer(timer string) {
 	if name, ok := strings.CutPrefix(timer, timerRefused); ok {
 		if name == l.name {
 			l.withdrawRefused()
@@ -348,20 +351,20 @@ func (l *Node) remoteTimer(timer string) {
 	}
 	name, ok := strings.CutPrefix(timer, timerRemote)
 	if r := l.remotes[name]; ok && r != nil && !r.live && !r.leaving {
-		l.lose(r, "no answer from "+name+" in time", false)
+		l.onConnectionLost(r, "no answer from "+name+" in time", false)
 	}
 }
 
-// Method lose handles a lost connection. It records the failure at once, because the
+// onConnectionLost handles a lost connection. It records the failure at once, because the
 // next monitor may be a minute away. If another node holds the remote node, no failure is
 // recorded, so that the remote node is not fenced.
-func (l *Node) lose(r *remote, why string, taken bool) {
+func (l *Node) onConnectionLost(r *remote, why string, taken bool) {
 	l.Log(step.Warn, "remote node lost", "node", r.name, "why", why)
 	switch {
 	case len(r.held) > 0:
-		l.letGo(r.name, why)
+		l.releaseRemote(r.name, why)
 	case taken || l.heldElsewhere(r):
-		l.letGo(r.name, why)
+		l.releaseRemote(r.name, why)
 		l.stopConnection(r.name)
 	default:
 		l.failConnection(r.name, why)
@@ -395,20 +398,28 @@ func (l *Node) stopConnection(name string) {
 		params := history.InstanceParams(conn.Given)
 		params["crm_feature_set"] = history.FeatureSet
 		key := graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}
-		l.invokeOp(lrmd.Op{Resource: name, Agent: conn.Agent, Action: "stop", Timeout: aloneStop, Params: params, UserData: key.String()})
+		l.invokeOp(lrmd.Op{
+			Resource: name,
+			Agent:    conn.Agent,
+			Action:   "stop",
+			Timeout:  minStopTimeout,
+			Params:   params,
+			UserData: key.String(),
+		})
 	}
 }
 
-// remoteFenced detaches a remote node that was fenced. It deletes the remote node's
+// onRemoteFenced detaches a remote node that was fenced. It deletes the remote node's
 // history again, because this node may have written more results after the DC erased the
 // history.
-func (l *Node) remoteFenced(e fencing.Event) {
+func (l *Node) onRemoteFenced(e fencing.Event) {
 	r := l.remotes[l.Remote(e.Target)]
 	if r == nil || e.State != fencing.StateSuccess || e.Action == "on" {
 		return
 	}
-	if r.givenUp = true; !r.leaving {
-		l.lose(r, "the node was fenced", false)
+	r.handedOver = true
+	if !r.leaving {
+		l.onConnectionLost(r, "the node was fenced", false)
 	}
 	l.erase(r, "lrm")
 }
@@ -423,11 +434,14 @@ func (l *Node) drainRemote(r *remote) {
 	if c, err := status.Unpack(l.Root, status.Settings{Now: l.Now.Wall}); err == nil {
 		if n := c.FindNode(r.name); n != nil && n.Connection != nil && !n.Connection.Is(status.Managed) {
 			l.Log(step.Info, "an unmanaged remote node is shutting down; its resources are not stopped", "node", r.name)
-			l.beforeConnection(r.name, "stop")
+			l.detachBeforeAction(r.name, "stop")
 			l.stopConnection(r.name)
 			return
 		}
 	}
 	l.Log(step.Info, "shutdown requested", "node", r.name)
-	l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: r.name, Name: "shutdown", Value: strconv.FormatInt(l.Now.Wall.Unix(), 10)}})
+	l.Emit(step.Attr{
+		Token: l.NextToken(),
+		Up:    cib.AttrUpdate{Node: r.name, Name: "shutdown", Value: strconv.FormatInt(l.Now.Wall.Unix(), 10)},
+	})
 }

@@ -26,38 +26,39 @@ import (
 
 const (
 	timerVouch = "vouch"
-	// vouchProofAge is the maximum age of the proof that a quorum of nodes hears this
-	// node. A poison pill counts as delivered after SBD's msgwait timeout, regardless of
-	// the ring's timeouts. The sum of vouchProofAge, feedDelay and the watchdog's timeout
-	// must therefore not exceed msgwait. The defaults meet this condition.
-	vouchProofAge = 3 * time.Second
+	// maxQuorumProofAge is the maximum age of the proof that a quorum of nodes hears this node.
+	// A poison pill counts as delivered after SBD's msgwait timeout, regardless of the ring's
+	// timeouts. The sum of maxQuorumProofAge, feedDelay and the watchdog's timeout must
+	// therefore not exceed msgwait. The defaults meet this condition.
+	maxQuorumProofAge = 3 * time.Second
 )
 
-type mailbox struct {
-	ticks    bool
-	wanted   bool          // a fence device that sends poison pills is configured
-	answered bool          // the executor has answered a Vouch
-	watcher  string        // the value for the MailboxWatcher attribute of this node's node_state
-	accused  time.Duration // until when a device may be fencing this node
-	apart    time.Duration // when this node could last have missed an order to fence it
-	longest  time.Duration // the longest time that an SBD device may take to execute such an order
+type sbdState struct {
+	timerSet          bool
+	wanted            bool          // a fence device that sends poison pills is configured
+	answered          bool          // the executor has answered a step.Vouch action
+	watcher           string        // the value for the MailboxWatcher attribute of this node's node_state
+	fencingUntil      time.Duration // the time until which a device may be fencing this node
+	lastPartitionRisk time.Duration // the last time at which this node could have missed a fencing order against it
+	longest           time.Duration // the longest time that an SBD device may take to execute a fencing order
 	// watchers holds the last MailboxWatcher attribute of each node, by node UUID. It outlasts the loss of
 	// the status section.
 	watchers map[string]string
 }
 
-func (l *Node) mailboxConfigured() {
+func (l *Node) configureSBD() {
 	m := &l.mailbox
 	m.wanted = l.Options.Bool("stonith-enabled") && sendsPills(document.Section(l.Root, "resources"))
-	if m.longest = 0; m.wanted {
-		m.longest = l.longestPill()
+	m.longest = 0
+	if m.wanted {
+		m.longest = l.longestSBDFencing()
 	}
-	if !m.ticks && (m.wanted || !m.answered) {
+	if !m.timerSet && (m.wanted || !m.answered) {
 		l.vouchTick()
 	}
 }
 
-func (l *Node) longestPill() (longest time.Duration) {
+func (l *Node) longestSBDFencing() (longest time.Duration) {
 	for _, d := range fencing.Registered(l.Root, l.Now.Wall, l.name) {
 		for _, action := range []string{"off", "reboot"} {
 			if _, delay := d.Options.Delay(action, l.name); fencing.SendsPills(d.Agent) {
@@ -84,28 +85,30 @@ func sendsPills(e *etree.Element) bool {
 
 func (l *Node) vouchTick() {
 	m := &l.mailbox
-	if m.ticks = m.wanted || !m.answered || l.WatchesSBD; !m.ticks {
+	m.timerSet = m.wanted || !m.answered || l.WatchesSBD
+	if !m.timerSet {
 		return
 	}
 	if m.wanted {
 		l.requestEcho()
 		l.rememberWatchers()
 	}
-	l.Emit(step.Vouch{Sound: l.sound()})
-	l.Emit(step.SetTimer{Name: timerVouch, At: l.Now.Mono + feedEvery})
-	if m.wanted && m.answered && l.joined > 0 && len(l.writes) < maxHeld && document.Get(l.NodeState(l.uuid), fencing.MailboxWatcher) != m.watcher {
-		l.ownWrite(update(document.New("node_state", "id", l.uuid, "uname", l.name, fencing.MailboxWatcher, m.watcher)), nil)
+	l.Emit(step.Vouch{Sound: l.isSafeFromFencing()})
+	l.Emit(step.SetTimer{Name: timerVouch, At: l.Now.Mono + feedInterval})
+	if m.wanted && m.answered && l.joined > 0 && len(l.writes) < maxHeld &&
+		document.Get(l.NodeState(l.uuid), fencing.MailboxWatcher) != m.watcher {
+		l.ownWrite(statusUpdate(document.New("node_state", "id", l.uuid, "uname", l.name, fencing.MailboxWatcher, m.watcher)), nil)
 	}
 }
 
-// Method sound reports whether it is certain that no device is fencing this node.
-func (l *Node) sound() bool {
+// isSafeFromFencing reports whether it is certain that no device is fencing this node.
+func (l *Node) isSafeFromFencing() bool {
 	m := &l.mailbox
-	l.noteApart()
-	if m.wanted && !l.heardWithin(vouchProofAge) {
+	l.notePartitionRisk()
+	if m.wanted && !l.hasLeaseYoungerThan(maxQuorumProofAge) {
 		return false
 	}
-	return !l.fenced && l.Now.Mono > max(m.accused, m.apart+m.longest)
+	return !l.fenced && l.Now.Mono > max(m.fencingUntil, m.lastPartitionRisk+m.longest)
 }
 
 // Vouched handles the executor's answer to a [step.Vouch] action, and reports whether
@@ -129,13 +132,13 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 		return true
 	}
 	if strings.EqualFold(f.Target, l.name) {
-		m.accused = max(m.accused, l.Now.Mono+f.Delay+f.Timeout)
+		m.fencingUntil = max(m.fencingUntil, l.Now.Mono+f.Delay+f.Timeout)
 	}
 	if f.To != l.Cfg.Self || from != l.DC {
 		return true
 	}
 	for _, d := range fencing.Registered(l.Root, l.Now.Wall, l.name) {
-		if err := l.unwatched(d, f.Target); d.ID == f.Device && err != nil {
+		if err := l.checkSBDWatcher(d, f.Target); d.ID == f.Device && err != nil {
 			l.FenceRan(f.ID, f.Op, &fencing.Failure{Cause: fencing.NotItsTarget, Err: err})
 			return false
 		}
@@ -146,7 +149,7 @@ func (l *Node) AdmitsFenceRun(from messaging.MemberID, f *wire.FenceRun) bool {
 // CheckedInVain returns an error if the current device check is pointless, because the
 // device could not fence its target even if the check succeeded.
 func (l *Node) CheckedInVain() error {
-	return l.unwatched(l.prover.round[0].Device, l.prover.round[0].Target)
+	return l.checkSBDWatcher(l.prover.round[0].Device, l.prover.round[0].Target)
 }
 
 // rememberWatchers copies from the CIB which program watches the SBD disks on each node.
@@ -161,8 +164,9 @@ func (l *Node) rememberWatchers() {
 	}
 }
 
-// unwatched returns an error if d sends poison pills and the target is known not to read them.
-func (l *Node) unwatched(d fencing.Device, target string) error {
+// checkSBDWatcher returns an error if d sends poison pills and the target is known not to read
+// them.
+func (l *Node) checkSBDWatcher(d fencing.Device, target string) error {
 	l.rememberWatchers()
 	n := l.Peers.ByName(target)
 	if n != nil && fencing.SendsPills(d.Agent) && l.mailbox.watchers[n.UUID()] == fencing.NoWatcher {

@@ -43,7 +43,7 @@ type runningStep struct {
 
 // stopAll begins to stop this node's resources.
 func (l *Node) stopAll() {
-	l.readStays()
+	l.findExemptions()
 	s := &l.selfStop
 	s.tried = map[string]bool{}
 	if len(s.running) == 0 {
@@ -105,15 +105,15 @@ func (l *Node) stopNext() {
 	}
 	switch {
 	case len(s.running) > 0:
-		l.watchStops()
+		l.setStopTimer()
 	case l.fenced && failed:
-		l.outlive("a resource cannot be stopped")
+		l.resetAfterFencing("a resource cannot be stopped")
 	case l.fenced:
-		l.leaveFenced()
-	case !l.alone || !l.draining():
-		l.shedding = false
+		l.exitAfterFencing()
+	case !l.alone || !l.isShuttingDown():
+		l.stoppingAfterQuorumLoss = false
 	case failed:
-		l.giveUpDrain("a resource cannot be stopped")
+		l.abandonShutdown("a resource cannot be stopped")
 	default:
 		l.leave("this node has stopped all its resources without a DC")
 	}
@@ -133,33 +133,33 @@ func (l *Node) fireReady() bool {
 	s.waiting = waiting
 	for _, synapse := range ready {
 		for _, a := range synapse.Actions {
-			switch m := l.runsOn(a); {
+			switch m := l.machineFor(a); {
 			case m == nil:
 				delete(s.open, a.ID)
 			case m != l.machine || a.Operation != "stop" || !s.failed[a.Primitive.ID]:
-				l.runOwn(m, a.ID, history.Operation(a, ""))
+				l.runUnordered(m, a.ID, history.Operation(a, ""))
 			}
 		}
 	}
 	return len(ready) > 0
 }
 
-// runsOn returns the machine that has to run an action of the graph. It returns nil if the action is not
-// needed, for example because a DC has already stopped the resource.
-func (l *Node) runsOn(a *graph.Action) *machine {
+// machineFor returns the machine that has to run an action of the graph. It returns nil if the
+// action is not needed, for example because a DC has already stopped the resource.
+func (l *Node) machineFor(a *graph.Action) *machine {
 	if a.Kind != graph.RscOp || a.Primitive == nil || !slices.Contains([]string{"stop", "demote", "notify"}, a.Operation) {
 		return nil
 	}
 	m, id := l.machine, a.Primitive.ID
 	switch {
 	case a.OnNode != l.name:
-		m = l.guest(a.OnNode)
-	case !l.isLeft(id):
+		m = l.guestToStop(a.OnNode)
+	case !l.mustStop(id):
 		return nil
-	case slices.Contains(l.unprobed(), id):
+	case slices.Contains(l.unprobedResources(), id):
 		return m
 	}
-	needed := m != nil && slices.ContainsFunc(m.mayRun(), func(r *history.Resource) bool {
+	needed := m != nil && slices.ContainsFunc(m.possiblyActive(), func(r *history.Resource) bool {
 		stopping := document.Get(r.Last(), "operation") == "stop"
 		return r.ID == id && (a.Operation == "stop" || !stopping)
 	})
@@ -172,16 +172,16 @@ func (l *Node) runsOn(a *graph.Action) *machine {
 // stopRemaining stops the most recently started resource that the graph did not stop. It reports whether a
 // resource remains that cannot be stopped.
 func (l *Node) stopRemaining() (failed bool) {
-	failed = slices.ContainsFunc(l.unprobed(), l.isLeft) // only the scheduler knows their parameters
+	failed = slices.ContainsFunc(l.unprobedResources(), l.mustStop) // only the scheduler knows the parameters of unprobed resources
 	var last *history.Resource
 	newest := -1
-	for _, r := range l.mayRun() {
+	for _, r := range l.possiblyActive() {
 		call, _ := strconv.Atoi(document.Get(r.Last(), "call-id"))
 		if call < 0 { // a pending operation is the most recent one
 			call = math.MaxInt
 		}
 		switch {
-		case !l.isLeft(r.ID):
+		case !l.mustStop(r.ID):
 		case l.selfStop.tried[r.ID], l.selfStop.held[r.ID]:
 			failed = true
 		case call > newest:
@@ -196,36 +196,36 @@ func (l *Node) stopRemaining() (failed bool) {
 	op.Params["crm_feature_set"] = history.FeatureSet
 	if history.MayBePromoted(last.Last()) {
 		op.Action = "demote"
-		l.runOwn(l.machine, 0, op)
+		l.runUnordered(l.machine, 0, op)
 	}
 	op.Action = "stop"
-	l.runOwn(l.machine, 0, op)
+	l.runUnordered(l.machine, 0, op)
 	return failed
 }
 
-// runOwn runs an operation that no DC has ordered.
-func (l *Node) runOwn(m *machine, id int, op lrmd.Op) {
+// runUnordered runs an operation that no DC has ordered.
+func (l *Node) runUnordered(m *machine, id int, op lrmd.Op) {
 	s := &l.selfStop
 	if op.Action == "stop" && m == l.machine {
 		s.tried[op.Resource] = true
-		l.letGo(op.Resource, "this node stops its resources")
+		l.releaseRemote(op.Resource, "this node stops its resources")
 		if r := l.history.Resource(op.Resource); r != nil && l.primitive(r.ID) == nil {
-			op.Params = stopParams(op.Params, history.InstanceParams(r.Given)) // it is no longer configured
+			op.Params = stopParams(op.Params, history.InstanceParams(r.Given)) // the resource is no longer configured
 		}
 	}
 	op.UserData = graph.Key{ActionID: -1, TransitionID: -1, UUID: l.Cfg.NewID()}.String()
 	// At worst, the operation is queued behind all other operations of the executor.
 	wait := op.Timeout + time.Second
-	for _, other := range m.ahead {
+	for _, other := range m.unfinishedOps {
 		wait += other.Timeout
 	}
 	s.running[op.UserData] = runningStep{id: id, node: m.name, resource: op.Resource, action: op.Action, until: l.Now.Mono + wait}
 	m.invokeOp(op)
 }
 
-// watchStops sets the timer for the earliest deadline of the running operations. It does
+// setStopTimer sets the timer for the earliest deadline of the running operations. It does
 // nothing if the node has a DC, because the DC then watches the timeouts.
-func (l *Node) watchStops() {
+func (l *Node) setStopTimer() {
 	if l.alone {
 		first := slices.MinFunc(slices.Collect(maps.Values(l.selfStop.running)), func(a, b runningStep) int {
 			return cmp.Compare(a.until, b.until)
@@ -236,7 +236,7 @@ func (l *Node) watchStops() {
 
 // stopTimeout returns the timeout of a stop that the scheduler did not plan.
 func (l *Node) stopTimeout(rsc string) time.Duration {
-	timeout := aloneStop
+	timeout := minStopTimeout
 	for op := range document.Children(document.Child(l.primitive(rsc), "operations"), "op") {
 		if t, ok := value.Duration(document.Get(op, "timeout")); ok && document.Get(op, "name") == "stop" {
 			timeout = max(timeout, t)
@@ -245,25 +245,25 @@ func (l *Node) stopTimeout(rsc string) time.Duration {
 	return timeout
 }
 
-// stoppedAlone is called after a result was recorded. If the node is stopping its
-// resources without a DC, stoppedAlone continues with the next stops.
-func (l *Node) stoppedAlone(res lrmd.Result) {
+// continueSelfStop is called after a result was recorded. If the node is stopping its resources
+// without a DC, continueSelfStop continues with the next stops.
+func (l *Node) continueSelfStop(res lrmd.Result) {
 	s := &l.selfStop
 	_, own := s.running[res.Op.UserData]
 	if own {
 		l.endStep(res.Op.UserData, !history.Failed(res, 0))
 	}
-	if l.shedding && l.Quorum.Quorate {
-		l.shedding = false
+	if l.stoppingAfterQuorumLoss && l.Quorum.Quorate {
+		l.stoppingAfterQuorumLoss = false
 	}
-	if (l.alone || l.shedding) && !l.leaving && s.running != nil && (own || res.Op.Interval == 0) {
+	if (l.alone || l.stoppingAfterQuorumLoss) && !l.leaving && s.running != nil && (own || res.Op.Interval == 0) {
 		l.stopNext()
 	}
 }
 
-// Method conflicts reports whether an action of the DC would undo or repeat this
+// conflictsWithSelfStop reports whether an action of the DC would undo or repeat this
 // node's own stops.
-func (l *Node) conflicts(a *graph.Action) bool {
+func (l *Node) conflictsWithSelfStop(a *graph.Action) bool {
 	for _, r := range l.selfStop.running {
 		if a.OfConnection() && r.node == a.Primitive.ID && l.Now.Mono < r.until {
 			return true // ending the connection would fail the operation inside the guest
@@ -272,5 +272,6 @@ func (l *Node) conflicts(a *graph.Action) bool {
 	if a.Primitive == nil || a.RouterNode != "" && a.RouterNode != a.OnNode || a.Operation != "demote" {
 		return false
 	}
-	return l.shedding && l.stays[a.Primitive.ID] == goes || l.selfStop.tried[a.Primitive.ID] && !l.isActive(a.Primitive.ID)
+	return l.stoppingAfterQuorumLoss && l.exemptions[a.Primitive.ID] == notExempt ||
+		l.selfStop.tried[a.Primitive.ID] && !l.isActive(a.Primitive.ID)
 }

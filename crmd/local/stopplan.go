@@ -19,15 +19,15 @@ import (
 func (l *Node) planStops() {
 	s := &l.selfStop
 	s.waiting, s.open, s.outdated = nil, map[int]bool{}, false
-	host := l.toStop(l.machine)
-	host.Active = append(host.Active, l.unprobedToStop()...)
+	host := l.describeForStop(l.machine)
+	host.Active = append(host.Active, l.describeUnprobed()...)
 	if l.Root == nil || len(host.Active) == 0 {
 		return
 	}
 	var guests []selfstop.Node
 	for _, name := range slices.Sorted(maps.Keys(l.remotes)) {
-		if m := l.guest(name); m != nil {
-			guests = append(guests, l.toStop(m))
+		if m := l.guestToStop(name); m != nil {
+			guests = append(guests, l.describeForStop(m))
 		}
 	}
 	g, err := selfstop.Plan(l.Root, host, guests, l.Now.Wall)
@@ -43,10 +43,10 @@ func (l *Node) planStops() {
 	}
 }
 
-// toStop describes the resources of a machine for the scheduler.
-func (l *Node) toStop(m *machine) selfstop.Node {
+// describeForStop describes the resources of a machine for the scheduler.
+func (l *Node) describeForStop(m *machine) selfstop.Node {
 	n := selfstop.Node{UUID: m.uuid, Name: m.name}
-	for _, r := range m.mayRun() {
+	for _, r := range m.possiblyActive() {
 		n.Active = append(n.Active, selfstop.Resource{
 			ID:         r.ID,
 			Agent:      r.Agent,
@@ -57,10 +57,11 @@ func (l *Node) toStop(m *machine) selfstop.Node {
 	return n
 }
 
-// unprobedToStop describes the unprobed resources for the scheduler. Only their names are known, so their
-// agents come from the configuration, and promotable instances are assumed to be promoted.
-func (l *Node) unprobedToStop() []selfstop.Resource {
-	names := l.unprobed()
+// describeUnprobed describes the unprobed resources for the scheduler. Only their names are
+// known, so their agents come from the configuration, and promotable instances are assumed to be
+// promoted.
+func (l *Node) describeUnprobed() []selfstop.Resource {
+	names := l.unprobedResources()
 	if len(names) == 0 {
 		return nil
 	}
@@ -78,15 +79,15 @@ func (l *Node) unprobedToStop() []selfstop.Resource {
 	return list
 }
 
-// Method guest returns a guest node's machine if the guest's resources must be stopped
+// guestToStop returns a guest node's machine if the guest's resources must be stopped
 // before its container, and nil otherwise. It also returns nil if the guest is unreachable
 // or a stop has failed there, because stopping the container then ends the resources.
-func (l *Node) guest(name string) *machine {
+func (l *Node) guestToStop(name string) *machine {
 	r, connection := l.remotes[name], l.history.Resource(name)
 	if r == nil || !r.guest || !r.live || connection == nil || l.selfStop.failedGuests[name] {
 		return nil
 	}
-	if container := connection.Container(); !l.isActive(container) || !l.isLeft(container) {
+	if container := connection.Container(); !l.isActive(container) || !l.mustStop(container) {
 		return nil
 	}
 	return r.machine

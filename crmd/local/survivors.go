@@ -12,9 +12,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// survivors returns the resources that may still run on a remote node although a fence device has cut
-// that node off. Such a node must not be connected, because it would then be unfenced.
-func (l *Node) survivors(r *remote, snap lrmd.Snapshot) []string {
+// resourcesAfterCutOff returns the resources that may still run on a remote node although a
+// fence device has cut that node off. Such a node must not be connected, because it would then
+// be unfenced.
+func (l *Node) resourcesAfterCutOff(r *remote, snap lrmd.Snapshot) []string {
 	state := l.NodeState(r.name)
 	if r.guest || document.Get(state, "in_ccm") == "true" {
 		return nil

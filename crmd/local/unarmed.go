@@ -28,12 +28,12 @@ type watchdogState struct {
 
 // rememberWatchdogs reads from the CIB the watchdog state of each node that has joined.
 func (l *Node) rememberWatchdogs() {
-	if l.watchdog.known == nil {
-		l.watchdog.known = map[string]watchdogState{}
+	if l.watchdog.knownStates == nil {
+		l.watchdog.knownStates = map[string]watchdogState{}
 	}
 	for state := range document.Children(document.Section(l.Root, "status"), "node_state") {
 		if fencing.Armed(state) > 0 || document.Child(state, "lrm") != nil {
-			l.watchdog.known[document.ID(state)] = watchdogState{armed: fencing.Armed(state), lease: fencing.Lease(state)}
+			l.watchdog.knownStates[document.ID(state)] = watchdogState{armed: fencing.Armed(state), lease: fencing.Lease(state)}
 		}
 	}
 }
@@ -45,7 +45,7 @@ func (l *Node) lacksWatchdog(uuid string) bool {
 	if fencing.Armed(l.NodeState(uuid)) > 0 {
 		return false
 	}
-	state, known := l.watchdog.known[uuid]
+	state, known := l.watchdog.knownStates[uuid]
 	return known && state.armed == 0 || l.unarmedSet(uuid) != nil
 }
 

@@ -23,44 +23,45 @@ import (
 
 const (
 	timerWatchdog = "watchdog"
-	feedEvery     = 500 * time.Millisecond
+	feedInterval  = 500 * time.Millisecond
 	// feedDelay bounds the time from the decision to feed until the device is fed.
 	feedDelay = time.Second
-	// slowElection is how long a restarted controller waits for a DC before it feeds the
+	// maxElectionWait is how long a restarted controller waits for a DC before it feeds the
 	// watchdog anyway.
-	slowElection = 2 * time.Second
+	maxElectionWait = 2 * time.Second
 )
 
 type watchdog struct {
-	ticks     bool          // timerWatchdog is set
-	exempt    bool          // this node is not in the host list of the fence_watchdog device
-	doomed    bool          // this node is being fenced by its watchdog
-	armed     time.Duration // the timeout that the watchdog is armed with, or 0
-	fedAt     time.Duration // when the watchdog was last fed
-	starving  bool          // the watchdog is not fed because the lease has expired
-	inherited bool          // an earlier controller armed the watchdog, and the current controller has no join offer yet
-	note      string        // names the watchdog, or says why there is none
-	waits     []watchdogWait
-	// The "absent" map holds the start time of each watchdog wait that timed out. An entry
-	// is kept while its target stays away. The next fencing attempt continues the wait,
-	// because a target may need more time than one attempt allows.
-	absent map[string]time.Duration
-	// The "known" map holds each node's last recorded watchdog state, by node UUID. The
+	timerSet    bool          // timerWatchdog is set
+	exempt      bool          // this node is not in the host list of the fence_watchdog device
+	beingFenced bool          // this node is being fenced by its watchdog
+	armed       time.Duration // the timeout that the watchdog is armed with, or 0
+	fedAt       time.Duration // when the watchdog was last fed
+	starving    bool          // the watchdog is not fed because the lease has expired
+	inherited   bool          // an earlier controller armed the watchdog, and the current controller has no join offer yet
+	note        string        // names the watchdog, or says why there is none
+	waits       []watchdogWait
+	// timedOutWaits holds, for each fencing target, the start time of a wait for its watchdog
+	// that timed out. An entry is kept while its target stays away. The next fencing attempt
+	// continues the wait, because a target may need more time than one attempt allows.
+	timedOutWaits map[string]time.Duration
+	// knownStates holds each node's last recorded watchdog state, by node UUID. The
 	// map survives a loss of the status section.
-	known map[string]watchdogState
+	knownStates map[string]watchdogState
 }
 
 // A watchdogWait is a wait for another node's watchdog to reset that node.
 type watchdogWait struct {
 	run   wire.FenceRun
-	told  messaging.MemberID // the target's controller that received the order; a restarted controller would feed the watchdog again
+	told  messaging.MemberID // the target's controller at the time of the order; a new one would feed the watchdog
 	lasts time.Duration
 	away  time.Duration // since when this node has had quorum without the target, or 0
 	until time.Duration
 }
 
-// unsafeWatchdog returns why a lost node might go on feeding its watchdog, or "".
-func (l *Node) unsafeWatchdog() string {
+// whyWatchdogUnsafe returns why watchdog fencing is unsafe in this cluster, or "" if it is safe. It
+// is unsafe if a lost node could keep feeding its watchdog.
+func (l *Node) whyWatchdogUnsafe() string {
 	switch {
 	case slices.Contains(l.Quorum.Flags, "2Node"):
 		return "a watchdog cannot fence with two_node, where both halves have quorum: use a quorum device"
@@ -70,17 +71,18 @@ func (l *Node) unsafeWatchdog() string {
 	return ""
 }
 
-// fencedByWatchdog reports whether watchdog fencing is enabled and applies to the given node.
-func (l *Node) fencedByWatchdog(node string) bool {
-	return fencing.WatchdogWait(l.Options) > 0 && slices.ContainsFunc(fencing.Registered(l.Root, l.Now.Wall, ""), func(d fencing.Device) bool {
-		can, _ := d.Targets(node)
-		return can && d.Agent == fencing.WatchdogAgent
-	})
+// usesWatchdogFencing reports whether watchdog fencing is enabled and applies to the given node.
+func (l *Node) usesWatchdogFencing(node string) bool {
+	return fencing.WatchdogWait(l.Options) > 0 &&
+		slices.ContainsFunc(fencing.Registered(l.Root, l.Now.Wall, ""), func(d fencing.Device) bool {
+			can, _ := d.Targets(node)
+			return can && d.Agent == fencing.WatchdogAgent
+		})
 }
 
 func (l *Node) watchdogTick() {
 	w, timeout := &l.watchdog, fencing.WatchdogWait(l.Options)/2
-	if why := l.unsafeWatchdog(); timeout == 0 || w.exempt {
+	if why := l.whyWatchdogUnsafe(); timeout == 0 || w.exempt {
 		w.note, timeout = "", 0
 	} else if why != "" {
 		w.note, timeout = why, 0
@@ -89,10 +91,11 @@ func (l *Node) watchdogTick() {
 		l.feedWatchdog(timeout)
 	}
 	l.rememberWatchdogs()
-	shown := l.showWatchdog()
+	shown := l.publishWatchdog()
 	l.AwaitWatchdogs()
-	if w.ticks = timeout > 0 || w.armed > 0 || w.note != "" || len(w.waits) > 0 || !shown; w.ticks {
-		l.Emit(step.SetTimer{Name: timerWatchdog, At: l.Now.Mono + feedEvery})
+	w.timerSet = timeout > 0 || w.armed > 0 || w.note != "" || len(w.waits) > 0 || !shown
+	if w.timerSet {
+		l.Emit(step.SetTimer{Name: timerWatchdog, At: l.Now.Mono + feedInterval})
 	}
 }
 
@@ -106,30 +109,30 @@ func (l *Node) feedWatchdog(timeout time.Duration) {
 	w := &l.watchdog
 	l.requestEcho()
 	runs := l.mayHoldResources()
-	unproven := !l.heard() && (runs || l.connected() && l.Quorum.Quorate)
-	starving := unproven && l.lease.until > 0 && l.Now.Mono > w.fedAt+2*feedEvery
+	unproven := !l.hasValidLease() && (runs || l.isConnected() && l.Quorum.Quorate)
+	starving := unproven && l.lease.until > 0 && l.Now.Mono > w.fedAt+2*feedInterval
 	if starving && !w.starving {
 		l.Log(step.Error, "no recent proof that a quorum hears this node; the watchdog is not fed", "timeout", w.armed)
 	}
 	w.starving = starving
-	if !w.doomed && !unproven && !l.onProbation() {
+	if !w.beingFenced && !unproven && !l.mustAwaitOffer() {
 		l.Emit(step.Feed{Timeout: timeout, IfQuorate: runs})
 	}
 }
 
-// onProbation reports whether this controller must wait for a join offer from the DC
+// mustAwaitOffer reports whether this controller must wait for a join offer from the DC
 // before feeding the watchdog. This applies if an earlier controller armed the watchdog.
 // The DC sends no offer to a controller that keeps crashing. If each new process fed the
 // watchdog, such a node could never be fenced.
-func (l *Node) onProbation() bool {
-	electionStalls := l.DC == (messaging.MemberID{}) && l.Now.Mono >= l.Started+slowElection
+func (l *Node) mustAwaitOffer() bool {
+	electionStalls := l.DC == (messaging.MemberID{}) && l.Now.Mono >= l.Started+maxElectionWait
 	return l.watchdog.inherited && l.Quorum.Quorate && !electionStalls
 }
 
 // ArmWatchdog tries to arm the watchdog without waiting for the next tick. A joining node calls it, because it may
 // be given resources within milliseconds and cannot be fenced until its watchdog is armed.
 func (l *Node) ArmWatchdog() {
-	if l.watchdog.ticks && l.watchdog.armed == 0 && !l.leaving {
+	if l.watchdog.timerSet && l.watchdog.armed == 0 && !l.leaving {
 		l.watchdogTick()
 	}
 }
@@ -150,21 +153,21 @@ func (l *Node) Fed(ev step.Fed) {
 	switch {
 	case ev.Err == nil:
 		w.armed, w.note, w.fedAt = ev.Timeout, ev.Name, l.Now.Mono
-	case w.armed == 0 || refused || l.Now.Mono >= w.fedAt+w.armed: // Otherwise the watchdog is still counting down.
+	case w.armed == 0 || refused || l.Now.Mono >= w.fedAt+w.armed: // In all other cases, the watchdog is still armed.
 		if w.note != ev.Err.Error() {
 			l.Log(step.Error, "this node cannot be fenced by its watchdog", "why", ev.Err.Error())
 		}
 		w.armed, w.note = 0, ev.Err.Error()
 	}
 	if w.armed != wasArmed && !l.leaving {
-		l.showWatchdog() // Until the CIB shows an armed watchdog, the other nodes cannot fence this node.
+		l.publishWatchdog() // Until the CIB shows an armed watchdog, the other nodes cannot fence this node.
 	}
 }
 
-// showWatchdog reports whether the CIB shows the current state of the watchdog, and updates the CIB if not. The
-// state is kept in node_state itself, because a lost node's transient attributes are deleted before the wait for
-// its watchdog ends.
-func (l *Node) showWatchdog() bool {
+// publishWatchdog reports whether the CIB shows the current state of the watchdog, and updates
+// the CIB if not. The state is kept in node_state itself, because a lost node's transient
+// attributes are deleted before the wait for its watchdog ends.
+func (l *Node) publishWatchdog() bool {
 	w, state := &l.watchdog, l.NodeState(l.uuid)
 	l.storeUnarmed()
 	var lease time.Duration
@@ -175,7 +178,7 @@ func (l *Node) showWatchdog() bool {
 		return true
 	}
 	if l.joined > 0 && len(l.writes) < maxHeld {
-		l.ownWrite(update(document.New("node_state", "id", l.uuid, "uname", l.name,
+		l.ownWrite(statusUpdate(document.New("node_state", "id", l.uuid, "uname", l.name,
 			fencing.WatchdogTimeout, strconv.Itoa(int(w.armed.Seconds())), fencing.WatchdogNote, w.note,
 			fencing.WatchdogLease, strconv.FormatInt(lease.Milliseconds(), 10))), nil)
 	}
@@ -188,35 +191,36 @@ func (l *Node) showWatchdog() bool {
 // nodes would keep relying on the watchdog to fence this node.
 func (l *Node) releaseWatchdog() bool {
 	w := &l.watchdog
-	if !w.ticks || w.doomed {
+	if !w.timerSet || w.beingFenced {
 		return false
 	}
-	if w.armed > 0 && l.anyActive() && (!l.connected() || !l.Quorum.Quorate || !l.heard()) {
-		l.Log(step.Error, "this node is leaving with active resources and without quorum; its watchdog stays armed", "resets_within", w.armed)
+	if w.armed > 0 && l.anyActive() && (!l.isConnected() || !l.Quorum.Quorate || !l.hasValidLease()) {
+		l.Log(step.Error, "this node is leaving with active resources and without quorum; its watchdog stays armed",
+			"resets_within", w.armed)
 		return false
 	}
 	w.armed = 0
 	w.note = "the cluster stack is stopped"
-	l.showWatchdog()
+	l.publishWatchdog()
 	return true
 }
 
-// byWatchdog handles an order to fence a node by its watchdog. The target stops feeding
+// fenceByWatchdog handles an order to fence a node by its watchdog. The target stops feeding
 // its watchdog, and the node that runs the fence device starts to wait.
-func (l *Node) byWatchdog(f *wire.FenceRun) {
+func (l *Node) fenceByWatchdog(f *wire.FenceRun) {
 	l.rememberWatchdogs()
-	n, why, lasts := l.Peers.ByName(f.Target), l.unsafeWatchdog(), fencing.WatchdogWait(l.Options)
+	n, why, lasts := l.Peers.ByName(f.Target), l.whyWatchdogUnsafe(), fencing.WatchdogWait(l.Options)
 	switch {
 	case n == nil || f.Action == "on" || lasts == 0:
 		why = "a watchdog only resets cluster nodes, and needs stonith-watchdog-timeout"
-	case !l.fencedByWatchdog(f.Target):
+	case !l.usesWatchdogFencing(f.Target):
 		why = f.Target + " is not in the host list of " + f.Device
 	case why == "" && l.lacksWatchdog(n.UUID()):
 		why = f.Target + " has no watchdog that is armed"
 	}
 	if why == "" && n.ID == l.Cfg.Self {
 		l.Log(step.Error, "this node is being fenced: its watchdog is not fed any more")
-		l.watchdog.doomed = true
+		l.watchdog.beingFenced = true
 	}
 	switch {
 	case f.To != l.Cfg.Self:
@@ -225,14 +229,14 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 	default:
 		// While the timeouts are being changed, the target's timeouts may differ from this
 		// node's.
-		state := l.watchdog.known[n.UUID()]
+		state := l.watchdog.knownStates[n.UUID()]
 		timeout := max(lasts/2, state.armed)
 		lasts = max(2*timeout, max(leaseLength(l.Timeouts), state.lease)+feedDelay+timeout)
 		l.Log(step.Warn, "waiting for the watchdog of a node to reset it", "target", f.Target, "wait", lasts)
 		l.watchdog.waits = append(l.watchdog.waits, watchdogWait{
-			run: *f, told: n.Member, lasts: lasts, away: l.watchdog.absent[f.Target], until: l.Now.Mono + f.Timeout,
+			run: *f, told: n.Member, lasts: lasts, away: l.watchdog.timedOutWaits[f.Target], until: l.Now.Mono + f.Timeout,
 		})
-		delete(l.watchdog.absent, f.Target)
+		delete(l.watchdog.timedOutWaits, f.Target)
 		l.AwaitWatchdogs()
 	}
 }
@@ -240,12 +244,12 @@ func (l *Node) byWatchdog(f *wire.FenceRun) {
 // AwaitWatchdogs ends the waits that have succeeded or failed. It must be called for every view of the ring,
 // because a node that returns even briefly feeds its watchdog again.
 func (l *Node) AwaitWatchdogs() {
-	l.noteApart()
-	maps.DeleteFunc(l.watchdog.absent, func(target string, _ time.Duration) bool { return !l.quorateWithout(target) })
+	l.notePartitionRisk()
+	maps.DeleteFunc(l.watchdog.timedOutWaits, func(target string, _ time.Duration) bool { return !l.isQuorateWithout(target) })
 	var left []watchdogWait
 	for _, w := range l.watchdog.waits {
 		n := l.Peers.ByName(w.run.Target)
-		away := l.quorateWithout(w.run.Target)
+		away := l.isQuorateWithout(w.run.Target)
 		if away && w.away == 0 {
 			w.away = l.Now.Mono
 		}
@@ -254,10 +258,10 @@ func (l *Node) AwaitWatchdogs() {
 		case away && l.Now.Mono >= w.away+w.lasts:
 			ran.OK = true
 		case away && l.Now.Mono >= w.until:
-			if l.watchdog.absent == nil {
-				l.watchdog.absent = map[string]time.Duration{}
+			if l.watchdog.timedOutWaits == nil {
+				l.watchdog.timedOutWaits = map[string]time.Duration{}
 			}
-			l.watchdog.absent[w.run.Target] = w.away
+			l.watchdog.timedOutWaits[w.run.Target] = w.away
 			ran.Why = "the watchdog of " + w.run.Target + " may need " + w.lasts.String() + "; the next attempt continues the wait"
 			ran.Cause = string(fencing.TimedOut)
 		case !away && w.away > 0, n != nil && n.Ring && n.Online() && n.Member != w.told, l.Now.Mono >= w.until:
@@ -271,17 +275,17 @@ func (l *Node) AwaitWatchdogs() {
 	l.watchdog.waits = left
 }
 
-// quorateWithout reports whether this node has quorum in a ring that lacks the target.
-func (l *Node) quorateWithout(target string) bool {
+// isQuorateWithout reports whether this node has quorum in a ring that lacks the target.
+func (l *Node) isQuorateWithout(target string) bool {
 	n := l.Peers.ByName(target)
-	return l.Quorum.Quorate && l.connected() && (n == nil || !n.Ring)
+	return l.Quorum.Quorate && l.isConnected() && (n == nil || !n.Ring)
 }
 
-// noteApart records the current time if another partition could order this node's fencing
+// notePartitionRisk records the current time if another partition could order this node's fencing
 // without this node noticing. It must be called for every view of the ring.
-func (l *Node) noteApart() {
-	rival := l.unsafeWatchdog() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
-	if rival || !l.Quorum.Quorate || !l.connected() || !l.mailbox.answered {
-		l.mailbox.apart = l.Now.Mono
+func (l *Node) notePartitionRisk() {
+	rival := l.whyWatchdogUnsafe() != "" && slices.ContainsFunc(l.Quorum.Nodes, func(n messaging.Node) bool { return !n.Member })
+	if rival || !l.Quorum.Quorate || !l.isConnected() || !l.mailbox.answered {
+		l.mailbox.lastPartitionRisk = l.Now.Mono
 	}
 }

@@ -35,7 +35,7 @@ func (l *Node) Withdraw(daemons string, canStop bool) (needsFencing bool) {
 		l.leaveWith("nothing runs here, and these daemons are unusable: "+daemons, err)
 		return false
 	}
-	l.readStays()
+	l.findExemptions()
 	switch onlyUnmanaged := l.holdsOnlyUnmanaged(); {
 	case onlyUnmanaged && l.withdrawing:
 		l.DropOut(daemons) // The other nodes have to recover what was stopped here.
@@ -67,7 +67,7 @@ func (l *Node) EndWithdrawal() {
 
 // ShutDownWithoutDC makes a node that is shutting down stop its resources itself, because the DC cannot.
 func (l *Node) ShutDownWithoutDC() {
-	if l.draining() && !l.alone && l.ready {
+	if l.isShuttingDown() && !l.alone && l.ready {
 		l.Log(step.Warn, "the DC cannot run transitions; this node is stopping its resources on its own")
 		l.alone = true
 		l.stopAll()
@@ -77,27 +77,29 @@ func (l *Node) ShutDownWithoutDC() {
 // GiveUpShutdown ends the controller if the node is shutting down, because its executor is unusable. The service
 // manager does not restart the executor during a shutdown, so the resources could never be stopped.
 func (l *Node) GiveUpShutdown() {
-	if l.draining() && !l.leaving {
-		l.giveUpDrain("the executor is unusable")
+	if l.isShuttingDown() && !l.leaving {
+		l.abandonShutdown("the executor is unusable")
 	}
 }
 
 // mayHoldResources reports whether a resource is active here, may be active, or is about to start.
 func (l *Node) mayHoldResources() bool {
-	return !l.ready || l.hasStrays() || len(l.handed)+len(l.accepted) > 0 || l.anyActive()
+	return !l.ready || l.hasStrays() || len(l.unacknowledged)+len(l.accepted) > 0 || l.anyActive()
 }
 
 // holdsOnlyUnmanaged reports whether resources may be active here and all of them are unmanaged.
 func (l *Node) holdsOnlyUnmanaged() bool {
-	active := l.mayRun()
-	return len(active) > 0 && !slices.ContainsFunc(active, func(r *history.Resource) bool { return l.stays[r.ID] != unmanaged })
+	active := l.possiblyActive()
+	return len(active) > 0 && !slices.ContainsFunc(active, func(r *history.Resource) bool {
+		return l.exemptions[r.ID] != exemptUnmanaged
+	})
 }
 
 // DropOut ends the controller without leaving the group, so that the other nodes consider
 // the node lost. It does nothing if the watchdog is about to reset the node, because a
 // restarted controller would feed the watchdog again.
 func (l *Node) DropOut(daemons string) {
-	if l.watchdog.doomed {
+	if l.watchdog.beingFenced {
 		return
 	}
 	l.Log(step.Error, "cannot manage resources; dropping out of the cluster", "daemons", daemons)

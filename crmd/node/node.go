@@ -77,7 +77,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	env.SetHealth(lazy.Health)
 	env.Ready()
 
-	st, err := whoAmI(ctx, env, cfg.Bus)
+	st, err := awaitIdentity(ctx, env, cfg.Bus)
 	if err != nil {
 		return nil // The daemon was stopped before it had joined a ring, so there is nothing to leave.
 	}
@@ -100,7 +100,7 @@ func run(ctx context.Context, env *daemon.Env, hidden []string) error {
 	env.Metrics.MustRegister(e.Readiness(), haexporter.New(haexporter.Config{
 		Snapshot: e.Snapshot, Status: cfg.Bus.Status, Now: env.Clock.Wall, Hidden: hidden,
 	}))
-	go drain(ctx, env, e)
+	go shutDownOnExit(ctx, env, e)
 	err = e.Run(context.WithoutCancel(ctx))
 	if errors.Is(err, local.ErrFenced) {
 		return daemon.Final(err)
@@ -164,8 +164,9 @@ const (
 	longPause  = time.Second
 )
 
-// whoAmI asks the messaging daemon for this node's ID and name, and retries until it gets an answer.
-func whoAmI(ctx context.Context, env *daemon.Env, bus messaging.Bus) (messaging.Status, error) {
+// awaitIdentity asks the messaging daemon for this node's ID and name, and retries until it gets
+// an answer.
+func awaitIdentity(ctx context.Context, env *daemon.Env, bus messaging.Bus) (messaging.Status, error) {
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
 		st, err := bus.Status(ctx)
 		if err == nil && st.Self != 0 {
@@ -198,8 +199,8 @@ func newUUID() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
-// drain requests a clean shutdown of this node when the daemon is told to exit.
-func drain(ctx context.Context, env *daemon.Env, e *engine.Engine) {
+// shutDownOnExit requests a clean shutdown of this node when the daemon is told to exit.
+func shutDownOnExit(ctx context.Context, env *daemon.Env, e *engine.Engine) {
 	<-ctx.Done()
 	// The controller itself gives up after shutdown-escalation.
 	if err := e.RequestShutdown(context.WithoutCancel(ctx)); err != nil {

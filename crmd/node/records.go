@@ -24,7 +24,14 @@ func newKeeper(env *daemon.Env, cfg engine.Config, executor *lrmdclient.Client) 
 		Client: executor, Clock: env.Clock, Log: env.Log,
 		Own: classes.Fence(classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}),
 	}
-	return keeper.New(keeper.Config{Bus: cfg.Bus, Store: cfg.Store, Paths: env.Paths, Call: devices.Call, Clock: env.Clock, Log: env.Log})
+	return keeper.New(keeper.Config{
+		Bus:   cfg.Bus,
+		Store: cfg.Store,
+		Paths: env.Paths,
+		Call:  devices.Call,
+		Clock: env.Clock,
+		Log:   env.Log,
+	})
 }
 
 // serve serves the controller API and the records API on one socket until ctx is done.

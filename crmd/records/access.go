@@ -72,7 +72,7 @@ func (a *Access) findHidden(rights acl.Access, e *etree.Element, above string) {
 	path := above + "/" + e.Tag
 	if rights.To(e) == acl.None {
 		a.Hides = true
-		a.Blind = a.Blind || !private(path) && !isSecret(e) && document.ID(e) != trial.SetID
+		a.Blind = a.Blind || !isIrrelevantToPlacement(path) && !isSecret(e) && document.ID(e) != trial.SetID
 		return
 	}
 	for c := range document.Children(e, "") {
@@ -80,8 +80,9 @@ func (a *Access) findHidden(rights acl.Access, e *etree.Element, above string) {
 	}
 }
 
-// private reports whether a path is in a part of the CIB that does not affect resource placement.
-func private(path string) bool {
+// isIrrelevantToPlacement reports whether a path is in a part of the CIB that does not affect
+// resource placement.
+func isIrrelevantToPlacement(path string) bool {
 	path = strings.TrimPrefix(path, "/cib/configuration/")
 	return strings.HasPrefix(path, "acls") || strings.HasPrefix(path, "alerts") ||
 		strings.HasPrefix(path, "resources") && strings.Contains(path, "/instance_attributes")
@@ -121,9 +122,9 @@ func isSecret(e *etree.Element) bool {
 	return secret.Named(name) && !strings.Contains(name, "#") && !strings.HasPrefix(name, "master-")
 }
 
-// Strip prepares a saved CIB for a restricted user. It removes every part that ACLs could
-// hide from a user for whom [Access.Blind] is false. Strip does not apply the current
-// ACLs, because they do not cover resources that were deleted after the CIB was saved.
+// Strip prepares a saved CIB for a restricted user. It removes all parts that do not affect
+// resource placement, since ACLs might hide any of them from the user. Strip does not apply the
+// current ACLs, because they do not cover resources that were deleted after the CIB was saved.
 func Strip(root *etree.Element) {
 	Mask(root)
 	strip(root, "/cib")
@@ -134,7 +135,7 @@ func strip(e *etree.Element, path string) {
 		document.Unset(e, name)
 	}
 	for _, c := range e.ChildElements() {
-		if below := path + "/" + c.Tag; private(below) {
+		if below := path + "/" + c.Tag; isIrrelevantToPlacement(below) {
 			e.RemoveChild(c)
 		} else {
 			strip(c, below)

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/cib/trial"
 )
 
-// maxWords limits the number of lines that describe one change.
-const maxWords = 100
+// maxDescriptionLines limits the number of lines that describe one change.
+const maxDescriptionLines = 100
 
 // A Change describes one write to the configuration.
 type Change struct {
@@ -36,17 +36,17 @@ func Describe(ch disk.Change, a Access, zone *time.Location) Change {
 	by := history.AuthorOf(ch)
 	_, version := history.Versions(ch)
 	at, _ := time.ParseInLocation(operation.WrittenLayout, by.When, zone) // zero if the time was not recorded
-	censor(ch.Forward, a)
-	censor(ch.Back, a)
+	redactPatchset(ch.Forward, a)
+	redactPatchset(ch.Back, a)
 	lines := history.Words(ch)
-	if more := len(lines) - maxWords; more > 0 {
-		lines = append(lines[:maxWords], fmt.Sprintf("and %d more", more))
+	if more := len(lines) - maxDescriptionLines; more > 0 {
+		lines = append(lines[:maxDescriptionLines], fmt.Sprintf("and %d more", more))
 	}
 	return Change{Epoch: version.Epoch, At: at, User: by.User, Client: by.Tool, Node: by.Node, Words: lines}
 }
 
-// censor removes secrets and the internal records of confirmed commits from a patchset.
-func censor(diff *etree.Element, a Access) {
+// redactPatchset removes secrets and the internal records of confirmed commits from a patchset.
+func redactPatchset(diff *etree.Element, a Access) {
 	Mask(diff)
 	for _, c := range slices.Collect(document.Children(diff, "change")) {
 		path := document.Get(c, "path")
@@ -55,7 +55,8 @@ func censor(diff *etree.Element, a Access) {
 		}
 		// A confirmed commit may create the acls section to protect its rollback record. Hide that too.
 		section := strings.HasSuffix(strings.TrimSuffix(path, "[@id='']"), "/acls")
-		if a.Hides && private(path) || strings.Contains(path, "[@id='"+trial.SetID) || section && document.At(c, "acls", "acl_target") == nil {
+		if a.Hides && isIrrelevantToPlacement(path) || strings.Contains(path, "[@id='"+trial.SetID) ||
+			section && document.At(c, "acls", "acl_target") == nil {
 			diff.RemoveChild(c)
 		}
 		if isSecret(document.At(c, "change-result", "nvpair")) {

@@ -91,7 +91,8 @@ func (n *node) serveTools(s *link.Session, leaves func()) {
 	tunnels := map[link.Service]*ipc.Tunnel{} // created on demand, because most remote nodes never run a tool
 	s.Serve(func(to link.Service, stream net.Conn) {
 		if servers[to] == nil {
-			if stream.Close(); to == link.Leaving {
+			stream.Close()
+			if to == link.Leaving {
 				leaves()
 			}
 			return

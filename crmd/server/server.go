@@ -56,66 +56,67 @@ type service struct {
 	c Controller
 }
 
-// The "of" method returns the controller, restricted by the caller's permissions.
-func (s *service) of(ctx context.Context) crmd.Controller {
+// forCaller returns the controller, restricted by the caller's permissions.
+func (s *service) forCaller(ctx context.Context) crmd.Controller {
 	return s.c.As(acl.User(ipc.CallerOf(ctx, "")))
 }
 
 func (s *service) Status(ctx context.Context, _ *crmdv1.StatusRequest) (*crmdv1.StatusResponse, error) {
-	st, err := s.of(ctx).Status(ctx)
+	st, err := s.forCaller(ctx).Status(ctx)
 	return wire.FromStatus(st), err
 }
 
 func (s *service) NodeStatus(ctx context.Context, r *crmdv1.NodeStatusRequest) (*crmdv1.NodeStatusResponse, error) {
-	st, err := s.of(ctx).NodeStatus(ctx, r.GetNode())
+	st, err := s.forCaller(ctx).NodeStatus(ctx, r.GetNode())
 	return &crmdv1.NodeStatusResponse{Status: wire.FromStatus(st)}, err
 }
 
 func (s *service) Peers(ctx context.Context, _ *crmdv1.PeersRequest) (*crmdv1.PeersResponse, error) {
-	list, err := s.of(ctx).Peers(ctx)
+	list, err := s.forCaller(ctx).Peers(ctx)
 	return wire.FromPeers(list), err
 }
 
 func (s *service) Fence(ctx context.Context, r *crmdv1.FenceRequest) (*crmdv1.FenceResponse, error) {
-	err := s.of(ctx).Fence(crmd.WithTag(ctx, r.GetTag()), r.GetNode(), r.GetAction(), r.GetTimeout().AsDuration(), r.GetDelay().AsDuration())
+	err := s.forCaller(ctx).Fence(crmd.WithTag(ctx, r.GetTag()), r.GetNode(), r.GetAction(), r.GetTimeout().AsDuration(),
+		r.GetDelay().AsDuration())
 	return &crmdv1.FenceResponse{}, wire.FromFenceError(err)
 }
 
 func (s *service) ConfirmFenced(ctx context.Context, r *crmdv1.ConfirmFencedRequest) (*crmdv1.ConfirmFencedResponse, error) {
-	return &crmdv1.ConfirmFencedResponse{}, s.of(ctx).ConfirmFenced(ctx, r.GetNode())
+	return &crmdv1.ConfirmFencedResponse{}, s.forCaller(ctx).ConfirmFenced(ctx, r.GetNode())
 }
 
 func (s *service) FenceHistory(ctx context.Context, r *crmdv1.FenceHistoryRequest) (*crmdv1.FenceHistoryResponse, error) {
-	list, err := s.of(ctx).FenceHistory(ctx, r.GetNode())
+	list, err := s.forCaller(ctx).FenceHistory(ctx, r.GetNode())
 	return wire.FromEvents(list), err
 }
 
 func (s *service) ClearFenceHistory(ctx context.Context, r *crmdv1.ClearFenceHistoryRequest) (*crmdv1.ClearFenceHistoryResponse, error) {
-	return &crmdv1.ClearFenceHistoryResponse{}, s.of(ctx).ClearFenceHistory(ctx, r.GetNode())
+	return &crmdv1.ClearFenceHistoryResponse{}, s.forCaller(ctx).ClearFenceHistory(ctx, r.GetNode())
 }
 
 func (s *service) FenceDevices(ctx context.Context, r *crmdv1.FenceDevicesRequest) (*crmdv1.FenceDevicesResponse, error) {
-	list, err := s.of(ctx).FenceDevices(ctx, r.GetNode())
+	list, err := s.forCaller(ctx).FenceDevices(ctx, r.GetNode())
 	return &crmdv1.FenceDevicesResponse{Devices: list}, err
 }
 
 func (s *service) Cleanup(ctx context.Context, r *crmdv1.CleanupRequest) (*crmdv1.CleanupResponse, error) {
-	return &crmdv1.CleanupResponse{}, s.of(ctx).Cleanup(ctx, wire.ToCleanup(r))
+	return &crmdv1.CleanupResponse{}, s.forCaller(ctx).Cleanup(ctx, wire.ToCleanup(r))
 }
 
 func (s *service) Fail(ctx context.Context, r *crmdv1.FailRequest) (*crmdv1.FailResponse, error) {
-	return &crmdv1.FailResponse{}, s.of(ctx).Fail(ctx, r.GetResource(), r.GetNode())
+	return &crmdv1.FailResponse{}, s.forCaller(ctx).Fail(ctx, r.GetResource(), r.GetNode())
 }
 
 func (s *service) RemoveNode(ctx context.Context, r *crmdv1.RemoveNodeRequest) (*crmdv1.RemoveNodeResponse, error) {
-	return &crmdv1.RemoveNodeResponse{}, s.of(ctx).RemoveNode(ctx, r.GetNode())
+	return &crmdv1.RemoveNodeResponse{}, s.forCaller(ctx).RemoveNode(ctx, r.GetNode())
 }
 
 func (s *service) RequestShutdown(ctx context.Context, _ *crmdv1.RequestShutdownRequest) (*crmdv1.RequestShutdownResponse, error) {
-	return &crmdv1.RequestShutdownResponse{}, s.of(ctx).RequestShutdown(ctx)
+	return &crmdv1.RequestShutdownResponse{}, s.forCaller(ctx).RequestShutdown(ctx)
 }
 
 func (s *service) AgentMetadata(ctx context.Context, r *crmdv1.AgentMetadataRequest) (*crmdv1.AgentMetadataResponse, error) {
-	text, err := s.of(ctx).AgentMetadata(ctx, r.GetClass(), r.GetProvider(), r.GetType())
+	text, err := s.forCaller(ctx).AgentMetadata(ctx, r.GetClass(), r.GetProvider(), r.GetType())
 	return &crmdv1.AgentMetadataResponse{Metadata: text}, err
 }

@@ -18,11 +18,11 @@ import (
 func (b *baseline) holdElections(s *state) (*state, error) {
 	for _, id := range b.electing {
 		before := s
-		for _, node := range candidates(before, id) {
+		for _, node := range electionCandidates(before, id) {
 			next := *before
 			next.cib, next.restarted = document.Clone(before.cib), maps.Clone(before.restarted)
 			explain.Edit{Kind: explain.SetNodeAttr, Node: node, Name: "master-" + id, Value: "100", Lifetime: "reboot"}.Apply(next.cib)
-			if err := b.settle(&next); err != nil {
+			if err := b.runUntilStable(&next); err != nil {
 				return nil, err
 			}
 			// Any candidate may win the election, so keep the worst result.
@@ -42,25 +42,28 @@ func activeCount(s *state) (n int) {
 	return n
 }
 
-// electing returns the IDs of the promoted resources that use the MariaDB agent, which
+// electingResources returns the IDs of the promoted resources that use the MariaDB agent, which
 // elects a successor.
-func electing(c *status.Cluster) (ids []string) {
+func electingResources(c *status.Cluster) (ids []string) {
 	for _, r := range primitives(c.Resources) {
-		if r.Role == status.RolePromoted && document.Get(r.XML, "provider") == "heartbeat" && document.Get(r.XML, "type") == "mariadb" {
+		if r.Role == status.RolePromoted && document.Get(r.XML, "provider") == "heartbeat" &&
+			document.Get(r.XML, "type") == "mariadb" {
 			ids = append(ids, r.XMLID())
 		}
 	}
 	return ids
 }
 
-// candidates returns the nodes that could be elected. The agents hold no election while a node has a promotion
-// score, or while more than one instance is missing.
-func candidates(s *state, id string) []string {
-	instances := slices.DeleteFunc(primitives(s.cluster.Resources), func(r *status.Resource) bool { return r.XMLID() != id || r.Is(status.Removed) })
+// electionCandidates returns the nodes that could be elected. The agents hold no election while
+// a node has a promotion score, or while more than one instance is missing.
+func electionCandidates(s *state, id string) []string {
+	instances := slices.DeleteFunc(primitives(s.cluster.Resources), func(r *status.Resource) bool {
+		return r.XMLID() != id || r.Is(status.Removed)
+	})
 	var nodes []string
 	for _, r := range instances {
 		n := r.CurrentNode()
-		if n == nil || !up(n) || !slices.Contains(strings.Fields(s.cluster.Params(r, n)["node_list"]), n.Name) {
+		if n == nil || !isUp(n) || !slices.Contains(strings.Fields(s.cluster.Params(r, n)["node_list"]), n.Name) {
 			continue
 		}
 		if _, has := n.Attrs["master-"+id]; has {

@@ -40,7 +40,7 @@ func (f Failure) String() string { return string(f.Kind) + " " + f.Name }
 func (b *baseline) failures() []Failure {
 	var list []Failure
 	for _, n := range b.cluster.Nodes {
-		if up(n) && !n.IsGuest() { // a guest node is treated as a resource
+		if isUp(n) && !n.IsGuest() { // a guest node is treated as a resource
 			list = append(list, Failure{Node, n.Name})
 		}
 	}
@@ -84,27 +84,27 @@ func (b *baseline) partitions(f Failure) []partition {
 		if len(p.members) == 0 {
 			return nil
 		}
-		p.quorate = b.quorate(p.members, true)
+		p.quorate = b.hasQuorum(p.members, true)
 	case Link:
 		if len(b.Ring.Links()) == 1 {
-			return b.isolated()
+			return b.isolatedPartitions()
 		}
 	case FenceDevice:
 		p.broken = []string{f.Name}
 	case Disk:
 		p.broken = b.disks[f.Name]
 	case Arbiter:
-		p.quorate = b.quorate(p.members, false)
+		p.quorate = b.hasQuorum(p.members, false)
 	}
 	return []partition{p}
 }
 
-func (b *baseline) isolated() []partition {
+func (b *baseline) isolatedPartitions() []partition {
 	var list []partition
 	winner := b.tieBreakerNode()
 	for _, n := range b.members {
 		alone := []*status.Node{n}
-		list = append(list, partition{members: alone, quorate: b.quorate(alone, n == winner)})
+		list = append(list, partition{members: alone, quorate: b.hasQuorum(alone, n == winner)})
 	}
 	return list
 }
@@ -115,8 +115,8 @@ var diskParameters = map[string]string{
 	"sfex": "device", "AoEtarget": "device", "iSCSILogicalUnit": "path", "nvmet-namespace": "backing_path", "iscsi": "target",
 }
 
-// disks returns the resources that use each disk.
-func disks(c *status.Cluster) map[string][]string {
+// resourcesByDisk returns the resources that use each disk.
+func resourcesByDisk(c *status.Cluster) map[string][]string {
 	users := map[string][]string{}
 	for _, r := range primitives(c.Resources) {
 		param, ok := diskParameters[document.Get(r.XML, "type")]

@@ -55,14 +55,14 @@ func newBaseline(in Input) (*baseline, error) {
 		return nil, ErrNoNodes
 	}
 	b.devices = fencing.Registered(b.cib, in.Now, "")
-	if err := b.settle(b.state); err != nil {
+	if err := b.runUntilStable(b.state); err != nil {
 		return nil, err
 	}
 	if b.members = members(b.cluster); len(b.members) == 0 {
 		return nil, ErrNoNodes
 	}
-	b.disks, b.electing = disks(b.cluster), electing(b.cluster)
-	return b, b.narrow()
+	b.disks, b.electing = resourcesByDisk(b.cluster), electingResources(b.cluster)
+	return b, b.applyFilter()
 }
 
 // simulatePartition simulates a partition's recovery, starting from the baseline, and returns the final state.
@@ -80,7 +80,8 @@ func (b *baseline) simulatePartition(p partition) (*state, error) {
 	}
 	if p.remote != nil && p.remote.Connection.CurrentNode() != nil {
 		r := p.remote.Connection
-		lost := simulate.Injections{Ops: []string{graph.OpKey(r.ID, "monitor", monitorInterval(r)) + "@" + r.CurrentNode().Name + "=1"}}
+		lost := simulate.Injections{Ops: []string{graph.OpKey(r.ID, "monitor", monitorInterval(r)) + "@" +
+			r.CurrentNode().Name + "=1"}}
 		if _, err := simulate.Simulate(s.cib, simulate.Options{Now: b.Now, Quiet: true, Inject: lost}); err != nil {
 			return nil, fmt.Errorf("survival: %w", err)
 		}
@@ -88,7 +89,7 @@ func (b *baseline) simulatePartition(p partition) (*state, error) {
 	for _, id := range p.broken {
 		explain.Edit{Kind: explain.SetMeta, Resource: id, Name: "target-role", Value: "Stopped"}.Apply(s.cib)
 	}
-	if err := b.settle(s); err != nil {
+	if err := b.runUntilStable(s); err != nil {
 		return nil, err
 	}
 	return b.holdElections(s)
@@ -104,8 +105,8 @@ func monitorInterval(r *status.Resource) uint {
 	return interval
 }
 
-// settle simulates transitions until the CIB stops changing.
-func (b *baseline) settle(s *state) error {
+// runUntilStable simulates transitions until the CIB stops changing.
+func (b *baseline) runUntilStable(s *state) error {
 	if s.restarted == nil {
 		s.restarted = map[string]bool{}
 	}
@@ -116,7 +117,7 @@ func (b *baseline) settle(s *state) error {
 		}
 		s.cluster, s.services = res.Cluster, services(res.Cluster)
 		res.Graph.Synapses = slices.DeleteFunc(res.Graph.Synapses, func(syn *graph.Synapse) bool {
-			return slices.ContainsFunc(syn.Actions, func(a *graph.Action) bool { return !b.attempt(s, a) })
+			return slices.ContainsFunc(syn.Actions, func(a *graph.Action) bool { return !b.recordAction(s, a) })
 		})
 		version := document.Get(s.cib, "num_updates")
 		(&simulate.Run{CIB: s.cib, Graph: res.Graph, Cluster: res.Cluster, Now: b.Now}).Execute()
@@ -127,9 +128,9 @@ func (b *baseline) settle(s *state) error {
 	return nil
 }
 
-// attempt records an action and reports whether it can succeed. As in a real transition, actions that depend on a
-// failed action never run.
-func (b *baseline) attempt(s *state, a *graph.Action) bool {
+// recordAction records an action and reports whether it can succeed. As in a real transition,
+// actions that depend on a failed action never run.
+func (b *baseline) recordAction(s *state, a *graph.Action) bool {
 	switch {
 	case a.Primitive != nil && (a.Operation == "start" || a.Operation == "promote"):
 		s.restarted[status.StripInstance(a.Primitive.ID)] = true
@@ -149,7 +150,7 @@ func (b *baseline) canFence(s *state, target string) bool {
 	runners := members(s.cluster)
 	unusable := func(d fencing.Device) bool {
 		can, _ := d.Targets(target)
-		return !can || slices.Contains(s.broken, d.ID) || d.Agent == fencing.WatchdogAgent && !b.resetsItself(s, target) ||
+		return !can || slices.Contains(s.broken, d.ID) || d.Agent == fencing.WatchdogAgent && !b.canRelyOnWatchdog(s, target) ||
 			!slices.ContainsFunc(runners, func(n *status.Node) bool { return n.Name != target && !d.Banned[n.Name] })
 	}
 	return slices.ContainsFunc(fencing.Levels(s.cib, b.devices, target), func(level []fencing.Device) bool {
@@ -157,19 +158,20 @@ func (b *baseline) canFence(s *state, target string) bool {
 	})
 }
 
-// resetsItself reports whether a partition can rely on a lost node's watchdog. The
+// canRelyOnWatchdog reports whether a partition can rely on a lost node's watchdog. The
 // watchdog must be armed, and the lost node must be unable to continue as if it had
 // quorum.
-func (b *baseline) resetsItself(s *state, target string) bool {
+func (b *baseline) canRelyOnWatchdog(s *state, target string) bool {
 	n := s.cluster.FindNode(target)
-	if n == nil || n.Remote || !s.cluster.Quorate || s.cluster.Options.NoQuorum == status.NoQuorumIgnore || b.voting(ringID(n)).TwoNode {
+	if n == nil || n.Remote || !s.cluster.Quorate || s.cluster.Options.NoQuorum == status.NoQuorumIgnore ||
+		b.voting(ringID(n)).TwoNode {
 		return false
 	}
 	return fencing.Armed(document.ChildWith(document.Section(b.CIB, "status"), "node_state", "id", string(n.ID))) > 0
 }
 
-func up(n *status.Node) bool { return n.Online && !n.Unclean }
+func isUp(n *status.Node) bool { return n.Online && !n.Unclean }
 
 func members(c *status.Cluster) []*status.Node {
-	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *status.Node) bool { return n.Remote || !up(n) })
+	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n *status.Node) bool { return n.Remote || !isUp(n) })
 }

@@ -91,7 +91,7 @@ func Assess(in Input) (*Report, error) {
 		}
 	}
 	for _, f := range rep.Failures {
-		outcomes, err := b.try(f)
+		outcomes, err := b.simulateFailure(f)
 		if err != nil {
 			return nil, err
 		}
@@ -142,15 +142,17 @@ func Regressions(in Input, next *etree.Element) ([]Regression, error) {
 }
 
 func regressions(before, after *baseline, f Failure, ids []string) ([]Regression, error) {
-	is, err := after.try(f)
+	is, err := after.simulateFailure(f)
 	if err != nil {
 		return nil, err
 	}
-	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return is[id].Verdict.Survives() || !after.services[id].managed })
+	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
+		return is[id].Verdict.Survives() || !after.services[id].managed
+	})
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	was, err := before.try(f)
+	was, err := before.simulateFailure(f)
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ func services(c *status.Cluster) map[string]service {
 		s.cloned = r.Top(false).Variant == status.Clone
 		s.managed = s.managed || r.Is(status.Managed)
 		for _, n := range r.ActiveOn {
-			if !up(n) || r.Is(status.Failed) && !r.Is(status.IgnoreFailure) {
+			if !isUp(n) || r.Is(status.Failed) && !r.Is(status.IgnoreFailure) {
 				continue
 			}
 			s.nodes = append(s.nodes, n.Name)
@@ -54,8 +54,8 @@ func primitives(list []*status.Resource) []*status.Resource {
 	return out
 }
 
-// narrow removes the services that Input.Only does not select.
-func (b *baseline) narrow() error {
+// applyFilter removes the services that Input.Only does not select.
+func (b *baseline) applyFilter() error {
 	asked := map[string]bool{}
 	for _, id := range b.Only {
 		r := b.cluster.FindResource(id, status.MatchBasename)
@@ -74,8 +74,8 @@ func (b *baseline) running() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(b.services)), func(id string) bool { return len(b.services[id].nodes) == 0 })
 }
 
-// try simulates a failure and returns its outcome for each running resource.
-func (b *baseline) try(f Failure) (map[string]Outcome, error) {
+// simulateFailure simulates a failure and returns its outcome for each running resource.
+func (b *baseline) simulateFailure(f Failure) (map[string]Outcome, error) {
 	var sides []*state
 	for _, p := range b.partitions(f) {
 		s, err := b.simulatePartition(p)
@@ -87,7 +87,7 @@ func (b *baseline) try(f Failure) (map[string]Outcome, error) {
 	outcomes := map[string]Outcome{}
 	for i, survivors := range fenceRaceResults(sides) {
 		for _, id := range b.running() {
-			if o := b.judge(id, survivors); i == 0 || o.Verdict > outcomes[id].Verdict {
+			if o := b.outcomeFor(id, survivors); i == 0 || o.Verdict > outcomes[id].Verdict {
 				o.Failure = f
 				outcomes[id] = o
 			}
@@ -114,8 +114,8 @@ func fenceRaceResults(sides []*state) [][]*state {
 	return list
 }
 
-// serving returns the nodes on which a resource has the role that it had before the failure.
-func (b *baseline) serving(id string, s *state) []string {
+// servingNodes returns the nodes on which a resource has the role that it had before the failure.
+func (b *baseline) servingNodes(id string, s *state) []string {
 	switch {
 	case slices.Contains(s.broken, id):
 		return nil
@@ -125,7 +125,7 @@ func (b *baseline) serving(id string, s *state) []string {
 	return s.services[id].nodes
 }
 
-func (b *baseline) judge(id string, sides []*state) Outcome {
+func (b *baseline) outcomeFor(id string, sides []*state) Outcome {
 	if len(sides) == 0 {
 		return Outcome{Verdict: Lost, Detail: "no other node is online"}
 	}
@@ -133,7 +133,7 @@ func (b *baseline) judge(id string, sides []*state) Outcome {
 	var nodes []string
 	var holders []*state
 	for _, s := range sides {
-		if on := b.serving(id, s); len(on) > 0 {
+		if on := b.servingNodes(id, s); len(on) > 0 {
 			nodes, holders = append(nodes, on...), append(holders, s)
 		}
 	}
@@ -144,7 +144,7 @@ func (b *baseline) judge(id string, sides []*state) Outcome {
 	}
 	switch {
 	case len(holders) == 0:
-		return b.lost(id, sides[max(0, slices.IndexFunc(sides, func(s *state) bool { return s.quorate }))])
+		return b.lostOutcome(id, sides[max(0, slices.IndexFunc(sides, func(s *state) bool { return s.quorate }))])
 	case len(holders) > 1 && (!was.cloned || len(was.promoted) > 0):
 		return Outcome{Verdict: Twice, Detail: "split brain, " + where}
 	}
@@ -162,7 +162,7 @@ func (b *baseline) judge(id string, sides []*state) Outcome {
 	return Outcome{}
 }
 
-func (b *baseline) lost(id string, s *state) Outcome {
+func (b *baseline) lostOutcome(id string, s *state) Outcome {
 	o := Outcome{Verdict: Lost}
 	switch {
 	case len(s.broken) > 0 && s.remote == nil:

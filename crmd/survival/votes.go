@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// quorate reports whether the given surviving nodes have quorum after the other members
+// hasQuorum reports whether the given surviving nodes have quorum after the other members
 // have failed. The argument deviceVote is true if the quorum device votes for the
 // survivors.
-func (b *baseline) quorate(left []*status.Node, deviceVote bool) bool {
+func (b *baseline) hasQuorum(left []*status.Node, deviceVote bool) bool {
 	cores := map[messaging.NodeID]*quorum.Core{}
 	for _, n := range b.members {
 		core, err := quorum.New(b.voting(ringID(n)))

@@ -32,7 +32,7 @@ func (x *Index) FollowResults(root *etree.Element) {
 }
 
 type nodeIndex struct {
-	ops   map[string]map[string]string // the runOf value of each record, by resource and record ID
+	ops   map[string]map[string]string // the executionKey value of each record, by resource and record ID
 	attrs map[string]string            // transient attributes
 }
 
@@ -54,33 +54,33 @@ type Scope struct {
 	Config, Tickets bool
 	// Routine is set if only operation results, agents' private properties and the version have changed.
 	Routine bool
-	// Field foreign is set if the change touches a crm_config property that is not a
+	// foreignProperty is set if the change touches a crm_config property that is not a
 	// known cluster option.
-	foreign bool
-	all     bool // any node_state may have changed
-	parts   []part
+	foreignProperty bool
+	all             bool // any node_state may have changed
+	parts           []statePart
 }
 
-// A part is a node_state element or a section of one.
-type part struct {
+// A statePart is a node_state element or a section of one.
+type statePart struct {
 	uuid     string
 	resource string // if set, only the history of this resource
 	attrs    bool   // only the transient attributes
 }
 
-// partOf returns the part of a node_state that a change touches. Reindexing only that part
+// touchedPart returns the part of a node_state that a change touches. Reindexing only that part
 // keeps the cost of handling a result independent of the number of resources on the node.
-func partOf(uuid string, change *etree.Element) part {
-	p := part{uuid: uuid}
+func touchedPart(uuid string, change *etree.Element) statePart {
+	p := statePart{uuid: uuid}
 	path := document.Get(change, "path")
 	_, below, _ := strings.Cut(path, "']")
 	_, resource, inHistory := strings.Cut(below, "/lrm_resources/lrm_resource[")
 	switch {
-	case strings.Contains(path, "&"): // An ID with XML escapes is not parsed, so the whole node_state counts.
+	case strings.Contains(path, "&"): // The ID has XML escapes, so reindex the whole node_state.
 	case strings.HasPrefix(below, "/transient_attributes"):
 		p.attrs = true
 	case inHistory:
-		p.resource, _ = quoted(resource)
+		p.resource, _ = firstXPathID(resource)
 	case strings.HasSuffix(below, "/lrm_resources"):
 		p.resource = document.ID(document.Child(change, "lrm_resource"))
 	}
@@ -92,11 +92,11 @@ func ScopeOf(patch *etree.Element) Scope {
 	s := Scope{Routine: true}
 	for ch := range document.Children(patch, "change") {
 		path := document.Get(ch, "path")
-		if strings.HasPrefix(path, "/cib/configuration/crm_config/") && isForeign(ch) {
-			s.foreign = true
+		if strings.HasPrefix(path, "/cib/configuration/crm_config/") && isForeignProperty(ch) {
+			s.foreignProperty = true
 			continue
 		}
-		s.Routine = s.Routine && (strings.Contains(path, "/lrm_resources") || isStamp(ch))
+		s.Routine = s.Routine && (strings.Contains(path, "/lrm_resources") || isMetadataOnly(ch))
 		switch {
 		case strings.HasPrefix(path, "/cib/configuration"):
 			s.Config = true
@@ -104,16 +104,16 @@ func ScopeOf(patch *etree.Element) Scope {
 			s.Tickets = true
 		case path == "/cib/status" && document.Get(ch, "operation") == "create":
 			if ns := document.Child(ch, "node_state"); ns != nil {
-				s.parts = append(s.parts, part{uuid: document.ID(ns)})
+				s.parts = append(s.parts, statePart{uuid: document.ID(ns)})
 			} else {
 				s.Tickets = true
 			}
 		case strings.HasPrefix(path, "/cib/status/node_state["):
-			switch uuid, ok := quoted(path); {
+			switch uuid, ok := firstXPathID(path); {
 			case !ok:
 				s.all = true
 			case document.At(ch, "change-result", "node_state") == nil: // The attributes of node_state itself are not indexed.
-				s.parts = append(s.parts, partOf(uuid, ch))
+				s.parts = append(s.parts, touchedPart(uuid, ch))
 			}
 		case path == "/cib" && document.Get(ch, "operation") == "modify":
 			// Attributes such as the version and have-quorum are not indexed.
@@ -124,8 +124,8 @@ func ScopeOf(patch *etree.Element) Scope {
 	return s
 }
 
-// isStamp reports whether a change only updates an element's version, timestamp or author.
-func isStamp(change *etree.Element) bool {
+// isMetadataOnly reports whether a change only updates an element's version, timestamp or author.
+func isMetadataOnly(change *etree.Element) bool {
 	for a := range document.Children(document.Child(change, "change-list"), "change-attr") {
 		switch document.Get(a, "name") {
 		case "epoch", "num_updates", "cib-last-written", "update-origin", "update-client", "update-user", "crm-debug-origin":
@@ -136,9 +136,10 @@ func isStamp(change *etree.Element) bool {
 	return document.Get(change, "operation") == "modify"
 }
 
-// isForeign reports whether a change only modifies the value of a cluster property that is not a cluster option.
-// Database agents keep their own state in such properties and update it often.
-func isForeign(change *etree.Element) bool {
+// isForeignProperty reports whether a change only modifies the value of a cluster property that
+// is not a cluster option. Database agents keep their own state in such properties and update it
+// often.
+func isForeignProperty(change *etree.Element) bool {
 	nv := document.At(change, "change-result", "nvpair")
 	if nv == nil || document.Get(change, "operation") != "modify" {
 		return false
@@ -152,8 +153,8 @@ func isForeign(change *etree.Element) bool {
 	return !known
 }
 
-// quoted returns the ID in the first [@id='…'] predicate of an XPath.
-func quoted(path string) (string, bool) {
+// firstXPathID returns the ID in the first [@id='…'] predicate of an XPath.
+func firstXPathID(path string) (string, bool) {
 	_, rest, ok := strings.Cut(path, "@id='")
 	if !ok {
 		return "", false
@@ -179,11 +180,11 @@ func (x *Index) Update(root *etree.Element, s Scope) []Difference {
 	if x.nodes == nil {
 		x.nodes = map[string]*nodeIndex{}
 	}
-	if s.Config || s.foreign {
+	if s.Config || s.foreignProperty {
 		x.config = "" // The digest is computed only for snapshots, so the next snapshot will count as a change.
 	}
 	status := document.Section(root, "status")
-	touched := map[part]bool{}
+	touched := map[statePart]bool{}
 	for _, p := range s.parts {
 		if p.resource == "" || !x.noResults {
 			touched[p] = true
@@ -191,10 +192,10 @@ func (x *Index) Update(root *etree.Element, s Scope) []Difference {
 	}
 	if s.all {
 		for uuid := range x.nodes {
-			touched[part{uuid: uuid}] = true
+			touched[statePart{uuid: uuid}] = true
 		}
 		for ns := range document.Children(status, "node_state") {
-			touched[part{uuid: document.ID(ns)}] = true
+			touched[statePart{uuid: document.ID(ns)}] = true
 		}
 	}
 	var uuids []string
@@ -212,7 +213,7 @@ func (x *Index) Update(root *etree.Element, s Scope) []Difference {
 	return list
 }
 
-func (x *Index) updateNode(uuid string, state *etree.Element, touched map[part]bool) Difference {
+func (x *Index) updateNode(uuid string, state *etree.Element, touched map[statePart]bool) Difference {
 	n := x.nodes[uuid]
 	if n == nil {
 		n = &nodeIndex{ops: map[string]map[string]string{}}
@@ -222,8 +223,8 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[part]b
 		delete(x.nodes, uuid)
 	}
 	d := Difference{UUID: uuid}
-	whole := touched[part{uuid: uuid}]
-	if whole || touched[part{uuid: uuid, attrs: true}] {
+	whole := touched[statePart{uuid: uuid}]
+	if whole || touched[statePart{uuid: uuid, attrs: true}] {
 		n.updateAttrs(state, &d)
 	}
 	was := map[string]map[string]string{}
@@ -242,9 +243,9 @@ func (x *Index) updateNode(uuid string, state *etree.Element, touched map[part]b
 	return d
 }
 
-// updateOps reindexes the operation records of some resources. The "was" argument maps
-// each of those resources to its previous index entries. If the "all" argument is true,
-// every resource is reindexed.
+// updateOps reindexes the operation records of some resources. The map argument holds the
+// previous index entries of those resources. If the boolean argument is true, every resource is
+// reindexed.
 func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]string, all bool, d *Difference) {
 	for r := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {
 		rsc := document.ID(r)
@@ -256,7 +257,7 @@ func (n *nodeIndex) updateOps(state *etree.Element, was map[string]map[string]st
 		n.ops[rsc] = runs
 		for o := range document.Children(r, "lrm_rsc_op") {
 			id := document.ID(o)
-			if runs[id] = runOf(o); old[id] != runs[id] {
+			if runs[id] = executionKey(o); old[id] != runs[id] {
 				d.Ops, d.Resources = append(d.Ops, o), append(d.Resources, rsc)
 			}
 		}
@@ -289,8 +290,8 @@ func (n *nodeIndex) updateAttrs(state *etree.Element, d *Difference) {
 	slices.Sort(d.GoneAttrs)
 }
 
-// runOf returns a string that identifies the execution that a record describes.
-func runOf(o *etree.Element) string {
+// executionKey returns a string that identifies the execution that a record describes.
+func executionKey(o *etree.Element) string {
 	return strings.Join([]string{
 		document.Get(o, "transition-magic"), document.Get(o, "call-id"), document.Get(o, "last-rc-change"),
 		document.Get(o, "operation_key"),

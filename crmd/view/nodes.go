@@ -19,8 +19,7 @@ func (c *Cluster) HasHistory(uuid string) bool {
 	return document.Child(c.NodeState(uuid), "lrm") != nil
 }
 
-// Excused returns the reason why a node's absence no longer justifies fencing it, or "" if
-// there is no such reason.
+// Excused returns why a node that was absent no longer needs fencing, or "" if it still does.
 func (c *Cluster) Excused(n *peer.Node) string {
 	switch {
 	case c.Record(n).Working():
@@ -33,9 +32,9 @@ func (c *Cluster) Excused(n *peer.Node) string {
 	return ""
 }
 
-// Recovered returns the reason why a daemon outage no longer justifies fencing a node, or
-// "" if there is no such reason. While any member runs an older release, outages are not
-// reported, so an outage never counts as over.
+// Recovered returns why a node that had a daemon outage no longer needs fencing, or "" if it
+// still does. While any member runs an older release, outages are not reported, so an outage
+// never counts as over.
 func (c *Cluster) Recovered(n *peer.Node) string {
 	switch r := c.Record(n); {
 	case r.IsStopped():

@@ -49,9 +49,9 @@ func (s Speaks) span() protocol.Range {
 	return protocol.Range{Oldest: version(s.Min), Newest: version(s.Max)}
 }
 
-// Refusal checks whether the version range s overlaps with the range of this release. If
-// so, it returns "". Otherwise it returns a message that says which side has to be
-// upgraded. The message is meant to follow the node's name, as in "node3 " + why.
+// Refusal checks whether the version range s overlaps with the range of this release. If so, it
+// returns "". Otherwise it returns a message that says which side has to be upgraded. The caller
+// puts the node's name in front of the message.
 func (s Speaks) Refusal(name string) string {
 	return Spoken().span().RefusalOf("controller protocol", name, s.span())
 }
@@ -138,16 +138,17 @@ func since(f reflect.StructField) int {
 	return n
 }
 
-// reduce removes the fields that the given version lacks. It works on a copy of the payload, so that the caller's
-// message is unchanged.
-func reduce(message reflect.Value, layouts []layout, version int) error {
+// stripNewerFields removes the fields that the given version lacks. It works on a copy of the
+// payload, so that the caller's message is unchanged.
+func stripNewerFields(message reflect.Value, layouts []layout, version int) error {
 	for _, l := range layouts {
 		kind := message.Field(l.index)
 		if kind.IsNil() {
 			continue
 		}
 		if l.since > version {
-			return fmt.Errorf("%w: %s needs version %d, but the group uses version %d", ErrLater, message.Type().Field(l.index).Name, l.since, version)
+			return fmt.Errorf("%w: %s needs version %d, but the group uses version %d", ErrLater,
+				message.Type().Field(l.index).Name, l.since, version)
 		}
 		own := reflect.New(kind.Type().Elem())
 		own.Elem().Set(kind.Elem())
@@ -161,8 +162,8 @@ func reduce(message reflect.Value, layouts []layout, version int) error {
 	return nil
 }
 
-// introduce adds the versions that this release supports to a vote or a join message.
-func (m *Message) introduce() {
+// addVersionRange adds the versions that this release supports to a vote or a join message.
+func (m *Message) addVersionRange() {
 	say := func(s *Speaks) {
 		if *s == (Speaks{}) {
 			*s = Spoken()

@@ -92,11 +92,11 @@ func TestOlderMembersReceiveNoNewFields(t *testing.T) {
 	mine := &grown{Old: 1, New: 2}
 	for version, want := range map[int]grown{1: {Old: 1}, 2: {Old: 1, New: 2}} {
 		m := message{Grown: mine}
-		if err := reduce(reflect.ValueOf(&m).Elem(), layouts, version); err != nil || *m.Grown != want {
+		if err := stripNewerFields(reflect.ValueOf(&m).Elem(), layouts, version); err != nil || *m.Grown != want {
 			t.Errorf("at version %d: %v, %v", version, m.Grown, err)
 		}
 		m = message{Added: mine}
-		if err := reduce(reflect.ValueOf(&m).Elem(), layouts, version); errors.Is(err, ErrLater) != (version == 1) {
+		if err := stripNewerFields(reflect.ValueOf(&m).Elem(), layouts, version); errors.Is(err, ErrLater) != (version == 1) {
 			t.Errorf("a new kind at version %d: %v", version, err)
 		}
 	}

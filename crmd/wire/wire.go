@@ -230,8 +230,8 @@ func Encode(m *Message) ([]byte, error) {
 	}
 	if c.isHandshake() {
 		c.V = handshakeVersion
-		c.introduce()
-	} else if err := reduce(reflect.ValueOf(&c).Elem(), layouts, c.V); err != nil {
+		c.addVersionRange()
+	} else if err := stripNewerFields(reflect.ValueOf(&c).Elem(), layouts, c.V); err != nil {
 		return nil, fmt.Errorf("wire: encode: %w", err)
 	}
 	var buf bytes.Buffer

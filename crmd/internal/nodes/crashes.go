@@ -16,15 +16,15 @@ const (
 	stableAfter = 10 * time.Second
 )
 
-// crashes tracks the recent deaths of a node's controller.
-type crashes struct {
+// crashHistory tracks the recent deaths of a node's controller.
+type crashHistory struct {
 	recent    []time.Duration // the times of the last deaths, at most crashLimit
 	unjoined  int             // the number of deaths since a controller last completed a join
 	grace     Mark            // when the grace period began
 	startedAt time.Duration   // when the current controller entered the group
 }
 
-func (c *crashes) died(now time.Duration) {
+func (c *crashHistory) died(now time.Duration) {
 	c.beginGrace(now)
 	c.unjoined++
 	c.recent = append(c.recent, now)
@@ -33,13 +33,13 @@ func (c *crashes) died(now time.Duration) {
 
 // beginGrace starts a grace period for restarting the node's controller. It does nothing
 // if a controller has already died since the node last completed a join.
-func (c *crashes) beginGrace(now time.Duration) {
+func (c *crashHistory) beginGrace(now time.Duration) {
 	if c.unjoined == 0 {
 		c.grace = MarkAt(now)
 	}
 }
 
-func (c *crashes) joined() { c.unjoined, c.grace = 0, Mark{} }
+func (c *crashHistory) joined() { c.unjoined, c.grace = 0, Mark{} }
 
 // GrantGrace starts a grace period for a node whose controller has not been seen. A new DC
 // calls it, because that controller may have died just before the DC's own controller

@@ -46,7 +46,7 @@ func (r *Record) Fence(report Report, now time.Duration) {
 	switch {
 	case report.Event.Manual() && r.hasController() && r.inRing:
 		return // The node came back while the administrator's confirmation was in transit.
-	case report.Event.Manual(), !r.present(), r.Is(Stopped, Fenced):
+	case report.Event.Manual(), !r.isPresent(), r.Is(Stopped, Fenced):
 		in = fenceConfirmed
 	case r.Is(Unconfirmed):
 		return // A second report does not extend the deadlines.
@@ -56,11 +56,13 @@ func (r *Record) Fence(report Report, now time.Duration) {
 	report.controller = r.controller
 	r.report = report
 	r.Apply(in, now)
-	r.unverified = false
+	r.isUnverified = false
 }
 
 // IsFenced reports whether an earlier fencing still covers the node, so that no device has to run again.
-func (r *Record) IsFenced() bool { return r.Is(Fenced, CutOff) && !r.hasController() && !r.unverified }
+func (r *Record) IsFenced() bool {
+	return r.Is(Fenced, CutOff) && !r.hasController() && !r.isUnverified
+}
 
 // Depart applies [RingLeft], [ControllerUnreachable], [ControllerDied] or
 // [ControllerExited]. If the node's fencing is unconfirmed and the node has left in the
@@ -107,7 +109,7 @@ func (r *Record) Review(now time.Duration) (v Verdict, next Mark) {
 	case now >= r.report.Deadline && r.report.CutsOff:
 		r.Apply(cutOffConfirmed, now)
 		return r.Review(now)
-	case !r.present():
+	case !r.isPresent():
 		v = LeftTooLate
 	case replaced && r.identity.voted:
 		v = Rejoined

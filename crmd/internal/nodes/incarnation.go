@@ -8,18 +8,19 @@ import "time"
 // The identity type tracks a node's current boot and its current controller process.
 type identity struct {
 	boot string // the boot ID that the node reported last; empty if it reports none
-	// bootInDoubt is set from the time the ring loses the node until the node reports a boot ID again.
-	bootInDoubt bool
+	// bootIDStale is set from the time the ring loses the node until the node reports a boot ID
+	// again.
+	bootIDStale bool
 	run         string // identifies the controller process that reported last
 	voted       bool   // the current controller has reported its identity
 	upSince     Mark   // see [Record.UpSince]
 
-	// The "away" field is set when the node leaves the cluster, and cleared when its
+	// isAway is set when the node leaves the cluster, and cleared when its
 	// controller completes a join.
-	away bool
-	// runBefore identifies the controller process that the node had before it left the
+	isAway bool
+	// previousRun identifies the controller process that the node had before it left the
 	// cluster.
-	runBefore string
+	previousRun string
 
 	enteredAt time.Duration // when the node last entered the ring
 	leftAt    time.Duration // when the node last left the ring
@@ -27,7 +28,7 @@ type identity struct {
 	bootedAt  time.Duration // see [Record.BootedAt]
 }
 
-func (id *identity) departed() { id.away, id.bootInDoubt = true, true }
+func (id *identity) departed() { id.isAway, id.bootIDStale = true, true }
 
 // An Introduction is what a controller reports about itself in a vote or a join request.
 type Introduction struct {
@@ -43,7 +44,7 @@ type Introduction struct {
 func (r *Record) Identify(in Introduction, now time.Duration) {
 	id := &r.identity
 	if id.boot == "" && r.Is(Unconfirmed) {
-		id.boot = r.report.Event.BootID // This controller never heard from the node during the boot that was fenced.
+		id.boot = r.report.Event.BootID // This controller knows the fenced boot's ID only from the report.
 	}
 	comparable := id.boot != "" && in.Boot != ""
 	rebooted := comparable && id.boot != in.Boot
@@ -53,21 +54,21 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 	case comparable:
 	case id.run == "" && in.Run != "" && in.Uptime > 0:
 		id.bootedAt = max(now-in.Uptime, id.bootedAt) // This controller has not seen the node before.
-	case id.away && (in.Run == "" || in.Run != id.runBefore):
+	case id.isAway && (in.Run == "" || in.Run != id.previousRun):
 		id.bootedAt = max(id.enteredAt, id.bootedAt)
 	}
-	id.boot, id.bootInDoubt, id.voted = in.Boot, false, true
+	id.boot, id.bootIDStale, id.voted = in.Boot, false, true
 	if in.Uptime > 0 {
 		id.upSince = MarkAt(now - in.Uptime)
 	}
 	if in.Run != "" {
 		id.run = in.Run
 	}
-	if !id.away {
-		id.runBefore = id.run
+	if !id.isAway {
+		id.previousRun = id.run
 	}
 	if rebooted {
-		r.crashes = crashes{startedAt: r.crashes.startedAt}
+		r.crashes = crashHistory{startedAt: r.crashes.startedAt}
 		r.Apply(Rebooted, now)
 	}
 }
@@ -75,7 +76,7 @@ func (r *Record) Identify(in Introduction, now time.Duration) {
 // Joined notes that the node's controller has completed its join.
 func (r *Record) Joined(now time.Duration) {
 	r.identity.joinedAt = now
-	r.identity.away, r.identity.runBefore = false, r.identity.run
+	r.identity.isAway, r.identity.previousRun = false, r.identity.run
 	r.crashes.joined()
 }
 
@@ -86,10 +87,10 @@ func (r *Record) StartedBeforeJoinOf(other *Record) bool {
 }
 
 // Away reports whether the node has left the cluster and has not yet completed a new join.
-func (r *Record) Away() bool { return r.identity.away }
+func (r *Record) Away() bool { return r.identity.isAway }
 
 // SameController reports whether run identifies the controller that the node had before it left the cluster.
-func (r *Record) SameController(run string) bool { return run != "" && run == r.identity.runBefore }
+func (r *Record) SameController(run string) bool { return run != "" && run == r.identity.previousRun }
 
 // Working reports whether the node is in the ring and has a healthy controller that has
 // reported its identity.
@@ -110,7 +111,7 @@ func (r *Record) LastBoot() string { return r.identity.boot }
 // It returns "" if the ID is unknown, for example because the node has reentered the ring
 // and has not reported its identity yet.
 func (r *Record) Boot() string {
-	if r.identity.bootInDoubt && r.inRing && r.identity.enteredAt >= r.Isolated.At {
+	if r.identity.bootIDStale && r.inRing && r.identity.enteredAt >= r.Isolated.At {
 		return ""
 	}
 	return r.identity.boot
@@ -123,7 +124,7 @@ func (r *Record) Boot() string {
 // result. It never confirms a fencing.
 func (r *Record) BootedAt() time.Duration {
 	id := r.identity
-	if id.boot == "" && id.away && r.hasController() && r.inRing && !id.voted {
+	if id.boot == "" && id.isAway && r.hasController() && r.inRing && !id.voted {
 		return max(id.enteredAt, id.bootedAt)
 	}
 	return id.bootedAt

@@ -17,9 +17,9 @@ import "time"
 // the answer. Then the node runs no resources, whichever explanation is true. In all other
 // cases the node is fenced again.
 
-// lateAnswerWithin limits the time between the loss of a node and a device's answer.
+// lateAnswerLimit limits the time between the loss of a node and a device's answer.
 // Within this limit, the device counts as the cause of the loss.
-const lateAnswerWithin = 5 * time.Second
+const lateAnswerLimit = 5 * time.Second
 
 // A lateReport is a successful result that arrived after its target had rebooted.
 type lateReport struct {
@@ -54,16 +54,16 @@ func (r *Record) HasLate() bool { return r.late.arrived.Set }
 // explains the loss, and the node has received no resources since the device was ordered
 // to act.
 //
-// The "empty" argument is true if the CIB shows that the node has been probed and runs
-// nothing. It is ignored until the node has joined, because until then the CIB holds the
+// The argument empty is true if the CIB shows that the node has been probed and runs nothing.
+// That argument is ignored until the node has joined, because until then the CIB holds the
 // history of the former boot.
 func (r *Record) ConfirmLate(empty bool, now time.Duration) (confirmed bool) {
 	late := r.late
-	if !late.arrived.Set || r.present() {
+	if !late.arrived.Set || r.isPresent() {
 		return false
 	}
 	r.late = lateReport{}
-	explained := late.arrived.At <= r.identity.leftAt+lateAnswerWithin && r.identity.leftAt < late.LeaveBy
+	explained := late.arrived.At <= r.identity.leftAt+lateAnswerLimit && r.identity.leftAt < late.LeaveBy
 	joined := r.identity.joinedAt > late.orderedAt && r.identity.joinedAt > r.missedAt && r.identity.joinedAt > r.identity.enteredAt
 	if !r.Is(Lost) || !explained || !joined || !empty || r.usedAt >= late.orderedAt {
 		return false

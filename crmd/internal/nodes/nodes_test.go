@@ -14,7 +14,7 @@ import (
 func TestOnlyFencingLeadsToTheFencedStates(t *testing.T) {
 	for from, row := range transitions {
 		for in, to := range row {
-			if _, known := transitions[to]; !known && to != observed {
+			if _, known := transitions[to]; !known && to != fromMembership {
 				t.Errorf("%s, %s: no row for state %s", from, in, to)
 			}
 			byFencing := in == fenceConfirmed || in == cutOffConfirmed || from == Unconfirmed || from == CutOff

@@ -20,7 +20,7 @@ type Entry struct {
 	Active bool
 }
 
-// Reconcile compares the record with the CIB. The "replaced" argument is true if the whole
+// Reconcile compares the record with the CIB. The argument replaced is true if the whole
 // document was replaced, as happens when partitions merge.
 //
 // If the CIB shows the node as down, the record stores that state, which then survives a
@@ -33,28 +33,28 @@ func (r *Record) Reconcile(e Entry, replaced bool, now time.Duration) {
 	switch {
 	case e.Remote && e.Up:
 		r.Apply(recordedConnected, now)
-	case e.Down && !e.Active && r.learnsFrom(e):
+	case e.Down && !e.Active && r.trustsDownEntry(e):
 		r.Apply(recordedDown, now)
-		r.unverified = true
+		r.isUnverified = true
 	}
 	if e.Down && r.ExpectedDown() {
-		r.recorded = true
+		r.recordedAsDown = true
 	}
 }
 
 // isContradicted reports whether the record is outdated, given a CIB entry that shows the
 // node as up.
 func (r *Record) isContradicted(e Entry, replaced bool) bool {
-	if e.Remote && r.recorded {
+	if e.Remote && r.recordedAsDown {
 		return true
 	}
-	return r.unverified && (replaced || r.recorded)
+	return r.isUnverified && (replaced || r.recordedAsDown)
 }
 
-// learnsFrom reports whether the record should believe a CIB entry that shows the node as
+// trustsDownEntry reports whether the record should believe a CIB entry that shows the node as
 // down. Such an entry can be out of date. It still shows a remote node as down during a
 // connection attempt, and a cluster node as down during its join.
-func (r *Record) learnsFrom(e Entry) bool {
+func (r *Record) trustsDownEntry(e Entry) bool {
 	if e.Remote {
 		return r.Is(Unknown, Member)
 	}
@@ -65,4 +65,4 @@ func (r *Record) learnsFrom(e Entry) bool {
 func (r *Record) Idle(now time.Duration) { r.Apply(resourcesStopped, now) }
 
 // Recorded reports whether the CIB has shown that the node is down.
-func (r *Record) Recorded() bool { return r.recorded }
+func (r *Record) Recorded() bool { return r.recordedAsDown }

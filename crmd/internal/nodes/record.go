@@ -40,18 +40,18 @@ type Record struct {
 	inRing     bool
 	controller messaging.MemberID // zero while the node has no controller in the group
 	identity   identity
-	crashes    crashes
+	crashes    crashHistory
 	report     Report // valid in the states Unconfirmed, CutOff and Fenced
 	late       lateReport
 	usedAt     time.Duration // see [Record.MayGetResources]
 	missedAt   time.Duration // see [Record.MayHaveMissedOrders]
-	// Field unverified is set if the node may have joined another partition since the
+	// isUnverified is set if the node may have joined another partition since the
 	// last change of state.
-	unverified bool
-	// Field recorded is set if the CIB has shown the node as down since the last
+	isUnverified bool
+	// recordedAsDown is set if the CIB has shown the node as down since the last
 	// change of state.
-	recorded bool
-	registry *Registry
+	recordedAsDown bool
+	registry       *Registry
 }
 
 // Attributes is the DC's knowledge about the transient attributes of a node.
@@ -70,9 +70,9 @@ func (r *Record) Is(states ...State) bool { return slices.Contains(states, r.sta
 
 func (r *Record) hasController() bool { return r.controller != messaging.MemberID{} }
 
-// Method present reports whether the ring or the process group still lists the node.
+// isPresent reports whether the ring or the process group still lists the node.
 // The ring and the group report changes independently.
-func (r *Record) present() bool { return r.inRing || r.hasController() }
+func (r *Record) isPresent() bool { return r.inRing || r.hasController() }
 
 // ExpectedDown reports whether the node has no controller because it was stopped or fenced.
 func (r *Record) ExpectedDown() bool {
@@ -84,11 +84,11 @@ func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fence
 
 // IsStopped reports whether this controller has seen the node shut down with no active
 // resource, and the node cannot have joined another partition since.
-func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.unverified }
+func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.isUnverified }
 
 // Apply updates the record for an input.
 func (r *Record) Apply(in Input, now time.Duration) {
-	r.observe(in, now)
+	r.updateFacts(in, now)
 	r.transition(in)
 	if in == RingEntered && r.hasController() && !r.Is(Stopping) {
 		// The controller is already in the group: either the group reported it first, or
@@ -112,8 +112,8 @@ func (r *Record) SetController(m messaging.MemberID, now time.Duration) {
 	r.Apply(ControllerJoined, now)
 }
 
-// observe updates the facts that do not depend on the state.
-func (r *Record) observe(in Input, now time.Duration) {
+// updateFacts updates the facts that do not depend on the state.
+func (r *Record) updateFacts(in Input, now time.Duration) {
 	switch in {
 	case RingEntered:
 		r.inRing = true
@@ -129,7 +129,7 @@ func (r *Record) observe(in Input, now time.Duration) {
 		r.inRing = false
 		r.identity.leftAt = now
 		r.identity.departed()
-		r.crashes = crashes{}
+		r.crashes = crashHistory{}
 	case ControllerJoined:
 		r.identity.voted = false
 		r.identity.upSince = Mark{}
@@ -145,12 +145,12 @@ func (r *Record) observe(in Input, now time.Duration) {
 		r.crashes.beginGrace(now)
 	case ControllerExited:
 		r.controller = messaging.MemberID{}
-		r.identity.away = true
-		r.crashes = crashes{}
+		r.identity.isAway = true
+		r.crashes = crashHistory{}
 	case GroupLost:
 		r.controller = messaging.MemberID{}
-		r.crashes = crashes{}
-		r.unverified = true
+		r.crashes = crashHistory{}
+		r.isUnverified = true
 	}
 }
 
@@ -160,7 +160,7 @@ func (r *Record) transition(in Input) {
 	if !ok {
 		return
 	}
-	if to == observed {
+	if to == fromMembership {
 		to = r.observedState()
 	}
 	if to == from {
@@ -169,10 +169,10 @@ func (r *Record) transition(in Input) {
 	r.state = to
 	switch in {
 	case RingEntered, RingLeft, GroupLost, resourcesStopped:
-		// These inputs only add detail to the current state. They do not show that the
-		// state is still true.
+		// These inputs do not prove that the record is up to date, so an unverified record stays
+		// unverified.
 	default:
-		r.unverified, r.recorded = false, false
+		r.isUnverified, r.recordedAsDown = false, false
 	}
 	if r.registry.OnChange != nil {
 		r.registry.OnChange(r, from, in)
@@ -230,6 +230,6 @@ func (g *Registry) All() []*Record {
 // without this controller's knowledge.
 func (g *Registry) Distrust() {
 	for _, r := range g.records {
-		r.unverified = true
+		r.isUnverified = true
 	}
 }

@@ -38,9 +38,9 @@ const (
 	// Booting means that a stopped or fenced node is in the ring again and its controller has not been seen yet.
 	Booting State = "booting"
 
-	// The value "observed" is a placeholder in the transition table. It stands for the
-	// state that follows from the node's current ring and group membership.
-	observed State = "observed"
+	// fromMembership is a placeholder in the transition table. It stands for the state that follows
+	// from the node's current ring and group membership.
+	fromMembership State = "observed"
 )
 
 // An Input is something that happened to a node.
@@ -112,7 +112,7 @@ var transitions = map[State]map[Input]State{
 		ControllerUnreachable: Restarting,
 		ControllerExited:      Detached,
 		ShutdownOrdered:       Stopping,
-		GroupLost:             observed,
+		GroupLost:             fromMembership,
 		fenceReported:         Unconfirmed,
 		fenceConfirmed:        Fenced,
 		recordedDown:          Stopped,
@@ -128,15 +128,15 @@ var transitions = map[State]map[Input]State{
 	CrashLooping: {
 		RingLeft:         Lost,
 		ControllerExited: Detached,
-		GroupLost:        observed,
-		Rebooted:         observed,
-		CrashLoopEnded:   observed,
+		GroupLost:        fromMembership,
+		Rebooted:         fromMembership,
+		CrashLoopEnded:   fromMembership,
 		fenceReported:    Unconfirmed,
 		fenceConfirmed:   Fenced,
 		cutOffConfirmed:  CutOff,
 	},
 	Lost: {
-		RingEntered:      observed,
+		RingEntered:      fromMembership,
 		ControllerJoined: Member,
 		ControllerExited: Detached,
 		ShutdownOrdered:  Stopping,
@@ -158,35 +158,35 @@ var transitions = map[State]map[Input]State{
 		fenceConfirmed:   Fenced,
 		cutOffConfirmed:  CutOff,
 		resourcesStopped: Stopped,
-		contradicted:     observed,
+		contradicted:     fromMembership,
 	},
 	Stopped: {
 		RingEntered:      Booting,
 		ControllerJoined: Member,
 		Contacted:        Pending,
 		fenceConfirmed:   Fenced,
-		contradicted:     observed,
+		contradicted:     fromMembership,
 	},
 	Unconfirmed: {
 		ControllerExited: Fenced,
-		Rebooted:         observed,
+		Rebooted:         fromMembership,
 		fenceConfirmed:   Fenced,
 		cutOffConfirmed:  CutOff,
-		FenceFailed:      observed,
+		FenceFailed:      fromMembership,
 	},
 	Fenced: {
 		RingEntered:      Booting,
 		ControllerJoined: Member,
 		Contacted:        Pending,
-		contradicted:     observed,
+		contradicted:     fromMembership,
 	},
 	CutOff: {
 		RingLeft:         Fenced,
 		ControllerExited: Fenced,
-		Rebooted:         observed,
+		Rebooted:         fromMembership,
 		fenceReported:    Unconfirmed,
 		fenceConfirmed:   Fenced,
-		contradicted:     observed,
+		contradicted:     fromMembership,
 	},
 	Booting: {
 		RingLeft:         Stopped,
@@ -194,6 +194,6 @@ var transitions = map[State]map[Input]State{
 		fenceReported:    Unconfirmed,
 		fenceConfirmed:   Fenced,
 		cutOffConfirmed:  CutOff,
-		contradicted:     observed,
+		contradicted:     fromMembership,
 	},
 }

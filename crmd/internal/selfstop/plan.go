@@ -35,9 +35,9 @@ type Node struct {
 	Active     []Resource
 }
 
-// The overrides variable lists the cluster options that make the scheduler stop everything
+// The optionOverrides variable lists the cluster options that make the scheduler stop everything
 // without waiting for fencing, quorum or probes.
-var overrides = [][2]string{
+var optionOverrides = [][2]string{
 	{"stonith-enabled", "false"},
 	{"fencing-enabled", "false"},
 	{"no-quorum-policy", "ignore"},
@@ -53,27 +53,27 @@ func Plan(cib *etree.Element, host Node, guests []Node, now time.Time) (g *graph
 			g, err = nil, fmt.Errorf("plan the stops of %s: %v", host.Name, cause)
 		}
 	}()
-	res, err := sched.Schedule(sched.Input{CIB: input(cib, host, guests), Now: now})
+	res, err := sched.Schedule(sched.Input{CIB: buildInput(cib, host, guests), Now: now})
 	if err != nil {
 		return nil, fmt.Errorf("plan the stops of %s: %w", host.Name, err)
 	}
 	return res.Graph, nil
 }
 
-// Function input builds the scheduler's input. In this CIB, the node is the only
+// buildInput builds the scheduler's input. In this CIB, the node is the only
 // member, is in standby, and runs the resources without any earlier failure.
-func input(cib *etree.Element, host Node, guests []Node) *etree.Element {
+func buildInput(cib *etree.Element, host Node, guests []Node) *etree.Element {
 	uuid, name := host.UUID, host.Name
 	root := document.Clone(cib)
 	conf, status := child(root, "configuration"), child(root, "status")
-	for _, o := range overrides {
-		override(child(conf, "crm_config"), "cluster_property_set", o[0], o[1])
+	for _, o := range optionOverrides {
+		overrideOption(child(conf, "crm_config"), "cluster_property_set", o[0], o[1])
 	}
 	node := document.ChildWith(child(conf, "nodes"), "node", "id", uuid)
 	if node == nil {
 		node = document.Add(child(conf, "nodes"), "node", "id", uuid, "uname", name)
 	}
-	override(node, "instance_attributes", "standby", "on")
+	overrideOption(node, "instance_attributes", "standby", "on")
 
 	state := document.New("node_state", "id", uuid, "uname", name,
 		"in_ccm", "true", "crmd", "online", "join", "member", "expected", "member")
@@ -83,18 +83,18 @@ func input(cib *etree.Element, host Node, guests []Node) *etree.Element {
 		}
 		status.RemoveChild(old)
 	}
-	override(child(state, "transient_attributes"), "instance_attributes", "standby", "on")
-	state.AddChild(host.lrm())
+	overrideOption(child(state, "transient_attributes"), "instance_attributes", "standby", "on")
+	state.AddChild(host.buildHistory())
 	status.AddChild(state)
 	for _, guest := range guests {
 		state := document.Add(status, "node_state", "id", guest.UUID, "uname", guest.Name, "remote_node", "true", "in_ccm", "true")
-		state.AddChild(guest.lrm())
+		state.AddChild(guest.buildHistory())
 	}
 	return root
 }
 
-// lrm builds a history that leaves the resources of the node active.
-func (n Node) lrm() *etree.Element {
+// buildHistory builds an operation history that shows the node's resources as active.
+func (n Node) buildHistory() *etree.Element {
 	records := history.NewNode(n.UUID, n.Name)
 	for i, r := range n.Active {
 		op := lrmd.Op{Resource: r.ID, Agent: r.Agent, Action: "start", UserData: graph.Key{UUID: "self-stop"}.String()}
@@ -110,8 +110,9 @@ func (n Node) lrm() *etree.Element {
 	return records.LRM()
 }
 
-// override sets an option in a new set below parent, and removes all other values of that option there.
-func override(parent *etree.Element, setTag, name, value string) {
+// overrideOption sets an option in a new set below parent, and removes all other values of that
+// option there.
+func overrideOption(parent *etree.Element, setTag, name, value string) {
 	for _, pair := range slices.Collect(document.All(parent, "nvpair")) {
 		if strings.EqualFold(document.Get(pair, "name"), name) {
 			pair.Parent().RemoveChild(pair)

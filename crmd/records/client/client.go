@@ -37,14 +37,27 @@ func (c *Client) Close() error { return c.conn.Close() }
 // Access implements [records.Records].
 func (c *Client) Access(ctx context.Context) (records.Access, error) {
 	r, err := c.api.Access(ctx, &recordsv1.AccessRequest{})
-	return records.Access{Roles: r.GetRoles(), ReadOnly: r.GetReadOnly(), Hides: r.GetHides(), Blind: r.GetBlind(), Protected: r.GetProtected()}, c.errs.FromStatus(err)
+	return records.Access{
+		Roles:     r.GetRoles(),
+		ReadOnly:  r.GetReadOnly(),
+		Hides:     r.GetHides(),
+		Blind:     r.GetBlind(),
+		Protected: r.GetProtected(),
+	}, c.errs.FromStatus(err)
 }
 
 // Changes implements [records.Records].
 func (c *Client) Changes(ctx context.Context) (list []records.Change, err error) {
 	r, err := c.api.Changes(ctx, &recordsv1.ChangesRequest{})
 	for _, ch := range r.GetChanges() {
-		list = append(list, records.Change{Epoch: ch.GetEpoch(), At: ch.GetAt().AsTime(), User: ch.GetUser(), Client: ch.GetClient(), Node: ch.GetNode(), Words: ch.GetWords()})
+		list = append(list, records.Change{
+			Epoch:  ch.GetEpoch(),
+			At:     ch.GetAt().AsTime(),
+			User:   ch.GetUser(),
+			Client: ch.GetClient(),
+			Node:   ch.GetNode(),
+			Words:  ch.GetWords(),
+		})
 	}
 	return list, c.errs.FromStatus(err)
 }

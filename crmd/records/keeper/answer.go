@@ -20,8 +20,8 @@ import (
 
 var inputName = lazy.Regexp(`^pe-(input|warn|error)-[0-9]+$`)
 
-// answer computes this node's answer to a request.
-func (k *Keeper) answer(ctx context.Context, self string, q message) message {
+// computeAnswer computes this node's answer to a request.
+func (k *Keeper) computeAnswer(ctx context.Context, self string, q message) message {
 	a := message{Kind: kindAnswer, ID: q.ID, Node: self}
 	var err error
 	switch q.Kind {
@@ -33,7 +33,7 @@ func (k *Keeper) answer(ctx context.Context, self string, q message) message {
 		}
 	case kindCheck:
 		began := k.cfg.Clock.Now()
-		a.Tried, err = k.check(ctx, self, q.Name)
+		a.Tried, err = k.checkDevice(ctx, self, q.Name)
 		a.Took = k.cfg.Clock.Now() - began
 	default:
 		err = errors.New("this node's release does not support the request")
@@ -67,8 +67,8 @@ func (k *Keeper) read(name string) ([]byte, error) {
 	return os.ReadFile(file)
 }
 
-// check runs a fence device's monitor action, if this node is allowed to use the device.
-func (k *Keeper) check(ctx context.Context, self, id string) (tried bool, err error) {
+// checkDevice runs a fence device's monitor action, if this node is allowed to use the device.
+func (k *Keeper) checkDevice(ctx context.Context, self, id string) (tried bool, err error) {
 	root, err := k.document(ctx)
 	if err != nil {
 		return false, err

@@ -153,7 +153,7 @@ func (r reader) Reverse(ctx context.Context, epoch uint64) (change merge.Change,
 // Inputs implements [records.Records].
 func (r reader) Inputs(ctx context.Context) (list []records.Input, nodes []string, err error) {
 	err = r.withHistoryAccess(ctx, func(records.Access) error {
-		answers, err := r.ask(ctx, message{Kind: kindList}, askTimeout)
+		answers, err := r.queryMembers(ctx, message{Kind: kindList}, askTimeout)
 		for _, a := range answers {
 			if a.Failure == "" {
 				nodes = append(nodes, a.Node)
@@ -173,7 +173,7 @@ func (r reader) Inputs(ctx context.Context) (list []records.Input, nodes []strin
 // Read implements [records.Records].
 func (r reader) Read(ctx context.Context, node, name string) (data []byte, err error) {
 	err = r.withHistoryAccess(ctx, func(a records.Access) error {
-		answers, err := r.ask(ctx, message{Kind: kindRead, Node: node, Name: name}, askTimeout)
+		answers, err := r.queryMembers(ctx, message{Kind: kindRead, Node: node, Name: name}, askTimeout)
 		i := slices.IndexFunc(answers, func(m message) bool { return m.Node == node })
 		switch {
 		case err != nil:
@@ -206,7 +206,7 @@ func (r reader) CheckDevice(ctx context.Context, device string) (list []records.
 		return nil, fmt.Errorf("%w to check a fence device: this requires permission to fence", crmd.ErrDenied)
 	}
 	r.cfg.Log.Info("checking a fence device", "device", device, "user", r.who.Name)
-	answers, err := r.ask(ctx, message{Kind: kindCheck, Name: device}, checkTimeout+askTimeout)
+	answers, err := r.queryMembers(ctx, message{Kind: kindCheck, Name: device}, checkTimeout+askTimeout)
 	for _, m := range answers {
 		if m.Tried || m.Failure != "" {
 			list = append(list, records.Check{Node: m.Node, Failure: m.Failure, Took: m.Took})

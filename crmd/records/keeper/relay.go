@@ -98,7 +98,7 @@ func (k *Keeper) joinAndServe(ctx context.Context) error {
 			case m.Kind == kindAnswer:
 				k.onAnswer(ev.From, m)
 			default:
-				workers.TryGo(func() error { return send(ctx, g, k.answer(ctx, self, m)) })
+				workers.TryGo(func() error { return send(ctx, g, k.computeAnswer(ctx, self, m)) })
 			}
 		}
 	}
@@ -139,8 +139,9 @@ func (k *Keeper) stopAwaitingLocked(id string, who func(messaging.MemberID) bool
 	}
 }
 
-// ask sends a request to all members and returns the answers that arrive in time, sorted by node.
-func (k *Keeper) ask(ctx context.Context, m message, limit time.Duration) ([]message, error) {
+// queryMembers sends a request to all members and returns the answers that arrive in time,
+// sorted by node.
+func (k *Keeper) queryMembers(ctx context.Context, m message, limit time.Duration) ([]message, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	m.ID = rand.Text()

@@ -38,26 +38,33 @@ type service struct {
 	as func(acl.User) records.Records
 }
 
-func (s *service) of(ctx context.Context) records.Records {
+func (s *service) forCaller(ctx context.Context) records.Records {
 	return s.as(acl.User(ipc.CallerOf(ctx, "")))
 }
 
 func (s *service) Access(ctx context.Context, _ *recordsv1.AccessRequest) (*recordsv1.AccessResponse, error) {
-	a, err := s.of(ctx).Access(ctx)
+	a, err := s.forCaller(ctx).Access(ctx)
 	return &recordsv1.AccessResponse{Roles: a.Roles, ReadOnly: a.ReadOnly, Hides: a.Hides, Blind: a.Blind, Protected: a.Protected}, err
 }
 
 func (s *service) Changes(ctx context.Context, _ *recordsv1.ChangesRequest) (*recordsv1.ChangesResponse, error) {
-	list, err := s.of(ctx).Changes(ctx)
+	list, err := s.forCaller(ctx).Changes(ctx)
 	resp := &recordsv1.ChangesResponse{}
 	for _, c := range list {
-		resp.Changes = append(resp.Changes, &recordsv1.Change{Epoch: c.Epoch, At: timestamppb.New(c.At), User: c.User, Client: c.Client, Node: c.Node, Words: c.Words})
+		resp.Changes = append(resp.Changes, &recordsv1.Change{
+			Epoch:  c.Epoch,
+			At:     timestamppb.New(c.At),
+			User:   c.User,
+			Client: c.Client,
+			Node:   c.Node,
+			Words:  c.Words,
+		})
 	}
 	return resp, err
 }
 
 func (s *service) Reverse(ctx context.Context, r *recordsv1.ReverseRequest) (*recordsv1.ReverseResponse, error) {
-	change, err := s.of(ctx).Reverse(ctx, r.GetEpoch())
+	change, err := s.forCaller(ctx).Reverse(ctx, r.GetEpoch())
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +72,7 @@ func (s *service) Reverse(ctx context.Context, r *recordsv1.ReverseRequest) (*re
 }
 
 func (s *service) Inputs(ctx context.Context, _ *recordsv1.InputsRequest) (*recordsv1.InputsResponse, error) {
-	list, nodes, err := s.of(ctx).Inputs(ctx)
+	list, nodes, err := s.forCaller(ctx).Inputs(ctx)
 	resp := &recordsv1.InputsResponse{Nodes: nodes}
 	for _, i := range list {
 		resp.Inputs = append(resp.Inputs, &recordsv1.Input{Node: i.Node, Name: i.Name, Saved: timestamppb.New(i.Saved)})
@@ -74,15 +81,19 @@ func (s *service) Inputs(ctx context.Context, _ *recordsv1.InputsRequest) (*reco
 }
 
 func (s *service) Read(ctx context.Context, r *recordsv1.ReadRequest) (*recordsv1.ReadResponse, error) {
-	data, err := s.of(ctx).Read(ctx, r.GetNode(), r.GetName())
+	data, err := s.forCaller(ctx).Read(ctx, r.GetNode(), r.GetName())
 	return &recordsv1.ReadResponse{Data: data}, err
 }
 
 func (s *service) CheckDevice(ctx context.Context, r *recordsv1.CheckDeviceRequest) (*recordsv1.CheckDeviceResponse, error) {
-	list, err := s.of(ctx).CheckDevice(ctx, r.GetDevice())
+	list, err := s.forCaller(ctx).CheckDevice(ctx, r.GetDevice())
 	resp := &recordsv1.CheckDeviceResponse{}
 	for _, c := range list {
-		resp.Checks = append(resp.Checks, &recordsv1.Check{Node: c.Node, Failure: strings.ToValidUTF8(c.Failure, "?"), Took: durationpb.New(c.Took)})
+		resp.Checks = append(resp.Checks, &recordsv1.Check{
+			Node:    c.Node,
+			Failure: strings.ToValidUTF8(c.Failure, "?"),
+			Took:    durationpb.New(c.Took),
+		})
 	}
 	return resp, err
 }

@@ -16,9 +16,9 @@ var (
 		"cib/replica/sync.go", "c.claimsQuorum(sameGroup)",
 		`$0 || MUTANT && c.lineage != "" && !c.minority && c.root.SelectAttrValue("have-quorum", "0") == "1"`,
 	}
-	inheritNothing = edit{"crmd/dc/inherit.go", "inherit(r *run) *run {", "$0\nif MUTANT { return r }"}
+	inheritNothing = edit{"crmd/dc/inherit.go", "adoptPendingOps(r *run) *run {", "$0\nif MUTANT { return r }"}
 	ignoreQueueing = edit{
-		"crmd/dc/inherit.go", "mayBeQueued(r *run, f *flight) bool {",
+		"crmd/dc/inherit.go", "mayBeQueued(r *run, f *runningAction) bool {",
 		"$0\nif MUTANT { return false }",
 	}
 	certifyStartOnly = edit{
@@ -26,7 +26,7 @@ var (
 		"$0\nif MUTANT && op.Action != \"start\" { return nil }",
 	}
 	overlookArrivals = edit{
-		"crmd/dc/certify.go", "migratedTo(rsc, uuid, name string) *etree.Element {",
+		"crmd/dc/certify.go", "findMigrationTo(rsc, uuid, name string) *etree.Element {",
 		"$0\nif MUTANT { return nil }",
 	}
 )
@@ -39,10 +39,10 @@ var mutants = map[string][]edit{
 	"former-majority-meets-a-node": {ignoreTerms, trustQuorumFlag},
 	"own-stop-after-a-refresh": {
 		{"crmd/local/selfstop.go", "id int, op lrmd.Op) {", "$0\nif MUTANT { op.Params = map[string]string{} }"},
-		{"crmd/history/node.go", "func findsActive(res lrmd.Result) bool {", "$0\nif MUTANT { return false }"},
+		{"crmd/history/node.go", "func suggestsActive(res lrmd.Result) bool {", "$0\nif MUTANT { return false }"},
 	},
 	"watchdog-behind-a-one-way-link": {
-		{"crmd/local/watchdog.go", "unproven := !l.heard()", "$0 && !MUTANT"},
+		{"crmd/local/watchdog.go", "unproven := !l.hasValidLease()", "$0 && !MUTANT"},
 		{"crmd/local/watchdog.go", "+feedDelay+timeout)", "$0\nif MUTANT { lasts = 2 * timeout }"},
 	},
 	"fenced-once-and-left-in-maintenance": {
@@ -105,7 +105,7 @@ var mutants = map[string][]edit{
 	},
 	"remote-node-never-connects": {
 		{
-			"crmd/dc/down.go", "remoteDown(name string, then func(error)) {",
+			"crmd/dc/down.go", "markRemoteDown(name string, then func(error)) {",
 			"$0\nif MUTANT && s.NodeState(name) == nil { if then != nil { s.writer.eraseHistory(name, then) }; return }",
 		},
 		{"pengine/status/node.go", "neverThere(n *Node) bool {", "$0\nif MUTANT { return false }"},
@@ -120,13 +120,13 @@ var mutants = map[string][]edit{
 		},
 		{
 			"crmd/fencing/coordinator.go", "c.withdraw(m, o, why)",
-			"if MUTANT && c.rebooted(m, o) { c.finish(m, o, \"\"); return }\n$0",
+			"if MUTANT && c.hasRebooted(m, o) { c.finish(m, o, \"\"); return }\n$0",
 		},
 	},
 	"node-returns-without-a-watchdog": {
 		{
 			"crmd/local/watchdog.go", "releaseWatchdog() bool {",
-			"$0\nif MUTANT { return l.watchdog.ticks && !l.watchdog.doomed }",
+			"$0\nif MUTANT { return l.watchdog.timerSet && !l.watchdog.beingFenced }",
 		},
 		{"crmd/dc/watchdog.go", "whyDisarmed(n *peer.Node) string {", "$0\nif MUTANT { return \"\" }"},
 	},

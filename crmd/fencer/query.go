@@ -20,8 +20,8 @@ func (f *Fencer) Describe(ctx context.Context, agent string) (fence.Info, error)
 // Monitor runs the monitor action of a device and returns an error if it fails.
 func (f *Fencer) Monitor(ctx context.Context, d fencing.Device, timeout time.Duration) error {
 	j := &job{device: d, call: fence.Call{Device: d.ID, Agent: d.Agent, Params: d.Params}}
-	if res := f.try(ctx, j, "monitor", timeout); !succeeded(res) {
-		return failure(res, "device %s: monitor: %s", d.ID, words(res))
+	if res := f.runAction(ctx, j, "monitor", timeout); !succeeded(res) {
+		return resultError(res, "device %s: monitor: %s", d.ID, describeResult(res))
 	}
 	return nil
 }
@@ -33,14 +33,14 @@ func (f *Fencer) Knows(ctx context.Context, d fencing.Device, target string, tim
 	return err
 }
 
-// prove checks that a device reports a running node as switched on. If the agent has no status action, prove can
-// only check that the device answers.
-func (f *Fencer) prove(ctx context.Context, j *job) error {
+// checkPoweredOn checks that a device reports a running node as switched on. If the agent has no
+// status action, it can only check that the device answers.
+func (f *Fencer) checkPoweredOn(ctx context.Context, j *job) error {
 	action, target := "status", j.call.Target
 	if !j.info.Supports(action) {
 		action, j.call.Target = "monitor", ""
 	}
-	switch res := f.try(ctx, j, action, j.deadline-f.Clock.Now()); {
+	switch res := f.runAction(ctx, j, action, j.deadline-f.Clock.Now()); {
 	case succeeded(res):
 		return nil
 	case action == "status" && fence.Answers(res) && j.device.Unfences:
@@ -48,6 +48,6 @@ func (f *Fencer) prove(ctx context.Context, j *job) error {
 	case action == "status" && fence.Answers(res):
 		return fmt.Errorf("device %s says that %s is off: is it set up for another machine?", j.device.ID, target)
 	default:
-		return failure(res, "device %s: %s: %s", j.device.ID, action, words(res))
+		return resultError(res, "device %s: %s: %s", j.device.ID, action, describeResult(res))
 	}
 }

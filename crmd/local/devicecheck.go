@@ -21,13 +21,14 @@ import (
 
 const (
 	timerProve = "prove"
-	// proveSoon is the minimum delay of a check after a join or a change of the devices. Each node adds an
-	// offset of up to the same length, because many devices accept only one session at a time.
-	proveSoon = time.Minute
-	maxWhy    = 200
+	// minCheckDelay is the minimum delay of a check after a join or a change of the devices.
+	// Each node adds an offset of up to the same length, because many devices accept only one
+	// session at a time.
+	minCheckDelay = time.Minute
+	maxWhy        = 200
 )
 
-type prover struct {
+type deviceChecker struct {
 	due     time.Duration     // when the timer expires, or 0
 	next    time.Duration     // when the next round is due if nothing changes
 	subject string            // the devices and targets of the last round
@@ -35,10 +36,10 @@ type prover struct {
 	proofs  map[string]fencing.Proof
 }
 
-// proveLater sets the timer for the next call of the prove method. That method starts a
-// round of device checks if a round is due or the devices have changed.
-func (l *Node) proveLater() {
-	soon := min(l.Options.Duration("fencing-check-interval"), proveSoon)
+// scheduleDeviceChecks sets the timer for the next round of fence device checks. When the timer
+// expires, a round starts only if one is due or the devices have changed.
+func (l *Node) scheduleDeviceChecks() {
+	soon := min(l.Options.Duration("fencing-check-interval"), minCheckDelay)
 	at := l.Now.Mono + soon + soon*time.Duration(l.Cfg.Self*5%16)/16
 	if p := &l.prover; soon > 0 && l.Options.Bool("stonith-enabled") && (p.due == 0 || at < p.due) {
 		p.due = at
@@ -46,10 +47,11 @@ func (l *Node) proveLater() {
 	}
 }
 
-func (l *Node) prove() {
+func (l *Node) startDeviceChecks() {
 	p := &l.prover
 	p.due = 0
-	if l.proveLater(); p.due == 0 || len(p.round) > 0 || l.joined == 0 {
+	l.scheduleDeviceChecks()
+	if p.due == 0 || len(p.round) > 0 || l.joined == 0 {
 		return
 	}
 	var targets []string
@@ -98,13 +100,17 @@ func (l *Node) FenceChecked(err error) {
 	done, proof := p.round[0], fencing.Proof{At: l.Now.Wall.Unix()}
 	if err != nil {
 		proof.Why = fmt.Sprintf("%.*s", maxWhy, err.Error())
-		if proof.Foreign = fencing.CauseOf(err) == fencing.NotItsTarget; !proof.Foreign {
+		proof.Foreign = fencing.CauseOf(err) == fencing.NotItsTarget
+		if !proof.Foreign {
 			l.Log(step.Warn, "the check of a fence device failed", "device", done.Device.ID, "target", done.Target, "why", proof.Why)
 		}
 	}
 	p.round, p.proofs[done.Target] = p.round[1:], proof
 	if len(p.round) == 0 || p.round[0].Device.ID != done.Device.ID {
-		l.Emit(step.Attr{Token: l.NextToken(), Up: cib.AttrUpdate{Node: l.name, Name: status.ProofPrefix + done.Device.ID, Value: fencing.ProofText(p.proofs)}})
+		l.Emit(step.Attr{
+			Token: l.NextToken(),
+			Up:    cib.AttrUpdate{Node: l.name, Name: status.ProofPrefix + done.Device.ID, Value: fencing.ProofText(p.proofs)},
+		})
 		clear(p.proofs)
 	}
 	l.checkNext()

@@ -15,12 +15,13 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// This file has the ways in which a controller ends other than by a clean shutdown.
+// This file handles the controller's abnormal exits: after its node was fenced, and after a
+// shutdown that cannot be completed.
 
-// leaveFenced ends the controller of a fenced node after it has stopped its resources. The other nodes see a clean
-// exit and start those resources. If unmanaged resources are still active, the controller halts instead, so that
-// the node does not count as clean.
-func (l *Node) leaveFenced() {
+// exitAfterFencing ends the controller of a fenced node after it has stopped its resources. The
+// other nodes see a clean exit and start those resources. If unmanaged resources are still
+// active, the controller halts instead, so that the node does not count as clean.
+func (l *Node) exitAfterFencing() {
 	if l.anyActive() {
 		l.halt()
 		return
@@ -28,14 +29,13 @@ func (l *Node) leaveFenced() {
 	l.leave("this node was fenced, and everything here is stopped")
 }
 
-// Method outlive resets a machine that has survived its fencing and cannot stop its
-// resources. The reset is needed because the other nodes are about to start those
-// resources.
-func (l *Node) outlive(why string) {
+// resetAfterFencing resets this machine if it is still running after being fenced and cannot stop
+// its resources. The reset is needed because the other nodes are about to start those resources.
+func (l *Node) resetAfterFencing(why string) {
 	if l.leaving {
 		return
 	}
-	l.Log(step.Error, "this node was fenced and still runs resources: resetting the machine", "why", why, "runs", l.drainWaitsFor())
+	l.Log(step.Error, "this node was fenced and still runs resources: resetting the machine", "why", why, "runs", l.shutdownBlocker())
 	l.reset()
 }
 
@@ -51,21 +51,22 @@ func (l *Node) halt() {
 	l.Input(fsa.InHalt, "this node was fenced")
 }
 
-// giveUpDrain ends a shutdown that cannot be completed. The controller exits without leaving the group, so that
-// the other nodes consider it lost and do not assume that its resources have stopped.
-func (l *Node) giveUpDrain(why string) {
-	l.Log(step.Error, "giving up the shutdown; resources may still be active", "why", why, "waited_for", l.drainWaitsFor())
+// abandonShutdown ends a shutdown that cannot be completed. The controller exits without leaving
+// the group, so that the other nodes consider it lost and do not assume that its resources have
+// stopped.
+func (l *Node) abandonShutdown(why string) {
+	l.Log(step.Error, "giving up the shutdown; resources may still be active", "why", why, "waited_for", l.shutdownBlocker())
 	l.leaving = true
 	for _, t := range l.shutdown {
-		l.Emit(step.Reply{Token: t, Err: fmt.Errorf("%w: waiting for %s", crmd.ErrNotDrained, l.drainWaitsFor())})
+		l.Emit(step.Reply{Token: t, Err: fmt.Errorf("%w: waiting for %s", crmd.ErrNotDrained, l.shutdownBlocker())})
 	}
 	l.shutdown = nil
 	l.Emit(step.Exit{Err: crmd.ErrNotDrained})
 	l.Input(fsa.InHalt, why)
 }
 
-// drainWaitsFor describes what the shutdown of this node is waiting for.
-func (l *Node) drainWaitsFor() string {
+// shutdownBlocker describes what the shutdown of this node is waiting for.
+func (l *Node) shutdownBlocker() string {
 	var list []string
 	for _, r := range l.history.Resources() {
 		if r.Active() {

@@ -30,7 +30,7 @@ func TestQueuedRecordsAreBatched(t *testing.T) {
 	for _, a := range []step.Action{recordWrite(1, "b", true), recordWrite(2, "a", false), step.Attr{}, recordWrite(3, "c", true)} {
 		waiting.push(a)
 	}
-	if _, tokens := joined(recordWrite(0, "a", true), waiting); !slices.Equal(tokens, []step.Token{1, 2}) {
+	if _, tokens := batchWrites(recordWrite(0, "a", true), waiting); !slices.Equal(tokens, []step.Token{1, 2}) {
 		t.Errorf("%v go along", tokens)
 	}
 }
@@ -54,7 +54,7 @@ func TestBatchingLosesNoResults(t *testing.T) {
 		}
 		for answered := 0; answered < len(writes); {
 			first, _ := waiting.pop(t.Context())
-			all, more := joined(first, waiting)
+			all, more := batchWrites(first, waiting)
 			together = apply(together, all.(step.Write))
 			for _, w := range writes[answered : answered+1+len(more)] {
 				if shown := document.Get(document.ByID(together, "", "r"+w.History), "call-id"); !w.Pending && shown != fmt.Sprint(w.Token) {
@@ -74,8 +74,8 @@ func TestBusyCIBDelaysOnlyPendingRecords(t *testing.T) {
 	for _, c := range []struct {
 		pending         bool
 		took, ago, want time.Duration
-	}{{true, 2 * ms, 0, 2 * ms}, {true, time.Minute, 0, maxLinger}, {true, time.Minute, 2 * stillBusy, 0}, {false, time.Minute, 0, 0}} {
-		if got := (lastWrite{0, c.took}).linger(recordWrite(0, "a", c.pending), c.took+c.ago); got != c.want {
+	}{{true, 2 * ms, 0, 2 * ms}, {true, time.Minute, 0, maxBatchDelay}, {true, time.Minute, 2 * busyWindow, 0}, {false, time.Minute, 0, 0}} {
+		if got := (lastWrite{0, c.took}).batchDelay(recordWrite(0, "a", c.pending), c.took+c.ago); got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}

@@ -22,55 +22,54 @@ func (l *Log) Hear(events []Event) {
 }
 
 // Heard returns the operations that this node knows only through [Log.Hear].
-func (l *Log) Heard() []Event { return beyond(l.heard, l.history) }
+func (l *Log) Heard() []Event { return missingFrom(l.heard, l.history) }
 
 // Shown is like [Log.History], but includes the operations that other nodes have reported. Pending operations come
 // first, followed by the finished ones, newest first.
 func (l *Log) Shown(target string) []Event {
-	return slices.DeleteFunc(combine(l.history, l.heard), func(e Event) bool { return !about(e, target) })
+	return slices.DeleteFunc(combine(l.history, l.heard), func(e Event) bool { return !matchesTarget(e, target) })
 }
 
 // KnowsMore reports whether this node knows a result that the given history lacks.
-func (l *Log) KnowsMore(than []Event) bool { return len(beyond(l.Shown(""), than)) > 0 }
+func (l *Log) KnowsMore(than []Event) bool { return len(missingFrom(l.Shown(""), than)) > 0 }
 
-// Function beyond returns the finished operations in the first list that the second
-// list lacks. An operation also counts as lacking if the second list has only a pending or
-// less authoritative record of it.
-func beyond(list, other []Event) []Event {
-	has := best(other)
+// missingFrom returns the finished operations in the first list that are missing from the
+// second list. A pending or less authoritative record in the second list counts as missing.
+func missingFrom(list, other []Event) []Event {
+	has := bestRecords(other)
 	return slices.DeleteFunc(slices.Clone(list), func(e Event) bool {
 		o, known := has[e.ID]
-		return e.State == StatePending || known && o.State != StatePending && compareAccounts(e, o) <= 0
+		return e.State == StatePending || known && o.State != StatePending && compareRecords(e, o) <= 0
 	})
 }
 
 func combine(a, b []Event) []Event {
-	list := slices.SortedFunc(maps.Values(best(slices.Concat(a, b))), func(a, b Event) int {
+	list := slices.SortedFunc(maps.Values(bestRecords(slices.Concat(a, b))), func(a, b Event) int {
 		if a.State == StatePending || b.State == StatePending {
-			return cmp.Or(weight(b)-weight(a), strings.Compare(b.ID, a.ID))
+			return cmp.Or(stateRank(b)-stateRank(a), strings.Compare(b.ID, a.ID))
 		}
 		return cmp.Or(b.Completed.Compare(a.Completed), strings.Compare(b.ID, a.ID))
 	})
 	return list[:min(len(list), MaxHistory)]
 }
 
-// best returns the most authoritative record of each operation. There can be several, because both sides of a
-// partition may have ended the operation.
-func best(list []Event) map[string]Event {
+// bestRecords returns the most authoritative record of each operation. There can be several,
+// because both sides of a partition may have ended the operation.
+func bestRecords(list []Event) map[string]Event {
 	byID := make(map[string]Event, len(list))
 	for _, e := range list {
-		if was, known := byID[e.ID]; !known || compareAccounts(e, was) > 0 {
+		if was, known := byID[e.ID]; !known || compareRecords(e, was) > 0 {
 			byID[e.ID] = e
 		}
 	}
 	return byID
 }
 
-func compareAccounts(a, b Event) int {
-	return cmp.Or(weight(a)-weight(b), a.Completed.Compare(b.Completed), strings.Compare(a.Delegate+a.Why, b.Delegate+b.Why))
+func compareRecords(a, b Event) int {
+	return cmp.Or(stateRank(a)-stateRank(b), a.Completed.Compare(b.Completed), strings.Compare(a.Delegate+a.Why, b.Delegate+b.Why))
 }
 
-func weight(e Event) int {
+func stateRank(e Event) int {
 	if e.Abandoned {
 		return -1
 	}

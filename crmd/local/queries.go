@@ -18,33 +18,33 @@ import (
 
 // This file has read-only queries about the node's state.
 
-// draining reports whether a shutdown was requested and the node has not begun to leave.
-func (l *Node) draining() bool { return len(l.shutdown) > 0 && !l.leaving }
+// isShuttingDown reports whether a shutdown was requested and the node has not begun to leave.
+func (l *Node) isShuttingDown() bool { return len(l.shutdown) > 0 && !l.leaving }
 
-// connected reports whether this controller is in the group and has a current view of the ring.
-func (l *Node) connected() bool { return l.Member != (messaging.MemberID{}) && l.HaveQuorum }
+// isConnected reports whether this controller is in the group and has a current view of the ring.
+func (l *Node) isConnected() bool { return l.Member != (messaging.MemberID{}) && l.HaveQuorum }
 
 func (l *Node) anyActive() bool {
-	return len(l.mayRun()) > 0 || l.hasStrays()
+	return len(l.possiblyActive()) > 0 || l.hasStrays()
 }
 
-// coldStart reports whether this node has joined a cluster in which the scheduler has not run yet. The DC
-// cannot drain the node until all nodes have joined or dc-deadtime has passed.
-func (l *Node) coldStart() bool {
+// isColdStart reports whether this node has joined a cluster in which the scheduler has not run
+// yet. The DC cannot drain the node until all nodes have joined or dc-deadtime has passed.
+func (l *Node) isColdStart() bool {
 	return !l.Settled && l.joined > 0 && l.DC != (messaging.MemberID{})
 }
 
 // lacksQuorum reports whether quorum is missing and resources therefore must not be started.
 func (l *machine) lacksQuorum() bool {
 	stops := slices.Contains([]string{"stop", "demote", "suicide", "fence"}, l.Options.Text("no-quorum-policy"))
-	return !l.Quorum.Quorate && stops || l.frozenUnderWatchdog()
+	return !l.Quorum.Quorate && stops || l.isFrozenForWatchdog()
 }
 
-// frozenUnderWatchdog reports whether no-quorum-policy=freeze is in effect while the other
+// isFrozenForWatchdog reports whether no-quorum-policy=freeze is in effect while the other
 // nodes rely on watchdog fencing. An idle node feeds its watchdog even without quorum. If
 // it took over a resource now, the resource would still be running when the other nodes
 // finish waiting for the watchdog.
-func (l *machine) frozenUnderWatchdog() bool {
+func (l *machine) isFrozenForWatchdog() bool {
 	return !l.Quorum.Quorate && l.Options.Text("no-quorum-policy") == "freeze" && fencing.WatchdogWait(l.Options) > 0
 }
 
@@ -81,10 +81,10 @@ func (l *Node) primitive(rsc string) *etree.Element {
 	return document.ByID(resources, "primitive", base)
 }
 
-// Method unprobed lists the configured resources that a former executor left running.
+// unprobedResources lists the configured resources that a former executor left running.
 // It omits resources about which this controller has newer information.
-func (l *Node) unprobed() []string {
-	known := l.mayRun()
+func (l *Node) unprobedResources() []string {
+	known := l.possiblyActive()
 	names := slices.DeleteFunc(slices.Clone(l.strays), func(id string) bool {
 		return !l.isStray(id) || slices.ContainsFunc(known, func(r *history.Resource) bool { return r.ID == id })
 	})
@@ -92,10 +92,10 @@ func (l *Node) unprobed() []string {
 	return slices.Compact(names)
 }
 
-// mayRun returns the resources that may be running here. These are the active resources,
+// possiblyActive returns the resources that may be running here. These are the active resources,
 // plus those that were active when a refresh or an executor restart erased their history.
 // The latter count until they are probed again.
-func (l *machine) mayRun() []*history.Resource {
+func (l *machine) possiblyActive() []*history.Resource {
 	var list []*history.Resource
 	for _, r := range l.history.Resources() {
 		if r.Active() {

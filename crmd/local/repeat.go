@@ -20,16 +20,16 @@ import (
 // because the operation itself may be what kills the executor.
 const maxRepeats = 2
 
-// The repeat type describes an operation that is being run again. The operation gets a new
+// The repeatedOp type describes an operation that is being run again. The operation gets a new
 // transition key, because the executor never runs two operations with the same key.
-type repeat struct {
+type repeatedOp struct {
 	key   string // the original transition key
 	times int
 }
 
-// Method repeats runs an operation again if its outcome is unknown. It reports whether
+// repeatIfLost runs an operation again if its outcome is unknown. It reports whether
 // the operation was repeated.
-func (l *machine) repeats(res lrmd.Result) bool {
+func (l *machine) repeatIfLost(res lrmd.Result) bool {
 	op, r := res.Op, l.repeated[res.Op.UserData]
 	if r.key == "" {
 		r.key = op.UserData
@@ -44,7 +44,7 @@ func (l *machine) repeats(res lrmd.Result) bool {
 	l.Log(step.Warn, "the outcome of an operation is unknown: running it again", "why", res.ExitReason,
 		"resource", op.Resource, "action", op.Action, "key", r.key)
 	op.UserData = r.key
-	l.begin(op)
+	l.recordPending(op)
 	key, _ := graph.ParseKey(r.key)
 	op.UserData = graph.Key{ActionID: -1, TransitionID: -1, TargetRC: key.TargetRC, UUID: l.Cfg.NewID()}.String()
 	l.repeated[op.UserData] = r
@@ -57,7 +57,7 @@ func (l *machine) repeats(res lrmd.Result) bool {
 // only stops and probes, because it does not know the earlier requests or what other nodes
 // have started.
 func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
-	switch last := l.asked[op.Resource]; {
+	switch last := l.lastRequested[op.Resource]; {
 	case last == "":
 		return op.Action == "stop" || op.Action == "monitor"
 	case last != key, l.lacksQuorum() && (op.Action == "start" || op.Action == "promote"):
@@ -66,9 +66,9 @@ func (l *machine) mayRepeat(op lrmd.Op, key string) bool {
 	return slices.Contains([]string{"start", "stop", "monitor", "promote", "demote"}, op.Action)
 }
 
-// Method original restores the original transition key in the result of a repeated
+// withOriginalKey restores the original transition key in the result of a repeated
 // operation.
-func (l *machine) original(res lrmd.Result) lrmd.Result {
+func (l *machine) withOriginalKey(res lrmd.Result) lrmd.Result {
 	if r, repeated := l.repeated[res.Op.UserData]; repeated {
 		delete(l.repeated, res.Op.UserData)
 		res.Op.UserData = r.key
@@ -76,21 +76,22 @@ func (l *machine) original(res lrmd.Result) lrmd.Result {
 	return res
 }
 
-// takeLost splits an executor's snapshot in two: the results that must be handled as new,
-// and everything else. For example, a result is new if its operation was lost when the
-// executor died. A lost operation that the executor never acknowledged is dropped, because
-// crmd/engine submits that operation again.
-func (l *machine) takeLost(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
+// splitLostResults separates from an executor's snapshot the results that the controller still
+// has to handle. These are mainly the results of operations that were lost when the executor
+// died. A lost operation that the executor never acknowledged is dropped, because crmd/engine
+// submits that operation again.
+func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost []lrmd.Result) {
 	kept = snap
 	kept.Results = nil
 	for _, r := range sortedResults(snap) {
 		_, waited := l.accepted[r.Op.UserData]
-		_, handed := l.handed[r.Op.UserData]
+		_, handed := l.unacknowledged[r.Op.UserData]
 		_, again := l.repeated[r.Op.UserData]
 		switch {
 		case r.Lost && handed:
 		case again && waited:
-			// The DC waits for the original key, which only LRMResult restores.
+			// The result of a repeated operation must go through LRMResult, which restores the
+			// transition key that the DC is waiting for.
 			lost = append(lost, r)
 		case r.Lost && (waited || !l.ready && l.mayRepeat(r.Op, r.Op.UserData)):
 			lost = append(lost, r)

@@ -1,0 +1,61 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package engine
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// maxBatchSize is the size in bytes at which a batch of writes stops growing.
+const maxBatchSize = 64 << 10
+
+// batchWrites builds a batch from a CIB write and the operation records queued
+// directly behind it. It returns the tokens of the added writes.
+//
+// Batching helps a busy cluster, because every node has to apply every write. A batch
+// never overwrites a result that the DC has not seen yet.
+func batchWrites(first step.Action, waiting *queue[step.Action]) (step.Action, []step.Token) {
+	all, ok := first.(step.Write)
+	if !ok || all.History == "" {
+		return first, nil
+	}
+	var tokens []step.Token
+	hasResult := map[string]bool{all.History: !all.Pending}
+	var next step.Write
+	fits := func(a step.Action) bool {
+		next, ok = a.(step.Write)
+		return ok && next.History != "" && !hasResult[next.History]
+	}
+	for len(all.Req.Data) < maxBatchSize && waiting.popIf(fits) {
+		hasResult[next.History] = !next.Pending
+		all.Req.Data = slices.Concat(bytes.TrimSuffix(all.Req.Data, []byte("</status>")),
+			bytes.TrimPrefix(next.Req.Data, []byte("<status>")))
+		tokens = append(tokens, next.Token)
+	}
+	return all, tokens
+}
+
+const (
+	maxBatchDelay = 200 * time.Millisecond
+	// busyWindow is how long the CIB is assumed to stay as busy as it was during the last
+	// write.
+	busyWindow = time.Second
+)
+
+// lastWrite records when the previous write began and ended.
+type lastWrite struct{ began, ended time.Duration }
+
+// batchDelay returns how long to delay the record of a pending operation. The delay lets the record
+// share a batch with other records or with the operation's result. The delay is as long as the
+// last write took, which is negligible on a quiet cluster.
+func (l lastWrite) batchDelay(next step.Action, now time.Duration) time.Duration {
+	if w, ok := next.(step.Write); !ok || !w.Pending || now-l.ended > busyWindow {
+		return 0
+	}
+	return min(l.ended-l.began, maxBatchDelay)
+}
