@@ -35,7 +35,7 @@ const (
 type machine struct {
 	stack, cib, record string
 	stopped            bool
-	failAt             string // the node.sh command that fails the first time it is run
+	failAt             string // the subcommand of the script node.sh that fails on its first run
 	staleDisk, dies    bool
 	verbs              []string
 }
@@ -54,9 +54,9 @@ func (m *machine) Output(_ context.Context, _ string, argv ...string) (string, e
 		m.edit("<tickets>", "<tickets>"+ticket)
 	case line == "attrd_updater --node=n1 --name=ready --update=1":
 		m.edit(`id="t">`, `id="t">`+attribute)
-	case slices.Equal(argv, maintenance("true")):
+	case slices.Equal(argv, maintenanceCommand("true")):
 		m.edit(managed, frozen)
-	case slices.Equal(argv, maintenance("false")):
+	case slices.Equal(argv, maintenanceCommand("false")):
 		m.edit(frozen, managed)
 	}
 	return "", nil
@@ -117,9 +117,9 @@ func (m *machine) adopt(t *testing.T, from, to string) (said string, err error) 
 
 func TestFailedMigrationCanBeContinuedOrReversed(t *testing.T) {
 	for _, verb := range []string{"prepare", "stop-ring", "switch", "start"} {
-		for from, to := range map[string]string{theirs: ours, ours: theirs} {
-			m := &machine{stack: theirs, cib: sample, failAt: verb}
-			if said, err := m.adopt(t, theirs, ours); err == nil || m.failAt != "" {
+		for from, to := range map[string]string{stackPacemaker: stackQuorate, stackQuorate: stackPacemaker} {
+			m := &machine{stack: stackPacemaker, cib: sample, failAt: verb}
+			if said, err := m.adopt(t, stackPacemaker, stackQuorate); err == nil || m.failAt != "" {
 				t.Fatalf("%s fails: %v\n%s", verb, err, said)
 			}
 			if said, err := m.adopt(t, from, to); err != nil || m.stack != to || m.stopped || m.cib != sample || m.record != "" {
@@ -131,19 +131,19 @@ func TestFailedMigrationCanBeContinuedOrReversed(t *testing.T) {
 
 // Maintenance mode must stay on if it was on before the migration, or if it is still needed.
 func TestMigrationKeepsMaintenanceModeWhenNeeded(t *testing.T) {
-	m := &machine{stack: theirs, cib: sample, dies: true}
-	if _, err := m.adopt(t, theirs, ours); !errors.Is(err, errHeld) || !strings.Contains(m.cib, frozen) {
-		t.Errorf("where the probes miss a service: %v\n%s", err, m.cib)
+	m := &machine{stack: stackPacemaker, cib: sample, dies: true}
+	if _, err := m.adopt(t, stackPacemaker, stackQuorate); !errors.Is(err, errMaintenanceKept) || !strings.Contains(m.cib, frozen) {
+		t.Errorf("when the probes miss a service: got error %v, want errHeld with maintenance mode on\n%s", err, m.cib)
 	}
-	m = &machine{stack: theirs, cib: strings.Replace(sample, managed, frozen, 1)}
-	if _, err := m.adopt(t, theirs, ours); err != nil || !strings.Contains(m.cib, frozen) {
-		t.Errorf("where it was on: %v\n%s", err, m.cib)
+	m = &machine{stack: stackPacemaker, cib: strings.Replace(sample, managed, frozen, 1)}
+	if _, err := m.adopt(t, stackPacemaker, stackQuorate); err != nil || !strings.Contains(m.cib, frozen) {
+		t.Errorf("when maintenance mode was already on: got error %v, want it to stay on\n%s", err, m.cib)
 	}
 }
 
 func TestMigrationSavesMaintenanceModeBeforeStoppingDaemons(t *testing.T) {
-	m := &machine{stack: theirs, cib: sample, staleDisk: true}
-	if _, err := m.adopt(t, theirs, ours); err == nil || slices.Contains(m.verbs, "stop-manager") {
+	m := &machine{stack: stackPacemaker, cib: sample, staleDisk: true}
+	if _, err := m.adopt(t, stackPacemaker, stackQuorate); err == nil || slices.Contains(m.verbs, "stop-manager") {
 		t.Errorf("%v after %v", err, m.verbs)
 	}
 }
@@ -153,11 +153,11 @@ func TestBlockedMigrationLeavesTheClusterUnchanged(t *testing.T) {
 		{"Dummy", "controld", "lock manager"},
 		{`granted="true"`, `granted="true" expires="1"`, "ticket site may expire"},
 		{managed, `name="no-quorum-policy" value="suicide"`, "could reset"},
-		{running, `rc-code="7"`, "not at rest"},
+		{running, `rc-code="7"`, "has pending actions"},
 		{`in_ccm="true"`, `in_ccm="false"`, "n1 is not online"},
 	} {
-		m := &machine{stack: theirs, cib: strings.ReplaceAll(sample, c.from, c.to)}
-		if said, err := m.adopt(t, theirs, ours); err == nil || !strings.Contains(said, c.want) || slices.Contains(m.verbs, "prepare") {
+		m := &machine{stack: stackPacemaker, cib: strings.ReplaceAll(sample, c.from, c.to)}
+		if said, err := m.adopt(t, stackPacemaker, stackQuorate); err == nil || !strings.Contains(said, c.want) || slices.Contains(m.verbs, "prepare") {
 			t.Errorf("%s: %v after %v\n%s", c.to, err, m.verbs, said)
 		}
 	}

@@ -21,8 +21,8 @@ const (
 	pollPeriod  = 500 * time.Millisecond
 )
 
-// errHeld reports that the migration is complete, except that maintenance mode is still on.
-var errHeld = errors.New("maintenance mode stays on")
+// errMaintenanceKept reports that the migration is complete, except that maintenance mode is still on.
+var errMaintenanceKept = errors.New("maintenance mode stays on")
 
 // A step is an action that runs on several nodes in parallel.
 type step struct {
@@ -39,44 +39,43 @@ func (s step) run(ctx context.Context) error {
 	return remote.Each(s.nodes, func(_ int, node string) error { return s.do(ctx, node) })
 }
 
-// Method remaining returns the nodes that will still run the old stack after this run
+// remainingNodes returns the nodes that will still run the old stack after this run
 // of the command.
-func (j *job) remaining() []string { return without(without(j.nodes, j.done), j.chosen) }
+func (j *job) remainingNodes() []string { return without(without(j.nodes, j.done), j.chosen) }
 
 func (j *job) plan() []step {
 	one, change := j.nodes[:1], without(j.chosen, j.done)
-	steps := []step{{"save the cluster's files in /var/backups, and fetch any packages", change, j.verb("prepare")}}
-	if j.fresh {
-		steps = append(steps, step{"record the status and set maintenance mode", one, j.freeze})
+	steps := []step{{"save the cluster's files in /var/backups, and fetch any packages", change, j.scriptStep("prepare")}}
+	if j.notStarted {
+		steps = append(steps, step{"save the cluster status and turn on maintenance mode", one, j.enableMaintenance})
 	}
 	// Stop the resource managers on all nodes before stopping the messaging layer on any
 	// node. Otherwise a resource manager that is still running would see a node disappear.
 	steps = append(steps,
-		step{"check that maintenance mode is on disk", j.nodes, j.awaitFrozen},
-		step{"stop " + j.from + "; the services keep running", j.old, j.verb("stop-manager")},
-		step{"stop the ring", j.old, j.verb("stop-ring")},
-		step{"install " + j.to, change, j.verb("switch")},
-		step{"start " + j.to, change, j.verb("start")},
+		step{"check that the maintenance-mode setting has been written to disk", j.nodes, j.awaitMaintenanceOnDisk},
+		step{"stop " + j.from + "; the services keep running", j.old, j.scriptStep("stop-manager")},
+		step{"stop the messaging layer", j.old, j.scriptStep("stop-ring")},
+		step{"install " + j.to, change, j.scriptStep("switch")},
+		step{"start " + j.to, change, j.scriptStep("start")},
 	)
-	if len(j.remaining()) == 0 {
-		steps = append(steps, step{"wait for the probes, and restore node attributes and tickets", one, j.restore})
+	if len(j.remainingNodes()) == 0 {
+		steps = append(steps, step{"wait for the probes, and restore node attributes and tickets", one, j.restoreStatus})
 		if !j.before.Maintenance {
-			steps = append(steps, step{"end maintenance mode, unless that would affect a service", one, j.thaw})
+			steps = append(steps, step{"end maintenance mode, unless that would affect a service", one, j.disableMaintenance})
 		}
 	}
 	return slices.DeleteFunc(steps, func(s step) bool { return len(s.nodes) == 0 })
 }
 
-func (j *job) verb(verb string) func(context.Context, string) error {
+func (j *job) scriptStep(verb string) func(context.Context, string) error {
 	return func(ctx context.Context, node string) error {
-		_, err := j.script(ctx, node, verb)
+		_, err := j.runScript(ctx, node, verb)
 		return err
 	}
 }
 
-// Method commands runs the given commands on a node in order, and stops at the first
-// failure.
-func (j *job) commands(ctx context.Context, node string, list ...[]string) error {
+// runCommands runs the given commands on a node in order, and stops at the first failure.
+func (j *job) runCommands(ctx context.Context, node string, list ...[]string) error {
 	for _, argv := range list {
 		if _, err := j.fleet.Output(ctx, node, argv...); err != nil {
 			return fmt.Errorf("%s: %w", argv[0], err)
@@ -85,24 +84,24 @@ func (j *job) commands(ctx context.Context, node string, list ...[]string) error
 	return nil
 }
 
-var settle = []string{"crm_resource", "--wait", "--timeout=10min"}
+var waitCommand = []string{"crm_resource", "--wait", "--timeout=10min"}
 
-func maintenance(value string) []string {
+func maintenanceCommand(value string) []string {
 	return []string{"crm_attribute", "--name=maintenance-mode", "--update=" + value}
 }
 
-func (j *job) freeze(ctx context.Context, node string) error {
-	now, err := j.live(ctx) // read the CIB again; it may have changed during the confirmation prompt
+func (j *job) enableMaintenance(ctx context.Context, node string) error {
+	now, err := j.readLiveCIB(ctx) // read the CIB again; it may have changed during the confirmation prompt
 	if err != nil {
 		return err
 	}
 	if now.Maintenance != j.before.Maintenance || len(now.Obstacles()) > 0 {
-		return errors.New("the cluster has changed since it was checked")
+		return errors.New("the cluster has changed since it was checked; run the command again")
 	}
 	j.before = now
 	err = remote.Each(j.nodes, func(_ int, node string) error { return j.fleet.WriteFile(ctx, node, recordFile, now.Text, 0o600) })
 	if err == nil {
-		err = j.commands(ctx, node, maintenance("true"), settle)
+		err = j.runCommands(ctx, node, maintenanceCommand("true"), waitCommand)
 	}
 	if err != nil {
 		return err
@@ -116,12 +115,12 @@ func (j *job) freeze(ctx context.Context, node string) error {
 	return err
 }
 
-// awaitFrozen waits until a node has written maintenance-mode=true to the CIB on its disk.
+// awaitMaintenanceOnDisk waits until a node has written maintenance-mode=true to the CIB on its disk.
 // Without that setting, stopping the stack would stop the services. Also, the first node
 // to start the new stack would fence the nodes that have not started it yet.
-func (j *job) awaitFrozen(ctx context.Context, node string) error {
-	return await(ctx, func() error {
-		s, err := j.stored(ctx, node, cibFile)
+func (j *job) awaitMaintenanceOnDisk(ctx context.Context, node string) error {
+	return retryUntilSuccess(ctx, func() error {
+		s, err := j.readStoredCIB(ctx, node, cibFile)
 		if err == nil && !s.Maintenance {
 			return fmt.Errorf("%s: %s does not have maintenance-mode=true", node, cibFile)
 		}
@@ -129,28 +128,29 @@ func (j *job) awaitFrozen(ctx context.Context, node string) error {
 	})
 }
 
-func (j *job) restore(ctx context.Context, node string) error {
+func (j *job) restoreStatus(ctx context.Context, node string) error {
 	var now *handover.State
-	err := await(ctx, func() (err error) {
-		if now, err = j.live(ctx); err == nil && len(now.Absent(j.nodes)) > 0 {
-			return fmt.Errorf("these nodes are not online: %s; check the journal on those nodes", strings.Join(now.Absent(j.nodes), ", "))
+	err := retryUntilSuccess(ctx, func() (err error) {
+		if now, err = j.readLiveCIB(ctx); err == nil && len(now.Absent(j.nodes)) > 0 {
+			return fmt.Errorf("these nodes are not online: %s; check the journal on those nodes",
+				strings.Join(now.Absent(j.nodes), ", "))
 		}
 		return err
 	})
 	if err == nil {
-		err = j.commands(ctx, node, settle)
+		err = j.runCommands(ctx, node, waitCommand)
 	}
 	if err == nil {
-		now, err = j.live(ctx)
+		now, err = j.readLiveCIB(ctx)
 	}
 	if err == nil {
-		err = j.commands(ctx, node, now.Restore(j.before)...)
+		err = j.runCommands(ctx, node, now.Restore(j.before)...)
 	}
 	if err != nil {
 		return err
 	}
-	err = await(ctx, func() (err error) { // attributes reach the CIB asynchronously
-		if now, err = j.live(ctx); err == nil && len(now.Restore(j.before)) > 0 {
+	err = retryUntilSuccess(ctx, func() (err error) { // attributes reach the CIB asynchronously
+		if now, err = j.readLiveCIB(ctx); err == nil && len(now.Restore(j.before)) > 0 {
 			return fmt.Errorf("the command had no effect: %s", strings.Join(now.Restore(j.before)[0], " "))
 		}
 		return err
@@ -158,27 +158,28 @@ func (j *job) restore(ctx context.Context, node string) error {
 	if err != nil {
 		return err
 	}
-	return remote.Each(j.nodes, func(_ int, node string) error { return j.commands(ctx, node, []string{"rm", "-f", recordFile}) })
+	return remote.Each(j.nodes, func(_ int, node string) error { return j.runCommands(ctx, node, []string{"rm", "-f", recordFile}) })
 }
 
-func (j *job) thaw(ctx context.Context, node string) error {
-	now, err := j.live(ctx)
+func (j *job) disableMaintenance(ctx context.Context, node string) error {
+	now, err := j.readLiveCIB(ctx)
 	switch {
 	case err != nil:
 	case len(now.Actions()) > 0:
 		err = fmt.Errorf("without maintenance mode, the cluster would\n  %s", strings.Join(now.Actions(), "\n  "))
 	default:
-		err = j.commands(ctx, node, maintenance("false"))
+		err = j.runCommands(ctx, node, maintenanceCommand("false"))
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w\nTo turn off maintenance mode, run: %s", errHeld, err, strings.Join(maintenance("false"), " "))
+		return fmt.Errorf("%w: %w\nTo turn off maintenance mode, run: %s",
+			errMaintenanceKept, err, strings.Join(maintenanceCommand("false"), " "))
 	}
 	return nil
 }
 
-// await repeats a check until it passes. If the check never passes, await returns the
+// retryUntilSuccess repeats a check until it passes. If the check never passes, it returns the
 // check's last error.
-func await(ctx context.Context, check func() error) error {
+func retryUntilSuccess(ctx context.Context, check func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	for {

@@ -25,8 +25,8 @@ var nodeScript string
 
 // These are the names that the script node.sh uses for the cluster stacks.
 const (
-	ours   = "Quorate"
-	theirs = "Pacemaker"
+	stackQuorate   = "Quorate"
+	stackPacemaker = "Pacemaker"
 )
 
 const (
@@ -51,27 +51,28 @@ type job struct {
 	nodes    []string
 	chosen   []string // the nodes to change in this run
 
-	// The remaining fields are set by survey.
-	old, done          []string        // old lists the nodes that lack the new stack; done lists those that run it
-	fresh              bool            // all nodes still run the old stack
+	// The remaining fields are set by inspectNodes.
+	old, done          []string        // old: nodes without the new stack; done: nodes that run the new stack
+	notStarted         bool            // all nodes still run the old stack
 	before             *handover.State // the state before the migration; nil if there is nothing to migrate
 	obstacles, remarks []string
 }
 
-func (j *job) script(ctx context.Context, node, verb string, args ...string) (string, error) {
+func (j *job) runScript(ctx context.Context, node, verb string, args ...string) (string, error) {
 	return j.fleet.Output(ctx, node, remote.Script(nodeScript, append([]string{verb, j.program, j.to}, args...)...)...)
 }
 
-// askAll runs one command of the script node.sh on each node and returns the outputs.
-func (j *job) askAll(ctx context.Context, nodes []string, verb string, args ...string) ([]string, error) {
+// runScriptOnAll runs one subcommand of the embedded script node.sh on each node and returns the
+// outputs.
+func (j *job) runScriptOnAll(ctx context.Context, nodes []string, verb string, args ...string) ([]string, error) {
 	answers := make([]string, len(nodes))
 	return answers, remote.Each(nodes, func(i int, node string) (err error) {
-		answers[i], err = j.script(ctx, node, verb, args...)
+		answers[i], err = j.runScript(ctx, node, verb, args...)
 		return err
 	})
 }
 
-func (j *job) live(ctx context.Context) (*handover.State, error) {
+func (j *job) readLiveCIB(ctx context.Context) (*handover.State, error) {
 	text, err := j.fleet.Output(ctx, j.nodes[0], "cibadmin", "--query")
 	if err != nil {
 		return nil, err
@@ -79,7 +80,7 @@ func (j *job) live(ctx context.Context) (*handover.State, error) {
 	return handover.Read(text, time.Now())
 }
 
-func (j *job) stored(ctx context.Context, node, file string) (*handover.State, error) {
+func (j *job) readStoredCIB(ctx context.Context, node, file string) (*handover.State, error) {
 	text, err := j.fleet.ReadFile(ctx, node, file)
 	if err != nil {
 		return nil, err
@@ -87,15 +88,15 @@ func (j *job) stored(ctx context.Context, node, file string) (*handover.State, e
 	return handover.Read(text, time.Now())
 }
 
-// survey inspects all nodes without changing anything.
-func (j *job) survey(ctx context.Context) error {
-	answers, err := j.askAll(ctx, j.nodes, "look")
+// inspectNodes inspects all nodes without changing anything.
+func (j *job) inspectNodes(ctx context.Context) error {
+	answers, err := j.runScriptOnAll(ctx, j.nodes, "look")
 	if err != nil {
 		return err
 	}
 	var idle []string
 	for i, node := range j.nodes {
-		stack, runs := j.note(node, answers[i])
+		stack, runs := j.parseNodeReport(node, answers[i])
 		if stack != j.to {
 			j.old = append(j.old, node)
 		} else if runs {
@@ -105,26 +106,28 @@ func (j *job) survey(ctx context.Context) error {
 			idle = append(idle, node)
 		}
 	}
-	if j.fresh = len(idle) == 0; j.fresh {
-		if j.before, err = j.live(ctx); err != nil {
+	j.notStarted = len(idle) == 0
+	if j.notStarted {
+		if j.before, err = j.readLiveCIB(ctx); err != nil {
 			return err
 		}
 		j.checkCIB()
 		return j.checkAgents(ctx)
 	}
-	j.before, err = j.stored(ctx, j.nodes[0], recordFile)
+	j.before, err = j.readStoredCIB(ctx, j.nodes[0], recordFile)
 	switch {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	case len(j.old) > 0:
-		return fmt.Errorf("%s does not run on %s: start it on those nodes, or remove them from the cluster", j.from, strings.Join(idle, ", "))
+		return fmt.Errorf("%s does not run on %s: start it on those nodes, or remove them from the cluster",
+			j.from, strings.Join(idle, ", "))
 	}
 	return nil
 }
 
-// Method note parses a node's output for the command "node.sh look". It records any
-// problems that prevent the migration, and any remarks for the user.
-func (j *job) note(node, answer string) (stack string, runs bool) {
+// parseNodeReport parses a node's output for the command "node.sh look". It records any problems
+// that prevent the migration, and any remarks for the user.
+func (j *job) parseNodeReport(node, answer string) (stack string, runs bool) {
 	for line := range strings.Lines(answer) {
 		switch key, text, _ := strings.Cut(strings.TrimSpace(line), " "); key {
 		case "stack":
@@ -137,7 +140,9 @@ func (j *job) note(node, answer string) (stack string, runs bool) {
 			j.remarks = append(j.remarks, node+": "+text)
 		case "build":
 			if text != cli.Build() {
-				j.obstacles = append(j.obstacles, fmt.Sprintf("%s: %s is %s, not %s: use one build", node, j.program, text, cli.Build()))
+				j.obstacles = append(j.obstacles,
+					fmt.Sprintf("%s: %s has version %s, not %s: install the same build on all nodes",
+						node, j.program, text, cli.Build()))
 			}
 		}
 	}
@@ -151,12 +156,12 @@ func (j *job) checkCIB() {
 	}
 	for _, action := range j.before.Actions() {
 		if j.before.Maintenance {
-			j.remarks = append(j.remarks, "after maintenance mode: "+action)
+			j.remarks = append(j.remarks, "pending until maintenance mode ends: "+action)
 		} else {
-			j.obstacles = append(j.obstacles, "the cluster is not at rest (wait, or set maintenance-mode yourself): "+action)
+			j.obstacles = append(j.obstacles, "the cluster has pending actions (wait, or set maintenance-mode yourself): "+action)
 		}
 	}
-	if j.to == ours {
+	if j.to == stackQuorate {
 		j.remarks = append(j.remarks, j.before.Remarks()...)
 	} else if name := j.before.Schema(); name != "none" && name != schema.Latest() && !schema.Older(name) {
 		j.obstacles = append(j.obstacles, fmt.Sprintf("Pacemaker %s does not know the schema %s: run 'crm "+
@@ -166,12 +171,12 @@ func (j *job) checkCIB() {
 
 func (j *job) checkAgents(ctx context.Context) error {
 	agents := j.before.Agents()
-	answers, err := j.askAll(ctx, j.nodes, "lacks", slices.Sorted(maps.Keys(agents))...)
+	answers, err := j.runScriptOnAll(ctx, j.nodes, "lacks", slices.Sorted(maps.Keys(agents))...)
 	for i, node := range j.nodes {
 		for agent := range strings.FieldsSeq(answers[i]) {
 			text := fmt.Sprintf("%s: %s would not find the agent %s", node, j.to, agent)
 			if slices.Contains(agents[agent], node) {
-				j.obstacles = append(j.obstacles, text+", which is in use there: install it, or use another")
+				j.obstacles = append(j.obstacles, text+", which is in use on that node: install the agent, or use another agent")
 			} else {
 				j.remarks = append(j.remarks, text)
 			}

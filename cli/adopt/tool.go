@@ -31,16 +31,21 @@ func Tools() []cli.Tool {
 
 func run(ctx context.Context, io *cli.IO, args []string) int {
 	var o options
-	cmd := &cobra.Command{Use: "adopt [NODE…]", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, nodes []string) error {
-		j, err := o.newJob(io, nodes)
-		if err == nil {
-			err = o.execute(ctx, io, j)
-		}
-		if err != nil {
-			return exit.Errorf(exit.Error, "quorate adopt: %w", err)
-		}
-		return nil
-	}}
+	cmd := &cobra.Command{
+		Use:   "adopt [NODE…]",
+		Short: short,
+		Args:  cobra.ArbitraryArgs,
+		RunE: func(_ *cobra.Command, nodes []string) error {
+			j, err := o.newJob(io, nodes)
+			if err == nil {
+				err = o.execute(ctx, io, j)
+			}
+			if err != nil {
+				return exit.Errorf(exit.Error, "quorate adopt: %w", err)
+			}
+			return nil
+		},
+	}
 	fs := cmd.Flags()
 	fs.BoolVarP(&o.check, "check", "n", false, "show obstacles, differences and steps, and change nothing")
 	fs.BoolVarP(&o.back, "back", "b", false, "change from Quorate to corosync and Pacemaker")
@@ -57,14 +62,16 @@ func (o options) newJob(io *cli.IO, chosen []string) (*job, error) {
 		return nil, fmt.Errorf("%w: run it on a node of the cluster", err)
 	}
 	conf, self := ringconf.Edit(string(text)), setup.MachineName(io.Paths, text)
-	j := &job{fleet: remote.Fleet{Self: self}, from: theirs, to: ours, nodes: conf.Names()}
+	j := &job{fleet: remote.Fleet{Self: self}, from: stackPacemaker, to: stackQuorate, nodes: conf.Names()}
 	if o.back {
-		j.from, j.to = ours, theirs
+		j.from, j.to = stackQuorate, stackPacemaker
 	}
 	if unknown := without(append([]string{self}, chosen...), j.nodes); len(unknown) > 0 {
-		return nil, errors.Join(conf.Err(), fmt.Errorf("the nodelist of %s does not name %s; it has: %s", io.Paths.CorosyncConf(), unknown[0], strings.Join(j.nodes, " ")))
+		return nil, errors.Join(conf.Err(), fmt.Errorf("the nodelist of %s does not name %s; it has: %s",
+			io.Paths.CorosyncConf(), unknown[0], strings.Join(j.nodes, " ")))
 	}
-	if j.chosen = slices.Compact(slices.Sorted(slices.Values(chosen))); len(chosen) == 0 {
+	j.chosen = slices.Compact(slices.Sorted(slices.Values(chosen)))
+	if len(chosen) == 0 {
 		j.chosen = j.nodes
 	}
 	if conf.Value("quorum.device.model") != "" {
@@ -76,31 +83,32 @@ func (o options) newJob(io *cli.IO, chosen []string) (*job, error) {
 }
 
 func (o options) execute(ctx context.Context, io *cli.IO, j *job) error {
-	if err := j.survey(ctx); err != nil {
+	if err := j.inspectNodes(ctx); err != nil {
 		return err
 	}
 	if j.before == nil {
 		io.Printf("All nodes have %s already.\n", j.to)
 		return nil
 	}
-	list(io, "What will differ", j.remarks)
-	if list(io, "What stands in the way", j.obstacles); len(j.obstacles) > 0 {
+	printList(io, "Differences after the migration", j.remarks)
+	printList(io, "Problems that prevent the migration", j.obstacles)
+	if len(j.obstacles) > 0 {
 		return errors.New("nothing was changed")
 	}
 	steps := j.plan()
 	if o.check || !o.yes {
-		list(io, "Steps", steps)
+		printList(io, "Steps", steps)
 		if o.check {
 			return nil
 		}
-		answer, _ := io.Ask(ctx, "No failure is recovered until all nodes have changed. Go ahead? [y/N] ")
+		answer, _ := io.Ask(ctx, "The cluster will not recover from failures until all nodes are migrated. Go ahead? [y/N] ")
 		if !slices.Contains([]string{"y", "yes"}, strings.ToLower(answer)) {
 			return errors.New("nothing was changed; use --yes to skip the confirmation")
 		}
 	}
 	for _, s := range steps {
 		io.Printf("%s\n", s)
-		if err := s.run(ctx); errors.Is(err, errHeld) {
+		if err := s.run(ctx); errors.Is(err, errMaintenanceKept) {
 			return fmt.Errorf("all nodes run %s, but %w", j.to, err)
 		} else if err != nil {
 			return fmt.Errorf("%w\n"+
@@ -108,9 +116,9 @@ func (o options) execute(ctx context.Context, io *cli.IO, j *job) error {
 				"Quorate, or 'quorate adopt --back' to return to Pacemaker", err)
 		}
 	}
-	switch rest := j.remaining(); {
+	switch rest := j.remainingNodes(); {
 	case len(rest) > 0:
-		io.Printf("No failure is recovered until these have changed too: %s\n", strings.Join(rest, " "))
+		io.Printf("The cluster will not recover from failures until these nodes are migrated too: %s\n", strings.Join(rest, " "))
 	case j.before.Maintenance:
 		io.Printf("All nodes run %s. Maintenance mode was on before, and stays on.\n", j.to)
 	default:
@@ -119,7 +127,7 @@ func (o options) execute(ctx context.Context, io *cli.IO, j *job) error {
 	return nil
 }
 
-func list[T any](io *cli.IO, title string, items []T) {
+func printList[T any](io *cli.IO, title string, items []T) {
 	if len(items) > 0 {
 		io.Printf("%s:\n", title)
 	}

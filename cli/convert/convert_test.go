@@ -21,10 +21,10 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// converted returns the result of converting the files in an archive on a simulated
+// convertArchive returns the result of converting the files in an archive on a simulated
 // machine with two networks. On the host "west", the host name resolves to a loopback
 // address, as it does on Debian.
-func converted(archive, host string) *plan.Plan {
+func convertArchive(archive, host string) *plan.Plan {
 	dir := fstest.MapFS{
 		"ha.cf":       {Data: []byte("node east west\nbcast eth0\nauto_failback on\n")},
 		"authkeys":    {Data: []byte("auth 1\n1 sha1 long-enough-to-be-a-secret\n"), Mode: 0o600},
@@ -53,7 +53,7 @@ func TestConversions(t *testing.T) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			var host string
 			d.MaybeScanArgs(t, "on", &host)
-			p := converted(d.Input, host)
+			p := convertArchive(d.Input, host)
 			var b strings.Builder
 			for _, m := range p.Messages {
 				if m.Level != plan.Note {
@@ -104,14 +104,14 @@ func show(t *testing.T, b *strings.Builder, p *plan.Plan, what string) {
 			fmt.Fprintln(b, "level", l.Target, l.Index, l.Devices)
 		}
 	default:
-		t.Fatalf("the files are taken, and %q shows nothing", what)
+		t.Fatalf("the conversion succeeded, but the test command %q is unknown", what)
 	}
 }
 
 // Nodes that are converted by different Quorate releases must derive the same key.
 // Otherwise they could not communicate.
 func TestClusterKeyDependsOnlyOnHeartbeatSecret(t *testing.T) {
-	key := converted("-- authkeys --\n1 md5 old\nauth 2\n2  SHA1\tnew # since May\n", "").Key
+	key := convertArchive("-- authkeys --\n1 md5 old\nauth 2\n2  SHA1\tnew # since May\n", "").Key
 	if got, want := fmt.Sprintf("%.8x", key), "230e8b11678cd7f1"; got != want {
 		t.Errorf("the key begins with %s, want %s", got, want)
 	}
@@ -134,7 +134,7 @@ func fuzz(f *testing.F, seeds string) {
 	}
 	f.Fuzz(func(t *testing.T, archive, host string) {
 		result := func() string {
-			p := converted(archive, host)
+			p := convertArchive(archive, host)
 			if p.Refused() {
 				return fmt.Sprint(p.Messages)
 			}

@@ -23,9 +23,9 @@ type file struct {
 	mode fs.FileMode
 }
 
-// keyFile returns the key file to install. It prefers the plan's key. If the plan has no
-// key, it uses the existing key at path, which may have been copied from another node. If
-// that file does not exist either, it generates a random key.
+// keyFile returns the cluster key file to install. It prefers the key from the conversion plan.
+// Its second choice is the existing key at path, which may have been copied from another node.
+// Its last resort is a new random key.
 func keyFile(p *plan.Plan, path string) (file, error) {
 	f := file{path, p.Key, 0o400}
 	var err error
@@ -39,9 +39,9 @@ func keyFile(p *plan.Plan, path string) (file, error) {
 	return f, err
 }
 
-// replace writes the files in order and then calls commit. If anything fails, it restores the old
-// content of the files.
-func replace(files []file, commit func() error) error {
+// replaceFiles writes the files in order and then calls the commit callback. If anything fails, it
+// restores the old content of the files.
+func replaceFiles(files []file, commit func() error) error {
 	if len(files) == 0 {
 		return commit()
 	}
@@ -57,7 +57,7 @@ func replace(files []file, commit func() error) error {
 	if err != nil {
 		return fmt.Errorf("replace %s: %w", f.path, err)
 	}
-	switch err := replace(files[1:], commit); {
+	switch err := replaceFiles(files[1:], commit); {
 	case err == nil:
 		return nil
 	case absent:

@@ -29,10 +29,10 @@ import (
 // cibTimeout limits the time to load the CIB into a running cluster.
 const cibTimeout = time.Minute
 
-// digest returns a file with the checksums of the source files that were converted. Only
-// root may read the file, because other users could use a checksum to brute-force
-// heartbeat's secret.
-func (c *conversion) digest() file {
+// checksumFile returns a file with the checksums of the source files that were converted. Only root
+// may read the file, because a checksum could be used to brute-force the secret in heartbeat's
+// authkeys.
+func (c *conversion) checksumFile() file {
 	var sums []byte
 	for _, name := range []string{"ha.cf", "authkeys", "haresources", "cluster.conf"} {
 		if data, err := os.ReadFile(filepath.Join(c.from, name)); err == nil {
@@ -42,24 +42,24 @@ func (c *conversion) digest() file {
 	return file{c.io.Paths.Abs("/etc/corosync/converted.sha256"), sums, 0o600}
 }
 
-// configured reports whether the node already has a configuration, and warns if the source files
+// isConfigured reports whether the node already has a configuration, and warns if the source files
 // have changed since they were converted. The configuration is never replaced automatically,
 // because it may have been changed with crm in the meantime.
-func (c *conversion) configured() (bool, error) {
+func (c *conversion) isConfigured() (bool, error) {
 	if _, err := os.Stat(c.io.Paths.CorosyncConf()); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	now := c.digest()
+	now := c.checksumFile()
 	if applied, _ := os.ReadFile(now.path); !bytes.Equal(applied, now.data) {
 		c.io.Errorf("warning: the files in %s have changed or were never converted; %s and the CIB are used as they are. "+
 			"To use the files, run `quorate convert %s --apply` on each node\n", c.from, c.io.Paths.CorosyncConf(), c.stack)
 	}
-	return true, c.oldStackStopped()
+	return true, c.checkOldStackStopped()
 }
 
 // install installs the plan as this node's configuration.
 func (c *conversion) install(ctx context.Context, p *plan.Plan, ring []byte) error {
-	if err := c.mayInstall(p); err != nil {
+	if err := c.checkInstallable(p); err != nil {
 		return err
 	}
 	key, keyErr := keyFile(p, c.io.Paths.Authkey())
@@ -67,7 +67,7 @@ func (c *conversion) install(ctx context.Context, p *plan.Plan, ring []byte) err
 	if err := errors.Join(keyErr, cibErr); err != nil {
 		return err
 	}
-	files := []file{key, c.digest(), {c.io.Paths.CorosyncConf(), ring, 0o644}}
+	files := []file{key, c.checksumFile(), {c.io.Paths.CorosyncConf(), ring, 0o644}}
 	conn, err := (&net.Dialer{Timeout: cibTimeout}).DialContext(ctx, "unix", c.io.Socket("cibd"))
 	if err == nil {
 		_ = conn.Close()
@@ -80,14 +80,15 @@ func (c *conversion) install(ctx context.Context, p *plan.Plan, ring []byte) err
 	case c.atStart:
 		c.io.Printf("Configuration validated. Starting %s\n", c.stack)
 	case p.Key == nil:
-		c.io.Printf("Applied. Copy %s and the files of %s to the other nodes, then on each: service %s start\n", key.path, c.from, unit)
+		c.io.Printf("Applied. Copy %s and the files in %s to the other nodes, then run this on each node: service %s start\n",
+			key.path, c.from, unit)
 	default:
-		c.io.Printf("Applied. Do the same on the other nodes, then on each: service %s start\n", unit)
+		c.io.Printf("Applied. Run the same command on the other nodes, then run this on each node: service %s start\n", unit)
 	}
 	return nil
 }
 
-func (c *conversion) mayInstall(p *plan.Plan) error {
+func (c *conversion) checkInstallable(p *plan.Plan) error {
 	if p.Obstacle != "" {
 		return errors.New(p.Obstacle)
 	}
@@ -96,7 +97,7 @@ func (c *conversion) mayInstall(p *plan.Plan) error {
 	if _, err := os.Stat(c.io.Paths.Authkey()); err != nil && c.atStart && p.Key == nil {
 		return fmt.Errorf("the source files contain no secret: run corosync-keygen on one node, copy %s to the other nodes, and start the cluster again", c.io.Paths.Authkey())
 	}
-	return c.oldStackStopped()
+	return c.checkOldStackStopped()
 }
 
 func (c *conversion) installStopped(files []file, root *etree.Element) error {
@@ -118,11 +119,11 @@ func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	}
 	// Write corosync.conf last. If the machine crashes before the file exists, the
 	// conversion runs again at the next start.
-	return replace([]file{{path, document.Format(root), 0o600}}, func() error {
+	return replaceFiles([]file{{path, document.Format(root), 0o600}}, func() error {
 		if err := chownLikeDir(path); err != nil {
 			return err
 		}
-		return replace(files, func() error { return nil })
+		return replaceFiles(files, func() error { return nil })
 	})
 }
 
@@ -158,7 +159,7 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 	if err := c.backUp(old); err != nil {
 		return err
 	}
-	// A node in standby or maintenance must stay in that state.
+	// Keep the nodes' attributes, so that a node in standby or maintenance stays in that state.
 	for n := range document.Children(document.Section(root, "nodes"), "node") {
 		was := document.ChildWith(document.Section(old, "nodes"), "node", "uname", document.Get(n, "uname"))
 		if was != nil && document.Child(n, "instance_attributes") == nil {
@@ -167,7 +168,7 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 			}
 		}
 	}
-	err = replace(files, func() error {
+	err = replaceFiles(files, func() error {
 		data := document.Compact(document.Child(root, "configuration"))
 		_, err := store.Do(ctx, cib.Request{Op: cib.OpReplace, Section: "configuration", Data: data, Client: "convert"})
 		return err
@@ -175,7 +176,7 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 	if err != nil {
 		return fmt.Errorf("apply to the running cluster: %w; it is safe to try again", err)
 	}
-	c.io.Printf("Applied; the cluster has the new CIB. Do the same on the other nodes, then run corosync-cfgtool -R on one.\n")
+	c.io.Printf("Applied; the cluster has the new CIB. Run the same command on the other nodes, then run corosync-cfgtool -R on one node.\n")
 	return nil
 }
 

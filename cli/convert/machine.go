@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// machine returns the facts about this machine that the conversion needs.
-func machine(ctx context.Context, io *cli.IO) (heartbeat.Input, error) {
+// inspectMachine returns the facts about this machine that the conversion needs.
+func inspectMachine(ctx context.Context, io *cli.IO) (heartbeat.Input, error) {
 	in := heartbeat.Input{Root: os.DirFS(io.Paths.Abs("/"))}
 	hostnameFile := ""
 	if io.Paths.Root != "" {
@@ -66,16 +66,17 @@ func Devices() (map[string][]netip.Prefix, error) {
 	return devices, nil
 }
 
-// oldStackStopped returns an error if heartbeat or cman is running. If two cluster
+// checkOldStackStopped returns an error if heartbeat or cman is running. If two cluster
 // managers ran at once, each would start every service.
-func (c *conversion) oldStackStopped() error {
+func (c *conversion) checkOldStackStopped() error {
 	for _, name := range []string{"heartbeat", "rgmanager", "fenced", "qdiskd"} {
 		text, _ := os.ReadFile(c.io.Paths.Abs("/run/" + name + ".pid")) // if the file is missing, Atoi fails below
 		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 		if err != nil {
 			continue
 		}
-		if program, err := os.ReadFile(c.io.Paths.Abs(fmt.Sprintf("/proc/%d/comm", pid))); err == nil && strings.HasPrefix(string(program), name) {
+		if program, err := os.ReadFile(c.io.Paths.Abs(fmt.Sprintf("/proc/%d/comm", pid))); err == nil &&
+			strings.HasPrefix(string(program), name) {
 			return fmt.Errorf("%s is still running (process %d): stop it on all nodes first", name, pid)
 		}
 	}

@@ -64,7 +64,7 @@ func run(ctx context.Context, io *cli.IO, args []string) int {
 
 func (c *conversion) run(ctx context.Context) error {
 	if c.atStart {
-		if done, err := c.configured(); done || err != nil {
+		if done, err := c.isConfigured(); done || err != nil {
 			return err
 		}
 	}
@@ -73,11 +73,11 @@ func (c *conversion) run(ctx context.Context) error {
 		return err
 	}
 	if p.Refused() {
-		c.report(p)
-		return fmt.Errorf("the files in %s cannot be used; nothing was written", c.from)
+		c.printMessages(p)
+		return fmt.Errorf("the files in %s cannot be converted; nothing was written", c.from)
 	}
 	c.io.Printf("%s", p.Summary())
-	c.report(p)
+	c.printMessages(p)
 	ring, ringErr := p.Corosync()
 	cib, cibErr := p.CIB(true)
 	if err := errors.Join(ringErr, cibErr); err != nil {
@@ -92,7 +92,7 @@ func (c *conversion) run(ctx context.Context) error {
 		return c.install(ctx, p, ring)
 	}
 	if c.out == "" {
-		c.io.Printf("\n==> corosync.conf <==\n%s\n==> cib.xml <==\n%s\nNothing was changed; --apply uses this.\n", ring, document.Format(cib))
+		c.io.Printf("\n==> corosync.conf <==\n%s\n==> cib.xml <==\n%s\nNothing was changed; use --apply to install this configuration.\n", ring, document.Format(cib))
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (c *conversion) convert(ctx context.Context) (*plan.Plan, error) {
 	if c.stack == "cman" {
 		return cman.Convert(os.DirFS(c.from)), nil
 	}
-	in, err := machine(ctx, c.io)
+	in, err := inspectMachine(ctx, c.io)
 	if err != nil {
 		return nil, err
 	}
@@ -109,8 +109,8 @@ func (c *conversion) convert(ctx context.Context) (*plan.Plan, error) {
 	return heartbeat.Convert(in), nil
 }
 
-// report prints each message once, sorted by file and line.
-func (c *conversion) report(p *plan.Plan) {
+// printMessages prints each message once, sorted by file and line.
+func (c *conversion) printMessages(p *plan.Plan) {
 	slices.SortFunc(p.Messages, func(a, b plan.Message) int {
 		return cmp.Or(cmp.Compare(a.At.File, b.At.File), a.At.Line-b.At.Line, cmp.Compare(a.Text, b.Text))
 	})
@@ -125,7 +125,7 @@ func (c *conversion) write(p *plan.Plan, ring, cib []byte) error {
 		return err
 	}
 	files := []file{key, {filepath.Join(c.out, "corosync.conf"), ring, 0o644}, {filepath.Join(c.out, "cib.xml"), cib, 0o600}}
-	if err := replace(files, func() error { return nil }); err != nil {
+	if err := replaceFiles(files, func() error { return nil }); err != nil {
 		return err
 	}
 	c.io.Printf("Wrote corosync.conf, cib.xml and authkey into %s\n", c.out)

@@ -56,8 +56,7 @@ func Read(text string, now time.Time) (*State, error) {
 // Schema returns the name of the document's schema.
 func (s *State) Schema() string { return document.Get(s.root, "validate-with") }
 
-// Absent filters the given nodes. It returns the ones that are offline, pending, unclean
-// or unknown.
+// Absent returns those of the given nodes that are offline, pending, unclean or unknown.
 func (s *State) Absent(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		n := s.result.Cluster.FindNode(name)
@@ -83,11 +82,11 @@ func (s *State) Actions() []string {
 func (s *State) Agents() map[string][]string {
 	agents := map[string][]string{}
 	for _, r := range s.primitives() {
-		nodes := agents[agent(r)]
+		nodes := agents[agentName(r)]
 		for _, n := range r.ActiveOn {
 			nodes = append(nodes, n.Name)
 		}
-		agents[agent(r)] = nodes
+		agents[agentName(r)] = nodes
 	}
 	return agents
 }
@@ -97,13 +96,13 @@ func (s *State) Agents() map[string][]string {
 func (s *State) Obstacles() []string {
 	var out []string
 	for _, r := range s.primitives() {
-		if agent(r) == "ocf:pacemaker:controld" || agent(r) == "ocf:pacemaker:o2cb" {
+		if agentName(r) == "ocf:pacemaker:controld" || agentName(r) == "ocf:pacemaker:o2cb" {
 			out = append(out, r.XMLID()+" is a lock manager that needs corosync's own libraries")
 		}
 	}
 	for _, n := range s.result.Cluster.Nodes {
 		if n.Remote && n.Online {
-			out = append(out, n.Name+" is a remote or guest node, whose daemon talks to one stack only: stop it, and change its daemon afterwards")
+			out = append(out, n.Name+" is a remote or guest node, whose daemon works with only one cluster stack: stop the node, and replace its daemon after the migration")
 		}
 	}
 	for t := range document.All(s.root, "ticket_state") {
@@ -113,10 +112,10 @@ func (s *State) Obstacles() []string {
 		}
 	}
 	if policy := options.Read(s.root, s.result.Cluster.Now).Text("no-quorum-policy"); policy == "suicide" || policy == "fence" {
-		out = append(out, "no-quorum-policy="+policy+" could reset the nodes that stop last: set it to stop meanwhile")
+		out = append(out, "no-quorum-policy="+policy+" could reset the nodes that stop last: set it to stop during the migration")
 	}
 	if options.Read(s.root, s.result.Cluster.Now).Duration("stonith-watchdog-timeout") != 0 {
-		out = append(out, "stonith-watchdog-timeout could reset a node that runs services while it waits for the others: set it to 0 meanwhile")
+		out = append(out, "stonith-watchdog-timeout could reset a node that runs services while it waits for the others: set it to 0 during the migration")
 	}
 	return slices.Compact(out)
 }
@@ -130,13 +129,12 @@ func (s *State) Remarks() []string {
 	return out
 }
 
-// Restore returns commands that restore parts of an earlier status: tickets, promotion
-// scores, fail counts and other transient attributes. Probes cannot rediscover these
-// values. The commands do not overwrite a value that was set after the earlier status was
-// saved.
+// Restore returns the commands that restore the parts of an earlier cluster status that probes
+// cannot rediscover: tickets, promotion scores, fail counts and other transient attributes. The
+// commands do not overwrite values that have been set since then.
 func (s *State) Restore(earlier *State) [][]string {
 	var commands [][]string
-	now, then := s.transient(), earlier.transient()
+	now, then := s.transientAttributes(), earlier.transientAttributes()
 	for _, k := range slices.SortedFunc(maps.Keys(then), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
 		if _, set := now[k]; !set && len(s.Absent(k[:1])) == 0 {
 			commands = append(commands, []string{"attrd_updater", "--node=" + k[0], "--name=" + k[1], "--update=" + then[k]})
@@ -155,12 +153,13 @@ func (s *State) Restore(earlier *State) [][]string {
 // stop. They are not restored after a migration.
 var stackAttributes = []string{"#feature-set", "shutdown", "terminate", "probe_complete"}
 
-// transient returns the transient attributes by node and name.
-func (s *State) transient() map[[2]string]string {
+// transientAttributes returns the transient attributes by node and name.
+func (s *State) transientAttributes() map[[2]string]string {
 	values := map[[2]string]string{}
 	for node := range document.All(s.root, "node_state") {
 		for pair := range document.All(node, "nvpair") {
-			if name, value := document.Get(pair, "name"), document.Get(pair, "value"); value != "" && !slices.Contains(stackAttributes, name) {
+			name, value := document.Get(pair, "name"), document.Get(pair, "value")
+			if value != "" && !slices.Contains(stackAttributes, name) {
 				values[[2]string{document.Get(node, "uname"), name}] = value
 			}
 		}
@@ -178,7 +177,7 @@ func (s *State) primitives() []*status.Resource {
 	return out
 }
 
-func agent(r *status.Resource) string {
+func agentName(r *status.Resource) string {
 	parts := []string{document.Get(r.XML, "class"), document.Get(r.XML, "provider"), document.Get(r.XML, "type")}
 	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), ":")
 }

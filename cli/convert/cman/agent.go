@@ -17,10 +17,10 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// counterparts maps each rgmanager resource type to a list of words. The first word is the
+// agentMappings maps each rgmanager resource type to a list of words. The first word is the
 // equivalent OCF agent. Each further word maps an XML attribute to an agent parameter, as
 // ATTRIBUTE=PARAMETER. An exclamation mark indicates a required attribute.
-func counterparts() map[string]string {
+func agentMappings() map[string]string {
 	const mount = " !mountpoint=directory fstype options"
 	return map[string]string{
 		"fs": "Filesystem !device" + mount, "clusterfs": "Filesystem !device" + mount, "netfs": "Filesystem" + mount,
@@ -39,28 +39,29 @@ func counterparts() map[string]string {
 	}
 }
 
-// agent returns the resource for an element, or nil if the element does not become a resource.
-func (c *converter) agent(e *etree.Element, in scope) *plan.Resource {
+// convertResource returns the resource for an element, or nil if the element does not become a resource.
+func (c *converter) convertResource(e *etree.Element, in scope) *plan.Resource {
 	switch e.Tag {
 	case "ip":
 		return c.address(e)
 	case "script":
-		dir, name := path.Split(c.required(e, "file"))
+		dir, name := path.Split(c.requiredText(e, "file"))
 		if dir != "/etc/init.d/" && dir != "/etc/rc.d/init.d/" {
-			c.Warnf(c.at(e), "scripts must be in /etc/init.d: on each node, run ln -s %s%s /etc/init.d/%[2]s", dir, name)
+			c.Warnf(c.locationOf(e), "scripts must be in /etc/init.d: on each node, run ln -s %s%s /etc/init.d/%[2]s", dir, name)
 		}
 		return &plan.Resource{Class: "lsb", Type: name}
 	case "smb", "samba":
-		c.Warnf(c.at(e), "<%s> becomes /etc/init.d/smb with the machine's smb.conf: in that file, bind Samba to the service's address", e.Tag)
+		c.Warnf(c.locationOf(e), "<%s> becomes /etc/init.d/smb with the machine's smb.conf: in that file, bind Samba to the service's address", e.Tag)
 		return &plan.Resource{Class: "lsb", Type: "smb"}
 	case "nfsexport":
-		c.Notef(c.at(e), "each nfsclient becomes an export; the NFS server must run on each node")
+		c.Notef(c.locationOf(e), "each nfsclient becomes an export; the NFS server must run on each node")
 		return nil
 	}
-	words := strings.Fields(counterparts()[e.Tag])
+	words := strings.Fields(agentMappings()[e.Tag])
 	if len(words) == 0 {
-		known := slices.AppendSeq([]string{"ip", "script", "samba", "nfsexport"}, maps.Keys(counterparts()))
-		c.Errorf(c.at(e), "unknown resource <%s>%s: remove it, and add its agent with crm configure afterwards", e.Tag, plan.Meant(e.Tag, known))
+		known := slices.AppendSeq([]string{"ip", "script", "samba", "nfsexport"}, maps.Keys(agentMappings()))
+		c.Errorf(c.locationOf(e), "unknown resource <%s>%s: remove it, and add its agent with crm configure afterwards",
+			e.Tag, plan.Meant(e.Tag, known))
 		return nil
 	}
 	r := plan.OCF(words[0])
@@ -68,22 +69,22 @@ func (c *converter) agent(e *etree.Element, in scope) *plan.Resource {
 		word, needed := strings.CutPrefix(word, "!")
 		attr, param, _ := strings.Cut(word, "=")
 		if needed {
-			c.required(e, attr)
+			c.requiredText(e, attr)
 		}
 		r.Params.Set(cmp.Or(param, attr), c.text(e, attr), "")
 	}
-	c.complete(r, e, in)
+	c.setDerivedParameters(r, e, in)
 	return r
 }
 
-// complete sets the agent parameters that cannot be copied directly from an attribute in
+// setDerivedParameters sets the agent parameters that cannot be copied directly from an attribute in
 // cluster.conf.
-func (c *converter) complete(r *plan.Resource, e *etree.Element, in scope) {
+func (c *converter) setDerivedParameters(r *plan.Resource, e *etree.Element, in scope) {
 	switch r.Type {
 	case "Filesystem":
 		c.filesystem(r, e)
 	case "LVM-activate":
-		r.Params.Set("vg_access_mode", "tagging", "rgmanager guarded a volume group by a tag")
+		r.Params.Set("vg_access_mode", "tagging", "rgmanager used an LVM tag to protect a volume group")
 	case "apache":
 		config := cmp.Or(c.text(e, "config_file"), "conf/httpd.conf")
 		if root := cmp.Or(c.text(e, "server_root"), "/etc/httpd"); !path.IsAbs(config) {
@@ -91,21 +92,22 @@ func (c *converter) complete(r *plan.Resource, e *etree.Element, in scope) {
 		}
 		r.Params.Set("configfile", config, "")
 	case "tomcat":
-		c.Warnf(c.at(e), "the agent tomcat needs java_home and catalina_home: set them with crm resource param")
+		c.Warnf(c.locationOf(e), "the agent tomcat needs java_home and catalina_home: set them with crm resource param")
 	case "nfsserver":
 		if dir := cmp.Or(c.text(e, "path"), in.path); dir != "" {
 			r.Params.Set("nfs_shared_infodir", path.Join(dir, cmp.Or(c.text(e, "nfspath"), ".clumanager/nfs")), "")
 		}
 	case "exportfs":
 		if in.path == "" {
-			c.Errorf(c.at(e), "<nfsclient> needs a path attribute or an enclosing file system resource")
+			c.Errorf(c.locationOf(e), "<nfsclient> needs a path attribute or an enclosing file system resource")
 		}
 		r.Params.Set("directory", in.path, "")
-		r.Params.Set("fsid", cmp.Or(in.fsid, strconv.Itoa(int(crc32.ChecksumIEEE([]byte(in.path))>>2)+1)), "the same on each node, or clients get stale handles")
+		r.Params.Set("fsid", cmp.Or(in.fsid, strconv.Itoa(int(crc32.ChecksumIEEE([]byte(in.path))>>2)+1)),
+			"the fsid must be the same on all nodes, or clients get stale file handles")
 	case "VirtualDomain":
 		dir, _, _ := strings.Cut(cmp.Or(c.text(e, "path"), "/etc/libvirt/qemu"), ":")
 		r.Params.Set("config", cmp.Or(c.text(e, "xmlfile"), path.Join(dir, c.text(e, "name")+".xml")), "")
-		r.Params.Set("migration_transport", "ssh", "as rgmanager migrated")
+		r.Params.Set("migration_transport", "ssh", "rgmanager also migrated virtual machines over ssh")
 		r.Meta.Set("allow-migrate", true, "")
 		c.markRead(e, "migrate", "use_virsh")
 	}
@@ -114,9 +116,9 @@ func (c *converter) complete(r *plan.Resource, e *etree.Element, in scope) {
 func (c *converter) filesystem(r *plan.Resource, e *etree.Element) {
 	switch e.Tag {
 	case "netfs":
-		host, export, kind := c.required(e, "host"), c.text(e, "exportpath"), cmp.Or(c.text(e, "fstype"), "nfs")
+		host, export, kind := c.requiredText(e, "host"), c.text(e, "exportpath"), cmp.Or(c.text(e, "fstype"), "nfs")
 		if export == "" {
-			export = c.required(e, "export")
+			export = c.requiredText(e, "export")
 		}
 		r.Params.Set("fstype", kind, "")
 		r.Params.Set("device", host+":"+export, "")
@@ -127,7 +129,7 @@ func (c *converter) filesystem(r *plan.Resource, e *etree.Element) {
 		r.Params.Set("fstype", "none", "")
 		r.Params.Set("options", strings.TrimSuffix("bind,"+r.Params.Get("options"), ","), "")
 	case "clusterfs":
-		c.Warnf(c.at(e), "<clusterfs> is mounted with its service, but GFS2 needs the lock manager dlm, which this cluster does not run")
+		c.Warnf(c.locationOf(e), "<clusterfs> is mounted with its service, but GFS2 needs the lock manager dlm, which this cluster does not run")
 	}
 	r.Params.Set("force_unmount", c.flag(e, "force_unmount", false), "")
 	if c.flag(e, "force_fsck", false) {
@@ -139,12 +141,12 @@ func (c *converter) address(e *etree.Element) *plan.Resource {
 	ip, mask, _ := strings.Cut(c.text(e, "address"), "/")
 	r, err := plan.Address(ip, mask)
 	if err != nil {
-		c.Errorf(c.at(e), "address of <ip>: %v", err)
+		c.Errorf(c.locationOf(e), "address of <ip>: %v", err)
 		return nil
 	}
 	r.Params.Set("nic", c.text(e, "prefer_interface"), "")
 	if c.flag(e, "monitor_link", true) {
-		c.Notef(c.at(e), "monitor_link has no effect: to move %s when its cable fails, add a clone of ocf:pacemaker:ping", ip)
+		c.Notef(c.locationOf(e), "monitor_link has no effect: to move %s when its cable fails, add a clone of ocf:pacemaker:ping", ip)
 	}
 	return r
 }

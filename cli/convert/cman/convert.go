@@ -34,12 +34,12 @@ type converter struct {
 func Convert(dir fs.FS) *plan.Plan {
 	c := &converter{Plan: &plan.Plan{}, read: map[*etree.Element]map[string]bool{}, usedBy: map[*etree.Element]string{}}
 	if c.parse(dir) {
-		c.nodes()
-		c.totem()
-		c.quorum()
-		c.logging()
-		c.services()
-		c.fencing()
+		c.convertNodes()
+		c.convertTotem()
+		c.convertQuorum()
+		c.convertLogging()
+		c.convertServices()
+		c.convertFencing()
 	}
 	if !c.Refused() {
 		c.warnUnused(c.root)
@@ -56,9 +56,9 @@ func (c *converter) parse(dir fs.FS) bool {
 	case malformed:
 		c.Errorf(plan.Place{File: file, Line: fault.Line}, "%s", fault.Msg)
 	case err != nil:
-		c.Errorf(c.at(nil), "cannot %v: copy the file from a node, or specify its directory with --from", err)
+		c.Errorf(c.locationOf(nil), "cannot %v: copy the file from a node, or specify its directory with --from", err)
 	case c.root.Tag != "cluster":
-		c.Errorf(c.at(c.root), "the outermost element is <%s>, not <cluster>", c.root.Tag)
+		c.Errorf(c.locationOf(c.root), "the outermost element is <%s>, not <cluster>", c.root.Tag)
 	}
 	return !c.Refused()
 }
@@ -67,12 +67,12 @@ func (c *converter) parse(dir fs.FS) bool {
 func (c *converter) warnUnused(e *etree.Element) {
 	read, visited := c.read[e]
 	if !visited {
-		c.Warnf(c.at(e), "<%s> is ignored: it is unused, or Quorate has no equivalent", e.Tag)
+		c.Warnf(c.locationOf(e), "<%s> is ignored: it is unused, or Quorate has no equivalent", e.Tag)
 		return
 	}
 	for _, a := range e.Attr {
 		if !read[a.FullKey()] && a.Value != "" {
-			c.Warnf(c.at(e), "%s of <%s> has no effect", a.FullKey(), e.Tag)
+			c.Warnf(c.locationOf(e), "%s of <%s> has no effect", a.FullKey(), e.Tag)
 		}
 	}
 	for _, child := range e.ChildElements() {
@@ -80,10 +80,12 @@ func (c *converter) warnUnused(e *etree.Element) {
 	}
 }
 
-func (c *converter) at(e *etree.Element) plan.Place { return plan.Place{File: file, Line: c.lines[e]} }
+func (c *converter) locationOf(e *etree.Element) plan.Place {
+	return plan.Place{File: file, Line: c.lines[e]}
+}
 
-func (c *converter) why(e *etree.Element, reason string) string {
-	return fmt.Sprintf("%s: %s", c.at(e), reason)
+func (c *converter) withLocation(e *etree.Element, reason string) string {
+	return fmt.Sprintf("%s: %s", c.locationOf(e), reason)
 }
 
 // markRead marks an element and the given attributes as handled.
@@ -96,22 +98,22 @@ func (c *converter) markRead(e *etree.Element, attrs ...string) {
 	}
 }
 
-// all returns the elements at a path below e.
-func (c *converter) all(e *etree.Element, path ...string) []*etree.Element {
+// findAll returns the descendants of e that match a path of element names.
+func (c *converter) findAll(e *etree.Element, path ...string) []*etree.Element {
 	if len(path) == 0 {
 		return []*etree.Element{e}
 	}
 	c.markRead(e)
 	var found []*etree.Element
 	for child := range document.Children(e, path[0]) {
-		found = append(found, c.all(child, path[1:]...)...)
+		found = append(found, c.findAll(child, path[1:]...)...)
 	}
 	return found
 }
 
 // section returns a child of <cluster>, or an empty element if there is none.
 func (c *converter) section(tag string) *etree.Element {
-	return append(c.all(c.root, tag), document.New(tag))[0]
+	return append(c.findAll(c.root, tag), document.New(tag))[0]
 }
 
 // find returns the element whose attribute has the given value, or nil. It prefers an exact match
@@ -132,10 +134,10 @@ func (c *converter) text(e *etree.Element, name string) string {
 	return strings.TrimSpace(document.Get(e, name))
 }
 
-func (c *converter) required(e *etree.Element, name string) string {
+func (c *converter) requiredText(e *etree.Element, name string) string {
 	text := c.text(e, name)
 	if text == "" {
-		c.Errorf(c.at(e), "<%s> needs the attribute %s", e.Tag, name)
+		c.Errorf(c.locationOf(e), "<%s> needs the attribute %s", e.Tag, name)
 	}
 	return text
 }
@@ -147,7 +149,7 @@ func (c *converter) number(e *etree.Element, name string, absent int) int {
 		return int(n)
 	}
 	if text != "" {
-		c.Errorf(c.at(e), "%s=%q of <%s> is not a non-negative integer", name, text, e.Tag)
+		c.Errorf(c.locationOf(e), "%s=%q of <%s> is not a non-negative integer", name, text, e.Tag)
 	}
 	return absent
 }
@@ -158,7 +160,7 @@ func (c *converter) flag(e *etree.Element, name string, absent bool) bool {
 		return yes
 	}
 	if text != "" {
-		c.Errorf(c.at(e), "%s=%q of <%s> is neither 1 nor 0", name, text, e.Tag)
+		c.Errorf(c.locationOf(e), "%s=%q of <%s> is neither 1 nor 0", name, text, e.Tag)
 	}
 	return absent
 }
@@ -167,7 +169,7 @@ func (c *converter) duration(e *etree.Element, name string) time.Duration {
 	text := c.text(e, name)
 	d, ok := value.Duration(text)
 	if !ok && text != "" {
-		c.Errorf(c.at(e), "%s=%q of <%s> is not a valid time: specify a number of seconds", name, text, e.Tag)
+		c.Errorf(c.locationOf(e), "%s=%q of <%s> is not a valid time: specify a number of seconds", name, text, e.Tag)
 	}
 	return d
 }

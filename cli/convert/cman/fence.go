@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// A device is a <fencedevice> and the nodes that it fences. All of these nodes use the
-// same parameters for it.
+// A device is a <fencedevice> element together with a set of nodes that it fences using the same
+// parameters.
 type device struct {
 	*plan.Fence
 	source  *etree.Element
@@ -30,35 +30,35 @@ type fencer struct {
 	delay   time.Duration // the value of post_fail_delay
 }
 
-func (c *converter) fencing() {
+func (c *converter) convertFencing() {
 	daemon := c.section("fence_daemon")
 	f := fencer{converter: c, delay: c.duration(daemon, "post_fail_delay")}
 	if wait := c.duration(daemon, "post_join_delay"); wait > 0 {
-		c.Options.Set("dc-deadtime", wait, c.why(daemon, "post_join_delay"))
+		c.Options.Set("dc-deadtime", wait, c.withLocation(daemon, "post_join_delay"))
 	}
 	if c.flag(daemon, "clean_start", false) {
-		c.Options.Set("startup-fencing", false, c.why(daemon, "clean_start"))
-		c.Warnf(c.at(daemon), "clean_start becomes startup-fencing=false: a node that is absent at startup is assumed to be off, although it may be running services")
+		c.Options.Set("startup-fencing", false, c.withLocation(daemon, "clean_start"))
+		c.Warnf(c.locationOf(daemon), "clean_start becomes startup-fencing=false: a node that is absent at startup is assumed to be off, although it may be running services")
 	}
-	for _, e := range c.all(c.root, "fencedevices", "fencedevice") {
-		if manual(e) {
+	for _, e := range c.findAll(c.root, "fencedevices", "fencedevice") {
+		if isManualFencing(e) {
 			c.markRead(e, "name", "agent")
-			c.Warnf(c.at(e), "fence_manual is not a device: if fencing is on, confirm that a node is off with "+
+			c.Warnf(c.locationOf(e), "fence_manual is not a device: if fencing is on, confirm that a node is off with "+
 				"stonith_admin --confirm NODE")
 		}
 	}
-	unfenced := slices.DeleteFunc(c.all(c.root, "clusternodes", "clusternode"), f.node)
+	unfenced := slices.DeleteFunc(c.findAll(c.root, "clusternodes", "clusternode"), f.convertNodeMethods)
 	for _, d := range f.devices {
 		c.Fences = append(c.Fences, d.finish())
 	}
-	c.Options.Set("stonith-enabled", len(c.Fences) > 0, "whether cluster.conf has a fence device")
+	c.Options.Set("stonith-enabled", len(c.Fences) > 0, "fencing is enabled only if cluster.conf has a fence device")
 	if len(c.Fences) == 0 {
-		c.Warnf(c.at(nil), "there is no fence device, so fencing is disabled: a lost node's services start elsewhere immediately, whereas cman waited for an administrator. Shared disks are not protected")
+		c.Warnf(c.locationOf(nil), "there is no fence device, so fencing is disabled: a lost node's services start elsewhere immediately, whereas cman waited for an administrator. Shared disks are not protected")
 		c.blockInsteadOfFencing()
 		return
 	}
 	for _, e := range unfenced {
-		c.Warnf(c.at(e), "no fence device for %s: if that node is lost, its services are not recovered until you run stonith_admin --confirm %[1]s", c.text(e, "name"))
+		c.Warnf(c.locationOf(e), "no fence device for %s: if that node is lost, its services are not recovered until you run stonith_admin --confirm %[1]s", c.text(e, "name"))
 	}
 }
 
@@ -67,28 +67,29 @@ func (c *converter) blockInsteadOfFencing() {
 		for _, r := range s.Members {
 			if r.Stop.OnFail == "fence" {
 				r.Stop.OnFail = "block"
-				c.Warnf(c.at(nil), "self_fence of %s has no effect without a fence device: a failed stop blocks %s", r.ID, s.ID)
+				c.Warnf(c.locationOf(nil),
+					"self_fence of %s has no effect without a fence device: a failed stop blocks %s", r.ID, s.ID)
 			}
 		}
 	}
 }
 
-func manual(e *etree.Element) bool { return e.SelectAttrValue("agent", "") == "fence_manual" }
+func isManualFencing(e *etree.Element) bool { return e.SelectAttrValue("agent", "") == "fence_manual" }
 
-// node converts a node's fence methods and reports whether the node can be fenced.
-func (f *fencer) node(e *etree.Element) bool {
+// convertNodeMethods converts a node's fence methods and reports whether the node can be fenced.
+func (f *fencer) convertNodeMethods(e *etree.Element) bool {
 	var levels []plan.FenceLevel
 	name := f.text(e, "name")
-	for _, method := range f.all(e, "fence", "method") {
-		level := plan.FenceLevel{Target: name, Index: len(levels) + 1, Why: f.why(method, "method "+f.text(method, "name"))}
-		uses := f.all(method, "device")
+	for _, method := range f.findAll(e, "fence", "method") {
+		level := plan.FenceLevel{Target: name, Index: len(levels) + 1, Why: f.withLocation(method, "method "+f.text(method, "name"))}
+		uses := f.findAll(method, "device")
 		cycles := slices.ContainsFunc(uses, func(u *etree.Element) bool { return f.action(u) == "on" })
 		for _, use := range uses {
 			// A fencing level turns all of its devices off and then on again, so an explicit "on"
 			// step is not needed.
 			if f.action(use) == "on" {
-				f.attributes(use)
-			} else if d := f.use(name, use, cycles); d != nil && !slices.Contains(level.Devices, d.ID) {
+				f.mergeAttributes(use)
+			} else if d := f.addTarget(name, use, cycles); d != nil && !slices.Contains(level.Devices, d.ID) {
 				level.Devices = append(level.Devices, d.ID)
 			}
 		}
@@ -99,11 +100,11 @@ func (f *fencer) node(e *etree.Element) bool {
 	if len(levels) > 1 || len(levels) == 1 && len(levels[0].Devices) > 1 {
 		f.Levels = append(f.Levels, levels...)
 	}
-	for _, use := range f.all(e, "unfence", "device") {
+	for _, use := range f.findAll(e, "unfence", "device") {
 		for _, d := range f.devices {
 			if f.text(d.source, "name") == use.SelectAttrValue("name", "") && slices.Contains(d.targets, name) {
-				f.attributes(use)
-				d.Meta.Set("provides", "unfencing", f.why(use, "unfence"))
+				f.mergeAttributes(use)
+				d.Meta.Set("provides", "unfencing", f.withLocation(use, "unfence"))
 			}
 		}
 	}
@@ -114,9 +115,9 @@ func (f *fencer) action(e *etree.Element) string {
 	return strings.ToLower(cmp.Or(f.text(e, "action"), f.text(e, "option")))
 }
 
-// attributes merges the attributes of the given elements. A later element overrides an
+// mergeAttributes merges the attributes of the given elements. A later element overrides an
 // earlier one.
-func (f *fencer) attributes(elements ...*etree.Element) (all plan.Settings) {
+func (f *fencer) mergeAttributes(elements ...*etree.Element) (all plan.Settings) {
 	for _, e := range elements {
 		for _, a := range e.Attr {
 			f.markRead(e, a.FullKey())
@@ -126,18 +127,18 @@ func (f *fencer) attributes(elements ...*etree.Element) (all plan.Settings) {
 	return all
 }
 
-// Method use handles a <device> element: it adds the node to the targets of the
+// addTarget handles a <device> element of cluster.conf: it adds the node to the targets of the
 // referenced fence device. It returns nil if there is no such device, or if the device is
 // fence_manual.
-func (f *fencer) use(node string, use *etree.Element, cycles bool) *device {
-	name := f.required(use, "name")
-	source := find(f.all(f.root, "fencedevices", "fencedevice"), "name", name)
+func (f *fencer) addTarget(node string, use *etree.Element, cycles bool) *device {
+	name := f.requiredText(use, "name")
+	source := find(f.findAll(f.root, "fencedevices", "fencedevice"), "name", name)
 	if source == nil {
-		f.Errorf(f.at(use), "no <fencedevice> is named %q", name)
+		f.Errorf(f.locationOf(use), "no <fencedevice> is named %q", name)
 		return nil
 	}
-	params := f.attributes(source, use)
-	if manual(source) {
+	params := f.mergeAttributes(source, use)
+	if isManualFencing(source) {
 		return nil
 	}
 	port := cmp.Or(params.Get("port"), params.Get("plug"), params.Get("domain"))
@@ -145,7 +146,7 @@ func (f *fencer) use(node string, use *etree.Element, cycles bool) *device {
 		return slices.Contains([]string{"name", "agent", "port", "plug", "domain", "nodename", "delay", "action", "option"}, s.Name)
 	})
 	if cmp.Or(f.action(use), f.action(source)) == "off" && !cycles {
-		params.Set("pcmk_reboot_action", "off", "the method leaves the node off")
+		params.Set("pcmk_reboot_action", "off", "the fence method in cluster.conf leaves the node powered off")
 	}
 	d := f.device(source, params)
 	if !slices.Contains(d.targets, node) {
@@ -164,7 +165,13 @@ func (f *fencer) device(source *etree.Element, params plan.Settings) *device {
 			return d
 		}
 	}
-	r := plan.Resource{ID: f.ID(f.text(source, "name")), Class: "stonith", Type: f.required(source, "agent"), Params: params, Why: f.why(source, "fencedevice")}
+	r := plan.Resource{
+		ID:     f.ID(f.text(source, "name")),
+		Class:  "stonith",
+		Type:   f.requiredText(source, "agent"),
+		Params: params,
+		Why:    f.withLocation(source, "fencedevice"),
+	}
 	r.Watch(time.Hour, time.Minute)
 	d := &device{Fence: &plan.Fence{Resource: r}, source: source, ports: map[string][]string{}, delays: map[string]time.Duration{}}
 	f.devices = append(f.devices, d)
@@ -178,12 +185,13 @@ func (d *device) finish() *plan.Fence {
 	first, same := d.delays[d.targets[0]], true
 	for _, n := range d.targets {
 		if len(d.ports[n]) > 0 {
-			ports = append(ports, n+":"+strings.NewReplacer(" ", `\ `, ":", `\:`, ";", `\;`, "=", `\=`).Replace(strings.Join(d.ports[n], ",")))
+			ports = append(ports, n+":"+strings.NewReplacer(" ", `\ `, ":",
+				`\:`, ";", `\;`, "=", `\=`).Replace(strings.Join(d.ports[n], ",")))
 		}
 		delays, same = append(delays, n+":"+plan.Duration(d.delays[n])), same && d.delays[n] == first
 	}
-	d.Params.Set("pcmk_host_list", strings.Join(d.targets, " "), "the nodes whose methods name it")
-	d.Params.Set("pcmk_host_map", strings.Join(ports, ";"), "their ports")
+	d.Params.Set("pcmk_host_list", strings.Join(d.targets, " "), "the nodes whose fence methods use this device")
+	d.Params.Set("pcmk_host_map", strings.Join(ports, ";"), "the port of each node on this device")
 	if !same {
 		d.Params.Set("pcmk_delay_base", strings.Join(delays, ";"), "delay and post_fail_delay")
 	} else if first > 0 {

@@ -16,25 +16,30 @@ import (
 
 const second = 1000 // corosync.conf uses milliseconds
 
-func (c *converter) nodes() {
-	for i, e := range c.all(c.root, "clusternodes", "clusternode") {
-		n := plan.Node{Name: c.required(e, "name"), ID: c.number(e, "nodeid", i+1), Votes: c.number(e, "votes", 1), Why: c.why(e, "clusternode")}
-		if slices.ContainsFunc(c.Nodes, func(m plan.Node) bool { return m.ID == n.ID || strings.EqualFold(m.Name, n.Name) }) {
-			c.Errorf(c.at(e), "clusternode %s with nodeid %d: an earlier node has the same name or nodeid", n.Name, n.ID)
+func (c *converter) convertNodes() {
+	for i, e := range c.findAll(c.root, "clusternodes", "clusternode") {
+		n := plan.Node{
+			Name:  c.requiredText(e, "name"),
+			ID:    c.number(e, "nodeid", i+1),
+			Votes: c.number(e, "votes", 1),
+			Why:   c.withLocation(e, "clusternode"),
 		}
-		n.AddLink(n.Name, "cman used the address of the name too")
-		for _, alt := range c.all(e, "altname") {
-			n.AddLink(c.required(alt, "name"), c.why(alt, "altname"))
+		if slices.ContainsFunc(c.Nodes, func(m plan.Node) bool { return m.ID == n.ID || strings.EqualFold(m.Name, n.Name) }) {
+			c.Errorf(c.locationOf(e), "clusternode %s with nodeid %d: an earlier node has the same name or nodeid", n.Name, n.ID)
+		}
+		n.AddLink(n.Name, "cman also used the address that the node name resolves to")
+		for _, alt := range c.findAll(e, "altname") {
+			n.AddLink(c.requiredText(alt, "name"), c.withLocation(alt, "altname"))
 		}
 		c.Nodes = append(c.Nodes, n)
 	}
 	if len(c.Nodes) == 0 {
-		c.Errorf(c.at(c.root), "no nodes: <clusternodes> needs a <clusternode> for each machine")
+		c.Errorf(c.locationOf(c.root), "no nodes: <clusternodes> needs a <clusternode> for each machine")
 	}
 }
 
-func (c *converter) totem() {
-	c.Ring.Set("totem.cluster_name", c.required(c.root, "name"), c.why(c.root, "the cluster's name and version"))
+func (c *converter) convertTotem() {
+	c.Ring.Set("totem.cluster_name", c.requiredText(c.root, "name"), c.withLocation(c.root, "the cluster's name and version"))
 	c.Ring.Set("totem.config_version", c.number(c.root, "config_version", 0), "")
 	c.markRead(c.root, "alias")
 	e := c.section("totem")
@@ -43,7 +48,7 @@ func (c *converter) totem() {
 	if len(c.Nodes) <= 2 {
 		consensus = min(max(token/5, 200), 2*second)
 	}
-	c.Ring.Set("totem.token", token, c.why(e, "the timers of <totem>, or cman's defaults"))
+	c.Ring.Set("totem.token", token, c.withLocation(e, "the timers of <totem>, or cman's defaults"))
 	c.Ring.Set("totem.consensus", c.number(e, "consensus", consensus), "")
 	for _, name := range []string{"join", "token_retransmits_before_loss_const", "fail_recv_const", "window_size", "max_messages", "netmtu"} {
 		c.Ring.Set("totem."+name, c.text(e, name), "")
@@ -52,61 +57,62 @@ func (c *converter) totem() {
 
 	e = c.section("cman")
 	c.Port = c.number(e, "port", 0)
-	c.markRead(e, "broadcast", "transport", "cluster_id") // ignored, because packets are sent to each listed node
-	for _, m := range c.all(e, "multicast") {
+	c.markRead(e, "broadcast", "transport", "cluster_id") // ignored, because Quorate sends unicast packets to each node
+	for _, m := range c.findAll(e, "multicast") {
 		c.markRead(m, "addr", "ttl")
 		c.Port = c.number(m, "port", c.Port)
 	}
-	c.Notef(c.at(nil), "this file contains no secret, so a random authkey is generated: copy it to the other nodes")
+	c.Notef(c.locationOf(nil), "this file contains no secret, so a random authkey is generated: copy it to the other nodes")
 }
 
-func (c *converter) quorum() {
+func (c *converter) convertQuorum() {
 	e := c.section("cman")
 	two, expected := c.flag(e, "two_node", false), c.number(e, "expected_votes", 0)
 	if two && len(c.Nodes) > 2 {
-		c.Errorf(c.at(e), "two_node is set, but there are %d nodes: remove two_node", len(c.Nodes))
+		c.Errorf(c.locationOf(e), "two_node is set, but there are %d nodes: remove two_node", len(c.Nodes))
 	}
-	if disks := c.all(c.root, "quorumd"); len(disks) > 0 {
-		c.disk(disks[0])
+	if disks := c.findAll(c.root, "quorumd"); len(disks) > 0 {
+		c.convertQuorumDisk(disks[0])
 	} else if two {
-		c.Ring.Set("quorum.two_node", 1, c.why(e, "the survivor of two goes on alone"))
+		c.Ring.Set("quorum.two_node", 1, c.withLocation(e, "if one of the two nodes fails, the other keeps quorum"))
 		c.Ring.Set("quorum.wait_for_all", 0, "one node may start alone, after it has fenced the other")
 	}
 	if expected > 0 && !two {
-		c.Ring.Set("quorum.expected_votes", expected, c.why(e, "expected_votes"))
+		c.Ring.Set("quorum.expected_votes", expected, c.withLocation(e, "expected_votes"))
 	}
 }
 
-func (c *converter) disk(e *etree.Element) {
+func (c *converter) convertQuorumDisk(e *etree.Element) {
 	path, label := c.text(e, "device"), c.text(e, "label")
 	if path == "" {
 		path = "/dev/disk/by-id/FILL-IN"
-		c.Obstacle = c.why(e, `the quorum disk has no path: add device="…" to <quorumd>`)
-		c.Warnf(c.at(e), `the label %q names no path: add device="…" to <quorumd>; mkqdisk -L shows it`, label)
+		c.Obstacle = c.withLocation(e, `the quorum disk has no path: add device="…" to <quorumd>`)
+		c.Warnf(c.locationOf(e), `the quorum disk has the label %q but no path: add device="…" to <quorumd>; mkqdisk -L shows the path`, label)
 	}
-	c.Notef(c.at(e), "once qdiskd has stopped on all nodes, fill the first 2 MB of the quorum disk with zeros, because Quorate uses a different disk format")
+	c.Notef(c.locationOf(e), "once qdiskd has stopped on all nodes, fill the first 2 MB of the quorum disk with zeros, because Quorate uses a different disk format")
 	interval, misses := c.number(e, "interval", 1)*second, max(c.number(e, "tko", 10), 1)
 	lease := interval * misses
 	misses = max(misses, 4) // the minimum that the quorum device accepts
-	c.Ring.Set("quorum.device.model", "disk", c.why(e, "quorumd"))
+	c.Ring.Set("quorum.device.model", "disk", c.withLocation(e, "quorumd"))
 	c.Ring.Set("quorum.device.votes", c.number(e, "votes", max(len(c.Nodes)-1, 1)), "")
-	c.Ring.Set("quorum.device.sync_timeout", max(4*lease, 30*second), "longer than another node takes to win the disk")
+	c.Ring.Set("quorum.device.sync_timeout", max(4*lease, 30*second),
+		"must be longer than another node takes to acquire the quorum disk")
 	c.Ring.Set("quorum.device.disk.path", path, "")
 	c.Ring.Set("quorum.device.disk.interval", lease/misses, "interval and tko")
 	c.Ring.Set("quorum.device.disk.misses", misses, "")
 	c.markRead(e, "master_wins") // ignored: the node that holds the quorum disk always wins
-	c.heuristics(e)
+	c.convertHeuristics(e)
 }
 
-func (c *converter) heuristics(disk *etree.Element) {
+func (c *converter) convertHeuristics(disk *etree.Element) {
 	var scores, periods []int
 	total := 0
-	for i, e := range c.all(disk, "heuristic") {
-		program := c.required(e, "program")
+	for i, e := range c.findAll(disk, "heuristic") {
+		program := c.requiredText(e, "program")
 		if strings.ContainsAny(program, "|&;<>$`*?(") { // qdiskd ran the program in a shell
 			program = "/bin/sh -c '" + strings.ReplaceAll(program, "'", `'\''`) + "'"
 		}
-		c.Ring.Set(fmt.Sprintf("quorum.device.heuristics.exec_%d", i+1), program, c.why(e, "heuristic"))
+		c.Ring.Set(fmt.Sprintf("quorum.device.heuristics.exec_%d", i+1), program, c.withLocation(e, "heuristic"))
 		scores, periods = append(scores, c.number(e, "score", 1)), append(periods, c.number(e, "interval", 2)*c.number(e, "tko", 1))
 		total += scores[i]
 	}
@@ -115,18 +121,20 @@ func (c *converter) heuristics(disk *etree.Element) {
 		return
 	}
 	c.Ring.Set("quorum.device.heuristics.mode", "on", "")
-	c.Ring.Set("quorum.device.heuristics.interval", max(slices.Min(periods), 1)*second, "interval times tko, since the first failure counts")
+	c.Ring.Set("quorum.device.heuristics.interval", max(slices.Min(periods), 1)*second,
+		"interval multiplied by tko, because a single failure now fails a heuristic")
 	if needed <= total-slices.Min(scores) {
-		c.Warnf(c.at(disk), "min_score has no effect: all heuristics must pass; to require only one of several commands, join them with ||")
+		c.Warnf(c.locationOf(disk),
+			"min_score has no effect: all heuristics must pass; to require only one of several commands, join them with ||")
 	}
 }
 
-func (c *converter) logging() {
+func (c *converter) convertLogging() {
 	e := c.section("logging")
 	if c.text(e, "logfile") != "" {
 		c.Ring.Set("logging.to_logfile", "yes", "cman's default")
 	}
 	for _, name := range []string{"to_syslog", "to_logfile", "logfile", "syslog_facility", "syslog_priority", "logfile_priority", "debug"} {
-		c.Ring.Set("logging."+name, c.text(e, name), c.why(e, name))
+		c.Ring.Set("logging."+name, c.text(e, name), c.withLocation(e, name))
 	}
 }

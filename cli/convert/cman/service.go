@@ -20,74 +20,76 @@ const (
 	noFailback   = memberScore + 1
 )
 
-func (c *converter) services() {
+func (c *converter) convertServices() {
 	rm := c.section("rm")
-	c.all(rm, "resources", "ip") // mark the parent elements as read, so that each unused child gets its own warning
-	c.all(rm, "failoverdomains", "failoverdomain")
+	c.findAll(rm, "resources", "ip") // mark the parent elements as read, so that each unused child gets its own warning
+	c.findAll(rm, "failoverdomains", "failoverdomain")
 	elements := slices.DeleteFunc(rm.ChildElements(), func(e *etree.Element) bool { return e.Tag != "service" && e.Tag != "vm" })
 	// Assign the services' IDs first, so that they keep the names that users know.
 	named := map[string]*plan.Service{}
 	for _, e := range elements {
-		name := c.required(e, "name")
+		name := c.requiredText(e, "name")
 		if named[e.Tag+":"+name] != nil {
-			c.Errorf(c.at(e), "an earlier %s is named %q too", e.Tag, name)
+			c.Errorf(c.locationOf(e), "an earlier %s is named %q too", e.Tag, name)
 		}
-		s := &plan.Service{ID: c.ID(name), Why: c.why(e, "its resources in the order in which rgmanager started them")}
+		s := &plan.Service{ID: c.ID(name), Why: c.withLocation(e, "its resources in the order in which rgmanager started them")}
 		if s.ID != name && name != "" {
-			c.Warnf(c.at(e), "%q is not a valid ID: the %s is now named %s", name, e.Tag, s.ID)
+			c.Warnf(c.locationOf(e), "%q is not a valid ID: the %s is now named %s", name, e.Tag, s.ID)
 		}
 		named[e.Tag+":"+name], c.Services = s, append(c.Services, s)
 	}
 	for i, e := range elements {
-		c.service(c.Services[i], e)
+		c.convertService(c.Services[i], e)
 	}
 	for i, e := range elements {
-		c.depend(c.Services[i], e, named)
+		c.convertDependency(c.Services[i], e, named)
 	}
-	c.exclusive(elements)
+	c.convertExclusive(elements)
 	c.Services = slices.DeleteFunc(c.Services, func(s *plan.Service) bool { return len(s.Members) == 0 })
 	if len(c.Services) > 0 {
-		c.Notef(c.at(rm), "start, stop and status operations now time out after %v, whereas rgmanager had no limit without __enforce_timeouts", timeout)
+		c.Notef(c.locationOf(rm), "start, stop and status operations now time out after %v, whereas rgmanager had no limit without __enforce_timeouts", timeout)
 	}
 }
 
-func (c *converter) service(s *plan.Service, e *etree.Element) {
-	if s.Members = c.members(s.ID, e); len(s.Members) == 0 {
-		c.Warnf(c.at(e), "%s has no resources and is left out", s.ID)
+func (c *converter) convertService(s *plan.Service, e *etree.Element) {
+	s.Members = c.members(s.ID, e)
+	if len(s.Members) == 0 {
+		c.Warnf(c.locationOf(e), "%s has no resources and is left out", s.ID)
 	}
 	if !c.flag(e, "autostart", true) {
 		s.Meta.Set("target-role", "Stopped", "autostart=0")
 	}
-	c.recovery(s, e)
+	c.convertRecovery(s, e)
 	s.Placement = "on any node"
-	s.Meta.Set("resource-stickiness", 1, "it moves to a better node, never to an equal one")
+	s.Meta.Set("resource-stickiness", 1, "the service moves only to a node with a higher score")
 	name := c.text(e, "domain")
 	if name == "" {
 		return
 	}
-	if domain := find(c.all(c.root, "rm", "failoverdomains", "failoverdomain"), "name", name); domain != nil {
-		c.domain(s, domain)
+	if domain := find(c.findAll(c.root, "rm", "failoverdomains", "failoverdomain"), "name", name); domain != nil {
+		c.convertDomain(s, domain)
 	} else {
-		c.Warnf(c.at(e), "no failoverdomain is named %q: %s runs on any node, as under rgmanager", name, s.ID)
+		c.Warnf(c.locationOf(e), "no failoverdomain is named %q: %s runs on any node, as under rgmanager", name, s.ID)
 	}
 }
 
-func (c *converter) recovery(s *plan.Service, e *etree.Element) {
+func (c *converter) convertRecovery(s *plan.Service, e *etree.Element) {
 	restarts, expiry := c.number(e, "max_restarts", 0), c.duration(e, "restart_expire_time")
 	policy := strings.ToLower(c.text(e, "recovery"))
 	switch policy {
 	case "", "restart", "restart-disable":
 		if restarts > 0 {
-			s.Meta.Set("migration-threshold", restarts+1, "the failure after max_restarts moves it")
+			s.Meta.Set("migration-threshold", restarts+1, "the service moves if it fails again after max_restarts restarts")
 		}
 		if expiry > 0 {
 			s.Meta.Set("failure-timeout", expiry, "restart_expire_time")
 		}
 	case "relocate":
-		s.Meta.Set("migration-threshold", 1, "recovery=relocate; clusvcadm -e or -r lets it back onto a node where it failed")
+		s.Meta.Set("migration-threshold", 1,
+			"recovery=relocate; use clusvcadm -e or -r to allow the service again on a node where it failed")
 	case "disable":
 	default:
-		c.Errorf(c.at(e), "recovery=%q: expected restart, relocate, disable or restart-disable", policy)
+		c.Errorf(c.locationOf(e), "recovery=%q: expected restart, relocate, disable or restart-disable", policy)
 	}
 	for _, r := range s.Members {
 		if strings.HasSuffix(policy, "disable") {
@@ -99,49 +101,58 @@ func (c *converter) recovery(s *plan.Service, e *etree.Element) {
 	}
 }
 
-func (c *converter) domain(s *plan.Service, domain *etree.Element) {
+func (c *converter) convertDomain(s *plan.Service, domain *etree.Element) {
 	name, ordered := c.text(domain, "name"), c.flag(domain, "ordered", false)
 	outside := c.Names()
-	for _, e := range c.all(domain, "failoverdomainnode") {
-		node, score := c.required(e, "name"), memberScore
+	for _, e := range c.findAll(domain, "failoverdomainnode") {
+		node, score := c.requiredText(e, "name"), memberScore
 		priority, err := strconv.Atoi(c.text(e, "priority"))
 		same := func(n string) bool { return strings.EqualFold(n, node) }
 		if !slices.ContainsFunc(c.Names(), same) {
-			c.Warnf(c.at(e), "%q of domain %s is not a clusternode%s and is left out", node, name, plan.Meant(node, c.Names()))
+			c.Warnf(c.locationOf(e), "%q of domain %s is not a clusternode%s and is left out", node, name, plan.Meant(node, c.Names()))
 			continue
 		}
 		i := slices.IndexFunc(outside, same)
 		if i < 0 {
-			c.Warnf(c.at(e), "%s is in domain %s twice: the rest of the domain is ignored, as in rgmanager", node, name)
+			c.Warnf(c.locationOf(e), "%s is in domain %s twice: the rest of the domain is ignored, as in rgmanager", node, name)
 			break
 		}
 		if ordered {
 			if err != nil || priority < 1 || priority >= lastPriority {
-				c.Warnf(c.at(e), "%s has no priority from 1 to 100, so it comes last in domain %s", node, name)
+				c.Warnf(c.locationOf(e), "%s has no priority from 1 to 100, so it comes last in domain %s", node, name)
 				priority = lastPriority
 			}
 			score -= priorityStep * priority
 		}
-		s.Locations = append(s.Locations, plan.Location{Node: outside[i], Score: strconv.Itoa(score), Why: c.why(e, "a member of domain "+name)})
+		s.Locations = append(s.Locations, plan.Location{
+			Node:  outside[i],
+			Score: strconv.Itoa(score),
+			Why:   c.withLocation(e, "a member of domain "+name),
+		})
 		outside = slices.Delete(outside, i, i+1)
 	}
 	s.Placement = "prefers domain " + name
 	if c.flag(domain, "restricted", false) {
 		s.Placement = "only in domain " + name
 		if len(s.Locations) == 0 {
-			c.Warnf(c.at(domain), "the restricted domain %s has no members, so %s never starts", name, s.ID)
+			c.Warnf(c.locationOf(domain), "the restricted domain %s has no members, so %s never starts", name, s.ID)
 		}
 		for _, node := range outside {
-			s.Locations = append(s.Locations, plan.Location{Node: node, Score: "-INFINITY", Why: c.why(domain, "the domain is restricted")})
+			s.Locations = append(s.Locations, plan.Location{
+				Node:  node,
+				Score: "-INFINITY",
+				Why:   c.withLocation(domain, "the domain is restricted"),
+			})
 		}
 	}
 	if c.flag(domain, "nofailback", false) {
 		s.Placement += ", does not fail back"
-		s.Meta.Set("resource-stickiness", noFailback, c.why(domain, "nofailback: more than any member's score"))
+		s.Meta.Set("resource-stickiness", noFailback,
+			c.withLocation(domain, "nofailback: the stickiness exceeds the score of every domain member"))
 	}
 }
 
-func (c *converter) depend(s *plan.Service, e *etree.Element, named map[string]*plan.Service) {
+func (c *converter) convertDependency(s *plan.Service, e *etree.Element, named map[string]*plan.Service) {
 	name := c.text(e, "depend")
 	s.Soft = c.text(e, "depend_mode") == "soft"
 	if name == "" {
@@ -151,20 +162,20 @@ func (c *converter) depend(s *plan.Service, e *etree.Element, named map[string]*
 		name = "service:" + name
 	}
 	if first := named[name]; first == nil || first == s {
-		c.Errorf(c.at(e), "depend=%q does not name another service", name)
+		c.Errorf(c.locationOf(e), "depend=%q does not name another service", name)
 	} else if len(first.Members) > 0 {
 		s.After = first.ID
 	}
 }
 
-// Method exclusive converts rgmanager's exclusive services to utilization attributes.
+// convertExclusive converts rgmanager's exclusive services to utilization attributes.
 // It does not use a negative colocation, which could evict the service that was on the
 // node first.
-func (c *converter) exclusive(elements []*etree.Element) {
+func (c *converter) convertExclusive(elements []*etree.Element) {
 	for i, e := range elements {
 		if c.flag(e, "exclusive", false) {
 			c.Slots, c.Services[i].Slots = len(elements), len(elements)
-			c.Options.Set("placement-strategy", "utilization", c.why(e, "exclusive"))
+			c.Options.Set("placement-strategy", "utilization", c.withLocation(e, "exclusive"))
 		}
 	}
 	for _, s := range c.Services {

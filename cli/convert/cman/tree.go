@@ -36,8 +36,8 @@ type member struct {
 	independence int
 }
 
-// members returns the resources of a service in start order. Independent resources come last, so
-// that restarting them affects nothing else.
+// members returns the resources of a service in start order. Resources marked with
+// __independent_subtree come last, so that restarting them affects no other resource.
 func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	walk := c.children
 	if e.Tag == "vm" {
@@ -46,7 +46,7 @@ func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	list := walk(e, scope{service: service})
 	order := func(a, b member) int { return cmp.Compare(a.independence, b.independence) }
 	if !slices.IsSortedFunc(list, order) {
-		c.Warnf(c.at(e), "each __independent_subtree of %s now starts last: remove the attribute from resources "+
+		c.Warnf(c.locationOf(e), "each __independent_subtree of %s now starts last: remove the attribute from resources "+
 			"that others depend on", service)
 		slices.SortStableFunc(list, order)
 	}
@@ -57,9 +57,9 @@ func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	return out
 }
 
-// level returns the start order of a resource type among the children of a parent. Lower levels
+// startOrder returns the start order of a resource type among the children of a parent. Lower levels
 // start first.
-func level(parent, child string) int {
+func startOrder(parent, child string) int {
 	var order []string
 	switch parent {
 	case "service":
@@ -72,7 +72,9 @@ func level(parent, child string) int {
 
 func (c *converter) children(parent *etree.Element, in scope) []member {
 	children := slices.DeleteFunc(parent.ChildElements(), func(e *etree.Element) bool { return e.Tag == "action" })
-	slices.SortStableFunc(children, func(a, b *etree.Element) int { return level(parent.Tag, a.Tag) - level(parent.Tag, b.Tag) })
+	slices.SortStableFunc(children, func(a, b *etree.Element) int {
+		return startOrder(parent.Tag, a.Tag) - startOrder(parent.Tag, b.Tag)
+	})
 	var list []member
 	for _, e := range children {
 		list = append(list, c.subtree(e, in)...)
@@ -81,7 +83,7 @@ func (c *converter) children(parent *etree.Element, in scope) []member {
 }
 
 func (c *converter) subtree(e *etree.Element, in scope) []member {
-	def := c.definition(e, in.service)
+	def := c.resolveRef(e, in.service)
 	if def == nil {
 		return nil
 	}
@@ -96,35 +98,36 @@ func (c *converter) subtree(e *etree.Element, in scope) []member {
 		in.fsid = cmp.Or(c.text(def, "fsid"), in.fsid)
 	}
 	name := c.text(def, "name")
-	r := c.agent(def, in)
+	r := c.convertResource(def, in)
 	if r == nil {
 		return c.children(e, in)
 	}
-	r.ID, r.Why = c.ID(e.Tag, cmp.Or(name, r.Params.Get("ip"))), c.why(def, e.Tag)
+	r.ID, r.Why = c.ID(e.Tag, cmp.Or(name, r.Params.Get("ip"))), c.withLocation(def, e.Tag)
 	c.operations(r, e, def)
 	if in.independence == nonCritical {
-		r.Meta.Set("critical", false, "__independent_subtree=2: the rest runs on without it")
+		r.Meta.Set("critical", false, "__independent_subtree=2: the rest of the service keeps running if this resource fails")
 	}
 	return append([]member{{r, in.independence}}, c.children(e, in)...)
 }
 
-// definition resolves a reference to an element in <resources>.
-func (c *converter) definition(e *etree.Element, service string) *etree.Element {
+// resolveRef resolves an element's ref attribute to the shared definition in the <resources>
+// section of cluster.conf.
+func (c *converter) resolveRef(e *etree.Element, service string) *etree.Element {
 	ref := c.text(e, "ref")
 	if ref == "" {
 		return e
 	}
-	shared := c.all(c.root, "rm", "resources", e.Tag)
+	shared := c.findAll(c.root, "rm", "resources", e.Tag)
 	def := cmp.Or(find(shared, "name", ref), find(shared, "address", ref))
 	switch other := c.usedBy[def]; {
 	case def == nil:
-		c.Errorf(c.at(e), "ref=%q names no <%s> in <resources>", ref, e.Tag)
+		c.Errorf(c.locationOf(e), "ref=%q names no <%s> in <resources>", ref, e.Tag)
 	case other == "" || e.Tag == "nfsexport" || e.Tag == "nfsclient":
 		c.usedBy[def] = service
 	case e.Tag == "ip" || e.Tag == "fs":
-		c.Errorf(c.at(e), "%s %s is used by %s too, but cannot be active on two nodes", e.Tag, ref, other)
+		c.Errorf(c.locationOf(e), "%s %s is used by %s too, but cannot be active on two nodes", e.Tag, ref, other)
 	default:
-		c.Warnf(c.at(e), "%s %s is used by %s too: each service will mistake the other's instance for its own and "+
+		c.Warnf(c.locationOf(e), "%s %s is used by %s too: each service will mistake the other's instance for its own and "+
 			"stop it; make it a clone", e.Tag, ref, other)
 	}
 	return def
@@ -139,7 +142,7 @@ func (c *converter) operations(r *plan.Resource, e, def *etree.Element) {
 	}
 	enforced := c.flag(e, "__enforce_timeouts", false)
 	ops := map[string]*plan.Op{"start": &r.Start, "stop": &r.Stop, "status": &r.Monitor, "monitor": &r.Monitor}
-	for _, action := range append(c.all(def, "action"), c.all(e, "action")...) {
+	for _, action := range append(c.findAll(def, "action"), c.findAll(e, "action")...) {
 		op := ops[c.text(action, "name")]
 		if op == &r.Monitor {
 			op.Interval = cmp.Or(c.duration(action, "interval"), op.Interval)

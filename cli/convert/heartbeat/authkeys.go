@@ -17,8 +17,8 @@ const (
 	maxKeyNumber = 15
 	shortSecret  = 16 // in characters
 	keySize      = 256
-	// keyLabel must never change, because nodes that are converted by different releases must
-	// derive the same key.
+	// keyLabel is an input to the derivation of the cluster key. It must never change, because
+	// nodes that are converted by different releases must derive the same key.
 	keyLabel = "quorate authkey from heartbeat authkeys"
 )
 
@@ -28,8 +28,8 @@ type secret struct {
 	method, text string
 }
 
-// key derives the cluster key from the secret that authkeys selects.
-func (c *converter) key() {
+// deriveClusterKey derives the cluster key from the secret that authkeys selects.
+func (c *converter) deriveClusterKey() {
 	text, ok := c.read(keysFile)
 	if !ok {
 		return
@@ -44,10 +44,10 @@ func (c *converter) key() {
 		switch words := append(strings.Fields(line), "", ""); {
 		case words[0] == "" || words[0][0] == '#':
 		case words[0] == "auth":
-			auth, chosen = at, c.keyNumber(at, words[1])
+			auth, chosen = at, c.parseKeyNumber(at, words[1])
 		default:
-			if n := c.keyNumber(at, words[0]); n >= 0 {
-				secrets[n] = c.secret(at, strings.ToLower(words[1]), words[2:])
+			if n := c.parseKeyNumber(at, words[0]); n >= 0 {
+				secrets[n] = c.parseSecret(at, strings.ToLower(words[1]), words[2:])
 			}
 		}
 	}
@@ -61,10 +61,9 @@ func (c *converter) key() {
 	}
 }
 
-// keyNumber parses a key number and returns -1 if it is invalid. If the word is not a
-// number, the error message does not quote it, because it may be a secret that ended up on
-// a line of its own.
-func (c *converter) keyNumber(at plan.Place, word string) int {
+// parseKeyNumber parses a key number in authkeys and returns -1 if it is invalid. The error
+// message never quotes a word that is not a number, because that word may be a misplaced secret.
+func (c *converter) parseKeyNumber(at plan.Place, word string) int {
 	word, _, _ = strings.Cut(word, "#")
 	switch n, err := strconv.ParseInt(word, 10, 16); {
 	case err != nil:
@@ -77,12 +76,12 @@ func (c *converter) keyNumber(at plan.Place, word string) int {
 	return -1
 }
 
-func (c *converter) secret(at plan.Place, method string, words []string) secret {
+func (c *converter) parseSecret(at plan.Place, method string, words []string) secret {
 	text, _, _ := strings.Cut(" "+strings.Join(words, " "), " #")
 	text = strings.TrimSpace(text)
 	switch known := method == "crc" || method == "md5" || method == "sha1"; {
 	case !known && text == "":
-		c.Errorf(at, "the method is missing: write `NUMBER sha1 KEY`")
+		c.Errorf(at, "the authentication method is missing: write `NUMBER sha1 KEY`")
 	case !known:
 		c.Errorf(at, "invalid authtype %q: expected sha1, md5 or crc", method)
 	case method == "crc" && text != "":
@@ -95,7 +94,7 @@ func (c *converter) secret(at plan.Place, method string, words []string) secret 
 
 func (c *converter) derive(s secret) {
 	if s.method == "crc" {
-		c.Warnf(s.at, "crc has no secret, so a random authkey is generated: copy it to the other nodes, or use sha1 with a key to avoid copying")
+		c.Warnf(s.at, "the method crc has no secret, so a random authkey is generated: copy that file to the other nodes, or use sha1 with a key so that all nodes derive the same authkey")
 	}
 	if s.text == "" {
 		return
@@ -105,6 +104,6 @@ func (c *converter) derive(s secret) {
 	}
 	var err error
 	if c.Key, err = hkdf.Key(sha256.New, []byte(s.text), nil, keyLabel, keySize); err != nil {
-		c.Errorf(s.at, "derive the key: %v", err)
+		c.Errorf(s.at, "cannot derive the cluster key: %v", err)
 	}
 }

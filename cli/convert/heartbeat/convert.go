@@ -28,9 +28,8 @@ const (
 type Input struct {
 	Dir  fs.FS // /etc/ha.d
 	Root fs.FS // the machine's root directory, for finding init scripts and units
-	// Hostname is this machine's name. If it names one of the cluster's nodes, the
-	// conversion uses the Devices and Resolve fields to find addresses that the files
-	// omit.
+	// Hostname is this machine's name. If this machine is a cluster node, the conversion uses
+	// the Devices and Resolve fields to find addresses that heartbeat's files omit.
 	Hostname string
 	Devices  map[string][]netip.Prefix
 	Resolve  func(name string) []netip.Addr
@@ -53,18 +52,18 @@ func Convert(in Input) *plan.Plan {
 	if !c.readConfig() {
 		return c.Plan
 	}
-	c.nodes()
-	c.links()
-	deadping := c.timers()
-	c.logging()
-	ipfail := c.programs()
-	c.key()
-	if crm := c.config.last("crm", "pacemaker", "release2"); c.choice(crm, "respawn", "manual") != off {
+	c.convertNodes()
+	c.convertLinks()
+	deadping := c.convertTimeouts()
+	c.convertLogging()
+	ipfail := c.checkRespawnPrograms()
+	c.deriveClusterKey()
+	if crm := c.config.last("crm", "pacemaker", "release2"); c.parseChoice(crm, "respawn", "manual") != off {
 		c.keepCIB(crm)
 		return c.Plan
 	}
-	c.fencing()
-	c.services(c.failback(), c.pings(ipfail, deadping))
+	c.convertFencing()
+	c.convertServices(c.failback(), c.convertPingNodes(ipfail, deadping))
 	return c.Plan
 }
 
@@ -85,7 +84,7 @@ func (c *converter) keepCIB(crm directive) {
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		c.Warnf(crm.at, "Pacemaker's configuration was not found, so there are no services: put /%s beside ha.cf", oldCIB)
+		c.Warnf(crm.at, "Pacemaker's configuration was not found, so there are no services: copy /%s into the directory that contains ha.cf", oldCIB)
 		return
 	}
 	if err == nil {

@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	converted = `node cluster autojoin keepalive deadtime warntime initdead deadping udpport bcast udp mcast mcast6 ucast ucast6
+	supportedDirectives = `node cluster autojoin keepalive deadtime warntime initdead deadping udpport bcast udp mcast mcast6 ucast ucast6
 		serial rds tipc baud hopfudge ping ping6 ping_group hbaping auto_failback nice_failback crm pacemaker release2 respawn failfast
 		watchdog stonith stonith_host logfacility logfile debugfile use_logd debug compression quorum_server`
-	// internals lists the directives that tuned heartbeat's internals. Dropping them has no visible
+	// internalDirectives lists the directives that tuned heartbeat's internals. Dropping them has no visible
 	// effect.
-	internals = `uuidfrom apiauth conn_logd_time rtprio realtime hbgenmethod msgfmt compression_threshold traditional_compression
+	internalDirectives = `uuidfrom apiauth conn_logd_time rtprio realtime hbgenmethod msgfmt compression_threshold traditional_compression
 		max_rexmit_delay log_badpack syslogmsgfmt coredumps coreroot register_to_apphbd env memreserve normalpoll crm_daemon_dir
 		crmd_spawns_pengine record_config_changes record_pengine_inputs enable_config_writes`
 )
@@ -42,8 +42,8 @@ func (d directive) value() string {
 	return d.args[0]
 }
 
-// why prefixes a reason with the directive's file and line.
-func (d directive) why(reason string) string { return d.at.String() + ": " + reason }
+// withLocation prefixes a text with the file name and line number of the ha.cf directive.
+func (d directive) withLocation(reason string) string { return d.at.String() + ": " + reason }
 
 type directives []directive
 
@@ -89,7 +89,7 @@ func (c *converter) read(name string) ([]string, bool) {
 
 func (c *converter) readConfig() bool {
 	text, ok := c.read(configFile)
-	known := strings.Fields(converted + " " + internals)
+	known := strings.Fields(supportedDirectives + " " + internalDirectives)
 	for _, d := range parseConfig(text) {
 		switch {
 		case !slices.Contains(known, d.name):
@@ -105,9 +105,9 @@ func (c *converter) readConfig() bool {
 
 const on, off = "on", "off"
 
-// choice parses a directive's value, which must be "on", "off" or one of the additional
-// words given. An absent directive counts as "off".
-func (c *converter) choice(d directive, others ...string) string {
+// parseChoice parses the value of an ha.cf directive. The value must be "on", "off" or one of
+// the extra words that the caller allows. An absent directive counts as "off".
+func (c *converter) parseChoice(d directive, others ...string) string {
 	word := strings.ToLower(d.value())
 	switch yes, ok := value.Bool(word); {
 	case slices.Contains(others, word):
@@ -115,14 +115,15 @@ func (c *converter) choice(d directive, others ...string) string {
 	case yes:
 		return on
 	case !ok && d.name != "":
-		c.Errorf(d.at, "%s cannot be %q: expected one of %s", d.name, d.value(), strings.Join(append([]string{on, off}, others...), ", "))
+		c.Errorf(d.at, "%s cannot be %q: expected one of %s", d.name,
+			d.value(), strings.Join(append([]string{on, off}, others...), ", "))
 	}
 	return off
 }
 
-// duration parses a directive's value as a duration. The value is in seconds, optionally
+// parseDuration parses a directive's value as a duration. The value is in seconds, optionally
 // with a fraction, or in milliseconds.
-func (c *converter) duration(name string, absent time.Duration) (time.Duration, directive) {
+func (c *converter) parseDuration(name string, absent time.Duration) (time.Duration, directive) {
 	d := c.config.last(name)
 	if d.name == "" {
 		return absent, d
@@ -134,11 +135,12 @@ func (c *converter) duration(name string, absent time.Duration) (time.Duration, 
 	}
 	t, err := time.ParseDuration(number + unit)
 	if err != nil || strings.Trim(number, "0123456789.") != "" || t < time.Millisecond || t > 24*time.Hour {
-		c.Errorf(d.at, "%s %q is not a valid time: specify seconds without a unit (2, 0.5) or milliseconds (500ms), up to a day", name, d.value())
+		c.Errorf(d.at, "%s %q is not a valid time: specify seconds without a unit (2, 0.5) or milliseconds (500ms), up to a day",
+			name, d.value())
 		return absent, d
 	}
 	if len(d.args) > 1 {
-		c.Notef(d.at, "%s %q counts as %v: the text after the first number is ignored", name, d.rest, t)
+		c.Notef(d.at, "%s %q is read as %v: the text after the first number is ignored", name, d.rest, t)
 	}
 	return t, d
 }

@@ -16,9 +16,9 @@ type word struct {
 	text string
 }
 
-// groups returns the words of each logical line. Comments are removed before continuation lines are
-// joined.
-func (c *converter) groups(text []string) [][]word {
+// splitLogicalLines returns the words of each logical line of haresources. Comments are removed
+// before continuation lines are joined.
+func (c *converter) splitLogicalLines(text []string) [][]word {
 	var groups [][]word
 	var open []word
 	for i, line := range append(text, "") {
@@ -26,7 +26,7 @@ func (c *converter) groups(text []string) [][]word {
 		line, _, _ = strings.Cut(line, "#")
 		body, continues := strings.CutSuffix(strings.TrimSpace(line), `\`)
 		if continues && !strings.HasSuffix(line, `\`) {
-			c.Errorf(at, `a blank follows the backslash, so heartbeat takes \ for a script: make it the last character of the line`)
+			c.Errorf(at, `the backslash is followed by a space, so heartbeat treats it as a script name: make the backslash the last character of the line`)
 		}
 		for text := range strings.FieldsSeq(body) {
 			open = append(open, word{at, text})
@@ -38,42 +38,44 @@ func (c *converter) groups(text []string) [][]word {
 	return groups
 }
 
-func (c *converter) services(failback bool, pings []plan.Location) {
+func (c *converter) convertServices(failback bool, pings []plan.Location) {
 	text, ok := c.read(resourcesFile)
 	firsts, used := map[string]int{}, map[string]int{}
-	for _, words := range c.groups(text) {
+	for _, words := range c.splitLogicalLines(text) {
 		at, home := words[0].at, strings.ToLower(words[0].text)
 		if len(c.Nodes) > 0 && !slices.Contains(c.Names(), home) {
-			c.Errorf(at, "bad nodename %q%s: each line must begin with a node listed in ha.cf", words[0].text, plan.Meant(home, c.Names()))
+			c.Errorf(at, "bad nodename %q%s: each line must begin with a node listed in ha.cf",
+				words[0].text, plan.Meant(home, c.Names()))
 			continue
 		}
 		if len(words) == 1 {
-			c.Warnf(at, "the line of %s has no resources", home)
+			c.Warnf(at, "the line for node %s lists no resources", home)
 			continue
 		}
 		if line, twice := firsts[words[1].text]; twice {
-			c.Errorf(at, "%s is the first resource of line %d too: join the lines, or begin each with a resource of its own", words[1].text, line)
+			c.Errorf(at, "%s is also the first resource on line %d: join the two lines, or begin each line with a different resource",
+				words[1].text, line)
 			continue
 		}
 		firsts[words[1].text] = at.Line
-		s := &plan.Service{Why: at.String() + ": started from left to right, stopped in reverse"}
+		s := &plan.Service{Why: at.String() + ": the resources start from left to right and stop in reverse order"}
 		for _, w := range words[1:] {
 			r := c.resource(w)
 			if line, twice := used[w.text]; twice && r.Type != "MailTo" && r.Type != "Delay" {
-				c.Warnf(w.at, "%s is on line %d too: each service will mistake the other's instance for its own "+
+				c.Warnf(w.at, "%s is also listed on line %d: each service will mistake the other's instance for its own "+
 					"and stop it; list it once, or make it a clone", w.text, line)
 			}
 			used[w.text] = w.at.Line
 			s.Members = append(s.Members, r)
 		}
 		s.ID = c.ID("group", s.Members[0].ID)
-		place(s, home, failback)
+		addPlacement(s, home, failback)
 		s.Locations = append(s.Locations, pings...)
 		c.Services = append(c.Services, s)
 	}
 	if at := (plan.Place{File: resourcesFile}); len(c.Services) > 0 {
 		c.Notef(at, "resources are now monitored and restarted, which heartbeat did not do; start and stop operations time out after %v", timeout)
 	} else if ok && !c.Refused() {
-		c.Warnf(at, "no resources: the cluster will be empty")
+		c.Warnf(at, "the file lists no resources, so the cluster will run no services")
 	}
 }

@@ -21,10 +21,10 @@ type medium struct {
 	peers     []string // the addresses in the device's ucast directives
 }
 
-// Method links gives each node an address on each network device. ha.cf lists no
+// convertLinks assigns each node an address on each network device. ha.cf lists no
 // addresses for broadcast, and only the peer's address for unicast. The missing addresses
 // are derived from this machine's networks.
-func (c *converter) links() {
+func (c *converter) convertLinks() {
 	media := c.media()
 	if len(media) == 0 {
 		at := c.config.last("serial", "rds", "tipc").at
@@ -39,19 +39,20 @@ func (c *converter) links() {
 		case !slices.Contains(addrs, ""):
 			c.addLink(m, addrs)
 		case c.self >= 0:
-			c.Warnf(m.at, "%s is left out, because not every node's address on it is known: add a line `ucast %[1]s ADDRESS` for each node", m.device)
+			c.Warnf(m.at, "the link on %s is left out, because the addresses of some nodes on it are unknown: add a line `ucast %[1]s ADDRESS` for each node", m.device)
 		case !named:
 			named = true
 			c.addLink(m, c.Names())
 			if len(m.peers) > 0 {
-				c.Warnf(m.at, "ucast %s %s does not give an address for every node, so the node names are used: list all addresses, or convert on a cluster node", m.device, strings.Join(m.peers, " "))
+				c.Warnf(m.at, "ucast %s %s does not give an address for every node, so the node names are used: add a ucast line for each node, or run the conversion on a cluster node", m.device, strings.Join(m.peers, " "))
 			}
 		default:
 			for i, n := range c.Nodes {
 				addrs[i] = linkName(n.Name, m.device)
 			}
 			c.addLink(m, addrs)
-			c.Warnf(m.at, "the link on %s needs addresses: put %s into /etc/hosts, or add a ucast line for each node", m.device, strings.Join(addrs, " and "))
+			c.Warnf(m.at, "the link on %s needs addresses: put %s into /etc/hosts, or add a ucast line for each node",
+				m.device, strings.Join(addrs, " and "))
 		}
 	}
 	if len(c.Nodes[0].Links) == 0 {
@@ -66,7 +67,7 @@ func (c *converter) linkByNames(at plan.Place) {
 		if !slices.ContainsFunc(c.resolve(name), netip.Addr.IsGlobalUnicast) {
 			c.Errorf(at, "node %s has no address that other nodes can reach: add its address to /etc/hosts, or add a ucast line for each node", name)
 		}
-		c.Nodes[i].AddLink(name, "no device of ha.cf has known addresses, so the name is used")
+		c.Nodes[i].AddLink(name, "the node name is used, because the addresses on the devices in ha.cf are unknown")
 	}
 }
 
@@ -78,11 +79,11 @@ func linkName(node, device string) string {
 
 func (c *converter) addLink(m *medium, addrs []string) {
 	if slices.ContainsFunc(c.Nodes[0].Links, func(s plan.Setting) bool { return s.Value == addrs[0] }) {
-		c.Warnf(m.at, "%s is left out because it has the same addresses as another link", m.device)
+		c.Warnf(m.at, "the link on %s is left out, because it has the same addresses as another link", m.device)
 		return
 	}
 	for i, a := range addrs {
-		c.Nodes[i].AddLink(a, m.why(m.name+" "+m.device))
+		c.Nodes[i].AddLink(a, m.withLocation(m.name+" "+m.device))
 	}
 }
 
@@ -92,7 +93,7 @@ func (c *converter) addresses(m *medium) []string {
 	addrs := make([]string, len(c.Nodes))
 	var unclaimed []string
 	for _, peer := range m.peers {
-		if i := c.owner(m, peer); i >= 0 && addrs[i] == "" {
+		if i := c.findAddressOwner(m, peer); i >= 0 && addrs[i] == "" {
 			addrs[i] = peer
 		} else {
 			unclaimed = append(unclaimed, peer)
@@ -106,17 +107,17 @@ func (c *converter) addresses(m *medium) []string {
 		case complete || peersOnly && i != c.self:
 			addrs[i], unclaimed = unclaimed[0], unclaimed[1:]
 		case c.self >= 0:
-			addrs[i] = c.onDevice(m.device, n.Name, i == c.self)
+			addrs[i] = c.resolveOnDevice(m.device, n.Name, i == c.self)
 		}
 	}
 	if c.self >= 0 && addrs[c.self] == "" {
-		addrs[c.self] = c.ownAddress(m.device, addrs[(c.self+1)%len(addrs)])
+		addrs[c.self] = c.localAddress(m.device, addrs[(c.self+1)%len(addrs)])
 	}
 	return addrs
 }
 
-// owner returns the index of the node that a ucast address belongs to, or -1 if that is unknown.
-func (c *converter) owner(m *medium, peer string) int {
+// findAddressOwner returns the index of the node that a ucast address belongs to, or -1 if that is unknown.
+func (c *converter) findAddressOwner(m *medium, peer string) int {
 	for _, a := range c.resolve(peer) {
 		if slices.ContainsFunc(c.in.Devices[m.device], func(p netip.Prefix) bool { return p.Addr() == a }) {
 			return c.self
@@ -128,9 +129,9 @@ func (c *converter) owner(m *medium, peer string) int {
 	return slices.Index(c.Names(), strings.ToLower(peer))
 }
 
-// onDevice resolves the node's name and returns an address that is in one of the device's
-// networks.
-func (c *converter) onDevice(device, node string, own bool) string {
+// resolveOnDevice resolves a node's name and returns an address that is in one of the networks
+// of the given network device.
+func (c *converter) resolveOnDevice(device, node string, own bool) string {
 	for _, name := range []string{node, linkName(node, device)} {
 		for _, a := range c.resolve(name) {
 			near := func(p netip.Prefix) bool { return p.Addr() == a || !own && p.Contains(a) }
@@ -142,11 +143,10 @@ func (c *converter) onDevice(device, node string, own bool) string {
 	return ""
 }
 
-// ownAddress returns this machine's address on a network device. It prefers the first
-// address that is in the peer's network, and falls back to the first one in the peer's
-// address family. Taking the first match avoids floating addresses, because they are
-// listed after the machine's permanent addresses.
-func (c *converter) ownAddress(device, peer string) string {
+// localAddress returns this machine's address on a network device. It prefers an address in the
+// peer's network, and falls back to one in the peer's address family. It takes the first match,
+// because a device's permanent addresses are listed before its floating addresses.
+func (c *converter) localAddress(device, peer string) string {
 	routed := ""
 	for _, a := range c.resolve(peer) {
 		for _, p := range c.in.Devices[device] {
@@ -196,7 +196,7 @@ func (c *converter) media() []*medium {
 		case "ucast", "ucast6":
 			if m := use(d, d.value()); len(d.args) < 2 {
 				c.Errorf(d.at, "%s %s is missing the peer's address or host name", d.name, d.value())
-			} else if c.host(d, d.args[1]) && !slices.Contains(m.peers, d.args[1]) {
+			} else if c.checkHost(d, d.args[1]) && !slices.Contains(m.peers, d.args[1]) {
 				m.peers = append(m.peers, d.args[1])
 			}
 		case "udpport":
@@ -206,13 +206,14 @@ func (c *converter) media() []*medium {
 		}
 	}
 	if c.Port == 0 && len(media) > 0 {
-		c.Notef(media[0].at, "firewalls must allow UDP port 5405, plus the next port for each additional link, instead of port %d", defaultPort)
+		c.Notef(media[0].at, "firewalls must allow UDP port 5405, plus the next port for each additional link, instead of port %d",
+			defaultPort)
 	}
 	return media
 }
 
-// host reports whether a word is an address or a valid host name, and adds an error if it is not.
-func (c *converter) host(d directive, word string) bool {
+// checkHost reports whether a word is an address or a valid host name, and adds an error if it is not.
+func (c *converter) checkHost(d directive, word string) bool {
 	_, err := netip.ParseAddr(word)
 	ok := err == nil || strings.Trim(strings.ToLower(word), hostCharacters) == "" && strings.Trim(word, "0123456789.") != ""
 	if !ok {

@@ -17,11 +17,11 @@ const (
 	stickiness    = 1000 // counts once for each resource in a service
 	handOverScore = "50000"
 	pingScore     = "100000"
-	maxPings      = 9 // with more ping nodes, the scores would add up to INFINITY
+	maxPings      = 9 // with any more ping nodes, their location scores would add up to INFINITY
 )
 
-// hb_standby and hb_takeover move services with transient node attributes. All services
-// that prefer the same node, their home node, share one attribute.
+// hb_standby and hb_takeover move services with transient node attributes. All services that
+// prefer the same node share one attribute.
 const (
 	// HandOver is the prefix of the node attribute that hb_standby and hb_takeover set.
 	// The rest of the attribute's name is the node that the services prefer.
@@ -38,7 +38,7 @@ func (c *converter) failback() bool {
 		c.Warnf(d.at, "nice_failback is obsolete: it prevents failback in heartbeat 1 but not in heartbeat 3; set auto_failback to on or off instead")
 	}
 	d := c.config.last("auto_failback")
-	choice := c.choice(d, "legacy")
+	choice := c.parseChoice(d, "legacy")
 	if d.name == "" || choice == "legacy" {
 		c.Warnf(d.at, "auto_failback is missing or legacy, so services fail back: set it to on or off")
 		return true
@@ -46,29 +46,35 @@ func (c *converter) failback() bool {
 	return choice == on
 }
 
-// Function place adds the constraints that make a service prefer its home node.
+// addPlacement adds the constraints that make a service prefer the node that haresources names
+// for it.
 //
-// The rule for hb_standby and hb_takeover only raises scores, because a node with a
-// negative score could not take over if its peer died. With automatic failback, a handover
-// lasts until the node that gave the services up restarts. Without failback, it lasts
-// until the node that took them over restarts.
-func place(s *plan.Service, home string, failback bool) {
+// The rule for hb_standby and hb_takeover only raises scores, because a node with a negative
+// score could not take over if its peer died. With automatic failback, a handover lasts until
+// the node that gave the services up restarts. Without failback, it lasts until the node that
+// took them over restarts.
+func addPlacement(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {
-		s.Placement = "at home on " + home + ", fails back"
-		s.Meta.Set("resource-stickiness", 0, "auto_failback on: nothing holds it away from home")
+		s.Placement = "prefers node " + home + ", fails back"
+		s.Meta.Set("resource-stickiness", 0, "auto_failback on: no stickiness, so the service returns to its preferred node")
 		handOver.Operation, handOver.Value = "ne", Gives
 	} else {
-		s.Placement = "at home on " + home + ", does not fail back"
-		s.Meta.Set("resource-stickiness", stickiness, "auto_failback off: more than home counts, less than a ping node")
+		s.Placement = "prefers node " + home + ", does not fail back"
+		s.Meta.Set("resource-stickiness", stickiness,
+			"auto_failback off: stickiness outweighs the preferred node, but not a ping node")
 		handOver.Operation, handOver.Value = "eq", Takes
 	}
-	s.Locations = []plan.Location{{Score: homeScore, Node: home, Why: "the first word of its line"}, handOver}
+	s.Locations = []plan.Location{{
+		Score: homeScore,
+		Node:  home,
+		Why:   "the preferred node, which is the first word of the line in haresources",
+	}, handOver}
 }
 
-// Method pings adds a clone for each ping node and returns the location rules to add
-// to every service.
-func (c *converter) pings(ipfail directive, deadping time.Duration) []plan.Location {
+// convertPingNodes adds an ocf:pacemaker:ping clone for each of heartbeat's ping nodes. It
+// returns the location rules to add to every service.
+func (c *converter) convertPingNodes(ipfail directive, deadping time.Duration) []plan.Location {
 	var rules []plan.Location
 	seen := map[string]bool{}
 	add := func(d directive, name string, hosts ...string) {
@@ -95,20 +101,28 @@ func (c *converter) pings(ipfail directive, deadping time.Duration) []plan.Locat
 	case ipfail.name != "" && len(rules) == 0:
 		c.Warnf(ipfail.at, "ipfail has no effect without a ping or ping_group line")
 	case len(rules) > maxPings:
-		c.Errorf(c.config.last("ping", "ping6", "ping_group").at, "more than %d ping nodes cannot be compared: join some in a ping_group", maxPings)
+		c.Errorf(c.config.last("ping", "ping6", "ping_group").at,
+			"at most %d ping nodes are supported: combine some of them in a ping_group", maxPings)
 	}
 	return rules
 }
 
 func (c *converter) ping(d directive, name string, hosts []string, deadping time.Duration) plan.Location {
 	for _, host := range hosts {
-		if c.host(d, host) && c.self >= 0 && len(c.resolve(host)) == 0 {
+		if c.checkHost(d, host) && c.self >= 0 && len(c.resolve(host)) == 0 {
 			c.Errorf(d.at, "ping node %q does not resolve: specify its address", host)
 		}
 	}
 	const attempts = 2 // each ping attempt takes one second
 	interval := max(deadping/4, time.Second).Truncate(time.Second)
-	r := &plan.Resource{ID: c.ID("ping", name), Class: "ocf", Provider: "pacemaker", Type: "ping", Description: name, Why: d.why("a ping node")}
+	r := &plan.Resource{
+		ID:          c.ID("ping", name),
+		Class:       "ocf",
+		Provider:    "pacemaker",
+		Type:        "ping",
+		Description: name,
+		Why:         d.withLocation("a ping node"),
+	}
 	r.Params.Set("name", r.ID, "")
 	r.Params.Set("host_list", strings.Join(hosts, " "), "")
 	r.Params.Set("attempts", attempts, "")
@@ -116,11 +130,12 @@ func (c *converter) ping(d directive, name string, hosts []string, deadping time
 	// Delay the attribute change until every node has had time to notice a dead router.
 	// Otherwise services would move to a node that simply has not pinged the router yet.
 	round := interval + attempts*time.Second
-	r.Params.Set("dampen", max(deadping-attempts*time.Second, round+time.Second), "with the attempts it adds up to deadping, but is at least one round of all nodes")
+	r.Params.Set("dampen", max(deadping-attempts*time.Second, round+time.Second),
+		"deadping minus the time for the ping attempts, but long enough for every node to ping once")
 	r.Watch(interval, time.Minute)
 	c.Clones = append(c.Clones, r)
 	return plan.Location{
 		Score: pingScore, Attribute: r.ID, Operation: "gt", Value: "0",
-		Why: d.why("ipfail: the node that reaches more ping nodes wins; equal counts change nothing"),
+		Why: d.withLocation("ipfail: services move to the node that reaches more ping nodes, and do not move on a tie"),
 	}
 }

@@ -23,15 +23,14 @@ import (
 // had no timeout.
 const timeout = 2 * time.Minute
 
-// packaged lists services that Linux distributions ship. It is normal for their scripts to
-// be missing on a machine that is not a cluster node. If any other script is missing, the
-// user probably forgot to copy it.
-const packaged = `apache2 bind9 cron crond dhcpd dovecot exim4 haproxy httpd lighttpd mariadb memcached mysql mysqld named nfs
+// packagedServices lists services that Linux distributions ship. Their init scripts are often
+// missing on a machine that is not a cluster node, so the conversion does not warn about them.
+const packagedServices = `apache2 bind9 cron crond dhcpd dovecot exim4 haproxy httpd lighttpd mariadb memcached mysql mysqld named nfs
 	nfs-kernel-server nfs-server nfslock nginx nmb openvpn postfix postgresql proftpd redis samba sendmail slapd smb smbd squid tomcat vsftpd`
 
-// agentParameters describes a heartbeat resource script that wraps an OCF agent of the
-// same name. It returns the agent's parameters in the order of the script's arguments, and
-// the number of required parameters.
+// agentParameters looks up a heartbeat resource script that wraps an OCF agent of the same name.
+// It returns the agent's parameter names in the order of the script's arguments, and the number
+// of required parameters.
 func agentParameters(name string) (params []string, required int) {
 	needed, optional, _ := strings.Cut(map[string]string{
 		"Filesystem": "device directory | fstype options", "LVM": "volgrpname", "MailTo": "email | subject",
@@ -65,21 +64,22 @@ func (c *converter) agent(w word) (*plan.Resource, error) {
 	name, rest, _ := strings.Cut(w.text, "::")
 	ip, _, _ := strings.Cut(w.text, "/")
 	if _, err := netip.ParseAddr(ip); err == nil || strings.Contains(ip, ".") && strings.Trim(ip, "0123456789.") == "" {
-		return address(w.text)
+		return parseAddress(w.text)
 	}
 	if name == "IPaddr" || name == "IPaddr2" || name == "IPv6addr" {
-		return address(rest)
+		return parseAddress(rest)
 	}
 	args := strings.Split(w.text, "::")[1:]
 	params, required := agentParameters(name)
-	if len(params) == 0 || len(args) == 0 && c.ownScript(name) {
-		return c.script(w.at, name, args)
+	if len(params) == 0 || len(args) == 0 && c.isCustomScript(name) {
+		return c.findScript(w.at, name, args)
 	}
 	if name == "MailTo" && len(args) > 2 {
 		args = []string{args[0], strings.Join(args[1:], " ")}
 	}
 	if len(args) < required || len(args) > len(params) {
-		return nil, fmt.Errorf("write %s::%s, with at least %d of these arguments", name, strings.Join(params, "::"), required)
+		return nil, fmt.Errorf("wrong number of arguments: write %s::%s, with at least %d of these arguments",
+			name, strings.Join(params, "::"), required)
 	}
 	r := plan.OCF(name)
 	for i, arg := range args {
@@ -91,14 +91,15 @@ func (c *converter) agent(w word) (*plan.Resource, error) {
 	return r, nil
 }
 
-// ownScript reports whether resource.d has a script that is not one of heartbeat's wrappers.
-func (c *converter) ownScript(name string) bool {
+// isCustomScript reports whether heartbeat's resource.d directory has a user-written script with
+// the given name, as opposed to one of heartbeat's wrappers for OCF agents.
+func (c *converter) isCustomScript(name string) bool {
 	text, err := fs.ReadFile(c.in.Dir, "resource.d/"+name)
 	return err == nil && !bytes.Contains(text, []byte("hto-mapfuncs"))
 }
 
-// address parses ADDRESS[/MASK][/DEVICE[:LABEL]][/BROADCAST].
-func address(text string) (*plan.Resource, error) {
+// parseAddress parses ADDRESS[/MASK][/DEVICE[:LABEL]][/BROADCAST].
+func parseAddress(text string) (*plan.Resource, error) {
 	parts := strings.Split(text, "/")
 	ip, parts := parts[0], parts[1:]
 	next := func(numeric bool) (part string) {
@@ -114,7 +115,7 @@ func address(text string) (*plan.Resource, error) {
 	device, label, _ := strings.Cut(next(false), ":")
 	broadcast := next(true)
 	if _, err := netip.ParseAddr(broadcast); len(parts) > 0 || broadcast != "" && err != nil {
-		return nil, fmt.Errorf("write %s/MASK/DEVICE/BROADCAST, in this order", ip)
+		return nil, fmt.Errorf("invalid address syntax: write %s/MASK/DEVICE/BROADCAST, in this order", ip)
 	}
 	r.Params.Set("nic", device, "")
 	r.Params.Set("iflabel", label, "")
@@ -122,9 +123,9 @@ func address(text string) (*plan.Resource, error) {
 	return r, nil
 }
 
-// script looks for a script in the places that heartbeat searched, and then among the systemd
+// findScript looks for a script in the places that heartbeat searched, and then among the systemd
 // units.
-func (c *converter) script(at plan.Place, name string, args []string) (*plan.Resource, error) {
+func (c *converter) findScript(at plan.Place, name string, args []string) (*plan.Resource, error) {
 	if strings.Trim(strings.ToLower(name), hostCharacters+"@+") != "" || strings.Trim(name, ".") == "" {
 		return nil, fmt.Errorf("%+q is not a valid script name: specify a file in resource.d or /etc/init.d, and put :: before each argument", name)
 	}
@@ -142,17 +143,17 @@ func (c *converter) script(at plan.Place, name string, args []string) (*plan.Res
 			c.Warnf(at, "resource.d/%s is not executable, so it will not start: run chmod +x on the file", name)
 		}
 	case len(args) > 0:
-		c.Warnf(at, "cannot locate resource script %s: a script with arguments must be in /etc/ha.d/resource.d on each node (a link is enough)", name)
+		c.Warnf(at, "cannot locate resource script %s: a script with arguments must be in /etc/ha.d/resource.d on each node (a symbolic link is enough)", name)
 	case exists(c.in.Root, "etc/init.d/"+name):
 		r.Class = "lsb"
 	case slices.ContainsFunc([]string{"etc", "usr/lib", "lib"}, hasUnit):
 		r.Class = "systemd"
-	case c.self < 0 && slices.Contains(strings.Fields(packaged), name):
+	case c.self < 0 && slices.Contains(strings.Fields(packagedServices), name):
 		r.Class = "service" // an init script or a systemd unit, whichever the nodes have
 		c.Notef(at, "%s is not installed on this machine; its init script or systemd unit must exist on each node", name)
 	default:
 		r.Class = "lsb"
-		c.Warnf(at, "cannot locate resource script %s in resource.d, in /etc/init.d or as a unit: install it on each node and convert again", name)
+		c.Warnf(at, "cannot locate resource script %s in resource.d, in /etc/init.d or as a systemd unit: install it on each node and convert again", name)
 	}
 	return r, nil
 }

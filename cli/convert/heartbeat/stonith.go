@@ -33,19 +33,19 @@ func pluginParameters(plugin string) []string {
 	}[plugin])
 }
 
-func (c *converter) fencing() {
+func (c *converter) convertFencing() {
 	for _, d := range c.config.all("stonith", "stonith_host") {
 		switch words := strings.Fields(d.rest); {
 		case len(words) < 2:
-			c.Errorf(d.at, "write `stonith_host FROM TYPE PARAMETERS` or `stonith TYPE FILE`")
+			c.Errorf(d.at, "arguments are missing: write `stonith_host FROM TYPE PARAMETERS` or `stonith TYPE FILE`")
 		case d.name == "stonith":
-			c.fence(d, "*", words[0], c.stonithFile(d, words[1]))
+			c.fence(d, "*", words[0], c.readStonithFile(d, words[1]))
 		default:
 			c.fence(d, strings.ToLower(words[0]), words[1], words[2:])
 		}
 	}
 	if len(c.Fences) > 0 {
-		c.Options.Set("stonith-enabled", true, "a lost node, and one where a stop fails, is fenced")
+		c.Options.Set("stonith-enabled", true, "a node is fenced if it is lost or if a resource fails to stop on it")
 		return
 	}
 	c.Options.Set("stonith-enabled", false, "ha.cf has no STONITH device")
@@ -53,9 +53,9 @@ func (c *converter) fencing() {
 		"A service that fails to stop is blocked, whereas heartbeat rebooted the node")
 }
 
-// stonithFile returns the words of a fence device's parameter file. It also looks for the
+// readStonithFile returns the words of a fence device's parameter file. It also looks for the
 // file in the directory of ha.cf, in case the user copied it there.
-func (c *converter) stonithFile(d directive, name string) []string {
+func (c *converter) readStonithFile(d directive, name string) []string {
 	data, err := fs.ReadFile(c.in.Root, path.Clean("/" + name)[1:])
 	for _, beside := range []string{strings.TrimPrefix(name, "/etc/ha.d/"), path.Base(name)} {
 		if errors.Is(err, fs.ErrNotExist) && fs.ValidPath(beside) {
@@ -63,7 +63,7 @@ func (c *converter) stonithFile(d directive, name string) []string {
 		}
 	}
 	if err != nil {
-		c.Errorf(d.at, "stonith: read the device's file %s: %v", name, err)
+		c.Errorf(d.at, "stonith: cannot read the parameter file %s: %v", name, err)
 	}
 	var words []string
 	for _, line := range lines(data) {
@@ -76,9 +76,15 @@ func (c *converter) stonithFile(d directive, name string) []string {
 
 func (c *converter) fence(d directive, from, plugin string, words []string) {
 	if from != "*" && !slices.Contains(c.Names(), from) {
-		c.Errorf(d.at, "stonith_host: %q is not a node%s: specify the node that uses the device, or *", from, plan.Meant(from, c.Names()))
+		c.Errorf(d.at, "stonith_host: %q is not a node%s: specify the node that uses the device, or *",
+			from, plan.Meant(from, c.Names()))
 	}
-	f := &plan.Fence{Resource: plan.Resource{Class: "stonith", Type: plugin, Why: d.why(d.name), Params: c.fenceParameters(d, plugin, words)}}
+	f := &plan.Fence{Resource: plan.Resource{
+		Class:  "stonith",
+		Type:   plugin,
+		Why:    d.withLocation(d.name),
+		Params: c.fenceParameters(d, plugin, words),
+	}}
 	targets := strings.Fields(strings.ToLower(strings.ReplaceAll(f.Params.Get("hostname")+" "+f.Params.Get("hostlist"), ",", " ")))
 	for i, t := range targets {
 		targets[i], _, _ = strings.Cut(t, ":") // an entry may have the form NODE:GUEST
@@ -91,7 +97,11 @@ func (c *converter) fence(d directive, from, plugin string, words []string) {
 	f.Watch(time.Hour, time.Minute)
 	for _, n := range c.Names() {
 		if n != from && (from != "*" || slices.Equal(targets, []string{n})) {
-			f.Locations = append(f.Locations, plan.Location{Node: n, Score: "-INFINITY", Why: d.why("another node uses this device")})
+			f.Locations = append(f.Locations, plan.Location{
+				Node:  n,
+				Score: "-INFINITY",
+				Why:   d.withLocation("only other nodes may use this fence device"),
+			})
 		}
 	}
 	c.Fences = append(c.Fences, f)

@@ -63,7 +63,8 @@ func (w *cibWriter) plan(p *Plan) {
 	topology := document.Add(document.Child(w.root, "configuration"), "fencing-topology")
 	for _, l := range p.Levels {
 		index := strconv.Itoa(l.Index)
-		w.add(topology, l.Why, "fencing-level", "id", w.ids.next("level", l.Target, index), "target", l.Target, "index", index, "devices", strings.Join(l.Devices, ","))
+		w.add(topology, l.Why, "fencing-level", "id", w.ids.next("level", l.Target, index),
+			"target", l.Target, "index", index, "devices", strings.Join(l.Devices, ","))
 	}
 }
 
@@ -101,7 +102,11 @@ func (w *cibWriter) pairs(set *etree.Element, settings Settings) {
 
 func (w *cibWriter) slots(e *etree.Element, n int) {
 	if n > 0 {
-		w.set(e, "utilization", Settings{{"slots", strconv.Itoa(n), "an exclusive service takes all slots of a node, any other takes one"}})
+		w.set(e, "utilization", Settings{{
+			"slots",
+			strconv.Itoa(n),
+			"an exclusive service uses all slots of a node; any other service uses one slot",
+		}})
 	}
 }
 
@@ -119,19 +124,21 @@ func (w *cibWriter) service(s *Service) {
 		if s.Soft {
 			kind = "Optional"
 		}
-		w.add(w.section("constraints"), "it depends on that service, on whichever node", "rsc_order",
+		w.add(w.section("constraints"), "the second service depends on the first, which may run on any node", "rsc_order",
 			"id", w.ids.next(s.ID, "after", s.After), "first", s.After, "then", s.ID, "kind", kind)
 	}
 }
 
 func (w *cibWriter) primitive(parent *etree.Element, r *Resource) *etree.Element {
-	e := w.add(parent, r.Why, "primitive", "id", r.ID, "class", r.Class, "provider", r.Provider, "type", r.Type, "description", r.Description)
+	e := w.add(parent, r.Why, "primitive", "id", r.ID, "class", r.Class,
+		"provider", r.Provider, "type", r.Type, "description", r.Description)
 	w.set(e, "instance_attributes", r.Params)
 	w.set(e, "meta_attributes", r.Meta)
 	ops := document.Add(e, "operations")
 	add := func(name string, op Op) {
 		if op.Timeout > 0 {
-			w.add(ops, "", "op", "id", w.ids.next(r.ID, name), "name", name, "interval", Duration(op.Interval), "timeout", Duration(op.Timeout), "on-fail", op.OnFail)
+			w.add(ops, "", "op", "id", w.ids.next(r.ID, name), "name", name, "interval",
+				Duration(op.Interval), "timeout", Duration(op.Timeout), "on-fail", op.OnFail)
 		}
 	}
 	add("start", r.Start)
@@ -147,12 +154,14 @@ func (w *cibWriter) primitive(parent *etree.Element, r *Resource) *etree.Element
 func (w *cibWriter) locations(rsc string, list []Location) {
 	for _, l := range list {
 		if l.Node != "" {
-			w.add(w.section("constraints"), l.Why, "rsc_location", "id", w.ids.next(rsc, "on", l.Node), "rsc", rsc, "node", l.Node, "score", l.Score)
+			w.add(w.section("constraints"), l.Why, "rsc_location", "id",
+				w.ids.next(rsc, "on", l.Node), "rsc", rsc, "node", l.Node, "score", l.Score)
 			continue
 		}
 		id := w.ids.next(rsc, "by", l.Attribute)
 		e := w.add(w.section("constraints"), l.Why, "rsc_location", "id", id, "rsc", rsc)
 		rule := document.Add(e, "rule", "id", w.ids.next(id, "rule"), "score", l.Score)
-		document.Add(rule, "expression", "id", w.ids.next(id, "expression"), "attribute", l.Attribute, "operation", l.Operation, "value", l.Value)
+		document.Add(rule, "expression", "id", w.ids.next(id, "expression"),
+			"attribute", l.Attribute, "operation", l.Operation, "value", l.Value)
 	}
 }

@@ -30,8 +30,8 @@ type Plan struct {
 	Fences   []*Fence
 	Levels   []FenceLevel
 	Slots    int // the number of services that each node can run; 0 means unlimited
-	// If the field Existing is not nil, it is used as the CIB, and no CIB is generated
-	// from the fields above.
+	// Existing is the CIB of the old cluster, if it had one. It is then reused, and no CIB is
+	// generated from the plan.
 	Existing *etree.Element
 
 	ids idSet
@@ -80,7 +80,7 @@ func Duration(d time.Duration) string {
 type Node struct {
 	Name, Why string
 	ID, Votes int
-	Links     Settings // ringN_addr
+	Links     Settings // the node's ringN_addr settings in corosync.conf
 }
 
 // AddLink sets the node's address on the next link.

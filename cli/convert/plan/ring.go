@@ -31,7 +31,7 @@ func (p *Plan) Corosync() ([]byte, error) {
 	for link := 0; link < links && p.Port != 0; link++ {
 		s := totem.add("interface")
 		s.keys.Set("linknumber", link, "")
-		s.keys.Set("mcastport", p.Port, "the port that was chosen, since a firewall may know it")
+		s.keys.Set("mcastport", p.Port, "the old cluster's port, kept because firewall rules may refer to it")
 	}
 	root.sub("quorum").keys.Set("provider", "corosync_votequorum", "count the votes of the nodes")
 	for _, k := range p.Ring {
@@ -45,7 +45,8 @@ func (p *Plan) Corosync() ([]byte, error) {
 	text := []byte(strings.Join(lines, "\n") + "\n")
 	_, err := conf.Read("corosync.conf", text)
 	if fault, ok := errors.AsType[*conf.SyntaxError](err); ok {
-		return nil, fmt.Errorf("corosync.conf cannot have %q: %s", strings.TrimSpace(lines[fault.Line-1]), fault.Text)
+		return nil, fmt.Errorf("the generated corosync.conf has the invalid line %q: %s",
+			strings.TrimSpace(lines[fault.Line-1]), fault.Text)
 	}
 	return text, err
 }
