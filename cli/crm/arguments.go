@@ -14,12 +14,12 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// Function checked turns on argument validation for the given commands. The shell
-// compares the arguments with the usage line before it runs such a command, so the handler
-// can assume that the required arguments are present.
-func checked(commands []command) []command {
+// withArgumentChecks turns on argument validation for the given commands. The shell compares the
+// arguments with a command's usage line before running it, so the handler can assume that the
+// required arguments are present.
+func withArgumentChecks(commands []command) []command {
 	for i := range commands {
-		commands[i].checked = true
+		commands[i].checkArgs = true
 	}
 	return commands
 }
@@ -39,25 +39,25 @@ func (sh *shell) checkArguments(c *command, typed []string) ([]string, error) {
 	if ok {
 		return args, nil
 	}
-	text := "expected " + cmp.Or(eitherOf(expected), "no more arguments")
+	text := "expected " + cmp.Or(joinWithOr(expected), "no more arguments")
 	if at < len(args) {
 		text += ", not " + args[at] + didYouMean(args[at], expected)
 	}
-	return nil, fmt.Errorf("%s: %s\n%s\nusage: %s %s", sh.qualified(c.name), text,
+	return nil, fmt.Errorf("%s: %s\n%s\nusage: %s %s", sh.qualifiedName(c.name), text,
 		words.Mark(append([]string{c.name}, args...), at+1), c.name, c.usage)
 }
 
-// eitherOf joins words as in "a, b or c".
-func eitherOf(list []string) string {
+// joinWithOr joins words as in "a, b or c".
+func joinWithOr(list []string) string {
 	if last := len(list) - 1; last > 0 {
 		return strings.Join(list[:last], ", ") + " or " + list[last]
 	}
 	return argument(list, 0)
 }
 
-// qualified prefixes a word with the names of the shell levels that have been entered, as
+// qualifiedName prefixes a word with the names of the shell levels that have been entered, as
 // in "configure.show".
-func (sh *shell) qualified(word string) string {
+func (sh *shell) qualifiedName(word string) string {
 	return strings.Join(append(sh.levelNames(), word), ".")
 }
 
@@ -86,17 +86,16 @@ func takeWord(args []string, spellings ...string) (rest []string, found bool) {
 // A wordError is an error about one particular word of a command.
 type wordError struct{ word, text string }
 
-func atWord(word, format string, args ...any) error {
+func wordErrorf(word, format string, args ...any) error {
 	return &wordError{word, fmt.Sprintf(format, args...)}
 }
 
 func (e *wordError) Error() string { return e.text }
 func (e *wordError) Word() string  { return e.word }
 
-// Function marked shows where a mistake is. If an error concerns one word of a
-// command, the function appends the command line to the error, with that word underlined.
-// An error that concerns no particular word is returned unchanged.
-func marked(err error, list []string) error {
+// underlineBadWord appends the command line to an error, with the offending word underlined. An
+// error that concerns no particular word is returned unchanged.
+func underlineBadWord(err error, list []string) error {
 	var about interface{ Word() string }
 	if !errors.As(err, &about) || len(list) < 2 {
 		return err

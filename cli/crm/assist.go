@@ -12,18 +12,28 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// assistAlone returns the "assist" level for use outside the "configure" level. This
+// standaloneAssistLevel returns the "assist" level for use outside the "configure" level. This
 // variant has to open and commit a configuration session itself.
-func assistAlone() *level {
+func standaloneAssistLevel() *level {
 	l := assistLevel()
 	l.enter, l.leave = (*shell).beginConfigure, (*shell).endConfigure
 	return l
 }
 
 func assistLevel() *level {
-	return &level{name: "assist", short: "shortcuts for common configuration tasks", commands: checked([]command{
-		{name: "weak-bond", usage: "RESOURCE RESOURCE…", short: "keep resources on the same node without making one depend on another", run: weakBond},
-		{name: "template", usage: "PRIMITIVE…", short: "create a template from the settings that primitives share", run: commonTemplate},
+	return &level{name: "assist", short: "shortcuts for common configuration tasks", commands: withArgumentChecks([]command{
+		{
+			name:  "weak-bond",
+			usage: "RESOURCE RESOURCE…",
+			short: "keep resources on the same node without making one depend on another",
+			run:   weakBond,
+		},
+		{
+			name:  "template",
+			usage: "PRIMITIVE…",
+			short: "create a template from the settings that primitives share",
+			run:   commonTemplate,
+		},
 	})}
 }
 

@@ -26,7 +26,7 @@ import (
 // findings holds the errors and warnings from checking a configuration.
 type findings struct{ errors, warnings []string }
 
-// Method without returns the findings in f that are not among the given findings.
+// without returns the findings in f that are not among the given findings.
 func (f findings) without(other findings) findings {
 	known := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
 	return findings{
@@ -35,9 +35,9 @@ func (f findings) without(other findings) findings {
 	}
 }
 
-// inspect checks a document against the schema, validates its options, and collects the scheduler's
+// checkDocument checks a document against the schema, validates its options, and collects the scheduler's
 // errors and warnings.
-func inspect(root *etree.Element) findings {
+func checkDocument(root *etree.Element) findings {
 	var f findings
 	for _, fault := range schema.Validate(root, nil) {
 		f.errors = append(f.errors, faultText(root, fault))
@@ -55,7 +55,8 @@ func inspect(root *etree.Element) findings {
 	wrong, hints := simulate.Verify(forecast.Answered(root, time.Now()))
 	for _, w := range wrong {
 		switch {
-		case strings.Contains(w, " is duplicate of "), strings.HasSuffix(w, " cannot be recurring"): // only a warning, because the resource still runs without that operation
+		case strings.Contains(w, " is duplicate of "), strings.HasSuffix(w, " cannot be recurring"):
+			// Only a warning, because the resource still runs without that operation.
 			f.warnings = append(f.warnings, w)
 		case !slices.Contains(f.errors, w):
 			f.errors = append(f.errors, w)
@@ -81,7 +82,8 @@ func faultText(root *etree.Element, f schema.Fault) string {
 		return f.Path + ": " + f.Msg
 	}
 	if m := unknownID().FindStringSubmatch(f.Msg); m != nil {
-		return fmt.Sprintf("%s refers to missing object %s%s", id, m[1], didYouMean(m[1], resourceIDs(document.Section(root, "resources"))))
+		return fmt.Sprintf("%s refers to missing object %s%s", id, m[1],
+			didYouMean(m[1], resourceIDs(document.Section(root, "resources"))))
 	}
 	if part := strings.Join(steps[at+1:], "/"); part != "" {
 		id += ": " + part
@@ -89,7 +91,7 @@ func faultText(root *etree.Element, f schema.Fault) string {
 	return id + ": " + f.Msg
 }
 
-func joined(list []string) error {
+func joinAsError(list []string) error {
 	if len(list) == 0 {
 		return nil
 	}
@@ -113,9 +115,9 @@ func resourceIDs(resources *etree.Element) []string {
 // before are left out, so that they do not block the commit.
 func (sh *shell) check(ctx context.Context, conf *config.Config) findings {
 	ids := conf.ChangedIDs()
-	f := inspect(conf.Root()).with(sh.checkAgents(ctx, conf, ids))
+	f := checkDocument(conf.Root()).with(sh.checkAgents(ctx, conf, ids))
 	if len(f.errors)+len(f.warnings) > 0 {
-		f = f.without(inspect(conf.Base()).with(sh.checkAgents(ctx, config.View(conf.Base()), ids)))
+		f = f.without(checkDocument(conf.Base()).with(sh.checkAgents(ctx, config.View(conf.Base()), ids)))
 	}
 	return f
 }
@@ -126,31 +128,31 @@ func (f findings) with(other findings) findings {
 
 func verify(ctx context.Context, sh *shell, _ []string) error {
 	conf := sh.session.conf
-	f := inspect(conf.Root()).with(sh.checkAgents(ctx, conf, conf.ChangedIDs()))
-	// Errors that were already committed with "force" are reported only as warnings, so
-	// that they do not break scripts that call "verify".
-	old := sh.checkAgents(ctx, conf, sh.ids(ctx, aPrimitive)).without(f)
+	f := checkDocument(conf.Root()).with(sh.checkAgents(ctx, conf, conf.ChangedIDs()))
+	// Errors that are already in the committed configuration are reported only as warnings, so
+	// that they do not break scripts that run "crm configure verify".
+	old := sh.checkAgents(ctx, conf, sh.ids(ctx, isPrimitive)).without(f)
 	for _, w := range slices.Concat(f.warnings, old.errors, old.warnings) {
 		sh.warn("%s", w)
 	}
-	return joined(f.errors)
+	return joinAsError(f.errors)
 }
 
-// checkTyped checks an object that the user has just typed, and warns about errors that would make
+// checkNewObject checks an object that the user has just typed, and warns about errors that would make
 // a commit fail.
-func (sh *shell) checkTyped(ctx context.Context, list []string) {
+func (sh *shell) checkNewObject(ctx context.Context, list []string) {
 	conf := sh.session.conf
 	o, ok := conf.Find(argument(list, 1))
 	if !ok || !sh.interactive || sh.prefs.Get("check-frequency") != "always" {
 		return
 	}
-	wrong, _ := sh.agentFaults(ctx, conf, o)
+	wrong, _ := sh.checkAgainstAgent(ctx, conf, o)
 	for _, id := range grammar.Mentions(o) {
 		if _, ok := conf.Find(id); !ok {
 			wrong = append(wrong, conf.Missing(id))
 		}
 	}
 	for _, err := range wrong {
-		sh.warn("%s", marked(err, list))
+		sh.warn("%s", underlineBadWord(err, list))
 	}
 }

@@ -27,20 +27,35 @@ import (
 const scratchPrefix = "tmp-"
 
 func cibLevel() *level {
-	return &level{name: "cib", short: "shadow copies of the configuration", commands: checked([]command{
+	return &level{name: "cib", short: "shadow copies of the configuration", commands: withArgumentChecks([]command{
 		{name: "list", short: "list the shadow copies", run: func(_ context.Context, sh *shell, _ []string) error {
 			for _, name := range sh.shadows() {
 				sh.io.Printf("%s\n", name)
 			}
 			return nil
 		}},
-		{name: "new", usage: "[NAME] [withstatus|force|--force|empty]…", short: "create a shadow copy and switch to it", run: newShadow},
-		{name: "use", usage: "[SHADOW|live] [withstatus]", short: "switch to a shadow copy, or back to the live cluster", run: func(ctx context.Context, sh *shell, args []string) error {
-			args, _ = takeWord(args, "withstatus") // ignored, because a shadow copy always includes the status
-			return sh.useShadow(ctx, argument(args, 0))
-		}},
+		{
+			name:  "new",
+			usage: "[NAME] [withstatus|force|--force|empty]…",
+			short: "create a shadow copy and switch to it",
+			run:   newShadow,
+		},
+		{
+			name:  "use",
+			usage: "[SHADOW|live] [withstatus]",
+			short: "switch to a shadow copy, or back to the live cluster",
+			run: func(ctx context.Context, sh *shell, args []string) error {
+				args, _ = takeWord(args, "withstatus") // "withstatus" is ignored; shadow copies always include the status
+				return sh.useShadow(ctx, argument(args, 0))
+			},
+		},
 		{name: "commit", usage: "[SHADOW]", short: "replace the cluster's configuration with a shadow copy", run: commitShadow},
-		{name: "reset", usage: "[SHADOW]", short: "overwrite a shadow copy with the cluster's current configuration", run: resetShadow},
+		{
+			name:  "reset",
+			usage: "[SHADOW]",
+			short: "overwrite a shadow copy with the cluster's current configuration",
+			run:   resetShadow,
+		},
 		{name: "delete", usage: "SHADOW", short: "delete a shadow copy", run: deleteShadow},
 		{name: "diff", short: "show how the shadow copy differs from the cluster", run: diffShadow},
 		{name: "import", usage: "{FILE|NUMBER} [NAME]", short: "create a shadow copy from a file or a saved " +
@@ -49,9 +64,9 @@ func cibLevel() *level {
 	})}
 }
 
-// Method live reports whether commands act on the live cluster rather than on a file
+// isLive reports whether commands act on the live cluster rather than on a file
 // or a shadow copy.
-func (sh *shell) live() bool { return cibsource.File(sh.io) == "" }
+func (sh *shell) isLive() bool { return cibsource.File(sh.io) == "" }
 
 func (sh *shell) shadows() []string {
 	// If the directory does not exist, there are no shadow copies.
@@ -65,15 +80,15 @@ func (sh *shell) shadows() []string {
 	return out
 }
 
-// shadowNamed checks that a shadow copy exists and returns its name. An empty name stands for the
+// resolveShadowName checks that a shadow copy exists and returns its name. An empty name stands for the
 // copy in use.
-func (sh *shell) shadowNamed(name string) (string, error) {
+func (sh *shell) resolveShadowName(name string) (string, error) {
 	name = cmp.Or(name, sh.io.Env("CIB_shadow"))
 	if name == "" {
 		return "", errors.New("cib: expected the name of a shadow copy; use 'cib list' to list them")
 	}
 	if !slices.Contains(sh.shadows(), name) {
-		return "", atWord(name, "%s: no such shadow CIB%s", name, didYouMean(name, sh.shadows()))
+		return "", wordErrorf(name, "%s: no such shadow CIB%s", name, didYouMean(name, sh.shadows()))
 	}
 	return name, nil
 }
@@ -83,34 +98,34 @@ func (sh *shell) shadowNamed(name string) (string, error) {
 func (sh *shell) useShadow(ctx context.Context, name string) error {
 	if name == "live" || name == "" {
 		name = ""
-	} else if _, err := sh.shadowNamed(name); err != nil {
+	} else if _, err := sh.resolveShadowName(name); err != nil {
 		return err
 	}
-	if sh.pending() && !sh.confirm("Uncommitted changes will be dropped. Do you want to proceed") {
+	if sh.hasPendingChanges() && !sh.confirm("Uncommitted changes will be dropped. Do you want to proceed") {
 		return errors.New("cib.use: there are uncommitted changes; commit or refresh first")
 	}
-	return sh.switchTo(ctx, name, sh.beginConfigure)
+	return sh.switchCIB(ctx, name, sh.beginConfigure)
 }
 
-// switchTo changes the CIB in use. If a configure session is open, switchTo calls the
-// given callback to move the session to the new CIB.
-func (sh *shell) switchTo(ctx context.Context, shadow string, follow func(context.Context) error) error {
+// switchCIB switches the shell between the live CIB and a shadow copy. If a configure session is
+// open, switchCIB calls the given callback to move the session to the new CIB.
+func (sh *shell) switchCIB(ctx context.Context, shadow string, follow func(context.Context) error) error {
 	before := sh.io
-	sh.environment("CIB_shadow", shadow)
+	sh.setEnv("CIB_shadow", shadow)
 	if sh.session != nil {
 		if err := follow(ctx); err != nil {
 			sh.io = before
 			return err
 		}
 	}
-	sh.undos, sh.whatIf = nil, nil
+	sh.undos, sh.simulated = nil, nil
 	return nil
 }
 
-// shadowTool runs crm_shadow in batch mode and discards the instructions that crm_shadow
+// runShadowTool runs crm_shadow in batch mode and discards the instructions that crm_shadow
 // prints for setting up a shell.
-func (sh *shell) shadowTool(ctx context.Context, args ...string) error {
-	if output, err := sh.silently(ctx, "crm_shadow", append([]string{"-b"}, args...)...); err != nil {
+func (sh *shell) runShadowTool(ctx context.Context, args ...string) error {
+	if output, err := sh.runToolQuietly(ctx, "crm_shadow", append([]string{"-b"}, args...)...); err != nil {
 		return errors.New(output)
 	}
 	return nil
@@ -119,11 +134,11 @@ func (sh *shell) shadowTool(ctx context.Context, args ...string) error {
 func (sh *shell) createShadow(ctx context.Context, verb, name string, force bool) error {
 	switch {
 	case name == "live":
-		return atWord(name, "the name live is reserved for the cluster; choose another name")
+		return wordErrorf(name, "the name live is reserved for the cluster; choose another name")
 	case force || sh.force:
-		return sh.shadowTool(ctx, "--force", verb, name)
+		return sh.runShadowTool(ctx, "--force", verb, name)
 	}
-	return sh.shadowTool(ctx, verb, name)
+	return sh.runShadowTool(ctx, verb, name)
 }
 
 // newShadow creates a shadow copy and switches to it. Pending changes are kept, so that they can be
@@ -144,7 +159,7 @@ func newShadow(ctx context.Context, sh *shell, args []string) error {
 		return err
 	}
 	sh.info("%s shadow CIB created", name)
-	return sh.switchTo(ctx, name, sh.catchUp)
+	return sh.switchCIB(ctx, name, sh.rebaseSession)
 }
 
 func importShadow(ctx context.Context, sh *shell, args []string) error {
@@ -191,7 +206,7 @@ func readDocument(file string) (*etree.Element, error) {
 // confirmation as any commit. Configuration errors do not block the commit, because each
 // change was already checked when it was made to the copy.
 func commitShadow(ctx context.Context, sh *shell, args []string) error {
-	name, err := sh.shadowNamed(argument(args, 0))
+	name, err := sh.resolveShadowName(argument(args, 0))
 	if err != nil {
 		return err
 	}
@@ -199,7 +214,7 @@ func commitShadow(ctx context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return err
 	}
-	if sh.pending() {
+	if sh.hasPendingChanges() {
 		sh.warn("changes that have not been committed to %s are not sent to the cluster", name)
 	}
 	onCluster := *sh
@@ -216,30 +231,30 @@ func commitShadow(ctx context.Context, sh *shell, args []string) error {
 	if sh.io.Env("CIB_shadow") == "" {
 		sh.undos = append(sh.undos, onCluster.undos...)
 	}
-	if sh.scratch == cibsource.Shadow(sh.io, name) && !sh.pending() {
+	if sh.scratch == cibsource.Shadow(sh.io, name) && !sh.hasPendingChanges() {
 		err = sh.useShadow(ctx, "live")
 	}
-	return errors.Join(err, sh.catchUp(ctx), onCluster.followUp(ctx, changed))
+	return errors.Join(err, sh.rebaseSession(ctx), onCluster.awaitAndExplain(ctx, changed))
 }
 
 func resetShadow(ctx context.Context, sh *shell, args []string) error {
-	name, err := sh.shadowNamed(argument(args, 0))
+	name, err := sh.resolveShadowName(argument(args, 0))
 	if err != nil {
 		return err
 	}
-	return errors.Join(sh.shadowTool(ctx, "--force", "--reset", name), sh.catchUp(ctx))
+	return errors.Join(sh.runShadowTool(ctx, "--force", "--reset", name), sh.rebaseSession(ctx))
 }
 
 func deleteShadow(ctx context.Context, sh *shell, args []string) error {
 	if args[0] == sh.io.Env("CIB_shadow") {
 		return fmt.Errorf("cib.delete: %s is in use; run 'cib use live' first", args[0])
 	}
-	return sh.shadowTool(ctx, "--force", "--delete", args[0])
+	return sh.runShadowTool(ctx, "--force", "--delete", args[0])
 }
 
 func diffShadow(ctx context.Context, sh *shell, _ []string) error {
-	err := sh.tool(ctx, "crm_shadow", "--diff")
-	if exit.Of(err) == exit.Error { // this exit code only means that there are differences
+	err := sh.runTool(ctx, "crm_shadow", "--diff")
+	if exit.Of(err) == exit.Error { // crm_shadow --diff exits with 1 if there are differences
 		return nil
 	}
 	return err

@@ -27,38 +27,82 @@ import (
 // simulateUsage describes the arguments of the commands that run the scheduler.
 const simulateUsage = "[scores|utilization|actions|nograph|v|vv|vvv|vvvv|vvvvv]…"
 
-// A whatIf is a simulated cluster status.
-type whatIf struct {
+// A simulatedStatus is a simulated cluster status.
+type simulatedStatus struct {
 	origin string // live, shadow:NAME or a file
 	root   *etree.Element
 	events []string // the events injected since the status was loaded
 }
 
 func cibstatusLevel() *level {
-	return &level{name: "cibstatus", short: "simulate failures without affecting the cluster", commands: checked([]command{
-		{name: "load", usage: "{FILE|shadow:SHADOW|live}", short: "start over with the status of a CIB", run: func(ctx context.Context, sh *shell, args []string) error {
-			return sh.loadStatus(ctx, args[0])
-		}},
-		{name: "save", usage: "[FILE|shadow:SHADOW]", short: "save the status to a file or a shadow copy", run: withWhatIf(saveStatus)},
-		{name: "origin", short: "show where the status was loaded from", run: withWhatIf(func(_ context.Context, sh *shell, _ []string) error {
-			sh.io.Printf("%s\n", sh.whatIf.origin)
-			return nil
-		})},
-		{name: "show", usage: "[changed]", short: "show the status, or the simulated events", run: withWhatIf(showWhatIf)},
-		{name: "quorum", usage: "{true|false|BOOLEAN}", short: "simulate gaining or losing quorum", run: injectCommand("quorum", injectQuorum)},
-		{name: "node", usage: "NODE {online|offline|unclean}", short: "simulate a node joining, leaving or failing", run: injectCommand("node", injectNode)},
-		{name: "ticket", usage: "TICKET {grant|revoke|activate|standby}", short: "simulate a change to a ticket", run: injectCommand("ticket", injectTicket)},
-		{name: "op", usage: "OPERATION PRIMITIVE EXIT [done|pending|cancelled|timeout|notsupported|error] [NODE]", short: "simulate the result of an operation", run: injectCommand("op", injectResult)},
-		{name: "run", usage: simulateUsage, short: "show what the cluster would do", run: withWhatIf(simulation(false))},
-		{name: "simulate", usage: simulateUsage, short: "show what the cluster would do and the resulting status", run: withWhatIf(simulation(true))},
+	return &level{name: "cibstatus", short: "simulate failures without affecting the cluster", commands: withArgumentChecks([]command{
+		{
+			name:  "load",
+			usage: "{FILE|shadow:SHADOW|live}",
+			short: "start over with the status of a CIB",
+			run: func(ctx context.Context, sh *shell, args []string) error {
+				return sh.loadStatus(ctx, args[0])
+			},
+		},
+		{
+			name:  "save",
+			usage: "[FILE|shadow:SHADOW]",
+			short: "save the status to a file or a shadow copy",
+			run:   withSimulatedStatus(saveStatus),
+		},
+		{
+			name:  "origin",
+			short: "show where the status was loaded from",
+			run: withSimulatedStatus(func(_ context.Context, sh *shell, _ []string) error {
+				sh.io.Printf("%s\n", sh.simulated.origin)
+				return nil
+			}),
+		},
+		{
+			name:  "show",
+			usage: "[changed]",
+			short: "show the status, or the simulated events",
+			run:   withSimulatedStatus(showSimulatedStatus),
+		},
+		{
+			name:  "quorum",
+			usage: "{true|false|BOOLEAN}",
+			short: "simulate gaining or losing quorum",
+			run:   injectCommand("quorum", injectQuorum),
+		},
+		{
+			name:  "node",
+			usage: "NODE {online|offline|unclean}",
+			short: "simulate a node joining, leaving or failing",
+			run:   injectCommand("node", injectNode),
+		},
+		{
+			name:  "ticket",
+			usage: "TICKET {grant|revoke|activate|standby}",
+			short: "simulate a change to a ticket",
+			run:   injectCommand("ticket", injectTicket),
+		},
+		{
+			name:  "op",
+			usage: "OPERATION PRIMITIVE EXIT [done|pending|cancelled|timeout|notsupported|error] [NODE]",
+			short: "simulate the result of an operation",
+			run:   injectCommand("op", injectResult),
+		},
+		{name: "run", usage: simulateUsage, short: "show what the cluster would do", run: withSimulatedStatus(simulateHandler(false))},
+		{
+			name:  "simulate",
+			usage: simulateUsage,
+			short: "show what the cluster would do and the resulting status",
+			run:   withSimulatedStatus(simulateHandler(true)),
+		},
 	})}
 }
 
-// withWhatIf wraps a handler so that the status of the CIB in use is loaded first, unless a status
-// is already loaded.
-func withWhatIf(run handler) handler {
+// withSimulatedStatus wraps a command handler. If the shell has no simulated status yet, the
+// wrapper first loads one from the CIB in use.
+func withSimulatedStatus(run handler) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		if sh.whatIf == nil {
+		if sh.simulated == nil {
 			origin := "live"
 			if name := sh.io.Env("CIB_shadow"); name != "" {
 				origin = "shadow:" + name
@@ -79,7 +123,7 @@ func (sh *shell) originFile(origin string) string {
 }
 
 func (sh *shell) loadStatus(ctx context.Context, origin string) (err error) {
-	w := &whatIf{origin: origin}
+	w := &simulatedStatus{origin: origin}
 	if origin == "live" {
 		w.root, err = cibsource.Load(ctx, cibsource.Real(sh.io))
 	} else {
@@ -88,13 +132,13 @@ func (sh *shell) loadStatus(ctx context.Context, origin string) (err error) {
 	if err != nil {
 		return cibsource.Failed("cibstatus: cannot read the status", err)
 	}
-	sh.whatIf = w
+	sh.simulated = w
 	return nil
 }
 
-// Method into returns a copy of root in which the status section is replaced by the
+// mergeInto returns a copy of root in which the status section is replaced by the
 // simulated status.
-func (w *whatIf) into(root *etree.Element) *etree.Element {
+func (w *simulatedStatus) mergeInto(root *etree.Element) *etree.Element {
 	root = document.Clone(root)
 	if old := document.Child(root, "status"); old != nil {
 		root.RemoveChild(old)
@@ -106,44 +150,44 @@ func (w *whatIf) into(root *etree.Element) *etree.Element {
 	return root
 }
 
-func (w *whatIf) section() *etree.Element {
+func (w *simulatedStatus) section() *etree.Element {
 	return cmp.Or(document.Child(w.root, "status"), document.New("status"))
 }
 
-// whatIfDocument returns a CIB that combines the session's uncommitted configuration with
-// the simulated status. Without a simulated status, it returns the session's whole CIB.
-// Without a session, the configuration comes from the CIB that the status was loaded from.
-func (sh *shell) whatIfDocument() *etree.Element {
+// simulationInput returns the CIB on which a simulation runs. The configuration comes from the
+// configure session, if one is open, and includes uncommitted changes. The status is the
+// simulated status, if one is loaded.
+func (sh *shell) simulationInput() *etree.Element {
 	switch {
-	case sh.whatIf == nil:
+	case sh.simulated == nil:
 		return document.Clone(sh.session.conf.Root())
 	case sh.session == nil:
-		return sh.whatIf.into(sh.whatIf.root)
+		return sh.simulated.mergeInto(sh.simulated.root)
 	}
-	return sh.whatIf.into(sh.session.conf.Root())
+	return sh.simulated.mergeInto(sh.session.conf.Root())
 }
 
 func saveStatus(_ context.Context, sh *shell, args []string) error {
-	to := cmp.Or(argument(args, 0), sh.whatIf.origin)
+	to := cmp.Or(argument(args, 0), sh.simulated.origin)
 	if to == "live" {
 		return errors.New("cibstatus.save: cannot save a simulated status to the live cluster; name a file or " +
 			"shadow:NAME")
 	}
-	file, root := sh.originFile(to), sh.whatIfDocument()
+	file, root := sh.originFile(to), sh.simulationInput()
 	if _, err := os.Stat(file); err == nil { // an existing file keeps its configuration
 		if root, err = readDocument(file); err != nil {
 			return fmt.Errorf("cibstatus.save: %w", err)
 		}
 	}
-	return writeFile(file, string(document.Format(sh.whatIf.into(root))))
+	return writeFile(file, string(document.Format(sh.simulated.mergeInto(root))))
 }
 
-func showWhatIf(ctx context.Context, sh *shell, args []string) error {
+func showSimulatedStatus(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
-		sh.page(ctx, string(document.Format(sh.whatIf.section())))
+		sh.printPaged(ctx, string(document.Format(sh.simulated.section())))
 		return nil
 	}
-	for _, e := range sh.whatIf.events {
+	for _, e := range sh.simulated.events {
 		sh.io.Printf("%s\n", e)
 	}
 	return nil
@@ -151,8 +195,8 @@ func showWhatIf(ctx context.Context, sh *shell, args []string) error {
 
 // injectCommand returns a handler that applies an event to the simulated status.
 func injectCommand(name string, event func(root *etree.Element, c *status.Cluster, args []string) error) handler {
-	return withWhatIf(func(_ context.Context, sh *shell, args []string) error {
-		root := sh.whatIfDocument()
+	return withSimulatedStatus(func(_ context.Context, sh *shell, args []string) error {
+		root := sh.simulationInput()
 		c, err := status.Unpack(root, status.Settings{Now: time.Now()})
 		if err == nil {
 			err = event(root, c, args)
@@ -160,8 +204,8 @@ func injectCommand(name string, event func(root *etree.Element, c *status.Cluste
 		if err != nil {
 			return fmt.Errorf("cibstatus.%s: %w", name, err)
 		}
-		w := sh.whatIf
-		w.root, w.events = (&whatIf{root: root}).into(w.root), append(w.events, name+" "+words.Join(args))
+		w := sh.simulated
+		w.root, w.events = (&simulatedStatus{root: root}).mergeInto(w.root), append(w.events, name+" "+words.Join(args))
 		return nil
 	})
 }
@@ -180,14 +224,14 @@ func inject(root *etree.Element, events sim.Injections) error {
 func injectQuorum(root *etree.Element, _ *status.Cluster, args []string) error {
 	on, ok := value.Bool(args[0])
 	if !ok {
-		return atWord(args[0], "expected true or false")
+		return wordErrorf(args[0], "expected true or false")
 	}
 	document.Set(root, "have-quorum", strconv.FormatBool(on))
 	return nil
 }
 
 func injectNode(root *etree.Element, c *status.Cluster, args []string) error {
-	n, err := nodeNamed(c, args[0])
+	n, err := findNode(c, args[0])
 	if err != nil {
 		return err
 	}
@@ -211,7 +255,7 @@ var (
 )
 
 func injectResult(root *etree.Element, c *status.Cluster, args []string) error {
-	r, err := primitiveNamed(c, args[1])
+	r, err := findPrimitive(c, args[1])
 	if err != nil {
 		return err
 	}
@@ -220,7 +264,7 @@ func injectResult(root *etree.Element, c *status.Cluster, args []string) error {
 		code = slices.Index(exitNames, args[2])
 	}
 	if code < 0 {
-		return atWord(args[2], "expected a number or one of %s", strings.Join(exitNames, ", "))
+		return wordErrorf(args[2], "expected a number or one of %s", strings.Join(exitNames, ", "))
 	}
 	where, _ := takeWord(args[3:], opStates...)
 	if len(where) == 0 {
@@ -229,7 +273,7 @@ func injectResult(root *etree.Element, c *status.Cluster, args []string) error {
 	if len(where) != 1 {
 		return fmt.Errorf("%s is running on %d nodes; specify the node", args[1], len(where))
 	}
-	n, err := nodeNamed(c, where[0])
+	n, err := findNode(c, where[0])
 	if err != nil {
 		return err
 	}
@@ -253,27 +297,27 @@ func injectResult(root *etree.Element, c *status.Cluster, args []string) error {
 func operationKey(r *status.Resource, text string) (string, error) {
 	name, interval, _ := strings.Cut(text, ":")
 	if !slices.Contains(operationNames, name) {
-		return "", atWord(name, "expected one of %s", strings.Join(operationNames, ", "))
+		return "", wordErrorf(name, "expected one of %s", strings.Join(operationNames, ", "))
 	}
 	for _, op := range r.Operations() {
 		if document.Get(op, "name") == name {
 			interval = cmp.Or(interval, document.Get(op, "interval"))
 		}
 	}
-	name, interval = withoutProbe(name, interval)
+	name, interval = translateProbe(name, interval)
 	d, ok := value.Duration(cmp.Or(interval, "0"))
 	if !ok {
-		return "", atWord(text, "expected an interval such as 10s")
+		return "", wordErrorf(text, "expected an interval such as 10s")
 	}
 	return fmt.Sprintf("%s_%d", name, d.Milliseconds()), nil
 }
 
-// simulation returns a handler that shows the scheduler's decisions. If apply is true, the handler
-// also simulates the actions and shows the resulting status.
-func simulation(apply bool) handler {
+// simulateHandler returns a handler that shows the scheduler's decisions. If the argument apply is
+// true, the handler also simulates the actions and shows the resulting status.
+func simulateHandler(apply bool) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		root := sh.whatIfDocument()
-		if sh.whatIf == nil {
+		root := sh.simulationInput()
+		if sh.simulated == nil {
 			now, err := sh.loadCIB(ctx)
 			if err != nil {
 				return err
@@ -281,7 +325,7 @@ func simulation(apply bool) handler {
 			merged, _ := sh.session.conf.Rebase(now)
 			root = merged.Root()
 		}
-		if sh.whatIf != nil && sh.here().name != "cibstatus" {
+		if sh.simulated != nil && sh.currentLevel().name != "cibstatus" {
 			sh.info("using the simulated status from cibstatus; run refresh to return to the real status")
 		}
 		root, err := sim.Prepare(root, func(w string) { sh.warn("%s", w) })
@@ -295,7 +339,7 @@ func simulation(apply bool) handler {
 		if err != nil {
 			return err
 		}
-		sh.page(ctx, r.Text)
+		sh.printPaged(ctx, r.Text)
 		return nil
 	}
 }

@@ -20,7 +20,7 @@ func operatingLevels() []command {
 	return []command{
 		{name: "cluster", short: "set up, start, stop and check the cluster's machines", level: clusterLevel},
 		{name: "corosync", short: "configuration and status of the messaging layer", level: corosyncLevel},
-		{name: "history", short: "examine past events and decisions", level: new(explorer).level},
+		{name: "history", short: "examine past events and decisions", level: new(historyState).level},
 		{name: "report", usage: reportUsage, short: "collect troubleshooting data from all nodes", run: makeReport},
 		{name: "script", short: "configure a common service with one command", level: scriptLevel},
 		{name: "template", short: "configure a common service by filling in a form", level: new(forms).level},
@@ -30,35 +30,85 @@ func operatingLevels() []command {
 func clusterLevel() *level {
 	const where = "[-y] [NODE…|--all]"
 	return &level{name: "cluster", short: "set up, start, stop and check the cluster's machines", commands: []command{
-		{name: "init", usage: initUsage, short: "create a cluster on this machine and, optionally, others", run: onMachines((*hostCommand).initCluster)},
-		{name: "join", usage: "[-y] -c HOST [-i INTERFACE]…", short: "add this machine to the cluster that HOST belongs to", run: onMachines((*hostCommand).join)},
-		{name: "add", usage: "[-y] HOST…", short: "add other machines to this cluster", run: onMachines((*hostCommand).add)},
-		{name: "remove", usage: "[-y] [--force] {NODE…|--qdevice}", short: "remove nodes or the quorum device from the cluster", run: onMachines((*hostCommand).remove)},
-		{name: "rename", usage: "[-y] NAME", short: "rename the cluster; this restarts all nodes", run: onMachines((*hostCommand).rename)},
-		{name: "geo_init", usage: geoInitUsage, short: "set up this cluster as the first site of a geo cluster, using booth", run: onMachines((*hostCommand).geoInit)},
-		{name: "geo_join", usage: geoJoinUsage, short: "add this cluster to a geo cluster as another site", run: onMachines((*hostCommand).geoJoin)},
-		{name: "geo_init_arbitrator", usage: "[-y] -c HOST", short: "set up this machine as the arbitrator of a geo cluster", run: onMachines((*hostCommand).geoArbitrator)},
-		{name: "status", usage: "[NODE…|--all]", short: "show the status of the cluster services", run: services("status")},
-		{name: "start", usage: where, short: "start the cluster on this node, or on others", run: services("start")},
-		{name: "stop", usage: where, short: "stop the cluster on this node, or on others; resources move away first", run: services("stop")},
-		{name: "restart", usage: where, short: "restart the cluster services, one node at a time", run: services("restart")},
-		{name: "enable", usage: where, short: "start the cluster services at boot", run: services("enable")},
-		{name: "disable", usage: where, short: "do not start the cluster services at boot", run: services("disable")},
-		{name: "wait_for_startup", usage: "[SECONDS]", short: "wait until this node is online", run: onMachines((*hostCommand).awaitStartup)},
-		{name: "health", usage: "[NODE…]", short: "check the machines and the cluster", run: onMachines((*hostCommand).health)},
-		{name: "run", usage: "[-y] COMMAND [NODE…]", short: "run a command on nodes", run: onMachines((*hostCommand).run)},
-		{name: "copy", usage: "[-y] FILE [NODE…]", short: "copy a file to the other nodes", run: onMachines((*hostCommand).copyFile)},
-		{name: "diff", usage: "FILE [--checksum] [NODE…]", short: "compare a file between nodes", run: onMachines((*hostCommand).compareFile)},
+		{
+			name:  "init",
+			usage: initUsage,
+			short: "create a cluster on this machine and, optionally, others",
+			run:   hostHandler((*hostCommand).initCluster),
+		},
+		{
+			name:  "join",
+			usage: "[-y] -c HOST [-i INTERFACE]…",
+			short: "add this machine to the cluster that HOST belongs to",
+			run:   hostHandler((*hostCommand).join),
+		},
+		{name: "add", usage: "[-y] HOST…", short: "add other machines to this cluster", run: hostHandler((*hostCommand).add)},
+		{
+			name:  "remove",
+			usage: "[-y] [--force] {NODE…|--qdevice}",
+			short: "remove nodes or the quorum device from the cluster",
+			run:   hostHandler((*hostCommand).remove),
+		},
+		{
+			name:  "rename",
+			usage: "[-y] NAME",
+			short: "rename the cluster; this restarts all nodes",
+			run:   hostHandler((*hostCommand).rename),
+		},
+		{
+			name:  "geo_init",
+			usage: geoInitUsage,
+			short: "set up this cluster as the first site of a geo cluster, using booth",
+			run:   hostHandler((*hostCommand).geoInit),
+		},
+		{
+			name:  "geo_join",
+			usage: geoJoinUsage,
+			short: "add this cluster to a geo cluster as another site",
+			run:   hostHandler((*hostCommand).geoJoin),
+		},
+		{
+			name:  "geo_init_arbitrator",
+			usage: "[-y] -c HOST",
+			short: "set up this machine as the arbitrator of a geo cluster",
+			run:   hostHandler((*hostCommand).geoArbitrator),
+		},
+		{name: "status", usage: "[NODE…|--all]", short: "show the status of the cluster services", run: systemctlHandler("status")},
+		{name: "start", usage: where, short: "start the cluster on this node, or on others", run: systemctlHandler("start")},
+		{
+			name:  "stop",
+			usage: where,
+			short: "stop the cluster on this node, or on others; resources move away first",
+			run:   systemctlHandler("stop"),
+		},
+		{name: "restart", usage: where, short: "restart the cluster services, one node at a time", run: systemctlHandler("restart")},
+		{name: "enable", usage: where, short: "start the cluster services at boot", run: systemctlHandler("enable")},
+		{name: "disable", usage: where, short: "do not start the cluster services at boot", run: systemctlHandler("disable")},
+		{
+			name:  "wait_for_startup",
+			usage: "[SECONDS]",
+			short: "wait until this node is online",
+			run:   hostHandler((*hostCommand).awaitStartup),
+		},
+		{name: "health", usage: "[NODE…]", short: "check the machines and the cluster", run: hostHandler((*hostCommand).health)},
+		{name: "run", usage: "[-y] COMMAND [NODE…]", short: "run a command on nodes", run: hostHandler((*hostCommand).run)},
+		{name: "copy", usage: "[-y] FILE [NODE…]", short: "copy a file to the other nodes", run: hostHandler((*hostCommand).copyFile)},
+		{
+			name:  "diff",
+			usage: "FILE [--checksum] [NODE…]",
+			short: "compare a file between nodes",
+			run:   hostHandler((*hostCommand).compareFile),
+		},
 	}}
 }
 
-// services returns a handler that applies a systemctl verb to the cluster services.
-func services(verb string) func(context.Context, *shell, []string) error {
-	return onMachines(func(e *hostCommand, ctx context.Context, args []string) error {
+// systemctlHandler returns a handler that applies a systemctl verb to the cluster services.
+func systemctlHandler(verb string) func(context.Context, *shell, []string) error {
+	return hostHandler(func(e *hostCommand, ctx context.Context, args []string) error {
 		all := e.flags.Bool("all", false, "")
 		nodes, err := e.parse(args)
 		if err == nil && *all {
-			nodes, err = e.chosen(ctx, nil)
+			nodes, err = e.selectNodes(ctx, nil)
 		}
 		if err != nil {
 			return err
@@ -134,7 +184,7 @@ func (e *hostCommand) run(ctx context.Context, args []string) error {
 	if err != nil || len(args) == 0 {
 		return errors.Join(err, errors.New("cluster.run: expected a quoted command: run 'COMMAND' [NODE…]"))
 	}
-	nodes, err := e.chosen(ctx, args[1:])
+	nodes, err := e.selectNodes(ctx, args[1:])
 	if err != nil {
 		return err
 	}
@@ -145,19 +195,19 @@ func (e *hostCommand) run(ctx context.Context, args []string) error {
 }
 
 func (e *hostCommand) health(ctx context.Context, args []string) error {
-	nodes, err := e.chosen(ctx, args)
+	nodes, err := e.selectNodes(ctx, args)
 	if err != nil {
 		return err
 	}
 	answers := make([]health.Answer, len(nodes))
-	_ = remote.Each(nodes, func(i int, node string) error { // errors are reported as findings below
+	_ = remote.Each(nodes, func(i int, node string) error { // each node's error is stored in answers and reported below
 		asked := time.Now()
 		text, err := e.Fleet.Output(ctx, node, "sh", "-c", health.Script)
 		answers[i] = health.Answer{Node: node, Text: text, Err: err, Asked: asked, Answered: time.Now()}
 		return nil
 	})
 	found := health.OfMachines(answers)
-	if c, err := e.sh.cluster(ctx, true); err != nil {
+	if c, err := e.sh.loadCluster(ctx, true); err != nil {
 		found.Errors = append(found.Errors, err.Error())
 	} else {
 		found.AddCluster(c)

@@ -30,7 +30,7 @@ func (e *hostCommand) fileAndNodes(ctx context.Context, args []string) (path str
 	if path, err = filepath.Abs(args[0]); err != nil {
 		return "", nil, err
 	}
-	nodes, err = e.chosen(ctx, args[1:])
+	nodes, err = e.selectNodes(ctx, args[1:])
 	return path, nodes, err
 }
 
@@ -47,7 +47,8 @@ func (e *hostCommand) copyFile(ctx context.Context, args []string) error {
 		return fmt.Errorf("%s is not a regular file; copy handles one file at a time", path)
 	}
 	text, err := e.Fleet.ReadFile(ctx, e.Fleet.Self, path)
-	if nodes = e.others(nodes); err != nil || len(nodes) == 0 {
+	nodes = e.otherNodes(nodes)
+	if err != nil || len(nodes) == 0 {
 		return err
 	}
 	if err := e.confirmRemote("Replace "+path, nodes); err != nil {
@@ -69,7 +70,7 @@ func (e *hostCommand) compareFile(ctx context.Context, args []string) error {
 		return err
 	}
 	if len(nodes) == 1 {
-		nodes = append([]string{e.Fleet.Self}, e.others(nodes)...)
+		nodes = append([]string{e.Fleet.Self}, e.otherNodes(nodes)...)
 	}
 	texts := make([]string, len(nodes))
 	if err := remote.Each(nodes, func(i int, node string) (err error) {

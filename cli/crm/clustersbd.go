@@ -57,5 +57,6 @@ func (e *hostCommand) enableSBD(ctx context.Context, o *sbdOptions) error {
 		}
 	}
 	e.sh.info("setting stonith-enabled=true")
-	return e.Fleet.Run(ctx, e.Fleet.Self, nil, nil, "crm_attribute", "--type", "crm_config", "--name", "stonith-enabled", "--update", "true")
+	return e.Fleet.Run(ctx, e.Fleet.Self, nil, nil, "crm_attribute",
+		"--type", "crm_config", "--name", "stonith-enabled", "--update", "true")
 }

@@ -17,8 +17,8 @@ import (
 const initUsage = `[-y] [-n NAME] [-N HOST]… [-i INTERFACE]… [-I] [-U] [-A ADDRESS] [-s DISK]… [-S] [-w WATCHDOG]
        [--qnetd-hostname HOST [--qdevice-{port|algo|tie-breaker|tls} VALUE]…] [admin|qdevice|sbd]`
 
-// runPlan shows a plan, asks for confirmation and runs it. The plan and err parameters are the
-// results of the function that made the plan.
+// runPlan shows a setup plan, asks for confirmation and runs the plan. The argument err is the
+// error from creating the plan. If it is not nil, runPlan only returns it.
 func (e *hostCommand) runPlan(ctx context.Context, plan setup.Plan, err error) error {
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func (e *hostCommand) runPlan(ctx context.Context, plan setup.Plan, err error) e
 			e.sh.io.Printf("%2d. %s\n", i+1, s)
 		}
 	}
-	if err := e.agree("Run these steps", false); err != nil {
+	if err := e.askConfirmation("Run these steps", false); err != nil {
 		return err
 	}
 	return plan.Run(ctx, func(s setup.Step) {
@@ -130,14 +130,15 @@ func (e *hostCommand) remove(ctx context.Context, args []string) error {
 	device := e.flags.Bool("qdevice", false, "")
 	e.flags.BoolP("quiet", "q", false, "")
 	nodes, err := e.parse(args)
-	if nodes = append(nodes, *named...); err != nil || *device == (len(nodes) > 0) {
+	nodes = append(nodes, *named...)
+	if err != nil || *device == (len(nodes) > 0) {
 		return errors.Join(err, errors.New("cluster.remove: expected either nodes or --qdevice"))
 	}
 	if *device {
 		plan, err := e.SetArbiter(ctx, ringconf.Arbiter{})
 		return e.runPlan(ctx, plan, err)
 	}
-	if others := e.others(nodes); len(others) < len(nodes) {
+	if others := e.otherNodes(nodes); len(others) < len(nodes) {
 		nodes = append(others, e.Fleet.Self) // remove this node last, because its corosync.conf lists the others
 	}
 	for _, n := range nodes {

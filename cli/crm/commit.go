@@ -42,10 +42,10 @@ type commitMode struct {
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
-	// Set session.held before anything can fail. Otherwise a script with a mistyped
-	// --dry-run would commit its changes when the script ends.
+	// Block the automatic commit at the end of a script before parsing the options. Otherwise a
+	// script with a mistyped --dry-run would commit its changes when it ends.
 	careful, _ := takeWord(args, "force", "--force", "replace", "--replace")
-	sh.session.held = len(careful) > 0 && sh.pending()
+	sh.session.noAutoCommit = len(careful) > 0 && sh.hasPendingChanges()
 	args, err := sh.checkArguments(&command{name: "commit", usage: commitUsage}, args)
 	if err != nil {
 		return err
@@ -61,10 +61,11 @@ func commit(ctx context.Context, sh *shell, args []string) error {
 			mode.dry = true
 		case "confirm":
 			i++
-			if mode.confirm, _ = value.Duration(args[i]); mode.confirm < trial.Shortest || mode.confirm > trial.Longest {
-				return atWord(args[i], "configure.commit: expected a time from 1s to 24h, such as 5m")
+			mode.confirm, _ = value.Duration(args[i])
+			if mode.confirm < trial.Shortest || mode.confirm > trial.Longest {
+				return wordErrorf(args[i], "configure.commit: expected a time from 1s to 24h, such as 5m")
 			}
-			if !sh.live() {
+			if !sh.isLive() {
 				return errors.New("configure.commit: --confirm requires the live cluster; changes to a file or a " +
 					"shadow copy cannot be rolled back automatically")
 			}
@@ -88,7 +89,7 @@ func (sh *shell) commitAs(ctx context.Context, mode commitMode) error {
 	if err := sh.beginConfigure(ctx); err != nil {
 		return fmt.Errorf("the changes were committed, but: %w", err)
 	}
-	return sh.followUp(ctx, changed)
+	return sh.awaitAndExplain(ctx, changed)
 }
 
 // submit merges the changes with any concurrent ones, checks the result, shows its effect on the
@@ -99,16 +100,16 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 		if err != nil {
 			return nil, err
 		}
-		merged, err := sh.merged(conf, trial.Without(now), mode)
+		merged, err := sh.mergeChanges(conf, trial.Without(now), mode)
 		if err != nil {
 			return nil, err
 		}
-		if err := sh.admit(ctx, merged, mode); err != nil || mode.dry {
+		if err := sh.reviewChanges(ctx, merged, mode); err != nil || mode.dry {
 			return nil, err
 		}
-		next, err := sh.withTrial(now, merged, mode.confirm)
+		next, err := sh.withRollbackRecord(now, merged, mode.confirm)
 		if err == nil {
-			err = sh.deliver(ctx, now, next)
+			err = sh.sendChanges(ctx, now, next)
 		}
 		if errors.Is(err, errConcurrentChange) {
 			continue
@@ -117,7 +118,7 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 			return nil, err
 		}
 		if !mode.undoes {
-			sh.remember(merged)
+			sh.pushUndo(merged)
 		}
 		sh.warnUnconfirmed(next)
 		return merged.ChangedIDs(), nil
@@ -125,9 +126,9 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 	return nil, errConcurrentChange
 }
 
-// Method merged rebases the changes onto the current CIB, which the caller supplies.
-// Conflicts are errors unless the commit is forced.
-func (sh *shell) merged(conf *config.Config, now *etree.Element, mode commitMode) (*config.Config, error) {
+// mergeChanges rebases the uncommitted changes onto the given current CIB. Conflicts are errors
+// unless the commit is forced.
+func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode commitMode) (*config.Config, error) {
 	force := mode.force || sh.force
 	if mode.replace && !sameConfiguration(conf.Base(), now) {
 		if !force {
@@ -141,8 +142,8 @@ func (sh *shell) merged(conf *config.Config, now *etree.Element, mode commitMode
 		switch {
 		case !force:
 			lines = append(lines, fmt.Sprintf("somebody else changed %s in the meantime", c),
-				"  theirs: "+cmp.Or(config.View(now).Line(c.Object, sh.obscured), "(deleted)"),
-				"  yours:  "+cmp.Or(conf.Line(c.Object, sh.obscured), "(deleted)"))
+				"  theirs: "+cmp.Or(config.View(now).Line(c.Object, sh.isHidden), "(deleted)"),
+				"  yours:  "+cmp.Or(conf.Line(c.Object, sh.isHidden), "(deleted)"))
 		case c.Gone:
 			sh.warn("%s: one user changed this object while another deleted it; it stays deleted", c)
 		default:
@@ -153,9 +154,9 @@ func (sh *shell) merged(conf *config.Config, now *etree.Element, mode commitMode
 		return merged, nil
 	}
 	if mode.undoes {
-		return nil, joined(append(lines, "nothing was undone; use 'crm -F' to override the later change"))
+		return nil, joinAsError(append(lines, "nothing was undone; use 'crm -F' to override the later change"))
 	}
-	return nil, joined(append(lines, "nothing was committed; use 'commit force' to override their changes, or "+
+	return nil, joinAsError(append(lines, "nothing was committed; use 'commit force' to override their changes, or "+
 		"'refresh' to drop yours"))
 }
 
@@ -164,11 +165,11 @@ func sameConfiguration(a, b *etree.Element) bool {
 	return a == b || a != nil && b != nil && document.Equal(a, b)
 }
 
-// admit checks the changes and shows their effect on the cluster. In an interactive session it asks
+// reviewChanges checks the changes and shows their effect on the cluster. In an interactive session it asks
 // for confirmation if they affect a running resource.
-func (sh *shell) admit(ctx context.Context, conf *config.Config, mode commitMode) error {
+func (sh *shell) reviewChanges(ctx context.Context, conf *config.Config, mode commitMode) error {
 	if sh.interactive || mode.dry || mode.undoes {
-		for _, line := range conf.Diff(sh.obscured) {
+		for _, line := range conf.Diff(sh.isHidden) {
 			sh.info("%s", line)
 		}
 	}
@@ -198,10 +199,10 @@ func (sh *shell) admit(ctx context.Context, conf *config.Config, mode commitMode
 	return nil
 }
 
-// deliver sends the patch between two CIBs: the current one (now) and the desired one
-// (next). It returns errConcurrentChange if the configuration has changed since the
-// current CIB was read, for example while the user was answering a question.
-func (sh *shell) deliver(ctx context.Context, now, next *etree.Element) error {
+// sendChanges sends the difference between the current CIB and the desired CIB as a patch. It
+// returns errConcurrentChange if the configuration has changed since it was read, for example
+// while the user was answering a question.
+func (sh *shell) sendChanges(ctx context.Context, now, next *etree.Element) error {
 	diff := patch.Make(now, next)
 	if diff == nil {
 		return nil
@@ -228,8 +229,9 @@ func (sh *shell) sendPatch(ctx context.Context, diff *etree.Element) error {
 	return sh.send(ctx, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
 }
 
-// amend changes the configuration in a single write. Commands outside the configure level use it.
-func (sh *shell) amend(ctx context.Context, change func(*config.Config) error) error {
+// updateConfiguration changes the configuration in a single write. It is for commands that run outside a
+// configure session.
+func (sh *shell) updateConfiguration(ctx context.Context, change func(*config.Config) error) error {
 	for range commitTries {
 		now, err := sh.loadCIB(ctx)
 		if err != nil {
@@ -239,7 +241,7 @@ func (sh *shell) amend(ctx context.Context, change func(*config.Config) error) e
 		if err := change(conf); err != nil {
 			return err
 		}
-		err = sh.deliver(ctx, now, conf.Root())
+		err = sh.sendChanges(ctx, now, conf.Root())
 		if err == nil && sh.interactive {
 			sh.printForecast(conf)
 		}

@@ -27,8 +27,8 @@ import (
 // completionTimeout limits how long one completion may wait for the cluster and for agents.
 const completionTimeout = 3 * time.Second
 
-// typedSoFar splits a line into its complete words and the partial word at its end.
-func typedSoFar(line string) (list []string, begun string) {
+// splitPartialLine splits a line into its complete words and the partial word at its end.
+func splitPartialLine(line string) (list []string, begun string) {
 	at := strings.LastIndexAny(line, " \t") + 1
 	list, err := words.Split(line[:at])
 	if err != nil {
@@ -43,26 +43,26 @@ func typedSoFar(line string) (list []string, begun string) {
 func (sh *shell) complete(ctx context.Context, line string) []string {
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
-	list, begun := typedSoFar(line)
-	there, c, args, err := sh.lookAhead(list)
+	list, begun := splitPartialLine(line)
+	there, c, args, err := sh.findCommand(list)
 	var names []string
 	if c != nil && (c.name == "help" || c.name == "cd") {
 		if c.name == "help" && len(args) == 0 {
 			names = topicNames()
 		}
-		if there, c, _, err = there.lookAhead(args); c != nil {
+		if there, c, _, err = there.findCommand(args); c != nil {
 			return nil
 		}
 	}
 	switch {
 	case err != nil:
 		return nil
-	case c != nil && there.here().name == "configure" && isKind(c.name):
-		return there.objectWords(ctx, c.name, args, begun)
+	case c != nil && there.currentLevel().name == "configure" && isKind(c.name):
+		return there.completeDefinition(ctx, c.name, args, begun)
 	case c != nil:
-		return matching(there.arguments(ctx, c, args, begun), begun, args)
+		return filterByPrefix(there.completeArgument(ctx, c, args, begun), begun, args)
 	}
-	for _, c := range slices.Concat(there.here().commands, everywhere()) {
+	for _, c := range slices.Concat(there.currentLevel().commands, globalCommands()) {
 		if c.level != nil || !slices.Contains(list, "cd") {
 			names = append(names, c.name)
 		}
@@ -71,7 +71,7 @@ func (sh *shell) complete(ctx context.Context, line string) []string {
 			names = append(names, c.aliases...)
 		}
 	}
-	return matching(names, begun, nil)
+	return filterByPrefix(names, begun, nil)
 }
 
 func isKind(name string) bool {
@@ -79,13 +79,15 @@ func isKind(name string) bool {
 	return ok
 }
 
-// matching returns the sorted words that start with the partial word typed so far. It
+// filterByPrefix returns the sorted words that start with the partial word typed so far. It
 // omits words that are already on the line.
-func matching(list []string, begun string, used []string) []string {
+func filterByPrefix(list []string, begun string, used []string) []string {
 	var out []string
 	for _, w := range list {
 		name, _, assigns := strings.Cut(w, "=")
-		again := slices.Contains(used, w) || assigns && slices.ContainsFunc(used, func(u string) bool { return strings.HasPrefix(u, name+"=") })
+		again := slices.Contains(used, w) || assigns && slices.ContainsFunc(used, func(u string) bool {
+			return strings.HasPrefix(u, name+"=")
+		})
 		if w != "" && strings.HasPrefix(w, begun) && !again {
 			out = append(out, w)
 		}
@@ -107,27 +109,27 @@ func (sh *shell) configuration(ctx context.Context) *config.Config {
 	return config.View(trial.Without(root))
 }
 
-// A picker selects the objects to offer as completions.
-type picker func(o grammar.Object) bool
+// A objectFilter selects the objects to offer as completions.
+type objectFilter func(o grammar.Object) bool
 
 func everyObject(grammar.Object) bool   { return true }
-func anyResource(o grammar.Object) bool { return grammar.IsResource(o.Element) }
-func aNode(o grammar.Object) bool       { return o.Kind.Name == "node" }
-func aPrimitive(o grammar.Object) bool  { return o.Kind.Name == "primitive" }
-func topResource(o grammar.Object) bool {
-	return anyResource(o) && o.Element.Parent().Tag == "resources"
+func isResource(o grammar.Object) bool  { return grammar.IsResource(o.Element) }
+func isNode(o grammar.Object) bool      { return o.Kind.Name == "node" }
+func isPrimitive(o grammar.Object) bool { return o.Kind.Name == "primitive" }
+func isTopLevelResource(o grammar.Object) bool {
+	return isResource(o) && o.Element.Parent().Tag == "resources"
 }
-func freePrimitive(o grammar.Object) bool { return aPrimitive(o) && topResource(o) }
-func forClone(o grammar.Object) bool {
-	return topResource(o) && (aPrimitive(o) || o.Kind.Name == "group")
+func isTopLevelPrimitive(o grammar.Object) bool { return isPrimitive(o) && isTopLevelResource(o) }
+func isCloneable(o grammar.Object) bool {
+	return isTopLevelResource(o) && (isPrimitive(o) || o.Kind.Name == "group")
 }
 
-func (sh *shell) ids(ctx context.Context, fits picker) []string {
+func (sh *shell) ids(ctx context.Context, fits objectFilter) []string {
 	var out []string
 	for _, o := range sh.configuration(ctx).Objects() {
 		switch {
 		case !fits(o):
-		case aNode(o):
+		case isNode(o):
 			out = append(out, document.Get(o.Element, "uname"))
 		default:
 			out = append(out, o.ID)
@@ -136,11 +138,13 @@ func (sh *shell) ids(ctx context.Context, fits picker) []string {
 	return out
 }
 
-func ofKind(name string) picker { return func(o grammar.Object) bool { return o.Kind.Name == name } }
+func ofKind(name string) objectFilter {
+	return func(o grammar.Object) bool { return o.Kind.Name == name }
+}
 
-// Method arguments lists the candidates for a command's next argument, based on the
+// completeArgument lists the candidates for a command's next argument, based on the
 // command's usage line.
-func (sh *shell) arguments(ctx context.Context, c *command, args []string, begun string) []string {
+func (sh *shell) completeArgument(ctx context.Context, c *command, args []string, begun string) []string {
 	var out []string
 	for _, term := range synopsis.Next(c.usage, args) {
 		if !synopsis.IsPlaceholder(term) {
@@ -149,7 +153,8 @@ func (sh *shell) arguments(ctx context.Context, c *command, args []string, begun
 		}
 		prefix := ""
 		if head, tail, ok := strings.Cut(term, ":"); ok && !synopsis.IsPlaceholder(head) { // as in type:KIND
-			if prefix, term = head+":", tail; !strings.HasPrefix(begun, prefix) {
+			prefix, term = head+":", tail
+			if !strings.HasPrefix(begun, prefix) {
 				out = append(out, prefix)
 				continue
 			}
@@ -165,13 +170,13 @@ func (sh *shell) arguments(ctx context.Context, c *command, args []string, begun
 func (sh *shell) placeholderValues(ctx context.Context, command, term string, args []string, begun string) []string {
 	switch term {
 	case "RESOURCE":
-		return sh.resourceWords(ctx, command)
+		return sh.completeResource(ctx, command)
 	case "OBJECT":
 		return sh.ids(ctx, everyObject)
 	case "PRIMITIVE", "NODE", "GROUP", "TAG":
 		return sh.ids(ctx, ofKind(strings.ToLower(term)))
 	case "RESOURCE[:ROLE]":
-		return sh.ids(ctx, aPrimitive)
+		return sh.ids(ctx, isPrimitive)
 	case "ID.[OPERATION.[INTERVAL.]]NAME":
 		return sh.configuration(ctx).Paths()
 	case "KIND":
@@ -196,19 +201,19 @@ func (sh *shell) placeholderValues(ctx context.Context, command, term string, ar
 		found, _ := sh.cachedAgents().classes().Providers(ctx, "")
 		return found
 	case "TYPE", "[CLASS:[PROVIDER:]]TYPE":
-		return sh.agentWords(ctx, begun)
+		return sh.completeAgent(ctx, begun)
 	case "NAME", "NAME=VALUE":
-		return sh.nameWords(ctx, command, argument(args, 0), begun)
+		return sh.completeAttributeName(ctx, command, argument(args, 0), begun)
 	}
 	return nil
 }
 
-// nameWords lists the parameter or meta attribute names that a command accepts for a resource or an
+// completeAttributeName lists the parameter or meta attribute names that a command accepts for a resource or an
 // agent.
-func (sh *shell) nameWords(ctx context.Context, command, owner, begun string) []string {
+func (sh *shell) completeAttributeName(ctx context.Context, command, owner, begun string) []string {
 	switch command {
 	case "validate":
-		return assignments(sh.metadataByName(ctx, owner).Parameters, begun)
+		return completeAssignments(sh.metadataByName(ctx, owner).Parameters, begun)
 	case "param", "secret":
 		return parameterNames(sh.metadataByName(ctx, "@"+owner).Parameters)
 	case "meta":
@@ -225,14 +230,14 @@ func parameterNames(list []metadata.Parameter) []string {
 	return out
 }
 
-// resourceWords lists the resource IDs to offer for a command. For "start", it omits the
+// completeResource lists the resource IDs to offer for a command. For "start", it omits the
 // running resources. For "stop", it omits the disabled ones.
-func (sh *shell) resourceWords(ctx context.Context, command string) []string {
-	ids := sh.ids(ctx, anyResource)
+func (sh *shell) completeResource(ctx context.Context, command string) []string {
+	ids := sh.ids(ctx, isResource)
 	if command != "start" && command != "stop" {
 		return ids
 	}
-	c, err := sh.cluster(ctx, true)
+	c, err := sh.loadCluster(ctx, true)
 	if err != nil {
 		return ids
 	}
@@ -265,12 +270,12 @@ func fileWords(begun string) []string {
 		}
 		out = append(out, name)
 	}
-	return matching(out, begun, nil)
+	return filterByPrefix(out, begun, nil)
 }
 
-// agentWords lists agent names. Agents of ocf:heartbeat are offered by type alone. Others are
+// completeAgent lists agent names. Agents of ocf:heartbeat are offered by type alone. Others are
 // completed one component at a time: class, provider, then type.
-func (sh *shell) agentWords(ctx context.Context, begun string) []string {
+func (sh *shell) completeAgent(ctx context.Context, begun string) []string {
 	table := sh.cachedAgents().classes()
 	parts := strings.Split(begun, ":")
 	var out []string

@@ -24,9 +24,9 @@ var (
 	ruleWords   = []string{"#uname", "#kind", "defined", "not_defined", "date", "eq", "ne", "lt", "gt", "lte", "gte", "and", "or"}
 )
 
-// objectWords completes a word in the definition of an object. It omits words that the current
+// completeDefinition completes a word in the definition of an object. It omits words that the current
 // clause already contains.
-func (sh *shell) objectWords(ctx context.Context, kind string, args []string, begun string) []string {
+func (sh *shell) completeDefinition(ctx context.Context, kind string, args []string, begun string) []string {
 	clause, used := "", args
 	for i, w := range args {
 		if i > 0 && (slices.Contains(clauseWords, w) || w == "rule" || w == "and" || w == "or") {
@@ -38,48 +38,50 @@ func (sh *shell) objectWords(ctx context.Context, kind string, args []string, be
 	case ok:
 		found = optionWords(of, begun)
 	case kind == "primitive" || kind == "rsc_template":
-		found = sh.primitiveWords(ctx, args, clause, used, begun)
+		found = sh.completePrimitive(ctx, args, clause, used, begun)
 	case clause == "meta":
 		found = append(optionWords(options.OfCollection, begun), optionWords(options.OfPrimitive, begun)...)
 	case clause == "":
-		found = sh.headWords(ctx, kind, len(args), begun)
+		found = sh.completeDefinitionHead(ctx, kind, len(args), begun)
 	case kind == "location":
-		found = slices.Concat(ruleWords, scoreWords, sh.ids(ctx, aNode))
+		found = slices.Concat(ruleWords, scoreWords, sh.ids(ctx, isNode))
 	}
-	return matching(found, begun, used)
+	return filterByPrefix(found, begun, used)
 }
 
-// headWords lists the completions for the nth word of an object's definition, in the part
+// completeDefinitionHead lists the completions for the nth word of an object's definition, in the part
 // before the first clause.
-func (sh *shell) headWords(ctx context.Context, kind string, n int, begun string) []string {
-	// pick returns the nth list. The last list also applies to all later positions.
+func (sh *shell) completeDefinitionHead(ctx context.Context, kind string, n int, begun string) []string {
+	// pick returns the list of completions for word number n. The last list also applies to all
+	// later words.
 	pick := func(lists ...[]string) []string { return lists[min(n, len(lists)-1)] }
 	resources := func(afterColon []string, more ...string) []string {
 		if id, _, ok := strings.Cut(begun, ":"); ok {
-			return framed(id+":", afterColon, "")
+			return wrapEach(id+":", afterColon, "")
 		}
-		return append(sh.ids(ctx, topResource), more...)
+		return append(sh.ids(ctx, isTopLevelResource), more...)
 	}
 	switch kind {
 	case "node":
-		return pick(sh.ids(ctx, aNode), []string{"attributes", "utilization"})
+		return pick(sh.ids(ctx, isNode), []string{"attributes", "utilization"})
 	case "group":
-		return pick(nil, sh.ids(ctx, freePrimitive), append(sh.ids(ctx, freePrimitive), "meta", "params"))
+		return pick(nil, sh.ids(ctx, isTopLevelPrimitive), append(sh.ids(ctx, isTopLevelPrimitive), "meta", "params"))
 	case "clone", "ms":
-		return pick(nil, sh.ids(ctx, forClone), []string{"meta", "params"})
+		return pick(nil, sh.ids(ctx, isCloneable), []string{"meta", "params"})
 	case "bundle":
-		return pick(nil, []string{"docker", "podman"}, append(sh.ids(ctx, freePrimitive), "image=", "replicas=", "network", "storage", "primitive", "meta"))
+		return pick(nil, []string{"docker", "podman"},
+			append(sh.ids(ctx, isTopLevelPrimitive), "image=", "replicas=", "network", "storage", "primitive", "meta"))
 	case "location":
-		return pick(nil, resources(nil), append([]string{"rule"}, scoreWords...), sh.ids(ctx, aNode))
+		return pick(nil, resources(nil), append([]string{"rule"}, scoreWords...), sh.ids(ctx, isNode))
 	case "colocation":
 		return pick(nil, scoreWords, resources(roleWords))
 	case "order":
 		return pick(nil, []string{"Mandatory:", "Optional:", "Serialize:"}, resources(actionWords, "symmetrical="))
 	case "rsc_ticket":
-		return pick(nil, framed("", sh.ticketWords(ctx), ":"), resources(roleWords, "loss-policy="))
+		return pick(nil, wrapEach("", sh.ticketWords(ctx), ":"), resources(roleWords, "loss-policy="))
 	case grammar.FencingTopology:
 		devices := sh.ids(ctx, func(o grammar.Object) bool { return document.Get(o.Element, "class") == "stonith" })
-		return append(devices, framed("", sh.ids(ctx, aNode), ":")...)
+		return append(devices, wrapEach("", sh.ids(ctx, isNode), ":")...)
 	case "tag":
 		return pick(nil, sh.ids(ctx, everyObject))
 	case "role":
@@ -92,7 +94,7 @@ func (sh *shell) headWords(ctx context.Context, kind string, n int, begun string
 	return nil
 }
 
-func framed(before string, list []string, behind string) []string {
+func wrapEach(before string, list []string, behind string) []string {
 	var out []string
 	for _, w := range list {
 		out = append(out, before+w+behind)
@@ -100,14 +102,14 @@ func framed(before string, list []string, behind string) []string {
 	return out
 }
 
-// primitiveWords lists the completions for the next word in a clause of a primitive. The
-// argument sofar holds the words already typed in that clause.
-func (sh *shell) primitiveWords(ctx context.Context, args []string, clause string, sofar []string, begun string) []string {
+// completePrimitive lists the completions for the next word in a clause of a primitive. The
+// argument clauseArgs holds the words already typed in that clause.
+func (sh *shell) completePrimitive(ctx context.Context, args []string, clause string, clauseArgs []string, begun string) []string {
 	switch {
 	case len(args) == 0:
 		return nil
 	case len(args) == 1:
-		return sh.agentWords(ctx, begun)
+		return sh.completeAgent(ctx, begun)
 	case clause == "meta":
 		return append(optionWords(options.OfPrimitive, begun), clauseWords...)
 	case clause == "utilization":
@@ -115,7 +117,7 @@ func (sh *shell) primitiveWords(ctx context.Context, args []string, clause strin
 	}
 	m := sh.metadataByName(ctx, args[1])
 	if clause != "op" {
-		out := append(assignments(m.Parameters, begun), clauseWords...)
+		out := append(completeAssignments(m.Parameters, begun), clauseWords...)
 		if strings.HasPrefix(args[1], "stonith:") {
 			out = append(out, optionWords(options.OfDevice, begun)...)
 		}
@@ -123,16 +125,16 @@ func (sh *shell) primitiveWords(ctx context.Context, args []string, clause strin
 	}
 	var out []string
 	for _, a := range m.Actions {
-		if len(sofar) == 0 && slices.Contains(operationNames, a.Name) {
+		if len(clauseArgs) == 0 && slices.Contains(operationNames, a.Name) {
 			out = append(out, a.Name)
-		} else if a.Name == argument(sofar, 0) {
-			out = append(out, adviceOn(a)...)
+		} else if a.Name == argument(clauseArgs, 0) {
+			out = append(out, advisedAttributes(a)...)
 		}
 	}
-	if len(sofar) == 0 {
+	if len(clauseArgs) == 0 {
 		return out
 	}
-	return slices.Concat(out, clauseWords, matching(optionWords(options.OfOperation, begun), begun, out))
+	return slices.Concat(out, clauseWords, filterByPrefix(optionWords(options.OfOperation, begun), begun, out))
 }
 
 // metadataByName returns the metadata of the named agent. If the name has the form @ID, it
@@ -146,19 +148,19 @@ func (sh *shell) metadataByName(ctx context.Context, name string) *metadata.Agen
 			a, _ = agentOf(conf, o.Element)
 		}
 	} else {
-		a = sh.agentNamed(ctx, name)
+		a = sh.resolveAgent(ctx, name)
 	}
 	return cmp.Or(sh.cachedAgents().metadataOf(ctx, a), &metadata.Agent{})
 }
 
 func optionWords(kind options.Kind, begun string) []string {
-	return assignments(asParameters(options.Of(kind)), begun)
+	return completeAssignments(asParameters(options.Of(kind)), begun)
 }
 
-// assignments returns two completions for each parameter: "NAME=" alone, and "NAME="
+// completeAssignments returns two completions for each parameter: "NAME=" alone, and "NAME="
 // followed by the parameter's description. If the user has started to type the value of a
 // boolean or an enumeration, it also returns the possible values.
-func assignments(list []metadata.Parameter, begun string) []string {
+func completeAssignments(list []metadata.Parameter, begun string) []string {
 	var out []string
 	name, val, _ := strings.Cut(begun, "=")
 	for _, p := range list {
@@ -167,8 +169,9 @@ func assignments(list []metadata.Parameter, begun string) []string {
 			what += ", required"
 		}
 		out = append(out, p.Name+"=", p.Name+"= ("+what+") "+strings.Join(strings.Fields(p.Short), " "))
-		if values := strings.Replace(p.Type, "boolean", "true|false", 1); p.Name == name && val != "" && strings.Contains(values, "|") {
-			out = append(out, framed(name+"=", strings.Split(values, "|"), "")...)
+		if values := strings.Replace(p.Type, "boolean", "true|false", 1); p.Name == name &&
+			val != "" && strings.Contains(values, "|") {
+			out = append(out, wrapEach(name+"=", strings.Split(values, "|"), "")...)
 		}
 	}
 	return out

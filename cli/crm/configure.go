@@ -23,51 +23,118 @@ import (
 // A session holds the copy of the configuration that the configure level edits.
 type session struct {
 	conf *config.Config
-	// held is true if a commit with --dry-run or --confirm has left changes pending. A script must
-	// not commit such changes unconditionally when it ends.
-	held bool
-	// onTrial is true if the session's configuration includes a commit that awaits
+	// noAutoCommit is true if a commit with --dry-run or --confirm has left changes pending.
+	// Such changes must not be committed automatically when a script ends.
+	noAutoCommit bool
+	// awaitsConfirmation is true if the session's configuration includes a commit that awaits
 	// confirmation. The cluster may roll that commit back at any time.
-	onTrial bool
+	awaitsConfirmation bool
 }
 
 // configureLevel returns the configure level. It has one command for each kind of object, plus the
 // commands that apply to all objects.
 func configureLevel() *level {
-	l := &level{name: "configure", short: "show and edit the cluster configuration", enter: (*shell).beginConfigure, leave: (*shell).endConfigure}
+	l := &level{
+		name:  "configure",
+		short: "show and edit the cluster configuration",
+		enter: (*shell).beginConfigure,
+		leave: (*shell).endConfigure,
+	}
 	for _, k := range grammar.Kinds() {
-		l.commands = append(l.commands, command{name: k.Name, aliases: k.Aliases, usage: k.Usage, short: k.Short, run: define(k.Name)})
+		l.commands = append(l.commands, command{
+			name:    k.Name,
+			aliases: k.Aliases,
+			usage:   k.Usage,
+			short:   k.Short,
+			run:     defineHandler(k.Name),
+		})
 	}
 	l.commands = append(l.commands,
-		command{name: "monitor", usage: grammar.MonitorUsage, short: "add a monitor to a primitive", run: changing(func(c *config.Config, args []string) error {
-			return c.AddMonitor(append([]string{"monitor"}, args...))
-		})},
-		command{name: "xml", usage: grammar.XMLUsage, short: "define any object in XML", run: define("xml")},
-		command{name: "show", usage: "[xml] [changed|OBJECT|GLOB|type:KIND|tag:TAG|related:OBJECT|obscure:NAME]…", short: "show objects", run: show},
+		command{
+			name:  "monitor",
+			usage: grammar.MonitorUsage,
+			short: "add a monitor to a primitive",
+			run: changeHandler(func(c *config.Config, args []string) error {
+				return c.AddMonitor(append([]string{"monitor"}, args...))
+			}),
+		},
+		command{name: "xml", usage: grammar.XMLUsage, short: "define any object in XML", run: defineHandler("xml")},
+		command{
+			name:  "show",
+			usage: "[xml] [changed|OBJECT|GLOB|type:KIND|tag:TAG|related:OBJECT|obscure:NAME]…",
+			short: "show objects",
+			run:   show,
+		},
 		command{name: "edit", usage: "[xml] [OBJECT…]", short: "change objects in an editor", run: edit},
 		command{name: "filter", usage: "PROGRAM [xml] [OBJECT…]", short: "edit objects by piping them through a program", run: filter},
 		command{name: "load", usage: "[xml] {replace|update|push} {FILE|URL|-}", short: "load objects from a file", run: load},
 		command{name: "save", usage: "[xml] [OBJECT…] FILE", short: "write objects to a file", run: save},
 		command{name: "delete", aliases: []string{"rm"}, usage: "[--force] OBJECT…", short: "delete objects", run: remove},
 		command{name: "rename", usage: "OBJECT NEW-ID", short: "change the ID of an object", run: rename},
-		command{name: "modgroup", usage: "GROUP {add RESOURCE [after|before RESOURCE]|remove RESOURCE}", short: "change the members of a group", run: modgroup},
+		command{
+			name:  "modgroup",
+			usage: "GROUP {add RESOURCE [after|before RESOURCE]|remove RESOURCE}",
+			short: "change the members of a group",
+			run:   modgroup,
+		},
 		command{name: "set", usage: "ID.[OPERATION.[INTERVAL.]]NAME VALUE", short: "change one value", run: set},
 		command{name: "erase", usage: "[nodes]", short: "delete everything except the nodes, or only the nodes", run: erase},
-		command{name: "default-timeouts", usage: "PRIMITIVE…", short: "set operation timeouts to the values that the agent advises", run: defaultTimeouts},
+		command{
+			name:  "default-timeouts",
+			usage: "PRIMITIVE…",
+			short: "set operation timeouts to the values that the agent advises",
+			run:   defaultTimeouts,
+		},
 		command{name: "get-property", usage: "[-t] PROPERTY…", short: "show the value of a cluster property", run: getProperty},
 		command{name: "schema", usage: "[NAME]", short: "show or choose the schema", run: schemaCommand},
 		command{name: "upgrade", usage: "[force]", short: "upgrade the configuration to the newest schema", run: upgrade},
 		command{name: "verify", short: "check the configuration, including uncommitted changes", run: verify},
 		command{name: "refresh", short: "drop all uncommitted changes and reload the configuration", run: refresh},
-		command{name: "ptest", aliases: []string{"simulate"}, usage: simulateUsage, short: "show what the cluster would do after a commit", checked: true, run: simulation(true)},
-		command{name: "validate-all", usage: "RESOURCE…", short: "ask the agents to validate the parameters of resources", checked: true, run: validateAll},
-		command{name: "rsctest", usage: "RESOURCE… [NODE…]", short: "start, monitor and stop resources on each node, bypassing the cluster", checked: true, run: rsctest},
-		command{name: "graph", usage: "[dot [FILE [FORMAT]]]", short: "draw the configuration with Graphviz", checked: true, run: drawGraph},
-		command{name: "diff", short: "show the uncommitted changes", checked: true, run: showDiff},
+		command{
+			name:      "ptest",
+			aliases:   []string{"simulate"},
+			usage:     simulateUsage,
+			short:     "show what the cluster would do after a commit",
+			checkArgs: true,
+			run:       simulateHandler(true),
+		},
+		command{
+			name:      "validate-all",
+			usage:     "RESOURCE…",
+			short:     "ask the agents to validate the parameters of resources",
+			checkArgs: true,
+			run:       validateAll,
+		},
+		command{
+			name:      "rsctest",
+			usage:     "RESOURCE… [NODE…]",
+			short:     "start, monitor and stop resources on each node, bypassing the cluster",
+			checkArgs: true,
+			run:       rsctest,
+		},
+		command{
+			name:      "graph",
+			usage:     "[dot [FILE [FORMAT]]]",
+			short:     "draw the configuration with Graphviz",
+			checkArgs: true,
+			run:       drawGraph,
+		},
+		command{name: "diff", short: "show the uncommitted changes", checkArgs: true, run: showDiff},
 		command{name: "commit", usage: commitUsage, short: "send the changes to the cluster", run: commit},
-		command{name: "confirm", short: "confirm a commit that was made with --confirm", checked: true, run: confirmCommit},
-		command{name: "undo", usage: "[VERSION]", short: "undo the last commit, or the change that produced VERSION", checked: true, run: undo},
-		command{name: "log", usage: "[VERSION]", short: "show the history of configuration changes, newest first", run: passOn("cib", "log")},
+		command{name: "confirm", short: "confirm a commit that was made with --confirm", checkArgs: true, run: confirmCommit},
+		command{
+			name:      "undo",
+			usage:     "[VERSION]",
+			short:     "undo the last commit, or the change that produced VERSION",
+			checkArgs: true,
+			run:       undo,
+		},
+		command{
+			name:  "log",
+			usage: "[VERSION]",
+			short: "show the history of configuration changes, newest first",
+			run:   toolHandler("cib", "log"),
+		},
 		command{name: "assist", short: "shortcuts for common configuration tasks", level: assistLevel},
 		command{name: "cib", short: "shadow copies of the configuration", level: cibLevel},
 		command{name: "cibstatus", short: "simulate failures", level: cibstatusLevel},
@@ -90,16 +157,18 @@ func (sh *shell) beginConfigure(ctx context.Context) error {
 		return fmt.Errorf("configure: %w", err)
 	}
 	ctx = context.WithoutCancel(ctx) // the session outlives the command that starts it
-	sh.session = &session{conf: config.New(trial.Without(root), func(typ string) string { return sh.cachedAgents().provider(ctx, typ) })}
-	_, sh.session.onTrial = trial.Pending(root)
+	sh.session = &session{conf: config.New(trial.Without(root), func(typ string) string {
+		return sh.cachedAgents().provider(ctx, typ)
+	})}
+	_, sh.session.awaitsConfirmation = trial.Pending(root)
 	return nil
 }
 
-// pending reports whether there are uncommitted changes.
-func (sh *shell) pending() bool { return sh.session != nil && sh.session.conf.Changed() }
+// hasPendingChanges reports whether there are uncommitted changes.
+func (sh *shell) hasPendingChanges() bool { return sh.session != nil && sh.session.conf.Changed() }
 
-// catchUp rebases the session onto the current CIB, keeping its pending changes.
-func (sh *shell) catchUp(ctx context.Context) error {
+// rebaseSession rebases the session onto the current CIB, keeping its pending changes.
+func (sh *shell) rebaseSession(ctx context.Context) error {
 	if sh.session == nil {
 		return nil
 	}
@@ -107,14 +176,14 @@ func (sh *shell) catchUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	sh.session.conf = rebased(sh.session.conf, now)
-	_, sh.session.onTrial = trial.Pending(now)
+	sh.session.conf = tryRebase(sh.session.conf, now)
+	_, sh.session.awaitsConfirmation = trial.Pending(now)
 	return nil
 }
 
-// rebased returns the changes rebased onto a newer document. If there are conflicts, it
-// returns the changes without rebasing them, so that a later commit reports the conflicts.
-func rebased(conf *config.Config, now *etree.Element) *config.Config {
+// tryRebase returns the uncommitted changes rebased onto a newer CIB. If there are conflicts, it
+// returns the original changes, so that a later commit reports the conflicts.
+func tryRebase(conf *config.Config, now *etree.Element) *config.Config {
 	if next, conflicts := conf.Rebase(trial.Without(now)); len(conflicts) == 0 {
 		return next
 	}
@@ -128,11 +197,11 @@ func (sh *shell) endConfigure(ctx context.Context) error {
 	if !sh.session.conf.Changed() {
 		return nil
 	}
-	if sh.session.held && !sh.interactive || sh.interactive && sh.deny {
+	if sh.session.noAutoCommit && !sh.interactive || sh.interactive && sh.deny {
 		sh.info("the pending changes were dropped")
 		return nil
 	}
-	if sh.interactive && !sh.force && !sh.single {
+	if sh.interactive && !sh.force && !sh.oneShot {
 		switch strings.ToLower(sh.ask("There are changes pending. Commit them, discard them, or stay here (c/d/s)? ")) {
 		case "c", "commit", "y", "yes":
 		case "d", "discard", "n", "no":
@@ -144,33 +213,33 @@ func (sh *shell) endConfigure(ctx context.Context) error {
 	return sh.commitAs(ctx, commitMode{})
 }
 
-// define returns the handler that defines an object of the given kind.
-func define(kind string) handler {
+// defineHandler returns the handler that defines an object of the given kind.
+func defineHandler(kind string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		list := append([]string{kind}, args...)
-		if err := changing((*config.Config).Define)(ctx, sh, list); err != nil {
+		if err := changeHandler((*config.Config).Define)(ctx, sh, list); err != nil {
 			return err
 		}
 		if kind == "ms" {
 			sh.info("ms is the older form of: clone ID RESOURCE meta promotable=true")
 		}
-		sh.checkTyped(ctx, list)
+		sh.checkNewObject(ctx, list)
 		return nil
 	}
 }
 
-// changing returns a handler that applies a change to the session's configuration.
-func changing(change func(*config.Config, []string) error) handler {
+// changeHandler returns a handler that applies a change to the session's configuration.
+func changeHandler(change func(*config.Config, []string) error) handler {
 	return func(_ context.Context, sh *shell, args []string) error {
 		err := change(sh.session.conf, args)
-		sh.notes()
+		sh.printNotes()
 		return err
 	}
 }
 
-// Method notes prints the side effects of the last change, such as constraints that
+// printNotes prints the side effects of the last change, such as constraints that
 // were deleted with a resource.
-func (sh *shell) notes() {
+func (sh *shell) printNotes() {
 	for _, n := range sh.session.conf.Notes() {
 		sh.info("%s", n)
 	}
@@ -186,7 +255,7 @@ func remove(ctx context.Context, sh *shell, args []string) error {
 		return errors.New("delete: expected the ids of objects: delete [--force] ID…")
 	}
 	var wrong []error
-	active := sh.runningNow(ctx, args)
+	active := sh.currentlyActive(ctx, args)
 	for _, id := range args {
 		if err := sh.removeOne(ctx, id, slices.Contains(active, id), force); err != nil {
 			wrong = append(wrong, err)
@@ -207,26 +276,26 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 		if !force {
 			return fmt.Errorf("resource %s is running, can't delete it; stop it first, or use delete --force", id)
 		}
-		if err := sh.stopFirst(ctx, id); err != nil {
+		if err := sh.stopBeforeDelete(ctx, id); err != nil {
 			return err
 		}
 	}
-	defer sh.notes()
+	defer sh.printNotes()
 	return sh.session.conf.Delete(id)
 }
 
-// runningNow filters the given resources. It returns the ones that are active according to
-// the most recent status available.
-func (sh *shell) runningNow(ctx context.Context, ids []string) []string {
+// currentlyActive returns those of the given resources that are active according to the most
+// recent cluster status available.
+func (sh *shell) currentlyActive(ctx context.Context, ids []string) []string {
 	conf := sh.session.conf
-	ran := running(conf.Base(), conf, ids)
+	ran := filterActive(conf.Base(), conf, ids)
 	now, err := sh.loadCIB(ctx)
 	if err != nil {
 		return ran
 	}
-	runs := running(now, conf, ids)
+	runs := filterActive(now, conf, ids)
 	if len(runs) < len(ran) { // the user has just stopped a resource; rebase to avoid a conflict with that change
-		sh.session.conf = rebased(conf, now)
+		sh.session.conf = tryRebase(conf, now)
 	}
 	return runs
 }
@@ -235,7 +304,7 @@ func rename(ctx context.Context, sh *shell, args []string) error {
 	if len(args) != 2 {
 		return errors.New("configure.rename: expected 2 arguments: rename ID NEW-ID")
 	}
-	if len(sh.runningNow(ctx, args[:1])) > 0 {
+	if len(sh.currentlyActive(ctx, args[:1])) > 0 {
 		return fmt.Errorf("cannot rename %s while it is running", args[0])
 	}
 	return sh.session.conf.Rename(args[0], args[1])
@@ -280,13 +349,13 @@ func refresh(ctx context.Context, sh *shell, _ []string) error {
 	if sh.interactive && sh.session.conf.Changed() && !sh.confirm("All changes will be dropped. Do you want to proceed") {
 		return nil
 	}
-	sh.whatIf = nil
+	sh.simulated = nil
 	return sh.beginConfigure(ctx)
 }
 
 // send executes a request on the CIB.
 func (sh *shell) send(ctx context.Context, req cib.Request) error {
-	store, err := cibsource.Open(as(sh.io, "crm"))
+	store, err := cibsource.Open(ioForTool(sh.io, "crm"))
 	if err != nil {
 		return err
 	}

@@ -18,37 +18,71 @@ import (
 
 func corosyncLevel() *level {
 	return &level{name: "corosync", short: "configuration and status of the messaging layer", commands: []command{
-		{name: "status", usage: "[ring|quorum|qdevice|qnetd]", short: "show the status of the links, the quorum or the quorum device", run: onMachines((*hostCommand).ringStatus)},
+		{
+			name:  "status",
+			usage: "[ring|quorum|qdevice|qnetd]",
+			short: "show the status of the links, the quorum or the quorum device",
+			run:   hostHandler((*hostCommand).ringStatus),
+		},
 		{name: "show", short: "show corosync.conf", run: func(_ context.Context, sh *shell, _ []string) error {
-			text, err := sh.ringText()
+			text, err := sh.readCorosyncConf()
 			sh.io.Printf("%s", text)
 			return err
 		}},
 		{name: "get", usage: "PATH", short: "show a value from the file, such as totem.token; if it is not set, " +
 			"show the value in effect", run: ringValue},
-		{name: "set", usage: "PATH VALUE", short: "change a value in this node's file", run: ringEdit("set PATH VALUE", 2, 2, func(f *ringconf.File, args []string) {
-			f.Set(args[0], args[1])
-		})},
-		{name: "add-node", usage: "ADDRESS[,ADDRESS…] [NAME]", short: "add a node to this node's file", run: ringEdit("add-node ADDRESS [NAME]", 1, 2, func(f *ringconf.File, args []string) {
-			f.AddNode(ringconf.Node{Name: strings.Join(args[1:], ""), Addrs: strings.Split(args[0], ",")})
-		})},
-		{name: "del-node", usage: "NAME|ADDRESS", short: "remove a node from this node's file", run: ringEdit("del-node NAME", 1, 1, func(f *ringconf.File, args []string) {
-			f.RemoveNode(args[0])
-		})},
-		{name: "edit", short: "edit this node's file", run: onMachines((*hostCommand).editRing)},
-		{name: "diff", usage: "[--checksum] [NODE…]", short: "compare the file between nodes", run: onMachines(func(e *hostCommand, ctx context.Context, args []string) error {
-			return e.compareFile(ctx, append([]string{ringconf.Path}, args...))
-		})},
-		{name: "push", usage: "[-y] [NODE…]", short: "copy the file to the other nodes", run: onMachines((*hostCommand).pushRing)},
-		{name: "pull", usage: "NODE", short: "replace this node's file with another node's", run: onMachines((*hostCommand).pullRing)},
-		{name: "reload", short: "reload corosync.conf on all nodes", run: passOn("corosync-cfgtool", "-R")},
-		{name: "log", short: "show the log of the messaging layer on this node", run: onMachines(func(e *hostCommand, ctx context.Context, _ []string) error {
-			return e.runOnEach(ctx, []string{e.Fleet.Self}, "journalctl", "--no-pager", "--unit=quorate-messagingd")
-		})},
+		{
+			name:  "set",
+			usage: "PATH VALUE",
+			short: "change a value in this node's file",
+			run: corosyncEditHandler("set PATH VALUE", 2, 2, func(f *ringconf.File, args []string) {
+				f.Set(args[0], args[1])
+			}),
+		},
+		{
+			name:  "add-node",
+			usage: "ADDRESS[,ADDRESS…] [NAME]",
+			short: "add a node to this node's file",
+			run: corosyncEditHandler("add-node ADDRESS [NAME]", 1, 2, func(f *ringconf.File, args []string) {
+				f.AddNode(ringconf.Node{Name: strings.Join(args[1:], ""), Addrs: strings.Split(args[0], ",")})
+			}),
+		},
+		{
+			name:  "del-node",
+			usage: "NAME|ADDRESS",
+			short: "remove a node from this node's file",
+			run: corosyncEditHandler("del-node NAME", 1, 1, func(f *ringconf.File, args []string) {
+				f.RemoveNode(args[0])
+			}),
+		},
+		{name: "edit", short: "edit this node's file", run: hostHandler((*hostCommand).editRing)},
+		{
+			name:  "diff",
+			usage: "[--checksum] [NODE…]",
+			short: "compare the file between nodes",
+			run: hostHandler(func(e *hostCommand, ctx context.Context, args []string) error {
+				return e.compareFile(ctx, append([]string{ringconf.Path}, args...))
+			}),
+		},
+		{name: "push", usage: "[-y] [NODE…]", short: "copy the file to the other nodes", run: hostHandler((*hostCommand).pushRing)},
+		{
+			name:  "pull",
+			usage: "NODE",
+			short: "replace this node's file with another node's",
+			run:   hostHandler((*hostCommand).pullRing),
+		},
+		{name: "reload", short: "reload corosync.conf on all nodes", run: toolHandler("corosync-cfgtool", "-R")},
+		{
+			name:  "log",
+			short: "show the log of the messaging layer on this node",
+			run: hostHandler(func(e *hostCommand, ctx context.Context, _ []string) error {
+				return e.runOnEach(ctx, []string{e.Fleet.Self}, "journalctl", "--no-pager", "--unit=quorate-messagingd")
+			}),
+		},
 	}}
 }
 
-func (sh *shell) ringText() (string, error) {
+func (sh *shell) readCorosyncConf() (string, error) {
 	text, err := os.ReadFile(sh.io.Paths.CorosyncConf())
 	if err != nil {
 		return "", fmt.Errorf("%s: %s", sh.io.Paths.CorosyncConf(), exit.Reason(err))
@@ -61,7 +95,7 @@ func ringValue(ctx context.Context, sh *shell, args []string) error {
 		return errors.New("corosync.get: expected a key, such as totem.token")
 	}
 	key := args[0]
-	text, _ := sh.ringText() // if the file cannot be read, ask the daemon below
+	text, _ := sh.readCorosyncConf() // if the file cannot be read, the value is requested from messagingd below
 	if values := ringconf.Edit(text).Get(key); len(values) > 0 {
 		sh.io.Printf("%s\n", strings.Join(values, "\n"))
 		return nil
@@ -69,17 +103,17 @@ func ringValue(ctx context.Context, sh *shell, args []string) error {
 	if strings.HasPrefix(key, "totem.") { // the effective totem values, including defaults, are under runtime.config
 		key = "runtime.config." + key
 	}
-	return sh.tool(ctx, "corosync-cmapctl", "-g", key)
+	return sh.runTool(ctx, "corosync-cmapctl", "-g", key)
 }
 
-// ringEdit returns a handler that edits corosync.conf. The two numbers are the command's
-// minimum and maximum argument counts.
-func ringEdit(usage string, least, most int, edit func(*ringconf.File, []string)) func(context.Context, *shell, []string) error {
-	return onMachines(func(e *hostCommand, ctx context.Context, args []string) error {
-		if len(args) < least || len(args) > most {
+// corosyncEditHandler returns a handler that edits corosync.conf. The command takes between minArgs and
+// maxArgs arguments.
+func corosyncEditHandler(usage string, minArgs, maxArgs int, edit func(*ringconf.File, []string)) func(context.Context, *shell, []string) error {
+	return hostHandler(func(e *hostCommand, ctx context.Context, args []string) error {
+		if len(args) < minArgs || len(args) > maxArgs {
 			return errors.New("corosync: expected " + usage)
 		}
-		before, err := e.sh.ringText()
+		before, err := e.sh.readCorosyncConf()
 		if err != nil {
 			return err
 		}
@@ -89,13 +123,13 @@ func ringEdit(usage string, least, most int, edit func(*ringconf.File, []string)
 		if err != nil {
 			return fmt.Errorf("%w\ncorosync.conf was not changed", err)
 		}
-		return e.saveRing(ctx, before, after)
+		return e.saveCorosyncConf(ctx, before, after)
 	})
 }
 
-// saveRing validates the edited text and writes it to this node's corosync.conf. It shows
+// saveCorosyncConf validates the edited text and writes it to this node's corosync.conf. It shows
 // only the warnings that the edit introduced.
-func (e *hostCommand) saveRing(ctx context.Context, before, after string) error {
+func (e *hostCommand) saveCorosyncConf(ctx context.Context, before, after string) error {
 	if after == before {
 		return nil
 	}
@@ -117,7 +151,7 @@ func (e *hostCommand) saveRing(ctx context.Context, before, after string) error 
 }
 
 func (e *hostCommand) editRing(ctx context.Context, _ []string) error {
-	before, err := e.sh.ringText()
+	before, err := e.sh.readCorosyncConf()
 	if err != nil {
 		return err
 	}
@@ -131,17 +165,18 @@ func (e *hostCommand) editRing(ctx context.Context, _ []string) error {
 		return err
 	}
 	for {
-		if err := e.sh.editor(ctx, f.Name()); err != nil {
+		if err := e.sh.runEditor(ctx, f.Name()); err != nil {
 			return err
 		}
 		after, err := os.ReadFile(f.Name())
 		if err == nil {
-			err = e.saveRing(ctx, before, string(after))
+			err = e.saveCorosyncConf(ctx, before, string(after))
 		}
 		if err == nil {
 			return nil
 		}
-		if e.sh.printError(err); e.sh.force || e.agree("Edit again (no discards the changes)", false) != nil {
+		e.sh.printError(err)
+		if e.sh.force || e.askConfirmation("Edit again (no discards the changes)", false) != nil {
 			return nil
 		}
 	}
@@ -162,20 +197,20 @@ func (e *hostCommand) pullRing(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	own, _ := e.sh.ringText() // this node may not have the file yet
-	return e.saveRing(ctx, own, theirs)
+	own, _ := e.sh.readCorosyncConf() // this node may not have the file yet
+	return e.saveCorosyncConf(ctx, own, theirs)
 }
 
 func (e *hostCommand) ringStatus(ctx context.Context, args []string) error {
 	switch strings.Join(args, " ") {
 	case "", "ring":
-		return e.sh.tool(ctx, "corosync-cfgtool", "-s")
+		return e.sh.runTool(ctx, "corosync-cfgtool", "-s")
 	case "quorum":
-		return e.sh.tool(ctx, "corosync-quorumtool", "-s")
+		return e.sh.runTool(ctx, "corosync-quorumtool", "-s")
 	case "qdevice":
-		return e.sh.tool(ctx, "corosync-qdevice-tool", "-s")
+		return e.sh.runTool(ctx, "corosync-qdevice-tool", "-s")
 	case "qnetd":
-		text, err := e.sh.ringText()
+		text, err := e.sh.readCorosyncConf()
 		f := ringconf.Edit(text)
 		host := f.Value("quorum.device.net.host")
 		if host == "" {

@@ -57,16 +57,16 @@ Options:
   -h, --help          print this help
 `
 
-// A call holds the parsed command line.
-type call struct {
+// A commandLine holds the parsed command line.
+type commandLine struct {
 	file, shadow, report   string
 	help, version, compgen bool
 	rest                   []string
 }
 
-// Method options parses the options that precede the first command word.
-func (sh *shell) options(args []string) (call, error) {
-	var c call
+// parseOptions parses the options that precede the first command word.
+func (sh *shell) parseOptions(args []string) (commandLine, error) {
+	var c commandLine
 	flags := pflag.NewFlagSet("crm", pflag.ContinueOnError)
 	flags.SetInterspersed(false)
 	flags.SetOutput(io.Discard)
@@ -84,7 +84,7 @@ func (sh *shell) options(args []string) (call, error) {
 	flags.StringP("profile", "X", "", "") // crmsh's Python profiler; accepted and ignored
 	sets := func(name string) func(string) error {
 		return func(text string) error {
-			_, err := sh.prefer(name, text)
+			_, err := sh.setTemporaryOption(name, text)
 			return err
 		}
 	}
@@ -96,7 +96,7 @@ func (sh *shell) options(args []string) (call, error) {
 	flags.Func("timeout", "", sets("wait-timeout"))
 	flags.FuncP("opt", "o", "", func(text string) error {
 		name, v, _ := strings.Cut(text, "=")
-		if _, err := optionNamed(name); err != nil { // only warn: the option may exist in crmsh but not in this shell
+		if _, err := optionNamed(name); err != nil { // an unknown option may be valid in crmsh, so only warn
 			sh.io.Errorf("WARNING: %s\n", err)
 			return nil
 		}
@@ -109,9 +109,9 @@ func (sh *shell) options(args []string) (call, error) {
 
 // run is the entry point of crm.
 func run(ctx context.Context, io *cli.IO, o Options, args []string) int {
-	sh := &shell{io: io, find: o.Find, levels: []*level{top()}}
+	sh := &shell{io: io, find: o.Find, levels: []*level{topLevel()}}
 	sh.readOptions()
-	c, err := sh.options(args)
+	c, err := sh.parseOptions(args)
 	switch {
 	case err != nil:
 		io.Errorf("%sERROR: %s\n", usage, err)
@@ -123,43 +123,44 @@ func run(ctx context.Context, io *cli.IO, o Options, args []string) int {
 	case c.compgen:
 		sh.compgen(ctx, c.rest)
 	default:
-		return sh.serve(ctx, c)
+		return sh.runCommandLine(ctx, c)
 	}
 	return 0
 }
 
-// serve runs the command given on the command line or, if there is none, the commands read from the
+// runCommandLine runs the command given on the command line or, if there is none, the commands read from the
 // input.
-func (sh *shell) serve(ctx context.Context, c call) int {
+func (sh *shell) runCommandLine(ctx context.Context, c commandLine) int {
 	defer func() {
 		if sh.scratch != "" {
 			_ = os.Remove(sh.scratch)
 		}
 	}()
 	if c.shadow != "" {
-		sh.report(sh.useShadow(ctx, c.shadow))
+		sh.reportError(sh.useShadow(ctx, c.shadow))
 	}
 	if c.report != "" {
-		sh.report(sh.do(ctx, []string{"history", "source", c.report}))
+		sh.reportError(sh.dispatch(ctx, []string{"history", "source", c.report}))
 	}
 	if sh.failed {
 		return sh.code()
 	}
 	if len(c.rest) > 0 {
-		if sh.single = true; isTerminal(sh.io.Stdin) {
+		sh.oneShot = true
+		if isTerminal(sh.io.Stdin) {
 			sh.ask = func(question string) string { return sh.readAnswer(ctx, question) }
 		}
-		sh.report(marked(sh.do(ctx, c.rest), c.rest))
+		sh.reportError(underlineBadWord(sh.dispatch(ctx, c.rest), c.rest))
 		if len(sh.levels) == 1 || sh.quit {
 			return sh.code()
 		}
-		sh.single, sh.ask = false, nil
+		sh.oneShot, sh.ask = false, nil
 	}
-	return sh.read(ctx, c.file)
+	return sh.runInput(ctx, c.file)
 }
 
-// read runs commands from a file, standard input or the terminal until the input ends.
-func (sh *shell) read(ctx context.Context, file string) int {
+// runInput runs commands from a file, standard input or the terminal until the input ends.
+func (sh *shell) runInput(ctx context.Context, file string) int {
 	in := sh.io.Stdin
 	switch {
 	case file != "" && file != "-":
@@ -178,11 +179,12 @@ func (sh *shell) read(ctx context.Context, file string) int {
 			sh.printError(err)
 			return sh.code() // do not commit the changes of a script that was only partly read
 		}
-		if sh.line(ctx, cmd.Text); sh.quit || ctx.Err() != nil {
+		sh.runLine(ctx, cmd.Text)
+		if sh.quit || ctx.Err() != nil {
 			break
 		}
 	}
-	sh.report(sh.back(ctx, 1, nil))
+	sh.reportError(sh.leaveLevels(ctx, 1, nil))
 	return sh.code()
 }
 
@@ -196,18 +198,18 @@ func (sh *shell) compgen(ctx context.Context, args []string) {
 	if at, err := strconv.Atoi(args[0]); err == nil && at >= 0 && at < len(line) {
 		line = line[:at]
 	}
-	list, begun := typedSoFar(string(line))
-	c, err := sh.options(list[min(1, len(list)):]) // skip the word "crm"
+	list, begun := splitPartialLine(string(line))
+	c, err := sh.parseOptions(list[min(1, len(list)):]) // skip the word "crm"
 	var found []string
 	switch {
 	case err != nil && slices.Contains([]string{"-c", "--cib"}, list[len(list)-1]):
-		found = matching(sh.shadows(), begun, nil)
+		found = filterByPrefix(sh.shadows(), begun, nil)
 	case err != nil:
 		found = fileWords(begun)
 	case len(c.rest) == 0 && strings.HasPrefix(begun, "-"):
-		found = matching(regexp.MustCompile(`--[a-z]+`).FindAllString(usage, -1), begun, nil)
+		found = filterByPrefix(regexp.MustCompile(`--[a-z]+`).FindAllString(usage, -1), begun, nil)
 	default:
-		sh.environment("CIB_shadow", cmp.Or(c.shadow, sh.io.Env("CIB_shadow")))
+		sh.setEnv("CIB_shadow", cmp.Or(c.shadow, sh.io.Env("CIB_shadow")))
 		found = sh.complete(ctx, words.Join(c.rest)+" "+begun)
 	}
 	for _, w := range found {

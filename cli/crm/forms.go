@@ -28,21 +28,41 @@ func (f *forms) level() *level {
 	return &level{name: "template", short: "configure a common service by filling in a form", commands: []command{
 		{name: "list", usage: "[templates|configs]", short: "list the available services and the saved forms", run: f.list},
 		{name: "new", usage: "[NAME] SERVICE [params NAME=VALUE…]", short: "create a form", run: f.create},
-		{name: "load", usage: "NAME", short: "select the form that other commands use by default", run: f.with(func(_ context.Context, _ *shell, path string) error {
-			f.current = filepath.Base(path)
-			return nil
-		})},
-		{name: "edit", usage: "[NAME]", short: "fill in a form in an editor", run: f.with(func(ctx context.Context, sh *shell, path string) error {
-			return sh.editor(ctx, path)
-		})},
-		{name: "show", usage: "[NAME]", short: "show the configuration that a form generates", run: f.with(func(_ context.Context, sh *shell, path string) error {
-			text, err := renderForm(path)
-			sh.io.Printf("%s", text)
-			return err
-		})},
+		{
+			name:  "load",
+			usage: "NAME",
+			short: "select the form that other commands use by default",
+			run: f.withFormPath(func(_ context.Context, _ *shell, path string) error {
+				f.current = filepath.Base(path)
+				return nil
+			}),
+		},
+		{
+			name:  "edit",
+			usage: "[NAME]",
+			short: "fill in a form in an editor",
+			run: f.withFormPath(func(ctx context.Context, sh *shell, path string) error {
+				return sh.runEditor(ctx, path)
+			}),
+		},
+		{
+			name:  "show",
+			usage: "[NAME]",
+			short: "show the configuration that a form generates",
+			run: f.withFormPath(func(_ context.Context, sh *shell, path string) error {
+				text, err := renderForm(path)
+				sh.io.Printf("%s", text)
+				return err
+			}),
+		},
 		{name: "apply", usage: "[update] [NAME]", short: "add the generated objects to the configuration; update " +
 			"replaces objects with the same IDs", run: f.apply},
-		{name: "delete", usage: "NAME", short: "delete a form", run: f.with(func(_ context.Context, _ *shell, path string) error { return os.Remove(path) })},
+		{
+			name:  "delete",
+			usage: "NAME",
+			short: "delete a form",
+			run:   f.withFormPath(func(_ context.Context, _ *shell, path string) error { return os.Remove(path) }),
+		},
 	}}
 }
 
@@ -50,9 +70,9 @@ func (sh *shell) formsDir() string {
 	return filepath.Join(cmp.Or(sh.io.Env("XDG_CONFIG_HOME"), filepath.Join(sh.io.Env("HOME"), ".config")), "crm", "forms")
 }
 
-// Method with wraps a callback in a handler. The callback receives the path of the
-// named form, or of the current form if none is named.
-func (f *forms) with(run func(ctx context.Context, sh *shell, path string) error) func(context.Context, *shell, []string) error {
+// withFormPath turns a callback into a command handler. The callback receives the path of the
+// form that the user named, or of the current form if none was named.
+func (f *forms) withFormPath(run func(ctx context.Context, sh *shell, path string) error) func(context.Context, *shell, []string) error {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		name := cmp.Or(strings.Join(args, " "), f.current)
 		path := filepath.Join(sh.formsDir(), name)
@@ -113,7 +133,7 @@ func (f *forms) apply(ctx context.Context, sh *shell, args []string) error {
 	if update {
 		args = args[1:]
 	}
-	return f.with(func(ctx context.Context, sh *shell, path string) error {
+	return f.withFormPath(func(ctx context.Context, sh *shell, path string) error {
 		text, err := renderForm(path)
 		if err != nil {
 			return err

@@ -13,18 +13,29 @@ import (
 	"golang.org/x/term"
 )
 
-// everywhere returns the commands that are available at every level.
-func everywhere() []command {
+// globalCommands returns the commands that are available at every level.
+func globalCommands() []command {
 	return []command{
-		{name: "help", aliases: []string{"?", "-h", "--help"}, usage: "[topics|TOPIC|LEVEL… COMMAND]", short: "explain commands", run: help},
+		{
+			name:    "help",
+			aliases: []string{"?", "-h", "--help"},
+			usage:   "[topics|TOPIC|LEVEL… COMMAND]",
+			short:   "explain commands",
+			run:     help,
+		},
 		{name: "ls", short: "list the commands of this level", run: listCommands},
 		{name: "cd", usage: "[LEVEL|..]", short: "go to another level", run: changeLevel},
 		{name: "up", aliases: []string{"end", "back"}, short: "go to the level above", run: goUp},
-		{name: "quit", aliases: []string{"exit", "bye"}, short: "leave the shell", run: func(ctx context.Context, sh *shell, _ []string) error {
-			err := sh.back(ctx, 1, nil)
-			sh.quit = len(sh.levels) == 1
-			return err
-		}},
+		{
+			name:    "quit",
+			aliases: []string{"exit", "bye"},
+			short:   "leave the shell",
+			run: func(ctx context.Context, sh *shell, _ []string) error {
+				err := sh.leaveLevels(ctx, 1, nil)
+				sh.quit = len(sh.levels) == 1
+				return err
+			},
+		},
 	}
 }
 
@@ -32,7 +43,7 @@ func goUp(ctx context.Context, sh *shell, _ []string) error {
 	if len(sh.levels) == 1 {
 		return nil
 	}
-	return sh.back(ctx, len(sh.levels)-1, nil)
+	return sh.leaveLevels(ctx, len(sh.levels)-1, nil)
 }
 
 func changeLevel(ctx context.Context, sh *shell, args []string) error {
@@ -43,7 +54,7 @@ func changeLevel(ctx context.Context, sh *shell, args []string) error {
 	for step := range strings.SplitSeq(strings.TrimSuffix(path, "/"), "/") {
 		switch step {
 		case "":
-			if err := sh.back(ctx, 1, nil); err != nil {
+			if err := sh.leaveLevels(ctx, 1, nil); err != nil {
 				return err
 			}
 		case "..":
@@ -68,10 +79,10 @@ func changeLevel(ctx context.Context, sh *shell, args []string) error {
 
 func listCommands(_ context.Context, sh *shell, _ []string) error {
 	var names []string
-	for _, c := range sh.here().commands {
+	for _, c := range sh.currentLevel().commands {
 		names = append(names, c.name)
 	}
-	sh.columns(names)
+	sh.printColumns(names)
 	return nil
 }
 

@@ -53,10 +53,10 @@ func topicNames() []string {
 	return out
 }
 
-// lookAhead finds the command that a list of words names, without entering any levels. It
-// returns a shell positioned at the last level named, the command, and the command's
-// arguments. The command is nil if all the words are levels.
-func (sh *shell) lookAhead(list []string) (there *shell, c *command, args []string, err error) {
+// findCommand finds the command that a list of words names, without changing the shell's current
+// level. It returns a copy of the shell at the command's level, the command, and the command's
+// arguments. The command is nil if all the words are level names.
+func (sh *shell) findCommand(list []string) (there *shell, c *command, args []string, err error) {
 	there = &shell{io: sh.io, levels: slices.Clone(sh.levels), session: sh.session, prefs: sh.prefs, agents: sh.cachedAgents()}
 	for i, w := range list {
 		if c, err = there.resolve(w); err != nil || c.level == nil {
@@ -69,7 +69,7 @@ func (sh *shell) lookAhead(list []string) (there *shell, c *command, args []stri
 
 // asksForHelp reports whether a command line is a request for help, and returns the topic.
 func (sh *shell) asksForHelp(list []string) ([]string, bool) {
-	_, c, args, _ := sh.lookAhead(list)
+	_, c, args, _ := sh.findCommand(list)
 	if c == nil {
 		return nil, false
 	}
@@ -82,39 +82,39 @@ func (sh *shell) asksForHelp(list []string) ([]string, bool) {
 
 func help(ctx context.Context, sh *shell, args []string) error {
 	text, err := sh.helpFor(args)
-	sh.page(ctx, text)
+	sh.printPaged(ctx, text)
 	return err
 }
 
 func (sh *shell) helpFor(args []string) (string, error) {
-	there, c, rest, err := sh.lookAhead(args)
+	there, c, rest, err := sh.findCommand(args)
 	last := argument(args, max(0, len(args)-1))
-	exact := err == nil && (c == nil && there.here().name == last || c != nil && (c.name == last || len(rest) > 0))
+	exact := err == nil && (c == nil && there.currentLevel().name == last || c != nil && (c.name == last || len(rest) > 0))
 	switch {
 	case strings.EqualFold(last, "topics"):
 		return listTopics(), nil
 	case !exact && helpPageOf(last) != "":
 		return helpPageOf(last), nil
 	case err != nil:
-		if text := helpElsewhere(args); text != "" {
+		if text := helpFromOtherLevels(args); text != "" {
 			return text, nil
 		}
 		return "", fmt.Errorf("%w\nuse 'help' to list the commands, or 'help topics' to list other topics", err)
 	case c == nil:
-		return listLevel(there.here()), nil
+		return listLevel(there.currentLevel()), nil
 	case c.name == "property" && len(rest) > 0 && helpOnOption(last) != "":
 		return helpOnOption(last), nil
 	}
-	return helpOn(there.here(), c), nil
+	return helpOn(there.currentLevel(), c), nil
 }
 
-// helpElsewhere returns the help for a command of another level, or for a cluster option.
-func helpElsewhere(args []string) string {
+// helpFromOtherLevels returns the help for a command of another level, or for a cluster option.
+func helpFromOtherLevels(args []string) string {
 	var found []string
-	for _, above := range top().commands {
+	for _, above := range topLevel().commands {
 		if above.level == nil {
 			if above.name == args[0] {
-				return helpOn(top(), &above)
+				return helpOn(topLevel(), &above)
 			}
 			continue
 		}
@@ -123,7 +123,8 @@ func helpElsewhere(args []string) string {
 			return listLevel(l)
 		}
 		for _, c := range l.commands {
-			if c.level == nil && (len(args) == 1 || above.name == args[0]) && slices.Contains(append([]string{c.name}, c.aliases...), args[len(args)-1]) {
+			if c.level == nil && (len(args) == 1 || above.name == args[0]) &&
+				slices.Contains(append([]string{c.name}, c.aliases...), args[len(args)-1]) {
 				found = append(found, l.name+" "+helpOn(l, &c))
 			}
 		}
@@ -155,7 +156,7 @@ func listLevel(l *level) string {
 	if l.short != "" {
 		fmt.Fprintf(&b, "%s: %s\n\n", l.name, l.short)
 	}
-	for _, list := range [][]command{l.commands, everywhere()} {
+	for _, list := range [][]command{l.commands, globalCommands()} {
 		for _, c := range list {
 			fmt.Fprintf(&b, "  %-18s %s\n", c.name, c.short)
 		}

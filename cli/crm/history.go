@@ -19,8 +19,9 @@ import (
 	"github.com/quorate/quorate/cli/report"
 )
 
-// An explorer holds the state of the history level. Its settings persist until the shell exits.
-type explorer struct {
+// A historyState holds the settings and data of the shell's "history" level. The settings
+// persist until the shell exits.
+type historyState struct {
 	source   string // the path of a report, or "" for the live cluster
 	nodes    []string
 	from, to time.Time // the time range; zero values select the default
@@ -31,42 +32,87 @@ type explorer struct {
 // A historyView is the timeline as seen by one command, limited to the selected time range.
 type historyView struct {
 	*timeline.Timeline
-	x  *explorer
+	x  *historyState
 	sh *shell
 }
 
-func (x *explorer) level() *level {
+func (x *historyState) level() *level {
 	if x.source == "" {
 		x.loaded = nil // reload, because the live cluster may have changed since the level was last used
 	}
 	return &level{name: "history", short: "examine past events and decisions", commands: []command{
-		{name: "source", usage: "{live|REPORT}", short: "read from the live cluster, or from a report's archive or directory", run: x.setSource},
-		{name: "limit", aliases: []string{"timeframe"}, usage: "[FROM [TO]]", short: "set the time range, using times such as 14:30 or 2H", run: x.setLimit},
-		{name: "setnodes", usage: "[NODE…]", short: "select the nodes to collect data from", run: func(_ context.Context, _ *shell, args []string) error {
-			x.nodes, x.loaded = args, nil
-			return nil
-		}},
+		{
+			name:  "source",
+			usage: "{live|REPORT}",
+			short: "read from the live cluster, or from a report's archive or directory",
+			run:   x.setSource,
+		},
+		{
+			name:    "limit",
+			aliases: []string{"timeframe"},
+			usage:   "[FROM [TO]]",
+			short:   "set the time range, using times such as 14:30 or 2H",
+			run:     x.setLimit,
+		},
+		{
+			name:  "setnodes",
+			usage: "[NODE…]",
+			short: "select the nodes to collect data from",
+			run: func(_ context.Context, _ *shell, args []string) error {
+				x.nodes, x.loaded = args, nil
+				return nil
+			},
+		},
 		{name: "exclude", usage: "[REGEX|clear]", short: "hide log lines that match a pattern", run: x.exclude},
-		{name: "refresh", short: "reload the source", run: func(ctx context.Context, sh *shell, _ []string) error { return x.load(ctx, sh) }},
+		{
+			name:  "refresh",
+			short: "reload the source",
+			run:   func(ctx context.Context, sh *shell, _ []string) error { return x.load(ctx, sh) },
+		},
 		{name: "info", short: "summarize the contents of the source", run: x.withTimeline(historyView.info)},
-		{name: "events", short: "show changes, decisions and results of all nodes", run: x.withTimeline(func(r historyView, _ context.Context, _ []string) error {
-			r.print("", r.Story())
-			return nil
-		})},
+		{
+			name:  "events",
+			short: "show changes, decisions and results of all nodes",
+			run: x.withTimeline(func(r historyView, _ context.Context, _ []string) error {
+				r.print("", r.Story())
+				return nil
+			}),
+		},
 		{name: "resource", usage: "RESOURCE…", short: "show the events of resources", run: x.withTimeline(historyView.about)},
 		{name: "node", usage: "NODE…", short: "show the events of nodes", run: x.withTimeline(historyView.about)},
 		{name: "log", usage: "[NODE…]", short: "show the merged logs of the nodes", run: x.withTimeline(historyView.log)},
 		{name: "transitions", short: "list the transitions that contained actions", run: x.withTimeline(historyView.transitions)},
 		{name: "peinputs", short: "list all saved scheduler inputs", run: x.withTimeline(historyView.inputs)},
-		{name: "transition", aliases: []string{"latest"}, usage: transitionUsage, short: "show a transition's causes, decisions and results", run: x.withTimeline(historyView.transition)},
-		{name: "why", usage: "RESOURCE[@NODE] [TRANSITION]", short: "explain the last decision about a resource", run: x.withTimeline(historyView.why)},
-		{name: "show", usage: "TRANSITION [status]", short: "show the configuration or the status at a transition", run: x.withTimeline(historyView.show)},
-		{name: "diff", usage: "TRANSITION {TRANSITION|live} [status]", short: "compare the configuration or the status at two transitions", run: x.withTimeline(historyView.compare)},
+		{
+			name:    "transition",
+			aliases: []string{"latest"},
+			usage:   transitionUsage,
+			short:   "show a transition's causes, decisions and results",
+			run:     x.withTimeline(historyView.transition),
+		},
+		{
+			name:  "why",
+			usage: "RESOURCE[@NODE] [TRANSITION]",
+			short: "explain the last decision about a resource",
+			run:   x.withTimeline(historyView.why),
+		},
+		{
+			name:  "show",
+			usage: "TRANSITION [status]",
+			short: "show the configuration or the status at a transition",
+			run:   x.withTimeline(historyView.show),
+		},
+		{
+			name:  "diff",
+			usage: "TRANSITION {TRANSITION|live} [status]",
+			short: "compare the configuration or the status at two transitions",
+			run:   x.withTimeline(historyView.compare),
+		},
 	}}
 }
 
 // withTimeline returns a handler that loads the timeline, if necessary, and then calls run.
-func (x *explorer) withTimeline(run func(historyView, context.Context, []string) error) func(context.Context, *shell, []string) error {
+func (x *historyState) withTimeline(run func(historyView, context.Context, []string) error) func(context.Context, *shell, []string) error {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		if x.loaded == nil {
 			if err := x.load(ctx, sh); err != nil {
@@ -77,7 +123,7 @@ func (x *explorer) withTimeline(run func(historyView, context.Context, []string)
 	}
 }
 
-func (x *explorer) load(ctx context.Context, sh *shell) error {
+func (x *historyState) load(ctx context.Context, sh *shell) error {
 	tmp, err := os.MkdirTemp("", "crm-history-")
 	if err != nil {
 		return err
@@ -90,7 +136,8 @@ func (x *explorer) load(ctx context.Context, sh *shell) error {
 		if !x.from.IsZero() {
 			from = fmt.Sprintf("@%d", x.from.Unix())
 		}
-		_, err = sh.printedBy(ctx, "crm_report", "--quick", "--no-search", "--as-directory", "--from", from, "--nodes", strings.Join(x.nodes, " "), dir)
+		_, err = sh.captureOutput(ctx, "crm_report", "--quick", "--no-search",
+			"--as-directory", "--from", from, "--nodes", strings.Join(x.nodes, " "), dir)
 	case missing == nil && info.IsDir():
 		dir = x.source
 	default:
@@ -113,34 +160,36 @@ func (x *explorer) load(ctx context.Context, sh *shell) error {
 	return nil
 }
 
-// printedBy runs a tool and returns its standard output.
-func (sh *shell) printedBy(ctx context.Context, tool string, args ...string) (string, error) {
+// captureOutput runs a tool and returns its standard output.
+func (sh *shell) captureOutput(ctx context.Context, tool string, args ...string) (string, error) {
 	var out strings.Builder
-	quiet := &shell{io: as(sh.io, tool), find: sh.find}
+	quiet := &shell{io: ioForTool(sh.io, tool), find: sh.find}
 	quiet.io.Stdout = &out
-	err := quiet.tool(ctx, tool, args...)
+	err := quiet.runTool(ctx, tool, args...)
 	return out.String(), err
 }
 
-func (x *explorer) setSource(ctx context.Context, sh *shell, args []string) error {
+func (x *historyState) setSource(ctx context.Context, sh *shell, args []string) error {
 	if len(args) != 1 {
 		return errors.New("history.source: expected live, or the archive or directory of a report")
 	}
-	if x.source, x.loaded = args[0], nil; x.source == "live" {
+	x.source, x.loaded = args[0], nil
+	if x.source == "live" {
 		x.source = ""
 		return nil
 	}
 	return x.load(ctx, sh)
 }
 
-func (x *explorer) setLimit(_ context.Context, _ *shell, args []string) error {
+func (x *historyState) setLimit(_ context.Context, _ *shell, args []string) error {
 	var span [2]time.Time
 	if len(args) > len(span) {
 		return errors.New(`history.limit: expected limit [FROM [TO]]; quote times that contain spaces`)
 	}
 	for i, a := range args {
 		var err error
-		if span[i], err = report.ParseTime(a, time.Now()); err != nil {
+		span[i], err = report.ParseTime(a, time.Now())
+		if err != nil {
 			return fmt.Errorf("history.limit: %w", err)
 		}
 	}
@@ -151,7 +200,7 @@ func (x *explorer) setLimit(_ context.Context, _ *shell, args []string) error {
 	return nil
 }
 
-func (x *explorer) exclude(_ context.Context, sh *shell, args []string) error {
+func (x *historyState) exclude(_ context.Context, sh *shell, args []string) error {
 	switch pattern := strings.Join(args, " "); pattern {
 	case "":
 		for _, re := range x.excluded {

@@ -78,7 +78,7 @@ func TestHistoryCommandsWorkOnASavedReport(t *testing.T) {
 		{"limit 1H 90M", `90M is before 1H`},
 	} {
 		out.Reset()
-		if sh.line(t.Context(), "history "+c[0]); !regexp.MustCompile(c[1]).Match(out.Bytes()) {
+		if sh.runLine(t.Context(), "history "+c[0]); !regexp.MustCompile(c[1]).Match(out.Bytes()) {
 			t.Errorf("%s: want %s in\n%s", c[0], c[1], out)
 		}
 	}
@@ -91,7 +91,7 @@ func TestReportUsesCrmshDefaults(t *testing.T) {
 		"report -X -p22 out":      `--rsh ssh .* -p22 out --from 12H$`,
 	} {
 		sh, out, calls := newTestShell(t)
-		if sh.line(t.Context(), line); len(*calls) != 1 || !regexp.MustCompile(want).MatchString((*calls)[0]) {
+		if sh.runLine(t.Context(), line); len(*calls) != 1 || !regexp.MustCompile(want).MatchString((*calls)[0]) {
 			t.Errorf("%s: %q\n%s", line, *calls, out)
 		}
 	}

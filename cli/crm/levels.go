@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// top returns the level at which the shell starts.
-func top() *level {
+// topLevel returns the level at which the shell starts.
+func topLevel() *level {
 	return &level{name: "", commands: append([]command{
 		{name: "status", usage: statusUsage(), short: "show the state of the cluster", run: showStatus},
 		{name: "configure", short: "show and edit the cluster configuration", level: configureLevel},
@@ -20,25 +20,25 @@ func top() *level {
 		{name: "cibstatus", short: "simulate failures", level: cibstatusLevel},
 		{name: "site", short: "manage the tickets of this site in a multi-site cluster", level: siteLevel},
 		{name: "maintenance", short: "stop the cluster from managing resources", level: maintenanceLevel},
-		{name: "assist", short: "shortcuts for common configuration tasks", level: assistAlone},
+		{name: "assist", short: "shortcuts for common configuration tasks", level: standaloneAssistLevel},
 		{name: "options", short: "settings of the shell", level: optionsLevel},
-		{name: "verify", short: "check the cluster's configuration", usage: "[scores]", checked: true, run: verifyCluster},
+		{name: "verify", short: "check the cluster's configuration", usage: "[scores]", checkArgs: true, run: verifyCluster},
 	}, operatingLevels()...)}
 }
 
-// passOn returns a handler that runs another tool. The tool receives the fixed arguments
+// toolHandler returns a handler that runs another tool. The tool receives the fixed arguments
 // given here, followed by the arguments that the user typed.
-func passOn(tool string, first ...string) handler {
+func toolHandler(tool string, first ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
-		return sh.tool(ctx, tool, append(slices.Clone(first), args...)...)
+		return sh.runTool(ctx, tool, append(slices.Clone(first), args...)...)
 	}
 }
 
 // screenWidth is the terminal width that lists are formatted for.
 const screenWidth = 80
 
-// columns prints words in columns, filling each row from left to right.
-func (sh *shell) columns(list []string) {
+// printColumns prints words in columns, filling each row from left to right.
+func (sh *shell) printColumns(list []string) {
 	width := 1
 	for _, w := range list {
 		width = max(width, len(w)+2)
@@ -53,8 +53,8 @@ func (sh *shell) columns(list []string) {
 	}
 }
 
-// environment overrides an environment variable for the tools that the shell runs.
-func (sh *shell) environment(name, value string) {
+// setEnv overrides an environment variable for the tools that the shell runs.
+func (sh *shell) setEnv(name, value string) {
 	io := *sh.io
 	before := io.Env
 	io.Env = func(n string) string {

@@ -122,26 +122,26 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 	if sh.ask == nil {
 		return errors.New("edit needs a terminal; use load, set or filter in scripts")
 	}
-	sh.interactive = true // a user who runs an editor can answer questions, even if edit was given on the command line
-	c, err := sh.choose(args)
+	sh.interactive = true // a user who runs an editor is at a terminal and can answer questions
+	c, err := sh.parseSelection(args)
 	if err != nil {
 		return err
 	}
-	before := sh.write(c, grammar.Style{IDs: true})
+	before := sh.formatSelection(c, grammar.Style{IDs: true})
 	file, err := writeTemp("crm-*.cli", before)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.Remove(file) }()
 	for {
-		if err := sh.editor(ctx, file); err != nil {
+		if err := sh.runEditor(ctx, file); err != nil {
 			return err
 		}
 		text, err := os.ReadFile(file)
 		if err != nil || string(text) == before {
 			return err
 		}
-		err = sh.exchange(c, bytes.NewReader(text))
+		err = sh.replaceSelection(c, bytes.NewReader(text))
 		if err == nil {
 			return nil
 		}
@@ -153,8 +153,8 @@ func edit(ctx context.Context, sh *shell, args []string) error {
 	}
 }
 
-// editor runs the user's editor on a file. The editor setting is interpreted by sh.
-func (sh *shell) editor(ctx context.Context, file string) error {
+// runEditor runs the user's editor on a file. The editor setting is interpreted by sh.
+func (sh *shell) runEditor(ctx context.Context, file string) error {
 	command := cmp.Or(sh.prefs.Get("editor"), sh.io.Env("EDITOR"), sh.io.Env("VISUAL"))
 	if strings.TrimSpace(command) == "" {
 		command = "vi"
@@ -167,14 +167,14 @@ func (sh *shell) editor(ctx context.Context, file string) error {
 	return nil
 }
 
-// exchange replaces the selected objects with the objects read from r.
-func (sh *shell) exchange(c selection, r io.Reader) error {
+// replaceSelection replaces the selected objects with the objects read from r.
+func (sh *shell) replaceSelection(c selection, r io.Reader) error {
 	list, err := sh.parse(r, c.xml)
 	if err != nil {
 		return err
 	}
 	err = sh.session.conf.Exchange(c.objects, list)
-	sh.notes()
+	sh.printNotes()
 	return err
 }
 
@@ -182,16 +182,16 @@ func filter(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
 		return errors.New("configure.filter: expected a program: filter PROGRAM [xml] [ID…]")
 	}
-	c, err := sh.choose(args[1:])
+	c, err := sh.parseSelection(args[1:])
 	if err != nil {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, "sh", "-c", args[0]) //nolint:gosec // runs the program that the user chose
-	cmd.Stdin = strings.NewReader(sh.write(c, grammar.Style{IDs: true, OneLine: true}))
+	cmd.Stdin = strings.NewReader(sh.formatSelection(c, grammar.Style{IDs: true, OneLine: true}))
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, sh.io.Stderr
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("filter %s: %w", args[0], err)
 	}
-	return sh.exchange(c, &out)
+	return sh.replaceSelection(c, &out)
 }

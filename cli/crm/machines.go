@@ -30,8 +30,8 @@ type hostCommand struct {
 	yes   bool
 }
 
-// onMachines returns a handler that creates a hostCommand and passes it to run.
-func onMachines(run func(e *hostCommand, ctx context.Context, args []string) error) func(context.Context, *shell, []string) error {
+// hostHandler returns a handler that creates a hostCommand and passes it to run.
+func hostHandler(run func(e *hostCommand, ctx context.Context, args []string) error) func(context.Context, *shell, []string) error {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		text, _ := os.ReadFile(sh.io.Paths.CorosyncConf()) // a machine that is not a node yet has no such file
 		e := &hostCommand{sh: sh, known: ringconf.Edit(string(text)).Names(), flags: pflag.NewFlagSet("", pflag.ContinueOnError)}
@@ -51,32 +51,32 @@ func (e *hostCommand) parse(args []string) ([]string, error) {
 	return e.flags.Args(), nil
 }
 
-// chosen returns the named nodes, or all if none is named.
-func (e *hostCommand) chosen(ctx context.Context, names []string) ([]string, error) {
+// selectNodes returns the given node names, or all cluster nodes if the list is empty.
+func (e *hostCommand) selectNodes(ctx context.Context, names []string) ([]string, error) {
 	if len(names) > 0 {
 		return names, nil
 	}
 	if len(e.known) > 0 {
 		return e.known, nil
 	}
-	c, err := e.sh.cluster(ctx, false)
+	c, err := e.sh.loadCluster(ctx, false)
 	if err != nil {
 		return nil, fmt.Errorf("specify the nodes: %s lists none, and the CIB is not available: %w", ringconf.Path, err)
 	}
-	return e.sh.nodes(ctx, c, []string{"--all"})
+	return e.sh.resolveNodes(ctx, c, []string{"--all"})
 }
 
-// Method others returns the given nodes except the local node.
-func (e *hostCommand) others(nodes []string) []string {
+// otherNodes returns the given nodes except the local node.
+func (e *hostCommand) otherNodes(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return n == e.Fleet.Self })
 }
 
 var errDeclined = errors.New("nothing was done; use -y to proceed without confirmation")
 
-// Method agree asks for confirmation and returns errDeclined if the user refuses. If
-// there is no terminal, the "unattended" argument is the answer.
-func (e *hostCommand) agree(question string, unattended bool) error {
-	ok := unattended
+// askConfirmation asks a yes-or-no question and returns errDeclined if the answer is no. If
+// there is no terminal, the answer is defaultYes.
+func (e *hostCommand) askConfirmation(question string, defaultYes bool) error {
+	ok := defaultYes
 	switch sh := e.sh; {
 	case sh.deny || e.yes:
 		ok = !sh.deny
@@ -96,10 +96,10 @@ func (e *hostCommand) agree(question string, unattended bool) error {
 
 // confirmRemote asks for confirmation if any of the given nodes is not this machine.
 func (e *hostCommand) confirmRemote(what string, nodes []string) error {
-	if len(e.others(nodes)) == 0 {
+	if len(e.otherNodes(nodes)) == 0 {
 		return nil
 	}
-	return e.agree(what+" on "+strings.Join(nodes, ", "), true)
+	return e.askConfirmation(what+" on "+strings.Join(nodes, ", "), true)
 }
 
 // runOnEach runs a command on each node in turn and shows its output. A failure on one node does
@@ -109,7 +109,7 @@ func (e *hostCommand) runOnEach(ctx context.Context, nodes []string, argv ...str
 	fleet.Shell.Stderr = e.sh.io.Stderr
 	var wrong []error
 	for _, n := range nodes {
-		if len(e.others(nodes)) > 0 {
+		if len(e.otherNodes(nodes)) > 0 {
 			e.sh.info("%s: %s", n, strings.Join(argv, " "))
 		}
 		ctx, cancel := context.WithTimeout(ctx, setup.StopPatience)

@@ -19,12 +19,17 @@ func maintenanceLevel() *level {
 			if len(args) > 0 {
 				return resourceMaintenance(ctx, sh, []string{args[0], on})
 			}
-			return sh.toolAndWait(ctx, "crm_attribute", "-t", "crm_config", "-n", "maintenance-mode", "-v", on)
+			return sh.runToolAndWait(ctx, "crm_attribute", "-t", "crm_config", "-n", "maintenance-mode", "-v", on)
 		}
 	}
-	return &level{name: "maintenance", short: "stop the cluster from managing resources", commands: checked([]command{
+	return &level{name: "maintenance", short: "stop the cluster from managing resources", commands: withArgumentChecks([]command{
 		{name: "on", usage: "[RESOURCE]", short: "put a resource, or the whole cluster, into maintenance mode", run: toggle("true")},
-		{name: "off", usage: "[RESOURCE]", short: "take a resource, or the whole cluster, out of maintenance mode", run: toggle("false")},
+		{
+			name:  "off",
+			usage: "[RESOURCE]",
+			short: "take a resource, or the whole cluster, out of maintenance mode",
+			run:   toggle("false"),
+		},
 		{name: "action", usage: "PRIMITIVE {start|stop|monitor|promote|demote|validate-all} [ssh]", short: "run an action directly, " +
 			"bypassing the cluster: on this node or, with ssh, wherever the resource runs", run: forceAction},
 	})}
@@ -50,13 +55,15 @@ func forceAction(ctx context.Context, sh *shell, args []string) error {
 	}
 	nodes := []string{b.here}
 	if len(args) > 2 {
-		if nodes = activeOn(b.cluster, id); len(nodes) == 0 {
+		nodes = activeOn(b.cluster, id)
+		if len(nodes) == 0 {
 			return fmt.Errorf("%s is not running on any node; omit ssh to run the action on this node", id)
 		}
 	}
 	for _, node := range nodes {
 		code, output := b.run(ctx, node, id, action)
-		if sh.io.Printf("%s", output); code != 0 {
+		sh.io.Printf("%s", output)
+		if code != 0 {
 			err = errors.Join(err, fmt.Errorf("%s of %s on %s: exit code %d", action, id, node, code))
 		}
 	}

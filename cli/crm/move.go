@@ -22,7 +22,7 @@ func moveResource(verb string) handler {
 		id := args[0]
 		args, force := takeWord(args[1:], "force", "--force")
 		args, once := takeWord(args, "--once")
-		c, err := sh.cluster(ctx, false)
+		c, err := sh.loadCluster(ctx, false)
 		if err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ func moveResource(verb string) handler {
 		if lifetime != "" {
 			call = append(call, "--lifetime", lifetime)
 		}
-		if err := sh.tool(ctx, "crm_resource", call...); err != nil {
+		if err := sh.runTool(ctx, "crm_resource", call...); err != nil {
 			return err
 		}
 		if verb == "ban" {
@@ -55,7 +55,7 @@ func moveResource(verb string) handler {
 			return sh.endMove(ctx, id, config.View(c.Root))
 		}
 		sh.info("Use `crm resource clear %s` to remove this constraint", id)
-		return sh.await(ctx)
+		return sh.waitIfRequested(ctx)
 	}
 }
 
@@ -63,7 +63,7 @@ func moveResource(verb string) handler {
 // lifetime as an ISO 8601 duration.
 func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lifetime string, err error) {
 	for _, a := range args {
-		n, noNode := nodeNamed(c, a)
+		n, noNode := findNode(c, a)
 		_, noDuration := iso8601.ParseDuration(a)
 		end, noTime := iso8601.ParseTime(a, time.Local, now)
 		switch {
@@ -77,20 +77,20 @@ func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lif
 		case node == "" && noTime != nil:
 			return "", "", noNode
 		default:
-			return "", "", atWord(a, "expected a lifetime such as PT5M or a time in the future, not %s", a)
+			return "", "", wordErrorf(a, "expected a lifetime such as PT5M or a time in the future, not %s", a)
 		}
 	}
 	return node, lifetime, nil
 }
 
-// endMove waits for a move to finish and removes its constraints, unless that would make resources
-// move again. Bans that existed before the move are kept.
+// endMove waits for a resource move to finish and then removes the move's constraints, unless
+// removing them would make resources move again. Bans that existed before the move are kept.
 func (sh *shell) endMove(ctx context.Context, id string, before *config.Config) error {
-	if err := sh.settle(ctx); err != nil {
+	if err := sh.waitUntilIdle(ctx); err != nil {
 		return fmt.Errorf("the move of %s has not finished; its constraint stays until you run 'crm resource clear "+
 			"%[1]s'", id)
 	}
-	err := sh.amend(ctx, func(conf *config.Config) error {
+	err := sh.updateConfiguration(ctx, func(conf *config.Config) error {
 		for _, o := range conf.Objects() {
 			if o.ID == "cli-prefer-"+id || strings.HasPrefix(o.ID, "cli-ban-"+id+"-on-") && !before.Taken(o.ID) {
 				if err := conf.Delete(o.ID); err != nil {
@@ -116,9 +116,9 @@ func clearResource(ctx context.Context, sh *shell, args []string) error {
 	if len(args) > 1 {
 		call = append(call, "-N", args[1])
 	}
-	if err := sh.tool(ctx, "crm_resource", call...); err != nil {
+	if err := sh.runTool(ctx, "crm_resource", call...); err != nil {
 		return err
 	}
 	sh.info("Removed migration constraints for %s", args[0])
-	return sh.await(ctx)
+	return sh.waitIfRequested(ctx)
 }

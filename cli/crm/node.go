@@ -21,37 +21,83 @@ import (
 )
 
 func nodeLevel() *level {
-	return &level{name: "node", short: "nodes: standby, maintenance, attributes, fencing", commands: checked([]command{
+	return &level{name: "node", short: "nodes: standby, maintenance, attributes, fencing", commands: withArgumentChecks([]command{
 		{name: "show", aliases: []string{"list"}, usage: "[NODE…]", short: "show nodes with their attributes", run: showNodes},
-		{name: "status", usage: "[NODE]", short: "show nodes and the resources running on them", run: func(ctx context.Context, sh *shell, args []string) error {
-			if len(args) > 0 {
-				return showStatus(ctx, sh, []string{"bynode", "--node", args[0]})
-			}
-			return showStatus(ctx, sh, []string{"bynode"})
-		}},
-		{name: "standby", usage: "[NODE…|--all] [reboot|forever]", short: "put nodes into standby, so that no resources run on them", run: setNode("standby", "standby", "on")},
-		{name: "online", usage: "[NODE…|--all] [reboot|forever]", short: "take nodes out of standby", run: setNode("online", "standby", "off")},
-		{name: "maintenance", usage: "[NODE…|--all]", short: "stop managing the resources on nodes", run: setNode("maintenance", "maintenance", "true")},
-		{name: "ready", usage: "[NODE…|--all]", short: "take nodes out of maintenance mode", run: setNode("ready", "maintenance", "off")},
+		{
+			name:  "status",
+			usage: "[NODE]",
+			short: "show nodes and the resources running on them",
+			run: func(ctx context.Context, sh *shell, args []string) error {
+				if len(args) > 0 {
+					return showStatus(ctx, sh, []string{"bynode", "--node", args[0]})
+				}
+				return showStatus(ctx, sh, []string{"bynode"})
+			},
+		},
+		{
+			name:  "standby",
+			usage: "[NODE…|--all] [reboot|forever]",
+			short: "put nodes into standby, so that no resources run on them",
+			run:   nodeModeHandler("standby", "standby", "on"),
+		},
+		{
+			name:  "online",
+			usage: "[NODE…|--all] [reboot|forever]",
+			short: "take nodes out of standby",
+			run:   nodeModeHandler("online", "standby", "off"),
+		},
+		{
+			name:  "maintenance",
+			usage: "[NODE…|--all]",
+			short: "stop managing the resources on nodes",
+			run:   nodeModeHandler("maintenance", "maintenance", "true"),
+		},
+		{
+			name:  "ready",
+			usage: "[NODE…|--all]",
+			short: "take nodes out of maintenance mode",
+			run:   nodeModeHandler("ready", "maintenance", "off"),
+		},
 		{name: "fence", usage: "NODE", short: "fence a node", run: fenceNode},
 		{name: "clearstate", usage: "[NODE]", short: "confirm that a lost node is down, or clear the failures on " +
 			"an online node", run: clearState},
-		{name: "delete", aliases: []string{"remove"}, usage: "NODE", short: "delete a node that has left the cluster", run: deleteNode},
-		{name: "attribute", usage: "NODE " + valueUsage, short: "show, set or delete a permanent node attribute", run: nodeValue("-t", "nodes")},
-		{name: "status-attr", usage: "NODE " + valueUsage, short: "show, set or delete a node attribute that lasts until the node leaves", run: nodeValue("-t", "status")},
-		{name: "utilization", usage: "NODE " + valueUsage, short: "show, set or delete a node's capacity", run: nodeValue("-z")},
+		{
+			name:    "delete",
+			aliases: []string{"remove"},
+			usage:   "NODE",
+			short:   "delete a node that has left the cluster",
+			run:     deleteNode,
+		},
+		{
+			name:  "attribute",
+			usage: "NODE " + valueUsage,
+			short: "show, set or delete a permanent node attribute",
+			run:   nodeAttributeHandler("-t", "nodes"),
+		},
+		{
+			name:  "status-attr",
+			usage: "NODE " + valueUsage,
+			short: "show, set or delete a node attribute that lasts until the node leaves",
+			run:   nodeAttributeHandler("-t", "status"),
+		},
+		{
+			name:  "utilization",
+			usage: "NODE " + valueUsage,
+			short: "show, set or delete a node's capacity",
+			run:   nodeAttributeHandler("-z"),
+		},
 		{name: "server", usage: "[NODE…]", short: "show the host names of nodes", run: nodeServers},
 	})}
 }
 
-// Method cluster reads and unpacks the CIB. It unpacks the operation history only if
-// the "state" argument is true.
-func (sh *shell) cluster(ctx context.Context, state bool) (*status.Cluster, error) {
+// loadCluster reads and unpacks the CIB. It unpacks the operation history only if withHistory is
+// true.
+func (sh *shell) loadCluster(ctx context.Context, withHistory bool) (*status.Cluster, error) {
 	root, err := sh.loadCIB(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return status.Unpack(root, status.Settings{Now: time.Now(), LocationOnly: !state, Sanitized: true})
+	return status.Unpack(root, status.Settings{Now: time.Now(), LocationOnly: !withHistory, Sanitized: true})
 }
 
 // localNode returns the name of the node that the shell runs on.
@@ -73,16 +119,16 @@ func namesOfNodes(c *status.Cluster) []string {
 	return out
 }
 
-func nodeNamed(c *status.Cluster, name string) (*status.Node, error) {
+func findNode(c *status.Cluster, name string) (*status.Node, error) {
 	if n := c.FindNode(name); n != nil {
 		return n, nil
 	}
-	return nil, atWord(name, "node %s is not known to the cluster%s", name, didYouMean(name, namesOfNodes(c)))
+	return nil, wordErrorf(name, "node %s is not known to the cluster%s", name, didYouMean(name, namesOfNodes(c)))
 }
 
-// Method nodes validates the named nodes and returns their names. If no node is named,
+// resolveNodes validates the named nodes and returns their names. If no node is named,
 // it returns the local node.
-func (sh *shell) nodes(ctx context.Context, c *status.Cluster, args []string) ([]string, error) {
+func (sh *shell) resolveNodes(ctx context.Context, c *status.Cluster, args []string) ([]string, error) {
 	if slices.Contains(args, "--all") {
 		return namesOfNodes(c), nil
 	}
@@ -95,7 +141,7 @@ func (sh *shell) nodes(ctx context.Context, c *status.Cluster, args []string) ([
 	}
 	out := make([]string, len(args))
 	for i, a := range args {
-		n, err := nodeNamed(c, a)
+		n, err := findNode(c, a)
 		if err != nil {
 			return nil, err
 		}
@@ -112,23 +158,23 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// setNode returns a handler that sets an attribute on nodes. The handler writes the
+// nodeModeHandler returns a handler that sets an attribute on nodes. The handler writes the
 // permanent values of all the nodes in one change. Otherwise a resource could move to a
 // node that is about to enter standby too.
 //
 // If the user turns an attribute off without giving a lifetime, the handler clears both
 // the permanent and the transient value.
-func setNode(verb, name, val string) handler {
+func nodeModeHandler(verb, name, val string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		args, reboot := takeWord(args, "reboot")
 		args, forever := takeWord(args, "forever")
-		c, err := sh.cluster(ctx, false)
+		c, err := sh.loadCluster(ctx, false)
 		if err != nil {
 			return err
 		}
-		nodes, err := sh.nodes(ctx, c, args)
+		nodes, err := sh.resolveNodes(ctx, c, args)
 		if err == nil && !reboot {
-			err = sh.amend(ctx, func(conf *config.Config) error {
+			err = sh.updateConfiguration(ctx, func(conf *config.Config) error {
 				for _, n := range nodes {
 					conf.SetNodeAttribute(n, name, val)
 				}
@@ -149,12 +195,12 @@ func setNode(verb, name, val string) handler {
 			}
 			sh.info("%s node %s", verb, n)
 		}
-		return sh.await(ctx)
+		return sh.waitIfRequested(ctx)
 	}
 }
 
 func (sh *shell) setTransient(ctx context.Context, up cib.AttrUpdate) error {
-	store, err := cibsource.Open(as(sh.io, "crm"))
+	store, err := cibsource.Open(ioForTool(sh.io, "crm"))
 	if err != nil {
 		return err
 	}
@@ -163,12 +209,12 @@ func (sh *shell) setTransient(ctx context.Context, up cib.AttrUpdate) error {
 }
 
 func showNodes(ctx context.Context, sh *shell, args []string) error {
-	c, err := sh.cluster(ctx, true)
+	c, err := sh.loadCluster(ctx, true)
 	if err != nil {
 		return err
 	}
 	if len(args) > 0 {
-		if args, err = sh.nodes(ctx, c, args); err != nil {
+		if args, err = sh.resolveNodes(ctx, c, args); err != nil {
 			return err
 		}
 	}
@@ -201,15 +247,15 @@ func fenceNode(ctx context.Context, sh *shell, args []string) error {
 	if (sh.ask != nil || sh.deny) && !sh.confirm("Fencing %s will shut down the node and migrate any resources that are running on it! Do you want to fence it", args[0]) {
 		return fmt.Errorf("node.fence: %s was not fenced", args[0])
 	}
-	return sh.toolAndWait(ctx, "stonith_admin", "--reboot", args[0])
+	return sh.runToolAndWait(ctx, "stonith_admin", "--reboot", args[0])
 }
 
 func clearState(ctx context.Context, sh *shell, args []string) error {
-	c, err := sh.cluster(ctx, true)
+	c, err := sh.loadCluster(ctx, true)
 	if err != nil {
 		return err
 	}
-	if args, err = sh.nodes(ctx, c, args); err != nil {
+	if args, err = sh.resolveNodes(ctx, c, args); err != nil {
 		return err
 	}
 	if len(args) != 1 {
@@ -223,38 +269,38 @@ func clearState(ctx context.Context, sh *shell, args []string) error {
 	if !sh.confirm(question, n.Name) {
 		return errors.New("node.clearstate: nothing was done; use 'crm -F' to skip the confirmation")
 	}
-	return sh.toolAndWait(ctx, call[0], call[1:]...)
+	return sh.runToolAndWait(ctx, call[0], call[1:]...)
 }
 
 func deleteNode(ctx context.Context, sh *shell, args []string) error {
-	c, err := sh.cluster(ctx, true)
+	c, err := sh.loadCluster(ctx, true)
 	if err != nil {
 		return err
 	}
 	if n := c.FindNode(args[0]); n != nil && n.Online {
 		return fmt.Errorf("node %s is active; stop the cluster there first", args[0])
 	}
-	return sh.tool(ctx, "crm_node", "--force", "-R", args[0])
+	return sh.runTool(ctx, "crm_node", "--force", "-R", args[0])
 }
 
-// nodeValue returns a handler that shows, sets or deletes one attribute of a node.
-func nodeValue(flags ...string) handler {
+// nodeAttributeHandler returns a handler that shows, sets or deletes one attribute of a node.
+func nodeAttributeHandler(flags ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		call := append(slices.Clone(flags), "-N", args[0], "-n", args[2])
 		switch args[1] {
 		case "show":
-			return sh.tool(ctx, "crm_attribute", append(call, "-G")...)
+			return sh.runTool(ctx, "crm_attribute", append(call, "-G")...)
 		case "delete":
 			call = append(call, "-D")
 		default:
 			call = append(call, "-v", args[3])
 		}
-		return sh.toolAndWait(ctx, "crm_attribute", call...)
+		return sh.runToolAndWait(ctx, "crm_attribute", call...)
 	}
 }
 
 func nodeServers(ctx context.Context, sh *shell, args []string) error {
-	c, err := sh.cluster(ctx, true)
+	c, err := sh.loadCluster(ctx, true)
 	if err != nil {
 		return err
 	}
@@ -262,7 +308,7 @@ func nodeServers(ctx context.Context, sh *shell, args []string) error {
 		args = namesOfNodes(c)
 	}
 	for _, name := range args {
-		n, err := nodeNamed(c, name)
+		n, err := findNode(c, name)
 		if err != nil {
 			return err
 		}

@@ -29,10 +29,10 @@ func optionsLevel() *level {
 		{name: "save", short: "save the options for later sessions", run: saveOptions},
 		{name: "reset", short: "reset all options to their defaults", run: func(ctx context.Context, sh *shell, _ []string) error {
 			if sh.prefs["user"] != "" {
-				sh.environment("CIB_user", "")
+				sh.setEnv("CIB_user", "")
 			}
-			sh.prefs, sh.chosen, sh.force, sh.wait = nil, nil, false, false
-			return sh.optionsChanged(ctx)
+			sh.prefs, sh.userPrefs, sh.force, sh.wait = nil, nil, false, false
+			return sh.saveOptionsIfOneShot(ctx)
 		}},
 	}
 	for _, o := range prefs.All() {
@@ -40,19 +40,24 @@ func optionsLevel() *level {
 		if o.Values != nil {
 			usage = "[" + strings.Join(o.Values, "|") + "|VALUE]"
 		}
-		commands = append(commands, command{name: o.Name, usage: usage, short: o.Text, run: func(ctx context.Context, sh *shell, args []string) error {
-			if len(args) == 0 {
-				return showOptions(ctx, sh, []string{o.Name})
-			}
-			return setOption(ctx, sh, []string{o.Name, args[0]})
-		}})
+		commands = append(commands, command{
+			name:  o.Name,
+			usage: usage,
+			short: o.Text,
+			run: func(ctx context.Context, sh *shell, args []string) error {
+				if len(args) == 0 {
+					return showOptions(ctx, sh, []string{o.Name})
+				}
+				return setOption(ctx, sh, []string{o.Name, args[0]})
+			},
+		})
 	}
-	return &level{name: "options", short: "settings of the shell", commands: checked(commands)}
+	return &level{name: "options", short: "settings of the shell", commands: withArgumentChecks(commands)}
 }
 
-// userFile returns the path of one of the shell's per-user files. The directory comes from
-// the given XDG environment variable. If that variable is unset, userFile uses the given
-// default directory under $HOME. It returns "" if HOME is unset too.
+// userFile returns the path of one of the shell's per-user files. The directory comes from the
+// given XDG environment variable or, if that is unset, is a default directory under $HOME. The
+// result is "" if HOME is unset too.
 func (sh *shell) userFile(variable, usual, name string) string {
 	switch dir, home := sh.io.Env(variable), sh.io.Env("HOME"); {
 	case dir != "":
@@ -67,14 +72,14 @@ func (sh *shell) optionsFile() string { return sh.userFile("XDG_CONFIG_HOME", ".
 
 // readOptions reads the system-wide options and then the user's. Both files are optional.
 func (sh *shell) readOptions() {
-	sh.prefs, sh.chosen = prefs.Values{}, prefs.Values{}
+	sh.prefs, sh.userPrefs = prefs.Values{}, prefs.Values{}
 	if text, err := os.ReadFile(sh.io.Paths.Abs("/etc/crm/crm.conf")); err == nil {
 		sh.prefs.Read(string(text))
 	}
 	if text, err := os.ReadFile(sh.optionsFile()); err == nil {
-		sh.chosen.Read(string(text))
+		sh.userPrefs.Read(string(text))
 	}
-	maps.Copy(sh.prefs, sh.chosen)
+	maps.Copy(sh.prefs, sh.userPrefs)
 	for name := range sh.prefs {
 		sh.applyOption(name)
 	}
@@ -87,20 +92,20 @@ func (sh *shell) applyOption(name string) {
 	case "wait":
 		sh.wait = v == "yes"
 	case "user":
-		sh.environment("CIB_user", v)
+		sh.setEnv("CIB_user", v)
 	}
 }
 
 func optionNamed(name string) (prefs.Option, error) {
 	o, ok := prefs.Lookup(name)
 	if !ok {
-		return o, atWord(name, "option %s does not exist%s", name, didYouMean(name, prefs.Names()))
+		return o, wordErrorf(name, "option %s does not exist%s", name, didYouMean(name, prefs.Names()))
 	}
 	return o, nil
 }
 
-// prefer sets an option for this run without saving it.
-func (sh *shell) prefer(name, text string) (prefs.Option, error) {
+// setTemporaryOption sets an option for this run without saving it.
+func (sh *shell) setTemporaryOption(name, text string) (prefs.Option, error) {
 	o, err := optionNamed(name)
 	if err == nil {
 		text, err = o.Parse(text)
@@ -109,7 +114,7 @@ func (sh *shell) prefer(name, text string) (prefs.Option, error) {
 		return o, err
 	}
 	if sh.prefs == nil {
-		sh.prefs, sh.chosen = prefs.Values{}, prefs.Values{}
+		sh.prefs, sh.userPrefs = prefs.Values{}, prefs.Values{}
 	}
 	sh.prefs[o.Name] = text
 	sh.applyOption(o.Name)
@@ -117,29 +122,30 @@ func (sh *shell) prefer(name, text string) (prefs.Option, error) {
 }
 
 func setOption(ctx context.Context, sh *shell, args []string) error {
-	o, err := sh.prefer(args[0], args[1])
+	o, err := sh.setTemporaryOption(args[0], args[1])
 	if err != nil {
 		return err
 	}
 	if o.Idle != "" {
 		sh.warn("%s has no effect: %s", o.Name, o.Idle)
 	}
-	sh.chosen[o.Name] = sh.prefs[o.Name]
-	return sh.optionsChanged(ctx)
+	sh.userPrefs[o.Name] = sh.prefs[o.Name]
+	return sh.saveOptionsIfOneShot(ctx)
 }
 
-// optionsChanged saves the shell's options if they were changed by a command given on the
-// command line. The shell exits after such a command, so the change would otherwise be
+// saveOptionsIfOneShot saves the shell's options if the shell is running a single command from
+// the command line. The shell exits after that command, so a changed option would otherwise be
 // lost.
-func (sh *shell) optionsChanged(ctx context.Context) error {
-	if !sh.single {
+func (sh *shell) saveOptionsIfOneShot(ctx context.Context) error {
+	if !sh.oneShot {
 		return nil
 	}
 	return saveOptions(ctx, sh, nil)
 }
 
 func showOptions(_ context.Context, sh *shell, args []string) error {
-	if args, _ = takeWord(args, "all"); len(args) == 0 {
+	args, _ = takeWord(args, "all")
+	if len(args) == 0 {
 		args = prefs.Names()
 	}
 	for _, name := range args {
@@ -164,17 +170,17 @@ func saveOptions(_ context.Context, sh *shell, _ []string) error {
 	if err != nil {
 		return fmt.Errorf("options.save: %w", err)
 	}
-	return writeFile(file, sh.chosen.Write(string(old)))
+	return writeFile(file, sh.userPrefs.Write(string(old)))
 }
 
-// obscured reports whether the value of the named parameter must be hidden.
-func (sh *shell) obscured(name string) bool {
+// isHidden reports whether the value of the named parameter must be hidden.
+func (sh *shell) isHidden(name string) bool {
 	return slices.ContainsFunc(strings.Split(sh.prefs.Get("obscure-pattern"), "|"), func(p string) bool { return glob(p, name) })
 }
 
-// painter returns the function that show uses to highlight words, or nil for no highlighting.
-func (sh *shell) painter() func(grammar.Part, string) string {
-	capable := sh.rows() > 0 && sh.io.Env("TERM") != "dumb" && sh.io.Env("NO_COLOR") == ""
+// highlighter returns the function that show uses to highlight words, or nil for no highlighting.
+func (sh *shell) highlighter() func(grammar.Part, string) string {
+	capable := sh.terminalHeight() > 0 && sh.io.Env("TERM") != "dumb" && sh.io.Env("NO_COLOR") == ""
 	switch style := sh.prefs.Get("output"); {
 	case style == "uppercase":
 		return func(p grammar.Part, word string) string {
@@ -190,8 +196,8 @@ func (sh *shell) painter() func(grammar.Part, string) string {
 	return nil
 }
 
-// rows returns the height of the terminal, or 0 if standard output is not a terminal.
-func (sh *shell) rows() int {
+// terminalHeight returns the height of the terminal, or 0 if standard output is not a terminal.
+func (sh *shell) terminalHeight() int {
 	if f, ok := sh.io.Stdout.(*os.File); ok {
 		if _, height, err := term.GetSize(int(f.Fd())); err == nil {
 			return height
@@ -200,11 +206,11 @@ func (sh *shell) rows() int {
 	return 0
 }
 
-// page prints text. In an interactive session it uses the pager if the text does not fit on the
+// printPaged prints text. In an interactive session it uses the pager if the text does not fit on the
 // screen.
-func (sh *shell) page(ctx context.Context, text string) {
+func (sh *shell) printPaged(ctx context.Context, text string) {
 	pager := cmp.Or(sh.prefs.Get("pager"), sh.io.Env("PAGER"))
-	if rows := sh.rows(); sh.interactive && pager != "" && rows > 0 && strings.Count(text, "\n") >= rows {
+	if rows := sh.terminalHeight(); sh.interactive && pager != "" && rows > 0 && strings.Count(text, "\n") >= rows {
 		cmd := exec.CommandContext(context.WithoutCancel(ctx), "sh", "-c", pager) //nolint:gosec // the user chose the pager, and the pager handles Ctrl-C itself
 		cmd.Env = append([]string{"LESS=R"}, os.Environ()...)
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(text), sh.io.Stdout, sh.io.Stderr

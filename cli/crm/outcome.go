@@ -36,18 +36,17 @@ func (sh *shell) printForecast(conf *config.Config) (disturbs bool) {
 	return f.Disturbs
 }
 
-// followUp runs after objects were changed. It waits for the cluster if the user asked it
-// to wait. If an affected resource should be running but is not, followUp then explains
-// why.
-func (sh *shell) followUp(ctx context.Context, ids []string) error {
-	err := sh.await(ctx)
+// awaitAndExplain runs after a configuration change. It waits for the cluster if the "wait"
+// option is set. It then explains why any affected resource that should be running is stopped.
+func (sh *shell) awaitAndExplain(ctx context.Context, ids []string) error {
+	err := sh.waitIfRequested(ctx)
 	conf := sh.configuration(ctx)
 	if len(conf.Concerned(ids)) == 0 {
 		return err
 	}
-	if sh.interactive && !sh.wait && sh.live() {
+	if sh.interactive && !sh.wait && sh.isLive() {
 		// A timeout is not an error, because a resource may just be slow to start.
-		_, _ = sh.silently(ctx, "crm_resource", "--wait", "--timeout", briefWait)
+		_, _ = sh.runToolQuietly(ctx, "crm_resource", "--wait", "--timeout", briefWait)
 	}
 	if now, err := sh.loadCIB(ctx); err == nil {
 		sh.whyStopped(config.View(now), ids)
@@ -65,18 +64,18 @@ func (sh *shell) whyStopped(conf *config.Config, ids []string) {
 	}
 }
 
-// await waits until the cluster is idle, but only if the shell's "wait" option is set.
-func (sh *shell) await(ctx context.Context) error {
+// waitIfRequested waits until the cluster is idle, but only if the shell's "wait" option is set.
+func (sh *shell) waitIfRequested(ctx context.Context) error {
 	if !sh.wait {
 		return nil
 	}
-	return sh.settle(ctx)
+	return sh.waitUntilIdle(ctx)
 }
 
-// settle waits until the cluster is idle. On a timeout, crm_resource lists the pending actions.
-func (sh *shell) settle(ctx context.Context) error {
-	if !sh.live() {
+// waitUntilIdle waits until the cluster is idle. On a timeout, crm_resource lists the pending actions.
+func (sh *shell) waitUntilIdle(ctx context.Context) error {
+	if !sh.isLive() {
 		return nil
 	}
-	return sh.tool(ctx, "crm_resource", "--wait", "--timeout", sh.prefs.Get("wait-timeout"))
+	return sh.runTool(ctx, "crm_resource", "--wait", "--timeout", sh.prefs.Get("wait-timeout"))
 }

@@ -35,7 +35,7 @@ func (sh *shell) checkAgents(ctx context.Context, conf *config.Config, ids []str
 		if !ok {
 			continue
 		}
-		wrong, doubts := sh.agentFaults(ctx, conf, o)
+		wrong, doubts := sh.checkAgainstAgent(ctx, conf, o)
 		for _, err := range wrong {
 			f.errors = append(f.errors, err.Error())
 		}
@@ -47,11 +47,11 @@ func (sh *shell) checkAgents(ctx context.Context, conf *config.Config, ids []str
 	return f
 }
 
-// agentFaults checks a primitive or a template against its agent's metadata, and returns errors and
+// checkAgainstAgent checks a primitive or a template against its agent's metadata, and returns errors and
 // warnings.
-func (sh *shell) agentFaults(ctx context.Context, conf *config.Config, o grammar.Object) (wrong []error, doubts []string) {
+func (sh *shell) checkAgainstAgent(ctx context.Context, conf *config.Config, o grammar.Object) (wrong []error, doubts []string) {
 	a, ok := agentOf(conf, o.Element)
-	if !ok || !aPrimitive(o) && o.Kind.Name != "rsc_template" {
+	if !ok || !isPrimitive(o) && o.Kind.Name != "rsc_template" {
 		return nil, nil
 	}
 	m := sh.cachedAgents().metadataOf(ctx, a)
@@ -68,9 +68,9 @@ func (sh *shell) agentFaults(ctx context.Context, conf *config.Config, o grammar
 
 func (sh *shell) noAgent(ctx context.Context, a lrmd.Agent) error {
 	if why := options.Unsupported(a.Class, a.Provider, a.Type); why != "" {
-		return atWord(a.Type, "%s", why)
+		return wordErrorf(a.Type, "%s", why)
 	}
-	return atWord(a.Type, "%s: got no meta-data, does this RA exist?%s", agentName(a), sh.suggestAgent(ctx, a))
+	return wordErrorf(a.Type, "%s: got no meta-data, does this RA exist?%s", agentName(a), sh.suggestAgent(ctx, a))
 }
 
 func inUse(root *etree.Element, a lrmd.Agent) bool {
@@ -81,8 +81,9 @@ func inUse(root *etree.Element, a lrmd.Agent) bool {
 	})
 }
 
-// checkValues returns errors for unknown parameter names and warnings for values of the wrong type.
-// The latter are only warnings because agents often accept more than their metadata says.
+// checkValues returns errors for unknown parameter names and warnings for values of the wrong
+// type. Wrong types are only warnings, because agents often accept more than their metadata
+// says.
 func checkValues(o grammar.Object, m *metadata.Agent, fences bool) (wrong []error, doubts []string) {
 	names := parameterNames(m.Parameters)
 	for set := range document.Children(o.Element, "instance_attributes") {
@@ -93,10 +94,10 @@ func checkValues(o grammar.Object, m *metadata.Agent, fences bool) (wrong []erro
 			switch i := slices.Index(names, name); {
 			case name == "" || fences && (device || strings.HasPrefix(name, "pcmk_")) || slices.Contains(generalParameters, name):
 			case i < 0 && meta:
-				wrong = append(wrong, atWord(name, "%s: parameter %q is not known; it is a meta attribute, so put "+
+				wrong = append(wrong, wordErrorf(name, "%s: parameter %q is not known; it is a meta attribute, so put "+
 					"it after the keyword meta", o.ID, name))
 			case i < 0:
-				wrong = append(wrong, atWord(name, "%s: parameter %q is not known%s", o.ID, name, didYouMean(name, names)))
+				wrong = append(wrong, wordErrorf(name, "%s: parameter %q is not known%s", o.ID, name, didYouMean(name, names)))
 			case !ofType(m.Parameters[i].Type, document.Get(nv, "value")):
 				doubts = append(doubts, fmt.Sprintf("%s: the value of %s is not a valid %s", o.ID, name, m.Parameters[i].Type))
 			case m.Parameters[i].Deprecated:
@@ -139,19 +140,19 @@ func checkUnique(conf *config.Config, o grammar.Object, m *metadata.Agent) []str
 	agent, _ := agentOf(conf, o.Element)
 	for other := range document.All(document.Section(conf.Root(), "resources"), "primitive") {
 		if a, _ := agentOf(conf, other); other != o.Element && a == agent && maps.Equal(own, identity(other)) {
-			return []string{fmt.Sprintf("%s has the same %s as %s; the agent cannot tell the two apart", o.ID, strings.Join(slices.Sorted(maps.Keys(own)), ", "), document.ID(other))}
+			return []string{fmt.Sprintf("%s has the same %s as %s; the agent cannot tell the two apart",
+				o.ID, strings.Join(slices.Sorted(maps.Keys(own)), ", "), document.ID(other))}
 		}
 	}
 	return nil
 }
 
-// checkRequired returns an error for each required parameter that is missing. Fence agents
-// mark both the deprecated and the current name of a parameter as required, but accept
-// either name. checkRequired treats two parameters with identical descriptions as such a
-// pair.
+// checkRequired returns an error for each required parameter that is missing. Fence agents mark
+// both the deprecated and the current name of a parameter as required, but accept either name.
+// Two parameters with identical descriptions are therefore treated as aliases.
 func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []error {
 	given, foreign := parametersOf(conf, o.Element)
-	if foreign || !aPrimitive(o) {
+	if foreign || !isPrimitive(o) {
 		return nil
 	}
 	var wrong []error

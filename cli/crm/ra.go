@@ -16,12 +16,23 @@ import (
 )
 
 func raLevel() *level {
-	return &level{name: "ra", short: "resource agents and their parameters", commands: checked([]command{
+	return &level{name: "ra", short: "resource agents and their parameters", commands: withArgumentChecks([]command{
 		{name: "classes", short: "list the classes of agents", run: raClasses},
 		{name: "list", usage: "CLASS [PROVIDER]", short: "list the agents of a class", run: raList},
 		{name: "providers", usage: "TYPE [CLASS]", short: "list the providers of an agent", run: raProviders},
-		{name: "info", aliases: []string{"meta"}, usage: "{[CLASS:[PROVIDER:]]TYPE|cluster|TYPE CLASS [PROVIDER]}", short: "show what an agent does, and its parameters", run: raInfo},
-		{name: "validate", usage: "[CLASS:[PROVIDER:]]TYPE [NAME=VALUE…]", short: "ask an agent to validate parameters", run: raValidate},
+		{
+			name:    "info",
+			aliases: []string{"meta"},
+			usage:   "{[CLASS:[PROVIDER:]]TYPE|cluster|TYPE CLASS [PROVIDER]}",
+			short:   "show what an agent does, and its parameters",
+			run:     raInfo,
+		},
+		{
+			name:  "validate",
+			usage: "[CLASS:[PROVIDER:]]TYPE [NAME=VALUE…]",
+			short: "ask an agent to validate parameters",
+			run:   raValidate,
+		},
 	})}
 }
 
@@ -49,7 +60,7 @@ func raList(ctx context.Context, sh *shell, args []string) error {
 		return err
 	}
 	slices.SortFunc(found, func(a, b string) int { return strings.Compare(strings.ToLower(a), strings.ToLower(b)) })
-	sh.columns(slices.Compact(found))
+	sh.printColumns(slices.Compact(found))
 	return nil
 }
 
@@ -59,15 +70,15 @@ func raProviders(ctx context.Context, sh *shell, args []string) error {
 		return err
 	}
 	if class := argument(args, 1); class != "" && class != "ocf" {
-		return atWord(class, "ra.providers: only the class ocf has providers")
+		return wordErrorf(class, "ra.providers: only the class ocf has providers")
 	}
 	sh.io.Printf("%s\n", strings.Join(found, " "))
 	return nil
 }
 
-// agentNamed parses an agent name. If the name omits the class or the provider, agentNamed
+// resolveAgent parses an agent name. If the name omits the class or the provider, resolveAgent
 // searches for a class or provider that has an agent of that type.
-func (sh *shell) agentNamed(ctx context.Context, spec string) lrmd.Agent {
+func (sh *shell) resolveAgent(ctx context.Context, spec string) lrmd.Agent {
 	parts := strings.Split(spec, ":")
 	a := lrmd.Agent{Class: parts[0], Type: parts[len(parts)-1]}
 	switch {
@@ -95,12 +106,13 @@ func raInfo(ctx context.Context, sh *shell, args []string) error {
 	name := strings.Join(append(slices.Clone(args[1:]), args[0]), ":")
 	m := daemonOptions(name)
 	if m == nil {
-		a := sh.agentNamed(ctx, name)
-		if m, name = sh.cachedAgents().metadataOf(ctx, a), agentName(a); m == nil {
+		a := sh.resolveAgent(ctx, name)
+		m, name = sh.cachedAgents().metadataOf(ctx, a), agentName(a)
+		if m == nil {
 			return sh.noAgent(ctx, a)
 		}
 	}
-	sh.page(ctx, describeAgent(name, m))
+	sh.printPaged(ctx, describeAgent(name, m))
 	return nil
 }
 
@@ -111,13 +123,18 @@ func daemonOptions(name string) *metadata.Agent {
 		return &metadata.Agent{Short: "Parameters of all fence devices", Parameters: asParameters(options.Of(options.OfDevice))}
 	}
 	daemons, ok := map[string]options.Daemon{
-		"pacemaker-controld": options.Controld, "crmd": options.Controld, "pacemaker-schedulerd": options.Schedulerd, "pengine": options.Schedulerd,
-		"pacemaker-based": options.Based, "cib": options.Based, "cluster": options.Controld | options.Schedulerd | options.Based,
+		"pacemaker-controld":   options.Controld,
+		"crmd":                 options.Controld,
+		"pacemaker-schedulerd": options.Schedulerd,
+		"pengine":              options.Schedulerd,
+		"pacemaker-based":      options.Based, "cib": options.Based, "cluster": options.Controld | options.Schedulerd | options.Based,
 	}[name]
 	if !ok {
 		return nil
 	}
-	list := slices.DeleteFunc(slices.Clone(options.Of(options.OfCluster)), func(o *options.Option) bool { return o.Documents&daemons == 0 })
+	list := slices.DeleteFunc(slices.Clone(options.Of(options.OfCluster)), func(o *options.Option) bool {
+		return o.Documents&daemons == 0
+	})
 	return &metadata.Agent{Short: "Cluster properties", Parameters: asParameters(list)}
 }
 
@@ -125,7 +142,12 @@ func asParameters(list []*options.Option) []metadata.Parameter {
 	var out []metadata.Parameter
 	for _, o := range list {
 		if !o.Generated {
-			out = append(out, metadata.Parameter{Name: o.Name, Type: cmp.Or(strings.Join(o.Values, "|"), string(o.Type)), Default: o.Default, Short: o.Text})
+			out = append(out, metadata.Parameter{
+				Name:    o.Name,
+				Type:    cmp.Or(strings.Join(o.Values, "|"), string(o.Type)),
+				Default: o.Default,
+				Short:   o.Text,
+			})
 		}
 	}
 	return out
@@ -158,16 +180,16 @@ func describeAgent(name string, m *metadata.Agent) string {
 	}
 	for _, op := range m.Actions {
 		if op.Name != "meta-data" && op.Name != "validate-all" {
-			fmt.Fprintf(&b, "    %-13s %s\n", op.Name, strings.Join(adviceOn(op), " "))
+			fmt.Fprintf(&b, "    %-13s %s\n", op.Name, strings.Join(advisedAttributes(op), " "))
 		}
 	}
 	return b.String()
 }
 
-// adviceOn returns the attributes that an agent advises for an operation.
-func adviceOn(op metadata.Action) []string {
+// advisedAttributes returns the attributes that an agent advises for an operation.
+func advisedAttributes(op metadata.Action) []string {
 	var out []string
-	for _, t := range [][2]string{{"timeout", seconds(op.Timeout)}, {"interval", seconds(op.Interval)}, {"role", op.Role}} {
+	for _, t := range [][2]string{{"timeout", formatDuration(op.Timeout)}, {"interval", formatDuration(op.Interval)}, {"role", op.Role}} {
 		if t[1] != "" && t[1] != "0s" {
 			out = append(out, t[0]+"="+t[1])
 		}
@@ -176,7 +198,7 @@ func adviceOn(op metadata.Action) []string {
 }
 
 func raValidate(ctx context.Context, sh *shell, args []string) error {
-	a := sh.agentNamed(ctx, args[0])
+	a := sh.resolveAgent(ctx, args[0])
 	call := []string{"--validate", "--class", a.Class, "--agent", a.Type}
 	if a.Provider != "" {
 		call = append(call, "--provider", a.Provider)
@@ -184,5 +206,5 @@ func raValidate(ctx context.Context, sh *shell, args []string) error {
 	for _, p := range args[1:] {
 		call = append(call, "--option", p)
 	}
-	return sh.tool(ctx, "crm_resource", call...)
+	return sh.runTool(ctx, "crm_resource", call...)
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestRemoteNodeAndItsConnectionResourceAreEditedSeparately(t *testing.T) {
+func TestRemoteNodeAndConnectionAreEditedSeparately(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	saved := filepath.Join(t.TempDir(), "saved")
 	for _, row := range [][2]string{
@@ -24,7 +24,7 @@ func TestRemoteNodeAndItsConnectionResourceAreEditedSeparately(t *testing.T) {
 		{"configure load update " + saved, "node primitive"},
 		{`configure filter "sed '/^primitive far/d'"`, "node"},
 	} {
-		sh.line(t.Context(), row[0])
+		sh.runLine(t.Context(), row[0])
 		var kinds []string
 		for _, o := range sh.configuration(t.Context()).Objects() {
 			if o.ID == "far" {
@@ -37,10 +37,10 @@ func TestRemoteNodeAndItsConnectionResourceAreEditedSeparately(t *testing.T) {
 	}
 }
 
-func TestAgentInABundleNeedNotBeInstalledOnTheHost(t *testing.T) {
+func TestBundledAgentMayBeMissingOnHost(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	for _, line := range []string{"configure", "primitive p ocf:shop:server", "bundle b podman image=i network control-port=3122 primitive p", "commit"} {
-		sh.line(t.Context(), line)
+		sh.runLine(t.Context(), line)
 	}
 	if sh.failed || !strings.Contains(out.String(), "cannot check the parameters") {
 		t.Error(out)

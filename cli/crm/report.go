@@ -54,5 +54,5 @@ func makeReport(ctx context.Context, sh *shell, args []string) error {
 	if *dest == "" && fs.NArg() == 0 {
 		args = append(args, "--dest", "crm_report-"+time.Now().Format("2006-01-02-150405"))
 	}
-	return sh.tool(ctx, "crm_report", args...)
+	return sh.runTool(ctx, "crm_report", args...)
 }

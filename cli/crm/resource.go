@@ -24,49 +24,133 @@ import (
 const valueUsage = "{show NAME|set NAME VALUE|delete NAME}"
 
 func resourceLevel() *level {
-	return &level{name: "resource", short: "resources: start, stop, move, clean up", commands: checked([]command{
-		{name: "status", aliases: []string{"list"}, usage: "[RESOURCE…]", short: "list all resources, or show where the named ones run", run: resourceStatus},
+	return &level{name: "resource", short: "resources: start, stop, move, clean up", commands: withArgumentChecks([]command{
+		{
+			name:    "status",
+			aliases: []string{"list"},
+			usage:   "[RESOURCE…]",
+			short:   "list all resources, or show where the named ones run",
+			run:     resourceStatus,
+		},
 		{name: "show", usage: "[RESOURCE…]", short: "list all resources, or show the XML of the named ones", run: resourceShow},
 		{name: "start", usage: "RESOURCE…", short: "start resources", run: setMeta("target-role", "Started")},
 		{name: "stop", usage: "RESOURCE…", short: "stop resources", run: setMeta("target-role", "Stopped")},
 		{name: "restart", usage: "RESOURCE…", short: "stop resources and start them again", run: eachResource("--restart")},
-		{name: "promote", usage: "RESOURCE", short: "allow instances of a promotable clone to be promoted", run: setMeta("target-role", "Promoted")},
-		{name: "demote", usage: "RESOURCE", short: "demote all instances of a promotable clone", run: setMeta("target-role", "Unpromoted")},
+		{
+			name:  "promote",
+			usage: "RESOURCE",
+			short: "allow instances of a promotable clone to be promoted",
+			run:   setMeta("target-role", "Promoted"),
+		},
+		{
+			name:  "demote",
+			usage: "RESOURCE",
+			short: "demote all instances of a promotable clone",
+			run:   setMeta("target-role", "Unpromoted"),
+		},
 		{name: "manage", usage: "RESOURCE…", short: "let the cluster manage resources again", run: setMeta("is-managed", "true")},
-		{name: "unmanage", usage: "RESOURCE…", short: "stop the cluster from starting and stopping resources", run: setMeta("is-managed", "false")},
-		{name: "maintenance", usage: "RESOURCE [on|off|BOOLEAN]", short: "stop or resume managing and monitoring a resource", run: resourceMaintenance},
-		{name: "move", aliases: []string{"migrate"}, usage: "RESOURCE [NODE] [LIFETIME] [force|--once]…", short: "move a resource to a node, or away from its current node", run: moveResource("move")},
+		{
+			name:  "unmanage",
+			usage: "RESOURCE…",
+			short: "stop the cluster from starting and stopping resources",
+			run:   setMeta("is-managed", "false"),
+		},
+		{
+			name:  "maintenance",
+			usage: "RESOURCE [on|off|BOOLEAN]",
+			short: "stop or resume managing and monitoring a resource",
+			run:   resourceMaintenance,
+		},
+		{
+			name:    "move",
+			aliases: []string{"migrate"},
+			usage:   "RESOURCE [NODE] [LIFETIME] [force|--once]…",
+			short:   "move a resource to a node, or away from its current node",
+			run:     moveResource("move"),
+		},
 		{name: "ban", usage: "RESOURCE [NODE] [LIFETIME] [force]", short: "keep a resource off a node", run: moveResource("ban")},
-		{name: "clear", aliases: []string{"unmigrate", "unmove", "unban"}, usage: "RESOURCE [NODE]", short: "remove the constraints that move and ban created", run: clearResource},
-		{name: "cleanup", usage: "[RESOURCE] [NODE] [force]", short: "clear failures and probe again", run: cleanResource("--cleanup")},
-		{name: "refresh", aliases: []string{"reprobe"}, usage: "[RESOURCE] [NODE] [force]", short: "clear the operation history and probe again", run: cleanResource("--refresh")},
+		{
+			name:    "clear",
+			aliases: []string{"unmigrate", "unmove", "unban"},
+			usage:   "RESOURCE [NODE]",
+			short:   "remove the constraints that move and ban created",
+			run:     clearResource,
+		},
+		{
+			name:  "cleanup",
+			usage: "[RESOURCE] [NODE] [force]",
+			short: "clear failures and probe again",
+			run:   cleanResource("--cleanup"),
+		},
+		{
+			name:    "refresh",
+			aliases: []string{"reprobe"},
+			usage:   "[RESOURCE] [NODE] [force]",
+			short:   "clear the operation history and probe again",
+			run:     cleanResource("--refresh"),
+		},
 		{name: "locate", usage: "RESOURCE…", short: "show where resources run", run: eachResource("--locate")},
-		{name: "why", usage: "[RESOURCE [NODE]]", short: "show why a resource is where it is, and what would change that", run: whyResource},
+		{
+			name:  "why",
+			usage: "[RESOURCE [NODE]]",
+			short: "show why a resource is where it is, and what would change that",
+			run:   whyResource,
+		},
 		{name: "constraints", usage: "RESOURCE", short: "show what a resource depends on", run: eachResource("-a")},
 		{name: "operations", usage: "[RESOURCE] [NODE]", short: "show operations and their results", run: resourceOperations},
 		{name: "scores", short: "show the scores of all resources", run: func(ctx context.Context, sh *shell, _ []string) error {
-			return sh.tool(ctx, "crm_simulate", "-sUL")
+			return sh.runTool(ctx, "crm_simulate", "-sUL")
 		}},
-		{name: "failcount", usage: "RESOURCE {show NODE|delete NODE|set NODE COUNT [OPERATION [INTERVAL]]}", short: "show and change fail counts", run: failCount},
-		{name: "param", usage: "RESOURCE " + valueUsage, short: "show, set or delete a parameter of a resource", run: resourceValue()},
-		{name: "meta", usage: "RESOURCE " + valueUsage, short: "show, set or delete a meta attribute of a resource", run: resourceValue("--meta")},
-		{name: "utilization", usage: "RESOURCE " + valueUsage, short: "show, set or delete the capacity that a resource needs", run: resourceValue("--utilization")},
-		{name: "trace", usage: "RESOURCE [OPERATION] [INTERVAL] [DIR]", short: "make the agent log each line that it runs", run: traceResource},
+		{
+			name:  "failcount",
+			usage: "RESOURCE {show NODE|delete NODE|set NODE COUNT [OPERATION [INTERVAL]]}",
+			short: "show and change fail counts",
+			run:   failCount,
+		},
+		{
+			name:  "param",
+			usage: "RESOURCE " + valueUsage,
+			short: "show, set or delete a parameter of a resource",
+			run:   resourceValueHandler(),
+		},
+		{
+			name:  "meta",
+			usage: "RESOURCE " + valueUsage,
+			short: "show, set or delete a meta attribute of a resource",
+			run:   resourceValueHandler("--meta"),
+		},
+		{
+			name:  "utilization",
+			usage: "RESOURCE " + valueUsage,
+			short: "show, set or delete the capacity that a resource needs",
+			run:   resourceValueHandler("--utilization"),
+		},
+		{
+			name:  "trace",
+			usage: "RESOURCE [OPERATION] [INTERVAL] [DIR]",
+			short: "make the agent log each line that it runs",
+			run:   traceResource,
+		},
 		{name: "untrace", usage: "RESOURCE [OPERATION [INTERVAL]]", short: "stop tracing an agent", run: untraceResource},
-		{name: "secret", usage: "RESOURCE {set|stash|unstash|delete|show|check} NAME [VALUE]", short: "manage parameters that are stored outside the configuration", run: resourceSecret},
+		{
+			name:  "secret",
+			usage: "RESOURCE {set|stash|unstash|delete|show|check} NAME [VALUE]",
+			short: "manage parameters that are stored outside the configuration",
+			run:   resourceSecret,
+		},
 	})}
 }
 
 func resourceStatus(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
-		return sh.tool(ctx, "crm_resource", "--list")
+		return sh.runTool(ctx, "crm_resource", "--list")
 	}
 	return eachResource("--locate")(ctx, sh, args)
 }
 
 func resourceShow(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
-		return sh.tool(ctx, "crm_resource", "--list")
+		return sh.runTool(ctx, "crm_resource", "--list")
 	}
 	return eachResource("--query-xml")(ctx, sh, args)
 }
@@ -80,7 +164,7 @@ func eachResource(tail ...string) handler {
 			return err
 		}
 		for _, id := range ids {
-			if err := sh.tool(ctx, "crm_resource", append([]string{"-r", id}, tail...)...); err != nil {
+			if err := sh.runTool(ctx, "crm_resource", append([]string{"-r", id}, tail...)...); err != nil {
 				return err
 			}
 		}
@@ -91,7 +175,7 @@ func eachResource(tail ...string) handler {
 // expandTags replaces each tag in ids with the resources that it refers to. Instance names such as
 // db:0 are returned unchanged.
 func (sh *shell) expandTags(ctx context.Context, ids []string) ([]string, error) {
-	c, err := sh.cluster(ctx, true)
+	c, err := sh.loadCluster(ctx, true)
 	if err != nil {
 		return nil, err
 	}
@@ -119,25 +203,26 @@ func setMeta(name, val string) handler {
 			return err
 		}
 		if val == "Started" {
-			return sh.followUp(ctx, args)
+			return sh.awaitAndExplain(ctx, args)
 		}
-		return sh.await(ctx)
+		return sh.waitIfRequested(ctx)
 	}
 }
 
 func (sh *shell) writeMeta(ctx context.Context, ids []string, name, val string) error {
 	overrule := func(id, has string) bool {
 		how := sh.prefs.Get("manage-children")
-		return how == "always" || how == "ask" && (!sh.interactive || sh.confirm("%s has its own setting %s=%s. Remove it", id, name, has))
+		return how == "always" || how == "ask" &&
+			(!sh.interactive || sh.confirm("%s has its own setting %s=%s. Remove it", id, name, has))
 	}
-	return sh.amend(ctx, func(conf *config.Config) error {
+	return sh.updateConfiguration(ctx, func(conf *config.Config) error {
 		found, err := conf.Resources(ids)
 		for _, e := range found {
 			if above := e.Parent(); above.Tag == "clone" || above.Tag == "master" {
 				e = above // users think of a clone and its child as one resource
 			}
 			if (val == "Promoted" || val == "Unpromoted") && !promotable(conf.Base(), document.ID(e)) {
-				return atWord(document.ID(e), "%s is not a promotable resource", document.ID(e))
+				return wordErrorf(document.ID(e), "%s is not a promotable resource", document.ID(e))
 			}
 			conf.SetMeta(e, name, val, overrule)
 		}
@@ -157,7 +242,7 @@ func promotable(root *etree.Element, id string) bool {
 func resourceMaintenance(ctx context.Context, sh *shell, args []string) error {
 	on, ok := value.Bool(cmp.Or(argument(args, 1), "on"))
 	if !ok {
-		return atWord(args[1], "resource.maintenance: expected on or off, not %s", args[1])
+		return wordErrorf(args[1], "resource.maintenance: expected on or off, not %s", args[1])
 	}
 	return setMeta("maintenance", strconv.FormatBool(on))(ctx, sh, args[:1])
 }
@@ -175,32 +260,32 @@ func cleanResource(verb string) handler {
 				call = append(call, "-N", a)
 			}
 		}
-		return sh.toolAndWait(ctx, "crm_resource", call...)
+		return sh.runToolAndWait(ctx, "crm_resource", call...)
 	}
 }
 
 func whyResource(ctx context.Context, sh *shell, args []string) error {
 	if len(args) == 0 {
-		return sh.tool(ctx, "crm_resource", "--why")
+		return sh.runTool(ctx, "crm_resource", "--why")
 	}
-	c, err := sh.cluster(ctx, true)
+	c, err := sh.loadCluster(ctx, true)
 	if err != nil {
 		return err
 	}
-	call := []string{"-r", stuckMember(c, args[0]), "--explain"}
+	call := []string{"-r", firstStoppedMember(c, args[0]), "--explain"}
 	if len(args) > 1 {
 		call = append(call, "-N", args[1])
 	}
-	if err := sh.tool(ctx, "crm_resource", call...); err != nil {
+	if err := sh.runTool(ctx, "crm_resource", call...); err != nil {
 		return err
 	}
 	sh.io.Printf("%s", forecast.ExitReasons(c, args[0]))
 	return nil
 }
 
-// stuckMember returns the first stopped member of a partly running group, because that is the
-// member that the user wants explained. For any other resource it returns id.
-func stuckMember(c *status.Cluster, id string) string {
+// firstStoppedMember chooses the resource to explain. For a partly running group, it returns the
+// first stopped member. For any other resource, it returns the resource's own ID.
+func firstStoppedMember(c *status.Cluster, id string) string {
 	if r := c.FindResource(id, status.MatchExact); r != nil && r.Variant == status.Group {
 		if i := slices.IndexFunc(r.Children, func(m *status.Resource) bool { return len(m.ActiveOn) == 0 }); i > 0 {
 			return r.Children[i].ID
@@ -214,29 +299,29 @@ func resourceOperations(ctx context.Context, sh *shell, args []string) error {
 	for i, a := range args {
 		call = append(call, []string{"-r", "-N"}[min(i, 1)], a)
 	}
-	return sh.tool(ctx, "crm_resource", call...)
+	return sh.runTool(ctx, "crm_resource", call...)
 }
 
 func failCount(ctx context.Context, sh *shell, args []string) error {
 	call := []string{"-r", args[0], "-N", args[2]}
 	if args[1] == "show" {
-		return sh.tool(ctx, "crm_failcount", append(call, "--query")...)
+		return sh.runTool(ctx, "crm_failcount", append(call, "--query")...)
 	}
 	count, ok := value.Score(cmp.Or(argument(args, 3), "0"))
 	if !ok || count < 0 {
-		return atWord(args[3], "resource.failcount: expected a number or INFINITY, not %s", args[3])
+		return wordErrorf(args[3], "resource.failcount: expected a number or INFINITY, not %s", args[3])
 	}
 	if count == 0 {
 		for i, a := range args[min(4, len(args)):] {
 			call = append(call, []string{"-n", "-I"}[i], a)
 		}
-		return sh.toolAndWait(ctx, "crm_failcount", append(call, "--delete")...)
+		return sh.runToolAndWait(ctx, "crm_failcount", append(call, "--delete")...)
 	}
-	c, err := sh.cluster(ctx, false)
+	c, err := sh.loadCluster(ctx, false)
 	if err != nil {
 		return err
 	}
-	r, err := primitiveNamed(c, args[0])
+	r, err := findPrimitive(c, args[0])
 	if err != nil {
 		return err
 	}
@@ -244,31 +329,31 @@ func failCount(ctx context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return err
 	}
-	return sh.toolAndWait(ctx, "crm_attribute", "-t", "status", "-N", args[2], "-n", "fail-count-"+args[0]+"#"+op, "-v", args[3])
+	return sh.runToolAndWait(ctx, "crm_attribute", "-t", "status", "-N", args[2], "-n", "fail-count-"+args[0]+"#"+op, "-v", args[3])
 }
 
-// primitiveNamed finds a primitive, or the first of its instances.
-func primitiveNamed(c *status.Cluster, id string) (*status.Resource, error) {
+// findPrimitive finds a primitive, or the first of its instances.
+func findPrimitive(c *status.Cluster, id string) (*status.Resource, error) {
 	if r := c.FindResource(id, status.MatchBasename); r != nil && r.Variant == status.Primitive {
 		return r, nil
 	}
 	if _, err := config.View(c.Root).Resources([]string{id}); err != nil {
 		return nil, err
 	}
-	return nil, atWord(id, "%s is not a primitive; specify one of its primitives", id)
+	return nil, wordErrorf(id, "%s is not a primitive; specify one of its primitives", id)
 }
 
-// resourceValue returns a handler that shows, sets or deletes one value of a resource.
-func resourceValue(flags ...string) handler {
+// resourceValueHandler returns a handler that shows, sets or deletes one value of a resource.
+func resourceValueHandler(flags ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		call := append([]string{"-r", args[0]}, flags...)
 		switch args[1] {
 		case "show":
-			return sh.tool(ctx, "crm_resource", append(call, "--get-parameter", args[2])...)
+			return sh.runTool(ctx, "crm_resource", append(call, "--get-parameter", args[2])...)
 		case "delete":
-			return sh.toolAndWait(ctx, "crm_resource", append(call, "--delete-parameter", args[2])...)
+			return sh.runToolAndWait(ctx, "crm_resource", append(call, "--delete-parameter", args[2])...)
 		}
-		return sh.toolAndWait(ctx, "crm_resource", append(call, "--set-parameter", args[2], "-v", args[3])...)
+		return sh.runToolAndWait(ctx, "crm_resource", append(call, "--set-parameter", args[2], "-v", args[3])...)
 	}
 }
 
@@ -277,12 +362,12 @@ func resourceSecret(ctx context.Context, sh *shell, args []string) error {
 	if verb == "" {
 		verb = args[1]
 	}
-	return sh.tool(ctx, "cibsecret", append([]string{verb, args[0], args[2]}, args[3:]...)...)
+	return sh.runTool(ctx, "cibsecret", append([]string{verb, args[0], args[2]}, args[3:]...)...)
 }
 
-// Function running filters the given resources, keeping the ones that are active
-// according to the CIB. A group or clone is active if any of its primitives is active.
-func running(root *etree.Element, conf *config.Config, ids []string) []string {
+// filterActive returns those of the given resources that are active according to the CIB. A
+// group or clone is active if any of its primitives is active.
+func filterActive(root *etree.Element, conf *config.Config, ids []string) []string {
 	c, err := status.Unpack(root, status.Settings{Now: time.Now(), Sanitized: true})
 	if err != nil {
 		return nil
@@ -312,13 +397,13 @@ func activeOn(c *status.Cluster, id string) []string {
 	return out
 }
 
-// stopFirst stops a resource that is to be deleted, and waits until it has stopped.
-func (sh *shell) stopFirst(ctx context.Context, id string) error {
+// stopBeforeDelete stops a resource that is to be deleted, and waits until it has stopped.
+func (sh *shell) stopBeforeDelete(ctx context.Context, id string) error {
 	if err := sh.writeMeta(ctx, []string{id}, "target-role", "Stopped"); err != nil {
 		return err
 	}
-	if err := sh.settle(ctx); err != nil {
+	if err := sh.waitUntilIdle(ctx); err != nil {
 		return err
 	}
-	return sh.catchUp(ctx)
+	return sh.rebaseSession(ctx)
 }

@@ -31,7 +31,7 @@ import (
 const sshAllowance = 15 * time.Second
 
 // An agentRunner runs resource agents directly, bypassing the cluster. It takes their parameters
-// from a document that need not be committed.
+// from a CIB that may contain uncommitted changes.
 type agentRunner struct {
 	sh      *shell
 	root    *etree.Element
@@ -63,7 +63,7 @@ func (b *agentRunner) run(ctx context.Context, node, id, action string) (code in
 	ctx, cancel := context.WithTimeout(ctx, timeout+sshAllowance)
 	defer cancel()
 	verb := cmp.Or(map[string]string{"monitor": "--force-check", "validate-all": "--validate"}[action], "--force-"+action)
-	args := []string{"-r", id, verb, "-V", "--timeout", seconds(timeout)}
+	args := []string{"-r", id, verb, "-V", "--timeout", formatDuration(timeout)}
 	if node == b.here {
 		return b.runHere(ctx, args)
 	}
@@ -88,22 +88,23 @@ func (b *agentRunner) runHere(ctx context.Context, args []string) (code int, out
 	}
 	defer func() { _ = os.Remove(file) }()
 	onFile := &shell{io: cibsource.Real(b.sh.io), find: b.sh.find}
-	onFile.environment("CIB_file", file)
-	output, err = onFile.silently(ctx, "crm_resource", args...)
+	onFile.setEnv("CIB_file", file)
+	output, err = onFile.runToolQuietly(ctx, "crm_resource", args...)
 	return int(exit.Of(err)), output
 }
 
 // expect runs an action and returns an error unless it exits with the wanted code.
 func (b *agentRunner) expect(ctx context.Context, node, id, action string, want agents.ExitCode) error {
 	if code, output := b.run(ctx, node, id, action); code != int(want) {
-		return fmt.Errorf("%s of %s on %s: exit code %d instead of %d (%s)\n%s", action, id, node, code, int(want), want, strings.TrimSpace(output))
+		return fmt.Errorf("%s of %s on %s: exit code %d instead of %d (%s)\n%s",
+			action, id, node, code, int(want), want, strings.TrimSpace(output))
 	}
 	return nil
 }
 
-// try starts and monitors the primitives in order. It then stops them in reverse order, even after
+// testResources starts and monitors the primitives in order. It then stops them in reverse order, even after
 // a failure.
-func (b *agentRunner) try(ctx context.Context, node string, ids []string) error {
+func (b *agentRunner) testResources(ctx context.Context, node string, ids []string) error {
 	if len(ids) == 0 {
 		return nil
 	}
@@ -112,7 +113,7 @@ func (b *agentRunner) try(ctx context.Context, node string, ids []string) error 
 		err = b.expect(ctx, node, ids[0], "monitor", agents.OK)
 	}
 	if err == nil {
-		err = b.try(ctx, node, ids[1:])
+		err = b.testResources(ctx, node, ids[1:])
 	}
 	return errors.Join(err, b.expect(context.WithoutCancel(ctx), node, ids[0], "stop", agents.OK))
 }
@@ -136,7 +137,7 @@ func rsctest(ctx context.Context, sh *shell, args []string) error {
 	if err != nil {
 		return err
 	}
-	all := sh.ids(ctx, aNode)
+	all := sh.ids(ctx, isNode)
 	named, _ := takeWord(args, all...)
 	nodes, _ := takeWord(args, named...)
 	if len(nodes) == 0 {
@@ -154,7 +155,7 @@ func rsctest(ctx context.Context, sh *shell, args []string) error {
 	}
 	for _, node := range nodes {
 		sh.io.Printf("testing on %s: %s\n", node, strings.Join(ids, " "))
-		if err := b.try(ctx, node, ids); err != nil {
+		if err := b.testResources(ctx, node, ids); err != nil {
 			return err
 		}
 	}
@@ -164,7 +165,7 @@ func rsctest(ctx context.Context, sh *shell, args []string) error {
 // ensureStopped checks that the primitives are not running on any of the nodes, and that the live
 // cluster is neither running them nor about to start them.
 func (b *agentRunner) ensureStopped(ctx context.Context, ids, nodes []string) error {
-	c, err := (&shell{io: cibsource.Real(b.sh.io)}).cluster(ctx, true)
+	c, err := (&shell{io: cibsource.Real(b.sh.io)}).loadCluster(ctx, true)
 	if err != nil {
 		return err
 	}

@@ -76,7 +76,7 @@ func schemaCommand(ctx context.Context, sh *shell, args []string) error {
 	if err := sh.send(ctx, cib.Request{Op: cib.OpModify, Data: []byte(fmt.Sprintf(`<cib validate-with=%q/>`, args[0]))}); err != nil {
 		return err
 	}
-	return sh.catchUp(ctx)
+	return sh.rebaseSession(ctx)
 }
 
 func upgrade(ctx context.Context, sh *shell, args []string) error {

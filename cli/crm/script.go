@@ -19,10 +19,21 @@ import (
 func scriptLevel() *level {
 	return &level{name: "script", short: "configure a common service with one command", commands: []command{
 		{name: "list", usage: "[names]", short: "list the services", run: listRecipes},
-		{name: "show", aliases: []string{"describe"}, usage: "SERVICE", short: "show what a service needs, and its parameters", run: showRecipe},
-		{name: "verify", usage: "SERVICE NAME=VALUE…", short: "check the parameters and show the configuration", run: func(ctx context.Context, sh *shell, args []string) error {
-			return runRecipe(ctx, sh, append(slices.Clone(args), "dry_run=yes"))
-		}},
+		{
+			name:    "show",
+			aliases: []string{"describe"},
+			usage:   "SERVICE",
+			short:   "show what a service needs, and its parameters",
+			run:     showRecipe,
+		},
+		{
+			name:  "verify",
+			usage: "SERVICE NAME=VALUE…",
+			short: "check the parameters and show the configuration",
+			run: func(ctx context.Context, sh *shell, args []string) error {
+				return runRecipe(ctx, sh, append(slices.Clone(args), "dry_run=yes"))
+			},
+		},
 		{name: "run", usage: "SERVICE NAME=VALUE… [dry_run=yes]", short: "add the service to the cluster", run: runRecipe},
 	}}
 }
@@ -95,9 +106,9 @@ func (sh *shell) addService(ctx context.Context, text string, overwrite bool) er
 	}
 	err := addObjects(sh.session.conf, text, overwrite)
 	if err == nil {
-		err = sh.do(ctx, []string{"commit"})
+		err = sh.dispatch(ctx, []string{"commit"})
 	}
-	return sh.back(ctx, depth, err)
+	return sh.leaveLevels(ctx, depth, err)
 }
 
 // addObjects adds the objects defined in text. It refuses to change an existing object unless

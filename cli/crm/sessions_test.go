@@ -56,7 +56,7 @@ func newFixture(t *testing.T) *fixture {
 	agent, err := os.ReadFile("testdata/agent")
 	d.must(errors.Join(err, os.MkdirAll(filepath.Dir(d.agent), 0o755), os.WriteFile(d.agent, agent, 0o755), writeFile(env["CIB_file"], twoNodes)))
 	tools := quick.Tools()
-	d.sh = &shell{io: d.io, levels: []*level{top()}, interactive: true, find: func(name string) (cli.Tool, bool) {
+	d.sh = &shell{io: d.io, levels: []*level{topLevel()}, interactive: true, find: func(name string) (cli.Tool, bool) {
 		i := slices.IndexFunc(tools, func(t cli.Tool) bool { return t.Name == name })
 		return tools[max(i, 0)], i >= 0
 	}}
@@ -81,21 +81,21 @@ func (d *fixture) typeIn(lines ...string) {
 	}
 	for len(lines) > 0 {
 		prompt := regexp.MustCompile(`(file:cib.xml)?/[^)]*`).ReplaceAllString(d.sh.prompt(), "")
-		d.sh.line(d.t.Context(), d.sh.ask(prompt))
+		d.sh.runLine(d.t.Context(), d.sh.ask(prompt))
 	}
 }
 
-// crm runs a second shell until it exits.
-func (d *fixture) crm(input string, args ...string) {
-	other := as(d.io, "crm")
+// runSecondShell runs a second shell until it exits.
+func (d *fixture) runSecondShell(input string, args ...string) {
+	other := ioForTool(d.io, "crm")
 	other.Stdin = strings.NewReader(input)
 	if code := run(d.t.Context(), other, Options{Find: d.sh.find}, args); code != 0 {
 		fmt.Fprintln(&d.out, "exit code", code)
 	}
 }
 
-// settle simulates the actions that the cluster would run.
-func (d *fixture) settle() {
+// simulateActions simulates the actions that the cluster would run.
+func (d *fixture) simulateActions() {
 	root, err := readDocument(d.io.Env("CIB_file"))
 	d.must(err)
 	r, err := sim.Simulate(root, sim.Options{Now: time.Now(), Simulate: true})
@@ -103,17 +103,17 @@ func (d *fixture) settle() {
 	d.must(writeFile(d.io.Env("CIB_file"), string(document.Format(r.Output))))
 }
 
-// TestSessions runs the transcripts of testdata/sessions:
+// TestShellSessionsMatchTranscripts runs the shell transcripts in testdata/sessions. These are the test commands:
 //
-//	given   lines for the configure level, after which the cluster comes to rest
-//	type    lines at the prompt of the one shell that lasts
-//	script  lines on the standard input of another shell
-//	call    command lines, each of another shell
-//	tab     lines that end with | where Tab is pressed
+//	given   runs configure commands, then simulates the cluster's actions
+//	type    types lines at the prompt of the long-lived interactive shell
+//	script  passes lines to the standard input of a new shell
+//	call    runs each line as the command line of a new shell
+//	tab     completes each line; a trailing | marks where Tab is pressed
 //
 // With grep=PATTERN, only the matching lines of the output are compared. DIR stands for a temporary
 // directory.
-func TestSessions(t *testing.T) {
+func TestShellSessionsMatchTranscripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/sessions", func(t *testing.T, path string) {
 		d := newFixture(t)
 		datadriven.RunTest(t, path, func(t *testing.T, data *datadriven.TestData) string {
@@ -130,22 +130,22 @@ func TestSessions(t *testing.T) {
 func (d *fixture) step(verb, input string) {
 	switch lines := strings.Split(input, "\n"); verb {
 	case "given":
-		if d.crm(input, "configure"); !strings.Contains(d.out.String(), "ERROR") {
+		if d.runSecondShell(input, "configure"); !strings.Contains(d.out.String(), "ERROR") {
 			d.out.Reset()
 		}
-		d.settle()
+		d.simulateActions()
 	case "type":
 		d.typeIn(lines...)
 	case "script":
-		d.crm(input)
+		d.runSecondShell(input)
 	case "call":
 		for _, line := range lines {
 			fmt.Fprintln(&d.out, "$ crm", line)
-			d.crm("", strings.Fields(line)...)
+			d.runSecondShell("", strings.Fields(line)...)
 		}
 	case "tab":
 		for _, line := range lines {
-			fmt.Fprintf(&d.out, "%s %q\n", line, forPrompt(d.sh.complete(d.t.Context(), strings.TrimSuffix(line, "|"))))
+			fmt.Fprintf(&d.out, "%s %q\n", line, formatCompletions(d.sh.complete(d.t.Context(), strings.TrimSuffix(line, "|"))))
 		}
 	default:
 		d.t.Fatalf("unknown step %s", verb)
@@ -163,7 +163,7 @@ func TestRsctestStopsResourcesInReverseOrder(t *testing.T) {
 		t.Errorf("%s%s", calls, &d.out)
 	}
 	if d.typeIn("commit", "rsctest g "+here); !strings.Contains(d.out.String(), "the cluster is running a or may start it") {
-		t.Errorf("a resource of the cluster is tried:\n%s", &d.out)
+		t.Errorf("rsctest did not refuse a resource that the cluster manages:\n%s", &d.out)
 	}
 }
 
@@ -173,10 +173,10 @@ func TestCommitDetectsAChangeMadeDuringItsPrompt(t *testing.T) {
 	d.step("given", "primitive a ocf:test:svc port=1")
 	d.typeIn("configure", "set a.port 2")
 	d.sh.ask = func(string) string {
-		d.crm("set a.port 3", "configure")
+		d.runSecondShell("set a.port 3", "configure")
 		return "y"
 	}
-	if d.sh.line(t.Context(), "commit"); !strings.Contains(d.out.String(), "theirs: primitive a ocf:test:svc params port=3") {
+	if d.sh.runLine(t.Context(), "commit"); !strings.Contains(d.out.String(), "theirs: primitive a ocf:test:svc params port=3") {
 		t.Errorf("%s", &d.out)
 	}
 }
@@ -185,8 +185,8 @@ func TestRollbackRecordIsHiddenAndSurvivesLaterCommits(t *testing.T) {
 	d := newFixture(t)
 	d.typeIn("configure", "primitive tried ocf:test:svc port=1")
 	d.must(d.sh.commitAs(t.Context(), commitMode{confirm: time.Minute}))
-	d.crm("primitive later ocf:test:svc port=2\nrole watcher read cib\ncommit replace\nshow", "configure")
-	d.crm("undo", "configure")
+	d.runSecondShell("primitive later ocf:test:svc port=2\nrole watcher read cib\ncommit replace\nshow", "configure")
+	d.runSecondShell("undo", "configure")
 	now, err := d.sh.loadCIB(t.Context())
 	d.must(err)
 	if ids := resourceIDs(now); !slices.Equal(ids, []string{"later"}) || trial.Without(now) != now || strings.Contains(d.out.String(), trial.SetID) {
@@ -201,7 +201,7 @@ func TestLoadFromAURL(t *testing.T) {
 	defer server.Close()
 	for page, want := range map[string]string{"/site": "INFO: changed: a", "/none": "404 Not Found"} {
 		d := newFixture(t)
-		if d.crm("load update "+server.URL+page, "configure"); !strings.Contains(d.out.String(), want) {
+		if d.runSecondShell("load update "+server.URL+page, "configure"); !strings.Contains(d.out.String(), want) {
 			t.Errorf("%s: %s", page, &d.out)
 		}
 	}
@@ -240,7 +240,7 @@ func TestCommandsDoNotPanicOnAnyArguments(t *testing.T) {
 				pool := append(synopsis.Next(c.usage, list[2:]), "a", "alpha", "", "0")
 				list = append(list, rapid.SampledFrom(pool).Draw(t, "word"))
 			}
-			d.crm("", list...)
+			d.runSecondShell("", list...)
 			d.sh.complete(t.Context(), words.Join(list))
 		}
 	})

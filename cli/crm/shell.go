@@ -27,12 +27,12 @@ type handler = func(ctx context.Context, sh *shell, args []string) error
 
 // A command is an entry in a level: either an action or a sublevel.
 type command struct {
-	name    string
-	aliases []string
-	usage   string // the syntax of the arguments, in the notation of package synopsis
-	short   string // a one-line description for the help
-	checked bool   // whether the arguments are validated against usage before run is called
-	run     handler
+	name      string
+	aliases   []string
+	usage     string // the syntax of the arguments, in the notation of package synopsis
+	short     string // a one-line description for the help
+	checkArgs bool   // whether the arguments are validated against usage before run is called
+	run       handler
 	// level creates the sublevel that the command enters. It is set instead of run.
 	level func() *level
 }
@@ -55,21 +55,21 @@ type shell struct {
 	force, deny bool     // force answers every question with yes; deny answers no
 	wait        bool
 	interactive bool // a user is typing at the prompt
-	single      bool // the command was given on the command line
+	oneShot     bool // the command was given on the command line
 	quit        bool
 	failed      bool
 	ask         func(question string) string // nil if there is no user to answer
 	session     *session                     // the configure level's session; nil outside that level
 
-	prefs   prefs.Values     // the options in effect
-	chosen  prefs.Values     // the options to save; excludes those set system-wide or on the command line
-	agents  *agentCache      // nil until first used
-	undos   []*config.Config // the inverse of each commit made to the CIB in use, oldest first
-	whatIf  *whatIf          // the cibstatus level's simulated status; nil until first used
-	scratch string           // the path of a temporary shadow copy to delete on exit
+	prefs     prefs.Values     // the options in effect
+	userPrefs prefs.Values     // the user's own options, which "options save" writes to crm.conf
+	agents    *agentCache      // nil until first used
+	undos     []*config.Config // the undo stack: the inverse of each commit, oldest first
+	simulated *simulatedStatus // the cibstatus level's simulated status; nil until first used
+	scratch   string           // the path of a temporary shadow copy to delete on exit
 }
 
-func (sh *shell) here() *level { return sh.levels[len(sh.levels)-1] }
+func (sh *shell) currentLevel() *level { return sh.levels[len(sh.levels)-1] }
 
 func (sh *shell) info(format string, args ...any) {
 	tagLines(sh.io.Stdout, "INFO", fmt.Sprintf(format, args...))
@@ -105,9 +105,9 @@ func (sh *shell) confirm(format string, args ...any) bool {
 	return strings.HasPrefix(strings.ToLower(sh.ask(question+" (y/n)? ")), "y")
 }
 
-// Method do runs one command at the current level. If the command is preceded by level
+// dispatch runs one command at the current level. If the command is preceded by level
 // names, the shell enters those levels first and leaves them afterwards.
-func (sh *shell) do(ctx context.Context, list []string) error {
+func (sh *shell) dispatch(ctx context.Context, list []string) error {
 	if topic, ok := sh.asksForHelp(list); ok { // entering a level may need the cluster, but help must work without one
 		return help(ctx, sh, topic)
 	}
@@ -115,7 +115,7 @@ func (sh *shell) do(ctx context.Context, list []string) error {
 	for {
 		c, err := sh.resolve(list[0])
 		if err != nil {
-			return sh.back(ctx, depth, err)
+			return sh.leaveLevels(ctx, depth, err)
 		}
 		list = list[1:]
 		if c.level == nil {
@@ -124,10 +124,10 @@ func (sh *shell) do(ctx context.Context, list []string) error {
 			if len(sh.levels) != before { // the command changed the level itself
 				return err
 			}
-			return sh.back(ctx, depth, err)
+			return sh.leaveLevels(ctx, depth, err)
 		}
 		if err := sh.enter(ctx, c.level()); err != nil {
-			return sh.back(ctx, depth, err)
+			return sh.leaveLevels(ctx, depth, err)
 		}
 		if len(list) == 0 {
 			return nil
@@ -136,7 +136,7 @@ func (sh *shell) do(ctx context.Context, list []string) error {
 }
 
 func (sh *shell) runCommand(ctx context.Context, c *command, args []string) (err error) {
-	if c.checked {
+	if c.checkArgs {
 		if args, err = sh.checkArguments(c, args); err != nil {
 			return err
 		}
@@ -157,12 +157,12 @@ func (sh *shell) enter(ctx context.Context, l *level) error {
 // errStay keeps the shell in its current level because the user has unfinished work there.
 var errStay = errors.New("")
 
-// Method back leaves levels until only the given number of levels remains. If err is
-// not nil, the pending changes of those levels are discarded. If leaving a level fails in
-// an interactive session, the shell stays in that level.
-func (sh *shell) back(ctx context.Context, depth int, err error) error {
+// leaveLevels leaves shell levels until only the given number remains. If the argument err is
+// not nil, the pending changes of those levels are discarded. If leaving a level fails in an
+// interactive session, the shell stays in that level.
+func (sh *shell) leaveLevels(ctx context.Context, depth int, err error) error {
 	for len(sh.levels) > depth {
-		l := sh.here()
+		l := sh.currentLevel()
 		if l.leave != nil && err == nil {
 			if err = l.leave(sh, ctx); err != nil && sh.interactive {
 				return err
@@ -179,8 +179,8 @@ func (sh *shell) back(ctx context.Context, depth int, err error) error {
 // resolve finds a command by its name or alias, by a unique prefix, or by a unique subsequence of
 // its letters.
 func (sh *shell) resolve(word string) (*command, error) {
-	here := sh.here()
-	commands := slices.Concat(here.commands, everywhere())
+	here := sh.currentLevel()
+	commands := slices.Concat(here.commands, globalCommands())
 	same := func(a, b string) bool {
 		return strings.EqualFold(strings.ReplaceAll(a, "_", "-"), strings.ReplaceAll(b, "_", "-"))
 	}
@@ -212,9 +212,9 @@ func (sh *shell) resolve(word string) (*command, error) {
 	}
 	hint := didYouMean(word, known)
 	if len(begun) > 1 {
-		hint = "; did you mean " + eitherOf(begun) + "?"
+		hint = "; did you mean " + joinWithOr(begun) + "?"
 	}
-	return nil, atWord(word, "%s: No such command%s", sh.qualified(word), hint)
+	return nil, wordErrorf(word, "%s: No such command%s", sh.qualifiedName(word), hint)
 }
 
 // isAbbreviation reports whether word is a subsequence of name that starts with the same letter.
@@ -232,8 +232,8 @@ func isAbbreviation(name, word string) bool {
 	return true
 }
 
-// line parses and runs one line of input.
-func (sh *shell) line(ctx context.Context, text string) {
+// runLine parses and runs one line of input.
+func (sh *shell) runLine(ctx context.Context, text string) {
 	if len(sh.levels) == 1 {
 		text = strings.TrimPrefix(text, "crm ") // accept commands pasted from a tutorial
 	}
@@ -242,13 +242,13 @@ func (sh *shell) line(ctx context.Context, text string) {
 	case err != nil:
 		sh.printError(fmt.Errorf("syntax: %w", err))
 	case len(list) > 0:
-		sh.report(marked(sh.do(ctx, list), list))
+		sh.reportError(underlineBadWord(sh.dispatch(ctx, list), list))
 	}
 }
 
-// report prints an error and marks the run as failed. An error without text comes from a tool that
+// reportError prints an error and marks the run as failed. An error without text comes from a tool that
 // has already printed its own message.
-func (sh *shell) report(err error) {
+func (sh *shell) reportError(err error) {
 	if err == nil {
 		return
 	}
@@ -258,8 +258,8 @@ func (sh *shell) report(err error) {
 	}
 }
 
-// tool runs another tool in-process. The tool prints its own output and errors.
-func (sh *shell) tool(ctx context.Context, name string, args ...string) error {
+// runTool runs another tool in-process. The tool prints its own output and errors.
+func (sh *shell) runTool(ctx context.Context, name string, args ...string) error {
 	t, ok := sh.find(name)
 	if !ok {
 		return fmt.Errorf("the tool %s is not included in this program", name)
@@ -267,40 +267,40 @@ func (sh *shell) tool(ctx context.Context, name string, args ...string) error {
 	if sh.prefs.Get("debug") == "yes" {
 		sh.io.Errorf(".EXT %s %s\n", name, words.Join(args))
 	}
-	if code := t.Run(ctx, as(sh.io, name), args); code != 0 {
+	if code := t.Run(ctx, ioForTool(sh.io, name), args); code != 0 {
 		return exit.Silent(exit.Code(code))
 	}
 	return nil
 }
 
-// toolAndWait runs a tool that changes the cluster, and then waits if the wait option is set.
-func (sh *shell) toolAndWait(ctx context.Context, name string, args ...string) error {
-	if err := sh.tool(ctx, name, args...); err != nil {
+// runToolAndWait runs a tool that changes the cluster, and then waits if the wait option is set.
+func (sh *shell) runToolAndWait(ctx context.Context, name string, args ...string) error {
+	if err := sh.runTool(ctx, name, args...); err != nil {
 		return err
 	}
-	return sh.await(ctx)
+	return sh.waitIfRequested(ctx)
 }
 
-// Method silently runs a tool and returns the tool's output instead of printing it.
-func (sh *shell) silently(ctx context.Context, name string, args ...string) (string, error) {
+// runToolQuietly runs a tool and returns the tool's output instead of printing it.
+func (sh *shell) runToolQuietly(ctx context.Context, name string, args ...string) (string, error) {
 	var output strings.Builder
-	quiet := &shell{io: as(sh.io, name), find: sh.find}
+	quiet := &shell{io: ioForTool(sh.io, name), find: sh.find}
 	quiet.io.Stdout, quiet.io.Stderr = &output, &output
-	err := quiet.tool(ctx, name, args...)
+	err := quiet.runTool(ctx, name, args...)
 	return output.String(), err
 }
 
 // loadCIB reads the CIB in use.
 func (sh *shell) loadCIB(ctx context.Context) (*etree.Element, error) {
-	root, err := cibsource.Load(ctx, as(sh.io, "crm"))
+	root, err := cibsource.Load(ctx, ioForTool(sh.io, "crm"))
 	if err != nil {
 		return nil, cibsource.Failed("cannot read the configuration", err)
 	}
 	return root, nil
 }
 
-// Function as returns a copy of io for running the named tool.
-func as(io *cli.IO, tool string) *cli.IO {
+// ioForTool returns a copy of the given I/O environment with the tool name replaced.
+func ioForTool(io *cli.IO, tool string) *cli.IO {
 	other := *io
 	other.Tool = tool
 	return &other

@@ -39,7 +39,7 @@ func newTestShell(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) 
 			return 0
 		}}, true
 	}
-	return &shell{io: io, find: find, levels: []*level{top()}}, out, calls
+	return &shell{io: io, find: find, levels: []*level{topLevel()}}, out, calls
 }
 
 // The shell asks about uncommitted changes when the user leaves the configure level.
@@ -51,7 +51,7 @@ func TestShellAsksAboutUncommittedChanges(t *testing.T) {
 		sh.interactive = true
 		sh.ask = func(string) string { return answer }
 		for _, line := range []string{"configure", "property no-quorum-policy=stop", "up"} {
-			sh.line(t.Context(), line)
+			sh.runLine(t.Context(), line)
 		}
 		if left := len(sh.levels) == 1; left != want.left || sh.failed {
 			t.Errorf("%q: left %t, failed %t\n%s", answer, left, sh.failed, out)
@@ -64,7 +64,7 @@ func TestShellAsksAboutUncommittedChanges(t *testing.T) {
 	}
 }
 
-func TestCompletion(t *testing.T) {
+func TestTabCompletionOffersExpectedWords(t *testing.T) {
 	sh, _, _ := newTestShell(t)
 	for line, want := range map[string]string{
 		"conf":                                "configure",
@@ -84,7 +84,7 @@ func TestCompletion(t *testing.T) {
 		}
 	}
 	if got := sh.complete(t.Context(), "resource stop web w"); len(got) != 0 {
-		t.Errorf("what stands in the line is offered again: %q", got)
+		t.Errorf("completion offers a word that is already on the line: %q", got)
 	}
 }
 
@@ -102,46 +102,47 @@ func TestCommandsRunTheEquivalentTools(t *testing.T) {
 		"rsc why web alpha":                 "crm_resource -r web --explain -N alpha",
 	} {
 		sh, out, calls := newTestShell(t)
-		sh.line(t.Context(), line)
+		sh.runLine(t.Context(), line)
 		if sh.failed || len(*calls) != 1 || (*calls)[0] != want {
 			t.Errorf("%s: %q, want %s\n%s", line, *calls, want, out)
 		}
 	}
 }
 
-// active is the state of a cluster where web runs on alpha.
-const active = `<status><node_state id="1" uname="alpha" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>
+// activeStatus is the CIB status section of a cluster in which the resource web runs on the node
+// alpha.
+const activeStatus = `<status><node_state id="1" uname="alpha" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>
 <lrm_resource id="web" class="ocf" provider="heartbeat" type="Dummy"><lrm_rsc_op id="web_last_0" operation="start" operation_key="web_start_0" interval="0"
 transition-key="1:1:0:a" transition-magic="0:0;1:1:0:a" call-id="2" rc-code="0" op-status="0"/></lrm_resource></lrm_resources></lrm></node_state></status>`
 
 func TestCommitWarnsBeforeStoppingAResource(t *testing.T) {
 	sh, out, _ := newTestShell(t)
 	file := sh.io.Env("CIB_file")
-	if err := os.WriteFile(file, []byte(strings.Replace(document1, "<status/>", active, 1)), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(strings.Replace(document1, "<status/>", activeStatus, 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	sh.line(t.Context(), "configure rsc_defaults resource-stickiness=1")
+	sh.runLine(t.Context(), "configure rsc_defaults resource-stickiness=1")
 	if strings.Contains(out.String(), "The cluster will") || sh.failed {
-		t.Errorf("a change that stops nothing is announced:\n%s", out)
+		t.Errorf("got a forecast for a change that stops nothing:\n%s", out)
 	}
-	sh.line(t.Context(), "configure delete web")
+	sh.runLine(t.Context(), "configure delete web")
 	if !sh.failed || !strings.Contains(out.String(), "web is running") {
-		t.Errorf("a running resource is deleted:\n%s", out)
+		t.Errorf("deleting a running resource was not refused:\n%s", out)
 	}
 	sh.interactive, sh.failed = true, false
 	sh.ask = func(question string) string {
 		out.WriteString(question)
 		return "n"
 	}
-	sh.line(t.Context(), "configure")
+	sh.runLine(t.Context(), "configure")
 	for _, line := range []string{"primitive other Dummy meta target-role=Stopped", "commit", "property stop-all-resources=true", "commit"} {
-		sh.line(t.Context(), line)
+		sh.runLine(t.Context(), line)
 	}
 	if text := out.String(); !sh.failed || !strings.Contains(text, "Stop       web") || strings.Count(text, "Commit (y/n)?") != 1 {
-		t.Errorf("the question is about what stops, and only about that:\n%s", text)
+		t.Errorf("want exactly one confirmation prompt, for the commit that stops web:\n%s", text)
 	}
 	if !sh.session.conf.Changed() {
-		t.Error("who says no has lost his changes")
+		t.Error("declining the commit discarded the pending changes")
 	}
 }
 
@@ -158,7 +159,7 @@ func TestErrorMessagesSuggestCorrections(t *testing.T) {
 		"configuer show":                                       "configuer: No such command; did you mean configure?",
 	} {
 		sh, out, _ := newTestShell(t)
-		sh.line(t.Context(), line)
+		sh.runLine(t.Context(), line)
 		if !sh.failed || !strings.Contains(out.String(), want) {
 			t.Errorf("%s: want %q\n%s", line, want, out)
 		}
@@ -173,16 +174,16 @@ func TestEditReplacesTheSelectedObjects(t *testing.T) {
 		asked++
 		return map[int]string{1: "y"}[asked]
 	}
-	sh.line(t.Context(), "configure")
+	sh.runLine(t.Context(), "configure")
 	text := func() string { return sh.session.conf.Text(sh.session.conf.Objects(), grammar.Style{}) }
-	sh.environment("EDITOR", `sed -i 's/Dummy/Dummy fake="new one"/'`)
-	sh.line(t.Context(), "edit web")
+	sh.setEnv("EDITOR", `sed -i 's/Dummy/Dummy fake="new one"/'`)
+	sh.runLine(t.Context(), "edit web")
 	edited := text()
 	if !strings.Contains(edited, `fake="new one"`) || asked > 0 {
-		t.Errorf("the edit is not taken:\n%s", out)
+		t.Errorf("the edit was not applied:\n%s", out)
 	}
-	sh.environment("EDITOR", "sed -i s/primitive/primitif/")
-	sh.line(t.Context(), "edit web")
+	sh.setEnv("EDITOR", "sed -i s/primitive/primitif/")
+	sh.runLine(t.Context(), "edit web")
 	if text() != edited || asked != 2 {
 		t.Errorf("asked %d times whether to edit again, and got\n%s", asked, text())
 	}
@@ -196,18 +197,18 @@ func TestConcurrentEditsMergeOrConflict(t *testing.T) {
 		"primitive third Dummy":     "",
 	} {
 		sh, out, _ := newTestShell(t)
-		sh.line(t.Context(), "configure")
-		theirs := &shell{io: sh.io, find: sh.find, levels: []*level{top()}}
-		theirs.line(t.Context(), "configure monitor web 10s")
-		theirs.line(t.Context(), "configure set o.stonith-enabled 0")
-		theirs.line(t.Context(), "configure primitive other Dummy")
-		sh.line(t.Context(), line)
-		sh.line(t.Context(), "commit")
+		sh.runLine(t.Context(), "configure")
+		theirs := &shell{io: sh.io, find: sh.find, levels: []*level{topLevel()}}
+		theirs.runLine(t.Context(), "configure monitor web 10s")
+		theirs.runLine(t.Context(), "configure set o.stonith-enabled 0")
+		theirs.runLine(t.Context(), "configure primitive other Dummy")
+		sh.runLine(t.Context(), line)
+		sh.runLine(t.Context(), "commit")
 		if sh.failed != (want != "") || !strings.Contains(out.String(), want) {
 			t.Errorf("%s: want %q\n%s", line, want, out)
 		}
 		if _, ok := theirs.configuration(t.Context()).Find("other"); !ok {
-			t.Errorf("%s: what the other one made is lost", line)
+			t.Errorf("%s: the other shell's change was lost", line)
 		}
 	}
 }

@@ -35,8 +35,8 @@ type selection struct {
 	all     bool // no selector was given, so all objects are selected
 }
 
-// choose parses the arguments of show, save, edit and filter.
-func (sh *shell) choose(args []string) (selection, error) {
+// parseSelection parses the arguments of show, save, edit and filter.
+func (sh *shell) parseSelection(args []string) (selection, error) {
 	conf := sh.session.conf
 	c := selection{}
 	if len(args) > 0 && args[0] == "xml" {
@@ -92,7 +92,7 @@ func (sh *shell) match(objects []grammar.Object, word string) (map[*etree.Elemen
 	how, what, ok := strings.Cut(word, ":")
 	switch {
 	case word == "changed":
-		fits = sh.changed()
+		fits = sh.changedFilter()
 	case ok && how == "type":
 		kind, known := grammar.Lookup(what)
 		fits = func(o grammar.Object) bool { return known && o.Kind == kind }
@@ -103,7 +103,7 @@ func (sh *shell) match(objects []grammar.Object, word string) (map[*etree.Elemen
 		}
 		fits = func(o grammar.Object) bool { return document.ChildWith(tag.Element, "obj_ref", "id", o.ID) != nil }
 	case ok && how == "related":
-		fits = func(o grammar.Object) bool { return related(o, what) }
+		fits = func(o grammar.Object) bool { return isRelated(o, what) }
 	case strings.ContainsAny(word, "*?["):
 		fits = func(o grammar.Object) bool { return glob(word, o.ID) }
 	default:
@@ -124,8 +124,8 @@ func (sh *shell) match(objects []grammar.Object, word string) (map[*etree.Elemen
 	return out, nil
 }
 
-// changed returns a predicate that reports whether an object has uncommitted changes.
-func (sh *shell) changed() func(grammar.Object) bool {
+// changedFilter returns a predicate that reports whether an object has uncommitted changes.
+func (sh *shell) changedFilter() func(grammar.Object) bool {
 	conf := sh.session.conf
 	before := config.View(conf.Base())
 	return func(o grammar.Object) bool {
@@ -134,9 +134,9 @@ func (sh *shell) changed() func(grammar.Object) bool {
 	}
 }
 
-// Function related reports whether a name matches an object. The name may be the
+// isRelated reports whether a name matches an object. The name may be the
 // object's ID, its agent type, or an ID that the object refers to.
-func related(o grammar.Object, what string) bool {
+func isRelated(o grammar.Object, what string) bool {
 	if o.ID == what {
 		return true
 	}
@@ -147,19 +147,19 @@ func related(o grammar.Object, what string) bool {
 }
 
 func show(ctx context.Context, sh *shell, args []string) error {
-	if sh.interactive && !sh.pending() {
-		_ = sh.catchUp(ctx) // if the cluster is unreachable, show the old copy
+	if sh.interactive && !sh.hasPendingChanges() {
+		_ = sh.rebaseSession(ctx) // if the cluster is unreachable, show the old copy
 	}
-	c, err := sh.choose(args)
+	c, err := sh.parseSelection(args)
 	if err != nil {
 		return err
 	}
-	sh.page(ctx, sh.write(c, grammar.Style{Hide: c.hide, Paint: sh.painter()}))
+	sh.printPaged(ctx, sh.formatSelection(c, grammar.Style{Hide: c.hide, Paint: sh.highlighter()}))
 	return nil
 }
 
-// write formats the selected objects as text or as XML.
-func (sh *shell) write(c selection, style grammar.Style) string {
+// formatSelection formats the selected objects as text or as XML.
+func (sh *shell) formatSelection(c selection, style grammar.Style) string {
 	if !c.xml {
 		return sh.session.conf.Text(c.objects, style)
 	}
@@ -172,15 +172,15 @@ func save(_ context.Context, sh *shell, args []string) error {
 		return errors.New("configure.save: expected a file: save [xml] [ID…] FILE")
 	}
 	file := args[len(args)-1]
-	c, err := sh.choose(args[:len(args)-1])
+	c, err := sh.parseSelection(args[:len(args)-1])
 	if err != nil {
 		return fmt.Errorf("%w (the file comes last: save [xml] [ID…] FILE)", err)
 	}
-	return sh.writeOut(file, sh.write(c, grammar.Style{IDs: true}))
+	return sh.writeOut(file, sh.formatSelection(c, grammar.Style{IDs: true}))
 }
 
 func showDiff(ctx context.Context, sh *shell, _ []string) error {
-	sh.page(ctx, strings.Join(append(sh.session.conf.Diff(sh.obscured), ""), "\n"))
+	sh.printPaged(ctx, strings.Join(append(sh.session.conf.Diff(sh.isHidden), ""), "\n"))
 	return nil
 }
 

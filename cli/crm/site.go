@@ -8,9 +8,18 @@ import (
 )
 
 func siteLevel() *level {
-	return &level{name: "site", short: "manage the tickets of this site in a multi-site cluster", commands: checked([]command{
-		{name: "ticket", usage: "{grant|revoke|standby|activate|show|time|delete} TICKET", short: "show and change a ticket", run: ticket},
-	})}
+	return &level{
+		name:  "site",
+		short: "manage the tickets of this site in a multi-site cluster",
+		commands: withArgumentChecks([]command{
+			{
+				name:  "ticket",
+				usage: "{grant|revoke|standby|activate|show|time|delete} TICKET",
+				short: "show and change a ticket",
+				run:   ticket,
+			},
+		}),
+	}
 }
 
 var ticketFlags = map[string][]string{
@@ -19,5 +28,5 @@ var ticketFlags = map[string][]string{
 }
 
 func ticket(ctx context.Context, sh *shell, args []string) error {
-	return sh.toolAndWait(ctx, "crm_ticket", append([]string{"-t", args[1]}, ticketFlags[args[0]]...)...)
+	return sh.runToolAndWait(ctx, "crm_ticket", append([]string{"-t", args[1]}, ticketFlags[args[0]]...)...)
 }

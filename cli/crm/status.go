@@ -40,21 +40,20 @@ func showStatus(ctx context.Context, sh *shell, args []string) error {
 		call = append(call, statusFlags[w]...) // unknown words are ignored for compatibility
 		humanReadable = humanReadable && !slices.Contains([]string{"xml", "html", "simple"}, w)
 	}
-	if err := sh.tool(ctx, "crm_mon", call...); err != nil {
+	if err := sh.runTool(ctx, "crm_mon", call...); err != nil {
 		return fmt.Errorf("status: crm_mon (rc=%d)", exit.Of(err))
 	}
 	sh.io.Printf("\n")
 	if humanReadable {
-		sh.remind(ctx)
+		sh.printReminders(ctx)
 	}
 	return nil
 }
 
-// remind prints things that users tend to forget: an unconfirmed commit, and constraints
-// left by "move" and "ban". These reminders are optional, so remind prints nothing if the
-// user may not read the configuration.
-func (sh *shell) remind(ctx context.Context) {
-	store, err := cibsource.Open(as(sh.io, "crm"))
+// printReminders warns about an unconfirmed commit, and about constraints left by "move" and
+// "ban". It prints nothing if the user may not read the configuration.
+func (sh *shell) printReminders(ctx context.Context) {
+	store, err := cibsource.Open(ioForTool(sh.io, "crm"))
 	if err != nil {
 		return
 	}
@@ -79,8 +78,8 @@ func (sh *shell) remind(ctx context.Context) {
 }
 
 func verifyCluster(ctx context.Context, sh *shell, args []string) error {
-	if err := sh.tool(ctx, "crm_verify", "-LV"); err != nil || len(args) == 0 {
+	if err := sh.runTool(ctx, "crm_verify", "-LV"); err != nil || len(args) == 0 {
 		return err
 	}
-	return sh.tool(ctx, "crm_simulate", "-sL")
+	return sh.runTool(ctx, "crm_simulate", "-sL")
 }

@@ -24,8 +24,8 @@ import (
 // defaultTimeout is the operation timeout to use if the agent does not advise one.
 const defaultTimeout = 20 * time.Second
 
-// advised returns the timeout that an agent advises for an operation.
-func advised(m *metadata.Agent, op *etree.Element) (time.Duration, bool) {
+// advisedTimeout returns the timeout that an agent advises for an operation.
+func advisedTimeout(m *metadata.Agent, op *etree.Element) (time.Duration, bool) {
 	if m == nil {
 		return 0, false
 	}
@@ -54,7 +54,7 @@ func sameRole(a, b string) bool {
 func checkTimeouts(o grammar.Object, m *metadata.Agent) []string {
 	var out []string
 	for op := range document.All(o.Element, "op") {
-		want, ok := advised(m, op)
+		want, ok := advisedTimeout(m, op)
 		have, valid := value.Duration(document.Get(op, "timeout"))
 		if ok && valid && have > 0 && have < want {
 			out = append(out, fmt.Sprintf("%s: timeout %s for %s is smaller than the advised %s",
@@ -91,8 +91,8 @@ func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 	var have []string
 	for op := range document.All(o.Element, "op") {
 		have = append(have, document.Get(op, "name"))
-		if t, ok := advised(m, op); ok {
-			document.Set(op, "timeout", seconds(t))
+		if t, ok := advisedTimeout(m, op); ok {
+			document.Set(op, "timeout", formatDuration(t))
 		}
 	}
 	for _, name := range []string{"start", "stop"} {
@@ -100,18 +100,18 @@ func setTimeouts(conf *config.Config, o grammar.Object, m *metadata.Agent) {
 			continue
 		}
 		op := document.New("op", "name", name)
-		t, ok := advised(m, op)
+		t, ok := advisedTimeout(m, op)
 		if !ok {
 			t = defaultTimeout
 		}
-		document.Set(op, "timeout", seconds(t))
+		document.Set(op, "timeout", formatDuration(t))
 		document.Set(op, "interval", "0")
 		conf.AddOperation(o, op)
 	}
 }
 
-// seconds formats a duration in whole seconds if possible, and in milliseconds otherwise.
-func seconds(d time.Duration) string {
+// formatDuration formats a duration in whole seconds if possible, and in milliseconds otherwise.
+func formatDuration(d time.Duration) string {
 	if d%time.Second == 0 {
 		return fmt.Sprintf("%ds", d/time.Second)
 	}

@@ -22,9 +22,9 @@ const defaultTraceDir = "/var/lib/heartbeat/trace_ra"
 // operationNames are the operations that the cluster runs.
 var operationNames = []string{"start", "stop", "monitor", "probe", "promote", "demote", "notify", "migrate_to", "migrate_from", "reload", "reload-agent"}
 
-// withoutProbe translates "probe" to its form in the CIB, which is a monitor with interval
-// 0. It does not change an operation that is not a probe.
-func withoutProbe(name, interval string) (string, string) {
+// translateProbe converts the operation name "probe" to its form in the CIB, which is a monitor
+// with interval 0. Other operations are returned unchanged.
+func translateProbe(name, interval string) (string, string) {
 	if name == "probe" {
 		return "monitor", "0"
 	}
@@ -37,9 +37,9 @@ func traceResource(ctx context.Context, sh *shell, args []string) error {
 		args, dir = args[:last], args[last]
 	}
 	if len(args) > 3 {
-		return atWord(args[3], "resource.trace: expected a directory that begins with /")
+		return wordErrorf(args[3], "resource.trace: expected a directory that begins with /")
 	}
-	err := sh.onOperations(ctx, args, func(conf *config.Config, p *etree.Element, name, interval string) error {
+	err := sh.changeOperations(ctx, args, func(conf *config.Config, p *etree.Element, name, interval string) error {
 		return conf.Trace(p, name, interval, dir)
 	})
 	if err == nil {
@@ -49,19 +49,19 @@ func traceResource(ctx context.Context, sh *shell, args []string) error {
 }
 
 func untraceResource(ctx context.Context, sh *shell, args []string) error {
-	return sh.onOperations(ctx, args, func(conf *config.Config, p *etree.Element, name, interval string) error {
+	return sh.changeOperations(ctx, args, func(conf *config.Config, p *etree.Element, name, interval string) error {
 		conf.Untrace(p, name, interval)
 		return nil
 	})
 }
 
-// onOperations applies a change to each primitive selected by RESOURCE [OPERATION
+// changeOperations applies a change to each primitive selected by RESOURCE [OPERATION
 // [INTERVAL]]. The change goes through the normal commit checks, because changing the
 // parameters of a start operation restarts the resource.
-func (sh *shell) onOperations(ctx context.Context, args []string, change func(conf *config.Config, p *etree.Element, name, interval string) error) error {
-	name, interval := withoutProbe(argument(args, 1), argument(args, 2))
+func (sh *shell) changeOperations(ctx context.Context, args []string, change func(conf *config.Config, p *etree.Element, name, interval string) error) error {
+	name, interval := translateProbe(argument(args, 1), argument(args, 2))
 	if name != "" && !slices.Contains(operationNames, name) {
-		return atWord(name, "expected an operation, not %s%s", name, didYouMean(name, operationNames))
+		return wordErrorf(name, "expected an operation, not %s%s", name, didYouMean(name, operationNames))
 	}
 	now, err := sh.loadCIB(ctx)
 	if err != nil {
@@ -79,5 +79,5 @@ func (sh *shell) onOperations(ctx context.Context, args []string, change func(co
 	if _, err := sh.submit(ctx, conf, commitMode{}); err != nil {
 		return err
 	}
-	return sh.await(ctx)
+	return sh.waitIfRequested(ctx)
 }

@@ -44,8 +44,9 @@ func (r historyView) transitions(ctx context.Context, _ []string) error {
 	return nil
 }
 
-// pick returns the named transition or, if none is named, the last one that acted on the resources.
-func (r historyView) pick(names []string, resources ...string) (*timeline.Transition, error) {
+// selectTransition returns the transition that the user named. If none is named, it returns the
+// last transition that acted on the given resources.
+func (r historyView) selectTransition(names []string, resources ...string) (*timeline.Transition, error) {
 	if len(names) == 0 {
 		return r.Latest(resources...)
 	}
@@ -66,7 +67,7 @@ func (r historyView) transition(ctx context.Context, args []string) error {
 			names = append(names, a)
 		}
 	}
-	tr, err := r.pick(names)
+	tr, err := r.selectTransition(names)
 	if err != nil {
 		return err
 	}
@@ -121,7 +122,7 @@ func (r historyView) why(ctx context.Context, args []string) error {
 		return errors.New("history.why: expected a resource: why RESOURCE[@NODE] [TRANSITION]")
 	}
 	id, _, _ := strings.Cut(args[0], "@")
-	tr, err := r.pick(args[1:], r.Members([]string{id})...)
+	tr, err := r.selectTransition(args[1:], r.Members([]string{id})...)
 	if err != nil {
 		return err
 	}
@@ -144,15 +145,15 @@ func (r historyView) replay(ctx context.Context, tr *timeline.Transition, flags 
 }
 
 func (r historyView) simulated(ctx context.Context, root *etree.Element, flags ...string) (string, error) {
-	fed := &shell{io: as(r.sh.io, "crm"), find: r.sh.find}
+	fed := &shell{io: ioForTool(r.sh.io, "crm"), find: r.sh.find}
 	fed.io.Stdin = bytes.NewReader(document.Format(root))
-	return fed.printedBy(ctx, "crm_simulate", append([]string{"--xml-pipe"}, flags...)...)
+	return fed.captureOutput(ctx, "crm_simulate", append([]string{"--xml-pipe"}, flags...)...)
 }
 
 // cibAt returns the input of the named transition, or the current CIB if name is "live".
 func (r historyView) cibAt(ctx context.Context, name string) (*etree.Element, error) {
 	if name == "live" {
-		return cibsource.Load(ctx, as(r.sh.io, "crm"))
+		return cibsource.Load(ctx, ioForTool(r.sh.io, "crm"))
 	}
 	tr, err := r.Find(name)
 	if err != nil {
@@ -161,14 +162,14 @@ func (r historyView) cibAt(ctx context.Context, name string) (*etree.Element, er
 	return tr.Input()
 }
 
-// textAt returns the configuration at the time of a transition. If the "state" argument is
-// true, it returns the cluster status instead.
-func (r historyView) textAt(ctx context.Context, name string, state bool) (string, error) {
+// textAt returns the configuration at the time of a transition. If wantStatus is true, it
+// returns the cluster status instead.
+func (r historyView) textAt(ctx context.Context, name string, wantStatus bool) (string, error) {
 	root, err := r.cibAt(ctx, name)
 	if err != nil {
 		return "", err
 	}
-	if state {
+	if wantStatus {
 		return r.simulated(ctx, root)
 	}
 	conf := config.New(root, nil)

@@ -30,15 +30,15 @@ const (
 	maxSkipped = 100
 )
 
-// remember pushes the inverse of a commit onto the undo stack.
-func (sh *shell) remember(done *config.Config) {
+// pushUndo pushes the inverse of a commit onto the undo stack.
+func (sh *shell) pushUndo(done *config.Config) {
 	sh.undos = append(sh.undos[max(0, len(sh.undos)-maxUndos+1):], config.Between(done.Root(), done.Base()))
 }
 
-// withTrial returns the CIB that a commit should write. If span is positive, the user must
-// confirm the commit within that time, and withTrial adds a rollback record to the CIB.
-// Otherwise the CIB keeps the rollback record of any earlier unconfirmed commit.
-func (sh *shell) withTrial(now *etree.Element, merged *config.Config, span time.Duration) (*etree.Element, error) {
+// withRollbackRecord returns the CIB that a commit should write. If the argument span is
+// positive, the user must confirm the commit within that time, so a rollback record is added to
+// the CIB. Otherwise the CIB keeps the rollback record of any earlier unconfirmed commit.
+func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, span time.Duration) (*etree.Element, error) {
 	_, pending := trial.Pending(now)
 	switch {
 	case span > 0 && pending:
@@ -59,7 +59,7 @@ func (sh *shell) withTrial(now *etree.Element, merged *config.Config, span time.
 // warnUnconfirmed prints a reminder if a commit is waiting for confirmation.
 func (sh *shell) warnUnconfirmed(root *etree.Element) {
 	t, pending := trial.Pending(root)
-	if !pending || !sh.live() {
+	if !pending || !sh.isLive() {
 		return
 	}
 	if left := time.Until(t.Deadline).Round(time.Second); left >= 0 {
@@ -101,18 +101,18 @@ func undo(ctx context.Context, sh *shell, args []string) error {
 	_, pending := trial.Pending(now)
 	switch last := len(sh.undos) - 1; {
 	case pending && len(args) == 0:
-		err = sh.undoTrial(ctx, now)
+		err = sh.undoUnconfirmed(ctx, now)
 	case last >= 0 && len(args) == 0:
 		if err = sh.revert(ctx, sh.undos[last]); err == nil {
 			sh.undos = sh.undos[:last]
 		}
 	default:
-		err = sh.undoLogged(ctx, now, args)
+		err = sh.undoFromHistory(ctx, now, args)
 	}
 	if err != nil {
 		return err
 	}
-	return errors.Join(sh.beginConfigure(ctx), sh.await(ctx))
+	return errors.Join(sh.beginConfigure(ctx), sh.waitIfRequested(ctx))
 }
 
 func (sh *shell) revert(ctx context.Context, back *config.Config) error {
@@ -123,7 +123,7 @@ func (sh *shell) revert(ctx context.Context, back *config.Config) error {
 	return err
 }
 
-func (sh *shell) undoTrial(ctx context.Context, now *etree.Element) error {
+func (sh *shell) undoUnconfirmed(ctx context.Context, now *etree.Element) error {
 	diff, lost, err := trial.TakeBack(now)
 	if err != nil {
 		return fmt.Errorf("configure.undo: %w", err)
@@ -135,15 +135,15 @@ func (sh *shell) undoTrial(ctx context.Context, now *etree.Element) error {
 	if len(lost) > 0 {
 		sh.warn("these later changes are rolled back too: %s", strings.Join(lost, " "))
 	}
-	if err := sh.admit(ctx, config.Between(trial.Without(now), next), commitMode{undoes: true, force: true}); err != nil {
+	if err := sh.reviewChanges(ctx, config.Between(trial.Without(now), next), commitMode{undoes: true, force: true}); err != nil {
 		return err
 	}
 	return sh.sendPatch(ctx, diff)
 }
 
-// undoLogged reverts a change found in this node's CIB history.
-func (sh *shell) undoLogged(ctx context.Context, now *etree.Element, args []string) error {
-	if !sh.live() {
+// undoFromHistory reverts a change found in this node's CIB history.
+func (sh *shell) undoFromHistory(ctx context.Context, now *etree.Element, args []string) error {
+	if !sh.isLive() {
 		return errors.New("configure.undo: a file or a shadow copy has no history; only commits of this session can be undone")
 	}
 	changes := disk.Changes(sh.io.Paths.CIBDir())
@@ -160,7 +160,7 @@ func (sh *shell) undoLogged(ctx context.Context, now *etree.Element, args []stri
 	}
 	sh.info("Undoing the change that led to version %d.%d", version.AdminEpoch, version.Epoch)
 	if document.Get(before, "validate-with") != document.Get(after, "validate-with") {
-		return sh.tool(ctx, "cib", "undo", version.String()) // a commit cannot change the schema, so use the cib tool
+		return sh.runTool(ctx, "cib", "undo", version.String()) // a commit cannot change the schema, so use the cib tool
 	}
 	return sh.revert(ctx, config.Between(trial.Without(after), trial.Without(before)))
 }
@@ -173,7 +173,8 @@ func lastUserChange(now *etree.Element, changes history.Changes) (cib.Version, e
 		if err != nil {
 			return cib.Version{}, err
 		}
-		if skipped++; skipped > maxSkipped {
+		skipped++
+		if skipped > maxSkipped {
 			break
 		}
 		_, version := history.Versions(ch)
@@ -186,7 +187,8 @@ func lastUserChange(now *etree.Element, changes history.Changes) (cib.Version, e
 			return version, fmt.Errorf("the cluster has already rolled back the last commit; use 'undo %d.%d' to "+
 				"apply it again", version.AdminEpoch, version.Epoch)
 		case client == "crmd":
-		case document.Get(before, "validate-with") != document.Get(after, "validate-with"), !sameConfiguration(trial.Without(before), trial.Without(after)):
+		case document.Get(before, "validate-with") != document.Get(after,
+			"validate-with"), !sameConfiguration(trial.Without(before), trial.Without(after)):
 			return version, nil
 		}
 	}

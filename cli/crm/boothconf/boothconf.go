@@ -95,7 +95,8 @@ func (c Config) validate() error {
 	voters := len(c.Sites)
 	if c.Arbitrator != "" {
 		voters++
-		if a, err := netip.ParseAddr(c.Arbitrator); err != nil || a.Zone() != "" || slices.ContainsFunc(c.Sites, func(s Site) bool { return s.Address == a }) {
+		if a, err := netip.ParseAddr(c.Arbitrator); err != nil || a.Zone() != "" ||
+			slices.ContainsFunc(c.Sites, func(s Site) bool { return s.Address == a }) {
 			wrong = append(wrong, fmt.Errorf("the arbitrator needs an IP address of its own, not %q", c.Arbitrator))
 		}
 	}
@@ -112,7 +113,8 @@ func (c Config) validate() error {
 		}
 	}
 	if c.Expire < minLease {
-		wrong = append(wrong, fmt.Errorf("a ticket that expires after %d s cannot be renewed in time: use an expiry of %d or more", c.Expire, minLease))
+		wrong = append(wrong, fmt.Errorf("a ticket that expires after %d s cannot be renewed in time: use an expiry of %d or more",
+			c.Expire, minLease))
 	}
 	return errors.Join(wrong...)
 }

@@ -18,10 +18,10 @@ import (
 func splitComma(s string) []string   { return strings.Split(s, ",") }
 func joinComma(list []string) string { return strings.Join(list, ",") }
 
-// ModifyGroup adds a resource to a group or removes it, depending on whether verb is "add"
-// or "remove". If the "near" argument names a member, the resource is inserted next to
-// that member. The "side" argument must then be "before" or "after".
-func (c *Config) ModifyGroup(group, verb, rsc, side, near string) error {
+// ModifyGroup adds a resource to a group or removes it, depending on whether verb is "add" or
+// "remove". If neighbor names a group member, the resource is inserted next to that member, and
+// position must be "before" or "after".
+func (c *Config) ModifyGroup(group, verb, rsc, position, neighbor string) error {
 	g, ok := c.Find(group)
 	switch {
 	case !ok:
@@ -32,12 +32,12 @@ func (c *Config) ModifyGroup(group, verb, rsc, side, near string) error {
 		return c.leaveGroup(g, rsc)
 	case verb != "add":
 		return fmt.Errorf("syntax: expected add or remove (found %s)", verb)
-	case near != "" && side != "after" && side != "before":
-		return fmt.Errorf("syntax: expected after or before (found %s)", side)
+	case neighbor != "" && position != "after" && position != "before":
+		return fmt.Errorf("syntax: expected after or before (found %s)", position)
 	}
-	other := document.ChildWith(g.Element, "primitive", "id", near)
-	if near != "" && other == nil {
-		return fmt.Errorf("%s is not member of %s", near, group)
+	other := document.ChildWith(g.Element, "primitive", "id", neighbor)
+	if neighbor != "" && other == nil {
+		return fmt.Errorf("%s is not member of %s", neighbor, group)
 	}
 	o, ok := c.Find(rsc)
 	switch {
@@ -50,9 +50,9 @@ func (c *Config) ModifyGroup(group, verb, rsc, side, near string) error {
 	case o.Element.Parent().Tag != "resources":
 		in := grammar.ObjectOf(o.Element.Parent(), "")
 		return fmt.Errorf("Cannot create group:%s: Child primitive:%s already in %s:%s", group, rsc, in.Kind.Name, in.ID)
-	case near == "":
+	case neighbor == "":
 		g.Element.AddChild(o.Element)
-	case side == "before":
+	case position == "before":
 		g.Element.InsertChildAt(other.Index(), o.Element)
 	default:
 		g.Element.InsertChildAt(other.Index()+1, o.Element)
@@ -75,7 +75,7 @@ func (c *Config) leaveGroup(g grammar.Object, rsc string) error {
 // Set changes an existing value, identified by ID.NAME, ID.OPERATION.ATTRIBUTE or
 // ID.OPERATION.INTERVAL.ATTRIBUTE. It can also add an attribute to an operation.
 func (c *Config) Set(path, value string) error {
-	o, rest, ok := c.owner(path)
+	o, rest, ok := c.findPathOwner(path)
 	if !ok {
 		id, _, dotted := strings.Cut(path, ".")
 		if !dotted || strings.Count(path, ".") > 3 {
@@ -117,7 +117,7 @@ func (c *Config) Set(path, value string) error {
 func (c *Config) Paths() []string {
 	var out []string
 	for _, o := range c.Objects() {
-		own := withMembers(o.Element)
+		own := withMemberPlaceholders(o.Element)
 		for nv := range document.All(own, "nvpair") {
 			out = append(out, o.ID+"."+document.Get(nv, "name"))
 		}
@@ -141,8 +141,8 @@ func findPair(e *etree.Element, name string) *etree.Element {
 	return nil
 }
 
-// owner finds the object whose ID is the longest prefix of path. IDs may themselves contain dots.
-func (c *Config) owner(path string) (o grammar.Object, rest string, ok bool) {
+// findPathOwner finds the object whose ID is the longest prefix of path. IDs may themselves contain dots.
+func (c *Config) findPathOwner(path string) (o grammar.Object, rest string, ok bool) {
 	for at := strings.LastIndexByte(path, '.'); at > 0; at = strings.LastIndexByte(path[:at], '.') {
 		if o, ok := c.Find(path[:at]); ok {
 			return o, path[at+1:], true

@@ -50,12 +50,13 @@ func (c *Config) changedObjects() []grammar.Object {
 	before := View(c.base)
 	var out []grammar.Object
 	for _, o := range c.Objects() {
-		if old, ok := before.findLike(o); !ok || !document.Equal(withMembers(old.Element), withMembers(o.Element)) {
+		if old, ok := before.findCounterpart(o); !ok ||
+			!document.Equal(withMemberPlaceholders(old.Element), withMemberPlaceholders(o.Element)) {
 			out = append(out, o)
 		}
 	}
 	for _, o := range before.Objects() {
-		if _, ok := c.findLike(o); !ok {
+		if _, ok := c.findCounterpart(o); !ok {
 			out = append(out, o)
 		}
 	}
@@ -78,10 +79,10 @@ func (c *Config) Diff(hide func(string) bool) []string {
 	var out []string
 	style := grammar.Style{Hide: hide, OneLine: true}
 	for _, o := range c.changedObjects() {
-		if old, ok := before.findLike(o); ok {
+		if old, ok := before.findCounterpart(o); ok {
 			out = append(out, "- "+grammar.Text(before.Context(), old, style))
 		}
-		if now, ok := c.findLike(o); ok {
+		if now, ok := c.findCounterpart(o); ok {
 			out = append(out, "+ "+grammar.Text(c.Context(), now, style))
 		}
 	}

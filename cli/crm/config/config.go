@@ -76,20 +76,20 @@ func (c *Config) Changed() bool {
 // Context returns the facts about the configuration that package grammar needs to parse and format
 // objects.
 func (c *Config) Context() *grammar.Context {
-	ctx := &grammar.Context{Provider: c.provider, OldACL: oldACL(document.Get(c.root, "validate-with"))}
+	ctx := &grammar.Context{Provider: c.provider, OldACL: usesOldACLSyntax(document.Get(c.root, "validate-with"))}
 	for n := range document.Children(c.section("nodes", false), "node") {
 		ctx.Nodes = append(ctx.Nodes, document.Get(n, "uname"))
 	}
 	return ctx
 }
 
-// oldACL reports whether the named schema is older than 2.0.
-func oldACL(name string) bool {
+// usesOldACLSyntax reports whether the named schema is older than 2.0.
+func usesOldACLSyntax(name string) bool {
 	return schema.Known(name) && len(name) > len("pacemaker-0") && name[len("pacemaker-")] < '2' && name != "none"
 }
 
-// This list holds the sections of a configuration in document order.
-var order = []string{
+// sectionOrder lists the sections of a CIB configuration in document order.
+var sectionOrder = []string{
 	"crm_config", "nodes", "resources", "constraints", "tags", "fencing-topology", "rsc_defaults", "op_defaults", "acls", "alerts",
 }
 
@@ -144,7 +144,7 @@ func (c *Config) Document(list []grammar.Object, all bool) *etree.Element {
 	root := document.New("cib")
 	root.Attr = slices.Clone(c.root.Attr)
 	conf := document.Add(root, "configuration")
-	for i, name := range order {
+	for i, name := range sectionOrder {
 		if i < 4 {
 			document.Add(conf, name)
 		}
@@ -153,7 +153,7 @@ func (c *Config) Document(list []grammar.Object, all bool) *etree.Element {
 	for _, o := range list {
 		chosen[outermost(o.Element)] = true
 	}
-	for _, name := range order {
+	for _, name := range sectionOrder {
 		section := document.Child(c.configuration(), name)
 		if section == nil {
 			continue
@@ -204,9 +204,9 @@ func (c *Config) Find(id string) (grammar.Object, bool) {
 	return c.findNode(id)
 }
 
-// findLike returns the object in c that corresponds to o. If o is a node, it is matched by
-// name. Otherwise it is matched by ID, and the result is never a node.
-func (c *Config) findLike(o grammar.Object) (grammar.Object, bool) {
+// findCounterpart returns the object in this configuration that corresponds to an object from
+// another configuration. Nodes are matched by name, and all other objects by ID.
+func (c *Config) findCounterpart(o grammar.Object) (grammar.Object, bool) {
 	if o.Kind.Name == "node" {
 		return c.findNode(document.Get(o.Element, "uname"))
 	}
@@ -283,9 +283,9 @@ func isReference(e *etree.Element) bool {
 	return false
 }
 
-// Method name assigns IDs to the child elements of an object that is being added to
+// assignIDs assigns IDs to the child elements of an object that is being added to
 // the configuration.
-func (c *Config) name(e, old *etree.Element) {
+func (c *Config) assignIDs(e, old *etree.Element) {
 	c.taken("")
 	if id := document.ID(e); id != "" {
 		c.ids[id] = true

@@ -29,14 +29,14 @@ func begin(t *testing.T) *Config {
 	return New(root, nil)
 }
 
-// TestObjects runs commands on a configuration:
+// TestEditCommandsMatchGoldenFiles runs commands on a configuration:
 //
-//	new          begins with two nodes and nothing else
-//	do           defines objects, or changes them by delete, rename, set, group and monitor
-//	load METHOD  takes objects from text
+//	new          starts a configuration that has two nodes and nothing else
+//	do           defines objects, or runs delete, rename, set, modgroup or monitor
+//	load METHOD  loads objects from text with the method update, replace or push
 //
 // The output is the text of the changed objects or, with the xml argument, their XML.
-func TestObjects(t *testing.T) {
+func TestEditCommandsMatchGoldenFiles(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		c := begin(t)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -105,9 +105,9 @@ func runCommands(c *Config, text string) error {
 	return c.Define(list)
 }
 
-// TestTextRoundTrip formats a set of objects, parses the text into an empty configuration, and
+// TestFormattedConfigurationParsesBack formats a set of objects, parses the text into an empty configuration, and
 // compares the two.
-func TestTextRoundTrip(t *testing.T) {
+func TestFormattedConfigurationParsesBack(t *testing.T) {
 	c := begin(t)
 	err := c.Update(mustRead(t, c, `
 node alpha attributes rack=a utilization cpu=4
@@ -138,7 +138,7 @@ xml <rsc_location id="deep" rsc="w2"><rule id="d1" score="5"><rule id="d2" score
 		}
 		for _, o := range c.Objects() {
 			other, ok := again.Find(o.ID)
-			if !ok || !grammar.Alike(withMembers(o.Element), withMembers(other.Element)) {
+			if !ok || !grammar.Alike(withMemberPlaceholders(o.Element), withMemberPlaceholders(other.Element)) {
 				t.Errorf("%s does not survive a round trip through its text:\n%s", o.ID, text)
 			}
 		}

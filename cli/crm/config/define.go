@@ -50,17 +50,17 @@ func isOptions(o grammar.Object) bool {
 	return o.Kind.Name == "property" || o.Kind.Name == "rsc_defaults" || o.Kind.Name == "op_defaults"
 }
 
-// Method put adds an object to the configuration, replacing the old element if one is
-// given. The object's member resources become its XML children.
+// put adds an object to the configuration, replacing the old element if one is given. The
+// object's member resources become its XML children.
 func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	e := o.Element
 	members, err := c.members(o, old)
 	if err != nil {
 		return err
 	}
-	c.resolve(e)
+	c.resolveIDRefs(e)
 	if old == nil {
-		c.name(e, nil)
+		c.assignIDs(e, nil)
 		section := c.configuration()
 		if o.Kind.Section != "" {
 			section = c.section(o.Kind.Section, true)
@@ -83,14 +83,13 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	return nil
 }
 
-// Method replace replaces an old element with e, and reuses the IDs of the old
-// element's descendants. Member resources that e no longer contains become top-level
-// resources.
+// replace swaps an old element for the new element e, and reuses the IDs of the old element's
+// descendants. Member resources that e no longer contains become top-level resources.
 func (c *Config) replace(old, e *etree.Element) {
 	parent, at := old.Parent(), old.Index()
 	parent.RemoveChildAt(at)
 	c.invalidate()
-	c.name(e, old)
+	c.assignIDs(e, old)
 	parent.InsertChildAt(at, e)
 	resources := c.section("resources", true)
 	for _, child := range old.ChildElements() {
@@ -111,7 +110,8 @@ func (c *Config) members(o grammar.Object, old *etree.Element) ([]*etree.Element
 		above := rsc.Element.Parent()
 		if above.Tag != "resources" && above != old {
 			in := grammar.ObjectOf(above, "")
-			return nil, fmt.Errorf("Cannot create %s:%s: Child %s:%s already in %s:%s", o.Kind.Name, o.ID, rsc.Kind.Name, rsc.ID, in.Kind.Name, in.ID)
+			return nil, fmt.Errorf("Cannot create %s:%s: Child %s:%s already in %s:%s",
+				o.Kind.Name, o.ID, rsc.Kind.Name, rsc.ID, in.Kind.Name, in.ID)
 		}
 		if rsc.Kind.Name != "primitive" && rsc.Kind.Name != "group" {
 			return nil, fmt.Errorf("%s %s: cannot contain the %s %s", o.Kind.Name, o.ID, rsc.Kind.Name, rsc.ID)
@@ -121,10 +121,10 @@ func (c *Config) members(o grammar.Object, old *etree.Element) ([]*etree.Element
 	return out, nil
 }
 
-// Method resolve fixes each id-ref that names a whole object instead of an element
-// inside it. The new target is the object's first descendant with the same tag as the
-// referring element.
-func (c *Config) resolve(e *etree.Element) {
+// resolveIDRefs fixes each id-ref that names a whole object, such as a primitive, instead of an
+// element inside the object. The id-ref is changed to the object's first descendant that has the
+// same tag as the referring element.
+func (c *Config) resolveIDRefs(e *etree.Element) {
 	for x := range document.All(e, "") {
 		ref := document.Get(x, "id-ref")
 		if ref == "" || x.Tag == "nvpair" {
@@ -149,7 +149,8 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	old, ok := c.findNode(name)
 	if !ok {
 		if other, used := c.Find(id); used && id != "" && (other.Kind == o.Kind || id != name) {
-			return fmt.Errorf("node %s cannot have id %s, because node %s already has it", name, id, document.Get(other.Element, "uname"))
+			return fmt.Errorf("node %s cannot have id %s, because node %s already has it",
+				name, id, document.Get(other.Element, "uname"))
 		}
 		if id == "" {
 			o.ID = name
@@ -167,10 +168,10 @@ func (c *Config) mergeNode(o grammar.Object) error {
 		}
 	}
 	document.Set(o.Element, "id", old.ID)
-	c.resolve(o.Element)
-	c.name(o.Element, nil)
+	c.resolveIDRefs(o.Element)
+	c.assignIDs(o.Element, nil)
 	for _, set := range o.Element.ChildElements() {
-		if have := counterpart(old.Element, set); have == nil {
+		if have := findMatchingSet(old.Element, set); have == nil {
 			old.Element.AddChild(set)
 		} else if document.Get(set, "id-ref") == "" {
 			c.mergePairs(have, set)
@@ -179,20 +180,20 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	return nil
 }
 
-// counterpart returns the node's attribute set that has the same rule as the given set, or
-// nil if there is none. The caller merges the given set into the result, so that repeating
-// a definition changes nothing.
-func counterpart(node, set *etree.Element) *etree.Element {
+// findMatchingSet returns the node's attribute set that has the same rule as the given set, or
+// nil if there is none. Merging into that set makes it harmless to repeat a node's definition.
+func findMatchingSet(node, set *etree.Element) *etree.Element {
 	for have := range document.Children(node, set.Tag) {
-		if document.Get(have, "id-ref") == document.Get(set, "id-ref") && sameButIDs(document.Child(have, "rule"), document.Child(set, "rule")) {
+		if document.Get(have, "id-ref") == document.Get(set, "id-ref") &&
+			equalIgnoringIDs(document.Child(have, "rule"), document.Child(set, "rule")) {
 			return have
 		}
 	}
 	return nil
 }
 
-// sameButIDs reports whether two rules or pairs are equal apart from their IDs. Either may be nil.
-func sameButIDs(have, typed *etree.Element) bool {
+// equalIgnoringIDs reports whether two rules or pairs are equal apart from their IDs. Either may be nil.
+func equalIgnoringIDs(have, typed *etree.Element) bool {
 	if have == nil || typed == nil {
 		return have == typed
 	}
@@ -206,7 +207,7 @@ func sameButIDs(have, typed *etree.Element) bool {
 // mergePairs merges the name-value pairs of one set into another.
 func (c *Config) mergePairs(into, from *etree.Element) {
 	document.Set(from, "id", document.ID(into))
-	c.name(from, nil)
+	c.assignIDs(from, nil)
 	for _, x := range from.ChildElements() {
 		have := document.Child(into, "rule")
 		if ref := document.Get(x, "id-ref"); x.Tag == "nvpair" && document.Get(x, "name") == "" {
@@ -219,7 +220,7 @@ func (c *Config) mergePairs(into, from *etree.Element) {
 			into.AddChild(x)
 		case valued && document.Get(have, "id-ref") == "":
 			document.Set(have, "value", value)
-		case !sameButIDs(have, x):
+		case !equalIgnoringIDs(have, x):
 			into.InsertChildAt(have.Index(), x)
 			into.RemoveChild(have)
 		}
@@ -254,5 +255,5 @@ func (c *Config) AddOperation(o grammar.Object, op *etree.Element) {
 		ops = document.Add(o.Element, "operations")
 	}
 	ops.AddChild(op)
-	c.name(o.Element, nil)
+	c.assignIDs(o.Element, nil)
 }

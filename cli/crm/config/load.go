@@ -104,13 +104,13 @@ func loadOrder(o grammar.Object) int {
 }
 
 func (c *Config) applyOne(o grammar.Object, merge bool) error {
-	old, ok := c.findLike(o)
+	old, ok := c.findCounterpart(o)
 	switch {
 	case !ok || merge && (isOptions(o) || o.Kind.Name == "node"):
 		return c.create(o)
 	case old.Kind != o.Kind && !(grammar.IsResource(o.Element) && grammar.IsResource(old.Element)):
 		return fmt.Errorf("Cannot create %s with ID '%s': Found existing %s with same ID.", o.Kind.Name, o.ID, old.Kind.Name)
-	case grammar.Alike(withMembers(old.Element), o.Element):
+	case grammar.Alike(withMemberPlaceholders(old.Element), o.Element):
 		return nil
 	}
 	if o.Kind.Name == "node" {
@@ -119,15 +119,15 @@ func (c *Config) applyOne(o grammar.Object, merge bool) error {
 	return c.put(o, old.Element)
 }
 
-// withMembers returns a copy of an element in which nested resources are replaced by
+// withMemberPlaceholders returns a copy of an element in which nested resources are replaced by
 // [grammar.Member] placeholders.
-func withMembers(e *etree.Element) *etree.Element {
+func withMemberPlaceholders(e *etree.Element) *etree.Element {
 	e = document.Clone(e)
-	mark(e)
+	extractMembers(e)
 	return e
 }
 
-func mark(e *etree.Element) []*etree.Element {
+func extractMembers(e *etree.Element) []*etree.Element {
 	var inside []*etree.Element
 	for _, child := range e.ChildElements() {
 		if child.Tag != grammar.Member && grammar.IsResource(child) {
@@ -153,7 +153,7 @@ func flatten(list []grammar.Object) []grammar.Object {
 		if o.Element.Parent() != nil {
 			o.Element = document.Clone(o.Element)
 		}
-		for _, child := range mark(o.Element) {
+		for _, child := range extractMembers(o.Element) {
 			if inner := grammar.ObjectOf(child, "resources"); !defined[inner.ID] {
 				defined[inner.ID] = true
 				add(inner)
@@ -191,7 +191,7 @@ func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	if err := c.apply(list, true); err != nil {
 		return err
 	}
-	if err := c.reduce(old, flatten(list)); err != nil {
+	if err := c.deleteUnlisted(old, flatten(list)); err != nil {
 		c.root = before
 		c.invalidate()
 		return err
@@ -199,16 +199,16 @@ func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	return nil
 }
 
-// reduce deletes each object that appears in the old list but not in the new list.
-func (c *Config) reduce(old, list []grammar.Object) error {
+// deleteUnlisted deletes each object that appears in the old list but not in the new list.
+func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 	keep := map[*etree.Element]bool{}
 	for _, o := range list {
-		if now, ok := c.findLike(o); ok {
+		if now, ok := c.findCounterpart(o); ok {
 			keep[now.Element] = true
 		}
 	}
 	for _, o := range old {
-		now, ok := c.findLike(o) // the object may already have been deleted along with another one
+		now, ok := c.findCounterpart(o) // the object may already have been deleted along with another one
 		if !ok || keep[now.Element] {
 			continue
 		}
@@ -229,7 +229,7 @@ func (c *Config) Exchange(old, list []grammar.Object) error {
 	if err := c.apply(list, false); err != nil {
 		return err
 	}
-	if err := c.reduce(old, flatten(list)); err != nil {
+	if err := c.deleteUnlisted(old, flatten(list)); err != nil {
 		c.root = before
 		c.invalidate()
 		return err

@@ -45,15 +45,15 @@ func (c *Config) transferConstraints(from, to string) {
 			}
 		}
 		if touched {
-			c.tidy(con)
+			c.simplifyConstraint(con)
 		}
 	}
 }
 
-// tidy removes duplicate resources from a constraint, and deletes the constraint if too
-// few resources remain. If the constraint no longer needs resource sets, tidy rewrites it
+// simplifyConstraint removes duplicate resources from a constraint, and deletes the constraint
+// if too few resources remain. If the constraint no longer needs resource sets, it is rewritten
 // without them.
-func (c *Config) tidy(con *etree.Element) {
+func (c *Config) simplifyConstraint(con *etree.Element) {
 	seen := map[string]bool{}
 	var refs []*etree.Element
 	for _, set := range slices.Collect(document.Children(con, "resource_set")) {
@@ -77,28 +77,27 @@ func (c *Config) tidy(con *etree.Element) {
 			ends++
 		}
 	}
-	// The variable hanging is true if the constraint names no resource outside its
-	// resource sets.
-	hanging := first == "" && second == "" && document.Get(con, "rsc-pattern") == ""
+	// setsOnly is true if the constraint names no resource outside its resource sets.
+	setsOnly := first == "" && second == "" && document.Get(con, "rsc-pattern") == ""
 	switch {
-	case hanging && len(refs) >= ends && len(refs) > 0:
-		if len(refs) == ends && con.Tag != "rsc_location" && !parallel(refs) {
-			c.withoutSets(con, refs)
+	case setsOnly && len(refs) >= ends && len(refs) > 0:
+		if len(refs) == ends && con.Tag != "rsc_location" && !isParallelPair(refs) {
+			c.removeResourceSets(con, refs)
 		}
-	case hanging || ends == 2 && first == second:
-		c.drop(con)
+	case setsOnly || ends == 2 && first == second:
+		c.dropDangling(con)
 	}
 }
 
-// parallel reports whether the first two resource references are in the same
+// isParallelPair reports whether the first two resource references are in the same
 // non-sequential set.
-func parallel(refs []*etree.Element) bool {
+func isParallelPair(refs []*etree.Element) bool {
 	return len(refs) > 1 && refs[0].Parent() == refs[1].Parent() && document.Get(refs[0].Parent(), "sequential") == "false"
 }
 
-// withoutSets converts a constraint from resource sets to the simple form, which names the
+// removeResourceSets converts a constraint from resource sets to the simple form, which names the
 // resources in attributes.
-func (c *Config) withoutSets(con *etree.Element, refs []*etree.Element) {
+func (c *Config) removeResourceSets(con *etree.Element, refs []*etree.Element) {
 	i := 0
 	for _, a := range resourceAttributes {
 		if con.Tag != a.tag {
@@ -118,9 +117,9 @@ func (c *Config) withoutSets(con *etree.Element, refs []*etree.Element) {
 	c.invalidate()
 }
 
-// drop deletes an object whose referenced resources are gone, and records a note for the
+// dropDangling deletes an object whose referenced resources are gone, and records a note for the
 // user.
-func (c *Config) drop(e *etree.Element) {
+func (c *Config) dropDangling(e *etree.Element) {
 	o := grammar.ObjectOf(e, "")
 	e.Parent().RemoveChild(e)
 	c.invalidate()
@@ -197,7 +196,7 @@ func (c *Config) removeFromConstraints(id string) {
 		) bool {
 			return a.tag == con.Tag && document.Get(con, a.attr) == id
 		}) {
-			c.drop(con)
+			c.dropDangling(con)
 			continue
 		}
 		touched := false
@@ -208,7 +207,7 @@ func (c *Config) removeFromConstraints(id string) {
 			}
 		}
 		if touched {
-			c.tidy(con)
+			c.simplifyConstraint(con)
 		}
 	}
 }
@@ -221,7 +220,7 @@ func (c *Config) untag(id string) {
 			}
 		}
 		if len(tag.ChildElements()) == 0 {
-			c.drop(tag)
+			c.dropDangling(tag)
 		}
 	}
 }
@@ -244,8 +243,7 @@ func (c *Config) Erase(nodes bool) {
 	c.invalidate()
 }
 
-// The references table lists, for each XML element, the attributes that refer to an object
-// by ID.
+// references lists, for each XML element, the attributes that refer to an object by ID.
 var references = map[string][]string{
 	"resource_ref": {"id"}, "obj_ref": {"id"}, "role_ref": {"id"}, "role": {"id"},
 	"primitive": {"template"}, "acl_permission": {"reference"}, "read": {"ref"}, "write": {"ref"}, "deny": {"ref"},

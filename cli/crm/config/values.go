@@ -81,7 +81,8 @@ func (c *Config) Trace(rsc *etree.Element, name, interval, dir string) error {
 			continue
 		}
 		if interval != "0" && (n == "monitor" || interval != "") {
-			return fmt.Errorf("%s has no matching %s operation to trace; run configure show %[1]s to list its operations", document.ID(rsc), n)
+			return fmt.Errorf("%s has no matching %s operation to trace; run configure show %[1]s to list its operations",
+				document.ID(rsc), n)
 		}
 		c.AddOperation(grammar.ObjectOf(rsc, ""), document.New("op", "name", n, "interval", "0"))
 	}
@@ -103,7 +104,8 @@ func (c *Config) Untrace(rsc *etree.Element, name, interval string) {
 		}
 		const least = 3 // every operation has an id, a name and an interval
 		if all := op.Parent(); len(traced) > 0 && len(op.Child) == 0 && len(op.Attr) == least && document.Get(op, "interval") == "0" {
-			if all.RemoveChild(op); len(all.Child)+len(all.Attr) == 0 {
+			all.RemoveChild(op)
+			if len(all.Child)+len(all.Attr) == 0 {
 				rsc.RemoveChild(all)
 			}
 		}
@@ -118,8 +120,8 @@ func operations(rsc *etree.Element, name, interval string) []*etree.Element {
 	})
 }
 
-// plainSets returns the element's sets that have neither an id-ref nor a rule.
-func plainSets(e *etree.Element, tag string) []*etree.Element {
+// unconditionalSets returns the element's sets that have neither an id-ref nor a rule.
+func unconditionalSets(e *etree.Element, tag string) []*etree.Element {
 	return slices.DeleteFunc(slices.Collect(document.Children(e, tag)), func(set *etree.Element) bool {
 		return document.ID(set) == "" || document.Child(set, "rule") != nil
 	})
@@ -127,7 +129,7 @@ func plainSets(e *etree.Element, tag string) []*etree.Element {
 
 func pairs(e *etree.Element, tag, name string) []*etree.Element {
 	var out []*etree.Element
-	for _, set := range plainSets(e, tag) {
+	for _, set := range unconditionalSets(e, tag) {
 		if nv := document.ChildWith(set, "nvpair", "name", name); nv != nil {
 			out = append(out, nv)
 		}
@@ -135,12 +137,12 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 	return out
 }
 
-// setPair sets a name-value pair in the element's plain sets, which are those without a
-// rule or an id-ref. It updates every plain set that has the name. If none has it, setPair
-// adds the pair to the first plain set.
+// setPair sets a name-value pair in an element's unconditional attribute sets, which are those
+// without a rule or an id-ref. It updates the pair wherever it exists, and otherwise adds it to
+// the first such set.
 //
-// If there is no plain set, setPair creates one, using setID as its ID if that ID is free.
-// The new set goes before the sets with rules or references, so that it takes precedence.
+// If there is no such set, setPair creates one, using setID as its ID if that ID is free. The
+// new set goes before the other sets, so that it takes precedence.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	if found := pairs(e, tag, name); len(found) > 0 {
 		for _, nv := range found {
@@ -148,7 +150,7 @@ func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 		}
 		return
 	}
-	if len(plainSets(e, tag)) == 0 {
+	if len(unconditionalSets(e, tag)) == 0 {
 		set, at := document.New(tag), len(e.Child)
 		if setID != "" && !c.taken(setID) {
 			document.Set(set, "id", setID)
@@ -157,15 +159,16 @@ func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 			at = first.Index()
 		}
 		e.InsertChildAt(at, set)
-		c.name(e, nil)
+		c.assignIDs(e, nil)
 	}
-	document.Add(plainSets(e, tag)[0], "nvpair", "name", name, "value", value)
-	c.name(e, nil)
+	document.Add(unconditionalSets(e, tag)[0], "nvpair", "name", name, "value", value)
+	c.assignIDs(e, nil)
 }
 
 func (c *Config) dropPair(nv *etree.Element) {
 	set := nv.Parent()
-	if set.RemoveChild(nv); len(set.Child) == 0 && !c.Refs()[document.ID(set)] {
+	set.RemoveChild(nv)
+	if len(set.Child) == 0 && !c.Refs()[document.ID(set)] {
 		set.Parent().RemoveChild(set)
 	}
 	c.invalidate()

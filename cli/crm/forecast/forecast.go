@@ -41,13 +41,13 @@ func Of(before, after *etree.Element, now time.Time) (Forecast, error) {
 	if !hasStatus(after) {
 		return f, nil
 	}
-	next, err := decide(after, now)
+	next, err := runScheduler(after, now)
 	if err != nil {
 		return f, err
 	}
 	anyway := map[sched.Change]bool{}
 	// Ignore errors in the old configuration, because the change may be meant to fix them.
-	if old, err := decide(before, now); err == nil {
+	if old, err := runScheduler(before, now); err == nil {
 		for _, c := range old.Changes {
 			c.Reason = ""
 			anyway[c] = true
@@ -85,7 +85,7 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 	if !hasStatus(root) || len(ids) == 0 {
 		return nil, nil
 	}
-	r, err := decide(root, now)
+	r, err := runScheduler(root, now)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func WhyStopped(root *etree.Element, ids []string, now time.Time) ([]string, err
 	}
 	for i, id := range stuck {
 		if i == maxExplained {
-			return append(out, "These do not run either; ask crm resource why: "+strings.Join(stuck[i:], " ")), nil
+			return append(out, "These resources are also stopped; run crm resource why for the reason: "+strings.Join(stuck[i:], " ")), nil
 		}
 		in, err := input(root, now)
 		if err != nil {
@@ -129,13 +129,13 @@ func ExitReasons(c *status.Cluster, id string) string {
 		return ""
 	}
 	slices.Sort(lines)
-	return "What the agents said:\n" + strings.Join(slices.Compact(lines), "")
+	return "Exit reasons reported by the agents:\n" + strings.Join(slices.Compact(lines), "")
 }
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
-// Answered predicts the DC's reaction to a new stonith-watchdog-timeout: it returns the
-// CIB with have-watchdog set to true. Without have-watchdog, the forecast would assume
+// Answered returns the CIB with have-watchdog set to true if stonith-watchdog-timeout is set,
+// because the DC will make the same change. Without have-watchdog, the forecast would assume
 // that the cluster cannot fence.
 func Answered(root *etree.Element, now time.Time) *etree.Element {
 	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
@@ -163,7 +163,7 @@ func input(root *etree.Element, now time.Time) (sched.Input, error) {
 	return sched.Input{CIB: up.CIB, Now: now}, nil
 }
 
-func decide(root *etree.Element, now time.Time) (*sched.Result, error) {
+func runScheduler(root *etree.Element, now time.Time) (*sched.Result, error) {
 	in, err := input(root, now)
 	if err != nil {
 		return nil, err

@@ -10,13 +10,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func TestForecastAssumesFencingWorksIfAWatchdogTimeoutIsSet(t *testing.T) {
+func TestForecastTreatsWatchdogTimeoutAsFencing(t *testing.T) {
 	for timeout, fences := range map[string]bool{"10s": true, "0": false} {
 		root := document.Empty("pacemaker-3.9")
 		set := document.Add(document.Section(root, "crm_config"), "cluster_property_set", "id", "set")
 		have := document.Add(set, "nvpair", "id", "a", "name", "have-watchdog", "value", "false")
 		document.Add(set, "nvpair", "id", "b", "name", "stonith-watchdog-timeout", "value", timeout)
-		r, err := decide(root, time.Unix(0, 0))
+		r, err := runScheduler(root, time.Unix(0, 0))
 		if err != nil || r.Cluster.HaveFencing != fences || document.Get(have, "value") != "false" {
 			t.Errorf("%s: %v\n%s", timeout, err, document.Format(root))
 		}

@@ -13,10 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// A shortcut is an abbreviation for an XPath expression in an ACL. The user types the
-// shortcut's word, followed by names separated by colons. Each name fills a placeholder
-// (an @ before a quote) in the "path" field. If the user types one extra name, the "more"
-// field is appended to the path.
+// A shortcut is an abbreviation for an XPath expression in an ACL, such as meta:RESOURCE:NAME.
+// The names after the keyword fill the placeholders in the XPath template. If the user types one
+// extra name, the template in the field "more" is appended.
 type shortcut struct{ word, path, more string }
 
 const pairNamed = "/nvpair[@name='@']"
@@ -34,12 +33,12 @@ var shortcuts = []shortcut{
 	{"utilization", "//primitive[@id='@']/utilization", ""},
 }
 
-// place is the placeholder in the paths of the shortcuts. It cannot be confused with
-// XPath's own @, which is followed by a letter.
-const place = "@'"
+// placeholder marks where a name is inserted into the XPath template of an ACL shortcut. It
+// cannot be confused with XPath's own @, which is followed by a letter.
+const placeholder = "@'"
 
-// expand returns the XPath expression that a shortcut stands for.
-func expand(word string) (string, bool) {
+// expandShortcut returns the XPath expression that a shortcut stands for.
+func expandShortcut(word string) (string, bool) {
 	parts := strings.Split(word, ":")
 	i := slices.IndexFunc(shortcuts, func(s shortcut) bool { return s.word == parts[0] })
 	if i < 0 || slices.Contains(parts, "") {
@@ -47,7 +46,7 @@ func expand(word string) (string, bool) {
 	}
 	s, names := shortcuts[i], parts[1:]
 	path := s.path
-	if strings.Contains(path, place) {
+	if strings.Contains(path, placeholder) {
 		if len(names) == 0 {
 			return "", false
 		}
@@ -59,15 +58,15 @@ func expand(word string) (string, bool) {
 	return path, len(names) == 0
 }
 
-func fill(pattern, name string) string { return strings.ReplaceAll(pattern, place, name+"'") }
+func fill(pattern, name string) string { return strings.ReplaceAll(pattern, placeholder, name+"'") }
 
-// shorten returns the shortcut for an XPath expression, if there is one.
-func shorten(path string) (string, bool) {
+// findShortcut returns the shortcut for an XPath expression, if there is one.
+func findShortcut(path string) (string, bool) {
 	for _, s := range shortcuts {
 		for _, pattern := range []string{s.path, s.path + s.more} {
 			names := make([]string, 0, 2)
 			rest, ok := path, true
-			for i, part := range strings.Split(pattern, place) {
+			for i, part := range strings.Split(pattern, placeholder) {
 				if i > 0 {
 					var name string
 					if name, rest, ok = strings.Cut(rest, "'"); !ok {
@@ -83,7 +82,7 @@ func shorten(path string) (string, bool) {
 				continue
 			}
 			word := strings.Join(append([]string{s.word}, slices.Compact(names)...), ":")
-			if again, ok := expand(word); ok && again == path {
+			if again, ok := expandShortcut(word); ok && again == path {
 				return word, true
 			}
 		}
@@ -95,18 +94,18 @@ var rights = []string{"read", "write", "deny"}
 
 // readRole parses ID {read|write|deny} [ID:] SPEC….
 func readRole(r *reader) (*etree.Element, error) {
-	id, err := r.id()
+	id, err := r.takeID()
 	if err != nil {
 		return nil, err
 	}
 	e := document.New("acl_role", "id", id)
-	r.description(e)
+	r.takeDescription(e)
 	return e, r.permissions(e)
 }
 
 func (r *reader) permissions(e *etree.Element) error {
 	for r.more() {
-		i := slices.IndexFunc(rights, r.is)
+		i := slices.IndexFunc(rights, r.accept)
 		if i < 0 {
 			return r.fail("expected read, write or deny")
 		}
@@ -114,9 +113,9 @@ func (r *reader) permissions(e *etree.Element) error {
 		if r.ctx.OldACL {
 			p = document.New(rights[i])
 		}
-		if id, ok := r.variable("id", false); ok {
+		if id, ok := r.takeVariable("id", false); ok {
 			document.Set(p, "id", id)
-		} else if w := r.word(); len(w) > 1 && strings.HasSuffix(w, ":") {
+		} else if w := r.peek(); len(w) > 1 && strings.HasSuffix(w, ":") {
 			document.Set(p, "id", strings.TrimSuffix(r.take(), ":"))
 		}
 		if err := r.spec(p); err != nil {
@@ -127,10 +126,10 @@ func (r *reader) permissions(e *etree.Element) error {
 	return nil
 }
 
-// specs lists the keywords that select the target of a permission. Each keyword maps to an
+// permissionTargets lists the keywords that select the target of a permission. Each keyword maps to an
 // XML attribute. The "attr" field is the attribute's name since schema 2.0, and the "old"
 // field is its name in earlier schemas.
-var specs = []struct{ word, attr, old string }{
+var permissionTargets = []struct{ word, attr, old string }{
 	{"xpath", "xpath", "xpath"},
 	{"ref", "reference", "ref"},
 	{"reference", "reference", "ref"},
@@ -142,23 +141,23 @@ var specs = []struct{ word, attr, old string }{
 
 func (r *reader) spec(p *etree.Element) error {
 	begun := len(p.Attr)
-	for r.more() && !slices.Contains(rights, strings.ToLower(r.word())) {
-		if path, ok := expand(r.word()); ok {
+	for r.more() && !slices.Contains(rights, strings.ToLower(r.peek())) {
+		if path, ok := expandShortcut(r.peek()); ok {
 			document.Set(p, "xpath", path)
 			r.at++
 			continue
 		}
-		word, value, ok := strings.Cut(r.word(), ":")
-		i := slices.IndexFunc(specs, func(s struct{ word, attr, old string }) bool { return s.word == word })
+		word, value, ok := strings.Cut(r.peek(), ":")
+		i := slices.IndexFunc(permissionTargets, func(s struct{ word, attr, old string }) bool { return s.word == word })
 		if i < 0 {
 			return r.fail("expected read, write, deny or a target: xpath:PATH, ref:ID, type:ELEMENT, %s…", shortcuts[0].word)
 		}
 		if !ok || value == "" {
 			return r.fail("expected %s:VALUE", word)
 		}
-		attr := specs[i].attr
+		attr := permissionTargets[i].attr
 		if r.ctx.OldACL {
-			attr = specs[i].old
+			attr = permissionTargets[i].old
 		}
 		document.Set(p, attr, value)
 		r.at++
@@ -173,7 +172,7 @@ func (r *reader) spec(p *etree.Element) error {
 }
 
 func writeRole(w *writer, e *etree.Element) {
-	w.head(e, []string{"role", document.ID(e)})
+	w.writeHead(e, []string{"role", document.ID(e)})
 	for _, p := range e.ChildElements() {
 		w.permission(p)
 	}
@@ -185,7 +184,7 @@ func (w *writer) permission(p *etree.Element) {
 		line[0] = p.Tag
 	}
 	if path := document.Get(p, "xpath"); path != "" {
-		short, ok := shorten(path)
+		short, ok := findShortcut(path)
 		if !ok {
 			short = "xpath:" + words.Quote(path)
 		}
@@ -206,7 +205,7 @@ func (w *writer) permission(p *etree.Element) {
 
 // readTarget parses ID ROLE….
 func readTarget(r *reader) (*etree.Element, error) {
-	id, err := r.id()
+	id, err := r.takeID()
 	if err != nil {
 		return nil, err
 	}
@@ -215,7 +214,7 @@ func readTarget(r *reader) (*etree.Element, error) {
 		e.Tag = "acl_group"
 	}
 	for r.more() {
-		role, err := r.name("a role")
+		role, err := r.takeName("a role")
 		if err != nil {
 			return nil, err
 		}
@@ -225,7 +224,7 @@ func readTarget(r *reader) (*etree.Element, error) {
 }
 
 func writeTarget(w *writer, e *etree.Element) {
-	w.head(e, []string{w.kind.Name, document.ID(e)})
+	w.writeHead(e, []string{w.kind.Name, document.ID(e)})
 	for _, c := range e.ChildElements() {
 		w.clause([]string{document.ID(c)})
 	}
@@ -244,13 +243,13 @@ func readUser(r *reader) (*etree.Element, error) {
 	if !r.ctx.OldACL {
 		return nil, &SchemaError{"user", "role and acl_target"}
 	}
-	id, err := r.id()
+	id, err := r.takeID()
 	if err != nil {
 		return nil, err
 	}
 	e := document.New("acl_user", "id", id)
 	for {
-		role, ok := strings.CutPrefix(r.word(), "role:")
+		role, ok := strings.CutPrefix(r.peek(), "role:")
 		if !ok {
 			break
 		}
@@ -261,7 +260,7 @@ func readUser(r *reader) (*etree.Element, error) {
 }
 
 func writeUser(w *writer, e *etree.Element) {
-	w.head(e, []string{"user", document.ID(e)})
+	w.writeHead(e, []string{"user", document.ID(e)})
 	for _, c := range e.ChildElements() {
 		if c.Tag == "role_ref" {
 			w.clause([]string{"role:" + document.ID(c)})

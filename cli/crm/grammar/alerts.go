@@ -21,28 +21,28 @@ var selections = []string{"nodes", "fencing", "resources", "attributes"}
 
 // readAlert parses ID PATH [attributes SET] [meta SET] [select KIND…] [to RECIPIENT …]….
 func readAlert(r *reader) (*etree.Element, error) {
-	id, err := r.id()
+	id, err := r.takeID()
 	if err != nil {
 		return nil, err
 	}
-	path, err := r.name("the path of a program")
+	path, err := r.takeName("the path of a program")
 	if err != nil {
 		return nil, err
 	}
 	e := document.New("alert", "id", id, "path", path)
-	r.description(e)
+	r.takeDescription(e)
 	recipients := 0
 	for r.more() {
 		at := r.at
-		if err := r.sets(e, alertSets, false); err != nil {
+		if err := r.parseSets(e, alertSets, false); err != nil {
 			return nil, err
 		}
 		switch {
-		case r.is("select"):
-			err = r.selection(document.Add(e, "select"))
-		case r.is("to"):
+		case r.accept("select"):
+			err = r.parseSelection(document.Add(e, "select"))
+		case r.accept("to"):
 			recipients++
-			err = r.recipient(document.Add(e, "recipient", "id", id+"-recipient-"+itoa(recipients)))
+			err = r.parseRecipient(document.Add(e, "recipient", "id", id+"-recipient-"+itoa(recipients)))
 		case r.at == at:
 			return nil, r.fail("expected to, select, attributes or meta")
 		}
@@ -53,21 +53,21 @@ func readAlert(r *reader) (*etree.Element, error) {
 	return e, nil
 }
 
-// selection parses the events that an alert selects. The word "attributes" is an event kind only if
+// parseSelection parses the events that an alert selects. The word "attributes" is an event kind only if
 // a brace follows it. Otherwise it starts the alert's own attributes.
-func (r *reader) selection(e *etree.Element) error {
+func (r *reader) parseSelection(e *etree.Element) error {
 	begun := r.at
-	for slices.Contains(selections, strings.ToLower(r.word())) {
+	for slices.Contains(selections, strings.ToLower(r.peek())) {
 		braces := r.at+1 < len(r.words) && r.words[r.at+1] == "{"
-		if strings.EqualFold(r.word(), "attributes") && !braces {
+		if strings.EqualFold(r.peek(), "attributes") && !braces {
 			break
 		}
 		part := document.Add(e, "select_"+strings.ToLower(r.take()))
 		if !braces {
 			continue
 		}
-		for r.at++; !r.is("}"); {
-			name, err := r.name("}")
+		for r.at++; !r.accept("}"); {
+			name, err := r.takeName("}")
 			if err != nil {
 				return err
 			}
@@ -80,33 +80,33 @@ func (r *reader) selection(e *etree.Element) error {
 	return nil
 }
 
-// recipient parses VALUE [attributes SET] [meta SET], optionally enclosed in braces.
-func (r *reader) recipient(e *etree.Element) error {
-	braces := r.is("{")
+// parseRecipient parses VALUE [attributes SET] [meta SET], optionally enclosed in braces.
+func (r *reader) parseRecipient(e *etree.Element) error {
+	braces := r.accept("{")
 	if !r.more() {
 		return r.fail("expected a recipient")
 	}
 	document.Set(e, "value", r.take())
-	r.description(e)
-	if err := r.sets(e, alertSets, false); err != nil {
+	r.takeDescription(e)
+	if err := r.parseSets(e, alertSets, false); err != nil {
 		return err
 	}
-	if braces && !r.is("}") {
+	if braces && !r.accept("}") {
 		return r.fail("expected }")
 	}
 	return nil
 }
 
 func writeAlert(w *writer, e *etree.Element) {
-	w.head(e, []string{"alert", document.ID(e), words.Quote(document.Get(e, "path"))})
+	w.writeHead(e, []string{"alert", document.ID(e), words.Quote(document.Get(e, "path"))})
 	for _, c := range e.ChildElements() {
 		switch {
-		case w.sets(c, alertSets):
+		case w.writeIfSet(c, alertSets):
 		case c.Tag == "recipient":
 			inner := writer{ctx: w.ctx, refs: w.refs, hide: w.hide, ids: w.ids}
 			inner.clause([]string{"to", words.Quote(document.Get(c, "value"))})
 			for _, s := range c.ChildElements() {
-				inner.sets(s, alertSets)
+				inner.writeIfSet(s, alertSets)
 			}
 			w.clause(inner.clauses)
 		case c.Tag == "select":

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// constraint parses the id of a constraint.
-func (r *reader) constraint(tag string) (*etree.Element, error) {
-	id, err := r.id()
+// parseConstraintID parses the id of a constraint.
+func (r *reader) parseConstraintID(tag string) (*etree.Element, error) {
+	id, err := r.takeID()
 	if err != nil {
 		return nil, err
 	}
@@ -24,42 +24,42 @@ func (r *reader) constraint(tag string) (*etree.Element, error) {
 
 // readLocation parses ID RESOURCES [role=R] [resource-discovery=D] {SCORE: NODE | rule …}.
 func readLocation(r *reader) (*etree.Element, error) {
-	e, err := r.constraint("rsc_location")
+	e, err := r.parseConstraintID("rsc_location")
 	if err != nil {
 		return nil, err
 	}
-	what := r.word()
+	what := r.peek()
 	switch {
 	case what == "{":
 		r.at++
-		if err := r.resources(e, located, "}"); err != nil {
+		if err := r.parseResources(e, located, "}"); err != nil {
 			return nil, err
 		}
-		if !r.is("}") {
+		if !r.accept("}") {
 			return nil, r.fail("expected }")
 		}
 	case len(what) > 2 && what[0] == '/' && strings.HasSuffix(what, "/"):
 		r.at++
 		document.Set(e, "rsc-pattern", what[1:len(what)-1])
 	default:
-		if _, err = r.name("a resource, /PATTERN/ or { RESOURCE… }"); err != nil {
+		if _, err = r.takeName("a resource, /PATTERN/ or { RESOURCE… }"); err != nil {
 			return nil, err
 		}
 		document.Set(e, "rsc", what)
 	}
 	r.locationOptions(e)
-	if err := r.where(e); err != nil {
+	if err := r.parsePlacement(e); err != nil {
 		return nil, err
 	}
 	r.locationOptions(e)
 	return e, nil
 }
 
-// Method where parses the end of a location constraint: either "SCORE: NODE" or a list
+// parsePlacement parses the end of a location constraint: either "SCORE: NODE" or a list
 // of rules.
-func (r *reader) where(e *etree.Element) error {
-	if strings.EqualFold(r.word(), "rule") {
-		return r.rules(e)
+func (r *reader) parsePlacement(e *etree.Element) error {
+	if strings.EqualFold(r.peek(), "rule") {
+		return r.parseRules(e)
 	}
 	scored, err := r.takeNumber(e)
 	if err != nil {
@@ -68,14 +68,14 @@ func (r *reader) where(e *etree.Element) error {
 	if !scored {
 		return r.fail("expected SCORE: NODE or rule …")
 	}
-	node, err := r.name("a node")
+	node, err := r.takeName("a node")
 	document.Set(e, "node", node)
 	return err
 }
 
 func (r *reader) locationOptions(e *etree.Element) {
 	for _, name := range []string{"role", "resource-discovery", "role"} {
-		if v, ok := r.variable(name, true); ok {
+		if v, ok := r.takeVariable(name, true); ok {
 			document.Set(e, name, v)
 		}
 	}
@@ -99,15 +99,15 @@ func writeLocation(w *writer, e *etree.Element) {
 	if node := document.Get(e, "node"); node != "" {
 		head = append(head, scoreText(e), node)
 	}
-	w.head(e, head)
+	w.writeHead(e, head)
 	for rule := range document.Children(e, "rule") {
-		w.clause(w.rule(rule))
+		w.clause(w.formatRule(rule))
 	}
 }
 
 // readColocation parses ID SCORE: RESOURCE[:ROLE] WITH[:ROLE] [node-attribute=A].
 func readColocation(r *reader) (*etree.Element, error) {
-	e, err := r.constraint("rsc_colocation")
+	e, err := r.parseConstraintID("rsc_colocation")
 	if err != nil {
 		return nil, err
 	}
@@ -116,11 +116,11 @@ func readColocation(r *reader) (*etree.Element, error) {
 	} else if !scored {
 		return nil, r.fail("expected SCORE:")
 	}
-	return e, r.resources(e, colocated, "")
+	return e, r.parseResources(e, colocated, "")
 }
 
 func writeColocation(w *writer, e *etree.Element) {
-	w.head(e, append([]string{"colocation", document.ID(e), scoreText(e)}, w.resources(e, colocated)...))
+	w.writeHead(e, append([]string{"colocation", document.ID(e), scoreText(e)}, w.formatResources(e, colocated)...))
 }
 
 // orderKinds are the values of an ordering constraint's kind attribute.
@@ -128,13 +128,13 @@ var orderKinds = []string{"Mandatory", "Optional", "Serialize"}
 
 // readOrder parses ID [KIND:|SCORE:] FIRST[:ACTION] THEN[:ACTION] [symmetrical=BOOL].
 func readOrder(r *reader) (*etree.Element, error) {
-	e, err := r.constraint("rsc_order")
+	e, err := r.parseConstraintID("rsc_order")
 	if err != nil {
 		return nil, err
 	}
-	if kind, ok := strings.CutSuffix(r.word(), ":"); ok && kind != "" {
+	if kind, ok := strings.CutSuffix(r.peek(), ":"); ok && kind != "" {
 		i := slices.IndexFunc(orderKinds, func(k string) bool { return strings.EqualFold(k, kind) })
-		s, isScore := score(kind)
+		s, isScore := parseScore(kind)
 		switch {
 		case i >= 0:
 			kind = orderKinds[i]
@@ -148,7 +148,7 @@ func readOrder(r *reader) (*etree.Element, error) {
 		document.Set(e, "kind", kind)
 		r.at++
 	}
-	return e, r.resources(e, ordered, "")
+	return e, r.parseResources(e, ordered, "")
 }
 
 func writeOrder(w *writer, e *etree.Element) {
@@ -158,37 +158,37 @@ func writeOrder(w *writer, e *etree.Element) {
 	} else if s := scoreText(e); s != "" {
 		head = append(head, s)
 	}
-	w.head(e, append(head, w.resources(e, ordered)...))
+	w.writeHead(e, append(head, w.formatResources(e, ordered)...))
 }
 
 // readTicket parses ID TICKET: RESOURCE[:ROLE]… [loss-policy=POLICY].
 func readTicket(r *reader) (*etree.Element, error) {
-	e, err := r.constraint("rsc_ticket")
+	e, err := r.parseConstraintID("rsc_ticket")
 	if err != nil {
 		return nil, err
 	}
-	ticket, ok := strings.CutSuffix(r.word(), ":")
+	ticket, ok := strings.CutSuffix(r.peek(), ":")
 	if !ok || ticket == "" {
 		return nil, r.fail("expected TICKET:")
 	}
 	r.at++
 	document.Set(e, "ticket", ticket)
-	return e, r.resources(e, ticketed, "")
+	return e, r.parseResources(e, ticketed, "")
 }
 
 func writeTicket(w *writer, e *etree.Element) {
-	w.head(e, append([]string{"rsc_ticket", document.ID(e), document.Get(e, "ticket") + ":"}, w.resources(e, ticketed)...))
+	w.writeHead(e, append([]string{"rsc_ticket", document.ID(e), document.Get(e, "ticket") + ":"}, w.formatResources(e, ticketed)...))
 }
 
 // readTag parses ID[:] OBJECT….
 func readTag(r *reader) (*etree.Element, error) {
-	id, err := r.id()
+	id, err := r.takeID()
 	if err != nil {
 		return nil, err
 	}
 	e := document.New("tag", "id", strings.TrimSuffix(id, ":"))
 	for r.more() {
-		obj, err := r.name("an object")
+		obj, err := r.takeName("an object")
 		if err != nil {
 			return nil, err
 		}
@@ -202,5 +202,5 @@ func writeTag(w *writer, e *etree.Element) {
 	for _, c := range e.ChildElements() {
 		head = append(head, document.ID(c))
 	}
-	w.head(e, head)
+	w.writeHead(e, head)
 }

@@ -98,7 +98,7 @@ func Parse(ctx *Context, list []string) (Object, error) {
 		return Object{}, err
 	}
 	if r.more() {
-		return Object{}, r.fail("unknown arguments: %s%s", words.Join(r.words[r.at:]), hint(r.word(), kind.ends))
+		return Object{}, r.fail("unknown arguments: %s%s", words.Join(r.words[r.at:]), hint(r.peek(), kind.ends))
 	}
 	return ObjectOf(e, kind.Section), nil
 }

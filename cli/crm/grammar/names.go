@@ -11,13 +11,12 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Name assigns an ID to each descendant of e that needs one. If the element's previous
-// version is given, Name reuses the corresponding IDs from that version. Otherwise it
-// derives each ID from the enclosing elements. The "taken" callback reports whether an ID
-// is in use. The "give" callback receives each assigned ID, so that the caller can record
-// it.
-func Name(e, old *etree.Element, taken func(string) bool, give func(string)) {
-	n := namer{taken: taken, give: give}
+// Name assigns an ID to each descendant of e that needs one. It reuses the IDs from the
+// element's previous version, if one is given, and otherwise derives each ID from the enclosing
+// elements. It calls isTaken to check whether an ID is in use, and reserve for each ID that it
+// assigns.
+func Name(e, old *etree.Element, isTaken func(string) bool, reserve func(string)) {
+	n := namer{isTaken: isTaken, reserve: reserve}
 	owner := document.ID(e)
 	switch {
 	case e.Tag == "node":
@@ -27,19 +26,19 @@ func Name(e, old *etree.Element, taken func(string) bool, give func(string)) {
 	case isNumber(owner):
 		owner = "num-" + owner
 	}
-	n.children(e, old, owner)
+	n.assignChildIDs(e, old, owner)
 }
 
 type namer struct {
-	taken func(string) bool
-	give  func(string)
+	isTaken func(string) bool
+	reserve func(string)
 }
 
-// children assigns IDs to the descendants of an element, using owner as the prefix.
-func (n *namer) children(e, old *etree.Element, owner string) {
-	before := olds{}
+// assignChildIDs assigns IDs to the descendants of an element, using owner as the prefix.
+func (n *namer) assignChildIDs(e, old *etree.Element, owner string) {
+	before := previousChildren{}
 	if old != nil {
-		before = oldsOf(old)
+		before = indexChildren(old)
 	}
 	for _, c := range e.ChildElements() {
 		was := before.take(c)
@@ -53,7 +52,7 @@ func (n *namer) children(e, old *etree.Element, owner string) {
 		if c.Tag == Member || IsResource(c) {
 			continue
 		}
-		n.children(c, was, below)
+		n.assignChildIDs(c, was, below)
 	}
 }
 
@@ -62,14 +61,14 @@ func (n *namer) name(e, was *etree.Element, base string) {
 	if was != nil {
 		id = document.ID(was)
 	}
-	if id == "" || n.taken(id) {
+	if id == "" || n.isTaken(id) {
 		id = base
-		for i := 0; n.taken(id); i++ {
+		for i := 0; n.isTaken(id); i++ {
 			id = base + "-" + itoa(i)
 		}
 	}
 	document.Set(e, "id", id)
-	n.give(id)
+	n.reserve(id)
 }
 
 // idBase returns the base of an element's generated ID, and reports whether the element needs an
@@ -91,11 +90,11 @@ func idBase(e *etree.Element, owner string) (base string, needs bool) {
 	return "", false
 }
 
-// The olds type holds the children from an element's previous version, indexed by partKey.
-type olds map[string][]*etree.Element
+// A previousChildren holds the children of an element's previous version, indexed by partKey.
+type previousChildren map[string][]*etree.Element
 
-func oldsOf(e *etree.Element) olds {
-	out := olds{}
+func indexChildren(e *etree.Element) previousChildren {
+	out := previousChildren{}
 	for _, c := range e.ChildElements() {
 		out[partKey(c)] = append(out[partKey(c)], c)
 	}
@@ -103,7 +102,7 @@ func oldsOf(e *etree.Element) olds {
 }
 
 // take removes and returns the previous version of an element, or nil if there is none.
-func (o olds) take(e *etree.Element) *etree.Element {
+func (o previousChildren) take(e *etree.Element) *etree.Element {
 	key := partKey(e)
 	if len(o[key]) == 0 {
 		return nil

@@ -22,19 +22,19 @@ func readProperties(r *reader) (*etree.Element, error) {
 	if r.kind.Name == "property" {
 		e.Tag = "cluster_property_set"
 	}
-	id, ok := r.variable("id", false)
-	if w := r.word(); !ok && len(w) > 1 && strings.HasSuffix(w, ":") && !strings.Contains(w, "=") {
+	id, ok := r.takeVariable("id", false)
+	if w := r.peek(); !ok && len(w) > 1 && strings.HasSuffix(w, ":") && !strings.Contains(w, "=") {
 		id = strings.TrimSuffix(r.take(), ":")
 	}
 	if id == "" {
 		id = defaultSets[r.kind.Name]
 	}
 	document.Set(e, "id", id)
-	if err := r.rules(e); err != nil {
+	if err := r.parseRules(e); err != nil {
 		return nil, err
 	}
 	for r.more() {
-		name, value, ok := strings.Cut(r.word(), "=")
+		name, value, ok := strings.Cut(r.peek(), "=")
 		switch {
 		case !ok || name == "":
 			return nil, r.fail("unknown arguments: %s, expected NAME=VALUE", words.Join(r.words[r.at:]))
@@ -48,10 +48,10 @@ func readProperties(r *reader) (*etree.Element, error) {
 }
 
 func writeProperties(w *writer, e *etree.Element) {
-	w.clause([]string{w.kind.Name, w.prefix(document.ID(e))})
+	w.clause([]string{w.kind.Name, w.formatIDPrefix(document.ID(e))})
 	for _, c := range e.ChildElements() {
 		if c.Tag == "rule" {
-			w.clause(w.rule(c))
+			w.clause(w.formatRule(c))
 		} else {
 			w.clause([]string{w.pair(c)})
 		}
@@ -84,7 +84,7 @@ func readTopology(r *reader) (*etree.Element, error) {
 	level := func(attrs []string, index int, devices string) {
 		document.Add(e, "fencing-level", append(append([]string{}, attrs...), "index", itoa(index), "devices", devices)...)
 	}
-	if w := r.word(); r.more() && !isTarget(w) {
+	if w := r.peek(); r.more() && !isTarget(w) {
 		for _, node := range r.ctx.Nodes {
 			for i, devices := range r.words[r.at:] {
 				level([]string{"target", node}, i+1, devices)
@@ -129,19 +129,19 @@ func writeTopology(w *writer, e *etree.Element) {
 		}
 		levels[t] = append(levels[t], document.Get(l, "devices"))
 	}
-	if same(order, levels, w.ctx.Nodes) {
-		w.head(e, append([]string{FencingTopology}, levels[order[0]]...))
+	if isUniformTopology(order, levels, w.ctx.Nodes) {
+		w.writeHead(e, append([]string{FencingTopology}, levels[order[0]]...))
 		return
 	}
-	w.head(e, []string{FencingTopology})
+	w.writeHead(e, []string{FencingTopology})
 	for _, t := range order {
 		w.clause(append([]string{t.name}, levels[t]...))
 	}
 }
 
-// Function same reports whether the targets are exactly the given nodes, and all of
+// isUniformTopology reports whether the targets are exactly the given nodes, and all of
 // them have identical fencing levels.
-func same(order []target, levels map[target][]string, nodes []string) bool {
+func isUniformTopology(order []target, levels map[target][]string, nodes []string) bool {
 	if len(order) == 0 || len(order) != len(nodes) {
 		return false
 	}

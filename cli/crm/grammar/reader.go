@@ -26,8 +26,8 @@ type reader struct {
 
 func (r *reader) more() bool { return r.at < len(r.words) }
 
-// word returns the next word without consuming it, or "" at the end.
-func (r *reader) word() string {
+// peek returns the next word without consuming it, or "" at the end.
+func (r *reader) peek() string {
 	if r.more() {
 		return r.words[r.at]
 	}
@@ -35,15 +35,15 @@ func (r *reader) word() string {
 }
 
 func (r *reader) take() string {
-	w := r.word()
+	w := r.peek()
 	r.at++
 	return w
 }
 
-// Method is consumes the next word if that word is the given keyword, and reports
+// accept consumes the next word if that word is the given keyword, and reports
 // whether it did so.
-func (r *reader) is(keyword string) bool {
-	if r.more() && strings.EqualFold(r.word(), keyword) {
+func (r *reader) accept(keyword string) bool {
+	if r.more() && strings.EqualFold(r.peek(), keyword) {
 		r.at++
 		return true
 	}
@@ -55,26 +55,27 @@ func (r *reader) fail(format string, args ...any) error {
 	return &Error{Kind: r.kind.Name, Reason: fmt.Sprintf(format, args...), Words: r.all, At: r.at + 1}
 }
 
-// name consumes a name, which is any word that is not an assignment.
-func (r *reader) name(what string) (string, error) {
-	if w := r.word(); w == "" || strings.Contains(w, "=") {
+// takeName consumes a name, which is any word that is not an assignment.
+func (r *reader) takeName(what string) (string, error) {
+	if w := r.peek(); w == "" || strings.Contains(w, "=") {
 		return "", r.fail("expected %s", what)
 	}
 	return r.take(), nil
 }
 
-// id parses the id of the object, which may be written id=ID.
-func (r *reader) id() (string, error) {
-	if id, ok := strings.CutPrefix(r.word(), "id="); ok && id != "" {
+// takeID parses the id of the object, which may be written id=ID.
+func (r *reader) takeID() (string, error) {
+	if id, ok := strings.CutPrefix(r.peek(), "id="); ok && id != "" {
 		r.at++
 		return id, nil
 	}
-	return r.name("an id")
+	return r.takeName("an id")
 }
 
-// variable consumes $NAME=VALUE. If bare is true, the dollar sign is optional.
-func (r *reader) variable(name string, bare bool) (string, bool) {
-	w := r.word()
+// takeVariable consumes a word of the form $NAME=VALUE. The argument bare makes the dollar sign
+// optional.
+func (r *reader) takeVariable(name string, bare bool) (string, bool) {
+	w := r.peek()
 	if rest, ok := strings.CutPrefix(w, "$"); ok {
 		w = rest
 	} else if !bare {
@@ -88,19 +89,19 @@ func (r *reader) variable(name string, bare bool) (string, bool) {
 	return value, true
 }
 
-// description consumes the optional description that follows the head of an object.
-func (r *reader) description(e *etree.Element) {
-	if text, ok := strings.CutPrefix(r.word(), "description="); ok {
+// takeDescription consumes the optional description that follows the head of an object.
+func (r *reader) takeDescription(e *etree.Element) {
+	if text, ok := strings.CutPrefix(r.peek(), "description="); ok {
 		r.at++
 		document.Set(e, "description", text)
 	}
 }
 
-// Method attributes consumes assignments and sets them as XML attributes of e. If the
-// list known is not nil, only the names in that list are allowed.
-func (r *reader) attributes(e *etree.Element, known []string) error {
+// parseAttributes consumes NAME=VALUE words and sets them as XML attributes of e. If a list of
+// known names is given, any other name is an error.
+func (r *reader) parseAttributes(e *etree.Element, known []string) error {
 	for r.more() {
-		name, value, ok := strings.Cut(r.word(), "=")
+		name, value, ok := strings.Cut(r.peek(), "=")
 		if !ok || name == "" {
 			return nil
 		}
@@ -128,9 +129,9 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %s", n, what)
 }
 
-// score parses a score: a number, a spelling of infinity, or the word mandatory or advisory. It
+// parseScore parses a score: a number, a spelling of infinity, or the word mandatory or advisory. It
 // reports whether the word is a score.
-func score(word string) (text string, ok bool) {
+func parseScore(word string) (text string, ok bool) {
 	sign, rest := "", word
 	if word != "" && (word[0] == '+' || word[0] == '-') {
 		sign, rest = word[:1], word[1:]
@@ -151,12 +152,12 @@ func score(word string) (text string, ok bool) {
 // takeScore treats it as the name of a node attribute and sets score-attribute instead.
 // Schema validation later checks whether score-attribute is allowed.
 func (r *reader) takeScore(e *etree.Element) bool {
-	w, ok := strings.CutSuffix(r.word(), ":")
+	w, ok := strings.CutSuffix(r.peek(), ":")
 	if !ok || w == "" || strings.ContainsAny(w, "=$") {
 		return false
 	}
 	r.at++
-	if s, ok := score(w); ok {
+	if s, ok := parseScore(w); ok {
 		document.Set(e, "score", s)
 	} else {
 		document.Set(e, "score-attribute", w)

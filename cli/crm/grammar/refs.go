@@ -13,14 +13,14 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// plainSet is a keyword that makes a constraint use resource sets even if it could name
+// forceSetsKeyword is a keyword that makes a constraint use resource sets even if it could name
 // its resources in attributes.
-const plainSet = "_rsc_set_"
+const forceSetsKeyword = "_rsc_set_"
 
-// The refs type describes how a kind of constraint refers to resources. It lists the
-// suffixes that a resource name may have, and the attributes that name the resources if
-// the constraint has no resource sets.
-type refs struct {
+// A refSyntax describes how one kind of constraint refers to resources. It lists the allowed
+// suffixes of a resource name, such as :Promoted. It also lists the XML attributes, such as rsc,
+// that name the resources in a constraint without resource sets.
+type refSyntax struct {
 	suffix string   // the resource set attribute that the suffix sets: role or action
 	values []string // the allowed suffixes
 	simple []string // the attributes that name resources outside sets, such as rsc and with-rsc
@@ -33,21 +33,32 @@ type refs struct {
 var (
 	roles   = []string{"Stopped", "Started", "Master", "Slave", "Promoted", "Unpromoted"}
 	actions = []string{"start", "promote", "demote", "stop"}
-	truths  = map[string]string{"true": "true", "yes": "true", "on": "true", "y": "true", "1": "true", "false": "false", "no": "false", "off": "false", "n": "false", "0": "false"}
+	truths  = map[string]string{
+		"true":  "true",
+		"yes":   "true",
+		"on":    "true",
+		"y":     "true",
+		"1":     "true",
+		"false": "false",
+		"no":    "false",
+		"off":   "false",
+		"n":     "false",
+		"0":     "false",
+	}
 
-	colocated = refs{
+	colocated = refSyntax{
 		suffix: "role", values: roles, simple: []string{"rsc", "with-rsc"}, tail: resourceTail,
 		options: map[string][]string{"node-attribute": nil},
 	}
-	ordered = refs{
+	ordered = refSyntax{
 		suffix: "action", values: actions, simple: []string{"first", "then"}, tail: orderTail,
 		options: map[string][]string{"symmetrical": {"true", "false"}},
 	}
-	ticketed = refs{
+	ticketed = refSyntax{
 		suffix: "role", values: roles, simple: []string{"rsc"}, tail: resourceTail,
 		options: map[string][]string{"loss-policy": {"stop", "demote", "fence", "freeze"}},
 	}
-	located = refs{suffix: "role", values: roles}
+	located = refSyntax{suffix: "role", values: roles}
 )
 
 func resourceTail(attr, suffix string) string {
@@ -69,21 +80,21 @@ func isNumber(s string) bool { return s != "" && strings.Trim(s, "0123456789") =
 // A refReader parses the resources of a constraint and groups them into sets.
 type refReader struct {
 	*reader
-	refs
-	constraint *etree.Element
-	sets       []*etree.Element
-	open       string // the opening bracket that has not been closed yet
-	sealed     bool   // the next resource starts a new set
-	forced     bool   // use resource sets regardless of the number of resources
-	n          int
+	refSyntax
+	constraint  *etree.Element
+	sets        []*etree.Element
+	open        string // the opening bracket that has not been closed yet
+	startNewSet bool   // the next resource starts a new set
+	forced      bool   // use resource sets regardless of the number of resources
+	n           int
 }
 
-// Method resources parses the resources of a constraint. It stops at the given keyword
+// parseResources parses the resources of a constraint. It stops at the given keyword
 // or at the end of the command.
-func (r *reader) resources(constraint *etree.Element, as refs, end string) error {
-	s := refReader{reader: r, refs: as, constraint: constraint, sealed: true, forced: as.simple == nil}
-	for r.more() && (end == "" || r.word() != end) {
-		for _, token := range brackets(r.word()) {
+func (r *reader) parseResources(constraint *etree.Element, syntax refSyntax, end string) error {
+	s := refReader{reader: r, refSyntax: syntax, constraint: constraint, startNewSet: true, forced: syntax.simple == nil}
+	for r.more() && (end == "" || r.peek() != end) {
+		for _, token := range splitBrackets(r.peek()) {
 			if err := s.token(token); err != nil {
 				return err
 			}
@@ -93,10 +104,10 @@ func (r *reader) resources(constraint *etree.Element, as refs, end string) error
 	switch {
 	case s.open != "":
 		return r.fail("unmatched opening bracket")
-	case s.n == 0 || !s.forced && s.n < len(as.simple):
+	case s.n == 0 || !s.forced && s.n < len(syntax.simple):
 		return r.fail("expected %s", s.usage())
-	case !s.forced && s.n == len(as.simple):
-		return s.plain()
+	case !s.forced && s.n == len(syntax.simple):
+		return s.storeWithoutSets()
 	}
 	for _, set := range s.sets {
 		constraint.AddChild(set)
@@ -109,8 +120,8 @@ func (s *refReader) usage() string {
 	return strings.TrimSpace(strings.Repeat(one+" ", max(1, len(s.simple)))) + ", or sets of resources"
 }
 
-// brackets splits leading and trailing brackets off a word.
-func brackets(word string) []string {
+// splitBrackets splits leading and trailing brackets off a word.
+func splitBrackets(word string) []string {
 	var before, after []string
 	for word != "" && strings.ContainsRune("([", rune(word[0])) {
 		before, word = append(before, word[:1]), word[1:]
@@ -131,7 +142,7 @@ func (s *refReader) token(w string) error {
 		if s.open != "" {
 			return s.fail("cannot nest sets of resources")
 		}
-		s.open, s.sealed, s.forced = w, true, true
+		s.open, s.startNewSet, s.forced = w, true, true
 		return nil
 	case ")", "]":
 		switch {
@@ -139,23 +150,23 @@ func (s *refReader) token(w string) error {
 			return s.fail("unmatched closing bracket")
 		case (s.open == "(") != (w == ")"):
 			return s.fail("mismatched closing bracket")
-		case s.sealed:
+		case s.startNewSet:
 			return s.fail("expected resources in the brackets")
 		}
-		s.open, s.sealed = "", true
+		s.open, s.startNewSet = "", true
 		return nil
-	case plainSet:
+	case forceSetsKeyword:
 		s.forced = true
 		return nil
 	}
 	if name, value, ok := strings.Cut(w, "="); ok {
-		return s.option(name, value)
+		return s.parseOption(name, value)
 	}
 	return s.resource(w)
 }
 
-// option handles NAME=VALUE, which applies either to the constraint or to the current set.
-func (s *refReader) option(name, value string) error {
+// parseOption handles NAME=VALUE, which applies either to the constraint or to the current set.
+func (s *refReader) parseOption(name, value string) error {
 	truth := truths[strings.ToLower(value)]
 	if allowed, ok := s.options[name]; ok {
 		if name == "symmetrical" {
@@ -174,7 +185,7 @@ func (s *refReader) option(name, value string) error {
 		}
 		return s.fail("unknown attribute%s", hint(name, known))
 	}
-	if s.sealed {
+	if s.startNewSet {
 		s.begin()
 	}
 	s.forced = true
@@ -199,7 +210,7 @@ func (s *refReader) resource(w string) error {
 		}
 		suffix = s.values[i]
 	}
-	if s.sealed || document.Get(s.sets[len(s.sets)-1], s.suffix) != suffix && len(s.sets[len(s.sets)-1].Child) > 0 {
+	if s.startNewSet || document.Get(s.sets[len(s.sets)-1], s.suffix) != suffix && len(s.sets[len(s.sets)-1].Child) > 0 {
 		s.begin()
 	}
 	set := s.sets[len(s.sets)-1]
@@ -219,11 +230,11 @@ func (s *refReader) begin() {
 	if s.open != "" {
 		document.Set(set, "sequential", "false")
 	}
-	s.sets, s.sealed = append(s.sets, set), false
+	s.sets, s.startNewSet = append(s.sets, set), false
 }
 
-// plain stores the resources as attributes of the constraint, without resource sets.
-func (s *refReader) plain() error {
+// storeWithoutSets stores the resources as attributes of the constraint, without resource sets.
+func (s *refReader) storeWithoutSets() error {
 	i := 0
 	for _, set := range s.sets {
 		for ref := range document.Children(set, "") {
@@ -237,19 +248,19 @@ func (s *refReader) plain() error {
 	return nil
 }
 
-// resources writes the resources of a constraint as words.
-func (w *writer) resources(e *etree.Element, as refs) []string {
+// formatResources writes the resources of a constraint as words.
+func (w *writer) formatResources(e *etree.Element, syntax refSyntax) []string {
 	var out []string
-	for _, attr := range as.simple {
+	for _, attr := range syntax.simple {
 		if id := document.Get(e, attr); id != "" {
-			out = append(out, withSuffix(id, document.Get(e, as.tail(attr, ""))))
+			out = append(out, withSuffix(id, document.Get(e, syntax.tail(attr, ""))))
 		}
 	}
 	if out == nil {
-		out = w.resourceSets(e, as)
+		out = w.resourceSets(e, syntax)
 	}
 	for _, a := range e.Attr {
-		if _, ok := as.options[a.Key]; ok {
+		if _, ok := syntax.options[a.Key]; ok {
 			out = append(out, a.Key+"="+words.Quote(a.Value))
 		}
 	}
@@ -263,7 +274,7 @@ func withSuffix(id, suffix string) string {
 	return id + ":" + suffix
 }
 
-func (w *writer) resourceSets(e *etree.Element, as refs) []string {
+func (w *writer) resourceSets(e *etree.Element, syntax refSyntax) []string {
 	var out []string
 	n, sets := 0, 0
 	for set := range document.Children(e, "resource_set") {
@@ -279,7 +290,7 @@ func (w *writer) resourceSets(e *etree.Element, as refs) []string {
 			out = append(out, open)
 		}
 		for ref := range document.Children(set, "") {
-			out = append(out, withSuffix(document.ID(ref), document.Get(set, as.suffix)))
+			out = append(out, withSuffix(document.ID(ref), document.Get(set, syntax.suffix)))
 			n++
 		}
 		if any && !parallel {
@@ -290,8 +301,8 @@ func (w *writer) resourceSets(e *etree.Element, as refs) []string {
 		}
 		sets++
 	}
-	if as.simple != nil && sets > 1 && n <= len(as.simple) {
-		out = append([]string{plainSet}, out...)
+	if syntax.simple != nil && sets > 1 && n <= len(syntax.simple) {
+		out = append([]string{forceSetsKeyword}, out...)
 	}
 	return out
 }

@@ -25,16 +25,16 @@ var operationAttributes = []string{
 
 func readNode(r *reader) (*etree.Element, error) {
 	e := document.New("node")
-	id, ok := r.variable("id", false)
+	id, ok := r.takeVariable("id", false)
 	if !ok {
-		if ref, ok := r.variable("id-ref", false); ok {
+		if ref, ok := r.takeVariable("id-ref", false); ok {
 			return nil, &ValueError{"a node cannot refer to another node: $id-ref=" + ref}
 		}
-		if w := r.word(); len(w) > 1 && strings.HasSuffix(w, ":") {
+		if w := r.peek(); len(w) > 1 && strings.HasSuffix(w, ":") {
 			id = strings.TrimSuffix(r.take(), ":")
 		}
 	}
-	name, typ, typed := strings.Cut(r.word(), ":")
+	name, typ, typed := strings.Cut(r.peek(), ":")
 	if name == "" || strings.Contains(name, "=") || typed && !slices.Contains([]string{"normal", "member", "ping", "remote"}, typ) {
 		return nil, r.fail("expected NAME[:TYPE], where TYPE is member, remote or ping")
 	}
@@ -46,24 +46,24 @@ func readNode(r *reader) (*etree.Element, error) {
 	if typed {
 		document.Set(e, "type", typ)
 	}
-	r.description(e)
-	return e, r.sets(e, nodeSets, true)
+	r.takeDescription(e)
+	return e, r.parseSets(e, nodeSets, true)
 }
 
 func writeNode(w *writer, e *etree.Element) {
 	id, name := document.ID(e), document.Get(e, "uname")
 	head := []string{"node"}
 	if id != name {
-		head = append(head, w.prefix(id))
+		head = append(head, w.formatIDPrefix(id))
 	}
 	typ := document.Get(e, "type")
 	if typ == "normal" { // the type of a member node in older schemas
 		typ = ""
 	}
 	head = append(head, withSuffix(name, typ))
-	w.head(e, head)
+	w.writeHead(e, head)
 	for _, c := range e.ChildElements() {
-		w.sets(c, nodeSets)
+		w.writeIfSet(c, nodeSets)
 	}
 }
 
@@ -72,12 +72,12 @@ func readPrimitive(r *reader) (*etree.Element, error) {
 	if r.kind.Name != "primitive" {
 		e.Tag = "template"
 	}
-	id, err := r.id()
+	id, err := r.takeID()
 	if err != nil {
 		return nil, err
 	}
 	document.Set(e, "id", id)
-	template, ok := strings.CutPrefix(r.word(), "@")
+	template, ok := strings.CutPrefix(r.peek(), "@")
 	switch {
 	case ok && e.Tag == "template":
 		return nil, r.fail("a template cannot be based on another template; expected an agent")
@@ -85,20 +85,20 @@ func readPrimitive(r *reader) (*etree.Element, error) {
 		r.at++
 		document.Set(e, "template", template)
 	default:
-		if err := r.agent(e); err != nil {
+		if err := r.parseAgent(e); err != nil {
 			return nil, err
 		}
 	}
-	r.description(e)
-	if err := r.sets(e, resourceSets, true); err != nil {
+	r.takeDescription(e)
+	if err := r.parseSets(e, resourceSets, true); err != nil {
 		return nil, err
 	}
 	for r.more() {
 		at := r.at
-		if err := r.operations(e); err != nil {
+		if err := r.parseOperations(e); err != nil {
 			return nil, err
 		}
-		if err := r.sets(e, resourceSets, false); err != nil {
+		if err := r.parseSets(e, resourceSets, false); err != nil {
 			return nil, err
 		}
 		if r.at == at {
@@ -114,9 +114,9 @@ type ValueError struct{ Text string }
 // Error implements error.
 func (e *ValueError) Error() string { return e.Text }
 
-// agent parses [CLASS:[PROVIDER:]]TYPE.
-func (r *reader) agent(e *etree.Element) error {
-	spec, err := r.name("an agent")
+// parseAgent parses [CLASS:[PROVIDER:]]TYPE.
+func (r *reader) parseAgent(e *etree.Element) error {
+	spec, err := r.takeName("an agent")
 	if err != nil {
 		return err
 	}
@@ -146,27 +146,27 @@ func (r *reader) agent(e *etree.Element) error {
 	return nil
 }
 
-// Method operations parses the clauses "operations $id=ID" and "op …".
-func (r *reader) operations(e *etree.Element) error {
+// parseOperations parses the clauses "operations $id=ID" and "op …".
+func (r *reader) parseOperations(e *etree.Element) error {
 	for {
 		switch {
-		case r.is("operations"):
+		case r.accept("operations"):
 			ops := document.Add(e, "operations")
-			id, ok := r.variable("id", false)
+			id, ok := r.takeVariable("id", false)
 			if ok {
 				document.Set(ops, "id", id)
-			} else if id, ok = r.variable("id-ref", false); ok {
+			} else if id, ok = r.takeVariable("id-ref", false); ok {
 				document.Set(ops, "id-ref", id)
 			}
 			if !ok {
 				return r.fail("expected $id=ID or $id-ref=ID")
 			}
-		case r.is("op"):
+		case r.accept("op"):
 			ops := document.Child(e, "operations")
 			if ops == nil {
 				ops = document.Add(e, "operations")
 			}
-			if err := r.operation(ops); err != nil {
+			if err := r.parseOperation(ops); err != nil {
 				return err
 			}
 		default:
@@ -175,16 +175,16 @@ func (r *reader) operations(e *etree.Element) error {
 	}
 }
 
-// operation parses NAME ATTRIBUTE=VALUE… [op_params SET] [op_meta SET].
-func (r *reader) operation(ops *etree.Element) error {
-	name, err := r.name("the name of an operation")
+// parseOperation parses NAME ATTRIBUTE=VALUE… [op_params SET] [op_meta SET].
+func (r *reader) parseOperation(ops *etree.Element) error {
+	name, err := r.takeName("the name of an operation")
 	if err != nil {
 		return err
 	}
 	op := document.Add(ops, "op", "name", name)
 	var own *etree.Element // holds the agent parameters typed among the operation's attributes
-	for r.more() && !r.keyword() {
-		name, value, ok := strings.Cut(r.word(), "=")
+	for r.more() && !r.atKeyword() {
+		name, value, ok := strings.Cut(r.peek(), "=")
 		switch {
 		case !ok || name == "":
 			return r.fail("expected ATTRIBUTE=VALUE")
@@ -203,7 +203,7 @@ func (r *reader) operation(ops *etree.Element) error {
 	if _, ok := document.Lookup(op, "interval"); !ok {
 		document.Set(op, "interval", "0")
 	}
-	return r.sets(op, operationSets, false)
+	return r.parseSets(op, operationSets, false)
 }
 
 func writePrimitive(w *writer, e *etree.Element) {
@@ -216,10 +216,10 @@ func writePrimitive(w *writer, e *etree.Element) {
 	case document.Get(e, "provider") != "heartbeat":
 		agent = "ocf:" + document.Get(e, "provider") + ":" + agent
 	}
-	w.head(e, []string{w.kind.Name, document.ID(e), agent})
+	w.writeHead(e, []string{w.kind.Name, document.ID(e), agent})
 	for _, c := range e.ChildElements() {
 		if c.Tag != "operations" {
-			w.sets(c, resourceSets)
+			w.writeIfSet(c, resourceSets)
 			continue
 		}
 		if ref := document.Get(c, "id-ref"); ref != "" {
@@ -228,9 +228,9 @@ func writePrimitive(w *writer, e *etree.Element) {
 			w.clause([]string{"operations", "$id=" + words.Quote(id)})
 		}
 		for op := range document.Children(c, "op") {
-			w.clause(append([]string{"op", document.Get(op, "name")}, assignments(op, "id", "name")...))
+			w.clause(append([]string{"op", document.Get(op, "name")}, formatAssignments(op, "id", "name")...))
 			for _, set := range op.ChildElements() {
-				w.sets(set, operationSets)
+				w.writeIfSet(set, operationSets)
 			}
 		}
 	}
@@ -239,26 +239,27 @@ func writePrimitive(w *writer, e *etree.Element) {
 // readCollection parses groups and clones: ID RESOURCE… [params SET] [meta SET].
 func readCollection(r *reader) (*etree.Element, error) {
 	e := document.New(map[string]string{"group": "group", "clone": "clone", "ms": "master"}[r.kind.Name])
-	id, err := r.id()
+	id, err := r.takeID()
 	if err != nil {
 		return nil, err
 	}
 	document.Set(e, "id", id)
 	var members []string
-	for r.more() && !r.keyword() && !strings.Contains(r.word(), "=") {
+	for r.more() && !r.atKeyword() && !strings.Contains(r.peek(), "=") {
 		if e.Tag != "group" && len(members) == 1 {
-			return nil, r.fail("unknown arguments: a %s contains only one resource; put several resources in a group first", r.kind.Name)
+			return nil, r.fail("unknown arguments: a %s contains only one resource; put several resources in a group first",
+				r.kind.Name)
 		}
-		if slices.Contains(members, r.word()) {
-			return nil, r.fail("child %s listed more than once in group %s", r.word(), id)
+		if slices.Contains(members, r.peek()) {
+			return nil, r.fail("child %s listed more than once in group %s", r.peek(), id)
 		}
 		members = append(members, r.take())
 	}
 	if len(members) == 0 {
 		return nil, r.fail("expected a resource")
 	}
-	r.description(e)
-	if err := r.sets(e, resourceSets[:2], true); err != nil {
+	r.takeDescription(e)
+	if err := r.parseSets(e, resourceSets[:2], true); err != nil {
 		return nil, err
 	}
 	for _, m := range members {
@@ -274,9 +275,9 @@ func writeCollection(w *writer, e *etree.Element) {
 			head = append(head, document.ID(c))
 		}
 	}
-	w.head(e, head)
+	w.writeHead(e, head)
 	for _, c := range e.ChildElements() {
-		w.sets(c, resourceSets[:2])
+		w.writeIfSet(c, resourceSets[:2])
 	}
 }
 
@@ -294,35 +295,35 @@ var containers = []string{"docker", "podman"}
 
 func readBundle(r *reader) (*etree.Element, error) {
 	e := document.New("bundle")
-	id, err := r.id()
+	id, err := r.takeID()
 	if err != nil {
 		return nil, err
 	}
 	document.Set(e, "id", id)
-	r.description(e)
-	if !slices.Contains(containers, r.word()) {
+	r.takeDescription(e)
+	if !slices.Contains(containers, r.peek()) {
 		return nil, r.fail("expected %s", strings.Join(containers, " or "))
 	}
-	if err := r.attributes(document.Add(e, r.take()), nil); err != nil {
+	if err := r.parseAttributes(document.Add(e, r.take()), nil); err != nil {
 		return nil, err
 	}
 	for r.more() {
 		switch {
-		case r.is("network"):
-			err = r.mappings(document.Add(e, "network"), "port-mapping")
-		case r.is("storage"):
-			err = r.mappings(document.Add(e, "storage"), "storage-mapping")
-		case r.is("primitive"):
+		case r.accept("network"):
+			err = r.parseMappings(document.Add(e, "network"), "port-mapping")
+		case r.accept("storage"):
+			err = r.parseMappings(document.Add(e, "storage"), "storage-mapping")
+		case r.accept("primitive"):
 			var id string
-			if id, err = r.name("a resource"); err == nil {
+			if id, err = r.takeName("a resource"); err == nil {
 				document.Add(e, Member, "id", id)
 			}
-			if r.more() && !r.keyword() {
+			if r.more() && !r.atKeyword() {
 				return nil, r.fail("expected one resource")
 			}
 		default:
 			at := r.at
-			if err = r.sets(e, resourceSets[:2], false); err == nil && r.at == at {
+			if err = r.parseSets(e, resourceSets[:2], false); err == nil && r.at == at {
 				return e, nil
 			}
 		}
@@ -333,13 +334,13 @@ func readBundle(r *reader) (*etree.Element, error) {
 	return e, nil
 }
 
-// mappings parses the attributes and mappings of a bundle's network or storage section.
-func (r *reader) mappings(e *etree.Element, tag string) error {
-	if err := r.attributes(e, nil); err != nil {
+// parseMappings parses the attributes and mappings of a bundle's network or storage section.
+func (r *reader) parseMappings(e *etree.Element, tag string) error {
+	if err := r.parseAttributes(e, nil); err != nil {
 		return err
 	}
-	for r.is(tag) {
-		if err := r.attributes(document.Add(e, tag), nil); err != nil {
+	for r.accept(tag) {
+		if err := r.parseAttributes(document.Add(e, tag), nil); err != nil {
 			return err
 		}
 	}
@@ -347,15 +348,15 @@ func (r *reader) mappings(e *etree.Element, tag string) error {
 }
 
 func writeBundle(w *writer, e *etree.Element) {
-	w.head(e, []string{"bundle", document.ID(e)})
+	w.writeHead(e, []string{"bundle", document.ID(e)})
 	for _, c := range e.ChildElements() {
 		switch {
 		case IsResource(c):
-		case w.sets(c, resourceSets[:2]):
+		case w.writeIfSet(c, resourceSets[:2]):
 		default:
-			line := append([]string{c.Tag}, assignments(c)...)
+			line := append([]string{c.Tag}, formatAssignments(c)...)
 			for _, m := range c.ChildElements() {
-				line = append(append(line, m.Tag), assignments(m)...)
+				line = append(append(line, m.Tag), formatAssignments(m)...)
 			}
 			w.clause(line)
 		}

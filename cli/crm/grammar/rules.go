@@ -21,35 +21,41 @@ var (
 	types       = []string{"string", "integer", "number", "version"}
 	// dateWords maps the operators of date expressions, and their abbreviations, to their XML
 	// names.
-	dateWords = map[string]string{"lt": "lt", "gt": "gt", "in": "in_range", "in_range": "in_range", "spec": "date_spec", "date_spec": "date_spec"}
+	dateWords = map[string]string{
+		"lt":        "lt",
+		"gt":        "gt",
+		"in":        "in_range",
+		"in_range":  "in_range",
+		"spec":      "date_spec",
+		"date_spec": "date_spec",
+	}
 	// dateFields are the fields of durations and of date specifications.
 	dateFields = []string{"seconds", "minutes", "hours", "monthdays", "weekdays", "yearsdays", "yeardays", "months", "weeks", "years", "weekyears", "moon", "days"}
-	// The sources pattern matches a value with an explicit value-source, such as
-	// param{name}.
+	// sources matches a value with an explicit value-source, such as param{name}.
 	sources = lazy.Regexp(`^(literal|param|meta)\{(.*)\}$`)
 )
 
-// rules parses zero or more rules.
-func (r *reader) rules(parent *etree.Element) error {
-	for r.is("rule") {
-		if err := r.rule(parent); err != nil {
+// parseRules parses zero or more rules.
+func (r *reader) parseRules(parent *etree.Element) error {
+	for r.accept("rule") {
+		if err := r.parseRule(parent); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// rule parses [$id=ID|$id-ref=ID] [$role=R] [SCORE:] EXPRESSION {and|or EXPRESSION}….
-func (r *reader) rule(parent *etree.Element) error {
+// parseRule parses [$id=ID|$id-ref=ID] [$role=R] [SCORE:] EXPRESSION {and|or EXPRESSION}….
+func (r *reader) parseRule(parent *etree.Element) error {
 	e := document.Add(parent, "rule")
-	if ref, ok := r.variable("id-ref", false); ok {
+	if ref, ok := r.takeVariable("id-ref", false); ok {
 		document.Set(e, "id-ref", ref)
 		return nil
 	}
-	if id, ok := r.variable("id", false); ok {
+	if id, ok := r.takeVariable("id", false); ok {
 		document.Set(e, "id", id)
 	}
-	if role, ok := r.variable("role", true); ok {
+	if role, ok := r.takeVariable("role", true); ok {
 		document.Set(e, "role", role)
 	}
 	if !r.takeScore(e) {
@@ -60,7 +66,7 @@ func (r *reader) rule(parent *etree.Element) error {
 		if err := r.expression(e); err != nil {
 			return err
 		}
-		op := strings.ToLower(r.word())
+		op := strings.ToLower(r.peek())
 		if op != "and" && op != "or" {
 			break
 		}
@@ -77,22 +83,22 @@ func (r *reader) rule(parent *etree.Element) error {
 }
 
 func (r *reader) expression(rule *etree.Element) error {
-	first, err := r.name("an expression: ATTRIBUTE {lt|gt|lte|gte|eq|ne} VALUE, defined ATTRIBUTE, or date …")
+	first, err := r.takeName("an expression: ATTRIBUTE {lt|gt|lte|gte|eq|ne} VALUE, defined ATTRIBUTE, or date …")
 	if err != nil {
 		return err
 	}
 	switch op := strings.ToLower(first); {
 	case op == "date":
-		return r.date(rule)
+		return r.parseDate(rule)
 	case op == "defined" || op == "not_defined":
-		attr, err := r.name("an attribute")
+		attr, err := r.takeName("an attribute")
 		if err != nil {
 			return err
 		}
 		document.Add(rule, "expression", "operation", op, "attribute", attr)
 		return nil
 	}
-	typ, op, typed := strings.Cut(r.word(), ":")
+	typ, op, typed := strings.Cut(r.peek(), ":")
 	if !typed {
 		typ, op = "", typ
 	}
@@ -117,9 +123,9 @@ func (r *reader) expression(rule *etree.Element) error {
 	return nil
 }
 
-// date parses the rest of a date expression, after the keyword date.
-func (r *reader) date(rule *etree.Element) error {
-	op, ok := dateWords[strings.ToLower(r.word())]
+// parseDate parses the rest of a date expression, after the keyword date.
+func (r *reader) parseDate(rule *etree.Element) error {
+	op, ok := dateWords[strings.ToLower(r.peek())]
 	if !ok {
 		return r.fail("expected lt, gt, in or spec")
 	}
@@ -133,19 +139,19 @@ func (r *reader) date(rule *etree.Element) error {
 		document.Set(e, map[string]string{"lt": "end", "gt": "start"}[op], r.take())
 		return nil
 	case "date_spec":
-		if spec := document.Add(e, op); r.fields(spec, dateFields) == 0 {
+		if spec := document.Add(e, op); r.parseFields(spec, dateFields) == 0 {
 			return r.fail("expected FIELD=RANGE, where FIELD is one of %s", strings.Join(dateFields, " "))
 		}
 		return nil
 	}
 	n := 0
 	for {
-		m := r.fields(e, []string{"start", "end"})
+		m := r.parseFields(e, []string{"start", "end"})
 		length := document.Child(e, "duration")
 		if length == nil {
 			length = document.New("duration")
 		}
-		l := r.fields(length, dateFields)
+		l := r.parseFields(length, dateFields)
 		if l > 0 && length.Parent() == nil {
 			e.AddChild(length)
 		}
@@ -160,11 +166,11 @@ func (r *reader) date(rule *etree.Element) error {
 	return nil
 }
 
-// Method fields consumes assignments to known names and returns how many it consumed.
-func (r *reader) fields(e *etree.Element, known []string) int {
+// parseFields consumes assignments to known names and returns how many it consumed.
+func (r *reader) parseFields(e *etree.Element, known []string) int {
 	n := 0
 	for r.more() {
-		name, value, ok := strings.Cut(r.word(), "=")
+		name, value, ok := strings.Cut(r.peek(), "=")
 		if !ok || !slices.Contains(known, name) {
 			break
 		}
@@ -175,8 +181,8 @@ func (r *reader) fields(e *etree.Element, known []string) int {
 	return n
 }
 
-// rule writes a rule as words.
-func (w *writer) rule(e *etree.Element) []string {
+// formatRule writes a rule as words.
+func (w *writer) formatRule(e *etree.Element) []string {
 	line := []string{"rule"}
 	if ref := document.Get(e, "id-ref"); ref != "" {
 		return append(line, "$id-ref="+words.Quote(ref))
@@ -240,14 +246,14 @@ func dateText(e *etree.Element) []string {
 		}
 	}
 	for _, c := range e.ChildElements() {
-		line = append(line, assignments(c, "id")...)
+		line = append(line, formatAssignments(c, "id")...)
 	}
 	return line
 }
 
-// assignments formats the attributes of an element as NAME=VALUE, skipping the given
+// formatAssignments formats the attributes of an element as NAME=VALUE, skipping the given
 // attribute names.
-func assignments(e *etree.Element, without ...string) []string {
+func formatAssignments(e *etree.Element, without ...string) []string {
 	var out []string
 	for _, a := range e.Attr {
 		if name := a.FullKey(); !slices.Contains(without, name) {

@@ -23,25 +23,25 @@ var (
 	operationSets = []clause{{"op_params", "instance_attributes"}, {"op_meta", "meta_attributes"}}
 )
 
-// keyword reports whether the next word is a keyword that ends an attribute set.
-func (r *reader) keyword() bool {
-	return slices.ContainsFunc(r.kind.ends, func(k string) bool { return strings.EqualFold(r.word(), k) })
+// atKeyword reports whether the next word is a keyword that ends an attribute set.
+func (r *reader) atKeyword() bool {
+	return slices.ContainsFunc(r.kind.ends, func(k string) bool { return strings.EqualFold(r.peek(), k) })
 }
 
-// Method sets parses zero or more attribute sets. If the "implicit" argument is true,
-// the user may omit the keyword for the first kind of set in the list.
-func (r *reader) sets(parent *etree.Element, list []clause, implicit bool) error {
-	if implicit && r.more() && !r.keyword() {
-		if err := r.set(parent, list[0].tag); err != nil {
+// parseSets parses zero or more attribute sets. If the argument implicit is true, the first set
+// needs no keyword, as when "params" is omitted from a primitive.
+func (r *reader) parseSets(parent *etree.Element, list []clause, implicit bool) error {
+	if implicit && r.more() && !r.atKeyword() {
+		if err := r.parseSet(parent, list[0].tag); err != nil {
 			return err
 		}
 	}
 	for found := true; found; {
 		found = false
 		for _, c := range list {
-			if r.is(c.word) {
+			if r.accept(c.word) {
 				found = true
-				if err := r.set(parent, c.tag); err != nil {
+				if err := r.parseSet(parent, c.tag); err != nil {
 					return err
 				}
 			}
@@ -50,33 +50,33 @@ func (r *reader) sets(parent *etree.Element, list []clause, implicit bool) error
 	return nil
 }
 
-// Method set parses one attribute set: [$id=ID] [SCORE:] [rule …]… [NAME[=VALUE]]…, or
+// parseSet parses one attribute set: [$id=ID] [SCORE:] [rule …]… [NAME[=VALUE]]…, or
 // $id-ref=ID.
-func (r *reader) set(parent *etree.Element, tag string) error {
+func (r *reader) parseSet(parent *etree.Element, tag string) error {
 	e := document.Add(parent, tag)
-	if ref, ok := r.variable("id-ref", false); ok {
+	if ref, ok := r.takeVariable("id-ref", false); ok {
 		document.Set(e, "id-ref", ref)
 		return nil
 	}
-	if id, ok := r.variable("id", false); ok {
+	if id, ok := r.takeVariable("id", false); ok {
 		document.Set(e, "id", id)
 	}
 	r.takeScore(e)
-	if err := r.rules(e); err != nil {
+	if err := r.parseRules(e); err != nil {
 		return err
 	}
-	for r.more() && !r.keyword() {
-		if err := r.pair(e); err != nil {
+	for r.more() && !r.atKeyword() {
+		if err := r.parsePair(e); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// pair parses NAME=VALUE, a bare NAME, $ID:NAME=VALUE for a pair with an explicit ID, or @ID[:NAME]
+// parsePair parses NAME=VALUE, a bare NAME, $ID:NAME=VALUE for a pair with an explicit ID, or @ID[:NAME]
 // for a reference to another pair.
-func (r *reader) pair(set *etree.Element) error {
-	w := r.word()
+func (r *reader) parsePair(set *etree.Element) error {
+	w := r.peek()
 	if ref, ok := strings.CutPrefix(w, "@"); ok && ref != "" && !strings.Contains(ref, "=") {
 		r.at++
 		id, name, named := strings.Cut(ref, ":")
@@ -107,8 +107,8 @@ func (r *reader) pair(set *etree.Element) error {
 	return nil
 }
 
-// Method set formats an attribute set, preceded by its keyword.
-func (w *writer) set(word string, e *etree.Element) {
+// writeSet formats an attribute set, preceded by its keyword.
+func (w *writer) writeSet(word string, e *etree.Element) {
 	line := []string{word}
 	if ref := document.Get(e, "id-ref"); ref != "" {
 		w.clause(append(line, "$id-ref="+words.Quote(ref)))
@@ -121,7 +121,7 @@ func (w *writer) set(word string, e *etree.Element) {
 		line = append(line, s)
 	}
 	for rule := range document.Children(e, "rule") {
-		line = append(line, w.rule(rule)...)
+		line = append(line, w.formatRule(rule)...)
 	}
 	for nv := range document.Children(e, "nvpair") {
 		line = append(line, w.pair(nv))
@@ -146,17 +146,17 @@ func (w *writer) pair(nv *etree.Element) string {
 		return id + name
 	}
 	if w.hide != nil && w.hide(name) {
-		value = hidden
+		value = maskedValue
 	}
 	return id + name + "=" + words.Quote(value)
 }
 
-// Method sets formats a child element if it is one of the listed kinds of attribute
+// writeIfSet formats a child element if it is one of the listed kinds of attribute
 // set, and reports whether it did so.
-func (w *writer) sets(e *etree.Element, list []clause) bool {
+func (w *writer) writeIfSet(e *etree.Element, list []clause) bool {
 	for _, c := range list {
 		if e.Tag == c.tag {
-			w.set(c.word, e)
+			w.writeSet(c.word, e)
 			return true
 		}
 	}

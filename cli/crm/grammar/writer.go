@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// hidden is shown in place of a sensitive value.
-const hidden = "******"
+// maskedValue is shown in place of a sensitive value.
+const maskedValue = "******"
 
 // A Style controls how objects are formatted.
 type Style struct {
@@ -46,17 +46,18 @@ type writer struct {
 
 func (w *writer) clause(list []string) { w.clauses = append(w.clauses, strings.Join(list, " ")) }
 
-// head writes the first clause and the description.
-func (w *writer) head(e *etree.Element, list []string) {
+// writeHead writes the first clause and the description.
+func (w *writer) writeHead(e *etree.Element, list []string) {
 	w.clause(list)
 	if text := document.Get(e, "description"); text != "" {
 		w.clause([]string{"description=" + words.Quote(text)})
 	}
 }
 
-// prefix formats an ID that is used as a prefix, as in "ID: NAME". Other parsers of the language
-// accept only simple IDs there, so any other ID forces XML output.
-func (w *writer) prefix(id string) string {
+// formatIDPrefix formats an ID that precedes a colon, as in "node 1: alpha". Other parsers of
+// the crm language accept only simple IDs there, so any other ID causes the object to be printed
+// as XML.
+func (w *writer) formatIDPrefix(id string) string {
 	w.needsXML = w.needsXML || !words.Plain(id) || strings.Contains(id, ".")
 	return id + ":"
 }
@@ -73,7 +74,7 @@ func Text(ctx *Context, o Object, style Style) string {
 	if o.Kind != nil {
 		o.Kind.write(&w, o.Element)
 	}
-	if o.Kind == nil || w.needsXML || !w.readsBack(o) {
+	if o.Kind == nil || w.needsXML || !w.canRoundTrip(o) {
 		return strings.Join(append(lines, rawText(o.Element, style)), "\n")
 	}
 	if style.Hide != nil {
@@ -81,7 +82,7 @@ func Text(ctx *Context, o Object, style Style) string {
 		o.Kind.write(&w, o.Element)
 	}
 	if style.Paint != nil {
-		w.clauses = painted(o, w.clauses, style.Paint)
+		w.clauses = highlight(o, w.clauses, style.Paint)
 	}
 	separator := " \\\n\t"
 	if style.OneLine {
@@ -90,8 +91,8 @@ func Text(ctx *Context, o Object, style Style) string {
 	return strings.Join(append(lines, strings.Join(w.clauses, separator)), "\n")
 }
 
-// readsBack reports whether parsing the clauses reproduces the object.
-func (w *writer) readsBack(o Object) bool {
+// canRoundTrip reports whether parsing the clauses reproduces the object.
+func (w *writer) canRoundTrip(o Object) bool {
 	list, err := words.Split(strings.Join(w.clauses, " "))
 	if err != nil {
 		return false
@@ -140,16 +141,16 @@ func Alike(e, read *etree.Element) bool {
 	if e.Tag != read.Tag || n != len(read.Attr) {
 		return false
 	}
-	members, others := parts(e)
-	readMembers, readOthers := parts(read)
+	members, others := splitChildren(e)
+	readMembers, readOthers := splitChildren(read)
 	return slices.EqualFunc(others, readOthers, Alike) &&
 		slices.EqualFunc(members, readMembers, func(a, b *etree.Element) bool { return document.ID(a) == document.ID(b) })
 }
 
-// parts splits an element's children into nested resources and all other children. The crm
-// language cannot express an XML comment below the top level of an object, so such a
-// comment is returned as a dummy element that matches nothing.
-func parts(e *etree.Element) (members, others []*etree.Element) {
+// splitChildren splits an element's children into nested resources and all other children. The
+// crm language cannot express an XML comment that is nested inside an object. Such a comment is
+// returned as a dummy element, so that comparing the object with its parsed text fails.
+func splitChildren(e *etree.Element) (members, others []*etree.Element) {
 	for _, c := range e.Child {
 		switch c := c.(type) {
 		case *etree.Element:
@@ -165,13 +166,13 @@ func parts(e *etree.Element) (members, others []*etree.Element) {
 		}
 	}
 	if e.Parent() != nil && ObjectOf(e, "").Kind == nil { // the position of a rule within its set does not matter
-		slices.SortStableFunc(others, func(a, b *etree.Element) int { return cmp.Compare(rules(a), rules(b)) })
+		slices.SortStableFunc(others, func(a, b *etree.Element) int { return cmp.Compare(rulesFirstKey(a), rulesFirstKey(b)) })
 	}
 	return members, others
 }
 
-// Function rules returns a sort key that puts rules before other elements.
-func rules(e *etree.Element) int {
+// rulesFirstKey returns a sort key that puts rules before other elements.
+func rulesFirstKey(e *etree.Element) int {
 	if e.Tag == "rule" {
 		return 0
 	}
@@ -201,7 +202,7 @@ func Shown(e *etree.Element, hide func(string) bool) *etree.Element {
 	for x := range document.All(e, "") {
 		x.Attr = slices.DeleteFunc(x.Attr, func(a etree.Attr) bool { return a.Key != "type" && isDefault(x.Tag, a) })
 		if x.Tag == "nvpair" && hide != nil && hide(document.Get(x, "name")) && document.Get(x, "value") != "" {
-			document.Set(x, "value", hidden)
+			document.Set(x, "value", maskedValue)
 		}
 	}
 	return e

@@ -34,21 +34,81 @@ func All() []Option {
 		{Name: "editor", Key: "core.editor", Text: "the editor to run; the default is $EDITOR, $VISUAL or vi"},
 		{Name: "pager", Key: "core.pager", Text: "the pager for long output at the prompt; the default is $PAGER or none"},
 		{Name: "user", Key: "core.user", Text: "the user whose ACLs apply to CIB access; only root can use this"},
-		{Name: "output", Key: "color.style", Default: "color", Values: []string{"plain", "color", "color-always", "uppercase"}, Text: "how show highlights keywords; color applies only to terminals"},
-		{Name: "colorscheme", Key: "color.scheme", Default: "yellow,normal,cyan,red,green,magenta", Text: "colors of keywords, ids, names, values, references and scores"},
-		{Name: "check-frequency", Key: "core.check_frequency", Default: "always", Values: []string{"always", "on-verify", "never"}, Text: "when to check parameters: as " +
-			"they are typed too, only on verify and commit, or never"},
-		{Name: "check-mode", Key: "core.check_mode", Default: "strict", Values: []string{"strict", "relaxed"}, Text: "whether unknown agents and parameters are errors or warnings"},
-		{Name: "sort-elements", Key: "core.sort_elements", Default: "yes", Values: yesNo, Text: "whether show sorts the objects of a kind by id"},
-		{Name: "wait", Key: "core.wait", Default: "no", Values: yesNo, Text: "wait after each change until the cluster has applied it"},
+		{
+			Name:    "output",
+			Key:     "color.style",
+			Default: "color",
+			Values:  []string{"plain", "color", "color-always", "uppercase"},
+			Text:    "how show highlights keywords; color applies only to terminals",
+		},
+		{
+			Name:    "colorscheme",
+			Key:     "color.scheme",
+			Default: "yellow,normal,cyan,red,green,magenta",
+			Text:    "colors of keywords, ids, names, values, references and scores",
+		},
+		{
+			Name:    "check-frequency",
+			Key:     "core.check_frequency",
+			Default: "always",
+			Values:  []string{"always", "on-verify", "never"},
+			Text: "when to check parameters: as " +
+				"they are typed too, only on verify and commit, or never",
+		},
+		{
+			Name:    "check-mode",
+			Key:     "core.check_mode",
+			Default: "strict",
+			Values:  []string{"strict", "relaxed"},
+			Text:    "whether unknown agents and parameters are errors or warnings",
+		},
+		{
+			Name:    "sort-elements",
+			Key:     "core.sort_elements",
+			Default: "yes",
+			Values:  yesNo,
+			Text:    "whether show sorts the objects of a kind by id",
+		},
+		{
+			Name:    "wait",
+			Key:     "core.wait",
+			Default: "no",
+			Values:  yesNo,
+			Text:    "wait after each change until the cluster has applied it",
+		},
 		{Name: "wait-timeout", Key: "core.wait_timeout", Default: "1h", Text: "the maximum time to wait"},
 		{Name: "force", Key: "core.force", Default: "no", Values: yesNo, Text: "answer all questions with yes"},
 		{Name: "debug", Key: "core.debug", Default: "no", Values: yesNo, Text: "print the tools that commands run to standard error"},
-		{Name: "manage-children", Key: "core.manage_children", Default: "ask", Values: []string{"ask", "always", "never"}, Text: "whether start, stop and " +
-			"manage on a group override its members' settings; in scripts, ask means always"},
-		{Name: "obscure-pattern", Key: "core.obscure_pattern", Default: "passw*", Text: "patterns for the names whose values are hidden, separated by |"},
-		{Name: "skill-level", Key: "core.skill_level", Default: "expert", Values: []string{"operator", "administrator", "expert"}, Text: "accepted for compatibility with crmsh", Idle: "access rules in the CIB limit what a user may do"},
-		{Name: "add-quotes", Key: "core.add_quotes", Default: "yes", Values: yesNo, Text: "accepted for compatibility with crmsh", Idle: "command-line arguments are never split again"},
+		{
+			Name:    "manage-children",
+			Key:     "core.manage_children",
+			Default: "ask",
+			Values:  []string{"ask", "always", "never"},
+			Text: "whether start, stop and " +
+				"manage on a group override its members' settings; in scripts, ask means always",
+		},
+		{
+			Name:    "obscure-pattern",
+			Key:     "core.obscure_pattern",
+			Default: "passw*",
+			Text:    "patterns for the names whose values are hidden, separated by |",
+		},
+		{
+			Name:    "skill-level",
+			Key:     "core.skill_level",
+			Default: "expert",
+			Values:  []string{"operator", "administrator", "expert"},
+			Text:    "accepted for compatibility with crmsh",
+			Idle:    "access rules in the CIB limit what a user may do",
+		},
+		{
+			Name:    "add-quotes",
+			Key:     "core.add_quotes",
+			Default: "yes",
+			Values:  yesNo,
+			Text:    "accepted for compatibility with crmsh",
+			Idle:    "command-line arguments are never split again",
+		},
 	}
 }
 
@@ -82,14 +142,25 @@ func (o Option) Parse(text string) (string, error) {
 	case o.Name == "wait-timeout" && d <= 0:
 		return "", fmt.Errorf("%s: expected a time such as 90s, not %q", o.Name, text)
 	case o.Name == "colorscheme" && Colors(text) == nil:
-		return "", fmt.Errorf("%s: expected six colors out of %s, separated by commas", o.Name, strings.Join(slices.Sorted(maps.Keys(ansi)), ", "))
+		return "", fmt.Errorf("%s: expected six colors out of %s, separated by commas",
+			o.Name, strings.Join(slices.Sorted(maps.Keys(ansi)), ", "))
 	case strings.Contains(text, "\n"):
 		return "", fmt.Errorf("%s: expected one line", o.Name)
 	}
 	return text, nil
 }
 
-var ansi = map[string]int{"black": 30, "red": 31, "green": 32, "yellow": 33, "blue": 34, "magenta": 35, "cyan": 36, "white": 37, "normal": 39}
+var ansi = map[string]int{
+	"black":   30,
+	"red":     31,
+	"green":   32,
+	"yellow":  33,
+	"blue":    34,
+	"magenta": 35,
+	"cyan":    36,
+	"white":   37,
+	"normal":  39,
+}
 
 // Colors returns the ANSI color codes of a color scheme, or nil if the scheme is invalid.
 func Colors(scheme string) []int {

@@ -28,7 +28,8 @@ func (r Recipe) Form(values map[string]string) string {
 func RenderForm(text string) (string, error) {
 	var lines []string
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+		line = strings.TrimSpace(line)
+		if line != "" && line[0] != '#' {
 			lines = append(lines, line)
 		}
 	}

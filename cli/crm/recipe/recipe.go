@@ -22,9 +22,9 @@ type Recipe struct {
 	Name, Short string
 	Needs       string // what must be set up on the nodes beforehand
 	parts       []part // the service itself, followed by its auxiliary resources
-	// tie writes the groups, clones and constraints that connect the recipe's primitives.
+	// writeRelations writes the groups, clones and constraints that connect the recipe's primitives.
 	// It is nil if the recipe has only one primitive.
-	tie func(*builder)
+	writeRelations func(*builder)
 }
 
 // A part is one of the primitives that a recipe creates.
@@ -53,10 +53,10 @@ func Find(name string) (Recipe, error) {
 		}
 		names = append(names, r.Name)
 	}
-	return Recipe{}, unknown("service", name, names)
+	return Recipe{}, unknownNameError("service", name, names)
 }
 
-func unknown(kind, name string, known []string) error {
+func unknownNameError(kind, name string, known []string) error {
 	if near := nearest.Word(name, known); near != "" {
 		return fmt.Errorf("unknown %s %s; did you mean %s?", kind, name, near)
 	}
@@ -100,7 +100,7 @@ func (r Recipe) Values(args []string) (map[string]string, error) {
 		name = strings.TrimPrefix(name, r.Name+":")
 		i := slices.IndexFunc(names, func(n string) bool { return n == name || strings.HasSuffix(n, ":"+name) })
 		if i < 0 {
-			return nil, fmt.Errorf("%s: %w", r.Name, unknown("parameter", name, names))
+			return nil, fmt.Errorf("%s: %w", r.Name, unknownNameError("parameter", name, names))
 		}
 		values[names[i]] = value
 	}
@@ -126,8 +126,8 @@ func Render(name string, args []string) (string, error) {
 	if err := errors.Join(wrong...); err != nil {
 		return "", err
 	}
-	if r.tie != nil {
-		r.tie(b)
+	if r.writeRelations != nil {
+		r.writeRelations(b)
 	}
 	return b.text.String(), nil
 }
@@ -180,9 +180,8 @@ func check(p part, param Param, value string) error {
 	return nil
 }
 
-// grouped returns a value for Recipe.tie that puts the named primitives into a group, in
-// order.
-func grouped(parts ...string) func(*builder) {
+// asGroup returns a callback that puts the named primitives of a recipe into a group, in order.
+func asGroup(parts ...string) func(*builder) {
 	return func(b *builder) {
 		var members []string
 		for _, p := range parts {
@@ -194,9 +193,9 @@ func grouped(parts ...string) func(*builder) {
 	}
 }
 
-// Function promoted returns a Recipe.tie callback that makes the service a promotable
-// clone. The callback colocates the follower primitive with the promoted instance.
-func promoted(meta, follower string) func(*builder) {
+// asPromotableClone returns a callback that makes a recipe's service a promotable clone. The
+// auxiliary resource named by the argument follower is colocated with the promoted instance.
+func asPromotableClone(meta, follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s meta promotable=true notify=true %s", b.ids[""], meta)
 		if id := b.ids[follower]; id != "" {
@@ -206,9 +205,9 @@ func promoted(meta, follower string) func(*builder) {
 	}
 }
 
-// Function cloned returns a Recipe.tie callback that clones the service. The callback
-// colocates the follower primitive with a running instance.
-func cloned(follower string) func(*builder) {
+// asClone returns a callback that clones a recipe's service. The auxiliary resource named by the
+// argument follower is colocated with a running instance.
+func asClone(follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s", b.ids[""])
 		b.line("colocation %s-with-%s inf: %[1]s %[2]s-clone", b.ids[follower], b.ids[""])

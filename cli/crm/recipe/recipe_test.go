@@ -39,7 +39,6 @@ func TestEveryRecipeMakesAValidConfiguration(t *testing.T) {
 	}
 }
 
-// Recipes combine resources and reject bad parameters.
 func TestRecipesCombineResourcesAndRejectBadParameters(t *testing.T) {
 	const disk = " device=/dev/drbd0 directory=/srv fstype=ext4"
 	for line, want := range map[string]string{

@@ -12,73 +12,99 @@ import (
 
 // These are the names of the auxiliary resources that several recipes share.
 const (
-	itself = ""
-	vip    = "virtual-ip"
-	fs     = "filesystem"
-	export = "exportfs"
+	mainService = ""
+	vip         = "virtual-ip"
+	fs          = "filesystem"
+	export      = "exportfs"
 )
 
 // All returns the recipes.
 func All() []Recipe {
 	const shared = "storage that all nodes can access and that is not listed in /etc/fstab"
-	ip, disk := address().as(vip, "ip"), filesystem().as(fs, "fs")
+	ip, disk := address().withName(vip, "ip"), filesystem().withName(fs, "fs")
 	return []Recipe{
-		{Name: vip, Short: "an IP address that moves between nodes", Needs: "a network that contains the address on every node", parts: []part{address()}},
+		{
+			Name:  vip,
+			Short: "an IP address that moves between nodes",
+			Needs: "a network that contains the address on every node",
+			parts: []part{address()},
+		},
 		{Name: fs, Short: "a file system that one node mounts at a time", Needs: shared, parts: []part{filesystem()}},
 		{
-			Name: "apache", Short: "the Apache web server with a virtual IP address", Needs: "Apache with mod_status, with its systemd unit disabled",
-			parts: []part{webServer("apache", "/etc/apache2/apache2.conf"), ip, disk.ifAsked()}, tie: grouped(fs, vip, itself),
+			Name:           "apache",
+			Short:          "the Apache web server with a virtual IP address",
+			Needs:          "Apache with mod_status, with its systemd unit disabled",
+			parts:          []part{webServer("apache", "/etc/apache2/apache2.conf"), ip, disk.asOptional()},
+			writeRelations: asGroup(fs, vip, mainService),
 		},
 		{
 			Name: "nginx", Short: "the nginx web server with a virtual IP address", Needs: "nginx, with its systemd unit disabled",
-			parts: []part{webServer("nginx", "/etc/nginx/nginx.conf"), ip, disk.ifAsked()}, tie: grouped(fs, vip, itself),
+			parts:          []part{webServer("nginx", "/etc/nginx/nginx.conf"), ip, disk.asOptional()},
+			writeRelations: asGroup(fs, vip, mainService),
 		},
 		{
 			// The IP address starts last, so that clients cannot reach the server before
 			// the export exists.
-			Name: "nfsserver", Short: "an NFS server with an export and a virtual IP address", Needs: "the kernel NFS server, with its systemd unit disabled; " + shared,
-			parts: []part{nfsServer(), nfsExport().as(export, "export"), ip, disk.ifAsked()}, tie: grouped(fs, itself, export, vip),
+			Name:           "nfsserver",
+			Short:          "an NFS server with an export and a virtual IP address",
+			Needs:          "the kernel NFS server, with its systemd unit disabled; " + shared,
+			parts:          []part{nfsServer(), nfsExport().withName(export, "export"), ip, disk.asOptional()},
+			writeRelations: asGroup(fs, mainService, export, vip),
 		},
 		{
-			Name: "nfs-ganesha", Short: "a user-space NFS server with a virtual IP address", Needs: "NFS-Ganesha, with its exports configured and its systemd unit disabled; " + shared,
-			parts: []part{unit("nfs-ganesha"), ip, disk.ifAsked()}, tie: grouped(fs, itself, vip),
+			Name:  "nfs-ganesha",
+			Short: "a user-space NFS server with a virtual IP address",
+			Needs: "NFS-Ganesha, with its exports configured and its systemd unit disabled; " + shared,
+			parts: []part{unit("nfs-ganesha"), ip, disk.asOptional()}, writeRelations: asGroup(fs, mainService, vip),
 		},
-		{Name: export, Short: "an additional NFS export", Needs: "an NFS server; add the export to its group with configure modgroup", parts: []part{nfsExport()}},
+		{
+			Name:  export,
+			Short: "an additional NFS export",
+			Needs: "an NFS server; add the export to its group with configure modgroup",
+			parts: []part{nfsExport()},
+		},
 		{
 			Name: "postgresql", Short: "a replicated database with a virtual IP address on the promoted node",
 			Needs: "PostgreSQL, with its systemd unit disabled; one node's data copied to the others with pg_basebackup; a pg_hba.conf that allows replication",
-			parts: []part{postgres(), ip}, tie: promoted("promoted-max=1", vip),
+			parts: []part{postgres(), ip}, writeRelations: asPromotableClone("promoted-max=1", vip),
 		},
 		{
 			Name: "mariadb", Short: "a replicated database with a virtual IP address on the promoted node",
 			Needs: "bc and MariaDB, with its systemd unit disabled; on each node the same data, log_bin enabled, a unique server_id and a replication user",
-			parts: []part{mariadb(), ip}, tie: func(b *builder) {
+			parts: []part{mariadb(), ip}, writeRelations: func(b *builder) {
 				// The agent elects a primary once clone-max nodes have reported their replication
 				// position.
-				promoted(fmt.Sprint("promoted-max=1 clone-max=", len(strings.Fields(b.values["node_list"]))), vip)(b)
+				asPromotableClone(fmt.Sprint("promoted-max=1 clone-max=", len(strings.Fields(b.values["node_list"]))), vip)(b)
 			},
 		},
 		{
-			Name: "haproxy", Short: "a load balancer on each node, with a virtual IP address on a node where it is running", Needs: "HAProxy listening on all addresses, with its systemd unit disabled",
-			parts: []part{unit("haproxy"), ip}, tie: cloned(vip),
+			Name:  "haproxy",
+			Short: "a load balancer on each node, with a virtual IP address on a node where it is running",
+			Needs: "HAProxy listening on all addresses, with its systemd unit disabled",
+			parts: []part{unit("haproxy"), ip}, writeRelations: asClone(vip),
 		},
 		{
-			Name: "iscsi", Short: "an iSCSI target with one disk and a virtual IP address", Needs: "tgt, with its systemd unit disabled; " + shared,
-			parts: []part{iscsiTarget(), iscsiDisk().as("lun", "lun"), unit("tgt").as("daemon", "daemon"), ip}, tie: grouped("daemon", itself, "lun", vip),
+			Name:           "iscsi",
+			Short:          "an iSCSI target with one disk and a virtual IP address",
+			Needs:          "tgt, with its systemd unit disabled; " + shared,
+			parts:          []part{iscsiTarget(), iscsiDisk().withName("lun", "lun"), unit("tgt").withName("daemon", "daemon"), ip},
+			writeRelations: asGroup("daemon", mainService, "lun", vip),
 		},
 		{
-			Name: "drbd", Short: "a disk mirrored between two nodes and mounted on the promoted node", Needs: "drbd-utils, and a DRBD resource that has completed its initial synchronization",
-			parts: []part{drbd(), disk.ifAsked()}, tie: promoted("promoted-max=1 clone-max=2", fs),
+			Name:  "drbd",
+			Short: "a disk mirrored between two nodes and mounted on the promoted node",
+			Needs: "drbd-utils, and a DRBD resource that has completed its initial synchronization",
+			parts: []part{drbd(), disk.asOptional()}, writeRelations: asPromotableClone("promoted-max=1 clone-max=2", fs),
 		},
 	}
 }
 
-func (p part) as(name, suffix string) part {
+func (p part) withName(name, suffix string) part {
 	p.name, p.suffix = name, suffix
 	return p
 }
 
-func (p part) ifAsked() part {
+func (p part) asOptional() part {
 	p.optional = true
 	return p
 }
@@ -88,8 +114,9 @@ func ops(start, stop, monitor int) string {
 	return fmt.Sprintf("op start timeout=%ds op stop timeout=%ds op monitor interval=10s timeout=%ds", start, stop, monitor)
 }
 
-// roleOps holds the extra monitor settings for a promotable resource. They supplement the
-// result of the ops function. The monitors of the two roles must have different intervals.
+// roleOps is appended to the result of ops for a promotable resource. It adds a monitor for each
+// role, and the promote, demote and notify operations. The two monitors must have different
+// intervals.
 const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 
 func address() part {

@@ -74,7 +74,7 @@ func (f *File) AddNode(n Node) {
 			f.fail("%s is in the node list already", name)
 		}
 	}
-	list := f.ensure([]string{"nodelist"})
+	list := f.ensureSection([]string{"nodelist"})
 	if list == nil {
 		return
 	}

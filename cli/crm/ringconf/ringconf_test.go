@@ -57,7 +57,7 @@ func TestSetChangesOnlyOneLine(t *testing.T) {
 	}
 }
 
-// The two_node option is set only if there is no third vote.
+// The two_node option is set only in a cluster of two nodes without a quorum device.
 func TestThirdVoteDisablesTwoNodeOption(t *testing.T) {
 	f := Edit(pair)
 	f.AddNode(Node{"c", []string{"192.0.2.3"}})

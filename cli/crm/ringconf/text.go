@@ -67,7 +67,7 @@ func (f *File) Set(path, value string) {
 		f.fail("%s: %q is not a valid value: expected one line without braces", path, value)
 	}
 	parents, name := split(path)
-	s := f.ensure(parents)
+	s := f.ensureSection(parents)
 	if s == nil {
 		return
 	}
@@ -81,7 +81,7 @@ func (f *File) Set(path, value string) {
 // Delete removes the keys or sections at a path.
 func (f *File) Delete(path string) {
 	for f.err == nil {
-		from, to := f.extent(path)
+		from, to := f.lineRange(path)
 		if from == to {
 			return
 		}
@@ -92,8 +92,8 @@ func (f *File) Delete(path string) {
 	}
 }
 
-// extent returns the range of lines of the first key or section at a path.
-func (f *File) extent(path string) (from, to int) {
+// lineRange returns the range of lines of the first key or section at a path.
+func (f *File) lineRange(path string) (from, to int) {
 	parents, name := split(path)
 	for _, s := range f.sections(parents) {
 		if k, ok := keyOf(s, name); ok {
@@ -101,7 +101,7 @@ func (f *File) extent(path string) (from, to int) {
 		}
 	}
 	if found := f.sections(append(parents, name)); len(found) > 0 && found[0] != f.root {
-		return found[0].Line - 1, f.end(found[0]) + 1
+		return found[0].Line - 1, f.closingLine(found[0]) + 1
 	}
 	return 0, 0
 }
@@ -143,9 +143,9 @@ func (f *File) sections(steps []string) []*conf.Section {
 	return found
 }
 
-// ensure returns the single section at a path, creating it if necessary. It returns nil after an
+// ensureSection returns the single section at a path, creating it if necessary. It returns nil after an
 // error.
-func (f *File) ensure(steps []string) *conf.Section {
+func (f *File) ensureSection(steps []string) *conf.Section {
 	found, path := f.sections(steps), strings.Join(steps, ".")
 	switch {
 	case f.err != nil:
@@ -156,9 +156,9 @@ func (f *File) ensure(steps []string) *conf.Section {
 	case isPosition(steps[len(steps)-1]):
 		f.fail("there is no section %s", path)
 	default:
-		if parent := f.ensure(steps[:len(steps)-1]); parent != nil {
+		if parent := f.ensureSection(steps[:len(steps)-1]); parent != nil {
 			f.add(parent, steps[len(steps)-1]+" {", "}")
-			return f.ensure(steps)
+			return f.ensureSection(steps)
 		}
 	}
 	return nil
@@ -179,17 +179,17 @@ func (f *File) add(s *conf.Section, lines ...string) {
 	for i := range lines {
 		lines[i] = indent + lines[i]
 	}
-	f.splice(f.end(s), f.end(s), lines...)
+	f.splice(f.closingLine(s), f.closingLine(s), lines...)
 }
 
-// end returns the index of a section's closing line.
-func (f *File) end(s *conf.Section) int {
+// closingLine returns the index of a section's closing line.
+func (f *File) closingLine(s *conf.Section) int {
 	at := s.Line
 	if n := len(s.Keys); n > 0 {
 		at = s.Keys[n-1].Line
 	}
 	if n := len(s.Subs); n > 0 {
-		at = max(at, f.end(s.Subs[n-1])+1)
+		at = max(at, f.closingLine(s.Subs[n-1])+1)
 	}
 	// Only comments and blank lines can remain before the closing brace.
 	return at + slices.IndexFunc(f.lines[at:], func(l string) bool { return strings.Contains(l, "}") && !strings.Contains(l, "#") })

@@ -25,50 +25,62 @@ func (c Cluster) Remove(ctx context.Context, name string, force bool) (Plan, err
 	if i := f.Index(name); i >= 0 {
 		name = f.Names()[i]
 	}
-	if f.RemoveNode(name); f.Err() != nil {
+	f.RemoveNode(name)
+	if f.Err() != nil {
 		return nil, f.Err()
 	}
 	var stop, tidy Plan
 	host, running := []string{name}, false
 	if found, err := c.probe(ctx, host); err == nil {
-		stop = Plan{{what: "move the resources away, stop the cluster and disable it at boot", nodes: host, do: c.switchOff}}
-		if running = found[0].running; running {
+		stop = Plan{{
+			what:  "move the resources to other nodes, then stop and disable the cluster services",
+			nodes: host,
+			do:    c.switchOff,
+		}}
+		running = found[0].running
+		if running {
 			stop[0].undo = c.switchOn
 		}
-		tidy = Plan{c.clear(host)}
+		tidy = Plan{c.backUpFilesStep(host)}
 	} else if !force {
 		return nil, fmt.Errorf("%w\nif %s is permanently switched off, remove it with --force", err, name)
 	}
 	if len(f.Names()) == 0 {
 		if !force {
-			return nil, fmt.Errorf("%s is the last node: use --force to dissolve the cluster", name)
+			return nil, fmt.Errorf("%s is the last node: use --force to remove it, which deletes the cluster", name)
 		}
 		return append(stop, tidy...), nil
 	}
-	r, via, err := c.members(ctx, f.Names())
+	r, via, err := c.inspectMembers(ctx, f.Names())
 	if err != nil {
 		return nil, err
 	}
 	if left := len(r.hosts) - len(r.stopped); running && len(r.stopped) > 0 && 2*left <= len(r.hosts)+1 && !force {
-		return nil, fmt.Errorf("without %s the cluster would lose quorum: start %s first, or use --force", name, strings.Join(r.stopped, ", "))
+		return nil, fmt.Errorf("without %s the cluster would lose quorum: start %s first, or use --force",
+			name, strings.Join(r.stopped, ", "))
 	}
-	drop, err := c.rewrite(r, via, "remove "+name, func(f *ringconf.File) { f.RemoveNode(name) })
-	forget := Step{what: "remove " + name + " from the CIB", nodes: []string{via}, final: true, do: c.command("crm_node", "--force", "--remove", name)}
+	drop, err := c.editConfStep(r, via, "remove "+name, func(f *ringconf.File) { f.RemoveNode(name) })
+	forget := Step{
+		what:  "remove " + name + " from the CIB",
+		nodes: []string{via},
+		final: true,
+		do:    c.command("crm_node", "--force", "--remove", name),
+	}
 	return slices.Concat(stop, Plan{drop, forget}, tidy), err
 }
 
-// members reads corosync.conf from each host. It also returns one host on which the cluster is
+// inspectMembers reads corosync.conf from each host. It also returns one host on which the cluster is
 // running.
-func (c Cluster) members(ctx context.Context, hosts []string) (r *ring, via string, err error) {
+func (c Cluster) inspectMembers(ctx context.Context, hosts []string) (r *memberConfigs, via string, err error) {
 	machines, err := c.probe(ctx, hosts)
 	if err != nil {
 		return nil, "", err
 	}
 	i := slices.IndexFunc(machines, func(m machine) bool { return m.running })
 	if i < 0 {
-		return nil, "", fmt.Errorf("the cluster does not run on %s: start it first", strings.Join(hosts, ", "))
+		return nil, "", fmt.Errorf("the cluster is not running on %s: run crm cluster start first", strings.Join(hosts, ", "))
 	}
-	r, err = c.readRing(ctx, hosts)
+	r, err = c.readMemberConfigs(ctx, hosts)
 	for _, m := range machines {
 		if !m.running {
 			r.stopped = append(r.stopped, m.host)
@@ -88,15 +100,24 @@ func (c Cluster) Rename(ctx context.Context, name string) (Plan, error) {
 		return nil, errors.New("the quorum device identifies the cluster by its name: run 'crm cluster remove " +
 			"--qdevice' first")
 	}
-	r, via, err := c.members(ctx, f.Names())
+	r, via, err := c.inspectMembers(ctx, f.Names())
 	if err != nil {
 		return nil, err
 	}
-	write, err := c.rewrite(r, "", "set the name "+name, func(f *ringconf.File) { f.Set("totem.cluster_name", name) })
+	write, err := c.editConfStep(r, "", "set the cluster name to "+name, func(f *ringconf.File) { f.Set("totem.cluster_name", name) })
 	return Plan{
 		write,
-		{what: "set the property cluster-name", nodes: []string{via}, do: c.command("crm_attribute", "--type", "crm_config", "--name", "cluster-name", "--update", name)},
-		{what: "stop all nodes, and all resources", nodes: []string{c.Fleet.Self}, final: true, do: func(ctx context.Context, _ string) error { return c.Stop(ctx, r.hosts...) }},
+		{
+			what:  "set the property cluster-name",
+			nodes: []string{via},
+			do:    c.command("crm_attribute", "--type", "crm_config", "--name", "cluster-name", "--update", name),
+		},
+		{
+			what:  "stop all resources and the cluster services on all nodes",
+			nodes: []string{c.Fleet.Self},
+			final: true,
+			do:    func(ctx context.Context, _ string) error { return c.Stop(ctx, r.hosts...) },
+		},
 		{what: "start the cluster", nodes: r.hosts, do: c.command("systemctl", "start", Unit)},
 		c.await(via, r.hosts),
 	}, err
@@ -112,7 +133,7 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 	if f.Index(a.Host) >= 0 {
 		return nil, fmt.Errorf("%s is a node of the cluster: the arbitration server must be another machine", a.Host)
 	}
-	r, via, err := c.members(ctx, f.Names())
+	r, via, err := c.inspectMembers(ctx, f.Names())
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +141,7 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 	if a.Host == "" {
 		what = "remove the quorum device"
 	}
-	write, err := c.rewrite(r, via, what, func(f *ringconf.File) { f.SetArbiter(a) })
+	write, err := c.editConfStep(r, via, what, func(f *ringconf.File) { f.SetArbiter(a) })
 	if err != nil || slices.Equal(before, r.texts) {
 		return nil, err
 	}
@@ -132,22 +153,26 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 	}
 	var plan Plan
 	if a.Host != f.Value("quorum.device.net.host") {
-		plan = c.certify(f.Value("totem.cluster_name"), a.Host, r.hosts)
+		plan = c.certificateSteps(f.Value("totem.cluster_name"), a.Host, r.hosts)
 	}
-	serve := Step{what: "start the arbitration server, now and at boot", nodes: []string{a.Host}, do: c.command("systemctl", "enable", "--now", "corosync-qnetd")}
+	serve := Step{
+		what:  "start the arbitration server and enable it at boot",
+		nodes: []string{a.Host},
+		do:    c.command("systemctl", "enable", "--now", "corosync-qnetd"),
+	}
 	return append(plan, serve, write), nil
 }
 
-// certify returns the steps that have the arbitration server sign a certificate for the
+// certificateSteps returns the steps that have the arbitration server sign a certificate for the
 // nodes.
-func (c Cluster) certify(cluster, server string, hosts []string) Plan {
+func (c Cluster) certificateSteps(cluster, server string, hosts []string) Plan {
 	const dir = `d=$QUORATE_ROOT/etc/corosync/qdevice/net/nssdb; `
 	return Plan{{
-		what: "move any arbitration certificates aside", nodes: hosts,
+		what: "back up and remove any existing qdevice certificates", nodes: hosts,
 		do:   c.command(remote.Script(dir+`[ ! -e "$d" ] || mv -T "$d" "$d.$1"`, c.stamp())...),
 		undo: c.command(remote.Script(dir+`[ ! -e "$d.$1" ] || { rm -rf "$d"; mv -T "$d.$1" "$d"; }`, c.stamp())...),
 	}, {
-		what: "make certificates for " + server + " and all nodes", nodes: []string{c.Fleet.Self},
+		what: "create certificates for " + server + " and all nodes", nodes: []string{c.Fleet.Self},
 		do: c.command(append([]string{"corosync-qdevice-net-certutil", "-Q", "-n", cluster, server}, hosts...)...),
 	}}
 }

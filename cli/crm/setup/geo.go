@@ -44,18 +44,20 @@ func (c Cluster) FetchBooth(ctx context.Context, host string) (b Booth, err erro
 	if err != nil || len(keys) == 0 {
 		return b, err
 	}
-	// Restrict the key's path. It comes from another site, which must not be able to
-	// choose where root writes on this machine.
-	if b.keyPath = path.Clean(keys[0]); path.Dir(b.keyPath) != path.Dir(boothconf.Path) {
-		return b, fmt.Errorf("%s has booth's key in %s: move it to %s", host, b.keyPath, path.Dir(boothconf.Path))
+	// Accept a booth key only in booth's own directory. The key's path comes from another site,
+	// which must not be able to choose where root writes on this machine.
+	b.keyPath = path.Clean(keys[0])
+	if path.Dir(b.keyPath) != path.Dir(boothconf.Path) {
+		return b, fmt.Errorf("%s stores the booth key in %s: move the key to the directory %s",
+			host, b.keyPath, path.Dir(boothconf.Path))
 	}
 	b.key, err = c.Fleet.ReadFile(ctx, host, b.keyPath)
 	return b, err
 }
 
-// Method has reports whether booth.conf lists addr as the given kind of member, "site"
+// hasMember reports whether booth.conf lists addr as the given kind of member, "site"
 // or "arbitrator".
-func (b Booth) has(kind string, addr netip.Addr) bool {
+func (b Booth) hasMember(kind string, addr netip.Addr) bool {
 	return slices.ContainsFunc(boothconf.Values(b.conf, kind), func(v string) bool {
 		a, err := netip.ParseAddr(v)
 		return err == nil && a == addr
@@ -72,16 +74,18 @@ func (c Cluster) Site(ctx context.Context, b Booth, sites []boothconf.Site) (pla
 	name := f.Value("totem.cluster_name")
 	i := slices.IndexFunc(sites, func(s boothconf.Site) bool { return s.Cluster == name })
 	if i < 0 {
-		return nil, addr, fmt.Errorf("this cluster is called %s: --clusters needs %[1]s=ADDRESS", name)
+		return nil, addr, fmt.Errorf("this cluster is named %s: add %[1]s=ADDRESS to --clusters", name)
 	}
-	if addr = sites[i].Address; !b.has("site", addr) {
-		return nil, addr, fmt.Errorf("%s is none of the sites in booth.conf: %s", addr, strings.Join(boothconf.Values(b.conf, "site"), ", "))
+	addr = sites[i].Address
+	if !b.hasMember("site", addr) {
+		return nil, addr, fmt.Errorf("%s is not a site in booth.conf; the sites are %s",
+			addr, strings.Join(boothconf.Values(b.conf, "site"), ", "))
 	}
-	if _, _, err := c.members(ctx, f.Names()); err != nil {
+	if _, _, err := c.inspectMembers(ctx, f.Names()); err != nil {
 		return nil, addr, err
 	}
 	if node := f.Index(addr.String()); node >= 0 {
-		return nil, addr, fmt.Errorf("%s belongs to %s: a site needs a free address, which moves with booth", addr, f.Names()[node])
+		return nil, addr, fmt.Errorf("%s is the address of node %s: give the site an unused address, which moves between nodes together with booth", addr, f.Names()[node])
 	}
 	plan, err = c.installBooth(ctx, b, f.Names(), "/usr/lib/ocf/resource.d/pacemaker/booth-site", "booth-pacemaker")
 	return plan, addr, err
@@ -97,11 +101,16 @@ func (c Cluster) Arbitrator(ctx context.Context, b Booth) (Plan, error) {
 	case found[0].running:
 		return nil, errors.New("this machine is a cluster node, and booth-arbitrator.service would stop the " +
 			"cluster here: use another machine")
-	case !slices.ContainsFunc(found[0].addrs, func(a address) bool { return b.has("arbitrator", a.prefix.Addr()) }):
-		return nil, fmt.Errorf("this machine has none of the arbitrators' addresses in booth.conf: %v", boothconf.Values(b.conf, "arbitrator"))
+	case !slices.ContainsFunc(found[0].addrs, func(a address) bool { return b.hasMember("arbitrator", a.prefix.Addr()) }):
+		return nil, fmt.Errorf("this machine does not have any of the arbitrator addresses in booth.conf, which are %v",
+			boothconf.Values(b.conf, "arbitrator"))
 	}
 	plan, err := c.installBooth(ctx, b, self, "boothd", "booth")
-	return append(plan, Step{what: "start the arbitrator, now and at boot", nodes: self, do: c.command("systemctl", "enable", "--now", "booth-arbitrator")}), err
+	return append(plan, Step{
+		what:  "start the booth arbitrator and enable it at boot",
+		nodes: self,
+		do:    c.command("systemctl", "enable", "--now", "booth-arbitrator"),
+	}), err
 }
 
 const (
@@ -109,7 +118,7 @@ const (
 	// "booth status" exits with 7 if booth is not running.
 	tryBooth = `timeout 5 booth status || case $? in
 7) ;;
-124) echo "booth hangs, as 1.0 does on new kernels: upgrade it, or set the sysctl net.ipv6.conf.all.disable_ipv6=1" >&2; exit 1 ;;
+124) echo "booth does not respond, a known problem of booth 1.0 on new kernels: upgrade booth, or set the sysctl net.ipv6.conf.all.disable_ipv6=1" >&2; exit 1 ;;
 *) exit 1 ;;
 esac`
 )

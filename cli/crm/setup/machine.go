@@ -28,7 +28,7 @@ type address struct {
 }
 
 const probeScript = `command -v quorate >/dev/null || { echo "Quorate is not installed" >&2; exit 1; }
-[ -w "$QUORATE_ROOT/etc" ] || { echo "only root can do this" >&2; exit 1; }
+[ -w "$QUORATE_ROOT/etc" ] || { echo "this command must be run as root" >&2; exit 1; }
 echo "name $(uname -n)"
 if systemctl is-active --quiet quorate-messagingd quorate-cibd; then echo "running yes"; fi
 ip -o route show default
@@ -65,16 +65,15 @@ func parseMachine(host, text string) machine {
 	return m
 }
 
-// lacks reports whether addr is an IP address that the machine does not have.
-func (m machine) lacks(addr string) bool {
+// lacksAddress reports whether addr is an IP address that the machine does not have.
+func (m machine) lacksAddress(addr string) bool {
 	ip, err := netip.ParseAddr(addr)
 	return err == nil && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
 }
 
-// Method pick chooses the machine's address for one link. The "wanted" argument is an
-// interface or address that the user specified. The "peer" argument is another node's
-// address on the link. Either may be empty.
-func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
+// chooseAddress chooses the machine's address for one link. It takes the interface or address
+// that the user requested, and another node's address on the link. Either may be empty.
+func (m machine) chooseAddress(wanted, peer string, ipv6 bool) (string, error) {
 	other, err := netip.ParseAddr(peer)
 	if err == nil {
 		ipv6 = other.Is6()
@@ -95,19 +94,19 @@ func (m machine) pick(wanted, peer string, ipv6 bool) (string, error) {
 	for _, a := range m.addrs {
 		has = append(has, a.device+" "+a.prefix.String())
 	}
-	return "", fmt.Errorf("%s: choose an interface or address with -i; the machine has [%s]", m.host, strings.Join(has, ", "))
+	return "", fmt.Errorf("%s: cannot choose an address for the cluster link: specify an interface or address with -i; the machine has [%s]", m.host, strings.Join(has, ", "))
 }
 
-// Method links chooses the machine's address for each link. If a peer's addresses are
+// chooseLinkAddresses chooses the machine's address for each link. If a peer's addresses are
 // given, it chooses addresses in the same networks.
-func (m machine) links(wanted, peer []string, ipv6 bool) ([]string, error) {
+func (m machine) chooseLinkAddresses(wanted, peer []string, ipv6 bool) ([]string, error) {
 	if len(peer) > 0 && len(wanted) > len(peer) {
 		return nil, fmt.Errorf("%s: %d interfaces were given, but the cluster has only %d link(s)", m.host, len(wanted), len(peer))
 	}
 	addrs := make([]string, max(1, len(wanted), len(peer)))
 	wanted, peer = slices.Concat(wanted, addrs), slices.Concat(peer, addrs) // pad both lists to the number of links
 	for i := range addrs {
-		a, err := m.pick(wanted[i], peer[i], ipv6)
+		a, err := m.chooseAddress(wanted[i], peer[i], ipv6)
 		if err != nil {
 			return nil, err
 		}

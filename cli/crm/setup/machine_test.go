@@ -24,7 +24,7 @@ func TestSetupChoosesAnAddressForEachLink(t *testing.T) {
 		{"", "203.0.113.5 198.51.100.5", "link 1 needs its own address"},
 		{"eth0 eth1", "192.0.2.1", "2 interfaces were given"},
 	} {
-		if got := fmt.Sprint(m.links(strings.Fields(c.wanted), strings.Fields(c.peer), false)); !strings.Contains(got, c.want) {
+		if got := fmt.Sprint(m.chooseLinkAddresses(strings.Fields(c.wanted), strings.Fields(c.peer), false)); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}

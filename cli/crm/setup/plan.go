@@ -38,8 +38,8 @@ func (s Step) each(ctx context.Context, a action) error {
 // A Plan is a list of steps. An empty plan means that nothing needs to change.
 type Plan []Step
 
-// Run runs the steps in order, and calls the function begin before each step. If a step
-// fails, Run undoes the plan.
+// Run runs the steps in order, and calls the begin callback before each step. If a step fails,
+// Run undoes the plan.
 func (p Plan) Run(ctx context.Context, begin func(Step)) error {
 	for i, s := range p {
 		begin(s)
@@ -60,7 +60,7 @@ func (p Plan) undo(ctx context.Context) error {
 	var wrong []error
 	for _, s := range slices.Backward(p) {
 		if err := s.each(ctx, s.undo); err != nil {
-			wrong = append(wrong, fmt.Errorf("undo %q by hand: %w", s.what, err))
+			wrong = append(wrong, fmt.Errorf("could not undo the step %q; undo it manually: %w", s.what, err))
 		}
 	}
 	if wrong == nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// These scripts read and edit the settings file of a node's daemons, whose path is in $f.
+// These shell scripts read and edit /etc/default/quorate, the settings file of a node's daemons.
 const (
 	defaultsFile = "f=$QUORATE_ROOT/etc/default/quorate\n"
 	// checkSBD takes the requested watchdog as $1 and the requested devices as $2. Either may be
@@ -21,9 +21,9 @@ const (
 	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
 setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
 dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)
-[ "$dog" = software ] || [ -c "${dog:=/dev/watchdog}" ] || fail "there is no watchdog $dog: load its driver or softdog, or name another with -w"
-[ -z "$has" ] || [ "$has" = "${2:-$has}" ] || fail "SBD_DEVICE is $has already: change it in $f while the cluster is stopped"
-if systemctl --quiet is-active sbd.service; then fail "sbd runs and holds the watchdog"; fi`
+[ "$dog" = software ] || [ -c "${dog:=/dev/watchdog}" ] || fail "there is no watchdog $dog: load its driver or the softdog module, or specify another device with -w"
+[ -z "$has" ] || [ "$has" = "${2:-$has}" ] || fail "SBD_DEVICE is already set to $has: change it in $f while the cluster is stopped"
+if systemctl --quiet is-active sbd.service; then fail "sbd.service is running and holds the watchdog open: stop and disable it first"; fi`
 	// setVariables backs up the file with the suffix $1 and then sets the variables listed in $2.
 	setVariables = defaultsFile + `[ -n "$2" ] || exit 0
 touch "$f"; cp -p "$f" "$f.$1"
@@ -45,14 +45,14 @@ func (c Cluster) SetSBD(ctx context.Context, devices []string, watchdog string) 
 	case err != nil:
 		return nil, err
 	case list == "" && f.Value("quorum.two_node") == "1":
-		return nil, errors.New("two nodes cannot fence by watchdogs alone: add an arbitration server with --qnetd-hostname, or name a disk with -s")
+		return nil, errors.New("a two-node cluster cannot use watchdog-only fencing: add an arbitration server with --qnetd-hostname, or specify a shared disk with -s")
 	}
-	r, via, err := c.members(ctx, f.Names())
+	r, via, err := c.inspectMembers(ctx, f.Names())
 	if err != nil {
 		return nil, err
 	}
 	if len(r.stopped) > 0 {
-		return nil, fmt.Errorf("the cluster does not run on %s: start it there first", strings.Join(r.stopped, ", "))
+		return nil, fmt.Errorf("the cluster is not running on %s: run crm cluster start there first", strings.Join(r.stopped, ", "))
 	}
 	check := Step{nodes: r.hosts}
 	if err := check.each(ctx, c.command(remote.Script(checkSBD, watchdog, list)...)); err != nil {
@@ -82,24 +82,28 @@ func (c Cluster) SetSBD(ctx context.Context, devices []string, watchdog string) 
 			do: c.command("crm_attribute", "--type", "crm_config", "--name", "stonith-watchdog-timeout", "--update", "10s"),
 		}), nil
 	}
-	return append(plan, Step{what: "answer a test message from " + via, nodes: r.hosts, do: func(ctx context.Context, node string) error {
-		return c.command("quorate", "sbd", "message", node, sbd.Test.String())(ctx, via)
-	}}), nil
+	return append(plan, Step{
+		what:  "check that the node answers an SBD test message from " + via,
+		nodes: r.hosts,
+		do: func(ctx context.Context, node string) error {
+			return c.command("quorate", "sbd", "message", node, sbd.Test.String())(ctx, via)
+		},
+	}), nil
 }
 
 func (c Cluster) format(path, via string, hosts []string) Plan {
 	return Plan{{
-		what: "format " + path + " if it is empty; this is not undone", nodes: []string{via},
+		what: "format " + path + " for SBD if it is empty; this step cannot be undone", nodes: []string{via},
 		do: c.command(remote.Script(`quorate sbd -d "$1" dump >/dev/null 2>&1 || quorate sbd -d "$1" create`, path)...),
 	}, {
-		what: "check that " + path + " is the disk that " + via + " has", nodes: hosts,
+		what: "check that " + path + " is the same disk as on " + via, nodes: hosts,
 		do: func(ctx context.Context, node string) error {
 			want, err1 := c.Fleet.Output(ctx, via, "quorate", "sbd", "-d", path, "dump")
 			got, err2 := c.Fleet.Output(ctx, node, "quorate", "sbd", "-d", path, "dump")
 			if err := errors.Join(err1, err2); err != nil || got == want {
 				return err
 			}
-			return fmt.Errorf("%s has another disk at that path: use a path under /dev/disk/by-id", node)
+			return fmt.Errorf("%s has a different disk at that path: use a path under /dev/disk/by-id", node)
 		},
 	}}
 }

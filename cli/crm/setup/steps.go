@@ -100,9 +100,13 @@ func (c Cluster) AwaitOnline(ctx context.Context, host string, names []string, l
 }
 
 func (c Cluster) await(host string, names []string) Step {
-	return Step{what: "wait for " + strings.Join(names, ", ") + " to come online", nodes: []string{host}, do: func(ctx context.Context, host string) error {
-		return c.AwaitOnline(ctx, host, names, joinTimeout)
-	}}
+	return Step{
+		what:  "wait for " + strings.Join(names, ", ") + " to come online",
+		nodes: []string{host},
+		do: func(ctx context.Context, host string) error {
+			return c.AwaitOnline(ctx, host, names, joinTimeout)
+		},
+	}
 }
 
 // These scripts move a node's cluster files to the directory $1 and restore them from it.
@@ -122,12 +126,12 @@ if [ -e "$aside/complete" ]; then move "$QUORATE_ROOT/" "$aside/attempt"; fi
 move "$aside" "$QUORATE_ROOT"`
 )
 
-// clear moves the hosts' old cluster files aside. Otherwise an old CIB with a high epoch could
+// backUpFilesStep moves the hosts' old cluster files aside. Otherwise an old CIB with a high epoch could
 // replace the cluster's CIB.
-func (c Cluster) clear(hosts []string) Step {
+func (c Cluster) backUpFilesStep(hosts []string) Step {
 	dir := "/var/backups/quorate-" + c.stamp()
 	return Step{
-		what: "move any corosync.conf, keys and CIB to " + dir, nodes: hosts,
+		what: "move any existing corosync.conf, keys and CIB to " + dir, nodes: hosts,
 		do: c.command(remote.Script(moveAside, dir)...), undo: c.command(remote.Script(moveBack, dir)...),
 	}
 }
@@ -138,8 +142,9 @@ const packSecrets = `cd "$QUORATE_ROOT/"; for f; do if [ -e ".$f" ]; then echo "
 // copySecrets copies the cluster key, the arbitration certificates and the cibsecret files from one
 // node to hosts.
 func (c Cluster) copySecrets(from, keyfile string, hosts []string) Step {
-	return Step{what: "copy the keys of " + from, nodes: hosts, do: func(ctx context.Context, host string) error {
-		archive, err := c.Fleet.Output(ctx, from, remote.Script(packSecrets, keyfile, "/etc/corosync/qdevice", "/var/lib/pacemaker/lrm/secrets")...)
+	return Step{what: "copy the keys from " + from, nodes: hosts, do: func(ctx context.Context, host string) error {
+		archive, err := c.Fleet.Output(ctx, from,
+			remote.Script(packSecrets, keyfile, "/etc/corosync/qdevice", "/var/lib/pacemaker/lrm/secrets")...)
 		if err != nil {
 			return err
 		}
@@ -156,32 +161,33 @@ func (c Cluster) WriteConf(ctx context.Context, node, text string) error {
 	return c.Fleet.WriteFile(ctx, node, ringconf.Path, text, 0o644)
 }
 
-// A ring holds each member's copy of corosync.conf. The copies may differ in sections such as
+// A memberConfigs holds each member's copy of corosync.conf. The copies may differ in sections such as
 // logging.
-type ring struct {
+type memberConfigs struct {
 	hosts   []string
 	texts   []string
 	stopped []string // the hosts on which the cluster is known to be stopped
 }
 
-func (c Cluster) readRing(ctx context.Context, hosts []string) (*ring, error) {
-	r := &ring{hosts: hosts, texts: make([]string, len(hosts))}
+func (c Cluster) readMemberConfigs(ctx context.Context, hosts []string) (*memberConfigs, error) {
+	r := &memberConfigs{hosts: hosts, texts: make([]string, len(hosts))}
 	return r, remote.Each(hosts, func(i int, host string) (err error) {
 		r.texts[i], err = c.Fleet.ReadFile(ctx, host, ringconf.Path)
 		return err
 	})
 }
 
-// Method rewrite returns a step that applies the same edit to every member's
-// corosync.conf, and records the result in r. If the "via" argument names a node, the step
-// then reloads the configuration through that node.
-func (c Cluster) rewrite(r *ring, via, what string, edit func(*ringconf.File)) (Step, error) {
+// editConfStep returns a step that applies the same edit to every member's corosync.conf, and
+// stores the edited texts in r. If the argument via names a node, the step then runs
+// corosync-cfgtool -R on that node to reload the configuration.
+func (c Cluster) editConfStep(r *memberConfigs, via, what string, edit func(*ringconf.File)) (Step, error) {
 	hosts, before, after := r.hosts, r.texts, make([]string, len(r.texts))
 	for i, text := range before {
 		f := ringconf.Edit(text)
 		edit(f)
 		var err error
-		if after[i], err = f.Text(); err != nil {
+		after[i], err = f.Text()
+		if err != nil {
 			return Step{}, fmt.Errorf("%s: %w", hosts[i], err)
 		}
 	}
@@ -191,7 +197,7 @@ func (c Cluster) rewrite(r *ring, via, what string, edit func(*ringconf.File)) (
 	}
 	reload, reloaded := c.command("corosync-cfgtool", "-R"), false
 	return Step{
-		what: what + " in corosync.conf of " + strings.Join(hosts, ", "), nodes: []string{c.Fleet.Self},
+		what: what + " in corosync.conf on " + strings.Join(hosts, ", "), nodes: []string{c.Fleet.Self},
 		do: func(ctx context.Context, _ string) error {
 			err := write(ctx, after)
 			if err == nil && via != "" {

@@ -39,8 +39,9 @@ func Check(usage string, args []string) (at int, expected []string, ok bool) {
 	return at, m.wanted[at], slices.Contains(ends, len(args))
 }
 
-// A matcher tracks all possible parses at once. Each method takes the argument positions at which
-// its part of the usage line may start, and returns the positions at which that part may end.
+// A matcher matches arguments against a usage line, tracking all possible parses at once. Each
+// method handles one part of the usage line. It takes the argument positions at which that part
+// may start, and returns the positions at which it may end.
 type matcher struct {
 	args   []string
 	wanted map[int][]string
@@ -70,9 +71,9 @@ func (m matcher) item(text string, from []int) []int {
 			ends = append(ends, from...)
 		}
 		return ends
-	case text[0] == '[' && text[len(text)-1] == ']' && enclosed(text):
+	case text[0] == '[' && text[len(text)-1] == ']' && isEnclosed(text):
 		return m.alternatives(text[1:len(text)-1]+"|", from)
-	case text[0] == '{' && text[len(text)-1] == '}' && enclosed(text):
+	case text[0] == '{' && text[len(text)-1] == '}' && isEnclosed(text):
 		return m.alternatives(text[1:len(text)-1], from)
 	}
 	for _, at := range from {
@@ -86,8 +87,8 @@ func (m matcher) item(text string, from []int) []int {
 	return ends
 }
 
-// nesting returns the change in bracket depth that a character causes.
-func nesting(c rune) int {
+// depthChange returns the change in bracket depth that a character causes.
+func depthChange(c rune) int {
 	switch c {
 	case '[', '{':
 		return 1
@@ -97,11 +98,11 @@ func nesting(c rune) int {
 	return 0
 }
 
-// Function enclosed reports whether one pair of brackets surrounds the whole text. For
+// isEnclosed reports whether one pair of brackets surrounds the whole text. For
 // example, it returns false for [A:]B[:C].
-func enclosed(text string) bool {
+func isEnclosed(text string) bool {
 	depth := 0
-	return strings.IndexFunc(text, func(c rune) bool { depth += nesting(c); return depth == 0 }) == len(text)-1
+	return strings.IndexFunc(text, func(c rune) bool { depth += depthChange(c); return depth == 0 }) == len(text)-1
 }
 
 // split splits text at the separators that are outside brackets.
@@ -109,7 +110,8 @@ func split(text string, separator rune) []string {
 	var out []string
 	depth, begin := 0, 0
 	for i, c := range text {
-		if depth += nesting(c); c == separator && depth == 0 {
+		depth += depthChange(c)
+		if c == separator && depth == 0 {
 			out, begin = append(out, text[begin:i]), i+1
 		}
 	}

@@ -44,9 +44,9 @@ func parseEntry(line string) (Entry, bool) {
 	return Entry{At: at, Node: f[1], Program: program, Text: text}, err == nil
 }
 
-// nameProbes relabels probe results in the log. The log calls them monitors, and a monitor
+// relabelProbes relabels probe results in the log. The log calls them monitors, and a monitor
 // with the result "not running" would look like a failure.
-func nameProbes(log []Entry) {
+func relabelProbes(log []Entry) {
 	asked := map[string]bool{} // keys have the form "RESOURCE on NODE"
 	for i, e := range log {
 		if rest, ok := strings.CutPrefix(e.Text, "Initiating monitor operation "); ok {
@@ -76,7 +76,8 @@ func About(log []Entry, names []string) []Entry {
 		quoted = append(quoted, regexp.QuoteMeta(strings.ToValidUTF8(n, "")))
 	}
 	// Also match a name at the start of an operation key, as in web_start_0.
-	return matching(log, `(^|[^\w.-])(`+strings.Join(quoted, "|")+`)(_(start|stop|monitor|promote|demote|migrate_to|migrate_from)_\d+)?($|[^\w.-])`)
+	return matching(log, `(^|[^\w.-])(`+strings.Join(quoted,
+		"|")+`)(_(start|stop|monitor|promote|demote|migrate_to|migrate_from)_\d+)?($|[^\w.-])`)
 }
 
 func matching(log []Entry, pattern string) []Entry {

@@ -48,8 +48,8 @@ func Read(report fs.FS) (*Timeline, error) {
 	})
 	t.Nodes = slices.Compact(t.Nodes)
 	slices.SortStableFunc(t.Log, func(a, b Entry) int { return a.At.Compare(b.At) })
-	nameProbes(t.Log)
-	t.link()
+	relabelProbes(t.Log)
+	t.setTransitionTimes()
 	slices.SortStableFunc(t.Transitions, func(a, b *Transition) int { return cmp.Or(a.At.Compare(b.At), a.number()-b.number()) })
 	return t, err
 }
@@ -65,8 +65,8 @@ func (t *Timeline) addLog(text string, changes map[string]bool) {
 	}
 }
 
-// link uses the log to set the exact start and end time of each transition.
-func (t *Timeline) link() {
+// setTransitionTimes uses the log to set the exact start and end time of each transition.
+func (t *Timeline) setTransitionTimes() {
 	byName := map[string][]*Transition{}
 	for _, tr := range t.Transitions {
 		byName[tr.Name] = append(byName[tr.Name], tr)
@@ -134,16 +134,16 @@ func (t *Timeline) Latest(resources ...string) (*Transition, error) {
 	return nil, errors.New("no such transition in this period; use 'history limit' to choose a longer period")
 }
 
-// Around returns two lists of log entries. The first list covers the time between the
-// previous transition and tr, and so includes the causes of tr. The second list covers the
-// time while tr ran.
+// Around returns two lists of log entries for a transition. The first list covers the time since
+// the previous transition, and so includes the transition's causes. The second list covers the
+// time during which the transition ran.
 func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 	i := slices.Index(t.Transitions, tr)
 	var since time.Time
 	if i > 0 {
 		since = t.Transitions[i-1].At
 		if end := t.Transitions[i-1].End; !end.IsZero() && tr.At.Sub(end) > time.Second {
-			since = end // the previous transition had finished, so its results did not trigger tr
+			since = end // the previous transition had finished, so its results did not trigger this one
 		}
 	}
 	end := tr.End
@@ -151,6 +151,8 @@ func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 		end = t.Transitions[i+1].At
 	}
 	// Configuration changes have timestamps in whole seconds.
-	before = slices.DeleteFunc(t.Within(since.Truncate(time.Second), tr.At).Log, func(e Entry) bool { return e.At.Before(since) && e.Program != "cib" })
+	before = slices.DeleteFunc(t.Within(since.Truncate(time.Second), tr.At).Log, func(e Entry) bool {
+		return e.At.Before(since) && e.Program != "cib"
+	})
 	return before, t.Within(tr.At.Add(1), end).Log
 }

@@ -8,16 +8,16 @@ import (
 	"unicode/utf8"
 )
 
-// Mark shows this many words on each side of the marked word. The limit keeps the lines
-// from wrapping.
-const around = 5
+// contextWords is the number of words that Mark shows on each side of the marked word. The limit
+// keeps the lines from wrapping.
+const contextWords = 5
 
 // Mark returns two lines of text. The first line shows the words, and the second has
 // carets under the word with the given index. If the index is len(list), the caret follows
 // the last word.
 func Mark(list []string, at int) string {
 	at = max(0, min(at, len(list)))
-	first, end := max(0, at-around), min(len(list), at+around)
+	first, end := max(0, at-contextWords), min(len(list), at+contextWords)
 	indent, more := "  ", ""
 	if first > 0 {
 		indent += "… "

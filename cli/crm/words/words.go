@@ -31,13 +31,14 @@ func Split(line string) ([]string, error) {
 			}
 			continue
 		case c == '\'' || c == '"':
-			n, err := quoted(&word, line[i:])
+			n, err := parseQuoted(&word, line[i:])
 			if err != nil {
 				return nil, err
 			}
 			i += n
 		case c == '\\':
-			if i++; i == len(line) {
+			i++
+			if i == len(line) {
 				return nil, ErrEscape
 			}
 			word.WriteByte(line[i])
@@ -52,10 +53,10 @@ func Split(line string) ([]string, error) {
 	return out, nil
 }
 
-// quoted parses the quoted string at the start of s and returns the index of its closing quote.
+// parseQuoted parses the quoted string at the start of s and returns the index of its closing quote.
 // Inside double quotes, a backslash escapes a double quote or another backslash. Any other
 // backslash is literal.
-func quoted(word *strings.Builder, s string) (end int, err error) {
+func parseQuoted(word *strings.Builder, s string) (end int, err error) {
 	for i := 1; i < len(s); i++ {
 		switch {
 		case s[i] == s[0]:

@@ -35,8 +35,8 @@ func (sh *shell) interact(ctx context.Context) int {
 	var j words.Joiner
 	in.SetWordCompleter(func(line string, pos int) (string, []string, string) {
 		head := string([]rune(line)[:pos])
-		_, begun := typedSoFar(head)
-		return head[:len(head)-len(begun)], forPrompt(sh.complete(ctx, j.Begun()+" "+head)), line[len(head):]
+		_, begun := splitPartialLine(head)
+		return head[:len(head)-len(begun)], formatCompletions(sh.complete(ctx, j.Begun()+" "+head)), line[len(head):]
 	})
 	keep := sh.loadHistory(in.State)
 	sh.interactive = true
@@ -63,7 +63,7 @@ func (sh *shell) interact(ctx context.Context) int {
 				break
 			}
 			ended = true
-			sh.interruptible(ctx, "quit")
+			sh.runInterruptibly(ctx, "quit")
 			continue
 		}
 		ended = false
@@ -71,22 +71,22 @@ func (sh *shell) interact(ctx context.Context) int {
 			keep(text)
 		}
 		for _, cmd := range j.Add(text) {
-			sh.interruptible(ctx, cmd.Text)
+			sh.runInterruptibly(ctx, cmd.Text)
 		}
 	}
 	sh.io.Printf("bye\n")
 	return sh.code()
 }
 
-// interruptible runs a line and cancels it on Ctrl-C.
-func (sh *shell) interruptible(ctx context.Context, text string) {
+// runInterruptibly runs a line and cancels it on Ctrl-C.
+func (sh *shell) runInterruptibly(ctx context.Context, text string) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	defer stop()
 	sh.agents = nil // agents may have been installed since the last command
-	if sh.session != nil && sh.session.onTrial {
-		_ = sh.catchUp(ctx) // if the cluster is unreachable, the next command that needs it reports that
+	if sh.session != nil && sh.session.awaitsConfirmation {
+		_ = sh.rebaseSession(ctx) // ignore errors; the next command that needs the cluster reports them
 	}
-	sh.line(ctx, text)
+	sh.runLine(ctx, text)
 }
 
 // A prompter reads lines from the terminal. After each line it restores the original
@@ -141,9 +141,10 @@ func (sh *shell) readAnswer(ctx context.Context, question string) string {
 	}
 }
 
-// forPrompt formats completions for the prompt. If there are several names, each is listed once,
-// with its description. A single complete word gets a trailing space.
-func forPrompt(found []string) []string {
+// formatCompletions formats tab completions for the interactive prompt. If there are several
+// candidates, each is listed once, with its description. If there is one complete word, it gets
+// a trailing space.
+func formatCompletions(found []string) []string {
 	if len(found) == 1 && !strings.ContainsAny(found[0][len(found[0])-1:], "=:/.") {
 		return []string{found[0] + " "}
 	}
@@ -159,7 +160,7 @@ func forPrompt(found []string) []string {
 // hasSecret reports whether a line may contain a secret and must be kept out of the history.
 func (sh *shell) hasSecret(line string) bool {
 	names := strings.FieldsFunc(line, func(c rune) bool { return strings.ContainsRune(" \t=.\"'", c) })
-	return strings.Contains(line, "passw") || slices.Contains(names, "secret") || slices.ContainsFunc(names, sh.obscured)
+	return strings.Contains(line, "passw") || slices.Contains(names, "secret") || slices.ContainsFunc(names, sh.isHidden)
 }
 
 // loadHistory reads the history of earlier sessions and returns a function that appends a line to
@@ -201,7 +202,7 @@ func (sh *shell) prompt() string {
 		where += "/" + host
 	}
 	end := "# "
-	if sh.pending() {
+	if sh.hasPendingChanges() {
 		end = "*# "
 	}
 	return "crm(" + where + ")" + strings.Join(sh.levelNames(), " ") + end

@@ -30,12 +30,12 @@ type Options struct {
 // Init returns a plan that creates a cluster from this machine and o.Hosts. If a cluster is already
 // running here, the plan adds the missing hosts to it.
 func (c Cluster) Init(ctx context.Context, o Options) (Plan, error) {
-	machines, err := c.selfAnd(ctx, o.Hosts)
+	machines, err := c.probeWithSelf(ctx, o.Hosts)
 	if err != nil {
 		return nil, err
 	}
 	if machines[0].running {
-		return c.grow(ctx, machines[0], machines[1:], o)
+		return c.addNodes(ctx, machines[0], machines[1:], o)
 	}
 	// Refuse to initialize a node that belongs to a stopped cluster. Otherwise a
 	// provisioning script that runs twice would overwrite the node's configuration.
@@ -45,7 +45,7 @@ func (c Cluster) Init(ctx context.Context, o Options) (Plan, error) {
 				c.Fleet.Self, f.Value("totem.cluster_name"), ringconf.Path)
 		}
 	}
-	return c.found(machines, o)
+	return c.createCluster(machines, o)
 }
 
 // Join returns a plan that adds this machine to the cluster running on host.
@@ -54,21 +54,21 @@ func (c Cluster) Join(ctx context.Context, host string, o Options) (Plan, error)
 	if err != nil {
 		return nil, err
 	}
-	return c.grow(ctx, both[0], both[1:], o)
+	return c.addNodes(ctx, both[0], both[1:], o)
 }
 
 // Add returns a plan that adds hosts to the cluster running on this machine.
 func (c Cluster) Add(ctx context.Context, hosts []string) (Plan, error) {
-	machines, err := c.selfAnd(ctx, hosts)
+	machines, err := c.probeWithSelf(ctx, hosts)
 	if err != nil {
 		return nil, err
 	}
-	return c.grow(ctx, machines[0], machines[1:], Options{})
+	return c.addNodes(ctx, machines[0], machines[1:], Options{})
 }
 
-// selfAnd probes this machine and the given hosts. It returns one entry for each distinct
+// probeWithSelf probes this machine and the given hosts. It returns one entry for each distinct
 // machine.
-func (c Cluster) selfAnd(ctx context.Context, hosts []string) ([]machine, error) {
+func (c Cluster) probeWithSelf(ctx context.Context, hosts []string) ([]machine, error) {
 	all, err := c.probe(ctx, append([]string{c.Fleet.Self}, hosts...))
 	if err != nil {
 		return nil, err
@@ -91,8 +91,8 @@ func (c Cluster) conf(ctx context.Context, host string) (*ringconf.File, error) 
 	return f, errors.Join(err, f.Err())
 }
 
-// entry returns the node list entry for a machine that is to be added to f.
-func (c Cluster) entry(f *ringconf.File, m machine, o Options) (ringconf.Node, error) {
+// nodeEntry returns the corosync.conf node list entry for a new machine.
+func (c Cluster) nodeEntry(f *ringconf.File, m machine, o Options) (ringconf.Node, error) {
 	if m.running {
 		return ringconf.Node{}, fmt.Errorf("%s is running another cluster: run crm cluster stop on that host first", m.host)
 	}
@@ -103,11 +103,11 @@ func (c Cluster) entry(f *ringconf.File, m machine, o Options) (ringconf.Node, e
 	if nodes := f.Nodes(); len(nodes) > 0 {
 		peer = nodes[0].Addrs
 	}
-	addrs, err := m.links(wanted, peer, o.IPv6)
+	addrs, err := m.chooseLinkAddresses(wanted, peer, o.IPv6)
 	return ringconf.Node{Name: m.name, Addrs: addrs}, err
 }
 
-func (c Cluster) found(machines []machine, o Options) (Plan, error) {
+func (c Cluster) createCluster(machines []machine, o Options) (Plan, error) {
 	transport := conf.Knet
 	if o.Multicast {
 		transport = conf.UDP
@@ -115,7 +115,7 @@ func (c Cluster) found(machines []machine, o Options) (Plan, error) {
 	f := ringconf.New(cmp.Or(o.Name, DefaultName), transport)
 	var hosts []string
 	for _, m := range machines {
-		n, err := c.entry(f, m, o)
+		n, err := c.nodeEntry(f, m, o)
 		if err != nil {
 			return nil, err
 		}
@@ -126,7 +126,11 @@ func (c Cluster) found(machines []machine, o Options) (Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan := Plan{c.clear(hosts), c.configure(hosts, text), {what: "make a key", nodes: hosts[:1], do: c.command("corosync-keygen")}}
+	plan := Plan{
+		c.backUpFilesStep(hosts),
+		c.configure(hosts, text),
+		{what: "generate the cluster key", nodes: hosts[:1], do: c.command("corosync-keygen")},
+	}
 	if len(hosts) > 1 {
 		plan = append(plan, c.copySecrets(hosts[0], authkey, hosts[1:]))
 	}
@@ -141,16 +145,20 @@ func (c Cluster) configure(hosts []string, text string) Step {
 	for _, n := range ringconf.Edit(text).Nodes() {
 		what = append(what, n.Name, fmt.Sprint(n.Addrs))
 	}
-	return Step{what: strings.Join(what, " "), nodes: hosts, do: func(ctx context.Context, host string) error { return c.WriteConf(ctx, host, text) }}
+	return Step{
+		what:  strings.Join(what, " "),
+		nodes: hosts,
+		do:    func(ctx context.Context, host string) error { return c.WriteConf(ctx, host, text) },
+	}
 }
 
 func (c Cluster) start(hosts []string) Step {
-	return Step{what: "start the cluster, now and at boot", nodes: hosts, do: c.switchOn, undo: c.switchOff}
+	return Step{what: "start the cluster services and enable them at boot", nodes: hosts, do: c.switchOn, undo: c.switchOff}
 }
 
-// grow returns a plan that adds machines to the cluster that the given member belongs to.
+// addNodes returns a plan that adds machines to the cluster that the given member belongs to.
 // It adds them one at a time, so that the cluster keeps quorum.
-func (c Cluster) grow(ctx context.Context, member machine, machines []machine, o Options) (Plan, error) {
+func (c Cluster) addNodes(ctx context.Context, member machine, machines []machine, o Options) (Plan, error) {
 	if !member.running {
 		return nil, fmt.Errorf("no cluster runs on %s: run crm cluster init or crm cluster start on that host", member.host)
 	}
@@ -159,7 +167,8 @@ func (c Cluster) grow(ctx context.Context, member machine, machines []machine, o
 		return nil, err
 	}
 	if name := f.Value("totem.cluster_name"); o.Name != "" && o.Name != name {
-		return nil, fmt.Errorf("the cluster %q runs on %s; use 'crm cluster rename' to change its name", name, member.host)
+		return nil, fmt.Errorf("the cluster %q is already running on %s; use 'crm cluster rename' to change its name",
+			name, member.host)
 	}
 	machines = slices.DeleteFunc(machines, func(m machine) bool { return m.running && f.Index(m.name) >= 0 })
 	if len(machines) == 0 {
@@ -167,12 +176,12 @@ func (c Cluster) grow(ctx context.Context, member machine, machines []machine, o
 	}
 	hosts := f.Names()
 	if len(hosts) == 0 {
-		return nil, fmt.Errorf("%s: %s has no node list to add to", member.host, ringconf.Path)
+		return nil, fmt.Errorf("%s: %s has no nodelist section, so nodes cannot be added", member.host, ringconf.Path)
 	}
 	if i := f.Index(member.name); i >= 0 {
 		hosts[i] = member.host
 	}
-	r, err := c.readRing(ctx, slices.DeleteFunc(hosts, func(h string) bool {
+	r, err := c.readMemberConfigs(ctx, slices.DeleteFunc(hosts, func(h string) bool {
 		return slices.ContainsFunc(machines, func(m machine) bool { return m.name == h })
 	}))
 	if err != nil {
@@ -180,7 +189,7 @@ func (c Cluster) grow(ctx context.Context, member machine, machines []machine, o
 	}
 	var plan Plan
 	for _, m := range machines {
-		steps, err := c.admit(r, f, member.host, m, o)
+		steps, err := c.addNodeSteps(r, f, member.host, m, o)
 		if err != nil {
 			return nil, err
 		}
@@ -189,21 +198,22 @@ func (c Cluster) grow(ctx context.Context, member machine, machines []machine, o
 	return plan, nil
 }
 
-// admit returns the steps that add one machine, and records the machine in r and f. A machine that
-// is already listed, for example after a reinstallation, keeps its entry.
-func (c Cluster) admit(r *ring, f *ringconf.File, via string, m machine, o Options) (Plan, error) {
+// addNodeSteps returns the steps that add one machine to the cluster, and adds the machine to
+// the given copies of corosync.conf. A machine that is already listed, for example after a
+// reinstallation, keeps its entry.
+func (c Cluster) addNodeSteps(r *memberConfigs, f *ringconf.File, via string, m machine, o Options) (Plan, error) {
 	var announce Plan
 	if i := f.Index(m.name); i >= 0 {
-		if addr := cmp.Or(f.Nodes()[i].Addrs...); m.lacks(addr) {
+		if addr := cmp.Or(f.Nodes()[i].Addrs...); m.lacksAddress(addr) {
 			return nil, fmt.Errorf("the cluster already has a node named %s, at %s: remove that node, or change the host name of the new machine", m.name, addr)
 		}
 	} else {
-		n, err := c.entry(f, m, o)
+		n, err := c.nodeEntry(f, m, o)
 		if err != nil {
 			return nil, err
 		}
 		f.AddNode(n)
-		step, err := c.rewrite(r, via, "add "+m.name, func(f *ringconf.File) { f.AddNode(n) })
+		step, err := c.editConfStep(r, via, "add "+m.name, func(f *ringconf.File) { f.AddNode(n) })
 		if err != nil {
 			return nil, err
 		}
@@ -213,7 +223,12 @@ func (c Cluster) admit(r *ring, f *ringconf.File, via string, m machine, o Optio
 	r.hosts, r.texts = append(slices.Clip(r.hosts), m.host), append(slices.Clip(r.texts), text)
 	host := []string{m.host}
 	return slices.Concat(
-		Plan{c.clear(host), c.configure(host, text), c.copySecrets(via, cmp.Or(f.Value("totem.keyfile"), authkey), host), c.copySBD(via, host)},
+		Plan{
+			c.backUpFilesStep(host),
+			c.configure(host, text),
+			c.copySecrets(via, cmp.Or(f.Value("totem.keyfile"), authkey), host),
+			c.copySBD(via, host),
+		},
 		announce,
 		Plan{c.start(host), c.await(via, []string{m.name})},
 	), err

@@ -23,8 +23,8 @@ const (
 	Score
 )
 
-// painted returns the clauses of an object with each word passed through paint.
-func painted(o Object, clauses []string, paint func(Part, string) string) []string {
+// highlight returns the clauses of an object with each word passed through paint.
+func highlight(o Object, clauses []string, paint func(Part, string) string) []string {
 	mentioned := Mentions(o)
 	out := make([]string, len(clauses))
 	for i, clause := range clauses {
@@ -38,7 +38,7 @@ func painted(o Object, clauses []string, paint func(Part, string) string) []stri
 		}
 		for j, w := range list {
 			id, _, colon := strings.Cut(w, ":")
-			_, isScore := score(id)
+			_, isScore := parseScore(id)
 			switch name, v, assigns := strings.Cut(w, "="); {
 			case assigns:
 				list[j] = paint(AttrName, name) + "=" + paint(AttrValue, v)
