@@ -20,18 +20,18 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// suspicious holds the patterns of the log lines that analysis.txt lists.
-var suspicious = []string{`CRIT:`, `ERROR:`, `level=ERROR`, `\b(crit|error):`}
+// errorPatterns holds the patterns of the log lines that analysis.txt lists.
+var errorPatterns = []string{`CRIT:`, `ERROR:`, `level=ERROR`, `\b(crit|error):`}
 
-// remarkable matches the log lines that record cluster events, for events.txt.
-var remarkable = lazy.Regexp(`entered the ring|left the ring|quorum|S_[A-Z_]+ ->|[Ff]enc(ed|ing)|elected|Transition \d+ \(|Initiating |Result of |panic:`)
+// eventPattern matches the log lines that record cluster events, for events.txt.
+var eventPattern = lazy.Regexp(`entered the ring|left the ring|quorum|S_[A-Z_]+ ->|[Ff]enc(ed|ing)|elected|Transition \d+ \(|Initiating |Result of |panic:`)
 
 // maxLines limits the number of lines in events.txt.
 const maxLines = 100_000
 
 // analyze compares the nodes' configurations and extracts the notable lines from their logs.
 func analyze(base string, patterns []string) error {
-	bad, err := regexp.Compile(strings.Join(append(slices.Clone(suspicious), patterns...), "|"))
+	bad, err := regexp.Compile(strings.Join(append(slices.Clone(errorPatterns), patterns...), "|"))
 	if err != nil {
 		return fmt.Errorf("-L: %w", err)
 	}
@@ -41,7 +41,7 @@ func analyze(base string, patterns []string) error {
 	}
 	var analysis, events bytes.Buffer
 	var timeline []string
-	analysis.WriteString(differences(base, nodes))
+	analysis.WriteString(describeDifferences(base, nodes))
 	for _, n := range nodes {
 		fmt.Fprintf(&analysis, "\nLog pattern matches from %s:\n", n.Name())
 		logs, _ := filepath.Glob(filepath.Join(base, n.Name(), "logs", "*")) // fails only for a bad pattern
@@ -50,7 +50,7 @@ func analyze(base string, patterns []string) error {
 				if bad.MatchString(line) && analysis.Len() < maxFile {
 					fmt.Fprintln(&analysis, line)
 				}
-				if remarkable().MatchString(line) && len(timeline) < maxLines {
+				if eventPattern().MatchString(line) && len(timeline) < maxLines {
 					timeline = append(timeline, line)
 				}
 			})
@@ -79,8 +79,8 @@ func eachLine(path string, f func(string)) {
 	}
 }
 
-// differences describes how each node's configuration differs from the first node's.
-func differences(base string, nodes []os.DirEntry) string {
+// describeDifferences describes how each node's configuration differs from the first node's.
+func describeDifferences(base string, nodes []os.DirEntry) string {
 	var b strings.Builder
 	for i, n := range nodes[min(1, len(nodes)):] {
 		first := nodes[0].Name()

@@ -59,11 +59,11 @@ func collect(ctx context.Context, sys *cli.IO, req request, now time.Time, to io
 		return err
 	}
 	if !c.quick {
-		c.state(ctx, live)
+		c.addStatus(ctx, live)
 	}
-	c.changes()
-	c.files(live)
-	c.journals(ctx)
+	c.addChanges()
+	c.addFiles(live)
+	c.addJournal(ctx)
 	return errors.Join(c.err, c.to.Close())
 }
 
@@ -83,15 +83,15 @@ func (c *collector) configuration(ctx context.Context) *etree.Element {
 	return root
 }
 
-// put masks the secrets in a text and adds it to the archive.
-func (c *collector) put(name string, text []byte, changed time.Time) {
+// addMasked masks the secrets in a text and adds it to the archive.
+func (c *collector) addMasked(name string, text []byte, changed time.Time) {
 	if len(text) > maxFile {
 		text = append([]byte("(the beginning is left out)\n"), text[len(text)-maxFile:]...)
 	}
-	c.raw(name, c.mask.text(text), changed)
+	c.addRaw(name, c.mask.maskText(text), changed)
 }
 
-func (c *collector) raw(name string, data []byte, changed time.Time) {
+func (c *collector) addRaw(name string, data []byte, changed time.Time) {
 	if c.err != nil || len(data) == 0 {
 		return
 	}
@@ -101,37 +101,36 @@ func (c *collector) raw(name string, data []byte, changed time.Time) {
 	}
 }
 
-// run adds the output of a command to the archive.
-func (c *collector) run(ctx context.Context, name string, argv ...string) {
-	out, err := output(ctx, argv[0], argv...)
+// addCommandOutput adds the output of a command to the archive.
+func (c *collector) addCommandOutput(ctx context.Context, name string, argv ...string) {
+	out, err := runProgram(ctx, argv[0], argv...)
 	if err != nil {
 		out = fmt.Appendf(out, "\n%s: %v\n", strings.Join(argv, " "), err)
 	}
-	c.put(name, out, c.now)
+	c.addMasked(name, out, c.now)
 }
 
-// tool adds the output of one of our own tools to the archive.
-func (c *collector) tool(ctx context.Context, name string, argv ...string) {
-	out, err := own(ctx, argv...)
+// addToolOutput adds the output of one of our own tools to the archive.
+func (c *collector) addToolOutput(ctx context.Context, name string, argv ...string) {
+	out, err := runBuiltinTool(ctx, argv...)
 	if err != nil {
 		out = fmt.Appendf(out, "\n%s: %v\n", strings.Join(argv, " "), err)
 	}
-	c.put(name, out, c.now)
+	c.addMasked(name, out, c.now)
 }
 
-// This function runs one of the tools built into this program and returns the tool's
-// output.
-func own(ctx context.Context, argv ...string) ([]byte, error) {
+// runBuiltinTool runs one of the tools built into this program and returns the tool's output.
+func runBuiltinTool(ctx context.Context, argv ...string) ([]byte, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
-	return output(ctx, self, append([]string{"quorate"}, argv...)...)
+	return runProgram(ctx, self, append([]string{"quorate"}, argv...)...)
 }
 
-// output runs a program and returns its combined output. The list argv starts with the program's
+// runProgram runs a program and returns its combined output. The list argv starts with the program's
 // name.
-func output(ctx context.Context, program string, argv ...string) ([]byte, error) {
+func runProgram(ctx context.Context, program string, argv ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program) //nolint:gosec // the programs come from a fixed list
@@ -139,43 +138,44 @@ func output(ctx context.Context, program string, argv ...string) ([]byte, error)
 	return cmd.CombinedOutput()
 }
 
-// state adds the current status of the daemons and the machine.
-func (c *collector) state(ctx context.Context, live *etree.Element) {
+// addStatus adds the current status of the daemons and the machine.
+func (c *collector) addStatus(ctx context.Context, live *etree.Element) {
 	if live != nil {
-		c.raw("RUNNING", []byte("\n"), c.now)
-		c.tool(ctx, "crm_mon.txt", "crm_mon", "-1rfA")
-		c.tool(ctx, "members.txt", "crm_node", "-p")
-		c.tool(ctx, "fencing.txt", "stonith_admin", "--history", "*")
-		c.tool(ctx, "crm_verify.txt", "crm_verify", "-LV")
+		c.addRaw("RUNNING", []byte("\n"), c.now)
+		c.addToolOutput(ctx, "crm_mon.txt", "crm_mon", "-1rfA")
+		c.addToolOutput(ctx, "members.txt", "crm_node", "-p")
+		c.addToolOutput(ctx, "fencing.txt", "stonith_admin", "--history", "*")
+		c.addToolOutput(ctx, "crm_verify.txt", "crm_verify", "-LV")
 	} else {
-		c.raw("STOPPED", []byte("\n"), c.now)
+		c.addRaw("STOPPED", []byte("\n"), c.now)
 	}
-	c.tool(ctx, "quorum.txt", "corosync-quorumtool", "-s")
-	c.tool(ctx, "links.txt", "corosync-cfgtool", "-s")
-	c.tool(ctx, "cmap.txt", "corosync-cmapctl")
-	c.tool(ctx, "stats.txt", "corosync-cmapctl", "-m", "stats")
-	c.tool(ctx, "doctor.txt", "doctor")
-	c.tool(ctx, "changes.txt", "cib", "log", "-n", "200")
-	c.run(ctx, "sysinfo.txt", "sh", "-c", "uname -a; cat /etc/os-release; "+
+	c.addToolOutput(ctx, "quorum.txt", "corosync-quorumtool", "-s")
+	c.addToolOutput(ctx, "links.txt", "corosync-cfgtool", "-s")
+	c.addToolOutput(ctx, "cmap.txt", "corosync-cmapctl")
+	c.addToolOutput(ctx, "stats.txt", "corosync-cmapctl", "-m", "stats")
+	c.addToolOutput(ctx, "doctor.txt", "doctor")
+	c.addToolOutput(ctx, "changes.txt", "cib", "log", "-n", "200")
+	c.addCommandOutput(ctx, "sysinfo.txt", "sh", "-c", "uname -a; cat /etc/os-release; "+
 		"systemctl --version; nproc; head -5 /proc/meminfo; dpkg -l 'corosync*' 'pacemaker*' 'resource-agents*' 'fence-agents*' 'crmsh*' 'pcs*' 2>/dev/null || rpm -qa 2>/dev/null | "+
 		"grep -E 'corosync|pacemaker|resource-agents|fence-agents|crmsh|pcs'")
-	c.run(ctx, "sysstats.txt", "sh", "-c", "uptime; df -h; df -i; cat /proc/meminfo; ps -eo pid,ni,rtprio,pcpu,rss,etime,args --sort=-pcpu | head -60; ip addr; ip route; ip -s link")
-	c.run(ctx, "permissions.txt", "ls", "-ldn", c.io.Paths.RunDir(), c.io.Paths.StateDir(), c.io.Paths.PacemakerDir(), c.io.Paths.CIBDir(),
+	c.addCommandOutput(ctx, "sysstats.txt", "sh", "-c", "uptime; df -h; df -i; cat /proc/meminfo; ps -eo pid,ni,rtprio,pcpu,rss,etime,args --sort=-pcpu | head -60; ip addr; ip route; ip -s link")
+	c.addCommandOutput(ctx, "permissions.txt", "ls", "-ldn", c.io.Paths.RunDir(),
+		c.io.Paths.StateDir(), c.io.Paths.PacemakerDir(), c.io.Paths.CIBDir(),
 		c.io.Paths.PengineDir(), c.io.Paths.CorosyncConf(), c.io.Paths.Authkey())
-	c.metrics(ctx)
+	c.addMetrics(ctx)
 }
 
-// Method files adds the configuration files to the archive. It also adds the state
+// addFiles adds the configuration files to the archive. It also adds the state
 // files that were written during the report's time range.
-func (c *collector) files(live *etree.Element) {
+func (c *collector) addFiles(live *etree.Element) {
 	p := c.io.Paths
 	if live != nil {
-		c.put("cib.xml", document.Format(live), c.now)
+		c.addMasked("cib.xml", document.Format(live), c.now)
 	} else {
-		c.file("cib.xml", filepath.Join(p.CIBDir(), "cib.xml"), false)
+		c.addFile("cib.xml", filepath.Join(p.CIBDir(), "cib.xml"), false)
 	}
-	c.file("corosync.conf", p.CorosyncConf(), false)
-	c.file("default-quorate", p.Abs("/etc/default/quorate"), false)
+	c.addFile("corosync.conf", p.CorosyncConf(), false)
+	c.addFile("default-quorate", p.Abs("/etc/default/quorate"), false)
 	for _, group := range []struct{ to, pattern string }{
 		{"cib", filepath.Join(p.CIBDir(), "cib-*.raw")},
 		{"cib", filepath.Join(p.CIBDir(), "changes-*.log")},
@@ -185,16 +185,17 @@ func (c *collector) files(live *etree.Element) {
 	} {
 		found, _ := filepath.Glob(group.pattern) // fails only for a bad pattern
 		for _, f := range found {
-			c.file(group.to+"/"+filepath.Base(f), f, true)
+			c.addFile(group.to+"/"+filepath.Base(f), f, true)
 		}
 	}
 }
 
-// Method file adds a file to the archive. If the "timed" argument is true, it skips a
-// file that was last modified before the report's time range.
-func (c *collector) file(name, path string, timed bool) {
+// addFile adds a file to the archive. If onlyIfRecent is true, it skips a file that was last
+// modified before the report's time range.
+func (c *collector) addFile(name, path string, onlyIfRecent bool) {
 	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && (!info.Mode().IsRegular() || timed && info.ModTime().Before(c.span.from)) {
+	if errors.Is(err, fs.ErrNotExist) ||
+		err == nil && (!info.Mode().IsRegular() || onlyIfRecent && info.ModTime().Before(c.span.from)) {
 		return
 	}
 	var data []byte
@@ -202,16 +203,16 @@ func (c *collector) file(name, path string, timed bool) {
 		data, err = readEnd(path, maxFile)
 	}
 	if err == nil && filepath.Ext(path) == ".bz2" {
-		if data, err = c.mask.packed(data); err == nil {
-			c.raw(name, data, info.ModTime())
+		if data, err = c.mask.maskCompressed(data); err == nil {
+			c.addRaw(name, data, info.ModTime())
 			return
 		}
 	}
 	if err != nil {
-		c.put(name+".missing", []byte(err.Error()+"\n"), c.now)
+		c.addMasked(name+".missing", []byte(err.Error()+"\n"), c.now)
 		return
 	}
-	c.put(name, data, info.ModTime())
+	c.addMasked(name, data, info.ModTime())
 }
 
 // readEnd returns at most the last n bytes of a file.

@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	ending = ".tar.gz"
+	archiveSuffix = ".tar.gz"
 	// nodeTimeout limits the time to collect all data from one node.
 	nodeTimeout = 10 * time.Minute
 	// maxParallel limits how many nodes collect data at the same time.
@@ -33,8 +33,8 @@ const (
 	maxNode = 4 << 30
 )
 
-// stored returns the CIB stored in a directory, or nil if there is none.
-func stored(dir string) *etree.Element {
+// readStoredCIB returns the CIB stored in a directory, or nil if there is none.
+func readStoredCIB(dir string) *etree.Element {
 	root, err := disk.Read(filepath.Join(dir, "cib.xml"))
 	if err != nil {
 		return nil
@@ -42,9 +42,9 @@ func stored(dir string) *etree.Element {
 	return root
 }
 
-// self returns this node's name.
-func (c *call) self(ctx context.Context) string {
-	if out, err := own(ctx, "crm_node", "-n"); err == nil {
+// localNodeName returns this node's name.
+func (c *call) localNodeName(ctx context.Context) string {
+	if out, err := runBuiltinTool(ctx, "crm_node", "-n"); err == nil {
 		return strings.TrimSpace(string(out))
 	}
 	name, err := os.Hostname()
@@ -92,7 +92,12 @@ func (c *call) fetch(ctx context.Context, dir, node string, here bool) error {
 			w.CloseWithError(collect(ctx, c.io, c.request, c.now, w))
 			return
 		}
-		argv := []string{"crm_report", "--collect", fmt.Sprintf("--from=@%d", c.span.from.Unix()), fmt.Sprintf("--to=@%d", c.span.to.Unix()+1)}
+		argv := []string{
+			"crm_report",
+			"--collect",
+			fmt.Sprintf("--from=@%d", c.span.from.Unix()),
+			fmt.Sprintf("--to=@%d", c.span.to.Unix()+1),
+		}
 		if c.quick {
 			argv = append(argv, "--quick")
 		}
@@ -176,7 +181,7 @@ func write(root *os.Root, head *tar.Header, from io.Reader) error {
 
 // pack archives a directory and then removes it.
 func pack(base string) (string, error) {
-	f, err := os.OpenFile(base+ending, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	f, err := os.OpenFile(base+archiveSuffix, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return "", err
 	}

@@ -21,14 +21,14 @@ import (
 	"github.com/quorate/quorate/internal/lazy"
 )
 
-// journals adds the systemd journal entries for the report's time range to the archive.
-func (c *collector) journals(ctx context.Context) {
+// addJournal adds the systemd journal entries for the report's time range to the archive.
+func (c *collector) addJournal(ctx context.Context) {
 	since, until := fmt.Sprintf("--since=@%d", c.span.from.Unix()), fmt.Sprintf("--until=@%d", c.span.to.Unix()+1)
 	argv := []string{"journalctl", "--no-pager", "--quiet", "--output=short-iso-precise", since, until}
 	if c.quick {
 		argv = append(argv, "--unit=quorate-*")
 	}
-	c.run(ctx, "journal.log", argv...)
+	c.addCommandOutput(ctx, "journal.log", argv...)
 	files := slices.Clone(c.logs)
 	if c.search {
 		files = append(files, c.logFiles()...)
@@ -38,21 +38,21 @@ func (c *collector) journals(ctx context.Context) {
 		text, err := readEnd(f, maxFile)
 		name := "logs/" + strings.Trim(strings.ReplaceAll(f, "/", "_"), "_")
 		if err != nil {
-			c.put(name+".missing", []byte(err.Error()+"\n"), c.now)
+			c.addMasked(name+".missing", []byte(err.Error()+"\n"), c.now)
 			continue
 		}
-		c.put(name, within(text, c.span), c.now)
+		c.addMasked(name, filterByTime(text, c.span), c.now)
 	}
 }
 
-// Method changes adds the configuration changes in the report's time range to the
+// addChanges adds the configuration changes in the report's time range to the
 // archive. They are formatted like journal lines, so that they can be merged with the
 // journal.
-func (c *collector) changes() {
+func (c *collector) addChanges() {
 	var lines []string
 	for ch, err := range disk.Changes(c.io.Paths.CIBDir()) {
 		if err != nil {
-			c.put("changes.log.missing", []byte(err.Error()+"\n"), c.now)
+			c.addMasked("changes.log.missing", []byte(err.Error()+"\n"), c.now)
 			break
 		}
 		by := history.AuthorOf(ch)
@@ -66,7 +66,7 @@ func (c *collector) changes() {
 			at.Format(time.RFC3339), cmp.Or(by.Node, "-"), version, cmp.Or(by.User, "-"), cmp.Or(by.Tool, "-"), what))
 	}
 	slices.Reverse(lines)
-	c.put("changes.log", []byte(strings.Join(lines, "")), c.now)
+	c.addMasked("changes.log", []byte(strings.Join(lines, "")), c.now)
 }
 
 // logFiles returns the log files named in corosync.conf and Pacemaker's default log files.
@@ -76,7 +76,7 @@ func (c *collector) logFiles() []string {
 	if err != nil {
 		return found
 	}
-	for _, m := range logfile().FindAllSubmatch(text, -1) {
+	for _, m := range logfileSetting().FindAllSubmatch(text, -1) {
 		if f := c.io.Paths.Abs(string(m[1])); exists(f) {
 			found = append(found, f)
 		}
@@ -84,25 +84,25 @@ func (c *collector) logFiles() []string {
 	return found
 }
 
-// logfile matches a logfile setting in corosync.conf.
-var logfile = lazy.Regexp(`(?m)^\s*logfile\s*:\s*(/\S+)`)
+// logfileSetting matches a logfile setting in corosync.conf.
+var logfileSetting = lazy.Regexp(`(?m)^\s*logfile\s*:\s*(/\S+)`)
 
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
 }
 
-// endpoint matches the setting for a daemon's metrics address, in a systemd unit or in
+// metricsSetting matches the setting for a daemon's metrics address, in a systemd unit or in
 // /etc/default/quorate.
-var endpoint = lazy.Regexp(`METRICS_(CRMD|MESSAGINGD|CIBD|LRMD|PENGINED|TRANSITIOND)=(\S*)`)
+var metricsSetting = lazy.Regexp(`METRICS_(CRMD|MESSAGINGD|CIBD|LRMD|PENGINED|TRANSITIOND)=(\S*)`)
 
-// metrics adds the daemons' metrics.
-func (c *collector) metrics(ctx context.Context) {
+// addMetrics adds the daemons' metrics.
+func (c *collector) addMetrics(ctx context.Context) {
 	at := map[string]string{}
 	units, _ := filepath.Glob(c.io.Paths.Abs("/usr/lib/systemd/system/quorate-*.service"))
 	for _, f := range append(units, c.io.Paths.Abs("/etc/default/quorate")) {
 		text, _ := os.ReadFile(f) // a missing file defines no endpoints
-		for _, m := range endpoint().FindAllSubmatch(text, -1) {
+		for _, m := range metricsSetting().FindAllSubmatch(text, -1) {
 			at[strings.ToLower(string(m[1]))] = string(m[2])
 		}
 	}
@@ -118,7 +118,7 @@ func (c *collector) metrics(ctx context.Context) {
 		if err != nil {
 			text = []byte(err.Error() + "\n")
 		}
-		c.put("metrics/"+name+".txt", text, c.now)
+		c.addMasked("metrics/"+name+".txt", text, c.now)
 	}
 }
 

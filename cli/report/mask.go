@@ -39,9 +39,8 @@ var (
 	value    = lazy.Regexp(`^(?:"[^"\n]*"|'[^'\n]*'|[^\s"',;]+)`)
 )
 
-// newMask collects a node's secrets from the current configuration, from older versions of
-// the configuration, and from cibsecret's files. The caller passes the current
-// configuration, which may be nil.
+// newMask collects a node's secrets from the current configuration, from older versions of the
+// configuration, and from cibsecret's files. The current configuration may be nil.
 func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, error) {
 	names, err := regexp.Compile(`(?i)^(?:` + strings.Join(patterns, "|") + `)$`)
 	if err != nil {
@@ -79,8 +78,8 @@ func newMask(patterns []string, paths paths.Tree, live *etree.Element) (*mask, e
 	return m, nil
 }
 
-// Method text returns its argument with all secrets masked.
-func (m *mask) text(text []byte) []byte {
+// maskText returns its argument with all secrets masked.
+func (m *mask) maskText(text []byte) []byte {
 	text = m.values.Blank(text)
 	var out []byte
 	from := 0
@@ -97,13 +96,13 @@ func (m *mask) text(text []byte) []byte {
 	return append(out, text[from:]...)
 }
 
-// packed masks the secrets in bzip2-compressed data. Data without secrets is returned unchanged.
-func (m *mask) packed(data []byte) ([]byte, error) {
+// maskCompressed masks the secrets in bzip2-compressed data. Data without secrets is returned unchanged.
+func (m *mask) maskCompressed(data []byte) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(bzip2.NewReader(bytes.NewReader(data)), maxInput))
 	if err != nil {
 		return nil, fmt.Errorf("report: decompress: %w", err)
 	}
-	if clean := m.text(text); !bytes.Equal(clean, text) {
+	if clean := m.maskText(text); !bytes.Equal(clean, text) {
 		return packer.Compress(clean), nil
 	}
 	return data, nil

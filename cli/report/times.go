@@ -23,13 +23,13 @@ var (
 	today = []string{"15:04:05", "15:04"}
 )
 
-// The ago pattern matches a relative time such as 12H or -30M, using crmsh's units.
-var ago = lazy.Regexp(`^-?(\d{1,5})([YmdHhM])$`)
+// relativeTime matches a time in the past such as 12H or -30M, using crmsh's units.
+var relativeTime = lazy.Regexp(`^-?(\d{1,5})([YmdHhM])$`)
 
 // ParseTime parses a time given by a user. A time without a date refers to today.
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	text = strings.TrimSpace(text)
-	if m := ago().FindStringSubmatch(text); m != nil {
+	if m := relativeTime().FindStringSubmatch(text); m != nil {
 		n, _ := strconv.Atoi(m[1]) // cannot fail: the pattern allows at most five digits
 		back := map[string]int{m[2]: -n}
 		minutes := 60*(back["H"]+back["h"]) + back["M"]
@@ -57,17 +57,17 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	return time.Time{}, fmt.Errorf(`%q is not a time such as "2026-12-24 13:05:00", 2026-12-24, 13:05 or 2H (two hours ago)`, text)
 }
 
-// stamps are the layouts of the timestamps at the start of syslog, corosync and Pacemaker log
+// timestampLayouts are the layouts of the timestamps at the start of syslog, corosync and Pacemaker log
 // lines. The first three have no year.
-var stamps = []string{
+var timestampLayouts = []string{
 	"Jan _2 15:04:05", "Jan 02 15:04:05", "Jan 2 15:04:05",
 	"2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006/01/02_15:04:05", "2006/01/02 15:04:05",
 }
 
-// stamp reads the time at the beginning of a line.
-func stamp(line []byte, near time.Time) (time.Time, bool) {
+// parseTimestamp reads the time at the beginning of a line.
+func parseTimestamp(line []byte, near time.Time) (time.Time, bool) {
 	line = bytes.TrimLeft(line, "[ ")
-	for i, layout := range stamps {
+	for i, layout := range timestampLayouts {
 		if len(line) < len(layout) {
 			continue
 		}
@@ -86,9 +86,9 @@ func stamp(line []byte, near time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// Function within returns the log lines that fall in the given time range. A line
+// filterByTime returns the log lines that fall in the given time range. A line
 // without a timestamp has the time of the previous line.
-func within(log []byte, s span) []byte {
+func filterByTime(log []byte, s span) []byte {
 	var out []byte
 	keep := false
 	for len(log) > 0 {
@@ -96,7 +96,7 @@ func within(log []byte, s span) []byte {
 		if n == 0 {
 			n = len(log)
 		}
-		if t, ok := stamp(log[:n], s.to); ok {
+		if t, ok := parseTimestamp(log[:n], s.to); ok {
 			keep = s.has(t)
 		}
 		if keep {

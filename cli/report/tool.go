@@ -45,7 +45,9 @@ type call struct {
 func Run(ctx context.Context, io *cli.IO, args []string) int {
 	c := &call{io: io, now: time.Now()}
 	cmd := &cobra.Command{
-		Use: "crm_report [DEST]", Short: "create an archive of everything needed when reporting cluster problems", Args: cobra.MaximumNArgs(1),
+		Use:   "crm_report [DEST]",
+		Short: "create an archive of everything needed when reporting cluster problems",
+		Args:  cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				c.dest = args[0]
@@ -59,7 +61,8 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 
 func (c *call) flags(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVarP(&c.from, "from", "f", "", `Start of the period to collect, such as "2026-12-24 13:05:00", 2026-12-24, 13:05, or 30M, 2H, 3d ago (required)`)
+	fs.StringVarP(&c.from, "from", "f", "",
+		`Start of the period to collect, such as "2026-12-24 13:05:00", 2026-12-24, 13:05, or 30M, 2H, 3d ago (required)`)
 	fs.StringVarP(&c.to, "to", "t", "now", "End of the period to collect")
 	fs.StringArrayVarP(&c.nodes, "nodes", "n", nil, "The `nodes` to collect from, if the cluster is not running "+
 		"here; may be repeated")
@@ -117,9 +120,10 @@ func (c *call) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	own := c.self(ctx)
+	own := c.localNodeName(ctx)
 	nodes := c.targetNodes(ctx, own)
-	c.io.Printf("Collecting data from %s (%s to %s)\n", strings.Join(nodes, " "), c.span.from.Format(time.DateTime), c.span.to.Format(time.DateTime))
+	c.io.Printf("Collecting data from %s (%s to %s)\n", strings.Join(nodes, " "),
+		c.span.from.Format(time.DateTime), c.span.to.Format(time.DateTime))
 	if got := c.gather(ctx, base, own, nodes); got == 0 {
 		return exit.Errorf(exit.Error, "crm_report: nothing was collected")
 	}
@@ -150,9 +154,10 @@ func (c *call) makeDir() (string, error) {
 	if err != nil {
 		return "", exit.Errorf(exit.Usage, "crm_report: %w", err)
 	}
-	for _, there := range []string{base, base + ending} {
+	for _, there := range []string{base, base + archiveSuffix} {
 		if exists(there) {
-			return "", exit.Errorf(exit.Error, "ERROR: Output directory %s already exists, specify an alternate name with --dest", there)
+			return "", exit.Errorf(exit.Error,
+				"ERROR: Output directory %s already exists, specify an alternate name with --dest", there)
 		}
 	}
 	if err := os.MkdirAll(base, 0o700); err != nil {
@@ -177,7 +182,7 @@ func (c *call) targetNodes(ctx context.Context, own string) []string {
 	defer cancel()
 	root, err := cibsource.Load(ctx, cibsource.Real(c.io))
 	if err != nil {
-		root = stored(c.io.Paths.CIBDir())
+		root = readStoredCIB(c.io.Paths.CIBDir())
 	}
 	for n := range document.Children(document.Section(root, "nodes"), "node") {
 		if name := document.Get(n, "uname"); name != "" {

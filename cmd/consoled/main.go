@@ -19,7 +19,8 @@ func main() {
 	if len(os.Args) < 2 || strings.HasPrefix(os.Args[1], "-") {
 		daemon.Main("consoled", program.Setup)
 	}
-	if err := program.Command(context.Background(), paths.Tree{Root: os.Getenv(paths.RootVariable)}, os.Stdout, os.Args[1:]); err != nil {
+	if err := program.Command(context.Background(),
+		paths.Tree{Root: os.Getenv(paths.RootVariable)}, os.Stdout, os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "quorate console:", err)
 		os.Exit(1)
 	}

@@ -95,8 +95,8 @@ func (n *node) start() {
 	}
 }
 
-// watch starts a watch, retrying until the daemon responds.
-func (n *node) watch() lrmd.Watch {
+// startWatch starts a watch, retrying until the daemon responds.
+func (n *node) startWatch() lrmd.Watch {
 	n.t.Helper()
 	for {
 		w, err := n.client.Watch(n.ctx)
@@ -145,7 +145,7 @@ func (n *node) fifo() (path string, line func() string) {
 
 func TestDaemonRecoversAfterSIGKILL(t *testing.T) {
 	n := newNode(t)
-	w := n.watch()
+	w := n.startWatch()
 	beats, beat := n.fifo()
 	n.execute(lrmd.Op{Resource: "web", Action: "monitor", Interval: 10 * time.Millisecond, Params: map[string]string{"fifo": beats}})
 	if r, err := w.Next(n.ctx); err != nil || r.ExitCode != 0 {
@@ -172,7 +172,7 @@ func TestDaemonRecoversAfterSIGKILL(t *testing.T) {
 		t.Error("the watch survived the death of the daemon")
 	}
 	n.start()
-	snap := n.watch().Snapshot()
+	snap := n.startWatch().Snapshot()
 	if snap.Boot == w.Snapshot().Boot {
 		t.Error("the restarted daemon has the same boot ID")
 	}
@@ -210,12 +210,11 @@ func died(fd, ms int) bool {
 	}
 }
 
-// TestDaemonHasNoOperationHistoryAfterACleanRestart simulates a cluster restart in maintenance mode. An
-// administrator may start or stop resources while the cluster is down, so the restarted
-// daemon must have no operation history.
-func TestDaemonHasNoOperationHistoryAfterACleanRestart(t *testing.T) {
+// An administrator may start or stop resources while the cluster is down for maintenance. After
+// a clean restart, lrmd must therefore have no operation history.
+func TestCleanRestartClearsOperationHistory(t *testing.T) {
 	n := newNode(t)
-	w := n.watch()
+	w := n.startWatch()
 	n.execute(lrmd.Op{Resource: "web", Action: "monitor", Interval: time.Hour})
 	if r, err := w.Next(n.ctx); err != nil || r.ExitCode != 0 {
 		t.Fatal(r, err)
@@ -239,7 +238,7 @@ func TestDaemonHasNoOperationHistoryAfterACleanRestart(t *testing.T) {
 		t.Errorf("the service that the agent started is dead: %v", err)
 	}
 	n.start()
-	if s := n.watch().Snapshot(); len(s.Results)+len(s.Recurring)+len(s.InFlight) != 0 {
+	if s := n.startWatch().Snapshot(); len(s.Results)+len(s.Recurring)+len(s.InFlight) != 0 {
 		t.Errorf("the next daemon knows %+v", s)
 	}
 	if call := n.execute(lrmd.Op{Resource: "web", Action: "monitor"}); call != 3 {
@@ -249,7 +248,7 @@ func TestDaemonHasNoOperationHistoryAfterACleanRestart(t *testing.T) {
 
 func TestDaemonExitsOnSIGTERM(t *testing.T) {
 	n := newNode(t)
-	n.watch()
+	n.startWatch()
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
@@ -299,10 +298,10 @@ func BenchmarkOperation(b *testing.B) {
 
 // When lrmd stops, it kills any running fence agent. If lrmd crashes instead, it kills the
 // agent at its next start. The controller then runs the agent again.
-func TestFenceAgentsAreKilledAfterTheDaemonStopsOrCrashes(t *testing.T) {
+func TestFenceAgentIsKilledAfterStopOrCrash(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		n := newNode(t)
-		_ = n.watch()
+		_ = n.startWatch()
 		path, line := n.fifo()
 		dir := filepath.Join(n.root, "usr/sbin")
 		text := "#!/bin/sh\necho $$ >" + path + "\nexec sleep 1000\n"

@@ -26,7 +26,7 @@ func main() {
 	for _, t := range tools {
 		if t.Name == name {
 			stdio := cli.OS(name)
-			os.Exit(quick.CarryOut(interruptible(t.Brief && cibsource.File(stdio) == ""), t, stdio, os.Args[1:]))
+			os.Exit(quick.CarryOut(signalContext(t.Brief && cibsource.File(stdio) == ""), t, stdio, os.Args[1:]))
 		}
 	}
 	for _, t := range tools {
@@ -36,10 +36,10 @@ func main() {
 	}
 }
 
-// interruptible returns a context that is canceled by SIGTERM or SIGINT. Catching signals
+// signalContext returns a context that is canceled by SIGTERM or SIGINT. Catching signals
 // requires three extra threads, so a short-lived tool starts catching them only after it
 // has run for a while. Until then, a signal kills the process.
-func interruptible(brief bool) context.Context {
+func signalContext(brief bool) context.Context {
 	const long = 50 * time.Millisecond
 	ctx, cancel := context.WithCancel(context.Background())
 	catch := func() {

@@ -53,15 +53,15 @@ func dispatch(ctx context.Context, argv []string) int {
 	}
 	switch args[0] {
 	case "tools":
-		links(os.Stdout)
+		printLinks(os.Stdout)
 		return int(exit.OK)
 	case "man":
-		return manual(ctx, args[1:])
+		return generateManual(ctx, args[1:])
 	}
 	tool, ok := find(args[0])
 	if !ok {
 		fmt.Fprintf(os.Stderr, "quorate: unknown tool %q; run 'quorate help' for a list\n", args[0])
-		suggest(os.Stderr, args[0])
+		suggestTool(os.Stderr, args[0])
 		return int(exit.Usage)
 	}
 	return quick.CarryOut(ctx, tool, cli.OS(args[0]), args[1:])
@@ -83,9 +83,9 @@ func list(w io.Writer) {
 	}
 }
 
-// Function links prints the installation directory and the name of each tool, for
-// "make install".
-func links(w io.Writer) {
+// printLinks prints the installation directory and the name of each tool, so that "make install"
+// can create the symbolic links.
+func printLinks(w io.Writer) {
 	for _, t := range tools() {
 		dir := t.Dir
 		if dir == "" {

@@ -21,11 +21,11 @@ import (
 const manHead = ".\\\" SPDX-FileCopyrightText: The Quorate authors\n.\\\" SPDX-License-Identifier: GPL-2.0-or-later\n" +
 	".\\\" Made by make generate from the tool's own options and docs/man/src; change those.\n"
 
-// manual implements "quorate man SOURCES TARGET OPERATIONS", which generates the tools'
+// generateManual implements "quorate man SOURCES TARGET OPERATIONS", which generates the tools'
 // man pages in TARGET. Each page consists of the tool's options, the hand-written text in
 // SOURCES/NAME.man and the shared sections in SOURCES/common.man. It also generates the
 // reference of CIB options, both as a man page and as a Markdown page in OPERATIONS.
-func manual(ctx context.Context, args []string) int {
+func generateManual(ctx context.Context, args []string) int {
 	if len(args) != 3 {
 		fmt.Fprintln(os.Stderr, "quorate: usage: quorate man SOURCES TARGET OPERATIONS")
 		return int(exit.Usage)
@@ -43,7 +43,7 @@ func writeManual(ctx context.Context, src, dst string) error {
 		return err
 	}
 	for _, t := range tools() {
-		options := page(ctx, t)
+		options := generatedPage(ctx, t)
 		if options == nil {
 			continue // this tool's page is entirely hand-written
 		}
@@ -79,9 +79,9 @@ func writeOptions(src, man, operations string) error {
 	)
 }
 
-// page returns the part of a man page that a tool generates from its options, or nil if
+// generatedPage returns the part of a man page that a tool generates from its options, or nil if
 // the tool does not support that.
-func page(ctx context.Context, t cli.Tool) []byte {
+func generatedPage(ctx context.Context, t cli.Tool) []byte {
 	var out bytes.Buffer
 	io := &cli.IO{
 		Stdin: strings.NewReader(""), Stdout: &out, Stderr: &bytes.Buffer{}, Tool: t.Name,

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, commands)
 }
 
-func TestScripts(t *testing.T) {
+func TestToolScriptsPass(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,
@@ -65,8 +65,8 @@ func TestEachToolHasAManualPage(t *testing.T) {
 	}
 }
 
-// TestPagesAreUpToDate regenerates all pages and compares them with those in docs.
-func TestPagesAreUpToDate(t *testing.T) {
+// TestGeneratedManPagesAreUpToDate regenerates all pages and compares them with those in docs.
+func TestGeneratedManPagesAreUpToDate(t *testing.T) {
 	const docs = "../../docs"
 	tmp := t.TempDir()
 	for _, dir := range []string{"man", "operations"} {
@@ -74,7 +74,7 @@ func TestPagesAreUpToDate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if code := manual(t.Context(), []string{filepath.Join(docs, "man/src"), filepath.Join(tmp, "man"), filepath.Join(tmp, "operations")}); code != 0 {
+	if code := generateManual(t.Context(), []string{filepath.Join(docs, "man/src"), filepath.Join(tmp, "man"), filepath.Join(tmp, "operations")}); code != 0 {
 		t.Fatal("exit status", code)
 	}
 	pages, err := filepath.Glob(filepath.Join(tmp, "*/*"))

@@ -56,8 +56,8 @@ func tools() []cli.Tool {
 	)
 }
 
-// suggest prints the name of the tool that is most similar to word, if there is one.
-func suggest(w io.Writer, word string) {
+// suggestTool prints the name of the tool that is most similar to word, if there is one.
+func suggestTool(w io.Writer, word string) {
 	names := []string{"help", "status", "version"}
 	for _, t := range tools() {
 		names = append(names, t.Name)

@@ -61,7 +61,7 @@ func (k *Keeper) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	}
 	k.checked = k.Now()
 	c, err := k.Read()
-	if !k.isGiven() && (err != nil || k.due(c.Leaf)) {
+	if !k.isGiven() && (err != nil || k.needsRenewal(c.Leaf)) {
 		c, err = k.sign(c)
 	}
 	switch {
@@ -78,7 +78,7 @@ func (k *Keeper) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 // Read returns the certificate on disk. It never creates one.
 func (k *Keeper) Read() (tls.Certificate, error) {
-	public, private := k.own(), k.own()
+	public, private := k.selfSignedPath(), k.selfSignedPath()
 	if k.isGiven() {
 		public, private = filepath.Join(k.Given, "cert.pem"), filepath.Join(k.Given, "key.pem")
 	}
@@ -99,15 +99,17 @@ func Pin(c *x509.Certificate) string {
 	return fmt.Sprintf("%x", sha256.Sum256(c.RawSubjectPublicKeyInfo))
 }
 
-func (k *Keeper) own() string { return filepath.Join(k.State, "self-signed.pem") }
+func (k *Keeper) selfSignedPath() string { return filepath.Join(k.State, "self-signed.pem") }
 
 func (k *Keeper) isGiven() bool {
 	_, err := os.Lstat(filepath.Join(k.Given, "cert.pem"))
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-func (k *Keeper) due(c *x509.Certificate) bool {
-	return k.Now().Add(renewal).After(c.NotAfter) || slices.ContainsFunc(k.Names, func(n string) bool { return c.VerifyHostname(n) != nil })
+func (k *Keeper) needsRenewal(c *x509.Certificate) bool {
+	return k.Now().Add(renewal).After(c.NotAfter) || slices.ContainsFunc(k.Names, func(n string) bool {
+		return c.VerifyHostname(n) != nil
+	})
 }
 
 func (k *Keeper) sign(old tls.Certificate) (_ tls.Certificate, err error) {
@@ -135,8 +137,9 @@ func (k *Keeper) sign(old tls.Certificate) (_ tls.Certificate, err error) {
 	if err := errors.Join(errPublic, errPrivate); err != nil {
 		return old, fmt.Errorf("cert: cannot create a certificate for %q: %w", k.Names, err)
 	}
-	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: public}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
-	if err := atomicfile.WriteFile(k.own(), text, 0o600); err != nil {
+	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: public}),
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
+	if err := atomicfile.WriteFile(k.selfSignedPath(), text, 0o600); err != nil {
 		return old, fmt.Errorf("cert: %w", err)
 	}
 	return k.Read()

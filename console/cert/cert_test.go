@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-func TestCertificateIsRenewedOrReplacedByAdministratorFiles(t *testing.T) {
+func TestCertificateIsRenewedOrReplaced(t *testing.T) {
 	now := time.Now()
 	fresh := func(name string) *Keeper {
 		return &Keeper{Given: t.TempDir(), State: t.TempDir(), Names: []string{name}, Now: func() time.Time { return now }, Log: slog.New(slog.DiscardHandler)}
@@ -40,7 +40,7 @@ func TestCertificateIsRenewedOrReplacedByAdministratorFiles(t *testing.T) {
 	other := fresh("given")
 	other.Get(nil)
 	for _, step := range [][2]string{{"cert.pem", "node1"}, {"key.pem", "given"}} {
-		os.Link(other.own(), filepath.Join(k.Given, step[0]))
+		os.Link(other.selfSignedPath(), filepath.Join(k.Given, step[0]))
 		if got := after(recheck).Subject.CommonName; got != step[1] {
 			t.Errorf("after adding %s, the certificate in use is for %s", step[0], got)
 		}

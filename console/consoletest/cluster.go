@@ -111,7 +111,8 @@ func (u caller) Changes(context.Context) (list []records.Change, _ error) {
 	for i := len(all) - 1; i > 0; i-- {
 		if document.Get(all[i-1], "epoch") != document.Get(all[i], "epoch") {
 			a, b := view.Configuration(all[i-1]), view.Configuration(all[i])
-			list = append(list, records.Describe(disk.Change{Forward: patch.Make(a, b), Back: patch.Make(b, a)}, records.AccessOf(all[i], u.User), time.UTC))
+			list = append(list, records.Describe(disk.Change{Forward: patch.Make(a, b), Back: patch.Make(b, a)},
+				records.AccessOf(all[i], u.User), time.UTC))
 		}
 	}
 	return list, nil
@@ -149,7 +150,8 @@ type store struct {
 }
 
 func (s store) Do(_ context.Context, req cib.Request) (cib.Result, error) {
-	if req.User = s.u.Name; req.Op == cib.OpQuery {
+	req.User = s.u.Name
+	if req.Op == cib.OpQuery {
 		return operation.Query(s.u.Root(), req)
 	}
 	if f := s.u.BeforeWrite; f != nil && !req.DryRun {
@@ -190,7 +192,8 @@ func (w *watch) Next(ctx context.Context) (ch cib.Change, err error) {
 	if err != nil {
 		return ch, err
 	}
-	if ch.Version = operation.VersionOf(root); w.last == nil {
+	ch.Version = operation.VersionOf(root)
+	if w.last == nil {
 		ch.Snapshot = document.Compact(root)
 	} else {
 		ch.Patchset = document.Compact(patch.Make(w.last, root))

@@ -79,7 +79,8 @@ func Login(tree paths.Tree, name, password string) (Backend, error) {
 // Describe returns the metadata of an agent, given a name such as ocf:heartbeat:IPaddr2.
 func (b Backend) Describe(ctx context.Context, agent string) (metadata.Agent, error) {
 	var a lrmd.Agent
-	if a.Class, a.Type, _ = strings.Cut(agent, ":"); a.Class == "ocf" {
+	a.Class, a.Type, _ = strings.Cut(agent, ":")
+	if a.Class == "ocf" {
 		a.Provider, a.Type, _ = strings.Cut(a.Type, ":")
 	}
 	text, err := b.Agents.Metadata(ctx, a)

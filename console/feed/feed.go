@@ -22,9 +22,9 @@ const (
 	pollPeriod = 500 * time.Millisecond
 	slowPolls  = 10 // the number of polls between two runs of the slow checks
 	askTimeout = 3 * time.Second
-	// maxBacklog limits the number of queued CIB patchsets. Applying a patchset requires
-	// copying the CIB. The feed therefore queues patchsets until a reader asks for the CIB
-	// or the cluster is idle.
+	// maxBacklog limits the number of CIB patchsets that a feed queues. Applying a patchset
+	// requires copying the CIB, so the feed defers that work until a reader asks for the CIB or
+	// the cluster is idle.
 	maxBacklog = 500
 )
 
@@ -34,12 +34,12 @@ type Feed struct {
 	shelf *Shelf
 	kick  chan struct{}
 	ready chan struct{}
-	why   chan inquiry
+	why   chan explainRequest
 	past  past
 
 	mu       sync.Mutex // guards the fields below
 	changed  chan struct{}
-	edition  *edition
+	snapshot *cibSnapshot
 	backlog  [][]byte
 	version  cib.Version
 	watchErr error
@@ -52,9 +52,9 @@ type Feed struct {
 func New(b Backend, node string, shelf *Shelf) *Feed {
 	return &Feed{
 		Backend: b, kick: make(chan struct{}, 1), ready: make(chan struct{}), changed: make(chan struct{}),
-		why: make(chan inquiry, maxAnswers), answers: map[question]*answer{},
+		why: make(chan explainRequest, maxAnswers), answers: map[question]*answer{},
 		past:  past{wanted: make(chan []records.Input, 1), moments: map[records.Input]*view.Moment{}},
-		shelf: shelf, edition: emptyEdition(), facts: view.Facts{Self: node}, watchErr: ipc.ErrUnavailable,
+		shelf: shelf, snapshot: emptySnapshot(), facts: view.Facts{Self: node}, watchErr: ipc.ErrUnavailable,
 	}
 }
 
@@ -63,7 +63,7 @@ func (f *Feed) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { f.explain(ctx) })
-	wg.Go(func() { f.recall(ctx) })
+	wg.Go(func() { f.loadInputsInBackground(ctx) })
 	wg.Go(func() {
 		for ctx.Err() == nil {
 			err := f.watch(ctx)
@@ -81,8 +81,8 @@ func (f *Feed) Run(ctx context.Context) {
 	}
 }
 
-// Pause waits until the duration d has passed, the channel signal delivers a value, or ctx
-// is done. The channel may be nil. Pause reports whether ctx is still active.
+// Pause waits until the given duration has passed, the given channel delivers a value, or ctx is
+// done. The channel may be nil. Pause reports whether ctx is still active.
 func Pause(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
 	select {
 	case <-ctx.Done():
@@ -102,7 +102,7 @@ func (f *Feed) Scene(ctx context.Context) (*view.Scene, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.catchUpLocked()
-	picture, err := f.edition.picture()
+	picture, err := f.snapshot.picture()
 	if err != nil {
 		return nil, err
 	}
@@ -148,9 +148,9 @@ func (f *Feed) watch(ctx context.Context) error {
 	defer w.Close()
 	for {
 		ch, err := w.Next(ctx)
-		var whole *edition
+		var whole *cibSnapshot
 		if err == nil && len(ch.Snapshot) > 0 {
-			whole, err = f.shelf.share(func() (*etree.Element, error) { return document.Parse(ch.Snapshot) })
+			whole, err = f.shelf.intern(func() (*etree.Element, error) { return document.Parse(ch.Snapshot) })
 		}
 		if err != nil {
 			return err
@@ -158,7 +158,7 @@ func (f *Feed) watch(ctx context.Context) error {
 		f.update(func() bool {
 			f.version, f.watchErr, f.rewatch = ch.Version, nil, cancel
 			if whole != nil {
-				f.edition, f.backlog = whole, nil
+				f.snapshot, f.backlog = whole, nil
 			} else if f.backlog = append(f.backlog, ch.Patchset); len(f.backlog) >= maxBacklog {
 				f.catchUpLocked()
 			}
@@ -172,15 +172,16 @@ func (f *Feed) catchUpLocked() {
 	if len(f.backlog) == 0 {
 		return
 	}
-	next, err := f.shelf.share(func() (*etree.Element, error) { return patched(f.edition.root, f.backlog) })
-	if f.backlog = nil; err != nil {
+	next, err := f.shelf.intern(func() (*etree.Element, error) { return applyPatchsets(f.snapshot.root, f.backlog) })
+	f.backlog = nil
+	if err != nil {
 		f.rewatch() // a new watch starts with a snapshot
 		return
 	}
-	f.edition = next
+	f.snapshot = next
 }
 
-func patched(root *etree.Element, patchsets [][]byte) (*etree.Element, error) {
+func applyPatchsets(root *etree.Element, patchsets [][]byte) (*etree.Element, error) {
 	root = document.Clone(root)
 	for _, text := range patchsets {
 		diff, err := document.Parse(text)

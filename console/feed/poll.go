@@ -25,7 +25,7 @@ type poller struct {
 	lastVersion cib.Version
 	epoch       uint64 // the CIB epoch at which the user's permissions were read
 	known       bool   // the user's permissions have been read
-	retries     int    // how many more times to look for the epoch in the change log; the log lags behind the CIB
+	retries     int    // remaining attempts to reread the change log, which lags behind the CIB
 	fencesAt    time.Time
 }
 
@@ -37,15 +37,16 @@ func (p *poller) poll(ctx context.Context) {
 	var wg sync.WaitGroup
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	wg.Go(func() { errRing = keep(&p.Ring)(p.Bus.Status(ctx)) })
+	wg.Go(func() { errRing = storeOnSuccess(&p.Ring)(p.Bus.Status(ctx)) })
 	wg.Go(func() { errController = p.askController(ctx, epoch) })
 	if errCIB == nil && p.round%slowPolls == 0 { // a hung daemon keeps its watches open, so probe it
 		_, errCIB = p.Store.Do(ctx, cib.Request{Op: cib.OpQuery, NoChildren: true})
 	}
-	if wg.Wait(); errCIB == nil {
+	wg.Wait()
+	if errCIB == nil {
 		p.round++
 	}
-	p.Ring.Rotation = 0 // the rotation time varies, which would make every poll look like a change
+	p.Ring.Rotation = 0 // the token rotation time varies, which would make every poll look like a change
 	p.Self = cmp.Or(p.Ring.Name, p.Self)
 	p.Denied, p.Silent = errors.Is(errCIB, cib.ErrDenied), nil
 	for i, err := range []error{errRing, errCIB, errController} {
@@ -53,11 +54,12 @@ func (p *poller) poll(ctx context.Context) {
 			p.Silent = append(p.Silent, []string{"messagingd", "cibd", "crmd"}[i])
 		}
 	}
-	p.remember(time.Now())
+	p.recordFirstSeen(time.Now())
 	p.update(func() bool {
 		same := reflect.DeepEqual(p.facts, p.Facts)
-		if p.facts = p.Facts; p.Denied && !same {
-			p.edition, p.backlog = emptyEdition(), nil
+		p.facts = p.Facts
+		if p.Denied && !same {
+			p.snapshot, p.backlog = emptySnapshot(), nil
 		}
 		if p.version == p.lastVersion { // the cluster is idle, so all feeds can share one copy of the CIB
 			p.catchUpLocked()
@@ -67,9 +69,9 @@ func (p *poller) poll(ctx context.Context) {
 	})
 }
 
-// keep returns a function that takes a value and an error. The function stores the value
+// storeOnSuccess returns a function that takes a value and an error. The function stores the value
 // in *to only if the error is nil.
-func keep[T any](to *T) func(T, error) error {
+func storeOnSuccess[T any](to *T) func(T, error) error {
 	return func(v T, err error) error {
 		if err == nil {
 			*to = v
@@ -80,7 +82,7 @@ func keep[T any](to *T) func(T, error) error {
 
 func (p *poller) askController(ctx context.Context, epoch uint64) error {
 	controller, before := p.Backend.Controller, p.Facts.Controller
-	if err := keep(&p.Facts.Controller)(controller.Status(ctx)); err != nil {
+	if err := storeOnSuccess(&p.Facts.Controller)(controller.Status(ctx)); err != nil {
 		return err
 	}
 	// Fetching the fencing history is more expensive than fetching the status, so poll the
@@ -90,26 +92,26 @@ func (p *poller) askController(ctx context.Context, epoch uint64) error {
 		stirring = stirring || time.Since(since) < time.Minute
 	}
 	if age := time.Since(p.fencesAt); age >= 4*pollPeriod || age >= pollPeriod && stirring {
-		_ = keep(&p.Fences)(controller.FenceHistory(ctx, "")) // on an error, a later poll retries
+		_ = storeOnSuccess(&p.Fences)(controller.FenceHistory(ctx, "")) // on an error, a later poll retries
 		p.fencesAt = time.Now()
 	}
-	if (!p.known || epoch != p.epoch) && keep(&p.Access)(p.Records.Access(ctx)) == nil {
+	if (!p.known || epoch != p.epoch) && storeOnSuccess(&p.Access)(p.Records.Access(ctx)) == nil {
 		p.known, p.epoch, p.retries = true, epoch, slowPolls
 	}
 	if p.Access.Blind {
 		p.Changes = nil
 	} else if p.retries > 0 {
 		p.retries--
-		if keep(&p.Changes)(p.Records.Changes(ctx)) == nil && len(p.Changes) > 0 && p.Changes[0].Epoch >= epoch {
+		if storeOnSuccess(&p.Changes)(p.Records.Changes(ctx)) == nil && len(p.Changes) > 0 && p.Changes[0].Epoch >= epoch {
 			p.retries = 0
 		}
 	}
 	return nil
 }
 
-// remember records when each condition, such as a missing node, was first observed. The
+// recordFirstSeen records when each condition, such as a missing node, was first observed. The
 // time is left zero for conditions that already existed at the first poll.
-func (p *poller) remember(now time.Time) {
+func (p *poller) recordFirstSeen(now time.Time) {
 	keys := slices.Clone(p.Silent)
 	for _, e := range p.Fences {
 		if e.Completed.IsZero() {

@@ -34,7 +34,7 @@ type answer struct {
 	pending chan struct{} // closed when the computation of a newer answer ends
 }
 
-type inquiry struct {
+type explainRequest struct {
 	question
 	scene *view.Scene
 	into  *answer
@@ -60,7 +60,7 @@ func (f *Feed) Why(ctx context.Context, s *view.Scene, v *view.Service, node str
 	a := f.answers[q]
 	if a.version != version && a.pending == nil {
 		select {
-		case f.why <- inquiry{q, s, a}:
+		case f.why <- explainRequest{q, s, a}:
 			a.pending = make(chan struct{})
 		default: // the queue is full; the page asks again when the next answer is ready
 		}
@@ -87,11 +87,12 @@ func (f *Feed) explain(ctx context.Context) {
 			limited, cancel := context.WithTimeout(ctx, whyTimeout)
 			found, err := explain.Explain(sched.Input{CIB: in.scene.Decidable(), Now: in.scene.At, Canceled: limited.Err}, in.Question)
 			if limited.Err() != nil && (found == nil || len(found.Changes) == 0) {
-				found, err = nil, fmt.Errorf("The search for the cause timed out. Run crm_resource --explain --resource %s instead.", in.Resource)
+				found, err = nil, fmt.Errorf("The search for the cause timed out. Run crm_resource --explain --resource %s instead.",
+					in.Resource)
 			}
 			cancel()
 			if found != nil {
-				found.Fates = nil // Fates would keep the whole scheduler result in memory
+				found.Fates = nil // this field would keep the whole scheduler result in memory
 			}
 			f.update(func() bool {
 				close(in.into.pending)

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// expect returns a validation function whose error describes the expected value.
-func expect(what string, ok func(string) bool) func(string) error {
+// newValidator returns a validation function whose error describes the expected value.
+func newValidator(what string, ok func(string) bool) func(string) error {
 	return func(v string) error {
 		if ok(v) || v == secret.Placeholder {
 			return nil
@@ -40,7 +40,13 @@ var typeWords = map[options.Type]string{
 }
 
 func optionField(prefix string, o *options.Option) *Field {
-	f := &Field{Name: prefix + o.Name, Label: o.Name, Help: o.Text, Default: o.Default, check: expect(cmp.Or(typeWords[o.Type], "a valid value"), o.Valid)}
+	f := &Field{
+		Name:    prefix + o.Name,
+		Label:   o.Name,
+		Help:    o.Text,
+		Default: o.Default,
+		check:   newValidator(cmp.Or(typeWords[o.Type], "a valid value"), o.Valid),
+	}
 	switch o.Type {
 	case options.Boolean:
 		f.Choices = []string{"", "true", "false"}
@@ -61,31 +67,36 @@ func parameterField(agent string, p metadata.Parameter) *Field {
 	}
 	switch p.Type {
 	case "integer":
-		f.check = expect("a whole number", parses(value.Int))
+		f.check = newValidator("a whole number", parses(value.Int))
 	case "boolean":
-		f.check = expect("true or false", parses(value.Bool))
+		f.check = newValidator("true or false", parses(value.Bool))
 	}
-	if check := addressCheck(p.Name); check != nil && strings.Contains(agent, ":IPaddr") {
+	if check := addressValidator(p.Name); check != nil && strings.Contains(agent, ":IPaddr") {
 		f.check = check
 	}
 	return f
 }
 
-// addressCheck returns the validation function for a parameter of the IP address agents.
+// addressValidator returns the validation function for a parameter of the IP address agents.
 // The agents' metadata is of no help here, because it declares every parameter as a
 // string.
-func addressCheck(name string) func(string) error {
+func addressValidator(name string) func(string) error {
 	switch name {
 	case "ip":
-		return expect("an IP address without a prefix length, such as 192.0.2.10", func(v string) bool { _, err := netip.ParseAddr(v); return err == nil })
+		return newValidator("an IP address without a prefix length, such as 192.0.2.10", func(v string) bool {
+			_, err := netip.ParseAddr(v)
+			return err == nil
+		})
 	case "cidr_netmask":
-		return expect("a prefix length such as 24", func(v string) bool {
+		return newValidator("a prefix length such as 24", func(v string) bool {
 			n, err := strconv.Atoi(v)
 			mask, _ := netip.ParseAddr(v)
 			return err == nil && n > 0 && n <= 128 || mask.Is4()
 		})
 	case "nic":
-		return expect("a network interface name, such as eth0", func(v string) bool { return len(v) < 16 && !strings.ContainsAny(v, " /") })
+		return newValidator("a network interface name, such as eth0", func(v string) bool {
+			return len(v) < 16 && !strings.ContainsAny(v, " /")
+		})
 	}
 	return nil
 }

@@ -114,7 +114,8 @@ func (f *Field) fill(q url.Values, creates bool) {
 	case !f.Lines:
 		f.Value = quote.Line(f.Value)
 	}
-	if f.Choices != nil && !slices.Contains(f.Choices, f.Value) { // offer the current value even if it is not listed, such as "on" instead of "true"
+	// Offer the current value even if it is not listed, such as "on" instead of "true".
+	if f.Choices != nil && !slices.Contains(f.Choices, f.Value) {
 		f.Choices = append([]string{f.Value}, f.Choices...)
 	}
 	was := f.Value
@@ -124,7 +125,8 @@ func (f *Field) fill(q url.Values, creates bool) {
 	if q.Has(f.Name) {
 		f.Value = q.Get(f.Name)
 	}
-	if f.changed = creates || f.Value != was; !f.changed {
+	f.changed = creates || f.Value != was
+	if !f.changed {
 		return
 	}
 	if !f.Secret {
@@ -147,9 +149,9 @@ func (f *Field) fill(q url.Values, creates bool) {
 	}
 }
 
-// Method pair binds a field to a name-value pair of an element. It ignores attribute
+// bindPair binds a field to a name-value pair of an element. It ignores attribute
 // sets that have rules. Such sets can be changed only in the text editor.
-func (f *Form) pair(field *Field, owner *etree.Element, tag string, names ...string) *Field {
+func (f *Form) bindPair(field *Field, owner *etree.Element, tag string, names ...string) *Field {
 	var nv *etree.Element
 	for _, set := range plainSets(owner, tag) {
 		for _, name := range names {
@@ -173,7 +175,8 @@ func (f *Form) pair(field *Field, owner *etree.Element, tag string, names ...str
 
 func (f *Form) addPair(owner *etree.Element, tag, name, v string) {
 	if len(plainSets(owner, tag)) == 0 {
-		id := cmp.Or(map[string]string{"crm_config": "cib-bootstrap-options", "node": "nodes-" + document.ID(owner)}[owner.Tag], cmp.Or(document.ID(owner), owner.Tag)+"-"+tag)
+		id := cmp.Or(map[string]string{"crm_config": "cib-bootstrap-options", "node": "nodes-" + document.ID(owner)}[owner.Tag],
+			cmp.Or(document.ID(owner), owner.Tag)+"-"+tag)
 		document.Add(owner, tag, "id", f.freeID(id))
 	}
 	set := plainSets(owner, tag)[0]
@@ -186,14 +189,14 @@ func plainSets(owner *etree.Element, tag string) []*etree.Element {
 	})
 }
 
-// Method others adds a field for each of the element's name-value pairs that has no
+// addRemainingFields adds a field for each of the element's name-value pairs that has no
 // field yet.
-func (f *Form) others(known []*Field, prefix string, owner *etree.Element, tag string) []*Field {
+func (f *Form) addRemainingFields(known []*Field, prefix string, owner *etree.Element, tag string) []*Field {
 	for _, set := range plainSets(owner, tag) {
 		for nv := range document.Children(set, "nvpair") {
 			name := document.Get(nv, "name")
 			if name != "" && quote.Plain(name) && !slices.ContainsFunc(known, func(k *Field) bool { return k.Label == name }) {
-				known = append(known, f.pair(&Field{Name: prefix + name, Label: name}, owner, tag, name))
+				known = append(known, f.bindPair(&Field{Name: prefix + name, Label: name}, owner, tag, name))
 			}
 		}
 	}
@@ -211,9 +214,9 @@ func (f *Form) freeID(want string) string {
 	return id
 }
 
-// Function split divides fields into two lists: visible fields and collapsed fields.
-// In the visible list, required fields come first.
-func split(fields []*Field) (shown, rest []*Field) {
+// splitVisible divides form fields into those that are visible and those that are initially
+// collapsed. Required fields come first in the visible list.
+func splitVisible(fields []*Field) (shown, rest []*Field) {
 	var set []*Field
 	for _, f := range fields {
 		switch {

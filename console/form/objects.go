@@ -31,14 +31,14 @@ func (f *Form) recipe(_ Source, q url.Values) error {
 		short := p.Name[strings.LastIndex(p.Name, ":")+1:]
 		field := &Field{
 			Name: "r:" + p.Name, Label: strings.ReplaceAll(p.Name, ":", ": "), Help: p.Short, Value: p.Default,
-			Required: p.Required, Secret: secret.Named(short), check: addressCheck(short),
+			Required: p.Required, Secret: secret.Named(short), check: addressValidator(short),
 		}
 		if short == "id" {
 			field.Label, field.check = strings.TrimSuffix(field.Label, "id")+"name", f.checkID
 		}
 		fields = append(fields, field)
 	}
-	shown, rest := split(fields)
+	shown, rest := splitVisible(fields)
 	f.Groups = []Group{{Title: "Service", Fields: shown}, {Title: "More parameters", Folded: true, Fields: rest}}
 	f.finish = func() error {
 		var args []string
@@ -72,14 +72,14 @@ func (f *Form) define(text string) error {
 	return nil
 }
 
-// An outline is a form that generates one line of the crm language.
-type outline struct {
+// An objectTemplate describes a form that generates one line of the crm language.
+type objectTemplate struct {
 	title, section string
 	line           string // a format string with one verb for the name and one for each field
 	fields         []*Field
 }
 
-func outlines(p *view.Picture) map[string]outline {
+func objectTemplates(p *view.Picture) map[string]objectTemplate {
 	var nodes, services, inRoles, inActions, roles []string
 	for _, n := range p.Nodes {
 		nodes = append(nodes, n.Name)
@@ -99,27 +99,76 @@ func outlines(p *view.Picture) map[string]outline {
 		return &Field{Label: label, Choices: append([]string{}, of...)}
 	}
 	score := func(v string) *Field {
-		return &Field{Label: "Score", Value: v, Help: "INFINITY means always and -INFINITY means never. Other scores are preferences that are weighed against each other.", check: expect(typeWords[options.Score], schema.Score)}
+		return &Field{
+			Label: "Score",
+			Value: v,
+			Help:  "INFINITY means always and -INFINITY means never. Other scores are preferences that are weighed against each other.",
+			check: newValidator(typeWords[options.Score], schema.Score),
+		}
 	}
-	sets := &Field{Label: "Resources", Lines: true, Help: "Resource names separated by spaces. Resources in parentheses do not depend on each other, for example: disk ( web mail ) address"}
+	sets := &Field{
+		Label: "Resources",
+		Lines: true,
+		Help:  "Resource names separated by spaces. Resources in parentheses do not depend on each other, for example: disk ( web mail ) address",
+	}
 	kind := one("Kind", "Mandatory", "Optional", "Serialize")
 	kind.Value = kind.Choices[0]
-	return map[string]outline{
-		"location":       {"a location constraint", "constraints", "location %s %s %[4]s: %[3]s", []*Field{one("Service", services...), one("Node", nodes...), score("100")}},
-		"colocation":     {"a colocation constraint", "constraints", "colocation %s %[4]s: %[2]s %[3]s", []*Field{one("Service", inRoles...), one("Runs with", inRoles...), score("INFINITY")}},
-		"order":          {"an order constraint", "constraints", "order %s %[4]s: %[2]s %[3]s", []*Field{one("First", inActions...), one("Then", inActions...), kind}},
-		"colocation-set": {"a colocation constraint with resource sets", "constraints", "colocation %s %s: %s", []*Field{score("INFINITY"), sets}},
-		"order-set":      {"an order constraint with resource sets", "constraints", "order %s %s: %s", []*Field{kind, sets}},
-		"ticket":         {"a ticket constraint", "constraints", "rsc_ticket %s %s: %s loss-policy=%s", []*Field{{Label: "Ticket"}, one("Service", inRoles...), one("Without the ticket", "stop", "demote", "freeze", "fence")}},
-		"group":          {"a group", "resources", "group %s %s", []*Field{{Label: "Members", Lines: true, Help: "Resource names in start order, separated by spaces"}}},
-		"role":           {"a role", "acls", "role %s %s", []*Field{{Label: "Permissions", Lines: true, Value: "read xpath:/cib", Help: "read, write or deny, each followed by xpath:PATH, ref:ID or type:ELEMENT"}}},
-		"user":           {"a user", "acls", "acl_target %s %s", []*Field{one("Role", roles...)}},
-		"user-group":     {"a user group", "acls", "acl_group %s %s", []*Field{one("Role", roles...)}},
+	return map[string]objectTemplate{
+		"location": {
+			"a location constraint",
+			"constraints",
+			"location %s %s %[4]s: %[3]s",
+			[]*Field{one("Service", services...), one("Node", nodes...), score("100")},
+		},
+		"colocation": {
+			"a colocation constraint",
+			"constraints",
+			"colocation %s %[4]s: %[2]s %[3]s",
+			[]*Field{one("Service", inRoles...), one("Runs with", inRoles...), score("INFINITY")},
+		},
+		"order": {
+			"an order constraint",
+			"constraints",
+			"order %s %[4]s: %[2]s %[3]s",
+			[]*Field{one("First", inActions...), one("Then", inActions...), kind},
+		},
+		"colocation-set": {
+			"a colocation constraint with resource sets",
+			"constraints",
+			"colocation %s %s: %s",
+			[]*Field{score("INFINITY"), sets},
+		},
+		"order-set": {"an order constraint with resource sets", "constraints", "order %s %s: %s", []*Field{kind, sets}},
+		"ticket": {
+			"a ticket constraint",
+			"constraints",
+			"rsc_ticket %s %s: %s loss-policy=%s",
+			[]*Field{{Label: "Ticket"}, one("Service", inRoles...), one("Without the ticket", "stop", "demote", "freeze", "fence")},
+		},
+		"group": {
+			"a group",
+			"resources",
+			"group %s %s",
+			[]*Field{{Label: "Members", Lines: true, Help: "Resource names in start order, separated by spaces"}},
+		},
+		"role": {
+			"a role",
+			"acls",
+			"role %s %s",
+			[]*Field{{
+				Label: "Permissions",
+				Lines: true,
+				Value: "read xpath:/cib",
+				Help:  "read, write or deny, each followed by xpath:PATH, ref:ID or type:ELEMENT",
+			}},
+		},
+		"user":       {"a user", "acls", "acl_target %s %s", []*Field{one("Role", roles...)}},
+		"user-group": {"a user group", "acls", "acl_group %s %s", []*Field{one("Role", roles...)}},
 	}
 }
 
 func (f *Form) object(src Source, q url.Values) error {
-	o, ok := outlines(src.Picture)[q.Get("kind")]
+	o, ok := objectTemplates(src.Picture)[q.Get("kind")]
 	if !ok {
 		return fmt.Errorf("there is no form for objects of type %q", q.Get("kind"))
 	}

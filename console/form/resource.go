@@ -35,8 +35,10 @@ func (f *Form) resource(src Source, q url.Values) error {
 		var err error
 		agent = s.Kind
 		about, err = src.Describe(agent)
-		if f.Intro = agent + ": " + about.Short; err != nil {
-			f.Intro = fmt.Sprintf("Parameters are not validated, because the metadata of %s is not available on this node: %v", agent, err)
+		f.Intro = agent + ": " + about.Short
+		if err != nil {
+			f.Intro = fmt.Sprintf("Parameters are not validated, because the metadata of %s is not available on this node: %v",
+				agent, err)
 		}
 	}
 	f.resourceFields(e, agent, about)
@@ -69,20 +71,21 @@ func (f *Form) newResource(src Source, q url.Values) error {
 			return
 		}
 		clone := document.Add(resources, "clone", "id", f.freeID(name.Value+"-clone"))
-		if clone.AddChild(e); v != copies.Choices[1] {
+		clone.AddChild(e)
+		if v != copies.Choices[1] {
 			f.addPair(clone, "meta_attributes", "promotable", "true")
 			f.addPair(clone, "meta_attributes", "notify", strconv.FormatBool(about.Supports("notify")))
 		}
 	}
 	f.Groups = []Group{{Title: "Service", Fields: []*Field{name, copies}}}
-	advise(document.Add(e, "operations"), about)
+	addAdvisedOperations(document.Add(e, "operations"), about)
 	f.resourceFields(e, agent, about)
 	return nil
 }
 
-// Function advise adds the operations that an agent recommends. The operations get
+// addAdvisedOperations adds the operations that an agent recommends. The operations get
 // their IDs when the form is applied.
-func advise(ops *etree.Element, about metadata.Agent) {
+func addAdvisedOperations(ops *etree.Element, about metadata.Agent) {
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%ds", d/time.Second) }
 	seen := map[string]bool{}
 	for _, a := range about.Actions {
@@ -101,7 +104,8 @@ func advise(ops *etree.Element, about metadata.Agent) {
 			a.Interval += time.Second
 		}
 		seen[a.Name+a.Role], seen[a.Name+a.Interval.String()] = true, true
-		op := document.Add(ops, "op", "name", a.Name, "interval", seconds(a.Interval), "timeout", seconds(cmp.Or(a.Timeout, 20*time.Second)))
+		op := document.Add(ops, "op", "name", a.Name, "interval",
+			seconds(a.Interval), "timeout", seconds(cmp.Or(a.Timeout, 20*time.Second)))
 		if a.Role != "" {
 			document.Set(op, "role", a.Role)
 		}
@@ -111,7 +115,7 @@ func advise(ops *etree.Element, about metadata.Agent) {
 func (f *Form) resourceFields(e *etree.Element, agent string, about metadata.Agent) {
 	var params []*Field
 	for _, p := range about.Parameters {
-		if field := f.pair(parameterField(agent, p), e, "instance_attributes", p.Name); field.Value != "" || !p.Deprecated {
+		if field := f.bindPair(parameterField(agent, p), e, "instance_attributes", p.Name); field.Value != "" || !p.Deprecated {
 			params = append(params, field)
 		}
 	}
@@ -119,7 +123,7 @@ func (f *Form) resourceFields(e *etree.Element, agent string, about metadata.Age
 	if device {
 		params = append(params, f.optionFields("p:", e, "instance_attributes", options.OfDevice)...)
 	}
-	shown, rest := split(f.others(params, "p:", e, "instance_attributes"))
+	shown, rest := splitVisible(f.addRemainingFields(params, "p:", e, "instance_attributes"))
 	// Most fence devices need these parameters, although agents do not mark them as
 	// required.
 	usual := func(p *Field) bool {
@@ -133,16 +137,22 @@ func (f *Form) resourceFields(e *etree.Element, agent string, about metadata.Age
 	} else {
 		meta = append(f.optionFields("c:", e, "meta_attributes", options.OfCollection), meta...)
 	}
-	set, unset := split(append(f.others(meta, "m:", e, "meta_attributes"), attribute(&Field{Name: "description", Label: "description"}, e)))
+	set, unset := splitVisible(append(f.addRemainingFields(meta, "m:", e, "meta_attributes"),
+		bindAttribute(&Field{Name: "description", Label: "description"}, e)))
 	f.Groups = append(f.Groups, Group{Title: "Settings", Fields: set},
-		Group{Title: "More parameters", Folded: true, Fields: slices.DeleteFunc(rest, usual)}, Group{Title: "More settings", Folded: true, Fields: unset})
+		Group{
+			Title:  "More parameters",
+			Folded: true,
+			Fields: slices.DeleteFunc(rest, usual),
+		}, Group{Title: "More settings", Folded: true, Fields: unset})
 }
 
-// attribute binds a field to the XML attribute whose name is the field's label.
-func attribute(field *Field, e *etree.Element) *Field {
+// bindAttribute binds a field to the XML attribute whose name is the field's label.
+func bindAttribute(field *Field, e *etree.Element) *Field {
 	field.Value = document.Get(e, field.Label)
 	field.set = func(v string) {
-		if document.Set(e, field.Label, v); v == "" {
+		document.Set(e, field.Label, v)
+		if v == "" {
 			document.Unset(e, field.Label)
 		}
 	}
@@ -157,7 +167,11 @@ func (f *Form) operations(e *etree.Element) {
 		g := Group{Title: strings.TrimSpace("Operation " + document.Get(op, "name") + " " + document.Get(op, "role")), Compact: true}
 		if op == added {
 			prefix, g.Title, g.Folded = "op::", "Add an operation", true
-			g.Fields = []*Field{attribute(&Field{Name: prefix + "name", Label: "name", Choices: []string{"monitor", "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "notify"}}, op)}
+			g.Fields = []*Field{bindAttribute(&Field{
+				Name:    prefix + "name",
+				Label:   "name",
+				Choices: []string{"monitor", "start", "stop", "promote", "demote", "migrate_to", "migrate_from", "notify"},
+			}, op)}
 		}
 		names := []string{"timeout", "on-fail"}
 		if op == added || document.Get(op, "name") == "monitor" {
@@ -165,7 +179,7 @@ func (f *Form) operations(e *etree.Element) {
 		}
 		for _, name := range names {
 			if o, ok := options.Lookup(options.OfOperation, name); ok {
-				g.Fields = append(g.Fields, attribute(optionField(prefix, o), op))
+				g.Fields = append(g.Fields, bindAttribute(optionField(prefix, o), op))
 			}
 		}
 		f.Groups = append(f.Groups, g)
@@ -182,7 +196,8 @@ func (f *Form) operations(e *etree.Element) {
 		}
 		for _, op := range ops {
 			interval := cmp.Or(document.Get(op, "interval"), "0s")
-			if document.Set(op, "interval", interval); document.ID(op) == "" {
+			document.Set(op, "interval", interval)
+			if document.ID(op) == "" {
 				document.Set(op, "id", f.freeID(document.ID(e)+"-"+document.Get(op, "name")+"-"+interval))
 			}
 		}
@@ -193,7 +208,7 @@ func (f *Form) operations(e *etree.Element) {
 func (f *Form) optionFields(prefix string, owner *etree.Element, tag string, kind options.Kind) []*Field {
 	var fields []*Field
 	for _, o := range options.Of(kind) {
-		if field := f.pair(optionField(prefix, o), owner, tag, o.Names()...); !o.Generated && (o.Idle == "" || field.Value != "") {
+		if field := f.bindPair(optionField(prefix, o), owner, tag, o.Names()...); !o.Generated && (o.Idle == "" || field.Value != "") {
 			fields = append(fields, field)
 		}
 	}
@@ -207,8 +222,8 @@ func (f *Form) options(Source, url.Values) error {
 		return errors.New("your role does not allow reading the cluster options")
 	}
 	defaults := cmp.Or(document.Section(f.root, "rsc_defaults"), document.New("rsc_defaults"))
-	set, unset := split(f.optionFields("o:", properties, "cluster_property_set", options.OfCluster))
-	setDefaults, unsetDefaults := split(f.optionFields("d:", defaults, "meta_attributes", options.OfPrimitive))
+	set, unset := splitVisible(f.optionFields("o:", properties, "cluster_property_set", options.OfCluster))
+	setDefaults, unsetDefaults := splitVisible(f.optionFields("d:", defaults, "meta_attributes", options.OfPrimitive))
 	f.Groups = []Group{
 		{Title: "Changed options", Fields: set},
 		{Title: "Changed resource defaults", Fields: setDefaults},
@@ -231,10 +246,10 @@ func (f *Form) node(_ Source, q url.Values) error {
 		return fmt.Errorf("node %q is not in the configuration", q.Get("id"))
 	}
 	name, v := &Field{Name: "name", Label: "Name"}, &Field{Name: "value", Label: "Value"}
-	name.set = func(n string) { f.pair(&Field{Label: n}, e, "instance_attributes", n).set(v.Value) }
+	name.set = func(n string) { f.bindPair(&Field{Label: n}, e, "instance_attributes", n).set(v.Value) }
 	f.Groups = []Group{
-		{Title: "Attributes", Fields: f.others(nil, "a:", e, "instance_attributes")},
-		{Title: "Capacity", Fields: f.others(nil, "u:", e, "utilization")},
+		{Title: "Attributes", Fields: f.addRemainingFields(nil, "a:", e, "instance_attributes")},
+		{Title: "Capacity", Fields: f.addRemainingFields(nil, "u:", e, "utilization")},
 		{Title: "New attribute", Fields: []*Field{name, v}, Compact: true},
 	}
 	return nil

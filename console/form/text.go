@@ -35,13 +35,14 @@ func (f *Form) text(src Source, q url.Values) error {
 	}
 	config.Sort(objects)
 	f.Title = "Edit " + cmp.Or(id, "the configuration")
-	f.editor(q, shown, "Configuration in crm shell syntax", conf.Text(objects, grammar.Style{IDs: true}), func(text string) (*etree.Element, error) {
-		list, err := conf.ReadText(strings.NewReader(text))
-		if err == nil {
-			err = conf.Exchange(objects, list)
-		}
-		return conf.Root(), err
-	})
+	f.makeTextEditor(q, shown, "Configuration in crm shell syntax",
+		conf.Text(objects, grammar.Style{IDs: true}), func(text string) (*etree.Element, error) {
+			list, err := conf.ReadText(strings.NewReader(text))
+			if err == nil {
+				err = conf.Exchange(objects, list)
+			}
+			return conf.Root(), err
+		})
 	return nil
 }
 
@@ -52,7 +53,7 @@ func (f *Form) xml(src Source, q url.Values) error {
 		return errors.New("your role does not allow reading the configuration")
 	}
 	f.Title = "Edit the configuration as XML"
-	f.editor(q, shown, "XML", string(document.Format(whole)), func(text string) (*etree.Element, error) {
+	f.makeTextEditor(q, shown, "XML", string(document.Format(whole)), func(text string) (*etree.Element, error) {
 		e, err := document.Parse([]byte(text))
 		if err != nil {
 			return nil, err
@@ -67,10 +68,10 @@ func (f *Form) xml(src Source, q url.Values) error {
 	return nil
 }
 
-// editor turns f into a form with a single text field. Secrets are masked in the displayed
+// makeTextEditor turns f into a form with a single text field. Secrets are masked in the displayed
 // text. They keep their real values, because only the user's edits are merged into the
 // configuration.
-func (f *Form) editor(q url.Values, shown *etree.Element, label, text string, read func(string) (*etree.Element, error)) {
+func (f *Form) makeTextEditor(q url.Values, shown *etree.Element, label, text string, read func(string) (*etree.Element, error)) {
 	f.Intro += "Objects that you remove from the text are deleted. Secrets are shown as " + records.Hidden + " and keep their values unless you replace them."
 	unix := strings.NewReplacer("\r\n", "\n").Replace
 	edited := shown

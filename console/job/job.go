@@ -26,9 +26,9 @@ const (
 	// move or a restart keeps its temporary configuration change. After this time the
 	// cluster rolls the change back, even if this node has died.
 	stepTimeout = 30 * time.Minute
-	// The grace constant is how long to wait for a planned action once the cluster is
-	// idle. If the action has not happened by then, it counts as failed.
-	grace = 5 * time.Second
+	// gracePeriod is how long to wait for a planned action once the cluster is idle. If the
+	// action has not happened by then, it counts as failed.
+	gracePeriod = 5 * time.Second
 )
 
 // Progress is the state of a job.
@@ -46,7 +46,7 @@ type Job struct {
 
 	feed    *feed.Feed
 	before  *view.Scene // the scene at the start of the current step
-	epoch   uint64      // the epoch that the next write expects
+	epoch   uint64      // the CIB epoch that the job's next write expects to find
 	fenced  bool        // the job fenced a node; a node that rejoins may change the configuration
 	written bool        // Begin has already run the first step
 	moves   map[*plan.Move]view.Mark
@@ -55,15 +55,16 @@ type Job struct {
 	progress Progress // guarded by mu
 }
 
-// Begin starts a job. If the plan's first step is a write, Begin performs the write. If
-// timer is not zero, the write must be confirmed within that time, or else the cluster
+// Begin starts a job. If the plan's first step is a write, Begin performs the write. If the
+// argument timer is not zero, the write must be confirmed within that time, or else the cluster
 // rolls it back. [Job.Run] runs the remaining steps.
 func Begin(ctx context.Context, f *feed.Feed, s *view.Scene, p *plan.Plan, timer time.Duration) (*Job, error) {
 	p.After = nil // drop the resulting CIB to save memory
 	j := &Job{ID: rand.Text(), Plan: p, feed: f, before: s, epoch: p.Epoch, moves: map[*plan.Move]view.Mark{}}
 	j.publish(view.Mark{Tone: view.Busy, Word: "Running.", Since: time.Now()}, false)
 	first := p.Steps[0]
-	if j.written = first.Kind <= plan.TakeBack; !j.written {
+	j.written = first.Kind <= plan.TakeBack
+	if !j.written {
 		return j, nil
 	}
 	if first.Kind == plan.Borrow && plan.MayTry(s.Access) && s.Trial() == nil {
@@ -89,7 +90,7 @@ func (j *Job) Run(ctx context.Context) {
 		case step.Kind == plan.Return:
 			err = errors.Join(err, j.revert(ctx, step))
 			if err == nil {
-				err = j.follow(ctx, i)
+				err = j.awaitStep(ctx, i)
 			}
 		case err != nil:
 			skipped = " The remaining steps were skipped. The earlier steps were not rolled back."
@@ -118,12 +119,12 @@ func (j *Job) run(ctx context.Context, i int, step plan.Step) error {
 			return err
 		}
 	}
-	return j.follow(ctx, i)
+	return j.awaitStep(ctx, i)
 }
 
 // revert undoes a temporary change. It does so even while the console is shutting down.
 func (j *Job) revert(ctx context.Context, step plan.Step) (err error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), gracePeriod)
 	defer cancel()
 	for range writeTries {
 		if err = j.write(ctx, step, 0); !errors.Is(err, ErrOvertaken) {
@@ -133,8 +134,8 @@ func (j *Job) revert(ctx context.Context, step plan.Step) (err error) {
 	return err
 }
 
-// follow waits until the planned actions of a step have happened and the cluster is idle.
-func (j *Job) follow(ctx context.Context, step int) error {
+// awaitStep waits until the planned actions of a step have happened and the cluster is idle.
+func (j *Job) awaitStep(ctx context.Context, step int) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	began := time.Now()
@@ -143,7 +144,7 @@ func (j *Job) follow(ctx context.Context, step int) error {
 		if err != nil {
 			return err
 		}
-		open, failure := j.observe(s, step)
+		open, failure := j.updateProgress(s, step)
 		awaited := j.Plan.Steps[step].Kind == plan.AwaitNode && slices.Contains(open, j.Plan.Steps[step].Name)
 		if !s.Controller.Idle || len(s.Silent) > 0 || s.Epoch() < j.epoch || awaited {
 			busy = time.Now()
@@ -155,16 +156,17 @@ func (j *Job) follow(ctx context.Context, step int) error {
 		case failure != nil || len(open) == 0:
 			j.before = s
 			return failure
-		case rest > grace:
-			return fmt.Errorf("the cluster did not perform the planned actions for %s; see the service's page for the reason", view.List(open))
+		case rest > gracePeriod:
+			return fmt.Errorf("the cluster did not perform the planned actions for %s; see the service's page for the reason",
+				view.List(open))
 		}
 	}
 	return ctx.Err()
 }
 
-// observe updates the progress of a step's planned actions, and returns the rows of the
+// updateProgress updates the progress of a step's planned actions, and returns the rows of the
 // plan that are not done.
-func (j *Job) observe(s *view.Scene, step int) (open []string, failure error) {
+func (j *Job) updateProgress(s *view.Scene, step int) (open []string, failure error) {
 	for _, row := range j.Plan.Rows {
 		for i := range row.Moves {
 			m := &row.Moves[i]

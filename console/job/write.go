@@ -59,7 +59,7 @@ func Keep(ctx context.Context, store cib.Store, id string) error {
 	}
 	diff, err := trial.Confirm(root)
 	if err == nil {
-		_, err = do(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
+		_, err = sendWithRetry(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
 	}
 	return err
 }
@@ -72,9 +72,9 @@ func read(ctx context.Context, store cib.Store, headOnly bool) (*etree.Element, 
 	return document.Parse(res.Output)
 }
 
-// Function do retries a write as long as its outcome is unknown. The request ID
+// sendWithRetry sends a CIB write, and retries as long as the outcome is unknown. The request ID
 // prevents the write from being applied twice.
-func do(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, err error) {
+func sendWithRetry(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, err error) {
 	req.ID, req.Client = rand.Text(), Client
 	for range writeTries {
 		res, err = store.Do(ctx, req)
@@ -88,11 +88,11 @@ func do(ctx context.Context, store cib.Store, req cib.Request) (res cib.Result, 
 	return res, fmt.Errorf("the change may or may not have been applied; check the History page: %w", err)
 }
 
-// swap replaces the old configuration (root) with the new one (next), unless someone else
-// has changed the configuration. It sends a patchset, which applies to exactly one CIB
-// version. A status update also changes that version. If only the status has changed, swap
-// puts the new version into the patchset and retries.
-func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoch uint64, err error) {
+// compareAndSwap replaces the old configuration with the new one, unless someone else has
+// changed the configuration. It sends a patchset, which applies to exactly one CIB version.
+// Status updates also change the version, so if only the status has changed, it retries with the
+// new version.
+func compareAndSwap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoch uint64, err error) {
 	was := operation.VersionOf(root)
 	diff := patch.Make(root, next)
 	if diff == nil {
@@ -101,7 +101,7 @@ func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoc
 	version := document.Child(diff, "version")
 	version.RemoveChild(document.Child(version, "target")) // the cluster assigns the new version
 	for range writeTries {
-		res, err := do(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
+		res, err := sendWithRetry(ctx, store, cib.Request{Op: cib.OpApplyPatch, Data: document.Compact(diff)})
 		if refusal, ok := errors.AsType[*cib.Error](err); !ok || refusal.Code != cib.CodeOld {
 			return res.Version.Epoch, err
 		}
@@ -118,9 +118,9 @@ func swap(ctx context.Context, store cib.Store, root, next *etree.Element) (epoc
 	return 0, errors.New("the change was not applied because the cluster status keeps changing; try again")
 }
 
-// Method write applies a step's change. It fails if someone else has changed the
-// configuration in the meantime. A step that reverts a temporary change is exempt from
-// this check.
+// write applies a plan step's change to the CIB. It fails if someone else has changed the
+// configuration in the meantime. A step that reverts a temporary change is exempt from this
+// check.
 func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) error {
 	root, err := read(ctx, j.feed.Store, false)
 	if err != nil {
@@ -144,7 +144,7 @@ func (j *Job) write(ctx context.Context, step plan.Step, span time.Duration) err
 		t, _ := trial.Pending(next)
 		j.Trial = t.ID
 	}
-	j.epoch, err = swap(ctx, j.feed.Store, root, next)
+	j.epoch, err = compareAndSwap(ctx, j.feed.Store, root, next)
 	return err
 }
 
@@ -166,16 +166,32 @@ func (j *Job) perform(ctx context.Context, step plan.Step, s *view.Scene) error 
 	}
 	switch e.Kind {
 	case explain.GrantTicket:
-		return j.ticket(ctx, "id", e.ID, "granted", "true", "standby", "false", "last-granted", strconv.FormatInt(time.Now().Unix(), 10))
+		return j.ticket(ctx, "id", e.ID, "granted", "true", "standby",
+			"false", "last-granted", strconv.FormatInt(time.Now().Unix(), 10))
 	case explain.CleanUp, explain.Forget:
-		return controller.Cleanup(ctx, crmd.CleanupRequest{Resource: e.Resource, Node: e.Node, FailuresOnly: e.Kind == explain.CleanUp})
+		return controller.Cleanup(ctx, crmd.CleanupRequest{
+			Resource:     e.Resource,
+			Node:         e.Node,
+			FailuresOnly: e.Kind == explain.CleanUp,
+		})
 	}
-	return j.feed.Store.SetAttr(ctx, cib.AttrUpdate{Node: e.Node, Name: e.Name, Value: e.Value, Delete: e.Value == "", Utilization: e.Kind == explain.SetCapacity})
+	return j.feed.Store.SetAttr(ctx, cib.AttrUpdate{
+		Node:        e.Node,
+		Name:        e.Name,
+		Value:       e.Value,
+		Delete:      e.Value == "",
+		Utilization: e.Kind == explain.SetCapacity,
+	})
 }
 
 func (j *Job) ticket(ctx context.Context, attrs ...string) error {
 	tickets := document.New("tickets")
 	document.Add(tickets, "ticket_state", attrs...)
-	_, err := do(ctx, j.feed.Store, cib.Request{Op: cib.OpModify, Section: "status", Data: document.Compact(tickets), CanCreate: true})
+	_, err := sendWithRetry(ctx, j.feed.Store, cib.Request{
+		Op:        cib.OpModify,
+		Section:   "status",
+		Data:      document.Compact(tickets),
+		CanCreate: true,
+	})
 	return err
 }

@@ -30,8 +30,8 @@ const (
 // maxPassword is the longest password that both unix_chkpwd and saslauthd read completely.
 const maxPassword = 255
 
-// plainName reports whether name is a valid name for a local or directory account.
-func plainName(name string) bool {
+// isValidUserName reports whether name is a valid name for a local or directory account.
+func isValidUserName(name string) bool {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.@"
 	return name != "" && len(name) <= 64 && !strings.ContainsAny(name[:1], "-.@0123456789") && strings.Trim(name, allowed) == ""
 }
@@ -84,9 +84,9 @@ func Saslauthd(socket string) func(context.Context, string, []byte) error {
 
 // Become drops root privileges and becomes the named user, who must be a member of haclient.
 func Become(ctx context.Context, name string) (string, error) {
-	uid, errUser := ids(ctx, "-u", name)
-	gid, errGroup := ids(ctx, "-g", name)
-	groups, errGroups := ids(ctx, "-G", name)
+	uid, errUser := lookUpIDs(ctx, "-u", name)
+	gid, errGroup := lookUpIDs(ctx, "-g", name)
+	groups, errGroups := lookUpIDs(ctx, "-G", name)
 	operators, errOperators := user.LookupGroup(operatorGroup)
 	switch err := cmp.Or(errUser, errGroup, errGroups, errOperators); {
 	case err != nil:
@@ -102,9 +102,9 @@ func Become(ctx context.Context, name string) (string, error) {
 	return fmt.Sprint(name, uid, groups), nil
 }
 
-// ids looks up a user's IDs by running id(1), which supports directory services such as
+// lookUpIDs looks up a user's IDs by running id(1), which supports directory services such as
 // LDAP. Without cgo, Go itself reads only the local account files.
-func ids(ctx context.Context, which, name string) ([]int, error) {
+func lookUpIDs(ctx context.Context, which, name string) ([]int, error) {
 	out, err := exec.CommandContext(ctx, "/usr/bin/id", which, "--", name).Output()
 	var list []int
 	for word := range strings.SplitSeq(strings.TrimSpace(string(out)), " ") {

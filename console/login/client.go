@@ -78,7 +78,7 @@ func (s *Session) Report(from time.Time) (io.ReadCloser, error) {
 	return file, nil
 }
 
-// Alive reports whether the helper still answers.
+// Alive reports whether the login helper process still answers.
 func (s *Session) Alive() bool {
 	r, _, _ := s.call(request{})
 	return r.Error != ""

@@ -39,13 +39,13 @@ func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
 	if err != nil {
 		return err
 	}
-	identity, err := h.admit(ctx, q)
+	identity, err := h.authenticate(ctx, q)
 	if err != nil {
 		fmt.Fprintf(h.Log, "login of %.64q refused: %v\n", q.User, err)
 		return send(c, reply{Refused: true}, nil)
 	}
 	if q.Op == opSummary {
-		if err := answer(c)(h.run(ctx, "consoled", "summary")); err != nil {
+		if err := replyFunc(c)(h.run(ctx, "consoled", "summary")); err != nil {
 			return err
 		}
 		_, _ = readRequest(c) // wait until the output has been read, but serve no more requests
@@ -54,7 +54,7 @@ func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
 	err = errors.Join(c.SetReadDeadline(time.Time{}), send(c, reply{Identity: identity}, nil))
 	for err == nil {
 		if q, err = readRequest(c); err == nil {
-			err = answer(c)(h.open(ctx, q))
+			err = replyFunc(c)(h.open(ctx, q))
 		}
 	}
 	if errors.Is(err, io.EOF) {
@@ -63,7 +63,7 @@ func (h Helper) Serve(ctx context.Context, c *net.UnixConn) error {
 	return err
 }
 
-func (h Helper) admit(ctx context.Context, q request) (string, error) {
+func (h Helper) authenticate(ctx context.Context, q request) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
 	defer clear(q.Password)
@@ -72,7 +72,7 @@ func (h Helper) admit(ctx context.Context, q request) (string, error) {
 		return h.Become(ctx, daemonUser)
 	case q.Op != opLogin:
 		return "", errors.New("the first request is not a login request")
-	case !plainName(q.User):
+	case !isValidUserName(q.User):
 		return "", errors.New("invalid user name")
 	case len(q.Password) == 0 || len(q.Password) > maxPassword || bytes.IndexByte(q.Password, 0) >= 0:
 		return "", errors.New("the password is empty, is too long or contains a NUL byte")
@@ -83,8 +83,8 @@ func (h Helper) admit(ctx context.Context, q request) (string, error) {
 	return h.Become(ctx, q.User)
 }
 
-// answer returns a function that replies with a file descriptor or an error.
-func answer(c *net.UnixConn) func(*os.File, error) error {
+// replyFunc returns a function that replies with a file descriptor or an error.
+func replyFunc(c *net.UnixConn) func(*os.File, error) error {
 	return func(file *os.File, err error) error {
 		if err != nil {
 			return send(c, reply{Error: err.Error()}, nil)

@@ -33,8 +33,8 @@ func listen(t *testing.T, network, path string, serve func(*net.UnixConn)) strin
 	return path
 }
 
-// helper starts a helper whose fake saslauthd accepts any password that contains "right".
-func helper(t *testing.T) string {
+// startHelper starts a helper whose fake saslauthd accepts any password that contains "right".
+func startHelper(t *testing.T) string {
 	tree := paths.Tree{Root: t.TempDir()}
 	for _, name := range []string{"cibd", "pengined"} {
 		listen(t, "unix", tree.Socket(name), func(c *net.UnixConn) { fmt.Fprint(c, name) })
@@ -50,7 +50,7 @@ func helper(t *testing.T) string {
 }
 
 func TestLoginGivesAccessToAllowedDaemonSockets(t *testing.T) {
-	s, err := Open(helper(t), "anna", "right")
+	s, err := Open(startHelper(t), "anna", "right")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func TestLoginGivesAccessToAllowedDaemonSockets(t *testing.T) {
 }
 
 func TestHelperGrantsNoSocketsWithoutAValidLogin(t *testing.T) {
-	socket := helper(t)
+	socket := startHelper(t)
 	for _, bad := range [][2]string{{"anna", "wrong"}, {"anna", ""}, {"anna", "right\x00x"}, {"-anna", "right"}, {"an na", "right"}, {"0", "right"}, {"", "right"}} {
 		if _, err := Open(socket, bad[0], bad[1]); !errors.Is(err, ErrRefused) {
 			t.Errorf("%q: %v", bad, err)

@@ -47,7 +47,15 @@ type Summary struct {
 // Summarize returns the summary of a scene.
 func Summarize(s *view.Scene, now time.Time) Summary {
 	v := s.Verdict()
-	sum := Summary{Cluster: s.Ring.ClusterName, Tone: v.Tone, Verdict: v.Word, Services: len(s.Services), Down: len(s.Down()), Nodes: len(s.Nodes), At: now}
+	sum := Summary{
+		Cluster:  s.Ring.ClusterName,
+		Tone:     v.Tone,
+		Verdict:  v.Word,
+		Services: len(s.Services),
+		Down:     len(s.Down()),
+		Nodes:    len(s.Nodes),
+		At:       now,
+	}
 	for _, n := range s.Nodes {
 		if n.Online {
 			sum.Online++

@@ -52,15 +52,15 @@ func (r Row) Lines() []string {
 	return lines
 }
 
-func (b *builder) decide(root *etree.Element) (*sched.Result, error) {
+func (b *builder) runScheduler(root *etree.Element) (*sched.Result, error) {
 	return sched.Schedule(sched.Input{CIB: root, Now: b.Now, Canceled: b.Canceled})
 }
 
-// settle runs the scheduler on the simulated cluster until it is stable, and records the actions.
-func (b *builder) settle() error {
+// simulateUntilStable runs the scheduler on the simulated cluster until it is stable, and records the actions.
+func (b *builder) simulateUntilStable() error {
 	var seen []sched.Change
 	for range maxRounds {
-		r, err := b.decide(b.paper)
+		r, err := b.runScheduler(b.simulated)
 		if err != nil {
 			return err
 		}
@@ -71,18 +71,20 @@ func (b *builder) settle() error {
 		}
 		fresh := slices.DeleteFunc(r.Changes, func(c sched.Change) bool {
 			known := func(o sched.Change) bool { return o.Resource == c.Resource && (c.Blocked || o == c) }
-			return view.Decision(r.Cluster, c) == "" || slices.ContainsFunc(seen, known) || c.Blocked && slices.ContainsFunc(b.baseline.Changes, known)
+			return view.Decision(r.Cluster, c) == "" || slices.ContainsFunc(seen, known) ||
+				c.Blocked && slices.ContainsFunc(b.baseline.Changes, known)
 		})
-		b.note(r.Cluster, fresh)
+		b.recordChanges(r.Cluster, fresh)
 		seen = append(seen, fresh...)
-		if (&simulate.Run{CIB: b.paper, Graph: r.Graph, Cluster: r.Cluster, Now: b.Now}).Execute(); len(fresh) == 0 {
+		(&simulate.Run{CIB: b.simulated, Graph: r.Graph, Cluster: r.Cluster, Now: b.Now}).Execute()
+		if len(fresh) == 0 {
 			break
 		}
 	}
 	return nil
 }
 
-func (b *builder) note(c *status.Cluster, changes []sched.Change) {
+func (b *builder) recordChanges(c *status.Cluster, changes []sched.Change) {
 	topOf := func(ch sched.Change) *status.Resource {
 		if r := c.FindResource(ch.Resource, status.MatchHistory); ch.Resource != "" && r != nil {
 			return r.Top(true)
@@ -133,15 +135,16 @@ func (b *builder) sortRows() {
 	slices.SortFunc(b.Rows, func(x, y Row) int { return cmp.Or(rank(x)-rank(y), status.CompareNames(x.Name, y.Name)) })
 }
 
-// compare describes how the cluster's final state differs from the current one.
-func (b *builder) compare() {
+// describeOutcome describes how the cluster's final state differs from the current one.
+func (b *builder) describeOutcome() {
 	var down, unmanaged, unelected []string
 	for _, is := range b.After.Services {
 		was := b.Scene.Service(is.ID)
 		i := slices.IndexFunc(b.Rows, func(r Row) bool { return r.Name == is.ID })
 		switch {
 		case is.Up || is.Stopped:
-		case is.Promotable && len(is.On) > 0 && b.After.Quorate && i >= 0 && slices.ContainsFunc(b.Rows[i].Moves, func(m Move) bool { return m.Verb == "Start" }):
+		case is.Promotable && len(is.On) > 0 && b.After.Quorate && i >= 0 &&
+			slices.ContainsFunc(b.Rows[i].Moves, func(m Move) bool { return m.Verb == "Start" }):
 			unelected = append(unelected, is.ID)
 		case was == nil || was.Up || was.Stopped:
 			down = append(down, is.ID)
@@ -153,7 +156,7 @@ func (b *builder) compare() {
 		case i < 0 && was.Where() == is.Where():
 			b.Untouched = append(b.Untouched, is.ID)
 		case i >= 0 && was.Up && is.Up:
-			b.Rows[i].Outage = b.outage(was, b.Rows[i].Moves)
+			b.Rows[i].Outage = b.estimateDowntime(was, b.Rows[i].Moves)
 		}
 	}
 	say := func(holds bool, text string) {
@@ -165,43 +168,47 @@ func (b *builder) compare() {
 	say(len(down) > 0, "Down: "+view.List(down)+".")
 	say(len(unelected) > 0, "The resource agent decides where "+view.List(unelected)+" is promoted after it has started.")
 	say(len(unmanaged) > 0, "The cluster will not recover "+view.List(unmanaged)+" from failures.")
-	say(b.Scene.Options.FencingEnabled && !b.After.Options.FencingEnabled, "Fencing will be disabled, so a node failure can corrupt data.")
-	say(b.After.Options.NoQuorum == status.NoQuorumIgnore && b.Scene.Options.NoQuorum != status.NoQuorumIgnore, "After a network partition, both sides may run the same service.")
+	say(b.Scene.Options.FencingEnabled && !b.After.Options.FencingEnabled,
+		"Fencing will be disabled, so a node failure can corrupt data.")
+	say(b.After.Options.NoQuorum == status.NoQuorumIgnore && b.Scene.Options.NoQuorum != status.NoQuorumIgnore,
+		"After a network partition, both sides may run the same service.")
 	say(acl.Enabled(b.conf) && !acl.Enabled(b.first), "Users without a role will lose all access, except for hacluster.")
 	if b.After.Quorate && len(b.Steps) > 0 && b.Off == "" {
-		b.regressions()
+		b.reportRegressions()
 	}
 }
 
-// Method regressions finds out whether the plan weakens fault tolerance. It lists the
-// single failures that a service survives now but would not survive once the plan is
-// applied.
-func (b *builder) regressions() {
-	list, err := survival.Regressions(survival.Input{CIB: b.start, Now: b.Now, Canceled: b.Hurried}, b.paper)
+// reportRegressions reports whether the plan weakens fault tolerance. It lists the single
+// failures that a service survives now but would not survive once the plan is applied.
+func (b *builder) reportRegressions() {
+	list, err := survival.Regressions(survival.Input{CIB: b.start, Now: b.Now, Canceled: b.Hurried}, b.simulated)
 	if err != nil && !errors.Is(err, survival.ErrNoNodes) {
 		b.Afterwards = append(b.Afterwards, "The analysis of later failures timed out. Run quorate survives to see it.")
 	}
 	for i, r := range list {
 		if i == maxRegressions {
-			b.Afterwards = append(b.Afterwards, fmt.Sprintf("%d more failures would also cause an outage. Run quorate survives to list them.", len(list)-i))
+			b.Afterwards = append(b.Afterwards,
+				fmt.Sprintf("%d more failures would also cause an outage. Run quorate survives to list them.", len(list)-i))
 			break
 		}
 		tops := slices.DeleteFunc(slices.Clone(b.After.Services), func(s *view.Service) bool {
 			return !slices.ContainsFunc(s.Parts(), func(p *view.Service) bool { return slices.Contains(r.Resources, p.ID) })
 		})
-		b.Afterwards = append(b.Afterwards, fmt.Sprintf("%s would no longer survive the failure of %s: %s.", view.List(view.IDs(tops)), r.Failure.Name, r.Detail))
+		b.Afterwards = append(b.Afterwards,
+			fmt.Sprintf("%s would no longer survive the failure of %s: %s.", view.List(view.IDs(tops)), r.Failure.Name, r.Detail))
 	}
 }
 
-// Method outage estimates a service's downtime. The estimate is based on how long each
+// estimateDowntime estimates a service's downtime. The estimate is based on how long each
 // interrupting operation took the last time.
-func (b *builder) outage(s *view.Service, moves []Move) string {
+func (b *builder) estimateDowntime(s *view.Service, moves []Move) string {
 	var total time.Duration
 	interrupted, known := false, true
 	left := slices.Clone(s.On)
 	for _, m := range moves {
 		part := b.Scene.Service(m.Resource)
-		if part == nil || m.Blocked || m.Verb == "Reload" || m.Verb == "Migrate" || m.From == "" || s.Promotable && m.Role != status.RolePromoted {
+		if part == nil || m.Blocked || m.Verb == "Reload" || m.Verb == "Migrate" ||
+			m.From == "" || s.Promotable && m.Role != status.RolePromoted {
 			continue
 		}
 		left = slices.DeleteFunc(left, func(n string) bool { return n == m.From })
@@ -223,7 +230,7 @@ func (b *builder) outage(s *view.Service, moves []Move) string {
 		return "downtime unknown"
 	}
 	text := fmt.Sprintf("about %.0f s of downtime for %s", max(1, total.Seconds()), s.ID)
-	if slices.ContainsFunc(home(s), func(name string) bool { n := b.After.Node(name); return n != nil && !n.Online }) {
+	if slices.ContainsFunc(primaryNodes(s), func(name string) bool { n := b.After.Node(name); return n != nil && !n.Online }) {
 		text += ", plus the time to detect the failure and fence the node"
 	}
 	return text

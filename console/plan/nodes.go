@@ -20,42 +20,43 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// mode turns standby or maintenance mode of a node on or off.
-func (b *builder) mode(n *view.Node, name, v string) error {
+// setNodeMode turns standby or maintenance mode of a node on or off.
+func (b *builder) setNodeMode(n *view.Node, name, v string) error {
 	e := explain.Edit{Kind: explain.SetNodeAttr, Node: n.Name, Name: name, Value: v}
 	b.Title = view.Label(e)
-	b.needs("nodes")
+	b.requireWritable("nodes")
 	b.Commands = append(b.Commands, e.Command())
-	err := b.edit(Write, func(c *config.Config) error { c.SetNodeAttribute(n.Name, name, v); return nil })
+	err := b.addEditStep(Write, func(c *config.Config) error { c.SetNodeAttribute(n.Name, name, v); return nil })
 	// Also remove any transient value, because it would override the permanent one.
-	if e.Value, e.Lifetime = "", "reboot"; err == nil && e.Apply(b.paper) {
+	e.Value, e.Lifetime = "", "reboot"
+	if err == nil && e.Apply(b.simulated) {
 		b.Commands = append(b.Commands, e.Command())
-		return b.step(Step{Kind: Status, Edit: e})
+		return b.addStep(Step{Kind: Status, Edit: e})
 	}
 	return err
 }
 
 func (b *builder) maintenance(verb, v string) error {
 	if b.q.Has("node") {
-		return onNode(func(b *builder, n *view.Node) error { return b.mode(n, "maintenance", v) })(b)
+		return onNode(func(b *builder, n *view.Node) error { return b.setNodeMode(n, "maintenance", v) })(b)
 	}
-	err := b.edits(explain.Edit{Kind: explain.SetOption, Name: "maintenance-mode", Value: v})
+	err := b.applyEdits(explain.Edit{Kind: explain.SetOption, Name: "maintenance-mode", Value: v})
 	b.Title = verb + " maintenance"
 	return err
 }
 
-// Method next plans one round of a rolling update. It takes the given node out of
+// planRollingUpdateStep plans one round of a rolling update. It takes the given node out of
 // standby and puts the next healthy node into standby.
-func (b *builder) next(n *view.Node) error {
+func (b *builder) planRollingUpdateStep(n *view.Node) error {
 	rest := b.Scene.Nodes[slices.Index(b.Scene.Nodes, n)+1:]
 	i := slices.IndexFunc(rest, func(o *view.Node) bool { return o.Tone == view.Good })
 	switch {
 	case !n.Online:
 		return fmt.Errorf("%s is not back online yet", n.Name)
 	case i < 0:
-		return b.mode(n, "standby", "off")
+		return b.setNodeMode(n, "standby", "off")
 	}
-	err := cmp.Or(b.mode(n, "standby", "off"), b.mode(rest[i], "standby", "on"))
+	err := cmp.Or(b.setNodeMode(n, "standby", "off"), b.setNodeMode(rest[i], "standby", "on"))
 	b.Title = fmt.Sprintf("Take %s out of standby, then put %s in standby", n.Name, rest[i].Name)
 	return err
 }
@@ -84,19 +85,19 @@ func (b *builder) powerOff(kind Kind, n *view.Node, text string) error {
 	b.Off = cmp.Or(b.Scene.FenceAct("", "", n.Name).Off, b.Off)
 	b.add(n.Name, Move{sched.Change{Verb: "Fence", Node: n.Name}, len(b.Steps), text})
 	b.loseVotes(n.Name)
-	return cmp.Or(b.inject(simulate.Injections{Down: []string{n.Name}}), b.step(Step{Kind: kind, Name: n.Name}))
+	return cmp.Or(b.inject(simulate.Injections{Down: []string{n.Name}}), b.addStep(Step{Kind: kind, Name: n.Name}))
 }
 
-// drill plans a fencing test, which moves the resources off a node and then fences the
+// planFencingTest plans a fencing test, which moves the resources off a node and then fences the
 // node.
-func (b *builder) drill(n *view.Node) (err error) {
+func (b *builder) planFencingTest(n *view.Node) (err error) {
 	if off := b.Scene.Drill(n).Off; off != "" {
 		return errors.New(off)
 	}
 	if !n.Standby {
-		err = b.mode(n, "standby", "on")
+		err = b.setNodeMode(n, "standby", "on")
 	}
-	drained, errDraw := view.Draw(b.paper, b.Now)
+	drained, errDraw := view.Draw(b.simulated, b.Now)
 	if err := cmp.Or(err, errDraw); err != nil {
 		return err
 	}
@@ -104,13 +105,17 @@ func (b *builder) drill(n *view.Node) (err error) {
 		b.Off = cmp.Or(b.Off, n.Name+" cannot be drained: "+view.List(left)+" would remain there.")
 	}
 	err = b.fence(n)
-	if !value.True(document.Get(b.paper, "have-quorum")) {
+	if !value.True(document.Get(b.simulated, "have-quorum")) {
 		b.Off = cmp.Or(b.Off, "The cluster would lose quorum without "+n.Name+".")
 	}
-	b.add(n.Name, Move{sched.Change{Verb: "Join", Node: n.Name}, len(b.Steps), "rejoins after it has booted and started the cluster services"})
-	explain.Edit{Kind: explain.BringUp, Node: n.Name}.Apply(b.paper)
+	b.add(n.Name, Move{
+		sched.Change{Verb: "Join", Node: n.Name},
+		len(b.Steps),
+		"rejoins after it has booted and started the cluster services",
+	})
+	explain.Edit{Kind: explain.BringUp, Node: n.Name}.Apply(b.simulated)
 	b.Title = "Run a fencing drill on " + n.Name
-	return cmp.Or(err, b.step(Step{Kind: AwaitNode, Name: n.Name}), b.write(Write, b.first))
+	return cmp.Or(err, b.addStep(Step{Kind: AwaitNode, Name: n.Name}), b.addWriteStep(Write, b.first))
 }
 
 // votesOf returns the number of votes that a node has, or 0 if the node is not in this
@@ -136,6 +141,6 @@ func (b *builder) loseVotes(name string) { b.setVotes(b.votes - min(b.votes, b.v
 func (b *builder) setVotes(votes uint32) {
 	if b.votes != votes {
 		b.votes = votes
-		document.Set(b.paper, "have-quorum", strconv.FormatBool(votes >= b.Scene.Ring.View.Quorum))
+		document.Set(b.simulated, "have-quorum", strconv.FormatBool(votes >= b.Scene.Ring.View.Quorum))
 	}
 }

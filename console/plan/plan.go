@@ -53,7 +53,7 @@ type Plan struct {
 	Epoch   uint64
 	Digest  string
 	Reverse merge.Change // the change that undoes the plan
-	Back    string       // the request that undoes the plan, for plans that Reverse cannot undo
+	Back    string       // a console request that undoes the plan, if the Reverse field cannot
 }
 
 // A Kind is the type of a plan step.
@@ -63,7 +63,7 @@ type Kind int
 const (
 	Write      Kind = iota // apply Change
 	Borrow                 // apply Change temporarily, until a step of kind Return
-	Return                 // apply Change, which reverts the last step of kind Borrow
+	Return                 // apply Change to revert the last temporary (Borrow) step
 	TakeBack               // roll back the unconfirmed commit
 	Status                 // apply Edit, which changes the status section
 	Revoke                 // revoke the ticket given in Name
@@ -88,9 +88,9 @@ type Input struct {
 	// Undo handles a request with do=undo. It looks up the change that the request names,
 	// and returns that change's title and its inverse.
 	Undo func(url.Values) (string, merge.Change, error)
-	// If the callback Canceled returns an error, planning stops with that error. If the
-	// callback Hurried returns an error, planning continues but skips the analysis of
-	// later failures. Both may be nil.
+	// Canceled and Hurried are optional callbacks that limit the time spent on planning. If
+	// Canceled returns an error, planning stops with that error. If Hurried returns an error,
+	// planning skips the simulation of future node and resource failures.
 	Canceled, Hurried func() error
 }
 
@@ -118,11 +118,11 @@ func Make(in Input, q url.Values) (*Plan, error) {
 type builder struct {
 	*Plan
 	Input
-	q            url.Values
-	first, conf  *etree.Element // the configuration before the first step and after the latest step
-	start, paper *etree.Element // the whole CIB at the same two points, as input for the scheduler
-	baseline     *sched.Result
-	votes        uint32
+	q                url.Values
+	first, conf      *etree.Element // the configuration before the first step and after the latest step
+	start, simulated *etree.Element // the scheduler's input before the first step and after the latest step
+	baseline         *sched.Result
+	votes            uint32
 }
 
 func begin(in Input, q url.Values) (*builder, error) {
@@ -130,14 +130,21 @@ func begin(in Input, q url.Values) (*builder, error) {
 	if s.Access.Blind || s.Denied {
 		return nil, errors.New("Your role hides parts of the configuration, so the console cannot predict the consequences. Use the command line.")
 	}
-	b := &builder{Plan: &Plan{Epoch: s.Epoch()}, Input: in, q: q, first: view.Configuration(s.Root), start: s.Decidable(), votes: s.Ring.View.TotalVotes}
-	b.conf, b.paper = b.first, document.Clone(b.start)
+	b := &builder{
+		Plan:  &Plan{Epoch: s.Epoch()},
+		Input: in,
+		q:     q,
+		first: view.Configuration(s.Root),
+		start: s.Decidable(),
+		votes: s.Ring.View.TotalVotes,
+	}
+	b.conf, b.simulated = b.first, document.Clone(b.start)
 	var err error
-	b.baseline, err = b.decide(b.start)
+	b.baseline, err = b.runScheduler(b.start)
 	return b, err
 }
 
-func (b *builder) needs(section string) { b.Off = cmp.Or(b.Off, b.Scene.Refusal(section)) }
+func (b *builder) requireWritable(section string) { b.Off = cmp.Or(b.Off, b.Scene.Refusal(section)) }
 
 func (b *builder) command(args ...string) {
 	for i, a := range args {
@@ -146,17 +153,17 @@ func (b *builder) command(args ...string) {
 	b.Commands = append(b.Commands, strings.Join(args, " "))
 }
 
-// edit adds a step that changes the configuration.
-func (b *builder) edit(kind Kind, change func(*config.Config) error) error {
+// addEditStep adds a step that changes the configuration.
+func (b *builder) addEditStep(kind Kind, change func(*config.Config) error) error {
 	c := config.New(b.conf, nil)
 	if err := change(c); err != nil {
 		return err
 	}
-	return b.write(kind, c.Root())
+	return b.addWriteStep(kind, c.Root())
 }
 
-// write adds a step that replaces the configuration with the given one.
-func (b *builder) write(kind Kind, next *etree.Element) error {
+// addWriteStep adds a step that replaces the configuration with the given one.
+func (b *builder) addWriteStep(kind Kind, next *etree.Element) error {
 	change := merge.Diff(b.conf, next)
 	if change.Empty() && kind != TakeBack {
 		return nil
@@ -164,37 +171,38 @@ func (b *builder) write(kind Kind, next *etree.Element) error {
 	// The part of the CIB that ACLs let the user see may be invalid on its own. If that
 	// part was invalid before the change, leave validation to the CIB daemon.
 	if faults := schema.Validate(next, nil); len(faults) > 0 && len(schema.Validate(b.first, nil)) == 0 {
-		return fmt.Errorf("the configuration would not be valid: %s: %s", strings.TrimPrefix(faults[0].Path, "/cib/configuration/"), faults[0].Msg)
+		return fmt.Errorf("the configuration would not be valid: %s: %s",
+			strings.TrimPrefix(faults[0].Path, "/cib/configuration/"), faults[0].Msg)
 	}
 	b.conf = next
-	configure(b.paper, next)
-	return b.step(Step{Kind: kind, Change: change})
+	copyConfiguration(b.simulated, next)
+	return b.addStep(Step{Kind: kind, Change: change})
 }
 
-// Function configure replaces the configuration section of the first CIB with a copy
-// of that section from the second CIB.
-func configure(root, from *etree.Element) {
+// copyConfiguration replaces the configuration section of the first CIB with a copy of that
+// section from the second CIB.
+func copyConfiguration(root, from *etree.Element) {
 	root.RemoveChild(document.Child(root, "configuration"))
 	root.InsertChildAt(0, document.Clone(document.Child(schema.Current(from), "configuration")))
 }
 
-// Method step adds a step to the plan. The caller must already have applied the step's
+// addStep adds a step to the plan. The caller must already have applied the step's
 // direct effect to the simulated CIB.
-func (b *builder) step(s Step) error {
+func (b *builder) addStep(s Step) error {
 	b.Steps = append(b.Steps, s)
-	return b.settle()
+	return b.simulateUntilStable()
 }
 
 func (b *builder) conclude() error {
-	after, err := view.Draw(b.paper, b.Now)
+	after, err := view.Draw(b.simulated, b.Now)
 	if err != nil {
 		return err
 	}
 	b.After = &view.Scene{Picture: after, Paper: true}
 	b.Reverse = merge.Diff(b.conf, b.first)
-	b.describe()
+	b.describeDiff()
 	b.sortRows()
-	b.compare()
+	b.describeOutcome()
 	b.timer()
 	if len(b.Steps) == 0 {
 		b.Off = cmp.Or(b.Off, "There is nothing to change.")
@@ -228,14 +236,15 @@ func (b *builder) timer() {
 // is, a change that must be confirmed.
 func MayTry(a records.Access) bool { return !a.Hides && len(a.ReadOnly) == 0 }
 
-// describe shows the change of the configuration, without secrets.
-func (b *builder) describe() {
+// describeDiff shows the change of the configuration, without secrets.
+func (b *builder) describeDiff() {
 	if b.Reverse.Empty() {
 		return
 	}
 	before, after := view.Shown(b.first), view.Shown(b.conf)
 	between := config.Between(before, after)
-	if b.Diff = between.Diff(nil); len(b.Diff) == 0 {
+	b.Diff = between.Diff(nil)
+	if len(b.Diff) == 0 {
 		b.Diff = []string{"Only secrets or the order of objects change."}
 	}
 	if diff := patch.Make(before, after); diff != nil {

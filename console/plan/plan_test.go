@@ -26,10 +26,10 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// TestScripts runs the files in testdata. The command "cluster" creates a cluster from
+// TestPlansMatchGoldenFiles runs the files in testdata. The command "cluster" creates a cluster from
 // consoletest.Shop, adds objects, lost nodes and failed operations, and prints the status.
 // The command "plan" takes a request with one name-value pair per line.
-func TestScripts(t *testing.T) {
+func TestPlansMatchGoldenFiles(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var root *etree.Element
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

@@ -34,33 +34,33 @@ func setMeta(id, name, v string) func(*config.Config) error {
 
 func (b *builder) meta(s *view.Service, verb, name, v string) error {
 	b.Title = verb + " " + s.ID
-	b.needs("resources")
+	b.requireWritable("resources")
 	b.command("crm", "resource", strings.ToLower(verb), s.ID)
-	return b.edit(Write, setMeta(s.ID, name, v))
+	return b.addEditStep(Write, setMeta(s.ID, name, v))
 }
 
 func (b *builder) restart(s *view.Service) error {
 	b.Title = "Restart " + s.ID
-	b.needs("resources")
+	b.requireWritable("resources")
 	b.command("crm", "resource", "restart", s.ID)
 	if len(s.On) == 0 || s.Unmanaged {
 		return fmt.Errorf("%s cannot be restarted, because it is not running or is unmanaged", s.ID)
 	}
-	return cmp.Or(b.edit(Borrow, setMeta(s.ID, "target-role", "Stopped")), b.write(Return, b.first))
+	return cmp.Or(b.addEditStep(Borrow, setMeta(s.ID, "target-role", "Stopped")), b.addWriteStep(Return, b.first))
 }
 
 func (b *builder) cleanup(s *view.Service) error {
 	e := explain.Edit{Kind: explain.CleanUp, Node: b.q.Get("node")}
 	for _, part := range s.Parts() {
 		e.Resource = part.ID
-		e.Apply(b.paper)
+		e.Apply(b.simulated)
 	}
 	e.Resource = s.ID
-	return b.edits(e)
+	return b.applyEdits(e)
 }
 
-// choose adds a question to the dialog and returns the answer. The first choice is the default.
-func (b *builder) choose(name, label string, choices ...string) (string, error) {
+// addChoice adds a question to the dialog and returns the answer. The first choice is the default.
+func (b *builder) addChoice(name, label string, choices ...string) (string, error) {
 	answer := cmp.Or(b.q.Get(name), choices[0])
 	b.Choices = append(b.Choices, form.Field{Name: name, Label: label, Choices: choices, Value: answer})
 	if !slices.Contains(choices, answer) {
@@ -69,21 +69,21 @@ func (b *builder) choose(name, label string, choices ...string) (string, error) 
 	return answer, nil
 }
 
-// Function home returns the nodes on which a service is active. For a promotable
-// service, it returns the nodes on which the service is promoted.
-func home(s *view.Service) []string {
+// primaryNodes returns the nodes on which a service is active. For a promotable service, it
+// returns only the nodes on which the service is promoted.
+func primaryNodes(s *view.Service) []string {
 	if s.Promotable {
 		return s.Promoted
 	}
 	return s.On
 }
 
-// Method target adds a node selector to the dialog. Nodes that the service could move
+// chooseTargetNode adds a node selector to the dialog. Nodes that the service could move
 // to are listed first.
-func (b *builder) target(s *view.Service) (string, error) {
+func (b *builder) chooseTargetNode(s *view.Service) (string, error) {
 	var likely, rest []string
 	for i, n := range b.Scene.Nodes {
-		if n.Tone == view.Good && s.Cells[i].Word != "banned" && !slices.Contains(home(s), n.Name) {
+		if n.Tone == view.Good && s.Cells[i].Word != "banned" && !slices.Contains(primaryNodes(s), n.Name) {
 			likely = append(likely, n.Name)
 		} else {
 			rest = append(rest, n.Name)
@@ -92,17 +92,19 @@ func (b *builder) target(s *view.Service) (string, error) {
 	if len(b.Scene.Nodes) == 0 {
 		return "", errors.New("the cluster has no nodes")
 	}
-	return b.choose("node", "Node", append(likely, rest...)...)
+	return b.addChoice("node", "Node", append(likely, rest...)...)
 }
 
-// locate returns a change that sets a location constraint. For a promotable service the constraint
+// setLocation returns a change that sets a location constraint. For a promotable service the constraint
 // applies to the promoted role.
-func locate(id string, s *view.Service, node, score string) func(*config.Config) error {
+func setLocation(id string, s *view.Service, node, score string) func(*config.Config) error {
 	return func(c *config.Config) error {
 		explain.Edit{Kind: explain.RemoveConstraint, ID: id}.Apply(c.Root())
-		e := document.Add(document.Section(c.Root(), "constraints"), "rsc_location", "id", id, "rsc", s.ID, "node", node, "score", score)
+		e := document.Add(document.Section(c.Root(), "constraints"),
+			"rsc_location", "id", id, "rsc", s.ID, "node", node, "score", score)
 		if s.Promotable {
-			if document.Set(e, "role", "Promoted"); len(schema.Validate(c.Root(), nil)) > 0 {
+			document.Set(e, "role", "Promoted")
+			if len(schema.Validate(c.Root(), nil)) > 0 {
 				document.Set(e, "role", "Master") // the role's name before schema 3.7
 			}
 		}
@@ -118,22 +120,23 @@ const (
 
 func (b *builder) move(s *view.Service) error {
 	s = s.Top
-	node, err := b.target(s)
+	node, err := b.chooseTargetNode(s)
 	if err != nil {
 		return err
 	}
-	then, err := b.choose("then", "After the move", leaveNothing, makeSticky, keepPreference)
+	then, err := b.addChoice("then", "After the move", leaveNothing, makeSticky, keepPreference)
 	if err != nil {
 		return err
 	}
 	b.Title = "Move " + s.ID + " to " + node
-	b.needs("constraints")
-	b.command(slices.Concat([]string{"crm_resource", "--move", "--resource", s.ID, "--node", node}, map[bool][]string{true: {"--promoted"}}[s.Promotable])...)
+	b.requireWritable("constraints")
+	b.command(slices.Concat([]string{"crm_resource", "--move", "--resource", s.ID, "--node", node},
+		map[bool][]string{true: {"--promoted"}}[s.Promotable])...)
 	pin, kind := "cli-prefer-"+s.ID, Borrow
 	if then == keepPreference {
-		kind, b.Timer = Write, editTimer
+		kind, b.Timer = Write, defaultRollbackTimeout
 	}
-	if err := b.edit(kind, locate(pin, s, node, "INFINITY")); err != nil {
+	if err := b.addEditStep(kind, setLocation(pin, s, node, "INFINITY")); err != nil {
 		return err
 	}
 	if !b.servesOn(s, node) {
@@ -144,43 +147,49 @@ func (b *builder) move(s *view.Service) error {
 	}
 	b.command("crm_resource", "--wait")
 	b.command("crm_resource", "--clear", "--resource", s.ID)
-	err = b.edit(Return, func(c *config.Config) error {
+	err = b.addEditStep(Return, func(c *config.Config) error {
 		if then != makeSticky {
 			return c.Delete(pin)
 		}
-		b.Commands = slices.Insert(b.Commands, 0, explain.Edit{Kind: explain.SetMeta, Resource: s.ID, Name: "resource-stickiness", Value: "100"}.Command())
+		b.Commands = slices.Insert(b.Commands, 0, explain.Edit{
+			Kind:     explain.SetMeta,
+			Resource: s.ID,
+			Name:     "resource-stickiness",
+			Value:    "100",
+		}.Command())
 		return cmp.Or(setMeta(s.ID, "resource-stickiness", "100")(c), c.Delete(pin))
 	})
 	if err != nil {
 		return err
 	}
 	switch {
-	case slices.Contains(home(s), node):
+	case slices.Contains(primaryNodes(s), node):
 		b.Off = cmp.Or(b.Off, s.ID+" is already on "+node+".")
 	case !b.servesOn(s, node):
-		b.Off = cmp.Or(b.Off, fmt.Sprintf("Without a constraint, %s would not stay on %s. Choose how to keep it there after the move.", s.ID, node))
-	case len(home(s)) > 0 && merge.Diff(b.conf, b.first).Empty():
-		b.Back = view.Query("do", "move", "id", s.ID, "node", home(s)[0])
+		b.Off = cmp.Or(b.Off, fmt.Sprintf("Without a constraint, %s would not stay on %s. Choose how to keep it there after the move.",
+			s.ID, node))
+	case len(primaryNodes(s)) > 0 && merge.Diff(b.conf, b.first).Empty():
+		b.Back = view.Query("do", "move", "id", s.ID, "node", primaryNodes(s)[0])
 	}
 	return nil
 }
 
 func (b *builder) servesOn(s *view.Service, node string) bool {
-	p, err := view.Draw(b.paper, b.Now)
-	return err == nil && p.Service(s.ID) != nil && slices.Contains(home(p.Service(s.ID)), node)
+	p, err := view.Draw(b.simulated, b.Now)
+	return err == nil && p.Service(s.ID) != nil && slices.Contains(primaryNodes(p.Service(s.ID)), node)
 }
 
-// prefer makes a service's strongest location preference point to the chosen node. If the
-// service has no preference, prefer creates one.
-func (b *builder) prefer(s *view.Service) error {
+// preferNode makes a service's strongest location preference point to the chosen node. If the
+// service has no preference, preferNode creates one.
+func (b *builder) preferNode(s *view.Service) error {
 	s = s.Top
-	node, err := b.target(s)
+	node, err := b.chooseTargetNode(s)
 	if err != nil {
 		return err
 	}
-	b.Title, b.Timer = "Prefer "+node+" for "+s.ID, editTimer
-	b.needs("constraints")
-	err = b.edit(Write, func(c *config.Config) error {
+	b.Title, b.Timer = "Prefer "+node+" for "+s.ID, defaultRollbackTimeout
+	b.requireWritable("constraints")
+	err = b.addEditStep(Write, func(c *config.Config) error {
 		var best *etree.Element
 		most := 0
 		for e := range document.Children(document.Section(c.Root(), "constraints"), "rsc_location") {
@@ -189,13 +198,14 @@ func (b *builder) prefer(s *view.Service) error {
 			}
 		}
 		if best == nil {
-			return locate(s.ID+"-preferred-node", s, node, "100")(c)
+			return setLocation(s.ID+"-preferred-node", s, node, "100")(c)
 		}
 		document.Set(best, "node", node)
 		return nil
 	})
 	if err == nil && s.Up && !b.servesOn(s, node) {
-		b.Afterwards = append(b.Afterwards, fmt.Sprintf("%s will not move to %s now, because stickiness or another score outweighs the preference.", s.ID, node))
+		b.Afterwards = append(b.Afterwards,
+			fmt.Sprintf("%s will not move to %s now, because stickiness or another score outweighs the preference.", s.ID, node))
 	}
 	return err
 }

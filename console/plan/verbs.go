@@ -23,10 +23,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// editTimer is the default time after which an unconfirmed edit is rolled back. The
+// defaultRollbackTimeout is the default time after which an unconfirmed edit is rolled back. The
 // actions "standby", "maintenance", "start" and "stop" have no such timer, because a
 // rollback could do harm. For example, it could end a node's standby during a repair.
-const editTimer = 5 * time.Minute
+const defaultRollbackTimeout = 5 * time.Minute
 
 func verbs() map[string]func(*builder) error {
 	return map[string]func(*builder) error{
@@ -36,24 +36,26 @@ func verbs() map[string]func(*builder) error {
 		"unmanage":    onService(func(b *builder, s *view.Service) error { return b.meta(s, "Unmanage", "is-managed", "false") }),
 		"restart":     onService((*builder).restart),
 		"move":        onService((*builder).move),
-		"prefer":      onService((*builder).prefer),
+		"prefer":      onService((*builder).preferNode),
 		"cleanup":     onService((*builder).cleanup),
-		"standby":     onNode(func(b *builder, n *view.Node) error { return b.mode(n, "standby", "on") }),
-		"online":      onNode(func(b *builder, n *view.Node) error { return b.mode(n, "standby", "off") }),
-		"next":        onNode((*builder).next),
+		"standby":     onNode(func(b *builder, n *view.Node) error { return b.setNodeMode(n, "standby", "on") }),
+		"online":      onNode(func(b *builder, n *view.Node) error { return b.setNodeMode(n, "standby", "off") }),
+		"next":        onNode((*builder).planRollingUpdateStep),
 		"fence":       onNode((*builder).fence),
 		"confirm":     onNode((*builder).confirmOff),
-		"drill":       onNode((*builder).drill),
+		"drill":       onNode((*builder).planFencingTest),
 		"maintenance": func(b *builder) error { return b.maintenance("Begin", "true") },
 		"ready":       func(b *builder) error { return b.maintenance("End", "false") },
-		"grant":       func(b *builder) error { return b.edits(explain.Edit{Kind: explain.GrantTicket, ID: b.q.Get("id")}) },
-		"revoke":      (*builder).revoke,
-		"remedy":      (*builder).remedy,
-		"form":        (*builder).form,
-		"delete":      (*builder).remove,
-		"undo":        (*builder).undo,
-		"takeback":    (*builder).takeBack,
-		"whatif":      (*builder).whatIf,
+		"grant": func(b *builder) error {
+			return b.applyEdits(explain.Edit{Kind: explain.GrantTicket, ID: b.q.Get("id")})
+		},
+		"revoke":   (*builder).revoke,
+		"remedy":   (*builder).remedy,
+		"form":     (*builder).form,
+		"delete":   (*builder).remove,
+		"undo":     (*builder).undo,
+		"takeback": (*builder).takeBack,
+		"whatif":   (*builder).simulateEvents,
 	}
 }
 
@@ -80,12 +82,12 @@ func (b *builder) remedy() error {
 	if json.Unmarshal([]byte(b.q.Get("edits")), &edits) != nil || len(edits) == 0 || slices.ContainsFunc(edits, view.Unsafe) {
 		return errors.New("the console does not offer this remedy")
 	}
-	return b.edits(edits...)
+	return b.applyEdits(edits...)
 }
 
-// Method edits applies all configuration edits in one write, and then applies the
+// applyEdits applies all configuration edits in one write, and then applies the
 // status edits one at a time.
-func (b *builder) edits(edits ...explain.Edit) error {
+func (b *builder) applyEdits(edits ...explain.Edit) error {
 	b.Title = view.Labels(edits)
 	next := document.Clone(b.conf)
 	var later []explain.Edit
@@ -100,14 +102,14 @@ func (b *builder) edits(edits ...explain.Edit) error {
 		default:
 			e.Apply(next)
 		}
-		b.needs(section)
+		b.requireWritable(section)
 		b.Commands = append(b.Commands, e.Command())
 		lasting = lasting || slices.Contains([]string{"target-role", "is-managed", "standby", "maintenance", "maintenance-mode"}, e.Name)
 	}
 	if !lasting {
-		b.Timer = editTimer
+		b.Timer = defaultRollbackTimeout
 	}
-	err := b.write(Write, next)
+	err := b.addWriteStep(Write, next)
 	for _, e := range later {
 		err = cmp.Or(err, b.status(e))
 	}
@@ -115,7 +117,8 @@ func (b *builder) edits(edits ...explain.Edit) error {
 }
 
 func (b *builder) status(e explain.Edit) error {
-	switch e.Apply(b.paper); e.Kind {
+	e.Apply(b.simulated)
+	switch e.Kind {
 	case explain.GrantTicket:
 		b.warn("The console does not check the other sites. If one of them holds " + e.ID + ", the services that depend on the ticket will run twice.")
 		b.Back = view.Query("do", "revoke", "id", e.ID)
@@ -128,11 +131,12 @@ func (b *builder) status(e explain.Edit) error {
 	default:
 		b.Final = true
 	}
-	return b.step(Step{Kind: Status, Edit: e})
+	return b.addStep(Step{Kind: Status, Edit: e})
 }
 
 func (b *builder) ticket(id string) error {
-	if b.Confirm = id; !slices.ContainsFunc(b.Scene.Tickets, func(t *status.Ticket) bool { return t.ID == id }) {
+	b.Confirm = id
+	if !slices.ContainsFunc(b.Scene.Tickets, func(t *status.Ticket) bool { return t.ID == id }) {
 		return fmt.Errorf("ticket %q does not exist", id)
 	}
 	return nil
@@ -141,9 +145,9 @@ func (b *builder) ticket(id string) error {
 func (b *builder) revoke() error {
 	id := b.q.Get("id")
 	b.Title, b.Back = "Revoke ticket "+id, view.Query("do", "grant", "id", id)
-	b.needs("status")
+	b.requireWritable("status")
 	b.command("crm_ticket", "--ticket", id, "--revoke", "--force")
-	return cmp.Or(b.ticket(id), b.inject(simulate.Injections{Revoke: []string{id}}), b.step(Step{Kind: Revoke, Name: id}))
+	return cmp.Or(b.ticket(id), b.inject(simulate.Injections{Revoke: []string{id}}), b.addStep(Step{Kind: Revoke, Name: id}))
 }
 
 func (b *builder) form() error {
@@ -156,8 +160,9 @@ func (b *builder) form() error {
 		return err
 	}
 	b.Title = strings.Replace(f.Title, "Edit", "Change", 1)
-	if b.needs(f.Section); !f.Creates || f.Section == "constraints" {
-		b.Timer = editTimer
+	b.requireWritable(f.Section)
+	if !f.Creates || f.Section == "constraints" {
+		b.Timer = defaultRollbackTimeout
 	}
 	for e := range document.All(next, "primitive") {
 		agent := strings.Replace(document.Get(e, "class")+":"+document.Get(e, "provider")+":"+document.Get(e, "type"), "::", ":", 1)
@@ -168,7 +173,7 @@ func (b *builder) form() error {
 			b.warn(agent + " is not installed on " + b.Scene.Self + ". " + document.ID(e) + " cannot start on nodes that lack the agent.")
 		}
 	}
-	return b.write(Write, next)
+	return b.addWriteStep(Write, next)
 }
 
 // remove deletes an object. A running resource is stopped first, so that its ordering
@@ -181,17 +186,18 @@ func (b *builder) remove() error {
 	}
 	ids := []string{id}
 	if s := b.Scene.Service(id); s != nil {
-		if ids, b.Confirm = append(view.IDs(s.Members), id), id; len(s.On) > 0 {
+		ids, b.Confirm = append(view.IDs(s.Members), id), id
+		if len(s.On) > 0 {
 			if err := b.meta(s, "Stop", "target-role", "Stopped"); err != nil {
 				return err
 			}
 		}
 	} else {
-		b.Timer = editTimer
+		b.Timer = defaultRollbackTimeout
 	}
 	b.Title = "Delete " + id
-	b.needs(o.Kind.Section)
-	return b.edit(Write, func(c *config.Config) (err error) {
+	b.requireWritable(o.Kind.Section)
+	return b.addEditStep(Write, func(c *config.Config) (err error) {
 		for _, id := range ids {
 			if _, ok := c.Find(id); ok { // a group is deleted with its last member
 				b.command("crm", "configure", "delete", id)
@@ -216,8 +222,8 @@ func (b *builder) undo() error {
 		return fmt.Errorf("The change cannot be undone, because %s changed afterwards.", view.List(names))
 	}
 	b.Title = "Undo: " + title
-	b.needs("resources")
-	return b.write(Write, next)
+	b.requireWritable("resources")
+	return b.addWriteStep(Write, next)
 }
 
 func (b *builder) takeBack() error {
@@ -235,7 +241,7 @@ func (b *builder) takeBack() error {
 		b.warn("Later changes to " + view.List(lost) + " will also be rolled back.")
 	}
 	b.Title = "Undo the change"
-	b.needs("acls")
+	b.requireWritable("acls")
 	b.command("crm", "configure", "undo")
-	return b.write(TakeBack, view.Configuration(next))
+	return b.addWriteStep(TakeBack, view.Configuration(next))
 }

@@ -52,20 +52,20 @@ func Events(p *view.Picture) []Event {
 	return list
 }
 
-// whatIf simulates the requested events. It applies the configuration edit first, then
+// simulateEvents simulates the requested events. It applies the configuration edit first, then
 // each action in turn, and finally all failures at once.
-func (b *builder) whatIf() error {
+func (b *builder) simulateEvents() error {
 	asked, known := b.q["e"], Events(b.Scene.Picture)
 	if len(asked) > maxEvents {
 		return fmt.Errorf("at most %d events can be simulated at once", maxEvents)
 	}
-	err := b.edit(Write, func(c *config.Config) error {
+	err := b.addEditStep(Write, func(c *config.Config) error {
 		list, err := c.ReadText(strings.NewReader(strings.ReplaceAll(b.q.Get("edit"), "\r", "")))
 		if err != nil || len(list) == 0 {
 			return err
 		}
-		b.needs("resources")
-		b.Timer = editTimer
+		b.requireWritable("resources")
+		b.Timer = defaultRollbackTimeout
 		return c.Update(list)
 	})
 	var accidents []string
@@ -86,15 +86,15 @@ func (b *builder) whatIf() error {
 	}
 	for _, e := range accidents {
 		b.Off = "Failures can only be simulated."
-		err = cmp.Or(err, b.accident(e))
+		err = cmp.Or(err, b.injectEvent(e))
 	}
 	if err != nil || len(accidents) == 0 {
 		return err
 	}
-	return b.settle()
+	return b.simulateUntilStable()
 }
 
-func (b *builder) accident(event string) error {
+func (b *builder) injectEvent(event string) error {
 	kind, name, _ := strings.Cut(event, ":")
 	switch kind {
 	case "dies":
@@ -104,10 +104,10 @@ func (b *builder) accident(event string) error {
 		if m := b.member(name); m.ID != 0 && !m.Member {
 			b.setVotes(b.votes + max(1, m.Votes))
 		}
-		explain.Edit{Kind: explain.BringUp, Node: name}.Apply(b.paper)
+		explain.Edit{Kind: explain.BringUp, Node: name}.Apply(b.simulated)
 		return nil
 	}
-	p, err := view.Draw(b.paper, b.Now)
+	p, err := view.Draw(b.simulated, b.Now)
 	if err != nil || p.Service(name) == nil || len(p.Service(name).On) == 0 {
 		return err
 	}
@@ -116,7 +116,8 @@ func (b *builder) accident(event string) error {
 		for _, op := range r.Operations() {
 			promoted := status.ParseRole(document.Get(op, "role")) == status.RolePromoted
 			if ms := status.IntervalMS(op); ms > 0 && status.Enabled(op) && promoted == (len(s.Promoted) > 0) {
-				return b.inject(simulate.Injections{Ops: []string{fmt.Sprintf("%s_monitor_%d@%s=%d", name, ms, slices.Concat(s.Promoted, s.On)[0], status.ExitNotRunning)}})
+				return b.inject(simulate.Injections{Ops: []string{fmt.Sprintf("%s_monitor_%d@%s=%d",
+					name, ms, slices.Concat(s.Promoted, s.On)[0], status.ExitNotRunning)}})
 			}
 		}
 	}
@@ -125,6 +126,6 @@ func (b *builder) accident(event string) error {
 }
 
 func (b *builder) inject(what simulate.Injections) error {
-	_, err := simulate.Simulate(b.paper, simulate.Options{Now: b.Now, Quiet: true, Inject: what})
+	_, err := simulate.Simulate(b.simulated, simulate.Options{Now: b.Now, Quiet: true, Inject: what})
 	return err
 }

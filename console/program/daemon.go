@@ -62,7 +62,8 @@ func Setup(flags *flag.FlagSet) func(context.Context, *daemon.Env) error {
 		}
 		lis, err := net.Listen("tcp", cmp.Or(*listen, ":"+defaultPort))
 		if errors.Is(err, syscall.EADDRINUSE) {
-			return daemon.Final(fmt.Errorf("%w: %s; stop that program, or set CONSOLE_LISTEN in /etc/default/quorate", err, holder(*listen)))
+			return daemon.Final(fmt.Errorf("%w: %s; stop that program, or set CONSOLE_LISTEN in /etc/default/quorate",
+				err, describePortOwner(*listen)))
 		} else if err != nil {
 			return err
 		}
@@ -84,7 +85,7 @@ func serve(ctx context.Context, env *daemon.Env, host string, lis net.Listener, 
 	server := &http.Server{
 		Handler: console, TLSConfig: &tls.Config{MinVersion: tls.VersionTLS13, GetCertificate: k.Get},
 		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, WriteTimeout: 2 * time.Minute, IdleTimeout: time.Minute,
-		MaxHeaderBytes: 64 << 10, ErrorLog: slog.NewLogLogger(quietHandshakes{env.Log.Handler()}, slog.LevelWarn),
+		MaxHeaderBytes: 64 << 10, ErrorLog: slog.NewLogLogger(handshakeLogFilter{env.Log.Handler()}, slog.LevelWarn),
 	}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	env.Log.Info("serving the console", "address", lis.Addr().String())
@@ -95,11 +96,11 @@ func serve(ctx context.Context, env *daemon.Env, host string, lis net.Listener, 
 	return nil
 }
 
-// quietHandshakes drops the TLS handshake error that is logged whenever a browser has not
+// handshakeLogFilter drops the TLS handshake error that is logged whenever a browser has not
 // yet accepted the self-signed certificate.
-type quietHandshakes struct{ slog.Handler }
+type handshakeLogFilter struct{ slog.Handler }
 
-func (h quietHandshakes) Handle(ctx context.Context, r slog.Record) error {
+func (h handshakeLogFilter) Handle(ctx context.Context, r slog.Record) error {
 	if strings.Contains(r.Message, "TLS handshake error") {
 		return nil
 	}
@@ -117,9 +118,9 @@ func addresses() []string {
 	return list
 }
 
-// Function holder describes the process that listens on a port. Without root
+// describePortOwner describes the process that listens on a port. Without root
 // privileges, the description contains only the process's owner.
-func holder(address string) string {
+func describePortOwner(address string) string {
 	_, port, _ := net.SplitHostPort(address)
 	port = cmp.Or(port, defaultPort)
 	number, _ := strconv.Atoi(port)
@@ -128,7 +129,8 @@ func holder(address string) string {
 		text, _ := os.ReadFile(table)
 		for line := range strings.Lines(string(text)) {
 			const local, state, uid, listening = 1, 3, 7, "0A"
-			if f := strings.Fields(line); len(f) > uid && f[state] == listening && strings.HasSuffix(f[local], fmt.Sprintf(":%04X", number)) {
+			if f := strings.Fields(line); len(f) > uid && f[state] == listening &&
+				strings.HasSuffix(f[local], fmt.Sprintf(":%04X", number)) {
 				if u, err := user.LookupId(f[uid]); err == nil {
 					who = "a program run by user " + u.Username
 				}

@@ -42,7 +42,7 @@ func Write(ctx context.Context, to io.Writer, f *feed.Feed, from time.Time, prog
 	z := gzip.NewWriter(to)
 	t := tar.NewWriter(z)
 	progress("collecting data on " + s.Self)
-	if journal, err := local(ctx, t, f, s.Self, from); err != nil {
+	if journal, err := addLocalReport(ctx, t, f, s.Self, from); err != nil {
 		return nil, fmt.Errorf("cannot collect data on %s: %w", s.Self, err)
 	} else if !journal {
 		gaps = append(gaps, "the journal")
@@ -102,9 +102,9 @@ func Export(root *etree.Element) []byte {
 	return document.Format(masked)
 }
 
-// local copies this node's part of the report into the archive, and reports whether that
+// addLocalReport copies this node's part of the report into the archive, and reports whether that
 // part contains journal lines.
-func local(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from time.Time) (journal bool, err error) {
+func addLocalReport(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from time.Time) (journal bool, err error) {
 	part, err := f.Collect(from)
 	if err != nil {
 		return false, err

@@ -41,13 +41,16 @@ func (p *Picture) Constraints(of *Service) []Constraint {
 func sentence(e *etree.Element) string {
 	get := func(name string) string { return document.Get(e, name) }
 	sets := setsOf(e)
-	who := cmp.Or(inRole(get("rsc"), cmp.Or(get("rsc-role"), get("role"))), List(sets), "any resource that matches "+get("rsc-pattern"))
+	who := cmp.Or(inRole(get("rsc"), cmp.Or(get("rsc-role"), get("role"))),
+		List(sets), "any resource that matches "+get("rsc-pattern"))
 	switch e.Tag {
 	case "rsc_location":
 		if rule := document.Child(e, "rule"); rule != nil {
-			return who + " is placed by a rule with score " + cmp.Or(document.Get(rule, "score"), document.Get(rule, "score-attribute"))
+			return who + " is placed by a rule with score " + cmp.Or(document.Get(rule, "score"),
+				document.Get(rule, "score-attribute"))
 		}
-		return who + byScore(get("score"), get("node"), " runs on %s whenever it can", " prefers %s", " avoids %s", " never runs on %s")
+		return who + byScore(get("score"), get("node"), " runs on %s whenever it can",
+			" prefers %s", " avoids %s", " never runs on %s")
 	case "rsc_colocation":
 		if len(sets) > 0 {
 			return byScore(get("score"), who, "%s run together", "%s prefer to run together", "%s prefer to run apart", "%s run apart")
@@ -63,7 +66,8 @@ func sentence(e *etree.Element) string {
 func order(e *etree.Element, sets []string) string {
 	does := map[string]string{"": " starts", "start": " starts", "stop": " stops", "promote": " is promoted", "demote": " is demoted"}
 	first := document.Get(e, "first-action")
-	text := document.Get(e, "then") + does[cmp.Or(document.Get(e, "then-action"), first)] + " after " + document.Get(e, "first") + does[first]
+	text := document.Get(e, "then") + does[cmp.Or(document.Get(e, "then-action"), first)] + " after " + document.Get(e,
+		"first") + does[first]
 	if len(sets) > 0 {
 		text = "first " + strings.Join(sets, ", then ")
 	}

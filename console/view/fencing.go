@@ -70,8 +70,8 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 		}
 	}
 	for _, e := range s.Fences {
-		// A success event names one device of the fencing level that worked. A failure
-		// event names no device, and means that all levels have failed.
+		// A successful fencing event names one device of the fencing level that worked. A
+		// failure event names no device, and means that all levels have failed.
 		switch {
 		case e.Target != node || e.Action == "on":
 		case e.State == fencing.StateSuccess && slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == e.Device }):
@@ -99,7 +99,7 @@ func (s *Scene) Drill(n *Node) Action {
 	return a
 }
 
-func (s *Scene) unproven() bool {
+func (s *Scene) hasUntestedFencing() bool {
 	return slices.ContainsFunc(s.Nodes, func(n *Node) bool {
 		return !n.Remote && !slices.ContainsFunc(s.Proofs(n.Name), func(p Proof) bool { return p.Tone == Good })
 	})

@@ -29,8 +29,8 @@ type Moment struct {
 	Names    []string // the services and nodes that the decisions affect
 	Nodes    map[string]string
 	Failures []string
-	// The field After holds each service's placement once the scheduler's decisions have
-	// been executed.
+	// After maps each service to its placement once the scheduler's decisions have been
+	// executed.
 	After map[string][]Place
 }
 
@@ -50,15 +50,16 @@ func Recall(in records.Input, s *Scene) (*Moment, error) {
 	// Copy all strings. They are substrings of the CIB's text, and would otherwise keep
 	// the whole text in memory.
 	for _, n := range s.Nodes {
-		m.Nodes[own(n.Name)] = n.Word
+		m.Nodes[cloneString(n.Name)] = n.Word
 	}
 	for _, v := range s.Services {
 		for _, n := range v.On {
-			m.After[own(v.ID)] = append(m.After[v.ID], Place{own(n), slices.Contains(v.Promoted, n)})
+			m.After[cloneString(v.ID)] = append(m.After[v.ID], Place{cloneString(n), slices.Contains(v.Promoted, n)})
 		}
 	}
 	for _, f := range s.Failures {
-		m.Failures = append(m.Failures, fmt.Sprintf("%d %s of %s failed on %s: %s", f.At.Unix(), f.Task, f.Resource, f.Node, cmp.Or(f.Reason, f.Result)))
+		m.Failures = append(m.Failures,
+			fmt.Sprintf("%d %s of %s failed on %s: %s", f.At.Unix(), f.Task, f.Resource, f.Node, cmp.Or(f.Reason, f.Result)))
 	}
 	for _, c := range r.Changes {
 		if text := Decision(r.Cluster, c); text != "" && !c.Blocked {
@@ -68,22 +69,22 @@ func Recall(in records.Input, s *Scene) (*Moment, error) {
 	return m, nil
 }
 
-func own(s string) string { return strings.Clone(s) }
+func cloneString(s string) string { return strings.Clone(s) }
 
 func (m *Moment) add(c sched.Change, of *Service, text string) {
 	if c.Reason != "" && c.Reason != "node availability" { // the scheduler gives this reason for nearly every stop
 		text += " (" + c.Reason + ")"
 	}
 	m.Decided = append(m.Decided, cmp.Or(c.Node, status.StripInstance(c.Resource))+" "+text)
-	m.Names = append(m.Names, own(c.Node), own(c.From), own(c.To))
+	m.Names = append(m.Names, cloneString(c.Node), cloneString(c.From), cloneString(c.To))
 	if of == nil {
 		return
 	}
-	id, to := own(of.Top.ID), cmp.Or(c.To, c.From)
+	id, to := cloneString(of.Top.ID), cmp.Or(c.To, c.From)
 	m.Names = append(m.Names, id)
 	m.After[id] = slices.DeleteFunc(m.After[id], func(p Place) bool { return p.Node == c.From || p.Node == to })
 	if c.Verb != "Stop" {
-		m.After[id] = append(m.After[id], Place{own(to), c.Next == status.RolePromoted})
+		m.After[id] = append(m.After[id], Place{cloneString(to), c.Next == status.RolePromoted})
 	}
 }
 
@@ -115,7 +116,8 @@ func (m *Moment) Outcome(later *Picture) Mark {
 		}
 	}
 	if len(missed) > 0 {
-		return Mark{Tone: Warn, Word: "in the next saved state, " + List(missed) + agree(len(missed), " was", " were") + " not placed as planned"}
+		return Mark{Tone: Warn, Word: "in the next saved state, " + List(missed) + pluralize(len(missed),
+			" was", " were") + " not placed as planned"}
 	}
 	return Mark{Tone: Good, Word: fmt.Sprintf("all actions, in about %.0f s", max(1, end.Sub(m.At).Seconds()))}
 }
@@ -131,13 +133,12 @@ type Chapter struct {
 	Undoable bool
 }
 
-// Story converts summaries of scheduler runs into entries for the History page. The runs
-// must be sorted oldest first. The entries are returned newest first.
+// Story converts summaries of scheduler runs into entries for the History page. The runs must be
+// sorted oldest first. The entries are returned newest first.
 //
-// A run that adds nothing new is omitted, unless the argument "chosen" names it. A
-// configuration change that caused no action has no saved scheduler input, so its entry
-// has no input name. If toNow is true, the entries include the changes made after the last
-// run.
+// A run that adds nothing new is omitted, unless the user has selected it. A configuration
+// change that caused no action has no saved scheduler input, so its entry has no input name. If
+// toNow is true, the entries include the changes made after the last run.
 func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	var story []Chapter
 	changes := s.Recent(len(s.Changes))
@@ -162,7 +163,8 @@ func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 				c.Changed = append(c.Changed, ch)
 			}
 		}
-		if len(c.Happened)+len(c.Changed) > 0 || m.String() == chosen || len(m.Decided) > 0 && !slices.Equal(m.Decided, before.Decided) {
+		if len(c.Happened)+len(c.Changed) > 0 || m.String() == chosen ||
+			len(m.Decided) > 0 && !slices.Equal(m.Decided, before.Decided) {
 			story = append(story, c)
 		}
 	}
@@ -191,7 +193,8 @@ func (c *Chapter) asksFor(e crmd.FenceEvent) bool {
 
 func (c *Chapter) compare(before *Moment) {
 	tell := func(bad bool, text string) {
-		if c.Happened = append(c.Happened, text); bad {
+		c.Happened = append(c.Happened, text)
+		if bad {
 			c.Tone = Bad
 		}
 	}
@@ -222,7 +225,9 @@ func (c *Chapter) About(name string) bool {
 	for _, ch := range c.Changed {
 		lines = append(lines, ch.Words...)
 	}
-	return slices.Contains(c.Names, name) || slices.Contains(strings.FieldsFunc(strings.Join(lines, " "), func(r rune) bool { return r == ' ' || r == ':' }), name)
+	return slices.Contains(c.Names, name) || slices.Contains(strings.FieldsFunc(strings.Join(lines, " "), func(r rune) bool {
+		return r == ' ' || r == ':'
+	}), name)
 }
 
 // A Span is a period during which a service was placed on a node. X and Width are percentages.

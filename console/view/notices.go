@@ -37,7 +37,7 @@ func (s *Scene) Notices() []Notice {
 	if s.Denied || len(list) > 0 {
 		return list
 	}
-	list = s.partition()
+	list = s.partitionNotices()
 	for _, n := range s.Nodes {
 		list = append(list, s.fencingOf(n)...)
 	}
@@ -57,7 +57,11 @@ func (s *Scene) Notices() []Notice {
 	case s.Access.Blind:
 		return list
 	case !s.Options.FencingEnabled:
-		add = Notice{Mark: Mark{Tone: Warn, Word: "Fencing is disabled. A node failure can corrupt data."}, Link: "/fencing", LinkLabel: "Set up fencing"}
+		add = Notice{
+			Mark:      Mark{Tone: Warn, Word: "Fencing is disabled. A node failure can corrupt data."},
+			Link:      "/fencing",
+			LinkLabel: "Set up fencing",
+		}
 	case !s.CanFence:
 		add.Mark = Mark{Tone: Bad, Word: "No fence device is configured. Services will not start until you add one."}
 	case len(s.unfenced) > 0:
@@ -68,8 +72,8 @@ func (s *Scene) Notices() []Notice {
 	return append(list, add)
 }
 
-// partition returns a notice about nodes that are unreachable and not known to be off.
-func (s *Scene) partition() []Notice {
+// partitionNotices returns a notice about nodes that are unreachable and not known to be off.
+func (s *Scene) partitionNotices() []Notice {
 	var here, away []string
 	for _, m := range s.Ring.View.Nodes {
 		name := cmp.Or(m.Name, m.Addr)
@@ -82,7 +86,11 @@ func (s *Scene) partition() []Notice {
 	if len(away) == 0 {
 		return nil
 	}
-	n := Notice{Mark: Mark{Warn, fmt.Sprintf("%s can reach only %s. The cluster may look different from %s.", s.Self, List(here), List(away)), s.Seen[away[0]]}, Elsewhere: true}
+	n := Notice{Mark: Mark{
+		Warn,
+		fmt.Sprintf("%s can reach only %s. The cluster may look different from %s.", s.Self, List(here), List(away)),
+		s.Seen[away[0]],
+	}, Elsewhere: true}
 	if !s.HasQuorum() {
 		n.Detail = "The services may be running on the unreachable nodes, so do not start them manually here. Repair the network or start the missing nodes."
 		n.Command = "corosync-cfgtool -s"
@@ -105,12 +113,16 @@ func (s *Scene) fencingOf(n *Node) []Notice {
 			pending = append(pending, e)
 		}
 	}
-	out := Notice{Detail: s.waiting(n)}
+	out := Notice{Detail: s.describeBlockedServices(n)}
 	switch {
 	case !s.HasQuorum() && s.Options.NoQuorum != status.NoQuorumIgnore:
 		return nil
 	case n.Unclean && len(failed) > 0:
-		out.Mark = Mark{Bad, fmt.Sprintf("Fencing %s failed %s: %s", n.Name, Count(len(failed), "time"), failed[0].Reason), failed[len(failed)-1].Completed}
+		out.Mark = Mark{
+			Bad,
+			fmt.Sprintf("Fencing %s failed %s: %s", n.Name, Count(len(failed), "time"), failed[0].Reason),
+			failed[len(failed)-1].Completed,
+		}
 	case len(pending) > 0:
 		out.Mark = Mark{Busy, strings.TrimSuffix(n.Name+" is being fenced by "+pending[0].Device, " by ") + ".", s.Seen[pending[0].ID]}
 		return []Notice{out}
@@ -123,15 +135,16 @@ func (s *Scene) fencingOf(n *Node) []Notice {
 	return []Notice{out}
 }
 
-// waiting returns the names of the services that cannot be recovered until the given node
+// describeBlockedServices returns the names of the services that cannot be recovered until the given node
 // is fenced.
-func (s *Scene) waiting(n *Node) string {
+func (s *Scene) describeBlockedServices(n *Node) string {
 	column := slices.Index(s.Nodes, n)
 	ids := IDs(slices.DeleteFunc(s.Down(), func(v *Service) bool { return v.Cells[column].Tone != Bad }))
 	if len(ids) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s %s for the fencing: until %s is known to be off, %s could run twice.", List(ids), agree(len(ids), "is waiting", "are waiting"), n.Name, agree(len(ids), ids[0], "they"))
+	return fmt.Sprintf("%s %s for the fencing: until %s is known to be off, %s could run twice.", List(ids),
+		pluralize(len(ids), "is waiting", "are waiting"), n.Name, pluralize(len(ids), ids[0], "they"))
 }
 
 // FenceAct is like [Scene.Act], but also disables the button if the user may not fence the

@@ -52,8 +52,8 @@ type Node struct {
 	Attrs                                             map[string]string
 }
 
-// The Is method reports whether n is the same node as m. If the messaging layer does not
-// know the node's name, the IDs are compared.
+// Is reports whether this CIB node and the given member of the messaging layer are the same
+// node. If the messaging layer does not know the node's name, the IDs are compared.
 func (n *Node) Is(m messaging.Node) bool {
 	return m.Name == n.Name || m.Name == "" && fmt.Sprint(m.ID) == n.ID
 }
@@ -91,7 +91,7 @@ func Draw(root *etree.Element, now time.Time) (*Picture, error) {
 		return nil, err
 	}
 	p := &Picture{Root: root, At: now, Options: c.Options, Quorate: c.Quorate, CanFence: c.HaveFencing, byID: map[string]*Service{}}
-	d := drawer{p: p, c: c, ops: lastOps(root), banned: bans(c), column: map[*status.Node]int{}}
+	d := pictureBuilder{p: p, c: c, ops: lastOps(root), banned: bans(c), column: map[*status.Node]int{}}
 	for _, n := range c.Nodes {
 		if n.IsGuest() && n.Connection.InBundle() {
 			continue // a bundle's guest node is shown as part of its host
@@ -189,7 +189,7 @@ func nodeOf(n *status.Node) *Node {
 	return out
 }
 
-type drawer struct {
+type pictureBuilder struct {
 	p      *Picture
 	c      *status.Cluster
 	ops    map[string][]Op
@@ -207,7 +207,7 @@ func bans(c *status.Cluster) map[*status.Resource][]*status.Node {
 	return out
 }
 
-func (d drawer) failures() {
+func (d pictureBuilder) failures() {
 	for _, f := range d.c.Failed {
 		if f.Rsc == nil || f.Node == nil {
 			continue
@@ -226,7 +226,7 @@ func (d drawer) failures() {
 
 // failCount describes a fail count relative to migration-threshold. It returns "" if there are no
 // failures.
-func (d drawer) failCount(r *status.Resource, n *status.Node) string {
+func (d pictureBuilder) failCount(r *status.Resource, n *status.Node) string {
 	if !n.HasFailCounts() {
 		return ""
 	}
@@ -264,7 +264,9 @@ func lastOps(root *etree.Element) map[string][]Op {
 				pending, id := document.Get(e, "op-status") == "-1", status.StripInstance(document.ID(r))
 				out[id] = append(out[id], Op{
 					Node: document.Get(n, "uname"), Task: task, Key: document.Get(e, "transition-key"), At: changedAt(e),
-					Took: time.Duration(ms) * time.Millisecond, Pending: pending, Failed: !pending && document.Get(e, "rc-code") != "0",
+					Took:    time.Duration(ms) * time.Millisecond,
+					Pending: pending,
+					Failed:  !pending && document.Get(e, "rc-code") != "0",
 				})
 			}
 		}

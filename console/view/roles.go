@@ -44,15 +44,15 @@ func (p *Picture) Rights(u acl.User) []Right {
 	access := acl.List(p.Root, u).On(p.Root)
 	var list []Right
 	for _, name := range []string{"crm_config", "nodes", "constraints", "acls", "status"} {
-		list = append(list, Right{cmp.Or(sectionWords[name], name), may(access, document.Section(p.Root, name))})
+		list = append(list, Right{cmp.Or(sectionWords[name], name), describeAccess(access, document.Section(p.Root, name))})
 	}
 	for e := range document.Children(document.Section(p.Root, "resources"), "") {
-		list = append(list, Right{e.Tag + " " + document.ID(e), may(access, e)})
+		list = append(list, Right{e.Tag + " " + document.ID(e), describeAccess(access, e)})
 	}
 	return list
 }
 
-func may(access acl.Access, part *etree.Element) string {
+func describeAccess(access acl.Access, part *etree.Element) string {
 	least, most := acl.Write, acl.None
 	for e := range document.All(part, "") {
 		least, most = min(least, access.To(e)), max(most, access.To(e))

@@ -99,20 +99,23 @@ func (s *Scene) Verdict() Mark {
 	case s.Denied:
 		return Mark{Tone: Warn, Word: "You have no role in this cluster, so there is nothing to show."}
 	case len(s.Silent) > 0:
-		return Mark{Tone: Bad, Word: "The data is out of date: " + List(s.Silent) + " on " + s.Self + agree(len(s.Silent), " is", " are") + " not responding."}
+		return Mark{Tone: Bad, Word: "The data is out of date: " + List(s.Silent) + " on " + s.Self + pluralize(len(s.Silent),
+			" is", " are") + " not responding."}
 	case !s.HasQuorum() && s.Options.NoQuorum != status.NoQuorumIgnore:
 		return Mark{Tone: Bad, Word: s.noQuorum()}
 	case len(s.Services) == 0:
 		return Mark{Tone: Off, Word: "No services yet."}
 	case len(down) > 0:
-		return Mark{Tone: Bad, Word: fmt.Sprintf("%d of %s %s down: %s", len(down), Count(len(s.Services), "service"), agree(len(down), "is", "are"), List(IDs(down)))}
+		return Mark{Tone: Bad, Word: fmt.Sprintf("%d of %s %s down: %s", len(down),
+			Count(len(s.Services), "service"), pluralize(len(down), "is", "are"), List(IDs(down)))}
 	}
 	up := len(slices.DeleteFunc(slices.Clone(s.Services), func(v *Service) bool { return !v.Up }))
-	text := agree(up, "The service is up", fmt.Sprintf("All %d services are up", up))
+	text := pluralize(up, "The service is up", fmt.Sprintf("All %d services are up", up))
 	if stopped := len(s.Services) - up; stopped > 0 {
-		text = fmt.Sprintf("%s %s up and %d %s stopped", Count(up, "service"), agree(up, "is", "are"), stopped, agree(stopped, "is", "are"))
+		text = fmt.Sprintf("%s %s up and %d %s stopped", Count(up, "service"),
+			pluralize(up, "is", "are"), stopped, pluralize(stopped, "is", "are"))
 	}
-	if concerns := s.concerns(); len(concerns) > 0 {
+	if concerns := s.listWarnings(); len(concerns) > 0 {
 		return Mark{Tone: Warn, Word: text + ", but " + List(concerns[:min(2, len(concerns))]) + "."}
 	}
 	return Mark{Tone: Good, Word: text + "."}
@@ -131,9 +134,9 @@ func (s *Scene) noQuorum() string {
 	}[s.Options.NoQuorum] + " (no-quorum-policy)."
 }
 
-// Method concerns lists the problems that exist even though all services are up, most
+// listWarnings lists the problems that exist even though all services are up, most
 // severe first.
-func (s *Scene) concerns() []string {
+func (s *Scene) listWarnings() []string {
 	var list, away, failed, unmanaged []string
 	add := func(holds bool, text string) {
 		if holds {
@@ -157,12 +160,12 @@ func (s *Scene) concerns() []string {
 		}
 	}
 	add(!s.HasQuorum(), "there is no quorum")
-	add(len(away) > 0, List(away)+agree(len(away), " is", " are")+" offline")
+	add(len(away) > 0, List(away)+pluralize(len(away), " is", " are")+" offline")
 	add(len(failed) > 0, List(failed)+" failed earlier")
 	add(s.Options.Maintenance, "the cluster is in maintenance mode")
-	add(len(unmanaged) > 0, List(unmanaged)+agree(len(unmanaged), " is", " are")+" unmanaged")
+	add(len(unmanaged) > 0, List(unmanaged)+pluralize(len(unmanaged), " is", " are")+" unmanaged")
 	add(!s.Options.FencingEnabled, "fencing is disabled")
-	add(s.Options.FencingEnabled && !s.Paper && !s.Access.Blind && s.unproven(), "fencing is untested")
+	add(s.Options.FencingEnabled && !s.Paper && !s.Access.Blind && s.hasUntestedFencing(), "fencing is untested")
 	return list
 }
 
@@ -200,14 +203,14 @@ func (s *Scene) Recent(n int) []records.Change {
 	var list []records.Change
 	for _, c := range s.Changes {
 		if len(c.Words) > 0 && c.Client != "crmd" && len(list) < n {
-			list = append(list, s.named(c))
+			list = append(list, s.withNodeNames(c))
 		}
 	}
 	return list
 }
 
-// named replaces node IDs with node names in a change's description.
-func (p *Picture) named(c records.Change) records.Change {
+// withNodeNames replaces node IDs with node names in a change's description.
+func (p *Picture) withNodeNames(c records.Change) records.Change {
 	c.Words = slices.Clone(c.Words)
 	for i, w := range c.Words {
 		for _, n := range p.Nodes {

@@ -87,12 +87,14 @@ func instances(r *status.Resource) []*status.Resource {
 	return out
 }
 
-func (d drawer) service(r *status.Resource) *Service {
+func (d pictureBuilder) service(r *status.Resource) *Service {
 	var members []*Service
 	all := instances(r)
 	for _, first := range all {
 		if id := first.XMLID(); !slices.ContainsFunc(members, func(m *Service) bool { return m.ID == id }) {
-			members = append(members, d.primitive(slices.DeleteFunc(slices.Clone(all), func(i *status.Resource) bool { return i.XMLID() != id })))
+			members = append(members, d.primitive(slices.DeleteFunc(slices.Clone(all), func(i *status.Resource) bool {
+				return i.XMLID() != id
+			})))
 		}
 	}
 	var s *Service
@@ -108,7 +110,7 @@ func (d drawer) service(r *status.Resource) *Service {
 				m.Cells[i].Mark = Mark{Tone: Off, Word: "banned"}
 			}
 		}
-		m.settle(d.p.Nodes)
+		m.deriveState(d.p.Nodes)
 	}
 	if id := document.ID(r.ChildXML); id != "" && d.p.byID[id] == nil {
 		d.p.byID[id] = s // looking up a cloned group's ID returns the clone
@@ -120,7 +122,7 @@ func (d drawer) service(r *status.Resource) *Service {
 	return s
 }
 
-func (d drawer) primitive(all []*status.Resource) *Service {
+func (d pictureBuilder) primitive(all []*status.Resource) *Service {
 	r := all[0]
 	target, limited := r.TargetRole()
 	s := &Service{
@@ -158,7 +160,12 @@ func (d drawer) primitive(all []*status.Resource) *Service {
 }
 
 var progressive = map[string]string{
-	"start": "starting", "stop": "stopping", "promote": "promoting", "demote": "demoting", "migrate_to": "migrating", "migrate_from": "migrating",
+	"start":        "starting",
+	"stop":         "stopping",
+	"promote":      "promoting",
+	"demote":       "demoting",
+	"migrate_to":   "migrating",
+	"migrate_from": "migrating",
 }
 
 func cellOf(r *status.Resource, n *status.Node, last Op) Cell {
@@ -177,11 +184,11 @@ func cellOf(r *status.Resource, n *status.Node, last Op) Cell {
 	return Cell{Mark{Tone: Good, Word: "running"}, true}
 }
 
-// urgency lists the tones from lowest to highest precedence. A cell that summarizes
-// several members shows the tone with the highest precedence.
-var urgency = []Tone{"", Off, Warn, Good, Lead, Busy, Bad}
+// tonePrecedence lists the display states from lowest to highest precedence. A grid cell that
+// summarizes several group members shows the state with the highest precedence.
+var tonePrecedence = []Tone{"", Off, Warn, Good, Lead, Busy, Bad}
 
-func (d drawer) collection(r *status.Resource, members []*Service) *Service {
+func (d pictureBuilder) collection(r *status.Resource, members []*Service) *Service {
 	s := &Service{
 		ID: r.ID, Kind: r.XML.Tag, Description: document.Get(r.XML, "description"), Members: members,
 		Cloned: r.Variant != status.Group, Up: len(members) > 0, Cells: make([]Cell, len(d.p.Nodes)),
@@ -195,7 +202,7 @@ func (d drawer) collection(r *status.Resource, members []*Service) *Service {
 		}
 		s.Promotable, s.Unmanaged = s.Promotable || m.Promotable, s.Unmanaged || m.Unmanaged
 		for i, c := range m.Cells {
-			if slices.Index(urgency, c.Tone) > slices.Index(urgency, s.Cells[i].Tone) {
+			if slices.Index(tonePrecedence, c.Tone) > slices.Index(tonePrecedence, s.Cells[i].Tone) {
 				s.Cells[i] = c
 			}
 		}
@@ -219,8 +226,8 @@ func (d drawer) collection(r *status.Resource, members []*Service) *Service {
 	return s
 }
 
-// settle derives the state of the whole service from its state on each node.
-func (s *Service) settle(nodes []*Node) {
+// deriveState derives the state of the whole service from its state on each node.
+func (s *Service) deriveState(nodes []*Node) {
 	s.On, s.Promoted = nil, nil
 	busy, broken := "", false
 	for i, c := range s.Cells {
@@ -243,7 +250,7 @@ func (s *Service) settle(nodes []*Node) {
 		s.Tone, s.Word = Good, "up"
 	case busy != "":
 		s.Tone, s.Word = Busy, busy
-	case broken: // Since may date from an unrelated stop, and a failed stop is not a real stop, so reset both fields
+	case broken: // a failed service does not count as stopped, and the time of an earlier stop is irrelevant
 		s.Mark, s.Stopped = Mark{Tone: Bad, Word: "down"}, false
 	case s.Stopped && len(s.On) > 0:
 		s.Tone, s.Word = Off, "partly stopped"

@@ -47,8 +47,8 @@ func (s *Service) Question(node string) explain.Question {
 // leadingCauses is how many causes are shown without expanding the list.
 const leadingCauses = 2
 
-// The Why method arranges an explanation for display. If the question names no node, the
-// method drops suggestions that would only move or demote the service.
+// Why arranges an explanation of a resource's placement for display. If the question names no
+// node, Why drops suggestions that would only move or demote the service.
 func (s *Scene) Why(a *explain.Answer) *Why {
 	w := &Why{Outcome: a.Outcome, Trials: a.Trials}
 	for _, c := range a.Causes {
@@ -63,7 +63,8 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 		}
 		// Do not show "the clone has all its instances" among the first causes, because it
 		// is true of nearly every clone.
-		if len(w.Causes) == 0 || len(w.Causes) < leadingCauses && c.Kind != string(sched.CauseInstances) || c.Kind == string(sched.CauseTargetRole) {
+		if len(w.Causes) == 0 || len(w.Causes) < leadingCauses && c.Kind != string(sched.CauseInstances) ||
+			c.Kind == string(sched.CauseTargetRole) {
 			w.Causes = append(w.Causes, cause)
 		} else {
 			w.MoreCauses = append(w.MoreCauses, cause)
@@ -78,13 +79,14 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 	return w
 }
 
-// Unsafe reports whether an edit is dangerous. Two kinds of edit are dangerous. The first
-// removes a safeguard against running a service twice. The second overrides an agent's
-// choice of which copy of the data to promote.
+// Unsafe reports whether an edit is dangerous. An edit is dangerous if it removes a safeguard
+// against running a service twice, or if it overrides an agent's choice of which replica to
+// promote.
 func Unsafe(e explain.Edit) bool {
 	return e.Kind == explain.SetMeta && (e.Name == "requires" || e.Name == "promoted-max") ||
 		e.Kind == explain.SetNodeAttr && strings.HasPrefix(e.Name, "master-") ||
-		e.Kind == explain.SetOption && slices.Contains([]string{"no-quorum-policy", "stonith-enabled", "fencing-enabled", "startup-fencing"}, e.Name)
+		e.Kind == explain.SetOption &&
+			slices.Contains([]string{"no-quorum-policy", "stonith-enabled", "fencing-enabled", "startup-fencing"}, e.Name)
 }
 
 // SectionOf returns the section of the CIB that an edit writes to, or "" if the edit is not a

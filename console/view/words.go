@@ -32,9 +32,9 @@ func List(names []string) string {
 }
 
 // Count returns a number with its noun.
-func Count(n int, noun string) string { return strconv.Itoa(n) + " " + agree(n, noun, noun+"s") }
+func Count(n int, noun string) string { return strconv.Itoa(n) + " " + pluralize(n, noun, noun+"s") }
 
-func agree(n int, one, many string) string {
+func pluralize(n int, one, many string) string {
 	if n == 1 {
 		return one
 	}

@@ -30,7 +30,7 @@ import (
 func TestEachRouteRejectsRequestsWithoutCredentials(t *testing.T) {
 	open := []string{"GET /assets/{name}", "POST /login"}
 	keyless := []string{"POST /logout", "POST /unlock", "POST /check", "POST /plan"}
-	shop(t, func(nobody client) {
+	withExampleCluster(t, func(nobody client) {
 		admin := nobody.as("hacluster")
 		cookieOnly, otherPort := admin, admin
 		cookieOnly.key, otherPort.header = nobody.as("reader").key, http.Header{"Sec-Fetch-Site": {"same-site"}}
@@ -53,7 +53,7 @@ func TestEachRouteRejectsRequestsWithoutCredentials(t *testing.T) {
 
 func TestPagesAreReadOnlyAndHideSecrets(t *testing.T) {
 	for _, name := range []string{"hacluster", "writer", "reader", "blind", "unlisted"} {
-		shop(t, func(c client) {
+		withExampleCluster(t, func(c client) {
 			c.configure("primitive import ocf:x:y params password=" + consoletest.Secret + "2 meta target-role=Stopped")
 			c = c.as(name)
 			before := c.Root()
@@ -78,10 +78,10 @@ func TestEachActionRequiresItsPermission(t *testing.T) {
 		"do=fence&node=node1&confirm=node1", "do=delete&id=db-home", "do=form&form=options&o:enable-acl=false", "do=whatif&e=stop:db",
 	} {
 		for _, name := range []string{"hacluster", "writer", "shopkeeper", "reader", "blind", "unlisted"} {
-			shop(t, func(c client) {
+			withExampleCluster(t, func(c client) {
 				c = c.as(name)
 				before := c.Root()
-				w := c.do("POST /apply", c.planned(q))
+				w := c.do("POST /apply", c.withPlanDigest(q))
 				synctest.Wait()
 				may := name == "hacluster" || name == "writer" || name == "shopkeeper" && q == "do=stop&id=shop"
 				if did := c.Root() != before || c.Calls.Load() > 0; did != may || (w.Code == http.StatusOK) != may {
@@ -93,11 +93,11 @@ func TestEachActionRequiresItsPermission(t *testing.T) {
 }
 
 func TestWriteAccessExpiresBeforeSession(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		c = c.as("hacluster")
-		pass(idleLimit - time.Second)
+		advanceClock(idleLimit - time.Second)
 		c.expect("GET /", "", http.StatusOK) // reading a page does not count as user activity
-		pass(2 * time.Second)
+		advanceClock(2 * time.Second)
 		c.expect("POST /active", "", http.StatusLocked)
 		c.expect("POST /unlock", "password=wrong", http.StatusForbidden)
 		key := c.expect("POST /unlock", "password=right", http.StatusOK)
@@ -107,7 +107,7 @@ func TestWriteAccessExpiresBeforeSession(t *testing.T) {
 		if testing.Short() {
 			return // simulating eight hours of polling is too slow under the race detector
 		}
-		pass(sessionLife - idleLimit)
+		advanceClock(sessionLife - idleLimit)
 		if c.expect("GET /", "", http.StatusUnauthorized); c.Open.Load() != 0 {
 			t.Error("the login helper is still running after the session expired")
 		}
@@ -115,7 +115,7 @@ func TestWriteAccessExpiresBeforeSession(t *testing.T) {
 }
 
 func TestEventStreamRunsUntilLogout(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		c = c.as("hacluster")
 		time.AfterFunc(6*time.Second, func() { c.Set(document.Clone(c.Root())) })
 		time.AfterFunc(7*time.Second, func() { c.do("POST /logout", "") })
@@ -127,7 +127,7 @@ func TestEventStreamRunsUntilLogout(t *testing.T) {
 }
 
 func TestFailedLoginsDoNotLockOutOtherAddresses(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		for range maxFailures {
 			c.expect("POST /login", "user=writer&password=wrong", http.StatusForbidden)
 		}
@@ -136,13 +136,13 @@ func TestFailedLoginsDoNotLockOutOtherAddresses(t *testing.T) {
 		other := c
 		other.from = "192.0.2.2:1"
 		other.expect("POST /login", right, http.StatusOK)
-		pass(failureWindow)
+		advanceClock(failureWindow)
 		c.expect("POST /login", right, http.StatusOK)
 	})
 }
 
 func TestOneUserCannotTakeAllSessions(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		admin := c.as("hacluster")
 		for range 2 * maxSessions {
 			c.as("reader")
@@ -154,7 +154,7 @@ func TestOneUserCannotTakeAllSessions(t *testing.T) {
 }
 
 func TestSharedCIBCacheRespectsACLs(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		root := func(name string) *etree.Element {
 			c.as(name)
 			s, _ := c.server.accounts[name].feed.Scene(c.Context())
@@ -170,7 +170,7 @@ func TestSharedCIBCacheRespectsACLs(t *testing.T) {
 }
 
 func TestLoginRedirectsOnlyWithinThisConsole(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		c.header = http.Header{keyHeader: {""}}
 		for next, want := range map[string]string{"/service?id=db": "/service?id=db", "//example.org": "/", `/\example.org`: "/", "https://example.org": "/"} {
 			if got := c.do("POST /login", view.Query("user", "reader", "password", "right", "next", next)).Header().Get("Location"); got != want {

@@ -35,7 +35,12 @@ type timer struct {
 	Text string
 }
 
-var timers = []timer{{0, "never"}, {2 * time.Minute, "after 2 min unless you keep it"}, {5 * time.Minute, "after 5 min unless you keep it"}, {15 * time.Minute, "after 15 min unless you keep it"}}
+var timers = []timer{
+	{0, "never"},
+	{2 * time.Minute, "after 2 min unless you keep it"},
+	{5 * time.Minute, "after 5 min unless you keep it"},
+	{15 * time.Minute, "after 15 min unless you keep it"},
+}
 
 type planView struct {
 	*plan.Plan
@@ -49,15 +54,22 @@ func (c *call) describe(agent string) (metadata.Agent, error) {
 func (c *call) makePlan(s *view.Scene, q url.Values, ahead time.Duration) (*plan.Plan, error) {
 	hurry, cancel := context.WithTimeout(c.r.Context(), ahead)
 	defer cancel()
-	in := plan.Input{Scene: s, Now: time.Now(), Describe: c.describe, Undo: c.reverse, Canceled: c.r.Context().Err, Hurried: hurry.Err}
+	in := plan.Input{
+		Scene:    s,
+		Now:      time.Now(),
+		Describe: c.describe,
+		Undo:     c.findInverseChange,
+		Canceled: c.r.Context().Err,
+		Hurried:  hurry.Err,
+	}
 	if s.Paper {
 		in.Now = s.At
 	}
 	return plan.Make(in, q)
 }
 
-// reverse returns the change that undoes a job or an entry of the history.
-func (c *call) reverse(q url.Values) (title string, change merge.Change, err error) {
+// findInverseChange returns the change that undoes a job or an entry of the history.
+func (c *call) findInverseChange(q url.Values) (title string, change merge.Change, err error) {
 	if q.Has("job") {
 		j, err := c.findJob(q.Get("job"))
 		if err != nil {
@@ -83,9 +95,9 @@ func (c *call) showPlan() error {
 
 var errChanged = refusal{http.StatusConflict, "Nothing was applied, because the cluster changed in the meantime. This is the new plan."}
 
-// apply recomputes the plan, and executes it if it still matches the plan that the user
+// handleApply recomputes the plan, and executes it if it still matches the plan that the user
 // saw.
-func (c *call) apply() error {
+func (c *call) handleApply() error {
 	p, err := c.makePlan(c.scene, c.r.Form, 0)
 	if err != nil {
 		return err
@@ -103,7 +115,7 @@ func (c *call) apply() error {
 	}
 	var j *job.Job
 	log := c.cfg.Log.With("user", c.user, "from", c.r.RemoteAddr, "action", p.Title)
-	err = c.spawn(func() (func(context.Context), error) {
+	err = c.startBackgroundTask(func() (func(context.Context), error) {
 		// Complete the write even if the browser disconnects, because the later steps
 		// depend on it.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(c.r.Context()), requestTimeout)
@@ -154,7 +166,7 @@ func (c *call) viewJob(j *job.Job) jobView {
 	case t != nil && t.ID == j.Trial && (p.Timed || v.State.Ended):
 		v.OnTrial = t
 	case !v.State.Ended || p.Final:
-	case j.Trial != "" && p.Timed && c.undone(p):
+	case j.Trial != "" && p.Timed && c.isUndone(p):
 		v.State.Mark = view.Mark{Tone: view.Off, Word: "Rolled back because it was not confirmed."}
 	case p.Back != "":
 		v.Undo = &view.Action{Label: "Undo", Query: p.Back}
@@ -164,7 +176,7 @@ func (c *call) viewJob(j *job.Job) jobView {
 	return v
 }
 
-func (c *call) undone(p *plan.Plan) bool {
+func (c *call) isUndone(p *plan.Plan) bool {
 	now := view.Configuration(c.scene.Root)
 	next, _ := p.Reverse.Apply(now)
 	return merge.Diff(now, next).Empty()
@@ -178,9 +190,9 @@ func (c *call) showJob() error {
 	return c.render(http.StatusOK, "job", c.viewJob(j))
 }
 
-// The keep handler dismisses a finished job. If the request names an unconfirmed change,
-// the handler also confirms the change.
-func (c *call) keep() error {
+// handleKeep dismisses a finished job. If the request names an unconfirmed change, it also
+// confirms that change.
+func (c *call) handleKeep() error {
 	id := c.get("trial")
 	if id != "" {
 		if why := c.scene.Refusal("acls"); why != "" {

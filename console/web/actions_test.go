@@ -21,15 +21,15 @@ import (
 )
 
 func TestPlanIsRejectedAfterTheConfigurationChanges(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		c = c.as("writer")
 		const stop = "do=stop&id=import"
-		old := c.planned(stop)
+		old := c.withPlanDigest(stop)
 		c.configure("property batch-limit=7")
 		synctest.Wait()
 		c.expect("POST /apply", old, http.StatusConflict)
 		c.BeforeWrite = func() { c.configure("property batch-limit=8") }
-		if c.expect("POST /apply", c.planned(stop), http.StatusConflict); strings.Contains(c.configuration(), "Stopped") {
+		if c.expect("POST /apply", c.withPlanDigest(stop), http.StatusConflict); strings.Contains(c.configuration(), "Stopped") {
 			t.Error("the outdated plan was applied")
 		}
 		synctest.Wait()
@@ -48,15 +48,15 @@ func TestMoveAlwaysRemovesItsTemporaryConstraint(t *testing.T) {
 		},
 		"ignored": func(c client) { c.Frozen = true; c.apply(move, "did not perform the planned actions") },
 		"logged out": func(c client) {
-			c.expect("POST /apply", c.planned(move), http.StatusOK)
+			c.expect("POST /apply", c.withPlanDigest(move), http.StatusOK)
 			if _, pending := trial.Pending(c.Root()); !pending {
 				t.Error("the move has no rollback timer, so its constraint would remain if this node failed")
 			}
 			c.do("POST /logout", "")
-			pass(time.Minute)
+			advanceClock(time.Minute)
 		},
 	} {
-		shop(t, func(c client) {
+		withExampleCluster(t, func(c client) {
 			before := c.configuration()
 			if run(c.as("hacluster")); c.configuration() != before {
 				t.Errorf("%s:\n%s", name, c.configuration())
@@ -66,7 +66,7 @@ func TestMoveAlwaysRemovesItsTemporaryConstraint(t *testing.T) {
 }
 
 func TestUndoPreservesLaterChanges(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		c = c.as("hacluster")
 		id := c.apply("do=prefer&id=db&node=node2", "Done.")
 		c.configure("property batch-limit=7")
@@ -80,7 +80,7 @@ func TestUndoPreservesLaterChanges(t *testing.T) {
 }
 
 func TestAnyAdministratorCanConfirmOrRollBackAChange(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		c = c.as("hacluster")
 		other, before := c.as("writer"), c.configuration()
 		const edit = "do=form&form=resource&id=import&p:port=81&p:password=******&timer=5m"
@@ -103,7 +103,7 @@ func TestAnyAdministratorCanConfirmOrRollBackAChange(t *testing.T) {
 
 func TestTextEditorPreservesSecrets(t *testing.T) {
 	for _, kind := range []string{"text", "xml"} {
-		shop(t, func(c client) {
+		withExampleCluster(t, func(c client) {
 			c = c.as("hacluster")
 			before := c.configuration()
 			text := html.UnescapeString(between(c.expect("GET /edit?form="+kind, "", http.StatusOK), `spellcheck="false">`, "</textarea>"))
@@ -117,9 +117,9 @@ func TestTextEditorPreservesSecrets(t *testing.T) {
 }
 
 func TestManualFencingRequiresConfirmation(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		c = c.as("hacluster")
-		c.expect("POST /apply", c.planned("do=fence&node=node1&confirm=node3"), http.StatusUnprocessableEntity, "Type node1")
+		c.expect("POST /apply", c.withPlanDigest("do=fence&node=node1&confirm=node3"), http.StatusUnprocessableEntity, "Type node1")
 		c.apply("do=drill&node=node1&confirm=node1", "fencing failed. The remaining steps were skipped")
 		c.as("reader").expect("POST /check-device", "id=power", http.StatusForbidden)
 		c.expect("POST /check-device", "id=power", http.StatusOK)
@@ -128,7 +128,7 @@ func TestManualFencingRequiresConfirmation(t *testing.T) {
 }
 
 func TestSupportReportProtectsPrivateData(t *testing.T) {
-	shop(t, func(c client) {
+	withExampleCluster(t, func(c client) {
 		c.configure("primitive copy ocf:x:y params url=db://u:" + consoletest.Secret + "@host")
 		c = c.as("hacluster")
 		c.expect("POST /report", "span=2h", http.StatusOK)

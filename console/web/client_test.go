@@ -42,12 +42,12 @@ func serve(t testing.TB, root *etree.Element) client {
 	return client{TB: t, Cluster: cluster, server: s, from: "192.0.2.1:1"}
 }
 
-// shop runs a test against the example cluster consoletest.Shop, with a fake clock.
-func shop(t *testing.T, test func(c client)) {
+// withExampleCluster runs a test against the example cluster consoletest.Shop, with a fake clock.
+func withExampleCluster(t *testing.T, test func(c client)) {
 	synctest.Test(t, func(t *testing.T) { test(serve(t, consoletest.CIB(t, 3, consoletest.Shop))) })
 }
 
-func pass(d time.Duration) { <-time.After(d); synctest.Wait() }
+func advanceClock(d time.Duration) { <-time.After(d); synctest.Wait() }
 
 func (c client) as(name string) client {
 	c.cookie = ""
@@ -86,17 +86,17 @@ func between(text, from, to string) string {
 	return text
 }
 
-// Method planned computes the plan for a request, and returns the request with the
+// withPlanDigest computes the plan for a request, and returns the request with the
 // plan's digest added.
-func (c client) planned(q string) string {
+func (c client) withPlanDigest(q string) string {
 	return q + "&digest=" + between(c.do("POST /plan", q).Body.String(), `digest="`, `"`)
 }
 
 // apply applies a plan, waits for its job to end as expected, and returns the job's ID.
 func (c client) apply(q, end string) string {
 	c.Helper()
-	id := between(c.expect("POST /apply", c.planned(q), http.StatusOK), `job="`, `"`)
-	pass(10 * time.Second)
+	id := between(c.expect("POST /apply", c.withPlanDigest(q), http.StatusOK), `job="`, `"`)
+	advanceClock(10 * time.Second)
 	c.expect("GET /job?id="+id, "", http.StatusOK, end)
 	return id
 }
@@ -113,7 +113,7 @@ func allPages() []string {
 	list := []string{"/service?id=db&node=node3&at=node2/0", "/history?at=node2/1", "/edit?form=object&kind=location"}
 	const query = "?id=import&q=i&user=reader&e=dies:node1&do=stop&agent=ocf:x:y&recipe=nginx&open=shop&form="
 	for _, rt := range routes() {
-		if path, ok := strings.CutPrefix(rt.pattern, "GET "); ok && rt.need == cookie && !slices.Contains([]string{"/", "/job", "/events", "/report.tar.gz"}, path) {
+		if path, ok := strings.CutPrefix(rt.pattern, "GET "); ok && rt.need == authCookie && !slices.Contains([]string{"/", "/job", "/events", "/report.tar.gz"}, path) {
 			list = append(list, strings.TrimSuffix(path, "{$}")+query+"resource")
 		}
 	}

@@ -19,9 +19,9 @@ import (
 	"github.com/quorate/quorate/crmd/records"
 )
 
-// storyInputs is the number of saved scheduler inputs that one History page describes. The
+// inputsPerHistoryPage is the number of saved scheduler inputs that one History page describes. The
 // page's slider can reach the other inputs too.
-const storyInputs = 60
+const inputsPerHistoryPage = 60
 
 type historyView struct {
 	Count, Index, Reading int
@@ -48,18 +48,18 @@ func (c *call) historyPage() error {
 		return err
 	}
 	if i, err := strconv.Atoi(c.get("i")); err == nil { // the slider was submitted without JavaScript
-		http.Redirect(c.w, c.r, with("/history", c.r.Form, "i", "", "at", nameAt(inputs, i)), http.StatusSeeOther)
+		http.Redirect(c.w, c.r, urlWith("/history", c.r.Form, "i", "", "at", nameAt(inputs, i)), http.StatusSeeOther)
 		return nil
 	}
-	h := slider(inputs, c.get("at"))
+	h := newSlider(inputs, c.get("at"))
 	for _, n := range c.scene.Nodes {
 		if !n.Remote && !slices.Contains(nodes, n.Name) {
 			h.Silent = append(h.Silent, n.Name)
 		}
 	}
-	end := min(len(inputs), h.Index+storyInputs/3)
-	moments, reading := c.feed.Moments(ctx, inputs[max(0, end-storyInputs):end])
-	h.Reading, h.Older = reading, nameAt(inputs, end-storyInputs-1)
+	end := min(len(inputs), h.Index+inputsPerHistoryPage/3)
+	moments, reading := c.feed.Moments(ctx, inputs[max(0, end-inputsPerHistoryPage):end])
+	h.Reading, h.Older = reading, nameAt(inputs, end-inputsPerHistoryPage-1)
 	for _, ch := range c.scene.Story(moments, c.get("at"), end == len(inputs)) {
 		i := slices.Index(inputs, ch.Input)
 		if i >= 0 {
@@ -68,12 +68,13 @@ func (c *call) historyPage() error {
 		if i == h.Index {
 			h.Chosen = &ch
 		}
-		if about, only := c.get("about"), c.get("only"); (about == "" || ch.About(about)) && (only != "failures" || ch.Tone == view.Bad) && (only != "changes" || len(ch.Changed) > 0) {
+		if about, only := c.get("about"), c.get("only"); (about == "" || ch.About(about)) &&
+			(only != "failures" || ch.Tone == view.Bad) && (only != "changes" || len(ch.Changed) > 0) {
 			h.Story = append(h.Story, ch)
 		}
 	}
 	if c.get("at") != "" {
-		if err := c.lookBack(h); err != nil {
+		if err := c.addPastState(h); err != nil {
 			return err
 		}
 	}
@@ -87,14 +88,15 @@ func nameAt(inputs []records.Input, i int) string {
 	return inputs[i].String()
 }
 
-// slider returns the data for the History page's slider, which has one position for each
+// newSlider returns the data for the History page's slider, which has one position for each
 // saved scheduler input and one more for the present.
-func slider(inputs []records.Input, at string) *historyView {
+func newSlider(inputs []records.Input, at string) *historyView {
 	h := &historyView{Count: len(inputs), Index: len(inputs)}
 	var times, names []string
 	for i, in := range inputs {
 		times, names = append(times, strconv.FormatInt(in.Saved.Unix(), 10)), append(names, url.PathEscape(in.String()))
-		if h.First = inputs[0].Saved; in.String() == at {
+		h.First = inputs[0].Saved
+		if in.String() == at {
 			h.Index = i
 		}
 	}
@@ -103,12 +105,13 @@ func slider(inputs []records.Input, at string) *historyView {
 	return h
 }
 
-func (c *call) lookBack(h *historyView) error {
-	then, err := c.chosen()
+func (c *call) addPastState(h *historyView) error {
+	then, err := c.selectedScene()
 	if err != nil {
 		return err
 	}
-	if h.Board = c.board(then); h.Chosen == nil {
+	h.Board = c.board(then)
+	if h.Chosen == nil {
 		return nil
 	}
 	next := c.scene
@@ -122,7 +125,7 @@ func (c *call) lookBack(h *historyView) error {
 }
 
 func (c *call) download() error {
-	s, err := c.chosen()
+	s, err := c.selectedScene()
 	if err != nil {
 		return err
 	}
@@ -141,7 +144,7 @@ type whatIfView struct {
 }
 
 func (c *call) whatIfPage() error {
-	s, err := c.chosen()
+	s, err := c.selectedScene()
 	if err != nil {
 		return err
 	}
@@ -155,18 +158,21 @@ func (c *call) whatIfPage() error {
 			e = d.Events[at].Text
 			d.Events = slices.Delete(d.Events, at, at+1)
 		}
-		d.Asked = append(d.Asked, link{e, with("/whatif", rest)})
+		d.Asked = append(d.Asked, link{e, urlWith("/whatif", rest)})
 	}
 	q := url.Values{"do": {"whatif"}, "e": asked, "edit": {c.get("edit")}}
 	if len(asked) > 0 || c.get("edit") != "" {
 		d.Plan, d.Err = c.makePlan(s, q, lookaheadTimeout)
 	}
 	touched := func(s *view.Scene) *board {
-		b := c.grid(s, slices.DeleteFunc(slices.Clone(s.Services), func(v *view.Service) bool { return d.Plan == nil || slices.Contains(d.Plan.Untouched, v.ID) }))
+		b := c.buildGrid(s, slices.DeleteFunc(slices.Clone(s.Services), func(v *view.Service) bool {
+			return d.Plan == nil || slices.Contains(d.Plan.Untouched, v.ID)
+		}))
 		b.Plain = true
 		return b
 	}
-	if d.Before = touched(s); d.Plan != nil {
+	d.Before = touched(s)
+	if d.Plan != nil {
 		d.After, d.Real = touched(d.Plan.After), view.Action{Label: "Apply to the cluster", Query: q.Encode(), Off: d.Plan.Off}
 	}
 	return c.show("whatif", "What-if simulation", d)

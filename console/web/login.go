@@ -32,18 +32,18 @@ type attempt struct {
 	from netip.Addr
 }
 
-// A guard limits the rate of password guesses. Failed guesses from one address do not stop
+// A loginLimiter limits the rate of password guesses. Failed guesses from one address do not stop
 // the user from logging in from another. Memory use is bounded, because only a limited
 // number of attempts can be checked within failureWindow.
-type guard struct {
+type loginLimiter struct {
 	mu      sync.Mutex
 	tries   map[attempt][]time.Time // the fields tries and running are guarded by mu
 	running []netip.Addr
 }
 
-// Method enter starts a login attempt. The attempt counts as failed until a call to
-// the leave method reports success.
-func (g *guard) enter(a attempt) error {
+// beginAttempt starts a login attempt. The attempt counts as failed until endAttempt reports
+// success.
+func (g *loginLimiter) beginAttempt(a attempt) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	old := func(t time.Time) bool { return time.Since(t) >= failureWindow }
@@ -60,11 +60,12 @@ func (g *guard) enter(a attempt) error {
 	return nil
 }
 
-func (g *guard) leave(a attempt, ok bool) {
+func (g *loginLimiter) endAttempt(a attempt, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	i := slices.Index(g.running, a.from)
-	if g.running = slices.Delete(g.running, i, i+1); ok {
+	g.running = slices.Delete(g.running, i, i+1)
+	if ok {
 		delete(g.tries, a)
 	}
 }
@@ -72,13 +73,13 @@ func (g *guard) leave(a attempt, ok bool) {
 func (c *call) verify(name string) (feed.Backend, error) {
 	from, _ := netip.ParseAddrPort(c.r.RemoteAddr) // all requests without an address share one limit
 	a := attempt{sha256.Sum256([]byte(strings.ToLower(name))), from.Addr().Unmap()}
-	if err := c.guard.enter(a); err != nil {
+	if err := c.limiter.beginAttempt(a); err != nil {
 		return feed.Backend{}, err
 	}
 	floor := time.After(c.cfg.LoginTime)
 	b, err := c.cfg.Login(name, c.r.PostFormValue("password"))
 	<-floor
-	c.guard.leave(a, err == nil)
+	c.limiter.endAttempt(a, err == nil)
 	if err == nil {
 		c.cfg.Log.Info("password accepted", "user", name, "from", a.from)
 		return b, nil
@@ -87,7 +88,8 @@ func (c *call) verify(name string) (feed.Backend, error) {
 	if errors.Is(err, login.ErrRefused) {
 		return b, refuse(http.StatusForbidden, "The user name or password is wrong, or the account is not allowed to log in.")
 	}
-	return b, refuse(http.StatusServiceUnavailable, "The login service is unavailable. On "+c.cfg.Node+", run systemctl status quorate-console-login.socket")
+	return b, refuse(http.StatusServiceUnavailable,
+		"The login service is unavailable. On "+c.cfg.Node+", run systemctl status quorate-console-login.socket")
 }
 
 // login logs a user in. A request from the page's script receives the action key, which
@@ -97,7 +99,7 @@ func (c *call) login() error {
 	name, key := strings.TrimSpace(c.r.PostFormValue("user")), ""
 	b, err := c.verify(name)
 	if err == nil {
-		key, err = c.begin(name, b)
+		key, err = c.createSession(name, b)
 	}
 	next := c.get("next")
 	if !localPath.MatchString(next) {

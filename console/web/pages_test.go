@@ -29,7 +29,7 @@ func FuzzPagesEscapeNames(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		shop(t, func(c client) {
+		withExampleCluster(t, func(c client) {
 			root := consoletest.Configure(t, c.Root(), "primitive import ocf:x:y description=TEXT params port=TEXT\nnode 3: node3 attributes TEXT=TEXT\nrsc_ticket t TEXT: shop")
 			simulate.Simulate(root, simulate.Options{Inject: simulate.Injections{Ops: []string{"report_monitor_10000@node1=1"}}})
 			document.Set(root, "validate-with", "none")

@@ -76,7 +76,16 @@ func timeTag(as string, t time.Time) template.HTML {
 }
 
 func (c *call) page(title string, data any) *page {
-	p := &page{Scene: c.scene, Title: title, Path: c.r.URL.Path, User: c.user, Query: c.r.Form, Now: time.Now(), OnTrial: c.scene.Trial(), Data: data}
+	p := &page{
+		Scene:   c.scene,
+		Title:   title,
+		Path:    c.r.URL.Path,
+		User:    c.user,
+		Query:   c.r.Form,
+		Now:     time.Now(),
+		OnTrial: c.scene.Trial(),
+		Data:    data,
+	}
 	for _, j := range c.recentJobs() {
 		v := c.viewJob(j)
 		if p.OnTrial != nil && p.OnTrial.ID == j.Trial {
@@ -113,13 +122,14 @@ func (c *call) consoles() []link {
 	return list
 }
 
-// The With method returns the URL of this page with some query values replaced.
-func (p *page) With(pairs ...string) string { return with(p.Path, p.Query, pairs...) }
+// With returns the URL of this page with some query values replaced.
+func (p *page) With(pairs ...string) string { return urlWith(p.Path, p.Query, pairs...) }
 
-func with(path string, q url.Values, pairs ...string) string {
+func urlWith(path string, q url.Values, pairs ...string) string {
 	q = maps.Clone(q)
 	for pair := range slices.Chunk(pairs, 2) {
-		if q.Set(pair[0], pair[1]); pair[1] == "" {
+		q.Set(pair[0], pair[1])
+		if pair[1] == "" {
 			q.Del(pair[0])
 		}
 	}

@@ -54,7 +54,7 @@ type Server struct {
 	handler          http.Handler
 	pages            *template.Template
 	planning, queued chan struct{}
-	guard            guard
+	limiter          loginLimiter
 	shelf            feed.Shelf
 	summary          cached[[]byte]
 	clusters         cached[[]peers.Peer]
@@ -66,57 +66,57 @@ type Server struct {
 	accounts map[string]*account
 }
 
-// A need is the set of credentials that a route requires.
-type need int
+// A authLevel is the set of credentials that a route requires.
+type authLevel int
 
 const (
-	nothing need = iota
-	cookie
-	cookieAndKey
+	authNone authLevel = iota
+	authCookie
+	authCookieAndKey
 )
 
 type route struct {
 	pattern string
-	need    need
+	need    authLevel
 	serve   func(*call) error
 }
 
 func routes() []route {
 	return []route{
-		{"GET /assets/{name}", nothing, (*call).asset},
-		{"GET /summary", nothing, (*call).shareSummary},
-		{"POST /login", nothing, (*call).login},
-		{"POST /logout", cookie, (*call).logout},
-		{"POST /unlock", cookie, (*call).unlock},
-		{"GET /events", cookie, (*call).events},
-		{"GET /{$}", cookie, (*call).statusPage},
-		{"GET /services", cookie, (*call).servicesPage},
-		{"GET /service", cookie, (*call).servicePage},
-		{"GET /find", cookie, (*call).findPage},
-		{"GET /nodes", cookie, (*call).nodesPage},
-		{"GET /constraints", cookie, plain("constraints", "Constraints")},
-		{"GET /tickets", cookie, plain("tickets", "Tickets")},
-		{"GET /fencing", cookie, (*call).fencingPage},
-		{"GET /history", cookie, heavy((*call).historyPage)},
-		{"GET /input", cookie, heavy((*call).download)},
-		{"GET /whatif", cookie, heavy((*call).whatIfPage)},
-		{"GET /add", cookie, (*call).addPage},
-		{"GET /edit", cookie, (*call).formPage},
-		{"GET /roles", cookie, (*call).rolesPage},
-		{"GET /clusters", cookie, (*call).clustersPage},
-		{"GET /report", cookie, (*call).reportPage},
-		{"GET /report.tar.gz", cookie, (*call).reportFile},
-		{"GET /job", cookie, (*call).showJob},
-		{"GET /", cookie, func(*call) error { return refuse(http.StatusNotFound, "There is no such page.") }},
+		{"GET /assets/{name}", authNone, (*call).asset},
+		{"GET /summary", authNone, (*call).shareSummary},
+		{"POST /login", authNone, (*call).login},
+		{"POST /logout", authCookie, (*call).logout},
+		{"POST /unlock", authCookie, (*call).unlock},
+		{"GET /events", authCookie, (*call).streamEvents},
+		{"GET /{$}", authCookie, (*call).statusPage},
+		{"GET /services", authCookie, (*call).servicesPage},
+		{"GET /service", authCookie, (*call).servicePage},
+		{"GET /find", authCookie, (*call).findPage},
+		{"GET /nodes", authCookie, (*call).nodesPage},
+		{"GET /constraints", authCookie, plain("constraints", "Constraints")},
+		{"GET /tickets", authCookie, plain("tickets", "Tickets")},
+		{"GET /fencing", authCookie, (*call).fencingPage},
+		{"GET /history", authCookie, withSchedulerLimit((*call).historyPage)},
+		{"GET /input", authCookie, withSchedulerLimit((*call).download)},
+		{"GET /whatif", authCookie, withSchedulerLimit((*call).whatIfPage)},
+		{"GET /add", authCookie, (*call).addPage},
+		{"GET /edit", authCookie, (*call).formPage},
+		{"GET /roles", authCookie, (*call).rolesPage},
+		{"GET /clusters", authCookie, (*call).clustersPage},
+		{"GET /report", authCookie, (*call).reportPage},
+		{"GET /report.tar.gz", authCookie, (*call).reportFile},
+		{"GET /job", authCookie, (*call).showJob},
+		{"GET /", authCookie, func(*call) error { return refuse(http.StatusNotFound, "There is no such page.") }},
 		// These two routes change nothing. They use POST only because the submitted forms
 		// are large and contain secrets.
-		{"POST /check", cookie, heavy((*call).checkForm)},
-		{"POST /plan", cookie, heavy((*call).showPlan)},
-		{"POST /apply", cookieAndKey, heavy((*call).apply)},
-		{"POST /keep", cookieAndKey, (*call).keep},
-		{"POST /check-device", cookieAndKey, (*call).checkDevice},
-		{"POST /report", cookieAndKey, (*call).beginReport},
-		{"POST /active", cookieAndKey, func(*call) error { return nil }},
+		{"POST /check", authCookie, withSchedulerLimit((*call).checkForm)},
+		{"POST /plan", authCookie, withSchedulerLimit((*call).showPlan)},
+		{"POST /apply", authCookieAndKey, withSchedulerLimit((*call).handleApply)},
+		{"POST /keep", authCookieAndKey, (*call).handleKeep},
+		{"POST /check-device", authCookieAndKey, (*call).checkDevice},
+		{"POST /report", authCookieAndKey, (*call).beginReport},
+		{"POST /active", authCookieAndKey, func(*call) error { return nil }},
 	}
 }
 
@@ -125,7 +125,7 @@ func New(cfg Config) *Server {
 	s := &Server{
 		cfg: cfg, pages: parsePages(), stop: make(chan struct{}),
 		planning: make(chan struct{}, plansAtOnce), queued: make(chan struct{}, plansAtOnce+plansQueued),
-		guard:    guard{tries: map[attempt][]time.Time{}},
+		limiter:  loginLimiter{tries: map[attempt][]time.Time{}},
 		sessions: map[[sha256.Size]byte]*session{}, accounts: map[string]*account{},
 	}
 	mux := http.NewServeMux()
@@ -176,7 +176,7 @@ type call struct {
 func (c *call) get(name string) string { return c.r.Form.Get(name) }
 
 func (c *call) serve(rt route) (err error) {
-	if err := c.admit(rt.need); err != nil {
+	if err := c.authorize(rt.need); err != nil {
 		return err
 	}
 	limit := int64(maxBody)
@@ -200,9 +200,9 @@ func (c *call) serve(rt route) (err error) {
 	return rt.serve(c)
 }
 
-// heavy wraps a handler that runs the scheduler. It limits how many such requests run at once, and
+// withSchedulerLimit wraps a handler that runs the scheduler. It limits how many such requests run at once, and
 // for how long.
-func heavy(serve func(*call) error) func(*call) error {
+func withSchedulerLimit(serve func(*call) error) func(*call) error {
 	return func(c *call) (err error) {
 		select {
 		case c.queued <- struct{}{}:
@@ -219,7 +219,8 @@ func heavy(serve func(*call) error) func(*call) error {
 		ctx, cancel := context.WithTimeout(c.r.Context(), planTimeout)
 		defer cancel()
 		c.r = c.r.WithContext(ctx)
-		if c.scene, err = c.feed.Scene(ctx); err != nil { // fetch the cluster state again, because the request may have waited in the queue
+		// Fetch the cluster state again, because the request may have waited in the queue.
+		if c.scene, err = c.feed.Scene(ctx); err != nil {
 			return err
 		}
 		return serve(c)
@@ -268,7 +269,7 @@ const cacheAge = 4 * time.Second
 
 type cached[T any] struct {
 	mu    sync.Mutex
-	at    time.Time // this and the following fields are guarded by mu
+	at    time.Time // at, value and err are guarded by mu
 	value T
 	err   error
 }

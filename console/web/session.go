@@ -29,8 +29,8 @@ const (
 	maxTasks    = 8  // concurrent jobs and reports per account
 
 	beatPeriod = 5 * time.Second
-	// streamRest is the minimum time between events. It batches the changes of a busy cluster.
-	streamRest = 200 * time.Millisecond
+	// minEventInterval is the minimum time between events. It batches the changes of a busy cluster.
+	minEventInterval = 200 * time.Millisecond
 )
 
 var (
@@ -66,16 +66,17 @@ func newSecret() (text string, digest [sha256.Size]byte) {
 	return text, sha256.Sum256([]byte(text))
 }
 
-func (c *call) admit(n need) error {
-	if n == nothing {
+func (c *call) authorize(n authLevel) error {
+	if n == authNone {
 		return nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.session = c.sessionLocked(); c.session == nil {
+	c.session = c.sessionLocked()
+	if c.session == nil {
 		return errNoSession
 	}
-	if n == cookieAndKey {
+	if n == authCookieAndKey {
 		if sha256.Sum256([]byte(c.r.Header.Get(keyHeader))) != c.key || time.Since(c.active) > idleLimit {
 			return errLocked
 		}
@@ -93,12 +94,20 @@ func (c *call) sessionLocked() *session {
 }
 
 func (c *call) setCookie(v string, maxAge int) {
-	http.SetCookie(c.w, &http.Cookie{Name: cookieName, Value: v, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	http.SetCookie(c.w, &http.Cookie{
+		Name:     cookieName,
+		Value:    v,
+		Path:     "/",
+		MaxAge:   maxAge,
+		Secure:   true,
+		HttpOnly: true,
+		SameSite: http.SameSiteStrictMode,
+	})
 }
 
-// Method begin creates a session and takes ownership of the backend. It returns the
+// createSession creates a session and takes ownership of the backend. It returns the
 // session's action key, which is the secret that allows changes.
-func (c *call) begin(name string, b feed.Backend) (string, error) {
+func (c *call) createSession(name string, b feed.Backend) (string, error) {
 	c.mu.Lock()
 	a := c.accounts[b.Identity]
 	c.mu.Unlock()
@@ -111,7 +120,8 @@ func (c *call) begin(name string, b feed.Backend) (string, error) {
 		return "", refuse(http.StatusServiceUnavailable, "The console is shutting down.")
 	default:
 	}
-	if a = c.accounts[b.Identity]; a == nil || dead {
+	a = c.accounts[b.Identity]
+	if a == nil || dead {
 		a = c.openLocked(b)
 	} else {
 		b.Close()
@@ -161,7 +171,8 @@ func (s *Server) endLocked(ses *session) {
 }
 
 func (s *Server) releaseLocked(a *account) {
-	if a.holds--; a.holds > 0 {
+	a.holds--
+	if a.holds > 0 {
 		return
 	}
 	a.end()
@@ -169,13 +180,14 @@ func (s *Server) releaseLocked(a *account) {
 	maps.DeleteFunc(s.accounts, func(_ string, other *account) bool { return other == a })
 }
 
-// Method spawn obtains a task from the start callback and runs the task in the
+// startBackgroundTask obtains a task from the start callback and runs the task in the
 // background. Logging out does not cancel the task, because a resource move must still
 // remove its temporary constraint.
-func (c *call) spawn(start func() (func(context.Context), error)) error {
+func (c *call) startBackgroundTask(start func() (func(context.Context), error)) error {
 	s, a, room := c.Server, c.account, false
 	s.locked(func() {
-		if room = s.sessions[c.id] != nil && a.tasks < maxTasks; room {
+		room = s.sessions[c.id] != nil && a.tasks < maxTasks
+		if room {
 			a.holds++
 			a.tasks++
 		}
@@ -202,9 +214,9 @@ func (c *call) spawn(start func() (func(context.Context), error)) error {
 	return err
 }
 
-// The events handler streams notifications that tell a browser tab to fetch its page
-// again. Every event carries the node's time.
-func (c *call) events() error {
+// streamEvents sends server-sent events that tell a browser tab to fetch its page again. Every
+// event carries the node's time.
+func (c *call) streamEvents() error {
 	open := 0
 	c.scene = nil // do not keep the scene in memory, because a stream lasts for hours
 	c.locked(func() { c.streams++; open = c.streams })
@@ -218,13 +230,13 @@ func (c *call) events() error {
 	for event, changed := "changed", c.feed.Changed(); ; {
 		_ = out.SetWriteDeadline(time.Now().Add(3 * beatPeriod))
 		fmt.Fprintf(c.w, "event: %s\ndata: %d\n\n", event, time.Now().UnixMilli())
-		if out.Flush() != nil || !feed.Pause(c.r.Context(), streamRest, nil) {
+		if out.Flush() != nil || !feed.Pause(c.r.Context(), minEventInterval, nil) {
 			return nil
 		}
 		select {
 		case <-changed:
 			event, changed = "changed", c.feed.Changed()
-		case <-time.After(beatPeriod - streamRest):
+		case <-time.After(beatPeriod - minEventInterval):
 			event = "beat"
 		case <-c.over:
 			return nil

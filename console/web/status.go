@@ -24,11 +24,11 @@ const (
 	maxRows     = 40
 	maxColumns  = 8
 	maxProblems = 5
-	// whyWait is how long a page waits for explanations of resource placement. Slower
+	// explanationWait is how long a page waits for explanations of resource placement. Slower
 	// explanations appear in a later update of the page.
-	whyWait     = 30 * time.Millisecond
-	stripSpan   = 24 * time.Hour
-	stripInputs = 200
+	explanationWait = 30 * time.Millisecond
+	stripSpan       = 24 * time.Hour
+	stripInputs     = 200
 )
 
 // A board holds the data for the status page: the list of problems and the grid of
@@ -65,8 +65,8 @@ func (c *call) why(s *view.Scene, v *view.Service, node string, deadline time.Ti
 }
 
 func (c *call) board(s *view.Scene) *board {
-	b := c.grid(s, s.Down())
-	down, deadline := s.Down(), time.Now().Add(whyWait)
+	b := c.buildGrid(s, s.Down())
+	down, deadline := s.Down(), time.Now().Add(explanationWait)
 	for _, v := range down[:min(len(down), maxProblems)] {
 		p := c.why(s, v, "", deadline)
 		b.Problems = append(b.Problems, p)
@@ -79,9 +79,9 @@ func (c *call) board(s *view.Scene) *board {
 	return b
 }
 
-// grid lists the services that match the filter. In a large cluster, it moves the given
+// buildGrid lists the services that match the filter. In a large cluster, it moves the given
 // services to the top of the list.
-func (c *call) grid(s *view.Scene, first []*view.Service) *board {
+func (c *call) buildGrid(s *view.Scene, first []*view.Service) *board {
 	b := &board{Scene: s, Input: c.get("at"), Narrow: len(s.Nodes) > maxColumns}
 	list := slices.Clone(s.Services)
 	if b.Narrow || len(list) > maxRows {
@@ -91,15 +91,16 @@ func (c *call) grid(s *view.Scene, first []*view.Service) *board {
 		return !matches(c.get("filter"), slices.Concat([]string{v.ID, v.Word, v.Kind}, v.On, view.IDs(v.Members))...)
 	})
 	skip, _ := strconv.Atoi(c.get("skip"))
-	if list = list[max(0, min(skip, len(list))):]; len(list) > maxRows {
-		list, b.Folded, b.Next = list[:maxRows], len(list)-maxRows, with(c.r.URL.Path, c.r.Form, "skip", strconv.Itoa(skip+maxRows))
+	list = list[max(0, min(skip, len(list))):]
+	if len(list) > maxRows {
+		list, b.Folded, b.Next = list[:maxRows], len(list)-maxRows, urlWith(c.r.URL.Path, c.r.Form, "skip", strconv.Itoa(skip+maxRows))
 	}
 	for _, v := range list {
 		if c.get("open") != v.ID {
-			b.Rows = append(b.Rows, row{Service: v, Toggle: with(c.r.URL.Path, c.r.Form, "open", v.ID)})
+			b.Rows = append(b.Rows, row{Service: v, Toggle: urlWith(c.r.URL.Path, c.r.Form, "open", v.ID)})
 			continue
 		}
-		b.Rows = append(b.Rows, row{Service: v, Open: true, Toggle: with(c.r.URL.Path, c.r.Form, "open", "")})
+		b.Rows = append(b.Rows, row{Service: v, Open: true, Toggle: urlWith(c.r.URL.Path, c.r.Form, "open", "")})
 		for _, m := range v.Members {
 			b.Rows = append(b.Rows, row{Service: m})
 		}
@@ -114,11 +115,11 @@ func matches(word string, texts ...string) bool {
 
 func (c *call) statusPage() error { return c.show("status", "Status", c.board(c.scene)) }
 
-func (c *call) servicesPage() error { return c.show("services", "Services", c.grid(c.scene, nil)) }
+func (c *call) servicesPage() error { return c.show("services", "Services", c.buildGrid(c.scene, nil)) }
 
-// Method chosen returns the cluster state to show. If the request names a saved
+// selectedScene returns the cluster state to show. If the request names a saved
 // scheduler input, the state comes from that input. Otherwise it is the current state.
-func (c *call) chosen() (*view.Scene, error) {
+func (c *call) selectedScene() (*view.Scene, error) {
 	if c.get("at") == "" {
 		return c.scene, nil
 	}
@@ -134,7 +135,7 @@ type serviceView struct {
 }
 
 func (c *call) servicePage() error {
-	s, err := c.chosen()
+	s, err := c.selectedScene()
 	if err != nil {
 		return err
 	}
@@ -143,7 +144,7 @@ func (c *call) servicePage() error {
 		return refuse(http.StatusNotFound, fmt.Sprintf("There is no service %q.", c.get("id")))
 	}
 	d := serviceView{
-		problem: c.why(s, v, c.get("node"), time.Now().Add(4*whyWait)),
+		problem: c.why(s, v, c.get("node"), time.Now().Add(4*explanationWait)),
 		Board:   &board{Scene: s, Input: c.get("at"), Narrow: len(s.Nodes) > maxColumns},
 	}
 	conf := config.View(view.Shown(s.Root))
@@ -153,17 +154,19 @@ func (c *call) servicePage() error {
 			d.Text += conf.Text([]grammar.Object{o}, grammar.Style{})
 		}
 	}
-	d.Board.Trouble = slices.DeleteFunc(slices.Clone(s.Failures), func(f view.Failure) bool { return f.Service != v.ID && f.Resource != v.ID })
+	d.Board.Trouble = slices.DeleteFunc(slices.Clone(s.Failures), func(f view.Failure) bool {
+		return f.Service != v.ID && f.Resource != v.ID
+	})
 	if !s.Paper {
-		d.From, d.Strips = c.strips(v.Top)
+		d.From, d.Strips = c.placementHistory(v.Top)
 	}
 	return c.show("service", v.ID, d)
 }
 
-// Method strips returns the recent periods during which a service ran on each node. It
+// placementHistory returns the recent periods during which a service ran on each node. It
 // returns nothing if the history takes too long to load.
-func (c *call) strips(v *view.Service) (from time.Time, strips [][]view.Span) {
-	ctx, cancel := context.WithTimeout(c.r.Context(), 10*whyWait)
+func (c *call) placementHistory(v *view.Service) (from time.Time, strips [][]view.Span) {
+	ctx, cancel := context.WithTimeout(c.r.Context(), 10*explanationWait)
 	defer cancel()
 	inputs, _, _ := c.feed.Inputs(ctx)
 	now := time.Now()

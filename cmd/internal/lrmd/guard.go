@@ -13,13 +13,13 @@ import (
 	"github.com/quorate/quorate/lrmd/reset"
 )
 
-// startGuard starts the guard, which feeds the node's watchdog. If the node has SBD disks,
+// startGuard starts the component that feeds the node's watchdog. If the node has SBD disks,
 // startGuard returns only once the disks are being monitored.
 func startGuard(ctx context.Context, env *daemon.Env) (g *reset.Guard, stop func(), err error) {
 	dog := &reset.Watchdog{Root: env.Paths.Root, Device: os.Getenv("WATCHDOG_DEVICE"), Clock: env.Clock}
 	g = &reset.Guard{Paths: env.Paths, Clock: env.Clock, Log: env.Log, Watchdog: dog.Feed, End: dog.End}
-	// Report progress with env.Stopping. Despite its name, it also extends systemd's start
-	// timeout.
+	// Report startup progress through env.Stopping. Despite its name, that method also extends
+	// systemd's start timeout.
 	stop, err = g.Watch(ctx, sbd.ParseVariables(strings.Join(os.Environ(), "\n")), env.Stopping)
 	if err != nil && ctx.Err() == nil {
 		env.Stopping(err.Error())

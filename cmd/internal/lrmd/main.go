@@ -48,7 +48,9 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		}
 		defer func() { _ = executor.Close() }()
 		power := server.Power{
-			Devices: classes.Fence(agentConfig(env)), Env: executor.FenceEnv(), Reset: func() error { return reset.Machine(env.Paths.Root) },
+			Devices: classes.Fence(agentConfig(env)), Env: executor.FenceEnv(), Reset: func() error {
+				return reset.Machine(env.Paths.Root)
+			},
 			Feed: guard.Feed, Vouch: guard.Vouch,
 			Alert: alert.New(os.Environ(), env.Clock, env.Log).Start,
 		}

@@ -35,7 +35,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 			fmt.Printf("Corosync Cluster Engine, version '%s'\n", node.Version)
 			return nil
 		}
-		s, err := newSetup(ctx, env, *file, *name)
+		s, err := newConfigBuilder(ctx, env, *file, *name)
 		if err != nil {
 			return err
 		}
@@ -44,7 +44,7 @@ func setup(fs *flag.FlagSet) func(ctx context.Context, env *daemon.Env) error {
 		if *test || err != nil {
 			return err
 		}
-		prioritize(env.Log, s.urgency)
+		setPriority(env.Log, s.urgency)
 		locked := lockMemory(env.Log)
 		return run(ctx, env, cfg, locked)
 	}

@@ -27,18 +27,20 @@ const (
 	minRelease      = 8 << 20
 )
 
-// lockMemory locks the daemon's pages in memory, because swapping them in could block on a
-// hung disk. Pages are locked on first use, since the runtime never touches most of the
-// memory that it reserves. If the process has a limit on locked memory, nothing is locked,
-// because reaching the limit would crash the daemon. lockMemory reports whether memory is
-// locked.
+// lockMemory locks the daemon's pages in memory, because swapping them in could block on a hung
+// disk. It reports whether it succeeded.
+//
+// Pages are locked on first use, because the Go runtime never touches most of the memory that it
+// reserves. If the process has a limit on locked memory, nothing is locked, because reaching the
+// limit would crash the daemon.
 func lockMemory(log *slog.Logger) bool {
 	err := unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY})
-	if err == nil || mayLock() {
+	if err == nil || canLockUnlimited() {
 		err = lockPages()
 	}
 	if err != nil {
-		log.Warn("cannot lock memory; cluster messages may be delayed if the machine runs low on memory", "error", fmt.Errorf("mlockall: %w", err),
+		log.Warn("cannot lock memory; cluster messages may be delayed if the machine runs low on memory",
+			"error", fmt.Errorf("mlockall: %w", err),
 			"remedy", "start the daemon through its systemd unit, which allows unlimited locked memory")
 	}
 	return err == nil
@@ -46,8 +48,8 @@ func lockMemory(log *slog.Logger) bool {
 
 func lockPages() error { return unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT) }
 
-// mayLock reports whether this process is exempt from the limit on locked memory.
-func mayLock() bool {
+// canLockUnlimited reports whether this process is exempt from the limit on locked memory.
+func canLockUnlimited() bool {
 	var data [2]unix.CapUserData
 	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &data[0])
 	return err == nil && data[0].Effective&(1<<unix.CAP_IPC_LOCK) != 0

@@ -15,14 +15,18 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// Function prioritize gives all threads the priority that corosync.conf requests,
-// because the totem protocol depends on timely packets. Every thread needs the priority,
-// since any stalled thread of the Go runtime can delay a packet. New threads inherit the
-// priority. If real-time scheduling is denied, the function sets the nice value instead.
-func prioritize(log *slog.Logger, u conf.Urgency) {
+// setPriority sets all threads to the priority that corosync.conf requests, because the
+// Totem protocol depends on timely packets. Every thread needs the priority, since any stalled
+// thread of the Go runtime can delay a packet. New threads inherit it. If real-time scheduling
+// is denied, setPriority sets the nice value instead.
+func setPriority(log *slog.Logger, u conf.Urgency) {
 	if u.RealTime > 0 {
 		err := eachThread(func(tid int) error {
-			return unix.SchedSetAttr(tid, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: uint32(u.RealTime)}, 0)
+			return unix.SchedSetAttr(tid, &unix.SchedAttr{
+				Size:     unix.SizeofSchedAttr,
+				Policy:   unix.SCHED_RR,
+				Priority: uint32(u.RealTime),
+			}, 0)
 		})
 		if err == nil {
 			log.Info("threads have real-time priority", "priority", u.RealTime)

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/messaging/node"
 )
 
-// The setting type builds the messaging engine's configuration from this machine's files,
-// at startup and on each reload.
-type setting struct {
+// A configBuilder builds the messaging engine's configuration from this machine's files, at
+// startup and on each reload.
+type configBuilder struct {
 	source  node.Source
 	classic *node.ClassicLog
 	env     *daemon.Env
@@ -25,8 +25,8 @@ type setting struct {
 	urgency conf.Urgency
 }
 
-// logging applies the logging section of corosync.conf.
-func (s *setting) logging(l conf.Logging) {
+// applyLogging applies the logging section of corosync.conf.
+func (s *configBuilder) applyLogging(l conf.Logging) {
 	out := node.OutputsOf(l, s.env.Journal, s.started)
 	s.env.Level.Set(out.Stderr)
 	s.env.Syslog.Set(out.Syslog, l.SyslogFacility)
@@ -35,7 +35,7 @@ func (s *setting) logging(l conf.Logging) {
 	}
 }
 
-func newSetup(ctx context.Context, env *daemon.Env, file, name string) (*setting, error) {
+func newConfigBuilder(ctx context.Context, env *daemon.Env, file, name string) (*configBuilder, error) {
 	hostnameFile := ""
 	if env.Paths.Root != "" {
 		hostnameFile = env.Paths.Abs("/etc/hostname")
@@ -47,17 +47,17 @@ func newSetup(ctx context.Context, env *daemon.Env, file, name string) (*setting
 	if file == "" {
 		file = env.Paths.CorosyncConf()
 	}
-	s := &setting{classic: node.NewClassicLog(env.Log, env.Clock.Wall, m.Hostname), env: env, started: env.Level.Level()}
+	s := &configBuilder{classic: node.NewClassicLog(env.Log, env.Clock.Wall, m.Hostname), env: env, started: env.Level.Level()}
 	s.classic.Journal = env.Journal
 	s.source = node.Source{
 		ConfPath: file, KeyPath: env.Paths.Authkey(), StateDir: env.Paths.StateDir(), Abs: env.Paths.Abs,
-		Machine: m, Clock: env.Clock, Log: env.Log, Announce: s.classic.Write, Logging: s.logging,
+		Machine: m, Clock: env.Clock, Log: env.Log, Announce: s.classic.Write, Logging: s.applyLogging,
 		Refresh: func(ctx context.Context) (conf.Machine, error) { return node.ThisMachine(ctx, hostnameFile, name) },
 	}
 	return s, nil
 }
 
-func (s *setting) build() (engine.Config, error) {
+func (s *configBuilder) build() (engine.Config, error) {
 	c, err := node.Load(s.source)
 	if err != nil {
 		return engine.Config{}, err
@@ -65,19 +65,36 @@ func (s *setting) build() (engine.Config, error) {
 	if s.urgency, err = conf.ReadUrgency(c.SchedRR, c.Priority); err != nil {
 		return engine.Config{}, err
 	}
-	s.logging(c.Logging)
+	s.applyLogging(c.Logging)
 	if len(c.Quorum.Device.Heuristics.Execs) > 0 && os.Geteuid() != 0 && s.env.Paths.Root == "" {
-		s.env.Log.Warn("the commands in quorum.device.heuristics will not run as root", "remedy", "run systemctl daemon-reload, then restart the daemon")
+		s.env.Log.Warn("the commands in quorum.device.heuristics will not run as root",
+			"remedy", "run systemctl daemon-reload, then restart the daemon")
 	}
-	s.classic.Write(engine.Announcement{Level: "notice", Subsys: "MAIN", Text: fmt.Sprintf("Corosync Cluster Engine %s starting up", node.Version)})
-	s.classic.Write(engine.Announcement{Level: "info", Subsys: "MAIN", Text: "Corosync built-in features: successfully read main configuration file '" + c.File + "'."})
+	s.classic.Write(engine.Announcement{
+		Level:  "notice",
+		Subsys: "MAIN",
+		Text:   fmt.Sprintf("Corosync Cluster Engine %s starting up", node.Version),
+	})
+	s.classic.Write(engine.Announcement{
+		Level:  "info",
+		Subsys: "MAIN",
+		Text:   "Corosync built-in features: successfully read main configuration file '" + c.File + "'.",
+	})
 	cfg, err := node.Build(s.source, c)
 	if err != nil {
 		return cfg, err
 	}
-	s.classic.Write(engine.Announcement{Level: "notice", Subsys: "TOTEM", Text: "Initializing transport (" + transportText(c.Transport) + ")."})
+	s.classic.Write(engine.Announcement{
+		Level:  "notice",
+		Subsys: "TOTEM",
+		Text:   "Initializing transport (" + transportText(c.Transport) + ").",
+	})
 	for _, l := range cfg.Links {
-		s.classic.Write(engine.Announcement{Level: "notice", Subsys: "TOTEM", Text: fmt.Sprintf("The network interface [%s] is now up.", l.Local)})
+		s.classic.Write(engine.Announcement{
+			Level:  "notice",
+			Subsys: "TOTEM",
+			Text:   fmt.Sprintf("The network interface [%s] is now up.", l.Local),
+		})
 	}
 	reader := node.NewReader(s.source, c, &cfg)
 	cfg.Read, cfg.Stranded = reader.Read, reader.Stranded

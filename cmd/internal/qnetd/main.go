@@ -88,10 +88,16 @@ func (o *options) network() string {
 }
 
 func (o *options) config(env *daemon.Env) (serve.Config, error) {
-	modes := map[string]qnet.TLS{"on": qnet.TLSSupported, "off": qnet.TLSUnsupported, "required": qnet.TLSRequired, "req": qnet.TLSRequired}
+	modes := map[string]qnet.TLS{
+		"on":       qnet.TLSSupported,
+		"off":      qnet.TLSUnsupported,
+		"required": qnet.TLSRequired,
+		"req":      qnet.TLSRequired,
+	}
 	mode, ok := modes[o.tls]
 	if !ok || o.cert != "on" && o.cert != "off" {
-		return serve.Config{}, fmt.Errorf("qnetd: -s must be on, off or required (got %q), and -c must be on or off (got %q)", o.tls, o.cert)
+		return serve.Config{}, fmt.Errorf("qnetd: -s must be on, off or required (got %q), and -c must be on or off (got %q)",
+			o.tls, o.cert)
 	}
 	cfg := serve.Config{
 		Core:  qnetd.Config{TLS: mode, CertRequired: o.cert == "on" && mode != qnet.TLSUnsupported, MaxClients: o.clients},

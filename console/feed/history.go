@@ -124,10 +124,10 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 	return list, wanted
 }
 
-// Method recall loads the requested scheduler inputs in the background, newest first.
-// It spends only a short time on each request. Loading therefore stops soon after the
-// pages stop asking.
-func (f *Feed) recall(ctx context.Context) {
+// loadInputsInBackground loads the saved scheduler inputs that pages have requested, newest
+// first. It spends only a short time on each request, so loading stops soon after the pages stop
+// asking.
+func (f *Feed) loadInputsInBackground(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -139,7 +139,7 @@ func (f *Feed) recall(ctx context.Context) {
 				if time.Since(began) > pollPeriod {
 					break
 				}
-				f.recallOne(ctx, in)
+				f.loadInput(ctx, in)
 			}
 			f.Notify()
 			Pause(ctx, time.Since(began), nil) // use at most half a CPU
@@ -147,7 +147,7 @@ func (f *Feed) recall(ctx context.Context) {
 	}
 }
 
-func (f *Feed) recallOne(ctx context.Context, in records.Input) {
+func (f *Feed) loadInput(ctx context.Context, in records.Input) {
 	var m *view.Moment
 	switch s, err := f.Past(ctx, in.String()); {
 	case err == nil:

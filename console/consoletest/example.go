@@ -96,7 +96,13 @@ func settle(root *etree.Element, failures []string) error {
 		}
 		// Add the epoch to the time, so that operations from different writes get
 		// different timestamps.
-		(&simulate.Run{CIB: root, Graph: r.Graph, Cluster: r.Cluster, Now: Now.Add(time.Duration(epoch) * time.Second), Failures: failures}).Execute()
+		(&simulate.Run{
+			CIB:      root,
+			Graph:    r.Graph,
+			Cluster:  r.Cluster,
+			Now:      Now.Add(time.Duration(epoch) * time.Second),
+			Failures: failures,
+		}).Execute()
 	}
 	return nil
 }
@@ -111,7 +117,12 @@ func Scene(t testing.TB, root *etree.Element, name string) *view.Scene {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &view.Scene{Picture: p, Facts: view.Facts{Self: "node2", Ring: ring(root), Controller: atRest, Access: records.AccessOf(root, acl.User{Name: name})}}
+	return &view.Scene{Picture: p, Facts: view.Facts{
+		Self:       "node2",
+		Ring:       ring(root),
+		Controller: atRest,
+		Access:     records.AccessOf(root, acl.User{Name: name}),
+	}}
 }
 
 var atRest = crmd.Status{DC: "node2", Idle: true}
@@ -120,8 +131,14 @@ func ring(root *etree.Element) messaging.Status {
 	var v messaging.QuorumView
 	for n := range document.Children(document.Section(root, "status"), "node_state") {
 		v.ExpectedVotes++
-		m := messaging.Node{ID: messaging.NodeID(v.ExpectedVotes), Name: document.Get(n, "uname"), Votes: 1, Member: document.Get(n, "in_ccm") != "false"}
-		if v.Nodes = append(v.Nodes, m); m.Member {
+		m := messaging.Node{
+			ID:     messaging.NodeID(v.ExpectedVotes),
+			Name:   document.Get(n, "uname"),
+			Votes:  1,
+			Member: document.Get(n, "in_ccm") != "false",
+		}
+		v.Nodes = append(v.Nodes, m)
+		if m.Member {
 			v.TotalVotes++
 		}
 	}

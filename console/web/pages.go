@@ -173,7 +173,7 @@ func (c *call) beginReport() error {
 	if c.scene.Denied {
 		return cib.ErrDenied
 	}
-	return c.spawn(func() (func(context.Context), error) {
+	return c.startBackgroundTask(func() (func(context.Context), error) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if c.report != nil && c.report.Tone == view.Busy {

@@ -1,0 +1,57 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package feed
+
+import (
+	"slices"
+	"sync"
+	"time"
+	"weak"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/console/view"
+)
+
+// An cibSnapshot is an immutable version of the CIB, as visible to one or more users.
+type cibSnapshot struct {
+	root    *etree.Element
+	picture func() (*view.Picture, error)
+}
+
+func newSnapshot(root *etree.Element) *cibSnapshot {
+	return &cibSnapshot{root, sync.OnceValues(func() (*view.Picture, error) { return view.Draw(root, time.Now()) })}
+}
+
+func emptySnapshot() *cibSnapshot { return newSnapshot(document.Empty(document.DefaultSchema)) }
+
+// A Shelf is a cache that lets the feeds of different users share identical CIB documents, which
+// account for most of the console's memory use. Each feed reads the CIB with its own user's
+// permissions, and uses a shared copy only if that copy is equal. A user therefore never sees
+// data that ACLs hide. The zero value is ready to use.
+type Shelf struct {
+	mu        sync.Mutex
+	snapshots []weak.Pointer[cibSnapshot] // guarded by mu
+}
+
+// intern calls the given callback to build a CIB document, and returns the shared copy of that
+// document. Only one document is built at a time, to limit memory use.
+func (s *Shelf) intern(build func() (*etree.Element, error)) (*cibSnapshot, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	root, err := build()
+	if err != nil {
+		return nil, err
+	}
+	s.snapshots = slices.DeleteFunc(s.snapshots, func(p weak.Pointer[cibSnapshot]) bool { return p.Value() == nil })
+	for _, p := range s.snapshots {
+		if e := p.Value(); e != nil && document.Equal(e.root, root) {
+			return e, nil
+		}
+	}
+	e := newSnapshot(root)
+	s.snapshots = append(s.snapshots, weak.Make(e))
+	return e, nil
+}
