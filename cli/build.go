@@ -18,7 +18,7 @@ var Commit, Tag string
 func Build() string {
 	tag, commit := Tag, Commit
 	if info, ok := debug.ReadBuildInfo(); ok && commit == "" {
-		tag, commit = origin(info)
+		tag, commit = versionFromBuildInfo(info)
 	}
 	name := "Quorate " + cmp.Or(strings.TrimPrefix(tag, "v"), Release)
 	if commit != "" {
@@ -27,8 +27,8 @@ func Build() string {
 	return name
 }
 
-// origin returns the tag and commit that the go command recorded in the build information.
-func origin(info *debug.BuildInfo) (tag, commit string) {
+// versionFromBuildInfo returns the tag and commit that the go command recorded in the build information.
+func versionFromBuildInfo(info *debug.BuildInfo) (tag, commit string) {
 	const inVersion, shown = 12, 7 // the length of a commit hash in a Go pseudo-version and in our output
 	version, dirty := strings.CutSuffix(info.Main.Version, "+dirty")
 	if parts := strings.Split(version, "-"); len(parts) > 2 && len(parts[len(parts)-1]) == inVersion {
@@ -41,7 +41,8 @@ func origin(info *debug.BuildInfo) (tag, commit string) {
 			commit = s.Value
 		}
 	}
-	if commit = commit[:min(len(commit), shown)]; dirty {
+	commit = commit[:min(len(commit), shown)]
+	if dirty {
 		commit += "-dirty"
 	}
 	return tag, commit

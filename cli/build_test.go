@@ -20,7 +20,7 @@ func TestTagAndCommitAreReadFromBuildInfo(t *testing.T) {
 		if c.revision != "" {
 			info.Settings = []debug.BuildSetting{{Key: "vcs.revision", Value: c.revision}}
 		}
-		if tag, commit := origin(info); tag != c.tag || commit != c.commit {
+		if tag, commit := versionFromBuildInfo(info); tag != c.tag || commit != c.commit {
 			t.Errorf("%s: tag %q, commit %q, want %q, %q", c.version, tag, commit, c.tag, c.commit)
 		}
 	}

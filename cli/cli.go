@@ -37,12 +37,11 @@ type Tool struct {
 	// directory for operator tools, [NoLink] installs no link, and any other value is a directory
 	// under /usr.
 	Dir string
-	// Computes is true if the tool runs long computations without checking its context. A
-	// signal must then terminate the process immediately.
+	// Computes is true if the tool runs long computations without checking its context. For such
+	// a tool, a signal such as SIGINT terminates the process immediately.
 	Computes bool
-	// Brief is true if the tool meets two conditions. It usually finishes within
-	// milliseconds on a live cluster, and a signal that kills it cannot leave a change
-	// half applied.
+	// Brief is true if the tool usually finishes within milliseconds on a live cluster and is
+	// safe to kill. A tool is safe to kill if it cannot leave a change half applied.
 	Brief bool
 	// Run runs the tool and returns its exit code. The arguments do not include the tool's name.
 	Run func(ctx context.Context, io *IO, args []string) int
@@ -52,8 +51,8 @@ type Tool struct {
 // quorate.
 const NoLink = "-"
 
-// An IO holds the streams, environment and paths of a tool. Tools use it instead of package os, so
-// that tests and other tools can run them in-process.
+// An IO holds the streams, environment and paths of a tool. Tools use an IO instead of package
+// os, so that tests and other tools can run them in-process.
 type IO struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
@@ -99,7 +98,7 @@ func Execute(ctx context.Context, io *IO, cmd *cobra.Command, args []string) int
 		complete(io, cmd.Flags(), args[1], args[2])
 		return int(exit.OK)
 	}
-	cmd.SetArgs(optionalValues(cmd.Flags(), args))
+	cmd.SetArgs(rewriteOptionalValues(cmd.Flags(), args))
 	err := cmd.ExecuteContext(ctx)
 	return Report(io, err)
 }
@@ -115,10 +114,10 @@ func Report(io *IO, err error) int {
 	return int(exit.Of(err))
 }
 
-// optionalValues rewrites grouped short options to match getopt. If an option in a group
+// rewriteOptionalValues rewrites grouped short options to match getopt. If an option in a group
 // has an optional value, the rest of the group becomes that value. For example, -1m3
 // becomes -1m=3.
-func optionalValues(fs *pflag.FlagSet, args []string) []string {
+func rewriteOptionalValues(fs *pflag.FlagSet, args []string) []string {
 	out := make([]string, 0, len(args))
 	for i, arg := range args {
 		if arg == "--" {
@@ -206,9 +205,9 @@ func flagErrorText(err error) string {
 	var invalid *pflag.InvalidValueError
 	switch {
 	case errors.As(err, &unknown):
-		return "Unknown option " + spelling(unknown.GetSpecifiedName(), unknown.GetSpecifiedShortnames())
+		return "Unknown option " + formatFlagName(unknown.GetSpecifiedName(), unknown.GetSpecifiedShortnames())
 	case errors.As(err, &missing):
-		return "Missing argument for " + spelling(missing.GetSpecifiedName(), missing.GetSpecifiedShortnames())
+		return "Missing argument for " + formatFlagName(missing.GetSpecifiedName(), missing.GetSpecifiedShortnames())
 	case errors.As(err, &invalid) && invalid.GetFlag().Value.Type() == "int":
 		f := invalid.GetFlag()
 		name := "--" + f.Name
@@ -239,7 +238,7 @@ func suggestFlag(fs *pflag.FlagSet, err error) string {
 	return ""
 }
 
-func spelling(name, shorts string) string {
+func formatFlagName(name, shorts string) string {
 	if shorts == "" {
 		return "--" + name
 	}

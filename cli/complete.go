@@ -23,7 +23,7 @@ func complete(io *IO, fs *pflag.FlagSet, previous, word string) {
 	var list []string
 	switch f := flagOf(fs, previous); {
 	case f != nil && f.NoOptDefVal == "":
-		list = values(io, f)
+		list = flagValues(io, f)
 	case strings.HasPrefix(word, "-"):
 		fs.VisitAll(func(f *pflag.Flag) {
 			if !f.Hidden {
@@ -49,8 +49,8 @@ func flagOf(fs *pflag.FlagSet, word string) *pflag.Flag {
 	return nil
 }
 
-// values returns the possible values of a flag, or nil if they are not known.
-func values(io *IO, f *pflag.Flag) []string {
+// flagValues returns the possible values of a flag, or nil if they are not known.
+func flagValues(io *IO, f *pflag.Flag) []string {
 	value, _ := pflag.UnquoteUsage(f)
 	for kind, names := range map[string][]string{
 		"node":     {"node", "nodes", "uname", "host"},

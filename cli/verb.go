@@ -9,15 +9,15 @@ import "github.com/spf13/pflag"
 type verbFlag struct {
 	verb, arg *string
 	name      string
-	takes     bool
+	hasArg    bool
 }
 
-// AddVerb adds an option that selects the tool's command. When the user gives the option,
-// its name is stored in *verb. If the "takes" parameter is true, the option has an
-// argument, which is stored in *arg. If several such options are given, the last one wins.
-func AddVerb(fs *pflag.FlagSet, verb, arg *string, name, short string, takes bool, usage string) *pflag.Flag {
-	f := fs.VarPF(&verbFlag{verb, arg, name, takes}, name, short, usage)
-	if !takes {
+// AddVerb adds an option that selects the tool's command. When the user gives the option, its
+// name is stored in *verb. If hasArg is true, the option has an argument, which is stored in
+// *arg. If several such options are given, the last one wins.
+func AddVerb(fs *pflag.FlagSet, verb, arg *string, name, short string, hasArg bool, usage string) *pflag.Flag {
+	f := fs.VarPF(&verbFlag{verb, arg, name, hasArg}, name, short, usage)
+	if !hasArg {
 		f.NoOptDefVal = "true"
 	}
 	return f
@@ -27,7 +27,7 @@ func (f *verbFlag) String() string { return "" }
 
 // Type implements pflag.Value.
 func (f *verbFlag) Type() string {
-	if f.takes {
+	if f.hasArg {
 		return "string"
 	}
 	return "bool"
@@ -36,7 +36,7 @@ func (f *verbFlag) Type() string {
 // Set implements pflag.Value.
 func (f *verbFlag) Set(v string) error {
 	*f.verb = f.name
-	if f.takes {
+	if f.hasArg {
 		*f.arg = v
 	}
 	return nil

@@ -14,12 +14,13 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-func (t *testRun) device(ctx context.Context, class *fence.Class) error {
+func (t *testRun) testFenceAgent(ctx context.Context, class *fence.Class) error {
 	if _, err := fence.ParseOptions(t.params); err != nil {
 		return exit.Errorf(exit.Usage, "%v", err)
 	}
 	if self, _ := os.Hostname(); t.powerCycle && strings.EqualFold(strings.Split(self, ".")[0], strings.Split(t.node, ".")[0]) {
-		return exit.Errorf(exit.Unsafe, "%s is this machine, which could not turn itself on again: run the test from another machine", t.node)
+		return exit.Errorf(exit.Unsafe,
+			"%s is this machine, which could not turn itself on again: run the test from another machine", t.node)
 	}
 	t.defaultTimeout = time.Minute
 	t.call = func(ctx context.Context, s step, limit time.Duration) agents.Result {
@@ -30,33 +31,33 @@ func (t *testRun) device(ctx context.Context, class *fence.Class) error {
 		return class.Call(ctx, call)
 	}
 	monitor := step{action: "monitor"} // the action that the cluster runs to start a fence device
-	if !t.steps(ctx, monitor) {
+	if !t.runSteps(ctx, monitor) {
 		return nil
 	}
-	t.ifOffered(ctx, step{action: "list"})
+	t.runIfAdvertised(ctx, step{action: "list"})
 	// Check that the device still works after a timeout. Some devices allow only one
 	// session at a time, and do not close it when the agent is killed.
 	if t.forceTimeout(ctx, monitor, func() {}) {
-		t.steps(ctx, step{action: "monitor", when: "after the timeout"})
+		t.runSteps(ctx, step{action: "monitor", when: "after the timeout"})
 	}
 	switch {
 	case t.node == "":
-		t.line("skip", "status", "--node tests it")
-	case !t.ifOffered(ctx, step{action: "status"}):
+		t.printLine("skip", "status", "--node tests it")
+	case !t.runIfAdvertised(ctx, step{action: "status"}):
 	case !t.powerCycle:
-		t.line("skip", "off, on, reboot", "--power-cycle tests them")
+		t.printLine("skip", "off, on, reboot", "--power-cycle tests them")
 	default:
-		t.cycle(ctx)
+		t.testPowerCycle(ctx)
 	}
 	return nil
 }
 
-func (t *testRun) cycle(ctx context.Context) {
-	if t.steps(ctx, step{action: "off"}) && t.ifOffered(ctx, step{"status", "after off", powerOff}) {
-		t.steps(ctx, step{action: "off", when: "when off"})
+func (t *testRun) testPowerCycle(ctx context.Context) {
+	if t.runSteps(ctx, step{action: "off"}) && t.runIfAdvertised(ctx, step{"status", "after off", powerOff}) {
+		t.runSteps(ctx, step{action: "off", when: "when off"})
 	}
-	if !t.steps(context.WithoutCancel(ctx), step{action: "on"}) || !t.ifOffered(ctx, step{action: "status", when: "after on"}) ||
-		!t.ifOffered(ctx, step{action: "reboot"}) || !t.ifOffered(ctx, step{action: "status", when: "at the end"}) {
+	if !t.runSteps(context.WithoutCancel(ctx), step{action: "on"}) || !t.runIfAdvertised(ctx, step{action: "status", when: "after on"}) ||
+		!t.runIfAdvertised(ctx, step{action: "reboot"}) || !t.runIfAdvertised(ctx, step{action: "status", when: "at the end"}) {
 		t.io.Errorf("%s may be powered off: check the node and turn it on manually\n", t.node)
 	}
 }

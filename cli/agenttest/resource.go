@@ -27,25 +27,26 @@ var (
 	stop  = step{action: "stop"}
 )
 
-func (t *testRun) resource(ctx context.Context) error {
+func (t *testRun) testResourceAgent(ctx context.Context) error {
 	t.call, t.defaultTimeout = t.callResource, status.DefaultTimeoutMS*time.Millisecond
 	if id := t.findDuplicate(ctx); id != "" {
 		return exit.Errorf(exit.Unsafe, "the cluster already runs this service as %s, so the test would start it twice: run crm resource stop %[1]s, or test with other parameters", id)
 	}
-	found := t.do(ctx, probe)
+	found := t.runStep(ctx, probe)
 	if start.passed(found) || (step{want: agents.RunningPromoted}).passed(found) {
-		return exit.Errorf(exit.Unsafe, "%s reports that the service is already running, and the test would stop it: stop the service first, "+
-			"or fix the agent's monitor action", t.spec)
+		return exit.Errorf(exit.Unsafe,
+			"%s reports that the service is already running, and the test would stop it: stop the service first, "+
+				"or fix the agent's monitor action", t.spec)
 	}
-	if !t.judge(probe, found) || t.agent.Class == "ocf" && !t.validate(ctx) {
+	if !t.checkResult(probe, found) || t.agent.Class == "ocf" && !t.validate(ctx) {
 		return nil
 	}
-	t.steps(ctx, step{action: "stop", when: "when stopped"})
-	started := t.steps(ctx, start, step{action: "monitor"})
+	t.runSteps(ctx, step{action: "stop", when: "when stopped"})
+	started := t.runSteps(ctx, start, step{action: "monitor"})
 	if started {
-		t.running(ctx)
+		t.testWhileRunning(ctx)
 	}
-	if t.shutDown(ctx, stop) && started && t.forceTimeout(ctx, start, func() { t.do(context.WithoutCancel(ctx), stop) }) {
+	if t.shutDown(ctx, stop) && started && t.forceTimeout(ctx, start, func() { t.runStep(context.WithoutCancel(ctx), stop) }) {
 		t.shutDown(ctx, step{action: "stop", when: "after the timeout"})
 	}
 	return nil
@@ -55,36 +56,37 @@ func (t *testRun) resource(ctx context.Context) error {
 // list the action without implementing it, or implement it without listing it.
 func (t *testRun) validate(ctx context.Context) bool {
 	s := step{action: "validate-all"}
-	r := t.do(ctx, s)
+	r := t.runStep(ctx, s)
 	if r.Exit == agents.Unimplemented {
-		t.line("skip", s.action, "the agent does not offer it")
+		t.printLine("skip", s.action, "the agent does not support this action")
 		return true
 	}
-	return t.judge(s, r)
+	return t.checkResult(s, r)
 }
 
-// shutDown stops the resource, even after an interrupt.
+// shutDown stops the tested resource, even if the user has interrupted the test.
 func (t *testRun) shutDown(ctx context.Context, s step) bool {
-	ok := t.steps(context.WithoutCancel(ctx), s, probe)
+	ok := t.runSteps(context.WithoutCancel(ctx), s, probe)
 	if !ok {
 		t.io.Errorf("%s may still be running: check the service and stop it manually\n", t.spec)
 	}
 	return ok
 }
 
-func (t *testRun) running(ctx context.Context) {
-	t.steps(ctx, step{action: "start", when: "when started"})
+func (t *testRun) testWhileRunning(ctx context.Context) {
+	t.runSteps(ctx, step{action: "start", when: "when started"})
 	if t.agent.Class != "ocf" {
 		return
 	}
 	reload := cmp.Or(t.meta.ReloadAction(), "reload")
-	t.ifOffered(ctx, step{action: reload}, step{action: "monitor", when: "after " + reload})
+	t.runIfAdvertised(ctx, step{action: reload}, step{action: "monitor", when: "after " + reload})
 	if t.promotable {
-		t.ifOffered(ctx, step{action: "notify"})
-		t.steps(ctx, step{action: "promote"}, step{"monitor", "when promoted", agents.RunningPromoted}, step{action: "promote", when: "when promoted"})
-		t.steps(ctx, step{action: "demote"}, step{action: "monitor", when: "after demote"}, step{action: "demote", when: "when demoted"})
+		t.runIfAdvertised(ctx, step{action: "notify"})
+		t.runSteps(ctx, step{action: "promote"}, step{"monitor", "when promoted", agents.RunningPromoted},
+			step{action: "promote", when: "when promoted"})
+		t.runSteps(ctx, step{action: "demote"}, step{action: "monitor", when: "after demote"}, step{action: "demote", when: "when demoted"})
 	} else if t.meta.Supports("promote") {
-		t.line("skip", "promote, demote", "--promotable tests them")
+		t.printLine("skip", "promote, demote", "--promotable tests them")
 	}
 }
 
@@ -94,8 +96,9 @@ func (t *testRun) callResource(ctx context.Context, s step, limit time.Duration)
 		req.Interval = monitorInterval
 	}
 	req.Params = map[string]string{
-		"crm_feature_set":  document.FeatureSet,
-		"CRM_meta_timeout": strconv.FormatInt(limit.Milliseconds(), 10), "CRM_meta_interval": strconv.FormatInt(req.Interval.Milliseconds(), 10),
+		"crm_feature_set":   document.FeatureSet,
+		"CRM_meta_timeout":  strconv.FormatInt(limit.Milliseconds(), 10),
+		"CRM_meta_interval": strconv.FormatInt(req.Interval.Milliseconds(), 10),
 	}
 	if t.promotable {
 		for name, value := range map[string]string{

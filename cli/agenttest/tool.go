@@ -35,19 +35,20 @@ type settings struct {
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "agent", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		t := &testRun{io: io, took: map[step]time.Duration{}}
-		cmd := &cobra.Command{Use: "agent test AGENT [NAME=VALUE…]", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, words []string) error {
-			if err := t.parse(words); err != nil {
-				return err
-			}
-			return t.run(ctx)
-		}}
+		cmd := &cobra.Command{Use: "agent test AGENT [NAME=VALUE…]", Short: short, Args: cobra.ArbitraryArgs,
+			RunE: func(_ *cobra.Command, words []string) error {
+				if err := t.parse(words); err != nil {
+					return err
+				}
+				return t.run(ctx)
+			}}
 		fs := cmd.Flags()
 		fs.StringVarP(&t.name, "name", "n", "agent-test", "resource `name` to pass to the agent")
 		fs.DurationVarP(&t.timeout, "timeout", "t", 0, "`time` limit for each action, instead of the one that the "+
 			"agent advises")
-		fs.BoolVarP(&t.promotable, "promotable", "p", false, "test it as an instance of a promotable clone")
+		fs.BoolVarP(&t.promotable, "promotable", "p", false, "test the agent as an instance of a promotable clone")
 		fs.StringVarP(&t.node, "node", "N", "", "`node` whose power status a fence agent should query")
-		fs.BoolVar(&t.powerCycle, "power-cycle", false, "really turn that node off and on, and reboot it")
+		fs.BoolVar(&t.powerCycle, "power-cycle", false, "really turn the node named by --node off and on, and reboot it")
 		fs.BoolVarP(&t.verbose, "verbose", "V", false, "show the agent's output even for checks that pass")
 		return cli.Execute(ctx, io, cmd, args)
 	}}}
@@ -89,7 +90,7 @@ func (t *testRun) parse(words []string) error {
 func (t *testRun) run(ctx context.Context) error {
 	table := classes.Local(t.io.Paths)
 	var err error
-	if t.meta, err = describe(ctx, table, t.agent); err != nil {
+	if t.meta, err = loadMetadata(ctx, table, t.agent); err != nil {
 		return exit.Errorf(exit.NotInstalled, "%s: %v", t.spec, err)
 	}
 	if err := t.checkParameters(); err != nil {
@@ -99,9 +100,9 @@ func (t *testRun) run(ctx context.Context) error {
 		return err
 	}
 	if devices, ok := t.class.(*fence.Class); ok {
-		err = t.device(ctx, devices)
+		err = t.testFenceAgent(ctx, devices)
 	} else {
-		err = t.resource(ctx)
+		err = t.testResourceAgent(ctx)
 	}
 	switch {
 	case err != nil:
@@ -115,7 +116,7 @@ func (t *testRun) run(ctx context.Context) error {
 	return nil
 }
 
-func describe(ctx context.Context, table *classes.Table, a lrmd.Agent) (metadata.Agent, error) {
+func loadMetadata(ctx context.Context, table *classes.Table, a lrmd.Agent) (metadata.Agent, error) {
 	if why := options.Unsupported(a.Class, a.Provider, a.Type); why != "" {
 		return metadata.Agent{}, errors.New(why)
 	}

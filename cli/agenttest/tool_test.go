@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// This script is a fake that acts as both a resource agent and a fence agent. The file $s
-// exists while the resource is running or the node is off. Each test case inserts buggy
-// code that runs before the script's correct code.
-const double = `#!/bin/sh
+// fakeAgent is a script that acts as both a resource agent and a fence agent. The file $s exists
+// while the resource is running or the node is off. Each test case inserts buggy code that runs
+// before the script's correct code.
+const fakeAgent = `#!/bin/sh
 s=$QUORATE_ROOT/state
 case ${1:-$(sed -n 's/^action=//p')} in
 FAULT
@@ -65,7 +65,7 @@ func TestBugsInAgentsAreDetected(t *testing.T) {
 		{cycle + self, "", "is this machine", exit.Unsafe},
 		{"stonith:fence_a -N n2", "on) ;;", "skip +off", exit.OK},
 	} {
-		dir, script := t.TempDir(), strings.Replace(double, "FAULT", row.fault, 1)
+		dir, script := t.TempDir(), strings.Replace(fakeAgent, "FAULT", row.fault, 1)
 		for name, text := range map[string]string{"usr/lib/ocf/resource.d/t/a": script, "usr/sbin/fence_a": script, "cib.xml": cib} {
 			os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755)
 			os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755)

@@ -16,13 +16,13 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// Method discarded runs the subcommands for discarded configurations. When partitions
+// runDiscardedCommand runs the subcommands for discarded configurations. When partitions
 // merge, one partition's configuration replaces the others. A node saves its replaced
 // configuration as "discarded".
-func (c *call) discarded(ctx context.Context, command string, args []string) error {
+func (c *invocation) runDiscardedCommand(ctx context.Context, command string, args []string) error {
 	list, err := disk.ListDiscarded(c.io.Paths.CIBDir())
 	if err != nil {
-		return failed(err)
+		return withExitCode(err)
 	}
 	if len(args) == 0 {
 		if command != "discarded" {
@@ -47,7 +47,7 @@ func (c *call) discarded(ctx context.Context, command string, args []string) err
 	if command != "dismiss" {
 		root, err := disk.Read(list[i].Path)
 		if err != nil {
-			return failed(err)
+			return withExitCode(err)
 		}
 		if command == "discarded" || c.dry {
 			c.io.Printf("%s", document.Format(root))
@@ -61,13 +61,13 @@ func (c *call) discarded(ctx context.Context, command string, args []string) err
 		return nil
 	}
 	if err := list[i].Close(); err != nil {
-		return failed(err)
+		return withExitCode(err)
 	}
 	return nil
 }
 
 // restore replaces the cluster's configuration with that of a saved document.
-func (c *call) restore(ctx context.Context, saved []byte) error {
+func (c *invocation) restore(ctx context.Context, saved []byte) error {
 	store, err := cibsource.Open(c.io)
 	if err != nil {
 		return cibsource.Failed("quorate cib", err)

@@ -31,7 +31,7 @@ func Tools() []cli.Tool {
 // maxTries limits how often an undo is retried because of concurrent writes.
 const maxTries = 20
 
-type call struct {
+type invocation struct {
 	io     *cli.IO
 	number int
 	patch  bool
@@ -40,7 +40,7 @@ type call struct {
 
 // Run implements "quorate cib".
 func Run(ctx context.Context, io *cli.IO, args []string) int {
-	c := call{io: io}
+	c := invocation{io: io}
 	cmd := &cobra.Command{
 		Use:   "cib {log|show|undo} [VERSION] | {discarded|restore|dismiss} [NUMBER]",
 		Short: short,
@@ -54,9 +54,9 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-func (c *call) run(ctx context.Context, args []string) error {
+func (c *invocation) run(ctx context.Context, args []string) error {
 	if args[0] == "discarded" || args[0] == "restore" || args[0] == "dismiss" {
-		return c.discarded(ctx, args[0], args[1:])
+		return c.runDiscardedCommand(ctx, args[0], args[1:])
 	}
 	var version cib.Version
 	if len(args) == 2 {
@@ -67,7 +67,7 @@ func (c *call) run(ctx context.Context, args []string) error {
 	}
 	switch {
 	case args[0] == "log":
-		return c.log(version)
+		return c.printLog(version)
 	case args[0] != "show" && args[0] != "undo":
 		return exit.Errorf(exit.Usage,
 			"quorate cib: unknown command %q: use log, show, undo, discarded, restore or dismiss", args[0])
@@ -86,22 +86,23 @@ func (c *call) run(ctx context.Context, args []string) error {
 	return c.undo(ctx, store, version)
 }
 
-func (c *call) changes() history.Changes { return disk.Changes(c.io.Paths.CIBDir()) }
+func (c *invocation) changes() history.Changes { return disk.Changes(c.io.Paths.CIBDir()) }
 
-// Method log lists the configuration changes, newest first. If a nonzero CIB version
+// printLog lists the configuration changes, newest first. If a nonzero CIB version
 // is given, it lists only the change that produced that version.
-func (c *call) log(only cib.Version) error {
+func (c *invocation) printLog(only cib.Version) error {
 	n := 0
 	for ch, err := range c.changes() {
 		if err != nil {
-			return failed(err)
+			return withExitCode(err)
 		}
 		_, to := history.Versions(ch)
 		if only != (cib.Version{}) && to != only {
 			continue
 		}
 		c.print(to, ch)
-		if n++; n == c.number || only == to {
+		n++
+		if n == c.number || only == to {
 			break
 		}
 	}
@@ -113,7 +114,7 @@ func (c *call) log(only cib.Version) error {
 	return nil
 }
 
-func (c *call) print(to cib.Version, ch disk.Change) {
+func (c *invocation) print(to cib.Version, ch disk.Change) {
 	by := history.AuthorOf(ch)
 	c.io.Printf("%d.%d  %s", to.AdminEpoch, to.Epoch, by.When)
 	for _, part := range [][2]string{{"on", by.Node}, {"by", by.User}, {"with", by.Tool}} {
@@ -131,31 +132,31 @@ func (c *call) print(to cib.Version, ch disk.Change) {
 	}
 }
 
-func (c *call) show(ctx context.Context, store cib.Store, version cib.Version) error {
+func (c *invocation) show(ctx context.Context, store cib.Store, version cib.Version) error {
 	now, err := cibsource.Read(ctx, store)
 	if err != nil {
 		return cibsource.Failed("quorate cib", err)
 	}
 	root, err := history.At(now, c.changes(), version)
 	if err != nil {
-		return failed(err)
+		return withExitCode(err)
 	}
 	c.io.Printf("%s", document.Format(root))
 	return nil
 }
 
-func (c *call) undo(ctx context.Context, store cib.Store, version cib.Version) error {
+func (c *invocation) undo(ctx context.Context, store cib.Store, version cib.Version) error {
 	for try := 1; ; try++ {
 		now, err := cibsource.Read(ctx, store)
 		if err != nil {
 			return cibsource.Failed("quorate cib", err)
 		}
-		diff, err := c.reversal(now, version)
+		diff, err := c.undoPatchset(now, version)
 		if err != nil {
-			return failed(err)
+			return withExitCode(err)
 		}
 		if diff == nil {
-			c.io.Printf("Nothing to undo: the change to %d.%d is no longer in effect", version.AdminEpoch, version.Epoch)
+			c.io.Printf("Nothing to undo: the change to %d.%d is no longer in effect\n", version.AdminEpoch, version.Epoch)
 			return nil
 		}
 		if c.dry {
@@ -175,10 +176,10 @@ func (c *call) undo(ctx context.Context, store cib.Store, version cib.Version) e
 	}
 }
 
-// reversal returns the patchset that undoes a change, or nil if there is nothing to undo.
+// undoPatchset returns the patchset that undoes a change, or nil if there is nothing to undo.
 // The patchset applies only to the current version of the CIB. It has no target version,
 // so the cluster assigns the next version.
-func (c *call) reversal(now *etree.Element, version cib.Version) (*etree.Element, error) {
+func (c *invocation) undoPatchset(now *etree.Element, version cib.Version) (*etree.Element, error) {
 	before, after, err := history.Around(now, c.changes(), version)
 	if err != nil {
 		return nil, err
@@ -194,7 +195,7 @@ func (c *call) reversal(now *etree.Element, version cib.Version) (*etree.Element
 	return diff, nil
 }
 
-func failed(err error) error {
+func withExitCode(err error) error {
 	code := exit.Error
 	switch {
 	case errors.Is(err, history.ErrUnknown):

@@ -20,8 +20,8 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 )
 
-// node creates a node with three logged configuration changes, and returns a function that runs the tool on it.
-func node(t *testing.T) func(args ...string) (out string, code int) {
+// newNodeWithHistory creates a node with three logged configuration changes, and returns a function that runs the tool on it.
+func newNodeWithHistory(t *testing.T) func(args ...string) (out string, code int) {
 	t.Helper()
 	paths := daemon.Paths{Root: t.TempDir()}
 	store, err := disk.Open(paths.CIBDir(), 0)
@@ -61,7 +61,7 @@ func node(t *testing.T) func(args ...string) (out string, code int) {
 }
 
 func TestChangeCanBeListedShownAndUndone(t *testing.T) {
-	run := node(t)
+	run := newNodeWithHistory(t)
 	for _, c := range []struct {
 		args string
 		code int

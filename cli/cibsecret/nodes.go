@@ -43,7 +43,7 @@ type item struct {
 }
 
 // receiveUpdate applies an update that another node sends on standard input.
-func (c *call) receiveUpdate() error {
+func (c *invocation) receiveUpdate() error {
 	var p update
 	if err := json.NewDecoder(io.LimitReader(c.io.Stdin, maxUpdate)).Decode(&p); err != nil {
 		return exit.Errorf(exit.DataErr, "cibsecret: the received data is invalid: %w", err)
@@ -73,7 +73,7 @@ func (c *call) receiveUpdate() error {
 }
 
 // sync replaces the secrets on all other nodes with those on this node.
-func (c *call) sync(ctx context.Context) error {
+func (c *invocation) sync(ctx context.Context) error {
 	keys, err := c.store.Keys()
 	if err != nil {
 		return exit.Errorf(exit.OSFile, "ERROR: %w", err)
@@ -82,7 +82,8 @@ func (c *call) sync(ctx context.Context) error {
 	for _, k := range keys {
 		value, err := c.store.Get(k)
 		if err != nil {
-			return exit.Errorf(exit.Digest, "ERROR: secret %s of %s is damaged on this node, so nothing was copied: %w", k.Param, k.Resource, err)
+			return exit.Errorf(exit.Digest, "ERROR: secret %s of %s is damaged on this node, so nothing was copied: %w",
+				k.Param, k.Resource, err)
 		}
 		p.Set = append(p.Set, item{k, value})
 	}
@@ -91,7 +92,7 @@ func (c *call) sync(ctx context.Context) error {
 }
 
 // broadcast sends an update to all other nodes, and warns about each node that did not get it.
-func (c *call) broadcast(ctx context.Context, p update) {
+func (c *invocation) broadcast(ctx context.Context, p update) {
 	text, err := json.Marshal(p)
 	if err != nil {
 		c.io.Printf("ERROR: %v\n", err)
@@ -121,7 +122,7 @@ func (c *call) broadcast(ctx context.Context, p update) {
 }
 
 // peers returns the other cluster nodes in the configuration.
-func (c *call) peers(ctx context.Context) []string {
+func (c *invocation) peers(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	own := ""

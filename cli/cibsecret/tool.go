@@ -32,7 +32,7 @@ func Tools(o Options) []cli.Tool {
 	}}
 }
 
-type call struct {
+type invocation struct {
 	Options
 	io      *cli.IO
 	store   secret.Folder
@@ -43,10 +43,12 @@ type call struct {
 }
 
 func run(ctx context.Context, o Options, io *cli.IO, args []string) int {
-	c := &call{Options: o, io: io, store: secret.Folder(io.Paths.Abs("/var/lib/pacemaker/lrm/secrets"))}
+	c := &invocation{Options: o, io: io, store: secret.Folder(io.Paths.Abs("/var/lib/pacemaker/lrm/secrets"))}
 	cmd := &cobra.Command{
-		Use: "cibsecret {set|get|check|stash|unstash|delete|sync} [RESOURCE PARAMETER [VALUE]]", Short: "manage sensitive information in Pacemaker CIB",
-		Args: cobra.MaximumNArgs(4), RunE: func(cmd *cobra.Command, args []string) error { return c.run(cmd.Context(), args) },
+		Use:   "cibsecret {set|get|check|stash|unstash|delete|sync} [RESOURCE PARAMETER [VALUE]]",
+		Short: "manage sensitive information in Pacemaker CIB",
+		Args:  cobra.MaximumNArgs(4),
+		RunE:  func(cmd *cobra.Command, args []string) error { return c.run(cmd.Context(), args) },
 	}
 	fs := cmd.Flags()
 	fs.BoolVarP(&c.noCIB, "no-cib", "C", false, "Do not read or write the CIB")
@@ -56,12 +58,12 @@ func run(ctx context.Context, o Options, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-// arguments holds the minimum and maximum number of arguments of each command.
-var arguments = map[string][2]int{
+// argumentCounts holds the minimum and maximum number of arguments of each command.
+var argumentCounts = map[string][2]int{
 	"set": {2, 3}, "get": {2, 2}, "check": {2, 2}, "stash": {2, 2}, "unstash": {2, 2}, "delete": {2, 2}, "sync": {0, 0},
 }
 
-func (c *call) run(ctx context.Context, args []string) error {
+func (c *invocation) run(ctx context.Context, args []string) error {
 	if c.receive {
 		return c.receiveUpdate()
 	}
@@ -69,7 +71,7 @@ func (c *call) run(ctx context.Context, args []string) error {
 		return exit.Errorf(exit.Usage, "cibsecret: expected a command: set, get, check, stash, unstash, delete or sync")
 	}
 	verb, args := args[0], args[1:]
-	n, known := arguments[verb]
+	n, known := argumentCounts[verb]
 	if !known || len(args) < n[0] || len(args) > n[1] {
 		return exit.Errorf(exit.Usage, "cibsecret: invalid command or arguments: %s; see cibsecret --help", verb)
 	}
@@ -80,7 +82,7 @@ func (c *call) run(ctx context.Context, args []string) error {
 	if c.noCIB && (verb == "stash" || verb == "unstash") {
 		return exit.Errorf(exit.Usage, "ERROR: no access to Pacemaker, %s not supported", verb)
 	}
-	if err := c.resource(ctx); err != nil {
+	if err := c.checkResourceExists(ctx); err != nil {
 		return err
 	}
 	switch verb {
@@ -101,8 +103,8 @@ func (c *call) run(ctx context.Context, args []string) error {
 	return c.removeSecret(ctx)
 }
 
-// Method crm runs crm_resource on the resource, and returns the output and exit code.
-func (c *call) crm(ctx context.Context, args ...string) (string, exit.Code) {
+// runCrmResource runs crm_resource on the resource, and returns the output and exit code.
+func (c *invocation) runCrmResource(ctx context.Context, args ...string) (string, exit.Code) {
 	var out, stderr bytes.Buffer
 	quiet := *c.io
 	quiet.Stdout, quiet.Stderr, quiet.Tool = &out, &stderr, "crm_resource"
@@ -113,23 +115,23 @@ func (c *call) crm(ctx context.Context, args ...string) (string, exit.Code) {
 	return strings.TrimSuffix(out.String(), "\n"), exit.Code(code)
 }
 
-// resource returns an error if the resource is not in the configuration.
-func (c *call) resource(ctx context.Context) error {
+// checkResourceExists returns an error if the resource is not in the configuration.
+func (c *invocation) checkResourceExists(ctx context.Context) error {
 	if c.noCIB {
 		return nil
 	}
-	if output, code := c.crm(ctx, "-W"); code != exit.OK {
+	if output, code := c.runCrmResource(ctx, "-W"); code != exit.OK {
 		return exit.Errorf(exit.NoSuch, "ERROR: %s", output)
 	}
 	return nil
 }
 
-// configured returns the parameter's value in the configuration, or "" if it is not set.
-func (c *call) configured(ctx context.Context) string {
+// configuredValue returns the parameter's value in the configuration, or "" if it is not set.
+func (c *invocation) configuredValue(ctx context.Context) string {
 	if c.noCIB {
 		return secret.Placeholder
 	}
-	value, code := c.crm(ctx, "-g", c.key.Param)
+	value, code := c.runCrmResource(ctx, "-g", c.key.Param)
 	if code != exit.OK {
 		return ""
 	}
@@ -137,17 +139,17 @@ func (c *call) configured(ctx context.Context) string {
 }
 
 // configure runs crm_resource to change the configuration, unless c.noCIB is set.
-func (c *call) configure(ctx context.Context, args ...string) error {
+func (c *invocation) configure(ctx context.Context, args ...string) error {
 	if c.noCIB {
 		return nil
 	}
-	if output, code := c.crm(ctx, args...); code != exit.OK {
+	if output, code := c.runCrmResource(ctx, args...); code != exit.OK {
 		return exit.Errorf(code, "ERROR: the configuration was not changed: %s", output)
 	}
 	return nil
 }
 
-func (c *call) set(ctx context.Context, given []string) error {
+func (c *invocation) set(ctx context.Context, given []string) error {
 	var value string
 	if len(given) == 1 {
 		value = given[0]
@@ -159,15 +161,14 @@ func (c *call) set(ctx context.Context, given []string) error {
 		}
 		value = strings.TrimRight(line, "\r\n")
 	}
-	if now := c.configured(ctx); now != "" && now != secret.Placeholder && now != value {
+	if now := c.configuredValue(ctx); now != "" && now != secret.Placeholder && now != value {
 		return exit.Errorf(exit.Config, "ERROR: the configuration has another value for %s parameter %s; please delete it first", c.key.Resource, c.key.Param)
 	}
-	return c.keep(ctx, value)
+	return c.storeSecret(ctx, value)
 }
 
-// Method keep stores a secret on all nodes. Only afterwards does it add a reference to
-// the secret to the configuration.
-func (c *call) keep(ctx context.Context, value string) error {
+// storeSecret stores a secret on all nodes, and then makes the configuration refer to the secret.
+func (c *invocation) storeSecret(ctx context.Context, value string) error {
 	if err := c.store.Set(c.key, value); err != nil {
 		return exit.Errorf(exit.CantCreat, "ERROR: %w", err)
 	}
@@ -175,8 +176,8 @@ func (c *call) keep(ctx context.Context, value string) error {
 	return c.configure(ctx, "-p", c.key.Param, "-v", secret.Placeholder)
 }
 
-func (c *call) get(ctx context.Context, show bool) error {
-	if c.configured(ctx) != secret.Placeholder {
+func (c *invocation) get(ctx context.Context, show bool) error {
+	if c.configuredValue(ctx) != secret.Placeholder {
 		return exit.Errorf(exit.Config, "ERROR: resource %s parameter %s not set as secret, nothing to check", c.key.Resource, c.key.Param)
 	}
 	value, err := c.store.Get(c.key)
@@ -191,24 +192,25 @@ func (c *call) get(ctx context.Context, show bool) error {
 	return nil
 }
 
-func (c *call) stash(ctx context.Context) error {
-	switch value := c.configured(ctx); value {
+func (c *invocation) stash(ctx context.Context) error {
+	switch value := c.configuredValue(ctx); value {
 	case "":
 		return exit.Errorf(exit.NoSuch, "ERROR: nothing to stash for resource %s parameter %s", c.key.Resource, c.key.Param)
 	case secret.Placeholder:
-		return exit.Errorf(exit.Exists, "ERROR: resource %s parameter %s already set as secret, nothing to stash", c.key.Resource, c.key.Param)
+		return exit.Errorf(exit.Exists, "ERROR: resource %s parameter %s already set as secret, nothing to stash",
+			c.key.Resource, c.key.Param)
 	default:
-		return c.keep(ctx, value)
+		return c.storeSecret(ctx, value)
 	}
 }
 
 // unstash puts the value back into the configuration and then deletes the secret's files.
-func (c *call) unstash(ctx context.Context) error {
+func (c *invocation) unstash(ctx context.Context) error {
 	value, err := c.store.Get(c.key)
 	if value == "" {
 		return exit.Errorf(exit.NoSuch, "ERROR: nothing to unstash for resource %s parameter %s: %w", c.key.Resource, c.key.Param, err)
 	}
-	if c.configured(ctx) != secret.Placeholder {
+	if c.configuredValue(ctx) != secret.Placeholder {
 		c.io.Printf("WARNING: resource %s parameter %s not set as secret, but we have local value so proceeding anyway\n", c.key.Resource, c.key.Param)
 	}
 	if err := c.configure(ctx, "-p", c.key.Param, "-v", value); err != nil {
@@ -217,7 +219,7 @@ func (c *call) unstash(ctx context.Context) error {
 	return c.removeSecret(ctx)
 }
 
-func (c *call) removeSecret(ctx context.Context) error {
+func (c *invocation) removeSecret(ctx context.Context) error {
 	if err := c.store.Remove(c.key); err != nil {
 		return exit.Errorf(exit.OSFile, "ERROR: %w", err)
 	}

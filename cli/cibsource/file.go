@@ -34,11 +34,11 @@ type file struct {
 	path string
 	mode fs.FileMode
 	user acl.User // the user named by CIB_user; the zero value has all permissions
-	// packed is true if the file is compressed with bzip2, as saved scheduler inputs are.
+	// compressed is true if the file is compressed with bzip2, as saved scheduler inputs are.
 	// Such a file is compressed again when it is written.
-	packed bool
-	mu     sync.Mutex
-	root   *etree.Element // guarded by mu; never changed in place
+	compressed bool
+	mu         sync.Mutex
+	root       *etree.Element // guarded by mu; never changed in place
 }
 
 // openFile opens the CIB in a file. The path "-" means standard input.
@@ -64,7 +64,7 @@ func openFile(sys *cli.IO, path, user string) (*file, error) {
 	}
 	data, err := read(text)
 	if err == nil {
-		out.packed = bytes.HasPrefix(data, []byte("BZh"))
+		out.compressed = bytes.HasPrefix(data, []byte("BZh"))
 		out.root, err = document.Parse(data)
 	}
 	if err != nil {
@@ -119,7 +119,7 @@ func (f *file) Do(_ context.Context, req cib.Request) (cib.Result, error) {
 		return cib.Result{}, exit.Errorf(exit.CantCreat, "%s is not a regular file, so changes cannot be written back", f.path)
 	}
 	text := document.Format(out.Root)
-	if f.packed {
+	if f.compressed {
 		text = bzip2.Compress(text)
 	}
 	if err := Overwrite(f.path, text); err != nil {

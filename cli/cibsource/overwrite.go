@@ -18,19 +18,19 @@ func Overwrite(path string, text []byte) error {
 	if err != nil {
 		return err
 	}
-	spare, err := storeSpare(path, text)
+	spare, err := writeBackup(path, text)
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	if err := fill(f, text); err != nil {
+	if err := writeAndClose(f, text); err != nil {
 		return fmt.Errorf("%w; the intended content is in %s", err, spare)
 	}
 	return os.Remove(spare)
 }
 
-// storeSpare writes text to a new file with a unique name, next to path. If the user may not write
+// writeBackup writes text to a new file with a unique name, next to path. If the user may not write
 // to that directory, it uses the temporary directory.
-func storeSpare(path string, text []byte) (string, error) {
+func writeBackup(path string, text []byte) (string, error) {
 	pattern := filepath.Base(path) + ".new-*"
 	f, err := os.CreateTemp(filepath.Dir(path), pattern)
 	if err != nil {
@@ -38,14 +38,14 @@ func storeSpare(path string, text []byte) (string, error) {
 			return "", err
 		}
 	}
-	if err := fill(f, text); err != nil {
+	if err := writeAndClose(f, text); err != nil {
 		return "", errors.Join(err, os.Remove(f.Name()))
 	}
 	return f.Name(), nil
 }
 
-// fill replaces the content of a file with text, then syncs and closes it.
-func fill(f *os.File, text []byte) error {
+// writeAndClose replaces the content of a file with text, then syncs and closes it.
+func writeAndClose(f *os.File, text []byte) error {
 	_, err := f.Write(text)
 	if err == nil {
 		err = errors.Join(f.Truncate(int64(len(text))), f.Sync())

@@ -32,10 +32,10 @@ var accessNames = [3]struct{ word, banner, colour string }{
 	acl.Write: {"writable", "WRITABLE", "\x1b[32m"},
 }
 
-// mayShowAccess validates the options for --show-access. A caller who is subject to ACLs
+// checkShowAccess validates the options for --show-access. A caller who is subject to ACLs
 // must pass --force. Such a caller may be unable to read parts of the CIB, including the
 // ACLs, so the permissions shown could be wrong.
-func (f *adminFlags) mayShowAccess(io *cli.IO) error {
+func (f *adminFlags) checkShowAccess(io *cli.IO) error {
 	switch {
 	case f.access == "":
 		return nil
@@ -53,7 +53,7 @@ func (f *adminFlags) mayShowAccess(io *cli.IO) error {
 // showAccess prints a CIB, annotated with the user's permissions on each element.
 func showAccess(io *cli.IO, root *etree.Element, user, mode string) error {
 	if strings.ContainsAny(user, "<>&") || (acl.User{Name: user}).Privileged() {
-		return exit.Errorf(exit.Config, "cibadmin: Could not evaluate ACLs for %s: none count for this user", user)
+		return exit.Errorf(exit.Config, "cibadmin: Could not evaluate ACLs for %s: ACLs do not apply to this user", user)
 	}
 	if mode == "auto" {
 		mode = "text"
@@ -63,7 +63,7 @@ func showAccess(io *cli.IO, root *etree.Element, user, mode string) error {
 	}
 	a := accessPrinter{mode: mode, access: acl.List(root, acl.User(ipc.CallerNamed(user))).On(root)}
 	a.line(0, "<!-- ACLs as evaluated for user "+user+" -->")
-	a.element(root, 0, -1)
+	a.writeElement(root, 0, -1)
 	_, err := io.Stdout.Write(a.out.Bytes())
 	return err
 }
@@ -79,9 +79,9 @@ func (a *accessPrinter) line(depth int, text string) {
 	a.out.WriteString(strings.Repeat("  ", depth) + text + "\n")
 }
 
-// element writes an element and its descendants. The text and namespace modes mark a permission
+// writeElement writes an element and its descendants. The text and namespace modes mark a permission
 // only if it differs from the parent's.
-func (a *accessPrinter) element(e *etree.Element, depth, above int) {
+func (a *accessPrinter) writeElement(e *etree.Element, depth, above int) {
 	right := int(a.access.To(e))
 	names := accessNames[right]
 	shown := &etree.Element{Space: e.Space, Tag: e.Tag, Attr: slices.Clip(e.Attr)}
@@ -99,7 +99,7 @@ func (a *accessPrinter) element(e *etree.Element, depth, above int) {
 		a.line(depth, "vvv---[ "+names.banner+" ]---vvv")
 	}
 	if a.mode == "namespace" && depth == 0 {
-		a.declare(shown, e)
+		a.declareNamespaces(shown, e)
 	}
 	empty := len(e.Child) == 0
 	start := before + string(document.AppendStartTag(nil, shown, empty))
@@ -111,7 +111,7 @@ func (a *accessPrinter) element(e *etree.Element, depth, above int) {
 	for _, t := range e.Child {
 		switch t := t.(type) {
 		case *etree.Element:
-			a.element(t, depth+1, right)
+			a.writeElement(t, depth+1, right)
 		case *etree.Comment:
 			a.line(depth+1, "<!--"+t.Data+"-->")
 		}
@@ -122,9 +122,9 @@ func (a *accessPrinter) element(e *etree.Element, depth, above int) {
 // accessPrefix is the start of every XML namespace prefix that marks a permission.
 const accessPrefix = "pcmk-access-"
 
-// Method declare adds XML namespace declarations to the root element, one for each
+// declareNamespaces adds XML namespace declarations to the root element, one for each
 // namespace that the document uses.
-func (a *accessPrinter) declare(shown, root *etree.Element) {
+func (a *accessPrinter) declareNamespaces(shown, root *etree.Element) {
 	used := map[acl.Right]bool{}
 	for e := range document.All(root, "") {
 		used[a.access.To(e)] = true

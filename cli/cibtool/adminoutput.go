@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/cli/output"
 )
 
-// asXML adds the --output-as option to cibadmin. As in Pacemaker 3, XML output wraps the normal
+// addOutputAsFlag adds the --output-as option to cibadmin. As in Pacemaker 3, XML output wraps the normal
 // text output in the standard result envelope.
-func (f *adminFlags) asXML(cmd *cobra.Command, io *cli.IO, args []string) {
+func (f *adminFlags) addOutputAsFlag(cmd *cobra.Command, io *cli.IO, args []string) {
 	as := cmd.Flags().String("output-as", "text", "Output format: text, xml")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, operands []string) error {
@@ -48,6 +48,6 @@ func (f *adminFlags) asXML(cmd *cobra.Command, io *cli.IO, args []string) {
 		if err != nil {
 			res.Errors = []string{err.Error()}
 		}
-		return errors.Join(res.Write(stdout), silent(err))
+		return errors.Join(res.Write(stdout), withoutMessage(err))
 	}
 }

@@ -52,7 +52,7 @@ func attrdUpdater(ctx context.Context, io *cli.IO, args []string) int {
 	fs.BoolVarP(&f.all, "all", "A", false, "Show values of the attribute for all nodes (query only)")
 	fs.StringVarP(&f.lifetime, "lifetime", "l", "", "Accepted and ignored: values last until the node leaves")
 	fs.BoolVarP(&f.private, "private", "p", false, "If this creates a new attribute, never write it to the CIB")
-	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Accepted")
+	fs.BoolVarP(&f.quiet, "quiet", "q", false, "Accepted for compatibility")
 	fs.CountVarP(&f.verbose, "verbose", "V", "Increase debug output")
 	fs.StringVar(&f.as, "output-as", "text", "Output format: text, xml")
 	fs.StringVarP(&f.wait, "wait", "W", "no", waitUsage)
@@ -73,7 +73,7 @@ func (f *attrdFlags) run(ctx context.Context, io *cli.IO) error {
 	if err != nil {
 		return exit.Errorf(exit.Usage, "attrd_updater: %w", err)
 	}
-	found, err := f.work(ctx, io)
+	found, err := f.execute(ctx, io)
 	if as != output.XML {
 		for _, a := range found {
 			io.Printf("name=%s host=%s value=%s\n", shellQuote(a.Name), shellQuote(a.Node), shellQuote(a.Value))
@@ -90,7 +90,7 @@ func (f *attrdFlags) run(ctx context.Context, io *cli.IO) error {
 	if werr := res.Write(io.Stdout); werr != nil {
 		return werr
 	}
-	return silent(err)
+	return withoutMessage(err)
 }
 
 // shellQuote encloses text in double quotes. Agents pass the output to a shell, so every character
@@ -99,8 +99,8 @@ func shellQuote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`").Replace(s) + `"`
 }
 
-// waitUsage is the help text of --wait. It mentions a majority of the nodes because a
-// change that they hold is not lost if the rest of the nodes crash.
+// waitUsage is the help text of --wait. By default, a tool waits until a majority of the nodes
+// have the change, so that the change survives a crash of the other nodes.
 const waitUsage = "How long to wait: no or local (until this node and a majority of the nodes have the change), or " +
 	"cluster (until all nodes have it)"
 
@@ -115,7 +115,7 @@ func parseWait(tool, wait string) (bool, error) {
 	return false, exit.Errorf(exit.Usage, "%s: --wait= must be one of 'no', 'local', 'cluster'", tool)
 }
 
-func (f *attrdFlags) work(ctx context.Context, io *cli.IO) ([]cib.Attr, error) {
+func (f *attrdFlags) execute(ctx context.Context, io *cli.IO) ([]cib.Attr, error) {
 	up := cib.AttrUpdate{
 		Node: attributeNode(io, f.node), Name: f.name, Set: f.set, Private: f.private, Utilization: f.utilization, Delete: f.remove,
 	}
@@ -130,7 +130,7 @@ func (f *attrdFlags) work(ctx context.Context, io *cli.IO) ([]cib.Attr, error) {
 	if up.Everywhere, err = parseWait("attrd_updater", f.wait); err != nil {
 		return nil, err
 	}
-	if up.Dampen, err = dampening(f.delay); err != nil {
+	if up.Dampen, err = parseDampening(f.delay); err != nil {
 		return nil, err
 	}
 	if !refresh && (f.changed("update-both") || f.delayOnly) && f.delay == "" {
@@ -151,7 +151,7 @@ func (f *attrdFlags) work(ctx context.Context, io *cli.IO) ([]cib.Attr, error) {
 	case refresh:
 		up = cib.AttrUpdate{Flush: true}
 	case f.query:
-		return f.ask(ctx, io, store)
+		return f.queryAttribute(ctx, io, store)
 	case f.changed("update-both"):
 		up.Value, up.SetDampen = f.both, true
 	case f.delayOnly && inFile:
@@ -163,7 +163,7 @@ func (f *attrdFlags) work(ctx context.Context, io *cli.IO) ([]cib.Attr, error) {
 		up.SetDampen = up.Dampen > 0 && !up.Pattern && isNew(ctx, store, up.Name)
 	case f.remove:
 	default:
-		return f.ask(ctx, io, store)
+		return f.queryAttribute(ctx, io, store)
 	}
 	return nil, attrdFailed(store.SetAttr(ctx, up))
 }
@@ -174,10 +174,10 @@ func isNew(ctx context.Context, store cib.Store, name string) bool {
 	return err == nil && len(have) == 0
 }
 
-// Method ask queries the attribute on the named node. If no node is named and the
+// queryAttribute queries the attribute on the named node. If no node is named and the
 // caller is a resource agent, it queries the node that the agent acts for. Otherwise it
 // queries all nodes.
-func (f *attrdFlags) ask(ctx context.Context, io *cli.IO, store cib.Store) ([]cib.Attr, error) {
+func (f *attrdFlags) queryAttribute(ctx context.Context, io *cli.IO, store cib.Store) ([]cib.Attr, error) {
 	list, err := store.Attrs(ctx, f.name, "")
 	if err != nil {
 		return nil, attrdFailed(err)
@@ -190,7 +190,8 @@ func (f *attrdFlags) ask(ctx context.Context, io *cli.IO, store cib.Store) ([]ci
 		list = slices.DeleteFunc(list, func(a cib.Attr) bool { return !re.MatchString(a.Name) })
 	}
 	if len(list) == 0 {
-		return nil, exit.Errorf(exit.Config, "attrd_updater: Could not query value of %s: attribute does not exist", cmp.Or(f.name, f.pattern))
+		return nil, exit.Errorf(exit.Config, "attrd_updater: Could not query value of %s: attribute does not exist",
+			cmp.Or(f.name, f.pattern))
 	}
 	node := attributeNode(io, f.node)
 	if node == "" && f.node != "" {
@@ -217,8 +218,8 @@ func attrdFailed(err error) error {
 	return exit.Errorf(code, "attrd_updater: %s", errorText(err))
 }
 
-// dampening parses a delay, given in seconds or as a number with a unit.
-func dampening(s string) (time.Duration, error) {
+// parseDampening parses a delay, given in seconds or as a number with a unit.
+func parseDampening(s string) (time.Duration, error) {
 	if s == "" {
 		return 0, nil
 	}

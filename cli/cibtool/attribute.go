@@ -101,8 +101,8 @@ func (f *attrFlags) declare(fs *pflag.FlagSet) {
 	}
 }
 
-// An answer is one attribute in the result of a query.
-type answer struct {
+// An queryResult is one attribute in the result of a query.
+type queryResult struct {
 	scope, id, name, value string
 }
 
@@ -114,8 +114,8 @@ func (f *attrFlags) run(ctx context.Context, io *cli.IO) error {
 	if f.changed("list-options") {
 		return f.listOptions(io, as)
 	}
-	var found []answer
-	err = f.work(ctx, io, &found)
+	var found []queryResult
+	err = f.execute(ctx, io, &found)
 	if as == output.XML {
 		res := output.Result{Request: f.args, Code: exit.Of(err)}
 		for _, a := range found {
@@ -131,7 +131,7 @@ func (f *attrFlags) run(ctx context.Context, io *cli.IO) error {
 		if werr := res.Write(io.Stdout); werr != nil {
 			return werr
 		}
-		return silent(err)
+		return withoutMessage(err)
 	}
 	for _, a := range found {
 		switch {
@@ -161,30 +161,30 @@ func (f *attrFlags) listOptions(io *cli.IO, as output.Format) error {
 	if as != output.XML {
 		return err
 	}
-	return errors.Join(res.Write(io.Stdout), silent(err))
+	return errors.Join(res.Write(io.Stdout), withoutMessage(err))
 }
 
-func (f *attrFlags) updates() bool {
+func (f *attrFlags) isUpdate() bool {
 	return f.changed("update") || f.changed("attr-value")
 }
 
-func (f *attrFlags) work(ctx context.Context, io *cli.IO, found *[]answer) error {
+func (f *attrFlags) execute(ctx context.Context, io *cli.IO, found *[]queryResult) error {
 	if err := f.resolve(io); err != nil {
 		return err
 	}
 	store, err := cibsource.Open(io)
 	if err != nil {
-		return failed("crm_attribute", err)
+		return operationError("crm_attribute", err)
 	}
 	defer func() { _ = store.Close() }()
-	root, place, err := f.look(ctx, io, store)
+	root, place, err := f.fetchCIB(ctx, io, store)
 	if err != nil {
 		return err
 	}
 	switch {
 	case f.remove:
 		return f.delete(ctx, io, store, root, place)
-	case f.updates():
+	case f.isUpdate():
 		if err := f.change(ctx, io, store, root, place); err != nil {
 			return err
 		}
@@ -202,7 +202,8 @@ func (f *attrFlags) resolve(io *cli.IO) error {
 			rsc = io.Env("OCF_RESOURCE_INSTANCE")
 		}
 		if rsc == "" {
-			return exit.Errorf(exit.Usage, "crm_attribute: -p/--promotion must be called from an OCF resource agent or with a resource ID specified")
+			return exit.Errorf(exit.Usage,
+				"crm_attribute: -p/--promotion must be called from an OCF resource agent or with a resource ID specified")
 		}
 		if i := strings.LastIndexByte(rsc, ':'); i > 0 && strings.Trim(rsc[i+1:], "0123456789") == "" {
 			rsc = rsc[:i] // strip the instance number of a clone
@@ -249,7 +250,7 @@ func (f *attrFlags) resolve(io *cli.IO) error {
 		switch {
 		case f.remove:
 			return exit.Errorf(exit.Usage, "crm_attribute: Error: must specify attribute name or pattern to delete")
-		case f.updates():
+		case f.isUpdate():
 			return exit.Errorf(exit.Usage, "crm_attribute: Error: must specify attribute name or pattern to update")
 		}
 	}
@@ -293,34 +294,34 @@ func (f *attrFlags) match(root *etree.Element, place attrs.Place) ([]*etree.Elem
 	}), nil
 }
 
-// section returns the section of the CIB that contains the given attribute location.
-func section(place attrs.Place) string {
+// sectionOf returns the section of the CIB that contains the given attribute location.
+func sectionOf(place attrs.Place) string {
 	if place.Scope == attrs.ScopeUtilization {
 		return "nodes"
 	}
 	return string(place.Scope)
 }
 
-func (f *attrFlags) read(root *etree.Element, place attrs.Place, found *[]answer) error {
+func (f *attrFlags) read(root *etree.Element, place attrs.Place, found *[]queryResult) error {
 	pairs, err := f.match(root, place)
 	if err != nil {
 		return err
 	}
 	for _, nv := range pairs {
-		*found = append(*found, answer{section(place), document.ID(nv), document.Get(nv, "name"), document.Get(nv, "value")})
+		*found = append(*found, queryResult{sectionOf(place), document.ID(nv), document.Get(nv, "name"), document.Get(nv, "value")})
 	}
 	switch {
 	case len(*found) > 0:
 		return nil
 	case f.changed("default"):
-		*found = append(*found, answer{section(place), f.id, f.name, f.fallback})
+		*found = append(*found, queryResult{sectionOf(place), f.id, f.name, f.fallback})
 		return nil
 	}
 	return exit.Errorf(exit.NoSuch, "crm_attribute: Error performing operation: No such device or address")
 }
 
-// transient reports whether the attribute must be changed through the attribute manager.
-func (f *attrFlags) transient(place attrs.Place) bool {
+// isTransient reports whether the attribute must be changed through the attribute manager.
+func (f *attrFlags) isTransient(place attrs.Place) bool {
 	return place.Scope == attrs.ScopeStatus && f.id == ""
 }
 
@@ -336,7 +337,7 @@ func (f *attrFlags) attrUpdate(place attrs.Place) cib.AttrUpdate {
 }
 
 func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, root *etree.Element, place attrs.Place) error {
-	if f.transient(place) {
+	if f.isTransient(place) {
 		return f.updateError(io, place, store.SetAttr(ctx, f.attrUpdate(place)))
 	}
 	pairs, err := f.match(root, place)
@@ -351,7 +352,7 @@ func (f *attrFlags) change(ctx context.Context, io *cli.IO, store cib.Store, roo
 			one.ID, one.Name = document.ID(nv), document.Get(nv, "name")
 			places = append(places, one)
 		}
-	} else if err := f.single(unconditional(pairs)); err != nil {
+	} else if err := f.checkUnambiguous(dropRuleBasedPairs(pairs)); err != nil {
 		return err
 	}
 	for _, p := range places {
@@ -372,17 +373,18 @@ func (f *attrFlags) updateError(io *cli.IO, place attrs.Place, err error) error 
 		set := cmp.Or(place.Set, "<null>")
 		io.Errorf("Error setting %s=%s (section=%s, set=%s): %s\n", place.Name, f.update, place.Scope, set, errorText(err))
 	}
-	return failed("crm_attribute", err)
+	return operationError("crm_attribute", err)
 }
 
-// unconditional drops the name-value pairs that are in a set with a rule. Such a pair must
+// dropRuleBasedPairs drops the name-value pairs that are in a set with a rule. Such a pair must
 // not be updated, because the new value would apply only while the rule is true.
-func unconditional(pairs []*etree.Element) []*etree.Element {
+func dropRuleBasedPairs(pairs []*etree.Element) []*etree.Element {
 	return slices.DeleteFunc(slices.Clone(pairs), func(nv *etree.Element) bool { return !attrs.Always(nv.Parent()) })
 }
 
-// single returns an error if several pairs match and the options do not select one of them.
-func (f *attrFlags) single(pairs []*etree.Element) error {
+// checkUnambiguous returns an error if several name-value pairs match and the user did not select one with
+// --id or --set-name.
+func (f *attrFlags) checkUnambiguous(pairs []*etree.Element) error {
 	if len(pairs) < 2 || f.set != "" || f.id != "" {
 		return nil
 	}
@@ -413,35 +415,37 @@ func (f *attrFlags) delete(ctx context.Context, io *cli.IO, store cib.Store, roo
 	if err != nil {
 		return err
 	}
-	if f.transient(place) {
+	if f.isTransient(place) {
 		if err := store.SetAttr(ctx, f.attrUpdate(place)); err != nil {
-			return failed("crm_attribute", err)
+			return operationError("crm_attribute", err)
 		}
-		if cibsource.File(io) != "" { // report only for a file, because a live cluster deletes asynchronously
-			f.deleted(io, pairs)
+		if cibsource.File(io) != "" { // print the deletions only for a CIB file; a live cluster deletes asynchronously
+			f.printDeleted(io, pairs)
 		}
 		return nil
 	}
 	if f.pattern == "" {
-		if err := f.single(pairs); err != nil {
+		if err := f.checkUnambiguous(pairs); err != nil {
 			return err
 		}
 	}
 	for _, nv := range pairs {
 		_, err := store.Do(ctx, cib.Request{
-			Op: cib.OpDelete, Section: f.scope, Data: document.Compact(document.New("nvpair", "id", document.ID(nv), "name", document.Get(nv, "name"))),
-			Client: "crm_attribute",
+			Op:      cib.OpDelete,
+			Section: f.scope,
+			Data:    document.Compact(document.New("nvpair", "id", document.ID(nv), "name", document.Get(nv, "name"))),
+			Client:  "crm_attribute",
 		})
 		if err != nil {
-			return failed("crm_attribute", err)
+			return operationError("crm_attribute", err)
 		}
-		f.deleted(io, []*etree.Element{nv})
+		f.printDeleted(io, []*etree.Element{nv})
 	}
 	return nil
 }
 
-// deleted prints a line for each deleted pair.
-func (f *attrFlags) deleted(io *cli.IO, pairs []*etree.Element) {
+// printDeleted prints a line for each name-value pair that was deleted.
+func (f *attrFlags) printDeleted(io *cli.IO, pairs []*etree.Element) {
 	what := "attribute"
 	if f.scope == "crm_config" {
 		what = "option"

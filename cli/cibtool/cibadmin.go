@@ -30,9 +30,8 @@ type adminFlags struct {
 	upgrade, query, erase, bump, create, modify, patch, replace, remove, removeAll bool
 	empty, md5, md5Versioned, feature                                              bool
 	force, sync, local, allowCreate, noChildren, nodePath, score, pipe             bool
-	// Field alone is set by --no-bcast. That option requests that the change stay on
-	// this node.
-	alone bool
+	// noBroadcast is set by --no-bcast, which asks that a change not be sent to the other nodes.
+	noBroadcast bool
 	// If quiet is true, a digest is printed without its label.
 	quiet                                        bool
 	timeout, verbose                             int
@@ -46,7 +45,7 @@ func cibadmin(ctx context.Context, io *cli.IO, args []string) int {
 		RunE: func(cmd *cobra.Command, operands []string) error { return f.run(cmd.Context(), io, operands) },
 	}
 	f.declare(cmd.Flags())
-	f.asXML(cmd, io, args)
+	f.addOutputAsFlag(cmd, io, args)
 	output.ToFile(cmd, io)
 	return cli.Execute(ctx, io, cmd, args)
 }
@@ -61,7 +60,8 @@ func (f *adminFlags) declare(fs *pflag.FlagSet) {
 	fs.BoolVarP(&f.patch, "patch", "P", false, "Supply an update in the form of a patchset (see crm_diff)")
 	fs.BoolVarP(&f.replace, "replace", "R", false, "Recursively replace an object in the CIB")
 	fs.BoolVarP(&f.remove, "delete", "D", false, "Delete the first object that matches: element name and all attributes given")
-	fs.BoolVarP(&f.removeAll, "delete-all", "d", false, "With --xpath, remove all matching objects instead of just the first (needs --force)")
+	fs.BoolVarP(&f.removeAll, "delete-all", "d", false,
+		"With --xpath, remove all matching objects instead of just the first (needs --force)")
 	fs.BoolVarP(&f.empty, "empty", "a", false, "Output an empty CIB")
 	fs.BoolVarP(&f.md5, "md5-sum", "5", false, "Calculate the on-disk digest of the data")
 	fs.BoolVarP(&f.md5Versioned, "md5-sum-versioned", "6", false, "Calculate the on-the-wire digest of the data")
@@ -89,7 +89,7 @@ func (f *adminFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVar(&f.scope, "obj_type", "", "")
 	fs.BoolVar(&f.empty, "blank", false, "")
 	fs.StringVarP(&f.node, "host", "h", "", "")
-	fs.BoolVarP(&f.alone, "no-bcast", "b", false, "")
+	fs.BoolVarP(&f.noBroadcast, "no-bcast", "b", false, "")
 	for _, hidden := range []string{"feature-list", "obj_type", "score", "blank", "host", "no-bcast"} {
 		_ = fs.MarkHidden(hidden)
 	}
@@ -119,7 +119,7 @@ func (f *adminFlags) op() cib.Op {
 	return ""
 }
 
-const dangerous = "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, " +
+const forceRequiredText = "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, " +
 	"the --force flag is required in order to proceed."
 
 func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) error {
@@ -142,9 +142,9 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 	switch {
 	case op == "":
 		return exit.Errorf(exit.Usage, "cibadmin: specify a command, such as --query; see --help")
-	case !f.force && (f.alone || op == cib.OpErase || op == cib.OpUpgrade || op == cib.OpDeleteAll):
-		return exit.Errorf(exit.Unsafe, "%s", dangerous)
-	case f.alone && op != cib.OpQuery && cibsource.File(io) == "":
+	case !f.force && (f.noBroadcast || op == cib.OpErase || op == cib.OpUpgrade || op == cib.OpDeleteAll):
+		return exit.Errorf(exit.Unsafe, "%s", forceRequiredText)
+	case f.noBroadcast && op != cib.OpQuery && cibsource.File(io) == "":
 		return exit.Errorf(exit.UnimplementFeature, "cibadmin: --no-bcast: all nodes have the same CIB, so a "+
 			"change cannot be limited to one node: use crm_shadow to try changes on a copy")
 	}
@@ -156,7 +156,7 @@ func (f *adminFlags) run(ctx context.Context, io *cli.IO, operands []string) err
 	if op != cib.OpQuery {
 		f.access = ""
 	}
-	if err := f.mayShowAccess(io); err != nil {
+	if err := f.checkShowAccess(io); err != nil {
 		return err
 	}
 	data, err := f.input(io)
@@ -234,13 +234,13 @@ func (f *adminFlags) send(ctx context.Context, io *cli.IO, req cib.Request) erro
 	}
 	defer func() { _ = store.Close() }()
 	if f.node != "" {
-		if err := knownNode(ctx, store, f.node); err != nil {
+		if err := checkNodeKnown(ctx, store, f.node); err != nil {
 			return err
 		}
 	}
 	if req.Op == cib.OpApplyPatch && req.Data != nil {
-		if req.Data, err = native(ctx, store, req.Data); err != nil {
-			return f.refused(io, req.Op, err)
+		if req.Data, err = toNativePatchset(ctx, store, req.Data); err != nil {
+			return f.reportFailure(io, req.Op, err)
 		}
 		if req.Data == nil {
 			return nil
@@ -248,7 +248,7 @@ func (f *adminFlags) send(ctx context.Context, io *cli.IO, req cib.Request) erro
 	}
 	res, err := store.Do(ctx, req)
 	if err != nil {
-		return f.refused(io, req.Op, err)
+		return f.reportFailure(io, req.Op, err)
 	}
 	if req.Op == cib.OpUpgrade && !res.Applied {
 		io.Errorf("Upgrade unnecessary: Schema is already the latest available\n")
@@ -261,15 +261,16 @@ func (f *adminFlags) send(ctx context.Context, io *cli.IO, req cib.Request) erro
 
 func noConnection(err error) error {
 	if cibsource.Code(err) == exit.Disconnect {
-		return exit.Errorf(exit.Disconnect, "Could not connect to the CIB: %s\nInit failed, could not perform requested operations", errorText(err))
+		return exit.Errorf(exit.Disconnect,
+			"Could not connect to the CIB: %s\nInit failed, could not perform requested operations", errorText(err))
 	}
 	return err
 }
 
-// knownNode returns an error unless the named node is in the CIB or is this host. All
+// checkNodeKnown returns an error unless the named node is in the CIB or is this host. All
 // nodes have the same CIB, so the local node can answer a request that is addressed to any
 // node.
-func knownNode(ctx context.Context, store cib.Store, name string) error {
+func checkNodeKnown(ctx context.Context, store cib.Store, name string) error {
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {
 		return noConnection(err)
@@ -284,7 +285,7 @@ func knownNode(ctx context.Context, store cib.Store, name string) error {
 	return nil
 }
 
-func (f *adminFlags) refused(io *cli.IO, op cib.Op, err error) error {
+func (f *adminFlags) reportFailure(io *cli.IO, op cib.Op, err error) error {
 	code := cibsource.Code(err)
 	var ce *cib.Error
 	refused := errors.As(err, &ce)

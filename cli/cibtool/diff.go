@@ -90,7 +90,7 @@ func (f *diffFlags) run(io *cli.IO) error {
 	return exit.Silent(exit.Error) // this exit code means that there are differences
 }
 
-// show outputs a document.
+// show adds an XML document to both the text and the XML output of crm_diff.
 func (f *diffFlags) show(name string, root *etree.Element) {
 	text := string(document.Format(root))
 	f.out.Printf("%s", text)

@@ -17,25 +17,24 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// look returns the attribute's location and as much of the CIB as the command needs.
-// Agents call crm_attribute on every monitor, so look avoids fetching the whole document
-// if possible.
-func (f *attrFlags) look(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, error) {
-	if root, place, ok := f.excerpt(ctx, io, store); ok {
+// fetchCIB returns the attribute's location and as much of the CIB as the command needs. Agents call
+// crm_attribute on every monitor, so fetchCIB avoids fetching the whole document if possible.
+func (f *attrFlags) fetchCIB(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, error) {
+	if root, place, ok := f.fetchPartialCIB(ctx, io, store); ok {
 		return root, place, nil
 	}
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {
-		return nil, attrs.Place{}, failed("crm_attribute", err)
+		return nil, attrs.Place{}, operationError("crm_attribute", err)
 	}
 	place, err := f.place(ctx, io, root)
 	return root, place, err
 }
 
-// excerpt returns a partial CIB that contains only the attribute's location, and reports
+// fetchPartialCIB returns a partial CIB that contains only the attribute's location, and reports
 // whether the partial CIB is enough for the command. In unusual cases, including errors,
 // it reports false, and the caller reads the whole document.
-func (f *attrFlags) excerpt(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, bool) {
+func (f *attrFlags) fetchPartialCIB(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, bool) {
 	fetch := func(into *etree.Element, tag string, req cib.Request) bool {
 		req.Op = cib.OpQuery
 		res, err := store.Do(ctx, req)
@@ -60,8 +59,8 @@ func (f *attrFlags) excerpt(ctx context.Context, io *cli.IO, store cib.Store) (*
 	if err != nil || strings.Contains(place.NodeID, "'") {
 		return nil, place, false
 	}
-	sets := f.updates() && !f.remove
-	if sets && f.transient(place) {
+	sets := f.isUpdate() && !f.remove
+	if sets && f.isTransient(place) {
 		return root, place, true
 	}
 	if place.Scope == attrs.ScopeStatus {
@@ -73,5 +72,5 @@ func (f *attrFlags) excerpt(ctx context.Context, io *cli.IO, store cib.Store) (*
 	}
 	// A new value may need a new attribute set, and choosing a unique ID for the set
 	// requires the whole CIB.
-	return root, place, !sets || len(unconditional(attrs.Find(root, place))) > 0
+	return root, place, !sets || len(dropRuleBasedPairs(attrs.Find(root, place))) > 0
 }

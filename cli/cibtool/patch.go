@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cli/patchset"
 )
 
-// native converts a patchset written by our crm_diff or by Pacemaker's into the format
+// toNativePatchset converts a patchset written by our crm_diff or by Pacemaker's into the format
 // that the CIB accepts. It returns nil if there is nothing to change.
-func native(ctx context.Context, store cib.Store, data []byte) ([]byte, error) {
+func toNativePatchset(ctx context.Context, store cib.Store, data []byte) ([]byte, error) {
 	diff, err := document.Parse(data)
 	if err != nil || diff.Tag != "diff" || document.Get(diff, "format") != "2" {
 		return data, nil //nolint:nilerr // let the CIB report what is wrong with the patchset

@@ -17,15 +17,15 @@ import (
 
 func TestMain(m *testing.M) {
 	commands := map[string]func(){}
-	for _, tool := range Tools(Options{Schedule: schedule}) {
+	for _, tool := range Tools(Options{Schedule: fakeSchedule}) {
 		commands[tool.Name] = func() { os.Exit(tool.Run(context.Background(), cli.OS(tool.Name), os.Args[1:])) }
 	}
 	testscript.Main(m, commands)
 }
 
-// schedule is a fake scheduler. It reports an error for a resource named "trouble" and a warning
+// fakeSchedule is a fake scheduler. It reports an error for a resource named "trouble" and a warning
 // for one named "doubt".
-func schedule(root *etree.Element) (errors, warnings []string) {
+func fakeSchedule(root *etree.Element) (errors, warnings []string) {
 	if document.ByID(root, "primitive", "trouble") != nil {
 		errors = append(errors, "trouble is no resource")
 	}
@@ -49,14 +49,14 @@ func TestScripts(t *testing.T) {
 			return nil
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"exits": exits,
+			"exits": cmdExits,
 		},
 	})
 }
 
-// exits is a script command that runs a tool and checks its exit code, as in "exits 105
+// cmdExits is a script command that runs a tool and checks its exit code, as in "exits 105
 // cibadmin -Q".
-func exits(ts *testscript.TestScript, neg bool, args []string) {
+func cmdExits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exits CODE COMMAND [ARGUMENT…]")
 	}

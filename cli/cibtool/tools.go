@@ -91,8 +91,8 @@ func withTimeout(ctx context.Context, seconds int) (context.Context, context.Can
 // errorText returns Pacemaker's message for a CIB error.
 func errorText(err error) string { return cibsource.Words(err) }
 
-// failed wraps an error in the standard message "TOOL: Error performing operation: …".
-func failed(tool string, err error) error {
+// operationError wraps an error in the standard message "TOOL: Error performing operation: …".
+func operationError(tool string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -103,9 +103,9 @@ func failed(tool string, err error) error {
 	return exit.Errorf(code, "%s: Error performing operation: %s", tool, errorText(err))
 }
 
-// silent returns an error with the same exit code but no text, for use when the text has already
+// withoutMessage returns an error with the same exit code but no text, for use when the text has already
 // been printed.
-func silent(err error) error {
+func withoutMessage(err error) error {
 	if err == nil {
 		return nil
 	}

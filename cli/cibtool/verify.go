@@ -64,10 +64,10 @@ func (f *verifyFlags) run(ctx context.Context, io *cli.IO) error {
 		if werr := res.Write(io.Stdout); werr != nil {
 			return werr
 		}
-		return silent(err)
+		return withoutMessage(err)
 	}
 	if f.quiet {
-		return silent(err)
+		return withoutMessage(err)
 	}
 	for _, line := range messages {
 		io.Errorf("%s\n", quote.Line(line))
@@ -75,8 +75,8 @@ func (f *verifyFlags) run(ctx context.Context, io *cli.IO) error {
 	return err
 }
 
-// source returns the XML to check.
-func (f *verifyFlags) source(ctx context.Context, io *cli.IO) ([]byte, error) {
+// readInput returns the XML to check.
+func (f *verifyFlags) readInput(ctx context.Context, io *cli.IO) ([]byte, error) {
 	var text []byte
 	var err error
 	name := ""
@@ -114,7 +114,7 @@ func (f *verifyFlags) source(ctx context.Context, io *cli.IO) ([]byte, error) {
 
 // check returns the messages to print, and an error if the configuration is invalid.
 func (f *verifyFlags) check(ctx context.Context, io *cli.IO) ([]string, error) {
-	text, err := f.source(ctx, io)
+	text, err := f.readInput(ctx, io)
 	if err != nil {
 		return nil, err
 	}
@@ -131,19 +131,20 @@ func (f *verifyFlags) check(ctx context.Context, io *cli.IO) ([]string, error) {
 	var messages []string
 	faults := schema.Validate(root, lines)
 	for _, ft := range faults {
-		messages = append(messages, fmt.Sprintf("Entity: line %d: element %s: Relax-NG validity error : %s", max(1, ft.Line), ft.Element, ft.Msg))
+		messages = append(messages,
+			fmt.Sprintf("Entity: line %d: element %s: Relax-NG validity error : %s", max(1, ft.Line), ft.Element, ft.Msg))
 	}
 	if len(faults) > 0 {
 		if !schema.Known(document.Get(root, "validate-with")) {
-			messages = append(messages, f.advice(ctx, io, root, lines)...)
+			messages = append(messages, f.likelyMistakes(ctx, io, root, lines)...)
 		}
 		if f.verbose == 0 {
 			return append(messages, "-V may provide more details"), invalid
 		}
 		return append(messages, "(main) \terror: CIB did not pass schema validation"), invalid
 	}
-	problems, hints := f.opinion(root, lines)
-	notes := append(notesOn(root, problems), f.advice(ctx, io, root, lines)...)
+	problems, hints := f.semanticProblems(root, lines)
+	notes := append(ineffectiveSettings(root, problems), f.likelyMistakes(ctx, io, root, lines)...)
 	for _, e := range problems {
 		messages = append(messages, "(verify) \terror: "+e)
 	}
@@ -159,14 +160,14 @@ func (f *verifyFlags) check(ctx context.Context, io *cli.IO) ([]string, error) {
 	case len(hints) > 0 && f.verbose > 0:
 		return messages, exit.Errorf(exit.Config, "crm_verify: Warnings found during check: config may not be valid")
 	case len(hints) > 0:
-		return append(notes, "Warnings found during check: config may not be valid", "-V may provide more details"), silent(invalid)
+		return append(notes, "Warnings found during check: config may not be valid", "-V may provide more details"), withoutMessage(invalid)
 	}
 	return messages, nil
 }
 
-// Method opinion returns the problems that schema validation does not detect. They
+// semanticProblems returns the problems that schema validation does not detect. They
 // come from [schema.Advise] and the scheduler.
-func (f *verifyFlags) opinion(root *etree.Element, lines document.Lines) (problems, hints []string) {
+func (f *verifyFlags) semanticProblems(root *etree.Element, lines document.Lines) (problems, hints []string) {
 	if f.schedule != nil {
 		problems, hints = f.schedule(root)
 	}
@@ -176,13 +177,13 @@ func (f *verifyFlags) opinion(root *etree.Element, lines document.Lines) (proble
 	return problems, hints
 }
 
-// advice lists settings that are valid but probably unintended. Pacemaker's crm_verify
+// likelyMistakes lists settings that are valid but probably unintended. Pacemaker's crm_verify
 // accepts such settings, so they do not affect the exit code.
 //
 // With -p, -VVV or XML output, the list has only clear mistakes and omits settings that
 // may be deliberate. Cluster shells run crm_verify with those options before each change,
 // and treat every line of output as a problem.
-func (f *verifyFlags) advice(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []string {
+func (f *verifyFlags) likelyMistakes(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []string {
 	hints := advice.Check(root, lines, time.Now())
 	if f.pipe || f.verbose > 2 || f.as == string(output.XML) {
 		hints = slices.DeleteFunc(hints, func(h advice.Hint) bool { return h.Chosen })
@@ -197,10 +198,10 @@ func (f *verifyFlags) advice(ctx context.Context, io *cli.IO, root *etree.Elemen
 	return notes
 }
 
-// notesOn lists settings that do not have the effect they appear to have. It omits
+// ineffectiveSettings lists settings that do not have the effect they appear to have. It omits
 // settings that were already reported as problems. Pacemaker's crm_verify does not treat
 // such settings as errors, so they do not affect the exit code.
-func notesOn(root *etree.Element, problems []string) []string {
+func ineffectiveSettings(root *etree.Element, problems []string) []string {
 	var notes []string
 	for _, p := range options.Problems(root, time.Now()) {
 		if !slices.Contains(problems, p.Text) {

@@ -200,12 +200,12 @@ func (f *nodeFlags) milliseconds() string {
 func (f *nodeFlags) count(ctx context.Context, io *cli.IO) error {
 	store, err := cibsource.Open(io)
 	if err != nil {
-		return failed("crm_failcount", err)
+		return operationError("crm_failcount", err)
 	}
 	defer func() { _ = store.Close() }()
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {
-		return failed("crm_failcount", err)
+		return operationError("crm_failcount", err)
 	}
 	node := f.target(ctx, io)
 	id := attrs.NodeID(root, node)
@@ -235,7 +235,7 @@ func (f *nodeFlags) clearFailures(ctx context.Context, io *cli.IO) error {
 	if cibsource.File(io) != "" {
 		store, err := cibsource.Open(io)
 		if err != nil {
-			return failed("crm_failcount", err)
+			return operationError("crm_failcount", err)
 		}
 		defer func() { _ = store.Close() }()
 		of := "(#.*)?"
@@ -246,7 +246,7 @@ func (f *nodeFlags) clearFailures(ctx context.Context, io *cli.IO) error {
 		}
 		pattern := "^(fail-count|last-failure)-" + regexp.QuoteMeta(f.resource) + of + "$"
 		if err := store.SetAttr(ctx, cib.AttrUpdate{Node: node, Name: pattern, Pattern: true, Delete: true}); err != nil {
-			return failed("crm_failcount", err)
+			return operationError("crm_failcount", err)
 		}
 		io.Printf("Cleaned up %s on %s\n", f.resource, node)
 		return nil
@@ -261,7 +261,7 @@ func (f *nodeFlags) clearFailures(ctx context.Context, io *cli.IO) error {
 		if cibsource.Code(err) == exit.Disconnect {
 			return exit.Errorf(exit.Disconnect, "error: Could not connect to controller: Connection refused")
 		}
-		return failed("crm_failcount", err)
+		return operationError("crm_failcount", err)
 	}
 	io.Printf("Cleaned up %s on %s\n", f.resource, node)
 	return nil

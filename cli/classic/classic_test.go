@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// seenFromA returns a converted two-node cluster as seen from node "a". The service "web"
+// viewFromNodeA returns a converted two-node cluster as seen from node "a". The service "web"
 // prefers node "a", and the service "mail" prefers node "b". Each argument lists the
 // services that one node runs. A node without an argument is down.
-func seenFromA(t *testing.T, runs ...string) view {
+func viewFromNodeA(t *testing.T, runs ...string) view {
 	t.Helper()
 	dir := fstest.MapFS{"ha.cf": {Data: []byte("node a b\nbcast eth0\n")}, "haresources": {Data: []byte("a web\nb mail\n")}}
 	root, err := heartbeat.Convert(heartbeat.Input{Dir: dir, Root: dir}).CIB(false)
@@ -44,7 +44,7 @@ func seenFromA(t *testing.T, runs ...string) view {
 
 func TestResourceStatusDistinguishesLocalAndForeignServices(t *testing.T) {
 	for want, runs := range map[string][]string{"local": {"web", "mail"}, "foreign": {"mail", "web"}, "all": {"web mail"}, "none": {"", "web mail"}} {
-		if got := seenFromA(t, runs...).holds(); got != want {
+		if got := viewFromNodeA(t, runs...).resourceStatus(); got != want {
 			t.Errorf("%q: %s, want %s", runs, got, want)
 		}
 	}
@@ -60,7 +60,7 @@ func TestHandoverMovesOnlyTheSelectedServices(t *testing.T) {
 		{"foreign", false, "a takes heartbeat-b;b gives heartbeat-b;"},
 		{"all", true, "a gives heartbeat-a;b takes heartbeat-a;a gives heartbeat-b;b takes heartbeat-b;"},
 	} {
-		updates, err := seenFromA(t, "web", "mail").handOver(c.which, c.give)
+		updates, err := viewFromNodeA(t, "web", "mail").handOverUpdates(c.which, c.give)
 		var got strings.Builder
 		for _, u := range updates {
 			fmt.Fprintf(&got, "%s %s %s;", u.Node, u.Value, u.Name)
@@ -69,20 +69,20 @@ func TestHandoverMovesOnlyTheSelectedServices(t *testing.T) {
 			t.Errorf("%+v: %s, %v", c, &got, err)
 		}
 	}
-	if _, err := seenFromA(t, "web mail").handOver("all", true); err == nil {
+	if _, err := viewFromNodeA(t, "web mail").handOverUpdates("all", true); err == nil {
 		t.Error("services were given to a node that is down")
 	}
 }
 
 func TestClustatListsMembersAndServices(t *testing.T) {
-	for want, l := range map[string]listing{
+	for want, l := range map[string]clustatOptions{
 		"Member Status: Quorate":                   {},
 		"a 1 Online, Local, rgmanager b 2 Offline": {},
 		"----- service:group-mail (none) stopped":  {service: "service:group-mail"},
 
 		`"service:group-web" state="112" state_str="started" flags="0" flags_str="" owner="a"`: {xml: true},
 	} {
-		if got, err := seenFromA(t, "web").list(l); err != nil || !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
+		if got, err := viewFromNodeA(t, "web").list(l); err != nil || !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
 			t.Errorf("%+v: %v, no %q in\n%s", l, err, want, got)
 		}
 	}

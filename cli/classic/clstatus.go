@@ -28,8 +28,8 @@ const (
 	clStatusShort = "show the cluster's status in heartbeat's format"
 	clStatusLong  = "Commands: hbstatus, rscstatus, listnodes [-n|-p], nodestatus NODE, nodetype NODE, nodeweight NODE, " +
 		"listhblinks NODE, hblinkstatus NODE DEVICE, clientstatus NODE CLIENT, hbparameter -p DIRECTIVE."
-	// badQuestion is cl_status's exit code for an invalid command or argument.
-	badQuestion exit.Code = 11
+	// exitBadCommand is cl_status's exit code for an invalid command or argument.
+	exitBadCommand exit.Code = 11
 )
 
 func runClStatus(ctx context.Context, io *cli.IO, args []string) int {
@@ -47,18 +47,18 @@ func runClStatus(ctx context.Context, io *cli.IO, args []string) int {
 		}[args[0]]
 		switch {
 		case !known:
-			return exit.Errorf(badQuestion, "ERROR: %s: invalid sub-command.", args[0])
+			return exit.Errorf(exitBadCommand, "ERROR: %s: invalid sub-command.", args[0])
 		case len(args) <= operands:
-			return exit.Errorf(badQuestion, "ERROR: %s: not enough arguments. %s", args[0], clStatusLong)
+			return exit.Errorf(exitBadCommand, "ERROR: %s: not enough arguments. %s", args[0], clStatusLong)
 		case args[0] == "hbparameter":
-			return parameter(io, args[1])
+			return printParameter(io, args[1])
 		}
 		err := withCluster(cmd.Context(), io, requestTimeout, func(ctx context.Context, c *cluster) error {
 			switch args[0] {
 			case "hbstatus":
 				io.Printf("Heartbeat is running on this machine.\n")
 			case "rscstatus":
-				io.Printf("%s\n", c.holds())
+				io.Printf("%s\n", c.resourceStatus())
 			case "listnodes":
 				for _, p := range slices.Backward(c.peers()) {
 					if *normal == *ping || *ping == (p.kind == "ping") {
@@ -79,14 +79,14 @@ func runClStatus(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-func parameter(io *cli.IO, name string) error {
+func printParameter(io *cli.IO, name string) error {
 	config, err := os.ReadFile(io.Paths.Abs("/etc/ha.d/ha.cf"))
 	if err != nil {
 		return fmt.Errorf("cl_status: %w", err)
 	}
 	value := heartbeat.Parameter(config, name)
 	if value == "" {
-		return exit.Errorf(badQuestion, "ERROR: ha.cf does not set %s", name)
+		return exit.Errorf(exitBadCommand, "ERROR: ha.cf does not set %s", name)
 	}
 	io.Printf("%s\n", value)
 	return nil
@@ -126,7 +126,7 @@ func (c *cluster) describe(ctx context.Context, question, node, detail string) e
 	peers := c.peers()
 	i := slices.IndexFunc(peers, func(p peer) bool { return strings.EqualFold(p.name, node) })
 	if i < 0 {
-		return exit.Errorf(badQuestion, "Error. May be due to incorrect node name")
+		return exit.Errorf(exitBadCommand, "Error. May be due to incorrect node name")
 	}
 	switch p := peers[i]; question {
 	case "nodestatus":
@@ -137,7 +137,7 @@ func (c *cluster) describe(ctx context.Context, question, node, detail string) e
 		c.io.Printf("100\n") // ha.cf cannot set any other weight
 	case "clientstatus":
 		builtIn := slices.Contains([]string{"ccm", "cib", "crmd", "attrd"}, detail) || detail == "ipfail" && len(peers) > len(c.Nodes)
-		c.io.Printf("%s\n", either(builtIn && p.state == "active", "online", "offline"))
+		c.io.Printf("%s\n", ifElse(builtIn && p.state == "active", "online", "offline"))
 	default:
 		return c.describeLinks(ctx, p, question == "listhblinks", detail)
 	}
@@ -145,7 +145,7 @@ func (c *cluster) describe(ctx context.Context, question, node, detail string) e
 }
 
 func (c *cluster) describeLinks(ctx context.Context, p peer, list bool, device string) error {
-	links, err := c.links(ctx, p)
+	links, err := c.linkStates(ctx, p)
 	if err != nil {
 		return fmt.Errorf("cl_status: links to %s: %w", p.name, err)
 	}
@@ -157,14 +157,14 @@ func (c *cluster) describeLinks(ctx context.Context, p peer, list bool, device s
 	}
 	up, known := links[device]
 	if !known {
-		return exit.Errorf(badQuestion, "ERROR: no link to %s is named %s: use listhblinks to list the links", p.name, device)
+		return exit.Errorf(exitBadCommand, "ERROR: no link to %s is named %s: use listhblinks to list the links", p.name, device)
 	}
-	c.io.Printf("%s\n", either(up, "up", "dead"))
+	c.io.Printf("%s\n", ifElse(up, "up", "dead"))
 	return nil
 }
 
-// links reports, for each network device, whether the peer is reachable through it.
-func (c *cluster) links(ctx context.Context, p peer) (map[string]bool, error) {
+// linkStates reports, for each network device, whether the peer is reachable through it.
+func (c *cluster) linkStates(ctx context.Context, p peer) (map[string]bool, error) {
 	if p.kind == "ping" {
 		return map[string]bool{p.name: p.state == "ping"}, nil
 	}
@@ -191,7 +191,7 @@ func (c *cluster) links(ctx context.Context, p peer) (map[string]bool, error) {
 	return links, err
 }
 
-func either(condition bool, yes, no string) string {
+func ifElse(condition bool, yes, no string) string {
 	if condition {
 		return yes
 	}

@@ -23,14 +23,14 @@ import (
 
 const clustatShort = "show members and services in rgmanager's format"
 
-// A listing holds the options that select what clustat shows.
-type listing struct {
+// clustatOptions holds the options that select what clustat shows.
+type clustatOptions struct {
 	service, member string
 	xml, quorum     bool
 }
 
 func runClustat(ctx context.Context, io *cli.IO, args []string) int {
-	var l listing
+	var l clustatOptions
 	cmd := &cobra.Command{Use: "clustat", Short: clustatShort, Args: cobra.NoArgs}
 	f := cmd.Flags()
 	f.StringVarP(&l.service, "service", "s", "", "Show only this `SERVICE`")
@@ -58,7 +58,7 @@ func runClustat(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-func (v view) list(l listing) (string, error) {
+func (v view) list(l clustatOptions) (string, error) {
 	nodes, services := v.Nodes, v.services()
 	switch {
 	case l.quorum && v.Quorate:
@@ -82,8 +82,9 @@ func (v view) list(l listing) (string, error) {
 	if l.xml {
 		return v.listXML(name, nodes, services), nil
 	}
-	head := fmt.Sprintf("Cluster Status for %s @ %s\nMember Status: %s\n\n", name, v.Now.Format(time.ANSIC), either(v.Quorate, "Quorate", "Inquorate"))
-	return either(l.service+l.member == "", head, "") + v.tables(nodes, services), nil
+	head := fmt.Sprintf("Cluster Status for %s @ %s\nMember Status: %s\n\n",
+		name, v.Now.Format(time.ANSIC), ifElse(v.Quorate, "Quorate", "Inquorate"))
+	return ifElse(l.service+l.member == "", head, "") + v.tables(nodes, services), nil
 }
 
 func (v view) tables(nodes []*status.Node, services []*status.Resource) string {
@@ -94,54 +95,64 @@ func (v view) tables(nodes []*status.Node, services []*status.Resource) string {
 	}
 	for _, n := range nodes {
 		fmt.Fprintf(&b, nodeRow, n.Name, n.ID,
-			either(n.Online, "Online", "Offline")+either(n.Name == v.self, ", Local", "")+either(slices.Contains(v.ready(), n.Name), ", rgmanager", ""))
+			ifElse(n.Online, "Online", "Offline")+ifElse(n.Name == v.self, ", Local", "")+
+				ifElse(slices.Contains(v.availableNodes(), n.Name), ", rgmanager", ""))
 	}
 	if len(services) > 0 {
-		b.WriteString(either(len(nodes) > 0, "\n", ""))
+		b.WriteString(ifElse(len(nodes) > 0, "\n", ""))
 		fmt.Fprintf(&b, serviceRow+serviceRow, "Service Name", "Owner (Last)", "State", "------- ----", "----- ------", "-----")
 	}
 	for _, s := range services {
-		fmt.Fprintf(&b, serviceRow, title(s), cmp.Or(owner(s), "("+v.lastOwner(s)+")"), v.state(s)+either(frozen(s), " [Z]", ""))
+		fmt.Fprintf(&b, serviceRow, serviceTitle(s), cmp.Or(owner(s), "("+v.lastOwner(s)+")"), v.state(s)+ifElse(isFrozen(s), " [Z]", ""))
 	}
 	return b.String()
 }
 
 func (v view) listXML(name string, nodes []*status.Node, services []*status.Resource) string {
-	bit := func(b bool) string { return either(b, "1", "0") }
+	bit := func(b bool) string { return ifElse(b, "1", "0") }
 	root := document.New("clustat", "version", "4.1.1")
 	document.Add(root, "cluster", "name", name)
-	document.Add(root, "quorum", "quorate", bit(v.Quorate), "groupmember", bit(slices.Contains(v.ready(), v.self)))
+	document.Add(root, "quorum", "quorate", bit(v.Quorate), "groupmember", bit(slices.Contains(v.availableNodes(), v.self)))
 	list := document.Add(root, "nodes")
 	for _, n := range nodes {
 		id, _ := strconv.ParseUint(string(n.ID), 10, 32) // a remote node has no numeric ID
 		document.Add(list, "node", "name", n.Name, "state", bit(n.Online), "local", bit(n.Name == v.self),
-			"rgmanager", bit(slices.Contains(v.ready(), n.Name)), "qdisk", "0", "nodeid", fmt.Sprintf("0x%08x", id))
+			"rgmanager", bit(slices.Contains(v.availableNodes(), n.Name)), "qdisk", "0", "nodeid", fmt.Sprintf("0x%08x", id))
 	}
-	numbers := map[string]string{"stopped": "110", "starting": "111", "started": "112", "stopping": "113", "failed": "114", "recovering": "118", "disabled": "119"}
+	numbers := map[string]string{
+		"stopped":    "110",
+		"starting":   "111",
+		"started":    "112",
+		"stopping":   "113",
+		"failed":     "114",
+		"recovering": "118",
+		"disabled":   "119",
+	}
 	list = document.Add(root, "groups")
 	for _, s := range services {
-		document.Add(list, "group", "name", title(s), "state", numbers[v.state(s)], "state_str", v.state(s),
-			"flags", bit(frozen(s)), "flags_str", either(frozen(s), "frozen", ""), "owner", cmp.Or(owner(s), "none"), "last_owner", v.lastOwner(s))
+		document.Add(list, "group", "name", serviceTitle(s), "state", numbers[v.state(s)], "state_str", v.state(s),
+			"flags", bit(isFrozen(s)), "flags_str", ifElse(isFrozen(s), "frozen", ""),
+			"owner", cmp.Or(owner(s), "none"), "last_owner", v.lastOwner(s))
 	}
 	return "<?xml version=\"1.0\"?>\n" + string(document.Format(root))
 }
 
-// title returns a service's name with its prefix, "service:" or "vm:".
-func title(s *status.Resource) string {
+// serviceTitle returns a service's name with its prefix, "service:" or "vm:".
+func serviceTitle(s *status.Resource) string {
 	m := members(s)
-	return either(len(m) == 1 && document.Get(m[0].XML, "type") == "VirtualDomain", "vm:", "service:") + s.ID
+	return ifElse(len(m) == 1 && document.Get(m[0].XML, "type") == "VirtualDomain", "vm:", "service:") + s.ID
 }
 
 func (v view) service(name string) *status.Resource {
 	for _, s := range v.services() {
-		if name == s.ID || name == title(s) {
+		if name == s.ID || name == serviceTitle(s) {
 			return s
 		}
 	}
 	return nil
 }
 
-func frozen(s *status.Resource) bool { return !s.Is(status.Managed) }
+func isFrozen(s *status.Resource) bool { return !s.Is(status.Managed) }
 
 func (v view) state(s *status.Resource) string {
 	var blocked, failed, partial bool
@@ -156,13 +167,13 @@ func (v view) state(s *status.Resource) string {
 	case blocked:
 		return "failed"
 	case s.Disabled():
-		return either(active, "stopping", "disabled")
+		return ifElse(active, "stopping", "disabled")
 	case !active:
 		return "stopped"
 	case failed:
 		return "recovering"
 	case partial:
-		return either(v.idle, "failed", "starting")
+		return ifElse(v.idle, "failed", "starting")
 	}
 	return "started"
 }

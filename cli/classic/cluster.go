@@ -47,8 +47,8 @@ type cluster struct {
 	controller crmd.Controller
 }
 
-// withCluster connects to the daemons, reads the cluster status and calls the function do,
-// all within the time limit.
+// withCluster connects to the daemons, reads the cluster status and runs a callback. The time
+// limit applies to all three steps together.
 func withCluster(ctx context.Context, io *cli.IO, limit time.Duration, do func(context.Context, *cluster) error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -65,13 +65,13 @@ func withCluster(ctx context.Context, io *cli.IO, limit time.Duration, do func(c
 		return down(err)
 	}
 	defer func() { _ = c.store.Close() }()
-	if err := c.look(ctx); err != nil {
+	if err := c.refresh(ctx); err != nil {
 		return down(err)
 	}
 	return do(ctx, c)
 }
 
-func (c *cluster) look(ctx context.Context) error {
+func (c *cluster) refresh(ctx context.Context) error {
 	st, err := c.controller.Status(ctx)
 	if err != nil {
 		return err
@@ -89,12 +89,13 @@ func (c *cluster) look(ctx context.Context) error {
 
 func (v view) services() []*status.Resource {
 	return slices.DeleteFunc(slices.Clone(v.Resources), func(r *status.Resource) bool {
-		return r.Variant != status.Group && r.Variant != status.Primitive || document.Get(r.XML, "class") == "stonith" || r.Is(status.Removed)
+		return r.Variant != status.Group && r.Variant != status.Primitive ||
+			document.Get(r.XML, "class") == "stonith" || r.Is(status.Removed)
 	})
 }
 
-// ready returns the nodes that can currently run services.
-func (v view) ready() []string {
+// availableNodes returns the nodes that can currently run services.
+func (v view) availableNodes() []string {
 	var names []string
 	for _, n := range v.Nodes {
 		if n.Online && !n.Unclean && !n.Standby && !n.Shutdown && !n.Maintenance {

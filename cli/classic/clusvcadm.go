@@ -36,14 +36,14 @@ const (
 
 var errNotDone = errors.New("the cluster did not perform the request; run crm_mon -1 and crm_resource --why to find the reason")
 
-// An order is one invocation of clusvcadm.
-type order struct {
+// An adminCommand is one invocation of clusvcadm.
+type adminCommand struct {
 	*cluster
 	verb, name, member string
 }
 
 func runClusvcadm(ctx context.Context, io *cli.IO, args []string) int {
-	var o order
+	var o adminCommand
 	cmd := &cobra.Command{Use: "clusvcadm", Short: clusvcadmShort, Args: cobra.NoArgs}
 	for _, v := range [][3]string{
 		{"enable", "e", "Clear the failures of `SERVICE` and start it"},
@@ -59,7 +59,7 @@ func runClusvcadm(ctx context.Context, io *cli.IO, args []string) int {
 	} {
 		cli.AddVerb(cmd.Flags(), &o.verb, &o.name, v[0], v[1], strings.Contains(v[2], "`"), v[2])
 	}
-	cmd.Flags().StringVarP(&o.member, "member", "m", "", "The `NODE` to start it on")
+	cmd.Flags().StringVarP(&o.member, "member", "m", "", "The `NODE` to start the service on")
 	cmd.Flags().BoolP("domain", "F", false, "Start the service according to its failover domain (the default)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if o.verb == "" {
@@ -70,10 +70,10 @@ func runClusvcadm(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-func (o *order) run(ctx context.Context, c *cluster) error {
+func (o *adminCommand) run(ctx context.Context, c *cluster) error {
 	o.cluster = c
 	if o.verb == "lock" || o.verb == "unlock" {
-		err := o.tool(ctx, "crm_attribute", "-n", "maintenance-mode", "-v", strconv.FormatBool(o.verb == "lock"))
+		err := o.runTool(ctx, "crm_attribute", "-n", "maintenance-mode", "-v", strconv.FormatBool(o.verb == "lock"))
 		if err == nil {
 			o.io.Printf("Resource groups %sed\n", o.verb)
 		}
@@ -83,41 +83,49 @@ func (o *order) run(ctx context.Context, c *cluster) error {
 	if s == nil {
 		return fmt.Errorf("clusvcadm: Service does not exist: %s; run clustat to list the services", o.name)
 	}
-	if o.name = s.ID; o.member != "" {
+	o.name = s.ID
+	if o.member != "" {
 		n := o.FindNode(o.member)
-		if n == nil || !slices.Contains(o.ready(), n.Name) {
-			return fmt.Errorf("clusvcadm: member %s cannot run services; the available members are: %s", o.member, strings.Join(o.ready(), ", "))
+		if n == nil || !slices.Contains(o.availableNodes(), n.Name) {
+			return fmt.Errorf("clusvcadm: member %s cannot run services; the available members are: %s",
+				o.member, strings.Join(o.availableNodes(), ", "))
 		}
 		o.member = n.Name
 	}
-	o.io.Printf("%s...", o.announcement(title(s)))
+	o.io.Printf("%s...", o.announcement(serviceTitle(s)))
 	if err := o.execute(ctx, s); err != nil {
 		o.io.Printf("Failure\n")
-		return fmt.Errorf("clusvcadm: %s %s: %w", o.verb, title(s), err)
+		return fmt.Errorf("clusvcadm: %s %s: %w", o.verb, serviceTitle(s), err)
 	}
 	o.io.Printf("Success\n")
 	if o.verb == "enable" || o.verb == "relocate" {
-		o.io.Printf("%s is now running on %s\n", title(s), owner(o.service(o.name)))
+		o.io.Printf("%s is now running on %s\n", serviceTitle(s), owner(o.service(o.name)))
 	}
 	return nil
 }
 
-func (o *order) announcement(service string) string {
-	who := either(o.member == "", "Local machine", "Member "+o.member)
+func (o *adminCommand) announcement(service string) string {
+	who := ifElse(o.member == "", "Local machine", "Member "+o.member)
 	switch o.verb {
 	case "relocate", "migrate":
-		return "Trying to " + o.verb + " " + service + either(o.member == "", "", " to "+o.member)
+		return "Trying to " + o.verb + " " + service + ifElse(o.member == "", "", " to "+o.member)
 	case "enable", "restart":
 		return who + " trying to " + o.verb + " " + service
 	}
-	return who + " " + map[string]string{"disable": "disabling", "stop": "stopping", "freeze": "freezing", "unfreeze": "unfreezing"}[o.verb] + " " + service
+	progressive := map[string]string{
+		"disable":  "disabling",
+		"stop":     "stopping",
+		"freeze":   "freezing",
+		"unfreeze": "unfreezing",
+	}
+	return who + " " + progressive[o.verb] + " " + service
 }
 
-func (o *order) execute(ctx context.Context, s *status.Resource) error {
+func (o *adminCommand) execute(ctx context.Context, s *status.Resource) error {
 	switch {
 	case o.verb == "freeze" || o.verb == "unfreeze":
 		return o.setMeta(ctx, "maintenance", strconv.FormatBool(o.verb == "freeze"))
-	case frozen(s):
+	case isFrozen(s):
 		return errors.New("the service is frozen: use -U or -u to unfreeze it")
 	case o.verb == "enable":
 		return o.enable(ctx, s)
@@ -126,15 +134,15 @@ func (o *order) execute(ctx context.Context, s *status.Resource) error {
 	case s.Disabled():
 		return errors.New("the service is disabled: use -e to start it")
 	case o.verb == "restart":
-		return o.tool(ctx, "crm_resource", "--restart", "-r", o.name)
+		return o.runTool(ctx, "crm_resource", "--restart", "-r", o.name)
 	}
 	return o.relocate(ctx, owner(s))
 }
 
-func (o *order) enable(ctx context.Context, s *status.Resource) error {
+func (o *adminCommand) enable(ctx context.Context, s *status.Resource) error {
 	// Enabling a service that is already running must not move it back to its preferred node.
 	if o.member != "" || owner(s) == "" {
-		if err := o.pin(ctx, o.member); err != nil {
+		if err := o.preferNode(ctx, o.member); err != nil {
 			return err
 		}
 	}
@@ -147,7 +155,7 @@ func (o *order) enable(ctx context.Context, s *status.Resource) error {
 	return o.await(ctx, "started", o.member)
 }
 
-func (o *order) disable(ctx context.Context) error {
+func (o *adminCommand) disable(ctx context.Context) error {
 	if err := o.setMeta(ctx, "target-role", "Stopped"); err != nil {
 		return err
 	}
@@ -158,31 +166,31 @@ func (o *order) disable(ctx context.Context) error {
 	return o.await(ctx, "disabled", "")
 }
 
-// relocate moves the service to the requested member. If no member was requested, it tries
-// each available node in turn, except the service's original node. If the service starts
-// on none of them, relocate pins it to its original node.
-func (o *order) relocate(ctx context.Context, from string) error {
+// relocate moves the service to the requested member. If no member was requested, it tries each
+// available node in turn, except the service's original node. If the service starts on none of
+// them, relocate makes it prefer its original node.
+func (o *adminCommand) relocate(ctx context.Context, from string) error {
 	targets := []string{o.member}
 	if o.member == "" {
-		targets = slices.DeleteFunc(o.ready(), func(n string) bool { return n == from })
+		targets = slices.DeleteFunc(o.availableNodes(), func(n string) bool { return n == from })
 	}
 	if len(targets) == 0 {
 		return errors.New("no other member can run the service")
 	}
 	for _, to := range targets {
-		if err := errors.Join(o.pin(ctx, to), o.clearFailures(ctx, to)); err != nil {
+		if err := errors.Join(o.preferNode(ctx, to), o.clearFailures(ctx, to)); err != nil {
 			return err
 		}
 		if err := o.await(ctx, "started", to); !errors.Is(err, errNotDone) {
 			return err
 		}
 	}
-	return errors.Join(errNotDone, o.pin(ctx, from))
+	return errors.Join(errNotDone, o.preferNode(ctx, from))
 }
 
-// Method pin makes the service prefer a node until that node restarts. An empty node
+// preferNode makes the service prefer a node until that node restarts. An empty node
 // name removes the preference.
-func (o *order) pin(ctx context.Context, node string) error {
+func (o *adminCommand) preferNode(ctx context.Context, node string) error {
 	id := "clusvcadm-" + o.name
 	if node != "" {
 		location := document.New("rsc_location", "id", id, "rsc", o.name)
@@ -207,7 +215,7 @@ func (o *order) pin(ctx context.Context, node string) error {
 
 // clearFailures clears the service's failures on one node or, if node is empty, on all
 // nodes. This imitates rgmanager, which did not remember failures.
-func (o *order) clearFailures(ctx context.Context, node string) error {
+func (o *adminCommand) clearFailures(ctx context.Context, node string) error {
 	for _, r := range members(o.service(o.name)) {
 		if err := o.controller.Cleanup(ctx, crmd.CleanupRequest{Resource: r.ID, Node: node, FailuresOnly: true}); err != nil {
 			return err
@@ -218,11 +226,11 @@ func (o *order) clearFailures(ctx context.Context, node string) error {
 
 // await waits until the service reaches the given state. If a node is given, the service
 // must also be on that node.
-func (o *order) await(ctx context.Context, state, node string) error {
+func (o *adminCommand) await(ctx context.Context, state, node string) error {
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for idle := time.Duration(0); idle < giveUpAfter; idle += pollInterval {
-		if err := o.look(ctx); err != nil {
+		if err := o.refresh(ctx); err != nil {
 			return err
 		}
 		switch s := o.service(o.name); {
@@ -238,13 +246,13 @@ func (o *order) await(ctx context.Context, state, node string) error {
 	return errNotDone
 }
 
-func (o *order) setMeta(ctx context.Context, name, value string) error {
-	return o.tool(ctx, "crm_resource", "-r", o.name, "--meta", "-p", name, "-v", value)
+func (o *adminCommand) setMeta(ctx context.Context, name, value string) error {
+	return o.runTool(ctx, "crm_resource", "-r", o.name, "--meta", "-p", name, "-v", value)
 }
 
-// tool runs another tool. If that tool fails, its output becomes part of the error.
+// runTool runs another tool. If that tool fails, its output becomes part of the error.
 // Otherwise the output is discarded.
-func (o *order) tool(ctx context.Context, name string, args ...string) error {
+func (o *adminCommand) runTool(ctx context.Context, name string, args ...string) error {
 	var output bytes.Buffer
 	io := *o.io
 	io.Tool, io.Stdout, io.Stderr = name, &output, &output

@@ -28,10 +28,10 @@ func handOverTool(name, short string, give bool) cli.Tool {
 				return errors.New("usage: " + cmd.Use)
 			}
 			if which == "failback" { // return services to their preferred nodes, whichever node runs the command
-				which = either(give, "foreign", "local")
+				which = ifElse(give, "foreign", "local")
 			}
 			return withCluster(cmd.Context(), io, requestTimeout, func(ctx context.Context, c *cluster) error {
-				updates, err := c.handOver(which, give)
+				updates, err := c.handOverUpdates(which, give)
 				for i := 0; err == nil && i < len(updates); i++ {
 					err = c.store.SetAttr(ctx, updates[i])
 				}
@@ -48,8 +48,8 @@ func handOverTool(name, short string, give bool) cli.Tool {
 	}}
 }
 
-// homes returns the preferred node of each service that was converted from haresources.
-func (v view) homes() map[string]string {
+// preferredNodes returns the preferred node of each service that was converted from haresources.
+func (v view) preferredNodes() map[string]string {
 	homes := map[string]string{}
 	for location := range document.Children(document.Section(v.Root, "constraints"), "rsc_location") {
 		for e := range document.All(location, "expression") {
@@ -61,16 +61,16 @@ func (v view) homes() map[string]string {
 	return homes
 }
 
-// handOver returns the attribute updates that move the selected services (all, local or
+// handOverUpdates returns the attribute updates that move the selected services (all, local or
 // foreign). The services move away from this node if the "give" argument is true, and to
 // this node otherwise.
-func (v view) handOver(which string, give bool) ([]cib.AttrUpdate, error) {
-	homes := slices.Compact(slices.Sorted(maps.Values(v.homes())))
+func (v view) handOverUpdates(which string, give bool) ([]cib.AttrUpdate, error) {
+	homes := slices.Compact(slices.Sorted(maps.Values(v.preferredNodes())))
 	if len(homes) == 0 {
 		return nil, errors.New("no service was converted from haresources: use crm resource move or crm node standby")
 	}
 	takes := func(node string) bool { return (node == v.self) != give }
-	if !slices.ContainsFunc(v.ready(), takes) {
+	if !slices.ContainsFunc(v.availableNodes(), takes) {
 		return nil, errors.New("the node that would take the services is offline, in standby or in maintenance: see crm_mon -1")
 	}
 	var updates []cib.AttrUpdate
@@ -78,7 +78,7 @@ func (v view) handOver(which string, give bool) ([]cib.AttrUpdate, error) {
 		if which != "all" && (home == v.self) != (which == "local") {
 			continue
 		}
-		for _, node := range v.ready() {
+		for _, node := range v.availableNodes() {
 			up := cib.AttrUpdate{Node: node, Name: heartbeat.HandOver + home, Value: heartbeat.Gives}
 			if takes(node) {
 				up.Value = heartbeat.Takes
@@ -89,21 +89,21 @@ func (v view) handOver(which string, give bool) ([]cib.AttrUpdate, error) {
 	return updates, nil
 }
 
-// Method holds returns heartbeat's term for the set of services that this node runs,
+// resourceStatus returns heartbeat's term for the set of services that this node runs,
 // such as "local" or "all".
-func (v view) holds() string {
+func (v view) resourceStatus() string {
 	if !v.idle {
 		return "transition"
 	}
 	var local, foreign, hasOwn, peersHaveOwn bool
-	homes := v.homes()
+	homes := v.preferredNodes()
 	for _, s := range v.services() {
 		own, here := homes[s.ID] == v.self, owner(s) == v.self
 		local, foreign = local || own && here, foreign || !own && here
 		hasOwn, peersHaveOwn = hasOwn || own, peersHaveOwn || !own
 	}
 	switch {
-	case foreign && (local || !hasOwn), local && !peersHaveOwn && len(v.ready()) == 1:
+	case foreign && (local || !hasOwn), local && !peersHaveOwn && len(v.availableNodes()) == 1:
 		return "all"
 	case local:
 		return "local"

@@ -48,17 +48,17 @@ func runBlackbox(ctx context.Context, io *cli.IO, args []string) int {
 	}
 	if file == "" {
 		var code int
-		if file, code = dumped(ctx, io, newest); code != exitOK {
+		if file, code = requestDump(ctx, io, newest); code != exitOK {
 			return code
 		}
 	}
 	return printRecording(io, file, replay)
 }
 
-// Function dumped asks messagingd to save its flight recording and returns the file's
-// path. If the daemon is not running, the function returns the "newest" argument, which is
-// the path of the last saved recording.
-func dumped(ctx context.Context, io *cli.IO, newest string) (file string, code int) {
+// requestDump asks messagingd to save its flight recording and returns the file's path. If
+// the daemon is not running, requestDump returns the path of the last saved recording, which the
+// caller supplies.
+func requestDump(ctx context.Context, io *cli.IO, newest string) (file string, code int) {
 	bus, _, err := dial(ctx, io)
 	if err != nil {
 		io.Errorf("Failed to initialize the cmap API. Error CS_ERR_LIBRARY\n")
@@ -76,7 +76,7 @@ func dumped(ctx context.Context, io *cli.IO, newest string) (file string, code i
 func printRecording(io *cli.IO, file string, replay bool) int {
 	f, err := os.Open(file)
 	if err != nil {
-		io.Errorf("Could not open %s: %s\n", file, reason(err))
+		io.Errorf("Could not open %s: %s\n", file, strerror(err))
 		return exitError
 	}
 	defer func() { _ = f.Close() }()

@@ -99,8 +99,8 @@ func (c *certutil) read() ([]byte, bool) {
 	return b, err == nil
 }
 
-// named reports whether a valid cluster name was given, and prints an error if not.
-func (c *certutil) named() bool {
+// checkClusterName reports whether a valid cluster name was given, and prints an error if not.
+func (c *certutil) checkClusterName() bool {
 	if c.cluster == "" {
 		c.io.Errorf("You have to specify cluster name\n")
 	}
@@ -111,7 +111,7 @@ func (c *certutil) named() bool {
 	return c.cluster != ""
 }
 
-func (c *certutil) done(err error) int {
+func (c *certutil) reportResult(err error) int {
 	switch {
 	case err == nil:
 		return exitOK
@@ -138,10 +138,10 @@ func runQnetdCertutil(_ context.Context, io *cli.IO, args []string) int {
 		if err == nil {
 			io.Printf("Creating new CA\nQNetd CA certificate is exported as %s\n", filepath.Join(dir, cert.CAFile))
 		}
-		return c.done(err)
+		return c.reportResult(err)
 	case "s":
 		request, ok := c.read()
-		if !ok || !c.named() {
+		if !ok || !c.checkClusterName() {
 			return exitBadFile
 		}
 		io.Printf("Signing cluster certificate\n")
@@ -149,7 +149,7 @@ func runQnetdCertutil(_ context.Context, io *cli.IO, args []string) int {
 		if err == nil {
 			io.Printf("Certificate stored in %s\n", path)
 		}
-		return c.done(err)
+		return c.reportResult(err)
 	case "R":
 		certificate, ok := c.read()
 		if !ok {
@@ -159,7 +159,7 @@ func runQnetdCertutil(_ context.Context, io *cli.IO, args []string) int {
 		if err == nil {
 			io.Printf("The certificate of cluster %s is refused: create a new one with -r on a node and -s here\n", cluster)
 		}
-		return c.done(err)
+		return c.reportResult(err)
 	}
 	io.Printf("%s", qnetdCertutilUsage)
 	return exitOK
@@ -178,9 +178,9 @@ func runDeviceCertutil(ctx context.Context, io *cli.IO, args []string) int {
 		if !ok {
 			return exitBadFile
 		}
-		return c.take(dir, b)
+		return c.importFile(dir, b)
 	case "r":
-		if !c.named() {
+		if !c.checkClusterName() {
 			return exitBadFile
 		}
 		io.Printf("Creating new certificate request\n")
@@ -188,35 +188,35 @@ func runDeviceCertutil(ctx context.Context, io *cli.IO, args []string) int {
 		if err == nil {
 			io.Printf("Certificate request stored in %s\n", path)
 		}
-		return c.done(err)
+		return c.reportResult(err)
 	case "Q":
-		if !c.named() {
+		if !c.checkClusterName() {
 			return exitBadFile
 		}
 		if len(c.operands) < 2 {
 			io.Errorf("No QNetd server address or no nodes provided.\n")
 			return exitBadFile
 		}
-		return c.done(c.quick(ctx))
+		return c.reportResult(c.runQuickStart(ctx))
 	}
 	io.Printf("%s", deviceCertutilUsage)
 	return exitOK
 }
 
-// take imports a CA certificate, a bundle or a signed certificate on a node.
-func (c *certutil) take(dir string, b []byte) int {
+// importFile imports a CA certificate, a bundle or a signed certificate on a node.
+func (c *certutil) importFile(dir string, b []byte) int {
 	switch c.operation {
 	case "i":
 		c.io.Printf("Importing CA\n")
-		return c.done(cert.InitNode(dir, b))
+		return c.reportResult(cert.InitNode(dir, b))
 	case "m":
 		c.io.Printf("Importing cluster certificate and key\n")
-		return c.done(cert.ImportBundle(dir, b))
+		return c.reportResult(cert.ImportBundle(dir, b))
 	}
 	c.io.Printf("Importing signed cluster certificate\n")
 	path, err := cert.Import(dir, b)
 	if err == nil {
 		c.io.Printf("Certificate stored in %s\n", path)
 	}
-	return c.done(err)
+	return c.reportResult(err)
 }

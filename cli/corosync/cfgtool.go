@@ -49,7 +49,7 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 			brief = true
 		case "F": // ignored, because daemons cannot veto a shutdown
 		case "a", "k":
-			id, ok := positive(o.arg, math.MaxUint32)
+			id, ok := parsePositive(o.arg, math.MaxUint32)
 			if !ok {
 				io.Errorf("The nodeid was not valid, try a positive number\n")
 				return exitError
@@ -83,15 +83,15 @@ func runCfgtool(ctx context.Context, io *cli.IO, args []string) int {
 	c := &cfgtool{io: io, bus: bus, status: status}
 	switch action {
 	case "s":
-		return c.links(only, brief)
+		return c.printLinks(only, brief)
 	case "n":
-		return c.nodes(ctx)
+		return c.printNodes(ctx)
 	case "R":
 		return c.reload(ctx)
 	case "H":
 		return c.shutdown(ctx)
 	case "a":
-		return c.address(ctx, arg)
+		return c.printAddresses(ctx, arg)
 	case "k":
 		return c.kill(ctx, arg)
 	}
@@ -104,7 +104,7 @@ type cfgtool struct {
 	status messaging.Status
 }
 
-func (c *cfgtool) head() {
+func (c *cfgtool) printHeader() {
 	c.io.Printf("Local node ID %d, transport %s\n", c.status.Self, c.status.Transport)
 }
 
@@ -115,8 +115,8 @@ func (c *cfgtool) protocol() string {
 	return ""
 }
 
-// numbers returns the numbers of this node's links. A node without peers has only link 0.
-func (c *cfgtool) numbers() []int {
+// linkNumbers returns the numbers of this node's links. A node without peers has only link 0.
+func (c *cfgtool) linkNumbers() []int {
 	out := []int{}
 	for _, l := range c.status.Links {
 		out = append(out, l.Number)
@@ -142,9 +142,9 @@ func (c *cfgtool) localAddr(number int) string {
 	return ""
 }
 
-func (c *cfgtool) links(only string, brief bool) int {
-	c.head()
-	for _, number := range c.numbers() {
+func (c *cfgtool) printLinks(only string, brief bool) int {
+	c.printHeader()
+	for _, number := range c.linkNumbers() {
 		addr := c.localAddr(number)
 		if only != "" && only != addr && only != strconv.Itoa(number) {
 			continue
@@ -182,8 +182,8 @@ func (c *cfgtool) linkState(id messaging.NodeID, number int) (text, char string)
 	return "disconnected", "1"
 }
 
-func (c *cfgtool) nodes(ctx context.Context) int {
-	c.head()
+func (c *cfgtool) printNodes(ctx context.Context) int {
+	c.printHeader()
 	for _, n := range c.status.View.Nodes {
 		if n.ID == c.status.Self {
 			continue
@@ -272,7 +272,7 @@ func (c *cfgtool) reopen(ctx context.Context) int {
 }
 
 func (c *cfgtool) kill(ctx context.Context, arg string) int {
-	id, _ := positive(arg, math.MaxUint32)
+	id, _ := parsePositive(arg, math.MaxUint32)
 	if err := c.bus.KillNode(ctx, messaging.NodeID(id)); err != nil {
 		c.io.Errorf("Could not kill node (error = %s)\n", csError(err))
 		return exitError
@@ -280,8 +280,8 @@ func (c *cfgtool) kill(ctx context.Context, arg string) int {
 	return exitOK
 }
 
-func (c *cfgtool) address(ctx context.Context, arg string) int {
-	id, _ := positive(arg, math.MaxUint32)
+func (c *cfgtool) printAddresses(ctx context.Context, arg string) int {
+	id, _ := parsePositive(arg, math.MaxUint32)
 	all := addresses(ctx, c.bus, c.status.View, messaging.NodeID(id))
 	if len(all) == 0 {
 		c.io.Errorf("Could not get node address for nodeid %d\n", id)

@@ -89,7 +89,7 @@ func runCmapctl(ctx context.Context, tool *cli.IO, args []string) int {
 	}
 	c := &cmapctl{io: tool, action: "list"}
 	for _, o := range opts {
-		if done, code := c.option(o); done {
+		if done, code := c.handleOption(o); done {
 			return code
 		}
 	}
@@ -117,9 +117,9 @@ type cmapctl struct {
 	binary bool
 }
 
-// Method option handles one command-line option. If it returns true, the tool must
+// handleOption handles one command-line option. If it returns true, the tool must
 // exit with the returned code.
-func (c *cmapctl) option(o option) (done bool, code int) {
+func (c *cmapctl) handleOption(o option) (done bool, code int) {
 	switch o.name {
 	case "m":
 		switch o.arg {
@@ -155,7 +155,7 @@ func (c *cmapctl) option(o option) (done bool, code int) {
 func (c *cmapctl) run(ctx context.Context, operands []string) int {
 	switch c.action {
 	case "g":
-		return c.each(operands, func(k string) int { return c.get(ctx, k) })
+		return c.forEachKey(operands, func(k string) int { return c.get(ctx, k) })
 	case "s":
 		if len(operands) < 3 {
 			c.io.Errorf("At least 3 parameters are expected for set\n")
@@ -163,9 +163,9 @@ func (c *cmapctl) run(ctx context.Context, operands []string) int {
 		}
 		return c.set(ctx, operands[0], operands[1], operands[2])
 	case "d":
-		return c.each(operands, func(k string) int { return c.remove(ctx, k) })
+		return c.forEachKey(operands, func(k string) int { return c.remove(ctx, k) })
 	case "D":
-		return c.each(operands, func(k string) int { return c.removePrefix(ctx, k) })
+		return c.forEachKey(operands, func(k string) int { return c.removePrefix(ctx, k) })
 	case "p":
 		return c.load(ctx, c.arg)
 	case "C":
@@ -180,8 +180,8 @@ func (c *cmapctl) run(ctx context.Context, operands []string) int {
 	return c.list(ctx, operands)
 }
 
-// Method each calls f for every key and stops at the first failure.
-func (c *cmapctl) each(keys []string, f func(string) int) int {
+// forEachKey calls f for every key and stops at the first failure.
+func (c *cmapctl) forEachKey(keys []string, f func(string) int) int {
 	for _, k := range keys {
 		if code := f(k); code != exitOK {
 			return code
@@ -226,8 +226,11 @@ func binaryText(value string) string {
 	return escapeName(string(b))
 }
 
-// wanted reports whether a key belongs to the map that the options select.
-func (c *cmapctl) wanted(key string) bool { return strings.HasPrefix(key, "stats.") == c.stats }
+// isInSelectedMap reports whether a cmap key belongs to the map that the -m option selects, icmap or
+// stats.
+func (c *cmapctl) isInSelectedMap(key string) bool {
+	return strings.HasPrefix(key, "stats.") == c.stats
+}
 
 // list prints the keys that have the given prefixes. If none matches, it fails without a message.
 func (c *cmapctl) list(ctx context.Context, prefixes []string) int {
@@ -242,9 +245,9 @@ func (c *cmapctl) list(ctx context.Context, prefixes []string) int {
 		}
 		es, err := c.bus.Cmap(ctx, ask)
 		if err != nil {
-			return c.failed(err)
+			return c.reportError(err)
 		}
-		es = slices.DeleteFunc(es, func(e messaging.CmapEntry) bool { return !c.wanted(e.Key) })
+		es = slices.DeleteFunc(es, func(e messaging.CmapEntry) bool { return !c.isInSelectedMap(e.Key) })
 		if len(es) == 0 {
 			empty++
 		}
@@ -258,7 +261,7 @@ func (c *cmapctl) list(ctx context.Context, prefixes []string) int {
 	return exitOK
 }
 
-func (c *cmapctl) failed(err error) int {
+func (c *cmapctl) reportError(err error) int {
 	c.io.Errorf("cmap: %s\n", err)
 	return exitError
 }
@@ -269,7 +272,7 @@ func (c *cmapctl) find(ctx context.Context, key string) (messaging.CmapEntry, bo
 		return messaging.CmapEntry{}, false
 	}
 	for _, e := range es {
-		if e.Key == key && c.wanted(key) {
+		if e.Key == key && c.isInSelectedMap(key) {
 			return e, true
 		}
 	}
@@ -293,9 +296,9 @@ func (c *cmapctl) set(ctx context.Context, key, typ, word string) int {
 	}
 	var value string
 	if typ == "bin" {
-		b, err := c.file(word)
+		b, err := c.readFile(word)
 		if err != nil {
-			c.io.Errorf("Can't open input file: %s\n", reason(err))
+			c.io.Errorf("Can't open input file: %s\n", strerror(err))
 			return exitError
 		}
 		value = hex.EncodeToString(b)
@@ -317,7 +320,8 @@ func (c *cmapctl) set(ctx context.Context, key, typ, word string) int {
 		if err == nil {
 			return exitOK
 		}
-		if why = csError(err); clears && errors.Is(err, messaging.ErrInvalid) {
+		why = csError(err)
+		if clears && errors.Is(err, messaging.ErrInvalid) {
 			why = "CS_ERR_NOT_SUPPORTED"
 		}
 	}
@@ -328,8 +332,8 @@ func (c *cmapctl) set(ctx context.Context, key, typ, word string) int {
 // maxBinary is the maximum size of a value of type bin, in bytes.
 const maxBinary = 1 << 20
 
-// file reads a file, or standard input for "-".
-func (c *cmapctl) file(path string) ([]byte, error) {
+// readFile reads a file, or standard input for "-".
+func (c *cmapctl) readFile(path string) ([]byte, error) {
 	if path == "-" {
 		return io.ReadAll(io.LimitReader(c.io.Stdin, maxBinary))
 	}
@@ -353,7 +357,7 @@ func (c *cmapctl) remove(ctx context.Context, key string) int {
 func (c *cmapctl) removePrefix(ctx context.Context, prefix string) int {
 	es, err := c.bus.Cmap(ctx, prefix)
 	if err != nil {
-		return c.failed(err)
+		return c.reportError(err)
 	}
 	for _, e := range es {
 		if err := c.bus.SetCmap(ctx, messaging.CmapEntry{Key: e.Key}); err != nil {
@@ -379,7 +383,7 @@ func (c *cmapctl) track(ctx context.Context, keys []string, prefix bool) int {
 			return exitError
 		}
 		defer func() { _ = w.Close() }()
-		go func() { ended <- follow(ctx, w, changes) }()
+		go func() { ended <- forwardChanges(ctx, w, changes) }()
 	}
 	c.io.Printf("Type \"q\" to finish\n")
 	quit := make(chan struct{})
@@ -388,7 +392,11 @@ func (c *cmapctl) track(ctx context.Context, keys []string, prefix bool) int {
 		for lines := bufio.NewScanner(c.io.Stdin); lines.Scan() && !strings.HasPrefix(lines.Text(), "q"); {
 		}
 	}()
-	words := map[messaging.CmapEvent]string{messaging.CmapAdded: "create> ", messaging.CmapModified: "modify> ", messaging.CmapDeleted: "delete> "}
+	words := map[messaging.CmapEvent]string{
+		messaging.CmapAdded:    "create> ",
+		messaging.CmapModified: "modify> ",
+		messaging.CmapDeleted:  "delete> ",
+	}
 	for {
 		select {
 		case <-quit:
@@ -409,8 +417,8 @@ func (c *cmapctl) track(ctx context.Context, keys []string, prefix bool) int {
 	}
 }
 
-// follow forwards the changes from one watch to a channel.
-func follow(ctx context.Context, w messaging.CmapWatch, changes chan<- []messaging.CmapChange) error {
+// forwardChanges forwards the changes from one watch to a channel.
+func forwardChanges(ctx context.Context, w messaging.CmapWatch, changes chan<- []messaging.CmapChange) error {
 	for {
 		cs, err := w.Next(ctx)
 		if err != nil {
@@ -427,9 +435,9 @@ func follow(ctx context.Context, w messaging.CmapWatch, changes chan<- []messagi
 // load applies the cmap changes listed in a file, one per line. Like corosync's tool, it
 // fails only if a line is incomplete.
 func (c *cmapctl) load(ctx context.Context, path string) int {
-	b, err := c.file(path)
+	b, err := c.readFile(path)
 	if err != nil {
-		c.io.Errorf("Couldn't open file.: %s\n", reason(err))
+		c.io.Errorf("Couldn't open file.: %s\n", strerror(err))
 		return exitOK
 	}
 	for line := range strings.Lines(string(b)) {

@@ -57,7 +57,7 @@ func runCorosync(ctx context.Context, io *cli.IO, args []string) int {
 // testConfig loads the file as the daemon would, and prints its warnings and errors.
 func testConfig(ctx context.Context, io *cli.IO, file string) int {
 	if _, err := os.Stat(file); err != nil {
-		io.Errorf("Can't read file %s: %s\n", file, reason(err))
+		io.Errorf("Can't read file %s: %s\n", file, strerror(err))
 		return exitConfig
 	}
 	c, err := tryConfig(ctx, io, file)

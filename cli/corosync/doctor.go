@@ -27,10 +27,12 @@ func runDoctor(ctx context.Context, io *cli.IO, args []string) int {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			bus, status, err := dial(cmd.Context(), io)
 			if err != nil {
-				return exit.Errorf(exit.Disconnect, "quorate doctor: messagingd does not answer (start it: systemctl start quorate-messagingd): %w", err)
+				return exit.Errorf(exit.Disconnect,
+					"quorate doctor: messagingd does not answer (start it: systemctl start quorate-messagingd): %w", err)
 			}
 			defer func() { _ = bus.Close() }()
-			keys, err := readKeys(cmd.Context(), bus, "stats.token_gap.", "stats.schedmiss.", "totem.token", "runtime.config.totem.token", unreachedKey)
+			keys, err := readKeys(cmd.Context(), bus, "stats.token_gap.", "stats.schedmiss.", "totem.token",
+				"runtime.config.totem.token", unreachedKey)
 			if err != nil {
 				return exit.Errorf(exit.Error, "quorate doctor: %w", err)
 			}
@@ -67,13 +69,13 @@ func (k cmapKeys) millis(key string) time.Duration {
 	return time.Duration(f * float64(time.Millisecond))
 }
 
-func (k cmapKeys) moment(key string) string {
+func (k cmapKeys) timeText(key string) string {
 	return time.UnixMilli(k.millis(key).Milliseconds()).Format(time.DateTime)
 }
 
-// longest finds the longest of the delays stored in the keys PREFIX0.delay, PREFIX1.delay
+// longestDelay finds the longest of the delays stored in the keys PREFIX0.delay, PREFIX1.delay
 // and so on. It returns that delay, and its key without the word "delay".
-func (k cmapKeys) longest(prefix string) (found string, delay time.Duration) {
+func (k cmapKeys) longestDelay(prefix string) (found string, delay time.Duration) {
 	for i := 0; k[fmt.Sprintf("%s%d.delay", prefix, i)] != ""; i++ {
 		key := fmt.Sprintf("%s%d.", prefix, i)
 		if d := k.millis(key + "delay"); d > delay {
@@ -91,21 +93,22 @@ func tokenAdvice(k cmapKeys) string {
 	var b strings.Builder
 	p := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	p("Token timeout: %d ms", token.Milliseconds())
-	since := k.moment("stats.token_gap.since")
+	since := k.timeText("stats.token_gap.since")
 	if gap == 0 {
-		p("  No token came from another node since %s: ask again when the cluster has worked for some days.", since)
+		p("  No token came from another node since %s: run this command again after the cluster has run for a few days.", since)
 		return b.String()
 	}
-	p("  Longest time without the token since %s: %d ms, until %s.", since, gap.Milliseconds(), k.moment(worst+"timestamp"))
-	_, day := k.longest("stats.token_gap.")
-	p("  Longest of the last %d hours: %d ms.", tokengap.Hours, day.Milliseconds())
-	if key, missed := k.longest("stats.schedmiss."); missed > 0 {
-		p("  messagingd of this node did not run for %d ms, until %s: the machine was paused, or too busy.", missed.Milliseconds(), k.moment(key+"timestamp"))
+	p("  Longest time without the token since %s: %d ms, until %s.", since, gap.Milliseconds(), k.timeText(worst+"timestamp"))
+	_, day := k.longestDelay("stats.token_gap.")
+	p("  Longest delay in the last %d hours: %d ms.", tokengap.Hours, day.Milliseconds())
+	if key, missed := k.longestDelay("stats.schedmiss."); missed > 0 {
+		p("  messagingd of this node did not run for %d ms, until %s: the machine was paused, or too busy.",
+			missed.Milliseconds(), k.timeText(key+"timestamp"))
 		gap = max(gap, missed)
 	}
 	least := tokengap.Least(gap)
 	if !tokengap.Short(token, gap) {
-		p("  It fits: %d ms or more leave room for worse, twice the longest time.", least.Milliseconds())
+		p("  The timeout is sufficient: at least %d ms is recommended, twice the longest delay.", least.Milliseconds())
 		return b.String()
 	}
 	// totem.token is the token timeout for a cluster of two nodes. The effective timeout
@@ -114,7 +117,7 @@ func tokenAdvice(k cmapKeys) string {
 	if file == 0 {
 		file = conf.DefaultToken
 	}
-	p("  It is too short: %d ms or more would leave room for worse, twice the longest time.", least.Milliseconds())
+	p("  The timeout is too short: at least %d ms is recommended, twice the longest delay.", least.Milliseconds())
 	p("  Set totem.token to %d in corosync.conf on all nodes, then run corosync-cfgtool -R;", (least - token + file).Milliseconds())
 	p("  or find out what delayed the nodes or their network. To reset the statistics: corosync-cmapctl -C totem")
 	return b.String()
@@ -128,9 +131,9 @@ const unreachedKey = "runtime.totem.multicast.unreached"
 func multicastAdvice(k cmapKeys) string {
 	who := k[unreachedKey]
 	if who == "" {
-		return "Multicast: reaches all nodes that are heard.\n"
+		return "Multicast: reaches all connected nodes.\n"
 	}
 	return "Multicast: does not reach " + who + "\n" +
-		"  They get copies by unicast, so the cluster works. Switch on an IGMP querier in that network, or IGMP snooping off;\n" +
+		"  These nodes get copies by unicast, so the cluster works. Enable an IGMP querier in that network, or disable IGMP snooping;\n" +
 		"  or set totem.transport to knet, which needs no multicast, and restart all nodes.\n"
 }

@@ -20,22 +20,22 @@ func TestDoctorRecommendsATokenTimeout(t *testing.T) {
 		want  []string
 		never string
 	}{
-		{"nothing seen", cmapKeys{}, []string{"timeout: 900 ms", "No token came from another node"}, "fits"},
+		{"nothing seen", cmapKeys{}, []string{"timeout: 900 ms", "No token came from another node"}, "sufficient"},
 		{
 			"a quiet cluster",
 			cmapKeys{"stats.token_gap.worst.delay": "200.000000", "stats.token_gap.0.delay": "190.000000", "stats.token_gap.1.delay": "195.000000"},
-			[]string{"1970-01-01", ": 200 ms, until ", "last 24 hours: 195 ms", "It fits: 400 ms or more"},
+			[]string{"1970-01-01", ": 200 ms, until ", "last 24 hours: 195 ms", "sufficient: at least 400 ms"},
 			"totem.token",
 		},
 		// With three nodes, totem.token must be 1900 to give an effective timeout of 2000
 		// ms. In this test case, corosync.conf does not set totem.token yet.
-		{"a late token", cmapKeys{"stats.token_gap.worst.delay": "1000.000000"}, []string{"too short: 2000 ms", "Set totem.token to 1900 "}, "fits"},
-		{"a value in the file", cmapKeys{"stats.token_gap.worst.delay": "1000.000000", "totem.token": "700"}, []string{"Set totem.token to 1800 "}, "fits"},
+		{"a late token", cmapKeys{"stats.token_gap.worst.delay": "1000.000000"}, []string{"too short: at least 2000 ms", "Set totem.token to 1900 "}, "sufficient"},
+		{"a value in the file", cmapKeys{"stats.token_gap.worst.delay": "1000.000000", "totem.token": "700"}, []string{"Set totem.token to 1800 "}, "sufficient"},
 		{
 			"a pause of this node that its ring did not survive",
 			cmapKeys{"stats.token_gap.worst.delay": "200.000000", "stats.schedmiss.0.delay": "900.000000", "stats.schedmiss.1.delay": "3000.000000"},
-			[]string{"did not run for 3000 ms", "too short: 6000 ms"},
-			"fits",
+			[]string{"did not run for 3000 ms", "too short: at least 6000 ms"},
+			"sufficient",
 		},
 	} {
 		tc.keys["runtime.config.totem.token"] = "900"
@@ -60,7 +60,7 @@ func TestDoctorListsNodesUnreachableByMulticast(t *testing.T) {
 
 func TestDoctorReadsStatisticsFromTheRunningDaemon(t *testing.T) {
 	_, root := serveTuned(t, "udp", func(c *engine.Config) { c.Links[0].Group = netip.MustParseAddrPort("239.192.0.1:5405") })
-	want := regexp.MustCompile(`^Token timeout: \d+ ms\n  Longest time without the token since .*\n(?s:.*)\nMulticast: reaches all nodes that are heard.\n$`)
+	want := regexp.MustCompile(`^Token timeout: \d+ ms\n  Longest time without the token since .*\n(?s:.*)\nMulticast: reaches all connected nodes.\n$`)
 	out, errs, code := run(t, root, "doctor")
 	// Retry until the daemon has received a token.
 	for begin := time.Now(); !want.MatchString(out) && time.Since(begin) < 30*time.Second; {

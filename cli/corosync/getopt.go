@@ -35,14 +35,15 @@ func getopt(tool string, args []string, spec string, long map[string]string) (op
 				return nil, nil, err
 			}
 			if strings.Contains(spec, letter+":") && !has {
-				if i++; i >= len(args) {
+				i++
+				if i >= len(args) {
 					return nil, nil, fmt.Errorf("%s: option '--%s' requires an argument", tool, name)
 				}
 				value = args[i]
 			}
 			opts = append(opts, option{letter, value})
 		case len(a) > 1 && a[0] == '-':
-			used, err := group(tool, a[1:], args[i+1:], spec, &opts)
+			used, err := parseOptionGroup(tool, a[1:], args[i+1:], spec, &opts)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -75,9 +76,9 @@ func longName(tool, name string, long map[string]string) (full, letter string, e
 	return full, letter, nil
 }
 
-// group parses a group of option letters and returns how many of the following arguments it
+// parseOptionGroup parses a group of option letters and returns how many of the following arguments it
 // consumed.
-func group(tool, letters string, rest []string, spec string, opts *[]option) (used int, err error) {
+func parseOptionGroup(tool, letters string, rest []string, spec string, opts *[]option) (used int, err error) {
 	for j := 0; j < len(letters); j++ {
 		l := letters[j : j+1]
 		at := strings.Index(spec, l)

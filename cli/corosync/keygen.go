@@ -75,7 +75,7 @@ func keygen(tool *cli.IO, path, source string, size int) int {
 	key := make([]byte, size)
 	f, err := os.Open(source)
 	if err != nil {
-		tool.Errorf("corosync-keygen: Failed to open random source: %s\n", reason(err))
+		tool.Errorf("corosync-keygen: Failed to open random source: %s\n", strerror(err))
 		return keygenArguments
 	}
 	_, err = io.ReadFull(f, key)
@@ -85,17 +85,17 @@ func keygen(tool *cli.IO, path, source string, size int) int {
 		tool.Errorf("corosync-keygen: Unexpected end of %s\n", source)
 		return keygenArguments
 	case err != nil:
-		tool.Errorf("corosync-keygen: Could not read %s: %s\n", source, reason(err))
+		tool.Errorf("corosync-keygen: Could not read %s: %s\n", source, strerror(err))
 		return keygenArguments
 	}
 	if path == tool.Paths.Authkey() {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			tool.Errorf("corosync-keygen: Could not create %s: %s\n", filepath.Dir(path), reason(err))
+			tool.Errorf("corosync-keygen: Could not create %s: %s\n", filepath.Dir(path), strerror(err))
 			return keygenCreate
 		}
 	}
 	if st, err := os.Stat(filepath.Dir(path)); err != nil || !st.IsDir() {
-		tool.Errorf("corosync-keygen: Could not create %s: %s\n", path, reason(errors.Join(err)))
+		tool.Errorf("corosync-keygen: Could not create %s: %s\n", path, strerror(errors.Join(err)))
 		return keygenCreate
 	}
 	if st, err := os.Stat(path); err == nil && st.IsDir() {
@@ -104,15 +104,15 @@ func keygen(tool *cli.IO, path, source string, size int) int {
 	}
 	tool.Printf("Writing corosync key to %s.\n", path)
 	if err := atomicfile.WriteFile(path, key, 0o400); err != nil {
-		tool.Errorf("corosync-keygen: Could not write %s: %s\n", path, reason(err))
+		tool.Errorf("corosync-keygen: Could not write %s: %s\n", path, strerror(err))
 		return keygenWrite
 	}
 	clear(key)
 	return exitOK
 }
 
-// reason returns the text that strerror(3) would give for an error.
-func reason(err error) string {
+// strerror returns the text that strerror(3) would give for an error.
+func strerror(err error) string {
 	var errno syscall.Errno
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -14,8 +14,8 @@ import (
 	qnetdserve "github.com/quorate/quorate/messaging/qnetd/serve"
 )
 
-// keys returns the cmap entries under a prefix, with the prefix removed from their keys.
-func keys(ctx context.Context, bus interface {
+// cmapValues returns the cmap entries under a prefix, with the prefix removed from their keys.
+func cmapValues(ctx context.Context, bus interface {
 	Cmap(ctx context.Context, prefix string) ([]messaging.CmapEntry, error)
 }, prefix string,
 ) map[string]string {
@@ -58,11 +58,11 @@ func runQdeviceTool(ctx context.Context, io *cli.IO, args []string) int {
 	}
 	bus, status, err := dial(ctx, io)
 	if err != nil {
-		io.Errorf("%s: Can't connect to QDevice socket (is QDevice running?): %s\n", io.Tool, reason(err))
+		io.Errorf("%s: Can't connect to QDevice socket (is QDevice running?): %s\n", io.Tool, strerror(err))
 		return exitNoDaemon
 	}
 	defer func() { _ = bus.Close() }()
-	d := keys(ctx, bus, "runtime.qdevice.")
+	d := cmapValues(ctx, bus, "runtime.qdevice.")
 	if d["model"] == "" {
 		io.Errorf("%s: Can't connect to QDevice socket (is QDevice running?): no quorum.device is configured\n", io.Tool)
 		return exitNoDaemon
@@ -79,13 +79,13 @@ func runQdeviceTool(ctx context.Context, io *cli.IO, args []string) int {
 // exitNoDaemon is the exit code if the tool's daemon is not running.
 const exitNoDaemon = 3
 
-// A layout writes labels and values, and uses tabs to align the values.
-type layout struct {
+// A fieldWriter writes labels and values, and uses tabs to align the values.
+type fieldWriter struct {
 	strings.Builder
 	verbose bool
 }
 
-func (l *layout) line(always bool, label, value string) {
+func (l *fieldWriter) line(always bool, label, value string) {
 	if !always && !l.verbose || value == "" {
 		return
 	}
@@ -95,7 +95,7 @@ func (l *layout) line(always bool, label, value string) {
 }
 
 func deviceText(d map[string]string, s messaging.Status, verbose bool) string {
-	l := layout{verbose: verbose}
+	l := fieldWriter{verbose: verbose}
 	l.WriteString("Qdevice information\n-------------------\n")
 	l.line(true, "Model:", d["model"])
 	l.line(true, "Node ID:", strconv.FormatUint(uint64(s.Self), 10))
@@ -128,7 +128,7 @@ func deviceText(d map[string]string, s messaging.Status, verbose bool) string {
 }
 
 func netText(d map[string]string, verbose bool) string {
-	l := layout{verbose: verbose}
+	l := fieldWriter{verbose: verbose}
 	l.WriteString("Qdevice-net information\n----------------------\n")
 	cast := "Yes"
 	if d["net.vote"] == "ACK" {
@@ -202,7 +202,7 @@ func runQnetdTool(ctx context.Context, io *cli.IO, args []string) int {
 	defer cancel()
 	text, err := qnetdserve.Ask(ctx, path, what, verbose, cluster)
 	if err != nil {
-		io.Errorf("%s: Can't connect to qnetd socket (is QNetd running?): %s\n", io.Tool, reason(err))
+		io.Errorf("%s: Can't connect to qnetd socket (is QNetd running?): %s\n", io.Tool, strerror(err))
 		return exitNoDaemon
 	}
 	io.Printf("%s", text)

@@ -23,17 +23,17 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// This type is a fake quorum device that votes for every membership.
-type yes struct{ rings chan engine.ArbiterView }
+// An alwaysVotingDevice is a fake quorum device that votes for every membership.
+type alwaysVotingDevice struct{ rings chan engine.ArbiterView }
 
-func (y *yes) Observe(v engine.ArbiterView) {
+func (y *alwaysVotingDevice) Observe(v engine.ArbiterView) {
 	select {
 	case y.rings <- v:
 	default:
 	}
 }
 
-func (y *yes) Run(ctx context.Context, poll engine.Poll) error {
+func (y *alwaysVotingDevice) Run(ctx context.Context, poll engine.Poll) error {
 	var last messaging.RingID
 	for {
 		select {
@@ -51,7 +51,7 @@ func (y *yes) Run(ctx context.Context, poll engine.Poll) error {
 	}
 }
 
-func (y *yes) Entries() (out []messaging.CmapEntry) {
+func (y *alwaysVotingDevice) Entries() (out []messaging.CmapEntry) {
 	for k, v := range map[string]string{
 		"model": "Net", "last_poll": "2026-11-20T15:00:00 (cast vote)", "members": "1, 2", "heuristics": "Enabled", "hb_interval": "10000ms",
 		"net.cluster_name": "lab", "net.host": "qnetd:5403", "net.connect_timeout": "8000ms", "net.hb_interval": "2000ms", "net.vote_interval": "5000ms",
@@ -64,8 +64,8 @@ func (y *yes) Entries() (out []messaging.CmapEntry) {
 	return out
 }
 
-// tool runs one command line under the given root directory.
-func tool(t *testing.T, root, line string) (string, int) {
+// runCommandLine runs one command line under the given root directory.
+func runCommandLine(t *testing.T, root, line string) (string, int) {
 	t.Helper()
 	words := strings.Fields(line)
 	var out bytes.Buffer
@@ -86,7 +86,7 @@ func TestQuorumDeviceCanBeShownAndUnregistered(t *testing.T) {
 	_, root := serveTuned(t, "knet", func(c *engine.Config) {
 		c.Quorum.Device = quorum.Device{Name: "Qdevice", Votes: 1}
 		c.Quorum.ExpectedVotes = 3
-		c.Device = engine.DeviceConfig{Arbiter: &yes{make(chan engine.ArbiterView, 64)}, Timeout: 1 << 40, SyncTimeout: 1 << 40, Key: "x"}
+		c.Device = engine.DeviceConfig{Arbiter: &alwaysVotingDevice{make(chan engine.ArbiterView, 64)}, Timeout: 1 << 40, SyncTimeout: 1 << 40, Key: "x"}
 	})
 	const table = `
 Membership information
@@ -96,17 +96,17 @@ Membership information
          2          1    A,V,NMW node2
          0          1            Qdevice
 `
-	if got := until(t, root, "corosync-quorumtool -l", table); got != table {
+	if got := pollOutput(t, root, "corosync-quorumtool -l", table); got != table {
 		t.Errorf("%s", got)
 	}
-	out, code := tool(t, root, "corosync-qdevice-tool -s")
+	out, code := runCommandLine(t, root, "corosync-qdevice-tool -s")
 	want := "Qdevice information\n-------------------\nModel:\t\t\tNet\nNode ID:\t\t1\nConfigured node list:\n    0\tNode ID = 1\n    1\tNode ID = 2\n" +
 		"Membership node list:\t1, 2\n\nQdevice-net information\n----------------------\nCluster name:\t\tlab\nQNetd host:\t\tqnetd:5403\n" +
 		"Algorithm:\t\tFifty-Fifty split\nTie-breaker:\t\tNode with lowest node ID\nState:\t\t\tConnected\nHeuristics result:\tPass\n"
 	if out != want || code != 0 {
 		t.Errorf("exit %d: %s", code, out)
 	}
-	out, _ = tool(t, root, "corosync-qdevice-tool -sv")
+	out, _ = runCommandLine(t, root, "corosync-qdevice-tool -sv")
 	for _, line := range []string{
 		"HB interval:\t\t10000ms\n", "Heuristics:\t\tEnabled\nRing ID:\t\t1.", "Quorate:\t\tYes\nQuorum node list:\n    0\tNode ID = 1, State = member\n",
 		"Expected votes:\t\t3\nLast poll call:\t\t2026-11-20T15:00:00 (cast vote)\n", "Connect timeout:\t8000ms\nHB interval:\t\t2000ms\nVQ vote timer interval:\t5000ms\nTLS:\t\t\tSupported\n",
@@ -116,7 +116,7 @@ Membership information
 			t.Errorf("%q is not in %s", line, out)
 		}
 	}
-	if out, code := tool(t, root, "corosync-quorumtool -f"); out != "" || code != 0 {
+	if out, code := runCommandLine(t, root, "corosync-quorumtool -f"); out != "" || code != 0 {
 		t.Errorf("unregister: exit %d %s", code, out)
 	}
 	const after = `
@@ -126,16 +126,16 @@ Membership information
          1          1 node1 (local)
          2          1 node2
 `
-	if got := until(t, root, "corosync-quorumtool -l", after); got != after {
+	if got := pollOutput(t, root, "corosync-quorumtool -l", after); got != after {
 		t.Errorf("%s", got)
 	}
 }
 
-// Function until reruns a tool until the tool prints the wanted text. The number of
+// pollOutput reruns a tool until the tool prints the wanted text. The number of
 // attempts is limited.
-func until(t *testing.T, root, line, want string) (got string) {
+func pollOutput(t *testing.T, root, line, want string) (got string) {
 	for range 200 {
-		if got, _ = tool(t, root, line); got == want {
+		if got, _ = runCommandLine(t, root, line); got == want {
 			break
 		}
 	}
@@ -157,7 +157,7 @@ func TestCertificateToolsFollowTheSameStepsAsCorosync(t *testing.T) {
 	}
 	run := func(root, line, want string, code int) {
 		t.Helper()
-		if out, got := tool(t, root, line); out != want || got != code {
+		if out, got := runCommandLine(t, root, line); out != want || got != code {
 			t.Errorf("%s: exit %d: %s", line, got, out)
 		}
 	}
@@ -177,13 +177,13 @@ func TestCertificateToolsFollowTheSameStepsAsCorosync(t *testing.T) {
 		}
 	}
 	run(one, "corosync-qdevice-net-certutil -M -c nowhere", "Can't open certificate file nowhere\n", 2)
-	if out, code := tool(t, server, "corosync-qnetd-certutil -i"); code != 1 || !strings.HasPrefix(out, "Certificate database already exists.") {
+	if out, code := runCommandLine(t, server, "corosync-qnetd-certutil -i"); code != 1 || !strings.HasPrefix(out, "Certificate database already exists.") {
 		t.Errorf("twice: exit %d: %s", code, out)
 	}
-	if out, code := tool(t, one, "corosync-qdevice-tool -s"); code != exitNoDaemon || !strings.HasPrefix(out, "corosync-qdevice-tool: Can't connect to QDevice socket (is QDevice running?): ") {
+	if out, code := runCommandLine(t, one, "corosync-qdevice-tool -s"); code != exitNoDaemon || !strings.HasPrefix(out, "corosync-qdevice-tool: Can't connect to QDevice socket (is QDevice running?): ") {
 		t.Errorf("no daemon: exit %d: %s", code, out)
 	}
-	if out, code := tool(t, one, "corosync-qnetd-tool -l"); code != exitNoDaemon || out != "corosync-qnetd-tool: Can't connect to qnetd socket (is QNetd running?): No such file or directory\n" {
+	if out, code := runCommandLine(t, one, "corosync-qnetd-tool -l"); code != exitNoDaemon || out != "corosync-qnetd-tool: Can't connect to qnetd socket (is QNetd running?): No such file or directory\n" {
 		t.Errorf("no server: exit %d: %s", code, out)
 	}
 }
@@ -201,7 +201,7 @@ func TestCertificateQuickStartUsesPrivateDirectories(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	out, code := tool(t, t.TempDir(), "corosync-qdevice-net-certutil -Q -S "+dir+"/ssh -C "+dir+"/scp -n $(true) arbiter one two")
+	out, code := runCommandLine(t, t.TempDir(), "corosync-qdevice-net-certutil -Q -S "+dir+"/ssh -C "+dir+"/scp -n $(true) arbiter one two")
 	if code != 0 {
 		t.Fatalf("exit %d: %s", code, out)
 	}

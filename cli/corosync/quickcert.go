@@ -30,60 +30,62 @@ const (
 // anyone who could replace the files could choose whom the cluster trusts.
 type quickStart struct {
 	*certutil
-	here     string            // the temporary directory on this machine
+	localDir string            // the temporary directory on this machine
 	tempDirs map[string]string // the temporary directories on the other machines, by host
 }
 
-// quick runs all the steps that create and distribute the certificates.
-func (c *certutil) quick(ctx context.Context) error {
+// runQuickStart runs all the steps that create and distribute the certificates.
+func (c *certutil) runQuickStart(ctx context.Context) error {
 	tmp, err := os.MkdirTemp("", "certutil")
 	if err != nil {
 		return fmt.Errorf("create a temporary directory: %w", err)
 	}
-	q := &quickStart{certutil: c, here: tmp, tempDirs: map[string]string{}}
-	err = q.all(ctx, c.operands[0], c.operands[1], c.operands[2:])
+	q := &quickStart{certutil: c, localDir: tmp, tempDirs: map[string]string{}}
+	err = q.runSteps(ctx, c.operands[0], c.operands[1], c.operands[2:])
 	for host, room := range q.tempDirs {
-		err = errors.Join(err, q.remote(context.WithoutCancel(ctx), host, "rm -r "+room))
+		err = errors.Join(err, q.runRemote(context.WithoutCancel(ctx), host, "rm -r "+room))
 	}
 	return errors.Join(err, os.RemoveAll(tmp))
 }
 
-func (q *quickStart) all(ctx context.Context, server, first string, others []string) error {
+func (q *quickStart) runSteps(ctx context.Context, server, first string, others []string) error {
 	nodes := append([]string{first}, others...)
 	for _, host := range append([]string{server}, nodes...) {
-		if err := q.room(ctx, host); err != nil {
+		if err := q.makeTempDir(ctx, host); err != nil {
 			return err
 		}
 	}
 	authority := path.Join(cert.ServerDir, cert.CAFile)
-	if err := q.remote(ctx, server, fmt.Sprintf("test -e %s || %s -i", authority, serverCertutil)); err != nil {
+	if err := q.runRemote(ctx, server, fmt.Sprintf("test -e %s || %s -i", authority, serverCertutil)); err != nil {
 		return err
 	}
 	for _, node := range nodes {
 		file := path.Join(q.tempDirs[node], cert.CAFile)
-		if err := q.step(ctx, server, authority, node, file, nodeCertutil+" -i -c "+file); err != nil {
+		if err := q.copyAndRun(ctx, server, authority, node, file, nodeCertutil+" -i -c "+file); err != nil {
 			return err
 		}
 	}
 	name := quote.Shell(q.cluster)
-	if err := q.remote(ctx, first, nodeCertutil+" -r -n "+name); err != nil {
+	if err := q.runRemote(ctx, first, nodeCertutil+" -r -n "+name); err != nil {
 		return err
 	}
 	// Copy the signed certificate to a file with a fixed name before transferring it. Its
 	// original file name contains the cluster name. That name is unsafe to transfer,
 	// because some copy programs pass file names to a shell.
 	signed := path.Join(cert.ServerDir, "cluster-"+q.cluster+".crt")
-	request, out, in := path.Join(q.tempDirs[server], cert.Request), path.Join(q.tempDirs[server], "cluster.crt"), path.Join(q.tempDirs[first], "cluster.crt")
-	if err := q.step(ctx, first, path.Join(cert.NodeDir, cert.Request), server, request,
+	request := path.Join(q.tempDirs[server], cert.Request)
+	out := path.Join(q.tempDirs[server], "cluster.crt")
+	in := path.Join(q.tempDirs[first], "cluster.crt")
+	if err := q.copyAndRun(ctx, first, path.Join(cert.NodeDir, cert.Request), server, request,
 		fmt.Sprintf("%s -s -c %s -n %s && cp %s %s", serverCertutil, request, name, quote.Shell(signed), out)); err != nil {
 		return err
 	}
-	if err := q.step(ctx, server, out, first, in, nodeCertutil+" -M -c "+in); err != nil {
+	if err := q.copyAndRun(ctx, server, out, first, in, nodeCertutil+" -M -c "+in); err != nil {
 		return err
 	}
 	bundle := path.Join(cert.NodeDir, cert.Bundle)
 	for _, node := range others {
-		if err := q.step(ctx, first, bundle, node, bundle, nodeCertutil+" -m -c "+bundle); err != nil {
+		if err := q.copyAndRun(ctx, first, bundle, node, bundle, nodeCertutil+" -m -c "+bundle); err != nil {
 			return err
 		}
 	}
@@ -93,8 +95,8 @@ func (q *quickStart) all(ctx context.Context, server, first string, others []str
 // plainPath matches the expected output of mktemp: a path without shell metacharacters.
 var plainPath = lazy.Regexp(`^(/[A-Za-z0-9_.-]+)+$`)
 
-// room creates a temporary directory on a host.
-func (q *quickStart) room(ctx context.Context, host string) error {
+// makeTempDir creates a temporary directory on a host.
+func (q *quickStart) makeTempDir(ctx context.Context, host string) error {
 	if q.tempDirs[host] != "" {
 		return nil // the directory exists already, because the qnetd server may also be a node
 	}
@@ -110,20 +112,20 @@ func (q *quickStart) room(ctx context.Context, host string) error {
 	return nil
 }
 
-// step copies a file from one host to another and runs a command there. The file passes through
+// copyAndRun copies a file from one host to another and runs a command there. The file passes through
 // this machine, because the two hosts may not have ssh access to each other.
-func (q *quickStart) step(ctx context.Context, fromHost, from, toHost, to, command string) error {
-	here := filepath.Join(q.here, path.Base(from))
+func (q *quickStart) copyAndRun(ctx context.Context, fromHost, from, toHost, to, command string) error {
+	here := filepath.Join(q.localDir, path.Base(from))
 	if err := q.run(ctx, q.io.Stdout, q.copier, "root@"+fromHost+":"+from, here); err != nil {
 		return err
 	}
 	if err := q.run(ctx, q.io.Stdout, q.copier, here, "root@"+toHost+":"+to); err != nil {
 		return err
 	}
-	return q.remote(ctx, toHost, command)
+	return q.runRemote(ctx, toHost, command)
 }
 
-func (q *quickStart) remote(ctx context.Context, host, command string) error {
+func (q *quickStart) runRemote(ctx context.Context, host, command string) error {
 	return q.run(ctx, q.io.Stdout, q.shell, "root@"+host, command)
 }
 

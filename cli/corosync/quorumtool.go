@@ -46,18 +46,18 @@ corosync-quorumtool <options>
 
 // A quorumtool is one run of corosync-quorumtool.
 type quorumtool struct {
-	io       *cli.IO
-	bus      *client.Bus
-	mode     string // the last action option given: s, l, m, v, e, f or W
-	machine  bool
-	hex      bool
-	addrs    bool
-	all      bool // show the addresses or names of all links
-	off      bool // votequorum is not in use
-	order    string
-	votes    uint32
-	expected uint32
-	node     uint32
+	io           *cli.IO
+	bus          *client.Bus
+	mode         string // the last action option given: s, l, m, v, e, f or W
+	machine      bool
+	hex          bool
+	addrs        bool
+	all          bool // show the addresses or names of all links
+	noVotequorum bool // votequorum is not in use
+	order        string
+	votes        uint32
+	expected     uint32
+	node         uint32
 }
 
 func runQuorumtool(ctx context.Context, io *cli.IO, args []string) int {
@@ -69,7 +69,7 @@ func runQuorumtool(ctx context.Context, io *cli.IO, args []string) int {
 		return exitError
 	}
 	for _, o := range opts {
-		if done, code := q.option(o); done {
+		if done, code := q.handleOption(o); done {
 			return code
 		}
 	}
@@ -83,9 +83,9 @@ func runQuorumtool(ctx context.Context, io *cli.IO, args []string) int {
 	return q.run(ctx, status.View)
 }
 
-// Method option handles one command-line option. If it returns true, the tool must
+// handleOption handles one command-line option. If it returns true, the tool must
 // exit with the returned code.
-func (q *quorumtool) option(o option) (done bool, code int) {
+func (q *quorumtool) handleOption(o option) (done bool, code int) {
 	number := func(what string, least, most uint64) (uint32, bool) {
 		n, err := strconv.ParseUint(o.arg, 0, 64)
 		ok := err == nil && n >= least && n <= most
@@ -137,8 +137,8 @@ func (q *quorumtool) option(o option) (done bool, code int) {
 }
 
 func (q *quorumtool) run(ctx context.Context, v messaging.QuorumView) int {
-	q.off = !q.usesVotequorum(ctx)
-	if q.off && strings.Contains("vef", q.mode) {
+	q.noVotequorum = !q.usesVotequorum(ctx)
+	if q.noVotequorum && strings.Contains("vef", q.mode) {
 		q.io.Errorf("You cannot %s, corosync is not using votequorum\n", map[string]string{
 			"v": "change node votes", "e": "change expected votes", "f": "unregister quorum device",
 		}[q.mode])
@@ -146,7 +146,7 @@ func (q *quorumtool) run(ctx context.Context, v messaging.QuorumView) int {
 	}
 	switch q.mode {
 	case "l":
-		q.members(ctx, v)
+		q.printMembers(ctx, v)
 		return exitOK
 	case "m", "W":
 		return q.monitor(ctx)
@@ -164,7 +164,7 @@ func (q *quorumtool) run(ctx context.Context, v messaging.QuorumView) int {
 	case "f":
 		return q.unregister(ctx)
 	}
-	q.status(ctx, v)
+	q.printStatus(ctx, v)
 	if !v.Quorate {
 		return exitNotQuorate
 	}
@@ -216,7 +216,7 @@ func (q *quorumtool) monitor(ctx context.Context) int {
 			q.io.Errorf("Unable to dispatch quorum status: %s\n", csError(err))
 			return exitError
 		case q.mode == "m":
-			q.status(ctx, v)
+			q.printStatus(ctx, v)
 			q.io.Printf("\n")
 		case v.Quorate:
 			q.io.Printf("Quorate\n")
@@ -226,8 +226,8 @@ func (q *quorumtool) monitor(ctx context.Context) int {
 	}
 }
 
-// status prints the quorum, votequorum and membership sections.
-func (q *quorumtool) status(ctx context.Context, v messaging.QuorumView) {
+// printStatus prints the quorum, votequorum and membership sections.
+func (q *quorumtool) printStatus(ctx context.Context, v messaging.QuorumView) {
 	members := 0
 	for _, n := range v.Nodes {
 		if n.Member {
@@ -242,13 +242,13 @@ func (q *quorumtool) status(ctx context.Context, v messaging.QuorumView) {
 	p("Quorum information\n------------------\n")
 	p("Date:             %s\n", time.Now().Format("Mon Jan _2 15:04:05 2006"))
 	provider := "corosync_votequorum"
-	if q.off {
+	if q.noVotequorum {
 		provider = "Not configured"
 	}
 	p("Quorum provider:  %s\n", provider)
 	p("Nodes:            %d\n", members)
 	p("Node ID:          %s\n", q.id(v.Self))
-	if q.off {
+	if q.noVotequorum {
 		p("Ring ID:          %x\nQuorate:          %s\n", v.Ring.Seq, quorate)
 		return
 	}
@@ -256,7 +256,7 @@ func (q *quorumtool) status(ctx context.Context, v messaging.QuorumView) {
 	p("Quorate:          %s\n\n", quorate)
 	p("Votequorum information\n----------------------\n")
 	p("Expected votes:   %d\n", v.ExpectedVotes)
-	votes := keys(ctx, q.bus, votequorum)
+	votes := cmapValues(ctx, q.bus, votequorumPrefix)
 	p("Highest expected: %s\n", cmp.Or(votes["highest_expected"], fmt.Sprint(v.ExpectedVotes)))
 	p("Total votes:      %d\n", v.TotalVotes)
 	p("Quorum:           %d %s\n", v.Quorum, blocked)
@@ -268,7 +268,7 @@ func (q *quorumtool) status(ctx context.Context, v messaging.QuorumView) {
 	if who := votes["waiting_for"]; who != "" && !v.Quorate {
 		p("Waiting for:      %s\n", who) // corosync's tool does not print this line
 	}
-	q.members(ctx, v)
+	q.printMembers(ctx, v)
 }
 
 func (q *quorumtool) id(id messaging.NodeID) string {
@@ -278,11 +278,11 @@ func (q *quorumtool) id(id messaging.NodeID) string {
 	return strconv.FormatUint(uint64(id), 10)
 }
 
-// votequorum is the prefix of the cmap keys that hold the results of the vote count.
-const votequorum = "runtime.votequorum."
+// votequorumPrefix is the prefix of the cmap keys that hold the results of the vote count.
+const votequorumPrefix = "runtime.votequorum."
 
-// device prints the quorum device's row in the membership table.
-func (q *quorumtool) device(votes map[string]string) {
+// printDevice prints the quorum device's row in the membership table.
+func (q *quorumtool) printDevice(votes map[string]string) {
 	id, cast := fmt.Sprintf("%10d ", 0), votes["qdevice.votes"]
 	if q.hex {
 		id = fmt.Sprintf("0x%08x ", 0)
@@ -296,7 +296,7 @@ func (q *quorumtool) device(votes map[string]string) {
 
 // unregister removes the quorum device's vote.
 func (q *quorumtool) unregister(ctx context.Context) int {
-	if keys(ctx, q.bus, votequorum)["qdevice.name"] == "" {
+	if cmapValues(ctx, q.bus, votequorumPrefix)["qdevice.name"] == "" {
 		return exitOK // no device is registered
 	}
 	err := q.bus.SetCmap(ctx, messaging.CmapEntry{Key: "quorum.unregister_device", Type: "u8", Value: "1"})
@@ -307,12 +307,12 @@ func (q *quorumtool) unregister(ctx context.Context) int {
 	return exitOK
 }
 
-// members prints the table of current members.
-func (q *quorumtool) members(ctx context.Context, v messaging.QuorumView) {
+// printMembers prints the table of current members.
+func (q *quorumtool) printMembers(ctx context.Context, v messaging.QuorumView) {
 	p := q.io.Printf
 	p("\nMembership information\n----------------------\n")
 	device := ""
-	votes := keys(ctx, q.bus, votequorum)
+	votes := cmapValues(ctx, q.bus, votequorumPrefix)
 	shown := q.machine || votes["qdevice.name"] != "" && slices.Contains(v.Flags, "Qdevice")
 	if shown {
 		device = "   Qdevice "
@@ -328,16 +328,16 @@ func (q *quorumtool) members(ctx context.Context, v messaging.QuorumView) {
 		}
 		p("%10d ", n.Votes)
 		if shown {
-			p("%10s ", cmp.Or(keys(ctx, q.bus, fmt.Sprintf("runtime.members.%d.", n.ID))["qdevice"], "NR"))
+			p("%10s ", cmp.Or(cmapValues(ctx, q.bus, fmt.Sprintf("runtime.members.%d.", n.ID))["qdevice"], "NR"))
 		}
-		p("%s", q.names(ctx, v, n))
+		p("%s", q.nameAndAddresses(ctx, v, n))
 		if n.ID == v.Self {
 			p(" (local)")
 		}
 		p("\n")
 	}
 	if shown && votes["qdevice.name"] != "" && slices.Contains(v.Flags, "Qdevice") {
-		q.device(votes)
+		q.printDevice(votes)
 	}
 }
 
@@ -348,9 +348,9 @@ func (q *quorumtool) name(n messaging.Node) string {
 	return n.Name
 }
 
-// Method names returns a node's name. With the option -a, it also returns the
+// nameAndAddresses returns a node's name. With the option -a, it also returns the
 // addresses of the node's other links.
-func (q *quorumtool) names(ctx context.Context, v messaging.QuorumView, n messaging.Node) string {
+func (q *quorumtool) nameAndAddresses(ctx context.Context, v messaging.QuorumView, n messaging.Node) string {
 	out := []string{q.name(n)}
 	if all := addresses(ctx, q.bus, v, n.ID); q.all && len(all) > 1 {
 		out = append(out, all[1:]...)

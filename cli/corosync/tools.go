@@ -27,7 +27,8 @@ func Tools() []cli.Tool {
 		{Name: "corosync-cmapctl", Short: "show and set keys of the configuration map", Run: runCmapctl},
 		{Name: "corosync-cpgtool", Short: "list process groups", Run: runCpgtool},
 		{Name: "corosync-keygen", Short: "generate the secret key that the nodes of a cluster share", Run: runKeygen},
-		{Name: "corosync-qdevice-net-certutil", Short: "request and import a cluster's certificates for its arbitration server", Run: runDeviceCertutil},
+		{Name: "corosync-qdevice-net-certutil",
+			Short: "request and import a cluster's certificates for its arbitration server", Run: runDeviceCertutil},
 		{Name: "corosync-qdevice-tool", Short: "show the arbitration device of this node", Run: runQdeviceTool},
 		{Name: "corosync-qnetd-certutil", Short: "create an arbitration server's certificates, and sign those of " +
 			"clusters", Dir: "bin", Run: runQnetdCertutil},
@@ -64,8 +65,8 @@ func dial(ctx context.Context, io *cli.IO) (*client.Bus, messaging.Status, error
 	return bus, s, nil
 }
 
-// positive parses an option value as a number from 1 to limit.
-func positive(s string, limit uint64) (uint64, bool) {
+// parsePositive parses an option value as a number from 1 to limit.
+func parsePositive(s string, limit uint64) (uint64, bool) {
 	n, err := strconv.ParseUint(s, 0, 64)
 	return n, err == nil && n >= 1 && n <= limit
 }

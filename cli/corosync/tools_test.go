@@ -73,8 +73,8 @@ func serveTuned(t *testing.T, transport string, tune func(*engine.Config)) (*con
 	return l, root
 }
 
-// volatile lists the parts of the output that differ between runs, and their replacements.
-var volatile = []struct{ re, with string }{
+// volatileOutput lists the parts of the output that differ between runs, and their replacements.
+var volatileOutput = []struct{ re, with string }{
 	{`Date: .*`, "Date:             NOW"},
 	{`(ping_packets|ping_bytes|crypt_byte_overhead|time_since_token_last_received) \(u64\) = [0-9]+`, "$1 (u64) = SOME"},
 	{`(crypt_time_[a-z]+) \(u64\) = [0-9]+`, "$1 (u64) = SOME"},
@@ -110,7 +110,7 @@ func TestTools(t *testing.T) {
 				text += "stderr: " + errs.String()
 			}
 			text = strings.ReplaceAll(text, root, "ROOT")
-			for _, v := range volatile {
+			for _, v := range volatileOutput {
 				text = regexp.MustCompile(v.re).ReplaceAllString(text, v.with)
 			}
 			return fmt.Sprintf("%sexit %d\n", text, code)

@@ -12,51 +12,50 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// A meaning holds a code's name in Pacemaker's headers and its description.
-type meaning struct{ name, text string }
+// A codeInfo holds a code's name in Pacemaker's headers and its description.
+type codeInfo struct{ name, text string }
 
-// A family is one numbering scheme for codes. Within a family, each number has one
-// meaning.
+// A family is one numbering scheme for error codes, such as exit codes or library return codes.
+// Within a family, each number has one meaning.
 type family struct {
 	from, to int
 	// find returns the meaning of a code, and reports whether the code has a name.
-	find func(code int) (m meaning, known bool)
+	find func(code int) (m codeInfo, known bool)
 }
 
 var (
-	// The exits family holds the exit codes of the tools.
-	exits = family{int(exit.OK), int(exit.Max), func(code int) (meaning, bool) {
+	// exitCodes holds the exit codes of the tools.
+	exitCodes = family{int(exit.OK), int(exit.Max), func(code int) (codeInfo, bool) {
 		c := exit.Code(code)
-		return meaning{c.Name(), c.String()}, c.Known()
+		return codeInfo{c.Name(), c.String()}, c.Known()
 	}}
-	// The returns family holds the return codes of library functions. Positive codes are
-	// errno values, and negative codes are Pacemaker's own.
-	returns = family{firstReturn - len(own) + 1, lastErrno, returned}
-	// The "legacies" family holds the return codes of older library functions. In this
-	// family, Pacemaker's own errors and errno values share one range, and the sign is
-	// ignored.
-	legacies = family{0, lastErrno, func(code int) (meaning, bool) {
+	// returnCodes holds the return codes of library functions. Positive codes are errno values,
+	// and negative codes are Pacemaker's own.
+	returnCodes = family{firstReturn - len(pacemakerErrors) + 1, lastErrno, lookupReturnCode}
+	// legacyCodes holds the return codes of older library functions. In this numbering scheme,
+	// Pacemaker's own errors and errno values share one range, and the sign is ignored.
+	legacyCodes = family{0, lastErrno, func(code int) (codeInfo, bool) {
 		code = max(code, -code)
-		for i, row := range own {
+		for i, row := range pacemakerErrors {
 			if row.legacy == code {
 				if i == 0 {
 					row.name = "generic"
 				}
-				return meaning{"pcmk_err_" + row.name, row.text}, true
+				return codeInfo{"pcmk_err_" + row.name, row.text}, true
 			}
 		}
-		return returned(code)
+		return lookupReturnCode(code)
 	}}
 )
 
 const (
-	firstReturn = -1001 // the code of the first entry in the "own" table; later entries count down
+	firstReturn = -1001 // the code of the first entry in pacemakerErrors; later entries count down
 	lastErrno   = 256   // the upper limit of errno values
 )
 
-// This table lists the errors that Pacemaker defines itself. Each entry has the error's
+// pacemakerErrors lists the errors that Pacemaker defines itself. Each entry has the error's
 // legacy code, or -1 if there is no legacy code.
-var own = [...]struct {
+var pacemakerErrors = [...]struct {
 	name, text string
 	legacy     int
 }{
@@ -105,30 +104,30 @@ var own = [...]struct {
 	{"digest_mismatch", "Digest does not match expected value", -1},
 }
 
-// This function looks up the meaning of a library return code.
-func returned(code int) (meaning, bool) {
-	if i := firstReturn - code; i >= 0 && i < len(own) {
-		return meaning{"pcmk_rc_" + own[i].name, own[i].text}, true
+// lookupReturnCode looks up the meaning of a library return code.
+func lookupReturnCode(code int) (codeInfo, bool) {
+	if i := firstReturn - code; i >= 0 && i < len(pacemakerErrors) {
+		return codeInfo{"pcmk_rc_" + pacemakerErrors[i].name, pacemakerErrors[i].text}, true
 	}
 	if code < 0 {
-		return meaning{"Unknown", own[0].text}, false
+		return codeInfo{"Unknown", pacemakerErrors[0].text}, false
 	}
 	if code == 0 {
-		return meaning{"pcmk_rc_ok", exit.OK.String()}, true
+		return codeInfo{"pcmk_rc_ok", exit.OK.String()}, true
 	}
 	return systemError(syscall.Errno(code))
 }
 
 // systemError returns the meaning of an errno value.
-func systemError(code syscall.Errno) (meaning, bool) {
+func systemError(code syscall.Errno) (codeInfo, bool) {
 	name := unix.ErrnoName(code)
 	switch {
 	case name == "":
-		return meaning{"Unknown", fmt.Sprintf("Unknown error %d", int(code))}, false
+		return codeInfo{"Unknown", fmt.Sprintf("Unknown error %d", int(code))}, false
 	case code == unix.EOPNOTSUPP: // this errno value has two names; use the one that Pacemaker prints
 		name = "EOPNOTSUPP"
 	case code == unix.EDEADLOCK:
 		name = "EDEADLOCK"
 	}
-	return meaning{name, exit.Reason(code)}, true
+	return codeInfo{name, exit.Reason(code)}, true
 }

@@ -54,11 +54,11 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 func familyOf(kind string) *family {
 	switch kind {
 	case "exit":
-		return &exits
+		return &exitCodes
 	case "rc":
-		return &returns
+		return &returnCodes
 	}
-	return &legacies
+	return &legacyCodes
 }
 
 func explain(out *output.Report, f *family, codes []string, names bool) error {
@@ -75,7 +75,7 @@ func explain(out *output.Report, f *family, codes []string, names bool) error {
 
 // show prints the meaning of a code. The output is in columns if the tool prints a list or
 // if -V is given.
-func show(out *output.Report, code int, m meaning, name, columns bool) {
+func show(out *output.Report, code int, m codeInfo, name, columns bool) {
 	switch {
 	case columns && name:
 		out.Printf("% 5d: %-26s  %s\n", code, m.name, m.text)

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// call runs the tool with space-separated arguments.
-func call(t *testing.T, args string) (stdout, stderr string, code exit.Code) {
+// runTool runs the tool with space-separated arguments.
+func runTool(t *testing.T, args string) (stdout, stderr string, code exit.Code) {
 	t.Helper()
 	var out, complaints bytes.Buffer
 	got := Run(t.Context(), &cli.IO{Stdout: &out, Stderr: &complaints}, strings.Fields(args))
@@ -39,7 +39,7 @@ func TestToolPrintsTheMeaningOfEachCode(t *testing.T) {
 		"211 62":           "Schema is already the latest available\nTimer expired\n",
 		"-r -X 1":          "Error occurred\n", // the last option wins
 	} {
-		got, complaints, code := call(t, args)
+		got, complaints, code := runTool(t, args)
 		if d := cmp.Diff(want, got); d != "" || complaints != "" || code != exit.OK {
 			t.Errorf("%s: exit code %d, %q\n%s", args, code, complaints, d)
 		}
@@ -48,7 +48,7 @@ func TestToolPrintsTheMeaningOfEachCode(t *testing.T) {
 
 func TestNonNumericCodeIsRejected(t *testing.T) {
 	for _, args := range []string{"EINVAL", "99999999999", "1.5"} {
-		if out, complaints, code := call(t, args); code != exit.Usage || out != "" || !strings.HasPrefix(complaints, "crm_error: ") {
+		if out, complaints, code := runTool(t, args); code != exit.Usage || out != "" || !strings.HasPrefix(complaints, "crm_error: ") {
 			t.Errorf("%s: exit code %d, %q, %q", args, code, out, complaints)
 		}
 	}
@@ -66,7 +66,7 @@ func TestCodeListsContainEveryNamedCode(t *testing.T) {
 		{"--rc", -1043, 43 + 100},
 		{"", 0, 17 + 100},
 	} {
-		out, _, code := call(t, "--list -n --output-as=xml "+c.option)
+		out, _, code := runTool(t, "--list -n --output-as=xml "+c.option)
 		root, err := document.Parse([]byte(out))
 		if err != nil || code != exit.OK {
 			t.Fatal(code, err)
@@ -79,7 +79,7 @@ func TestCodeListsContainEveryNamedCode(t *testing.T) {
 				t.Fatal(err)
 			}
 			codes = append(codes, n)
-			alone, _, _ := call(t, "-n "+c.option+" -- "+code)
+			alone, _, _ := runTool(t, "-n "+c.option+" -- "+code)
 			if want := document.Get(e, "name") + " - " + document.Get(e, "description") + "\n"; alone != want {
 				t.Errorf("%s: %q in the list, %q alone", c.option, want, alone)
 			}

@@ -64,7 +64,7 @@ func (o *options) startNotifier(ctx context.Context, io *cli.IO) (stop func(), e
 		o.callAgent(ctx, io, n)
 	}
 	var all sync.WaitGroup
-	all.Go(func() { watch(ctx, src.store, (&results{notify: notify}).take) })
+	all.Go(func() { watchCIB(ctx, src.store, (&resultTracker{notify: notify}).onChange) })
 	if src.cluster {
 		all.Go(func() { watchFencing(ctx, src.control, notify) })
 	}
@@ -74,7 +74,14 @@ func (o *options) startNotifier(ctx context.Context, io *cli.IO) (stop func(), e
 func (o *options) callAgent(ctx context.Context, io *cli.IO, n notice) {
 	env := os.Environ()
 	for name, v := range map[string]any{
-		"recipient": o.recipient, "node": n.node, "rsc": n.resource, "task": n.task, "desc": n.text, "rc": n.rc, "target_rc": n.targetRC, "status": n.status,
+		"recipient": o.recipient,
+		"node":      n.node,
+		"rsc":       n.resource,
+		"task":      n.task,
+		"desc":      n.text,
+		"rc":        n.rc,
+		"target_rc": n.targetRC,
+		"status":    n.status,
 	} {
 		env = append(env, fmt.Sprintf("CRM_notify_%s=%v", name, v))
 	}
@@ -90,13 +97,13 @@ func (o *options) callAgent(ctx context.Context, io *cli.IO, n notice) {
 	}
 }
 
-// The results type extracts operation results from a stream of CIB changes.
-type results struct {
+// A resultTracker extracts operation results from a stream of CIB changes.
+type resultTracker struct {
 	root   *etree.Element
 	notify func(notice)
 }
 
-func (r *results) take(c cib.Change) error {
+func (r *resultTracker) onChange(c cib.Change) error {
 	next, err := r.apply(c)
 	if err != nil {
 		return err
@@ -108,7 +115,7 @@ func (r *results) take(c cib.Change) error {
 	return nil
 }
 
-func (r *results) apply(c cib.Change) (*etree.Element, error) {
+func (r *resultTracker) apply(c cib.Change) (*etree.Element, error) {
 	if len(c.Snapshot) > 0 {
 		return document.Parse(c.Snapshot)
 	}
@@ -119,7 +126,7 @@ func (r *results) apply(c cib.Change) (*etree.Element, error) {
 	return patch.Apply(document.Clone(r.root), diff)
 }
 
-func (r *results) compare(next *etree.Element) {
+func (r *resultTracker) compare(next *etree.Element) {
 	// The CIB records a failure twice and may rewrite a record, so remove duplicate
 	// notifications.
 	type record struct {
@@ -175,7 +182,7 @@ func resultOf(above document.Trail, e *etree.Element) (n notice, ok bool) {
 
 func watchFencing(ctx context.Context, control crmd.Controller, notify func(notice)) {
 	var known map[string]bool // nil until the first reply; the events in that reply are old and are not reported
-	for going := true; going; going = pause(ctx, nil, fencingPoll) {
+	for going := true; going; going = waitForChange(ctx, nil, fencingPoll) {
 		ask, cancel := context.WithTimeout(ctx, controlTimeout)
 		events, err := control.FenceHistory(ask, "*")
 		cancel()

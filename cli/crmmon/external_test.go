@@ -18,7 +18,7 @@ func TestExternalAgentReceivesEachResultOnce(t *testing.T) {
 			id, task, call, status, rc, target)
 	}
 	notified := ""
-	r := results{notify: func(n notice) { notified += fmt.Sprint(n) }}
+	r := resultTracker{notify: func(n notice) { notified += fmt.Sprint(n) }}
 	for _, step := range []struct{ what, history, want string }{
 		{"the past", op("last", "stop", 1, 0, 0, 0), ""},
 		{"a probe", op("last", "monitor", 2, 0, 7, 7), ""},
@@ -36,7 +36,7 @@ func TestExternalAgentReceivesEachResultOnce(t *testing.T) {
 			patch.WithoutVersions(diff)
 			change = cib.Change{Patchset: document.Compact(diff)}
 		}
-		if err := r.take(change); err != nil || notified != step.want {
+		if err := r.onChange(change); err != nil || notified != step.want {
 			t.Errorf("%s: notified %q, want %q; %v", step.what, notified, step.want, err)
 		}
 	}

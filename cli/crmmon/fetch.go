@@ -85,8 +85,8 @@ func (s *source) view(ctx context.Context, show statusview.Options) (*statusview
 	return v, nil
 }
 
-// askController adds the information that only the controller has. If the controller is unreachable, the
-// view says so instead.
+// askController adds the information that only the controller has. If the controller is
+// unreachable, askController marks the view's fencing history as unknown.
 func (s *source) askController(ctx context.Context, v *statusview.View) {
 	ask, cancel := context.WithTimeout(ctx, controlTimeout)
 	defer cancel()
@@ -100,9 +100,9 @@ func (s *source) askController(ctx context.Context, v *statusview.View) {
 	v.Fencing, v.FencingUnknown = events, err != nil
 }
 
-// advice explains why this node is not part of a cluster. It returns "" if the node is a
+// whyNotInCluster explains why this node is not part of a cluster. It returns "" if the node is a
 // member or is still joining.
-func (s *source) advice(ctx context.Context, io *cli.IO, v *statusview.View, err error) string {
+func (s *source) whyNotInCluster(ctx context.Context, io *cli.IO, v *statusview.View, err error) string {
 	switch {
 	case !s.cluster:
 	case errors.Is(err, ipc.ErrUnavailable):
@@ -114,8 +114,8 @@ func (s *source) advice(ctx context.Context, io *cli.IO, v *statusview.View, err
 	return ""
 }
 
-// explain returns the exit code and the message lines for an error from the source.
-func explain(tool string, simple bool, err error) (exit.Code, []string) {
+// describeError returns the exit code and the message lines for an error from the source.
+func describeError(tool string, simple bool, err error) (exit.Code, []string) {
 	code := cibsource.Code(err)
 	why := code.String()
 	switch {
@@ -136,8 +136,8 @@ func explain(tool string, simple bool, err error) (exit.Code, []string) {
 	}
 }
 
-// legacyXML writes the elements inside the legacy <crm_mon> root element.
-func legacyXML(w io.Writer, body []*etree.Element) error {
+// writeLegacyXML writes the elements inside the legacy <crm_mon> root element.
+func writeLegacyXML(w io.Writer, body []*etree.Element) error {
 	root := document.New("crm_mon", "version", cli.PacemakerVersion)
 	for _, e := range body {
 		root.AddChild(e)
@@ -147,13 +147,13 @@ func legacyXML(w io.Writer, body []*etree.Element) error {
 	return err
 }
 
-// A replacement buffers the new content of a file and replaces the file atomically.
-type replacement struct {
+// An atomicFileWriter buffers the new content of a file and replaces the file atomically.
+type atomicFileWriter struct {
 	bytes.Buffer
 	path string
 }
 
-func (r *replacement) commit() error {
+func (r *atomicFileWriter) commit() error {
 	if err := atomicfile.WriteFile(r.path, r.Bytes(), 0o644); err != nil {
 		return exit.Errorf(exit.CantCreat, "%w", err)
 	}

@@ -24,10 +24,10 @@ const (
 	reconnectTime = 500 * time.Millisecond
 )
 
-// Method follow passes the current status to a callback: at the start, after each
+// followStatus passes the current status to a callback: at the start, after each
 // change, and at each interval. It keeps running while the cluster is unreachable, and
 // stops when the callback returns an error or ctx ends.
-func (o *options) follow(ctx context.Context, io *cli.IO, show func(*statusview.View, error) error) error {
+func (o *options) followStatus(ctx context.Context, io *cli.IO, show func(*statusview.View, error) error) error {
 	src, err := open(io)
 	if err != nil {
 		return o.fail(io, err)
@@ -38,7 +38,7 @@ func (o *options) follow(ctx context.Context, io *cli.IO, show func(*statusview.
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		watch(watchCtx, src.store, func(cib.Change) error {
+		watchCIB(watchCtx, src.store, func(cib.Change) error {
 			select {
 			case changed <- struct{}{}:
 			default:
@@ -55,14 +55,14 @@ func (o *options) follow(ctx context.Context, io *cli.IO, show func(*statusview.
 		if err := show(v, err); err != nil {
 			return err
 		}
-		if !pause(ctx, changed, o.interval) {
+		if !waitForChange(ctx, changed, o.interval) {
 			return nil
 		}
 	}
 }
 
-// pause waits for a change or for the interval to pass. It returns false if ctx ends first.
-func pause(ctx context.Context, changed <-chan struct{}, interval time.Duration) bool {
+// waitForChange waits for a change or for the interval to pass. It returns false if ctx ends first.
+func waitForChange(ctx context.Context, changed <-chan struct{}, interval time.Duration) bool {
 	tick := time.NewTimer(interval)
 	defer tick.Stop()
 	select {
@@ -82,10 +82,9 @@ func pause(ctx context.Context, changed <-chan struct{}, interval time.Duration)
 	}
 }
 
-// Function watch passes each CIB change to a callback until ctx ends. If the
-// connection or the callback fails, the function starts a new watch, which begins with a
-// snapshot.
-func watch(ctx context.Context, store cib.Store, take func(cib.Change) error) {
+// watchCIB passes each CIB change to a callback until ctx ends. If the connection or the
+// callback fails, watchCIB starts a new watch, which begins with a snapshot.
+func watchCIB(ctx context.Context, store cib.Store, take func(cib.Change) error) {
 	for ctx.Err() == nil {
 		w, err := store.Watch(ctx)
 		for err == nil {
@@ -107,8 +106,8 @@ func watch(ctx context.Context, store cib.Store, take func(cib.Change) error) {
 // backgroundVariable is set in the environment of the process that --daemonize starts.
 const backgroundVariable = "QUORATE_CRM_MON_BACKGROUND"
 
-// background restarts the tool detached from the terminal and writes the new process's ID to the PID file.
-func (o *options) background(io *cli.IO) error {
+// startInBackground restarts the tool detached from the terminal and writes the new process's ID to the PID file.
+func (o *options) startInBackground(io *cli.IO) error {
 	if o.to == "" && o.agent == "" {
 		return exit.Errorf(exit.Usage, "%s: --daemonize needs --output-to or --external-agent", o.request[0])
 	}

@@ -15,24 +15,24 @@ import (
 	"github.com/quorate/quorate/cli/statusview"
 )
 
-// keys maps each key of the interactive screen to its action. Each key is the letter of the corresponding
+// keyActions maps each key of the interactive screen to its action. Each key is the letter of the corresponding
 // command-line option.
-var keys = map[string]func(*statusview.Options){
+var keyActions = map[string]func(*statusview.Options){
 	"n": func(o *statusview.Options) { o.ByNode = !o.ByNode },
 	"r": func(o *statusview.Options) { o.Inactive = !o.Inactive },
 	"b": func(o *statusview.Options) { o.Brief = !o.Brief },
 	"R": func(o *statusview.Options) { o.Detail = !o.Detail },
 	"t": func(o *statusview.Options) { o.Timing = !o.Timing; o.Sections |= statusview.SecOperations },
-	"f": flip(statusview.SecFailcounts),
-	"o": flip(statusview.SecOperations),
-	"c": flip(statusview.SecTickets),
-	"m": flip(statusview.SecFencing),
-	"L": flip(statusview.SecBans),
-	"A": flip(statusview.SecAttributes),
-	"D": flip(statusview.SecSummary &^ statusview.SecOptions),
+	"f": toggleSection(statusview.SecFailcounts),
+	"o": toggleSection(statusview.SecOperations),
+	"c": toggleSection(statusview.SecTickets),
+	"m": toggleSection(statusview.SecFencing),
+	"L": toggleSection(statusview.SecBans),
+	"A": toggleSection(statusview.SecAttributes),
+	"D": toggleSection(statusview.SecSummary &^ statusview.SecOptions),
 }
 
-func flip(s statusview.Section) func(*statusview.Options) {
+func toggleSection(s statusview.Section) func(*statusview.Options) {
 	return func(o *statusview.Options) {
 		if o.Sections&s != 0 {
 			o.Sections &^= s
@@ -99,7 +99,7 @@ func (m model) key(k string) (tea.Model, tea.Cmd) {
 	case "pgdown", "space":
 		m.top += m.height
 	default:
-		if change, ok := keys[k]; ok {
+		if change, ok := keyActions[k]; ok {
 			change(&m.show)
 		}
 	}
@@ -120,7 +120,7 @@ func (m model) text() string {
 	case m.help:
 		b.WriteString(helpText)
 	case m.err != nil:
-		_, lines := explain("crm_mon", false, m.err)
+		_, lines := describeError("crm_mon", false, m.err)
 		b.WriteString("Waiting for the cluster on this node …\n" + strings.Join(lines, "\n") + "\n")
 	case m.view == nil:
 		b.WriteString("Waiting for CIB …\n")
@@ -135,7 +135,7 @@ func (m model) text() string {
 		lines = lines[top : top+m.height]
 	}
 	for i, l := range lines {
-		lines[i] = untab(l)
+		lines[i] = expandTabs(l)
 	}
 	return strings.Join(lines, "\n")
 }
@@ -143,8 +143,8 @@ func (m model) text() string {
 // tabWidth is the distance between tab stops.
 const tabWidth = 8
 
-// untab expands tabs to spaces, because the screen library lays out text by cell.
-func untab(s string) string {
+// expandTabs expands tabs to spaces, because the screen library lays out text by cell.
+func expandTabs(s string) string {
 	var b strings.Builder
 	col := 0
 	for _, r := range s {
@@ -160,15 +160,15 @@ func untab(s string) string {
 	return b.String()
 }
 
-// screen runs the interactive screen until the user quits.
-func (o *options) screen(ctx context.Context, io *cli.IO) error {
+// runScreen runs the interactive screen until the user quits.
+func (o *options) runScreen(ctx context.Context, io *cli.IO) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	m := model{show: o.show}
 	p := tea.NewProgram(m, tea.WithContext(ctx), tea.WithInput(os.Stdin), tea.WithOutput(io.Stdout))
 	followed := make(chan error, 1)
 	go func() {
-		err := (&options{show: o.show, interval: o.interval, request: o.request}).follow(ctx, io,
+		err := (&options{show: o.show, interval: o.interval, request: o.request}).followStatus(ctx, io,
 			func(v *statusview.View, err error) error {
 				p.Send(update{v, err})
 				return nil

@@ -85,7 +85,7 @@ func TestScreenScrollsOneLineAtATime(t *testing.T) {
 }
 
 func TestHelpListsEveryKey(t *testing.T) {
-	for k := range keys {
+	for k := range keyActions {
 		if !strings.Contains(helpText, k+"  ") {
 			t.Errorf("the help does not mention key %s", k)
 		}

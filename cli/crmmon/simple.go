@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/quote"
 )
 
-// simple writes the status as one line for Nagios. It returns an error if the cluster needs attention.
-func simple(w io.Writer, v *statusview.View) error {
+// writeSimpleStatus writes the status as one line for Nagios. It returns an error if the cluster needs attention.
+func writeSimpleStatus(w io.Writer, v *statusview.View) error {
 	if v.Daemon != nil && v.Daemon.State != "running" {
 		fmt.Fprintln(w, "CLUSTER WARN: the resource manager does not answer")
 		return exit.Silent(exit.Error)
@@ -40,19 +40,19 @@ func simple(w io.Writer, v *statusview.View) error {
 		fmt.Fprintf(w, "CLUSTER WARN: %s\n", quote.Line(strings.Join(bad, ", ")))
 		return exit.Silent(exit.Error)
 	}
-	text := count(online, "node online", "nodes online")
+	text := pluralize(online, "node online", "nodes online")
 	if standby > 0 {
-		text += ", " + count(standby, "standby node", "standby nodes")
+		text += ", " + pluralize(standby, "standby node", "standby nodes")
 	}
 	if maintenance > 0 {
-		text += ", " + count(maintenance, "maintenance node", "maintenance nodes")
+		text += ", " + pluralize(maintenance, "maintenance node", "maintenance nodes")
 	}
-	text += ", " + count(v.Cluster.Instances, "resource instance configured", "resource instances configured")
+	text += ", " + pluralize(v.Cluster.Instances, "resource instance configured", "resource instances configured")
 	fmt.Fprintf(w, "CLUSTER OK: %s\n", text)
 	return nil
 }
 
-func count(n int, one, many string) string {
+func pluralize(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one
 	}

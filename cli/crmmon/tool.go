@@ -42,7 +42,7 @@ type options struct {
 	interval                  time.Duration
 	fencing                   string
 	changes                   []sectionChange
-	force                     statusview.Section // sections that were enabled by a dedicated flag
+	enabledByFlags            statusview.Section // sections that were enabled by a dedicated flag
 	hideHeaders, watchFencing bool
 	noCurses, fancy, pending  bool
 	intervalText, bans, file  string
@@ -63,7 +63,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			sys := io
 			if o.file != "" {
-				sys, o.once = onFile(io, o.file), true
+				sys, o.once = withCIBFile(io, o.file), true
 			}
 			if err := o.complete(cmd.Flags()); err != nil {
 				return err
@@ -71,19 +71,19 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 			return o.run(cmd.Context(), sys)
 		},
 	}
-	o.flags(cmd.Flags())
+	o.defineFlags(cmd.Flags())
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-func (o *options) flags(fs *pflag.FlagSet) {
+func (o *options) defineFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&o.as, "output-as", "", "output format: console (default), html, text, xml")
 	fs.StringVar(&o.to, "output-to", "", "`file` for the output (- is standard output)")
 	fs.BoolVar(&o.cgi, "html-cgi", false, "add CGI headers (with --output-as=html)")
 	fs.StringVar(&o.stylesheet, "html-stylesheet", "", "link to a style sheet (with --output-as=html)")
 	fs.StringVar(&o.title, "html-title", "Cluster Status", "title of the page (with --output-as=html)")
 	fs.BoolVar(&o.fancy, "text-fancy", false, "accepted for compatibility")
-	fs.VarP(&changes{o, false}, "include", "I", "additional `sections` to show")
-	fs.VarP(&changes{o, true}, "exclude", "U", "`sections` to hide")
+	fs.VarP(&sectionListFlag{o, false}, "include", "I", "additional `sections` to show")
+	fs.VarP(&sectionListFlag{o, true}, "exclude", "U", "`sections` to hide")
 	fs.StringVar(&o.show.Node, "node", "", "show only this `node`, or the nodes with this tag")
 	fs.StringVar(&o.show.Resource, "resource", "", "show only this `resource`, or the resources with this tag")
 	fs.BoolVarP(&o.show.ByNode, "group-by-node", "n", false, "group resources by node")
@@ -123,8 +123,8 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	_ = fs.MarkHidden("pending")
 }
 
-// onFile returns a copy of sys whose environment makes the tool read the CIB from path.
-func onFile(sys *cli.IO, path string) *cli.IO {
+// withCIBFile returns a copy of sys whose environment makes the tool read the CIB from path.
+func withCIBFile(sys *cli.IO, path string) *cli.IO {
 	out := *sys
 	out.Env = func(name string) string {
 		switch name {
@@ -155,20 +155,20 @@ func (f *sectionSwitch) String() string { return "false" }
 func (f *sectionSwitch) Type() string   { return "bool" }
 func (f *sectionSwitch) Set(v string) error {
 	if v == "true" {
-		f.o.force |= f.s
+		f.o.enabledByFlags |= f.s
 	}
 	return nil
 }
 
-// The changes type collects the --include and --exclude options in order.
-type changes struct {
+// A sectionListFlag collects the --include and --exclude options in order.
+type sectionListFlag struct {
 	o       *options
 	exclude bool
 }
 
-func (c *changes) String() string { return "" }
-func (c *changes) Type() string   { return "string" }
-func (c *changes) Set(v string) error {
+func (c *sectionListFlag) String() string { return "" }
+func (c *sectionListFlag) Type() string   { return "string" }
+func (c *sectionListFlag) Set(v string) error {
 	c.o.changes = append(c.o.changes, sectionChange{v, c.exclude})
 	return nil
 }
@@ -204,11 +204,11 @@ func (o *options) complete(fs *pflag.FlagSet) error {
 			return err
 		}
 	}
-	return o.sections(fs.Changed("neg-locations"))
+	return o.selectSections(fs.Changed("neg-locations"))
 }
 
-// sections determines which sections are shown.
-func (o *options) sections(bans bool) error {
+// selectSections determines which sections are shown.
+func (o *options) selectSections(bans bool) error {
 	def := statusview.SecDefault
 	if o.as == "xml" {
 		def = statusview.SecAll
@@ -227,10 +227,10 @@ func (o *options) sections(bans bool) error {
 		}
 		o.show.BanPrefix = prefix
 	}
-	if o.as != "xml" && !o.asked("options") && !o.asked("summary") {
+	if o.as != "xml" && !o.isIncluded("options") && !o.isIncluded("summary") {
 		s &^= statusview.SecOptions // as in Pacemaker, "all" does not include the options in text output
 	}
-	s |= o.force
+	s |= o.enabledByFlags
 	if o.show.Timing {
 		s |= statusview.SecOperations
 	}
@@ -262,8 +262,8 @@ func (o *options) sections(bans bool) error {
 	return nil
 }
 
-// asked reports whether --include named a section explicitly.
-func (o *options) asked(name string) bool {
+// isIncluded reports whether --include named a section explicitly.
+func (o *options) isIncluded(name string) bool {
 	return slices.ContainsFunc(o.changes, func(c sectionChange) bool {
 		return !c.exclude && slices.Contains(strings.Split(c.list, ","), name)
 	})
@@ -272,7 +272,7 @@ func (o *options) asked(name string) bool {
 // run shows the status once or continuously.
 func (o *options) run(ctx context.Context, io *cli.IO) error {
 	if o.daemonize && io.Env(backgroundVariable) == "" {
-		return o.background(io)
+		return o.startInBackground(io)
 	}
 	if o.once {
 		return o.oneShot(ctx, io)
@@ -284,10 +284,10 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 		}
 		defer stop()
 	}
-	if o.live(io) {
-		return o.screen(ctx, io)
+	if o.isInteractive(io) {
+		return o.runScreen(ctx, io)
 	}
-	return o.follow(ctx, io, func(v *statusview.View, err error) error {
+	return o.followStatus(ctx, io, func(v *statusview.View, err error) error {
 		if o.daemonize && (err != nil || o.to == "") {
 			return nil // keep running: nobody would see the error, and the cluster may come back
 		}
@@ -295,8 +295,8 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	})
 }
 
-// live reports whether to use the interactive screen.
-func (o *options) live(io *cli.IO) bool {
+// isInteractive reports whether to use the interactive screen.
+func (o *options) isInteractive(io *cli.IO) bool {
 	if o.noCurses || o.daemonize || o.as != "" && o.as != "console" || o.to != "" || o.cgi {
 		return false
 	}
@@ -312,7 +312,7 @@ func (o *options) oneShot(ctx context.Context, io *cli.IO) error {
 	defer src.close()
 	v, err := src.view(ctx, o.show)
 	if humanReadable := !o.simple && !o.legacyXML && o.as != "xml" && o.as != "html"; humanReadable {
-		if text := src.advice(ctx, io, v, err); text != "" {
+		if text := src.whyNotInCluster(ctx, io, v, err); text != "" {
 			defer io.Errorf("hint: %s\n", text)
 		}
 	}
@@ -330,9 +330,9 @@ func (o *options) emit(io *cli.IO, v *statusview.View, err error) error {
 	}
 	switch {
 	case o.simple:
-		err = simple(w, v)
+		err = writeSimpleStatus(w, v)
 	case o.legacyXML:
-		err = legacyXML(w, v.XML())
+		err = writeLegacyXML(w, v.XML())
 	case o.as == "xml":
 		err = output.Result{Request: o.request, Body: v.XML()}.Write(w)
 	case o.as == "html":
@@ -348,10 +348,10 @@ func (o *options) emit(io *cli.IO, v *statusview.View, err error) error {
 
 // fail reports an error from fetching the status.
 func (o *options) fail(stdio *cli.IO, err error) error {
-	code, lines := explain(o.request[0], o.simple, err)
+	code, lines := describeError(o.request[0], o.simple, err)
 	switch {
 	case o.legacyXML:
-		if werr := legacyXML(stdio.Stdout, nil); werr != nil {
+		if werr := writeLegacyXML(stdio.Stdout, nil); werr != nil {
 			return werr
 		}
 		stdio.Errorf("%s\n", code)
@@ -372,6 +372,6 @@ func (o *options) destination(stdio *cli.IO) (io.Writer, func() error, error) {
 	if o.to == "" || o.to == "-" {
 		return stdio.Stdout, func() error { return nil }, nil
 	}
-	f := &replacement{path: o.to}
+	f := &atomicFileWriter{path: o.to}
 	return f, f.commit, nil
 }

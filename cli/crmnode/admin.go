@@ -67,7 +67,7 @@ func (o *adminOptions) run(ctx context.Context, io *cli.IO) error {
 	if !ok || timeout == 0 {
 		return exit.Errorf(exit.Usage, "crmadmin: invalid timeout: %s", o.timeout)
 	}
-	err := o.ask(ctx, io, timeout)
+	err := o.runCommand(ctx, io, timeout)
 	if err != nil {
 		err = commandFailed(err, timeout)
 	}
@@ -82,12 +82,12 @@ func (o *adminOptions) run(ctx context.Context, io *cli.IO) error {
 	return res.Write(io.Stdout)
 }
 
-func (o *adminOptions) ask(ctx context.Context, io *cli.IO, timeout time.Duration) error {
+func (o *adminOptions) runCommand(ctx context.Context, io *cli.IO, timeout time.Duration) error {
 	switch o.verb {
 	case "":
 		return exit.Errorf(exit.Usage, "error: Must specify a command option")
 	case "nodes":
-		return o.nodes(ctx, io)
+		return o.listNodes(ctx, io)
 	}
 	return withController(ctx, io, timeout, func(ctx context.Context, c crmd.Controller) error {
 		st, err := c.Status(ctx)
@@ -96,11 +96,11 @@ func (o *adminOptions) ask(ctx context.Context, io *cli.IO, timeout time.Duratio
 		}
 		switch o.verb {
 		case "dc_lookup":
-			return o.dc(io, st)
+			return o.showDC(io, st)
 		case "pacemakerd":
-			return o.daemons(io)
+			return o.showDaemonState(io)
 		}
-		return o.state(ctx, io, c, st)
+		return o.showControllerState(ctx, io, c, st)
 	})
 }
 
@@ -119,7 +119,7 @@ func commandFailed(err error, waited time.Duration) error {
 	return err
 }
 
-func (o *adminOptions) dc(io *cli.IO, st crmd.Status) error {
+func (o *adminOptions) showDC(io *cli.IO, st crmd.Status) error {
 	switch {
 	case o.as == "xml":
 		o.body = []*etree.Element{document.New("dc", "node_name", st.DC)}
@@ -133,7 +133,7 @@ func (o *adminOptions) dc(io *cli.IO, st crmd.Status) error {
 	return nil
 }
 
-func (o *adminOptions) daemons(io *cli.IO) error {
+func (o *adminOptions) showDaemonState(io *cli.IO) error {
 	now := time.Now().UTC().Format("2006-01-02 15:04:05Z")
 	switch {
 	case o.as == "xml":
@@ -146,8 +146,8 @@ func (o *adminOptions) daemons(io *cli.IO) error {
 	return nil
 }
 
-// state shows the state of a node's controller.
-func (o *adminOptions) state(ctx context.Context, io *cli.IO, c crmd.Controller, st crmd.Status) error {
+// showControllerState shows the state of a node's controller.
+func (o *adminOptions) showControllerState(ctx context.Context, io *cli.IO, c crmd.Controller, st crmd.Status) error {
 	if !strings.EqualFold(o.arg, st.Node) {
 		var err error
 		if st, err = c.NodeStatus(ctx, o.arg); errors.Is(err, crmd.ErrNoNode) {
@@ -169,8 +169,8 @@ func (o *adminOptions) state(ctx context.Context, io *cli.IO, c crmd.Controller,
 	return nil
 }
 
-// nodes lists the nodes of the configuration by kind.
-func (o *adminOptions) nodes(ctx context.Context, io *cli.IO) error {
+// listNodes lists the nodes of the configuration by kind.
+func (o *adminOptions) listNodes(ctx context.Context, io *cli.IO) error {
 	store, err := cibsource.Open(io)
 	if err != nil {
 		return exit.Silent(exit.NoInput)
@@ -181,7 +181,7 @@ func (o *adminOptions) nodes(ctx context.Context, io *cli.IO) error {
 		return &exit.ErrorCode{Code: exit.NoInput, Err: err, Msg: err.Error()}
 	}
 	list := document.New("nodes")
-	for _, n := range configured(root) {
+	for _, n := range configuredNodes(root) {
 		if o.arg != "" && o.arg != "all" && o.arg != "true" && !strings.Contains(","+o.arg+",", ","+n.kind+",") {
 			continue
 		}
@@ -200,9 +200,9 @@ func (o *adminOptions) nodes(ctx context.Context, io *cli.IO) error {
 // A node is one entry in the output of crmadmin --nodes.
 type node struct{ kind, name, id string }
 
-// configured lists the nodes in the configuration, grouped by kind. It omits the nodes that bundles
+// configuredNodes lists the nodes in the configuration, grouped by kind. It omits the nodes that bundles
 // create.
-func configured(root *etree.Element) []node {
+func configuredNodes(root *etree.Element) []node {
 	var list []node
 	for n := range document.Children(document.Section(root, "nodes"), "node") {
 		if typ := document.Get(n, "type"); typ == "" || typ == "member" {

@@ -36,7 +36,7 @@ func RunNode(ctx context.Context, io *cli.IO, args []string) int {
 	var o nodeOptions
 	cmd := &cobra.Command{
 		Use: "crm_node", Short: "show the cluster's nodes and membership", Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return o.answer(cmd.Context(), io, args) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return o.runAndPrint(cmd.Context(), io, args) },
 	}
 	fs := cmd.Flags()
 	cli.AddVerb(fs, &o.verb, &o.arg, "cluster-id", "i", false, "show this node's id")
@@ -56,8 +56,8 @@ func RunNode(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-// answer runs the command and prints its result in the requested format.
-func (o *nodeOptions) answer(ctx context.Context, io *cli.IO, args []string) error {
+// runAndPrint runs the command and prints its result in the requested format.
+func (o *nodeOptions) runAndPrint(ctx context.Context, io *cli.IO, args []string) error {
 	as, err := output.ParseFormat(o.as, output.Text, output.XML)
 	if err != nil {
 		return exit.Errorf(exit.Usage, "crm_node: %w", err)
@@ -85,8 +85,9 @@ func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 		return exit.Errorf(exit.Usage, "crm_node: specify one of -i, -l, -n, -p, -q, -N, -R; see crm_node --help")
 	case "remove":
 		if !o.force {
-			return exit.Errorf(exit.Usage, "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, "+
-				"the --force flag is required in order to proceed.")
+			return exit.Errorf(exit.Usage,
+				"The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, "+
+					"the --force flag is required in order to proceed.")
 		}
 	case "name":
 		if name := io.Env("OCF_RESKEY_CRM_meta_on_node"); name != "" {
@@ -98,16 +99,16 @@ func (o *nodeOptions) run(ctx context.Context, io *cli.IO) error {
 	return withController(ctx, io, defaultTimeout, func(ctx context.Context, c crmd.Controller) error {
 		switch o.verb {
 		case "cluster-id", "name", "quorum":
-			return o.self(ctx, io, c)
+			return o.queryLocalNode(ctx, io, c)
 		case "remove":
 			return c.RemoveNode(ctx, o.arg)
 		}
-		return o.peers(ctx, io, c)
+		return o.queryPeers(ctx, io, c)
 	})
 }
 
-// self runs the queries about the local node.
-func (o *nodeOptions) self(ctx context.Context, io *cli.IO, c crmd.Controller) error {
+// queryLocalNode implements the crm_node options --cluster-id, --name and --quorum.
+func (o *nodeOptions) queryLocalNode(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	st, err := c.Status(ctx)
 	if err != nil {
 		return err
@@ -130,8 +131,8 @@ func (o *nodeOptions) self(ctx context.Context, io *cli.IO, c crmd.Controller) e
 	return nil
 }
 
-// peers runs the queries about all nodes.
-func (o *nodeOptions) peers(ctx context.Context, io *cli.IO, c crmd.Controller) error {
+// queryPeers implements the crm_node options --list, --partition and --name-for-id.
+func (o *nodeOptions) queryPeers(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	peers, err := c.Peers(ctx)
 	if err != nil {
 		return err

@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// answer prints names, one per line. For XML output, it adds them to the given list
+// printNames prints names, one per line. For XML output, it adds them to the given list
 // element instead.
-func (k *call) answer(list *etree.Element, item string, names []string) {
+func (k *invocation) printNames(list *etree.Element, item string, names []string) {
 	if k.o.as != "xml" {
 		for _, n := range names {
 			k.io.Printf("%s\n", n)
@@ -40,14 +40,14 @@ func plainList(name string, names []string) *etree.Element {
 }
 
 // listStandards lists the supported agent standards.
-func (k *call) listStandards() error {
+func (k *invocation) listStandards() error {
 	names := slices.Sorted(slices.Values(classes.Local(k.io.Paths).Names(k.ctx)))
-	k.answer(plainList("standards", names), "item", names)
+	k.printNames(plainList("standards", names), "item", names)
 	return nil
 }
 
 // listProviders lists the OCF providers of one agent or of all agents.
-func (k *call) listProviders() error {
+func (k *invocation) listProviders() error {
 	names, err := classes.Local(k.io.Paths).Providers(k.ctx, k.o.arg)
 	if err != nil {
 		return exit.Errorf(exit.Error, "crm_resource: %w", err)
@@ -59,12 +59,12 @@ func (k *call) listProviders() error {
 	if k.o.arg != "" {
 		list = document.New("providers", "for", k.o.arg)
 	}
-	k.answer(list, "provider", names)
+	k.printNames(list, "provider", names)
 	return nil
 }
 
 // listAgents lists the agents of class or class:provider.
-func (k *call) listAgents() error {
+func (k *invocation) listAgents() error {
 	class, provider, _ := strings.Cut(k.o.arg, ":")
 	names, err := classes.Local(k.io.Paths).Agents(k.ctx, class, provider)
 	if errors.Is(err, lrmd.ErrNoAgent) {
@@ -81,7 +81,7 @@ func (k *call) listAgents() error {
 	if provider != "" {
 		document.Set(list, "provider", provider)
 	}
-	k.answer(list, "agent", slices.Compact(names))
+	k.printNames(list, "agent", slices.Compact(names))
 	return nil
 }
 
@@ -94,10 +94,11 @@ func noAgents(class, provider string) error {
 }
 
 // showMetadata shows an agent's metadata.
-func (k *call) showMetadata() error {
+func (k *invocation) showMetadata() error {
 	class, provider, typ, ok := splitSpec(k.o.arg)
 	if !ok {
-		return exit.Errorf(exit.NoSuch, "crm_resource: '%s' is not a valid agent specification\nError performing operation: %s", k.o.arg, exit.NoSuch)
+		return exit.Errorf(exit.NoSuch,
+			"crm_resource: '%s' is not a valid agent specification\nError performing operation: %s", k.o.arg, exit.NoSuch)
 	}
 	text, err := classes.Local(k.io.Paths).Metadata(k.ctx, lrmd.Agent{Class: class, Provider: provider, Type: typ})
 	if err == nil && k.o.as == "xml" {

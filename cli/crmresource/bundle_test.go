@@ -29,13 +29,13 @@ func withBundle(t *testing.T) fixture {
 	return b
 }
 
-func (b fixture) about(rsc, node string) *call {
+func (b fixture) invocationFor(rsc, node string) *invocation {
 	b.t.Helper()
 	c, err := status.Unpack(b.root(), status.Settings{})
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	k := &call{o: new(options), c: c, n: c.FindNode(node)}
+	k := &invocation{o: new(options), c: c, n: c.FindNode(node)}
 	k.r = k.find(rsc)
 	return k
 }
@@ -49,12 +49,12 @@ func TestMetaAttributeIsSetOnTheBundlePrimitive(t *testing.T) {
 }
 
 func TestCleanupCoversEveryBundleReplica(t *testing.T) {
-	k := withBundle(t).about("inner", "")
+	k := withBundle(t).invocationFor("inner", "")
 	top := k.r.Top(false)
 	if name := cleanupName(top); name != "inner" {
 		t.Errorf("the controller is asked about %s", name)
 	}
-	if got := k.cleaned(top); !slices.Equal(got, []string{"Cleaned up inner:0 on box-0", "Cleaned up inner:1 on box-1"}) {
+	if got := k.cleanupMessages(top); !slices.Equal(got, []string{"Cleaned up inner:0 on box-0", "Cleaned up inner:1 on box-1"}) {
 		t.Error(got)
 	}
 }
@@ -67,7 +67,7 @@ func TestRestartingAPrimitiveInABundleTargetsTheBundle(t *testing.T) {
 		{"box", "beta", "is not running on beta"},
 		{"box-podman-0", "", "is a part of the bundle box"},
 	} {
-		r, n, err := b.about(row[0], row[1]).restartTarget()
+		r, n, err := b.invocationFor(row[0], row[1]).restartTarget()
 		got := fmt.Sprint(err)
 		if n != nil {
 			got = r.ID + " on " + n.Name

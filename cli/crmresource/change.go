@@ -17,15 +17,15 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// inform prints a progress message, unless the output is XML or --quiet is given.
-func (k *call) inform(format string, args ...any) {
+// printProgress prints a progress message, unless the output is XML or --quiet is given.
+func (k *invocation) printProgress(format string, args ...any) {
 	if !k.o.quiet && k.o.as != "xml" {
 		k.io.Printf(format+"\n", args...)
 	}
 }
 
-// complain reports a problem that does not make the command fail.
-func (k *call) complain(format string, args ...any) {
+// reportProblem reports a problem that does not make the command fail.
+func (k *invocation) reportProblem(format string, args ...any) {
 	if k.o.as == "xml" {
 		k.errors = append(k.errors, fmt.Sprintf(format, args...))
 		return
@@ -34,7 +34,7 @@ func (k *call) complain(format string, args ...any) {
 }
 
 // setProperty changes an attribute of the resource's element.
-func (k *call) setProperty() error {
+func (k *invocation) setProperty() error {
 	if k.o.typ == "" {
 		return exit.Errorf(exit.NoSuch, "crm_resource: Must specify -t with resource type\nError performing operation: %s", exit.NoSuch)
 	}
@@ -43,7 +43,7 @@ func (k *call) setProperty() error {
 }
 
 // setElement changes an attribute of the resource's element, or deletes it.
-func (k *call) setElement(remove bool) error {
+func (k *invocation) setElement(remove bool) error {
 	e := document.Clone(k.configXML(k.r))
 	if e == nil {
 		return notFound("Resource '%s' not found", k.o.resource)
@@ -58,13 +58,13 @@ func (k *call) setElement(remove bool) error {
 	if err := k.write(cib.Request{Op: cib.OpReplace, Section: "resources", Data: document.Compact(e)}); err != nil {
 		return err
 	}
-	k.inform("%s", told)
+	k.printProgress("%s", told)
 	return nil
 }
 
 // nvpairs returns the name-value pairs with the given name. It searches only the
 // resource's own attribute sets that have the given tag.
-func (k *call) nvpairs(r *status.Resource, tag, name string) []*etree.Element {
+func (k *invocation) nvpairs(r *status.Resource, tag, name string) []*etree.Element {
 	var out []*etree.Element
 	for set := range document.Children(k.configXML(r), tag) {
 		if k.o.set != "" && document.ID(set) != k.o.set {
@@ -81,7 +81,7 @@ func (k *call) nvpairs(r *status.Resource, tag, name string) []*etree.Element {
 
 // printMatches warns about an ambiguous request. It lists the matching name-value pairs if
 // the requested name occurs several times in a resource and its descendants.
-func (k *call) printMatches(r *status.Resource) {
+func (k *invocation) printMatches(r *status.Resource) {
 	var found []*etree.Element
 	for nv := range document.All(k.configXML(r), "nvpair") {
 		if document.Get(nv, "name") == k.o.arg {
@@ -91,49 +91,48 @@ func (k *call) printMatches(r *status.Resource) {
 	if len(found) < 2 {
 		return
 	}
-	k.inform("Multiple attributes match name=%s", k.o.arg)
+	k.printProgress("Multiple attributes match name=%s", k.o.arg)
 	for _, nv := range found {
-		k.inform("  Value: %s \t(id=%s)", document.Get(nv, "value"), document.ID(nv))
+		k.printProgress("  Value: %s \t(id=%s)", document.Get(nv, "value"), document.ID(nv))
 	}
-	k.inform("")
+	k.printProgress("")
 }
 
-// Method owners returns the resources in which an attribute must be changed. For a
-// clone or its child, the result is the child if the child already has the attribute, and
-// the clone otherwise. For a group, the result is the group and each member that sets the
-// attribute itself.
-func (k *call) owners(r *status.Resource, verb string) []*status.Resource {
+// resourcesToChange returns the resources in which an attribute must be changed. For a clone, the
+// attribute is changed in the clone's child if it is already set there, and otherwise in the
+// clone. For a group, it is changed in the group and in each member that overrides it.
+func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
 	switch {
 	case k.o.force:
 		return []*status.Resource{r}
 	case r.Parent != nil && r.Parent.Variant == status.Clone:
-		if len(k.nvpairs(r, tag, k.o.arg)) == 0 && !impliedClone(r.Parent) {
-			k.inform("Performing %s of '%s' on '%s', the parent of '%s'", verb, k.o.arg, r.Parent.ID, r.XMLID())
+		if len(k.nvpairs(r, tag, k.o.arg)) == 0 && !isImplicitClone(r.Parent) {
+			k.printProgress("Performing %s of '%s' on '%s', the parent of '%s'", verb, k.o.arg, r.Parent.ID, r.XMLID())
 			r = r.Parent
 		}
 		return []*status.Resource{r}
 	case r.Variant == status.Clone && len(r.Children) > 0 && r.Children[0].Variant == status.Primitive:
 		if child := r.Children[0]; len(k.nvpairs(child, tag, k.o.arg)) > 0 {
-			k.inform("A value for '%s' already exists in child '%s', performing %s on that instead of '%s'",
+			k.printProgress("A value for '%s' already exists in child '%s', performing %s on that instead of '%s'",
 				k.o.arg, child.XMLID(), verb, r.ID)
 			r = child
 		}
 		return []*status.Resource{r}
 	}
-	list := append(k.holders(r, tag), r)
+	list := append(k.descendantsWithAttribute(r, tag), r)
 	if k.o.set != "" || k.o.id != "" {
 		return list[len(list)-1:] // the options select one particular value
 	}
 	return list
 }
 
-// holders returns the descendants of a resource that set the requested attribute
+// descendantsWithAttribute returns the descendants of a resource that set the requested attribute
 // themselves.
-func (k *call) holders(r *status.Resource, tag string) []*status.Resource {
+func (k *invocation) descendantsWithAttribute(r *status.Resource, tag string) []*status.Resource {
 	var out []*status.Resource
 	for _, c := range r.Children {
-		out = append(out, k.holders(c, tag)...)
+		out = append(out, k.descendantsWithAttribute(c, tag)...)
 		if len(k.nvpairs(c, tag, k.o.arg)) > 0 {
 			out = append(out, c)
 		}
@@ -145,7 +144,7 @@ func (k *call) holders(r *status.Resource, tag string) []*status.Resource {
 }
 
 // setParameter updates a value in place, or adds it to a set that has no rule.
-func (k *call) setParameter() error {
+func (k *invocation) setParameter() error {
 	if k.o.value == "" {
 		return exit.Errorf(exit.Usage, "crm_resource: You need to supply a value with the -v option")
 	}
@@ -156,18 +155,18 @@ func (k *call) setParameter() error {
 		k.printMatches(k.r.Top(false))
 	}
 	if !k.o.meta && !k.o.utilization && !k.o.force {
-		if err := k.notMeta(); err != nil {
+		if err := k.checkNotMetaAttribute(); err != nil {
 			return err
 		}
 	}
-	changes := change{k: k, tag: k.setTag()}
+	changes := attributeUpdate{k: k, tag: k.setTag()}
 	if k.o.recursive && k.o.meta {
 		rel := sched.ReadRelations(k.c)
 		changes.rel = &rel
 	}
 	owners := []*status.Resource{k.r}
 	if k.o.meta || k.o.utilization {
-		owners = k.owners(k.r, "update")
+		owners = k.resourcesToChange(k.r, "update")
 	}
 	if err := changes.set(owners); err != nil {
 		return err
@@ -183,33 +182,33 @@ func (k *call) setParameter() error {
 	return nil
 }
 
-// notMeta rejects a parameter if the resource has a meta attribute of the same name. The
+// checkNotMetaAttribute rejects a parameter if the resource has a meta attribute of the same name. The
 // user probably meant the meta attribute.
-func (k *call) notMeta() error {
+func (k *invocation) checkNotMetaAttribute() error {
 	found := k.nvpairs(k.r.Top(false), "meta_attributes", k.o.arg)
 	if len(found) == 0 {
 		return nil
 	}
 	if !k.o.quiet {
 		id := document.ID(found[0])
-		k.complain("WARNING: There is already a meta attribute for '%s' called '%s' (id=%s)", k.r.Top(false).ID, k.o.arg, id)
-		k.complain("         Delete '%s' first or use the force option to override", id)
+		k.reportProblem("WARNING: There is already a meta attribute for '%s' called '%s' (id=%s)", k.r.Top(false).ID, k.o.arg, id)
+		k.reportProblem("         Delete '%s' first or use the force option to override", id)
 	}
 	return exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
 }
 
-// A change sets one value in several resources.
-type change struct {
-	k    *call
+// An attributeUpdate sets one value in several resources.
+type attributeUpdate struct {
+	k    *invocation
 	tag  string
 	rel  *sched.Relations // set if the change also applies to dependent resources
 	done []*etree.Element
 	seen map[*status.Resource]bool
 }
 
-func (c *change) set(list []*status.Resource) error {
+func (c *attributeUpdate) set(list []*status.Resource) error {
 	for _, r := range list {
-		if err := c.one(r); err != nil {
+		if err := c.setOn(r); err != nil {
 			return err
 		}
 		if c.rel == nil {
@@ -223,7 +222,7 @@ func (c *change) set(list []*status.Resource) error {
 			if col.Score <= 0 || c.seen[col.Dependent] {
 				continue
 			}
-			if err := c.set(c.k.owners(col.Dependent, "update")); err != nil {
+			if err := c.set(c.k.resourcesToChange(col.Dependent, "update")); err != nil {
 				return err
 			}
 		}
@@ -231,7 +230,7 @@ func (c *change) set(list []*status.Resource) error {
 	return nil
 }
 
-func (c *change) one(r *status.Resource) error {
+func (c *attributeUpdate) setOn(r *status.Resource) error {
 	k := c.k
 	e := k.configXML(r)
 	if e == nil {
@@ -262,7 +261,7 @@ func (c *change) one(r *status.Resource) error {
 	if err := k.write(cib.Request{Op: cib.OpModify, Section: "resources", Data: document.Compact(data)}); err != nil {
 		return err
 	}
-	k.inform("Set '%s' option: id=%s%s name=%s value=%s", r.XMLID(), id, made, k.o.arg, k.o.value)
+	k.printProgress("Set '%s' option: id=%s%s name=%s value=%s", r.XMLID(), id, made, k.o.arg, k.o.value)
 	told := document.Child(set, "nvpair")
 	told.Attr = nil
 	for _, a := range [][2]string{{"id", id}, {"value", k.o.value}, {"name", k.o.arg}} {
@@ -273,7 +272,7 @@ func (c *change) one(r *status.Resource) error {
 }
 
 // deleteParameter deletes a value. It is not an error if the value does not exist.
-func (k *call) deleteParameter() error {
+func (k *invocation) deleteParameter() error {
 	if k.o.id == "" && !k.o.force {
 		k.printMatches(k.r.Top(false))
 	}
@@ -282,7 +281,7 @@ func (k *call) deleteParameter() error {
 	}
 	owners := []*status.Resource{k.r}
 	if k.o.meta {
-		owners = k.owners(k.r, "delete")
+		owners = k.resourcesToChange(k.r, "delete")
 	}
 	for _, r := range owners {
 		found := k.nvpairs(r, k.setTag(), k.o.arg)
@@ -293,7 +292,7 @@ func (k *call) deleteParameter() error {
 			if err := k.write(cib.Request{Op: cib.OpDelete, XPath: document.Path(nv)}); err != nil {
 				return err
 			}
-			k.inform("Deleted '%s' option: id=%s name=%s", r.XMLID(), document.ID(nv), k.o.arg)
+			k.printProgress("Deleted '%s' option: id=%s name=%s", r.XMLID(), document.ID(nv), k.o.arg)
 		}
 	}
 	return nil

@@ -14,17 +14,22 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// constraints shows a resource's location constraints and the resources that it is colocated with.
+// showConstraints shows a resource's location constraints and the resources that it is colocated with.
 // With --recursive it follows colocations transitively.
-func (k *call) constraints() error {
+func (k *invocation) showConstraints() error {
 	r := k.r
 	if !k.o.force {
 		r = r.Top(false) // constraints apply to the whole group or clone
 	}
-	l := relationLister{k: k, rel: sched.ReadRelations(k.c), xml: document.New("constraints"), recursive: k.o.recursive || k.o.verb == "stack"}
-	l.locations(r, 0)
-	l.colocations(r, 0, true, map[*status.Resource]bool{})
-	l.colocations(r, 0, false, map[*status.Resource]bool{})
+	l := relationLister{
+		k:         k,
+		rel:       sched.ReadRelations(k.c),
+		xml:       document.New("constraints"),
+		recursive: k.o.recursive || k.o.verb == "stack",
+	}
+	l.listLocations(r, 0)
+	l.listColocations(r, 0, true, map[*status.Resource]bool{})
+	l.listColocations(r, 0, false, map[*status.Resource]bool{})
 	if k.o.as == "xml" {
 		k.body = []*etree.Element{l.xml}
 	}
@@ -33,14 +38,14 @@ func (k *call) constraints() error {
 
 // A relationLister lists constraints as nested text, or as a flat list of XML elements.
 type relationLister struct {
-	k         *call
+	k         *invocation
 	rel       sched.Relations
 	xml       *etree.Element
 	recursive bool
 }
 
-// header starts a list. A nested list's header is itself a list item.
-func (l *relationLister) header(depth int, text string) {
+// printHeader starts a list. A nested list's header is itself a list item.
+func (l *relationLister) printHeader(depth int, text string) {
 	if depth == 0 {
 		l.text("%s:\n", text)
 		return
@@ -58,19 +63,19 @@ func (l *relationLister) text(format string, args ...any) {
 	}
 }
 
-func (l *relationLister) locations(r *status.Resource, depth int) {
+func (l *relationLister) listLocations(r *status.Resource, depth int) {
 	for i, loc := range l.rel.Locations(r) {
 		if i == 0 {
-			l.header(depth, "Locations")
+			l.printHeader(depth, "Locations")
 		}
 		l.item(depth+1, fmt.Sprintf("Node %s (score=%s, id=%s, rsc=%s)", loc.Node.Name, loc.Score, loc.ID, r.ID))
 		document.Add(l.xml, "rsc_location", "node", loc.Node.Name, "rsc", r.ID, "id", loc.ID, "score", loc.Score.String())
 	}
 }
 
-// colocations lists the resources that depend on r, or those that r depends on. It stops at a
+// listColocations lists the resources that depend on r, or those that r depends on. It stops at a
 // resource that it has already visited.
-func (l *relationLister) colocations(r *status.Resource, depth int, dependents bool, seen map[*status.Resource]bool) {
+func (l *relationLister) listColocations(r *status.Resource, depth int, dependents bool, seen map[*status.Resource]bool) {
 	if seen[r] {
 		return
 	}
@@ -85,7 +90,7 @@ func (l *relationLister) colocations(r *status.Resource, depth int, dependents b
 			other = c.Dependent
 		}
 		if i == 0 {
-			l.header(depth, title)
+			l.printHeader(depth, title)
 		}
 		l.xml.AddChild(colocationXML(c))
 		if seen[other] {
@@ -97,9 +102,9 @@ func (l *relationLister) colocations(r *status.Resource, depth int, dependents b
 			wanted = fmt.Sprintf("%s role=%s, ", role, c.PrimaryRole)
 		}
 		l.item(depth+1, fmt.Sprintf("%s (score=%s, %sid=%s)", other.ID, c.Score, wanted, c.ID))
-		l.locations(other, depth+2)
+		l.listLocations(other, depth+2)
 		if l.recursive {
-			l.colocations(other, depth+2, dependents, seen)
+			l.listColocations(other, depth+2, dependents, seen)
 		}
 	}
 }

@@ -24,14 +24,14 @@ const (
 	cleanupTimeout = 60 * time.Second
 	waitDefault    = time.Hour
 	idlePoll       = 100 * time.Millisecond
-	// idleFor is how long the cluster must stay idle before it counts as settled. The
+	// settleTime is how long the cluster must stay idle before it counts as settled. The
 	// delay is needed because a change that was just written takes a moment to reach the
 	// DC.
-	idleFor = 300 * time.Millisecond
+	settleTime = 300 * time.Millisecond
 )
 
-// control connects to the local controller and calls f.
-func (k *call) control(f func(crmd.Controller) error) error {
+// withController connects to the local controller and calls f.
+func (k *invocation) withController(f func(crmd.Controller) error) error {
 	if cibsource.File(k.io) != "" {
 		return exit.Errorf(exit.UnimplementFeature, "crm_resource: this command needs a running cluster and does not work with CIB_file")
 	}
@@ -44,7 +44,11 @@ func (k *call) control(f func(crmd.Controller) error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, ipc.ErrUnavailable):
-		return &exit.ErrorCode{Code: exit.Disconnect, Err: err, Msg: "crm_resource: Could not connect to the controller: Connection refused"}
+		return &exit.ErrorCode{
+			Code: exit.Disconnect,
+			Err:  err,
+			Msg:  "crm_resource: Could not connect to the controller: Connection refused",
+		}
 	case errors.Is(err, context.DeadlineExceeded):
 		return &exit.ErrorCode{Code: exit.Timeout, Err: err, Msg: "Error performing operation: " + exit.Timeout.String()}
 	}
@@ -55,10 +59,10 @@ func (k *call) control(f func(crmd.Controller) error) error {
 }
 
 // cleanup clears failures or, for --refresh, the whole operation history.
-func (k *call) cleanup() error {
+func (k *invocation) cleanup() error {
 	req := crmd.CleanupRequest{Node: k.o.node, Operation: k.o.operation, FailuresOnly: k.o.verb == "cleanup"}
 	var err error
-	if req.Interval, err = duration("--interval", k.o.interval); err != nil {
+	if req.Interval, err = parseDuration("--interval", k.o.interval); err != nil {
 		return err
 	}
 	var names []string
@@ -68,9 +72,9 @@ func (k *call) cleanup() error {
 			top = k.r.Top(false)
 		}
 		req.Resource = cleanupName(top)
-		names = k.cleaned(top)
+		names = k.cleanupMessages(top)
 	}
-	err = k.control(func(c crmd.Controller) error {
+	err = k.withController(func(c crmd.Controller) error {
 		ctx, cancel := context.WithTimeout(k.ctx, cleanupTimeout)
 		defer cancel()
 		return c.Cleanup(ctx, req)
@@ -96,31 +100,32 @@ func (k *call) cleanup() error {
 // in the configuration. A bundle's implicit clone is not in the configuration, so
 // cleanupName uses the bundle's primitive instead.
 func cleanupName(r *status.Resource) string {
-	if impliedClone(r) && len(r.Children) > 0 {
+	if isImplicitClone(r) && len(r.Children) > 0 {
 		return r.Children[0].XMLID()
 	}
 	return r.ID
 }
 
-// impliedClone reports whether r is the implicit clone of a bundle's primitive.
-func impliedClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
+// isImplicitClone reports whether r is the implicit clone of a bundle's primitive.
+func isImplicitClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
 
-// belongsOn reports whether a primitive can have operation history on a node. A primitive
+// canHaveHistoryOn reports whether a primitive can have operation history on a node. A primitive
 // inside a bundle replica has history only on that replica's bundle node. Primitives
 // outside bundles never have history on a bundle node.
-func belongsOn(p *status.Resource, n *status.Node) bool {
+func canHaveHistoryOn(p *status.Resource, n *status.Node) bool {
 	if n.Connection == nil || n.Connection.Parent == nil || n.Connection.Parent.Bundle == nil {
-		return !impliedClone(p.Top(false))
+		return !isImplicitClone(p.Top(false))
 	}
-	return slices.ContainsFunc(n.Connection.Parent.Bundle.Replicas, func(rep *status.BundleReplica) bool { return rep.Node == n && rep.Child == p })
+	return slices.ContainsFunc(n.Connection.Parent.Bundle.Replicas,
+		func(rep *status.BundleReplica) bool { return rep.Node == n && rep.Child == p })
 }
 
-// cleaned returns a "Cleaned up" message for each primitive and node that a cleanup of r affects.
-func (k *call) cleaned(r *status.Resource) []string {
+// cleanupMessages returns a "Cleaned up" message for each primitive and node that a cleanup of r affects.
+func (k *invocation) cleanupMessages(r *status.Resource) []string {
 	var out []string
-	for _, p := range parts(r) {
+	for _, p := range primitivesOf(r) {
 		for _, n := range k.c.Nodes {
-			if k.n != nil && n != k.n || !belongsOn(p, n) || r.Variant == status.Clone && !impliedClone(r) && !slices.Contains(p.ActiveOn, n) {
+			if k.n != nil && n != k.n || !canHaveHistoryOn(p, n) || r.Variant == status.Clone && !isImplicitClone(r) && !slices.Contains(p.ActiveOn, n) {
 				continue
 			}
 			out = append(out, fmt.Sprintf("Cleaned up %s on %s", p.ID, n.Name))
@@ -129,8 +134,8 @@ func (k *call) cleaned(r *status.Resource) []string {
 	return out
 }
 
-// fail injects a failure of the resource.
-func (k *call) fail() error {
+// injectFailure implements --fail, which makes the cluster treat the resource as failed.
+func (k *invocation) injectFailure() error {
 	node := k.o.node
 	if node == "" {
 		n := k.r.CurrentNode()
@@ -139,19 +144,19 @@ func (k *call) fail() error {
 		}
 		node = n.Name
 	}
-	return k.control(func(c crmd.Controller) error { return c.Fail(k.ctx, k.o.resource, node) })
+	return k.withController(func(c crmd.Controller) error { return c.Fail(k.ctx, k.o.resource, node) })
 }
 
 // wait waits until the cluster has nothing left to do.
-func (k *call) wait() error {
-	limit, err := duration("--timeout", k.o.timeout)
+func (k *invocation) wait() error {
+	limit, err := parseDuration("--timeout", k.o.timeout)
 	if err != nil {
 		return err
 	}
 	if limit == 0 {
 		limit = waitDefault
 	}
-	return k.control(func(c crmd.Controller) error {
+	return k.withController(func(c crmd.Controller) error {
 		ctx, cancel := context.WithTimeout(k.ctx, limit)
 		defer cancel()
 		return k.awaitIdle(ctx, c, nil)
@@ -160,7 +165,7 @@ func (k *call) wait() error {
 
 // awaitIdle waits until the controllers are idle and the optional callback returns true.
 // It checks again after each change to the CIB.
-func (k *call) awaitIdle(ctx context.Context, c crmd.Controller, done func() bool) error {
+func (k *invocation) awaitIdle(ctx context.Context, c crmd.Controller, done func() bool) error {
 	changed := make(chan struct{}, 1)
 	w, err := k.store.Watch(ctx)
 	if err != nil {
@@ -188,11 +193,11 @@ func (k *call) awaitIdle(ctx context.Context, c crmd.Controller, done func() boo
 			return err
 		}
 		switch {
-		case !k.settled(st) || done != nil && !done():
+		case !k.isSettled(st) || done != nil && !done():
 			since = time.Time{}
 		case since.IsZero():
 			since = time.Now()
-		case time.Since(since) >= idleFor:
+		case time.Since(since) >= settleTime:
 			return nil
 		}
 		tick := time.NewTimer(idlePoll)
@@ -207,13 +212,13 @@ func (k *call) awaitIdle(ctx context.Context, c crmd.Controller, done func() boo
 	}
 }
 
-// settled reports whether the DC is idle, as far as this node knows, and no operation is pending.
-func (k *call) settled(st crmd.Status) bool {
+// isSettled reports whether the DC is idle, as far as this node knows, and no operation is pending.
+func (k *invocation) isSettled(st crmd.Status) bool {
 	return st.DC != "" && st.Idle && (st.State == "S_IDLE" || st.State == "S_NOT_DC") && len(k.pendingOps()) == 0
 }
 
 // pendingOps lists the operations that the status section shows as pending.
-func (k *call) pendingOps() []string {
+func (k *invocation) pendingOps() []string {
 	var out []string
 	for op := range document.All(document.Section(k.root, "status"), "lrm_rsc_op") {
 		if document.Get(op, "op-status") == "-1" {
@@ -223,7 +228,7 @@ func (k *call) pendingOps() []string {
 	return out
 }
 
-func (k *call) timedOut() error {
+func (k *invocation) timedOut() error {
 	lines := []string{"Pending actions:"}
 	for _, op := range k.pendingOps() {
 		lines = append(lines, "\t"+op)

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Method digests shows the digests that the cluster uses to detect parameter changes.
-func (k *call) digests() error {
+// showDigests shows the digests that the cluster uses to detect parameter changes.
+func (k *invocation) showDigests() error {
 	if k.n == nil {
 		return exit.Errorf(exit.Usage, "crm_resource: Must supply a node name with -N/--node")
 	}

@@ -11,7 +11,7 @@ import (
 
 // explain asks the scheduler why a resource is on its current node, or why it is not on a
 // given node. It also shows which changes would alter the placement.
-func (k *call) explain() error {
+func (k *invocation) explain() error {
 	q := explain.Question{Resource: k.r.ID}
 	if k.n != nil {
 		q.Node = k.n.Name

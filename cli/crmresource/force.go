@@ -33,15 +33,15 @@ type agentCall struct {
 	operation string // the operation name to display
 }
 
-// byAgent reports whether the command line names an agent instead of a resource.
-func (o *options) byAgent() bool { return o.class != "" || o.provider != "" || o.agent != "" }
+// namesAgent reports whether the command line names an agent instead of a resource.
+func (o *options) namesAgent() bool { return o.class != "" || o.provider != "" || o.agent != "" }
 
 // checkAgent rejects invalid combinations of --class, --provider, --agent and --option.
 func (o *options) checkAgent() error {
 	wrong := func(text string) error { return exit.Errorf(exit.Usage, "crm_resource: %s", text) }
 	runs := o.verb == "validate" || strings.HasPrefix(o.verb, "force-")
 	switch {
-	case !o.byAgent():
+	case !o.namesAgent():
 		if len(o.option) > 0 {
 			return wrong("--option must be used with --validate and without -r")
 		}
@@ -65,7 +65,7 @@ func (o *options) checkAgent() error {
 }
 
 // agentOfOptions builds the call for the agent that the command line names.
-func (k *call) agentOfOptions() (agentCall, error) {
+func (k *invocation) agentOfOptions() (agentCall, error) {
 	params := map[string]string{}
 	for _, o := range k.o.option {
 		name, v, ok := strings.Cut(o, "=")
@@ -78,7 +78,7 @@ func (k *call) agentOfOptions() (agentCall, error) {
 }
 
 // agentOfResource builds the call for a resource's agent.
-func (k *call) agentOfResource() (agentCall, error) {
+func (k *invocation) agentOfResource() (agentCall, error) {
 	r := k.r
 	for r.Variant != status.Primitive && len(r.Children) == 1 {
 		r = r.Children[0]
@@ -99,10 +99,10 @@ func (k *call) agentOfResource() (agentCall, error) {
 	}}, nil
 }
 
-// agentAction runs one action of an agent on this node, bypassing the cluster.
-func (k *call) agentAction() error {
+// runAgentAction runs one action of an agent on this node, bypassing the cluster.
+func (k *invocation) runAgentAction() error {
 	prepare := k.agentOfResource
-	if k.o.byAgent() {
+	if k.o.namesAgent() {
 		prepare = k.agentOfOptions
 	}
 	a, err := prepare()
@@ -120,7 +120,7 @@ func (k *call) agentAction() error {
 		a.Params["OCF_CHECK_LEVEL"] = k.o.arg
 	}
 	for _, kv := range os.Environ() { // parameters may also be passed as OCF_RESKEY_* variables
-		if name, v, _ := strings.Cut(kv, "="); k.o.byAgent() && strings.HasPrefix(name, "OCF_RESKEY_") {
+		if name, v, _ := strings.Cut(kv, "="); k.o.namesAgent() && strings.HasPrefix(name, "OCF_RESKEY_") {
 			if name = strings.TrimPrefix(name, "OCF_RESKEY_"); a.Params[name] == "" {
 				a.Params[name] = v
 			}
@@ -130,12 +130,12 @@ func (k *call) agentAction() error {
 	return k.runAgent(a)
 }
 
-func (k *call) runAgent(a agentCall) error {
+func (k *invocation) runAgent(a agentCall) error {
 	c, err := classes.Local(k.io.Paths).Class(a.class)
 	if err != nil {
 		return exit.Errorf(exit.NotInstalled, "crm_resource: %w", err)
 	}
-	if a.Timeout, err = duration("--timeout", k.o.timeout); err != nil {
+	if a.Timeout, err = parseDuration("--timeout", k.o.timeout); err != nil {
 		return err
 	}
 	if a.Timeout == 0 {
@@ -143,7 +143,8 @@ func (k *call) runAgent(a agentCall) error {
 	}
 	ctx, cancel := context.WithTimeout(k.ctx, a.Timeout+time.Second)
 	defer cancel()
-	if a.Instance = a.rsc; a.Instance == "" {
+	a.Instance = a.rsc
+	if a.Instance == "" {
 		a.Instance = "test"
 	}
 	res := c.Run(ctx, a.Request)
@@ -156,7 +157,7 @@ func (k *call) runAgent(a agentCall) error {
 }
 
 // showResult shows the result of an agent action.
-func (k *call) showResult(a agentCall, res agents.Result) {
+func (k *invocation) showResult(a agentCall, res agents.Result) {
 	if k.o.as == "xml" {
 		k.body = []*etree.Element{a.element(k.o.overrides, res)}
 		return

@@ -20,9 +20,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Method bans lists the constraints that ban a resource, or one of its parents, from
+// applicableBans lists the constraints that ban a resource, or one of its parents, from
 // any node.
-func (k *call) bans(r *status.Resource) []statusview.Ban {
+func (k *invocation) applicableBans(r *status.Resource) []statusview.Ban {
 	return slices.DeleteFunc(statusview.Bans(k.c), func(b statusview.Ban) bool {
 		for p := r; p != nil; p = p.Parent {
 			if b.Resource == p.ID || b.Resource == p.XMLID() {
@@ -33,22 +33,22 @@ func (k *call) bans(r *status.Resource) []statusview.Ban {
 	})
 }
 
-// subject returns the resource ID to use in a constraint. It is the ID from the command
+// constraintResourceID returns the resource ID to use in a constraint. It is the ID from the command
 // line, without an instance number.
-func (k *call) subject() string { return k.r.XMLID() }
+func (k *invocation) constraintResourceID() string { return k.r.XMLID() }
 
 // move makes a resource prefer the given node. If no node is given, it bans the resource
 // from its current node. If both a node and --force are given, it adds the preference and
 // the ban.
-func (k *call) move() error {
+func (k *invocation) move() error {
 	if k.n == nil {
 		return k.ban()
 	}
-	if k.o.promoted && !k.promotable() { // a preference for the promoted role would have no effect
-		k.inform("Ignoring --promoted option: %s is not promotable", k.o.resource)
+	if k.o.promoted && !k.isPromotable() { // a preference for the promoted role would have no effect
+		k.printProgress("Ignoring --promoted option: %s is not promotable", k.o.resource)
 		k.o.promoted = false
 	}
-	places := k.places()
+	places := k.currentNodes()
 	there := len(places) == 1 && places[0] == k.n
 	switch {
 	case len(places) > 1 && k.r.Top(false).Variant != status.Clone && k.r.Bundle == nil:
@@ -59,26 +59,26 @@ func (k *call) move() error {
 	if _, err := k.lifetime(); err != nil { // validate the lifetime before removing the existing preference
 		return err
 	}
-	if err := k.removeOwn(k.n, false); err != nil {
+	if err := k.removeCLIConstraints(k.n, false); err != nil {
 		return err
 	}
-	s := k.subject()
+	s := k.constraintResourceID()
 	ids := ruleIDs{"cli-prefer-rule-" + s, "cli-prefer-expr-" + s, "cli-prefer-lifetime-end-" + s}
-	if err := k.constrain("cli-prefer-"+s, "INFINITY", k.n, ids); err != nil || !k.o.force || there || len(places) != 1 {
+	if err := k.writeLocation("cli-prefer-"+s, "INFINITY", k.n, ids); err != nil || !k.o.force || there || len(places) != 1 {
 		return err
 	}
 	return k.banFrom(places[0])
 }
 
-// promotable reports whether the resource is a promotable clone or part of one.
-func (k *call) promotable() bool {
-	return slices.ContainsFunc(parts(k.r.Top(true)), func(p *status.Resource) bool { return p.Top(false).Is(status.Promotable) })
+// isPromotable reports whether the resource is a promotable clone or part of one.
+func (k *invocation) isPromotable() bool {
+	return slices.ContainsFunc(primitivesOf(k.r.Top(true)), func(p *status.Resource) bool { return p.Top(false).Is(status.Promotable) })
 }
 
-// Method places returns the nodes that a move would take the resource away from. For a
+// currentNodes returns the nodes that a move would take the resource away from. For a
 // promoted resource, these are the nodes where it is promoted. Otherwise they are the
 // nodes where it is active.
-func (k *call) places() []*status.Node {
+func (k *invocation) currentNodes() []*status.Node {
 	var active, promoted []*status.Node
 	for _, p := range k.allInstances() {
 		active = append(active, p.Nodes(false)...)
@@ -86,58 +86,58 @@ func (k *call) places() []*status.Node {
 			promoted = append(promoted, p.Nodes(false)...)
 		}
 	}
-	if len(promoted) > 0 || k.o.promoted && k.promotable() {
+	if len(promoted) > 0 || k.o.promoted && k.isPromotable() {
 		return promoted
 	}
 	slices.SortFunc(active, func(a, b *status.Node) int { return strings.Compare(a.Name, b.Name) })
 	return slices.Compact(active)
 }
 
-func (k *call) notMoved(places []*status.Node) error {
+func (k *invocation) notMoved(places []*status.Node) error {
 	return exit.Errorf(exit.Usage, "crm_resource: Resource '%s' not moved: active in %d locations.\n"+
 		"To prevent '%s' from running on a specific location, specify a node.", k.o.resource, len(places), k.o.resource)
 }
 
 // ban keeps a resource off the given node, or off its current node if none is given.
-func (k *call) ban() error {
+func (k *invocation) ban() error {
 	if k.n != nil {
 		return k.banFrom(k.n)
 	}
-	places := k.places()
+	places := k.currentNodes()
 	if len(places) != 1 {
 		return k.notMoved(places)
 	}
 	return k.banFrom(places[0])
 }
 
-func (k *call) banFrom(n *status.Node) error {
-	id := fmt.Sprintf("cli-ban-%s-on-%s", k.subject(), n.Name)
-	if err := k.constrain(id, "-INFINITY", n, ruleIDs{id + "-rule", id + "-expr", id + "-lifetime"}); err != nil {
+func (k *invocation) banFrom(n *status.Node) error {
+	id := fmt.Sprintf("cli-ban-%s-on-%s", k.constraintResourceID(), n.Name)
+	if err := k.writeLocation(id, "-INFINITY", n, ruleIDs{id + "-rule", id + "-expr", id + "-lifetime"}); err != nil {
 		return err
 	}
 	what := "running"
 	if k.o.promoted {
 		what = "being promoted"
 	}
-	k.inform("WARNING: Creating rsc_location constraint '%s' with a score of -INFINITY for resource %s on %s.\n"+
+	k.printProgress("WARNING: Creating rsc_location constraint '%s' with a score of -INFINITY for resource %s on %s.\n"+
 		"\tThis will prevent %s from %s on %s until the constraint is removed using the clear option or by editing the CIB with an appropriate tool.\n"+
-		"\tThis will be the case even if %s is the last node in the cluster", id, k.subject(), n.Name, k.subject(), what, n.Name, n.Name)
+		"\tThis will be the case even if %s is the last node in the cluster", id, k.constraintResourceID(), n.Name, k.constraintResourceID(), what, n.Name, n.Name)
 	return nil
 }
 
 // ruleIDs holds the IDs for a constraint's expiry rule and for the rule's two expressions.
 type ruleIDs struct{ rule, node, end string }
 
-// constrain writes the location constraint for a move or a ban, with the requested lifetime.
-func (k *call) constrain(id, score string, n *status.Node, ids ruleIDs) error {
-	if top := k.r.Top(false); impliedClone(top) && !top.Parent.Bundle.HasNode(n) {
-		k.complain("WARNING: %s runs inside the containers of %s: to move the containers, specify the bundle instead", k.subject(), top.Parent.ID)
+// writeLocation writes the location constraint for a move or a ban, with the requested lifetime.
+func (k *invocation) writeLocation(id, score string, n *status.Node, ids ruleIDs) error {
+	if top := k.r.Top(false); isImplicitClone(top) && !top.Parent.Bundle.HasNode(n) {
+		k.reportProblem("WARNING: %s runs inside the containers of %s: to move the containers, specify the bundle instead", k.constraintResourceID(), top.Parent.ID)
 	}
 	role := "Started"
 	if k.o.promoted {
 		role = "Promoted"
 	}
-	loc := document.New("rsc_location", "id", id, "rsc", k.subject(), "role", role)
+	loc := document.New("rsc_location", "id", id, "rsc", k.constraintResourceID(), "role", role)
 	if k.o.lifetime == "" {
 		document.Set(loc, "node", n.Name)
 		document.Set(loc, "score", score)
@@ -160,7 +160,7 @@ func (k *call) constrain(id, score string, n *status.Node, ids ruleIDs) error {
 const endForm = "2006-01-02 15:04:05Z"
 
 // lifetime returns how long the constraint should last, or zero without --lifetime.
-func (k *call) lifetime() (iso8601.Duration, error) {
+func (k *invocation) lifetime() (iso8601.Duration, error) {
 	d, err := iso8601.ParseDuration(cmp.Or(k.o.lifetime, "PT0S"))
 	if err != nil {
 		return d, exit.Errorf(exit.DataErr, "crm_resource: Invalid duration specified: %s\n"+
@@ -170,28 +170,32 @@ func (k *call) lifetime() (iso8601.Duration, error) {
 }
 
 // lifetimeEnd returns the time at which the constraint expires, formatted for a rule.
-func (k *call) lifetimeEnd() (string, error) {
+func (k *invocation) lifetimeEnd() (string, error) {
 	d, err := k.lifetime()
 	if err != nil {
 		return "", err
 	}
 	end := d.AddTo(time.Now().UTC()).Format(endForm)
-	k.inform("Migration will take effect until: %s", end)
+	k.printProgress("Migration will take effect until: %s", end)
 	return end, nil
 }
 
 // clear removes the constraints that --move and --ban created.
-func (k *call) clear() error { return k.removeOwn(k.n, !k.o.quiet) }
+func (k *invocation) clear() error { return k.removeCLIConstraints(k.n, !k.o.quiet) }
 
-func (k *call) removeOwn(n *status.Node, tell bool) error {
+func (k *invocation) removeCLIConstraints(n *status.Node, tell bool) error {
 	for loc := range document.Children(document.Section(k.root, "constraints"), "rsc_location") {
-		if !k.own(loc, n) || k.o.expired && !k.hasExpired(loc) {
+		if !k.isCLIConstraint(loc, n) || k.o.expired && !k.hasExpired(loc) {
 			continue
 		}
 		if tell {
-			k.inform("Removing constraint: %s", document.ID(loc))
+			k.printProgress("Removing constraint: %s", document.ID(loc))
 		}
-		req := cib.Request{Op: cib.OpDelete, Section: "constraints", Data: document.Compact(document.New("rsc_location", "id", document.ID(loc)))}
+		req := cib.Request{
+			Op:      cib.OpDelete,
+			Section: "constraints",
+			Data:    document.Compact(document.New("rsc_location", "id", document.ID(loc))),
+		}
 		if err := k.write(req); err != nil {
 			return err
 		}
@@ -200,14 +204,14 @@ func (k *call) removeOwn(n *status.Node, tell bool) error {
 	return nil
 }
 
-// Method own reports whether crm_resource created the constraint for the resource. If
+// isCLIConstraint reports whether crm_resource created the constraint for the resource. If
 // n is not nil, the constraint must also be for that node.
-func (k *call) own(loc *etree.Element, n *status.Node) bool {
+func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
 	if k.r == nil { // the user gave --clear --expired and named no resource
 		return strings.HasPrefix(id, "cli-")
 	}
-	subject := k.subject()
+	subject := k.constraintResourceID()
 	switch {
 	case id == "cli-prefer-"+subject:
 		return n == nil || k.o.force || k.o.verb == "move" || locationNode(loc) == n.Name
@@ -231,7 +235,7 @@ func locationNode(loc *etree.Element) string {
 }
 
 // hasExpired reports whether the lifetime of a constraint has ended.
-func (k *call) hasExpired(loc *etree.Element) bool {
+func (k *invocation) hasExpired(loc *etree.Element) bool {
 	for e := range document.All(loc, "date_expression") {
 		end, err := iso8601.ParseTime(document.Get(e, "end"), time.Local, k.c.Now)
 		return err == nil && k.c.Now.After(end)

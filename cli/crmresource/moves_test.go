@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// running returns a fixture with three running resources. "db" runs on alpha, "web" runs
+// newRunningFixture returns a fixture with three running resources. "db" runs on alpha, "web" runs
 // on both nodes, and "store" runs on both nodes and is promoted on beta.
-func running(t *testing.T) fixture {
+func newRunningFixture(t *testing.T) fixture {
 	t.Helper()
 	history := func(node string, last ...string) string {
 		text := `uname="` + node + `" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="` + node + `"><lrm_resources>`
@@ -70,7 +70,7 @@ func TestMoveCreatesTheExpectedConstraints(t *testing.T) {
 		{"-r stores -M -N beta", exit.Exists, ""},
 		{"-r stores -M -N alpha --promoted --force", exit.OK, "cli-prefer-stores alpha Promoted, cli-ban-stores-on-beta beta Promoted"},
 	} {
-		b, calls := running(t), strings.Split(row.calls, ";")
+		b, calls := newRunningFixture(t), strings.Split(row.calls, ";")
 		for _, args := range calls[:len(calls)-1] {
 			b.must(args)
 		}
@@ -80,9 +80,8 @@ func TestMoveCreatesTheExpectedConstraints(t *testing.T) {
 	}
 }
 
-// An operation without a key is listed by its ID.
 func TestOperationWithoutAKeyIsListedByItsID(t *testing.T) {
-	if got := running(t).must("-r db -o"); !strings.Contains(got, "db_last_0 (node=alpha") {
+	if got := newRunningFixture(t).must("-r db -o"); !strings.Contains(got, "db_last_0 (node=alpha") {
 		t.Errorf("operations: %q", got)
 	}
 }

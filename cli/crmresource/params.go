@@ -12,7 +12,7 @@ import (
 )
 
 // setTag returns the XML tag of the attribute sets that the options select.
-func (k *call) setTag() string {
+func (k *invocation) setTag() string {
 	switch {
 	case k.o.meta:
 		return "meta_attributes"
@@ -23,7 +23,7 @@ func (k *call) setTag() string {
 }
 
 // getParameter shows the effective value of one parameter or attribute.
-func (k *call) getParameter() error {
+func (k *invocation) getParameter() error {
 	if k.o.element {
 		return k.getProperty()
 	}
@@ -41,16 +41,16 @@ func (k *call) getParameter() error {
 }
 
 // getProperty shows an attribute of the resource's element.
-func (k *call) getProperty() error {
+func (k *invocation) getProperty() error {
 	v, ok := document.Lookup(k.r.XML, k.o.arg)
 	return k.showValue(v, ok)
 }
 
 // showValue shows a value. A missing value is reported but does not make the command fail.
-func (k *call) showValue(v string, ok bool) error {
+func (k *invocation) showValue(v string, ok bool) error {
 	switch {
 	case !ok:
-		k.complain("Attribute '%s' not found for '%s'", k.o.arg, k.r.XMLID())
+		k.reportProblem("Attribute '%s' not found for '%s'", k.o.arg, k.r.XMLID())
 	case k.o.as == "xml":
 		list := plainList("attributes", []string{v})
 		document.Add(list, "item", "name", k.o.arg).SetText(v)
@@ -62,7 +62,7 @@ func (k *call) showValue(v string, ok bool) error {
 }
 
 // deleteResource deletes a resource from the configuration.
-func (k *call) deleteResource() error {
+func (k *invocation) deleteResource() error {
 	if k.o.typ == "" {
 		return exit.Errorf(exit.Usage, "crm_resource: You need to specify a resource type with -t")
 	}

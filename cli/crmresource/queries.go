@@ -21,7 +21,7 @@ import (
 )
 
 // list shows all resources.
-func (k *call) list() error {
+func (k *invocation) list() error {
 	v := k.view(statusview.Options{Sections: statusview.SecResources, Inactive: true, RscOnly: true})
 	if k.o.as == "xml" {
 		list := document.New("resources")
@@ -40,24 +40,24 @@ func (k *call) list() error {
 }
 
 // listRaw lists the primitives' ids.
-func (k *call) listRaw() error {
+func (k *invocation) listRaw() error {
 	var names []string
 	for r := range k.primitives() {
 		names = append(names, r.ID)
 	}
 	if len(names) == 0 {
-		k.inform("No resources")
+		k.printProgress("No resources")
 		return exit.Silent(exit.NoSuch)
 	}
-	k.answer(plainList("resource names", names), "item", names)
+	k.printNames(plainList("resource names", names), "item", names)
 	return nil
 }
 
 // primitives yields all primitives in order.
-func (k *call) primitives() func(func(*status.Resource) bool) {
+func (k *invocation) primitives() func(func(*status.Resource) bool) {
 	return func(yield func(*status.Resource) bool) {
 		for _, r := range k.c.Resources {
-			for _, p := range parts(r) {
+			for _, p := range primitivesOf(r) {
 				if !yield(p) {
 					return
 				}
@@ -66,21 +66,21 @@ func (k *call) primitives() func(func(*status.Resource) bool) {
 	}
 }
 
-// parts lists the primitives in a resource, or the resource itself if it is a primitive.
-func parts(r *status.Resource) []*status.Resource {
+// primitivesOf lists the primitives in a resource, or the resource itself if it is a primitive.
+func primitivesOf(r *status.Resource) []*status.Resource {
 	if r.Variant == status.Primitive {
 		return []*status.Resource{r}
 	}
 	var out []*status.Resource
 	for _, c := range r.Children {
-		out = append(out, parts(c)...)
+		out = append(out, primitivesOf(c)...)
 	}
 	return out
 }
 
 // listOperations lists the operation history: all of it, or only the operations since the resource
 // was last stopped.
-func (k *call) listOperations() error {
+func (k *invocation) listOperations() error {
 	list := document.New("operations")
 	for state := range document.Children(document.Child(k.c.Root, "status"), "node_state") {
 		n := k.c.FindNodeID(document.Get(state, "id"))
@@ -107,7 +107,7 @@ func (k *call) listOperations() error {
 	return nil
 }
 
-func (k *call) showOperation(list *etree.Element, r *status.Resource, n *status.Node, op *etree.Element) {
+func (k *invocation) showOperation(list *etree.Element, r *status.Resource, n *status.Node, op *etree.Element) {
 	code, _ := strconv.Atoi(document.Get(op, "op-status"))
 	key := cmp.Or(document.Get(op, "operation_key"), document.ID(op)) // old history entries use the operation key as their ID
 	call, rc, state := document.Get(op, "call-id"), document.Get(op, "rc-code"), outcome.Status(code).Label()
@@ -125,7 +125,8 @@ func (k *call) showOperation(list *etree.Element, r *status.Resource, n *status.
 		return
 	}
 	agent := document.Get(r.XML, "class") + ":" + document.Get(r.XML, "provider") + ":" + document.Get(r.XML, "type")
-	e := document.Add(list, "operation", "op", key, "node", n.Name, "call", call, "rc", rc, "status", state, "rsc", r.PrintableID(), "agent", agent)
+	e := document.Add(list, "operation", "op", key, "node", n.Name, "call", call, "rc", rc, "status", state,
+		"rsc", r.PrintableID(), "agent", agent)
 	if changed != "" {
 		document.Set(e, "last-rc-change", changed)
 		document.Set(e, "exec-time", took)
@@ -133,7 +134,7 @@ func (k *call) showOperation(list *etree.Element, r *status.Resource, n *status.
 }
 
 // queryXML shows the resource's part of the configuration.
-func (k *call) queryXML() error {
+func (k *invocation) queryXML() error {
 	e := k.r.XML
 	if k.o.verb == "query-xml-raw" {
 		if raw := k.configXML(k.r); raw != nil {
@@ -148,7 +149,7 @@ func (k *call) queryXML() error {
 		return nil
 	}
 	v := k.view(statusview.Options{})
-	for _, p := range parts(k.r) {
+	for _, p := range primitivesOf(k.r) {
 		k.io.Printf("%s\n", v.PrimitiveText(p))
 	}
 	k.io.Printf("Resource XML:\n%s", document.Format(e))
@@ -156,7 +157,7 @@ func (k *call) queryXML() error {
 }
 
 // configXML returns a resource's element in the configuration, without template expansion.
-func (k *call) configXML(r *status.Resource) *etree.Element {
+func (k *invocation) configXML(r *status.Resource) *etree.Element {
 	resources := document.Section(k.root, "resources")
 	for _, tag := range []string{"primitive", "group", "clone", "master", "bundle"} {
 		if e := document.ByID(resources, tag, r.XMLID()); e != nil {
@@ -167,7 +168,7 @@ func (k *call) configXML(r *status.Resource) *etree.Element {
 }
 
 // locate shows where a resource runs.
-func (k *call) locate() error {
+func (k *invocation) locate() error {
 	type place struct {
 		node *status.Node
 		role string
@@ -211,10 +212,9 @@ func (k *call) locate() error {
 	return nil
 }
 
-// allInstances returns the resources that the given name stands for. A clone stands for
-// its children, and a clone's child stands for all of its instances. Any other resource
-// stands for itself.
-func (k *call) allInstances() []*status.Resource {
+// allInstances expands the resource named by --resource. For a clone or a clone's child, it
+// returns all instances. For any other resource, it returns only that resource.
+func (k *invocation) allInstances() []*status.Resource {
 	top := k.r.Top(false)
 	if top.Variant != status.Clone || k.o.resource == k.r.ID && k.r != top && strings.Contains(k.r.ID, ":") {
 		return []*status.Resource{k.r}

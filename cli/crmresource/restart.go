@@ -22,7 +22,7 @@ const writeTimeout = 30 * time.Second
 
 // restartTarget returns the resource that a restart must stop. If the restart is limited
 // to one node, it also returns that node.
-func (k *call) restartTarget() (*status.Resource, *status.Node, error) {
+func (k *invocation) restartTarget() (*status.Resource, *status.Node, error) {
 	top := k.r
 	if top.Parent != nil && (top.Parent.Variant == status.Clone || k.n != nil && top.Top(false).Variant == status.Clone) {
 		top = top.Top(true)
@@ -33,39 +33,43 @@ func (k *call) restartTarget() (*status.Resource, *status.Node, error) {
 	case !top.Active(false):
 		return nil, nil, exit.Errorf(exit.NoSuch, "crm_resource: %s is not running anywhere and so cannot be restarted", k.o.resource)
 	case !top.Is(status.Managed):
-		return nil, nil, exit.Errorf(exit.Unsatisfied, "Unmanaged resources cannot be restarted.\nError performing operation: %s", exit.Unsatisfied)
-	case k.n != nil && !activeOn(top, k.n.Name):
-		return nil, nil, exit.Errorf(exit.NoSuch, "crm_resource: %s is not running on %s and so cannot be restarted", k.o.resource, k.n.Name)
+		return nil, nil, exit.Errorf(exit.Unsatisfied,
+			"Unmanaged resources cannot be restarted.\nError performing operation: %s", exit.Unsatisfied)
+	case k.n != nil && !isActiveOn(top, k.n.Name):
+		return nil, nil, exit.Errorf(exit.NoSuch, "crm_resource: %s is not running on %s and so cannot be restarted",
+			k.o.resource, k.n.Name)
 	case k.n == nil || top.Variant != status.Clone && top.Bundle == nil:
 		return top, nil, nil
 	case top.Bundle != nil && top.Bundle.HasNode(k.n):
-		return nil, nil, exit.Errorf(exit.InvalidParam, "crm_resource: %s is a replica of %s: specify its host with --node", k.n.Name, top.ID)
+		return nil, nil, exit.Errorf(exit.InvalidParam,
+			"crm_resource: %s is a replica of %s: specify its host with --node", k.n.Name, top.ID)
 	}
 	return top, k.n, nil
 }
 
-// activeOn reports whether any part of r runs on a node. It ignores the connection to a bundle
+// isActiveOn reports whether any part of r runs on a node. It ignores the connection to a bundle
 // replica, which can run on any node.
-func activeOn(r *status.Resource, node string) bool {
-	return slices.ContainsFunc(parts(r), func(p *status.Resource) bool {
-		return (r.Bundle == nil || p.Launcher == nil) && slices.ContainsFunc(p.ActiveOn, func(n *status.Node) bool { return n.Name == node })
+func isActiveOn(r *status.Resource, node string) bool {
+	return slices.ContainsFunc(primitivesOf(r), func(p *status.Resource) bool {
+		return (r.Bundle == nil || p.Launcher == nil) &&
+			slices.ContainsFunc(p.ActiveOn, func(n *status.Node) bool { return n.Name == node })
 	})
 }
 
 // restart stops a resource and starts it again.
-func (k *call) restart() error {
+func (k *invocation) restart() error {
 	top, node, err := k.restartTarget()
 	if err != nil {
 		return err
 	}
-	limit, err := duration("--timeout", k.o.timeout)
+	limit, err := parseDuration("--timeout", k.o.timeout)
 	if err != nil {
 		return err
 	}
 	if limit == 0 {
 		limit = 5 * time.Minute
 	}
-	return k.control(func(c crmd.Controller) error {
+	return k.withController(func(c crmd.Controller) error {
 		ctx, cancel := context.WithTimeout(k.ctx, limit)
 		defer cancel()
 		if node != nil {
@@ -77,47 +81,48 @@ func (k *call) restart() error {
 
 // restartAll stops a resource by setting its target-role, waits for it to stop, and restores the
 // previous target-role.
-func (k *call) restartAll(ctx context.Context, c crmd.Controller, top *status.Resource) error {
+func (k *invocation) restartAll(ctx context.Context, c crmd.Controller, top *status.Resource) error {
 	id, former := top.ID, top.Meta["target-role"]
-	stop := k.uninterrupted(func() error { return k.setRole(top, "Stopped") })
+	stop := k.runUninterruptibly(func() error { return k.setRole(top, "Stopped") })
 	if stop == nil {
 		stop = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && !r.Active(false) })
 	}
-	if err := errors.Join(stop, k.uninterrupted(func() error { return k.restoreRole(id, former) })); err != nil {
+	if err := errors.Join(stop, k.runUninterruptibly(func() error { return k.restoreRole(id, former) })); err != nil {
 		return err
 	}
 	return k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r != nil && r.Active(false) })
 }
 
-// restartOn bans a clone or bundle from a node until the resource has stopped there. The
-// ban has its own ID, so that it does not replace an administrator's ban. The --clear
-// option can still remove it.
-func (k *call) restartOn(ctx context.Context, c crmd.Controller, id, node string) error {
-	ban := document.Compact(document.New("rsc_location", "id", "cli-ban-"+id+"-on-"+node+"-restart", "rsc", id, "node", node, "score", "-INFINITY"))
+// restartOn bans a clone or bundle from a node until the resource has stopped there. The ban has
+// its own ID, so that it does not replace an administrator's ban. If the ban is left behind,
+// crm_resource --clear removes it.
+func (k *invocation) restartOn(ctx context.Context, c crmd.Controller, id, node string) error {
+	ban := document.Compact(document.New("rsc_location", "id", "cli-ban-"+id+"-on-"+node+"-restart", "rsc", id,
+		"node", node, "score", "-INFINITY"))
 	active := func() int {
 		if r := k.find(id); r != nil {
-			return len(slices.DeleteFunc(parts(r), func(p *status.Resource) bool { return !p.Active(false) }))
+			return len(slices.DeleteFunc(primitivesOf(r), func(p *status.Resource) bool { return !p.Active(false) }))
 		}
 		return 0
 	}
 	before := active()
-	stop := k.uninterrupted(func() error {
+	stop := k.runUninterruptibly(func() error {
 		return k.write(cib.Request{Op: cib.OpModify, Section: "constraints", CanCreate: true, Data: ban})
 	})
 	if stop == nil {
-		stop = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r == nil || !activeOn(r, node) })
+		stop = k.awaitIdle(ctx, c, func() bool { r := k.find(id); return r == nil || !isActiveOn(r, node) })
 	}
 	lift := func() error { return k.write(cib.Request{Op: cib.OpDelete, Section: "constraints", Data: ban}) }
-	if err := errors.Join(stop, k.uninterrupted(lift)); err != nil {
+	if err := errors.Join(stop, k.runUninterruptibly(lift)); err != nil {
 		return err
 	}
 	return k.awaitIdle(ctx, c, func() bool { return active() >= before })
 }
 
-// Method uninterrupted runs f to completion, even after Ctrl-C. A restart stops a
+// runUninterruptibly runs f to completion, even after Ctrl-C. A restart stops a
 // resource by changing the CIB. The tool must learn whether that change was written, and
 // must always revert it. Otherwise the service would stay down.
-func (k *call) uninterrupted(f func() error) error {
+func (k *invocation) runUninterruptibly(f func() error) error {
 	interruptible := k.ctx
 	lasting, cancel := context.WithTimeout(context.WithoutCancel(interruptible), writeTimeout)
 	defer cancel()
@@ -126,14 +131,14 @@ func (k *call) uninterrupted(f func() error) error {
 	return f()
 }
 
-func (k *call) setRole(r *status.Resource, role string) error {
+func (k *invocation) setRole(r *status.Resource, role string) error {
 	k.o.meta, k.o.quiet, k.o.force = true, true, true
 	k.o.arg, k.o.value = "target-role", role
 	k.r = r
 	return k.setParameter()
 }
 
-func (k *call) restoreRole(id, role string) error {
+func (k *invocation) restoreRole(id, role string) error {
 	if err := k.load(); err != nil {
 		return err
 	}

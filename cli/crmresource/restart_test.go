@@ -15,14 +15,14 @@ import (
 	"github.com/quorate/quorate/crmd"
 )
 
-// The interrupting type is a CIB store that simulates Ctrl-C after the first write. Like a
-// real client, it rejects requests whose context is canceled.
-type interrupting struct {
+// An interruptingStore is a CIB store that simulates Ctrl-C after the first write. Like a real
+// client, it rejects requests whose context is canceled.
+type interruptingStore struct {
 	cib.Store
 	interrupt func()
 }
 
-func (s interrupting) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
+func (s interruptingStore) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	if ctx.Err() != nil {
 		return cib.Result{}, ctx.Err()
 	}
@@ -33,25 +33,25 @@ func (s interrupting) Do(ctx context.Context, req cib.Request) (cib.Result, erro
 	return res, err
 }
 
-// busy is a controller whose cluster never becomes idle.
-type busy struct{ crmd.Controller }
+// busyController is a controller whose cluster never becomes idle.
+type busyController struct{ crmd.Controller }
 
-func (busy) Status(context.Context) (crmd.Status, error) { return crmd.Status{}, nil }
+func (busyController) Status(context.Context) (crmd.Status, error) { return crmd.Status{}, nil }
 
 func TestInterruptedRestartLeavesNoResourceStopped(t *testing.T) {
-	for name, restart := range map[string]func(k *call) error{
-		"everywhere":  func(k *call) error { return k.restartAll(k.ctx, busy{}, k.find("box")) },
-		"on one node": func(k *call) error { return k.restartOn(k.ctx, busy{}, "box", "alpha") },
+	for name, restart := range map[string]func(k *invocation) error{
+		"everywhere":  func(k *invocation) error { return k.restartAll(k.ctx, busyController{}, k.find("box")) },
+		"on one node": func(k *invocation) error { return k.restartOn(k.ctx, busyController{}, "box", "alpha") },
 	} {
 		b := withBundle(t)
 		ctx, interrupt := context.WithCancel(t.Context())
-		k := &call{o: new(options), ctx: ctx, io: &cli.IO{
+		k := &invocation{o: new(options), ctx: ctx, io: &cli.IO{
 			Stdout: io.Discard, Stderr: io.Discard, Env: func(name string) string { return map[string]string{"CIB_file": b.path}[name] },
 		}}
 		if err := k.load(); err != nil {
 			t.Fatal(err)
 		}
-		k.store = interrupting{k.store, interrupt}
+		k.store = interruptingStore{k.store, interrupt}
 		err := restart(k)
 		if closed := k.store.Close(); err == nil || closed != nil {
 			t.Errorf("%s: the restart ended with %v, the file with %v", name, err, closed)
@@ -74,9 +74,8 @@ func TestUnmanagedResourceIsNotRestarted(t *testing.T) {
 	}
 }
 
-// A restart fails on a node where the resource is not running.
-func TestRestartFailsOnANodeWhereTheResourceIsNotRunning(t *testing.T) {
-	if _, code := running(t).call("--restart -r db -N beta"); code != exit.NoSuch {
+func TestRestartFailsWhereResourceIsNotRunning(t *testing.T) {
+	if _, code := newRunningFixture(t).call("--restart -r db -N beta"); code != exit.NoSuch {
 		t.Errorf("db runs on alpha: exit code %s, want %s", code, exit.NoSuch)
 	}
 }

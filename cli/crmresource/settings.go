@@ -9,7 +9,7 @@ import (
 )
 
 // listOptions lists the options of resources or of fence devices.
-func (k *call) listOptions() error {
+func (k *invocation) listOptions() error {
 	for _, l := range []settings.List{settings.Fencing, settings.Primitive} {
 		switch {
 		case l.Name != k.o.arg:
@@ -25,7 +25,7 @@ func (k *call) listOptions() error {
 }
 
 // warn prints a warning if a meta attribute that was just set will not have the expected effect.
-func (k *call) warn() {
+func (k *invocation) warn() {
 	if !k.o.meta {
 		return
 	}

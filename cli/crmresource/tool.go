@@ -31,21 +31,21 @@ func Tools() []cli.Tool {
 }
 
 // A verb is one of the tool's commands. The CIB is loaded before the command runs, unless
-// the "offline" field is set.
+// needsNoCIB is set.
 type verb struct {
-	run     func(*call) error
-	needRsc bool // --resource is required
-	offline bool // works without a CIB
-	whole   bool // cannot be applied to a single clone instance
-	agent   bool // accepts name=value arguments that override the configured parameters
+	run             func(*invocation) error
+	needRsc         bool // --resource is required
+	needsNoCIB      bool // works without a CIB
+	rejectsInstance bool // cannot be applied to a single clone instance
+	agent           bool // accepts name=value arguments that override the configured parameters
 	// anyInstance is true if the command works equally on any instance of a clone. The
 	// command then accepts an ID without an instance number, even for a globally unique
 	// clone.
 	anyInstance bool
 }
 
-// A call is one run of the tool.
-type call struct {
+// An invocation is one run of crm_resource.
+type invocation struct {
 	o     *options
 	io    *cli.IO
 	ctx   context.Context //nolint:containedctx // a call lives only as long as its context
@@ -55,10 +55,10 @@ type call struct {
 	r     *status.Resource // the resource named by --resource, or nil
 	n     *status.Node     // the node named by --node, or nil
 	body  []*etree.Element // the body of the XML result
-	// Field errors holds nonfatal problems to include in the XML result.
+	// The XML result includes these nonfatal problems.
 	errors []string
-	// Field removed holds the IDs of constraints that this run has deleted from the
-	// cluster. The tool's copy of the CIB still contains them.
+	// removed holds the IDs of constraints that this run has deleted from the cluster. The
+	// tool's copy of the CIB still contains them.
 	removed []string
 }
 
@@ -83,45 +83,45 @@ type options struct {
 }
 
 var verbs = map[string]verb{
-	"list":                  {run: (*call).list},
-	"list-raw":              {run: (*call).listRaw},
-	"list-cts":              {run: (*call).listRaw},
-	"list-operations":       {run: (*call).listOperations, anyInstance: true},
-	"list-all-operations":   {run: (*call).listOperations, anyInstance: true},
-	"list-standards":        {run: (*call).listStandards, offline: true},
-	"list-ocf-providers":    {run: (*call).listProviders, offline: true},
-	"list-ocf-alternatives": {run: (*call).listProviders, offline: true},
-	"list-agents":           {run: (*call).listAgents, offline: true},
-	"list-options":          {run: (*call).listOptions, offline: true},
-	"show-metadata":         {run: (*call).showMetadata, offline: true},
-	"query-xml":             {run: (*call).queryXML, needRsc: true, anyInstance: true},
-	"query-xml-raw":         {run: (*call).queryXML, needRsc: true, anyInstance: true},
-	"get-parameter":         {run: (*call).getParameter, needRsc: true, anyInstance: true},
-	"set-parameter":         {run: (*call).setParameter, needRsc: true, anyInstance: true},
-	"delete-parameter":      {run: (*call).deleteParameter, needRsc: true, anyInstance: true},
-	"get-property":          {run: (*call).getProperty, needRsc: true},
-	"set-property":          {run: (*call).setProperty, needRsc: true},
-	"locate":                {run: (*call).locate, needRsc: true},
-	"constraints":           {run: (*call).constraints, needRsc: true},
-	"digests":               {run: (*call).digests, needRsc: true, agent: true},
-	"stack":                 {run: (*call).constraints, needRsc: true},
-	"why":                   {run: (*call).why},
-	"explain":               {run: (*call).explain, needRsc: true},
-	"cleanup":               {run: (*call).cleanup},
-	"refresh":               {run: (*call).cleanup},
-	"move":                  {run: (*call).move, needRsc: true, whole: true},
-	"ban":                   {run: (*call).ban, needRsc: true, whole: true},
-	"clear":                 {run: (*call).clear, needRsc: true, whole: true},
-	"delete":                {run: (*call).deleteResource, needRsc: true, whole: true},
-	"fail":                  {run: (*call).fail, needRsc: true},
-	"restart":               {run: (*call).restart, needRsc: true, whole: true},
-	"wait":                  {run: (*call).wait},
-	"validate":              {run: (*call).agentAction, needRsc: true, agent: true},
-	"force-check":           {run: (*call).agentAction, needRsc: true, agent: true},
-	"force-start":           {run: (*call).agentAction, needRsc: true, agent: true},
-	"force-stop":            {run: (*call).agentAction, needRsc: true, agent: true},
-	"force-promote":         {run: (*call).agentAction, needRsc: true, agent: true},
-	"force-demote":          {run: (*call).agentAction, needRsc: true, agent: true},
+	"list":                  {run: (*invocation).list},
+	"list-raw":              {run: (*invocation).listRaw},
+	"list-cts":              {run: (*invocation).listRaw},
+	"list-operations":       {run: (*invocation).listOperations, anyInstance: true},
+	"list-all-operations":   {run: (*invocation).listOperations, anyInstance: true},
+	"list-standards":        {run: (*invocation).listStandards, needsNoCIB: true},
+	"list-ocf-providers":    {run: (*invocation).listProviders, needsNoCIB: true},
+	"list-ocf-alternatives": {run: (*invocation).listProviders, needsNoCIB: true},
+	"list-agents":           {run: (*invocation).listAgents, needsNoCIB: true},
+	"list-options":          {run: (*invocation).listOptions, needsNoCIB: true},
+	"show-metadata":         {run: (*invocation).showMetadata, needsNoCIB: true},
+	"query-xml":             {run: (*invocation).queryXML, needRsc: true, anyInstance: true},
+	"query-xml-raw":         {run: (*invocation).queryXML, needRsc: true, anyInstance: true},
+	"get-parameter":         {run: (*invocation).getParameter, needRsc: true, anyInstance: true},
+	"set-parameter":         {run: (*invocation).setParameter, needRsc: true, anyInstance: true},
+	"delete-parameter":      {run: (*invocation).deleteParameter, needRsc: true, anyInstance: true},
+	"get-property":          {run: (*invocation).getProperty, needRsc: true},
+	"set-property":          {run: (*invocation).setProperty, needRsc: true},
+	"locate":                {run: (*invocation).locate, needRsc: true},
+	"constraints":           {run: (*invocation).showConstraints, needRsc: true},
+	"digests":               {run: (*invocation).showDigests, needRsc: true, agent: true},
+	"stack":                 {run: (*invocation).showConstraints, needRsc: true},
+	"why":                   {run: (*invocation).showWhy},
+	"explain":               {run: (*invocation).explain, needRsc: true},
+	"cleanup":               {run: (*invocation).cleanup},
+	"refresh":               {run: (*invocation).cleanup},
+	"move":                  {run: (*invocation).move, needRsc: true, rejectsInstance: true},
+	"ban":                   {run: (*invocation).ban, needRsc: true, rejectsInstance: true},
+	"clear":                 {run: (*invocation).clear, needRsc: true, rejectsInstance: true},
+	"delete":                {run: (*invocation).deleteResource, needRsc: true, rejectsInstance: true},
+	"fail":                  {run: (*invocation).injectFailure, needRsc: true},
+	"restart":               {run: (*invocation).restart, needRsc: true, rejectsInstance: true},
+	"wait":                  {run: (*invocation).wait},
+	"validate":              {run: (*invocation).runAgentAction, needRsc: true, agent: true},
+	"force-check":           {run: (*invocation).runAgentAction, needRsc: true, agent: true},
+	"force-start":           {run: (*invocation).runAgentAction, needRsc: true, agent: true},
+	"force-stop":            {run: (*invocation).runAgentAction, needRsc: true, agent: true},
+	"force-promote":         {run: (*invocation).runAgentAction, needRsc: true, agent: true},
+	"force-demote":          {run: (*invocation).runAgentAction, needRsc: true, agent: true},
 }
 
 // Run is the entry point of crm_resource.
@@ -183,10 +183,10 @@ func (o *options) flags(fs *pflag.FlagSet) {
 	maybe("force-check", "check a resource on this node, bypassing the cluster")
 	with("set-property", "S", "")
 	with("get-property", "G", "")
-	o.additional(fs)
+	o.defineModifierFlags(fs)
 }
 
-func (o *options) additional(fs *pflag.FlagSet) {
+func (o *options) defineModifierFlags(fs *pflag.FlagSet) {
 	fs.StringVarP(&o.resource, "resource", "r", "", "resource `id`")
 	fs.StringVarP(&o.node, "node", "N", "", "node `name`")
 	fs.StringVarP(&o.node, "host-uname", "H", "", "")
@@ -228,7 +228,7 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 		return err
 	}
 	if verbs[o.verb].agent {
-		if err := o.takeOverrides(); err != nil {
+		if err := o.parseOverrides(); err != nil {
 			return err
 		}
 	}
@@ -239,7 +239,7 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 		}
 		return exit.Errorf(exit.Usage, "%s", strings.Join(lines, "\n"))
 	}
-	k := &call{o: o, io: io, ctx: ctx}
+	k := &invocation{o: o, io: io, ctx: ctx}
 	err := k.do(verbs[o.verb])
 	if o.as != "xml" {
 		return err
@@ -248,11 +248,11 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	if err != nil && err.Error() != "" {
 		res.Errors = append(res.Errors, strings.Split(err.Error(), "\n")...)
 	}
-	return errors.Join(res.Write(io.Stdout), silent(err))
+	return errors.Join(res.Write(io.Stdout), withoutMessage(err))
 }
 
-// takeOverrides parses the name=value arguments that follow the options.
-func (o *options) takeOverrides() error {
+// parseOverrides parses the name=value arguments that follow the options.
+func (o *options) parseOverrides() error {
 	o.overrides = map[string]string{}
 	for _, arg := range o.args {
 		name, v, ok := strings.Cut(arg, "=")
@@ -265,23 +265,23 @@ func (o *options) takeOverrides() error {
 	return nil
 }
 
-// silent returns an error with the same exit code but no text, for use when the text has already
+// withoutMessage returns an error with the same exit code but no text, for use when the text has already
 // been written.
-func silent(err error) error {
+func withoutMessage(err error) error {
 	if err == nil {
 		return nil
 	}
 	return exit.Silent(exit.Of(err))
 }
 
-func (k *call) do(v verb) error {
-	if k.o.byAgent() {
+func (k *invocation) do(v verb) error {
+	if k.o.namesAgent() {
 		return v.run(k)
 	}
 	if v.needRsc && k.o.resource == "" && !(k.o.verb == "clear" && k.o.expired) {
 		return exit.Errorf(exit.Usage, "crm_resource: Must supply a resource id with -r")
 	}
-	if v.offline {
+	if v.needsNoCIB {
 		return v.run(k)
 	}
 	if err := k.load(); err != nil {
@@ -295,7 +295,7 @@ func (k *call) do(v verb) error {
 		if k.r == nil {
 			return notFound("Resource '%s' not found", k.o.resource)
 		}
-		if v.whole && k.r.Parent != nil && k.r.Parent.Variant == status.Clone && strings.Contains(k.o.resource, ":") {
+		if v.rejectsInstance && k.r.Parent != nil && k.r.Parent.Variant == status.Clone && strings.Contains(k.o.resource, ":") {
 			return exit.Errorf(exit.InvalidParam, "crm_resource: Cannot operate on clone resource instance '%s'\n"+
 				"Error performing operation: %s", k.o.resource, exit.InvalidParam)
 		}
@@ -314,7 +314,7 @@ func notFound(format, what string) error {
 
 // find looks up a resource by ID. For the ID of a clone's child, it returns the clone's
 // first instance.
-func (k *call) find(id string) *status.Resource {
+func (k *invocation) find(id string) *status.Resource {
 	if r := k.c.FindResource(id, status.MatchExact); r != nil {
 		return r
 	}
@@ -322,7 +322,7 @@ func (k *call) find(id string) *status.Resource {
 }
 
 // load reads the CIB and unpacks it.
-func (k *call) load() error {
+func (k *invocation) load() error {
 	if k.store == nil {
 		store, err := cibsource.Open(k.io)
 		if err != nil {
@@ -363,12 +363,12 @@ func cibError(err error) error {
 }
 
 // view returns a status view of the cluster with the given options.
-func (k *call) view(opts statusview.Options) *statusview.View {
+func (k *invocation) view(opts statusview.Options) *statusview.View {
 	return &statusview.View{Cluster: k.c, Options: opts}
 }
 
 // write sends a change to the CIB.
-func (k *call) write(req cib.Request) error {
+func (k *invocation) write(req cib.Request) error {
 	req.Client = "crm_resource"
 	if _, err := k.store.Do(k.ctx, req); err != nil {
 		return cibError(err)
@@ -376,8 +376,8 @@ func (k *call) write(req cib.Request) error {
 	return nil
 }
 
-// duration parses the value of an option as a duration.
-func duration(name, text string) (time.Duration, error) {
+// parseDuration parses the value of an option as a duration.
+func parseDuration(name, text string) (time.Duration, error) {
 	if text == "" {
 		return 0, nil
 	}

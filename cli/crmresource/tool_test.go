@@ -75,8 +75,8 @@ func (b fixture) root() *etree.Element {
 	return root
 }
 
-// Method value looks up a name in the resource's own attribute sets. It returns the
-// value and the ID of the containing set.
+// value looks up a meta attribute in the resource's own attribute sets. It returns the value and
+// the ID of the containing set.
 func (b fixture) value(rsc, name string) (value, set string) {
 	for _, tag := range []string{"primitive", "clone"} {
 		for s := range document.Children(document.ByID(b.root(), tag, rsc), "meta_attributes") {
@@ -88,7 +88,7 @@ func (b fixture) value(rsc, name string) (value, set string) {
 	return value, set
 }
 
-func TestSettingACloneAttributeUpdatesTheChildThatHasIt(t *testing.T) {
+func TestCloneAttributeUpdateGoesToOverridingChild(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web --meta -p is-managed -v false --force")
 	b.must("-r web-clone --meta -p is-managed -v true")
@@ -169,7 +169,7 @@ func TestXMLOutputContainsNoPlainText(t *testing.T) {
 	}
 }
 
-func TestChildOfAUniqueCloneIsFoundWithoutAnInstanceNumber(t *testing.T) {
+func TestUniqueCloneChildNeedsNoInstanceNumber(t *testing.T) {
 	b := newFixture(t)
 	b.must("-r web-clone --meta -p globally-unique -v true")
 	b.must("-r web -p port -v 80")

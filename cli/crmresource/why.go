@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Method why implements --why. It shows which resources are running, and why the
+// showWhy implements --why. It shows which resources are running, and why the
 // others are not.
-func (k *call) why() error {
+func (k *invocation) showWhy() error {
 	if k.o.as == "xml" {
 		k.body = []*etree.Element{k.whyXML()}
 		return nil
@@ -30,7 +30,7 @@ func (k *call) why() error {
 	case k.n != nil:
 		for r := range k.primitives() {
 			if slices.Contains(r.ActiveOn, k.n) {
-				k.say("Resource %s is running on host %s", r.ID, k.n.Name)
+				k.printLine("Resource %s is running on host %s", r.ID, k.n.Name)
 			}
 		}
 	case k.r != nil:
@@ -45,24 +45,24 @@ func (k *call) why() error {
 
 // whyXML returns the XML form of --why: where resources run, and which settings prevent them from
 // running.
-func (k *call) whyXML() *etree.Element {
+func (k *invocation) whyXML() *etree.Element {
 	reason := document.New("reason")
 	resource := func(list *etree.Element, r *status.Resource) {
 		e := document.Add(list, "resource", "id", r.ID, "running", strconv.FormatBool(r.Active(false)))
 		if k.n != nil {
 			document.Set(e, "host", k.n.Name)
 		}
-		e.AddChild(k.checks(r))
+		e.AddChild(k.checkElement(r))
 	}
 	switch {
 	case k.r != nil && k.n != nil:
 		if slices.Contains(k.r.Nodes(false), k.n) {
 			document.Set(reason, "running_on", k.n.Name)
 		}
-		reason.AddChild(k.checks(k.r))
+		reason.AddChild(k.checkElement(k.r))
 	case k.r != nil:
 		document.Set(reason, "running", strconv.FormatBool(k.r.Active(false)))
-		reason.AddChild(k.checks(k.r))
+		reason.AddChild(k.checkElement(k.r))
 	default:
 		list := document.Add(reason, "resources")
 		for _, r := range k.c.Resources {
@@ -79,9 +79,9 @@ func (k *call) whyXML() *etree.Element {
 	return reason
 }
 
-// Method checks returns an XML element that lists the settings that prevent a resource
+// checkElement returns an XML element that lists the settings that prevent a resource
 // from running or being promoted.
-func (k *call) checks(r *status.Resource) *etree.Element {
+func (k *invocation) checkElement(r *status.Resource) *etree.Element {
 	e := document.New("check", "id", r.Top(false).ID)
 	switch role := status.ParseRole(r.Meta["target-role"]); {
 	case role == status.RoleStopped:
@@ -95,49 +95,49 @@ func (k *call) checks(r *status.Resource) *etree.Element {
 	if r.LockNode != nil {
 		document.Set(e, "locked-to", r.LockNode.Name)
 	}
-	if k.unhealthy(k.n) {
+	if k.isUnhealthy(k.n) {
 		document.Set(e, "unhealthy", "true")
 	}
 	return e
 }
 
-// unhealthy reports whether node health bans resources from n or, if n is nil, from all nodes.
-func (k *call) unhealthy(n *status.Node) bool {
+// isUnhealthy reports whether node health bans resources from n or, if n is nil, from all nodes.
+func (k *invocation) isUnhealthy(n *status.Node) bool {
 	if n != nil {
 		return k.c.HealthScore(n, 0) <= -status.Infinity
 	}
-	return len(k.c.Nodes) > 0 && !slices.ContainsFunc(k.c.Nodes, func(n *status.Node) bool { return !k.unhealthy(n) })
+	return len(k.c.Nodes) > 0 && !slices.ContainsFunc(k.c.Nodes, func(n *status.Node) bool { return !k.isUnhealthy(n) })
 }
 
-// say prints a line, escaping any control characters in names from the configuration.
-func (k *call) say(format string, args ...any) {
+// printLine prints a line, escaping any control characters in names from the configuration.
+func (k *invocation) printLine(format string, args ...any) {
 	k.io.Printf("%s\n", quote.Line(fmt.Sprintf(format, args...)))
 }
 
-func (k *call) whyOn(r *status.Resource) {
+func (k *invocation) whyOn(r *status.Resource) {
 	if slices.Contains(r.Nodes(false), k.n) {
-		k.say("Resource %s is running on host %s", r.ID, k.n.Name)
+		k.printLine("Resource %s is running on host %s", r.ID, k.n.Name)
 		return
 	}
-	k.say("Resource %s is not running on host %s", r.ID, k.n.Name)
+	k.printLine("Resource %s is not running on host %s", r.ID, k.n.Name)
 	for _, reason := range k.nodeReasons(r, k.n) {
-		k.say("%s", reason)
+		k.printLine("%s", reason)
 	}
 }
 
-func (k *call) whyNot(r *status.Resource) {
+func (k *invocation) whyNot(r *status.Resource) {
 	if r.Active(false) {
-		k.say("Resource %s is running", r.ID)
+		k.printLine("Resource %s is running", r.ID)
 		return
 	}
-	k.say("Resource %s is not running", r.ID)
+	k.printLine("Resource %s is not running", r.ID)
 	for _, reason := range k.reasons(r) {
-		k.say("%s", reason)
+		k.printLine("%s", reason)
 	}
 }
 
 // reasons returns the reasons why a resource cannot run anywhere, as far as the CIB shows them.
-func (k *call) reasons(r *status.Resource) []string {
+func (k *invocation) reasons(r *status.Resource) []string {
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	for p := r; p != nil; p = p.Parent {
@@ -167,7 +167,7 @@ func (k *call) reasons(r *status.Resource) []string {
 	return slices.Compact(out)
 }
 
-func (k *call) unclean() string {
+func (k *invocation) unclean() string {
 	for _, n := range k.c.Nodes {
 		if n.Unclean {
 			return n.Name
@@ -177,7 +177,7 @@ func (k *call) unclean() string {
 }
 
 // nodeReasons returns the reasons why a resource cannot run on a node.
-func (k *call) nodeReasons(r *status.Resource, n *status.Node) []string {
+func (k *invocation) nodeReasons(r *status.Resource, n *status.Node) []string {
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	switch {
@@ -186,7 +186,7 @@ func (k *call) nodeReasons(r *status.Resource, n *status.Node) []string {
 	case n.Standby:
 		add("Node %s is in standby", n.Name)
 	}
-	for _, p := range parts(r) {
+	for _, p := range primitivesOf(r) {
 		count, last := k.c.FailCount(n, p, status.FailEffective, nil)
 		if count > 0 && p.MigrationThreshold > 0 && count >= p.MigrationThreshold {
 			how := ""
@@ -205,7 +205,7 @@ func (k *call) nodeReasons(r *status.Resource, n *status.Node) []string {
 			add("Operation %s of %s failed on node %s: %s", f.Task, f.Rsc.ID, n.Name, reason)
 		}
 	}
-	for _, b := range k.bans(r) {
+	for _, b := range k.applicableBans(r) {
 		if b.Node == n {
 			add("Constraint %s keeps %s off node %s", b.ID, b.Resource, n.Name)
 		}

@@ -74,7 +74,7 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 	}
 	code := exit.OK
 	for _, id := range o.rules {
-		v := judge(root, id, now)
+		v := checkRule(root, id, now)
 		o.show(id, v)
 		if v.code != exit.OK {
 			code = v.code
@@ -122,8 +122,8 @@ type verdict struct {
 	text, problem string
 }
 
-// judge finds a rule and determines whether it is in effect. Only its date expression is evaluated.
-func judge(root *etree.Element, id string, now time.Time) verdict {
+// checkRule finds a rule and determines whether it is in effect. Only its date expression is evaluated.
+func checkRule(root *etree.Element, id string, now time.Time) verdict {
 	var found []*etree.Element
 	for r := range document.All(root, "rule") {
 		if document.ID(r) == id {

@@ -27,8 +27,8 @@ const constraints = `<cib><configuration><constraints>
 <rsc_location id="l7" rsc="a"><rule id="twin" score="1"/></rsc_location><rsc_location id="l8" rsc="a"><rule id="twin" score="1"/></rsc_location>
 </constraints></configuration><status/></cib>`
 
-// call runs the tool with space-separated arguments on a CIB file that has constraints.
-func call(t *testing.T, stdin, args string) (stdout, stderr string, code exit.Code) {
+// runTool runs the tool with space-separated arguments on a CIB file that has constraints.
+func runTool(t *testing.T, stdin, args string) (stdout, stderr string, code exit.Code) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "cib.xml")
 	if err := os.WriteFile(path, []byte(constraints), 0o600); err != nil {
@@ -53,7 +53,7 @@ func TestRulesAreEvaluatedAtTheGivenDate(t *testing.T) {
 		{"-r leap -d 2024-03-15T00Z", "Rule leap satisfies conditions\n", exit.OK},
 		{"-r lent -r leap -d 2024-12-01", "Rule lent is expired\nRule leap satisfies conditions\n", exit.Expired},
 	} {
-		if out, complaints, code := call(t, "", "--check "+c.args); out != c.text || complaints != "" || code != c.code {
+		if out, complaints, code := runTool(t, "", "--check "+c.args); out != c.text || complaints != "" || code != c.code {
 			t.Errorf("%s: exit code %d, %q, %q", c.args, code, out, complaints)
 		}
 	}
@@ -64,7 +64,7 @@ func TestUnsupportedRulesAreReported(t *testing.T) {
 		"gone": exit.NoSuch, "nights": exit.UnimplementFeature, "here": exit.UnimplementFeature,
 		"both": exit.UnimplementFeature, "odd": exit.Config, "twin": exit.Multiple,
 	} {
-		out, complaints, code := call(t, "", "-c -r "+id)
+		out, complaints, code := runTool(t, "", "-c -r "+id)
 		if code != want || out != "" || !strings.Contains(complaints, "whether rule "+id+" is in effect: ") {
 			t.Errorf("%s: exit code %d, %q, %q", id, code, out, complaints)
 		}
@@ -73,23 +73,23 @@ func TestUnsupportedRulesAreReported(t *testing.T) {
 
 func TestRuleIsReadFromStdinAndBadInputIsRejected(t *testing.T) {
 	const text = `<rule id="r"><date_expression id="d" operation="lt" end="2020"/></rule>`
-	if out, _, code := call(t, text, "-c -r r -X -"); code != exit.Expired {
+	if out, _, code := runTool(t, text, "-c -r r -X -"); code != exit.Expired {
 		t.Errorf("from standard input: exit code %d, %q", code, out)
 	}
 	for _, args := range []string{"-c -r r -X <rule", "-c -r r -X -", "-c -r lent -d 2024-13"} {
-		if _, complaints, code := call(t, "no XML", args); code != exit.DataErr || complaints == "" {
+		if _, complaints, code := runTool(t, "no XML", args); code != exit.DataErr || complaints == "" {
 			t.Errorf("%s: exit code %d, %q", args, code, complaints)
 		}
 	}
 	for _, args := range []string{"", "-c", "-r lent"} {
-		if _, complaints, code := call(t, "", args); code != exit.Usage || complaints == "" {
+		if _, complaints, code := runTool(t, "", args); code != exit.Usage || complaints == "" {
 			t.Errorf("%q: exit code %d, %q", args, code, complaints)
 		}
 	}
 }
 
 func TestXMLOutput(t *testing.T) {
-	got, _, _ := call(t, "", "--output-as=xml -c -r leap -r gone -d 2024-03-15")
+	got, _, _ := runTool(t, "", "--output-as=xml -c -r leap -r gone -d 2024-03-15")
 	want := `<pacemaker-result api-version="2.25" request="crm_rule --output-as=xml -c -r leap -r gone -d 2024-03-15">
   <rule-check rule-id="leap" rc="0"/>
   <rule-check rule-id="gone" rc="105"/>

@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// system returns the exit code for a file system error.
-func system(err error) exit.Code {
+// exitCodeFor returns the exit code for a file system error.
+func exitCodeFor(err error) exit.Code {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return exit.NoSuch
@@ -33,22 +33,22 @@ func system(err error) exit.Code {
 	return exit.Error
 }
 
-// exists returns an error if the shadow copy's file does not exist.
-func (c *call) exists() error {
+// checkExists returns an error if the shadow copy's file does not exist.
+func (c *invocation) checkExists() error {
 	if _, err := os.Stat(c.file()); err != nil {
-		return exit.Errorf(system(err), "Could not access shadow instance '%s': %s", c.name, exit.Reason(err))
+		return exit.Errorf(exitCodeFor(err), "Could not access shadow instance '%s': %s", c.name, exit.Reason(err))
 	}
 	return nil
 }
 
 // read returns the CIB in the shadow copy.
-func (c *call) read() (*etree.Element, error) {
-	if err := c.exists(); err != nil {
+func (c *invocation) read() (*etree.Element, error) {
+	if err := c.checkExists(); err != nil {
 		return nil, err
 	}
 	f, err := os.Open(c.file())
 	if err != nil {
-		return nil, exit.Errorf(system(err), "Could not access shadow instance '%s': %s", c.name, exit.Reason(err))
+		return nil, exit.Errorf(exitCodeFor(err), "Could not access shadow instance '%s': %s", c.name, exit.Reason(err))
 	}
 	defer f.Close()
 	root, err := cibsource.Parse(f)
@@ -60,7 +60,7 @@ func (c *call) read() (*etree.Element, error) {
 }
 
 // show prints the name, the path or the contents of the active shadow copy.
-func (c *call) show() error {
+func (c *invocation) show() error {
 	e := document.New("shadow", "instance", c.name)
 	switch c.verb {
 	case "which":
@@ -82,11 +82,11 @@ func (c *call) show() error {
 }
 
 // diff shows what a commit would change.
-func (c *call) diff(ctx context.Context) error {
-	if err := c.exists(); err != nil {
+func (c *invocation) diff(ctx context.Context) error {
+	if err := c.checkExists(); err != nil {
 		return err
 	}
-	was, err := c.cluster(ctx)
+	was, err := c.loadClusterCIB(ctx)
 	if err != nil {
 		return err
 	}
@@ -105,8 +105,8 @@ func (c *call) diff(ctx context.Context) error {
 	return exit.Silent(exit.Error) // this exit code means that there are differences
 }
 
-// cluster returns the real CIB, from which shadow copies are made.
-func (c *call) cluster(ctx context.Context) (*etree.Element, error) {
+// loadClusterCIB returns the real CIB, from which shadow copies are made.
+func (c *invocation) loadClusterCIB(ctx context.Context) (*etree.Element, error) {
 	root, err := cibsource.Load(ctx, c.real)
 	if err != nil {
 		return nil, cibsource.Failed("Could not connect to CIB", err)
@@ -115,13 +115,14 @@ func (c *call) cluster(ctx context.Context) (*etree.Element, error) {
 }
 
 // create creates a shadow copy, or resets an existing one.
-func (c *call) create(ctx context.Context) error {
+func (c *invocation) create(ctx context.Context) error {
 	if !c.force {
 		if c.verb == "reset" {
-			return c.dangerous(exit.Usage, c.mismatch("The reset command overwrites the active shadow configuration"), "shadow file")
+			return c.forceRequiredError(exit.Usage,
+				c.withMismatchNote("The reset command overwrites the active shadow configuration"), "shadow file")
 		}
 		if _, err := os.Stat(c.file()); err == nil {
-			return c.dangerous(exit.CantCreat, "A shadow instance '"+c.name+"' already exists", "shadow file")
+			return c.forceRequiredError(exit.CantCreat, "A shadow instance '"+c.name+"' already exists", "shadow file")
 		}
 	}
 	var root *etree.Element
@@ -138,20 +139,20 @@ func (c *call) create(ctx context.Context) error {
 		c.out.Printf("Created new %s configuration\n", document.Get(root, "validate-with"))
 	} else {
 		var err error
-		if root, err = c.cluster(ctx); err != nil {
+		if root, err = c.loadClusterCIB(ctx); err != nil {
 			return err
 		}
 	}
 	if err := c.write(root); err != nil {
-		return exit.Errorf(system(err), "Could not %s the shadow instance '%s': %s",
+		return exit.Errorf(exitCodeFor(err), "Could not %s the shadow instance '%s': %s",
 			map[bool]string{true: "reset", false: "create"}[c.verb == "reset"], c.name, exit.Reason(err))
 	}
-	return c.enter("A new shadow instance was created. To begin using it")
+	return c.enterShell("A new shadow instance was created. To begin using it")
 }
 
 // write saves the shadow copy. Only the owner may read the file, because it contains the
 // configuration's secrets.
-func (c *call) write(root *etree.Element) error {
+func (c *invocation) write(root *etree.Element) error {
 	if dir := filepath.Dir(c.file()); filepath.Base(dir) == ".cib" {
 		if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
@@ -161,11 +162,12 @@ func (c *call) write(root *etree.Element) error {
 }
 
 // commit replaces the cluster's configuration with that of the shadow copy.
-func (c *call) commit(ctx context.Context) error {
+func (c *invocation) commit(ctx context.Context) error {
 	if !c.force {
-		return c.dangerous(exit.Usage, c.mismatch("The commit command overwrites the active cluster configuration"), "cluster")
+		return c.forceRequiredError(exit.Usage,
+			c.withMismatchNote("The commit command overwrites the active cluster configuration"), "cluster")
 	}
-	if err := c.exists(); err != nil {
+	if err := c.checkExists(); err != nil {
 		return err
 	}
 	store, err := cibsource.Open(c.real)
@@ -192,13 +194,13 @@ func (c *call) commit(ctx context.Context) error {
 }
 
 // delete removes the shadow copy. It is not an error if the copy does not exist.
-func (c *call) delete() error {
+func (c *invocation) delete() error {
 	if !c.force {
-		return c.dangerous(exit.Usage, c.mismatch("The delete command removes the specified shadow file"), "shadow file")
+		return c.forceRequiredError(exit.Usage, c.withMismatchNote("The delete command removes the specified shadow file"), "shadow file")
 	}
 	if err := os.Remove(c.file()); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return exit.Errorf(system(err), "Could not remove shadow instance '%s': %s", c.name, exit.Reason(err))
+		return exit.Errorf(exitCodeFor(err), "Could not remove shadow instance '%s': %s", c.name, exit.Reason(err))
 	}
-	c.leave()
+	c.remindToUnsetShadow()
 	return nil
 }

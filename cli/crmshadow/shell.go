@@ -16,51 +16,51 @@ import (
 )
 
 // prompt returns the prompt of a shell that works on the shadow copy.
-func (c *call) prompt() string { return "shadow[" + c.name[:min(len(c.name), 40)] + "] # " }
+func (c *invocation) prompt() string { return "shadow[" + c.name[:min(len(c.name), 40)] + "] # " }
 
-// instruct prints an instruction for the user.
-func (c *call) instruct(text string) {
+// printInstruction prints an instruction for the user.
+func (c *invocation) printInstruction(text string) {
 	c.out.Printf("%s\n", text)
 	e := document.New("instruction")
 	e.SetText(text)
 	c.out.Add(e)
 }
 
-// enter starts a shell that works on the shadow copy, or prints instructions for setting
+// enterShell starts a shell that works on the shadow copy, or prints instructions for setting
 // up such a shell.
-func (c *call) enter(how string) error {
+func (c *invocation) enterShell(how string) error {
 	shell := c.io.Env("SHELL")
 	switch {
 	case c.active == c.name && c.io.Env("PS1") == c.prompt():
 		return nil // the current shell already works on the shadow copy
 	case c.batch || shell == "" || c.out.XML():
-		c.instruct(how + ", enter the following into your shell:\n\texport CIB_shadow=" + quote.Shell(c.name))
+		c.printInstruction(how + ", enter the following into your shell:\n\texport CIB_shadow=" + quote.Shell(c.name))
 		return nil
 	}
 	c.out.Printf("Setting up shadow instance\n")
-	c.instruct("Press Ctrl+D to exit the crm_shadow shell")
+	c.printInstruction("Press Ctrl+D to exit the crm_shadow shell")
 	cmd := exec.Command(shell) //nolint:gosec,noctx // the user chooses the program and decides when it exits
 	if filepath.Base(shell) == "bash" {
 		cmd.Args = append(cmd.Args, "--norc", "--noprofile") // the startup files would override the prompt
 	}
 	cmd.Env = append(os.Environ(), "PS1="+c.prompt(), "CIB_shadow="+c.name)
-	return c.interact(cmd, "Failed to launch shell '"+shell+"'")
+	return c.runInteractive(cmd, "Failed to launch shell '"+shell+"'")
 }
 
-// leave prints a reminder if CIB_shadow still names the shadow copy that was deleted.
-func (c *call) leave() {
+// remindToUnsetShadow prints a reminder if CIB_shadow still names the shadow copy that was deleted.
+func (c *invocation) remindToUnsetShadow() {
 	switch {
 	case c.active != c.name:
 	case c.io.Env("PS1") == c.prompt():
-		c.instruct("Press Ctrl+D to exit the crm_shadow shell")
+		c.printInstruction("Press Ctrl+D to exit the crm_shadow shell")
 	default:
-		c.instruct("Remember to unset the CIB_shadow variable by entering the following into your shell:\n\tunset CIB_shadow")
+		c.printInstruction("Remember to unset the CIB_shadow variable by entering the following into your shell:\n\tunset CIB_shadow")
 	}
 }
 
 // edit opens the active copy in the user's editor.
-func (c *call) edit() error {
-	if err := c.exists(); err != nil {
+func (c *invocation) edit() error {
+	if err := c.checkExists(); err != nil {
 		return err
 	}
 	editor := strings.Fields(c.io.Env("EDITOR"))
@@ -68,11 +68,11 @@ func (c *call) edit() error {
 		return exit.Errorf(exit.NotConfigured, "No value for EDITOR defined")
 	}
 	cmd := exec.Command(editor[0], append(editor[1:], c.file())...) //nolint:gosec,noctx // the user chooses the program and decides when it exits
-	return c.interact(cmd, "Could not invoke EDITOR ("+strings.Join(cmd.Args, " ")+")")
+	return c.runInteractive(cmd, "Could not invoke EDITOR ("+strings.Join(cmd.Args, " ")+")")
 }
 
-// interact runs an interactive program. It ignores the program's exit status.
-func (c *call) interact(cmd *exec.Cmd, failure string) error {
+// runInteractive runs an interactive program. It ignores the program's exit status.
+func (c *invocation) runInteractive(cmd *exec.Cmd, failure string) error {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.io.Stdin, c.io.Stdout, c.io.Stderr
 	err := cmd.Run()
 	if _, ended := errors.AsType[*exec.ExitError](err); err == nil || ended {

@@ -21,9 +21,9 @@ func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_shadow", Short: "try changes on a copy of the configuration", Run: Run}}
 }
 
-// A call is one run of the tool.
-type call struct {
-	io, real *cli.IO // the "real" field is a copy of io that ignores CIB_shadow
+// An invocation is one run of crm_shadow.
+type invocation struct {
+	io, real *cli.IO // the second IO ignores CIB_shadow and so accesses the cluster
 	out      *output.Report
 	verb     string
 	name     string // the name of the copy to operate on
@@ -35,7 +35,7 @@ type call struct {
 
 // Run is the entry point of crm_shadow.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
-	c := &call{io: io, real: cibsource.Real(io), active: io.Env("CIB_shadow"), out: output.NewReport("crm_shadow", args)}
+	c := &invocation{io: io, real: cibsource.Real(io), active: io.Env("CIB_shadow"), out: output.NewReport("crm_shadow", args)}
 	cmd := &cobra.Command{
 		Use: "crm_shadow", Short: "perform Pacemaker configuration changes in a sandbox", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -46,7 +46,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-func (c *call) flags(fs *pflag.FlagSet) {
+func (c *invocation) flags(fs *pflag.FlagSet) {
 	do := func(name, short, usage string) { cli.AddVerb(fs, &c.verb, &c.name, name, short, false, usage) }
 	with := func(name, short, usage string) { cli.AddVerb(fs, &c.verb, &c.name, name, short, true, usage) }
 	do("which", "w", "Show the name of the active copy")
@@ -67,7 +67,7 @@ func (c *call) flags(fs *pflag.FlagSet) {
 	c.out.Flags(fs)
 }
 
-func (c *call) run(ctx context.Context) error {
+func (c *invocation) run(ctx context.Context) error {
 	switch c.verb {
 	case "":
 		return exit.Errorf(exit.Usage, "Must specify a query or command option")
@@ -93,25 +93,26 @@ func (c *call) run(ctx context.Context) error {
 	case "delete":
 		return c.delete()
 	case "switch":
-		if err := c.exists(); err != nil {
+		if err := c.checkExists(); err != nil {
 			return err
 		}
-		return c.enter("To switch to the named shadow instance")
+		return c.enterShell("To switch to the named shadow instance")
 	}
 	return c.create(ctx)
 }
 
 // file returns the path of the shadow copy.
-func (c *call) file() string { return cibsource.Shadow(c.io, c.name) }
+func (c *invocation) file() string { return cibsource.Shadow(c.io, c.name) }
 
-// dangerous returns the error for a command that requires --force.
-func (c *call) dangerous(code exit.Code, reason, victim string) error {
-	return exit.Errorf(code, "%s.\nTo prevent accidental destruction of the %s, the --force flag is required in order to proceed.", reason, victim)
+// forceRequiredError returns the error for a command that requires --force.
+func (c *invocation) forceRequiredError(code exit.Code, reason, victim string) error {
+	return exit.Errorf(code,
+		"%s.\nTo prevent accidental destruction of the %s, the --force flag is required in order to proceed.", reason, victim)
 }
 
-// Method mismatch appends a note to the message if the command names a shadow copy
+// withMismatchNote appends a note to the message if the command names a shadow copy
 // other than the active one.
-func (c *call) mismatch(reason string) string {
+func (c *invocation) withMismatchNote(reason string) string {
 	if c.active == "" || c.active == c.name {
 		return reason
 	}

@@ -19,14 +19,14 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// changes holds the requested changes to a ticket's attributes. The nth -S name is paired with the
+// ticketChanges holds the requested changes to a ticket's attributes. The nth -S name is paired with the
 // nth -v value.
-type changes struct {
+type ticketChanges struct {
 	grant, revoke, standby, activate bool
 	names, values, remove            []string
 }
 
-func (w *changes) flags(fs *pflag.FlagSet) {
+func (w *ticketChanges) flags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&w.grant, "grant", "g", false, "Grant a ticket to this site (needs --force)")
 	fs.BoolVarP(&w.revoke, "revoke", "r", false, "Revoke a ticket from this site (needs --force)")
 	fs.BoolVarP(&w.standby, "standby", "s", false, "Stop the resources that depend on a ticket cleanly, in "+
@@ -37,7 +37,7 @@ func (w *changes) flags(fs *pflag.FlagSet) {
 	fs.StringArrayVarP(&w.remove, "delete-attr", "D", nil, "Delete this `attribute` of a ticket")
 }
 
-func (w *changes) check() error {
+func (w *ticketChanges) check() error {
 	given, values := len(w.names), len(w.values)
 	switch {
 	case given > values:
@@ -53,7 +53,7 @@ func (w *changes) check() error {
 }
 
 // update returns a ticket_state with the attributes to set.
-func (w *changes) update(current *etree.Element, now time.Time) *etree.Element {
+func (w *ticketChanges) update(current *etree.Element, now time.Time) *etree.Element {
 	e := document.New("ticket_state", "id", document.ID(current))
 	for _, s := range []struct {
 		on          bool
@@ -66,26 +66,26 @@ func (w *changes) update(current *etree.Element, now time.Time) *etree.Element {
 	for i, name := range w.names {
 		document.Set(e, name, w.values[i])
 	}
-	if granted(e) && !granted(current) {
+	if isGranted(e) && !isGranted(current) {
 		document.Set(e, "last-granted", strconv.FormatInt(now.Unix(), 10))
 	}
 	return e
 }
 
-// dangerous reports whether the changes affect which site holds the ticket.
-func (w *changes) dangerous() bool {
+// needsForce reports whether the changes affect which site holds the ticket.
+func (w *ticketChanges) needsForce() bool {
 	return w.grant || w.revoke || slices.Contains(w.names, "granted") || slices.Contains(w.remove, "granted")
 }
 
 // grants reports whether the changes grant the ticket.
-func (w *changes) grants() bool {
+func (w *ticketChanges) grants() bool {
 	i := slices.Index(w.names, "granted")
 	return w.grant || i >= 0 && value.True(w.values[i])
 }
 
-// change writes the attributes that the command line asks for.
-func (c *call) change(ctx context.Context) error {
-	if !c.force && c.state.dangerous() {
+// modifyTicket writes the attributes that the command line asks for.
+func (c *invocation) modifyTicket(ctx context.Context) error {
+	if !c.force && c.state.needsForce() {
 		if c.state.grants() {
 			c.out.Complain("Another site may hold '%s', and this command does not check other sites. Use --force to grant it anyway.", c.ticket)
 		} else {
@@ -93,7 +93,7 @@ func (c *call) change(ctx context.Context) error {
 		}
 		return exit.Errorf(exit.Unsafe, "Ticket modification not allowed without --force")
 	}
-	recorded := c.recorded()
+	recorded := c.storedStates()
 	if len(recorded) == 0 {
 		if len(c.state.remove) > 0 {
 			return exit.Errorf(exit.NoSuch, "No such ticket '%s'", c.ticket)
@@ -117,7 +117,7 @@ func (c *call) change(ctx context.Context) error {
 }
 
 // warnOfLoss explains the consequences of losing a ticket.
-func (c *call) warnOfLoss() {
+func (c *invocation) warnOfLoss() {
 	c.out.Complain("Without '%[1]s' the resources that depend on it are handled according to their loss-policy: "+
 		"stopped, demoted, frozen, or their nodes fenced.\n"+
 		"crm_ticket --ticket %[1]s --constraints lists those resources; crm_ticket --ticket %[1]s --standby stops them in "+
@@ -126,16 +126,16 @@ func (c *call) warnOfLoss() {
 }
 
 // cleanup deletes the state of a ticket.
-func (c *call) cleanup(ctx context.Context) error {
-	states := c.states()
+func (c *invocation) cleanup(ctx context.Context) error {
+	states := c.ticketStates()
 	switch {
 	case len(states) == 0 && !c.force:
 		return exit.Errorf(exit.NoSuch, "No such ticket '%s'", c.ticket)
-	case len(states) > 0 && granted(states[0]) && !c.force:
+	case len(states) > 0 && isGranted(states[0]) && !c.force:
 		c.warnOfLoss()
 		return exit.Silent(exit.InsufficientPriv)
 	}
-	if len(c.recorded()) == 0 {
+	if len(c.storedStates()) == 0 {
 		return nil
 	}
 	data := document.Compact(document.New("ticket_state", "id", c.ticket))
@@ -146,7 +146,7 @@ func (c *call) cleanup(ctx context.Context) error {
 	return nil
 }
 
-func (c *call) write(ctx context.Context, what string, req cib.Request) error {
+func (c *invocation) write(ctx context.Context, what string, req cib.Request) error {
 	req.Section, req.Client = "status", "crm_ticket"
 	if _, err := c.store.Do(ctx, req); err != nil {
 		return cibsource.Failed("Could not "+what, err)

@@ -18,10 +18,10 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// Method states returns the ticket_state elements, sorted by ID. With --ticket, it
+// ticketStates returns the ticket_state elements, sorted by ID. With --ticket, it
 // returns only the named ticket's element. A ticket that appears only in constraints gets
 // an element with just an ID.
-func (c *call) states() []*etree.Element {
+func (c *invocation) ticketStates() []*etree.Element {
 	var all []*etree.Element
 	add := func(id string, e *etree.Element) {
 		known := slices.ContainsFunc(all, func(e *etree.Element) bool { return document.ID(e) == id })
@@ -40,16 +40,16 @@ func (c *call) states() []*etree.Element {
 	return all
 }
 
-// recorded returns the ticket_state elements that actually exist in the CIB.
-func (c *call) recorded() []*etree.Element {
-	return slices.DeleteFunc(c.states(), func(e *etree.Element) bool { return e.Parent() == nil })
+// storedStates returns the ticket_state elements that actually exist in the CIB.
+func (c *invocation) storedStates() []*etree.Element {
+	return slices.DeleteFunc(c.ticketStates(), func(e *etree.Element) bool { return e.Parent() == nil })
 }
 
-func granted(e *etree.Element) bool { return value.True(document.Get(e, "granted")) }
+func isGranted(e *etree.Element) bool { return value.True(document.Get(e, "granted")) }
 
 // list shows the tickets and their status.
-func (c *call) list(context.Context) error {
-	states := c.states()
+func (c *invocation) list(context.Context) error {
+	states := c.ticketStates()
 	if len(states) == 0 {
 		if c.ticket != "" {
 			return exit.Errorf(exit.NoSuch, "No such ticket '%s'", c.ticket)
@@ -58,15 +58,15 @@ func (c *call) list(context.Context) error {
 	}
 	list := document.New("tickets")
 	for _, e := range states {
-		c.out.Printf("%s\n", quote.Line(c.line(e)))
+		c.out.Printf("%s\n", quote.Line(c.formatTicket(e)))
 		list.AddChild(summary(e))
 	}
 	c.out.Add(list)
 	return nil
 }
 
-// line describes a ticket in a line of text.
-func (c *call) line(e *etree.Element) string {
+// formatTicket describes a ticket in a line of text.
+func (c *invocation) formatTicket(e *etree.Element) string {
 	if c.verb == "raw" {
 		return document.ID(e)
 	}
@@ -100,7 +100,7 @@ func (c *call) line(e *etree.Element) string {
 }
 
 func status(e *etree.Element) string {
-	if granted(e) {
+	if isGranted(e) {
 		return "granted"
 	}
 	return "revoked"
@@ -131,10 +131,10 @@ func summary(e *etree.Element) *etree.Element {
 }
 
 // query shows the state of tickets as it is in the CIB.
-func (c *call) query(context.Context) error {
-	states := c.recorded()
+func (c *invocation) query(context.Context) error {
+	states := c.storedStates()
 	if len(states) == 0 {
-		return noSuch("query ticket XML")
+		return notFoundError("query ticket XML")
 	}
 	list := document.New("tickets")
 	for _, e := range states {
@@ -153,8 +153,8 @@ func (c *call) query(context.Context) error {
 	return nil
 }
 
-// constraints shows the constraints that depend on tickets.
-func (c *call) constraints(context.Context) error {
+// showConstraints shows the constraints that depend on tickets.
+func (c *invocation) showConstraints(context.Context) error {
 	tickets, resources := document.New("tickets"), document.New("resources")
 	var text strings.Builder
 	for e := range document.Children(document.Section(c.root, "constraints"), "rsc_ticket") {
@@ -164,31 +164,31 @@ func (c *call) constraints(context.Context) error {
 		}
 		text.Write(document.Format(e))
 		document.Add(document.Add(tickets, "ticket", "id", id), "constraints").AddChild(document.Clone(e))
-		refer(resources, document.Get(e, "rsc"))
+		addResourceOnce(resources, document.Get(e, "rsc"))
 		for ref := range document.All(e, "resource_ref") {
-			refer(resources, document.ID(ref))
+			addResourceOnce(resources, document.ID(ref))
 		}
 	}
 	if text.Len() == 0 {
-		return noSuch("show ticket constraints")
+		return notFoundError("show ticket constraints")
 	}
 	c.out.Printf("Constraints XML:\n\n%s", text.String())
 	c.out.Add(tickets, resources)
 	return nil
 }
 
-// refer adds a resource to the list unless it is already there. The output schema requires every
+// addResourceOnce adds a resource to the list unless it is already there. The output schema requires every
 // resource that a constraint names to be listed.
-func refer(resources *etree.Element, id string) {
+func addResourceOnce(resources *etree.Element, id string) {
 	if id != "" && document.ChildWith(resources, "resource", "id", id) == nil {
 		document.Add(resources, "resource", "id", id)
 	}
 }
 
-// attribute shows one attribute of a ticket.
-func (c *call) attribute(context.Context) error {
+// showAttribute shows one attribute of a ticket.
+func (c *invocation) showAttribute(context.Context) error {
 	v, has := c.fallback, c.hasFallback
-	for _, e := range c.states() {
+	for _, e := range c.ticketStates() {
 		if found, ok := document.Lookup(e, c.arg); ok && c.arg != "id" {
 			v, has = found, true
 		}

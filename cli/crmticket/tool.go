@@ -23,15 +23,15 @@ func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_ticket", Short: "show, grant and revoke tickets", Run: Run}}
 }
 
-// A call is one run of the tool.
-type call struct {
+// An invocation is one run of crm_ticket.
+type invocation struct {
 	verb, arg   string
 	ticket      string
 	fallback    string
 	hasFallback bool
 	force       bool
 	file        string
-	state       changes
+	state       ticketChanges
 	out         *output.Report
 	store       cib.Store
 	root        *etree.Element
@@ -39,7 +39,7 @@ type call struct {
 
 // Run is the entry point of crm_ticket.
 func Run(ctx context.Context, io *cli.IO, args []string) int {
-	c := &call{out: output.NewReport("crm_ticket", args)}
+	c := &invocation{out: output.NewReport("crm_ticket", args)}
 	cmd := &cobra.Command{
 		Use: "crm_ticket", Short: "perform tasks related to cluster tickets", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -51,7 +51,7 @@ func Run(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, args)
 }
 
-func (c *call) flags(fs *pflag.FlagSet) {
+func (c *invocation) flags(fs *pflag.FlagSet) {
 	do := func(name, short, usage string) { cli.AddVerb(fs, &c.verb, &c.arg, name, short, false, usage) }
 	do("info", "l", "Show tickets and whether they are granted")
 	do("details", "L", "Show tickets with all their attributes")
@@ -78,20 +78,20 @@ func (c *call) flags(fs *pflag.FlagSet) {
 // verbs maps each command to its implementation. The entry for "", used if no command is
 // given, changes ticket attributes.
 var verbs = map[string]struct {
-	run      func(*call, context.Context) error
+	run      func(*invocation, context.Context) error
 	noTicket exit.Code // the exit code if --ticket is required but missing
 }{
-	"info":        {run: (*call).list},
-	"details":     {run: (*call).list},
-	"raw":         {run: (*call).list},
-	"query-xml":   {run: (*call).query},
-	"constraints": {run: (*call).constraints},
-	"get-attr":    {run: (*call).attribute, noTicket: exit.NoSuch},
-	"cleanup":     {run: (*call).cleanup, noTicket: exit.Usage},
-	"":            {run: (*call).change, noTicket: exit.Usage},
+	"info":        {run: (*invocation).list},
+	"details":     {run: (*invocation).list},
+	"raw":         {run: (*invocation).list},
+	"query-xml":   {run: (*invocation).query},
+	"constraints": {run: (*invocation).showConstraints},
+	"get-attr":    {run: (*invocation).showAttribute, noTicket: exit.NoSuch},
+	"cleanup":     {run: (*invocation).cleanup, noTicket: exit.Usage},
+	"":            {run: (*invocation).modifyTicket, noTicket: exit.Usage},
 }
 
-func (c *call) run(ctx context.Context, io *cli.IO) error {
+func (c *invocation) run(ctx context.Context, io *cli.IO) error {
 	v := verbs[c.verb]
 	if c.verb == "" {
 		if err := c.state.check(); err != nil {
@@ -112,7 +112,7 @@ func (c *call) run(ctx context.Context, io *cli.IO) error {
 	return v.run(c, ctx)
 }
 
-func (c *call) document(ctx context.Context) (*etree.Element, error) {
+func (c *invocation) document(ctx context.Context) (*etree.Element, error) {
 	if c.file == "" {
 		root, err := cibsource.Read(ctx, c.store)
 		if err != nil {
@@ -132,7 +132,7 @@ func (c *call) document(ctx context.Context) (*etree.Element, error) {
 	return root, nil
 }
 
-// noSuch returns Pacemaker's error for a query that finds nothing.
-func noSuch(what string) error {
+// notFoundError returns Pacemaker's error for a query that finds nothing.
+func notFoundError(what string) error {
 	return exit.Errorf(exit.NoSuch, "Could not %s: No such device or address", what)
 }

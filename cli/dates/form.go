@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/iso8601"
 )
 
-// A form holds the options that control how times are formatted.
-type form struct {
+// A timeFormat holds the options that control how times are formatted.
+type timeFormat struct {
 	seconds, epoch, local, ordinal, week bool
 }
 
@@ -21,7 +21,7 @@ type form struct {
 const yearOne = 62135596800
 
 // format formats a time. It uses UTC unless f.local is set.
-func (f form) format(t time.Time) string {
+func (f timeFormat) format(t time.Time) string {
 	switch {
 	case f.seconds:
 		return strconv.FormatInt(t.Unix()+yearOne, 10)

@@ -25,7 +25,7 @@ func Tools() []cli.Tool {
 
 // options holds the parsed command line.
 type options struct {
-	form
+	timeFormat
 	now                              bool
 	date, duration, period, expected string
 	given                            func(option string) bool
@@ -78,7 +78,7 @@ func (o *options) run() error {
 	}
 	if hasDuration {
 		if length, err = iso8601.ParseDuration(o.duration); err != nil {
-			return o.invalid("duration", o.duration, err)
+			return o.parseError("duration", o.duration, err)
 		}
 		o.show("Duration", "duration", formatDuration(length))
 	}
@@ -92,7 +92,7 @@ func (o *options) run() error {
 	}
 	if hasDuration {
 		at = length.AddTo(at)
-		inZone := o.form
+		inZone := o.timeFormat
 		inZone.local = true
 		o.show("Duration ends at", "duration_ends", inZone.format(at))
 	}
@@ -109,7 +109,7 @@ func (o *options) showDate() (time.Time, error) {
 	}
 	at, err := iso8601.ParseTime(o.date, o.zone, o.clock)
 	if err != nil {
-		return at, o.invalid("date/time", o.date, err)
+		return at, o.parseError("date/time", o.date, err)
 	}
 	o.show("Date", "date", o.format(at))
 	return at, nil
@@ -118,7 +118,7 @@ func (o *options) showDate() (time.Time, error) {
 func (o *options) showPeriod() error {
 	start, end, err := iso8601.ParseInterval(o.period, o.zone, o.clock)
 	if err != nil {
-		return o.invalid("interval", o.period, err)
+		return o.parseError("interval", o.period, err)
 	}
 	o.out.Printf("Period: %s to %s\n", o.format(start), o.format(end))
 	e := document.New("period")
@@ -135,8 +135,8 @@ func (o *options) show(label, tag, text string) {
 	o.out.Add(e)
 }
 
-// invalid logs the reason why a text cannot be parsed, and returns the error to report.
-func (o *options) invalid(what, text string, reason error) error {
+// parseError logs the reason why a text cannot be parsed, and returns the error to report.
+func (o *options) parseError(what, text string, reason error) error {
 	o.out.Log("error", "%s", strings.TrimSuffix(reason.Error(), ": "+iso8601.ErrSyntax.Error()))
 	return exit.Errorf(exit.InvalidParam, "Invalid %s specified: %s", what, text)
 }

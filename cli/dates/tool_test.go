@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// call runs the tool with space-separated arguments.
-func call(t *testing.T, args string) (stdout, stderr string, code exit.Code) {
+// runTool runs the tool with space-separated arguments.
+func runTool(t *testing.T, args string) (stdout, stderr string, code exit.Code) {
 	t.Helper()
 	var out, complaints bytes.Buffer
 	got := Run(t.Context(), &cli.IO{Stdout: &out, Stderr: &complaints}, strings.Fields(args))
@@ -39,7 +39,7 @@ func TestTimesUseTheRequestedFormat(t *testing.T) {
 		"--duration PT-59S":                        "Duration: -59 seconds\n",
 		"--output-as=none -d epoch --duration P1D": "",
 	} {
-		got, complaints, code := call(t, args)
+		got, complaints, code := runTool(t, args)
 		wantCode := exit.OK
 		if strings.Contains(args, "-E") {
 			wantCode = exit.Error
@@ -52,14 +52,14 @@ func TestTimesUseTheRequestedFormat(t *testing.T) {
 
 func TestNowOptionShowsTheCurrentTime(t *testing.T) {
 	for _, args := range []string{"--now", "-d now"} {
-		if out, _, code := call(t, args); code != exit.OK || !strings.HasPrefix(out, "Current date/time: 2") {
+		if out, _, code := runTool(t, args); code != exit.OK || !strings.HasPrefix(out, "Current date/time: 2") {
 			t.Errorf("%s: exit code %d, %q", args, code, out)
 		}
 	}
 }
 
 func TestXMLOutput(t *testing.T) {
-	got, _, _ := call(t, "--output-as=xml -d 2024-01-31T00Z -D P1M -p 2024-01-01T00Z/P1D")
+	got, _, _ := runTool(t, "--output-as=xml -d 2024-01-31T00Z -D P1M -p 2024-01-01T00Z/P1D")
 	want := `<pacemaker-result api-version="2.25" request="iso8601 --output-as=xml -d 2024-01-31T00Z -D P1M -p 2024-01-01T00Z/P1D">
   <date>2024-01-31 00:00:00Z</date>
   <duration> 1 month </duration>
@@ -82,11 +82,11 @@ func TestInvalidInputIsReportedWithTheReason(t *testing.T) {
 		"-D P1X":        "iso8601 \terror: \"P1X\": unknown unit\niso8601: Invalid duration specified: P1X\n",
 		"-p 2024/x":     "iso8601 \terror: \"x\": invalid date\niso8601: Invalid interval specified: 2024/x\n",
 	} {
-		if out, complaints, code := call(t, args); code != exit.InvalidParam || out != "" || complaints != want {
+		if out, complaints, code := runTool(t, args); code != exit.InvalidParam || out != "" || complaints != want {
 			t.Errorf("%s: exit code %d, %q, %q", args, code, out, complaints)
 		}
 	}
-	if _, _, code := call(t, "-S"); code != exit.Usage {
+	if _, _, code := runTool(t, "-S"); code != exit.Usage {
 		t.Errorf("nothing to show: exit code %d", code)
 	}
 }

@@ -32,10 +32,11 @@ type options struct {
 func Tools(find Finder) []cli.Tool {
 	return []cli.Tool{{Name: "init", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		var o options
-		cmd := &cobra.Command{Use: "init [HOST…]", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, hosts []string) error {
-			o.nodes = append(o.nodes, hosts...)
-			return o.run(ctx, io, find)
-		}}
+		cmd := &cobra.Command{Use: "init [HOST…]", Short: short, Args: cobra.ArbitraryArgs,
+			RunE: func(_ *cobra.Command, hosts []string) error {
+				o.nodes = append(o.nodes, hosts...)
+				return o.run(ctx, io, find)
+			}}
 		fs := cmd.Flags()
 		fs.StringVarP(&o.name, "name", "n", "", "`name` of the cluster")
 		fs.StringArrayVarP(&o.nodes, "node", "N", nil, "another `host` to include; root must be able to reach it by ssh")
@@ -50,7 +51,7 @@ func (o *options) run(ctx context.Context, io *cli.IO, find Finder) error {
 	setUp := []string{"crm", "cluster", "init"}
 	if o.yes {
 		setUp = append(setUp, "--yes")
-	} else if err := o.askRest(ctx, io); err != nil {
+	} else if err := o.askForMissingSettings(ctx, io); err != nil {
 		return err
 	}
 	if o.name != "" {
@@ -74,8 +75,8 @@ func (o *options) run(ctx context.Context, io *cli.IO, find Finder) error {
 	return nil
 }
 
-// askRest asks for the settings that the command line does not give.
-func (o *options) askRest(ctx context.Context, io *cli.IO) error {
+// askForMissingSettings asks for the settings that the command line does not give.
+func (o *options) askForMissingSettings(ctx context.Context, io *cli.IO) error {
 	if o.name == "" {
 		name, err := ask(ctx, io, "Name of the cluster ["+defaultName+"]: ")
 		if err != nil {
@@ -86,7 +87,7 @@ func (o *options) askRest(ctx context.Context, io *cli.IO) error {
 	if len(o.nodes) > 0 {
 		return nil
 	}
-	hosts, err := ask(ctx, io, "The other machines, as ssh knows them [none]: ")
+	hosts, err := ask(ctx, io, "Host names of the other machines, for ssh [none]: ")
 	o.nodes = strings.Fields(strings.ReplaceAll(hosts, ",", " "))
 	return err
 }

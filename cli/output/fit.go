@@ -30,10 +30,10 @@ var addedIn = map[string]map[string]int{
 	"cluster_options":  {"fencing-enabled": 42, "fencing-timeout-ms": 42},
 }
 
-// newest returns the highest minor version of the schemas in a directory. If there are no
-// schemas, clients cannot validate the output, so newest returns a version that allows
-// every attribute.
-func newest(dir string) int {
+// newestSchemaVersion returns the highest minor version of the schemas in a directory. If there are no
+// schemas, clients cannot validate the output, so newestSchemaVersion returns a version that
+// allows every attribute.
+func newestSchemaVersion(dir string) int {
 	files, _ := filepath.Glob(filepath.Join(dir, "*.rng")) // the pattern is valid
 	schemaName := regexp.MustCompile(`-2\.(\d+)\.rng$`)
 	version := 0
@@ -49,7 +49,7 @@ func newest(dir string) int {
 	return version
 }
 
-var installed = sync.OnceValue(func() int { return newest(schemaDir) })
+var installed = sync.OnceValue(func() int { return newestSchemaVersion(schemaDir) })
 
 // Fit removes the attributes that the schemas installed on this machine do not allow.
 func Fit(root *etree.Element) { fit(root, installed()) }

@@ -31,7 +31,7 @@ func TestOutputMatchesInstalledSchemas(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		fit(root, newest(dir))
+		fit(root, newestSchemaVersion(dir))
 		if got := string(document.Compact(root)); got != want {
 			t.Errorf("with %q: %s, want %s", files, got, want)
 		}

@@ -63,7 +63,7 @@ func (r Result) Element() *etree.Element {
 	if api == "" {
 		api = APIVersion
 	}
-	root := document.New("pacemaker-result", "api-version", api, "request", quoted(r.Request))
+	root := document.New("pacemaker-result", "api-version", api, "request", quoteCommandLine(r.Request))
 	for _, e := range r.Body {
 		root.AddChild(e)
 	}
@@ -81,8 +81,8 @@ func (r Result) Element() *etree.Element {
 	return root
 }
 
-// quoted joins arguments into a command line, quoting them for a shell if necessary.
-func quoted(args []string) string {
+// quoteCommandLine joins arguments into a command line, quoting them for a shell if necessary.
+func quoteCommandLine(args []string) string {
 	out := make([]string, 0, len(args))
 	for _, a := range args {
 		if a == "" || strings.ContainsAny(a, " \t\n") || strings.HasPrefix(a, "#") ||

@@ -29,7 +29,7 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	if f := document.Get(diff, "format"); f != "2" {
 		return nil, fmt.Errorf("%w: unknown format %q", ErrMismatch, f)
 	}
-	if sequential(diff) {
+	if isNativeFormat(diff) {
 		diff = document.Clone(diff)
 		patch.WithoutVersions(diff)
 		result, err := patch.Apply(document.Clone(root), diff)
@@ -70,10 +70,10 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	return result, nil
 }
 
-// Function sequential reports whether a patchset uses the format of the cib/patch
-// package. Earlier versions of our crm_diff wrote that format. Only in that format can a
-// deletion follow another kind of change, so the function looks for such a deletion.
-func sequential(diff *etree.Element) bool {
+// isNativeFormat reports whether a patchset uses the format of the cib/patch package.
+// Earlier versions of our crm_diff wrote that format. Only in that format can a deletion follow
+// another kind of change, so isNativeFormat looks for such a deletion.
+func isNativeFormat(diff *etree.Element) bool {
 	other := false
 	for change := range document.Children(diff, "change") {
 		if document.Get(change, "operation") != "delete" {
@@ -119,11 +119,11 @@ func applyChange(top, change *etree.Element) (placement, error) {
 	case "move":
 		parent := target.Parent()
 		parent.RemoveChildAt(target.Index())
-		parent.AddChild(target) // for now, put the target after the siblings that do not move
+		parent.AddChild(target) // park the target at the end until Apply inserts it at its final position
 		return placement{parent, max(position, 0), target}, nil
 	case "create":
-		if what := nodes(change); isElement && len(what) > 0 {
-			return placement{e, max(position, 0), copied(what[0].it)}, nil
+		if what := childTokens(change); isElement && len(what) > 0 {
+			return placement{e, max(position, 0), cloneToken(what[0].it)}, nil
 		}
 	case "modify":
 		if result := document.Child(change, "change-result"); isElement && result != nil && len(result.ChildElements()) > 0 {
@@ -148,9 +148,9 @@ func find(top *etree.Element, path string, commentAt int) etree.Token {
 		}
 		want, after, more := cutStep(rest)
 		found = nil
-		for i, n := range nodes(e) {
+		for i, n := range childTokens(e) {
 			_, comment := n.it.(*etree.Comment)
-			if fits(n.it, want) && (!comment || more || commentAt < 0 || commentAt == i) {
+			if matchesStep(n.it, want) && (!comment || more || commentAt < 0 || commentAt == i) {
 				found = n.it
 				break
 			}
@@ -178,17 +178,17 @@ func cutStep(path string) (first, after string, more bool) {
 	return path[:end], strings.TrimPrefix(path[end:], "/"), true
 }
 
-func fits(t etree.Token, want string) bool {
-	has := step("", t)[1:]
+func matchesStep(t etree.Token, want string) bool {
+	has := appendStep("", t)[1:]
 	if !strings.Contains(want, "[") {
 		has, _, _ = strings.Cut(has, "[")
 	}
 	return has == want
 }
 
-// notCounted lists the attributes that record who last wrote the CIB. They are excluded
+// digestIgnoredAttrs lists the attributes that record who last wrote the CIB. They are excluded
 // from the digest.
-var notCounted = []string{"crm-debug-origin", "cib-last-written", "update-origin", "update-client", "update-user"}
+var digestIgnoredAttrs = []string{"crm-debug-origin", "cib-last-written", "update-origin", "update-client", "update-user"}
 
 // Digest returns a document's digest for use in a patchset. Pacemaker releases escape
 // attribute values differently, so Digest follows the release that matches the document's
@@ -211,11 +211,11 @@ func digest(root *etree.Element, escape escaper) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// write serializes an element on one line, omitting the attributes in notCounted.
+// write serializes an element on one line, omitting the attributes in digestIgnoredAttrs.
 func write(b *strings.Builder, e *etree.Element, escape escaper) {
 	b.WriteString("<" + e.FullTag())
 	for _, a := range e.Attr {
-		if !slices.Contains(notCounted, a.FullKey()) {
+		if !slices.Contains(digestIgnoredAttrs, a.FullKey()) {
 			b.WriteString(" " + a.FullKey() + `="`)
 			escape(b, a.Value)
 			b.WriteByte('"')
@@ -226,11 +226,11 @@ func write(b *strings.Builder, e *etree.Element, escape escaper) {
 		return
 	}
 	b.WriteByte('>')
-	for _, n := range nodes(e) {
+	for _, n := range childTokens(e) {
 		if c, ok := n.it.(*etree.Comment); ok {
 			b.WriteString("<!--" + c.Data + "-->")
 		} else {
-			write(b, n.it.(*etree.Element), escape) //nolint:forcetypeassert // the function nodes returns only elements and comments
+			write(b, n.it.(*etree.Element), escape) //nolint:forcetypeassert // childTokens returns only elements and comments
 		}
 	}
 	b.WriteString("</" + e.FullTag() + ">")

@@ -17,8 +17,8 @@ import (
 // are equal. The order of attributes counts as a difference unless anyOrder is set.
 func Make(a, b *etree.Element, anyOrder bool) *etree.Element {
 	m := maker{anyOrder: anyOrder, modified: map[*etree.Element]*etree.Element{}, state: map[etree.Token]state{}}
-	m.compare(a, b, step("", b))
-	m.emit(b, step("", b))
+	m.compare(a, b, appendStep("", b))
+	m.emit(b, appendStep("", b))
 	if len(m.deletes)+len(m.others) == 0 {
 		return nil
 	}
@@ -61,7 +61,7 @@ type maker struct {
 	state           map[etree.Token]state
 }
 
-func step(path string, t etree.Token) string {
+func appendStep(path string, t etree.Token) string {
 	e, ok := t.(*etree.Element)
 	if !ok {
 		return path + "/comment"
@@ -90,10 +90,10 @@ func position[T any](list []item[T], i int) int {
 	return n
 }
 
-// Function shifted reports whether an item's position differs between the old and the
+// detectMove reports whether an item's position differs between the old and the
 // new list. If so, it marks the item as skipped in the list where the position is higher.
 // Without that mark, one moved item would make all its siblings appear moved too.
-func shifted[O, N any](old []item[O], i int, now []item[N], j int) bool {
+func detectMove[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	from, to := position(old, i), position(now, j)
 	if from > to {
 		old[i].skip = true
@@ -103,9 +103,9 @@ func shifted[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	return from != to
 }
 
-// Function nodes returns an element's child elements and comments. Other XML nodes are
+// childTokens returns an element's child elements and comments. Other XML nodes are
 // not significant in a CIB.
-func nodes(e *etree.Element) []item[etree.Token] {
+func childTokens(e *etree.Element) []item[etree.Token] {
 	var out []item[etree.Token]
 	for _, t := range e.Child {
 		switch t.(type) {
@@ -119,22 +119,22 @@ func nodes(e *etree.Element) []item[etree.Token] {
 // compare records the differences between two versions of an element and its descendants. It emits
 // deletions immediately.
 func (m *maker) compare(a, b *etree.Element, path string) {
-	if change := m.attributes(a, b, path); change != nil {
+	if change := m.attributeChange(a, b, path); change != nil {
 		m.modified[b] = change
 	}
-	old, now := nodes(a), nodes(b)
-	partner, back := pair(old, now)
+	old, now := childTokens(a), childTokens(b)
+	partner, back := matchChildren(old, now)
 	for i := range old {
 		t := old[i].it
 		if partner[i] < 0 {
-			change := document.New("change", "operation", "delete", "path", step(path, t))
+			change := document.New("change", "operation", "delete", "path", appendStep(path, t))
 			if _, ok := t.(*etree.Comment); ok {
 				document.Set(change, "position", strconv.Itoa(position(old, i)))
 			}
 			m.deletes = append(m.deletes, change)
 			old[i].skip = true
 		} else if e, ok := t.(*etree.Element); ok {
-			m.compare(e, now[partner[i]].it.(*etree.Element), step(path, e)) //nolint:forcetypeassert // the function pair matches an element only with an element
+			m.compare(e, now[partner[i]].it.(*etree.Element), appendStep(path, e)) //nolint:forcetypeassert // matchChildren matches an element only with an element
 		}
 	}
 	for j := range now {
@@ -142,15 +142,15 @@ func (m *maker) compare(a, b *etree.Element, path string) {
 		case back[j] < 0:
 			m.state[now[j].it] = created
 			now[j].skip = true
-		case shifted(old, back[j], now, j):
+		case detectMove(old, back[j], now, j):
 			m.state[now[j].it] = moved
 		}
 	}
 }
 
-// pair matches old children to new ones and returns the indexes in both directions, with -1 for no
+// matchChildren matches old children to new ones and returns the indexes in both directions, with -1 for no
 // match. Elements match by tag and ID, and comments by position and text.
-func pair(old, now []item[etree.Token]) (partner, back []int) {
+func matchChildren(old, now []item[etree.Token]) (partner, back []int) {
 	free := map[string][]int{}
 	back = make([]int, len(now))
 	for j, n := range now {
@@ -172,11 +172,11 @@ func name(t etree.Token, i int) string {
 	if c, ok := t.(*etree.Comment); ok {
 		return strconv.Itoa(i) + "\x00" + strings.ToLower(c.Data)
 	}
-	return step("", t)
+	return appendStep("", t)
 }
 
-// attributes returns the change to an element's attributes, or nil if there is none.
-func (m *maker) attributes(a, b *etree.Element, path string) *etree.Element {
+// attributeChange returns the change to an element's attributes, or nil if there is none.
+func (m *maker) attributeChange(a, b *etree.Element, path string) *etree.Element {
 	old, now := make([]item[etree.Attr], len(a.Attr)), make([]item[etree.Attr], len(b.Attr))
 	set := make([]bool, len(now))
 	for j, attr := range b.Attr {
@@ -193,7 +193,7 @@ func (m *maker) attributes(a, b *etree.Element, path string) *etree.Element {
 			unset = append(unset, attr.FullKey())
 		case b.Attr[j].Value != attr.Value:
 			set[j] = true
-		case !m.anyOrder && shifted(old, i, now, j):
+		case !m.anyOrder && detectMove(old, i, now, j):
 			set[j] = true
 		}
 	}
@@ -219,25 +219,26 @@ func (m *maker) emit(e *etree.Element, path string) {
 	if change := m.modified[e]; change != nil {
 		m.others = append(m.others, change)
 	}
-	for i, n := range nodes(e) {
+	for i, n := range childTokens(e) {
 		if m.state[n.it] == created {
 			change := document.New("change", "operation", "create", "path", path, "position", strconv.Itoa(i))
-			change.AddChild(copied(n.it))
+			change.AddChild(cloneToken(n.it))
 			m.others = append(m.others, change)
 			continue
 		}
 		if child, ok := n.it.(*etree.Element); ok {
-			m.emit(child, step(path, child))
+			m.emit(child, appendStep(path, child))
 		}
 		if m.state[n.it] == moved {
-			m.others = append(m.others, document.New("change", "operation", "move", "path", step(path, n.it), "position", strconv.Itoa(i)))
+			m.others = append(m.others,
+				document.New("change", "operation", "move", "path", appendStep(path, n.it), "position", strconv.Itoa(i)))
 		}
 	}
 }
 
-func copied(t etree.Token) etree.Token {
+func cloneToken(t etree.Token) etree.Token {
 	if c, ok := t.(*etree.Comment); ok {
 		return etree.NewComment(c.Data)
 	}
-	return document.Clone(t.(*etree.Element)) //nolint:forcetypeassert // the function nodes returns only elements and comments
+	return document.Clone(t.(*etree.Element)) //nolint:forcetypeassert // childTokens returns only elements and comments
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-func parsed(t interface{ Fatal(...any) }, text string) *etree.Element {
+func mustParse(t interface{ Fatal(...any) }, text string) *etree.Element {
 	root, err := document.Parse([]byte(text))
 	if err != nil {
 		t.Fatal(err, text)
@@ -40,25 +40,25 @@ func group(members string) string {
 	return b.String() + "</group></cib>"
 }
 
-// foreign is a patchset from Pacemaker's crm_diff that turns the group "b a c" into "a c d b".
-const foreign = `<diff format="2"><version><source admin_epoch="0" epoch="1" num_updates="0"/><target admin_epoch="0" epoch="1" num_updates="0"/></version>
+// pacemakerPatchset is a patchset from Pacemaker's crm_diff that turns the group "b a c" into "a c d b".
+const pacemakerPatchset = `<diff format="2"><version><source admin_epoch="0" epoch="1" num_updates="0"/><target admin_epoch="0" epoch="1" num_updates="0"/></version>
 <change operation="create" path="/cib/group[@id='g']" position="2"><primitive id="d"/></change>
 <change operation="move" path="/cib/group[@id='g']/primitive[@id='b']" position="3"/></diff>`
 
 func TestPatchsetPositionsReferToTheFinalDocument(t *testing.T) {
-	got, err := Apply(parsed(t, group("bac")), parsed(t, foreign))
+	got, err := Apply(mustParse(t, group("bac")), mustParse(t, pacemakerPatchset))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := parsed(t, group("acdb")); !document.Equal(got, want) {
+	if want := mustParse(t, group("acdb")); !document.Equal(got, want) {
 		t.Errorf("%s, want %s", document.Compact(got), document.Compact(want))
 	}
 }
 
 // Converting a patchset to the native format must not change its result.
-func TestConvertingAPatchsetToTheNativeFormatKeepsItsEffect(t *testing.T) {
-	root := parsed(t, group("bac"))
-	own, err := Native(root, parsed(t, foreign))
+func TestConversionToNativeFormatKeepsTheEffect(t *testing.T) {
+	root := mustParse(t, group("bac"))
+	own, err := Native(root, mustParse(t, pacemakerPatchset))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,19 +66,19 @@ func TestConvertingAPatchsetToTheNativeFormatKeepsItsEffect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := parsed(t, group("acdb")); !document.Equal(got, want) {
+	if want := mustParse(t, group("acdb")); !document.Equal(got, want) {
 		t.Errorf("%s, want %s", document.Compact(got), document.Compact(want))
 	}
 }
 
 func TestPatchsetWithWrongDigestIsRejected(t *testing.T) {
-	a, b := parsed(t, group("ab")), parsed(t, group("abc"))
+	a, b := mustParse(t, group("ab")), mustParse(t, group("abc"))
 	diff := Make(a, b, true)
 	document.Set(diff, "digest", Digest(b))
 	if _, err := Apply(a, diff); err != nil {
 		t.Errorf("the patchset for this document: %v", err)
 	}
-	if _, err := Apply(parsed(t, group("xab")), diff); !errors.Is(err, ErrMismatch) {
+	if _, err := Apply(mustParse(t, group("xab")), diff); !errors.Is(err, ErrMismatch) {
 		t.Errorf("that for another one: %v, want %v", err, ErrMismatch)
 	}
 }
@@ -86,7 +86,7 @@ func TestPatchsetWithWrongDigestIsRejected(t *testing.T) {
 // The digest in this test comes from Pacemaker 2.1.5, which escapes an apostrophe as
 // &apos;.
 func TestDigestFromAnotherReleaseIsAccepted(t *testing.T) {
-	a, b := parsed(t, `<cib epoch="1"/>`), parsed(t, `<cib epoch="1" motto="it's"/>`)
+	a, b := mustParse(t, `<cib epoch="1"/>`), mustParse(t, `<cib epoch="1" motto="it's"/>`)
 	diff := Make(a, b, true)
 	sum := md5.Sum([]byte(`<cib epoch="1" motto="it&apos;s"/>`))
 	document.Set(diff, "digest", hex.EncodeToString(sum[:]))
@@ -96,7 +96,7 @@ func TestDigestFromAnotherReleaseIsAccepted(t *testing.T) {
 }
 
 func TestDigestIgnoresLastWriterAttributes(t *testing.T) {
-	a, b := parsed(t, `<cib epoch="1"/>`), parsed(t, `<cib epoch="1" update-user="root" cib-last-written="today"/>`)
+	a, b := mustParse(t, `<cib epoch="1"/>`), mustParse(t, `<cib epoch="1" update-user="root" cib-last-written="today"/>`)
 	if Digest(a) != Digest(b) {
 		t.Error("the digests differ")
 	}
@@ -107,7 +107,7 @@ func TestGeneratedPatchsetReproducesTheTargetDocument(t *testing.T) {
 		return string(rapid.Permutation([]rune("abcdef*")).Draw(t, "order"))[:rapid.IntRange(0, 7).Draw(t, "length")]
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		a, b := parsed(t, group(members.Draw(t, "a"))), parsed(t, group(members.Draw(t, "b")))
+		a, b := mustParse(t, group(members.Draw(t, "a"))), mustParse(t, group(members.Draw(t, "b")))
 		diff := Make(a, b, false)
 		if diff == nil {
 			if !document.Equal(a, b) {

@@ -13,10 +13,10 @@ import (
 // collection.
 const lateGC = 800
 
-// collectLate delays the first garbage collection, unless GOGC is set. Most of a tool's
+// delayFirstGC delays the first garbage collection, unless GOGC is set. Most of a tool's
 // memory holds the CIB, which is needed until the tool exits. Early collections would
 // therefore free nothing, yet take a fifth of the run time.
-func collectLate() {
+func delayFirstGC() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}

@@ -22,7 +22,7 @@ func TestOnlyTheFirstGarbageCollectionIsDelayed(t *testing.T) {
 	t.Setenv("GOGC", "")
 	usual := gcPercent()
 	runtime.GC() // so that no collection is imminent
-	collectLate()
+	delayFirstGC()
 	if got := gcPercent(); got != lateGC {
 		t.Fatalf("GC percent = %d, want %d", got, lateGC)
 	}

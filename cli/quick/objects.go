@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// objects returns the names of the nodes or resources in the CIB, for shell completion. It uses a
+// objectNames returns the names of the nodes or resources in the CIB, for shell completion. It uses a
 // short timeout because a user is waiting.
-func objects(ctx context.Context, io *cli.IO, kind string) []string {
+func objectNames(ctx context.Context, io *cli.IO, kind string) []string {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	root, err := cibsource.Load(ctx, io)

@@ -49,8 +49,8 @@ func CarryOut(ctx context.Context, tool cli.Tool, stdio *cli.IO, args []string) 
 		signal.Reset(syscall.SIGTERM, syscall.SIGINT)
 	}
 	if !tool.Brief {
-		collectLate()
+		delayFirstGC()
 	}
-	stdio.Objects = func(kind string) []string { return objects(ctx, stdio, kind) }
+	stdio.Objects = func(kind string) []string { return objectNames(ctx, stdio, kind) }
 	return tool.Run(ctx, stdio, args)
 }

@@ -49,7 +49,7 @@ func (f Fleet) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 	if node == f.Self {
 		cmd := exec.CommandContext(ctx, argv[0], argv[1:]...) //nolint:gosec // runs the command that the administrator requested
 		cmd.Env = append(os.Environ(), "QUORATE_ROOT="+f.Root)
-		err = f.Shell.finish(cmd, node, in, out)
+		err = f.Shell.runCommand(cmd, node, in, out)
 	} else if err = f.Shell.Run(ctx, node, in, out, argv...); exitCode(err) == exitUnreachable {
 		return fmt.Errorf("%w; \"ssh %s\" must work without prompting; see ssh-copy-id(1)", err, node)
 	}
@@ -61,7 +61,7 @@ func (f Fleet) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 
 // Output runs a command on a node and returns its standard output, even if the command fails.
 func (f Fleet) Output(ctx context.Context, node string, argv ...string) (string, error) {
-	var out bounded
+	var out boundedBuffer
 	err := f.Run(ctx, node, nil, &out, argv...)
 	if out.full {
 		err = fmt.Errorf("%s: more than %d MiB of output", node, maxOutput>>20)
@@ -100,7 +100,8 @@ mv -fT "$t" "$f"`
 
 // WriteFile atomically replaces a file on a node. An existing file keeps its owner.
 func (f Fleet) WriteFile(ctx context.Context, node, path, text string, mode fs.FileMode) error {
-	return f.Run(ctx, node, strings.NewReader(text), nil, Script(writeScript, path, fmt.Sprintf("%o", mode.Perm()), fmt.Sprint(len(text)))...)
+	return f.Run(ctx, node, strings.NewReader(text), nil,
+		Script(writeScript, path, fmt.Sprintf("%o", mode.Perm()), fmt.Sprint(len(text)))...)
 }
 
 // Each calls the given function for all nodes concurrently, and returns the errors in the
@@ -126,13 +127,13 @@ func exitCode(err error) int {
 	return 0
 }
 
-// bounded is a buffer that holds at most maxOutput bytes.
-type bounded struct {
+// boundedBuffer is a buffer that holds at most maxOutput bytes.
+type boundedBuffer struct {
 	text bytes.Buffer
 	full bool
 }
 
-func (b *bounded) Write(p []byte) (int, error) {
+func (b *boundedBuffer) Write(p []byte) (int, error) {
 	if b.text.Len()+len(p) > maxOutput {
 		b.full = true
 		return 0, bytes.ErrTooLarge

@@ -49,11 +49,11 @@ func (s Shell) Run(ctx context.Context, node string, in io.Reader, out io.Writer
 		words[i] = quote.Shell(a)
 	}
 	cmd := exec.CommandContext(ctx, command[0], append(command[1:], node, "--", strings.Join(words, " "))...) //nolint:gosec // runs the remote shell that the user chose
-	return s.finish(cmd, node, in, out)
+	return s.runCommand(cmd, node, in, out)
 }
 
-// finish runs a prepared command and prefixes any error with the node's name.
-func (s Shell) finish(cmd *exec.Cmd, node string, in io.Reader, out io.Writer) error {
+// runCommand runs a prepared command and prefixes any error with the node's name.
+func (s Shell) runCommand(cmd *exec.Cmd, node string, in io.Reader, out io.Writer) error {
 	cmd.WaitDelay = time.Second
 	var stderr tail
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, out, &stderr

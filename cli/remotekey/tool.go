@@ -29,16 +29,17 @@ const authkeyBytes = 256
 // Tools lists the tools of this package.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "remote", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
-		cmd := &cobra.Command{Use: "remote authkey|fingerprint", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, words []string) error {
-			files := link.FilesOf(io.Paths, io.Env)
-			switch strings.Join(words, " ") {
-			case "authkey":
-				return failed(makeAuthkey(io, files.Authkey))
-			case "fingerprint":
-				return failed(printFingerprint(io, files))
-			}
-			return exit.Errorf(exit.Usage, "quorate remote: expected authkey or fingerprint")
-		}}
+		cmd := &cobra.Command{Use: "remote authkey|fingerprint", Short: short, Args: cobra.ArbitraryArgs,
+			RunE: func(_ *cobra.Command, words []string) error {
+				files := link.FilesOf(io.Paths, io.Env)
+				switch strings.Join(words, " ") {
+				case "authkey":
+					return failed(makeAuthkey(io, files.Authkey))
+				case "fingerprint":
+					return failed(printFingerprint(io, files))
+				}
+				return exit.Errorf(exit.Usage, "quorate remote: expected authkey or fingerprint")
+			}}
 		return cli.Execute(ctx, io, cmd, args)
 	}}}
 }
@@ -54,16 +55,16 @@ func failed(err error) error {
 // use it.
 func makeAuthkey(io *cli.IO, path string) error {
 	if _, err := os.Stat(path); err == nil {
-		io.Printf("%s is kept\n", path)
-		return giveToDaemons(path)
+		io.Printf("%s already exists and was not changed\n", path)
+		return restrictToDaemonUser(path)
 	}
 	key := make([]byte, authkeyBytes)
 	_, _ = rand.Read(key) // never fails
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), atomicfile.WriteFile(path, key, 0o400)); err != nil {
 		return err
 	}
-	io.Printf("%s is made: copy it to all cluster nodes and remote nodes, and run this command there\n", path)
-	return giveToDaemons(path)
+	io.Printf("Created %s: copy it to all cluster nodes and remote nodes, and run this command there\n", path)
+	return restrictToDaemonUser(path)
 }
 
 func printFingerprint(io *cli.IO, files link.Files) error {
@@ -72,12 +73,12 @@ func printFingerprint(io *cli.IO, files link.Files) error {
 		return err
 	}
 	io.Printf("%s\n", text)
-	return giveToDaemons(files.Key)
+	return restrictToDaemonUser(files.Key)
 }
 
-// giveToDaemons makes a key readable only by the daemon user. Operators must not read it, because
+// restrictToDaemonUser makes a key readable only by the daemon user. Operators must not read it, because
 // the key grants root access to the remote nodes.
-func giveToDaemons(path string) error {
+func restrictToDaemonUser(path string) error {
 	if u, err := user.Lookup(ipc.UserName); err == nil && os.Geteuid() == 0 {
 		uid, _ := strconv.Atoi(u.Uid)
 		if err := os.Chown(path, uid, -1); err != nil {

@@ -20,10 +20,10 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// This table lists the daemons in start order. A daemon's metrics port is the base port
-// plus the offset in its entry. The controller uses the base port itself, because
-// dashboards made for ha_cluster_exporter scrape that port.
-var order = []struct {
+// daemonOrder lists the daemons in start order. A daemon's metrics port is the base port plus
+// the offset in its entry. The controller uses the base port itself, because dashboards made for
+// ha_cluster_exporter scrape that port.
+var daemonOrder = []struct {
 	name   string
 	metric int
 }{
@@ -79,7 +79,7 @@ func (o *options) run(ctx context.Context, io *cli.IO) error {
 		return exit.Errorf(exit.CantCreat, "quorate run: %w", err)
 	}
 	s := &supervisor{log: newPrefixer(io.Stderr), stopTimeout: o.stopTimeout, runDir: tree.RunDir()}
-	for _, d := range order {
+	for _, d := range daemonOrder {
 		if len(o.only) > 0 && !slices.Contains(o.only, d.name) {
 			continue
 		}
@@ -142,11 +142,11 @@ func findDaemons(given string) (string, error) {
 		dirs = []string{here, filepath.Join(here, "../libexec/quorate"), "/usr/libexec/quorate"}
 	}
 	for _, dir := range dirs {
-		if _, err := os.Stat(filepath.Join(dir, order[0].name)); err == nil {
+		if _, err := os.Stat(filepath.Join(dir, daemonOrder[0].name)); err == nil {
 			return dir, nil
 		}
 	}
-	return "", fmt.Errorf("no %s in %v: specify the directory of the daemons with --libexec", order[0].name, dirs)
+	return "", fmt.Errorf("no %s in %v: specify the directory of the daemons with --libexec", daemonOrder[0].name, dirs)
 }
 
 func nextPort(base string, distance int) (string, error) {

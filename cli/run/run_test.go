@@ -33,16 +33,16 @@ func TestMain(m *testing.M) {
 	}
 	term := make(chan os.Signal, 1)
 	signal.Notify(term, syscall.SIGTERM)
-	note("start")
+	recordEvent("start")
 	dieOnce(os.Getenv("RUN_TEST_DIES"))
 	_, _ = sd.SdNotify(false, sd.SdNotifyReady)
 	<-term
-	note("stop")
+	recordEvent("stop")
 }
 
-// note appends a line to a file that all fake daemons share. A shared file preserves the
+// recordEvent appends a line to a file that all fake daemons share. A shared file preserves the
 // order of events, whereas the daemons' standard output would not.
-func note(word string) {
+func recordEvent(word string) {
 	f, err := os.OpenFile(os.Getenv("RUN_TEST_NOTES"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		fmt.Println(err)
@@ -71,7 +71,7 @@ func runNode(t *testing.T, args ...string) (lines, notes []string, code int) {
 	t.Setenv("RUN_TEST_NOTES", file)
 	t.Setenv("RUN_TEST_DAEMON", "1")
 	dir := t.TempDir()
-	for _, d := range order {
+	for _, d := range daemonOrder {
 		if err := os.Symlink(os.Args[0], filepath.Join(dir, d.name)); err != nil {
 			t.Fatal(err)
 		}
@@ -101,8 +101,8 @@ func runNode(t *testing.T, args ...string) (lines, notes []string, code int) {
 	return lines, strings.Split(strings.TrimSpace(string(text)), "\n"), code
 }
 
-// daemonsThatNoted returns the daemons that recorded the given word, in order.
-func daemonsThatNoted(lines []string, word string) []string {
+// daemonsWithEvent returns the daemons that recorded the given word, in order.
+func daemonsWithEvent(lines []string, word string) []string {
 	var names []string
 	for _, l := range lines {
 		if name, ok := strings.CutSuffix(l, ": "+word); ok {
@@ -112,18 +112,17 @@ func daemonsThatNoted(lines []string, word string) []string {
 	return names
 }
 
-// Daemons start in order and stop in reverse order.
 func TestDaemonsStartInOrderAndStopInReverse(t *testing.T) {
 	_, notes, code := runNode(t)
 	if code != 0 {
 		t.Errorf("code %d", code)
 	}
 	up := []string{"messagingd", "cibd", "lrmd", "pengined", "transitiond", "crmd"}
-	if d := cmp.Diff(up, daemonsThatNoted(notes, "start")); d != "" {
+	if d := cmp.Diff(up, daemonsWithEvent(notes, "start")); d != "" {
 		t.Error(d)
 	}
 	down := []string{"crmd", "transitiond", "pengined", "lrmd", "cibd", "messagingd"}
-	if d := cmp.Diff(down, daemonsThatNoted(notes, "stop")); d != "" {
+	if d := cmp.Diff(down, daemonsWithEvent(notes, "stop")); d != "" {
 		t.Error(d)
 	}
 }
@@ -135,7 +134,7 @@ func TestDeadDaemonIsRestarted(t *testing.T) {
 	if code != 0 {
 		t.Errorf("code %d", code)
 	}
-	if d := cmp.Diff([]string{"messagingd", "cibd", "cibd"}, daemonsThatNoted(notes, "start")); d != "" {
+	if d := cmp.Diff([]string{"messagingd", "cibd", "cibd"}, daemonsWithEvent(notes, "start")); d != "" {
 		t.Error(d)
 	}
 	if !slices.Contains(lines, "cibd: ended (exit status 3): starting again in 100ms") {
@@ -150,7 +149,7 @@ func TestFencedControllerStaysStopped(t *testing.T) {
 	if code != 0 {
 		t.Errorf("code %d", code)
 	}
-	if d := cmp.Diff([]string{"messagingd", "crmd"}, daemonsThatNoted(notes, "start")); d != "" {
+	if d := cmp.Diff([]string{"messagingd", "crmd"}, daemonsWithEvent(notes, "start")); d != "" {
 		t.Error(d)
 	}
 	if !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(l, "crmd: ended and stays stopped") }) {
@@ -200,7 +199,7 @@ func TestHungDaemonIsKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.notify.close()
-	if err := c.once(); err == nil || !strings.Contains(err.Error(), "killed") {
+	if err := c.runOnce(); err == nil || !strings.Contains(err.Error(), "killed") {
 		t.Errorf("the daemon ended with %v, want it killed", err)
 	}
 }

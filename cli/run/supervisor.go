@@ -111,8 +111,8 @@ func (c *child) awaitReady(ctx context.Context) bool {
 	return true
 }
 
-// Method supervise runs the child and restarts it after each exit. It returns when the
-// supervisor stops the child, or when the child exits with daemon.ExitFinal.
+// supervise runs a daemon and restarts it after each exit. It returns when the supervisor stops
+// the daemon. A daemon that exits with daemon.ExitFinal is not restarted.
 func (c *child) supervise() {
 	defer close(c.done)
 	// Lock the goroutine to its thread to keep the thread alive. The kernel sends the
@@ -122,7 +122,7 @@ func (c *child) supervise() {
 	wait := firstBackoff
 	for {
 		began := time.Now()
-		err := c.once()
+		err := c.runOnce()
 		select {
 		case <-c.stop:
 			return
@@ -147,9 +147,9 @@ func (c *child) supervise() {
 	}
 }
 
-// Method once runs the child until it exits. It terminates the child if asked to, or
+// runOnce runs the child until it exits. It terminates the child if asked to, or
 // if the child hangs.
-func (c *child) once() error {
+func (c *child) runOnce() error {
 	cmd := exec.Command(c.path, c.args...)
 	out := c.log.writer(c.name)
 	cmd.Stdout, cmd.Stderr = out, out

@@ -26,9 +26,9 @@ import (
 const (
 	short = "manage the shared disks that SBD uses to fence nodes"
 	verbs = "create | dump | list | allocate NODE | message NODE MESSAGE | beside"
-	// failUnit is an exit code for an ExecCondition command. It makes systemd mark the
+	// exitFailUnit is an exit code for an ExecCondition command. It makes systemd mark the
 	// unit as failed, whereas exit code 1 would only skip the unit.
-	failUnit = 255
+	exitFailUnit = 255
 )
 
 type tool struct {
@@ -42,13 +42,16 @@ type tool struct {
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "sbd", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		t, def := tool{IO: io}, sbd.DefaultTimeouts()
-		cmd := &cobra.Command{Use: "sbd " + verbs, Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, words []string) error {
-			return t.run(ctx, words)
-		}}
+		cmd := &cobra.Command{Use: "sbd " + verbs, Short: short, Args: cobra.ArbitraryArgs,
+			RunE: func(_ *cobra.Command, words []string) error {
+				return t.run(ctx, words)
+			}}
 		fs := cmd.Flags()
 		fs.StringArrayVarP(&t.devices, "device", "d", nil, "use the disk at this `path` instead of SBD_DEVICE; up to three times")
-		fs.Uint16VarP(&t.watchdog, "watchdog", "1", uint16(def.Watchdog.Seconds()), "create: `seconds` after which the watchdog resets a node")
-		fs.Uint16VarP(&t.allocate, "allocate", "2", uint16(def.Allocate.Seconds()), "create: `seconds` to wait before a claim to a slot takes effect")
+		fs.Uint16VarP(&t.watchdog, "watchdog", "1", uint16(def.Watchdog.Seconds()),
+			"create: `seconds` after which the watchdog resets a node")
+		fs.Uint16VarP(&t.allocate, "allocate", "2", uint16(def.Allocate.Seconds()),
+			"create: `seconds` to wait before a claim to a slot takes effect")
 		fs.Uint16VarP(&t.loop, "loop", "3", uint16(def.Loop.Seconds()), "create: maximum `seconds` between two reads of a node's slot")
 		fs.Uint16VarP(&t.msgwait, "msgwait", "4", 0, "create: `seconds` until a node counts as fenced (default twice the watchdog's)")
 		fs.BoolVar(&t.force, "force", false, "create: overwrite a disk that is not empty")
@@ -62,7 +65,7 @@ func (t *tool) run(ctx context.Context, words []string) error {
 		return exit.Errorf(exit.Usage, "sbd: expected %s", verbs)
 	}
 	if words[0] == "beside" {
-		return t.beside()
+		return t.checkCoexistence()
 	}
 	s, err := disks.Configured(t.Paths, sbd.SplitDevices(strings.Join(t.devices, ";")))
 	if err != nil {
@@ -73,9 +76,9 @@ func (t *tool) run(ctx context.Context, words []string) error {
 	}
 	switch words[0] {
 	case "create":
-		return each(s.Devices, t.create)
+		return forEachDevice(s.Devices, t.create)
 	case "allocate":
-		return each(s.Devices, func(path string) error { return disks.Allocate(ctx, clock.Runtime(), path, words[1]) })
+		return forEachDevice(s.Devices, func(path string) error { return disks.Allocate(ctx, clock.Runtime(), path, words[1]) })
 	case "dump":
 		return show(ctx, s.Devices, t.dump)
 	case "list":
@@ -88,7 +91,7 @@ func (t *tool) run(ctx context.Context, words []string) error {
 	return disks.Send(ctx, clock.Runtime(), s, words[1], m)
 }
 
-func each(devices []string, do func(path string) error) error {
+func forEachDevice(devices []string, do func(path string) error) error {
 	faults := make([]error, len(devices))
 	for i, path := range devices {
 		faults[i] = do(path)
@@ -117,7 +120,10 @@ func failure(devices []string, faults []error) error {
 func (t *tool) create(path string) error {
 	seconds := func(n uint16) time.Duration { return time.Duration(n) * time.Second }
 	err := disks.Create(path, sbd.Timeouts{
-		Watchdog: seconds(t.watchdog), Allocate: seconds(t.allocate), Loop: seconds(t.loop), MsgWait: cmp.Or(seconds(t.msgwait), 2*seconds(t.watchdog)),
+		Watchdog: seconds(t.watchdog),
+		Allocate: seconds(t.allocate),
+		Loop:     seconds(t.loop),
+		MsgWait:  cmp.Or(seconds(t.msgwait), 2*seconds(t.watchdog)),
 	}, t.force)
 	if err == nil {
 		t.Printf("%s has %d empty slots\n", path, sbd.MaxSlots)
@@ -150,13 +156,13 @@ func (t *tool) list(_ string, table sbd.Table) {
 	}
 }
 
-// Method beside implements the ExecCondition of sbd.service. It decides whether sbd
+// checkCoexistence implements the ExecCondition of sbd.service. It decides whether sbd
 // may run alongside Quorate.
-func (t *tool) beside() error {
+func (t *tool) checkCoexistence() error {
 	its, err1 := disks.Theirs(t.Paths)
 	ours, err2 := disks.Ours(t.Paths)
 	if err := errors.Join(err1, err2); err != nil {
-		return exit.Errorf(failUnit, "%v", err)
+		return exit.Errorf(exitFailUnit, "%v", err)
 	}
 	if devices := t.Env("SBD_DEVICE"); devices != "" && len(its.Devices()) == 0 { // set by a drop-in file of the unit
 		its = sbd.Variables{"SBD_DEVICE": devices}

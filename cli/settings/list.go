@@ -73,18 +73,18 @@ func (l List) Text(all bool) string {
 
 func describe(b *strings.Builder, indent string, o *options.Option) {
 	fmt.Fprintf(b, "\n%s* %s: %s\n", indent, o.Name, o.Text)
-	if more := remarks(o); more != "" {
+	if more := extraNotes(o); more != "" {
 		fmt.Fprintf(b, "%s  * %s\n", indent, more)
 	}
 	by := ""
 	if o.Generated {
 		by = " (set by the cluster)"
 	}
-	fmt.Fprintf(b, "%s  * Possible values%s: %s\n", indent, by, possible(o))
+	fmt.Fprintf(b, "%s  * Possible values%s: %s\n", indent, by, describeValuesAndDefault(o))
 }
 
-// possible describes the allowed values of an option and its default.
-func possible(o *options.Option) string {
+// describeValuesAndDefault describes the allowed values of an option and its default.
+func describeValuesAndDefault(o *options.Option) string {
 	if o.Type != options.Select {
 		if o.Default == "" {
 			return string(o.Type) + " (no default)"
@@ -102,9 +102,9 @@ func possible(o *options.Option) string {
 	return strings.Join(words, ", ")
 }
 
-// remarks returns additional sentences about an option: its name in Pacemaker 3, and whether it has
+// extraNotes returns additional sentences about an option: its name in Pacemaker 3, and whether it has
 // no effect.
-func remarks(o *options.Option) string {
+func extraNotes(o *options.Option) string {
 	var list []string
 	if o.Newer != "" {
 		list = append(list, "Pacemaker 3 calls it "+o.Newer+".")
@@ -118,14 +118,14 @@ func remarks(o *options.Option) string {
 // Element returns the list as XML in the form of agent metadata. An option appears under each of
 // its names, so that programs that validate names accept them all.
 func (l List) Element() *etree.Element {
-	root, params := agent(l.agent, l.title, l.text)
+	root, params := newAgentMetadata(l.agent, l.title, l.text)
 	for _, o := range options.Of(l.kind) {
 		for _, name := range o.Names() {
 			p := document.Add(params, "parameter", "name", name, "advanced", digit(o.Advanced), "generated", digit(o.Generated))
 			if name == o.Older {
 				document.Add(document.Add(p, "deprecated"), "replaced-with", "name", o.Name)
 			}
-			words(p, strings.TrimSpace(o.Text+". "+remarks(o)), o.Text)
+			addDescriptions(p, strings.TrimSpace(o.Text+". "+extraNotes(o)), o.Text)
 			content(p, o, string(o.Type))
 		}
 	}
@@ -139,16 +139,16 @@ func digit(on bool) string {
 	return "0"
 }
 
-// agent returns an empty agent metadata document and the element to which parameters
+// newAgentMetadata returns an empty agent metadata document and the element to which parameters
 // should be added.
-func agent(name, short, long string) (root, params *etree.Element) {
+func newAgentMetadata(name, short, long string) (root, params *etree.Element) {
 	root = document.New("resource-agent", "name", name, "version", cli.PacemakerVersion)
 	document.Add(root, "version").SetText("1.1")
-	words(root, long, short)
+	addDescriptions(root, long, short)
 	return root, document.Add(root, "parameters")
 }
 
-func words(e *etree.Element, long, short string) {
+func addDescriptions(e *etree.Element, long, short string) {
 	document.Add(e, "longdesc", "lang", "en").SetText(long)
 	document.Add(e, "shortdesc", "lang", "en").SetText(short)
 }
@@ -165,7 +165,7 @@ func content(p *etree.Element, o *options.Option, typ string) {
 
 // Metadata returns the output of the metadata command of one of Pacemaker's daemons.
 func Metadata(daemon options.Daemon, name, short string) *etree.Element {
-	root, params := agent(name, short, short)
+	root, params := newAgentMetadata(name, short, short)
 	for _, k := range []options.Kind{options.OfCluster, options.OfDevice} {
 		for _, o := range options.Of(k) {
 			if o.Documents&daemon == 0 {
@@ -176,11 +176,11 @@ func Metadata(daemon options.Daemon, name, short string) *etree.Element {
 			if o.Advanced {
 				text = "*** Advanced Use Only *** " + text // clients search for this marker
 			}
-			long := strings.TrimSpace(text + ". " + remarks(o))
+			long := strings.TrimSpace(text + ". " + extraNotes(o))
 			if len(o.Values) > 0 {
 				long += "  Allowed values: " + strings.Join(o.Values, ", ")
 			}
-			words(p, long, text)
+			addDescriptions(p, long, text)
 			content(p, o, classicType(o.Type))
 		}
 	}

@@ -32,19 +32,20 @@ func Page(head string) string {
 	for _, c := range chapters {
 		fmt.Fprintf(&b, "\n## %s\n| option | meaning | values | default | since |\n|---|---|---|---|---|\n", c.title)
 		for _, o := range options.Of(c.kind) {
-			fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", code(append([]string{o.Name}, others(o)...)...), cell(o), takes(o, "`"), code(o.Default), o.Since)
+			fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", codeSpans(append([]string{o.Name}, aliases(o)...)...),
+				cell(o), describeAcceptedValues(o, "`"), codeSpans(o.Default), o.Since)
 		}
 	}
 	return b.String()
 }
 
-// others returns the alternative names of an option.
-func others(o *options.Option) []string {
+// aliases returns the alternative names of an option.
+func aliases(o *options.Option) []string {
 	return slices.DeleteFunc(o.Names(), func(n string) bool { return n == o.Name })
 }
 
-// code formats words as Markdown code spans.
-func code(words ...string) string {
+// codeSpans formats words as Markdown code spans.
+func codeSpans(words ...string) string {
 	var out []string
 	for _, w := range words {
 		if w != "" {
@@ -62,9 +63,9 @@ func cell(o *options.Option) string {
 	return text
 }
 
-// Function takes describes the values that an option accepts. It encloses literal
+// describeAcceptedValues describes the values that an option accepts. It encloses literal
 // values in the given quote string.
-func takes(o *options.Option, quote string) string {
+func describeAcceptedValues(o *options.Option, quote string) string {
 	switch {
 	case len(o.Values) > 0:
 		return quote + strings.Join(o.Values, quote+", "+quote) + quote
@@ -84,12 +85,12 @@ func Manual(head string) string {
 	for _, c := range chapters {
 		fmt.Fprintf(&b, ".SH %s\n", strings.ToUpper(cli.Roff(c.title)))
 		for _, o := range options.Of(c.kind) {
-			fmt.Fprintf(&b, ".TP\n\\fB%s\\fR (%s", cli.Roff(o.Name), cli.Roff(takes(o, "")))
+			fmt.Fprintf(&b, ".TP\n\\fB%s\\fR (%s", cli.Roff(o.Name), cli.Roff(describeAcceptedValues(o, "")))
 			if o.Default != "" {
 				fmt.Fprintf(&b, "; default %s", cli.Roff(o.Default))
 			}
 			fmt.Fprintf(&b, ")\n%s.\n", cli.Roff(o.Text))
-			if more := others(o); len(more) > 0 {
+			if more := aliases(o); len(more) > 0 {
 				fmt.Fprintf(&b, "Also called %s.\n", cli.Roff(strings.Join(more, ", ")))
 			}
 			if o.Idle != "" {

@@ -42,7 +42,7 @@ type flags struct {
 	live            bool           // read the live cluster
 	file            string         // the file to read instead of the live cluster; "-" is standard input
 	inputFile       string         // the path of the shadow copy that replaces the live cluster
-	given           *etree.Element // the CIB as it was read
+	original        *etree.Element // the CIB as it was read
 	date            string
 	dot, graph      string
 	input, output   string // the paths for --save-input and --save-output
@@ -59,11 +59,11 @@ func runSimulate(ctx context.Context, stdio *cli.IO, args []string) int {
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.execute(cmd.Context(), stdio) },
 	}
 	fs := cmd.Flags()
-	f.operations(fs)
-	f.events(fs)
-	f.artifacts(fs)
-	f.sources(fs)
-	f.questions(fs)
+	f.defineOperationFlags(fs)
+	f.defineEventFlags(fs)
+	f.defineOutputFlags(fs)
+	f.defineSourceFlags(fs)
+	f.defineWhyFlag(fs)
 	fs.BoolVarP(&f.o.Quiet, "quiet", "Q", false, "Display only essential output")
 	fs.StringVarP(&f.as, "output-as", "o", "text", "Specify output `FORMAT` as one of: text (default), xml")
 	fs.StringVar(&f.to, "output-to", "", "Specify file name for output (or \"-\" for stdout) `DEST`")
@@ -71,9 +71,10 @@ func runSimulate(ctx context.Context, stdio *cli.IO, args []string) int {
 	return cli.Execute(ctx, stdio, cmd, args)
 }
 
-func (f *flags) operations(fs *pflag.FlagSet) {
+func (f *flags) defineOperationFlags(fs *pflag.FlagSet) {
 	fs.BoolVarP(&f.run, "run", "R", false, "Process the supplied input and show what actions the cluster will take in response")
-	fs.BoolVarP(&f.o.Simulate, "simulate", "S", false, "Like --run, but also simulate taking those actions and show the resulting new status")
+	fs.BoolVarP(&f.o.Simulate, "simulate", "S", false,
+		"Like --run, but also simulate taking those actions and show the resulting new status")
 	fs.BoolVarP(&f.inPlace, "in-place", "X", false, "Like --simulate, but also store the results back to the input file")
 	fs.BoolVarP(&f.o.Attributes, "show-attrs", "A", false, "Show node attributes")
 	fs.BoolVarP(&f.o.FailCounts, "show-failcounts", "c", false, "Show resource fail counts")
@@ -85,14 +86,16 @@ func (f *flags) operations(fs *pflag.FlagSet) {
 	_ = fs.MarkHidden("pending")
 }
 
-func (f *flags) events(fs *pflag.FlagSet) {
+func (f *flags) defineEventFlags(fs *pflag.FlagSet) {
 	i := &f.o.Inject
 	fs.StringArrayVarP(&i.Up, "node-up", "u", nil, "Simulate bringing a `NODE` online")
 	fs.StringArrayVarP(&i.Down, "node-down", "d", nil, "Simulate taking a `NODE` offline")
 	fs.StringArrayVarP(&i.Fail, "node-fail", "f", nil, "Simulate a `NODE` failing")
-	fs.StringArrayVarP(&i.Ops, "op-inject", "i", nil, "Generate a failure for the cluster to react to in the simulation (`OPSPEC`, see below)")
-	fs.StringArrayVarP(&f.o.Failures, "op-fail", "F", nil, "If the specified task occurs during the simulation, have it fail with return code RC "+
-		"(`OPSPEC`, see below); the transition will normally stop at the failed action: save the result with --save-output and re-run with --xml-file")
+	fs.StringArrayVarP(&i.Ops, "op-inject", "i", nil,
+		"Generate a failure for the cluster to react to in the simulation (`OPSPEC`, see below)")
+	fs.StringArrayVarP(&f.o.Failures, "op-fail", "F", nil,
+		"If the specified task occurs during the simulation, have it fail with return code RC "+
+			"(`OPSPEC`, see below); the transition will normally stop at the failed action: save the result with --save-output and re-run with --xml-file")
 	fs.StringVarP(&f.date, "set-datetime", "t", "", "Set `DATETIME` (ISO 8601 format)")
 	fs.StringVarP(&i.Quorum, "quorum", "q", "", "Together with another event, set `QUORUM` ('1' or 'true': the cluster has it)")
 	fs.StringVarP(&i.Watchdog, "watchdog", "w", "", "Set to '1' (or 'true') to indicate that the cluster has an active watchdog `DEVICE`")
@@ -102,7 +105,7 @@ func (f *flags) events(fs *pflag.FlagSet) {
 	fs.StringArrayVarP(&i.TicketOn, "ticket-activate", "e", nil, "Simulate activating a `TICKET`")
 }
 
-func (f *flags) artifacts(fs *pflag.FlagSet) {
+func (f *flags) defineOutputFlags(fs *pflag.FlagSet) {
 	fs.StringVarP(&f.input, "save-input", "I", "", "Save the input configuration to the named `FILE`")
 	fs.StringVarP(&f.output, "save-output", "O", "", "Save the output configuration to the named `FILE`")
 	fs.StringVarP(&f.graph, "save-graph", "G", "", "Save the transition graph (XML format) to the named `FILE`")
@@ -110,8 +113,8 @@ func (f *flags) artifacts(fs *pflag.FlagSet) {
 	fs.BoolVarP(&f.allActions, "all-actions", "a", false, "Display all possible actions in DOT graph (even if not part of transition)")
 }
 
-// sources declares the flags that select the input. The last one given wins.
-func (f *flags) sources(fs *pflag.FlagSet) {
+// defineSourceFlags declares the flags that select the input. The last one given wins.
+func (f *flags) defineSourceFlags(fs *pflag.FlagSet) {
 	fs.BoolFuncP("live-check", "L", "Connect to CIB manager and use the current CIB contents as input", func(string) error {
 		f.live = true
 		return nil
@@ -136,17 +139,17 @@ func (f *flags) execute(ctx context.Context, stdio *cli.IO) error {
 	if f.to != "" && f.to != "-" {
 		file, err := os.Create(f.to)
 		if err != nil {
-			return exit.Errorf(exit.CantCreat, "crm_simulate: Could not create '%s': %s", f.to, reason(err))
+			return exit.Errorf(exit.CantCreat, "crm_simulate: Could not create '%s': %s", f.to, errorText(err))
 		}
 		defer file.Close()
 		to = file
 	}
-	f.defaults()
+	f.setImpliedOptions()
 	switch as {
 	case output.XML:
 		x := &simulate.XMLOutput{}
 		f.o.Out, f.o.Quiet = x, false
-		err := f.answer(ctx, stdio)
+		err := f.profileOrSimulate(ctx, stdio)
 		res := output.Result{Request: f.args, Body: x.Body, Code: exit.Of(err), Errors: x.Errors, API: apiVersion}
 		if werr := res.Write(to); werr != nil {
 			return werr
@@ -160,11 +163,11 @@ func (f *flags) execute(ctx context.Context, stdio *cli.IO) error {
 		f.o.Out = t
 		defer t.flush()
 	}
-	return f.answer(ctx, stdio)
+	return f.profileOrSimulate(ctx, stdio)
 }
 
-// defaults sets the options that other options imply.
-func (f *flags) defaults() {
+// setImpliedOptions sets the options that other options imply.
+func (f *flags) setImpliedOptions() {
 	f.o.Clock = time.Now()
 	f.o.Now, f.o.Date = f.o.Clock, f.date
 	if f.date != "" {
@@ -178,8 +181,8 @@ func (f *flags) defaults() {
 	f.o.Pending, f.o.Sanitized = true, !f.live
 }
 
-// answer either profiles the scheduler or runs the simulation, depending on the options.
-func (f *flags) answer(ctx context.Context, stdio *cli.IO) error {
+// profileOrSimulate either profiles the scheduler or runs the simulation, depending on the options.
+func (f *flags) profileOrSimulate(ctx context.Context, stdio *cli.IO) error {
 	if f.profile != "" {
 		return f.profileDir(stdio)
 	}
@@ -200,7 +203,7 @@ func (f *flags) answer(ctx context.Context, stdio *cli.IO) error {
 // simulate runs the simulation on the CIB and writes the requested files.
 func (f *flags) simulate(root *etree.Element, warn func(string)) error {
 	if f.inPlace || f.output != "" || f.input != "" {
-		f.given = document.Clone(root)
+		f.original = document.Clone(root)
 	}
 	root, err := simulate.Prepare(root, warn)
 	if err != nil {
@@ -217,13 +220,13 @@ func (f *flags) simulate(root *etree.Element, warn func(string)) error {
 	case !f.live && f.file != "-":
 		save = f.file
 	}
-	if err := writeCIB(save, f.asGiven(root)); err != nil {
-		return exit.Errorf(codeOf(err), "crm_simulate: Could not create '%s': %s", save, reason(err))
+	if err := writeCIB(save, f.withOriginalSchema(root)); err != nil {
+		return exit.Errorf(codeOf(err), "crm_simulate: Could not create '%s': %s", save, errorText(err))
 	}
 	f.o.OnInput, f.o.OnResult = f.saveInput, f.saveResult
 	rep, err := simulate.Simulate(root, f.o)
-	if werr := writeCIB(save, f.asGiven(root)); err == nil && werr != nil {
-		err = exit.Errorf(exit.IOErr, "crm_simulate: Could not write '%s': %s", save, reason(werr))
+	if werr := writeCIB(save, f.withOriginalSchema(root)); err == nil && werr != nil {
+		err = exit.Errorf(exit.IOErr, "crm_simulate: Could not write '%s': %s", save, errorText(werr))
 	}
 	switch {
 	case err != nil:

@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/internal/daemon"
 )
 
-// epochs matches the timestamps generated during the test. It does not match the older
+// timestampPattern matches the timestamps generated during the test. It does not match the older
 // timestamps in the test data.
-var epochs = regexp.MustCompile(`\b(?:17[1-9]|18[0-9]|2[0-9]{2})[0-9]{7}\b`)
+var timestampPattern = regexp.MustCompile(`\b(?:17[1-9]|18[0-9]|2[0-9]{2})[0-9]{7}\b`)
 
 // TestSimulateCommandLines checks the output of the command lines in testdata/runs, each written as "run
 // ARGS…". STATE stands for testdata/state.xml, PRIVATE for a state without private
@@ -65,15 +65,15 @@ func TestSimulateCommandLines(t *testing.T) {
 		}
 		fmt.Fprintf(&b, "exit %d\n", code)
 		if files {
-			b.WriteString(content(t, dir))
+			b.WriteString(readAndRemoveFiles(t, dir))
 		}
 		text := strings.NewReplacer(state, "STATE", dir, "DIR").Replace(b.String())
-		return epochs.ReplaceAllString(strings.ReplaceAll(text, "\n\n", "\n.\n"), "NOW")
+		return timestampPattern.ReplaceAllString(strings.ReplaceAll(text, "\n\n", "\n.\n"), "NOW")
 	})
 }
 
-// content returns the files in a directory and removes them.
-func content(t *testing.T, dir string) string {
+// readAndRemoveFiles returns the files in a directory and removes them.
+func readAndRemoveFiles(t *testing.T, dir string) string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {

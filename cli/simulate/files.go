@@ -77,18 +77,18 @@ func (f *flags) read(ctx context.Context, stdio *cli.IO) (*etree.Element, error)
 func readLive(ctx context.Context, stdio *cli.IO) (*etree.Element, error) {
 	store, err := cibsource.Open(stdio)
 	if err != nil {
-		return nil, noLive(err)
+		return nil, liveCIBError(err)
 	}
 	defer store.Close()
 	root, err := cibsource.Read(ctx, store)
 	if err != nil {
-		return nil, noLive(err)
+		return nil, liveCIBError(err)
 	}
 	return root, nil
 }
 
-// noLive returns the error for a failure to read the live CIB.
-func noLive(err error) error {
+// liveCIBError returns the error for a failure to read the live CIB.
+func liveCIBError(err error) error {
 	if code := cibsource.Code(err); code != exit.Disconnect {
 		return exit.Errorf(code, "Could not query the CIB: %s", err)
 	}
@@ -140,14 +140,14 @@ func writeCIB(path string, root *etree.Element) error {
 	return cibsource.Overwrite(path, text)
 }
 
-// asGiven returns the document to save. The scheduler works on a configuration that was
+// withOriginalSchema returns the document to save. The scheduler works on a configuration that was
 // upgraded to the newest schema. The saved document has the configuration from before that
 // upgrade, so that older tools and nodes can still read it.
-func (f *flags) asGiven(root *etree.Element) *etree.Element {
-	if f.given == nil || document.Get(f.given, "validate-with") == document.Get(root, "validate-with") || f.o.Inject.Watchdog != "" {
+func (f *flags) withOriginalSchema(root *etree.Element) *etree.Element {
+	if f.original == nil || document.Get(f.original, "validate-with") == document.Get(root, "validate-with") || f.o.Inject.Watchdog != "" {
 		return root
 	}
-	out := document.Clone(f.given)
+	out := document.Clone(f.original)
 	for _, a := range root.Attr {
 		if name := a.FullKey(); name != "validate-with" && name != "crm_feature_set" {
 			document.Set(out, name, a.Value)
@@ -173,8 +173,8 @@ func (f *flags) asGiven(root *etree.Element) *etree.Element {
 
 // saveInput saves the scheduler's input.
 func (f *flags) saveInput(root *etree.Element) error {
-	if err := writeCIB(f.input, f.asGiven(root)); err != nil {
-		return exit.Errorf(codeOf(err), "crm_simulate: Could not create '%s': %s", f.input, reason(err))
+	if err := writeCIB(f.input, f.withOriginalSchema(root)); err != nil {
+		return exit.Errorf(codeOf(err), "crm_simulate: Could not create '%s': %s", f.input, errorText(err))
 	}
 	return nil
 }
@@ -186,7 +186,7 @@ func (f *flags) saveResult(res *sched.Result) error {
 			return nil
 		}
 		if err := os.WriteFile(path, data(), 0o644); err != nil { //nolint:gosec // the same mode as in Pacemaker's crm_simulate
-			return exit.Errorf(exit.IOErr, "crm_simulate: Could not create '%s': %s", path, reason(err))
+			return exit.Errorf(exit.IOErr, "crm_simulate: Could not create '%s': %s", path, errorText(err))
 		}
 		return nil
 	}
@@ -196,8 +196,8 @@ func (f *flags) saveResult(res *sched.Result) error {
 	return write(f.dot, func() []byte { return []byte(simulate.Dot(res.Picture(f.allActions, f.verbose > 0))) })
 }
 
-// reason returns the text of a system error without the file name.
-func reason(err error) string {
+// errorText returns the text of a system error without the file name.
+func errorText(err error) string {
 	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pe.Err
 	}

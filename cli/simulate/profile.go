@@ -19,7 +19,7 @@ import (
 func (f *flags) profileDir(stdio *cli.IO) error {
 	entries, err := os.ReadDir(f.profile)
 	if err != nil {
-		return exit.Errorf(codeOf(err), "crm_simulate: Could not read '%s': %s", f.profile, reason(err))
+		return exit.Errorf(codeOf(err), "crm_simulate: Could not read '%s': %s", f.profile, errorText(err))
 	}
 	began := false
 	for _, e := range entries {
@@ -48,7 +48,7 @@ func (f *flags) profileFile(stdio *cli.IO, path string) {
 	begin := time.Now()
 	text, err := ReadFile(path)
 	if err != nil {
-		stdio.Errorf("crm_simulate: %s: %s\n", path, reason(err))
+		stdio.Errorf("crm_simulate: %s: %s\n", path, errorText(err))
 		return
 	}
 	root, err := document.Parse(text)

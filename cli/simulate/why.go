@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/pengine/simulate"
 )
 
-// Method questions declares the option --why, which Pacemaker's crm_simulate does not
+// defineWhyFlag declares the option --why, which Pacemaker's crm_simulate does not
 // have.
-func (f *flags) questions(fs *pflag.FlagSet) {
+func (f *flags) defineWhyFlag(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&f.why, "why", nil, "Explain why a resource is on its node, is not on a given node, stops, "+
 		"moves or restarts, and what would change that (`RESOURCE[@NODE]`)")
 }
@@ -50,12 +50,12 @@ func (f *flags) explain(root *etree.Element) error {
 		if i > 0 {
 			f.o.Out.Space()
 		}
-		f.tell(a)
+		f.printAnswer(a)
 	}
 	return nil
 }
 
-func (f *flags) tell(a *explain.Answer) {
+func (f *flags) printAnswer(a *explain.Answer) {
 	if x, ok := f.o.Out.(*simulate.XMLOutput); ok {
 		x.Body = append(x.Body, a.XML())
 		return

@@ -5,10 +5,10 @@ package statusview
 
 import "github.com/quorate/quorate/crmd"
 
-// unusableDaemons lists the nodes on which a daemon is down, hung or crashing. Such a node
+// writeUnusableDaemons lists the nodes on which a daemon is down, hung or crashing. Such a node
 // appears as online until it leaves the cluster.
-func (v *View) unusableDaemons(s sink) {
-	chosen := v.shown().Nodes
+func (v *View) writeUnusableDaemons(s sink) {
+	chosen := v.showOptions().Nodes
 	var items []string
 	for _, n := range v.Cluster.Nodes {
 		if names := n.Attrs[crmd.AttrUnusableDaemons]; names != "" && chosen.Has(n.Name) {

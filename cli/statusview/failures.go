@@ -21,13 +21,13 @@ import (
 
 // shownFailures returns the failures of the selected nodes and resources.
 func (v *View) shownFailures() []*status.FailedOp {
-	return v.chosen(show.ShownFailures(v.Cluster))
+	return v.filterSelected(show.ShownFailures(v.Cluster))
 }
 
-// missingEverywhere returns the probes of resources whose agent or service is missing on
+// probesMissingAgentEverywhere returns the probes of resources whose agent or service is missing on
 // every online node. If even one online node has the agent or service, the resource can
 // run there, so its probes are not shown as failures.
-func (v *View) missingEverywhere() []*status.FailedOp {
+func (v *View) probesMissingAgentEverywhere() []*status.FailedOp {
 	reported := show.ShownFailures(v.Cluster)
 	type place struct {
 		rsc  string
@@ -40,14 +40,14 @@ func (v *View) missingEverywhere() []*status.FailedOp {
 			probes, missing[place{opResource(f), f.Node}] = append(probes, f), true
 		}
 	}
-	return v.chosen(slices.DeleteFunc(probes, func(f *status.FailedOp) bool {
+	return v.filterSelected(slices.DeleteFunc(probes, func(f *status.FailedOp) bool {
 		return slices.ContainsFunc(v.Cluster.Nodes,
 			func(n *status.Node) bool { return n.Online && !missing[place{opResource(f), n}] })
 	}))
 }
 
-func (v *View) chosen(list []*status.FailedOp) []*status.FailedOp {
-	o := v.shown()
+func (v *View) filterSelected(list []*status.FailedOp) []*status.FailedOp {
+	o := v.showOptions()
 	return slices.DeleteFunc(list, func(f *status.FailedOp) bool {
 		return !o.Nodes.Has(nameOf(f.Node)) || !o.Resources.Has(opResource(f))
 	})
@@ -61,8 +61,8 @@ func opResource(f *status.FailedOp) string {
 	return f.Key
 }
 
-func (v *View) failures(s sink) {
-	list := append(v.shownFailures(), v.missingEverywhere()...)
+func (v *View) writeFailures(s sink) {
+	list := append(v.shownFailures(), v.probesMissingAgentEverywhere()...)
 	if len(list) == 0 {
 		return
 	}
@@ -97,7 +97,7 @@ func failureText(f *status.FailedOp) string {
 		b.WriteString(" at " + t)
 	}
 	if ms, err := strconv.ParseUint(document.Get(f.XML, "exec-time"), 10, 64); err == nil && ms > 0 {
-		b.WriteString(" after " + readable(ms))
+		b.WriteString(" after " + formatMillis(ms))
 	}
 	return b.String()
 }
@@ -107,16 +107,16 @@ func opSubject(f *status.FailedOp) string {
 	id := opResource(f)
 	switch {
 	case f.IntervalMS > 0:
-		return fmt.Sprintf("%s %s-interval %s", id, readable(uint64(f.IntervalMS)), f.Task)
+		return fmt.Sprintf("%s %s-interval %s", id, formatMillis(uint64(f.IntervalMS)), f.Task)
 	case f.Task == "monitor":
 		return id + " probe"
 	}
 	return id + " " + f.Task
 }
 
-// fencingFailed writes the failed fencing actions. They appear earlier in the output than the rest of the
-// fencing history, which fencingRest writes.
-func (v *View) fencingFailed(s sink) {
+// writeFailedFencing writes the failed fencing actions. They appear earlier in the output than the
+// rest of the fencing history, which writeFencingHistory writes.
+func (v *View) writeFailedFencing(s sink) {
 	if !v.has(SecFencingFailed) {
 		return
 	}
@@ -126,19 +126,19 @@ func (v *View) fencingFailed(s sink) {
 		s.End()
 		return
 	}
-	v.fencing(s, "Failed Fencing Actions", "failed")
+	v.writeFenceEvents(s, "Failed Fencing Actions", "failed")
 }
 
-func (v *View) fencingRest(s sink) {
+func (v *View) writeFencingHistory(s sink) {
 	if v.has(SecFencingPending) {
-		v.fencing(s, "Pending Fencing Actions", "pending")
+		v.writeFenceEvents(s, "Pending Fencing Actions", "pending")
 	}
 	if v.has(SecFencingSucceeded) {
-		v.fencing(s, "Fencing History", "success")
+		v.writeFenceEvents(s, "Fencing History", "success")
 	}
 }
 
-func (v *View) fencing(s sink, header, state string) {
+func (v *View) writeFenceEvents(s sink, header, state string) {
 	list := v.fenceEvents(state)
 	if len(list) == 0 {
 		return
@@ -264,19 +264,19 @@ func Bans(c *status.Cluster) []Ban {
 }
 
 func (v *View) shownBans() []Ban {
-	chosen := v.shown().Resources
+	chosen := v.showOptions().Resources
 	return slices.DeleteFunc(Bans(v.Cluster), func(b Ban) bool {
-		return !strings.HasPrefix(b.ID, v.Options.BanPrefix) || !chosen.Has(b.Resource) && !v.within(chosen, b.Resource)
+		return !strings.HasPrefix(b.ID, v.Options.BanPrefix) || !chosen.Has(b.Resource) && !v.isParentSelected(chosen, b.Resource)
 	})
 }
 
-// within reports whether the top-level parent of a resource is selected.
-func (v *View) within(chosen show.Choice, id string) bool {
+// isParentSelected reports whether the top-level parent of a resource is selected.
+func (v *View) isParentSelected(chosen show.Choice, id string) bool {
 	r := v.Cluster.FindResource(id, status.MatchAnonBasename)
 	return r != nil && chosen.Has(r.Top(false).PrintableID())
 }
 
-func (v *View) bans(s sink) {
+func (v *View) writeBans(s sink) {
 	list := v.shownBans()
 	if len(list) == 0 {
 		return
@@ -309,7 +309,7 @@ func ticketState(t *status.Ticket) string {
 	return "revoked"
 }
 
-func (v *View) tickets(s sink) {
+func (v *View) writeTickets(s sink) {
 	ids := v.ticketIDs()
 	if len(ids) == 0 {
 		return

@@ -67,8 +67,8 @@ func quorumPolicyWord(p status.NoQuorumPolicy) string {
 // ExitText returns the description of an agent's exit code that is used in operation lists.
 func ExitText(code int) string { return status.ExitCode(code).Word() }
 
-// readable formats a number of milliseconds as a duration, such as "1m30s".
-func readable(ms uint64) string {
+// formatMillis formats a number of milliseconds as a duration, such as "1m30s".
+func formatMillis(ms uint64) string {
 	var b strings.Builder
 	const second, minute, hour, day = 1000, 60 * 1000, 3600 * 1000, 24 * 3600 * 1000
 	for _, u := range []struct {
@@ -95,8 +95,8 @@ func readable(ms uint64) string {
 	return b.String()
 }
 
-// epoch parses a Unix time in seconds. ok is false if s is not a positive number.
-func epoch(s string) (t time.Time, ok bool) {
+// parseUnixTime parses a Unix time in seconds. ok is false if s is not a positive number.
+func parseUnixTime(s string) (t time.Time, ok bool) {
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil || n <= 0 {
 		return time.Time{}, false
@@ -106,7 +106,7 @@ func epoch(s string) (t time.Time, ok bool) {
 
 // localTime formats a Unix time string as a local date and time, or returns "" if it is invalid.
 func localTime(s string) string {
-	t, ok := epoch(s)
+	t, ok := parseUnixTime(s)
 	if !ok {
 		return ""
 	}

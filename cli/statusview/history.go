@@ -33,7 +33,7 @@ type resourceHistory struct {
 
 // histories returns the operation history of the selected nodes, in the order of the status section.
 func (v *View) histories() []nodeHistory {
-	c, o := v.Cluster, v.shown()
+	c, o := v.Cluster, v.showOptions()
 	var out []nodeHistory
 	for state := range document.Children(document.Child(c.Root, "status"), "node_state") {
 		n := c.FindNodeID(document.Get(state, "id"))
@@ -46,7 +46,7 @@ func (v *View) histories() []nodeHistory {
 			if r == nil {
 				r = c.FindResource(document.ID(e), status.MatchAnonBasename)
 			}
-			if r == nil || !historyChosen(o.Resources, r) {
+			if r == nil || !isHistorySelected(o.Resources, r) {
 				continue
 			}
 			rh := resourceHistory{id: document.ID(e), rsc: r, ops: shownOps(e)}
@@ -58,9 +58,9 @@ func (v *View) histories() []nodeHistory {
 	return out
 }
 
-// historyChosen reports whether to show a resource's history. A group member's history is
+// isHistorySelected reports whether to show a resource's history. A group member's history is
 // shown only if that member or the whole group is selected.
-func historyChosen(chosen show.Choice, r *status.Resource) bool {
+func isHistorySelected(chosen show.Choice, r *status.Resource) bool {
 	if top := r.Top(false); top.Variant == status.Group {
 		return chosen.Has(r.PrintableID()) || chosen.Has(top.PrintableID())
 	}
@@ -99,7 +99,7 @@ func opTask(op *etree.Element) string {
 	return task
 }
 
-func (v *View) history(s sink) {
+func (v *View) writeHistory(s sink) {
 	ops := v.has(SecOperations)
 	if ops {
 		s.Begin("Operations")

@@ -9,13 +9,13 @@ import (
 	"github.com/quorate/quorate/crmd/fencing"
 )
 
-// readiness shows whether nodes can be fenced. It lists only the nodes that cannot be
+// writeFencingReadiness shows whether nodes can be fenced. It lists only the nodes that cannot be
 // fenced, unless details were requested.
-func (v *View) readiness(s sink) {
+func (v *View) writeFencingReadiness(s sink) {
 	if !fencing.Checked(v.Cluster) {
 		return
 	}
-	chosen := v.shown().Nodes
+	chosen := v.showOptions().Nodes
 	list := slices.DeleteFunc(fencing.Ready(v.Cluster),
 		func(r fencing.Readiness) bool { return !chosen.Has(r.Node) || r.Fault == "" && !v.Options.Detail })
 	if len(list) == 0 {

@@ -89,40 +89,40 @@ func (v *View) has(s Section) bool { return v.Options.Sections&s != 0 }
 
 // render writes the selected sections in order.
 func (v *View) render(s sink) {
-	v.summary(s)
+	v.writeSummary(s)
 	if v.has(SecNodes) {
-		show.Nodes(s, v.Cluster, v.shown())
-		v.leaving(s)
-		v.unusableDaemons(s)
-		v.storing(s)
-		v.discarded(s)
-		v.readiness(s)
+		show.Nodes(s, v.Cluster, v.showOptions())
+		v.writeNodesShuttingDown(s)
+		v.writeUnusableDaemons(s)
+		v.writeStorageProblems(s)
+		v.writeDiscardedConfigs(s)
+		v.writeFencingReadiness(s)
 	}
 	if v.has(SecResources) {
-		show.Resources(s, v.Cluster, v.shown())
+		show.Resources(s, v.Cluster, v.showOptions())
 	}
 	if v.has(SecAttributes) {
-		show.AttributeList(s, v.Cluster, v.shown())
+		show.AttributeList(s, v.Cluster, v.showOptions())
 	}
 	if v.has(SecOperations | SecFailcounts) {
-		v.history(s)
+		v.writeHistory(s)
 	}
 	if v.has(SecFailures) {
-		v.failures(s)
+		v.writeFailures(s)
 	}
-	v.fencingFailed(s)
+	v.writeFailedFencing(s)
 	if v.has(SecTickets) {
-		v.tickets(s)
+		v.writeTickets(s)
 	}
 	if v.has(SecBans) {
-		v.bans(s)
+		v.writeBans(s)
 	}
-	v.fencingRest(s)
+	v.writeFencingHistory(s)
 }
 
-// Method shown converts the view's options for use by the show package, which several
+// showOptions converts the view's options for use by the show package, which several
 // tools share.
-func (v *View) shown() show.Options {
+func (v *View) showOptions() show.Options {
 	o := v.Options
 	return show.Options{
 		Inactive: o.Inactive, Pending: true, Detail: o.Detail, Implicit: o.Detail, Brief: o.Brief, ByNode: o.ByNode,
@@ -135,20 +135,24 @@ func (v *View) shown() show.Options {
 func (v *View) nodeName(n *status.Node) string { return show.NodeName(n, v.Options.Detail) }
 
 // PrimitiveText returns the status line of one primitive. It omits the node if Options.RscOnly is set.
-func (v *View) PrimitiveText(r *status.Resource) string { return quote.Line(show.Line(r, v.shown())) }
+func (v *View) PrimitiveText(r *status.Resource) string {
+	return quote.Line(show.Line(r, v.showOptions()))
+}
 
 // ResourceText returns the text for a resource and its children, as it appears in the resource list.
 func (v *View) ResourceText(r *status.Resource) string {
 	var b strings.Builder
-	show.Resource(&textSink{w: &b, depth: 1}, r, v.shown())
+	show.Resource(&textSink{w: &b, depth: 1}, r, v.showOptions())
 	return b.String()
 }
 
 // ResourceXML returns the XML element for a resource and its children.
-func (v *View) ResourceXML(r *status.Resource) *etree.Element { return show.ResourceXML(r, v.shown()) }
+func (v *View) ResourceXML(r *status.Resource) *etree.Element {
+	return show.ResourceXML(r, v.showOptions())
+}
 
-// summary writes the "Cluster Summary" section.
-func (v *View) summary(s sink) {
+// writeSummary writes the "Cluster Summary" section.
+func (v *View) writeSummary(s sink) {
 	c := v.Cluster
 	shown := SecStack | SecDC | SecCounts
 	if !v.Options.Quiet {
@@ -171,7 +175,7 @@ func (v *View) summary(s sink) {
 			s.Item(v.resourceCount())
 		}
 		if v.has(SecOptions) {
-			v.options(s)
+			v.writeOptions(s)
 		}
 		s.End()
 	}
@@ -195,7 +199,7 @@ func (v *View) dcText() string {
 		quorum = "WITHOUT quorum"
 	}
 	partition := "partition"
-	if v.mixedVersion() {
+	if v.hasMixedVersions() {
 		partition = "MIXED-VERSION partition"
 	}
 	return fmt.Sprintf("%s (version %s) - %s %s", v.nodeName(c.DC), v.dcVersion(), partition, quorum)
@@ -208,8 +212,8 @@ func (v *View) dcVersion() string {
 	return "unknown"
 }
 
-// mixedVersion reports whether the online nodes have different feature sets.
-func (v *View) mixedVersion() bool {
+// hasMixedVersions reports whether the online nodes have different feature sets.
+func (v *View) hasMixedVersions() bool {
 	seen := ""
 	for _, n := range v.Cluster.Nodes {
 		if !n.Online || n.FeatureSet == "" {
@@ -253,7 +257,7 @@ func (v *View) resourceCount() string {
 	return text + " (" + strings.Join(notes, ", ") + ")"
 }
 
-func (v *View) options(s sink) {
+func (v *View) writeOptions(s sink) {
 	o := &v.Cluster.Options
 	s.Begin("Config Options")
 	s.Item("STONITH of failed nodes: " + enabled(o.FencingEnabled))

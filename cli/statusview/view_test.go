@@ -117,7 +117,7 @@ func TestUnknownSectionIsRejected(t *testing.T) {
 
 func TestMillisecondsAreFormattedAsReadableDurations(t *testing.T) {
 	for ms, want := range map[uint64]string{0: "0s", 26: "26ms", 10_000: "10s", 90_000: "1m30s", 2121: "2.121s", 90_061_000: "1d1h1m1s"} {
-		if got := readable(ms); got != want {
+		if got := formatMillis(ms); got != want {
 			t.Errorf("%d ms: %q, want %q", ms, got, want)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // XML returns the status as a list of elements, which form the body of <pacemaker-result> or the legacy <crm_mon>.
 func (v *View) XML() []*etree.Element {
 	var out []*etree.Element
-	o := v.shown()
+	o := v.showOptions()
 	o.Inactive = true
 	add := func(on bool, e *etree.Element) {
 		if on && e != nil {
@@ -41,7 +41,7 @@ func (v *View) XML() []*etree.Element {
 	return out
 }
 
-func yes(b bool) string { return strconv.FormatBool(b) }
+func formatBool(b bool) string { return strconv.FormatBool(b) }
 
 func (v *View) summaryXML() *etree.Element {
 	c := v.Cluster
@@ -54,7 +54,7 @@ func (v *View) summaryXML() *etree.Element {
 			document.Add(e, "current_dc", "present", "false")
 		} else {
 			document.Add(e, "current_dc", "present", "true", "version", v.dcVersion(), "name", c.DC.Name, "id", string(c.DC.ID),
-				"with_quorum", yes(c.Quorate), "mixed_version", yes(v.mixedVersion()))
+				"with_quorum", formatBool(c.Quorate), "mixed_version", formatBool(v.hasMixedVersions()))
 		}
 	}
 	if v.has(SecTimes) {
@@ -69,10 +69,10 @@ func (v *View) summaryXML() *etree.Element {
 	}
 	if v.has(SecOptions) {
 		o := &c.Options
-		fencing, timeout := yes(o.FencingEnabled), fmt.Sprint(o.FencingTimeoutMS)
+		fencing, timeout := formatBool(o.FencingEnabled), fmt.Sprint(o.FencingTimeoutMS)
 		document.Add(e, "cluster_options", "fencing-enabled", fencing, "fencing-timeout-ms", timeout,
-			"symmetric-cluster", yes(o.SymmetricCluster), "no-quorum-policy", quorumPolicyWord(o.NoQuorum),
-			"maintenance-mode", yes(o.Maintenance), "stop-all-resources", yes(o.StopAll),
+			"symmetric-cluster", formatBool(o.SymmetricCluster), "no-quorum-policy", quorumPolicyWord(o.NoQuorum),
+			"maintenance-mode", formatBool(o.Maintenance), "stop-all-resources", formatBool(o.StopAll),
 			"priority-fencing-delay-ms", fmt.Sprint(o.PriorityFencingDelayMS), "stonith-enabled", fencing, "stonith-timeout-ms", timeout)
 	}
 	return e
@@ -152,7 +152,7 @@ func (v *View) ticketsXML() *etree.Element {
 	list := document.New("tickets")
 	for _, id := range ids {
 		t := v.Cluster.Tickets[id]
-		e := document.Add(list, "ticket", "id", id, "status", ticketState(t), "standby", yes(t.Standby))
+		e := document.Add(list, "ticket", "id", id, "status", ticketState(t), "standby", formatBool(t.Standby))
 		if t.LastGranted > 0 {
 			document.Set(e, "last-granted", time.Unix(t.LastGranted, 0).Format(time.ANSIC))
 		}
@@ -168,7 +168,7 @@ func (v *View) bansXML() *etree.Element {
 	list := document.New("bans")
 	for _, b := range bans {
 		document.Add(list, "ban", "id", b.ID, "resource", b.Resource, "node", b.Node.Name, "weight", strconv.Itoa(int(b.Score)),
-			"promoted-only", yes(b.Promoted), "master_only", yes(b.Promoted))
+			"promoted-only", formatBool(b.Promoted), "master_only", formatBool(b.Promoted))
 	}
 	return list
 }

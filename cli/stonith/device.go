@@ -30,9 +30,9 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// Method targets lists the nodes that a device can fence. It uses the configured list
+// listTargets lists the nodes that a device can fence. It uses the configured list
 // if there is one. Otherwise it runs the agent on this node to ask the device.
-func (o *options) targets(ctx context.Context, io *cli.IO) error {
+func (o *options) listTargets(ctx context.Context, io *cli.IO) error {
 	d, err := o.device(ctx, io)
 	if err != nil {
 		return err
@@ -46,7 +46,7 @@ func (o *options) targets(ctx context.Context, io *cli.IO) error {
 		}
 		names = hosts
 	}
-	o.list(io, "Fence Targets", names, "fence target")
+	o.printList(io, "Fence Targets", names, "fence target")
 	return nil
 }
 
@@ -93,8 +93,8 @@ func (o *options) query(ctx context.Context, io *cli.IO) error {
 // maxConcurrentQueries is the maximum number of devices that are queried at once.
 const maxConcurrentQueries = 8
 
-// confirmTargets filters a list of device names. Each device without a static target list
-// is asked whether it can fence the node, and is dropped unless it confirms.
+// confirmTargets returns those of the named devices that can fence a node. If a device has no
+// static target list, confirmTargets runs its fence agent to find out.
 func (o *options) confirmTargets(ctx context.Context, io *cli.IO, names []string, node string) ([]string, error) {
 	devices, err := localDevices(ctx, io)
 	f, faults := localFencer(io), make([]error, len(devices))

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// readiness shows the results of the periodic fence device checks. It returns an error if any node cannot be fenced.
-func (o *options) readiness(ctx context.Context, io *cli.IO) error {
+// showReadiness shows the results of the periodic fence device checks. It returns an error if any node cannot be fenced.
+func (o *options) showReadiness(ctx context.Context, io *cli.IO) error {
 	root, err := cibsource.Load(ctx, io)
 	if err != nil {
 		return cibsource.Failed("stonith_admin: Could not read the CIB", err)

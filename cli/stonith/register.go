@@ -21,17 +21,17 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// This tool marks each device that it creates with this description. It replaces and
-// deletes only marked devices, because Pacemaker's stonith_admin never changes configured
-// resources.
-const registered = "registered by stonith_admin"
+// registeredDescription marks the fence devices that stonith_admin --register creates. The tool
+// replaces and deletes only such devices, because Pacemaker's stonith_admin never changes
+// configured resources.
+const registeredDescription = "registered by stonith_admin"
 
 // lastLevel is the highest index of a fencing level.
 const lastLevel = 9
 
-// Function configure lets a callback edit a copy of the CIB, and then writes the
+// editCIB lets a callback edit a copy of the CIB, and then writes the
 // resulting changes to the cluster.
-func configure(ctx context.Context, io *cli.IO, edit func(root *etree.Element) error) error {
+func editCIB(ctx context.Context, io *cli.IO, edit func(root *etree.Element) error) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	store, err := cibsource.Open(io)
@@ -79,10 +79,10 @@ func (o *options) register(io *cli.IO, root *etree.Element) error {
 		return err
 	}
 	device := document.Add(document.Section(root, "resources"), "primitive",
-		"id", o.arg, "class", "stonith", "type", o.agent, "description", registered)
-	set := document.Add(device, "instance_attributes", "id", freeID(root, o.arg+"-instance_attributes"))
+		"id", o.arg, "class", "stonith", "type", o.agent, "description", registeredDescription)
+	set := document.Add(device, "instance_attributes", "id", unusedID(root, o.arg+"-instance_attributes"))
 	for _, name := range slices.Sorted(maps.Keys(params)) {
-		document.Add(set, "nvpair", "id", freeID(root, document.ID(set)+"-"+name), "name", name, "value", params[name])
+		document.Add(set, "nvpair", "id", unusedID(root, document.ID(set)+"-"+name), "name", name, "value", params[name])
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func (o *options) deregister(root *etree.Element) error {
 	switch {
 	case device == nil:
 		return nil
-	case document.Get(device, "description") != registered:
+	case document.Get(device, "description") != registeredDescription:
 		return exit.Errorf(exit.Exists,
 			"stonith_admin: %s was not registered by stonith_admin: change or delete it with crm configure", o.arg)
 	}
@@ -117,7 +117,7 @@ func (o *options) registerLevel(root *etree.Element) error {
 		}
 		index := strconv.Itoa(o.index)
 		level = document.Add(topology, "fencing-level",
-			append([]string{"id", freeID(root, "fl-"+o.arg+"-"+index), "index", index}, target(o.arg)...)...)
+			append([]string{"id", unusedID(root, "fl-"+o.arg+"-"+index), "index", index}, targetAttributes(o.arg)...)...)
 	}
 	devices := strings.FieldsFunc(document.Get(level, "devices"), func(r rune) bool { return r == ',' })
 	for _, d := range o.members {
@@ -145,7 +145,7 @@ func (o *options) levels(root *etree.Element) []*etree.Element {
 	var found []*etree.Element
 	for level := range document.Children(document.Section(root, "fencing-topology"), "fencing-level") {
 		meant := o.index == 0 || document.Get(level, "index") == strconv.Itoa(o.index)
-		for pair := range slices.Chunk(target(o.arg), 2) {
+		for pair := range slices.Chunk(targetAttributes(o.arg), 2) {
 			meant = meant && document.Get(level, pair[0]) == pair[1]
 		}
 		if meant {
@@ -155,8 +155,8 @@ func (o *options) levels(root *etree.Element) []*etree.Element {
 	return found
 }
 
-// target converts NODE, @PATTERN or ATTRIBUTE=VALUE to the attributes of a fencing level.
-func target(text string) []string {
+// targetAttributes converts NODE, @PATTERN or ATTRIBUTE=VALUE to the attributes of a fencing level.
+func targetAttributes(text string) []string {
 	if pattern, ok := strings.CutPrefix(text, "@"); ok {
 		return []string{"target-pattern", pattern}
 	}
@@ -166,8 +166,8 @@ func target(text string) []string {
 	return []string{"target", text}
 }
 
-// freeID returns an unused ID that is derived from text.
-func freeID(root *etree.Element, text string) string {
+// unusedID returns an unused ID that is derived from text.
+func unusedID(root *etree.Element, text string) string {
 	stem := attrs.SanitizeID(text)
 	id := stem
 	for n := 1; document.ByID(root, "", id) != nil; n++ {

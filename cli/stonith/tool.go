@@ -122,32 +122,32 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 		return exit.Errorf(exit.Usage,
 			"stonith_admin: specify a command, such as --history or --reboot; run stonith_admin --help for a list")
 	case "readiness":
-		return o.readiness(ctx, io)
+		return o.showReadiness(ctx, io)
 	case "list-installed":
-		return o.installed(ctx, io)
+		return o.listInstalled(ctx, io)
 	case "metadata":
-		return o.metadata(ctx, io)
+		return o.showMetadata(ctx, io)
 	case "validate":
 		return o.validate(ctx, io)
 	case "query":
 		return o.query(ctx, io)
 	case "list-targets":
-		return o.targets(ctx, io)
+		return o.listTargets(ctx, io)
 	case "register":
-		return configure(ctx, io, func(root *etree.Element) error { return o.register(io, root) })
+		return editCIB(ctx, io, func(root *etree.Element) error { return o.register(io, root) })
 	case "deregister":
-		return configure(ctx, io, o.deregister)
+		return editCIB(ctx, io, o.deregister)
 	case "register-level":
-		return configure(ctx, io, o.registerLevel)
+		return editCIB(ctx, io, o.registerLevel)
 	case "deregister-level":
-		return configure(ctx, io, o.deregisterLevel)
+		return editCIB(ctx, io, o.deregisterLevel)
 	}
 	c, err := cibsource.Controller(io)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	err = o.ask(ctx, io, c)
+	err = o.askController(ctx, io, c)
 	switch {
 	case errors.Is(err, ipc.ErrUnavailable):
 		return &exit.ErrorCode{
@@ -163,7 +163,7 @@ func (o *options) do(ctx context.Context, io *cli.IO) error {
 	return err
 }
 
-func (o *options) ask(ctx context.Context, io *cli.IO, c crmd.Controller) error {
+func (o *options) askController(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	switch o.verb {
 	case "fence":
 		return o.fence(ctx, c, "off")
@@ -178,13 +178,13 @@ func (o *options) ask(ctx context.Context, io *cli.IO, c crmd.Controller) error 
 	case "confirm":
 		return c.ConfirmFenced(ctx, o.arg)
 	case "list-registered":
-		return o.devices(ctx, io, c, "")
+		return o.listDevices(ctx, io, c, "")
 	case "list":
-		return o.devices(ctx, io, c, o.arg)
+		return o.listDevices(ctx, io, c, o.arg)
 	case "last":
-		return o.last(ctx, io, c)
+		return o.showLastFenced(ctx, io, c)
 	}
-	return o.history(ctx, io, c)
+	return o.showHistory(ctx, io, c)
 }
 
 // fence asks the cluster to fence a node, and converts a failure to a message and an exit code.
@@ -239,9 +239,9 @@ func (o *options) fencedRecently(ctx context.Context, c crmd.Controller, action 
 	return false, err
 }
 
-// Method devices lists the registered fence devices. If node is not "", it lists only
+// listDevices lists the registered fence devices. If node is not "", it lists only
 // the devices that can fence that node.
-func (o *options) devices(ctx context.Context, io *cli.IO, c crmd.Controller, node string) error {
+func (o *options) listDevices(ctx context.Context, io *cli.IO, c crmd.Controller, node string) error {
 	names, err := c.FenceDevices(ctx, node)
 	if err == nil && node != "" {
 		names, err = o.confirmTargets(ctx, io, names, node)
@@ -249,12 +249,12 @@ func (o *options) devices(ctx context.Context, io *cli.IO, c crmd.Controller, no
 	if err != nil {
 		return err
 	}
-	o.list(io, "Registered fencing devices", names, "fence device")
+	o.printList(io, "Registered fencing devices", names, "fence device")
 	return nil
 }
 
-// list prints a list of names followed by their count.
-func (o *options) list(io *cli.IO, header string, names []string, what string) {
+// printList prints a list of names followed by their count.
+func (o *options) printList(io *cli.IO, header string, names []string, what string) {
 	if o.as == "xml" {
 		e := document.New("list", "name", header, "count", strconv.Itoa(len(names)))
 		for _, n := range names {
@@ -292,8 +292,8 @@ func (o *options) nodeName(ctx context.Context, c crmd.Controller) (string, erro
 	return o.arg, err
 }
 
-// Method last shows when a node was most recently fenced.
-func (o *options) last(ctx context.Context, io *cli.IO, c crmd.Controller) error {
+// showLastFenced shows when a node was most recently fenced.
+func (o *options) showLastFenced(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	node, err := o.nodeName(ctx, c)
 	if err != nil {
 		return err
@@ -327,9 +327,9 @@ func (o *options) last(ctx context.Context, io *cli.IO, c crmd.Controller) error
 	return nil
 }
 
-// history shows the latest successful fencing of the target, or all events with --verbose. With --cleanup
+// showHistory shows the latest successful fencing of the target, or all events with --verbose. With --cleanup
 // it clears the history instead.
-func (o *options) history(ctx context.Context, io *cli.IO, c crmd.Controller) error {
+func (o *options) showHistory(ctx context.Context, io *cli.IO, c crmd.Controller) error {
 	if o.cleanup {
 		if !o.quiet && o.as != "xml" {
 			io.Printf("cleaning up fencing-history for node %s\n", o.arg)
@@ -340,7 +340,7 @@ func (o *options) history(ctx context.Context, io *cli.IO, c crmd.Controller) er
 	if err != nil {
 		return err
 	}
-	events = o.shown(events)
+	events = o.eventsToShow(events)
 	if o.as == "xml" {
 		e := document.New("list", "name", "fencing history", "count", strconv.Itoa(len(events)))
 		for _, ev := range events {
@@ -362,9 +362,9 @@ func (o *options) history(ctx context.Context, io *cli.IO, c crmd.Controller) er
 	return nil
 }
 
-// shown returns the latest successful event, or all events with --verbose. The given
+// eventsToShow returns the latest successful event, or all events with --verbose. The given
 // events must be sorted newest first.
-func (o *options) shown(events []crmd.FenceEvent) []crmd.FenceEvent {
+func (o *options) eventsToShow(events []crmd.FenceEvent) []crmd.FenceEvent {
 	if o.verbose > 0 {
 		return events
 	}
@@ -376,18 +376,18 @@ func (o *options) shown(events []crmd.FenceEvent) []crmd.FenceEvent {
 	return nil
 }
 
-// installed lists the fence agents that are installed on this node.
-func (o *options) installed(ctx context.Context, io *cli.IO) error {
+// listInstalled lists the fence agents that are installed on this node.
+func (o *options) listInstalled(ctx context.Context, io *cli.IO) error {
 	names, err := classes.Local(io.Paths).Agents(ctx, "stonith", "")
 	if err != nil {
 		return exit.Errorf(exit.Error, "stonith_admin: %w", err)
 	}
-	o.list(io, "Installed fence devices", names, "fence device")
+	o.printList(io, "Installed fence devices", names, "fence device")
 	return nil
 }
 
-// metadata prints the metadata of a fence agent.
-func (o *options) metadata(ctx context.Context, io *cli.IO) error {
+// showMetadata prints the metadata of a fence agent.
+func (o *options) showMetadata(ctx context.Context, io *cli.IO) error {
 	if o.agent == "" {
 		return exit.Errorf(exit.Usage, "stonith_admin: Please specify an agent to query using, --agent")
 	}

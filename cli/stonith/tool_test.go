@@ -24,33 +24,37 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// A double is a fake controller with a fencing history.
-type double struct {
+// A fakeController is a fake controller with a fencing history.
+type fakeController struct {
 	crmd.Controller
 	events []crmd.FenceEvent
 }
 
-func (d *double) As(acl.User) crmd.Controller { return d }
+func (d *fakeController) As(acl.User) crmd.Controller { return d }
 
-func (d *double) FenceHistory(_ context.Context, node string) ([]crmd.FenceEvent, error) {
+func (d *fakeController) FenceHistory(_ context.Context, node string) ([]crmd.FenceEvent, error) {
 	return slices.DeleteFunc(slices.Clone(d.events), func(e crmd.FenceEvent) bool { return node != "*" && e.Target != node }), nil
 }
 
-func (d *double) ClearFenceHistory(_ context.Context, node string) error {
+func (d *fakeController) ClearFenceHistory(_ context.Context, node string) error {
 	d.events = slices.DeleteFunc(d.events, func(e crmd.FenceEvent) bool { return node == "*" || e.Target == node })
 	return nil
 }
 
-func (d *double) Status(context.Context) (crmd.Status, error) { return crmd.Status{Node: "node1"}, nil }
+func (d *fakeController) Status(context.Context) (crmd.Status, error) {
+	return crmd.Status{Node: "node1"}, nil
+}
 
-func (d *double) Peers(context.Context) ([]crmd.Peer, error) {
+func (d *fakeController) Peers(context.Context) ([]crmd.Peer, error) {
 	return []crmd.Peer{{ID: 7, Name: "node7"}}, nil
 }
 
-func (d *double) FenceDevices(context.Context, string) ([]string, error) { return []string{"ups"}, nil }
+func (d *fakeController) FenceDevices(context.Context, string) ([]string, error) {
+	return []string{"ups"}, nil
+}
 
 // Fence succeeds only for node7.
-func (d *double) Fence(ctx context.Context, node, action string, _, _ time.Duration) error {
+func (d *fakeController) Fence(ctx context.Context, node, action string, _, _ time.Duration) error {
 	tag := crmd.Tag(ctx)
 	if node != "node7" {
 		cause := map[string]fencing.Cause{"slow": fencing.TimedOut, "stranger": fencing.NoDevice}[node]
@@ -66,8 +70,8 @@ const devices = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" ad
 <primitive id="ups" class="stonith" type="fence_ups"><instance_attributes id="u"><nvpair id="u1" name="pcmk_monitor_retries" value="1"/></instance_attributes></primitive></resources><constraints/></configuration><status>
 <node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`
 
-// agent is a fake fence agent that lists two nodes and requires the ip parameter.
-const agent = `#!/bin/sh
+// fakeAgent is a fake fence agent that lists two nodes and requires the ip parameter.
+const fakeAgent = `#!/bin/sh
 case "$(cat)" in
 *action=list*) echo node7,; echo node8, ;;
 *action=metadata*) echo '<resource-agent name="fence_ups"><parameters><parameter name="plug"/></parameters><actions><action name="list"/></actions></resource-agent>' ;;
@@ -83,7 +87,7 @@ func TestStonithAdmin(t *testing.T) {
 	if err := os.MkdirAll(bin, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"cib.xml": devices, "usr/sbin/fence_ups": agent} {
+	for name, text := range map[string]string{"cib.xml": devices, "usr/sbin/fence_ups": fakeAgent} {
 		if err := os.WriteFile(filepath.Join(root, name), []byte(text), 0o700); err != nil { //nolint:gosec // the agent must be executable
 			t.Fatal(err)
 		}
@@ -97,7 +101,7 @@ func TestStonithAdmin(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	c := &double{events: []crmd.FenceEvent{{ID: "1", Target: "node1", Action: "off", State: "failed"}, {ID: "2", Target: "node2", Action: "off", State: "failed"}}}
+	c := &fakeController{events: []crmd.FenceEvent{{ID: "1", Target: "node1", Action: "off", State: "failed"}, {ID: "2", Target: "node2", Action: "off", State: "failed"}}}
 	go func() { done <- ipc.Serve(ctx, server.New(c, slog.New(slog.DiscardHandler)), lis) }()
 	defer func() { cancel(); <-done }()
 

@@ -37,12 +37,14 @@ type options struct {
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "survives", Short: short, Dir: cli.NoLink, Computes: true, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		var o options
-		cmd := &cobra.Command{Use: "survives [RESOURCE…]", Short: short, Args: cobra.ArbitraryArgs, RunE: func(_ *cobra.Command, ids []string) error {
-			return o.run(ctx, io, ids)
-		}}
+		cmd := &cobra.Command{Use: "survives [RESOURCE…]", Short: short, Args: cobra.ArbitraryArgs,
+			RunE: func(_ *cobra.Command, ids []string) error {
+				return o.run(ctx, io, ids)
+			}}
 		fs := cmd.Flags()
 		fs.StringVarP(&o.ring, "config", "c", "", "take votes and links from this `file` instead of the node's corosync.conf")
-		fs.StringSliceVarP(&o.require, "require", "r", nil, "exit with 1 unless all failures of these `kinds` are survived: node, link, fence-device, disk, arbiter")
+		fs.StringSliceVarP(&o.require, "require", "r", nil,
+			"exit with 1 unless all failures of these `kinds` are survived: node, link, fence-device, disk, arbiter")
 		fs.BoolVarP(&o.all, "all", "a", false, "also list failures that leave a resource unaffected")
 		fs.BoolVar(&o.json, "json", false, "print every outcome as JSON")
 		return cli.Execute(ctx, io, cmd, args)
@@ -59,7 +61,7 @@ func (o *options) run(ctx context.Context, io *cli.IO, ids []string) error {
 	if err != nil {
 		return err
 	}
-	ring, err := o.loadRing(io)
+	ring, err := o.loadCorosyncConf(io)
 	if err != nil {
 		return err
 	}
@@ -80,12 +82,13 @@ func (o *options) run(ctx context.Context, io *cli.IO, ids []string) error {
 	return o.check(rep)
 }
 
-// loadRing loads corosync.conf. If the tool reads a saved CIB and --config is not given,
-// loadRing returns nil, because that CIB may belong to another cluster.
-func (o *options) loadRing(io *cli.IO) (*conf.Config, error) {
+// loadCorosyncConf loads corosync.conf. If the tool reads a saved CIB and --config is not given,
+// loadCorosyncConf returns nil, because that CIB may belong to another cluster.
+func (o *options) loadCorosyncConf(io *cli.IO) (*conf.Config, error) {
 	if o.ring == "" && io.Env("CIB_file") != "" {
 		if slices.Contains(o.require, string(survival.Link)) || slices.Contains(o.require, string(survival.Arbiter)) {
-			return nil, exit.Errorf(exit.Usage, "a saved CIB does not describe links or an arbiter: specify the cluster's corosync.conf with --config")
+			return nil, exit.Errorf(exit.Usage,
+				"a saved CIB does not describe links or an arbiter: specify the cluster's corosync.conf with --config")
 		}
 		io.Errorf("Without --config, the analysis assumes one vote per node and two_node for two nodes, and ignores links.\n")
 		return nil, nil

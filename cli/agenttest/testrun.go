@@ -51,27 +51,27 @@ func (s step) passed(r agents.Result) bool {
 	return r.Status == agents.StatusDone && (r.Exit == s.want || degraded)
 }
 
-// Method steps runs the given steps until one fails, and reports whether all passed.
-func (t *testRun) steps(ctx context.Context, list ...step) bool {
+// runSteps runs the given steps until one fails, and reports whether all passed.
+func (t *testRun) runSteps(ctx context.Context, list ...step) bool {
 	for _, s := range list {
-		if ctx.Err() != nil || !t.judge(s, t.do(ctx, s)) {
+		if ctx.Err() != nil || !t.checkResult(s, t.runStep(ctx, s)) {
 			return false
 		}
 	}
 	return true
 }
 
-// ifOffered runs a step for an optional action, and then runs the given follow-up steps.
+// runIfAdvertised runs a step for an optional action, and then runs the given follow-up steps.
 // It skips all of these steps if the agent does not advertise the action.
-func (t *testRun) ifOffered(ctx context.Context, s step, then ...step) bool {
+func (t *testRun) runIfAdvertised(ctx context.Context, s step, then ...step) bool {
 	if !t.meta.Supports(s.action) {
-		t.line("skip", s.String(), "the agent does not offer it")
+		t.printLine("skip", s.String(), "the agent does not support this action")
 		return true
 	}
-	return t.steps(ctx, s) && t.steps(ctx, then...)
+	return t.runSteps(ctx, s) && t.runSteps(ctx, then...)
 }
 
-func (t *testRun) do(ctx context.Context, s step) agents.Result {
+func (t *testRun) runStep(ctx context.Context, s step) agents.Result {
 	var advised time.Duration
 	for _, a := range t.meta.Actions {
 		if a.Name == s.action {
@@ -84,14 +84,15 @@ func (t *testRun) do(ctx context.Context, s step) agents.Result {
 	return r
 }
 
-func (t *testRun) judge(s step, r agents.Result) bool {
+func (t *testRun) checkResult(s step, r agents.Result) bool {
 	ok, text := s.passed(r), agents.Readable(t.took[s])
 	if r.Status != agents.StatusDone {
 		text = r.Status.String() + ": " + r.Reason
 	} else if !ok {
-		text = strings.TrimSuffix(fmt.Sprintf("answered %s, expected %s: %s", t.words(r.Exit), t.words(s.want), r.Reason), ": ")
+		text = strings.TrimSuffix(fmt.Sprintf("answered %s, expected %s: %s",
+			t.describeExitCode(r.Exit), t.describeExitCode(s.want), r.Reason), ": ")
 	}
-	t.verdict(ok, s.String(), text)
+	t.recordCheck(ok, s.String(), text)
 	if !ok || t.verbose {
 		for line := range strings.Lines(exec.Printable(r.Stdout) + exec.Printable(r.Stderr)) {
 			t.io.Printf("        %s\n", strings.TrimSpace(line))
@@ -103,24 +104,26 @@ func (t *testRun) judge(s step, r agents.Result) bool {
 // powerOff is the exit code of a fence agent's status action for a node that is off.
 const powerOff = agents.InvalidParam
 
-func (t *testRun) words(code agents.ExitCode) string {
+func (t *testRun) describeExitCode(code agents.ExitCode) string {
 	if t.agent.Class == "stonith" && code == powerOff {
 		return "2 (off)"
 	}
 	return fmt.Sprintf("%d (%s)", code, code.Word())
 }
 
-func (t *testRun) verdict(ok bool, what, text string) {
+func (t *testRun) recordCheck(ok bool, what, text string) {
 	t.checks++
 	if ok {
-		t.line("ok", what, text)
+		t.printLine("ok", what, text)
 		return
 	}
 	t.failed++
-	t.line("FAIL", what, text)
+	t.printLine("FAIL", what, text)
 }
 
-func (t *testRun) line(word, what, text string) { t.io.Printf("%-4s  %-26s  %s\n", word, what, text) }
+func (t *testRun) printLine(word, what, text string) {
+	t.io.Printf("%-4s  %-26s  %s\n", word, what, text)
+}
 
 // forceTimeout tries to make a step time out, and reports whether the step did time out.
 // It reruns the step with a timeout of half the step's previous duration. If the step
@@ -130,14 +133,14 @@ func (t *testRun) forceTimeout(ctx context.Context, s step, undo func()) bool {
 	for limit := t.took[s] / 2; limit >= time.Millisecond && ctx.Err() == nil; limit /= 2 {
 		switch r := t.call(ctx, s, limit); {
 		case r.Stuck:
-			t.verdict(false, what, "its process cannot be killed")
+			t.recordCheck(false, what, "its process cannot be killed")
 			return true
 		case r.Status == agents.StatusTimeout:
-			t.verdict(true, what, "ended after "+agents.Readable(limit))
+			t.recordCheck(true, what, "killed after "+agents.Readable(limit))
 			return true
 		}
 		undo()
 	}
-	t.line("skip", what, "it was over too soon")
+	t.printLine("skip", what, "the action finished too quickly")
 	return false
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Method leaving lists the nodes that are shutting down and what each node is waiting
+// writeNodesShuttingDown lists the nodes that are shutting down and what each node is waiting
 // for. The status includes this list because the command that stops a node prints no
 // progress.
-func (v *View) leaving(s sink) {
-	chosen := v.shown().Nodes
+func (v *View) writeNodesShuttingDown(s sink) {
+	chosen := v.showOptions().Nodes
 	nodes := slices.DeleteFunc(slices.Clone(v.Cluster.Nodes), func(n *status.Node) bool {
 		return !n.Online || !n.ShutdownRequested() || !chosen.Has(n.Name)
 	})
@@ -25,25 +25,25 @@ func (v *View) leaving(s sink) {
 	}
 	s.Begin("Nodes Shutting Down")
 	for _, n := range nodes {
-		s.Item(v.nodeName(n) + v.leavingSince(n) + ": " + v.leavingWaitsFor(n))
+		s.Item(v.nodeName(n) + v.shutdownDurationText(n) + ": " + v.shutdownBlockersText(n))
 	}
 	s.End()
 }
 
-// leavingSince describes how long a node has been shutting down, and its shutdown timeout.
-func (v *View) leavingSince(n *status.Node) string {
-	asked, ok := epoch(n.Attrs["shutdown"])
+// shutdownDurationText describes how long a node has been shutting down, and its shutdown timeout.
+func (v *View) shutdownDurationText(n *status.Node) string {
+	asked, ok := parseUnixTime(n.Attrs["shutdown"])
 	if !ok {
 		return ""
 	}
-	text := " for " + readable(uint64(max(0, v.Cluster.Now.Sub(asked).Milliseconds())))
+	text := " for " + formatMillis(uint64(max(0, v.Cluster.Now.Sub(asked).Milliseconds())))
 	if limit := options.Read(v.Cluster.Root, v.Cluster.Now).Duration("shutdown-escalation"); limit > 0 {
-		text += ", at most " + readable(uint64(limit.Milliseconds()))
+		text += ", at most " + formatMillis(uint64(limit.Milliseconds()))
 	}
 	return text
 }
 
-func (v *View) leavingWaitsFor(n *status.Node) string {
+func (v *View) shutdownBlockersText(n *status.Node) string {
 	var list []string
 	for _, r := range n.Running {
 		if why := v.whyRunning(r, n); why != "" {

@@ -9,11 +9,11 @@ import (
 	"github.com/quorate/quorate/cib"
 )
 
-// Method storing lists the nodes that cannot write the CIB to disk, and adds advice.
+// writeStorageProblems lists the nodes that cannot write the CIB to disk, and adds advice.
 // Such nodes keep working, so the problem would otherwise go unnoticed until they restart
 // with an outdated CIB.
-func (v *View) storing(s sink) {
-	chosen := v.shown().Nodes
+func (v *View) writeStorageProblems(s sink) {
+	chosen := v.showOptions().Nodes
 	var items []string
 	for _, n := range v.Cluster.Nodes {
 		if why := n.Attrs[cib.AttrStorage]; why != "" && n.Online && chosen.Has(n.Name) {
@@ -40,9 +40,9 @@ func storageAdvice(why string) string {
 	return "see the cibd log on that node"
 }
 
-// Method discarded lists the nodes that have saved a discarded configuration. Such a
+// writeDiscardedConfigs lists the nodes that have saved a discarded configuration. Such a
 // configuration holds changes that were lost when partitions merged.
-func (v *View) discarded(s sink) {
+func (v *View) writeDiscardedConfigs(s sink) {
 	var items []string
 	for _, n := range v.Cluster.Nodes {
 		if number, version, found := strings.Cut(n.Attrs[cib.AttrDiscarded], " "); found {
