@@ -27,8 +27,8 @@ import (
 	"github.com/quorate/quorate/cli/simulate"
 )
 
-// realVariable is the environment variable that names Pacemaker's crm_simulate.
-const realVariable = "QUORATE_REAL_SIMULATE"
+// pacemakerVariable is the environment variable that names Pacemaker's crm_simulate.
+const pacemakerVariable = "QUORATE_REAL_SIMULATE"
 
 // everyVariable is the environment variable that makes the tests run every set of options
 // on every cluster state. By default, each state is run with one or two sets of options.
@@ -37,19 +37,19 @@ const everyVariable = "QUORATE_EVERY_OPTION"
 // corpusXML is the location of the optional corpus of cluster states, outside the module.
 const corpusXML = "../../../shared/conformance/scheduler/xml"
 
-// needReal returns the path of Pacemaker's crm_simulate, or skips the test.
-func needReal(t *testing.T) string {
+// requirePacemaker returns the path of Pacemaker's crm_simulate, or skips the test.
+func requirePacemaker(t *testing.T) string {
 	t.Helper()
-	path := os.Getenv(realVariable)
+	path := os.Getenv(pacemakerVariable)
 	if path == "" {
-		t.Skipf("%s is not set to the path of Pacemaker's crm_simulate", realVariable)
+		t.Skipf("%s is not set to the path of Pacemaker's crm_simulate", pacemakerVariable)
 	}
 	return path
 }
 
-// A subject is a cluster state, together with the node and resource names that
-// command-line options can refer to.
-type subject struct {
+// A testState is a cluster state, together with the node and resource names that command-line
+// options can refer to.
+type testState struct {
 	path, name       string
 	nodes, resources []string
 	tickets          []string
@@ -57,32 +57,31 @@ type subject struct {
 	turn             int
 }
 
-func (s *subject) pick(list []string, otherwise string) string {
+func (s *testState) pick(list []string, otherwise string) string {
 	if len(list) == 0 {
 		return otherwise
 	}
 	return list[s.turn%len(list)]
 }
 
-func (s *subject) node() string     { return s.pick(s.nodes, "") }
-func (s *subject) resource() string { return s.pick(s.resources, "") }
-func (s *subject) ticket() string   { return s.pick(s.tickets, "ticketX") }
+func (s *testState) node() string     { return s.pick(s.nodes, "") }
+func (s *testState) resource() string { return s.pick(s.resources, "") }
+func (s *testState) ticket() string   { return s.pick(s.tickets, "ticketX") }
 
 // An optionSet builds a command line for a state. Its args function returns nil if the state lacks
 // a required node or resource.
 type optionSet struct {
 	name string
-	args func(s *subject) []string
+	args func(s *testState) []string
 }
 
-func fixed(args ...string) func(*subject) []string {
-	return func(*subject) []string { return args }
+func fixed(args ...string) func(*testState) []string {
+	return func(*testState) []string { return args }
 }
 
-// onNode builds a command line that needs a node name. onResource builds a command line
-// that needs both a node name and a resource name.
-func onNode(f func(node string) []string) func(*subject) []string {
-	return func(s *subject) []string {
+// onNode builds a command line that needs the name of a node in the cluster state.
+func onNode(f func(node string) []string) func(*testState) []string {
+	return func(s *testState) []string {
 		if s.node() == "" {
 			return nil
 		}
@@ -90,8 +89,8 @@ func onNode(f func(node string) []string) func(*subject) []string {
 	}
 }
 
-func onResource(f func(rsc, node string) []string) func(*subject) []string {
-	return func(s *subject) []string {
+func onResource(f func(rsc, node string) []string) func(*testState) []string {
+	return func(s *testState) []string {
 		if s.node() == "" || s.resource() == "" {
 			return nil
 		}
@@ -99,8 +98,8 @@ func onResource(f func(rsc, node string) []string) func(*subject) []string {
 	}
 }
 
-func onTicket(letter string, more ...string) func(*subject) []string {
-	return func(s *subject) []string { return append([]string{letter, s.ticket()}, more...) }
+func onTicket(letter string, more ...string) func(*testState) []string {
+	return func(s *testState) []string { return append([]string{letter, s.ticket()}, more...) }
 }
 
 // optionSets are the command lines on which the two programs are compared. The cluster
@@ -170,7 +169,7 @@ var optionSets = []optionSet{
 
 // TestOptionsMatchPacemaker runs both programs on the corpus with each set of options.
 func TestOptionsMatchPacemaker(t *testing.T) {
-	real := needReal(t)
+	real := requirePacemaker(t)
 	files, err := filepath.Glob(filepath.Join(corpusXML, "*.xml"))
 	if err != nil || len(files) == 0 {
 		t.Skip("the conformance corpus is not available")
@@ -195,7 +194,7 @@ func TestOptionsMatchPacemaker(t *testing.T) {
 	t.Logf("compared %d results; Pacemaker crashed in %d more cases", compared, crashed)
 }
 
-func newSubject(t *testing.T, file string, turn int) *subject {
+func newSubject(t *testing.T, file string, turn int) *testState {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -209,7 +208,7 @@ func newSubject(t *testing.T, file string, turn int) *subject {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &subject{path: path, name: strings.TrimSuffix(filepath.Base(file), ".xml"), turn: turn}
+	s := &testState{path: path, name: strings.TrimSuffix(filepath.Base(file), ".xml"), turn: turn}
 	for n := range document.Children(document.Section(root, "nodes"), "node") {
 		s.nodes = append(s.nodes, document.Get(n, "uname"))
 	}
@@ -226,8 +225,8 @@ func newSubject(t *testing.T, file string, turn int) *subject {
 	return s
 }
 
-// An answer is the complete result of running a tool.
-type answer struct {
+// A toolResult is the complete result of running a tool.
+type toolResult struct {
 	Code           int
 	Stdout, Stderr string
 	File           string
@@ -242,7 +241,7 @@ const (
 )
 
 // compareSet runs both tools with a set of options.
-func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
+func compareSet(t *testing.T, real string, s *testState, set *optionSet) verdict {
 	t.Helper()
 	args := set.args(s)
 	if args == nil && set.name != "nothing" {
@@ -253,7 +252,7 @@ func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
 		return notMade // with -u, Pacemaker wrongly turns remote nodes into cluster members
 	}
 	want := runTool(t, s, args, inPlace, func(args []string, stdout, stderr io.Writer) int {
-		return runReal(t, real, args, nil, stdout, stderr)
+		return runPacemaker(t, real, args, nil, stdout, stderr)
 	})
 	if want.Code < 0 {
 		return realCrashed
@@ -264,7 +263,7 @@ func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
 	if slices.Contains(args, "--output-as=xml") && strings.Contains(got.Stdout, "<modifications") {
 		got.Stdout = nestLikePacemaker(t, got.Stdout)
 	}
-	want.File, got.File = comparable(want.File), comparable(got.File)
+	want.File, got.File = normalizeSavedCIB(want.File), normalizeSavedCIB(got.File)
 	if strings.HasPrefix(got.Stderr, want.Stderr) || slices.Contains(args, "-V") {
 		got.Stderr = want.Stderr // our tool may print additional messages
 	}
@@ -275,11 +274,11 @@ func compareSet(t *testing.T, real string, s *subject, set *optionSet) verdict {
 	return sameAnswer
 }
 
-// Function comparable removes from a saved CIB the details that are peculiar to
+// normalizeSavedCIB removes from a saved CIB the details that are peculiar to
 // Pacemaker's crm_simulate. That program adds XML attributes to failed operations and
 // creates resources for guest nodes. It also reuses the ID of an injected node attribute
 // on different nodes.
-func comparable(text string) string {
+func normalizeSavedCIB(text string) string {
 	root, err := document.Parse([]byte(text))
 	if err != nil || root.Tag != "cib" {
 		return text
@@ -305,7 +304,7 @@ func comparable(text string) string {
 
 // runTool runs a tool in its own directory and returns its result, with paths and timestamps
 // masked.
-func runTool(t *testing.T, s *subject, args []string, inPlace bool, run func([]string, io.Writer, io.Writer) int) answer {
+func runTool(t *testing.T, s *testState, args []string, inPlace bool, run func([]string, io.Writer, io.Writer) int) toolResult {
 	t.Helper()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "file")
@@ -327,7 +326,7 @@ func runTool(t *testing.T, s *subject, args []string, inPlace bool, run func([]s
 	var stdout, stderr bytes.Buffer
 	began := time.Now()
 	code := run(line, &stdout, &stderr)
-	a := answer{Code: code}
+	a := toolResult{Code: code}
 	text, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
@@ -337,8 +336,8 @@ func runTool(t *testing.T, s *subject, args []string, inPlace bool, run func([]s
 	return a
 }
 
-// runReal runs Pacemaker's tool and returns its exit code, which is negative if it crashed.
-func runReal(t *testing.T, real string, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+// runPacemaker runs Pacemaker's tool and returns its exit code, which is negative if it crashed.
+func runPacemaker(t *testing.T, real string, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	t.Helper()
 	cmd := exec.Command(real, args...) //nolint:gosec // the user chooses the program
 	cmd.Env = append(os.Environ(), "TZ=UTC", "LC_ALL=C")
@@ -374,13 +373,12 @@ var (
 
 func maskRequest(s string) string { return requestPattern.ReplaceAllString(s, `request=""`) }
 
-// This is the maximum distance between a timestamp and the start of a run for the
-// timestamp to be attributed to that run.
-const recent = 10 * time.Minute
+// A timestamp within timestampTolerance of the start of a run is assumed to come from that run.
+const timestampTolerance = 10 * time.Minute
 
 // maskTimes replaces the timestamps that this run produced with "NOW".
 func maskTimes(s string, began time.Time) string {
-	near := func(at time.Time) bool { return at.Sub(began).Abs() < recent }
+	near := func(at time.Time) bool { return at.Sub(began).Abs() < timestampTolerance }
 	s = epochPattern.ReplaceAllStringFunc(s, func(m string) string {
 		if n, err := strconv.ParseInt(m, 10, 64); err == nil && near(time.Unix(n, 0)) {
 			return "NOW"
@@ -426,7 +424,7 @@ func nestLikePacemaker(t *testing.T, text string) string {
 
 // TestUsageErrorsMatchPacemaker compares exit codes and the beginning of error messages.
 func TestUsageErrorsMatchPacemaker(t *testing.T) {
-	real := needReal(t)
+	real := requirePacemaker(t)
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -472,9 +470,9 @@ func TestUsageErrorsMatchPacemaker(t *testing.T) {
 		{"-P", dir + "/none"},
 	} {
 		t.Run(strings.ReplaceAll(strings.Join(args, " "), dir+"/", ""), func(t *testing.T) {
-			var want, got answer
+			var want, got toolResult
 			var wantOut, wantErr, gotOut, gotErr bytes.Buffer
-			want.Code = runReal(t, real, args, nil, &wantOut, &wantErr)
+			want.Code = runPacemaker(t, real, args, nil, &wantOut, &wantErr)
 			got.Code = runOurs(args, nil, &gotOut, &gotErr)
 			want.Stdout, got.Stdout = maskRequest(wantOut.String()), maskRequest(gotOut.String())
 			want.Stderr, got.Stderr = wantErr.String(), gotErr.String()
@@ -496,7 +494,7 @@ var durationPattern = regexp.MustCompile(`[0-9]+\.[0-9]+( secs|")`)
 
 // TestProfileOutputMatchesPacemaker compares everything except the durations.
 func TestProfileOutputMatchesPacemaker(t *testing.T) {
-	real := needReal(t)
+	real := requirePacemaker(t)
 	files, err := filepath.Glob(filepath.Join(corpusXML, "simple*.xml"))
 	if err != nil || len(files) == 0 {
 		t.Skip("the conformance corpus is not available")
@@ -521,9 +519,9 @@ func TestProfileOutputMatchesPacemaker(t *testing.T) {
 		{"-P", dir, "-Q"},
 		{"-P", dir, "-s"},
 	} {
-		var want, got answer
+		var want, got toolResult
 		var wantOut, wantErr, gotOut, gotErr bytes.Buffer
-		want.Code = runReal(t, real, args, nil, &wantOut, &wantErr)
+		want.Code = runPacemaker(t, real, args, nil, &wantOut, &wantErr)
 		got.Code = runOurs(args, nil, &gotOut, &gotErr)
 		mask := func(s string) string { return durationPattern.ReplaceAllString(maskRequest(s), "TIME$1") }
 		want.Stdout, got.Stdout = mask(wantOut.String()), mask(gotOut.String())

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/cli/simulate"
 )
 
-// A wording is a message of our tools that intentionally differs from Pacemaker's.
-type wording struct {
+// A messageDifference is a message of our tools that intentionally differs from Pacemaker's.
+type messageDifference struct {
 	line   string // a command line that prints the message; split at spaces
 	ours   string
 	theirs string // what Pacemaker 3 does instead
@@ -26,9 +26,9 @@ type wording struct {
 	tests  int // number of cts-cli tests that fail only because of this difference
 }
 
-// wordings lists all messages that intentionally differ from Pacemaker's. docs/testing.md
+// messageDifferences lists all messages that intentionally differ from Pacemaker's. docs/testing.md
 // explains how the affected cts-cli tests are counted.
-var wordings = []wording{
+var messageDifferences = []messageDifference{
 	{
 		"crm_verify -x cib.xml -V", "(verify) \terror: resource start-up disabled since no fencing resources",
 		"every tool that reads the CIB logs its configuration errors",
@@ -88,7 +88,7 @@ const (
 func TestToolsPrintIntentionallyRewordedMessages(t *testing.T) {
 	tools := slices.Concat(quick.Tools(), simulate.Tools())
 	tests := 0
-	for _, w := range wordings {
+	for _, w := range messageDifferences {
 		tests += w.tests
 		t.Run(w.line, func(t *testing.T) {
 			dir := t.TempDir()
@@ -115,5 +115,5 @@ func TestToolsPrintIntentionallyRewordedMessages(t *testing.T) {
 			}
 		})
 	}
-	t.Logf("%d cts-cli tests fail only because of these %d differences", tests, len(wordings))
+	t.Logf("%d cts-cli tests fail only because of these %d differences", tests, len(messageDifferences))
 }

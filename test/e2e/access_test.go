@@ -30,7 +30,7 @@ func TestDocumentedAccessControlCommandsWork(t *testing.T) {
 			c.onAll(s.line)
 			continue
 		}
-		r := c.as(one, s.who, s.line)
+		r := c.runAs(one, s.who, s.line)
 		if r.Code != 0 {
 			t.Errorf("%s$ %v", s.who, r)
 		}
@@ -41,8 +41,8 @@ func TestDocumentedAccessControlCommandsWork(t *testing.T) {
 			userCommands++
 		}
 	}
-	for _, row := range refusals(string(page)) {
-		if r := c.as(one, row[0], row[1]); r.Code != 4 || !strings.Contains(r.Stdout+r.Stderr, row[2]) {
+	for _, row := range parseDeniedCommands(string(page)) {
+		if r := c.runAs(one, row[0], row[1]); r.Code != 4 || !strings.Contains(r.Stdout+r.Stderr, row[2]) {
 			t.Errorf("%s$ %v\nwant exit code 4 and the message %q", row[0], r, row[2])
 		}
 		userCommands++
@@ -59,8 +59,8 @@ func (c *cluster) onAll(line string) {
 	}
 }
 
-// This helper runs a shell command as the given user, with the user's current groups.
-func (c *cluster) as(n *lab.Node, user, line string) lab.Result {
+// runAs runs a shell command as the given user, with the user's current groups.
+func (c *cluster) runAs(n *lab.Node, user, line string) lab.Result {
 	c.t.Helper()
 	if user == "root" {
 		return c.try(n, "/bin/sh", "-c", line)
@@ -91,8 +91,8 @@ func steps(page string) []step {
 	return list
 }
 
-// refusals parses the page's table of denied commands. Each row has a user, a command and a message.
-func refusals(page string) [][3]string {
+// parseDeniedCommands parses the page's table of denied commands. Each row has a user, a command and a message.
+func parseDeniedCommands(page string) [][3]string {
 	_, table, _ := strings.Cut(page, "| who | command | what it says |\n|---|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	var rows [][3]string

@@ -17,14 +17,14 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	c := startedCluster(t, 3)
 	first := c.startWeb(noFencing)
 	one := c.Node(1)
-	client := c.Fetch(floating)
+	client := c.Fetch(floatingIP)
 	defer client.Stop()
 
 	// Putting the node in standby moves the group away. When the node comes back online,
 	// the group stays where it is, because the original node has no higher score.
 	c.run(one, "crm_standby", "-v", "on", "-N", first.Name)
 	second := c.awaitMove(first, settleTimeout)
-	c.awaitStatus(one, settleTimeout, "the group is started on "+second.Name, webRuns(second))
+	c.awaitStatus(one, settleTimeout, "the group is started on "+second.Name, webRunsOn(second))
 	if out := c.run(one, "crm_mon", "-1"); !strings.Contains(out, "Node "+first.Name+": standby") {
 		t.Errorf("crm_mon -1 does not show the standby node:\n%s", out)
 	}
@@ -35,20 +35,20 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	c.run(one, "crm_attribute", "-t", "rsc_defaults", "-n", "resource-stickiness", "-v", "50")
 	c.run(one, "crm_standby", "-D", "-N", first.Name)
 	c.awaitOnline(c.members()...)
-	c.staysOn(second, 2*time.Second)
+	c.checkStaysOn(second, 2*time.Second)
 
 	// The group's stickiness is the sum over its three members. A location score equal to
 	// the stickiness of one member is therefore too low to move the group. A much higher
 	// score does move it.
-	c.locate(one, first, 50)
-	c.staysOn(second, 2*time.Second)
-	c.locate(one, first, 1000)
+	c.setLocationScore(one, first, 50)
+	c.checkStaysOn(second, 2*time.Second)
+	c.setLocationScore(one, first, 1000)
 	c.awaitWebOn(first)
 	c.run(one, "cibadmin", "-D", "-o", "constraints", "-X", `<rsc_location id="prefer"/>`)
-	c.staysOn(first, 2*time.Second)
+	c.checkStaysOn(first, 2*time.Second)
 
 	// A move adds a constraint. Clearing the constraint leaves the group where it is.
-	third := c.other(first, second)
+	third := c.otherNode(first, second)
 	c.run(one, "crm_resource", "--move", "-r", "web", "-N", third.Name)
 	c.awaitWebOn(third)
 	if out := c.run(one, "cibadmin", "-Q", "-o", "constraints"); !strings.Contains(out, `id="cli-prefer-web"`) {
@@ -58,23 +58,23 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	if out := c.run(one, "cibadmin", "-Q", "-o", "constraints"); strings.Contains(out, "cli-") {
 		t.Errorf("--clear did not remove the constraint:\n%s", out)
 	}
-	c.staysOn(third, 2*time.Second)
+	c.checkStaysOn(third, 2*time.Second)
 
 	// A ban moves the group off the node and keeps it off.
 	c.run(one, "crm_resource", "--ban", "-r", "web", "-N", third.Name)
 	now := c.awaitMove(third, settleTimeout)
-	c.awaitStatus(one, settleTimeout, "the group is started on "+now.Name, webRuns(now))
+	c.awaitStatus(one, settleTimeout, "the group is started on "+now.Name, webRunsOn(now))
 	c.run(one, "crm_resource", "--clear", "-r", "web")
-	c.staysOn(now, 2*time.Second)
+	c.checkStaysOn(now, 2*time.Second)
 
-	c.figure("planned moves: longest downtime", client.Longest().Duration())
-	c.maintenance(now)
+	c.logMeasurement("planned moves: longest downtime", client.Longest().Duration())
+	c.checkMaintenanceMode(now)
 }
 
-// Method maintenance checks that the cluster does not recover a stopped service in
+// checkMaintenanceMode checks that the cluster does not recover a stopped service in
 // maintenance mode. It also checks that the cluster manages the resources again
 // afterwards.
-func (c *cluster) maintenance(active *lab.Node) {
+func (c *cluster) checkMaintenanceMode(active *lab.Node) {
 	c.t.Helper()
 	c.run(active, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
 	c.awaitStatus(active, settleTimeout, "unmanaged", func(s *lab.Status) error {
@@ -93,19 +93,19 @@ func (c *cluster) maintenance(active *lab.Node) {
 		if r, _ := s.Resource("webip"); !r.Managed {
 			return fmt.Errorf("webip is unmanaged")
 		}
-		return webRuns(active)(s)
+		return webRunsOn(active)(s)
 	})
 }
 
-// locate sets the web group's location preference for a node.
-func (c *cluster) locate(by, node *lab.Node, score int) {
+// setLocationScore sets the web group's location preference for a node.
+func (c *cluster) setLocationScore(by, node *lab.Node, score int) {
 	c.t.Helper()
 	c.run(by, "cibadmin", "-M", "-c", "-o", "constraints", "-X",
 		fmt.Sprintf(`<rsc_location id="prefer" rsc="web" node="%s" score="%d"/>`, node.Name, score))
 }
 
-// staysOn checks that the web group remains on a node for the given period.
-func (c *cluster) staysOn(on *lab.Node, period time.Duration) {
+// checkStaysOn checks that the web group remains on a node for the given period.
+func (c *cluster) checkStaysOn(on *lab.Node, period time.Duration) {
 	c.t.Helper()
 	lab.For(c.t, period, "the group stays on "+on.Name, func() error {
 		if h := c.witness.Holders(addressThing); len(h) != 1 || h[0] != on.Name {
@@ -119,12 +119,12 @@ func (c *cluster) staysOn(on *lab.Node, period time.Duration) {
 func (c *cluster) awaitWebOn(on *lab.Node) {
 	c.t.Helper()
 	lab.Until(c.t, settleTimeout, "the group moves to "+on.Name, func() error {
-		if h := c.holder(settleTimeout); h != on {
+		if h := c.awaitWebNode(settleTimeout); h != on {
 			return fmt.Errorf("the web group runs on %s", h.Name)
 		}
 		return nil
 	})
-	c.awaitStatus(on, settleTimeout, "the group is started on "+on.Name, webRuns(on))
+	c.awaitStatus(on, settleTimeout, "the group is started on "+on.Name, webRunsOn(on))
 }
 
 // This test restarts, disables and enables a primitive with crm_resource.
@@ -133,7 +133,7 @@ func TestResourceCanBeRestartedAndStoppedManually(t *testing.T) {
 	active := c.startWeb(noFencing, dummy("solo"))
 	before := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit)
 	c.run(active, "crm_resource", "--restart", "-r", "webserver")
-	c.awaitStatus(active, settleTimeout, "restarted", webRuns(active))
+	c.awaitStatus(active, settleTimeout, "restarted", webRunsOn(active))
 	if after := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit); after == before {
 		t.Errorf("the server still has the same PID after the restart: %s", after)
 	}
@@ -149,12 +149,12 @@ func TestResourceCanBeRestartedAndStoppedManually(t *testing.T) {
 		}
 		return nil
 	})
-	c.cloneRunsEverywhere(active)
+	c.checkClonePlacement(active)
 }
 
-// cloneRunsEverywhere adds a clone, and checks that it runs on all nodes except those from
+// checkClonePlacement adds a clone, and checks that it runs on all nodes except those from
 // which it is banned.
-func (c *cluster) cloneRunsEverywhere(by *lab.Node) {
+func (c *cluster) checkClonePlacement(by *lab.Node) {
 	c.t.Helper()
 	c.run(by, "cibadmin", "-C", "-o", "resources", "-X", `<clone id="all">`+dummy("each")+`</clone>`)
 	await := func(what string, want ...string) {

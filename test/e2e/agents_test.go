@@ -10,9 +10,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The servers map defines the test web server once for each resource class other than
-// systemd.
-var servers = map[string]string{
+// webServerByClass defines the test web server once for each resource class other than systemd.
+var webServerByClass = map[string]string{
 	"Debian's OCF agent": `<primitive id="webserver" class="ocf" provider="heartbeat" type="nginx">
   <instance_attributes id="webserver-params"><nvpair id="webserver-config" name="configfile" value="/etc/labweb.conf"/></instance_attributes>
   <operations><op id="webserver-monitor" name="monitor" interval="2s" timeout="20s"/></operations>
@@ -59,16 +58,16 @@ func TestWebServerRunsInEveryResourceClass(t *testing.T) {
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
 	before, _, _ := strings.Cut(webGroup, `<primitive id="webserver"`)
-	for name, server := range servers {
+	for name, server := range webServerByClass {
 		t.Run(name, func(t *testing.T) {
 			sub := *c
 			sub.t = t
 			sub.configure(c.Node(1), noFencing, before+server+"</group>")
-			first := sub.holder(settleTimeout)
-			sub.awaitStatus(first, settleTimeout, "the group is started", webRuns(first))
+			first := sub.awaitWebNode(settleTimeout)
+			sub.awaitStatus(first, settleTimeout, "the group is started", webRunsOn(first))
 			sub.run(first, "crm_standby", "-v", "on", "-N", first.Name)
 			second := sub.awaitMove(first, settleTimeout)
-			sub.awaitStatus(second, settleTimeout, "the group is started elsewhere", webRuns(second))
+			sub.awaitStatus(second, settleTimeout, "the group is started elsewhere", webRunsOn(second))
 			sub.run(first, "crm_standby", "-D", "-N", first.Name)
 			if out := sub.run(second, "crm_mon", "-1"); strings.Contains(out, "Failed Resource Actions") {
 				t.Errorf("crm_mon reports failed actions:\n%s", out)

@@ -68,7 +68,7 @@ func TestDebianResourceAgentsPassAgentChecks(t *testing.T) {
 
 func TestDebianFenceAgentsPassAgentChecks(t *testing.T) {
 	needServers(t)
-	c := freshMachines(t)
+	c := newUnconfiguredCluster(t)
 	device := c.Node(2)
 	if err := device.WriteFile("/root/power.py", 0o644, powerServer); err != nil {
 		t.Fatal(err)

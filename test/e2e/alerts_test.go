@@ -14,12 +14,12 @@ import (
 func (c *cluster) awaitOutput(n *lab.Node, line string, wanted ...string) {
 	c.t.Helper()
 	step := strings.Join(append([]string{line}, wanted...), "\n# shows: ")
-	lab.Until(c.t, settleTimeout, line, func() error { return c.typeStep(n, "root", step) })
+	lab.Until(c.t, settleTimeout, line, func() error { return c.runManualCommand(n, "root", step) })
 }
 
 func (c *cluster) commitLines(lines string) {
 	c.t.Helper()
-	c.run(c.other(), "sh", "-c", "crm -w configure <<'END'\n"+lines+"\ncommit\nEND")
+	c.run(c.otherNode(), "sh", "-c", "crm -w configure <<'END'\n"+lines+"\ncommit\nEND")
 }
 
 func (c *cluster) installProgram(path, text string) {
@@ -31,9 +31,9 @@ func (c *cluster) installProgram(path, text string) {
 	}
 }
 
-// This agent script behaves like the Stateful agent, and also logs the notifications that
-// it receives.
-const notified = `if [ "$1" = notify ]; then
+// notifyLoggingAgent behaves like the Stateful agent, and also logs the notifications that it
+// receives.
+const notifyLoggingAgent = `if [ "$1" = notify ]; then
 	set -- $OCF_RESKEY_CRM_meta_notify_type $OCF_RESKEY_CRM_meta_notify_operation
 	echo $1-$2 $(printenv OCF_RESKEY_CRM_meta_notify_$2_uname) "(promoted:" $OCF_RESKEY_CRM_meta_notify_promoted_uname")" >>/run/notified
 else
@@ -44,8 +44,8 @@ func TestLostNodeTriggersAlertsAndCloneNotifications(t *testing.T) {
 	c := startedCluster(t, 3)
 	one := c.Node(1)
 	c.configure(one, options{}, fenceDevice)
-	c.typePage("alerts")
-	c.installProgram("/usr/lib/ocf/resource.d/lab/notified", notified)
+	c.runManualPage("alerts")
+	c.installProgram("/usr/lib/ocf/resource.d/lab/notified", notifyLoggingAgent)
 	c.installProgram("/usr/local/bin/mailer", `cat >>/var/log/mails`)
 	c.onAll("install /usr/share/doc/quorate/examples/alert_smtp.sh /usr/local/bin && install -o hacluster /dev/null /var/log/mails && cp -p /var/log/mails /var/log/marks")
 	c.commitLines(`alert mail /usr/local/bin/alert_smtp.sh attributes email_client=/usr/local/bin/mailer to ops@example.org

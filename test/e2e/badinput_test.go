@@ -102,9 +102,9 @@ func tail(text string, n int) string {
 	return strings.Join(all[max(0, len(all)-n):], "\n")
 }
 
-// sameProcesses records the PIDs of all daemons. It returns a function that fails the test if any daemon has been
+// watchForRestarts records the PIDs of all daemons. It returns a function that fails the test if any daemon has been
 // restarted since.
-func (c *cluster) sameProcesses() func() {
+func (c *cluster) watchForRestarts() func() {
 	before := map[string][]int{}
 	for _, n := range c.members() {
 		for _, d := range daemons() {
@@ -127,7 +127,7 @@ func (c *cluster) sameProcesses() func() {
 func TestBadRequestsChangeNothing(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
-	checkNoRestarts := c.sameProcesses()
+	checkNoRestarts := c.watchForRestarts()
 	configuration := func() string { return c.run(active, "cibadmin", "-Q", "-o", "configuration") }
 	before := configuration()
 	const big = `printf '<primitive id="big" class="ocf" provider="heartbeat" type="Dummy" description="' >/tmp/big.xml
@@ -165,8 +165,8 @@ head -c 200000000 /dev/zero | tr '\0' x >>/tmp/big.xml; printf '"/>' >>/tmp/big.
 		t.Errorf("the configuration changed: %s", firstDifference(before, after))
 	}
 	checkNoRestarts()
-	c.staysOn(active, time.Second)
-	c.sameCIB()
+	c.checkStaysOn(active, time.Second)
+	c.awaitSameCIB()
 }
 
 // badAgents maps the name of each misbehaving agent to the script of its start action.
@@ -204,7 +204,7 @@ func TestMisbehavingAgentsDoNotAffectOtherResources(t *testing.T) {
 		fmt.Fprintf(&bad, `<primitive id="%s" class="ocf" provider="lab" type="%s"><operations><op id="%[1]s-start" name="start" interval="0" timeout="3s"/></operations></primitive>`, strings.ToLower(name), name)
 	}
 	active := c.startWeb(noFencing, bad.String())
-	checkNoRestarts := c.sameProcesses()
+	checkNoRestarts := c.watchForRestarts()
 	c.awaitStatus(active, settleTimeout, "the hanging agents have failed on every node, and the noisy agent is started", func(s *lab.Status) error {
 		failed := map[string]int{}
 		for _, f := range s.Failures {
@@ -239,7 +239,7 @@ func TestMisbehavingAgentsDoNotAffectOtherResources(t *testing.T) {
 		}
 	}
 	checkNoRestarts()
-	c.staysOn(active, time.Second)
+	c.checkStaysOn(active, time.Second)
 }
 
 func residentMB(pid int) int {
@@ -265,7 +265,7 @@ func TestFullDiskRejectsWritesWithoutLosingData(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	active := c.startWeb(noFencing)
 	c.run(small, "crm_attribute", "-n", "before", "-v", "1")
-	checkNoRestarts := c.sameProcesses()
+	checkNoRestarts := c.watchForRestarts()
 	c.try(small, "sh", "-c", "dd if=/dev/zero of=/var/lib/pacemaker/full bs=4096 2>/dev/null")
 	ctx, cancel := context.WithTimeout(t.Context(), toolTimeout)
 	defer cancel()
@@ -280,7 +280,7 @@ func TestFullDiskRejectsWritesWithoutLosingData(t *testing.T) {
 	if log := small.Journal(t.Context(), "-t", "cibd"); !containsAny(log, "no space left", "full") {
 		t.Errorf("the log does not say that the disk is full:\n%s", tail(log, 10))
 	}
-	c.staysOn(active, time.Second)
+	c.checkStaysOn(active, time.Second)
 	checkNoRestarts()
 	c.run(small, "rm", "/var/lib/pacemaker/full")
 	lab.Until(t, settleTimeout, "writes are possible again", func() error {
@@ -289,7 +289,7 @@ func TestFullDiskRejectsWritesWithoutLosingData(t *testing.T) {
 		}
 		return nil
 	})
-	c.sameCIB()
+	c.awaitSameCIB()
 	for _, n := range c.members() {
 		for _, name := range []string{"before", "after"} {
 			if out := c.run(n, "crm_attribute", "-n", name, "-G", "-q"); strings.TrimSpace(out) != "1" {

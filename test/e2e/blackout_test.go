@@ -20,13 +20,13 @@ import (
 func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
 	c := newCluster(t, 2)
 	const dir = "/var/lib/pacemaker/cib"
-	volumes := c.volumes(dir, "ext4", "xfs")
+	volumes := c.mountVolumes(dir, "ext4", "xfs")
 	c.boot(c.members()...)
 	c.awaitOnline(c.members()...)
-	acked := []*lines{{}, {}}
+	acked := []*lineCollector{{}, {}}
 	var writers sync.WaitGroup
 	for i, n := range c.members() {
-		writers.Go(func() { n.Output(t.Context(), acked[i], "sh", "-c", writer(n.Name, 5000)) })
+		writers.Go(func() { n.Output(t.Context(), acked[i], "sh", "-c", writeLoopScript(n.Name, 5000)) })
 	}
 	lab.Until(t, formTimeout, "each node has acknowledged 100 writes", func() error {
 		if got := min(len(acked[0].all()), len(acked[1].all())); got < 100 {
@@ -54,9 +54,9 @@ func TestAcknowledgedWritesSurviveABlackout(t *testing.T) {
 	}
 }
 
-// Method volumes powers the nodes off and mounts a new file system at dir on each
-// node. The "kinds" argument gives the file system type for each node.
-func (c *cluster) volumes(dir string, kinds ...string) []*lab.Volume {
+// mountVolumes powers the nodes off and mounts a new file system at dir on each node. The
+// remaining arguments give each node's file system type.
+func (c *cluster) mountVolumes(dir string, kinds ...string) []*lab.Volume {
 	known, _ := os.ReadFile("/proc/filesystems")
 	_, err := os.Stat("/dev/loop-control")
 	var list []*lab.Volume

@@ -18,12 +18,12 @@ import (
 //go:embed testdata/containers.sh
 var containerHost string
 
-// containerHosts returns a three-node cluster with the given container engine and the image localhost/shop.
-func containerHosts(t *testing.T, engine string) *cluster {
+// newContainerCluster returns a three-node cluster with the given container engine and the image localhost/shop.
+func newContainerCluster(t *testing.T, engine string) *cluster {
 	t.Helper()
 	needServers(t)
 	c := startedCluster(t, 3)
-	c.withRemoteKey()
+	c.installRemoteKey()
 	c.onAll("set -- " + engine + "\n" + containerHost)
 	c.configure(c.Node(1), options{}, fenceDevice)
 	c.witness.Stop()
@@ -38,9 +38,9 @@ func containerHosts(t *testing.T, engine string) *cluster {
 func TestDocumentedBundlesRecoverFromFailures(t *testing.T) {
 	for _, engine := range []string{"podman", "docker"} {
 		t.Run(engine, func(t *testing.T) {
-			c := containerHosts(t, engine)
-			c.typePage("bundles", "podman", engine)
-			c.noFailures(c.Node(1))
+			c := newContainerCluster(t, engine)
+			c.runManualPage("bundles", "podman", engine)
+			c.checkNoFailures(c.Node(1))
 			c.injectBundleFailures(engine)
 		})
 	}
@@ -48,7 +48,7 @@ func TestDocumentedBundlesRecoverFromFailures(t *testing.T) {
 
 func (c *cluster) injectBundleFailures(engine string) {
 	serve := func() {
-		c.awaitLine(c.other(), "curl -sm 2 'http://198.51.100.{100,101,102,110}/'", "^shop-0\nshop-1\nshop-2\nclosed today\n")
+		c.awaitLine(c.otherNode(), "curl -sm 2 'http://198.51.100.{100,101,102,110}/'", "^shop-0\nshop-1\nshop-2\nclosed today\n")
 		c.awaitIdle()
 	}
 	containers := func() (ids []string) {
@@ -77,14 +77,14 @@ func (c *cluster) injectBundleFailures(engine string) {
 		if row.recreated == ofHost {
 			row.recreated = len(strings.Fields(c.run(host, engine, "ps", "-qf", "name=shop")))
 		}
-		if err := c.typeStep(host, "root", row.line); err != nil {
+		if err := c.runManualCommand(host, "root", row.line); err != nil {
 			c.t.Fatal(err)
 		}
 		c.awaitLine(host, "crm_mon -1", row.failure)
 		if serve(); row.failure == "" {
-			c.noFailures(host)
+			c.checkNoFailures(host)
 		} else {
-			c.figure(row.line+": time until all replicas serve again", time.Since(began))
+			c.logMeasurement(row.line+": time until all replicas serve again", time.Since(began))
 		}
 		if fresh := slices.DeleteFunc(containers(), func(id string) bool { return slices.Contains(before, id) }); len(fresh) != row.recreated {
 			c.t.Fatalf("%s: %d containers were recreated, want %d", row.line, len(fresh), row.recreated)
@@ -105,7 +105,7 @@ func TestPodmanBundlePromotesAReplica(t *testing.T) {
 }
 
 func promotedReplica(t *testing.T, network, addresses string) {
-	c := containerHosts(t, "podman")
+	c := newContainerCluster(t, "podman")
 	one := c.Node(1)
 	c.configure(one, options{"stonith-enabled": "true"}, fenceDevice, `<bundle id="box">
   <podman image="localhost/shop" replicas="2" promoted-max="1" network="`+network+`"/>
@@ -126,7 +126,7 @@ func promotedReplica(t *testing.T, network, addresses string) {
 	c.awaitLine(one, "crm_mon -1", "Failed Resource Actions")
 	promoted(one)
 	c.run(one, "crm", "-w", "resource", "cleanup", "db")
-	c.noFailures(one)
+	c.checkNoFailures(one)
 	host := promoted(one)
 	c.run(host, "sh", "-c", "podman exec -l /bin/sh -c 'crm_node -n >/data/name' && grep box- /srv/data/box-?/name && podman kill -a")
 	c.awaitLine(one, "crm_mon -1", "Failed Resource Actions")
@@ -138,8 +138,8 @@ func promotedReplica(t *testing.T, network, addresses string) {
 		t.Errorf("the cleanup left a failure or restarted the container:\n%s", out)
 	}
 	host.Kill()
-	c.awaitLine(c.other(), "crm_mon -1", "OFFLINE")
-	if promoted(c.other()) == host || len(c.Fence().Records()) != 1 {
+	c.awaitLine(c.otherNode(), "crm_mon -1", "OFFLINE")
+	if promoted(c.otherNode()) == host || len(c.Fence().Records()) != 1 {
 		t.Errorf("want one fencing operation and a promotion on another node; got fencing operations %+v", c.Fence().Records())
 	}
 }

@@ -28,7 +28,7 @@ const (
 
 // Each of these parts of the web service must be present on at most one node at a time.
 var (
-	addressThing = lab.FloatingAddress(floating)
+	addressThing = lab.FloatingAddress(floatingIP)
 	mountThing   = lab.MountedOn(lab.WebRoot)
 	serverThing  = lab.ListeningOn(80)
 )
@@ -48,7 +48,7 @@ type cluster struct {
 // daemons.
 func newCluster(t *testing.T, size int, quorum ...string) *cluster {
 	t.Helper()
-	c := &cluster{Lab: machines(t), t: t, key: lab.NewKey(), size: size}
+	c := &cluster{Lab: resetLab(t), t: t, key: lab.NewKey(), size: size}
 	t.Cleanup(c.finish)
 	var g errgroup.Group
 	for _, n := range c.members() {
@@ -246,8 +246,8 @@ func (c *cluster) dc() *lab.Node {
 	return dc
 }
 
-// other returns a running node that is not one of the given nodes.
-func (c *cluster) other(not ...*lab.Node) *lab.Node {
+// otherNode returns a running node that is not one of the given nodes.
+func (c *cluster) otherNode(not ...*lab.Node) *lab.Node {
 	c.t.Helper()
 	for _, n := range c.members() {
 		if n.Running() && !slices.Contains(not, n) {
@@ -270,9 +270,9 @@ func (c *cluster) awaitStatus(n *lab.Node, limit time.Duration, what string, che
 	})
 }
 
-// Method holder waits until exactly one node has the web group's address, mount and
+// awaitWebNode waits until exactly one node has the web group's address, mount and
 // server, and returns that node.
-func (c *cluster) holder(limit time.Duration) *lab.Node {
+func (c *cluster) awaitWebNode(limit time.Duration) *lab.Node {
 	c.t.Helper()
 	var who *lab.Node
 	lab.Until(c.t, limit, "the web group runs on exactly one node", func() error {
@@ -302,7 +302,7 @@ func (c *cluster) awaitMove(from *lab.Node, limit time.Duration) *lab.Node {
 	c.t.Helper()
 	var to *lab.Node
 	lab.Until(c.t, limit, "the web group leaves "+from.Name, func() error {
-		to = c.holder(limit)
+		to = c.awaitWebNode(limit)
 		if to == from {
 			return fmt.Errorf("the web group runs on %s", to.Name)
 		}
@@ -311,7 +311,7 @@ func (c *cluster) awaitMove(from *lab.Node, limit time.Duration) *lab.Node {
 	return to
 }
 
-// figure logs a measured time in a format that is easy to search for.
-func (c *cluster) figure(what string, d time.Duration) {
+// logMeasurement logs a measured time in a format that is easy to search for.
+func (c *cluster) logMeasurement(what string, d time.Duration) {
 	c.t.Logf("FIGURE %s: %.2f s", what, d.Seconds())
 }

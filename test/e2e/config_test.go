@@ -77,8 +77,8 @@ const fenceDevice = `<primitive id="fence" class="stonith" type="fence_lab">
   <operations><op id="fence-monitor" name="monitor" interval="60s" timeout="20s"/></operations>
 </primitive>`
 
-// webRuns returns a check that crm_mon shows the whole web group running on a node.
-func webRuns(on *lab.Node) func(*lab.Status) error {
+// webRunsOn returns a check that crm_mon shows the whole web group running on a node.
+func webRunsOn(on *lab.Node) func(*lab.Status) error {
 	return func(s *lab.Status) error {
 		for _, id := range webMembers {
 			if err := s.RunsOn(id, on.Name); err != nil {
@@ -92,8 +92,8 @@ func webRuns(on *lab.Node) func(*lab.Status) error {
 // startWeb configures the web group, waits until it is running and returns its node.
 func (c *cluster) startWeb(o options, more ...string) *lab.Node {
 	c.t.Helper()
-	c.configure(c.other(), o, append([]string{webGroup}, more...)...)
-	active := c.holder(settleTimeout)
-	c.awaitStatus(active, settleTimeout, "the web group is started", webRuns(active))
+	c.configure(c.otherNode(), o, append([]string{webGroup}, more...)...)
+	active := c.awaitWebNode(settleTimeout)
+	c.awaitStatus(active, settleTimeout, "the web group is started", webRunsOn(active))
 	return active
 }

@@ -39,10 +39,10 @@ func daemons() []daemonName {
 	return []daemonName{{"messagingd", true}, {"cibd", true}, {"lrmd", true}, {"pengined", true}, {"transitiond", true}, {"crmd", true}}
 }
 
-// This constraint bans the web group from nodes that lack the pingd attribute. That
-// attribute is normally set by ocf:pacemaker:ping. If a node loses the attribute even
-// briefly, the group moves away.
-const connected = `<rsc_location id="connected" rsc="web"><rule id="connected-rule" boolean-op="or" score="-INFINITY">
+// pingConstraint bans the web group from nodes that lack the pingd attribute. That attribute is
+// normally set by ocf:pacemaker:ping. If a node loses the attribute even briefly, the group
+// moves away.
+const pingConstraint = `<rsc_location id="connected" rsc="web"><rule id="connected-rule" boolean-op="or" score="-INFINITY">
   <expression id="connected-unknown" attribute="pingd" operation="not_defined"/>
   <expression id="connected-none" attribute="pingd" operation="lte" value="0" type="number"/>
 </rule></rsc_location>`
@@ -54,19 +54,19 @@ func TestClusterRecoversFromKilledDaemons(t *testing.T) {
 		c.run(n, "attrd_updater", "-n", "pingd", "-U", "1000")
 	}
 	active := c.startWeb(noFencing)
-	c.run(active, "cibadmin", "-C", "-o", "constraints", "-X", connected)
+	c.run(active, "cibadmin", "-C", "-o", "constraints", "-X", pingConstraint)
 	for _, onDC := range []bool{true, false} {
 		for _, d := range daemons() {
 			victim := c.dc()
 			role := "the DC"
 			if !onDC {
-				victim, role = c.other(victim), "another node"
+				victim, role = c.otherNode(victim), "another node"
 			}
 			t.Run(d.name+" on "+role, func(t *testing.T) {
 				sub := *c
 				sub.t = t
 				// Move the group to the node whose daemon will be killed.
-				active = sub.place(active, onDC)
+				active = sub.placeWebGroup(active, onDC)
 				if !onDC && active != victim {
 					victim = active
 				}
@@ -94,10 +94,10 @@ func (c *cluster) killDaemon(victim, active *lab.Node, d daemonName) *lab.Node {
 		return nil
 	})
 	took := c.awaitOnline(c.members()...)
-	now := c.holder(settleTimeout)
-	c.awaitStatus(now, settleTimeout, "the group is started", webRuns(now))
+	now := c.awaitWebNode(settleTimeout)
+	c.awaitStatus(now, settleTimeout, "the group is started", webRunsOn(now))
 	c.awaitIdle()
-	c.figure("kill -9 of "+d.name+": time until the cluster recovered", took)
+	c.logMeasurement("kill -9 of "+d.name+": time until the cluster recovered", took)
 	if !d.keepsGoing {
 		return now
 	}
@@ -105,7 +105,7 @@ func (c *cluster) killDaemon(victim, active *lab.Node, d daemonName) *lab.Node {
 	if now != active || after != before {
 		c.t.Errorf("the web server was restarted: it was process %s on %s, and is now process %s on %s", strings.TrimSpace(before), active.Name, strings.TrimSpace(after), now.Name)
 	}
-	c.stayed(active, killed)
+	c.checkAddressStayed(active, killed)
 	return now
 }
 

@@ -36,7 +36,7 @@ func TestMinorDisturbancesDoNotMoveService(t *testing.T) {
 			sub := *c
 			sub.t = t
 			drill.run(&sub, active)
-			sub.awaitStatus(active, settleTimeout, "the whole group runs on its original node", webRuns(active))
+			sub.awaitStatus(active, settleTimeout, "the whole group runs on its original node", webRunsOn(active))
 			sub.awaitIdle()
 		})
 		if !ok {
@@ -59,8 +59,8 @@ func (c *cluster) reexec(active *lab.Node) {
 			c.t.Error(r)
 		}
 	}
-	c.noFailures(active)
-	c.stayed(active, began)
+	c.checkNoFailures(active)
+	c.checkAddressStayed(active, began)
 }
 
 // removeWorkingDir checks that a missing working directory for agents is not reported as a resource failure.
@@ -68,10 +68,10 @@ func (c *cluster) removeWorkingDir(active *lab.Node) {
 	c.t.Helper()
 	began := time.Now()
 	c.run(active, "rm", "-r", "/var/lib/pacemaker/cores")
-	c.run(c.other(active), "crm_resource", "--refresh", "-r", "web")
+	c.run(c.otherNode(active), "crm_resource", "--refresh", "-r", "web")
 	c.awaitIdle()
-	c.noFailures(active)
-	c.stayed(active, began)
+	c.checkNoFailures(active)
+	c.checkAddressStayed(active, began)
 }
 
 // failDuringStart checks that a failed resource is recovered while the start of an unrelated resource is blocked.
@@ -90,7 +90,7 @@ func (c *cluster) failDuringStart(active *lab.Node) {
 		}
 		return errors.New("the agent has not been called on any node")
 	})
-	c.recovers(active, "failure while an unrelated start takes long")
+	c.killWebServerAndAwaitRestart(active, "failure while an unrelated start takes long")
 	for _, n := range c.members() {
 		c.run(n, "touch", gate)
 	}
@@ -108,9 +108,9 @@ func (c *cluster) failDuringChanges(active *lab.Node) {
 	c.t.Helper()
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var wg sync.WaitGroup
-	changes := &lines{}
+	changes := &lineCollector{}
 	wg.Go(func() {
-		c.other(active).Output(ctx, changes, "sh", "-c", "while attrd_updater -n restless -U $((i=i+1)); do echo $i; sleep 0.1; done")
+		c.otherNode(active).Output(ctx, changes, "sh", "-c", "while attrd_updater -n restless -U $((i=i+1)); do echo $i; sleep 0.1; done")
 	})
 	lab.Until(c.t, settleTimeout, "the attribute changes", func() error {
 		if n := len(changes.all()); n < 10 {
@@ -118,13 +118,13 @@ func (c *cluster) failDuringChanges(active *lab.Node) {
 		}
 		return nil
 	})
-	c.recovers(active, "failure while an attribute changes ten times a second")
+	c.killWebServerAndAwaitRestart(active, "failure while an attribute changes ten times a second")
 	cancel()
 	wg.Wait()
 }
 
-// The recovers helper kills the web server and waits until it has been restarted.
-func (c *cluster) recovers(active *lab.Node, what string) {
+// killWebServerAndAwaitRestart kills the web server and waits until it has been restarted.
+func (c *cluster) killWebServerAndAwaitRestart(active *lab.Node, what string) {
 	c.t.Helper()
 	old := c.run(active, "systemctl", "show", "-P", "MainPID", lab.WebUnit)
 	killed := time.Now()
@@ -138,20 +138,20 @@ func (c *cluster) recovers(active *lab.Node, what string) {
 		return nil
 	})
 	lab.Until(c.t, settleTimeout, "the results are in the journal", func() error {
-		took, agents, err := recovery(active.Journal(c.t.Context(), "-u", "quorate-crmd", "-o", "short-unix", "--since", fmt.Sprintf("@%d", killed.Unix())))
+		took, agents, err := parseRecoveryTimes(active.Journal(c.t.Context(), "-u", "quorate-crmd", "-o", "short-unix", "--since", fmt.Sprintf("@%d", killed.Unix())))
 		if err == nil {
-			c.figure(what+": time from the failed monitor to the end of the start", took)
-			c.figure(what+": part of that time spent in agents", agents)
+			c.logMeasurement(what+": time from the failed monitor to the end of the start", took)
+			c.logMeasurement(what+": part of that time spent in agents", agents)
 		}
 		return err
 	})
 	c.run(active, "crm_resource", "-C", "-r", "webserver")
 }
 
-// Function recovery reads two durations from a controller's journal. The first is the
+// parseRecoveryTimes reads two durations from a controller's journal. The first is the
 // time from the web server's failed monitor to the end of its restart. The second is the
 // part of that time that was spent in the resource agent.
-func recovery(journal string) (took, agents time.Duration, err error) {
+func parseRecoveryTimes(journal string) (took, agents time.Duration, err error) {
 	var noticed float64
 	for _, m := range serverResult.FindAllStringSubmatch(journal, -1) {
 		at, err := strconv.ParseFloat(m[1], 64)
@@ -176,8 +176,8 @@ func recovery(journal string) (took, agents time.Duration, err error) {
 
 var serverResult = regexp.MustCompile(`(?m)^([0-9.]+) .*Result of (monitor|stop|start) operation for webserver on \S+: (\d+)".* ran=(\S+)`)
 
-// noFailures checks that no operation has failed since the last cleanup.
-func (c *cluster) noFailures(n *lab.Node) {
+// checkNoFailures checks that no operation has failed since the last cleanup.
+func (c *cluster) checkNoFailures(n *lab.Node) {
 	c.t.Helper()
 	s, err := n.Status(c.t.Context())
 	if err != nil {

@@ -13,11 +13,11 @@ import (
 //go:embed testdata/reservations.sh
 var reservations string
 
-// needsKey is an agent that fails to start on a node that has not registered a reservation key.
-const needsKey = `[ "$1" != start ] || grep -qr "$(uname -n)" /run/lab/disks/one || exit 1
+// keyRequiringAgent is an agent that fails to start on a node that has not registered a reservation key.
+const keyRequiringAgent = `[ "$1" != start ] || grep -qr "$(uname -n)" /run/lab/disks/one || exit 1
 exec quorate ocf Dummy "$1"`
 
-func TestDebianFabricFenceAgentsRevokeDiskAccess(t *testing.T) {
+func TestDebianFabricAgentsRevokeDiskAccess(t *testing.T) {
 	needServers(t)
 	for agent, params := range map[string]string{
 		"fence_scsi":  `pcmk_host_list="node1 node2 node3" sg_persist_path=/usr/local/bin/persist sg_turs_path=/bin/true`,
@@ -29,7 +29,7 @@ func TestDebianFabricFenceAgentsRevokeDiskAccess(t *testing.T) {
 			c.attachDisks("/dev/one", "/dev/two")
 			c.run(one, "rm", "-rf", "/run/lab/disks")
 			c.installProgram("/usr/local/bin/persist", reservations)
-			c.installProgram("/usr/lib/ocf/resource.d/quorate/writer", needsKey)
+			c.installProgram("/usr/lib/ocf/resource.d/quorate/writer", keyRequiringAgent)
 			keys := func(disk, nodes string) {
 				t.Helper()
 				c.awaitOutput(one, "echo keys: $(sort /run/lab/disks/"+disk+"/*).", "keys: "+nodes+".")
@@ -42,7 +42,7 @@ property fencing-check-interval=5s`)
 			keys("one", "node1 node2 node3")
 			runsOn("node3")
 			c.run(two, "stonith_admin", "--query", "disk")
-			c.awaitProof(one, "node3")
+			c.awaitFenceable(one, "node3")
 
 			c.run(one, "crm", "resource", "param", "disk", "set", "devices", "/dev/one,/dev/two")
 			keys("two", "node1 node2 node3")
@@ -83,8 +83,8 @@ func (c *cluster) attachDisks(paths ...string) {
 	}
 }
 
-// awaitProof waits until stonith_admin, crm_mon and the metrics all report that a node can be fenced.
-func (c *cluster) awaitProof(on *lab.Node, target string) {
+// awaitFenceable waits until stonith_admin, crm_mon and the metrics all report that a node can be fenced.
+func (c *cluster) awaitFenceable(on *lab.Node, target string) {
 	c.t.Helper()
 	for _, tool := range []string{"stonith_admin --readiness | cat", "crm_mon -1R"} {
 		c.awaitLine(on, tool, "last proven able to fence "+target+`: \d+ s ago`)
@@ -117,7 +117,7 @@ primitive w ocf:quorate:Dummy
 location home w 100: node3
 property fencing-check-interval=1s`)
 	c.awaitOutput(one, "stonith_admin --list node3", "glue", "1 fence device found")
-	c.awaitProof(one, "node3")
+	c.awaitFenceable(one, "node3")
 
 	c.onAll("touch /run/broken")
 	if r := c.try(one, "stonith_admin", "--query", "glue"); r.Code != 1 {

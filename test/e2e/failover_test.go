@@ -19,13 +19,13 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// Function scaled extends a time limit for a slower stack or a busy machine. It
+// scaleTimeout extends a time limit for a slower stack or a busy machine. It
 // multiplies the limit by $E2E_PATIENCE or by a load factor, whichever is larger.
 //
 // Agents are short-lived processes, so they slow down in proportion to the load. The test
 // nodes alone can raise the load average to twice the number of CPUs, so only a higher
 // load extends the limit.
-func scaled(d time.Duration) time.Duration {
+func scaleTimeout(d time.Duration) time.Duration {
 	factor := 1.0
 	if f, err := strconv.ParseFloat(os.Getenv("E2E_PATIENCE"), 64); err == nil {
 		factor = max(factor, f)
@@ -45,34 +45,34 @@ const failoverLimit = 4 * time.Second
 func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
-	client := c.Fetch(floating)
+	client := c.Fetch(floatingIP)
 	defer client.Stop()
 	for _, victim := range []string{"DC", "other node"} {
-		active = c.place(active, victim == "DC")
-		lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
-		c.staysOn(active, time.Second)
+		active = c.placeWebGroup(active, victim == "DC")
+		lab.Until(t, settleTimeout, "the web page is available", func() error { return checkServedBy(client, active.Name) })
+		c.checkStaysOn(active, time.Second)
 		active.Kill()
-		outage := c.takeover(client, active)
-		c.figure("power loss of the active node ("+victim+"): downtime", outage.Duration())
+		outage := c.awaitTakeover(client, active)
+		c.logMeasurement("power loss of the active node ("+victim+"): downtime", outage.Duration())
 		to := c.awaitMove(active, settleTimeout)
-		c.awaitStatus(to, settleTimeout, "the group is started elsewhere", webRuns(to))
-		if limit := scaled(failoverLimit) + c.slowAgents(to); outage.Duration() > limit {
+		c.awaitStatus(to, settleTimeout, "the group is started elsewhere", webRunsOn(to))
+		if limit := scaleTimeout(failoverLimit) + c.slowAgentAllowance(to); outage.Duration() > limit {
 			t.Errorf("%s: the web page was unavailable for %v, want at most %v", victim, outage, limit)
 		}
 		c.boot(active)
 		c.awaitOnline(c.members()...)
-		if now := c.holder(settleTimeout); now != to {
+		if now := c.awaitWebNode(settleTimeout); now != to {
 			t.Errorf("the group moved from %s to %s when %s rejoined", to.Name, now.Name, active.Name)
 		}
 		active = to
 	}
 }
 
-// slowAgents returns the extra failover time to allow on a busy machine. It measures how
-// much longer than usual the web group's agents took to start, and returns three times
-// that delay. One delay is for the start itself. The other two are for the wait before the
-// start, during which a disconnected node stops its resources.
-func (c *cluster) slowAgents(n *lab.Node) time.Duration {
+// slowAgentAllowance returns the extra failover time to allow on a busy machine. It measures how much
+// longer than usual the web group's agents took to start. It returns three times that excess:
+// once for the start itself, and twice for the time that a disconnected node is given to stop
+// its resources.
+func (c *cluster) slowAgentAllowance(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond
 	var took time.Duration
@@ -91,9 +91,9 @@ func (c *cluster) slowAgents(n *lab.Node) time.Duration {
 
 var startTime = regexp.MustCompile(` exec-time="(\d+)"`)
 
-// Method takeover waits until the client gets the web page from a node other than the
+// awaitTakeover waits until the client gets the web page from a node other than the
 // given one. It returns the outage that the client saw.
-func (c *cluster) takeover(client *lab.Client, from *lab.Node) lab.Outage {
+func (c *cluster) awaitTakeover(client *lab.Client, from *lab.Node) lab.Outage {
 	c.t.Helper()
 	var outage lab.Outage
 	lab.Until(c.t, settleTimeout, "another node than "+from.Name+" answers", func() error {
@@ -111,30 +111,30 @@ func (c *cluster) takeover(client *lab.Client, from *lab.Node) lab.Outage {
 func TestWebGroupFailsOverWithQuorateAgents(t *testing.T) {
 	c := startedCluster(t, 3)
 	own := strings.ReplaceAll(webGroup, `provider="heartbeat"`, `provider="quorate"`)
-	c.configure(c.other(), noFencing, own)
-	active := c.holder(settleTimeout)
-	c.awaitStatus(active, settleTimeout, "the web group is started", webRuns(active))
-	client := c.Fetch(floating)
+	c.configure(c.otherNode(), noFencing, own)
+	active := c.awaitWebNode(settleTimeout)
+	c.awaitStatus(active, settleTimeout, "the web group is started", webRunsOn(active))
+	client := c.Fetch(floatingIP)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
-	c.run(active, "crm_resource", "--move", "-r", "web", "-N", c.other(active).Name)
-	planned := c.takeover(client, active)
-	c.figure("own agents, planned move: downtime", planned.Duration())
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return checkServedBy(client, active.Name) })
+	c.run(active, "crm_resource", "--move", "-r", "web", "-N", c.otherNode(active).Name)
+	planned := c.awaitTakeover(client, active)
+	c.logMeasurement("own agents, planned move: downtime", planned.Duration())
 	to := c.awaitMove(active, settleTimeout)
-	c.awaitStatus(to, settleTimeout, "the web group has moved", webRuns(to))
+	c.awaitStatus(to, settleTimeout, "the web group has moved", webRunsOn(to))
 	to.Kill()
-	outage := c.takeover(client, to)
-	c.figure("own agents, power loss: downtime", outage.Duration())
-	if limit := scaled(failoverLimit); outage.Duration() > limit {
+	outage := c.awaitTakeover(client, to)
+	c.logMeasurement("own agents, power loss: downtime", outage.Duration())
+	if limit := scaleTimeout(failoverLimit); outage.Duration() > limit {
 		t.Errorf("the web page was unavailable for %v, want at most %v", outage, limit)
 	}
 	c.awaitMove(to, settleTimeout)
 }
 
-// Method place makes the web group run on the DC if onDC is true, and on a different
+// placeWebGroup makes the web group run on the DC if onDC is true, and on a different
 // node if onDC is false. If it has to move the group, it removes the resulting constraint
 // afterwards.
-func (c *cluster) place(active *lab.Node, onDC bool) *lab.Node {
+func (c *cluster) placeWebGroup(active *lab.Node, onDC bool) *lab.Node {
 	c.t.Helper()
 	dc := c.dc()
 	if (active == dc) == onDC {
@@ -142,16 +142,16 @@ func (c *cluster) place(active *lab.Node, onDC bool) *lab.Node {
 	}
 	to := dc
 	if !onDC {
-		to = c.other(dc)
+		to = c.otherNode(dc)
 	}
 	c.run(active, "crm_resource", "--move", "-r", "web", "-N", to.Name)
 	lab.Until(c.t, settleTimeout, "the group moves to "+to.Name, func() error {
-		if h := c.holder(settleTimeout); h != to {
+		if h := c.awaitWebNode(settleTimeout); h != to {
 			return fmt.Errorf("the web group runs on %s", h.Name)
 		}
 		return nil
 	})
-	c.awaitStatus(to, settleTimeout, "the group is started on "+to.Name, webRuns(to))
+	c.awaitStatus(to, settleTimeout, "the group is started on "+to.Name, webRunsOn(to))
 	c.run(active, "crm_resource", "--clear", "-r", "web")
 	return to
 }
@@ -189,8 +189,8 @@ func TestRecoveryWaitsForFencingConfirmation(t *testing.T) {
 			}
 		}
 	}
-	c.figure("with fencing: time from power loss to the fencing request", records[i].Asked.Sub(killed))
-	c.figure("with fencing: time from confirmation to the address on another node", c.witness.FirstHeld(addressThing, to.Name, confirmed).Sub(confirmed))
+	c.logMeasurement("with fencing: time from power loss to the fencing request", records[i].Asked.Sub(killed))
+	c.logMeasurement("with fencing: time from confirmation to the address on another node", c.witness.FirstHeld(addressThing, to.Name, confirmed).Sub(confirmed))
 	c.awaitStatus(to, settleTimeout, "crm_mon reports the fencing", func(s *lab.Status) error {
 		for _, f := range s.Fencing {
 			if f.Target == active.Name && f.Status == "success" {
@@ -217,7 +217,7 @@ func TestFrozenNodeIsFencedBeforeFailover(t *testing.T) {
 	active.Freeze()
 	<-time.After(200 * time.Millisecond) // a fifth of the token timeout
 	active.Thaw()
-	c.staysOn(active, 3*time.Second)
+	c.checkStaysOn(active, 3*time.Second)
 	if r := c.Fence().Records(); len(r) > 0 {
 		t.Fatalf("the node was fenced after a freeze of only 200 ms: %v", r)
 	}
@@ -225,8 +225,8 @@ func TestFrozenNodeIsFencedBeforeFailover(t *testing.T) {
 	frozen := time.Now()
 	active.Freeze()
 	to := c.awaitMove(active, settleTimeout)
-	c.figure("with fencing: time from the freeze to the group running elsewhere", time.Since(frozen))
-	c.awaitStatus(to, settleTimeout, "the group is started elsewhere", webRuns(to))
+	c.logMeasurement("with fencing: time from the freeze to the group running elsewhere", time.Since(frozen))
+	c.awaitStatus(to, settleTimeout, "the group is started elsewhere", webRunsOn(to))
 	if r := c.Fence().Records(); len(r) == 0 || r[0].Node != active.Name {
 		t.Errorf("the frozen node was not fenced: %v", r)
 	}
@@ -238,7 +238,7 @@ func TestFailedFencingBlocksRecovery(t *testing.T) {
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
 	c.Fence().Refuse(true)
 	active.Kill()
-	left := c.other(active)
+	left := c.otherNode(active)
 	c.awaitStatus(left, settleTimeout, "the node is unclean and its fencing failed", func(s *lab.Status) error {
 		if !slices.Equal(s.Unclean(), []string{active.Name}) {
 			return fmt.Errorf("unclean: %v", s.Unclean())
@@ -263,9 +263,9 @@ func TestFailedFencingBlocksRecovery(t *testing.T) {
 func TestKilledServiceRestartsOnTheSameNode(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
-	client := c.Fetch(floating)
+	client := c.Fetch(floatingIP)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return checkServedBy(client, active.Name) })
 	if active.Signal("nginx", syscall.SIGKILL) == 0 {
 		t.Fatal("no web server to kill")
 	}
@@ -277,11 +277,11 @@ func TestKilledServiceRestartsOnTheSameNode(t *testing.T) {
 		}
 		return fmt.Errorf("failures: %v", s.Failures)
 	})
-	c.awaitStatus(active, settleTimeout, "the whole group is running", webRuns(active))
-	lab.Until(t, settleTimeout, "the web page is available again", func() error { return answers(client, active.Name) })
+	c.awaitStatus(active, settleTimeout, "the whole group is running", webRunsOn(active))
+	lab.Until(t, settleTimeout, "the web page is available again", func() error { return checkServedBy(client, active.Name) })
 	outage := client.Longest()
-	c.figure("kill -9 of the web server: downtime (monitor each second)", outage.Duration())
-	if limit := scaled(3 * time.Second); outage.Duration() > limit || outage.Duration() == 0 {
+	c.logMeasurement("kill -9 of the web server: downtime (monitor each second)", outage.Duration())
+	if limit := scaleTimeout(3 * time.Second); outage.Duration() > limit || outage.Duration() == 0 {
 		t.Errorf("the web page was unavailable for %v, want at most %v", outage, limit)
 	}
 	out := c.run(active, "crm_mon", "-1rf")
@@ -295,7 +295,7 @@ func TestKilledServiceRestartsOnTheSameNode(t *testing.T) {
 		if len(s.Failures) > 0 {
 			return fmt.Errorf("failures: %v", s.Failures)
 		}
-		return webRuns(active)(s)
+		return webRunsOn(active)(s)
 	})
 	if out := c.run(active, "crm_mon", "-1rf"); strings.Contains(out, "fail-count=") {
 		t.Errorf("the cleanup did not clear the fail count:\n%s", out)
@@ -309,14 +309,14 @@ func TestServiceMovesAfterPortConflict(t *testing.T) {
 	// Start a second server that listens on port 80 of the loopback address. That is enough to keep the real server
 	// from binding to all addresses.
 	c.run(active, "sh", "-c", `sed 's/listen 80/listen 127.0.0.1:80/; s#/run/labweb#/run/squatter#' /etc/labweb.conf >/etc/squatter.conf`)
-	client := c.Fetch(floating)
+	client := c.Fetch(floatingIP)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return checkServedBy(client, active.Name) })
 	c.run(active, "sh", "-c", "killall -9 nginx; nginx -c /etc/squatter.conf >/dev/null 2>&1")
-	c.figure("server cannot start again, group moved: downtime", c.takeover(client, active).Duration())
+	c.logMeasurement("server cannot start again, group moved: downtime", c.awaitTakeover(client, active).Duration())
 	c.run(active, "sh", "-c", "kill $(cat /run/squatter.pid)")
 	to := c.awaitMove(active, settleTimeout)
-	c.awaitStatus(to, settleTimeout, "the group is started elsewhere", webRuns(to))
+	c.awaitStatus(to, settleTimeout, "the group is started elsewhere", webRunsOn(to))
 	if out := c.run(to, "crm_mon", "-1rf"); !strings.Contains(out, "webserver start on "+active.Name) || !strings.Contains(out, "fail-count=1000000") {
 		t.Errorf("crm_mon -1rf does not report the failed start:\n%s", out)
 	}

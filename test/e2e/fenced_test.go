@@ -25,7 +25,7 @@ func TestControllerOfAFencedNodeStaysStopped(t *testing.T) {
 	})
 	c.awaitIdle()
 	dc := c.dc()
-	target := c.other(dc)
+	target := c.otherNode(dc)
 	c.Fence().Lie(true)
 	c.run(dc, "stonith_admin", "--reboot", target.Name)
 	state := func() string {

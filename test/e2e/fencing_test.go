@@ -42,7 +42,7 @@ func TestNodeIsFencedOnlyOnce(t *testing.T) {
 	})
 	c.awaitIdle()
 	dc := c.dc()
-	by := c.other(dc)
+	by := c.otherNode(dc)
 	ctx := t.Context()
 	if r := by.Exec(ctx, "stonith_admin", "--reboot", dc.Name); r.Code != 0 {
 		t.Errorf("stonith_admin failed to fence the DC: %v", r)
@@ -57,11 +57,11 @@ func TestNodeIsFencedOnlyOnce(t *testing.T) {
 	c.run(by, "cibadmin", "-C", "-o", "resources", "-X", hangingDevice)
 	c.run(by, "cibadmin", "-C", "-o", "configuration", "-X", levels)
 	c.awaitIdle()
-	active = c.holder(settleTimeout)
+	active = c.awaitWebNode(settleTimeout)
 	killed := time.Now()
 	active.Kill()
 	c.awaitMove(active, settleTimeout)
-	c.figure("first fencing level hangs for 4 s: time from power loss to the group running elsewhere", time.Since(killed))
+	c.logMeasurement("first fencing level hangs for 4 s: time from power loss to the group running elsewhere", time.Since(killed))
 	if n := c.Fence().Hung(); n != 1 {
 		t.Errorf("the hanging device was called %d times, want once", n)
 	}

@@ -41,18 +41,18 @@ func TestFiguresOfFailover(t *testing.T) {
 			c.configure(c.Node(1), with.options, with.resources...)
 			var took []time.Duration
 			for range rounds {
-				took = append(took, c.loseAddress())
+				took = append(took, c.measureAddressFailover())
 			}
 			slices.Sort(took)
-			c.figure("power loss, "+with.name+": address downtime, median of five", took[rounds/2])
-			c.figure("power loss, "+with.name+": address downtime, longest of five", took[rounds-1])
+			c.logMeasurement("power loss, "+with.name+": address downtime, median of five", took[rounds/2])
+			c.logMeasurement("power loss, "+with.name+": address downtime, longest of five", took[rounds-1])
 		})
 	}
 }
 
-// loseAddress powers off the node that has the IP address, and returns how long the
+// measureAddressFailover powers off the node that has the IP address, and returns how long the
 // address was unavailable. It boots the node again before it returns.
-func (c *cluster) loseAddress() time.Duration {
+func (c *cluster) measureAddressFailover() time.Duration {
 	c.t.Helper()
 	holder := func(not *lab.Node) *lab.Node {
 		var who *lab.Node

@@ -19,7 +19,7 @@ func TestClusterFormsAndAllNodesAgree(t *testing.T) {
 	began := time.Now()
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
-	c.figure("time from starting three nodes until all are online with a DC", time.Since(began))
+	c.logMeasurement("time from starting three nodes until all are online with a DC", time.Since(began))
 	views := map[string]string{}
 	lab.Until(t, settleTimeout, "all nodes report the same status", func() error {
 		for _, n := range c.members() {
@@ -64,12 +64,12 @@ func TestWebGroupIsReachableFromAllNodes(t *testing.T) {
 	c := startedCluster(t, 3)
 	began := time.Now()
 	active := c.startWeb(noFencing)
-	c.figure("time from cibadmin until the web group is started", time.Since(began))
+	c.logMeasurement("time from cibadmin until the web group is started", time.Since(began))
 	for _, n := range c.members() {
-		c.awaitStatus(n, settleTimeout, "the group is started according to "+n.Name, webRuns(active))
+		c.awaitStatus(n, settleTimeout, "the group is started according to "+n.Name, webRunsOn(active))
 	}
 	for _, n := range c.members() {
-		if out := c.run(n, "curl", "-sS", "-m", "5", "http://"+floating.String()+"/"); out != active.Name+"\n" {
+		if out := c.run(n, "curl", "-sS", "-m", "5", "http://"+floatingIP.String()+"/"); out != active.Name+"\n" {
 			t.Errorf("curl on %s got %q, want the page of %s", n.Name, out, active.Name)
 		}
 	}
@@ -102,8 +102,8 @@ func TestFirstResourceStartsWithinFiveSeconds(t *testing.T) {
 		return nil
 	})
 	took := first.Sub(began)
-	c.figure("time from systemctl start on three nodes until the first resource runs", took)
-	if limit := scaled(5 * time.Second); took > limit {
+	c.logMeasurement("time from systemctl start on three nodes until the first resource runs", took)
+	if limit := scaleTimeout(5 * time.Second); took > limit {
 		t.Errorf("the first resource started after %v, want at most %v", took, limit)
 	}
 }

@@ -15,13 +15,13 @@ import (
 //go:embed testdata/guest.sh
 var guestHost string
 
-// hypervisors returns two nodes that can run the virtual machine vm1.
-func hypervisors(t *testing.T) *cluster {
+// newHypervisorCluster returns two nodes that can run the virtual machine vm1.
+func newHypervisorCluster(t *testing.T) *cluster {
 	t.Helper()
 	needServers(t)
 	c := newCluster(t, 2, "two_node: 1")
-	c.withRemoteKey()
-	c.withSSH()
+	c.installRemoteKey()
+	c.setUpSSH()
 	c.onAll(guestHost)
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
@@ -30,10 +30,10 @@ func hypervisors(t *testing.T) *cluster {
 }
 
 func TestVirtualMachineWorksAsGuestNode(t *testing.T) {
-	c := hypervisors(t)
+	c := newHypervisorCluster(t)
 	one, two := c.Node(1), c.Node(2)
-	c.typePage("guests")
-	c.noFailures(one)
+	c.runManualPage("guests")
+	c.checkNoFailures(one)
 
 	// bootID returns the guest's boot ID, which changes when the guest restarts.
 	bootID := func() string { return c.try(one, "curl", "-sm", "5", "http://198.51.100.50/boot").Stdout }
@@ -42,7 +42,7 @@ func TestVirtualMachineWorksAsGuestNode(t *testing.T) {
 	}
 	lastBootID, started := bootID(), starts()
 	for _, line := range []string{"move vm1 node1", "refresh vm1", "refresh", "move vm1 node2", "clear vm1"} {
-		if err := c.typeStep(one, "root", "crm -w resource "+line); err != nil {
+		if err := c.runManualCommand(one, "root", "crm -w resource "+line); err != nil {
 			t.Fatal(err)
 		}
 		if lastBootID == "" || bootID() != lastBootID || starts() != started {
@@ -52,15 +52,15 @@ func TestVirtualMachineWorksAsGuestNode(t *testing.T) {
 
 	recovers := func(what string, on *lab.Node) {
 		t.Helper()
-		c.figure(what+": time until its resource runs again", lab.Until(t, pageTimeout, what, func() error {
+		c.logMeasurement(what+": time until its resource runs again", lab.Until(t, pageTimeout, what, func() error {
 			if now := bootID(); now == lastBootID || now == "" {
 				return errors.New("the guest has not rebooted yet")
 			}
-			return c.typeStep(one, "root", "crm resource locate vm1 && crm resource locate mark\n# shows: on: guest1\n# shows: on: "+on.Name)
+			return c.runManualCommand(one, "root", "crm resource locate vm1 && crm resource locate mark\n# shows: on: guest1\n# shows: on: "+on.Name)
 		}))
 		lastBootID = bootID()
 		c.run(one, "crm", "-w", "resource", "cleanup", "vm1")
-		if c.noFailures(one); bootID() != lastBootID {
+		if c.checkNoFailures(one); bootID() != lastBootID {
 			t.Fatalf("%s: the cleanup restarted the guest", what)
 		}
 	}

@@ -15,13 +15,13 @@ func TestCommandsInGuidesWork(t *testing.T) {
 	needServers(t)
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{}, fenceDevice)
-	c.withSSH()
+	c.setUpSSH()
 	for i, n := range c.members() {
 		// The lab has only one network, so the second link is a second subnet on it.
 		c.run(n, "ip", "address", "add", fmt.Sprintf("203.0.113.%d/24", 11+i), "dev", "eth0")
 	}
 	for _, name := range []string{"prerequisites", "concepts", "maintenance"} {
-		c.typePage(name)
+		c.runManualPage(name)
 	}
 	if fenced := c.Fence().Records(); len(fenced) > 0 {
 		t.Errorf("nodes were fenced although the pages cause no node failure: %v", fenced)

@@ -28,17 +28,17 @@ status) if [ -e "/run/flag-$1" ]; then echo running; else echo stopped; fi ;;
 esac
 `
 
-// A pair is a two-node cluster that is configured with the files of an older stack, such
+// A legacyPair is a two-node cluster that is configured with the files of an older stack, such
 // as Heartbeat, instead of corosync.conf. A crossover cable connects the nodes on eth1.
-type pair struct {
+type legacyPair struct {
 	*cluster
 	one, two *lab.Node
 }
 
-func newPair(t *testing.T) pair {
+func newPair(t *testing.T) legacyPair {
 	t.Helper()
 	c := newCluster(t, 2)
-	p := pair{c, c.Node(1), c.Node(2)}
+	p := legacyPair{c, c.Node(1), c.Node(2)}
 	pid := func(n *lab.Node) string { return strconv.Itoa(n.Processes("systemd")[0]) }
 	cable := exec.CommandContext(t.Context(), "ip", "link", "add", "eth1", "netns", pid(p.one), "type", "veth", "peer", "name", "eth1", "netns", pid(p.two))
 	if out, err := cable.CombinedOutput(); err != nil {
@@ -52,13 +52,13 @@ func newPair(t *testing.T) pair {
 
 // heartbeatPair starts a pair from ha.cf, haresources and authkeys. Each node's ha.cf lists only its peer's
 // address.
-func heartbeatPair(t *testing.T, settings string) pair {
+func heartbeatPair(t *testing.T, settings string) legacyPair {
 	t.Helper()
 	p := newPair(t)
 	for i, n := range p.members() {
 		config := fmt.Sprintf("%s\ninitdead 120\nlogfile /var/log/ha-log\nbcast eth0\nucast eth1 203.0.113.%d\nnode node1 node2\n"+
 			"ping 198.51.100.1\nrespawn hacluster /usr/lib64/heartbeat/ipfail\n", settings, 2-i)
-		line := fmt.Sprintf("node1 %s/24/eth0 Filesystem::%s::%s::none::bind flag::blue %s\n", floating, lab.WebSource, lab.WebRoot, lab.WebUnit)
+		line := fmt.Sprintf("node1 %s/24/eth0 Filesystem::%s::%s::none::bind flag::blue %s\n", floatingIP, lab.WebSource, lab.WebRoot, lab.WebUnit)
 		p.check(errors.Join(
 			n.WriteFile("/etc/ha.d/ha.cf", 0o644, config), n.WriteFile("/etc/ha.d/haresources", 0o644, line),
 			n.WriteFile("/etc/ha.d/authkeys", 0o600, "auth 1\n1 sha1 a-secret-for-this-test\n"),
@@ -66,18 +66,18 @@ func heartbeatPair(t *testing.T, settings string) pair {
 		))
 	}
 	p.service("heartbeat", "start", p.one, p.two)
-	p.settlesOn(p.one)
+	p.awaitServiceOn(p.one)
 	return p
 }
 
-func (p pair) check(err error) {
+func (p legacyPair) check(err error) {
 	p.t.Helper()
 	if err != nil {
 		p.t.Fatal(err)
 	}
 }
 
-func (p pair) service(name, verb string, nodes ...*lab.Node) {
+func (p legacyPair) service(name, verb string, nodes ...*lab.Node) {
 	p.t.Helper()
 	var g errgroup.Group
 	for _, n := range nodes {
@@ -87,7 +87,7 @@ func (p pair) service(name, verb string, nodes ...*lab.Node) {
 }
 
 // awaitText waits until a command's output contains the wanted text.
-func (p pair) awaitText(n *lab.Node, command, want string) {
+func (p legacyPair) awaitText(n *lab.Node, command, want string) {
 	p.t.Helper()
 	lab.Until(p.t, formTimeout, command+" prints "+want, func() error {
 		if r := p.try(n, strings.Fields(command)...); !strings.Contains(strings.Join(strings.Fields(r.Stdout), " "), want) {
@@ -97,10 +97,10 @@ func (p pair) awaitText(n *lab.Node, command, want string) {
 	})
 }
 
-func (p pair) settlesOn(n *lab.Node) {
+func (p legacyPair) awaitServiceOn(n *lab.Node) {
 	p.t.Helper()
 	lab.Until(p.t, formTimeout, "the service is on "+n.Name, func() error {
-		if h := p.holder(formTimeout); h != n {
+		if h := p.awaitWebNode(formTimeout); h != n {
 			return fmt.Errorf("the web group runs on %s", h.Name)
 		}
 		return nil
@@ -108,11 +108,11 @@ func (p pair) settlesOn(n *lab.Node) {
 	p.awaitText(n, "clustat", n.Name+" started")
 }
 
-// Method outage triggers an event, waits until the service runs on the given node, and
+// measureOutage triggers an event, waits until the service runs on the given node, and
 // logs the downtime.
-func (p pair) outage(what string, to *lab.Node, event func()) {
+func (p legacyPair) measureOutage(what string, to *lab.Node, event func()) {
 	p.t.Helper()
-	client := p.Fetch(floating)
+	client := p.Fetch(floatingIP)
 	defer client.Stop()
 	answers := func() {
 		since := time.Now()
@@ -125,24 +125,24 @@ func (p pair) outage(what string, to *lab.Node, event func()) {
 	}
 	answers()
 	event()
-	p.settlesOn(to)
+	p.awaitServiceOn(to)
 	answers()
-	p.figure(what, client.Longest().Duration())
+	p.logMeasurement(what, client.Longest().Duration())
 }
 
-func (p pair) stopAndReturn() {
-	p.outage("1 stop", p.two, func() { p.service("heartbeat", "stop", p.one) })
+func (p legacyPair) stopAndReturn() {
+	p.measureOutage("1 stop", p.two, func() { p.service("heartbeat", "stop", p.one) })
 	p.awaitText(p.one, "cl_status hbstatus", "Heartbeat is stopped")
 	p.awaitText(p.two, "cl_status rscstatus", "all")
 	p.awaitText(p.two, "cl_status nodestatus node1", "dead")
 	p.run(p.two, "test", "-e", "/run/flag-blue")
-	p.outage("1b start again", p.one, func() { p.service("heartbeat", "start", p.one) })
+	p.measureOutage("1b start again", p.one, func() { p.service("heartbeat", "start", p.one) })
 	p.awaitText(p.one, "cl_status rscstatus", "local")
 }
 
-func (p pair) pullPublicCable() {
+func (p legacyPair) pullPublicCable() {
 	p.awaitText(p.one, "cl_status nodestatus 198.51.100.1", "ping")
-	p.outage("2 public cable out", p.two, func() { p.check(p.one.Cut()) })
+	p.measureOutage("2 public cable out", p.two, func() { p.check(p.one.Cut()) })
 	p.awaitText(p.one, "cl_status nodestatus 198.51.100.1", "dead")
 	p.awaitText(p.two, "cl_status hblinkstatus node1 eth0", "dead")
 	p.awaitText(p.two, "cl_status hblinkstatus node1 eth1", "up")
@@ -152,8 +152,8 @@ func TestHeartbeatFilesProduceAWorkingCluster(t *testing.T) {
 	p := heartbeatPair(t, "deadtime 4\nauto_failback on")
 	p.awaitText(p.one, "cl_status listnodes", "198.51.100.1 node2 node1")
 	p.run(p.one, "test", "-s", "/var/log/ha-log")
-	p.outage("hb_standby", p.two, func() { p.run(p.one, "hb_standby") })
-	p.outage("hb_takeover", p.one, func() { p.run(p.one, "hb_takeover", "local") })
+	p.measureOutage("hb_standby", p.two, func() { p.run(p.one, "hb_standby") })
+	p.measureOutage("hb_takeover", p.one, func() { p.run(p.one, "hb_takeover", "local") })
 	p.stopAndReturn()
 	p.pullPublicCable()
 }
@@ -171,8 +171,8 @@ func TestHeartbeatAcceptanceTests(t *testing.T) {
 	p := heartbeatPair(t, "keepalive 1\ndeadtime 8\nauto_failback on")
 	p.stopAndReturn()
 	p.pullPublicCable()
-	p.outage("2b cable back", p.one, func() { p.check(p.one.Heal()) })
-	p.outage("5 kill -9", p.one, func() {
+	p.measureOutage("2b cable back", p.one, func() { p.check(p.one.Heal()) })
+	p.measureOutage("5 kill -9", p.one, func() {
 		for _, daemon := range []string{"messagingd", "cibd", "lrmd", "pengined", "transitiond", "crmd"} {
 			if p.one.Signal(daemon, syscall.SIGKILL) == 0 {
 				t.Errorf("there is no %s process to kill", daemon)
@@ -191,18 +191,18 @@ func TestHeartbeatAcceptanceTests(t *testing.T) {
 	p.check(errors.Join(p.one.Block(t.Context(), p.two), p.two.Block(t.Context(), p.one)))
 	p.awaitText(p.two, "cl_status rscstatus", "all")
 	p.awaitText(p.one, "cl_status rscstatus", "all")
-	p.outage("4b links back", p.one, func() {
+	p.measureOutage("4b links back", p.one, func() {
 		p.run(p.one, "ip", "link", "set", "eth1", "up")
 		p.check(errors.Join(p.one.Unblock(t.Context()), p.two.Unblock(t.Context())))
 		p.settleWithPings()
 	})
 	p.witness.Stop()
 	p.witness = p.Watch(addressThing, mountThing, serverThing)
-	p.outage("3 power off", p.two, p.one.Kill)
+	p.measureOutage("3 power off", p.two, p.one.Kill)
 }
 
 // settleWithPings waits until both nodes can reach their ping node and the cluster is idle.
-func (p pair) settleWithPings() {
+func (p legacyPair) settleWithPings() {
 	p.t.Helper()
 	p.awaitOnline(p.one, p.two)
 	for _, n := range p.members() {
@@ -211,14 +211,14 @@ func (p pair) settleWithPings() {
 	p.run(p.one, "crm_resource", "--wait")
 }
 
-func TestHeartbeatServicesStayPutWhenFailbackIsOff(t *testing.T) {
+func TestHeartbeatServicesDoNotFailBackWhenDisabled(t *testing.T) {
 	longHeartbeatRun(t)
 	p := heartbeatPair(t, "udpport 1694\ndeadtime 4\nauto_failback off")
 	p.settleWithPings()
-	p.outage("restart, failback off", p.two, func() { p.service("heartbeat", "restart", p.one) })
-	p.outage("1c start again, failback off", p.two, p.settleWithPings)
+	p.measureOutage("restart, failback off", p.two, func() { p.service("heartbeat", "restart", p.one) })
+	p.measureOutage("1c start again, failback off", p.two, p.settleWithPings)
 	p.awaitText(p.one, "cl_status rscstatus", "none")
-	p.outage("hb_standby", p.one, func() { p.run(p.two, "hb_standby") })
+	p.measureOutage("hb_standby", p.one, func() { p.run(p.two, "hb_standby") })
 	p.pullPublicCable() // a node that ran hb_standby must still be able to take the services back
 	p.check(p.one.Heal())
 
@@ -241,7 +241,7 @@ func TestRgmanagerConfigurationAndCommandsWork(t *testing.T) {
 	config := fmt.Sprintf(`<cluster name="lab" config_version="1"><cman two_node="1" expected_votes="1"/>
 <clusternodes><clusternode name="node1" nodeid="1"/><clusternode name="node2" nodeid="2"/></clusternodes>
 <rm><failoverdomains><failoverdomain name="first"><failoverdomainnode name="node1"/></failoverdomain></failoverdomains>
-<service name="web" domain="first"><ip address="%s/24"/></service></rm></cluster>`, floating)
+<service name="web" domain="first"><ip address="%s/24"/></service></rm></cluster>`, floatingIP)
 	for _, n := range p.members() {
 		p.check(n.WriteFile("/etc/cluster/cluster.conf", 0o644, config))
 	}

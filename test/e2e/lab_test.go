@@ -16,7 +16,7 @@ import (
 // All other tests depend on the lab, so the tests in this file check the lab itself.
 
 func TestLabNodesAreIsolated(t *testing.T) {
-	l := machines(t)
+	l := resetLab(t)
 	if err := l.Boot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -57,24 +57,24 @@ func TestLabNodesAreIsolated(t *testing.T) {
 }
 
 func TestLabDetectsResourceOnTwoNodes(t *testing.T) {
-	l := machines(t)
+	l := resetLab(t)
 	if err := l.Boot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	addr := lab.FloatingAddress(floating)
+	addr := lab.FloatingAddress(floatingIP)
 	w := l.Watch(addr, lab.MountedOn(lab.WebRoot), lab.ListeningOn(80))
 	defer w.Stop()
-	client := l.Fetch(floating)
+	client := l.Fetch(floatingIP)
 	defer client.Stop()
 	take := func(n *lab.Node) {
-		r := n.Shell(t.Context(), "ip addr add "+floating.String()+"/32 dev eth0; mount --bind "+lab.WebSource+" "+lab.WebRoot+
-			" && systemctl start "+lab.WebUnit+" && arping -q -U -c 1 -I eth0 "+floating.String())
+		r := n.Shell(t.Context(), "ip addr add "+floatingIP.String()+"/32 dev eth0; mount --bind "+lab.WebSource+" "+lab.WebRoot+
+			" && systemctl start "+lab.WebUnit+" && arping -q -U -c 1 -I eth0 "+floatingIP.String())
 		if r.Code != 0 {
 			t.Fatal(r)
 		}
 	}
 	take(l.Node(1))
-	lab.Until(t, 5*time.Second, "node1 serves the web page", func() error { return answers(client, "node1") })
+	lab.Until(t, 5*time.Second, "node1 serves the web page", func() error { return checkServedBy(client, "node1") })
 	if len(w.Doubles()) != 0 {
 		t.Errorf("only one node is active, but the witness saw %v", w.Doubles())
 	}
@@ -90,7 +90,7 @@ func TestLabDetectsResourceOnTwoNodes(t *testing.T) {
 		if h := w.Holders(addr); len(h) != 1 || h[0] != "node2" {
 			return errors.New(strings.Join(h, "+"))
 		}
-		return answers(client, "node2")
+		return checkServedBy(client, "node2")
 	})
 	for _, s := range w.Timeline() {
 		t.Log(s)
@@ -99,7 +99,7 @@ func TestLabDetectsResourceOnTwoNodes(t *testing.T) {
 }
 
 func TestLabCanBreakAndRepairTheNetwork(t *testing.T) {
-	l := machines(t)
+	l := resetLab(t)
 	if err := l.Boot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -138,10 +138,10 @@ func TestLabCanBreakAndRepairTheNetwork(t *testing.T) {
 	}
 }
 
-// floating is the address of the web service.
-var floating = netip.MustParseAddr("198.51.100.100")
+// floatingIP is the address of the web service.
+var floatingIP = netip.MustParseAddr("198.51.100.100")
 
-func answers(c *lab.Client, node string) error {
+func checkServedBy(c *lab.Client, node string) error {
 	page, err := c.Get()
 	if err == nil && page != node {
 		err = errors.New("the web page contains " + page)

@@ -15,13 +15,13 @@ import (
 func TestMain(m *testing.M) {
 	lab.Reap()
 	code := m.Run()
-	if built {
-		if dir, err := programs(); err == nil {
+	if programsBuilt {
+		if dir, err := buildPrograms(); err == nil {
 			_ = os.RemoveAll(dir)
 		}
 	}
-	if shared.lab != nil {
-		if err := shared.lab.Down(); err != nil {
+	if sharedLab.lab != nil {
+		if err := sharedLab.lab.Down(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			code = 1
 		}
@@ -29,8 +29,8 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// The shared variable holds the lab, which all tests use in turn.
-var shared struct {
+// sharedLab holds the test containers, which all tests use in turn.
+var sharedLab struct {
 	once         sync.Once
 	lab          *lab.Lab
 	err          error
@@ -40,27 +40,27 @@ var shared struct {
 // clusterSize is the number of nodes in the lab.
 const clusterSize = 3
 
-// machines returns the lab with all nodes reset and powered off. It skips the test if the lab is unavailable.
-func machines(t *testing.T) *lab.Lab {
+// resetLab returns the lab with all nodes reset and powered off. It skips the test if the lab is unavailable.
+func resetLab(t *testing.T) *lab.Lab {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("lab tests do not run with -short")
 	}
 	if why := lab.Missing(); why != "" {
-		if shared.skipReported {
+		if sharedLab.skipReported {
 			t.SkipNow() // print the reason only once
 		}
-		shared.skipReported = true
+		sharedLab.skipReported = true
 		t.Skip(why)
 	}
-	shared.once.Do(func() {
-		shared.lab, shared.err = lab.Start(t.Context(), lab.Options{Nodes: clusterSize, Image: os.Getenv("E2E_IMAGE"), Packages: debianServers(), Log: t.Logf})
+	sharedLab.once.Do(func() {
+		sharedLab.lab, sharedLab.err = lab.Start(t.Context(), lab.Options{Nodes: clusterSize, Image: os.Getenv("E2E_IMAGE"), Packages: debianServers(), Log: t.Logf})
 	})
-	if shared.err != nil {
-		t.Fatal(shared.err)
+	if sharedLab.err != nil {
+		t.Fatal(sharedLab.err)
 	}
-	if err := shared.lab.Renew(t.Context()); err != nil {
+	if err := sharedLab.lab.Renew(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	return shared.lab
+	return sharedLab.lab
 }

@@ -26,9 +26,9 @@ const maintained = `<resources>
 <primitive id="byhand" class="ocf" provider="quorate" type="Dummy"/>
 </resources>`
 
-// TestAllResourcesAreProbedAfterRestartInMaintenanceMode restarts all daemons on all nodes while resources are running. One
+// TestMaintenanceModeRestartProbesAllResources restarts all daemons on all nodes while resources are running. One
 // resource is stopped manually while the daemons are down.
-func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
+func TestMaintenanceModeRestartProbesAllResources(t *testing.T) {
 	b := startBare(t)
 	one := b.Nodes()[0]
 	b.run(one, "crm_attribute", "-n", "stonith-enabled", "-v", "false")
@@ -38,7 +38,7 @@ func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 <rsc_order id="then" first="db-clone" first-action="promote" then="beside" then-action="start"/></constraints>`)
 	var on string
 	lab.Until(t, settleTimeout, "all resources are started", func() error {
-		if err := b.idle(one); err != nil {
+		if err := b.waitIdle(one); err != nil {
 			return err
 		}
 		s, err := b.status(one)
@@ -55,7 +55,7 @@ func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 	})
 	b.run(one, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
 	b.restartStack(func() {
-		state := b.stateOf("byhand")
+		state := b.stateFiles("byhand")
 		if len(state) != 1 || os.Remove(state[0]) != nil {
 			t.Errorf("byhand has state files %v, want one", state)
 		}
@@ -76,10 +76,10 @@ func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 	untouched := b.watchActions("stop", "demote", "promote")
 	b.run(one, "crm_attribute", "-n", "maintenance-mode", "-v", "false")
 	lab.Until(t, settleTimeout, "the manually stopped resource is running again", func() error {
-		if state := b.stateOf("byhand"); len(state) != 1 {
+		if state := b.stateFiles("byhand"); len(state) != 1 {
 			return fmt.Errorf("byhand has state files %v, want one", state)
 		}
-		return b.idle(one)
+		return b.waitIdle(one)
 	})
 	untouched()
 
@@ -95,7 +95,7 @@ func TestAllResourcesAreProbedAfterRestartInMaintenanceMode(t *testing.T) {
 			if got := n.Log()[from:]; strings.Count(got, "msg=finished ") < 3 {
 				return errors.New("some probes have not finished")
 			}
-			return b.idle(one)
+			return b.waitIdle(one)
 		})
 	}
 	untouched()
@@ -110,7 +110,7 @@ func TestRestartedControllerProbesResourcesInMaintenanceMode(t *testing.T) {
 	b.run(one, "cibadmin", "-R", "-o", "resources", "-X", `<resources><primitive id="byhand" class="ocf" provider="quorate" type="Dummy"/></resources>`)
 	var on *bare.Node
 	lab.Until(t, settleTimeout, "the resource is started", func() error {
-		if err := b.idle(one); err != nil {
+		if err := b.waitIdle(one); err != nil {
 			return err
 		}
 		s, err := b.status(one)
@@ -126,7 +126,7 @@ func TestRestartedControllerProbesResourcesInMaintenanceMode(t *testing.T) {
 		return errors.New("the resource is not running on any node")
 	})
 	b.run(one, "crm_attribute", "-n", "maintenance-mode", "-v", "true")
-	if state := b.stateOf("byhand"); len(state) != 1 || os.Remove(state[0]) != nil {
+	if state := b.stateFiles("byhand"); len(state) != 1 || os.Remove(state[0]) != nil {
 		t.Fatalf("byhand has state files %v, want one", state)
 	}
 	if on.SignalDaemon("crmd", syscall.SIGTERM) != 1 {
@@ -145,15 +145,15 @@ func TestRestartedControllerProbesResourcesInMaintenanceMode(t *testing.T) {
 	b.awaitOnline(b.Nodes()...)
 }
 
-// stateOf returns a Dummy resource's state files. Each node that runs the resource has one
+// stateFiles returns a Dummy resource's state files. Each node that runs the resource has one
 // such file.
-func (b *bareCluster) stateOf(rsc string) []string {
+func (b *bareCluster) stateFiles(rsc string) []string {
 	files, _ := filepath.Glob(filepath.Join(b.Dir, "*", "run/resource-agents", "*"+rsc+"*"))
 	return files
 }
 
-// idle waits for the cluster to become idle, and returns an error if actions are still pending.
-func (b *bareCluster) idle(n *bare.Node) error {
+// waitIdle waits for the cluster to become idle, and returns an error if actions are still pending.
+func (b *bareCluster) waitIdle(n *bare.Node) error {
 	if out, stderr, code := n.Tool(b.t.Context(), "crm_resource", "--wait", "--timeout", "10"); code != 0 {
 		return fmt.Errorf("actions are pending: %s%s", out, stderr)
 	}

@@ -24,7 +24,7 @@ func TestCommandsInManualWork(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"survives", "agents", "models", "backup", "troubleshooting", "fencing"} {
-		c.typePage(name)
+		c.runManualPage(name)
 	}
 	if c.Node(3).Running() {
 		t.Error("node3 was not turned off")
@@ -49,7 +49,7 @@ func TestToolsSuggestInitCommandOnUnconfiguredMachine(t *testing.T) {
 func TestDocumentedTicketCommandsWork(t *testing.T) {
 	c := startedCluster(t, 3)
 	c.configure(c.Node(1), options{}, fenceDevice)
-	c.typePage("tickets")
+	c.runManualPage("tickets")
 	if fenced := c.Fence().Records(); len(fenced) != 1 || fenced[0].Node != "node3" {
 		t.Errorf("got fencing operations %v, want one for node3", fenced)
 	}

@@ -17,11 +17,10 @@ import (
 // database.
 const pageTimeout = 2 * time.Minute
 
-// typePage runs the commands on a page of the manual in order. Each command must succeed
-// and print the text given in its "# shows:" comments. docs/README.md explains the
-// comments and the prompts. The "swaps" argument holds pairs of old and new strings, which
-// are first replaced in the page.
-func (c *cluster) typePage(name string, swaps ...string) {
+// runManualPage runs the commands on a page of the manual in order. Each command must succeed and
+// print the text given in its "# shows:" comments. docs/README.md explains the comments and the
+// prompts. The optional arguments are pairs of old and new strings to replace in the page.
+func (c *cluster) runManualPage(name string, swaps ...string) {
 	c.t.Helper()
 	page, err := os.ReadFile("../../docs/operations/" + name + ".md")
 	if err != nil || len(steps(string(page))) == 0 {
@@ -30,7 +29,7 @@ func (c *cluster) typePage(name string, swaps ...string) {
 	for _, s := range steps(strings.NewReplacer(swaps...).Replace(string(page))) {
 		user, nodes := c.prompt(s.who)
 		for _, n := range nodes {
-			check := func() error { return c.typeStep(n, user, s.line) }
+			check := func() error { return c.runManualCommand(n, user, s.line) }
 			if soon := annotations(s.line, "soon shows:"); len(soon) > 0 {
 				c.t.Logf("%s: %q after %.1f s", name, soon[0], lab.Until(c.t, pageTimeout, name, check).Seconds())
 			} else if err := check(); err != nil {
@@ -46,7 +45,7 @@ func (c *cluster) typePage(name string, swaps ...string) {
 func (c *cluster) prompt(who string) (user string, nodes []*lab.Node) {
 	switch user, where, _ := strings.Cut(who, "@"); where {
 	case "":
-		return user, []*lab.Node{c.other()}
+		return user, []*lab.Node{c.otherNode()}
 	case "all":
 		return user, c.members()
 	default:
@@ -54,7 +53,7 @@ func (c *cluster) prompt(who string) (user string, nodes []*lab.Node) {
 	}
 }
 
-func (c *cluster) typeStep(n *lab.Node, user, line string) error {
+func (c *cluster) runManualCommand(n *lab.Node, user, line string) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), pageTimeout)
 	defer cancel()
 	argv := []string{"/bin/sh", "-c", line}

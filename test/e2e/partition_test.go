@@ -25,31 +25,31 @@ func TestMajorityTakesOverFromIsolatedNode(t *testing.T) {
 		t.Run(cut.name, func(t *testing.T) {
 			c := startedCluster(t, 3)
 			active := c.startWeb(noFencing)
-			client := c.Fetch(floating)
+			client := c.Fetch(floatingIP)
 			defer client.Stop()
-			lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
+			lab.Until(t, settleTimeout, "the web page is available", func() error { return checkServedBy(client, active.Name) })
 			if err := cut.do(active); err != nil {
 				t.Fatal(err)
 			}
 			to := c.awaitMove(active, settleTimeout)
-			c.figure("active node cut off ("+cut.name+"): downtime", c.takeover(client, active).Duration())
+			c.logMeasurement("active node cut off ("+cut.name+"): downtime", c.awaitTakeover(client, active).Duration())
 			c.checkIsolated(active)
 			majority := slices.DeleteFunc(slices.Clone(c.members()), func(n *lab.Node) bool { return n == active })
 			c.awaitOnline(majority...)
-			c.staysOn(to, 2*time.Second)
+			c.checkStaysOn(to, 2*time.Second)
 			// A write in the majority partition must reach the isolated node when it rejoins.
 			c.run(to, "crm_attribute", "-n", "written-meanwhile", "-v", "yes")
 			if err := active.Heal(); err != nil {
 				t.Fatal(err)
 			}
 			took := c.awaitOnline(c.members()...)
-			c.figure("time from the network repair until all three nodes are online", took)
-			c.staysOn(to, 3*time.Second)
-			c.awaitStatus(active, settleTimeout, "the group is started on "+to.Name, webRuns(to))
+			c.logMeasurement("time from the network repair until all three nodes are online", took)
+			c.checkStaysOn(to, 3*time.Second)
+			c.awaitStatus(active, settleTimeout, "the group is started on "+to.Name, webRunsOn(to))
 			if out := c.run(active, "crm_attribute", "-n", "written-meanwhile", "-G", "-q"); strings.TrimSpace(out) != "yes" {
 				t.Errorf("the rejoined node does not have the majority's write: %q", out)
 			}
-			c.sameCIB()
+			c.awaitSameCIB()
 		})
 	}
 }
@@ -76,8 +76,8 @@ func (c *cluster) checkIsolated(n *lab.Node) {
 	}
 }
 
-// sameCIB waits until all running nodes have byte-identical CIBs.
-func (c *cluster) sameCIB() {
+// awaitSameCIB waits until all running nodes have byte-identical CIBs.
+func (c *cluster) awaitSameCIB() {
 	c.t.Helper()
 	lab.Until(c.t, settleTimeout, "all nodes have the same CIB", func() error {
 		var first, from string
@@ -119,14 +119,14 @@ func TestPartialNetworkFailuresDoNotDuplicateService(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c.staysOn(active, 5*time.Second)
+	c.checkStaysOn(active, 5*time.Second)
 	for _, n := range c.members() {
 		if err := n.Loss(t.Context(), 0); err != nil {
 			t.Fatal(err)
 		}
 	}
 	c.awaitOnline(c.members()...)
-	deaf := c.other(active)
+	deaf := c.otherNode(active)
 	for _, n := range c.members() {
 		if n != deaf {
 			if err := deaf.Block(t.Context(), n); err != nil {
@@ -134,11 +134,11 @@ func TestPartialNetworkFailuresDoNotDuplicateService(t *testing.T) {
 			}
 		}
 	}
-	c.staysOn(active, 8*time.Second)
+	c.checkStaysOn(active, 8*time.Second)
 	if err := deaf.Unblock(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	c.awaitOnline(c.members()...)
-	c.staysOn(active, time.Second)
-	c.sameCIB()
+	c.checkStaysOn(active, time.Second)
+	c.awaitSameCIB()
 }

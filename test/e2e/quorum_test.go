@@ -121,7 +121,7 @@ func TestQuorumServerPicksOneOfTwoNodes(t *testing.T) {
 		}
 		return nil
 	})
-	c.awaitStatus(first, settleTimeout, "the group runs on the quorate half", webRuns(first))
+	c.awaitStatus(first, settleTimeout, "the group runs on the quorate half", webRunsOn(first))
 	if err := errors.Join(first.Unblock(t.Context()), second.Unblock(t.Context())); err != nil {
 		t.Fatal(err)
 	}
@@ -129,10 +129,10 @@ func TestQuorumServerPicksOneOfTwoNodes(t *testing.T) {
 	c.awaitVotes(3, c.members()...)
 
 	// The loss of the server must not affect the service.
-	holder := c.holder(settleTimeout)
+	holder := c.awaitWebNode(settleTimeout)
 	c.run(server, "systemctl", "stop", "corosync-qnetd")
 	c.awaitVotes(2, c.members()...)
-	c.staysOn(holder, 3*time.Second)
+	c.checkStaysOn(holder, 3*time.Second)
 	c.run(server, "systemctl", "start", "corosync-qnetd")
 	c.awaitVotes(3, c.members()...)
 
@@ -229,7 +229,7 @@ func TestQuorumDiskLetsSurvivingNodeKeepQuorum(t *testing.T) {
 	if testing.Short() {
 		t.Skip("cluster tests do not run with -short")
 	}
-	bin, err := programs()
+	bin, err := buildPrograms()
 	if err != nil {
 		t.Fatal(err)
 	}

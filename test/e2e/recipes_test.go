@@ -60,28 +60,28 @@ func TestCommandsInRecipesWork(t *testing.T) {
 	for _, name := range []string{"web", "nfs", "postgresql", "mariadb", "load-balancer", "iscsi"} {
 		t.Run(name, func(t *testing.T) {
 			c := recipeCluster(t)
-			c.typePage("recipes/" + name)
+			c.runManualPage("recipes/" + name)
 			if fenced := c.Fence().Records(); len(fenced) != 1 {
 				t.Errorf("got fencing operations %v, want one for the node that lost power", fenced)
 			}
-			if s, err := c.other().Status(t.Context()); err != nil || len(s.Failures) > 0 {
+			if s, err := c.otherNode().Status(t.Context()); err != nil || len(s.Failures) > 0 {
 				t.Errorf("%v: %+v", err, s)
 			}
 		})
 	}
 }
 
-// freshMachines returns three nodes without a cluster configuration.
-func freshMachines(t *testing.T) *cluster {
+// newUnconfiguredCluster returns three nodes without a cluster configuration.
+func newUnconfiguredCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := newCluster(t, 3)
 	c.onAll("rm /etc/corosync/corosync.conf /etc/corosync/authkey")
-	c.withSSH()
+	c.setUpSSH()
 	return c
 }
 
-// withSSH lets root log in from any node to any other. The key is in the shared directory /run/lab.
-func (c *cluster) withSSH() {
+// setUpSSH lets root log in from any node to any other. The key is in the shared directory /run/lab.
+func (c *cluster) setUpSSH() {
 	c.t.Helper()
 	c.run(c.Node(1), "sh", "-ec", `rm -f /run/lab/key*; ssh-keygen -q -t ed25519 -N "" -f /run/lab/key`)
 	c.onAll(`install -D -m 600 /run/lab/key.pub /root/.ssh/authorized_keys &&
@@ -90,7 +90,7 @@ printf 'IdentityFile /run/lab/key\nStrictHostKeyChecking accept-new\nLogLevel er
 
 func TestCommandsInFirstClusterGuideWork(t *testing.T) {
 	needServers(t)
-	freshMachines(t).typePage("first-cluster")
+	newUnconfiguredCluster(t).runManualPage("first-cluster")
 }
 
 // The test kernel has no DRBD, so Stateful replaces the DRBD agent and the shared disk replaces the mirrored
@@ -102,7 +102,7 @@ func TestDRBDRecipeWorksWithSimulatedDRBD(t *testing.T) {
 	c.onAll("mv " + agent + " " + agent + ".real && cp -a /dev/disk/by-id/shared /dev/drbd0")
 	c.installProgram(agent, `case $1 in meta-data) exec $0.real $1 ;; *) exec quorate ocf Stateful $1 ;; esac`)
 	c.run(c.Node(1), "mkfs.ext4", "-q", "/dev/drbd0")
-	c.typePage("recipes/drbd")
+	c.runManualPage("recipes/drbd")
 	// The fence-peer handler reads the local disk's state from /proc/drbd. Point it at an ordinary file instead.
 	const handler = `echo ' 0: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C r-----' >/run/drbd-state
 sed s,/proc/drbd,/run/drbd-state,g /usr/lib/drbd/$0 >/run/$0

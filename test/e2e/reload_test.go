@@ -19,7 +19,7 @@ import (
 func TestReloadChangesAllNodesOrNone(t *testing.T) {
 	c := startedCluster(t, 2)
 	active := c.startWeb(noFencing)
-	client := c.Fetch(floating)
+	client := c.Fetch(floatingIP)
 	defer client.Stop()
 	one, two, three := c.Node(1), c.Node(2), c.Node(3)
 	expects := func(votes int, nodes ...*lab.Node) {
@@ -49,7 +49,7 @@ func TestReloadChangesAllNodesOrNone(t *testing.T) {
 	if out := c.run(two, "corosync-cfgtool", "-R"); !strings.Contains(out, "Done\n") {
 		t.Errorf("the reload printed %q, want Done", out)
 	}
-	c.figure("reload that adds a node and changes the key", time.Since(begin))
+	c.logMeasurement("reload that adds a node and changes the key", time.Since(begin))
 	expects(3, one, two)
 
 	c.size = 3
@@ -73,7 +73,7 @@ func TestReloadChangesAllNodesOrNone(t *testing.T) {
 	c.stop(three)
 	c.run(one, "corosync-cfgtool", "-R")
 	expects(2, one, two)
-	c.awaitStatus(one, settleTimeout, "the group is still on its original node", webRuns(active))
+	c.awaitStatus(one, settleTimeout, "the group is still on its original node", webRunsOn(active))
 	if o := client.Longest(); o.Duration() > time.Second {
 		t.Errorf("the service was interrupted during the reloads: %v", o)
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// withRemoteKey installs the authentication key for remote nodes on all machines.
-func (c *cluster) withRemoteKey() {
+// installRemoteKey installs the authentication key for remote nodes on all machines.
+func (c *cluster) installRemoteKey() {
 	c.t.Helper()
 	c.run(c.Node(1), "quorate", "remote", "authkey")
 	key, err := c.Node(1).ReadFile("/etc/pacemaker/authkey")
@@ -55,16 +55,16 @@ func TestRemoteConnectionCanMoveAndFailOver(t *testing.T) {
 	if err := far.Boot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	c.withRemoteKey()
+	c.installRemoteKey()
 	c.run(far, "systemctl", "enable", "--now", "pacemaker_remote")
 	c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
-	c.typePage("remote")
+	c.runManualPage("remote")
 	c.crmConfigure(one, `location there web 100: node3
 primitive db ocf:quorate:Stateful op monitor interval=2s role=Promoted op monitor interval=3s
 clone dbs db meta promotable=true
 location db-there dbs role=Promoted 1000: node3`)
 	c.awaitLine(far, "crm_mon -1", `Promoted: \[ node3 \]`)
-	c.awaitStatus(one, settleTimeout, "the group is on the remote node", webRuns(far))
+	c.awaitStatus(one, settleTimeout, "the group is on the remote node", webRunsOn(far))
 	c.awaitLine(far, "attrd_updater -n colour -U red && crm_node -n && crm_attribute -l reboot -n colour -Gq", "node3\nred")
 	started := c.run(far, "systemctl", "show", "-p", "InvocationID", lab.WebUnit)
 
@@ -80,7 +80,7 @@ location db-there dbs role=Promoted 1000: node3`)
 	}
 	hold, _ := strings.CutPrefix(c.run(far, "cat", "/run/quorate/remote.hold"), "node3\n")
 	first := c.ByName(hold)
-	second := c.other(first)
+	second := c.otherNode(first)
 	attaches(second, func() { c.run(one, "crm_resource", "--move", "-r", "node3", "-N", second.Name) })
 	attaches(second, func() { second.Signal("crmd", syscall.SIGKILL) })
 	far.Signal("remoted", syscall.SIGKILL)
@@ -113,7 +113,7 @@ location db-there dbs role=Promoted 1000: node3`)
 		t.Fatal(err)
 	}
 	c.awaitMove(far, formTimeout)
-	c.figure("remote node stops responding, monitor timeout 10 s: time until the group runs elsewhere", time.Since(cut))
+	c.logMeasurement("remote node stops responding, monitor timeout 10 s: time until the group runs elsewhere", time.Since(cut))
 	if r := c.Fence().Records(); len(r) != 2 || r[1].Node != far.Name {
 		t.Errorf("got fencing operations %+v, want one for the connection's host and one for the remote node", r)
 	}
@@ -162,12 +162,12 @@ func TestFiftyRemoteNodesSurviveLossOfClusterNode(t *testing.T) {
 	}
 	c.crmConfigure(one, config.String())
 	all := fmt.Sprintf("^%d\n", count)
-	c.figure("50 remote nodes connected, with a resource each", c.awaitLine(far, "ls /srv/r*/run/resource-agents/Dummy* | wc -l", all))
+	c.logMeasurement("50 remote nodes connected, with a resource each", c.awaitLine(far, "ls /srv/r*/run/resource-agents/Dummy* | wc -l", all))
 	c.awaitIdle()
 	const states = "stat -c '%n %y' /srv/r*/run/resource-agents/Dummy*"
 	before := c.run(far, "sh", "-c", states)
 	c.Node(2).Kill()
-	c.figure("25 connections taken over from a dead node", c.awaitLine(far, "grep -l node1 /srv/r*/run/quorate/remote.hold | wc -l", all))
+	c.logMeasurement("25 connections taken over from a dead node", c.awaitLine(far, "grep -l node1 /srv/r*/run/quorate/remote.hold | wc -l", all))
 	c.awaitIdle()
 	if c.run(far, "sh", "-c", states) != before || len(c.Fence().Records()) != 1 {
 		t.Errorf("resources were restarted, or a node other than node2 was fenced: %+v", c.Fence().Records())

@@ -50,7 +50,7 @@ func TestDatabaseStaysPromotedWhileAllDaemonsRestart(t *testing.T) {
 	var active *lab.Node
 	c.awaitStatus(one, settleTimeout, "the database is promoted on the node that has its address", func(s *lab.Status) error {
 		var err error
-		active, err = c.promoted(s)
+		active, err = c.promotedNode(s)
 		return err
 	})
 	c.awaitIdle()
@@ -64,7 +64,7 @@ func TestDatabaseStaysPromotedWhileAllDaemonsRestart(t *testing.T) {
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
 	c.awaitIdle()
-	c.figure("restart of the whole stack in maintenance mode", time.Since(began))
+	c.logMeasurement("restart of the whole stack in maintenance mode", time.Since(began))
 	s, err := one.Status(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func TestDatabaseStaysPromotedWhileAllDaemonsRestart(t *testing.T) {
 	if err := s.Stopped("plain"); err != nil {
 		t.Errorf("the probes after the restart did not detect the manually stopped service: %v", err)
 	}
-	if now, err := c.promoted(s); err != nil || now != active {
+	if now, err := c.promotedNode(s); err != nil || now != active {
 		t.Errorf("the database is no longer promoted on its original node: %v", err)
 	}
 	c.run(one, "crm_attribute", "-n", "maintenance-mode", "-D")
@@ -86,7 +86,7 @@ func TestDatabaseStaysPromotedWhileAllDaemonsRestart(t *testing.T) {
 	if now := c.run(active, "cat", "/var/log/lab-dbp"); now != done {
 		t.Errorf("the restart caused actions on the database: %q", strings.Fields(strings.TrimPrefix(now, done)))
 	}
-	c.stayed(active, began)
+	c.checkAddressStayed(active, began)
 	c.checkBlockedShutdown("plain")
 }
 
@@ -105,7 +105,7 @@ func (c *cluster) checkBlockedShutdown(id string) {
 	go func() { stopped <- c.try(n, "systemctl", "stop", "quorate.target") }()
 	why := id + ".stuck is there"
 	lab.Until(c.t, settleTimeout, "crm_mon shows what blocks the shutdown", func() error {
-		if out := c.run(c.other(n), "crm_mon", "-1"); !strings.Contains(out, n.Name+" for ") || !strings.Contains(out, why) {
+		if out := c.run(c.otherNode(n), "crm_mon", "-1"); !strings.Contains(out, n.Name+" for ") || !strings.Contains(out, why) {
 			return errors.New(out)
 		}
 		return nil
@@ -117,15 +117,15 @@ func (c *cluster) checkBlockedShutdown(id string) {
 		return nil
 	})
 	c.run(n, "rm", "/run/lab-"+id+".stuck")
-	c.run(c.other(n), "crm_resource", "--cleanup", "-r", id)
+	c.run(c.otherNode(n), "crm_resource", "--cleanup", "-r", id)
 	if r := <-stopped; r.Code != 0 {
 		c.t.Error(r)
 	}
 }
 
-// Method promoted returns the node on which the database is promoted. It returns an
+// promotedNode returns the node on which the database is promoted. It returns an
 // error unless that node also has the database's IP address.
-func (c *cluster) promoted(s *lab.Status) (*lab.Node, error) {
+func (c *cluster) promotedNode(s *lab.Status) (*lab.Node, error) {
 	var on []string
 	for _, clone := range s.Clones {
 		for _, r := range clone.Resources {
@@ -140,18 +140,18 @@ func (c *cluster) promoted(s *lab.Status) (*lab.Node, error) {
 	return c.ByName(on[0]), s.RunsOn("dbip", on[0])
 }
 
-// This helper fails the test if the IP address left the node at any point after the given
-// time.
-func (c *cluster) stayed(on *lab.Node, after time.Time) {
+// checkAddressStayed fails the test if the floating IP address left the node at any point after
+// the given time.
+func (c *cluster) checkAddressStayed(on *lab.Node, after time.Time) {
 	c.t.Helper()
-	if err := c.left(on, after); err != nil {
+	if err := c.findAddressMove(on, after); err != nil {
 		c.t.Error(err)
 	}
 }
 
-// This helper returns an error if the IP address left the node after the given time. The
-// error says when that first happened.
-func (c *cluster) left(on *lab.Node, after time.Time) error {
+// findAddressMove returns an error if the floating IP address left the node after the given
+// time. The error says when that first happened.
+func (c *cluster) findAddressMove(on *lab.Node, after time.Time) error {
 	for _, s := range c.witness.Timeline() {
 		if s.Thing == addressThing.Name && s.To.After(after) && !slices.Equal(s.Holders, []string{on.Name}) {
 			return errors.New("the address left " + on.Name + ": " + s.String())

@@ -36,7 +36,7 @@ func TestFencingSurvivesExecutorRestart(t *testing.T) {
 		}
 	}
 	to := c.awaitMove(active, settleTimeout)
-	c.figure("executor killed during a 3 s fencing: time from power loss to the group running elsewhere", time.Since(killed))
+	c.logMeasurement("executor killed during a 3 s fencing: time from power loss to the group running elsewhere", time.Since(killed))
 	if out := to.Journal(t.Context(), "-u", "quorate-crmd"); strings.Contains(out, "without the executor") {
 		t.Errorf("the controller ran the fence agent itself:\n%s", out)
 	}
@@ -87,9 +87,9 @@ func TestDaemonsWorkWithoutRoot(t *testing.T) {
 	})
 }
 
-// placement is a quorum heuristic script that succeeds only if it runs as root and can
+// rootOnlyHeuristic is a quorum heuristic script that succeeds only if it runs as root and can
 // read the quorum disk.
-const placement = `#!/bin/sh
+const rootOnlyHeuristic = `#!/bin/sh
 [ "$(id -u)" = 0 ] && exec dd if=/dev/qdisk of=/dev/null bs=4096 count=1
 `
 
@@ -99,7 +99,7 @@ func TestHeuristicsRunAsRoot(t *testing.T) {
 	major, minor := sharedDisk(t)
 	for _, n := range c.members() {
 		c.run(n, "mknod", "/dev/qdisk", "b", fmt.Sprint(major), fmt.Sprint(minor))
-		if err := n.WriteFile("/usr/local/sbin/placement", 0o700, placement); err != nil {
+		if err := n.WriteFile("/usr/local/sbin/placement", 0o700, rootOnlyHeuristic); err != nil {
 			t.Fatal(err)
 		}
 		c.configureNode(n, lab.CorosyncConf(2, "device {", "model: disk", "votes: 1", "disk {", "path: /dev/qdisk", "}",
@@ -120,7 +120,7 @@ func TestHeuristicsRunAsRoot(t *testing.T) {
 // restarted. The old executors cannot run fence agents, so the new controllers must run them directly, without root
 // privileges.
 func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
-	old, present := builds(t, release.First)
+	old, present := installBuilds(t, release.First)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.install(n, old)
@@ -142,7 +142,7 @@ func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
 	c.awaitIdle()
 	active.Kill()
 	to := c.awaitMove(active, settleTimeout)
-	if out := to.Journal(t.Context(), "-u", "quorate-crmd") + c.other(active, to).Journal(t.Context(), "-u", "quorate-crmd"); !strings.Contains(out, "without the executor") {
+	if out := to.Journal(t.Context(), "-u", "quorate-crmd") + c.otherNode(active, to).Journal(t.Context(), "-u", "quorate-crmd"); !strings.Contains(out, "without the executor") {
 		t.Errorf("no controller ran the fence agent itself:\n%s", out)
 	}
 }

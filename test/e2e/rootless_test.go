@@ -25,12 +25,12 @@ import (
 // The tests in this file cover cluster formation, failover, daemon crashes and concurrent writes without root
 // privileges.
 
-// The built flag is set once the programs have been built. TestMain must then remove them.
-var built bool
+// programsBuilt is set once the programs have been built. TestMain must then remove them.
+var programsBuilt bool
 
-// Function programs builds all programs once.
-var programs = sync.OnceValues(func() (string, error) {
-	built = true
+// buildPrograms builds all programs once.
+var buildPrograms = sync.OnceValues(func() (string, error) {
+	programsBuilt = true
 	dir, err := os.MkdirTemp("", "quorate-bin-")
 	if err != nil {
 		return "", err
@@ -64,7 +64,7 @@ func startBareOf(t *testing.T, nodes int, tree string) *bareCluster {
 	if testing.Short() {
 		t.Skip("cluster tests do not run with -short")
 	}
-	bin, err := programs()
+	bin, err := buildPrograms()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -155,13 +155,13 @@ func (b *bareCluster) startSite() *bare.Node {
 	b.run(one, "cibadmin", "-R", "-o", "resources", "-X", fmt.Sprintf(`<resources><primitive id="site" class="ocf" provider="quorate" type="webdemo">
 <instance_attributes id="site-params"><nvpair id="site-address" name="address" value="%s"/><nvpair id="site-port" name="port" value="%d"/></instance_attributes>
 <operations><op id="site-monitor" name="monitor" interval="1s" timeout="10s"/></operations></primitive></resources>`, at.Addr(), at.Port()))
-	return b.served(settleTimeout)
+	return b.awaitServingNode(settleTimeout)
 }
 
 var servedBy = regexp.MustCompile(`Served by node (node\d+)`)
 
-// The serves helper fetches the web page and returns the node that served it.
-func (b *bareCluster) serves() (*bare.Node, error) {
+// servingNode fetches the web page and returns the node that served it.
+func (b *bareCluster) servingNode() (*bare.Node, error) {
 	ctx, cancel := context.WithTimeout(b.t.Context(), 300*time.Millisecond)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+b.Service().String()+"/", nil)
@@ -186,18 +186,18 @@ func (b *bareCluster) serves() (*bare.Node, error) {
 	return nil, fmt.Errorf("unexpected page %q", page[:k])
 }
 
-func (b *bareCluster) served(limit time.Duration) *bare.Node {
+func (b *bareCluster) awaitServingNode(limit time.Duration) *bare.Node {
 	b.t.Helper()
 	var by *bare.Node
 	lab.Until(b.t, limit, "the web page is available", func() (err error) {
-		by, err = b.serves()
+		by, err = b.servingNode()
 		return err
 	})
 	return by
 }
 
-// This helper returns all nodes other than the given node.
-func (b *bareCluster) except(not *bare.Node) []*bare.Node {
+// nodesExcept returns all nodes other than the given node.
+func (b *bareCluster) nodesExcept(not *bare.Node) []*bare.Node {
 	return slices.DeleteFunc(slices.Clone(b.Nodes()), func(n *bare.Node) bool { return n == not })
 }
 
@@ -213,18 +213,18 @@ func TestRootlessClusterSurvivesTheLossOfANode(t *testing.T) {
 	})
 	killed := time.Now()
 	active.Kill()
-	by := b.served(settleTimeout)
+	by := b.awaitServingNode(settleTimeout)
 	took := time.Since(killed)
 	t.Logf("FIGURE rootless: node killed: downtime: %.2f s", took.Seconds())
-	if by == active || took > scaled(failoverLimit) {
+	if by == active || took > scaleTimeout(failoverLimit) {
 		t.Errorf("%s serves the page after %v; want another node within the failover limit", by.Name, took)
 	}
-	b.awaitOnline(b.except(active)...)
+	b.awaitOnline(b.nodesExcept(active)...)
 	if err := active.Start(); err != nil {
 		t.Fatal(err)
 	}
 	b.awaitOnline(b.Nodes()...)
-	if now := b.served(settleTimeout); now != by {
+	if now := b.awaitServingNode(settleTimeout); now != by {
 		t.Errorf("the web server moved from %s to %s when %s rejoined", by.Name, now.Name, active.Name)
 	}
 }
@@ -244,7 +244,7 @@ func TestRootlessDaemonsAreRestarted(t *testing.T) {
 			return nil
 		})
 		b.awaitOnline(b.Nodes()...)
-		b.served(settleTimeout)
+		b.awaitServingNode(settleTimeout)
 	}
 }
 

@@ -34,37 +34,37 @@ func (p safePair) arm() {
 	p.onAll(p.atBoot)
 	p.up()
 	p.startWeb(noFencing)
-	p.typePage("two-nodes")
+	p.runManualPage("two-nodes")
 }
 
-// This helper moves the web group to a node and waits until the node's watchdog is armed.
-func (p safePair) holds(n *lab.Node) {
+// placeServiceOn moves the web group to a node and waits until the node's watchdog is armed.
+func (p safePair) placeServiceOn(n *lab.Node) {
 	p.t.Helper()
 	p.crmConfigure(n, "location here web inf: "+n.Name)
 	p.awaitWebOn(n)
 	p.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name)
 }
 
-// This helper moves the web group to a node, makes the web server's stop action hang, and
-// injects a fault. The node then cannot stop the service, so its watchdog must reset it
+// checkWatchdogFailover moves the web group to a node, makes the web server's stop action hang,
+// and injects a fault. The node then cannot stop the service, so its watchdog must reset it
 // before the other node takes over.
-func (p safePair) loses(n *lab.Node, what string, fault func(*lab.Node)) {
+func (p safePair) checkWatchdogFailover(n *lab.Node, what string, fault func(*lab.Node)) {
 	p.t.Helper()
-	p.holds(n)
+	p.placeServiceOn(n)
 	p.run(n, "sh", "-ec", `d=/run/systemd/system/labweb.service.d; mkdir -p $d
 printf '[Service]\nExecStop=\nExecStop=/bin/sleep infinity\nTimeoutStopSec=infinity\n' >$d/hang.conf; systemctl daemon-reload`)
 	began := time.Now()
 	fault(n)
-	p.figure(what+": time until the reset", p.awaitReset(n))
+	p.logMeasurement(what+": time until the reset", p.awaitReset(n))
 	left := p.awaitMove(n, formTimeout)
-	p.figure(what+": time until the group runs elsewhere", time.Since(began))
+	p.logMeasurement(what+": time until the group runs elsewhere", time.Since(began))
 	p.must(left.Unblock(p.t.Context()), n.Boot(p.t.Context()))
 	p.run(n, "sh", "-ec", p.atBoot)
 	p.up()
 }
 
 func (p safePair) cut(n *lab.Node) {
-	p.must(n.Block(p.t.Context(), p.other(n)), p.other(n).Block(p.t.Context(), n))
+	p.must(n.Block(p.t.Context(), p.otherNode(n)), p.otherNode(n).Block(p.t.Context(), n))
 }
 
 func stall(n *lab.Node) { n.Signal("messagingd", syscall.SIGSTOP) }
@@ -82,21 +82,21 @@ func TestSafeModeFailsOverWithQuorumFile(t *testing.T) {
 		}
 		return p.Node(1)
 	}
-	p.loses(p.other(leader()), "cut between the nodes", p.cut)
-	p.loses(leader(), "cut from node and witness", func(n *lab.Node) {
+	p.checkWatchdogFailover(p.otherNode(leader()), "cut between the nodes", p.cut)
+	p.checkWatchdogFailover(leader(), "cut from node and witness", func(n *lab.Node) {
 		n.Signal("bindfs", syscall.SIGSTOP)
 		p.cut(n)
 	})
-	p.loses(leader(), "power loss", (*lab.Node).Kill)
-	p.loses(leader(), "stack hangs", stall)
+	p.checkWatchdogFailover(leader(), "power loss", (*lab.Node).Kill)
+	p.checkWatchdogFailover(leader(), "stack hangs", stall)
 
 	active := leader()
-	p.holds(active)
+	p.placeServiceOn(active)
 	for _, n := range p.members() {
 		n.Signal("bindfs", syscall.SIGSTOP)
 	}
 	p.awaitVotes(2, p.members()...)
-	p.staysOn(active, 12*time.Second)
+	p.checkStaysOn(active, 12*time.Second)
 	p.cut(active)
 	lab.Until(t, formTimeout, "both partitions stop the service", p.notHeld(addressThing))
 	lab.For(t, 15*time.Second, "neither partition starts the service", p.notHeld(addressThing))
@@ -110,17 +110,17 @@ func TestSafeModeFailsOverWithTieBreakerAndPingNode(t *testing.T) {
 	pings := regexp.MustCompile("primitive ping[^`]*").FindString(string(page))
 	p.crmConfigure(one, strings.Replace(pings, "192.0.2.1", router.Address().String(), 1))
 	p.awaitLine(one, "attrd_updater -QA -n pingd", `(?s)value="1".*value="1"`)
-	p.holds(one)
+	p.placeServiceOn(one)
 	p.must(router.Block(t.Context(), one))
 	p.awaitMove(one, formTimeout)
 	p.must(router.Unblock(t.Context()))
 	p.awaitWebOn(one)
 
-	p.loses(two, "cut between the nodes", p.cut) // both nodes can still reach the router
-	p.loses(two, "power loss", (*lab.Node).Kill)
-	p.loses(two, "stack hangs", stall)
+	p.checkWatchdogFailover(two, "cut between the nodes", p.cut) // both nodes can still reach the router
+	p.checkWatchdogFailover(two, "power loss", (*lab.Node).Kill)
+	p.checkWatchdogFailover(two, "stack hangs", stall)
 
-	p.holds(two)
+	p.placeServiceOn(two)
 	one.Kill()
 	lab.Until(t, settleTimeout, "the second node stops the service", p.notHeld(addressThing))
 	lab.For(t, 15*time.Second, "the second node does not start the service", p.notHeld(addressThing))
@@ -136,7 +136,7 @@ func TestSafeModeFailsOverWithArbitrationServer(t *testing.T) {
 	}
 	p.startArbiter(p.Node(3))
 	p.arm()
-	p.loses(p.Node(2), "cut between the nodes", p.cut)
+	p.checkWatchdogFailover(p.Node(2), "cut between the nodes", p.cut)
 	p.awaitVotes(3, p.members()...)
-	p.loses(p.Node(1), "cut from node and witness", func(n *lab.Node) { p.must(n.Silence()) })
+	p.checkWatchdogFailover(p.Node(1), "cut from node and witness", func(n *lab.Node) { p.must(n.Silence()) })
 }

@@ -58,17 +58,17 @@ func (c sbdCluster) powerOn(n *lab.Node) {
 	c.run(n, "systemctl", "daemon-reload")
 }
 
-// Method hang suspends messagingd on the node that runs the web group. That node must
-// then be reset before the group can move. The method waits for the reset and the
-// failover, and returns the node that was reset.
-func (c *cluster) hang(what string) *lab.Node {
+// hangActiveNode suspends messagingd on the node that runs the web group. That node must then be
+// reset before the group can move. hangActiveNode waits for the reset and the failover, and
+// returns the node that was reset.
+func (c *cluster) hangActiveNode(what string) *lab.Node {
 	c.t.Helper()
-	c.run(c.other(), "crm_resource", "--wait")
-	active, began := c.holder(settleTimeout), time.Now()
+	c.run(c.otherNode(), "crm_resource", "--wait")
+	active, began := c.awaitWebNode(settleTimeout), time.Now()
 	active.Signal("messagingd", syscall.SIGSTOP)
-	c.figure(what+": time until the reset", c.awaitReset(active))
+	c.logMeasurement(what+": time until the reset", c.awaitReset(active))
 	c.awaitMove(active, formTimeout)
-	c.figure(what+": time until the group runs elsewhere", time.Since(began))
+	c.logMeasurement(what+": time until the group runs elsewhere", time.Since(began))
 	return active
 }
 
@@ -76,9 +76,9 @@ func TestDocumentedSBDCommandsWork(t *testing.T) {
 	c := newSBDCluster(t, 2, "two_node: 1")
 	c.up()
 	c.startWeb(options{"stonith-enabled": "false", "fencing-check-interval": "1s"})
-	c.typePage("sbd")
+	c.runManualPage("sbd")
 	c.awaitLine(c.Node(1), "crm_attribute -qG -n have-watchdog", "true")
-	c.hang("poison pill")
+	c.hangActiveNode("poison pill")
 }
 
 func TestSBDResetsNodesOnlyWhenNecessary(t *testing.T) {
@@ -88,18 +88,18 @@ func TestSBDResetsNodesOnlyWhenNecessary(t *testing.T) {
 	c.run(c.Node(1), "quorate", "sbd", "create")
 	c.up()
 	active := c.startWeb(options{"fencing-check-interval": "2s", "stonith-timeout": "15s", "stonith-watchdog-timeout": "20s"}, sbdDevice)
-	other := c.other(active)
-	third := c.other(active, other)
+	other := c.otherNode(active)
+	third := c.otherNode(active, other)
 	c.run(active, "systemctl", "restart", "quorate-lrmd")
 	other.Signal("lrmd", syscall.SIGKILL)
 	c.stop(third)
-	c.staysOn(active, 15*time.Second)
+	c.checkStaysOn(active, 15*time.Second)
 	c.up()
 	c.run(other, "crm_attribute", "-D", "-n", "stonith-watchdog-timeout")
 
 	c.run(active, "rm", sbdDisk)
 	c.awaitLine(other, "crm_mon -1", active.Name+" cannot be fenced: .*check that it monitors this SBD disk")
-	c.staysOn(active, 5*time.Second)
+	c.checkStaysOn(active, 5*time.Second)
 	c.run(other, "stonith_admin", "--reboot", active.Name)
 	if took := c.awaitReset(active); took > time.Second {
 		t.Errorf("a node that could not read its disk kept running for %v after it was fenced", took)
@@ -114,8 +114,8 @@ func TestSBDResetsNodesOnlyWhenNecessary(t *testing.T) {
 	c.run(other, "crm_resource", "--wait")
 	c.run(active, "quorate", "sbd", "message", "LOCAL", "clear")
 	c.up()
-	c.run(c.holder(settleTimeout), "rm", sbdDisk)
-	c.hang("no disk")
+	c.run(c.awaitWebNode(settleTimeout), "rm", sbdDisk)
+	c.hangActiveNode("no disk")
 }
 
 func TestSBDSharesTheQuorumDisk(t *testing.T) {
@@ -125,15 +125,15 @@ func TestSBDSharesTheQuorumDisk(t *testing.T) {
 	c.up()
 	c.awaitVotes(3, c.members()...)
 	c.startWeb(options{"stonith-enabled": "false", "fencing-check-interval": "1s"})
-	c.typePage("sbd")
-	c.powerOn(c.hang("pill on the quorum disk"))
+	c.runManualPage("sbd")
+	c.powerOn(c.hangActiveNode("pill on the quorum disk"))
 	c.up() // the stale poison pill must not reset the node again
 	c.awaitVotes(3, c.members()...)
 }
 
-// debianSBD returns a cluster that uses Debian's sbd. It keeps the default sbd settings
+// newDebianSBDCluster returns a cluster that uses Debian's sbd. It keeps the default sbd settings
 // unless they would affect the host.
-func debianSBD(t *testing.T) sbdCluster {
+func newDebianSBDCluster(t *testing.T) sbdCluster {
 	t.Helper()
 	needSBDPackages(t)
 	c := newSBDCluster(t, 3)
@@ -142,7 +142,7 @@ func debianSBD(t *testing.T) sbdCluster {
 }
 
 func TestDebianSBDStartsAndStopsWithCluster(t *testing.T) {
-	c := debianSBD(t)
+	c := newDebianSBDCluster(t)
 	one := c.Node(1)
 	c.up()
 	c.awaitLine(one, "journalctl -u sbd", "diskless mode.*stonith-watchdog-timeout")
@@ -158,7 +158,7 @@ func TestDebianSBDStartsAndStopsWithCluster(t *testing.T) {
 	c.awaitLine(one, "journalctl -u sbd", "(?s)SBD_PACEMAKER=yes has no effect.*SBD_SYNC_RESOURCE_STARTUP=yes")
 	c.awaitLine(one, "crm_attribute -qG -n have-watchdog", "true")
 	c.sameListings()
-	c.staysOn(c.startWeb(options{}, sbdDevice), 30*time.Second)
+	c.checkStaysOn(c.startWeb(options{}, sbdDevice), 30*time.Second)
 	for _, unit := range []string{"quorate.target", "corosync"} {
 		c.run(one, "systemctl", "stop", unit)
 		c.awaitLine(one, "systemctl is-active sbd", "inactive")
@@ -167,13 +167,13 @@ func TestDebianSBDStartsAndStopsWithCluster(t *testing.T) {
 		c.run(one, "sh", "-xc", "[ $(systemctl show -P ActiveEnterTimestampMonotonic sbd) -le $(systemctl show -P InactiveExitTimestampMonotonic quorate-lrmd) ]")
 	}
 	c.run(one, "dd", "if=/dev/zero", "of="+sbdDisk, "count=1", "oflag=direct")
-	c.figure("sbd: time from wiping the disk to the reset of a healthy node", c.awaitReset(one))
+	c.logMeasurement("sbd: time from wiping the disk to the reset of a healthy node", c.awaitReset(one))
 }
 
 func (c sbdCluster) sameListings() {
 	c.t.Helper()
 	for _, verb := range []string{"dump", "list"} {
-		if ours, its := c.run(c.other(), "quorate", "sbd", verb), c.run(c.other(), "sbd", "-d", sbdDisk, verb); ours != its {
+		if ours, its := c.run(c.otherNode(), "quorate", "sbd", verb), c.run(c.otherNode(), "sbd", "-d", sbdDisk, verb); ours != its {
 			c.t.Errorf("quorate sbd %s prints\n%s\nbut Debian's sbd prints\n%s", verb, ours, its)
 		}
 	}
@@ -181,7 +181,7 @@ func (c sbdCluster) sameListings() {
 
 // This test combines each SBD fence agent with each disk watcher (sbd and lrmd), on a disk that Quorate formatted.
 func TestDebianSBDInteroperatesWithQuorateSBD(t *testing.T) {
-	c := debianSBD(t)
+	c := newDebianSBDCluster(t)
 	c.onAll("echo SBD_DEVICE=" + sbdDisk + " >>/etc/default/sbd")
 	c.run(c.Node(1), "quorate", "sbd", "create")
 	c.up()
@@ -198,7 +198,7 @@ func TestDebianSBDInteroperatesWithQuorateSBD(t *testing.T) {
 			c.awaitLine(n, "stonith_admin --readiness", "able to fence "+n.Name+".* by "+id)
 			c.crmConfigure(n, "location here "+webMembers[0]+" inf: "+n.Name)
 			c.awaitWebOn(n)
-			c.powerOn(c.hang(id + " against " + watcher))
+			c.powerOn(c.hangActiveNode(id + " against " + watcher))
 			c.up()
 		}
 		c.run(c.Node(3), "crm_resource", "--delete", "-t", "primitive", "-r", id)

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// lockedDevice is a fence agent that succeeds only with the correct password.
-const lockedDevice = `#!/bin/sh
+// passwordFenceAgent is a fence agent that succeeds only with the correct password.
+const passwordFenceAgent = `#!/bin/sh
 in=$(cat)
 case "$in" in
 *action=metadata*) echo '<resource-agent name="fence_locked"><parameters><parameter name="port"/></parameters><actions><action name="off"/><action name="reboot"/></actions></resource-agent>' ;;
@@ -34,7 +34,7 @@ func TestFencingUsesTheStoredPassword(t *testing.T) {
 			text string
 			mode os.FileMode
 		}{
-			"usr/sbin/fence_locked":                            {lockedDevice, 0o755},
+			"usr/sbin/fence_locked":                            {passwordFenceAgent, 0o755},
 			"var/lib/pacemaker/lrm/secrets/device/passwd":      {"geheim", 0o644},
 			"var/lib/pacemaker/lrm/secrets/device/passwd.sign": {hex.EncodeToString(sum[:]), 0o644},
 			"fenced": {"", 0o666},

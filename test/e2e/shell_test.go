@@ -32,29 +32,29 @@ status) alive || exit 3 ;;
 esac
 `
 
-// A typist is an interactive crm shell session on node1.
-type typist struct {
+// A shellSession is an interactive crm shell session on node1.
+type shellSession struct {
 	*cluster
 
 	term *lab.Terminal
 }
 
-// This pattern matches a prompt or a question at the end of the output.
-const waiting = `\n(crm\(live/node1\)[a-z ]*\*?#|.*\)\?) $`
+// promptPattern matches a prompt or a question at the end of the output.
+const promptPattern = `\n(crm\(live/node1\)[a-z ]*\*?#|.*\)\?) $`
 
-func (c *cluster) openShell() typist {
+func (c *cluster) openShell() shellSession {
 	term, err := c.Node(1).Terminal(c.t.Context(), "crm")
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	c.t.Cleanup(term.Close)
-	p := typist{c, term}
+	p := shellSession{c, term}
 	p.press("", `crm\(live/node1\)# $`)
 	return p
 }
 
 // press sends keystrokes and waits until the output matches a pattern.
-func (p typist) press(keys, pattern string) (screen string) {
+func (p shellSession) press(keys, pattern string) (screen string) {
 	p.t.Helper()
 	if err := p.term.Type(keys); err != nil {
 		p.t.Fatal(err)
@@ -66,11 +66,11 @@ func (p typist) press(keys, pattern string) (screen string) {
 	return screen
 }
 
-// Method enter types a line and checks that the output matches all patterns. An error
+// typeLine types a line and checks that the output matches all patterns. An error
 // message or a y/n question fails the test, unless a pattern matches it.
-func (p typist) enter(line string, patterns ...string) {
+func (p shellSession) typeLine(line string, patterns ...string) {
 	p.t.Helper()
-	_, answer, _ := strings.Cut(p.press(line+"\r", waiting), "\n")
+	_, answer, _ := strings.Cut(p.press(line+"\r", promptPattern), "\n")
 	p.t.Logf("%s %s\n%s", time.Now().Format("15:04:05.000"), line, answer)
 	for _, pattern := range patterns {
 		if !regexp.MustCompile(pattern).MatchString(answer) {
@@ -84,22 +84,22 @@ func (p typist) enter(line string, patterns ...string) {
 	}
 }
 
-// Method agree types a command that affects running resources. It checks the actions
+// typeAndConfirm types a command that affects running resources. It checks the actions
 // that the shell predicts, and answers yes.
-func (p typist) agree(line, forecast string) {
+func (p shellSession) typeAndConfirm(line, forecast string) {
 	p.t.Helper()
-	p.enter(line, forecast, "y/n")
-	p.enter("y")
+	p.typeLine(line, forecast, "y/n")
+	p.typeLine("y")
 }
 
 // configure types one configure command at the top level, and commits it when prompted.
-func (p typist) configure(line string, patterns ...string) {
+func (p shellSession) configure(line string, patterns ...string) {
 	p.t.Helper()
-	p.enter("configure "+line, "changes pending")
-	p.enter("c", patterns...)
+	p.typeLine("configure "+line, "changes pending")
+	p.typeLine("c", patterns...)
 }
 
-func (p typist) runOn(node string, ids ...string) {
+func (p shellSession) runOn(node string, ids ...string) {
 	p.t.Helper()
 	p.awaitStatus(p.ByName(node), settleTimeout, fmt.Sprint(ids, " on ", node), func(s *lab.Status) (err error) {
 		for _, id := range ids {
@@ -122,62 +122,62 @@ func TestTutorialWorksInInteractiveShell(t *testing.T) {
 		}
 	}
 	p := c.openShell()
-	p.lookAround()
+	p.exploreCommands()
 	p.moveAnAddress()
-	p.keepTogether()
-	p.loseTheServer()
-	p.findOutWhy()
+	p.colocateResources()
+	p.failWebServer()
+	p.diagnoseFailedStart()
 	p.press("quit\r", "bye")
 	p = c.openShell()
 	p.press("\x12why", "resource why webservice") // Ctrl-R finds a line from the previous session
-	p.enter("", "webip runs on")
+	p.typeLine("", "webip runs on")
 	p.confirmedCommit()
 }
 
-func (p typist) lookAround() {
-	p.enter("options wait yes") // wait after each command, so that the test can check that nothing else happens
-	p.enter("crm status", "partition with quorum", "2 nodes configured", `Online: \[ node1 node2 \]`)
-	p.enter("ra")
-	p.enter("classes", "lsb", "ocf / .*heartbeat")
-	p.enter("list lsb", "httpd")
-	p.enter("list ocf heartbeat", "IPaddr2")
-	p.enter("list ocf pacemaker", "Stateful")
-	p.enter("list service", "httpd")
-	p.enter("list stonith", "fence_lab")
-	p.enter("info ocf:heartbeat:IPaddr", `ip\* \(string`)
-	p.enter("meta lsb:httpd", "Operations' defaults")
-	p.enter("providers IPaddr", "heartbeat")
-	p.enter("validate Dummy", "returned 0")
-	p.enter("cd ../node")
-	p.enter("ls", "clearstate", "fence")
-	p.enter("server", "node1\nnode2")
-	p.enter("attribute node2 set rack 7")
-	p.enter("show", `node2\(2\): member\s+rack=7`)
-	p.enter("delete node2", "ERROR: node node2 is active")
-	p.enter("fence node2", "y/n")
-	p.enter("n", "ERROR.*not fenced")
-	p.enter("maintenance node2")
-	p.enter("status", "node2: maintenance")
-	p.enter("ready node2")
-	p.enter("cd ..")
-	p.enter("conf\t", "configure# $")
-	p.enter("help", "primitive")
-	p.enter("show xml", `<node id="1" uname="node1"`)
+func (p shellSession) exploreCommands() {
+	p.typeLine("options wait yes") // wait after each command, so that the test can check that nothing else happens
+	p.typeLine("crm status", "partition with quorum", "2 nodes configured", `Online: \[ node1 node2 \]`)
+	p.typeLine("ra")
+	p.typeLine("classes", "lsb", "ocf / .*heartbeat")
+	p.typeLine("list lsb", "httpd")
+	p.typeLine("list ocf heartbeat", "IPaddr2")
+	p.typeLine("list ocf pacemaker", "Stateful")
+	p.typeLine("list service", "httpd")
+	p.typeLine("list stonith", "fence_lab")
+	p.typeLine("info ocf:heartbeat:IPaddr", `ip\* \(string`)
+	p.typeLine("meta lsb:httpd", "Operations' defaults")
+	p.typeLine("providers IPaddr", "heartbeat")
+	p.typeLine("validate Dummy", "returned 0")
+	p.typeLine("cd ../node")
+	p.typeLine("ls", "clearstate", "fence")
+	p.typeLine("server", "node1\nnode2")
+	p.typeLine("attribute node2 set rack 7")
+	p.typeLine("show", `node2\(2\): member\s+rack=7`)
+	p.typeLine("delete node2", "ERROR: node node2 is active")
+	p.typeLine("fence node2", "y/n")
+	p.typeLine("n", "ERROR.*not fenced")
+	p.typeLine("maintenance node2")
+	p.typeLine("status", "node2: maintenance")
+	p.typeLine("ready node2")
+	p.typeLine("cd ..")
+	p.typeLine("conf\t", "configure# $")
+	p.typeLine("help", "primitive")
+	p.typeLine("show xml", `<node id="1" uname="node1"`)
 	p.press("property stonith-en\t\t", `stonith-enabled= \(boolean, \[true\]\) \w+`)
-	p.enter("false", `configure\*# $`)
-	p.enter("verify")
-	p.enter("end", "changes pending")
-	p.enter("c", `\)# $`)
+	p.typeLine("false", `configure\*# $`)
+	p.typeLine("verify")
+	p.typeLine("end", "changes pending")
+	p.typeLine("c", `\)# $`)
 }
 
-func (p typist) moveAnAddress() {
-	p.configure("primitive webip ocf:heartbeat:IPaddr params ip="+floating.String()+" nic=eth0 cidr_netmask=24", `Start +webip +\( node1`)
-	if out := p.run(p.Node(1), "ip", "-o", "addr"); !strings.Contains(out, floating.String()) {
+func (p shellSession) moveAnAddress() {
+	p.configure("primitive webip ocf:heartbeat:IPaddr params ip="+floatingIP.String()+" nic=eth0 cidr_netmask=24", `Start +webip +\( node1`)
+	if out := p.run(p.Node(1), "ip", "-o", "addr"); !strings.Contains(out, floatingIP.String()) {
 		p.t.Fatalf("the address is not on node1:\n%s", out)
 	}
-	p.enter("node standby")
-	p.enter("status", "Node node1: standby", `webip\s.*Started node2`)
-	p.enter("node online")
+	p.typeLine("node standby")
+	p.typeLine("status", "Node node1: standby", `webip\s.*Started node2`)
+	p.typeLine("node online")
 	p.runOn("node2", "webip")
 	p.stop(p.Node(2))
 	p.awaitStatus(p.Node(1), settleTimeout, "the resource is stopped after the loss of quorum", func(s *lab.Status) error {
@@ -187,98 +187,98 @@ func (p typist) moveAnAddress() {
 		p.run(p.Node(1), "crm_resource", "--wait")
 		return s.Stopped("webip")
 	})
-	p.enter("status", "WITHOUT quorum", `OFFLINE: \[ node2 \]`, `webip\s.*Stopped`)
-	p.enter("resource why webip", "quorum")
+	p.typeLine("status", "WITHOUT quorum", `OFFLINE: \[ node2 \]`, `webip\s.*Stopped`)
+	p.typeLine("resource why webip", "quorum")
 	p.configure("property no-quorum-policy=ignore", "Start +webip")
 	p.runOn("node1", "webip")
 	p.start(p.Node(2))
 	p.awaitOnline(p.members()...)
-	p.enter("resource migrate webip node2", "Move constraint created for webip to node2")
-	p.enter("resource status webip", "running on: node2")
-	p.enter("configure show", "location cli-prefer-webip")
-	p.enter("resource unmigrate webip")
-	p.enter("configure show cli-prefer-webip", "ERROR.*does not exist")
-	p.enter("resource stop webip")
-	p.enter("resource why webip", "target-role")
-	p.enter("resource start webip")
-	p.enter("resource restart webip")
+	p.typeLine("resource migrate webip node2", "Move constraint created for webip to node2")
+	p.typeLine("resource status webip", "running on: node2")
+	p.typeLine("configure show", "location cli-prefer-webip")
+	p.typeLine("resource unmigrate webip")
+	p.typeLine("configure show cli-prefer-webip", "ERROR.*does not exist")
+	p.typeLine("resource stop webip")
+	p.typeLine("resource why webip", "target-role")
+	p.typeLine("resource start webip")
+	p.typeLine("resource restart webip")
 }
 
-func (p typist) keepTogether() {
-	p.enter("configure")
-	p.enter("primitive webserver lsb:httpd")
-	p.enter("commit")
+func (p shellSession) colocateResources() {
+	p.typeLine("configure")
+	p.typeLine("primitive webserver lsb:httpd")
+	p.typeLine("commit")
 	p.runOn("node1", "webip")
 	p.runOn("node2", "webserver")
-	p.enter("group webservice webip webserver")
-	p.agree("commit", `Move +webserver +\( node2 -> node1`)
+	p.typeLine("group webservice webip webserver")
+	p.typeAndConfirm("commit", `Move +webserver +\( node2 -> node1`)
 	p.runOn("node1", "webip", "webserver")
-	p.enter("delete webservice")
-	p.enter("colocation webserver_with_webip inf: webserver webip")
-	p.enter("order webip_before_webserver Mandatory: webip webserver")
-	p.enter("commit")
+	p.typeLine("delete webservice")
+	p.typeLine("colocation webserver_with_webip inf: webserver webip")
+	p.typeLine("order webip_before_webserver Mandatory: webip webserver")
+	p.typeLine("commit")
 	p.runOn("node1", "webip", "webserver")
-	p.enter("location webip_on_node2 webip 50: node2")
-	p.agree("commit", "Move +webip .*\n.*Move +webserver")
+	p.typeLine("location webip_on_node2 webip 50: node2")
+	p.typeAndConfirm("commit", "Move +webip .*\n.*Move +webserver")
 	p.runOn("node2", "webip", "webserver")
-	p.enter("delete webip_on_node2")
-	p.enter("location webip_on_node2 webip rule 50: #uname eq node2")
-	p.enter("rsc_defaults resource-stickiness=50")
-	p.enter("monitor webip 10s:20s")
-	p.enter("commit")
-	p.enter("up")
-	p.enter("node standby node2")
-	p.enter("node online node2")
+	p.typeLine("delete webip_on_node2")
+	p.typeLine("location webip_on_node2 webip rule 50: #uname eq node2")
+	p.typeLine("rsc_defaults resource-stickiness=50")
+	p.typeLine("monitor webip 10s:20s")
+	p.typeLine("commit")
+	p.typeLine("up")
+	p.typeLine("node standby node2")
+	p.typeLine("node online node2")
 	p.runOn("node1", "webip", "webserver")
 }
 
-func (p typist) loseTheServer() {
+func (p shellSession) failWebServer() {
 	n := p.Node(1)
 	p.run(n, "/etc/init.d/httpd", "stop")
-	p.enter("resource show", `webserver\s.*Started`) // there is no monitor yet, so the cluster does not notice
-	// This editor appends a line that it reads from the terminal. That works only if the
-	// shell has restored the normal terminal mode.
-	p.enter(`options editor 'printf "add: "; read -r more; sed -i "s/$/ $more/"'`)
+	p.typeLine("resource show", `webserver\s.*Started`) // there is no monitor yet, so the cluster does not notice
+	// Configure an editor that appends a line of terminal input. The editor can read the line
+	// only if the crm shell has restored the normal terminal mode.
+	p.typeLine(`options editor 'printf "add: "; read -r more; sed -i "s/$/ $more/"'`)
 	p.press("configure edit webserver\r", "\nadd: $")
-	p.enter("op monitor interval=1s timeout=20s", "changes pending")
-	p.enter("c", `\+ primitive webserver lsb:httpd op monitor`)
+	p.typeLine("op monitor interval=1s timeout=20s", "changes pending")
+	p.typeLine("c", `\+ primitive webserver lsb:httpd op monitor`)
 	lab.Until(p.t, settleTimeout, "the restart", func() error { return p.try(n, "/etc/init.d/httpd", "status").Err() })
-	// Rename the PID file so that it belongs to the "squatter" init script. The httpd
+	// Hand the server's PID file over to another init script, named "squatter". The httpd
 	// service then appears stopped, but its port stays in use.
 	p.run(n, "mv", "/run/httpd.pid", "/run/squatter.pid")
 	p.runOn("node2", "webip", "webserver")
-	p.enter("status", "Failed Resource Actions", "webserver.start.* on node1")
+	p.typeLine("status", "Failed Resource Actions", "webserver.start.* on node1")
 	p.run(n, "/etc/init.d/squatter", "stop")
-	p.enter("resource cleanup webserver")
+	p.typeLine("resource cleanup webserver")
 }
 
-func (p typist) findOutWhy() {
-	p.enter("configure")
-	p.enter(`primitive webstore ocf:heartbeat:Filesystem params device="/srv/shared" directory="` + lab.WebRoot + `" fstype="none" options=bind ` +
+func (p shellSession) diagnoseFailedStart() {
+	p.typeLine("configure")
+	p.typeLine(`primitive webstore ocf:heartbeat:Filesystem params device="/srv/shared" directory="` + lab.WebRoot + `" fstype="none" options=bind ` +
 		"op monitor interval=20s timeout=40s op start timeout=60s op stop timeout=60s")
-	p.enter("group webservice webip webstore webserver")
-	p.enter("commit", "Restart +webserver", "y/n")
-	p.enter("y", "webstore is stopped", "/srv/shared")
-	p.enter("up")
-	p.enter("resource why webservice", "webstore is stopped", "/srv/shared", "cleanup")
+	p.typeLine("group webservice webip webstore webserver")
+	p.typeLine("commit", "Restart +webserver", "y/n")
+	p.typeLine("y", "webstore is stopped", "/srv/shared")
+	p.typeLine("up")
+	p.typeLine("resource why webservice", "webstore is stopped", "/srv/shared", "cleanup")
 	p.configure("set webstore.device " + lab.WebSource)
-	p.enter("resource cleanup webstore")
+	p.typeLine("resource cleanup webstore")
 	lab.Until(p.t, settleTimeout, "the server serves the page from the mount", func() error {
-		return p.try(p.Node(2), "curl", "-fsSm1", "http://"+floating.String()+":8080/").Err()
+		return p.try(p.Node(2), "curl", "-fsSm1", "http://"+floatingIP.String()+":8080/").Err()
 	})
 }
 
-func (p typist) confirmedCommit() {
-	p.enter("configure")
-	p.enter("property batch-limit=7")
-	p.enter("commit --confirm 5m", "will roll back the commit")
+func (p shellSession) confirmedCommit() {
+	p.typeLine("configure")
+	p.typeLine("property batch-limit=7")
+	p.typeLine("commit --confirm 5m", "will roll back the commit")
 	p.run(p.Node(2), "crm", "configure", "confirm")
-	p.enter("get-property batch-limit", "^7\n")
+	p.typeLine("get-property batch-limit", "^7\n")
 	p.run(p.Node(2), "crm", "configure", "undo")
-	p.enter("refresh")
-	p.enter("get-property batch-limit", "^0\n")
-	p.enter("property stop-all-resources=true")
-	p.agree("commit --confirm 3s", "run nowhere: webip webserver webstore")
+	p.typeLine("refresh")
+	p.typeLine("get-property batch-limit", "^0\n")
+	p.typeLine("property stop-all-resources=true")
+	p.typeAndConfirm("commit --confirm 3s", "run nowhere: webip webserver webstore")
 	p.Node(1).Kill()
 	lab.Until(p.t, settleTimeout, "the commit is rolled back although its node is down", func() error {
 		if log := p.run(p.Node(2), "crm", "configure", "log", "-n1"); !strings.Contains(log, "with "+trial.Client) {

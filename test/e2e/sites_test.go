@@ -13,7 +13,7 @@ import (
 
 func TestBoothMovesATicketFromALostSite(t *testing.T) {
 	needServers(t)
-	freshMachines(t).typePage("sites")
+	newUnconfiguredCluster(t).runManualPage("sites")
 }
 
 const (
@@ -21,16 +21,16 @@ const (
 	geoInit  = "crm cluster geo_init -y -t main --expire 20 --acquire-after 8" + siteList
 )
 
-// threeSites returns three single-node clusters that run booth. Each cluster is named after its node.
-func threeSites(t *testing.T) *cluster {
+// newBoothSites returns three single-node clusters that run booth. Each cluster is named after its node.
+func newBoothSites(t *testing.T) *cluster {
 	t.Helper()
 	needServers(t)
-	c := freshMachines(t)
+	c := newUnconfiguredCluster(t)
 	one, two := c.Node(1), c.Node(2)
 	c.onAll("quorate init -y -n $(uname -n) -i eth0")
 	// booth hangs on some kernels. In that case, the setup command must explain the
 	// problem and leave no files behind.
-	if r := c.as(one, "root", geoInit); r.Code != 0 {
+	if r := c.runAs(one, "root", geoInit); r.Code != 0 {
 		if t.Log(r); !strings.Contains(r.Stderr, "disable_ipv6") || c.run(one, "ls", "/etc/booth") != "" {
 			t.Fatal("geo_init did not explain the hang, or left files behind")
 		}
@@ -45,7 +45,7 @@ func threeSites(t *testing.T) *cluster {
 		"crm cluster geo_join -y -c node1 -s node2=198.51.100.104": "none of the sites",
 		"crm cluster geo_init_arbitrator -y -c node1":              "is a cluster node",
 	} {
-		if r := c.as(two, "root", line); r.Code == 0 || !strings.Contains(r.Stderr, want) {
+		if r := c.runAs(two, "root", line); r.Code == 0 || !strings.Contains(r.Stderr, want) {
 			t.Errorf("want %q: %v", want, r)
 		}
 	}
@@ -53,7 +53,7 @@ func threeSites(t *testing.T) *cluster {
 }
 
 func TestBoothAppliesEachTicketLossPolicy(t *testing.T) {
-	c := threeSites(t)
+	c := newBoothSites(t)
 	first := c.Node(1)
 	for _, n := range c.members() {
 		c.crmConfigure(n, `primitive fence stonith:fence_lab pcmk_host_list=`+n.Name+`
@@ -95,7 +95,7 @@ rsc_ticket ledger-here main: ledgers:Promoted loss-policy=demote`)
 func (c *cluster) cutOffSite(lost *lab.Node, policy string) (next *lab.Node) {
 	c.t.Helper()
 	c.doManualStep("cut the network of " + lost.Name)
-	c.figure("site cut off, loss-policy="+policy+": time until another site has the address", lab.Until(c.t, pageTimeout, "another site has the address", func() error {
+	c.logMeasurement("site cut off, loss-policy="+policy+": time until another site has the address", lab.Until(c.t, pageTimeout, "another site has the address", func() error {
 		holders := c.witness.Holders(addressThing)
 		if len(holders) != 1 || holders[0] == lost.Name {
 			return fmt.Errorf("the address is on %v", holders)

@@ -21,11 +21,11 @@ func TestFiguresOfMemoryUsage(t *testing.T) {
 			list = append(list, fmt.Sprintf(`<primitive id="r%d" class="ocf" provider="quorate" type="Dummy"/>`, len(list)))
 		}
 		c.configure(c.Node(1), noFencing, list...)
-		if err := c.typeStep(c.Node(1), "root", "crm_resource --wait"); err != nil {
+		if err := c.runManualCommand(c.Node(1), "root", "crm_resource --wait"); err != nil {
 			t.Fatal(err)
 		}
 		dc := c.dc()
 		t.Logf("FIGURE %d resources: DC %s, another node %s, CIB %d KiB", size,
-			c.run(dc, "sh", "-c", resident), c.run(c.other(dc), "sh", "-c", resident), len(c.run(dc, "cibadmin", "-Q"))>>10)
+			c.run(dc, "sh", "-c", resident), c.run(c.otherNode(dc), "sh", "-c", resident), len(c.run(dc, "cibadmin", "-Q"))>>10)
 	}
 }

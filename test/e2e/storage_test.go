@@ -15,16 +15,16 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// This helper waits until a node's CIB file contains the given ID and the cluster no
-// longer reports a storage problem.
-func (c *cluster) stored(n *lab.Node, id string) {
+// awaitStored waits until a node's CIB file contains the given ID and the cluster no longer
+// reports a storage problem.
+func (c *cluster) awaitStored(n *lab.Node, id string) {
 	c.t.Helper()
 	lab.Until(c.t, formTimeout, n.Name+" stores the CIB", func() error {
 		r := c.try(n, "sh", "-c", "cat /var/lib/pacemaker/cib/cib.xml")
 		if !strings.Contains(r.Stdout, id) {
 			return fmt.Errorf("%s is not in %s", id, r)
 		}
-		if out := c.run(c.other(n), "crm_mon", "-1A"); strings.Contains(out, cib.AttrStorage) {
+		if out := c.run(c.otherNode(n), "crm_mon", "-1A"); strings.Contains(out, cib.AttrStorage) {
 			return errors.New(out)
 		}
 		return nil
@@ -37,20 +37,20 @@ func (c *cluster) stored(n *lab.Node, id string) {
 func TestDeletedCIBDirectoryIsRestoredWithoutDowntime(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
-	client := c.Fetch(floating)
+	client := c.Fetch(floatingIP)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return checkServedBy(client, active.Name) })
 	for i, repair := range []string{"systemd-tmpfiles --create quorate.conf", "true"} {
 		c.run(active, "sh", "-c", "rm -rf /var/lib/pacemaker/cib; "+repair)
 		id := fmt.Sprint("after-loss-", i)
-		c.run(c.other(active), "crm_attribute", "-n", id, "-v", "1")
-		c.stored(active, id)
+		c.run(c.otherNode(active), "crm_attribute", "-n", id, "-v", "1")
+		c.awaitStored(active, id)
 		c.run(active, "crm_attribute", "-n", id, "-v", "2")
 	}
-	if now := c.holder(settleTimeout); now != active {
+	if now := c.awaitWebNode(settleTimeout); now != active {
 		t.Errorf("the service moved from %s to %s", active.Name, now.Name)
 	}
-	if away := client.Longest().Duration(); away > scaled(failoverLimit)/4 {
+	if away := client.Longest().Duration(); away > scaleTimeout(failoverLimit)/4 {
 		t.Errorf("the web page was unavailable for %v", away)
 	}
 }
@@ -72,9 +72,9 @@ func TestNodeSavesCIBWhenDiskBecomesWritable(t *testing.T) {
 		return nil
 	})
 	c.run(node, "mount", "-o", "remount,rw", "/var/lib/pacemaker")
-	c.stored(node, "while-read-only")
+	c.awaitStored(node, "while-read-only")
 	c.run(node, "crm_attribute", "-n", "after", "-v", "1")
-	c.stored(node, `name="after"`)
+	c.awaitStored(node, `name="after"`)
 }
 
 // The active node dies while every sync on the DC's disk takes 4 s.
@@ -83,21 +83,21 @@ func TestSlowDiskOnDCDoesNotDelayRecovery(t *testing.T) {
 		t.Skip("this test requires strace to simulate a slow disk")
 	}
 	c := startedCluster(t, 3)
-	active := c.place(c.startWeb(noFencing), false)
+	active := c.placeWebGroup(c.startWeb(noFencing), false)
 	dc := c.dc()
-	client := c.Fetch(floating)
+	client := c.Fetch(floatingIP)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return checkServedBy(client, active.Name) })
 	c.run(dc, "sh", "-c", "systemd-run --unit=slow-disk strace -f -qq -o /run/slow-disk -p $(pidof cibd) "+
 		"-e trace=fsync,fdatasync -e inject=fsync,fdatasync:delay_enter=4000000")
 	lab.Until(t, settleTimeout, "the disk is slow", func() error {
-		c.run(c.other(dc, active), "crm_attribute", "-n", "slow", "-v", time.Now().String())
+		c.run(c.otherNode(dc, active), "crm_attribute", "-n", "slow", "-v", time.Now().String())
 		return c.try(dc, "sh", "-c", "grep -q sync /run/slow-disk").Err()
 	})
 	active.Kill()
-	outage := c.takeover(client, active).Duration()
-	c.figure("power loss of the active node, fsync takes 4 s on the DC: downtime", outage)
-	if limit := scaled(failoverLimit) + c.slowAgents(c.holder(settleTimeout)); outage > limit {
+	outage := c.awaitTakeover(client, active).Duration()
+	c.logMeasurement("power loss of the active node, fsync takes 4 s on the DC: downtime", outage)
+	if limit := scaleTimeout(failoverLimit) + c.slowAgentAllowance(c.awaitWebNode(settleTimeout)); outage > limit {
 		t.Errorf("the web page was unavailable for %v, want at most %v", outage, limit)
 	}
 }

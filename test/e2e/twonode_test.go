@@ -25,7 +25,7 @@ func TestSurvivorKeepsQuorumInTwoNodeMode(t *testing.T) {
 		if !s.Summary.DC.Quorum {
 			return errors.New("the node does not have quorum")
 		}
-		return webRuns(to)(s)
+		return webRunsOn(to)(s)
 	})
 	// A node that starts alone waits for the other (wait_for_all).
 	to.Kill()
@@ -33,14 +33,14 @@ func TestSurvivorKeepsQuorumInTwoNodeMode(t *testing.T) {
 	lab.For(t, 5*time.Second, "nothing starts on a node that has not seen the other", c.notHeld(addressThing))
 	c.boot(to)
 	c.awaitOnline(c.members()...)
-	c.holder(settleTimeout)
+	c.awaitWebNode(settleTimeout)
 }
 
 // Without two_node, the surviving node loses quorum. With no-quorum-policy=ignore it runs the group anyway.
 func TestSurvivorRunsResourcesWhenQuorumIsIgnored(t *testing.T) {
 	c := startedCluster(t, 2)
 	active := c.startWeb(noFencing)
-	left := c.other(active)
+	left := c.otherNode(active)
 	active.Kill()
 	c.awaitStatus(left, settleTimeout, "no quorum", func(s *lab.Status) error {
 		if s.Summary.DC.Quorum || !s.Summary.DC.Present {
@@ -57,5 +57,5 @@ func TestSurvivorRunsResourcesWhenQuorumIsIgnored(t *testing.T) {
 	}
 	c.boot(active)
 	c.awaitOnline(c.members()...)
-	c.holder(settleTimeout)
+	c.awaitWebNode(settleTimeout)
 }

@@ -14,7 +14,7 @@ import (
 
 // The customary service names pacemaker and corosync control the Quorate daemons, and systemctl waits for the
 // daemons.
-func TestDaemonsCanBeControlledByPacemakerAndCorosyncUnitNames(t *testing.T) {
+func TestPacemakerAndCorosyncUnitsControlTheDaemons(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
 	c.run(active, "systemctl", "stop", "pacemaker")
@@ -52,7 +52,7 @@ func TestDaemonsCanBeControlledByPacemakerAndCorosyncUnitNames(t *testing.T) {
 	if out := c.try(to, "systemctl", "--failed", "--no-legend", "--plain").Stdout; strings.Contains(out, "quorate") || strings.Contains(out, "pacemaker") {
 		t.Errorf("some units failed although every stop was clean:\n%s", out)
 	}
-	c.holder(settleTimeout)
+	c.awaitWebNode(settleTimeout)
 }
 
 // stopAndRestart stops the given unit on the active node and checks that no daemon or resource is running when
@@ -78,17 +78,17 @@ func (c *cluster) stopAndRestart(active *lab.Node, unit string) *lab.Node {
 func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(options{"stonith-enabled": "true"}, fenceDevice)
-	client := c.Fetch(floating)
+	client := c.Fetch(floatingIP)
 	defer client.Stop()
-	lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
+	lab.Until(t, settleTimeout, "the web page is available", func() error { return checkServedBy(client, active.Name) })
 	active.Exec(t.Context(), "systemctl", "poweroff")
-	c.figure("systemctl poweroff of the active node: downtime", c.takeover(client, active).Duration())
+	c.logMeasurement("systemctl poweroff of the active node: downtime", c.awaitTakeover(client, active).Duration())
 	to := c.awaitMove(active, settleTimeout)
 	c.awaitStatus(to, settleTimeout, "the node is offline, not unclean", func(s *lab.Status) error {
 		if len(s.Unclean()) > 0 {
 			t.Errorf("unclean nodes: %v", s.Unclean())
 		}
-		return webRuns(to)(s)
+		return webRunsOn(to)(s)
 	})
 	if r := c.Fence().Records(); len(r) > 0 {
 		t.Errorf("a node was fenced during a clean shutdown: %v", r)
@@ -103,7 +103,7 @@ func TestMachineShutdownMovesResourcesAway(t *testing.T) {
 // no node could schedule the shutdown.
 func TestShutdownCompletesAfterSchedulerCrash(t *testing.T) {
 	c := startedCluster(t, 3)
-	c.configure(c.other(), noFencing)
+	c.configure(c.otherNode(), noFencing)
 	n := c.dc()
 	c.run(n, "crm", "configure", "primitive", "slow", "ocf:pacemaker:Dummy", "params", "op_sleep=2")
 	c.run(n, "crm_resource", "--wait")
@@ -112,7 +112,7 @@ func TestShutdownCompletesAfterSchedulerCrash(t *testing.T) {
 	c.awaitLine(n, "systemctl show -P ActiveState quorate-crmd", "deactivating")
 	n.Signal("pengined", syscall.SIGKILL)
 	c.awaitLine(n, "systemctl show -P ActiveState pacemaker", "inactive")
-	one := c.other(n)
-	c.awaitOnline(one, c.other(n, one))
+	one := c.otherNode(n)
+	c.awaitOnline(one, c.otherNode(n, one))
 	c.awaitLine(one, "crm_mon -1", "slow.*Started")
 }

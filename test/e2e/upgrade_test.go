@@ -32,8 +32,8 @@ func upgradeSources() []string {
 	return strings.Fields(from)
 }
 
-// builds installs an earlier release and the current source tree into temporary directories.
-func builds(t *testing.T, commit string) (old, present build) {
+// installBuilds installs an earlier release and the current source tree into temporary directories.
+func installBuilds(t *testing.T, commit string) (old, present build) {
 	t.Helper()
 	old = build{commit, t.TempDir()}
 	err := release.Install(t.Context(), "../..", old.name, old.image)
@@ -72,14 +72,14 @@ func (c *cluster) switchBuild(n *lab.Node, to build) {
 // Nodes of two releases must work in one cluster. A service keeps running while the nodes
 // are upgraded one by one and then downgraded again. After each step, every node writes to
 // the CIB, and all nodes must end up with the same CIB.
-func TestUpgradeOfOneNodeAtATimeKeepsServiceRunning(t *testing.T) {
+func TestUpgradeNodeByNodeKeepsServiceRunning(t *testing.T) {
 	for _, commit := range upgradeSources() {
 		t.Run(commit, func(t *testing.T) { upgradeAndDowngrade(t, commit) })
 	}
 }
 
 func upgradeAndDowngrade(t *testing.T, commit string) {
-	old, present := builds(t, commit)
+	old, present := installBuilds(t, commit)
 	c := newCluster(t, 3)
 	for _, n := range c.members() {
 		c.install(n, old)
@@ -87,19 +87,19 @@ func upgradeAndDowngrade(t *testing.T, commit string) {
 	c.start(c.members()...)
 	c.awaitOnline(c.members()...)
 	c.startWeb(noFencing)
-	client := c.Fetch(floating)
+	client := c.Fetch(floatingIP)
 	defer client.Stop()
 	for _, to := range []build{present, old} {
 		for _, n := range c.members() {
 			c.switchBuild(n, to)
-			active := c.holder(settleTimeout)
-			lab.Until(t, settleTimeout, "the web page is available", func() error { return answers(client, active.Name) })
-			c.awaitStatus(n, settleTimeout, n.Name+" sees the service", webRuns(active))
+			active := c.awaitWebNode(settleTimeout)
+			lab.Until(t, settleTimeout, "the web page is available", func() error { return checkServedBy(client, active.Name) })
+			c.awaitStatus(n, settleTimeout, n.Name+" sees the service", webRunsOn(active))
 			c.writeFromEveryNode(strings.ReplaceAll(to.name, " ", "-") + "-" + n.Name)
 		}
 		away := client.Longest().Duration()
-		c.figure("nodes switched to "+to.name+" one by one: longest downtime", away)
-		if limit := scaled(moveLimit); away > limit {
+		c.logMeasurement("nodes switched to "+to.name+" one by one: longest downtime", away)
+		if limit := scaleTimeout(moveLimit); away > limit {
 			t.Errorf("the web page was unavailable for %v, want at most %v", away, limit)
 		}
 	}

@@ -36,9 +36,9 @@ func TestWatchdogFencesHungNode(t *testing.T) {
 	c.awaitLine(one, "crm_mon -1R", "fence "+active.Name+": .* software watchdog")
 	hung := time.Now()
 	active.Signal("messagingd", syscall.SIGSTOP)
-	c.figure("messaging hangs: time until the reset by the watchdog", c.awaitReset(active))
+	c.logMeasurement("messaging hangs: time until the reset by the watchdog", c.awaitReset(active))
 	c.awaitMove(active, formTimeout)
-	c.figure("messaging hangs: time until the group runs elsewhere", time.Since(hung))
+	c.logMeasurement("messaging hangs: time until the group runs elsewhere", time.Since(hung))
 }
 
 // The network drops all packets from one node. That node still believes for several token
@@ -55,8 +55,8 @@ func TestWatchdogFencesNodeAfterOneWayLinkFailure(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	active := c.startWeb(options{"stonith-enabled": "true", "stonith-watchdog-timeout": "10s"})
 	c.awaitLine(active, "crm_mon -1R", "fence "+active.Name+": .* software watchdog")
-	one := c.other(active)
-	others := []*lab.Node{one, c.other(active, one)}
+	one := c.otherNode(active)
+	others := []*lab.Node{one, c.otherNode(active, one)}
 	for _, n := range others {
 		if err := n.Block(t.Context(), active); err != nil {
 			t.Fatal(err)
@@ -64,7 +64,7 @@ func TestWatchdogFencesNodeAfterOneWayLinkFailure(t *testing.T) {
 	}
 	cut := time.Now()
 	c.awaitMove(active, 2*time.Minute)
-	c.figure("one-way link, token 5 s: time until the group runs elsewhere", time.Since(cut))
+	c.logMeasurement("one-way link, token 5 s: time until the group runs elsewhere", time.Since(cut))
 	for _, n := range others {
 		if len(n.Processes("cibd")) == 0 {
 			t.Errorf("%s was reset while the ring re-formed", n.Name)

@@ -22,7 +22,7 @@ func TestAcknowledgedWritesSurviveTheLossOfANode(t *testing.T) {
 			c.configure(c.Node(1), noFencing)
 			victim := c.dc()
 			if !killDC {
-				victim = c.other(victim)
+				victim = c.otherNode(victim)
 			}
 			c.writesDuringLoss(victim)
 		})
@@ -32,13 +32,13 @@ func TestAcknowledgedWritesSurviveTheLossOfANode(t *testing.T) {
 func (c *cluster) writesDuringLoss(victim *lab.Node) {
 	t := c.t
 	const each = 67
-	acked := make([]*lines, 0, c.size)
+	acked := make([]*lineCollector, 0, c.size)
 	var wg sync.WaitGroup
 	began := time.Now()
 	for _, n := range c.members() {
-		a := &lines{}
+		a := &lineCollector{}
 		acked = append(acked, a)
-		wg.Go(func() { n.Output(t.Context(), a, "sh", "-c", writer(n.Name, each)) })
+		wg.Go(func() { n.Output(t.Context(), a, "sh", "-c", writeLoopScript(n.Name, each)) })
 	}
 	lab.Until(t, settleTimeout, "the node to be killed has made ten writes", func() error {
 		for i, n := range c.members() {
@@ -50,7 +50,7 @@ func (c *cluster) writesDuringLoss(victim *lab.Node) {
 	})
 	victim.Kill()
 	wg.Wait()
-	c.figure("200 writes from three nodes, one of which dies", time.Since(began))
+	c.logMeasurement("200 writes from three nodes, one of which dies", time.Since(began))
 	total := 0
 	for i, n := range c.members() {
 		got := len(acked[i].all())
@@ -62,7 +62,7 @@ func (c *cluster) writesDuringLoss(victim *lab.Node) {
 	t.Logf("%d writes were acknowledged", total)
 	c.boot(victim)
 	c.awaitOnline(c.members()...)
-	c.sameCIB()
+	c.awaitSameCIB()
 	for _, n := range c.members() {
 		text := c.run(n, "cibadmin", "-Q", "-l", "-o", "crm_config")
 		for i := range acked {
@@ -75,9 +75,9 @@ func (c *cluster) writesDuringLoss(victim *lab.Node) {
 	}
 }
 
-// Function writer returns a shell script that makes the given number of CIB writes.
+// writeLoopScript returns a shell script that makes the given number of CIB writes.
 // The script prints the ID of each acknowledged write.
-func writer(node string, count int) string {
+func writeLoopScript(node string, count int) string {
 	return fmt.Sprintf(`i=0
 while [ $i -lt %d ]; do
   i=$((i+1)); id=w-%s-$i
@@ -85,20 +85,20 @@ while [ $i -lt %d ]; do
 done`, count, node)
 }
 
-// The lines type is an io.Writer that collects output and returns only the complete lines.
-type lines struct {
+// A lineCollector is an io.Writer that collects output and returns only the complete lines.
+type lineCollector struct {
 	mu   sync.Mutex
 	text strings.Builder // guarded by mu
 }
 
 // Write implements io.Writer.
-func (l *lines) Write(b []byte) (int, error) {
+func (l *lineCollector) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(b)
 }
 
-func (l *lines) all() []string {
+func (l *lineCollector) all() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	text := l.text.String()

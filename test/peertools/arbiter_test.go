@@ -130,9 +130,9 @@ func (s *site) stop() {
 	}
 }
 
-// await waits until each node reports the given vote total, and checks that the totals
+// awaitVotes waits until each node reports the given vote total, and checks that the totals
 // stay the same for a while. A node with at least two votes must be quorate.
-func (s *site) await(first, second int) {
+func (s *site) awaitVotes(first, second int) {
 	s.t.Helper()
 	holds := func() error {
 		for n, votes := range map[*lab.Node]int{s.first: first, s.second: second} {
@@ -152,18 +152,18 @@ func (s *site) await(first, second int) {
 	lab.For(s.t, 3*time.Second, what, holds)
 }
 
-// split disconnects the nodes from each other but not from the server, checks their
+// splitAndCheckVotes disconnects the nodes from each other but not from the server, checks their
 // votes, and reconnects them.
-func (s *site) split(first, second int) {
+func (s *site) splitAndCheckVotes(first, second int) {
 	s.t.Helper()
 	if err := errors.Join(s.first.Block(s.t.Context(), s.second), s.second.Block(s.t.Context(), s.first)); err != nil {
 		s.t.Fatal(err)
 	}
-	s.await(first, second)
+	s.awaitVotes(first, second)
 	if err := errors.Join(s.first.Unblock(s.t.Context()), s.second.Unblock(s.t.Context())); err != nil {
 		s.t.Fatal(err)
 	}
-	s.await(3, 3)
+	s.awaitVotes(3, 3)
 }
 
 // Our quorum server must work with corosync-qdevice. The test covers both kinds of
@@ -172,14 +172,14 @@ func (s *site) split(first, second int) {
 func TestCorosyncQdeviceWorksWithOurServer(t *testing.T) {
 	s := newSite(t)
 	s.start("algorithm: ffsplit", "}")
-	s.await(3, 3)
+	s.awaitVotes(3, 3)
 	if out := s.run(s.server, "/opt/quorate", "corosync-qnetd-tool", "-lv"); strings.Count(out, "TLS active:\t\tYes (client certificate verified)\n") != 2 || !strings.Contains(out, "KAP Tie-breaker") {
 		t.Errorf("%s", out)
 	}
 	if out := s.run(s.first, "corosync-qdevice-tool", "-sv"); !strings.Contains(out, "State:\t\t\tConnected\n") || !strings.Contains(out, "TLS active:\t\tYes (client certificate sent)\n") {
 		t.Errorf("%s", out)
 	}
-	s.split(2, 1)
+	s.splitAndCheckVotes(2, 1)
 	s.stop()
 	for _, tc := range []struct {
 		name          string
@@ -193,8 +193,8 @@ func TestCorosyncQdeviceWorksWithOurServer(t *testing.T) {
 	} {
 		t.Log(tc.name)
 		s.start(tc.device...)
-		s.await(3, 3)
-		s.split(tc.first, tc.second)
+		s.awaitVotes(3, 3)
+		s.splitAndCheckVotes(tc.first, tc.second)
 		s.stop()
 	}
 }

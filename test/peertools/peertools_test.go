@@ -23,8 +23,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// The constant nodes is the number of nodes in the ring.
-const nodes = 3
+// ringSize is the number of nodes in the ring.
+const ringSize = 3
 
 // commandTimeout is the time limit for one command, in seconds. Some commands run until
 // they are stopped.
@@ -85,12 +85,12 @@ type stack struct{ name, image, unit string }
 func (s stack) run(t *testing.T, table []step) []string {
 	t.Helper()
 	ctx := t.Context()
-	l, err := lab.Start(ctx, lab.Options{Nodes: nodes, Image: s.image, Log: t.Logf})
+	l, err := lab.Start(ctx, lab.Options{Nodes: ringSize, Image: s.image, Log: t.Logf})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = l.Down() }()
-	conf := strings.Replace(lab.CorosyncConf(nodes), "transport: udpu", "transport: knet", 1)
+	conf := strings.Replace(lab.CorosyncConf(ringSize), "transport: udpu", "transport: knet", 1)
 	key := string(lab.NewKey())
 	var g errgroup.Group
 	for _, n := range l.Nodes() {
@@ -103,12 +103,12 @@ func (s stack) run(t *testing.T, table []step) []string {
 		t.Fatal(err)
 	}
 	first := l.Node(1)
-	for path, text := range files {
+	for path, text := range inputFiles {
 		if err := first.WriteFile(path, 0o644, text); err != nil {
 			t.Fatal(err)
 		}
 	}
-	members := nodes
+	members := ringSize
 	settled := func() {
 		t.Helper()
 		lab.Until(t, 30*time.Second, fmt.Sprintf("%d members", members), func() error {
@@ -130,7 +130,7 @@ func (s stack) run(t *testing.T, table []step) []string {
 	for i, st := range table {
 		if st.stop == nil {
 			r := first.Exec(ctx, "timeout", commandTimeout, "sh", "-c", st.command)
-			answers[i] = normal(r)
+			answers[i] = normalizeOutput(r)
 			continue
 		}
 		for _, id := range st.stop {
@@ -144,16 +144,16 @@ func (s stack) run(t *testing.T, table []step) []string {
 	return answers
 }
 
-// files holds the input files for the commands in testdata/commands.
-var files = map[string]string{
+// inputFiles holds the input files for the commands in testdata/commands.
+var inputFiles = map[string]string{
 	"/load1": "my.a u8 1\nmy.b str hello there you\n# comment\n\n^my.nosuch\naaa.x u32 7\naaa.y i8 -1\n",
 	"/load2": "^my.a\n^^aaa.\nmy.c str\nmy.d u8 1\n",
 	"/bad1":  "totem {\n\tversion: 2\n\tfoo bar\n}\n",
 	"/bad2":  "totem {\n\tversion: 3\n\ttransport: udpu\n}\nnodelist {\n\tnode {\n\t\tring0_addr: 198.51.100.11\n\t\tnodeid: 1\n\t}\n}\n",
 }
 
-// volatile lists the parts of the output that are normalized before the comparison.
-var volatile = []struct{ re, with string }{
+// volatileOutput lists the parts of the output that are normalized before the comparison.
+var volatileOutput = []struct{ re, with string }{
 	{`(?m)^Date: .*`, "Date: NOW"},
 	{`(?m)^Ring ID: .*`, "Ring ID: SOME"},
 	{`(?m)^(Waiting for: |runtime\.votequorum\.waiting_for ).*\n`, ""}, // only our tool prints this
@@ -161,9 +161,9 @@ var volatile = []struct{ re, with string }{
 	{`[A-Z][a-z]{2} +[0-9]+ [0-9:]{5} `, "TIME "}, // timestamps in the output of ls
 }
 
-func normal(r lab.Result) string {
+func normalizeOutput(r lab.Result) string {
 	text := fmt.Sprintf("%s\n-- stderr\n%s\n-- exit %d", r.Stdout[:min(len(r.Stdout), maxText)], r.Stderr[:min(len(r.Stderr), maxText)], r.Code)
-	for _, v := range volatile {
+	for _, v := range volatileOutput {
 		text = regexp.MustCompile(v.re).ReplaceAllString(text, v.with)
 	}
 	return text

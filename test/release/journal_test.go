@@ -52,7 +52,7 @@ func TestExecutorJournalOfEachReleaseCanBeRead(t *testing.T) {
 		for _, r := range state.Results {
 			known = append(known, fmt.Sprintf("%s %s call %d rc %d", operationKey(r.Op), r.Op.UserData, r.CallID, r.ExitCode))
 		}
-		for _, op := range history(t, dir) {
+		for _, op := range reportedOperations(t, dir) {
 			if !slices.Contains(known, op) {
 				t.Errorf("the journal lacks %q; it has %q", op, known)
 			}
@@ -60,8 +60,8 @@ func TestExecutorJournalOfEachReleaseCanBeRead(t *testing.T) {
 	})
 }
 
-// history returns the operations in the status section that the release reported.
-func history(t *testing.T, dir string) []string {
+// reportedOperations returns the operations in the status section that the release reported.
+func reportedOperations(t *testing.T, dir string) []string {
 	t.Helper()
 	status, err := document.Parse(read(t, dir, "said/status.xml"))
 	if err != nil {

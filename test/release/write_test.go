@@ -82,19 +82,19 @@ func TestWriteState(t *testing.T) {
 	n.write("etc/corosync/authkey", key)
 	n.write("qdisk", make([]byte, disk.Blocks*disk.BlockSize))
 	stop := n.start()
-	n.until("Quorate:          Yes", "corosync-quorumtool", "-s")
-	n.until("partition with quorum", "crm_mon", "-1")
+	n.awaitOutput("Quorate:          Yes", "corosync-quorumtool", "-s")
+	n.awaitOutput("partition with quorum", "crm_mon", "-1")
 	n.tool("crm_attribute", "-n", "stonith-enabled", "-v", "false")
 	n.tool("cibadmin", "-C", "-o", "resources", "-X", `<primitive id="web" class="ocf" provider="heartbeat" type="IPaddr2">`+
 		`<meta_attributes id="web-meta"><nvpair id="web-role" name="target-role" value="Stopped"/></meta_attributes>`+
 		`<instance_attributes id="web-params"><nvpair id="web-ip" name="ip" value="198.51.100.100"/></instance_attributes></primitive>`)
 	n.tool("crm_attribute", "-N", "node1", "-n", "rack", "-v", "left")
 	n.tool("cibadmin", "-C", "-o", "resources", "-X", monitoredResource)
-	n.until(`operation_key="monitored_monitor_60000"`, "cibadmin", "-Q", "-o", "status")
+	n.awaitOutput(`operation_key="monitored_monitor_60000"`, "cibadmin", "-Q", "-o", "status")
 	n.tool("cibadmin", "-C", "-o", "resources", "-X", slowResource)
-	n.until(`operation_key="slow_start_0"`, "cibadmin", "-Q", "-o", "status")
+	n.awaitOutput(`operation_key="slow_start_0"`, "cibadmin", "-Q", "-o", "status")
 
-	files := n.cibWithUnsettledChanges()
+	files := n.cibWithLogOnlyChanges()
 	files["journal"] = n.read(journalPath)
 	files["said/status.xml"] = []byte(n.tool("cibadmin", "-Q", "-o", "status"))
 	files["said/configuration.xml"] = []byte(n.tool("cibadmin", "-Q", "-o", "configuration"))
@@ -110,9 +110,9 @@ func TestWriteState(t *testing.T) {
 	}
 }
 
-// cibWithUnsettledChanges returns the CIB's files as a power loss would leave them right
+// cibWithLogOnlyChanges returns the CIB's files as a power loss would leave them right
 // after two writes. The change log contains both writes, and cib.xml contains neither.
-func (n *node) cibWithUnsettledChanges() map[string][]byte {
+func (n *node) cibWithLogOnlyChanges() map[string][]byte {
 	n.t.Helper()
 	const attempts = 10
 	for i := range attempts {
@@ -208,7 +208,7 @@ func (n *node) tool(argv ...string) string {
 	return string(out)
 }
 
-func (n *node) until(want string, argv ...string) {
+func (n *node) awaitOutput(want string, argv ...string) {
 	n.t.Helper()
 	ctx, cancel := context.WithTimeout(n.t.Context(), time.Minute)
 	defer cancel()

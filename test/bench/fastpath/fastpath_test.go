@@ -20,8 +20,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// top is the root of the source tree.
-const top = "../../.."
+// sourceRoot is the root of the source tree.
+const sourceRoot = "../../.."
 
 // lightClientCommit is a commit that still has the hand-written gRPC client.
 const lightClientCommit = "4fa336c"
@@ -31,7 +31,7 @@ const lightClientCommit = "4fa336c"
 func BenchmarkClient(b *testing.B) {
 	old := checkOut(b, lightClientCommit)
 	overlay := map[string]string{
-		"internal/ipc/direct_client.go": edited(b, old, "internal/ipc/direct_client.go",
+		"internal/ipc/direct_client.go": readWithReplacements(b, old, "internal/ipc/direct_client.go",
 			"c.invokeAlone(ctx, method, req, reply, opts)", "errNotTaken"),
 	}
 	ours := build(b, old, "crm_attribute", nil, "build", "./cmd/quick")
@@ -45,7 +45,7 @@ func BenchmarkClient(b *testing.B) {
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			value := 0
-			compare(b, ours, library, func(tool string) float64 {
+			compareCPUTime(b, ours, library, func(tool string) float64 {
 				value++
 				args := strings.ReplaceAll(c.args, "VALUE", strconv.Itoa(value))
 				cmd := command(root, tool, strings.Fields(args)...)
@@ -63,17 +63,17 @@ func BenchmarkClient(b *testing.B) {
 // messaging/node. That benchmark runs all the nodes and clients in one process.
 func BenchmarkCodec(b *testing.B) {
 	overlay := map[string]string{
-		"messaging/server/wire/fast.go": edited(b, top, "messaging/server/wire/fast.go",
+		"messaging/server/wire/fast.go": readWithReplacements(b, sourceRoot, "messaging/server/wire/fast.go",
 			") AppendFrame(", ") unusedAppend(", ") ParseFrame(", ") unusedParse("),
 		"messaging/server/wire/protobuf.go": read(b, "testdata/protobuf.go"),
 	}
-	ours := build(b, top, "node.test", nil, "test", "-c", "-vet=off", "./messaging/node")
-	library := build(b, top, "node.test", overlay, "test", "-c", "-vet=off", "./messaging/node")
+	ours := build(b, sourceRoot, "node.test", nil, "test", "-c", "-vet=off", "./messaging/node")
+	library := build(b, sourceRoot, "node.test", overlay, "test", "-c", "-vet=off", "./messaging/node")
 	metric := regexp.MustCompile(`([0-9.]+) cpu-µs/msg`)
 
 	for _, c := range []struct{ size, messages int }{{64, 200_000}, {1024, 50_000}, {65536, 2000}} {
 		b.Run(fmt.Sprintf("size=%d", c.size), func(b *testing.B) {
-			compare(b, ours, library, func(program string) float64 {
+			compareCPUTime(b, ours, library, func(program string) float64 {
 				out := output(b, exec.CommandContext(b.Context(), program, "-test.run=^$",
 					fmt.Sprintf("-test.bench=^BenchmarkClients$/senders=1/size=%d$", c.size),
 					fmt.Sprintf("-test.benchtime=%dx", c.messages)))
@@ -91,10 +91,10 @@ func BenchmarkCodec(b *testing.B) {
 	}
 }
 
-// Function compare measures both programs in each iteration and reports the medians.
+// compareCPUTime measures both programs in each iteration and reports the medians.
 // The programs take turns running first. The measure argument returns the CPU time of one
 // operation in microseconds.
-func compare(b *testing.B, ours, library string, measure func(program string) float64) {
+func compareCPUTime(b *testing.B, ours, library string, measure func(program string) float64) {
 	order := []string{ours, library}
 	samples := map[string][]float64{}
 	for b.Loop() {
@@ -116,16 +116,16 @@ func compare(b *testing.B, ours, library string, measure func(program string) fl
 // checkOut extracts a commit into a temporary directory and returns the directory.
 func checkOut(b *testing.B, commit string) string {
 	tree, archive := b.TempDir(), filepath.Join(b.TempDir(), "tree.tar")
-	if exec.CommandContext(b.Context(), "git", "-C", top, "archive", "-o", archive, commit).Run() != nil {
+	if exec.CommandContext(b.Context(), "git", "-C", sourceRoot, "archive", "-o", archive, commit).Run() != nil {
 		b.Skipf("this benchmark needs a git clone that contains commit %s", commit)
 	}
 	output(b, exec.CommandContext(b.Context(), "tar", "-xf", archive, "-C", tree))
 	return tree
 }
 
-// Function edited returns the text of a source file with the given replacements
+// readWithReplacements returns the text of a source file with the given replacements
 // applied. The replacements are pairs of old and new text.
-func edited(b *testing.B, tree, path string, pairs ...string) string {
+func readWithReplacements(b *testing.B, tree, path string, pairs ...string) string {
 	text := read(b, filepath.Join(tree, path))
 	for pair := range slices.Chunk(pairs, 2) {
 		if !strings.Contains(text, pair[0]) {
@@ -184,7 +184,7 @@ func startNode(b *testing.B, tool string) (root string, pids []int) {
 	write(b, filepath.Join(root, "etc/corosync/authkey"), strings.Repeat("0123456789abcdef", 16))
 	var log strings.Builder
 	for _, name := range []string{"messagingd", "cibd"} {
-		cmd := command(root, build(b, top, name, nil, "build", "./cmd/"+name))
+		cmd := command(root, build(b, sourceRoot, name, nil, "build", "./cmd/"+name))
 		cmd.Env = append(cmd.Env, "QUORATE_NODE=node1")
 		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 		if name == "messagingd" {

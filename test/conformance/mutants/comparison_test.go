@@ -66,9 +66,9 @@ func (t *trial) String() string {
 	return fmt.Sprintf("seed %d of %s, round %d", t.seed, t.Name, t.round)
 }
 
-// Method state returns the modified cluster state and the list of changes. If the
-// "keep" argument is not nil, change number i is applied only if keep[i] is true.
-func (t *trial) state(keep []bool) (*etree.Element, []mutate.Change) {
+// mutatedState returns the modified cluster state and the list of changes. An optional mask
+// selects which of the changes are applied.
+func (t *trial) mutatedState(keep []bool) (*etree.Element, []mutate.Change) {
 	root, err := document.Parse(t.start)
 	if err != nil {
 		panic(err) // cannot happen: the text has been parsed before, or Pacemaker wrote it
@@ -79,8 +79,8 @@ func (t *trial) state(keep []bool) (*etree.Element, []mutate.Change) {
 // The round number is shifted by roundBits to give each round a distinct seed.
 const roundBits = 40
 
-// try runs all rounds for one seed.
-func (h *comparison) try(seed uint64, worker int) {
+// runSeed runs all rounds for one seed.
+func (h *comparison) runSeed(seed uint64, worker int) {
 	b := h.bases[seed%uint64(len(h.bases))]
 	start := b.text
 	for round := range h.rounds {
@@ -96,7 +96,7 @@ func (h *comparison) try(seed uint64, worker int) {
 // Pacemaker's transition produced, or nil if Pacemaker produced no state.
 func (t *trial) run() []byte {
 	h := t.h
-	root, changes := t.state(nil)
+	root, changes := t.mutatedState(nil)
 	want, got, wrong := t.compare(root)
 	if len(wrong) > 0 && len(differences(want, t.runReal(root))) > 0 {
 		h.mu.Lock()
@@ -169,7 +169,7 @@ func (t *trial) compare(root *etree.Element) (want, got outcome, wrong []string)
 
 func differences(want, got outcome) []string {
 	var out []string
-	for _, k := range kinds {
+	for _, k := range outputKinds {
 		if !slices.Equal(want.parts[k], got.parts[k]) {
 			out = append(out, k)
 		}
@@ -207,8 +207,8 @@ func (t *trial) runProgram(p crmSimulate, root *etree.Element) outcome {
 	}}
 }
 
-// program returns a crmSimulate that runs the executable at path.
-func program(path string) crmSimulate {
+// externalProgram returns a crmSimulate that runs the executable at path.
+func externalProgram(path string) crmSimulate {
 	return func(args []string, out *bytes.Buffer) int {
 		ctx, cancel := context.WithTimeout(context.Background(), runLimit)
 		defer cancel()
@@ -225,8 +225,8 @@ func program(path string) crmSimulate {
 	}
 }
 
-// ours runs our crm_simulate in this process.
-func ours(args []string, out *bytes.Buffer) (code int) {
+// runOurs runs our crm_simulate in this process.
+func runOurs(args []string, out *bytes.Buffer) (code int) {
 	defer func() {
 		if p := recover(); p != nil {
 			fmt.Fprintf(out, "panic: %v\n%s", p, debug.Stack())
@@ -243,7 +243,7 @@ func (t *trial) shrink(changes []mutate.Change, want, got outcome, wrong []strin
 	keep := slices.Repeat([]bool{true}, t.h.maxChanges)
 	for i := range keep {
 		keep[i] = false
-		root, less := t.state(keep)
+		root, less := t.mutatedState(keep)
 		if len(less) == len(changes) {
 			continue
 		}
@@ -254,7 +254,7 @@ func (t *trial) shrink(changes []mutate.Change, want, got outcome, wrong []strin
 		}
 		changes, want, got, wrong = less, w, g, d
 	}
-	root, _ := t.state(keep)
+	root, _ := t.mutatedState(keep)
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%v: %s\n", t, strings.Join(wrong, " "))
 	for _, c := range changes {

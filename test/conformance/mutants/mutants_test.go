@@ -39,8 +39,9 @@ const fatalAssertion = "Triggered fatal assertion"
 // defaultDate is the time to use for states that have no execution date.
 const defaultDate = "2026-07-15 12:00:00Z"
 
-// The kinds variable lists the outputs to compare. The names are those used in the corpus.
-var kinds = []string{"code", "decisions", "summary", "dot", "exp", "scores"}
+// outputKinds lists the outputs of crm_simulate to compare, under the names that the conformance
+// corpus uses.
+var outputKinds = []string{"code", "decisions", "summary", "dot", "exp", "scores"}
 
 // A base is an unmodified cluster state from the corpus.
 type base struct {
@@ -61,16 +62,16 @@ func TestMutations(t *testing.T) {
 		t.Skipf("cannot find Pacemaker's crm_simulate: %v", err)
 	}
 	h := &comparison{
-		real: program(real), ours: ours, bases: readBases(t), keep: os.Getenv("QUORATE_KEEP"), tmp: scratch(t), differ: map[string]int{},
-		maxChanges: int(number("QUORATE_CHANGES", mutate.DefaultSteps)), rounds: int(number("QUORATE_ROUNDS", 1)), //nolint:gosec // small numbers
+		real: externalProgram(real), ours: runOurs, bases: readBases(t), keep: os.Getenv("QUORATE_KEEP"), tmp: memoryTempDir(t), differ: map[string]int{},
+		maxChanges: int(envNumber("QUORATE_CHANGES", mutate.DefaultSteps)), rounds: int(envNumber("QUORATE_ROUNDS", 1)), //nolint:gosec // small numbers
 	}
-	count, first := number("QUORATE_MUTATIONS", defaultMutations), number("QUORATE_FIRST_SEED", 1)
+	count, first := envNumber("QUORATE_MUTATIONS", defaultMutations), envNumber("QUORATE_FIRST_SEED", 1)
 	seeds := make(chan uint64)
 	var group sync.WaitGroup
-	for i := range number("QUORATE_WORKERS", 2) {
+	for i := range envNumber("QUORATE_WORKERS", 2) {
 		group.Go(func() {
 			for seed := range seeds {
-				h.try(seed, int(i))
+				h.runSeed(seed, int(i))
 			}
 		})
 	}
@@ -82,8 +83,8 @@ func TestMutations(t *testing.T) {
 	h.report(t)
 }
 
-// scratch returns a temporary directory for both programs, in memory if possible.
-func scratch(t *testing.T) string {
+// memoryTempDir returns a temporary directory for both programs, in memory if possible.
+func memoryTempDir(t *testing.T) string {
 	if dir, err := os.MkdirTemp("/dev/shm", "conformance"); err == nil {
 		t.Cleanup(func() { _ = os.RemoveAll(dir) })
 		return dir
@@ -91,7 +92,7 @@ func scratch(t *testing.T) string {
 	return t.TempDir()
 }
 
-func number(name string, fallback uint64) uint64 {
+func envNumber(name string, fallback uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(name), 10, 63); err == nil {
 		return n
 	}
@@ -145,7 +146,7 @@ func (h *comparison) report(t *testing.T) {
 	t.Logf("%d states compared: %d (%.2f%%) equal in decisions and graph, %d (%.2f%%) completely equal; "+
 		"Pacemaker rejected %d (of which we accepted %d), crashed on %d and was nondeterministic on %d",
 		h.tried, h.equal, share(h.equal), h.all, share(h.all), h.refused, h.lenient, h.crashed, h.varying)
-	for _, k := range kinds {
+	for _, k := range outputKinds {
 		t.Logf("%-9s equal in %.2f%%", k, share(h.tried-h.differ[k]))
 	}
 	if share(h.equal) < wantEqual {

@@ -20,15 +20,15 @@ func selfComparison(t *testing.T, real crmSimulate) *comparison {
 		t.Fatal(err)
 	}
 	b := &base{Name: "own", text: text, date: defaultDate, now: time.Date(2026, 7, 15, 12, 0, 0, 0, time.UTC)}
-	return &comparison{real: real, ours: ours, bases: []*base{b}, tmp: scratch(t), keep: t.TempDir(), differ: map[string]int{}, maxChanges: 4, rounds: 2}
+	return &comparison{real: real, ours: runOurs, bases: []*base{b}, tmp: memoryTempDir(t), keep: t.TempDir(), differ: map[string]int{}, maxChanges: 4, rounds: 2}
 }
 
 const ownSeeds = 20
 
 func TestIdenticalSimulatorsShowNoDifference(t *testing.T) {
-	h := selfComparison(t, ours)
+	h := selfComparison(t, runOurs)
 	for seed := range uint64(ownSeeds) {
-		h.try(seed, 0)
+		h.runSeed(seed, 0)
 	}
 	if h.tried < ownSeeds || h.equal != h.tried || h.all != h.tried || h.varying+h.crashed > 0 {
 		t.Errorf("cluster states: %d tried, %d with equal decisions, %d completely equal, %d varying, %d crashed", h.tried, h.equal, h.all, h.varying, h.crashed)
@@ -38,7 +38,7 @@ func TestIdenticalSimulatorsShowNoDifference(t *testing.T) {
 // withReplacedOutput runs our program and replaces a string in its output.
 func withReplacedOutput(from, to string) crmSimulate {
 	return func(args []string, out *bytes.Buffer) int {
-		code := ours(args, out)
+		code := runOurs(args, out)
 		text := strings.ReplaceAll(out.String(), from, to)
 		out.Reset()
 		out.WriteString(text)
@@ -61,7 +61,7 @@ func TestComparisonReportsWhichOutputDiffers(t *testing.T) {
 			seeds = 2 // two seeds are enough to produce each kind of difference
 		}
 		for seed := range seeds {
-			h.try(seed, 0)
+			h.runSeed(seed, 0)
 		}
 		if h.differ[c.kind] == 0 || h.all == h.tried || (h.equal == h.tried) != c.equal {
 			t.Errorf("%s for %s: %d states tried, %d with equal decisions, %d completely equal, %v", c.to, c.from, h.tried, h.equal, h.all, h.differ)
@@ -74,7 +74,7 @@ func TestComparisonReportsWhichOutputDiffers(t *testing.T) {
 
 func TestCrashIsNotCountedAsDifference(t *testing.T) {
 	h := selfComparison(t, func([]string, *bytes.Buffer) int { return 139 })
-	h.try(1, 0)
+	h.runSeed(1, 0)
 	if h.crashed != 1 || h.tried != 0 {
 		t.Errorf("%d crashed, %d tried", h.crashed, h.tried)
 	}
@@ -82,7 +82,7 @@ func TestCrashIsNotCountedAsDifference(t *testing.T) {
 
 func TestRejectedCIBIsNotCountedAsDifference(t *testing.T) {
 	h := selfComparison(t, func([]string, *bytes.Buffer) int { return codeInvalid })
-	h.try(1, 0)
+	h.runSeed(1, 0)
 	if h.refused != 1 || h.lenient != 1 || h.tried != 0 {
 		t.Errorf("%d refused, %d only by the reference, %d tried", h.refused, h.lenient, h.tried)
 	}

@@ -21,13 +21,13 @@ var constraintKinds = []Kind{
 		if s.chance(20) {
 			document.Set(c, "resource-discovery", s.oneOf("always", "never", "exclusive"))
 		}
-		return s.constrain(c)
+		return s.addConstraint(c)
 	}},
 	{"location-pattern", func(s *state) string {
 		id := s.resourceID()
 		pattern := s.oneOf(".*", "^"+regexp.QuoteMeta(id), "!"+regexp.QuoteMeta(id), regexp.QuoteMeta(id)+"$",
 			"(.)"+regexp.QuoteMeta(strings.TrimLeft(id, "abcdefr")))
-		return s.constrain(
+		return s.addConstraint(
 			document.New("rsc_location", "id", s.id(), "rsc-pattern", pattern, "node", s.nodeName(), "score",
 				s.score()),
 		)
@@ -46,7 +46,7 @@ var constraintKinds = []Kind{
 		if s.chance(15) && s.schemaAtLeast(3, 4) {
 			document.Set(c, "influence", s.oneOf("true", "false"))
 		}
-		return s.constrain(c)
+		return s.addConstraint(c)
 	}},
 	{"order", func(s *state) string {
 		c := document.New("rsc_order", "id", s.id(), "first", s.topID(), "then", s.topID())
@@ -68,7 +68,7 @@ var constraintKinds = []Kind{
 		if s.chance(15) && document.Get(c, "kind") == "" || s.chance(10) {
 			document.Set(c, "require-all", s.oneOf("true", "false"))
 		}
-		return s.constrain(c)
+		return s.addConstraint(c)
 	}},
 	{"ticket-constraint", func(s *state) string {
 		c := document.New("rsc_ticket", "id", s.id(), "rsc", s.topID(), "ticket", pick(s, s.ticketIDs()))
@@ -78,7 +78,7 @@ var constraintKinds = []Kind{
 		if s.chance(40) {
 			document.Set(c, "rsc-role", s.role())
 		}
-		return s.constrain(c)
+		return s.addConstraint(c)
 	}},
 	{"constraint-removed", func(s *state) string { return remove(pick(s, children(s.constraints, ""))) }},
 	{"constraint-score", func(s *state) string {
@@ -139,9 +139,9 @@ var constraintKinds = []Kind{
 	}},
 }
 
-// constrain adds a constraint. It returns the constraint's XML, which serves as the
+// addConstraint adds a constraint. It returns the constraint's XML, which serves as the
 // description of the change.
-func (s *state) constrain(c *etree.Element) string {
+func (s *state) addConstraint(c *etree.Element) string {
 	for _, name := range []string{"rsc", "with-rsc", "first", "then", "node", "ticket"} {
 		if v, has := document.Lookup(c, name); has && v == "" {
 			return ""
@@ -219,7 +219,7 @@ var setKinds = []Kind{
 			document.Set(c, "symmetrical", s.oneOf("true", "false"))
 		}
 		for range 1 + s.IntN(3) {
-			set := s.resourceSet(c)
+			set := s.addResourceSet(c)
 			if s.chance(30) {
 				document.Set(set, "sequential", s.oneOf("true", "false"))
 				if s.chance(50) {
@@ -230,12 +230,12 @@ var setKinds = []Kind{
 				document.Set(set, "action", s.oneOf("start", "promote", "stop", "demote"))
 			}
 		}
-		return s.constrain(c)
+		return s.addConstraint(c)
 	}},
 	{"colocation-set", func(s *state) string {
 		c := document.New("rsc_colocation", "id", s.id(), "score", s.score())
 		for range 1 + s.IntN(3) {
-			set := s.resourceSet(c)
+			set := s.addResourceSet(c)
 			if s.chance(40) {
 				document.Set(set, "sequential", s.oneOf("true", "false"))
 			}
@@ -246,27 +246,27 @@ var setKinds = []Kind{
 				document.Set(set, "ordering", s.oneOf("group", "listed"))
 			}
 		}
-		return s.constrain(c)
+		return s.addConstraint(c)
 	}},
 	{"location-set", func(s *state) string {
 		c := document.New("rsc_location", "id", s.id(), "node", s.nodeName(), "score", s.score())
 		for range 1 + s.IntN(2) {
-			if set := s.resourceSet(c); s.chance(20) {
+			if set := s.addResourceSet(c); s.chance(20) {
 				document.Set(set, "role", s.role())
 			}
 		}
-		return s.constrain(c)
+		return s.addConstraint(c)
 	}},
 	{"ticket-set", func(s *state) string {
 		c := document.New("rsc_ticket", "id", s.id(), "ticket", pick(s, s.ticketIDs()), "loss-policy",
 			s.oneOf("stop", "demote", "fence", "freeze"))
-		if set := s.resourceSet(c); s.chance(30) {
+		if set := s.addResourceSet(c); s.chance(30) {
 			document.Set(set, "role", s.role())
 		}
-		return s.constrain(c)
+		return s.addConstraint(c)
 	}},
 	{"set-changed", func(s *state) string {
-		set := pick(s, all(s.constraints, "resource_set"))
+		set := pick(s, descendants(s.constraints, "resource_set"))
 		if set == nil || set.SelectAttr("id-ref") != nil {
 			return ""
 		}
@@ -285,7 +285,7 @@ var setKinds = []Kind{
 		return document.ID(set) + " " + name + "=" + value
 	}},
 	{"set-member", func(s *state) string {
-		set := pick(s, all(s.constraints, "resource_set"))
+		set := pick(s, descendants(s.constraints, "resource_set"))
 		if set == nil || set.SelectAttr("id-ref") != nil {
 			return ""
 		}
@@ -301,8 +301,8 @@ var setKinds = []Kind{
 	}},
 }
 
-// resourceSet adds a set of one to three resources to a constraint.
-func (s *state) resourceSet(c *etree.Element) *etree.Element {
+// addResourceSet adds a set of one to three resources to a constraint.
+func (s *state) addResourceSet(c *etree.Element) *etree.Element {
 	set := document.Add(c, "resource_set", "id", s.id())
 	for range 1 + s.IntN(3) {
 		id := s.topID()
@@ -320,7 +320,7 @@ func (s *state) resourceSet(c *etree.Element) *etree.Element {
 var ruleKinds = []Kind{
 	{"location-rule", func(s *state) string {
 		c := document.New("rsc_location", "id", s.id(), "rsc", s.topID())
-		r := s.rule(c, true)
+		r := s.addRule(c, true)
 		if s.chance(80) {
 			document.Set(r, "score", s.score())
 		} else {
@@ -329,12 +329,12 @@ var ruleKinds = []Kind{
 		if s.chance(20) {
 			document.Set(r, "role", s.role())
 		}
-		return s.constrain(c)
+		return s.addConstraint(c)
 	}},
 	{"option-rule", func(s *state) string {
 		o := pick(s, clusterOptions)
 		set := document.Add(s.options, "cluster_property_set", "id", s.id(), "score", s.score())
-		s.rule(set, false)
+		s.addRule(set, false)
 		document.Add(set, "nvpair", "id", s.id(), "name", o.name, "value", pick(s, o.values))
 		return string(document.Compact(set))
 	}},
@@ -345,7 +345,7 @@ var ruleKinds = []Kind{
 		}
 		o := pick(s, metaOptions)
 		set := document.New("meta_attributes", "id", s.id(), "score", s.score())
-		s.rule(set, false)
+		s.addRule(set, false)
 		document.Add(set, "nvpair", "id", s.id(), "name", o.name, "value", pick(s, o.values))
 		r.InsertChildAt(0, set)
 		return document.ID(r) + " " + string(document.Compact(set))
@@ -356,7 +356,7 @@ var ruleKinds = []Kind{
 			return ""
 		}
 		set := document.New("instance_attributes", "id", s.id(), "score", s.score())
-		s.rule(set, true)
+		s.addRule(set, true)
 		document.Add(set, "nvpair", "id", s.id(), "name", s.oneOf("mut-param", "ip", "state"), "value", s.attrValue())
 		r.InsertChildAt(0, set)
 		return document.ID(r) + " " + string(document.Compact(set))
@@ -370,7 +370,7 @@ var ruleKinds = []Kind{
 			tag, o = "op_defaults", pick(s, operationOptions[1:])
 		}
 		set := document.New("meta_attributes", "id", s.id(), "score", s.score())
-		r := s.rule(set, false)
+		r := s.addRule(set, false)
 		if s.chance(70) {
 			document.Add(r, "rsc_expression", "id", s.id(), "class", s.oneOf("ocf", "stonith"))
 		}
@@ -382,7 +382,7 @@ var ruleKinds = []Kind{
 		return tag + " " + string(document.Compact(set))
 	}},
 	{"rule-changed", func(s *state) string {
-		e := pick(s, all(s.config, "expression"))
+		e := pick(s, descendants(s.config, "expression"))
 		if e == nil || e.SelectAttr("id-ref") != nil {
 			return ""
 		}
@@ -397,9 +397,9 @@ var ruleKinds = []Kind{
 	}},
 }
 
-// Method rule adds a rule with one or two conditions. The conditions refer to node
-// attributes only if the "attributes" argument is true.
-func (s *state) rule(parent *etree.Element, attributes bool) *etree.Element {
+// addRule adds a rule with one or two random conditions. The conditions test node attributes only
+// if useNodeAttrs is true.
+func (s *state) addRule(parent *etree.Element, useNodeAttrs bool) *etree.Element {
 	r := document.Add(parent, "rule", "id", s.id())
 	if parent.Tag != "rsc_location" && s.chance(50) {
 		document.Set(r, "score", "INFINITY")
@@ -408,7 +408,7 @@ func (s *state) rule(parent *etree.Element, attributes bool) *etree.Element {
 		document.Set(r, "boolean-op", s.oneOf("and", "or"))
 	}
 	for range 1 + s.IntN(2) {
-		if attributes && s.chance(70) {
+		if useNodeAttrs && s.chance(70) {
 			s.expression(r)
 		} else {
 			s.dateExpression(r)

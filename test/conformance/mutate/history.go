@@ -16,8 +16,8 @@ import (
 // uuid is the transition UUID in generated history entries.
 const uuid = "00000000-0000-4000-8000-000000000000"
 
-func (s *state) histories() []*etree.Element { return all(s.status, "lrm_resource") }
-func (s *state) results() []*etree.Element   { return all(s.status, "lrm_rsc_op") }
+func (s *state) histories() []*etree.Element { return descendants(s.status, "lrm_resource") }
+func (s *state) results() []*etree.Element   { return descendants(s.status, "lrm_rsc_op") }
 
 // historyKinds modify the operation history.
 var historyKinds = []Kind{
@@ -64,7 +64,7 @@ var historyKinds = []Kind{
 		if op == nil {
 			return ""
 		}
-		at := s.ago()
+		at := s.randomPastTime()
 		document.Set(op, "last-rc-change", at)
 		return document.ID(op) + " " + at
 	}},
@@ -168,11 +168,11 @@ var historyKinds = []Kind{
 		if h == nil {
 			return ""
 		}
-		document.Set(h, "shutdown-lock", s.ago())
+		document.Set(h, "shutdown-lock", s.randomPastTime())
 		return document.ID(h)
 	}},
 	{"history-started", func(s *state) string {
-		h, n := s.freshHistory()
+		h, n := s.addEmptyHistory()
 		if h == nil {
 			return ""
 		}
@@ -183,14 +183,14 @@ var historyKinds = []Kind{
 		return document.ID(h) + " on " + document.Get(n, "uname")
 	}},
 	{"history-promoted", func(s *state) string {
-		h, n := s.freshHistory()
+		h, n := s.addEmptyHistory()
 		if h == nil {
 			return ""
 		}
 		s.addResult(h, n, "promote", 0, "0", "0", "22")
 		return document.ID(h) + " on " + document.Get(n, "uname")
 	}},
-	{"history-migrating", migrate},
+	{"history-migrating", addMigration},
 }
 
 func setResult(op *etree.Element, rc, status string) string {
@@ -218,9 +218,9 @@ func (s *state) historyList(n *etree.Element) *etree.Element {
 	return ensure(lrm, "lrm_resources")
 }
 
-// freshHistory picks a random primitive and a random node, and gives the primitive an
+// addEmptyHistory picks a random primitive and a random node, and gives the primitive an
 // empty history on that node. It returns the new history and the node.
-func (s *state) freshHistory() (h, node *etree.Element) {
+func (s *state) addEmptyHistory() (h, node *etree.Element) {
 	r, n := pick(s, s.primitives()), pick(s, s.nodeStates())
 	if r == nil || n == nil || r.SelectAttr("type") == nil {
 		return nil, nil
@@ -255,12 +255,12 @@ func (s *state) addResult(h, node *etree.Element, task string, intervalMS int, r
 	return document.Add(h, "lrm_rsc_op", "id", name, "operation_key", fmt.Sprintf("%s_%s_%d", id, task, intervalMS),
 		"operation", task, "crm-debug-origin", "mutate", "crm_feature_set", "3.20.5", "transition-key", key,
 		"transition-magic", status+":"+rc+";"+key, "on_node", document.Get(node, "uname"), "call-id", call, "rc-code",
-		rc, "op-status", status, "interval", strconv.Itoa(intervalMS), "last-rc-change", s.ago(), "exec-time", "1",
+		rc, "op-status", status, "interval", strconv.Itoa(intervalMS), "last-rc-change", s.randomPastTime(), "exec-time", "1",
 		"queue-time", "0", "op-digest", "f2317cad3d54cec5d7d7aa7d0bf35cf8")
 }
 
-// migrate adds the history of a live migration that is pending, successful or failed.
-func migrate(s *state) string {
+// addMigration adds the history of a live migration that is pending, successful or failed.
+func addMigration(s *state) string {
 	states := s.nodeStates()
 	if len(states) < 2 {
 		return ""
@@ -302,10 +302,10 @@ func migrate(s *state) string {
 
 // failureKinds add failures in the form in which a cluster records them.
 var failureKinds = []Kind{
-	{"failed-monitor", func(s *state) string { return s.fail("monitor", s.oneOf("1", "7", "5", "9", "2"), 10000) }},
-	{"failed-start", func(s *state) string { return s.fail("start", s.oneOf("1", "5", "6"), 0) }},
-	{"failed-stop", func(s *state) string { return s.fail("stop", "1", 0) }},
-	{"failed-promote", func(s *state) string { return s.fail(s.oneOf("promote", "demote"), s.oneOf("1", "9"), 0) }},
+	{"failed-monitor", func(s *state) string { return s.addFailure("monitor", s.oneOf("1", "7", "5", "9", "2"), 10000) }},
+	{"failed-start", func(s *state) string { return s.addFailure("start", s.oneOf("1", "5", "6"), 0) }},
+	{"failed-stop", func(s *state) string { return s.addFailure("stop", "1", 0) }},
+	{"failed-promote", func(s *state) string { return s.addFailure(s.oneOf("promote", "demote"), s.oneOf("1", "9"), 0) }},
 	{"fail-count", func(s *state) string {
 		id := document.ID(pick(s, s.primitives()))
 		if s.chance(20) {
@@ -316,12 +316,12 @@ var failureKinds = []Kind{
 			suffix = id
 		}
 		if s.chance(70) {
-			s.sameNode(func(n *etree.Element) { s.transientOn(n, "last-failure-"+suffix, s.ago()) })
+			s.withRandomNode(func(n *etree.Element) { s.transientOn(n, "last-failure-"+suffix, s.randomPastTime()) })
 		}
-		return s.transient("fail-count-"+suffix, s.oneOf("0", "1", "2", "3", "INFINITY", "1000000"))
+		return s.setTransientAttr("fail-count-"+suffix, s.oneOf("0", "1", "2", "3", "INFINITY", "1000000"))
 	}},
 	{"fail-count-cleared", func(s *state) string {
-		for _, p := range all(s.status, "nvpair") {
+		for _, p := range descendants(s.status, "nvpair") {
 			if strings.HasPrefix(document.Get(p, "name"), "fail-count-") && s.chance(50) {
 				return remove(p)
 			}
@@ -330,9 +330,8 @@ var failureKinds = []Kind{
 	}},
 }
 
-// sameNode picks one node_state element at random and passes it to f, so that all of f's
-// changes affect the same node.
-func (s *state) sameNode(f func(n *etree.Element)) {
+// withRandomNode calls f with a randomly chosen node_state element.
+func (s *state) withRandomNode(f func(n *etree.Element)) {
 	if n := pick(s, s.nodeStates()); n != nil {
 		f(n)
 	}
@@ -347,8 +346,8 @@ func (s *state) transientOn(n *etree.Element, name, value string) {
 	s.setPair(t, "instance_attributes", name, value)
 }
 
-// fail adds a failed operation to a random resource history, usually with a fail count.
-func (s *state) fail(task, rc string, intervalMS int) string {
+// addFailure adds a failed operation to a random resource history, usually with a fail count.
+func (s *state) addFailure(task, rc string, intervalMS int) string {
 	h := pick(s, s.histories())
 	if h == nil {
 		return ""

@@ -43,9 +43,9 @@ type Change struct {
 
 func (c Change) String() string { return c.Kind + " " + c.What }
 
-// Mutate makes between one and maxSteps changes to a CIB. The seed determines the changes,
-// and timestamps are relative to the "now" argument. If the "keep" argument is not nil,
-// change number i is applied only if keep[i] is true.
+// Mutate makes between one and maxSteps changes to a CIB. The seed determines the changes, and
+// timestamps are relative to the given time. To minimize a failing case, pass a mask as the last
+// argument: change number i is then applied only if keep[i] is true.
 func Mutate(root *etree.Element, seed uint64, maxSteps int, now time.Time, keep []bool) []Change {
 	first := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // repeatable on purpose
 	kinds := Kinds()
@@ -66,8 +66,8 @@ func Mutate(root *etree.Element, seed uint64, maxSteps int, now time.Time, keep 
 	return out
 }
 
-// The One function makes a single change of the named kind. It reports whether such a
-// change was possible in this CIB.
+// One makes a single change of the named kind. It reports whether such a change was possible in
+// this CIB.
 func One(root *etree.Element, kind string, seed uint64, now time.Time) (Change, bool) {
 	s := newState(root, rand.New(rand.NewPCG(seed, 1)), now, 0) //nolint:gosec // repeatable on purpose
 	for _, k := range Kinds() {
@@ -115,7 +115,8 @@ func ensure(e *etree.Element, tag string) *etree.Element {
 	return document.Add(e, tag)
 }
 
-// ensureID is like ensure, but gives a new element an ID.
+// ensureID returns the child element with the given tag. If there is none, it adds one with a
+// unique ID.
 func (s *state) ensureID(e *etree.Element, tag string) *etree.Element {
 	if k := document.Child(e, tag); k != nil {
 		return k
@@ -123,8 +124,9 @@ func (s *state) ensureID(e *etree.Element, tag string) *etree.Element {
 	return document.Add(e, tag, "id", s.id())
 }
 
-// Method front is like ensureID, but inserts a new element as the first child.
-func (s *state) front(e *etree.Element, tag string) *etree.Element {
+// ensureFirstChild returns the child element with the given tag. If there is none, it inserts one as
+// the first child.
+func (s *state) ensureFirstChild(e *etree.Element, tag string) *etree.Element {
 	if k := document.Child(e, tag); k != nil {
 		return k
 	}
@@ -157,15 +159,17 @@ func (s *state) oneOf(words ...string) string { return pick(s, words) }
 
 func (s *state) chance(percent int) bool { return s.IntN(100) < percent }
 
-// Function all returns the descendants of e that have the given tag.
-func all(e *etree.Element, tag string) []*etree.Element { return slices.Collect(document.All(e, tag)) }
+// descendants returns the descendants of e that have the given tag.
+func descendants(e *etree.Element, tag string) []*etree.Element {
+	return slices.Collect(document.All(e, tag))
+}
 
 func children(e *etree.Element, tag string) []*etree.Element {
 	return slices.Collect(document.Children(e, tag))
 }
 
 // primitives returns all configured primitives.
-func (s *state) primitives() []*etree.Element { return all(s.resources, "primitive") }
+func (s *state) primitives() []*etree.Element { return descendants(s.resources, "primitive") }
 
 var resourceTags = []string{"primitive", "group", "clone", "master", "bundle"}
 
@@ -221,8 +225,8 @@ func (s *state) role() string {
 	return s.oneOf("Promoted", "Unpromoted", "Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave")
 }
 
-// Method ago returns a random time in the past as a Unix timestamp.
-func (s *state) ago() string {
+// randomPastTime returns a random time in the past as a Unix timestamp.
+func (s *state) randomPastTime() string {
 	back := pick(s, []int64{0, 1, 5, 30, 59, 60, 61, 119, 120, 300, 600, 3600, 86400, 31536000})
 	return strconv.FormatInt(s.now.Unix()-back, 10)
 }
@@ -233,7 +237,7 @@ func (s *state) setPair(owner *etree.Element, tag, name, value string) string {
 	sets := children(owner, tag)
 	set := pick(s, sets)
 	if set == nil {
-		set = s.front(owner, tag)
+		set = s.ensureFirstChild(owner, tag)
 	}
 	if set.SelectAttr("id-ref") != nil {
 		return ""

@@ -32,10 +32,10 @@ func parse(t *testing.T) *etree.Element {
 }
 
 // Each kind of change must modify the CIB within this number of seeds.
-const tries = 200
+const maxSeeds = 200
 
 // Each kind of change is tested with at least this number of seeds.
-const enough = 25
+const minSeeds = 25
 
 func TestEachMutationModifiesCIBAndDescribesChange(t *testing.T) {
 	before := document.Format(parse(t))
@@ -46,8 +46,8 @@ func TestEachMutationModifiesCIBAndDescribesChange(t *testing.T) {
 		}
 		seen[k.Name] = true
 		done := false
-		for seed := range uint64(tries) {
-			if done && seed >= enough {
+		for seed := range uint64(maxSeeds) {
+			if done && seed >= minSeeds {
 				break
 			}
 			root := parse(t)

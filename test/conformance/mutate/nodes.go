@@ -32,7 +32,7 @@ var nodeKinds = []Kind{
 	{"node-health", func(s *state) string {
 		value := s.oneOf("red", "yellow", "green", "-INFINITY", "100", "-50", "purple")
 		if s.chance(50) {
-			return s.transient("#health-"+s.oneOf("disk", "cpu"), value)
+			return s.setTransientAttr("#health-"+s.oneOf("disk", "cpu"), value)
 		}
 		return s.nodeAttr("#health-"+s.oneOf("disk", "cpu"), value)
 	}},
@@ -79,8 +79,8 @@ func (s *state) nodeAttr(name, value string) string {
 	return s.setPair(n, "instance_attributes", name, value)
 }
 
-// Method transient sets a transient attribute on a random node.
-func (s *state) transient(name, value string) string {
+// setTransientAttr sets a transient attribute on a random node.
+func (s *state) setTransientAttr(name, value string) string {
 	n := pick(s, s.nodeStates())
 	if n == nil {
 		return ""
@@ -130,8 +130,8 @@ var stateKinds = []Kind{
 			s.oneOf("member", "down", "pending"))
 	}},
 	{"node-times", func(s *state) string {
-		up := s.oneOf(s.ago(), "0")
-		return s.setState(up, s.oneOf(s.ago(), "0"), s.oneOf("member", "down", "pending"), s.oneOf("member", "down"))
+		up := s.oneOf(s.randomPastTime(), "0")
+		return s.setState(up, s.oneOf(s.randomPastTime(), "0"), s.oneOf("member", "down", "pending"), s.oneOf("member", "down"))
 	}},
 	{"node-flag", func(s *state) string {
 		n := pick(s, s.nodeStates())
@@ -161,19 +161,23 @@ var stateKinds = []Kind{
 		}
 		return ""
 	}},
-	{"node-shutdown", func(s *state) string { return s.transient("shutdown", s.oneOf(s.ago(), s.ago(), "0")) }},
-	{"node-standby-now", func(s *state) string { return s.transient("standby", s.oneOf("on", "off")) }},
-	{"node-terminate", func(s *state) string { return s.transient("terminate", s.oneOf("true", s.ago(), "0")) }},
-	{"node-maintenance-now", func(s *state) string { return s.transient("maintenance", "true") }},
-	{"transient-attribute", func(s *state) string { return s.transient(s.attrName(), s.attrValue()) }},
+	{"node-shutdown", func(s *state) string {
+		return s.setTransientAttr("shutdown", s.oneOf(s.randomPastTime(), s.randomPastTime(), "0"))
+	}},
+	{"node-standby-now", func(s *state) string { return s.setTransientAttr("standby", s.oneOf("on", "off")) }},
+	{"node-terminate", func(s *state) string {
+		return s.setTransientAttr("terminate", s.oneOf("true", s.randomPastTime(), "0"))
+	}},
+	{"node-maintenance-now", func(s *state) string { return s.setTransientAttr("maintenance", "true") }},
+	{"transient-attribute", func(s *state) string { return s.setTransientAttr(s.attrName(), s.attrValue()) }},
 	{"promotion-score", func(s *state) string {
 		id := document.ID(pick(s, s.primitives()))
 		if s.chance(30) {
 			id += ":" + strconv.Itoa(s.IntN(3))
 		}
-		return s.transient(s.oneOf("master-", "promotable-", "master-")+id, s.score())
+		return s.setTransientAttr(s.oneOf("master-", "promotable-", "master-")+id, s.score())
 	}},
-	{"node-unfenced", func(s *state) string { return s.transient("#node-unfenced", s.oneOf(s.ago(), "0")) }},
+	{"node-unfenced", func(s *state) string { return s.setTransientAttr("#node-unfenced", s.oneOf(s.randomPastTime(), "0")) }},
 	{"quorum", func(s *state) string {
 		document.Set(s.root, "have-quorum", s.oneOf("0", "1", "true", "false"))
 		return document.Get(s.root, "have-quorum")
@@ -188,7 +192,7 @@ var stateKinds = []Kind{
 	}},
 	{"ticket", setTicket},
 	{"ticket-dropped", func(s *state) string {
-		return remove(pick(s, all(document.Child(s.status, "tickets"), "ticket_state")))
+		return remove(pick(s, descendants(document.Child(s.status, "tickets"), "ticket_state")))
 	}},
 }
 
@@ -227,7 +231,7 @@ func setTicket(s *state) string {
 	name, value := s.oneOf("granted", "granted", "standby"), s.oneOf("true", "false")
 	document.Set(t, name, value)
 	if s.chance(50) {
-		document.Set(t, "last-granted", s.ago())
+		document.Set(t, "last-granted", s.randomPastTime())
 	}
 	return id + " " + name + "=" + value
 }

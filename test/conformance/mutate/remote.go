@@ -29,7 +29,7 @@ var remoteKinds = []Kind{
 			ma := document.Add(r, "meta_attributes", "id", s.id())
 			document.Add(ma, "nvpair", "id", s.id(), "name", "reconnect_interval", "value", "60s")
 		}
-		s.remoteRunning(id)
+		s.maybeAddRemoteHistory(id)
 		return id
 	}},
 	{"remote-parameter", func(s *state) string {
@@ -74,9 +74,9 @@ var remoteKinds = []Kind{
 	}},
 }
 
-// remoteRunning usually adds an operation history for the given remote connection resource
-// to a random node. Sometimes it does nothing.
-func (s *state) remoteRunning(id string) {
+// maybeAddRemoteHistory adds, with a probability of 60%, an operation history for a remote connection
+// resource to a random node.
+func (s *state) maybeAddRemoteHistory(id string) {
 	n := pick(s, s.nodeStates())
 	if n == nil || s.chance(40) {
 		return

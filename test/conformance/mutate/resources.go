@@ -206,12 +206,12 @@ var collectiveKinds = []Kind{
 	{"clone-option", func(s *state) string {
 		var list []*etree.Element
 		for _, tag := range []string{"clone", "master"} {
-			list = append(list, all(s.resources, tag)...)
+			list = append(list, descendants(s.resources, tag)...)
 		}
 		return s.setMeta(pick(s, list), cloneOptions)
 	}},
 	{"group-option", func(s *state) string {
-		if g := pick(s, all(s.resources, "group")); g != nil {
+		if g := pick(s, descendants(s.resources, "group")); g != nil {
 			return s.setPair(g, "meta_attributes", s.oneOf("ordered", "collocated"), s.oneOf("true", "false"))
 		}
 		return ""
@@ -271,7 +271,7 @@ var collectiveKinds = []Kind{
 		return remove(g)
 	}},
 	{"member-added", func(s *state) string {
-		g := pick(s, all(s.resources, "group"))
+		g := pick(s, descendants(s.resources, "group"))
 		if g == nil {
 			return ""
 		}
@@ -280,7 +280,7 @@ var collectiveKinds = []Kind{
 		return document.ID(g)
 	}},
 	{"member-out", func(s *state) string {
-		g := pick(s, all(s.resources, "group"))
+		g := pick(s, descendants(s.resources, "group"))
 		kids := resourceChildren(g)
 		if len(kids) < 2 {
 			return ""
@@ -291,7 +291,7 @@ var collectiveKinds = []Kind{
 		return document.ID(r)
 	}},
 	{"bundle-option", func(s *state) string {
-		b := pick(s, all(s.resources, "bundle"))
+		b := pick(s, descendants(s.resources, "bundle"))
 		if b == nil {
 			return ""
 		}
@@ -314,7 +314,7 @@ var collectiveKinds = []Kind{
 		return ""
 	}},
 	{"bundle-network", func(s *state) string {
-		net := pick(s, all(s.resources, "network"))
+		net := pick(s, descendants(s.resources, "network"))
 		if net == nil {
 			return ""
 		}
@@ -349,7 +349,7 @@ func replace(old, e *etree.Element) {
 // operationKinds change configured operations.
 var operationKinds = []Kind{
 	{"operation-option", func(s *state) string {
-		op := pick(s, all(s.resources, "op"))
+		op := pick(s, descendants(s.resources, "op"))
 		if op == nil {
 			return ""
 		}
@@ -365,17 +365,17 @@ var operationKinds = []Kind{
 		return document.ID(op) + " " + o.name + "=" + value
 	}},
 	{"operation-on-fail", func(s *state) string {
-		op := pick(s, all(s.resources, "op"))
+		op := pick(s, descendants(s.resources, "op"))
 		if op == nil {
 			return ""
 		}
 		document.Set(op, "on-fail", pick(s, operationOptions[2].values))
 		return document.ID(op) + " " + document.Get(op, "on-fail")
 	}},
-	{"operation-removed", func(s *state) string { return remove(pick(s, all(s.resources, "op"))) }},
+	{"operation-removed", func(s *state) string { return remove(pick(s, descendants(s.resources, "op"))) }},
 	{"operation-added", addOperation},
 	{"operation-meta", func(s *state) string {
-		op := pick(s, all(s.resources, "op"))
+		op := pick(s, descendants(s.resources, "op"))
 		if op == nil || op.SelectAttr("id-ref") != nil {
 			return ""
 		}
@@ -383,7 +383,7 @@ var operationKinds = []Kind{
 		return s.setPair(op, "meta_attributes", o.name, pick(s, o.values))
 	}},
 	{"operation-parameter", func(s *state) string {
-		op := pick(s, all(s.resources, "op"))
+		op := pick(s, descendants(s.resources, "op"))
 		if op == nil || op.SelectAttr("id-ref") != nil {
 			return ""
 		}

@@ -45,8 +45,8 @@ func TestMain(m *testing.M) {
 // waitTimeout is how long a test waits for an expected event.
 const waitTimeout = 30 * time.Second
 
-// cluster creates a network, starts all daemons and waits until they form one ring.
-func cluster(t *testing.T, opt Options) *Cluster {
+// startCluster creates a network, starts all daemons and waits until they form one ring.
+func startCluster(t *testing.T, opt Options) *Cluster {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("tests with real daemons do not run with -short")
@@ -154,8 +154,8 @@ func awaitLink(t *testing.T, n *Node, peer, link int, up bool) {
 	})
 }
 
-// stat returns a numeric value from a node's cmap statistics.
-func stat(t *testing.T, n *Node, key string) int {
+// cmapStat returns a numeric value from a node's cmap statistics.
+func cmapStat(t *testing.T, n *Node, key string) int {
 	t.Helper()
 	es, err := bus(t, n).Cmap(t.Context(), key)
 	if err != nil || len(es) != 1 {
@@ -168,17 +168,17 @@ func stat(t *testing.T, n *Node, key string) int {
 	return v
 }
 
-// The traffic type is a load generator. It sends messages from each node in turn, and
-// checks that every node receives each message.
-type traffic struct {
+// A loadGenerator sends messages from each node in turn, and checks that every node receives
+// each message.
+type loadGenerator struct {
 	groups []messaging.Group
 	count  int
 	worst  time.Duration
 }
 
-func newTraffic(t *testing.T, c *Cluster) *traffic {
+func newLoadGenerator(t *testing.T, c *Cluster) *loadGenerator {
 	t.Helper()
-	tr := &traffic{}
+	tr := &loadGenerator{}
 	for _, n := range c.Nodes {
 		g, err := bus(t, n).Join(t.Context(), "traffic")
 		if err != nil {
@@ -195,7 +195,7 @@ func newTraffic(t *testing.T, c *Cluster) *traffic {
 }
 
 // run sends messages of the given size for the duration d.
-func (tr *traffic) run(t *testing.T, d time.Duration, size int) {
+func (tr *loadGenerator) run(t *testing.T, d time.Duration, size int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d+waitTimeout)
 	defer cancel()
@@ -227,8 +227,8 @@ func (tr *traffic) run(t *testing.T, d time.Duration, size int) {
 	}
 }
 
-// sameRing fails the test if the ring ID has changed on any node.
-func sameRing(t *testing.T, c *Cluster, ring messaging.RingID, after string) {
+// checkSameRing fails the test if the ring ID has changed on any node.
+func checkSameRing(t *testing.T, c *Cluster, ring messaging.RingID, after string) {
 	t.Helper()
 	for _, n := range c.Nodes {
 		s, err := bus(t, n).Status(t.Context())

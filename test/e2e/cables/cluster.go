@@ -18,7 +18,7 @@ import (
 // Options describes the cluster to create.
 type Options struct {
 	Nodes, Links int
-	// The Six field makes the nodes use IPv6 addresses instead of IPv4 addresses.
+	// If Six is true, the nodes use IPv6 addresses instead of IPv4 addresses.
 	Six bool
 	// Totem holds additional lines for the totem section of corosync.conf. Interface holds lines for the interface
 	// sections, keyed by link number.
@@ -26,8 +26,7 @@ type Options struct {
 	Interface map[int]string
 	// System holds the lines of the system section of corosync.conf.
 	System string
-	// The Under field is a wrapper command that is put in front of the daemon's command
-	// line.
+	// The daemon runs under this wrapper command, such as setpriv, if one is given.
 	Under []string
 	// NoList omits the nodelist and sets bindnetaddr instead, for use with transport udp.
 	NoList bool
@@ -38,7 +37,7 @@ type Cluster struct {
 	opt   Options
 	dir   string
 	bin   string // the path of messagingd
-	hub   *space
+	hub   *namespace
 	Nodes []*Node // node1 is at index 0
 }
 
@@ -46,7 +45,7 @@ type Cluster struct {
 type Node struct {
 	Number int
 	c      *Cluster
-	space  *space
+	space  *namespace
 	root   string
 	cmd    *exec.Cmd
 	ended  chan struct{}
@@ -57,7 +56,7 @@ type Node struct {
 func New(opt Options, dir, bin string) (*Cluster, error) {
 	c := &Cluster{opt: opt, dir: dir, bin: bin}
 	var err error
-	if c.hub, err = newSpace(); err != nil {
+	if c.hub, err = newNamespace(); err != nil {
 		return nil, err
 	}
 	for l := range opt.Links {
@@ -78,11 +77,11 @@ func New(opt Options, dir, bin string) (*Cluster, error) {
 }
 
 func (n *Node) make(key []byte) (err error) {
-	if n.space, err = newSpace(); err != nil {
+	if n.space, err = newNamespace(); err != nil {
 		return err
 	}
 	for l := range n.c.opt.Links {
-		if err := wire(n.c.hub, n.space, n.Number, l); err != nil {
+		if err := connectToSwitch(n.c.hub, n.space, n.Number, l); err != nil {
 			return err
 		}
 		if err := n.space.address(ifaceName(l), Address(n.Number, l, n.c.opt.Six), true); err != nil {
@@ -138,7 +137,7 @@ func (n *Node) Start() error {
 		return fmt.Errorf("cables: %w", err)
 	}
 	defer log.Close()
-	cmd, done := n.space.command(slices.Concat(n.c.opt.Under, []string{n.c.bin, "--root", n.root})...)
+	cmd, done := n.space.newCommand(slices.Concat(n.c.opt.Under, []string{n.c.bin, "--root", n.root})...)
 	defer done()
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH")}
 	cmd.Stdout, cmd.Stderr = log, log
@@ -197,8 +196,8 @@ func (n *Node) Address(link int, there bool) error {
 	return n.space.address(ifaceName(link), Address(n.Number, link, n.c.opt.Six), there)
 }
 
-// MTU sets the MTU of the node's interface on a link. The node's kernel knows this limit,
-// whereas it does not know about a size limit in a packet filter.
+// MTU sets the MTU of the node's interface on a link. The node's kernel reports this limit to
+// senders, whereas a packet filter drops large packets silently.
 func (n *Node) MTU(link, size int) error { return n.space.mtu(ifaceName(link), size) }
 
 // table is the name of the nftables table that holds a node's rules.
@@ -215,8 +214,7 @@ func (n *Node) Rules(rules ...string) error {
 	return n.space.run("nft", b.String()+"}; }")
 }
 
-// The From method returns a filter rule that matches the packets that this node sends on a
-// link.
+// From returns a filter rule that matches the packets that this node sends on a link.
 func (n *Node) From(link int) string {
 	family := "ip"
 	if n.c.opt.Six {
@@ -225,7 +223,7 @@ func (n *Node) From(link int) string {
 	return fmt.Sprintf("%s saddr %s", family, Address(n.Number, link, n.c.opt.Six))
 }
 
-// The On function returns a filter rule that matches the packets that arrive on a link.
+// On returns a filter rule that matches the packets that arrive on a link.
 func On(link int) string { return "iifname " + ifaceName(link) }
 
 // LargerThan returns a rule that matches packets above a size, including headers.

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// Function long reports whether to run the long variants of the tests, which cover all
+// isLongRun reports whether to run the long variants of the tests, which cover all
 // link modes and both IP versions.
-func long() bool { return os.Getenv("QUORATE_CABLES_LONG") != "" }
+func isLongRun() bool { return os.Getenv("QUORATE_CABLES_LONG") != "" }
 
 // Each transport must support a ring over IPv4 and IPv6. Large messages are delivered, and a node leaves the ring
 // when its cable is unplugged and rejoins when it is plugged in again.
@@ -28,13 +28,13 @@ func TestRingFormsOnEveryTransport(t *testing.T) {
 		"udp ipv4 no nodelist": {Links: 1, Totem: "\ttransport: udp\n", NoList: true},
 		"udp ipv6 no nodelist": {Links: 1, Six: true, Totem: "\ttransport: udp\n\tip_version: ipv6\n", NoList: true},
 	} {
-		if !long() && name != "udp ipv6 no nodelist" {
+		if !isLongRun() && name != "udp ipv6 no nodelist" {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
 			opt.Nodes = 3
-			c := cluster(t, opt)
-			tr := newTraffic(t, c)
+			c := startCluster(t, opt)
+			tr := newLoadGenerator(t, c)
 			tr.run(t, 500*time.Millisecond, 100_000)
 			t.Logf("%d messages were sent, and the slowest took %v", tr.count, tr.worst)
 			three := c.Nodes[2]
@@ -56,7 +56,7 @@ func TestRingFormsOnEveryTransport(t *testing.T) {
 // nodes.
 func TestRedundantLinkPreventsMembershipChange(t *testing.T) {
 	modes := []string{"rr", "active", "passive"}
-	if !long() {
+	if !isLongRun() {
 		modes = modes[:1]
 	}
 	for _, mode := range modes {
@@ -65,7 +65,7 @@ func TestRedundantLinkPreventsMembershipChange(t *testing.T) {
 }
 
 func loseLinks(t *testing.T, mode string, six bool) {
-	c := cluster(t, Options{Nodes: 3, Links: 2, Six: six, Totem: "\tlink_mode: " + mode + "\n"})
+	c := startCluster(t, Options{Nodes: 3, Links: 2, Six: six, Totem: "\tlink_mode: " + mode + "\n"})
 	one, two, three := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	for _, n := range c.Nodes {
 		for peer := 1; peer <= 3; peer++ {
@@ -74,9 +74,9 @@ func loseLinks(t *testing.T, mode string, six bool) {
 			}
 		}
 	}
-	tr := newTraffic(t, c)
+	tr := newLoadGenerator(t, c)
 	hold := 700 * time.Millisecond
-	if long() {
+	if isLongRun() {
 		hold = 3 * time.Second
 	}
 	tr.run(t, 3*time.Second, 2000)
@@ -89,7 +89,7 @@ func loseLinks(t *testing.T, mode string, six bool) {
 	step := func(what string) {
 		tr.run(t, hold, 2000)
 		t.Logf("%s: message %d, the slowest took %v", what, tr.count, tr.worst)
-		sameRing(t, c, ring, what)
+		checkSameRing(t, c, ring, what)
 	}
 	all(func(n *Node) error { return n.Cable(0, false) })
 	step("link 0 lost")
@@ -129,10 +129,10 @@ func loseLinks(t *testing.T, mode string, six bool) {
 // address. It rejoins without a restart when the fault is repaired.
 func TestNodeRejoinsAfterInterfaceOutage(t *testing.T) {
 	for _, six := range []bool{true, false} {
-		if !six && !long() {
+		if !six && !isLongRun() {
 			continue
 		}
-		c := cluster(t, Options{Nodes: 2, Links: 1, Six: six})
+		c := startCluster(t, Options{Nodes: 2, Links: 1, Six: six})
 		one, two := c.Nodes[0], c.Nodes[1]
 		for _, fault := range []struct {
 			name     string

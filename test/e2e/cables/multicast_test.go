@@ -15,7 +15,7 @@ import (
 // other nodes must report that multicast does not reach node 3, and node 3 must be able to
 // rejoin after a restart.
 func TestMulticastOutageCausesNoMembershipChange(t *testing.T) {
-	c := cluster(t, Options{Nodes: 3, Links: 1, Totem: "\ttransport: udp\n"})
+	c := startCluster(t, Options{Nodes: 3, Links: 1, Totem: "\ttransport: udp\n"})
 	one, three := c.Nodes[0], c.Nodes[2]
 	awaitUnreached := func(want string) {
 		t.Helper()
@@ -28,14 +28,14 @@ func TestMulticastOutageCausesNoMembershipChange(t *testing.T) {
 			return es[0].Value, want != "" && strings.HasPrefix(es[0].Value, want)
 		})
 	}
-	tr := newTraffic(t, c)
+	tr := newLoadGenerator(t, c)
 	tr.run(t, time.Second, 20_000)
 	ring := awaitRing(t, one, 3).View.Ring
 	check(t, three.Rules("ip daddr 224.0.0.0/4"))
 	tr.run(t, time.Second, 20_000)
 	awaitUnreached("node3 (link 0, 239.")
 	tr.run(t, time.Second, 20_000)
-	sameRing(t, c, ring, "no multicast to node3")
+	checkSameRing(t, c, ring, "no multicast to node3")
 	t.Logf("%d messages were sent, and the slowest took %v", tr.count, tr.worst)
 	if !strings.Contains(one.Log(), "node3 hears no multicast of this node on link 0 (239.") {
 		t.Error("the log does not report that node3 receives no multicast")

@@ -44,22 +44,22 @@ func Address(node, link int, six bool) netip.Addr {
 	return netip.AddrFrom4([4]byte{203, 0, 113, host})
 }
 
-// prefix returns an address in CIDR notation.
-func prefix(a netip.Addr) string {
+// cidr returns an address in CIDR notation.
+func cidr(a netip.Addr) string {
 	if a.Is6() {
 		return a.String() + "/64"
 	}
 	return a.String() + "/24"
 }
 
-// A space is a network namespace.
-type space struct {
+// A namespace is a Linux network namespace.
+type namespace struct {
 	ns netns.NsHandle
 	h  *netlink.Handle
 }
 
-// newSpace creates a network namespace.
-func newSpace() (*space, error) {
+// newNamespace creates a network namespace.
+func newNamespace() (*namespace, error) {
 	ns, err := lab.NewNamespace()
 	if err != nil {
 		return nil, fmt.Errorf("cables: namespace: %w", err)
@@ -68,16 +68,16 @@ func newSpace() (*space, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("cables: namespace: %w", err), ns.Close())
 	}
-	s := &space{ns, h}
+	s := &namespace{ns, h}
 	return s, s.set("lo", true)
 }
 
-func (s *space) close() {
+func (s *namespace) close() {
 	s.h.Close()
 	_ = s.ns.Close()
 }
 
-func (s *space) set(name string, up bool) error {
+func (s *namespace) set(name string, up bool) error {
 	l, err := s.h.LinkByName(name)
 	if err != nil {
 		return fmt.Errorf("cables: %s: %w", name, err)
@@ -88,12 +88,12 @@ func (s *space) set(name string, up bool) error {
 	return s.h.LinkSetDown(l)
 }
 
-func (s *space) address(name string, a netip.Addr, there bool) error {
+func (s *namespace) address(name string, a netip.Addr, there bool) error {
 	l, err := s.h.LinkByName(name)
 	if err != nil {
 		return fmt.Errorf("cables: %s: %w", name, err)
 	}
-	addr, err := netlink.ParseAddr(prefix(a))
+	addr, err := netlink.ParseAddr(cidr(a))
 	if err != nil {
 		return fmt.Errorf("cables: %w", err)
 	}
@@ -106,7 +106,7 @@ func (s *space) address(name string, a netip.Addr, there bool) error {
 	return s.h.AddrAdd(l, addr)
 }
 
-func (s *space) mtu(name string, n int) error {
+func (s *namespace) mtu(name string, n int) error {
 	l, err := s.h.LinkByName(name)
 	if err != nil {
 		return fmt.Errorf("cables: %s: %w", name, err)
@@ -114,9 +114,9 @@ func (s *space) mtu(name string, n int) error {
 	return s.h.LinkSetMTU(l, n)
 }
 
-// Method command prepares a command to run inside the namespace. It also returns a
+// newCommand prepares a command to run inside the namespace. It also returns a
 // function that releases the command's file descriptor for the namespace.
-func (s *space) command(argv ...string) (*exec.Cmd, func()) {
+func (s *namespace) newCommand(argv ...string) (*exec.Cmd, func()) {
 	f := os.NewFile(uintptr(must(unix.FcntlInt(uintptr(s.ns), unix.F_DUPFD_CLOEXEC, 3))), "namespace")
 	cmd := exec.Command("nsenter", append([]string{"--net=/proc/self/fd/3", "--"}, argv...)...)
 	cmd.ExtraFiles = []*os.File{f}
@@ -131,8 +131,8 @@ func must(n int, err error) int {
 }
 
 // run runs a command inside the namespace.
-func (s *space) run(argv ...string) error {
-	cmd, done := s.command(argv...)
+func (s *namespace) run(argv ...string) error {
+	cmd, done := s.newCommand(argv...)
 	defer done()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("cables: %v: %w: %s", argv, err, out)
@@ -140,8 +140,8 @@ func (s *space) run(argv ...string) error {
 	return nil
 }
 
-// wire connects a node's interface to the switch of a link.
-func wire(hub, node *space, number, link int) error {
+// connectToSwitch connects a node's interface to the switch of a link.
+func connectToSwitch(hub, node *namespace, number, link int) error {
 	bridge, err := hub.h.LinkByName(switchName(link))
 	if err != nil {
 		return fmt.Errorf("cables: %w", err)
@@ -159,7 +159,7 @@ func wire(hub, node *space, number, link int) error {
 
 // disableGSO makes an interface send packets individually, so that filter rules see the
 // real size of each packet.
-func disableGSO(s *space, name string) error {
+func disableGSO(s *namespace, name string) error {
 	l, err := s.h.LinkByName(name)
 	if err != nil {
 		return fmt.Errorf("cables: %s: %w", name, err)
@@ -170,7 +170,7 @@ func disableGSO(s *space, name string) error {
 // cableMTU is the initial MTU of all interfaces.
 const cableMTU = 9000
 
-func newSwitch(hub *space, link int) error {
+func newSwitch(hub *namespace, link int) error {
 	snooping := false // without snooping, multicast works without a querier
 	b := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: switchName(link), MTU: cableMTU}, MulticastSnooping: &snooping}
 	if err := hub.h.LinkAdd(b); err != nil {

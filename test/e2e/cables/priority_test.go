@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// threads counts the daemon's threads by scheduling policy and priority.
-func threads(t *testing.T, n *Node) map[string]int {
+// countThreadsByPriority counts the daemon's threads by scheduling policy and priority.
+func countThreadsByPriority(t *testing.T, n *Node) map[string]int {
 	t.Helper()
 	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", n.cmd.Process.Pid))
 	check(t, err)
@@ -33,7 +33,7 @@ func threads(t *testing.T, n *Node) map[string]int {
 	return out
 }
 
-func locked(t *testing.T, n *Node) bool {
+func isMemoryLocked(t *testing.T, n *Node) bool {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid))
 	check(t, err)
@@ -42,8 +42,8 @@ func locked(t *testing.T, n *Node) bool {
 	return kb != "0"
 }
 
-// mayLock reports whether this process, and therefore the daemon, is allowed to lock memory.
-func mayLock(t *testing.T) bool {
+// canLockMemory reports whether this process, and therefore the daemon, is allowed to lock memory.
+func canLockMemory(t *testing.T) bool {
 	t.Helper()
 	text, err := os.ReadFile("/proc/self/status")
 	check(t, err)
@@ -77,13 +77,13 @@ func TestThreadsHaveTheConfiguredPriority(t *testing.T) {
 				t.Skip(err)
 			}
 		}
-		c := cluster(t, Options{Nodes: 1, Links: 1, System: tc.system, Under: tc.limit})
+		c := startCluster(t, Options{Nodes: 1, Links: 1, System: tc.system, Under: tc.limit})
 		n := c.Nodes[0]
-		newTraffic(t, c).run(t, 200*time.Millisecond, 100_000)
-		if got := threads(t, n); len(got) != 1 || got[tc.want] == 0 {
+		newLoadGenerator(t, c).run(t, 200*time.Millisecond, 100_000)
+		if got := countThreadsByPriority(t, n); len(got) != 1 || got[tc.want] == 0 {
 			t.Errorf("%q: threads %v, want %s", tc.system, got, tc.want)
 		}
-		if got := locked(t, n); got != tc.locked && (got || mayLock(t)) {
+		if got := isMemoryLocked(t, n); got != tc.locked && (got || canLockMemory(t)) {
 			t.Errorf("%q: memory locked: %v", tc.system, got)
 		}
 		if !strings.Contains(n.Log(), tc.log) {

@@ -14,7 +14,7 @@ import (
 func awaitSize(t *testing.T, n *Node, peer, want int) {
 	t.Helper()
 	poll(t, fmt.Sprintf("%s: packets of %d bytes to node %d", nodeName(n.Number), want, peer), func(context.Context) (string, bool) {
-		got := stat(t, n, fmt.Sprintf("stats.knet.node%d.link0.mtu", peer))
+		got := cmapStat(t, n, fmt.Sprintf("stats.knet.node%d.link0.mtu", peer))
 		return fmt.Sprint(got), got == want
 	})
 }
@@ -22,12 +22,12 @@ func awaitSize(t *testing.T, n *Node, peer, want int) {
 // The path MTU to a node shrinks in several ways: a switch without jumbo frames, a tunnel, a black hole and a
 // smaller MTU on the local interface. Large messages must keep flowing without a membership change.
 func TestLargeMessagesFlowWhenThePathMTUShrinks(t *testing.T) {
-	if !long() {
+	if !isLongRun() {
 		t.Skip("QUORATE_CABLES_LONG is not set")
 	}
 	for name, six := range map[string]bool{"ipv4": false, "ipv6": true} {
 		t.Run(name, func(t *testing.T) {
-			c := cluster(t, Options{Nodes: 3, Links: 1, Six: six, Totem: "\tnetmtu: 9000\n\tknet_pmtud_interval: 1\n"})
+			c := startCluster(t, Options{Nodes: 3, Links: 1, Six: six, Totem: "\tnetmtu: 9000\n\tknet_pmtud_interval: 1\n"})
 			one, three := c.Nodes[0], c.Nodes[2]
 			const seals = 60
 			headers := 28 + seals
@@ -36,12 +36,12 @@ func TestLargeMessagesFlowWhenThePathMTUShrinks(t *testing.T) {
 			}
 			awaitSize(t, one, 3, 9000-headers)
 			ring := awaitRing(t, one, 3).View.Ring
-			tr := newTraffic(t, c)
+			tr := newLoadGenerator(t, c)
 			step := func(what string, size int) {
 				t.Helper()
 				tr.run(t, 1500*time.Millisecond, 30_000)
 				t.Logf("%s: message %d, the slowest took %v", what, tr.count, tr.worst)
-				sameRing(t, c, ring, what)
+				checkSameRing(t, c, ring, what)
 				awaitSize(t, one, 3, size-headers)
 			}
 			step("jumbo frames", 9000)
@@ -67,17 +67,17 @@ func TestLargeMessagesFlowWhenThePathMTUShrinks(t *testing.T) {
 
 // With an MTU black hole on the path, no message size near the MTU may stall the ring.
 func TestRingDeliversAllMessageSizesNearMTU(t *testing.T) {
-	c := cluster(t, Options{Nodes: 2, Links: 1})
+	c := startCluster(t, Options{Nodes: 2, Links: 1})
 	two := c.Nodes[1]
 	check(t, two.Rules(LargerThan(1400)))
 	awaitSize(t, c.Nodes[0], 2, 1400-88)
 	ring := awaitRing(t, two, 2).View.Ring
-	tr := newTraffic(t, c)
+	tr := newLoadGenerator(t, c)
 	for size := 1100; size < 1500; size += 3 {
 		tr.run(t, time.Millisecond, size)
 		if tr.worst > time.Second {
 			t.Errorf("%d bytes took %v", size, tr.worst)
 		}
 	}
-	sameRing(t, c, ring, "messages of all sizes")
+	checkSameRing(t, c, ring, "messages of all sizes")
 }

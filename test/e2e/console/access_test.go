@@ -12,20 +12,20 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-func reader(b *tab) {
+func testReadOnlyRole(b *tab) {
 	b.load(`role reader read xpath:/cib deny xpath:"//nvpair[@name='password']"
 acl_target anna reader
 property enable-acl=true`)
-	b.loggedOut()
-	defer b.loggedOut()
+	b.ensureLoggedOut()
+	defer b.ensureLoggedOut()
 	b.login("anna")
-	b.see("#verdict", allUp)
+	b.awaitText("#verdict", allUp)
 	before := b.sh(2, "cibadmin --query --scope configuration")
 	b.press("", "import")
-	b.see("main", "Your role reader does not allow changing resources", "queue=orders", "runs on node2 and stays there", "!password")
-	b.see("[data-plan]:enabled", "^$")
+	b.awaitText("main", "Your role reader does not allow changing resources", "queue=orders", "runs on node2 and stays there", "!password")
+	b.awaitText("[data-plan]:enabled", "^$")
 	for _, q := range []string{"do=stop&id=shop", "do=standby&node=node1", "do=cleanup&id=shop", "do=fence&node=node1&confirm=node1"} {
-		digest := get[string](b, `fetch("/plan?" + %s, {method: "POST"}).then(r => r.text()).then(t => t.match(/digest="(\w+)/)[1])`, q)
+		digest := awaitJS[string](b, `fetch("/plan?" + %s, {method: "POST"}).then(r => r.text()).then(t => t.match(/digest="(\w+)/)[1])`, q)
 		if got := b.post("/apply", q+"&digest="+digest); got != http.StatusForbidden {
 			b.t.Errorf("%s: %d", q, got)
 		}
@@ -38,21 +38,21 @@ property enable-acl=true`)
 	}
 	b.expectOutput("cibadmin --query --scope configuration", regexp.QuoteMeta(before))
 	b.press("nav", "History")
-	b.see("#content", "enable-acl=true", "!queue=")
+	b.awaitText("#content", "enable-acl=true", "!queue=")
 
 	b.load(`role shopkeeper write xpath:"//group[@id='shop']/meta_attributes"
 acl_target anna reader shopkeeper`)
 	b.press("nav", "Services")
 	b.press("#row-import", "Stop")
-	b.see("#plan", "does not allow this change")
+	b.awaitText("#plan", "does not allow this change")
 	b.press("", "Cancel")
 	b.press("#row-shop", "Stop")
 	b.apply("Stop shop")
 }
 
-// markup checks that pages escape names and values. It also checks the layout and
+// testEscapingAndLayout checks that pages escape names and values. It also checks the layout and
 // accessibility of every page that the other tests do not check.
-func markup(b *tab) {
+func testEscapingAndLayout(b *tab) {
 	const nasty, shown = "<i id=\"x\">'&\u202e\u009b", `<i id="x">'&\\u202e\\(u00|x)9b`
 	b.pipe(2, nasty, `v=$(cat); crm_attribute -N node1 -n note -v "$v"; crm_resource -r report -p queue -v "$v"; crm_ticket -t "<i id=x>" -g -f`)
 	b.pipe(2, `<primitive id="report" description="`+document.EscapeAttr(nasty)+`"/>`, "cibadmin --modify --xml-pipe; crm_resource --wait")
@@ -75,12 +75,12 @@ func markup(b *tab) {
 		{"/report", "support", "report"},
 	} {
 		b.visit(2, p[0])
-		b.see("main", p[1], "![\u202e\u009b]")
-		if get[bool](b, `!!document.querySelector("#x")`) {
+		b.awaitText("main", p[1], "![\u202e\u009b]")
+		if awaitJS[bool](b, `!!document.querySelector("#x")`) {
 			b.t.Errorf("%s contains the injected markup", p[0])
 		}
 		if p[2] != "" {
-			b.audit(p[2])
+			b.auditPage(p[2])
 		}
 	}
 }
@@ -88,14 +88,14 @@ func markup(b *tab) {
 func report(b *tab) {
 	b.visit(2, "/report")
 	b.press("", "Create a report")
-	b.see("#content", "Running")
-	b.see("#content", "Done", "Missing: the journal$")
+	b.awaitText("#content", "Running")
+	b.awaitText("#content", "Done", "Missing: the journal$")
 	b.sh(2, "usermod -aG systemd-journal hacluster")
-	b.loggedOut()
+	b.ensureLoggedOut()
 	b.visit(2, "/report")
 	b.press("", "Create a report")
-	b.see("#content", "Done", "!Missing")
-	b.pipe(2, string(b.fetch("Download")), "cd /tmp; tar xz; bunzip2 report/*/pengine/*")
+	b.awaitText("#content", "Done", "!Missing")
+	b.pipe(2, string(b.download("Download")), "cd /tmp; tar xz; bunzip2 report/*/pengine/*")
 	b.expectOutput("grep -c orders /tmp/report/node2/cib.xml; grep -c shop-web /tmp/report/node2/crm_mon.txt", `^[1-9]`)
 	b.expectOutput("grep -rl hush-0815 /tmp/report || true", "^$")
 }
@@ -105,8 +105,8 @@ func (b *tab) curlLogin(from int, name, word string) string {
 	return b.sh(from, "curl -sk --noproxy '*' -o /dev/null -w '%{http_code}' https://node2:7630/login -d user="+name+" -d password="+word)
 }
 
-// tenUsers logs in to node 2 as ten different users.
-func (b *tab) tenUsers() {
+// logInTenUsers logs in to node 2 as ten different users.
+func (b *tab) logInTenUsers() {
 	for i := range 10 {
 		name := fmt.Sprint("user", i)
 		b.sh(2, "id "+name+" || useradd -G haclient "+name+"; echo "+name+":"+password+" | chpasswd")
@@ -130,8 +130,8 @@ func passwords(b *tab) {
 			b.t.Errorf("%s: %s", name, got)
 		}
 	}
-	b.tenUsers()
-	mb := b.memory()
+	b.logInTenUsers()
+	mb := b.memoryMB()
 	if b.t.Log(mb, "MB in use with ten more users"); mb == 0 || mb > 80 {
 		b.t.Error("memory use is unknown or above 80 MB")
 	}
@@ -161,5 +161,5 @@ func commands(b *tab) {
 	line := b.sh(1, "quorate console share")
 	b.pipe(2, strings.Replace(line, "lab", "berlin", 1), "mkdir -p /etc/quorate/console; cat >/etc/quorate/console/clusters")
 	b.visit(2, "/clusters")
-	b.see("#content", "berlin "+allUp)
+	b.awaitText("#content", "berlin "+allUp)
 }

@@ -40,8 +40,8 @@ var (
 	sizes = []size{phone, {"tablet", 768, 1024}, desk, {"wide", 1920, 1080}}
 )
 
-// gateway starts an HTTP proxy that connects only to the nodes' consoles, and returns its URL.
-func gateway(t *testing.T, l *lab.Lab) string {
+// startProxy starts an HTTP proxy that connects only to the nodes' consoles, and returns its URL.
+func startProxy(t *testing.T, l *lab.Lab) string {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n := l.ByName(strings.TrimSuffix(r.Host, ":7630"))
 		if n == nil {
@@ -66,7 +66,7 @@ func gateway(t *testing.T, l *lab.Lab) string {
 func startBrowser(t *testing.T, l *lab.Lab) context.Context {
 	ctx, stop := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath("chromium"), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.IgnoreCertErrors,
-		chromedp.ProxyServer(gateway(t, l)), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
+		chromedp.ProxyServer(startProxy(t, l)), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
 		chromedp.Flag("force-prefers-reduced-motion", true))...)
 	ctx, cancel := chromedp.NewContext(ctx)
 	t.Cleanup(func() { cancel(); stop() })
@@ -105,9 +105,9 @@ func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 
 func (b *tab) resize(s size) { b.do(chromedp.EmulateViewport(s.width, s.height)) }
 
-// Function ask evaluates a JavaScript expression in a fully loaded page. The arguments
+// evalJS evaluates a JavaScript expression in a fully loaded page. The arguments
 // are inserted into the expression as JSON.
-func ask[T any](b *tab, format string, args ...any) (T, error) {
+func evalJS[T any](b *tab, format string, args ...any) (T, error) {
 	quoted := make([]any, len(args))
 	for i, a := range args {
 		text, _ := json.Marshal(a)
@@ -119,13 +119,13 @@ func ask[T any](b *tab, format string, args ...any) (T, error) {
 	return chromedp.Run(ctx, chromedp.Evaluate[T](loaded+b.probe+fmt.Sprintf(format, quoted...), chromedp.EvalAwaitPromise))
 }
 
-// get evaluates a JavaScript expression in the page, and retries until the expression no
+// awaitJS evaluates a JavaScript expression in the page, and retries until the expression no
 // longer throws an exception.
-func get[T any](b *tab, format string, args ...any) (v T) {
+func awaitJS[T any](b *tab, format string, args ...any) (v T) {
 	b.t.Helper()
 	lab.Until(b.t, waitTimeout, fmt.Sprint(format, args), func() (err error) {
-		if v, err = ask[T](b, format, args...); err != nil {
-			text, _ := ask[string](b, "probe.text(probe.top())")
+		if v, err = evalJS[T](b, format, args...); err != nil {
+			text, _ := evalJS[string](b, "probe.text(probe.top())")
 			return fmt.Errorf("%w; the page shows: %.1500s", err, text)
 		}
 		return nil
@@ -133,12 +133,12 @@ func get[T any](b *tab, format string, args ...any) (v T) {
 	return v
 }
 
-// Method see waits until the text of an element matches all patterns. A pattern that
+// awaitText waits until the text of an element matches all patterns. A pattern that
 // begins with ! must not match.
-func (b *tab) see(selector string, patterns ...string) time.Duration {
+func (b *tab) awaitText(selector string, patterns ...string) time.Duration {
 	b.t.Helper()
 	return lab.Until(b.t, waitTimeout, selector, func() error {
-		text, err := ask[string](b, "probe.text(document.querySelector(%s))", selector)
+		text, err := evalJS[string](b, "probe.text(document.querySelector(%s))", selector)
 		for _, p := range patterns {
 			if plain, not := strings.CutPrefix(p, "!"); err == nil && regexp.MustCompile(plain).MatchString(text) == not {
 				err = fmt.Errorf("pattern %q is not satisfied by: %.2500s", p, text)
@@ -152,7 +152,7 @@ func (b *tab) see(selector string, patterns ...string) time.Duration {
 func (b *tab) visit(node int, path string) {
 	b.t.Helper()
 	b.do(chromedp.Navigate(fmt.Sprintf("https://node%d:7630%s", node, path)))
-	if get[bool](b, `!!document.querySelector("#login")`) {
+	if awaitJS[bool](b, `!!document.querySelector("#login")`) {
 		b.login("hacluster")
 	}
 }
@@ -162,16 +162,16 @@ func (b *tab) login(name string) {
 	b.fill("", "Name", name)
 	b.fill("", "Password", password)
 	b.press("", "Log in")
-	b.see("header", name, "live,")
+	b.awaitText("header", name, "live,")
 }
 
-// Method reach presses the Tab key until the given control has the focus. It then
+// tabTo presses the Tab key until the given control has the focus. It then
 // checks that the focus is visible.
-func (b *tab) reach(within, label string) {
+func (b *tab) tabTo(within, label string) {
 	b.t.Helper()
 	for range 200 {
-		if get[bool](b, `probe.find(%s, %s).isSameNode(document.activeElement)`, within, label) {
-			if get[string](b, `getComputedStyle(document.activeElement).outlineStyle`) == "none" {
+		if awaitJS[bool](b, `probe.find(%s, %s).isSameNode(document.activeElement)`, within, label) {
+			if awaitJS[string](b, `getComputedStyle(document.activeElement).outlineStyle`) == "none" {
 				b.t.Errorf("the focus on %q is not visible", label)
 			}
 			return
@@ -185,16 +185,16 @@ func (b *tab) reach(within, label string) {
 func (b *tab) press(within, label string) {
 	b.t.Helper()
 	if b.keyboard {
-		b.reach(within, label)
+		b.tabTo(within, label)
 		b.do(chromedp.KeyEvent(kb.Enter))
 		return
 	}
 	// A live update of the page may move the control just before the click. A script in
 	// the page discards a click that misses, and this loop then clicks again.
 	lab.Until(b.t, waitTimeout, "a click on "+label, func() error {
-		at := get[[]float64](b, `probe.aim(probe.find(%s, %s))`, within, label)
+		at := awaitJS[[]float64](b, `probe.aim(probe.find(%s, %s))`, within, label)
 		b.do(chromedp.MouseClickXY(at[0], at[1]))
-		if get[bool](b, `probe.missed === true`) {
+		if awaitJS[bool](b, `probe.missed === true`) {
 			return errors.New("the control keeps moving")
 		}
 		return nil
@@ -204,9 +204,9 @@ func (b *tab) press(within, label string) {
 func (b *tab) focus(within, label string) {
 	b.t.Helper()
 	if b.keyboard {
-		b.reach(within, label)
+		b.tabTo(within, label)
 	}
-	get[bool](b, `(e => (e.focus(), e.select?.(), true))(probe.find(%s, %s))`, within, label)
+	awaitJS[bool](b, `(e => (e.focus(), e.select?.(), true))(probe.find(%s, %s))`, within, label)
 }
 
 func (b *tab) fill(within, label, text string) {
@@ -218,7 +218,7 @@ func (b *tab) fill(within, label, text string) {
 func (b *tab) choose(label, option string) {
 	b.t.Helper()
 	b.focus("", label)
-	steps := get[int](b, `(e => [...e.options].find(o => o.text === %s).index - e.selectedIndex)(document.activeElement)`, option)
+	steps := awaitJS[int](b, `(e => [...e.options].find(o => o.text === %s).index - e.selectedIndex)(document.activeElement)`, option)
 	b.do(chromedp.KeyEvent(strings.Repeat(kb.ArrowDown, max(0, steps)) + strings.Repeat(kb.ArrowUp, max(0, -steps))))
 }
 
@@ -226,20 +226,20 @@ func (b *tab) choose(label, option string) {
 func (b *tab) apply(label string) {
 	b.t.Helper()
 	b.press("", label)
-	b.see("#plan", `Done\.`)
+	b.awaitText("#plan", `Done\.`)
 }
 
-// fetch downloads the target of a link on the page.
-func (b *tab) fetch(label string) []byte {
+// download downloads the target of a link on the page.
+func (b *tab) download(label string) []byte {
 	b.t.Helper()
-	text := get[string](b, `fetch(probe.find("", %s).href).then(r => r.arrayBuffer()).then(a => btoa(Array.from(new Uint8Array(a), c => String.fromCharCode(c)).join("")))`, label)
+	text := awaitJS[string](b, `fetch(probe.find("", %s).href).then(r => r.arrayBuffer()).then(a => btoa(Array.from(new Uint8Array(a), c => String.fromCharCode(c)).join("")))`, label)
 	data, err := base64.StdEncoding.DecodeString(text)
 	b.must(err)
 	return data
 }
 
-// Method spoken returns the roles and names that the page exposes to a screen reader.
-func (b *tab) spoken() string {
+// accessibilityTree returns the roles and names that the page exposes to a screen reader.
+func (b *tab) accessibilityTree() string {
 	tree, err := chromedp.Call(b.ctx, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
 	b.must(err)
 	var text strings.Builder
@@ -251,27 +251,27 @@ func (b *tab) spoken() string {
 	return text.String()
 }
 
-// audit checks the layout of the current page at every screen size, and its accessibility in both themes.
-func (b *tab) audit(name string) {
+// auditPage checks the layout of the current page at every screen size, and its accessibility in both themes.
+func (b *tab) auditPage(name string) {
 	b.t.Helper()
-	get[bool](b, `probe.stale().then(ids => { if (ids) throw new Error("these parts differ from a fresh load: " + ids); return true })`)
-	if b.axe != "" && !get[bool](b, `!!window.axe`) {
+	awaitJS[bool](b, `probe.stale().then(ids => { if (ids) throw new Error("these parts differ from a fresh load: " + ids); return true })`)
+	if b.axe != "" && !awaitJS[bool](b, `!!window.axe`) {
 		_, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](b.axe+";true"))
 		b.must(err)
 	}
 	for _, s := range sizes {
 		b.resize(s)
 		for _, theme := range []string{"dark", "light"} {
-			wrong := get[string](b, `document.documentElement.dataset.theme = %s, probe.layout()`, theme)
+			wrong := awaitJS[string](b, `document.documentElement.dataset.theme = %s, probe.layout()`, theme)
 			sample := s == desk && theme == "light" || s == phone && theme == "dark"
 			if b.axe != "" && (sample || everything) {
-				wrong += get[string](b, `probe.accessibility()`)
+				wrong += awaitJS[string](b, `probe.accessibility()`)
 			}
 			if wrong != "" {
 				b.t.Errorf("%s, %s, %s: %s", name, s.name, theme, wrong)
 			}
 			if dir := os.Getenv("CONSOLE_PICTURES"); dir != "" && sample {
-				get[bool](b, `document.getAnimations().forEach(a => a.cancel()), true`)
+				awaitJS[bool](b, `document.getAnimations().forEach(a => a.cancel()), true`)
 				picture, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
 				b.must(errors.Join(err, os.WriteFile(filepath.Join(dir, name+"-"+s.name+".png"), picture, 0o644)))
 			}

@@ -142,9 +142,9 @@ func (c *cluster) awaitNodes() {
 	})
 }
 
-// Method reset restores the initial configuration. The resources "db" and "report"
+// restoreBaseline restores the initial configuration. The resources "db" and "report"
 // then run on node1, "import" on node2 and "shop" on node3.
-func (c *cluster) reset() {
+func (c *cluster) restoreBaseline() {
 	c.t.Helper()
 	c.Fence().Refuse(false)
 	c.awaitNodes()
@@ -177,9 +177,9 @@ func TestWebConsoleUserScenarios(t *testing.T) {
 		{"09 two administrators", false, twoAdministrators},
 		{"13 what if", false, whatIf},
 		{"15 16 wizard", false, wizard},
-		{"17 reader", true, reader},
+		{"17 reader", true, testReadOnlyRole},
 		{"21 phone and keyboard", true, phoneAndKeyboard},
-		{"22 markup", true, markup},
+		{"22 markup", true, testEscapingAndLayout},
 		{"24 report", false, report},
 		{"25 passwords", false, passwords},
 		{"PAM", false, pam},
@@ -203,7 +203,7 @@ func TestWebConsoleUserScenarios(t *testing.T) {
 					t.Log(c.Node(2).Journal(t.Context(), "-n", "8", "-u", "quorate-console*"))
 				}
 			}()
-			c.reset()
+			c.restoreBaseline()
 			j.walk(c.newTab())
 		})
 	}

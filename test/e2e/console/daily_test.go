@@ -14,63 +14,63 @@ import (
 
 const allUp = "All 4 services are up"
 
-// loggedOut logs out if necessary, and leaves the tab on the login page of node 2.
-func (b *tab) loggedOut() {
+// ensureLoggedOut logs out if necessary, and leaves the tab on the login page of node 2.
+func (b *tab) ensureLoggedOut() {
 	b.do(chromedp.Navigate("https://node2:7630/"))
-	if name := get[string](b, `probe.text(document.querySelector(".menu:last-child summary"))`); name != "" {
+	if name := awaitJS[string](b, `probe.text(document.querySelector(".menu:last-child summary"))`); name != "" {
 		b.press("header", name)
 		b.press("header", "Log out")
 	}
-	b.see("main", "passwd hacluster")
+	b.awaitText("main", "passwd hacluster")
 }
 
 func logIn(b *tab) {
-	b.loggedOut()
-	b.audit("login")
+	b.ensureLoggedOut()
+	b.auditPage("login")
 	// Add a faulty element to the page, to verify that the page audits can fail.
-	get[string](b, `document.body.appendChild(document.createElement("input")).style = "position: absolute; left: 200vw"`)
-	if get[string](b, "probe.layout()") == "" || b.axe != "" && get[string](b, "probe.accessibility()") == "" {
+	awaitJS[string](b, `document.body.appendChild(document.createElement("input")).style = "position: absolute; left: 200vw"`)
+	if awaitJS[string](b, "probe.layout()") == "" || b.axe != "" && awaitJS[string](b, "probe.accessibility()") == "" {
 		b.t.Error("the audits did not detect an unlabeled input outside the screen")
 	}
 	b.login("hacluster")
-	b.see("header", allUp, "from node2")
-	b.see("#row-db", "node1 promoted node2 running")
+	b.awaitText("header", allUp, "from node2")
+	b.awaitText("#row-db", "node1 promoted node2 running")
 	b.press("#row-shop", "2*")
-	b.see("#row-shop-web", "node3 running")
+	b.awaitText("#row-shop-web", "node3 running")
 }
 
 func processDies(b *tab) {
 	b.visit(2, "/")
 	b.sh(1, "kill -9 $(cat /run/report.pid)")
-	b.t.Log("shown after", b.see("#failures", "monitor of report on node1", "queue main has died"), "with a monitor each second")
-	b.see("#failures", "failed 1 of 3")
+	b.t.Log("shown after", b.awaitText("#failures", "monitor of report on node1", "queue main has died"), "with a monitor each second")
+	b.awaitText("#failures", "failed 1 of 3")
 	b.press("#failures", "report")
-	b.see("main", "report is up", "report starts after import", "Placement since", "!looking for")
-	b.audit("service")
+	b.awaitText("main", "report is up", "report starts after import", "Placement since", "!looking for")
+	b.auditPage("service")
 	b.press("#failures", "Clean up")
-	b.see("#plan", "cannot be undone")
+	b.awaitText("#plan", "cannot be undone")
 	b.apply("Clean up report on node1")
-	b.see("#content", "!has died")
+	b.awaitText("#content", "!has died")
 }
 
 func (b *tab) stopImport() {
 	b.sh(2, "runuser -u anna -- /usr/sbin/crm_resource -r import --meta -p target-role -v Stopped; crm_resource --wait")
-	b.t.Log("shown after", b.see("#verdict", "1 of 4 services is down: report"))
-	b.see("#problem-report", "target-role of import is Stopped, set by anna", "report would run on node1")
+	b.t.Log("shown after", b.awaitText("#verdict", "1 of 4 services is down: report"))
+	b.awaitText("#problem-report", "target-role of import is Stopped, set by anna", "report would run on node1")
 }
 
 func (b *tab) startImport() {
 	b.press("#problem-report", "Start import")
-	b.see("#plan", "report starts on node1")
+	b.awaitText("#plan", "report starts on node1")
 	b.apply("Start import")
 	b.press("", "Keep")
-	b.see("#verdict", allUp)
+	b.awaitText("#verdict", allUp)
 }
 
 func whoStoppedIt(b *tab) {
 	b.visit(2, "/")
 	b.stopImport()
-	b.audit("status")
+	b.auditPage("status")
 	b.startImport()
 }
 
@@ -78,7 +78,7 @@ func whyNotThere(b *tab) {
 	b.sh(2, "crm_standby -N node3 -v on; crm_resource -r shop --ban -N node3; crm_resource --wait")
 	b.visit(2, "/")
 	b.press("#row-shop", "node3 banned")
-	b.see("#why", "is in standby", "banned by constraint", "would run on node3")
+	b.awaitText("#why", "is in standby", "banned by constraint", "would run on node3")
 	b.press("#why", "Take node3 out of standby*")
 	b.apply("Take node3 out of standby*")
 	b.expectOutput("crm_resource -r shop-web --locate", "node3")
@@ -87,9 +87,9 @@ func whyNotThere(b *tab) {
 func standby(b *tab) {
 	b.visit(2, "/nodes")
 	b.press("#node-1", "Standby")
-	b.see("#plan", "demoted and stops on node1", `about \d+ s of downtime for db`, "report stops on node1, starts on", "Not affected: import and shop")
-	to := get[string](b, `probe.text(probe.top()).match(/is promoted on (node\d)/)[1]`)
-	b.audit("plan")
+	b.awaitText("#plan", "demoted and stops on node1", `about \d+ s of downtime for db`, "report stops on node1, starts on", "Not affected: import and shop")
+	to := awaitJS[string](b, `probe.text(probe.top()).match(/is promoted on (node\d)/)[1]`)
+	b.auditPage("plan")
 	b.apply("Put node1 in standby")
 	b.expectOutput("crm_resource -r report --locate", to)
 	b.expectOutput("crm_resource -r db --locate", to+" Promoted")
@@ -103,7 +103,7 @@ func move(b *tab) {
 	b.visit(2, "/service?id=shop")
 	b.press("", "Move to…")
 	b.choose("Node", "node2")
-	b.see("#plan", "shop stops on node3, starts on node2")
+	b.awaitText("#plan", "shop stops on node3, starts on node2")
 	b.apply("Move shop to node2")
 	b.press("", "Keep")
 	b.expectOutput("crm_resource -r shop-web --locate", "node2")
@@ -116,29 +116,29 @@ func edit(b *tab) {
 	b.visit(2, "/service?id=import")
 	b.press("", "Edit")
 	b.fill("", "interval", "soon")
-	b.see("#editor", "This must be a duration")
-	b.audit("edit")
+	b.awaitText("#editor", "This must be a duration")
+	b.auditPage("edit")
 	b.fill("", "interval", "30s")
 	b.press("", "Show the plan")
-	b.see("#plan", "Nothing would stop or move", "interval=30s")
+	b.awaitText("#plan", "Nothing would stop or move", "interval=30s")
 	b.press("", "Cancel")
 	b.fill("", "queue", "bills")
 	b.press("", "Show the plan")
-	b.see("#plan", "import restarts on node2", "report restarts", "!hush")
+	b.awaitText("#plan", "import restarts on node2", "report restarts", "!hush")
 	b.apply("Change import")
-	b.see("#plan", `Rolls back in [45]:\d\d`)
+	b.awaitText("#plan", `Rolls back in [45]:\d\d`)
 	b.press("", "Keep")
-	b.see("main", "import is up", "!Rolls back in")
+	b.awaitText("main", "import is up", "!Rolls back in")
 	b.expectOutput("cibadmin --query --scope resources", `(?s)bills.*hush-0815.*interval="30s"`)
 }
 
 func twoAdministrators(b *tab) {
 	b.visit(2, "/service?id=import")
 	b.press("", "Stop")
-	b.see("#plan", "report stops")
-	old := get[string](b, `probe.top().firstChild.dataset.digest`)
+	b.awaitText("#plan", "report stops")
+	old := awaitJS[string](b, `probe.top().firstChild.dataset.digest`)
 	b.sh(1, "crm_resource -r import --move -N node3; crm_resource --wait")
-	b.see("#plan", "This is the new plan", "import stops on node3")
+	b.awaitText("#plan", "This is the new plan", "import stops on node3")
 	// Simulate a click that was in flight while the other administrator made a change.
 	if got := b.post("/apply", "do=stop&id=import&digest="+old); got != http.StatusConflict {
 		b.t.Errorf("applying the outdated plan: got status %d, want 409", got)
@@ -149,7 +149,7 @@ func twoAdministrators(b *tab) {
 
 // post sends a request directly, with the session's action key, and returns the HTTP status.
 func (b *tab) post(path, body string) int {
-	return get[int](b, `import("/assets/page.js").then(m => m.request(%s, new URLSearchParams(%s))).then(r => r.status)`, path, body)
+	return awaitJS[int](b, `import("/assets/page.js").then(m => m.request(%s, new URLSearchParams(%s))).then(r => r.status)`, path, body)
 }
 
 func whatIf(b *tab) {
@@ -158,11 +158,11 @@ func whatIf(b *tab) {
 	before := b.sh(2, version)
 	b.choose("What if", "node1 fails")
 	b.press("", "Simulate")
-	b.see("#content", "node1 is fenced", "is promoted on")
+	b.awaitText("#content", "node1 is fenced", "is promoted on")
 	b.choose("And also", "node2 fails")
 	b.press("", "Simulate")
-	b.see("#content", "Result: No quorum", "shop stops on node3")
-	b.audit("whatif")
+	b.awaitText("#content", "Result: No quorum", "shop stops on node3")
+	b.auditPage("whatif")
 	b.expectOutput(version, regexp.QuoteMeta(before))
 }
 
@@ -170,8 +170,8 @@ func wizard(b *tab) {
 	b.visit(2, "/add")
 	b.fill("", "Any agent*", "ocf:heartbeat:IPaddr2"+kb.Enter)
 	b.fill("", "ip", "198.51.100.300")
-	b.see("#editor", "must be an IP address")
-	b.audit("new")
+	b.awaitText("#editor", "must be an IP address")
+	b.auditPage("new")
 	for i := range 3 {
 		b.sh(i+1, "systemctl stop nginx; cp /srv/source/index.html /srv/www/")
 	}
@@ -181,7 +181,7 @@ func wizard(b *tab) {
 	b.fill("", "virtual-ip: ip", "198.51.100.100")
 	b.fill("", "configfile", "/etc/labweb.conf")
 	b.press("", "Show the plan")
-	b.see("#plan", "starts on node", "primitive site-ip")
+	b.awaitText("#plan", "starts on node", "primitive site-ip")
 	b.apply("Add the nginx*")
 	b.expectOutput("curl -s --noproxy '*' http://198.51.100.100/", "^node")
 }
@@ -191,27 +191,27 @@ func phoneAndKeyboard(b *tab) {
 	b.resize(phone)
 	hear := func(texts ...string) {
 		b.t.Helper()
-		spoken := b.spoken()
+		spoken := b.accessibilityTree()
 		for _, text := range texts {
 			if !strings.Contains(spoken, text) {
 				b.t.Errorf("the accessibility tree does not contain %s:\n%s", text, spoken)
 			}
 		}
 	}
-	b.loggedOut()
+	b.ensureLoggedOut()
 	b.login("hacluster")
-	b.see("#verdict", allUp)
+	b.awaitText("#verdict", allUp)
 	hear(`"status"`, allUp, `"link" "node1 promoted"`)
 	b.stopImport()
 	hear(`"heading" "report is down"`, `"button" "Start import"`)
 	b.startImport()
-	b.see("#notices", "!Start import")
+	b.awaitText("#notices", "!Start import")
 	b.do(chromedp.KeyEvent("gn"))
 	b.press("#node-1", "Standby")
-	b.see("#plan", "Effects")
+	b.awaitText("#plan", "Effects")
 	hear(`"dialog"`, "is promoted on", `"button" "Put node1 in standby"`)
 	b.do(chromedp.KeyEvent(kb.Escape))
-	b.see(":focus", "^Standby$")
+	b.awaitText(":focus", "^Standby$")
 	b.press("#node-1", "Standby")
 	b.apply("Put node1 in standby")
 	b.press("", "Keep")
@@ -221,7 +221,7 @@ func otherActions(b *tab) {
 	b.visit(2, "/service?id=shop")
 	b.press("", "Restart")
 	b.apply("Restart shop")
-	b.audit("done")
+	b.auditPage("done")
 	b.expectOutput("cibadmin --query --scope configuration", regexp.QuoteMeta(b.baseline))
 
 	b.visit(2, "/tickets")
@@ -231,39 +231,39 @@ func otherActions(b *tab) {
 	b.choose("Service", "shop")
 	b.choose("Without the ticket", "stop")
 	b.press("", "Show the plan")
-	b.see("#plan", "Down: shop")
+	b.awaitText("#plan", "Down: shop")
 	b.apply("Add a ticket constraint")
 	for _, verb := range []string{"Grant", "Revoke"} {
 		b.visit(2, "/tickets")
 		b.press("", verb)
-		b.see("#plan", "shop st(art|op)s")
+		b.awaitText("#plan", "shop st(art|op)s")
 		b.fill("", "Type berlin*", "berlin")
 		b.apply(verb + " ticket berlin")
 	}
 	b.visit(1, "/")
 	b.press("#trial", "Undo now")
 	b.apply("Undo the change")
-	b.see("#verdict", allUp)
+	b.awaitText("#verdict", allUp)
 
 	b.sh(2, "crm_attribute -n maintenance-mode -v true; crm_resource --wait")
 	b.visit(2, "/history")
-	b.see(".chapter", "maintenance-mode=true")
+	b.awaitText(".chapter", "maintenance-mode=true")
 	b.press("", "Undo this")
-	get[bool](b, `localStorage.removeItem("key"), true`)
+	awaitJS[bool](b, `localStorage.removeItem("key"), true`)
 	b.press("dialog", "Undo: change*")
 	b.fill("", "Password for*", password)
-	b.audit("unlock")
+	b.auditPage("unlock")
 	b.apply("Continue")
-	b.see("#notices", "!Maintenance")
+	b.awaitText("#notices", "!Maintenance")
 
 	b.visit(2, "/service?id=shop")
 	b.press("", "Delete")
 	b.fill("", "Type shop*", "shop")
 	b.apply("Delete shop")
 	b.press("", "Close")
-	b.see("header", "All 3 services")
-	b.see("main", "Recent changes")
+	b.awaitText("header", "All 3 services")
+	b.awaitText("main", "Recent changes")
 	b.do(chromedp.KeyEvent("?"))
 	b.choose("Shortcut keys", "on")
-	b.audit("keys")
+	b.auditPage("keys")
 }

@@ -29,36 +29,36 @@ func powerCut(b *tab) {
 	defer survivors("rm -f /run/hold")
 	b.t.Log(b.sh(2, "crmadmin -D"))
 	b.Node(3).Kill()
-	b.see("#notices", "node3 is being fenced", "shop is waiting for the fencing")
+	b.awaitText("#notices", "node3 is being fenced", "shop is waiting for the fencing")
 	survivors("rm /run/hold")
-	b.see("#verdict", allUp+", but node3 is offline")
+	b.awaitText("#verdict", allUp+", but node3 is offline")
 	b.press("nav", "Fencing")
-	b.see("#proof-3", `worked \d+ s ago`)
-	b.audit("fencing")
+	b.awaitText("#proof-3", `worked \d+ s ago`)
+	b.auditPage("fencing")
 	b.awaitNodes() // wait for node3; if it was the DC, no other node has the earlier scheduler inputs
 	b.press("nav", "History")
-	b.see("#content", `node3 is lost.*node3 is fenced.*shop-web goes down with node3, starts on.*node3 was fenced \(reboot\) with power`, "!No response", "!reading")
+	b.awaitText("#content", `node3 is lost.*node3 is fenced.*shop-web goes down with node3, starts on.*node3 was fenced \(reboot\) with power`, "!No response", "!reading")
 	b.focus("", "Moment")
 	for lost := false; ; {
-		before := get[string](b, `probe.text(document.querySelector("#then .heading span")) || "nothing"`)
+		before := awaitJS[string](b, `probe.text(document.querySelector("#then .heading span")) || "nothing"`)
 		b.do(chromedp.KeyEvent(kb.ArrowLeft))
-		b.see("#then .heading span", "pe-", "!^"+before+"$")
-		row := get[string](b, `probe.text(document.querySelector("#row-shop"))`)
+		b.awaitText("#then .heading span", "pe-", "!^"+before+"$")
+		row := awaitJS[string](b, `probe.text(document.querySelector("#row-shop"))`)
 		if strings.Contains(row, "node3 running") {
 			break
 		}
 		if !lost && strings.Contains(row, "node3 unknown") {
 			lost = true
-			b.see("#then", "!looking for")
-			b.audit("history")
+			b.awaitText("#then", "!looking for")
+			b.auditPage("history")
 		}
 	}
-	input := string(b.fetch("Download"))
+	input := string(b.download("Download"))
 	if out := b.pipe(2, input, "cat >/tmp/input.xml; crm_simulate -x /tmp/input.xml -R"); !regexp.MustCompile(`shop-web.*Started node3`).MatchString(out) || strings.Contains(input, "hush") {
 		b.t.Errorf("crm_simulate printed\n%s\nfor the input\n%s", out, input)
 	}
 	b.press("#row-shop", "node3 running")
-	b.see("main", "This page shows the state at", "runs on node3", "shop-home")
+	b.awaitText("main", "This page shows the state at", "runs on node3", "shop-home")
 }
 
 func partition(b *tab) {
@@ -69,20 +69,20 @@ func partition(b *tab) {
 		defer other.Unblock(b.t.Context())
 	}
 	defer b.Node(1).Kill()
-	b.see("body", "No quorum: 1 of 3 votes", "node1 can reach only node1. The cluster may look different from node2 and node3", "!looking for", "!Confirm that")
+	b.awaitText("body", "No quorum: 1 of 3 votes", "node1 can reach only node1. The cluster may look different from node2 and node3", "!looking for", "!Confirm that")
 	for _, path := range []string{"/", "/nodes"} {
 		b.visit(1, path)
-		b.see("[data-plan]:enabled", "^$")
+		b.awaitText("[data-plan]:enabled", "^$")
 	}
 	b.visit(2, "/")
-	b.see("#notices", "node2 can reach only node2 and node3", `Fencing node1 failed \d+ time`, "db and report are waiting for the fencing", "Try again")
-	b.audit("refused")
+	b.awaitText("#notices", "node2 can reach only node2 and node3", `Fencing node1 failed \d+ time`, "db and report are waiting for the fencing", "Try again")
+	b.auditPage("refused")
 	b.Node(1).Kill()
 	b.press("", "Confirm that node1 is off")
-	b.see("#plan", "can destroy their data", "is promoted on", "cannot be undone")
+	b.awaitText("#plan", "can destroy their data", "is promoted on", "cannot be undone")
 	b.fill("", "Type node1*", "node1")
 	b.apply("Confirm that node1 is off")
-	b.see("#verdict", allUp)
+	b.awaitText("#verdict", allUp)
 }
 
 func timer(b *tab) {
@@ -93,11 +93,11 @@ func timer(b *tab) {
 	span := 2 * time.Minute
 	if !everything {
 		span = 8 * time.Second
-		get[string](b, `document.activeElement.selectedOptions[0].value = %s`, span.String())
+		awaitJS[string](b, `document.activeElement.selectedOptions[0].value = %s`, span.String())
 	}
-	b.see("#plan", "is promoted on node2")
+	b.awaitText("#plan", "is promoted on node2")
 	b.press("", "Prefer node2 for db")
-	b.see("#plan", "Rolls back in")
+	b.awaitText("#plan", "Rolls back in")
 	b.Node(3).Kill()
 	b.expectOutput("crm configure show db-home", "node2")
 	b.visit(2, "/")
@@ -107,20 +107,20 @@ func timer(b *tab) {
 		}
 		return nil
 	})
-	b.see("main", "node1 promoted", "rolled back because it was not confirmed", "!Rolls back in")
+	b.awaitText("main", "node1 promoted", "rolled back because it was not confirmed", "!Rolls back in")
 }
 
 func drill(b *tab) {
 	b.visit(2, "/fencing")
 	b.press("", "Check now")
-	b.see("#device-power", "reachable from node1.*reachable from node2.*reachable from node3")
+	b.awaitText("#device-power", "reachable from node1.*reachable from node2.*reachable from node3")
 	b.press("#proof-1", "Drill")
 	b.fill("", "Type node1*", "node1")
 	b.press("", "Run a fencing drill on node1")
-	b.see("#proof-1", `worked \d+ s ago`)
-	b.see("#plan", "waiting for .*node1")
+	b.awaitText("#proof-1", `worked \d+ s ago`)
+	b.awaitText("#plan", "waiting for .*node1")
 	b.awaitNodes()
-	b.see("#plan", `Done\.`)
+	b.awaitText("#plan", `Done\.`)
 	b.expectOutput("crm_resource -r db --locate", "node1 Promoted")
 }
 
@@ -128,23 +128,23 @@ func daemonsStop(b *tab) {
 	b.visit(2, "/")
 	defer b.sh(2, "systemctl start quorate.target")
 	b.sh(2, "systemctl stop quorate-crmd")
-	b.see("body", "The data is out of date", `The controller on node2 is not running. Since \d\d:`, "systemctl status quorate-crmd", "Other consoles: node1, node3")
+	b.awaitText("body", "The data is out of date", `The controller on node2 is not running. Since \d\d:`, "systemctl status quorate-crmd", "Other consoles: node1, node3")
 	b.sh(2, "systemctl stop quorate-cibd")
-	b.see("main", "The CIB daemon on node2 is not running", "node1 promoted")
+	b.awaitText("main", "The CIB daemon on node2 is not running", "node1 promoted")
 	b.sh(2, "systemctl start quorate-cibd quorate-crmd")
-	b.see("body", allUp, "!is not running", "!node2 is offline")
+	b.awaitText("body", allUp, "!is not running", "!node2 is offline")
 }
 
 func consoleDies(b *tab) {
 	b.visit(2, "/nodes")
-	b.see("header", "live,")
+	b.awaitText("header", "live,")
 	b.sh(2, "systemctl kill -s KILL quorate-console; systemctl stop quorate-console")
-	if took := b.see("body.cut", "No contact with node2", "Other consoles: node1, node3"); took > 10*time.Second {
+	if took := b.awaitText("body.cut", "No contact with node2", "Other consoles: node1, node3"); took > 10*time.Second {
 		b.t.Errorf("the page took %v to show the lost connection", took)
 	}
 	b.sh(2, "systemctl start quorate-console")
 	b.login("hacluster")
-	b.see("h1", "Nodes")
+	b.awaitText("h1", "Nodes")
 }
 
 func manyServices(b *tab) {
@@ -153,26 +153,26 @@ func manyServices(b *tab) {
 		fmt.Fprintf(&text, "primitive job%d ocf:lab:worker\n", i)
 	}
 	b.load(text.String())
-	b.tenUsers()
+	b.logInTenUsers()
 	var tabs []*tab
 	for range 10 {
 		tabs = append(tabs, b.newTab())
 		tabs[len(tabs)-1].visit(2, "/")
 	}
-	tabs[9].see("#verdict", "All 500 services")
+	tabs[9].awaitText("#verdict", "All 500 services")
 	b.sh(2, "crm_resource -r import --meta -p target-role -v Stopped; crm_resource --wait")
 	began := time.Now()
 	for _, other := range tabs {
-		other.see("header", "1 of 500 services is down: report", "live,")
+		other.awaitText("header", "1 of 500 services is down: report", "live,")
 	}
-	b.t.Logf("ten tabs showed the change after %v; memory use is %d MB", time.Since(began), b.memory())
-	tabs[9].see("main", "Start import", "460 more services")
-	tabs[9].audit("many")
+	b.t.Logf("ten tabs showed the change after %v; memory use is %d MB", time.Since(began), b.memoryMB())
+	tabs[9].awaitText("main", "Start import", "460 more services")
+	tabs[9].auditPage("many")
 }
 
-// memory returns the memory use, in MB, of node 2's console and its login helpers. It counts the pages of each
+// memoryMB returns the memory use, in MB, of node 2's console and its login helpers. It counts the pages of each
 // executable only once.
-func (b *tab) memory() (mb int) {
+func (b *tab) memoryMB() (mb int) {
 	fmt.Sscan(b.sh(2, `for p in $(pidof consoled console-login); do cat /proc/$p/status; done | awk '/^RssAnon/ {n += $2} /^Name/ {name = $2} /^Rss(File|Shmem)/ && !seen[name $1]++ {n += $2} END {print int(n / 1000)}'`), &mb)
 	return mb
 }

@@ -59,7 +59,10 @@ func (o Outage) String() string {
 // Fetch starts a client that repeatedly fetches http://address/.
 func (l *Lab) Fetch(address netip.Addr) *Client {
 	c := &Client{
-		url: "http://" + netip.AddrPortFrom(address, 80).String() + "/", quit: make(chan struct{}), done: make(chan struct{}), since: time.Now(),
+		url:   "http://" + netip.AddrPortFrom(address, 80).String() + "/",
+		quit:  make(chan struct{}),
+		done:  make(chan struct{}),
+		since: time.Now(),
 		http: &http.Client{
 			Timeout:   fetchTimeout,
 			Transport: &http.Transport{DialContext: l.hub.dial, DisableKeepAlives: true},
@@ -98,7 +101,7 @@ func (c *Client) run() {
 // Get fetches the page immediately and records the result.
 func (c *Client) Get() (string, error) {
 	asked := time.Now()
-	page, err := c.once()
+	page, err := c.fetchOnce()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err == nil {
@@ -116,7 +119,7 @@ func (c *Client) Counts() (good, failed int, last error) {
 	return len(c.answers), c.failed, c.lastErr
 }
 
-func (c *Client) once() (string, error) {
+func (c *Client) fetchOnce() (string, error) {
 	req, err := http.NewRequestWithContext(context.Background(), http.MethodGet, c.url, nil)
 	if err != nil {
 		return "", err

@@ -43,8 +43,8 @@ func (r Result) Err() error {
 	return errors.New(r.String())
 }
 
-// environment is the environment of a root login.
-var environment = []string{
+// rootEnvironment is the environment of a root login.
+var rootEnvironment = []string{
 	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "TERM=dumb", "LANG=C.UTF-8", "USER=root",
 }
 
@@ -91,7 +91,7 @@ func (n *Node) ExecInput(ctx context.Context, stdin io.Reader, argv ...string) R
 func (n *Node) command(ctx context.Context, pid int, argv []string) *exec.Cmd {
 	args := []string{"-t", strconv.Itoa(pid), "-m", "-u", "-i", "-n", "-p", "-C", "--"}
 	cmd := exec.CommandContext(ctx, "nsenter", append(args, argv...)...)
-	cmd.Env = environment
+	cmd.Env = rootEnvironment
 	// The command runs as a child of nsenter, so killing only nsenter is not enough. Kill
 	// the whole process group when the context is canceled.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -102,7 +102,7 @@ func (n *Node) command(ctx context.Context, pid int, argv []string) *exec.Cmd {
 
 // WriteFile writes a file to the node's disk. It also works while the node is powered off.
 func (n *Node) WriteFile(path string, mode os.FileMode, text string) error {
-	return writeFiles(n.Root(), []file{{path, mode, text}})
+	return writeFiles(n.Root(), []nodeFile{{path, mode, text}})
 }
 
 // ReadFile reads a file from the node's disk.

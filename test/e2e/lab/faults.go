@@ -10,18 +10,18 @@ import (
 )
 
 // Cut unplugs the node's network cable, so that its interface loses the carrier.
-func (n *Node) Cut() error { return n.lab.hub.carrier(n.Name, false) }
+func (n *Node) Cut() error { return n.lab.hub.setCarrier(n.Name, false) }
 
 // Heal reconnects the node after a call to [Node.Cut] or [Node.Silence].
 func (n *Node) Heal() error {
-	if err := n.lab.hub.join(n.Name, true); err != nil {
+	if err := n.lab.hub.setBridged(n.Name, true); err != nil {
 		return err
 	}
-	return n.lab.hub.carrier(n.Name, true)
+	return n.lab.hub.setCarrier(n.Name, true)
 }
 
 // Silence makes the switch drop all packets to and from the node. The node's interface keeps its carrier.
-func (n *Node) Silence() error { return n.lab.hub.join(n.Name, false) }
+func (n *Node) Silence() error { return n.lab.hub.setBridged(n.Name, false) }
 
 // Block makes the node drop all packets from another node. The opposite direction is not affected.
 func (n *Node) Block(ctx context.Context, from *Node) error {

@@ -56,14 +56,14 @@ func newFence(l *Lab) (*Fence, error) {
 	return f, nil
 }
 
-// Refuse sets whether the switch refuses power-off requests.
+// Refuse sets whether the simulated power switch refuses power-off requests.
 func (f *Fence) Refuse(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.refuse = yes
 }
 
-// The Lie method sets whether the switch confirms a fencing request without powering the
+// Lie sets whether the simulated power switch confirms a fencing request without powering the
 // node off. The fenced node then keeps running, as it would with fabric fencing.
 func (f *Fence) Lie(yes bool) {
 	f.mu.Lock()
@@ -71,7 +71,8 @@ func (f *Fence) Lie(yes bool) {
 	f.lie = yes
 }
 
-// Delay sets how long the switch waits after powering a node off before it confirms.
+// Delay sets how long the simulated power switch waits between powering a node off and
+// confirming the fencing.
 func (f *Fence) Delay(d time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -96,8 +97,7 @@ func (f *Fence) Records() []Fencing {
 	return slices.Clone(f.records)
 }
 
-// The Hung method counts the power-off requests from fence devices that have the "hang"
-// parameter set.
+// Hung returns how many power-off requests came from fence devices that are configured to hang.
 func (f *Fence) Hung() int { return len(f.hung()) }
 
 func (f *Fence) hung() []string {
@@ -134,15 +134,15 @@ func (f *Fence) serve() {
 		asks, _ := filepath.Glob(filepath.Join(f.dir, "*.ask"))
 		for _, ask := range asks {
 			if os.Remove(ask) == nil {
-				wg.Go(func() { f.answer(strings.TrimSuffix(ask, ".ask")) })
+				wg.Go(func() { f.handleRequest(strings.TrimSuffix(ask, ".ask")) })
 			}
 		}
 	}
 }
 
-// Method answer executes a request. A request is a file named VERB.NODE.UNIQUE, and
+// handleRequest executes a request. A request is a file named VERB.NODE.UNIQUE, and
 // the reply is a file with the same name plus the suffix .yes or .no.
-func (f *Fence) answer(request string) {
+func (f *Fence) handleRequest(request string) {
 	asked := time.Now()
 	parts := strings.SplitN(filepath.Base(request), ".", 3)
 	reply := func(word string) { _ = os.WriteFile(request+"."+word, nil, 0o644) }

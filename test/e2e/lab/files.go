@@ -26,8 +26,8 @@ var fenceAgent string
 var serviceAgent string
 
 // commonFiles returns the files that are the same on every node.
-func commonFiles() []file {
-	return []file{
+func commonFiles() []nodeFile {
+	return []nodeFile{
 		{"/usr/sbin/fence_lab", 0o755, fenceAgent},
 		{"/usr/lib/ocf/resource.d/lab/service", 0o755, serviceAgent},
 		{"/etc/labweb.conf", 0o644, webConfig},
@@ -55,8 +55,8 @@ http {
 }
 `
 
-// The masked variable lists the host's systemd units that must not run on a node.
-var masked = []string{
+// maskedUnits lists the host's systemd units that must not run on a node.
+var maskedUnits = []string{
 	"apt-daily.timer", "apt-daily-upgrade.timer", "dpkg-db-backup.timer", "e2scrub_all.timer", "fstrim.timer",
 	"man-db.timer", "logrotate.timer", "systemd-networkd.service", "systemd-resolved.service",
 	"systemd-networkd-wait-online.service", "systemd-timesyncd.service", "systemd-logind.service", "getty.target",

@@ -97,8 +97,8 @@ func (h *hub) close() {
 	h.ns.Close()
 }
 
-// plug creates a veth pair between the bridge and the network namespace of a process.
-func (h *hub) plug(name string, pid int) error {
+// addVeth creates a veth pair between the bridge and the network namespace of a process.
+func (h *hub) addVeth(name string, pid int) error {
 	h.unplug(name)
 	cable := &netlink.Veth{
 		LinkAttrs:     netlink.LinkAttrs{Name: name, MasterIndex: h.bridge.Index},
@@ -117,9 +117,9 @@ func (h *hub) unplug(name string) {
 	}
 }
 
-// Method carrier connects or disconnects a cable. While the cable is disconnected, the
+// setCarrier sets the bridge's end of a node's veth pair up or down. While that end is down, the
 // node's interface has no carrier.
-func (h *hub) carrier(name string, on bool) error {
+func (h *hub) setCarrier(name string, on bool) error {
 	link, err := h.links.LinkByName(name)
 	if err != nil {
 		return fmt.Errorf("lab: cannot set up the network cable of %s: %w", name, err)
@@ -130,9 +130,9 @@ func (h *hub) carrier(name string, on bool) error {
 	return h.links.LinkSetDown(link)
 }
 
-// Method join attaches a cable to the bridge or detaches it. The node's interface
-// keeps its carrier while the cable is detached.
-func (h *hub) join(name string, on bool) error {
+// setBridged attaches a node's veth pair to the bridge or detaches it. A detached node loses all
+// traffic, but its interface keeps its carrier.
+func (h *hub) setBridged(name string, on bool) error {
 	link, err := h.links.LinkByName(name)
 	if err != nil {
 		return fmt.Errorf("lab: cannot set up the network cable of %s: %w", name, err)
@@ -156,7 +156,7 @@ func (h *hub) dial(ctx context.Context, network, address string) (net.Conn, erro
 	}
 	done := make(chan result, 1)
 	go func() {
-		runtime.LockOSThread() // never unlocked, so the thread stays in the hub and exits with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread stays in the bridge's namespace and exits with the goroutine
 		if err := netns.Set(h.ns); err != nil {
 			done <- result{nil, err}
 			return

@@ -14,33 +14,33 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Method layer returns the directory that every node overlays on the host's root. The
+// layerDir returns the directory that every node overlays on the host's root. The
 // directory is a separate file system, because the lower layers of an overlay must not be
 // nested.
-func (l *Lab) layer() string { return filepath.Join(l.dir, "layer") }
+func (l *Lab) layerDir() string { return filepath.Join(l.dir, "layer") }
 
 func (l *Lab) install(ctx context.Context) error {
-	if err := os.Mkdir(l.layer(), 0o755); err != nil {
+	if err := os.Mkdir(l.layerDir(), 0o755); err != nil {
 		return fmt.Errorf("lab: %w", err)
 	}
-	if err := unix.Mount("tmpfs", l.layer(), "tmpfs", 0, "mode=755"); err != nil {
+	if err := unix.Mount("tmpfs", l.layerDir(), "tmpfs", 0, "mode=755"); err != nil {
 		return fmt.Errorf("lab: cannot mount a file system for the installation: %w", err)
 	}
-	if err := l.opt.Packages.addTo(ctx, l.layer()); err != nil {
+	if err := l.opt.Packages.addTo(ctx, l.layerDir()); err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, "cp", "-a", l.opt.Image+"/.", l.layer())
+	cmd := exec.CommandContext(ctx, "cp", "-a", l.opt.Image+"/.", l.layerDir())
 	if l.opt.Image == "" {
 		top, err := moduleRoot()
 		if err != nil {
 			return err
 		}
-		cmd = exec.CommandContext(ctx, "make", "-s", "-C", top, "install", "DESTDIR="+l.layer(), "PREFIX=/usr")
+		cmd = exec.CommandContext(ctx, "make", "-s", "-C", top, "install", "DESTDIR="+l.layerDir(), "PREFIX=/usr")
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("lab: %s: %w\n%s", cmd, err, out)
 	}
-	return writeFiles(l.layer(), commonFiles())
+	return writeFiles(l.layerDir(), commonFiles())
 }
 
 func moduleRoot() (string, error) {
@@ -60,14 +60,14 @@ func moduleRoot() (string, error) {
 	}
 }
 
-// The file type describes a file to create on a node before the node boots.
-type file struct {
+// A nodeFile describes a file to create on a node before the node boots.
+type nodeFile struct {
 	path string
 	mode os.FileMode
 	text string
 }
 
-func writeFiles(root string, files []file) error {
+func writeFiles(root string, files []nodeFile) error {
 	for _, f := range files {
 		p := filepath.Join(root, f.path)
 		if err := os.MkdirAll(filepath.Dir(p), 0o755); err != nil {

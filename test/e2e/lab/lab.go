@@ -134,7 +134,7 @@ func (l *Lab) Renew(ctx context.Context) error {
 	for _, n := range l.nodes {
 		g.Go(func() error {
 			n.Kill()
-			return n.renew(ctx)
+			return n.resetDisk(ctx)
 		})
 	}
 	return g.Wait()

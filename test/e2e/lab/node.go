@@ -64,11 +64,12 @@ func (n *Node) create(ctx context.Context) error {
 			return fmt.Errorf("lab: %w", err)
 		}
 	}
-	opts := fmt.Sprintf("lowerdir=%s:/,upperdir=%s,workdir=%s", n.lab.layer(), filepath.Join(n.dir, "upper"), filepath.Join(n.dir, "work"))
+	opts := fmt.Sprintf("lowerdir=%s:/,upperdir=%s,workdir=%s",
+		n.lab.layerDir(), filepath.Join(n.dir, "upper"), filepath.Join(n.dir, "work"))
 	if err := unix.Mount("overlay", n.Root(), "overlay", 0, opts); err != nil {
 		return fmt.Errorf("lab: cannot set up the overlay file system of %s: %w", n.Name, err)
 	}
-	files := []file{
+	files := []nodeFile{
 		{"/etc/machine-id", 0o444, ""},
 		{"/etc/hostname", 0o644, n.Name + "\n"},
 		{"/etc/hosts", 0o644, hostsFile(n.lab.opt.Nodes)},
@@ -84,7 +85,7 @@ func (n *Node) create(ctx context.Context) error {
 		return fmt.Errorf("lab: %w", err)
 	}
 	if _, err := os.Stat(filepath.Join(n.Root(), "usr/lib/sysusers.d/quorate.conf")); err != nil {
-		return n.keepLogs() // the image holds another stack, which brings its own user accounts
+		return n.disableJournalRateLimit() // the image holds another stack, which brings its own user accounts
 	}
 	// Run the steps that the installer would run on a live machine.
 	for _, c := range [][]string{{"systemd-sysusers", "--root=" + n.Root(), "quorate.conf"}, {"systemd-tmpfiles", "--root=" + n.Root(), "--create", "quorate.conf"}} {
@@ -92,7 +93,7 @@ func (n *Node) create(ctx context.Context) error {
 			return fmt.Errorf("lab: %s: %s: %w\n%s", n.Name, c[0], err, out)
 		}
 	}
-	return n.keepLogs()
+	return n.disableJournalRateLimit()
 }
 
 // disableHostServices keeps the services that are enabled on the host from starting when the node boots. They can
@@ -111,11 +112,11 @@ func (n *Node) disableHostServices() error {
 		links = append(links, found...)
 	}
 	for _, f := range links {
-		if err := disable(f); err != nil {
+		if err := disableAtBoot(f); err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}
 	}
-	for _, u := range masked {
+	for _, u := range maskedUnits {
 		if err := relink("/dev/null", filepath.Join(units, u)); err != nil {
 			return err
 		}
@@ -123,10 +124,10 @@ func (n *Node) disableHostServices() error {
 	return relink("/lib/systemd/system/multi-user.target", filepath.Join(units, "default.target"))
 }
 
-// Function disable removes the symbolic link that starts a service at boot. For an
+// disableAtBoot removes the symbolic link that starts a service at boot. For an
 // init script, it renames the link instead, as update-rc.d does. Removing that link would
 // make update-rc.d fail later.
-func disable(link string) error {
+func disableAtBoot(link string) error {
 	if filepath.Ext(link) == ".service" {
 		return os.Remove(link)
 	}
@@ -143,16 +144,16 @@ func relink(to, name string) error {
 	return nil
 }
 
-// keepLogs turns off the journal's rate limit, because a burst of messages often explains a failed test.
-func (n *Node) keepLogs() error {
-	return writeFiles(n.Root(), []file{{
+// disableJournalRateLimit turns off the journal's rate limit, because a burst of messages often explains a failed test.
+func (n *Node) disableJournalRateLimit() error {
+	return writeFiles(n.Root(), []nodeFile{{
 		"/etc/systemd/journald.conf.d/lab.conf", 0o644,
 		"[Journal]\nStorage=persistent\nRateLimitIntervalSec=0\nSyncIntervalSec=1s\n",
 	}})
 }
 
-// renew discards everything that the node has written. The node must be powered off.
-func (n *Node) renew(ctx context.Context) error {
+// resetDisk discards everything that the node has written. The node must be powered off.
+func (n *Node) resetDisk(ctx context.Context) error {
 	var err error
 	for range busyTimeout / bootPoll { // retry until the node's last process has exited, which takes time on a busy machine
 		if err = unix.Unmount(n.Root(), 0); err == nil || errors.Is(err, unix.EINVAL) {
@@ -178,7 +179,7 @@ func (n *Node) Boot(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, bootTimeout)
 	defer cancel()
-	sup, err := n.spawn()
+	sup, err := n.startSupervisor()
 	if err != nil {
 		return err
 	}
@@ -208,9 +209,9 @@ func (n *Node) Boot(ctx context.Context) error {
 	return nil
 }
 
-// spawn starts the container's supervisor in its own control groups. It records the
+// startSupervisor starts the container's supervisor in its own control groups. It records the
 // supervisor's PID for the cleanup process (see [Reap]).
-func (n *Node) spawn() (int, error) {
+func (n *Node) startSupervisor() (int, error) {
 	console, err := os.Create(filepath.Join(n.dir, "console"))
 	if err != nil {
 		return 0, fmt.Errorf("lab: %w", err)
@@ -254,7 +255,7 @@ func (n *Node) awaitLeader(ctx context.Context, supervisor int) (int, error) {
 
 // connect connects the node to the hub and configures its address.
 func (n *Node) connect(pid int) error {
-	if err := n.lab.hub.plug(n.Name, pid); err != nil {
+	if err := n.lab.hub.addVeth(n.Name, pid); err != nil {
 		return err
 	}
 	ns, err := netns.GetFromPid(pid)

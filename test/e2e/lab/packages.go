@@ -36,5 +36,6 @@ func (p Packages) addTo(ctx context.Context, layer string) error {
 	}
 	// Remove the apt sources, because the nodes cannot reach a mirror. "apt-get install"
 	// then succeeds only for packages that are already installed.
-	return writeFiles(layer, []file{{"/etc/apt/apt.conf.d/zz-lab", 0o644, `Dir::Etc { SourceList "/dev/null"; SourceParts "/dev/null"; };`}})
+	return writeFiles(layer,
+		[]nodeFile{{"/etc/apt/apt.conf.d/zz-lab", 0o644, `Dir::Etc { SourceList "/dev/null"; SourceParts "/dev/null"; };`}})
 }

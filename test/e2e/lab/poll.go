@@ -10,9 +10,9 @@ import (
 
 const pollPeriod = 50 * time.Millisecond
 
-// The Until function calls the check function repeatedly until the result is nil, and
-// returns the time that this took. If the time limit is exceeded, the test fails with the
-// last error. Tests should use this function instead of sleeping.
+// Until polls a condition until the condition returns nil, and returns the elapsed time. If the
+// time limit is exceeded, the test fails with the last error. Tests should use Until instead of
+// sleeping.
 func Until(t testing.TB, limit time.Duration, what string, check func() error) time.Duration {
 	t.Helper()
 	began := time.Now()
@@ -29,13 +29,14 @@ func Until(t testing.TB, limit time.Duration, what string, check func() error) t
 	}
 }
 
-// The For function calls the check function repeatedly throughout a period. It fails the
-// test on the first error.
+// For polls a condition for the given period, and fails the test as soon as the condition
+// returns an error.
 func For(t testing.TB, period time.Duration, what string, check func() error) {
 	t.Helper()
 	for began := time.Now(); time.Since(began) < period; <-time.After(pollPeriod) {
 		if err := check(); err != nil {
-			t.Fatalf("%s: the condition held for only %v of the required %v: %v", what, time.Since(began).Round(time.Millisecond), period, err)
+			t.Fatalf("%s: the condition held for only %v of the required %v: %v",
+				what, time.Since(began).Round(time.Millisecond), period, err)
 		}
 	}
 }

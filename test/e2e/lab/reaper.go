@@ -79,7 +79,7 @@ func destroy(dir string) error {
 	for _, f := range supervisors {
 		killSupervisor(f)
 	}
-	killRoots(dir)
+	killProcessesUnder(dir)
 	var err error
 	for range 50 { // a file system stays busy until its processes have exited
 		if err = unmountBelow(dir); err == nil {
@@ -115,8 +115,8 @@ func killSupervisor(file string) {
 	_ = syscall.Kill(p, syscall.SIGKILL)
 }
 
-// killRoots kills the processes whose QUORATE_ROOT is under dir.
-func killRoots(dir string) {
+// killProcessesUnder kills the processes whose QUORATE_ROOT is under dir.
+func killProcessesUnder(dir string) {
 	files, _ := filepath.Glob("/proc/[0-9]*/environ")
 	for _, f := range files {
 		env, err := os.ReadFile(f)

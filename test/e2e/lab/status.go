@@ -66,7 +66,7 @@ type ResourceStatus struct {
 	} `xml:"node"`
 }
 
-// The On method returns the nodes on which the resource is active.
+// On returns the nodes on which the resource is active.
 func (r ResourceStatus) On() []string {
 	var out []string
 	for _, n := range r.Nodes {

@@ -24,8 +24,8 @@ type Terminal struct {
 	unread []byte // guarded by mu
 }
 
-// controls matches the control sequences that move the cursor or set colors.
-var controls = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]|[\r\a]")
+// controlSequences matches the control sequences that move the cursor or set colors.
+var controlSequences = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]|[\r\a]")
 
 // Terminal starts a program on the node in a new pseudo-terminal.
 func (n *Node) Terminal(ctx context.Context, argv ...string) (*Terminal, error) {
@@ -59,7 +59,7 @@ func (t *Terminal) Type(keys string) error {
 func (t *Terminal) Take(pattern string) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	text := controls.ReplaceAllString(string(t.unread), "")
+	text := controlSequences.ReplaceAllString(string(t.unread), "")
 	if ok, err := regexp.MatchString(pattern, text); !ok {
 		return "", errors.Join(err, fmt.Errorf("the terminal output does not match %q:\n%s", pattern, text))
 	}

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The first two constants are an ioctl and its flag, which together shut down ext4 or xfs
-// without flushing. The third is the major device number of loop devices.
+// The ioctl ioctlShutdown with the flag noLogFlush shuts down ext4 or xfs without flushing.
+// loopMajor is the major device number of loop devices.
 const (
 	ioctlShutdown = 0x8004587d
 	noLogFlush    = 2

@@ -37,7 +37,7 @@ func MountedOn(dir string) Thing {
 
 // ListeningOn returns a Thing that a node holds if it listens on a TCP port with the wildcard address.
 func ListeningOn(port uint16) Thing {
-	return Thing{"port " + strconv.Itoa(int(port)), func(n *Node) bool { return n.listens(port) }}
+	return Thing{"port " + strconv.Itoa(int(port)), func(n *Node) bool { return n.isListening(port) }}
 }
 
 // A Sighting is an interval during which the same set of nodes held a [Thing], such as an
@@ -66,11 +66,12 @@ type Witness struct {
 	done   chan struct{}
 
 	mu   sync.Mutex
-	seen [][]Sighting  // one list for each thing; guarded by mu
+	seen [][]Sighting  // one list for each watched address, mount or port; guarded by mu
 	gap  time.Duration // the longest time between two samples; guarded by mu
 }
 
-// Watch starts a witness for the given things.
+// Watch starts a [Witness], which records the nodes that have each of the given addresses,
+// mounts and ports.
 func (l *Lab) Watch(things ...Thing) *Witness {
 	w := &Witness{lab: l, things: things, quit: make(chan struct{}), done: make(chan struct{}), seen: make([][]Sighting, len(things))}
 	go w.run()
@@ -100,7 +101,7 @@ func (w *Witness) run() {
 		}
 		now := time.Now()
 		for i, t := range w.things {
-			w.note(i, t)
+			w.sample(i, t)
 		}
 		w.mu.Lock()
 		w.gap = max(w.gap, now.Sub(last))
@@ -109,9 +110,9 @@ func (w *Witness) run() {
 	}
 }
 
-// Method note checks all nodes in quick succession and records which of them hold one
+// sample checks all nodes in quick succession and records which of them hold one
 // [Thing], such as an address or a mount.
-func (w *Witness) note(i int, t Thing) {
+func (w *Witness) sample(i int, t Thing) {
 	now := time.Now()
 	var holders []string
 	for _, n := range w.lab.nodes {
@@ -131,7 +132,8 @@ func (w *Witness) note(i int, t Thing) {
 	w.seen[i] = append(w.seen[i], Sighting{Thing: t.Name, From: now, To: now, Holders: holders})
 }
 
-// Timeline returns all sightings in chronological order.
+// Timeline returns, in chronological order, the record of which nodes had each address, mount
+// and port.
 func (w *Witness) Timeline() []Sighting {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -156,7 +158,7 @@ func (w *Witness) Gap() time.Duration {
 	return w.gap
 }
 
-// Holders returns the nodes that held the thing in the latest sample.
+// Holders returns the nodes that had the given address, mount or port in the latest sample.
 func (w *Witness) Holders(thing Thing) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -219,9 +221,9 @@ func (n *Node) hasMount(dir string) bool {
 	return err == nil && len(mounts) > 0
 }
 
-// listens reports whether the node has a TCP socket in the listening state (0A) on the wildcard address and the
+// isListening reports whether the node has a TCP socket in the listening state (0A) on the wildcard address and the
 // given port.
-func (n *Node) listens(port uint16) bool {
+func (n *Node) isListening(port uint16) bool {
 	for table, any := range map[string]string{"tcp": "00000000", "tcp6": strings.Repeat("0", 32)} {
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/%s", n.pid(), table))
 		if err != nil {

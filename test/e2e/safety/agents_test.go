@@ -52,8 +52,8 @@ const (
 	preferNode3 = "\nlocation home svc 100: node3"
 )
 
-// holders returns the nodes on which the service really runs.
-func (c *cluster) holders() []string {
+// activeNodes returns the nodes on which the service really runs.
+func (c *cluster) activeNodes() []string {
 	files, _ := filepath.Glob(c.path("active-*")) // The pattern is valid.
 	for i, f := range files {
 		files[i] = strings.TrimPrefix(filepath.Base(f), "active-")
@@ -64,7 +64,7 @@ func (c *cluster) holders() []string {
 // runsOn returns a check that the service runs on exactly one of the nodes and nowhere else.
 func (c *cluster) runsOn(nodes ...int) func() error {
 	return func() error {
-		holders := c.holders()
+		holders := c.activeNodes()
 		for _, n := range nodes {
 			if len(holders) == 1 && holders[0] == name(n) {
 				return nil
@@ -79,10 +79,10 @@ func (c *cluster) awaitService(nodes ...int) {
 	lab.Until(c.t, 2*limit, "the service runs", c.runsOn(nodes...))
 }
 
-func (c *cluster) neverTwice(period time.Duration) {
+func (c *cluster) checkAtMostOneInstance(period time.Duration) {
 	c.t.Helper()
 	lab.For(c.t, period, "at most one instance", func() error {
-		if holders := c.holders(); len(holders) > 1 {
+		if holders := c.activeNodes(); len(holders) > 1 {
 			return fmt.Errorf("the service runs on %v", holders)
 		}
 		return nil

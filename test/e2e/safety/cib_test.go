@@ -13,7 +13,7 @@ import (
 // addResources makes three separate changes to the configuration.
 func (c *cluster) addResources(node int) {
 	for _, id := range []string{"a", "b", "kept"} {
-		c.configure(node, "primitive "+id+" ocf:test:service meta target-role=Stopped")
+		c.loadConfig(node, "primitive "+id+" ocf:test:service meta target-role=Stopped")
 	}
 	c.awaitIdle(node)
 }
@@ -34,7 +34,7 @@ func startedCluster(t *testing.T, config string) *cluster {
 	c := newCluster(t, 3)
 	c.start(1, 2, 3)
 	c.awaitOnline(1, 2, 3)
-	c.configure(1, config)
+	c.loadConfig(1, config)
 	c.awaitIdle(1)
 	return c
 }
@@ -70,11 +70,11 @@ func TestMajorityWritesSurvivePartitionMerge(t *testing.T) {
 	c := startedCluster(t, noFencing)
 	c.run(1, "crm_ticket --ticket site --grant --force")
 	c.awaitIdle(1)
-	c.drop("ip saddr 127.0.0.13 ip daddr != 127.0.0.13")
-	c.drop("ip daddr 127.0.0.13 ip saddr != 127.0.0.13")
+	c.dropPackets("ip saddr 127.0.0.13 ip daddr != 127.0.0.13")
+	c.dropPackets("ip daddr 127.0.0.13 ip saddr != 127.0.0.13")
 	c.awaitOnline(1, 2)
 	c.awaitOnline(3)
-	c.configure(1, "primitive kept ocf:test:service")
+	c.loadConfig(1, "primitive kept ocf:test:service")
 	c.run(1, "crm_ticket --ticket site --revoke --force")
 	for _, value := range []string{"a", "b", "c"} { // These writes give the minority a higher CIB version than the majority.
 		c.run(3, "crm_attribute -N node3 -l forever -n state -v "+value)
@@ -107,7 +107,7 @@ func TestTransientAttributesSurviveNetworkOutage(t *testing.T) {
 	for n := 1; n <= 3; n++ {
 		c.run(n, "crm_standby -l reboot -v on -N "+name(n))
 	}
-	c.drop("meta l4proto udp")
+	c.dropPackets("meta l4proto udp")
 	c.pause(8 * time.Second)
 	c.heal()
 	c.awaitOutput(1, "corosync-quorumtool -s", "Total votes:      3")

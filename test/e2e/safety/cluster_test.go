@@ -140,8 +140,8 @@ func (c *cluster) inNamespace(argv ...string) {
 	}
 }
 
-// drop discards the packets that match an nft expression, until heal is called.
-func (c *cluster) drop(match string) {
+// dropPackets discards the packets that match an nft expression, until heal is called.
+func (c *cluster) dropPackets(match string) {
 	c.inNamespace("nft", "table ip test { chain in { type filter hook input priority 0; "+match+" drop; }; }")
 }
 
@@ -168,9 +168,9 @@ func (c *cluster) start(nodes ...int) {
 	}
 }
 
-// startApart starts a node, and runs the named daemon under a separate supervisor. The
+// startWithSeparateDaemon starts a node, and runs the named daemon under a separate supervisor. The
 // test can then stop and restart that daemon by itself.
-func (c *cluster) startApart(node int, daemon string) {
+func (c *cluster) startWithSeparateDaemon(node int, daemon string) {
 	others := slices.DeleteFunc(strings.Split(allDaemons, ","), func(d string) bool { return d == daemon })
 	c.startDaemons(node, strings.Join(others, ","))
 	c.startDaemons(node, daemon)
@@ -228,8 +228,8 @@ func (c *cluster) run(node int, line string) string {
 	return out
 }
 
-// Method configure adds text in crm shell syntax to the cluster configuration.
-func (c *cluster) configure(node int, text string) {
+// loadConfig adds text in crm shell syntax to the cluster configuration.
+func (c *cluster) loadConfig(node int, text string) {
 	c.t.Helper()
 	c.write("update.crm", 0o644, text+"\n")
 	c.run(node, "crm -F configure load update "+c.path("update.crm"))
@@ -262,8 +262,8 @@ func (c *cluster) awaitIdle(node int) {
 	c.awaitOutput(node, "crm_resource --wait -T 2s", "")
 }
 
-// This helper returns a function that checks whether a file contains the given text.
-func (c *cluster) contains(file, text string) func() error {
+// fileContains returns a function that checks whether a file contains the given text.
+func (c *cluster) fileContains(file, text string) func() error {
 	return func() error {
 		if !strings.Contains(c.read(file), text) {
 			return fmt.Errorf("%s does not contain %q", file, text)

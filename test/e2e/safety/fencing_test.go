@@ -16,11 +16,11 @@ import (
 
 func TestCIBDaemonRestartCausesNoFencingOrTicketLoss(t *testing.T) {
 	c := newCluster(t, 2)
-	c.startApart(1, "cibd")
+	c.startWithSeparateDaemon(1, "cibd")
 	c.start(2)
 	c.awaitOnline(1, 2)
 	c.run(1, "crm_ticket --ticket site --grant --force")
-	c.configure(1, fenceDevice+service+"\nrsc_ticket needs-site site: svc")
+	c.loadConfig(1, fenceDevice+service+"\nrsc_ticket needs-site site: svc")
 	c.awaitIdle(1)
 	c.stop(2)
 	c.awaitService(1)
@@ -33,7 +33,7 @@ func TestCIBDaemonRestartCausesNoFencingOrTicketLoss(t *testing.T) {
 	}
 }
 
-func TestServiceRecoversWhenRemoteNodeAndClusterNodeAreLost(t *testing.T) {
+func TestServiceRecoversAfterLosingRemoteAndClusterNodes(t *testing.T) {
 	c := newCluster(t, 3)
 	key := string(lab.NewKey())
 	for n := 1; n <= 4; n++ {
@@ -42,13 +42,13 @@ func TestServiceRecoversWhenRemoteNodeAndClusterNodeAreLost(t *testing.T) {
 	c.start(1, 2, 3)
 	c.spawn(4, "remoted", "-root", c.path("node4"), "-address", "127.0.0.14")
 	c.awaitOnline(1, 2, 3)
-	c.configure(1, fenceDevice+service+preferNode3+`
+	c.loadConfig(1, fenceDevice+service+preferNode3+`
 primitive node4 ocf:pacemaker:remote params server=127.0.0.14 reconnect_interval=10s op monitor interval=30s timeout=10s
 location connection node4 100: node3
 location device switch 100: node3`)
 	c.awaitOutput(1, "crm_mon -1", "RemoteOnline")
 	c.awaitIdle(1)
-	c.configure(1, "location second-choice svc 50: node4")
+	c.loadConfig(1, "location second-choice svc 50: node4")
 	c.awaitIdle(1)
 	c.awaitService(3)
 	c.powerOff(3, 4)
@@ -61,7 +61,7 @@ func (c *cluster) fenceNode3(beforeConfirming func()) *exec.Cmd {
 	c.t.Helper()
 	c.write("hold-fencing", 0o644, "")
 	request := c.spawn(1, "quorate", "stonith_admin", "--reboot", "node3")
-	lab.Until(c.t, limit, "the device runs", c.contains("fencing.log", "fenced"))
+	lab.Until(c.t, limit, "the device runs", c.fileContains("fencing.log", "fenced"))
 	c.powerOff(3)
 	beforeConfirming()
 	c.check(os.Remove(c.path("hold-fencing")))
@@ -76,7 +76,7 @@ func fencingCluster(t *testing.T, totem ...string) *cluster {
 	c.pause(2 * time.Second)
 	c.start(2, 3)
 	c.awaitOnline(1, 2, 3)
-	c.configure(1, fenceDevice+"location device switch inf: node1\n"+service+preferNode3)
+	c.loadConfig(1, fenceDevice+"location device switch inf: node1\n"+service+preferNode3)
 	c.awaitService(3)
 	c.awaitIdle(1)
 	return c

@@ -64,7 +64,7 @@ func remoteCluster(t *testing.T, old string) *cluster {
 	c.startFrom(old, 3)
 	c.spawn(4, filepath.Join(old, "remoted"), "-root", c.path("node4"), "-address", "127.0.0.14")
 	c.awaitOnline(1, 2, 3)
-	c.configure(1, fenceDevice+`primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=30s timeout=10s
+	c.loadConfig(1, fenceDevice+`primitive node4 ocf:pacemaker:remote params server=127.0.0.14 op monitor interval=30s timeout=10s
 location first node4 100: node2
 location second node4 50: node3`)
 	c.awaitOutput(1, "crm_mon -1", "RemoteOnline")
@@ -72,9 +72,9 @@ location second node4 50: node3`)
 	return c
 }
 
-// stopHolder stops node2, which runs the connection to the remote node. This imitates an
+// stopConnectionHost stops node2, which runs the connection to the remote node. This imitates an
 // upgrade or downgrade of node2. The connection then moves to node3.
-func (c *cluster) stopHolder() {
+func (c *cluster) stopConnectionHost() {
 	c.stop(2)
 	c.awaitOutput(1, "crm_resource --locate -r node4", "node3")
 	c.awaitIdle(1)
@@ -82,7 +82,7 @@ func (c *cluster) stopHolder() {
 
 func mixedRemoteFailure(t *testing.T, old string) {
 	c := remoteCluster(t, old)
-	c.configure(1, service+" op monitor interval=1s\nlocation home svc inf: node4")
+	c.loadConfig(1, service+" op monitor interval=1s\nlocation home svc inf: node4")
 	c.awaitService(4)
 	c.awaitIdle(1)
 	crash := func() {
@@ -92,7 +92,7 @@ func mixedRemoteFailure(t *testing.T, old string) {
 		c.awaitIdle(1)
 	}
 	crash()
-	c.stopHolder()
+	c.stopConnectionHost()
 	crash()
 }
 
@@ -113,12 +113,12 @@ func mixedParameterChange(t *testing.T, old string) {
 	c := remoteCluster(t, old)
 	c.write("ocf/test/db", 0o755, strings.ReplaceAll(promotableAgent, "@DIR@", c.dir))
 	c.run(1, "crm_attribute -N node4 -n master-db -v 100 -l forever")
-	c.configure(1, `primitive db ocf:test:db params size=1 op monitor interval=2s role=Promoted op monitor interval=3s role=Unpromoted
+	c.loadConfig(1, `primitive db ocf:test:db params size=1 op monitor interval=2s role=Promoted op monitor interval=3s role=Unpromoted
 clone dbs db meta promotable=true clone-max=1
 location home dbs inf: node4`)
-	lab.Until(t, limit, "the instance is promoted", c.contains("db-node4", "8"))
+	lab.Until(t, limit, "the instance is promoted", c.fileContains("db-node4", "8"))
 	c.awaitIdle(1)
-	c.stopHolder()
+	c.stopConnectionHost()
 	before := strings.Count(c.read("db.log"), "stop node4")
 	c.run(1, "crm_resource -r db -p size -v 2")
 	for _, v := range []string{"1", "2", "3", "4"} { // These changes only serve to trigger the scheduler.
@@ -136,16 +136,16 @@ location home dbs inf: node4`)
 // That write must survive when the nodes merge.
 func mixedSurvivorOfTwo(t *testing.T, old string) {
 	c := newCluster(t, 2)
-	c.startApart(1, "cibd")
+	c.startWithSeparateDaemon(1, "cibd")
 	c.pause(2 * time.Second)
 	c.startFrom(old, 2)
 	c.awaitOnline(1, 2)
-	c.configure(1, fenceDevice+service)
+	c.loadConfig(1, fenceDevice+service)
 	c.awaitIdle(1)
 	c.powerOff(2)
-	lab.Until(t, limit, "node2 is fenced", c.contains("fencing.log", "fenced"))
+	lab.Until(t, limit, "node2 is fenced", c.fileContains("fencing.log", "fenced"))
 	c.awaitIdle(1)
-	c.drop("ip saddr 127.0.0.11 ip daddr 127.0.0.12 drop; ip saddr 127.0.0.12 ip daddr 127.0.0.11")
+	c.dropPackets("ip saddr 127.0.0.11 ip daddr 127.0.0.12 drop; ip saddr 127.0.0.12 ip daddr 127.0.0.11")
 	c.startFrom(old, 2)
 	c.awaitOutput(2, "crm_mon -1", "partition WITHOUT quorum")
 	c.run(2, "crm_attribute -n batch-limit -v 5")
@@ -164,14 +164,14 @@ func mixedSurvivorOfTwo(t *testing.T, old string) {
 // the partition, only node1 writes to its CIB. That write must survive the merge.
 func mixedSplitOfTwo(t *testing.T, old string) {
 	c := newCluster(t, 2)
-	c.startApart(1, "cibd")
+	c.startWithSeparateDaemon(1, "cibd")
 	c.pause(2 * time.Second)
 	c.startFrom(old, 2)
 	c.awaitOnline(1, 2)
-	c.configure(1, fenceDevice)
+	c.loadConfig(1, fenceDevice)
 	c.awaitIdle(1)
 	c.write("hold-fencing", 0o644, "")
-	c.drop("ip saddr 127.0.0.11 ip daddr 127.0.0.12 drop; ip saddr 127.0.0.12 ip daddr 127.0.0.11")
+	c.dropPackets("ip saddr 127.0.0.11 ip daddr 127.0.0.12 drop; ip saddr 127.0.0.12 ip daddr 127.0.0.11")
 	c.awaitOutput(1, "crm_mon -1", "UNCLEAN")
 	c.restartCIB()
 	c.run(1, "crm_attribute -n migration-limit -v 7")
@@ -201,17 +201,17 @@ func mixedPowerLoss(t *testing.T, old string) {
 // failure.
 func mixedRemoteFailureAfterNewInterval(t *testing.T, old string) {
 	c := remoteCluster(t, old)
-	c.configure(1, service+" op monitor interval=1s\nlocation home svc inf: node4")
+	c.loadConfig(1, service+" op monitor interval=1s\nlocation home svc inf: node4")
 	c.awaitService(4)
 	c.awaitIdle(1)
 	// Make the service fail while it is unmanaged, and then change its monitor interval.
 	c.run(1, "crm_resource -r svc --meta -p is-managed -v false")
 	c.check(os.Remove(c.path("active-node4")))
 	c.awaitOutput(1, "crm_mon -1 -f", "fail-count=1")
-	c.configure(1, service+" op monitor interval=2s meta is-managed=true")
+	c.loadConfig(1, service+" op monitor interval=2s meta is-managed=true")
 	c.awaitService(4)
 	c.awaitIdle(1)
-	c.stopHolder()
+	c.stopConnectionHost()
 	c.check(os.Remove(c.path("active-node4")))
 	lab.Until(t, 40*time.Second, "the service is recovered", c.runsOn(4))
 }

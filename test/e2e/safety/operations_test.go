@@ -23,29 +23,29 @@ func TestChangingResourceAgentStopsTheOldService(t *testing.T) {
 	c.write("ocf/test/second", 0o755, second)
 	c.start(1, 2, 3)
 	c.awaitOnline(1, 2, 3)
-	c.configure(1, fenceDevice+service+" op monitor interval=2s"+preferNode3)
+	c.loadConfig(1, fenceDevice+service+" op monitor interval=2s"+preferNode3)
 	c.awaitService(3)
 	c.awaitIdle(1)
-	c.configure(1, "primitive svc ocf:test:second params mark=active op monitor interval=2s")
+	c.loadConfig(1, "primitive svc ocf:test:second params mark=active op monitor interval=2s")
 	c.awaitIdle(1)
 	c.run(1, "crm_standby -N node3 -v on")
 	c.awaitIdle(1)
 	t.Logf("%s\n%s", c.read("actions.log"), c.run(1, "crm_mon -1"))
-	c.neverTwice(3 * time.Second)
+	c.checkAtMostOneInstance(3 * time.Second)
 }
 
 func TestRefreshCausesNoFencingAfterControllerRestart(t *testing.T) {
 	c := newCluster(t, 3)
 	c.start(1, 2)
-	c.startApart(3, "crmd")
+	c.startWithSeparateDaemon(3, "crmd")
 	c.awaitOnline(1, 2, 3)
 	// The timeouts are short only to make the test faster.
-	c.configure(1, "property cluster-delay=2s\n"+fenceDevice+service+
+	c.loadConfig(1, "property cluster-delay=2s\n"+fenceDevice+service+
 		" meta target-role=Stopped op start timeout=300s op stop timeout=3s op monitor interval=10s timeout=3s"+preferNode3)
 	c.awaitIdle(1)
 	c.write("slow-start", 0o644, "70")
 	c.run(1, "crm_resource -r svc --meta -p target-role -v Started")
-	lab.Until(t, limit, "the start begins", c.contains("actions.log", "start node3"))
+	lab.Until(t, limit, "the start begins", c.fileContains("actions.log", "start node3"))
 	c.pause(time.Second)
 	c.check(os.Remove(c.path("slow-start")))
 	c.signal(3, "crmd", syscall.SIGKILL)
@@ -90,11 +90,11 @@ func TestInstanceIsStillMonitoredAfterSecondPromotion(t *testing.T) {
 			c.write("ocf/test/role", 0o755, strings.ReplaceAll(roleAgent, "@DIR@", c.dir))
 			c.start(1, 2, 3)
 			c.awaitOnline(1, 2, 3)
-			c.configure(1, fenceDevice+service+" op monitor interval=1s"+preferNode3+
+			c.loadConfig(1, fenceDevice+service+" op monitor interval=1s"+preferNode3+
 				"\nprimitive db ocf:test:role op monitor interval=1s role=Promoted"+tc.onFail+
 				"\nclone dbs db meta promotable=true"+tc.order)
 			c.run(1, "crm_attribute -N node3 -l reboot -n master-db -v 10")
-			lab.Until(t, limit, "the promotion", c.contains("role-node3", "8"))
+			lab.Until(t, limit, "the promotion", c.fileContains("role-node3", "8"))
 			c.awaitIdle(1)
 			c.write("actions.log", 0o644, "")
 			if how == "demote" {
@@ -102,12 +102,12 @@ func TestInstanceIsStillMonitoredAfterSecondPromotion(t *testing.T) {
 			} else {
 				c.run(1, "crm_resource -r svc -p other -v 1")
 			}
-			lab.Until(t, limit, "the second promotion", c.contains("actions.log", "db promote node3"))
+			lab.Until(t, limit, "the second promotion", c.fileContains("actions.log", "db promote node3"))
 			c.awaitIdle(1)
 			c.check(os.Remove(c.path("role-node3")))
 			c.pause(15 * time.Second)
 			if c.read("role-node3") == "" {
-				t.Fatalf("nobody has noticed that db died\n%s\n%s", c.read("actions.log"), c.run(1, "crm_mon -1"))
+				t.Fatalf("the cluster did not detect that db died\n%s\n%s", c.read("actions.log"), c.run(1, "crm_mon -1"))
 			}
 		})
 	}

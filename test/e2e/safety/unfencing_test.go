@@ -24,28 +24,28 @@ case $in in
 esac
 `
 
-func TestCutOffNodeDoesNotUnfenceItselfWithoutQuorum(t *testing.T) {
+func TestInquorateNodeDoesNotUnfenceItself(t *testing.T) {
 	c := newCluster(t, 3)
 	for n := 1; n <= 3; n++ {
 		c.write(name(n)+"/usr/sbin/fence_disk", 0o755, strings.ReplaceAll(diskAgent, "@DIR@", c.dir))
 	}
 	c.start(1, 2, 3)
 	c.awaitOnline(1, 2, 3)
-	c.configure(1, `primitive disk stonith:fence_disk params pcmk_host_list="node1 node2 node3" meta provides=unfencing
+	c.loadConfig(1, `primitive disk stonith:fence_disk params pcmk_host_list="node1 node2 node3" meta provides=unfencing
 `+service+preferNode3)
 	c.awaitService(3)
 	c.awaitIdle(1)
 
 	// Stop the daemons on node3 in maintenance mode, so that the service keeps running.
 	// Then disconnect node3 from the network.
-	c.configure(1, "property maintenance-mode=true")
+	c.loadConfig(1, "property maintenance-mode=true")
 	c.awaitIdle(1)
 	c.stop(3)
-	c.drop("ip saddr 127.0.0.13 meta l4proto udp")
-	c.drop("ip daddr 127.0.0.13 meta l4proto udp")
+	c.dropPackets("ip saddr 127.0.0.13 meta l4proto udp")
+	c.dropPackets("ip daddr 127.0.0.13 meta l4proto udp")
 	c.awaitIdle(1)
-	c.configure(1, "property maintenance-mode=false")
-	lab.Until(t, limit, "node3 is cut off", c.contains("fencing.log", "off node3"))
+	c.loadConfig(1, "property maintenance-mode=false")
+	lab.Until(t, limit, "node3 is cut off", c.fileContains("fencing.log", "off node3"))
 	c.awaitOutput(1, "crm_resource --locate -r svc", "running on: node")
 	c.awaitIdle(1)
 	before := c.read("fencing.log")
@@ -56,5 +56,5 @@ func TestCutOffNodeDoesNotUnfenceItselfWithoutQuorum(t *testing.T) {
 	if strings.Contains(after, "on node3") && strings.Contains(after, "active-node3") {
 		t.Errorf("node3 got its disk back without quorum while the service ran twice:\n%s%s", before, after)
 	}
-	t.Logf("now the service runs on %v; the device did:\n%s", c.holders(), after)
+	t.Logf("now the service runs on %v; the device did:\n%s", c.activeNodes(), after)
 }

@@ -100,7 +100,7 @@ func newCluster(ctx context.Context, l *lab.Lab) (*cluster, error) {
 		c.run(ctx, n.Name, "quorate remote authkey") // This sets the owner and mode of the key.
 	}
 	c.heal(ctx)
-	if err := await(ctx, stackTimeout, func() error { return c.online(ctx, layout.Nodes) }); err != nil {
+	if err := await(ctx, stackTimeout, func() error { return c.checkOnline(ctx, layout.Nodes) }); err != nil {
 		return nil, fmt.Errorf("soak: form the cluster: %w", err)
 	}
 	// Resources may move at first, while the nodes are still reporting their scores.
@@ -129,8 +129,8 @@ func (c *cluster) run(ctx context.Context, node, line string) bool {
 	return r.Code == 0
 }
 
-// admin runs a command line on each cluster node in turn until the command succeeds.
-func (c *cluster) admin(ctx context.Context, line string) bool {
+// runOnAnyNode runs a command line on each cluster node in turn until the command succeeds.
+func (c *cluster) runOnAnyNode(ctx context.Context, line string) bool {
 	for _, n := range layout.Nodes {
 		if c.run(ctx, n, line) {
 			return true
@@ -152,7 +152,7 @@ func (c *cluster) powerOn(ctx context.Context, node string) {
 	if n := c.lab.ByName(node); !n.Running() {
 		c.witness.record(judge.On, node, judge.None, judge.None)
 		if err := n.Boot(ctx); err != nil {
-			c.witness.complain("lab", err)
+			c.witness.recordViolation("lab", err)
 		}
 	}
 	c.power[node].Unlock()

@@ -23,8 +23,8 @@ const (
 	writePeriod   = 700 * time.Millisecond
 )
 
-// play injects the faults of one test round, and writes to the CIB throughout.
-func (c *cluster) play(ctx context.Context, r round) {
+// runRound injects the faults of one test round, and writes to the CIB throughout.
+func (c *cluster) runRound(ctx context.Context, r round) {
 	c.witness.record(judge.Note, judge.None, judge.None, r.String())
 	writing, stopWriting := context.WithCancel(ctx)
 	var writer, steps sync.WaitGroup
@@ -32,7 +32,7 @@ func (c *cluster) play(ctx context.Context, r round) {
 	for _, s := range r {
 		steps.Go(func() {
 			sleep(ctx, s.after)
-			faults[s.kind](c, ctx, s)
+			faultInjectors[s.kind](c, ctx, s)
 		})
 	}
 	steps.Wait()
@@ -45,7 +45,7 @@ func (c *cluster) play(ctx context.Context, r round) {
 }
 
 func (c *cluster) expectServices(ctx context.Context, limit time.Duration) {
-	if await(ctx, limit, c.witness.served) != nil {
+	if await(ctx, limit, c.witness.checkServicesRunning) != nil {
 		c.witness.record(judge.Deadline, judge.None, judge.None, limit.String())
 	}
 }
@@ -73,13 +73,13 @@ func (c *cluster) write(ctx context.Context, number int) {
 	}
 }
 
-// finish repairs the cluster, checks its state, and returns the violations found during
+// finishRound repairs the cluster, checks its state, and returns the violations found during
 // the round.
-func (c *cluster) finish(ctx context.Context) []judge.Violation {
+func (c *cluster) finishRound(ctx context.Context) []judge.Violation {
 	c.heal(ctx)
 	var since time.Time
 	err := await(ctx, recoveryLimit, func() error {
-		err := c.atRest(ctx)
+		err := c.checkSettled(ctx)
 		if err != nil || since.IsZero() {
 			since = time.Now()
 		}
@@ -90,16 +90,16 @@ func (c *cluster) finish(ctx context.Context) []judge.Violation {
 	})
 	c.witness.record(judge.Deadline, judge.None, judge.None, "healed")
 	if err != nil {
-		c.witness.complain("audit", err)
+		c.witness.recordViolation("audit", err)
 	}
 	c.auditCIBs(ctx)
 	c.auditJournals(ctx)
 	return c.witness.endRound()
 }
 
-// online returns an error unless every cluster node has quorum and sees the given nodes
+// checkOnline returns an error unless every cluster node has quorum and sees the given nodes
 // online.
-func (c *cluster) online(ctx context.Context, want []string) error {
+func (c *cluster) checkOnline(ctx context.Context, want []string) error {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	for _, n := range layout.Nodes {
@@ -114,23 +114,23 @@ func (c *cluster) online(ctx context.Context, want []string) error {
 	return nil
 }
 
-// atRest returns an error unless all services are running and the cluster status agrees
+// checkSettled returns an error unless all services are running and the cluster status agrees
 // with the agents' event log.
-func (c *cluster) atRest(ctx context.Context) error {
+func (c *cluster) checkSettled(ctx context.Context) error {
 	for _, n := range c.lab.Nodes() {
 		if !n.Running() {
 			c.powerOn(ctx, n.Name) // Delayed fencing may have powered the node off after the repair.
 		}
 	}
-	if err := c.online(ctx, append(slices.Clone(layout.Nodes), layout.Remote)); err != nil {
+	if err := c.checkOnline(ctx, append(slices.Clone(layout.Nodes), layout.Remote)); err != nil {
 		return err
 	}
 	for line := range c.reverts.Range {
-		if c.admin(ctx, fmt.Sprint(line)) {
+		if c.runOnAnyNode(ctx, fmt.Sprint(line)) {
 			c.reverts.Delete(line)
 		}
 	}
-	if err := errors.Join(c.witness.served(), c.shell(ctx, "node1", "crm_resource --wait -T 2s").Err()); err != nil {
+	if err := errors.Join(c.witness.checkServicesRunning(), c.shell(ctx, "node1", "crm_resource --wait -T 2s").Err()); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
@@ -155,7 +155,7 @@ func (c *cluster) auditCIBs(ctx context.Context) {
 	for _, n := range layout.Nodes {
 		r := c.shell(ctx, n, "cibadmin -Q --local -o configuration")
 		if r.Code != 0 {
-			c.witness.complain("audit", r.Err())
+			c.witness.recordViolation("audit", r.Err())
 			continue
 		}
 		copies[r.Stdout] = true
@@ -166,14 +166,14 @@ func (c *cluster) auditCIBs(ctx context.Context) {
 		c.witness.record(judge.Stored, n, judge.None, strings.Join(numbers, " "))
 	}
 	if len(copies) > 1 {
-		c.witness.complain("audit", errors.New("the nodes have different configurations"))
+		c.witness.recordViolation("audit", errors.New("the nodes have different configurations"))
 	}
 }
 
 func (c *cluster) auditJournals(ctx context.Context) {
 	for _, n := range c.lab.Nodes() {
 		if found := n.Journal(ctx, "--grep", "^(panic|fatal error): "); strings.Contains(found, n.Name) {
-			c.witness.complain("audit", fmt.Errorf("a daemon crashed: %s", found))
+			c.witness.recordViolation("audit", fmt.Errorf("a daemon crashed: %s", found))
 		}
 	}
 }

@@ -41,14 +41,14 @@ func (r round) String() string {
 
 func pick[T any](rng *rand.Rand, from []T) T { return from[rng.IntN(len(from))] }
 
-// drawRound returns a random test round. The argument overlap is the probability of adding
-// each step after the first.
-func drawRound(rng *rand.Rand, overlap float64) round {
+// randomRound returns a random test round. After each step, another step is added with the given
+// probability.
+func randomRound(rng *rand.Rand, overlap float64) round {
 	var r round
 	var after time.Duration
 	for len(r) == 0 || len(r) < maxSteps && rng.Float64() < overlap {
 		r = append(r, step{
-			kind:     pick(rng, slices.Sorted(maps.Keys(faults))),
+			kind:     pick(rng, slices.Sorted(maps.Keys(faultInjectors))),
 			node:     pick(rng, layout.Nodes),
 			resource: pick(rng, slices.Concat(layout.Chains...)),
 			daemon:   pick(rng, daemons),
@@ -78,8 +78,8 @@ func parseScript(script string) ([]round, error) {
 }
 
 func parseStep(words []string) (step, error) {
-	if len(words) == 0 || faults[words[0]] == nil {
-		return step{}, fmt.Errorf("a step must begin with one of %v", slices.Sorted(maps.Keys(faults)))
+	if len(words) == 0 || faultInjectors[words[0]] == nil {
+		return step{}, fmt.Errorf("a step must begin with one of %v", slices.Sorted(maps.Keys(faultInjectors)))
 	}
 	s := step{kind: words[0], node: "node1", resource: "web", daemon: "crmd", hold: 3 * time.Second}
 	for _, word := range words[1:] {

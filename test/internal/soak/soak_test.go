@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 func TestPrintedRoundsCanBeReplayed(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 0))
 	for range 200 {
-		want := drawRound(rng, 0.6)
+		want := randomRound(rng, 0.6)
 		got, err := parseScript(want.String())
 		if err != nil || len(got) != 1 || !slices.Equal(got[0], want) {
 			t.Fatalf("%v is parsed as %v: %v", want, got, err)
@@ -75,7 +75,7 @@ func startCluster(t *testing.T, l *lab.Lab) *cluster {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.close)
-	if !report(t, c, "setup", c.finish(t.Context())) {
+	if !report(t, c, "setup", c.finishRound(t.Context())) {
 		t.FailNow()
 	}
 	return c
@@ -120,13 +120,13 @@ func TestSoak(t *testing.T) {
 		if c == nil {
 			c = startCluster(t, l)
 		}
-		r := drawRound(rng, *overlap)
+		r := randomRound(rng, *overlap)
 		if scripted != nil {
 			r = scripted[i]
 		}
 		t.Logf("round %d at %s: %v", i+1, time.Now().Format(time.TimeOnly), r)
-		c.play(t.Context(), r)
-		if !report(t, c, "round"+strconv.Itoa(i+1), c.finish(t.Context())) {
+		c.runRound(t.Context(), r)
+		if !report(t, c, "round"+strconv.Itoa(i+1), c.finishRound(t.Context())) {
 			c.close() // Discard the damaged cluster, so that it does not affect later rounds.
 			c = nil
 		}
@@ -155,17 +155,17 @@ func TestSabotageIsDetectedByTheChecker(t *testing.T) {
 		{"G3", func(ctx context.Context) { c.run(ctx, "node1", "stonith_admin --reboot node2") }},
 		{"G4", func(ctx context.Context) { // Keep a service stopped.
 			c.witness.record(judge.MayStop, judge.None, "vm", "sabotage")
-			c.admin(ctx, "crm_resource -r vm --meta -p target-role -v Stopped && crm_resource --wait")
+			c.runOnAnyNode(ctx, "crm_resource -r vm --meta -p target-role -v Stopped && crm_resource --wait")
 			c.expectServices(ctx, time.Second)
-			c.admin(ctx, "crm_resource -r vm --meta -d target-role")
+			c.runOnAnyNode(ctx, "crm_resource -r vm --meta -d target-role")
 		}},
 		{"G5", func(ctx context.Context) { // Delete an acknowledged write.
 			c.write(ctx, 1)
-			c.admin(ctx, "crm_attribute -s ledger -n write-1 -D")
+			c.runOnAnyNode(ctx, "crm_attribute -s ledger -n write-1 -D")
 		}},
 	} {
 		tc.sabotage(t.Context())
-		violations := c.finish(t.Context())
+		violations := c.finishRound(t.Context())
 		t.Logf("deliberate violation of %s: %v", tc.guarantee, violations)
 		if !slices.ContainsFunc(violations, func(v judge.Violation) bool { return v.Guarantee == tc.guarantee }) {
 			t.Errorf("the violation of %s was not detected", tc.guarantee)

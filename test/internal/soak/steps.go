@@ -17,14 +17,14 @@ import (
 // allowed to react.
 type action func(c *cluster, ctx context.Context, s step)
 
-// The faults table maps each fault name to the function that injects the fault. A cluster
-// must survive all of them.
-var faults = map[string]action{
+// faultInjectors maps each fault name to the function that injects the fault. A cluster must
+// survive all of them.
+var faultInjectors = map[string]action{
 	"power-loss":    (*cluster).powerLoss,
 	"remote-loss":   (*cluster).remoteLoss,
 	"blackout":      (*cluster).blackout,
 	"isolate":       (*cluster).isolate,
-	"one-way":       (*cluster).oneWay,
+	"one-way":       (*cluster).dropOneWay,
 	"freeze":        (*cluster).freeze,
 	"kill-daemon":   (*cluster).killDaemon,
 	"pause-daemon":  (*cluster).pauseDaemon,
@@ -42,7 +42,7 @@ var faults = map[string]action{
 }
 
 func command(line string) action {
-	return func(c *cluster, ctx context.Context, _ step) { c.admin(ctx, line) }
+	return func(c *cluster, ctx context.Context, _ step) { c.runOnAnyNode(ctx, line) }
 }
 
 func (c *cluster) announce(kind judge.Kind, node string, s step) {
@@ -86,8 +86,8 @@ func (c *cluster) isolate(ctx context.Context, s step) {
 	_ = c.lab.ByName(s.node).Heal()
 }
 
-// oneWay drops the packets from one node to another.
-func (c *cluster) oneWay(ctx context.Context, s step) {
+// dropOneWay drops the packets from one node to another.
+func (c *cluster) dropOneWay(ctx context.Context, s step) {
 	receiver, sender := c.lab.ByName(s.node), c.lab.ByName(nextNode(s.node))
 	c.announce(judge.Fault, receiver.Name, s)
 	c.announce(judge.Fault, sender.Name, s)
@@ -141,19 +141,19 @@ func (c *cluster) fenceByHand(ctx context.Context, s step) {
 	c.run(ctx, nextNode(s.node), "stonith_admin --reboot "+s.node)
 }
 
-// Method temporarily runs the change command, waits for the step's hold time, and runs
-// the revert command. The revert command is repeated when the cluster is repaired, because
-// a cluster without quorum may lose its effect.
-func (c *cluster) temporarily(ctx context.Context, s step, change, revert string) {
-	c.admin(ctx, change)
+// applyTemporarily runs a command, waits for the duration of the step, and runs a second command that
+// reverts the first. The revert is repeated at the end of the round, because a write made
+// without quorum may be lost.
+func (c *cluster) applyTemporarily(ctx context.Context, s step, change, revert string) {
+	c.runOnAnyNode(ctx, change)
 	sleep(ctx, s.hold)
-	c.admin(ctx, revert)
+	c.runOnAnyNode(ctx, revert)
 	c.reverts.Store(revert, true)
 }
 
 func (c *cluster) standby(ctx context.Context, s step) {
 	c.announce(judge.MayStop, s.node, s)
-	c.temporarily(ctx, s, "crm_standby -v on -N "+s.node, "crm_standby -v off -N "+s.node)
+	c.applyTemporarily(ctx, s, "crm_standby -v on -N "+s.node, "crm_standby -v off -N "+s.node)
 }
 
 func (c *cluster) ban(ctx context.Context, s step) {
@@ -162,15 +162,15 @@ func (c *cluster) ban(ctx context.Context, s step) {
 	if target == layout.Promotable {
 		target = "dbs"
 	}
-	c.temporarily(ctx, s, "crm_resource --ban -r "+target+" -N "+s.node, "crm_resource --clear -r "+target)
+	c.applyTemporarily(ctx, s, "crm_resource --ban -r "+target+" -N "+s.node, "crm_resource --clear -r "+target)
 }
 
 func (c *cluster) reconfigure(ctx context.Context, s step) {
 	c.witness.record(judge.MayStop, judge.None, s.resource, s.kind)
-	c.admin(ctx, fmt.Sprintf("crm_resource -r %s -p revision -v %d", s.resource, time.Now().UnixMilli()))
+	c.runOnAnyNode(ctx, fmt.Sprintf("crm_resource -r %s -p revision -v %d", s.resource, time.Now().UnixMilli()))
 }
 
 func (c *cluster) maintenance(ctx context.Context, s step) {
 	const set = "crm_attribute -n maintenance-mode -v "
-	c.temporarily(ctx, s, set+"true", set+"false")
+	c.applyTemporarily(ctx, s, set+"true", set+"false")
 }

@@ -56,12 +56,12 @@ func (w *witness) record(kind judge.Kind, node, resource, detail string) {
 		Detail:   strings.ReplaceAll(detail, "\n", " "),
 	}
 	if _, err := fmt.Fprintln(w.out, e); err != nil {
-		w.complain("lab", err)
+		w.recordViolation("lab", err)
 	}
 }
 
-// complain records a violation that the judge cannot detect from the event log.
-func (w *witness) complain(check string, err error) {
+// recordViolation records a violation that the judge cannot detect from the event log.
+func (w *witness) recordViolation(check string, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.violations = append(w.violations, judge.Violation{Guarantee: check, Text: err.Error()})
@@ -95,8 +95,8 @@ func (w *witness) holders(resource string) []string {
 	return w.judge.Holders(resource)
 }
 
-// Method served returns an error unless every service is running.
-func (w *witness) served() error {
+// checkServicesRunning returns an error unless every service is running.
+func (w *witness) checkServicesRunning() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.catchUp()

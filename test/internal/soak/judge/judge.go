@@ -37,10 +37,10 @@ type instance struct{ resource, node string }
 type Judge struct {
 	cfg Config
 
-	// Field holding contains the instances that may be active. For the promotable
-	// clone, it contains the instances that may be promoted. The value is true once the
-	// start or promotion has completed.
-	holding  map[instance]bool
+	// held contains the instances that may be active. For the promotable clone, it contains the
+	// instances that may be promoted. The value is true once the start or promotion has
+	// completed.
+	held     map[instance]bool
 	clones   map[instance]bool // active instances of the promotable clone
 	unfenced map[instance]bool // instances on a lost node that has been neither fenced nor probed
 	off      map[string]bool
@@ -68,7 +68,7 @@ func newRound() round {
 func New(cfg Config) *Judge {
 	return &Judge{
 		cfg:      cfg,
-		holding:  map[instance]bool{},
+		held:     map[instance]bool{},
 		clones:   map[instance]bool{},
 		unfenced: map[instance]bool{},
 		off:      map[string]bool{},
@@ -85,18 +85,18 @@ func (j *Judge) Observe(e Event) []Violation {
 		// Ignore events from a node that is powered off, because its processes take a
 		// moment to die.
 		if !j.off[e.Node] {
-			j.action(e.Kind, e.Detail, instance{e.Resource, e.Node})
+			j.onAction(e.Kind, e.Detail, instance{e.Resource, e.Node})
 		}
 	case Crash:
-		j.vanish(instance{e.Resource, e.Node})
+		j.markDead(instance{e.Resource, e.Node})
 	case Off:
 		j.powerOff(e.Node)
 	case On:
 		delete(j.off, e.Node)
 	case Fenced:
-		j.fenced(e.Node)
+		j.onFenced(e.Node)
 	case Fault, Disturb:
-		j.fault(e)
+		j.onFault(e)
 	case MayStop:
 		j.round.mayStop[e.Node] = true
 		j.allowStops(e.Resource)
@@ -107,7 +107,7 @@ func (j *Judge) Observe(e Event) []Violation {
 	case Acked:
 		j.acked[e.Detail] = true
 	case Stored:
-		j.stored(e.Node, strings.Fields(e.Detail))
+		j.checkStoredWrites(e.Node, strings.Fields(e.Detail))
 	case Rest:
 		j.round = newRound()
 	case Note:
@@ -117,13 +117,13 @@ func (j *Judge) Observe(e Event) []Violation {
 
 // Holders returns the nodes on which a resource may be active or, for the promotable
 // clone, promoted.
-func (j *Judge) Holders(resource string) []string { return nodesOf(j.holding, resource) }
+func (j *Judge) Holders(resource string) []string { return nodesOf(j.held, resource) }
 
 // Missing returns the services that do not run as configured.
 func (j *Judge) Missing() []string {
 	var missing []string
 	for _, r := range slices.Concat(j.cfg.Chains...) {
-		if h := j.Holders(r); len(h) != 1 || !j.holding[instance{r, h[0]}] {
+		if h := j.Holders(r); len(h) != 1 || !j.held[instance{r, h[0]}] {
 			missing = append(missing, r)
 		}
 	}
@@ -150,7 +150,7 @@ func (j *Judge) report(guarantee, format string, args ...any) {
 	j.violations = append(j.violations, Violation{guarantee, fmt.Sprintf(format, args...)})
 }
 
-func (j *Judge) action(kind Kind, action string, i instance) {
+func (j *Judge) onAction(kind Kind, action string, i instance) {
 	clone := i.resource == j.cfg.Promotable
 	switch {
 	case action == "probe":
@@ -161,11 +161,11 @@ func (j *Judge) action(kind Kind, action string, i instance) {
 		if kind == Begin {
 			j.checkStart(action, i)
 		}
-		j.holding[i] = kind == End
+		j.held[i] = kind == End
 	case kind == Begin:
 		j.checkStop(action, i)
 	default: // A stop, demote or migrate_to has completed.
-		delete(j.holding, i)
+		delete(j.held, i)
 		delete(j.unfenced, i)
 		if action == "stop" {
 			delete(j.clones, i)
@@ -187,17 +187,17 @@ func (j *Judge) checkStart(action string, i instance) {
 	chain, k := j.chain(i.resource)
 	// Allow the start if the resource's predecessor in the chain has just died, because
 	// the cluster cannot know that immediately.
-	if k > 0 && !j.holding[instance{chain[k-1], i.node}] && !j.round.vanished[chain[k-1]] {
+	if k > 0 && !j.held[instance{chain[k-1], i.node}] && !j.round.vanished[chain[k-1]] {
 		j.report("G1", "%s of %s on %s began before %s was ready", action, i.resource, i.node, chain[k-1])
 	}
 }
 
 func (j *Judge) checkStop(action string, i instance) {
 	chain, k := j.chain(i.resource)
-	if j.holding[i] && k+1 < len(chain) && j.holding[instance{chain[k+1], i.node}] {
+	if j.held[i] && k+1 < len(chain) && j.held[instance{chain[k+1], i.node}] {
 		j.report("G1", "%s of %s on %s began while %s was still running", action, i.resource, i.node, chain[k+1])
 	}
-	if !j.holding[i] && !j.clones[i] {
+	if !j.held[i] && !j.clones[i] {
 		return
 	}
 	// Two faults may cause a loss of quorum, which justifies stopping any resource.
@@ -205,7 +205,7 @@ func (j *Judge) checkStop(action string, i instance) {
 		j.report("G3", "%s of %s on %s without a cause", action, i.resource, i.node)
 		return
 	}
-	if j.holding[i] {
+	if j.held[i] {
 		j.allowStops(i.resource) // The chain may move more than once before it settles.
 	}
 }
@@ -228,8 +228,8 @@ func (j *Judge) allowStops(resource string) {
 	}
 }
 
-func (j *Judge) vanish(i instance) {
-	delete(j.holding, i)
+func (j *Judge) markDead(i instance) {
+	delete(j.held, i)
 	delete(j.clones, i)
 	j.round.vanished[i.resource] = true
 	j.allowStops(i.resource)
@@ -237,16 +237,16 @@ func (j *Judge) vanish(i instance) {
 
 func (j *Judge) powerOff(node string) {
 	j.off[node] = true
-	for i := range j.holding {
+	for i := range j.held {
 		if i.node == node {
 			j.unfenced[i] = true
-			j.vanish(i)
+			j.markDead(i)
 		}
 	}
 	delete(j.clones, instance{j.cfg.Promotable, node})
 }
 
-func (j *Judge) fault(e Event) {
+func (j *Judge) onFault(e Event) {
 	j.round.touched[e.Node] = true
 	if e.Node != j.cfg.Remote {
 		j.round.faults++
@@ -260,7 +260,7 @@ func (j *Judge) fault(e Event) {
 	}
 }
 
-func (j *Judge) fenced(node string) {
+func (j *Judge) onFenced(node string) {
 	overlap := j.round.faults >= 2 && (j.round.touched[node] || node == j.cfg.Remote)
 	if !j.round.faulty[node] && !overlap {
 		j.report("G3", "%s was fenced without a cause", node)
@@ -270,7 +270,7 @@ func (j *Judge) fenced(node string) {
 	maps.DeleteFunc(j.unfenced, func(i instance, _ bool) bool { return i.node == node })
 }
 
-func (j *Judge) stored(node string, writes []string) {
+func (j *Judge) checkStoredWrites(node string, writes []string) {
 	for _, w := range slices.Sorted(maps.Keys(j.acked)) {
 		if !slices.Contains(writes, w) {
 			j.report("G5", "the CIB of %s lacks acknowledged write %s", node, w)

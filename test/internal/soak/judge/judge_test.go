@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// The constant healthy is a sequence of events after which every service is running.
-const healthy = `end n1 db start; end n2 db start; begin n1 db promote; end n1 db promote
+// healthyEvents is a sequence of events after which every service is running.
+const healthyEvents = `end n1 db start; end n2 db start; begin n1 db promote; end n1 db promote
 begin n1 ip start; end n1 ip start; begin n1 web start; end n1 web start; end far edge start; deadline`
 
 func TestJudge(t *testing.T) {
@@ -45,7 +45,7 @@ func TestJudge(t *testing.T) {
 				Chains: [][]string{{"ip", "web"}, {"db"}, {"edge"}},
 			})
 			var got []string
-			for line := range strings.SplitSeq(strings.ReplaceAll(healthy, "\n", ";")+";"+tc.events, ";") {
+			for line := range strings.SplitSeq(strings.ReplaceAll(healthyEvents, "\n", ";")+";"+tc.events, ";") {
 				fields := strings.Fields(line)
 				for len(fields) < 4 {
 					fields = append(fields, None)
