@@ -65,13 +65,13 @@ type Request struct {
 	Started func(Process)
 }
 
-// Probe reports whether the request is a probe, that is, a one-shot monitor.
+// Probe reports whether the request is a probe, that is, a non-recurring monitor.
 func (r Request) Probe() bool { return r.Action == "monitor" && r.Interval == 0 }
 
 // A Process identifies a running process. The start time distinguishes it from a later
 // process with the same PID.
 type Process struct {
-	PID int `json:"pid"` // also the process group ID and session ID
+	PID int `json:"pid"` // the PID is also the process group ID and the session ID
 	// Start is the process's start time, in clock ticks since boot.
 	Start uint64 `json:"start"`
 }

@@ -31,7 +31,7 @@ const (
 // A Command is a program to run.
 type Command struct {
 	Path string
-	Args []string // arguments, without the program name
+	Args []string // command-line arguments, without the program name
 	Env  []string
 	// Dir is the working directory. If it is empty, missing or inaccessible, the program
 	// runs in /.
@@ -102,7 +102,7 @@ func (r Runner) Run(ctx context.Context, c Command) Outcome {
 	if c.Started != nil {
 		c.Started(agents.Process{PID: p.Pid, Start: StartTime(p.Pid)})
 	}
-	s.pump(c.Stdin)
+	s.startIO(c.Stdin)
 	w := &waiter{p: p, exited: make(chan struct{})}
 	go w.wait()
 	w.supervise(ctx, ck, c.Timeout, &out)
@@ -117,8 +117,8 @@ type waiter struct {
 	p      *os.Process
 	exited chan struct{}
 	mu     sync.Mutex
-	gone   bool             // guarded by mu
-	state  *os.ProcessState // set before exited is closed
+	reaped bool             // guarded by mu
+	state  *os.ProcessState // set before the exited channel is closed
 }
 
 // wait waits for the process to exit and reaps it.
@@ -132,7 +132,7 @@ func (w *waiter) wait() {
 		}
 	}
 	w.mu.Lock()
-	w.gone = true
+	w.reaped = true
 	w.mu.Unlock()
 	w.state, _ = w.p.Wait()
 }
@@ -141,7 +141,7 @@ func (w *waiter) wait() {
 func (w *waiter) kill() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !w.gone {
+	if !w.reaped {
 		_ = syscall.Kill(-w.p.Pid, syscall.SIGKILL)
 	}
 }
@@ -173,7 +173,7 @@ func (w *waiter) supervise(ctx context.Context, ck clock.Clock, timeout time.Dur
 		out.Stuck = true
 		return
 	}
-	// The agent has exited, but one of its children may still be stuck.
+	// The killed process has exited, but one of its children may still be stuck.
 	for GroupSurvives(agents.Process{PID: w.p.Pid}) {
 		select {
 		case <-t.C():
@@ -217,7 +217,7 @@ func openStreams(c Command) (*streams, error) {
 	defer func() {
 		if err != nil {
 			s.closeChild()
-			s.abandon()
+			s.closePipes()
 		}
 	}()
 	if c.Stdin == nil {
@@ -252,8 +252,8 @@ func (s *streams) closeChild() {
 	}
 }
 
-// abandon closes the pipes of a program that could not be started.
-func (s *streams) abandon() {
+// closePipes closes the pipes of a program that could not be started.
+func (s *streams) closePipes() {
 	if s.in != nil {
 		_ = s.in.Close()
 	}
@@ -264,13 +264,12 @@ func (s *streams) abandon() {
 	}
 }
 
-// pump starts goroutines that write the program's input and read its output.
-func (s *streams) pump(stdin []byte) {
+// startIO starts goroutines that write the program's input and read its output.
+func (s *streams) startIO(stdin []byte) {
 	if s.in != nil {
 		s.readers.Go(func() {
-			// A program need not read its input, so a write error is ignored. The write
-			// can fail with EPIPE, or time out because the finish method has set a
-			// deadline.
+			// A program need not read its input, so a write error is ignored. The write can
+			// fail with EPIPE, or time out after the program has exited.
 			_, _ = s.in.Write(stdin)
 			_ = s.in.Close()
 		})
@@ -289,8 +288,8 @@ func (s *streams) finish() (stdout, stderr []byte) {
 	_ = s.stdout.pipe.SetReadDeadline(past)
 	_ = s.stderr.pipe.SetReadDeadline(past)
 	s.readers.Wait()
-	s.stdout.rest()
-	s.stderr.rest()
+	s.stdout.drainAndClose()
+	s.stderr.drainAndClose()
 	return s.stdout.bytes(), s.stderr.bytes()
 }
 
@@ -322,8 +321,8 @@ func (c *capture) drain() {
 	}
 }
 
-// Method rest reads the data that remains in the pipe and then closes the pipe.
-func (c *capture) rest() {
+// drainAndClose reads the data that remains in the pipe and then closes the pipe.
+func (c *capture) drainAndClose() {
 	defer func() { _ = c.pipe.Close() }()
 	if c.pipe.SetReadDeadline(time.Time{}) != nil {
 		return

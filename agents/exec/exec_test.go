@@ -120,7 +120,7 @@ func TestProgramGetsNewSessionAndEmptyStdin(t *testing.T) {
 }
 
 func TestProgramInheritsNoDescriptorsOrSignalState(t *testing.T) {
-	r, w, err := os.Pipe() // the program must not inherit this pipe
+	r, w, err := os.Pipe() // the child process must not inherit this pipe
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -261,7 +261,7 @@ func TestUnkillableProcessIsAbandoned(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		began := time.Now()
-		w := &waiter{exited: make(chan struct{}), gone: true} // kill does nothing, and the process never exits
+		w := &waiter{exited: make(chan struct{}), reaped: true} // kill does nothing, and the process never exits
 		var o Outcome
 		w.supervise(ctx, clock.Runtime(), time.Hour, &o)
 		if !o.Cancelled || !o.Stuck || time.Since(began) != UnkillableAfter {
@@ -305,7 +305,7 @@ func TestBufferedOutputIsReadAfterExit(t *testing.T) {
 	}
 }
 
-func TestKillLeftOverChecksProcessStartTime(t *testing.T) {
+func TestLeftoverProcessIsKilledOnlyIfStartTimeMatches(t *testing.T) {
 	path, line := fifo(t)
 	started := make(chan agents.Process, 1)
 	c := sh("sleep 1000 & echo $! >$1; wait", path)
@@ -324,7 +324,7 @@ func TestKillLeftOverChecksProcessStartTime(t *testing.T) {
 	}
 }
 
-func TestFindMarkedFindsAgentButNotItsDaemon(t *testing.T) {
+func TestOrphanSearchFindsAgentButNotItsDaemon(t *testing.T) {
 	path, line := fifo(t)
 	agent := filepath.Join(t.TempDir(), "agent")
 	script := "#!/bin/sh\nsetsid sleep 1000 & echo $! >" + path + "\nwait\n"

@@ -19,8 +19,8 @@ import (
 // already close-on-exec.
 var preventInheritance = sync.OnceFunc(func() {
 	const firstOther = 3
-	// The error is ignored. On a kernel without close_range, children still inherit the
-	// descriptors.
+	// Ignore errors. If the kernel lacks close_range, child processes inherit the descriptors
+	// as they would without this call.
 	_ = unix.CloseRange(firstOther, math.MaxInt32, unix.CLOSE_RANGE_CLOEXEC)
 	// An ignored signal stays ignored across exec, but a handled signal is reset to its
 	// default. So install a no-op handler for signals that were ignored at startup, for
@@ -32,9 +32,9 @@ var preventInheritance = sync.OnceFunc(func() {
 	}
 })
 
-// oomProtected reports whether this process has a non-default OOM score adjustment, which
+// isOOMProtected reports whether this process has a non-default OOM score adjustment, which
 // its children would inherit.
-var oomProtected = sync.OnceValue(func() bool {
+var isOOMProtected = sync.OnceValue(func() bool {
 	b, err := os.ReadFile("/proc/self/oom_score_adj")
 	return err == nil && strings.TrimSpace(string(b)) != "0"
 })
@@ -42,7 +42,7 @@ var oomProtected = sync.OnceValue(func() bool {
 // resetOOMScore restores a new process's default OOM score adjustment. Services that an
 // agent starts must not inherit the daemon's protection from the OOM killer.
 func resetOOMScore(pid int) {
-	if oomProtected() {
+	if isOOMProtected() {
 		// The write fails harmlessly if the process has already exited.
 		_ = os.WriteFile("/proc/"+strconv.Itoa(pid)+"/oom_score_adj", []byte("0"), 0)
 	}

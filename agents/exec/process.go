@@ -93,11 +93,11 @@ func KillLeftOver(p agents.Process) bool {
 	}
 }
 
-// FindMarked finds processes that an earlier run of this program started but did not
-// record. It looks for session leaders that have mark, a KEY=value entry, in their
-// environment. It returns those that the match function accepts.
+// FindMarked finds processes that an earlier run of this program started but did not record.
+// It looks for session leaders whose environment contains the given KEY=value marker, and
+// returns those that the match function accepts.
 //
-// If one of these processes starts a daemon, the daemon inherits the mark. The match
+// If one of these processes starts a daemon, the daemon inherits the marker. The match
 // function must therefore reject daemons.
 func FindMarked(mark string, match func(args, env []string) bool) []agents.Process {
 	names, err := os.ReadDir("/proc")
@@ -118,16 +118,16 @@ func FindMarked(mark string, match func(args, env []string) bool) []agents.Proce
 		if !ok || st.sess != pid || st.state == 'Z' {
 			continue
 		}
-		env := entries("/proc/" + n.Name() + "/environ")
-		if slices.Contains(env, mark) && match(entries("/proc/"+n.Name()+"/cmdline"), env) {
+		env := readNULSeparated("/proc/" + n.Name() + "/environ")
+		if slices.Contains(env, mark) && match(readNULSeparated("/proc/"+n.Name()+"/cmdline"), env) {
 			found = append(found, agents.Process{PID: pid, Start: st.start})
 		}
 	}
 	return found
 }
 
-// entries reads a file of NUL-terminated strings.
-func entries(file string) []string {
+// readNULSeparated reads a file of NUL-terminated strings.
+func readNULSeparated(file string) []string {
 	b, err := os.ReadFile(file)
 	if err != nil || len(b) == 0 {
 		return nil
@@ -173,11 +173,11 @@ func GroupSurvives(p agents.Process) bool {
 	return slices.ContainsFunc(names, func(n os.DirEntry) bool {
 		b, _ := os.ReadFile("/proc/" + n.Name() + "/stat")
 		st, ok := parseStat(b)
-		return ok && st.pgrp == p.PID && st.state != 'Z' && st.state != 'X' && killPending(n.Name())
+		return ok && st.pgrp == p.PID && st.state != 'Z' && st.state != 'X' && isKillPending(n.Name())
 	})
 }
 
-func killPending(pid string) bool {
+func isKillPending(pid string) bool {
 	b, _ := os.ReadFile("/proc/" + pid + "/status")
 	_, rest, _ := strings.Cut(string(b), "\nShdPnd:\t")
 	mask, _, _ := strings.Cut(rest, "\n")

@@ -25,7 +25,7 @@ func (o Outcome) Result(kind, name string, timeout time.Duration, code func(int)
 	}
 	switch {
 	case o.Err != nil:
-		startError(&r, name, o.Err)
+		setStartError(&r, name, o.Err)
 	case o.TimedOut:
 		r.Status = agents.StatusTimeout
 		r.Reason = kind + " did not complete within " + agents.Readable(timeout)
@@ -39,10 +39,10 @@ func (o Outcome) Result(kind, name string, timeout time.Duration, code func(int)
 	return r
 }
 
-// startError fills in the result for a program that could not be started. It reports "not
+// setStartError fills in the result for a program that could not be started. It reports "not
 // installed" only if the kernel says that the program is missing or is not a valid
 // executable. Other errors do not prove that the resource is stopped.
-func startError(r *agents.Result, name string, err error) {
+func setStartError(r *agents.Result, name string, err error) {
 	errno, _ := Errno(err)
 	r.Reason = name + ": " + errText(err)
 	switch errno {
@@ -77,7 +77,7 @@ func signalName(s syscall.Signal) string {
 // Printable makes an agent's output safe for logs, XML and terminals. The result is valid
 // UTF-8 with no control characters other than newline and tab.
 func Printable(b []byte) string {
-	if plain(b) {
+	if isPlainASCII(b) {
 		return string(b)
 	}
 	s := strings.ToValidUTF8(string(b), "\uFFFD")
@@ -94,7 +94,7 @@ func Printable(b []byte) string {
 	}, s)
 }
 
-func plain(b []byte) bool {
+func isPlainASCII(b []byte) bool {
 	for _, c := range b {
 		if c >= utf8.RuneSelf || c < ' ' && c != '\n' && c != '\t' || c == 0x7f {
 			return false

@@ -77,7 +77,7 @@ func start(c Command) (*streams, *os.Process, error) {
 		p, err = s.startIn("/", c)
 	}
 	if err != nil {
-		s.abandon()
+		s.closePipes()
 		return nil, nil, err
 	}
 	return s, p, nil

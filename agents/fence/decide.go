@@ -112,7 +112,7 @@ func Answers(r agents.Result) bool {
 	return r.Status == agents.StatusDone && (r.Exit == agents.OK || r.Exit == agents.InvalidParam)
 }
 
-// Remap returns the action to run on the device. It replaces reboot with off if the
+// Remap returns the action to run on the fence device. It replaces reboot with off if the
 // device does not support reboot.
 func (o Options) Remap(action string, i Info) string {
 	if action == "reboot" && o.verbs["reboot"] == "" && !i.Supports("reboot") {
@@ -150,7 +150,7 @@ func (o Options) Retries(action string) int {
 	return DefaultRetries
 }
 
-// Delay returns the minimum and maximum time to wait before this device fences a node. The
+// Delay returns the minimum and maximum time to wait before the device fences a node. The
 // caller picks a delay in that range. Only the "off" and "reboot" actions are delayed.
 func (o Options) Delay(action, node string) (base, most time.Duration) {
 	if action != "off" && action != "reboot" {
@@ -186,7 +186,7 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 	lines := []string{"action=" + o.Verb(c.Action)}
 	own := map[string]string{}
 	for k, v := range c.Params {
-		if !internalParam(k) {
+		if !isInternalParam(k) {
 			own[k] = v
 		}
 	}
@@ -196,7 +196,11 @@ func Input(c Call, o Options, i Info) ([]byte, error) {
 			lines = append(lines, "nodeid="+strconv.FormatUint(uint64(c.NodeID), 10))
 		}
 		args := o.targetArguments(i)
-		if !slices.ContainsFunc(args, func(arg string) bool { v, set := own[arg]; return set && !strings.EqualFold(v, "dynamic") }) {
+		isConfigured := func(arg string) bool {
+			v, set := own[arg]
+			return set && !strings.EqualFold(v, "dynamic")
+		}
+		if !slices.ContainsFunc(args, isConfigured) {
 			for _, arg := range args {
 				own[arg] = o.Port(c.Target)
 			}
@@ -235,9 +239,9 @@ func (o Options) targetArguments(i Info) []string {
 	return nil
 }
 
-// internalParam reports whether a parameter is meant for the cluster rather than the
+// isInternalParam reports whether a parameter is meant for the cluster rather than the
 // agent.
-func internalParam(name string) bool {
+func isInternalParam(name string) bool {
 	switch name {
 	case "", "action", "provides", "stonith-timeout", "crm_feature_set":
 		return true

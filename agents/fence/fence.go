@@ -85,7 +85,7 @@ type Call struct {
 // Find returns the path of an agent.
 func (c *Class) Find(agent string) (string, error) {
 	if isPlugin(agent) {
-		if p, ok := c.plugins()[agent]; ok {
+		if p, ok := c.installedPlugins()[agent]; ok {
 			return p, nil
 		}
 		return "", fmt.Errorf("%w: %s (not a fence_* program, nor an installed plugin of cluster-glue)", ErrNotFound, agent)
@@ -118,7 +118,7 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	}
 	secrets := secret.Among(call.Params, params)
 	call.Params = params
-	cmd, err := c.command(ctx, path, call)
+	cmd, err := c.buildCommand(ctx, path, call)
 	if err != nil {
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid, "%v", err)
 	}
@@ -126,7 +126,7 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	cmd.Keep = 1 << 20 // a device may list thousands of nodes
 	o := c.cfg.Exec.Run(ctx, cmd)
 	o.Stderr = secrets.Blank(o.Stderr)
-	if call.Action != "list" { // do not redact the node list: a node name may equal a password
+	if call.Action != "list" { // do not redact the node list, because a node name may equal a password
 		o.Stdout = secrets.Blank(o.Stdout)
 	}
 	r := o.Result("Fence agent", path, call.Timeout, func(code int) agents.ExitCode {
@@ -144,9 +144,10 @@ func (c *Class) Call(ctx context.Context, call Call) agents.Result {
 	return r
 }
 
-// command returns the command line and the standard input for a call to a fence agent.
-func (c *Class) command(ctx context.Context, path string, call Call) (exec.Command, error) {
-	// Ignore invalid options, which were already reported when the device was registered.
+// buildCommand returns the command line and the standard input for a call to a fence agent.
+func (c *Class) buildCommand(ctx context.Context, path string, call Call) (exec.Command, error) {
+	// Ignore invalid device options. They were already reported when the device was
+	// registered.
 	opts, _ := ParseOptions(call.Params)
 	if isPlugin(call.Agent) {
 		return c.pluginCommand(call, opts)
@@ -225,18 +226,18 @@ func (c *Class) metadata(ctx context.Context, agent string) (string, error) {
 	}
 	return c.cache.Get(ctx, path, func(ctx context.Context) (string, error) {
 		if !isPlugin(agent) {
-			return c.describe(ctx, path, exec.Command{Path: path, Stdin: []byte("action=metadata\n")})
+			return c.fetchMetadata(ctx, path, exec.Command{Path: path, Stdin: []byte("action=metadata\n")})
 		}
 		runner, err := exec.Find(c.cfg.Dirs, pluginRunner)
 		if err != nil {
 			return "", fmt.Errorf("fence: cannot get the metadata of %s: %w", agent, err)
 		}
-		text, err := c.describe(ctx, path, exec.Command{Path: runner, Args: []string{"-t", agent, "-m"}})
+		text, err := c.fetchMetadata(ctx, path, exec.Command{Path: runner, Args: []string{"-t", agent, "-m"}})
 		return withPluginActions(text), err
 	})
 }
 
-func (c *Class) describe(ctx context.Context, path string, cmd exec.Command) (string, error) {
+func (c *Class) fetchMetadata(ctx context.Context, path string, cmd exec.Command) (string, error) {
 	cmd.Env, cmd.Timeout, cmd.Keep = c.env(nil), MetadataTimeout, metadata.MaxSize+1
 	o := c.cfg.Exec.Run(ctx, cmd)
 	r := o.Result("Fence agent", path, MetadataTimeout, func(code int) agents.ExitCode { return agents.ExitCode(code).Known() })
@@ -251,7 +252,7 @@ func (c *Class) describe(ctx context.Context, path string, cmd exec.Command) (st
 
 // List returns the sorted names of the installed fence agents and plugins.
 func (c *Class) List(context.Context, string) ([]string, error) {
-	names := slices.Collect(maps.Keys(c.plugins()))
+	names := slices.Collect(maps.Keys(c.installedPlugins()))
 	for _, d := range c.cfg.Dirs {
 		found, err := filepath.Glob(filepath.Join(d, "fence_*"))
 		if err != nil {

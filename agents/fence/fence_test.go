@@ -64,7 +64,7 @@ func TestFenceAgentInputHasExpectedFormat(t *testing.T) {
 	}
 }
 
-func TestInputRejectsMultilineValues(t *testing.T) {
+func TestFenceAgentInputRejectsMultilineValues(t *testing.T) {
 	if _, err := Input(Call{Action: "off", Params: map[string]string{"ip": "a\naction=on"}}, Options{}, Info{}); err == nil {
 		t.Error("a value with a newline was accepted")
 	}
@@ -206,9 +206,9 @@ func TestRetryNeedsAttemptsAndTimeLeft(t *testing.T) {
 	}
 }
 
-// agent installs a fence agent that runs script and logs its input. It returns the class
+// installAgent installs a fence agent that runs script and logs its input. It returns the class
 // and a function that reads the log.
-func agent(t *testing.T, script string) (*Class, func() string) {
+func installAgent(t *testing.T, script string) (*Class, func() string) {
 	t.Helper()
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
@@ -225,8 +225,8 @@ func agent(t *testing.T, script string) (*Class, func() string) {
 	}
 }
 
-func TestCallFetchesMetadataOnce(t *testing.T) {
-	c, log := agent(t, "exit 0")
+func TestFenceAgentMetadataIsFetchedOnlyOnce(t *testing.T) {
+	c, log := installAgent(t, "exit 0")
 	for range 2 {
 		if r := c.Call(t.Context(), Call{Agent: "fence_x", Action: "off", Target: "n1", Timeout: time.Minute}); r.Exit != agents.OK || r.Status != agents.StatusDone {
 			t.Fatalf("%+v", r)
@@ -243,7 +243,7 @@ func TestCallFetchesMetadataOnce(t *testing.T) {
 // On an overloaded machine, an agent's metadata action may fail even though fencing still
 // works.
 func TestAgentWithoutMetadataGetsBothPlugAndPort(t *testing.T) {
-	c, log := agent(t, "exit 0")
+	c, log := installAgent(t, "exit 0")
 	path, err := c.Find("fence_x")
 	if err != nil {
 		t.Fatal(err)
@@ -266,7 +266,7 @@ func TestAgentWithoutMetadataGetsBothPlugAndPort(t *testing.T) {
 }
 
 func TestFailedFenceAgentReportsExitReason(t *testing.T) {
-	c, _ := agent(t, "echo first >&2; echo 'Connection timed out' >&2; exit 3")
+	c, _ := installAgent(t, "echo first >&2; echo 'Connection timed out' >&2; exit 3")
 	if r := c.Call(t.Context(), Call{Agent: "fence_x", Action: "monitor", Timeout: time.Minute}); r.Exit != agents.GenericError || r.Reason != "Connection timed out" {
 		t.Errorf("%+v", r)
 	}
@@ -279,7 +279,7 @@ func TestFailedFenceAgentReportsExitReason(t *testing.T) {
 }
 
 func TestSecretsAreRedactedFromFenceAgentOutput(t *testing.T) {
-	c, _ := agent(t, `echo "node1,"; echo "cannot log in with node1" >&2; case "$in" in *action=list*) exit 0;; esac; exit 1`)
+	c, _ := installAgent(t, `echo "node1,"; echo "cannot log in with node1" >&2; case "$in" in *action=list*) exit 0;; esac; exit 1`)
 	call := Call{Agent: "fence_x", Action: "monitor", Params: map[string]string{"passwd": "node1"}, Timeout: time.Minute}
 	if r := c.Call(t.Context(), call); r.Reason != "cannot log in with ***" || string(r.Stdout) != "***,\n" {
 		t.Errorf("%q, %q", r.Reason, r.Stdout)
@@ -291,7 +291,7 @@ func TestSecretsAreRedactedFromFenceAgentOutput(t *testing.T) {
 }
 
 func TestStonithResourceLifecycle(t *testing.T) {
-	c, log := agent(t, "exit 1")
+	c, log := installAgent(t, "exit 1")
 	req := agents.Request{Type: "fence_x", Instance: "st", Action: "start", Timeout: time.Minute}
 	if r := c.Run(t.Context(), req); r.Exit != agents.GenericError {
 		t.Errorf("%+v", r)
@@ -303,7 +303,7 @@ func TestStonithResourceLifecycle(t *testing.T) {
 	if r := c.Run(t.Context(), req); r.Exit != agents.NotRunning {
 		t.Errorf("the probe after a failed start returned %+v", r)
 	}
-	good, _ := agent(t, "exit 0")
+	good, _ := installAgent(t, "exit 0")
 	for _, s := range []struct {
 		action   string
 		interval time.Duration
@@ -317,7 +317,7 @@ func TestStonithResourceLifecycle(t *testing.T) {
 }
 
 func TestFenceMetadataIsExtendedForConfigurationTools(t *testing.T) {
-	c, _ := agent(t, "")
+	c, _ := installAgent(t, "")
 	text, err := c.Metadata(t.Context(), "", "fence_x")
 	if err != nil {
 		t.Fatal(err)
@@ -374,7 +374,7 @@ func storeSecret(t *testing.T, dir, device, name, value string) {
 }
 
 func TestFenceAgentReceivesStoredPassword(t *testing.T) {
-	c, log := agent(t, "exit 0")
+	c, log := installAgent(t, "exit 0")
 	c.cfg.Secrets = t.TempDir()
 	storeSecret(t, c.cfg.Secrets, "ipmi-1", "passwd", "geheim")
 	call := Call{

@@ -58,12 +58,15 @@ type Options struct {
 // used.
 func ParseOptions(params map[string]string) (Options, error) {
 	o := Options{
-		HostArgument: params["pcmk_host_argument"], ActionLimit: 1,
-		verbs: map[string]string{}, timeouts: map[string]time.Duration{}, retries: map[string]int{},
+		HostArgument: params["pcmk_host_argument"],
+		ActionLimit:  1,
+		verbs:        map[string]string{},
+		timeouts:     map[string]time.Duration{},
+		retries:      map[string]int{},
 	}
 	var errs []error
 	bad := func(name string) {
-		errs = append(errs, fmt.Errorf("fence: %s: %q is not a value for it", name, params[name]))
+		errs = append(errs, fmt.Errorf("fence: %s: invalid value %q", name, params[name]))
 	}
 	var ok bool
 	if o.HostMap, ok = ParseHostMap(params["pcmk_host_map"]); !ok {

@@ -4,7 +4,6 @@
 package fence
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -21,8 +20,8 @@ const pluginRunner = "stonith"
 // isPlugin reports whether an agent name refers to a cluster-glue plugin.
 func isPlugin(agent string) bool { return !strings.HasPrefix(agent, "fence_") }
 
-// plugins maps the names of the installed plugins to their files.
-func (c *Class) plugins() map[string]string {
+// installedPlugins maps the names of the installed plugins to their files.
+func (c *Class) installedPlugins() map[string]string {
 	runner, err := exec.Find(c.cfg.Dirs, pluginRunner)
 	if err != nil {
 		return nil
@@ -51,7 +50,7 @@ func (c *Class) pluginCommand(call Call, o Options) (exec.Command, error) {
 	}
 	cmd := exec.Command{Args: append([]string{"-t", call.Agent, "-E"}, action...)}
 	for _, name := range slices.Sorted(maps.Keys(call.Params)) {
-		if !internalParam(name) {
+		if !isInternalParam(name) {
 			cmd.Env = append(cmd.Env, name+"="+call.Params[name])
 		}
 	}
@@ -72,10 +71,10 @@ func pluginAction(verb, target string) ([]string, error) {
 	case "on", "off", "poweron", "poweroff":
 		verb = strings.TrimPrefix(verb, "power")
 	default:
-		return nil, fmt.Errorf("unknown action %q: use reboot, off, on, list, status and monitor", verb)
+		return nil, fmt.Errorf("unknown action %q: use reboot, off, on, list, status or monitor", verb)
 	}
 	if target == "" || strings.HasPrefix(target, "-") {
-		return nil, errors.New(verb + " needs the name of a node")
+		return nil, fmt.Errorf("the %s action needs the name of the node to fence", verb)
 	}
 	return []string{"-T", verb, target}, nil
 }

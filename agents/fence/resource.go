@@ -21,11 +21,11 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		_ = os.Remove(c.markerPath(req.Instance))
 		return agents.Result{}
 	case req.Probe():
-		return c.started(req.Instance)
+		return c.probeMarker(req.Instance)
 	case req.Action == "start":
 		return c.start(ctx, req)
 	case req.Action == "monitor":
-		if r := c.started(req.Instance); r.Exit != agents.OK {
+		if r := c.probeMarker(req.Instance); r.Exit != agents.OK {
 			return r
 		}
 		return c.monitorDevice(ctx, req)
@@ -40,7 +40,7 @@ func (c *Class) markerPath(instance string) string {
 	return filepath.Join(c.cfg.State, strings.ReplaceAll(instance, "/", "_")+".started")
 }
 
-func (c *Class) started(instance string) agents.Result {
+func (c *Class) probeMarker(instance string) agents.Result {
 	switch _, err := os.Stat(c.markerPath(instance)); {
 	case err == nil:
 		return agents.Result{}

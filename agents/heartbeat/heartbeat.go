@@ -67,7 +67,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	if err != nil {
 		return exec.Missing(filepath.Join(c.cfg.Dir, req.Type), err)
 	}
-	s := script{cfg: c.cfg, path: path, req: req, left: req.Timeout}
+	s := script{cfg: c.cfg, path: path, req: req, remaining: req.Timeout}
 	switch req.Action {
 	case "monitor", "status":
 		return s.call(ctx, "status")
@@ -89,23 +89,23 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 // A script holds the state of one request, which may call the script several times. The
 // calls share the request's timeout.
 type script struct {
-	cfg  Config
-	path string
-	req  agents.Request
-	left time.Duration
+	cfg       Config
+	path      string
+	req       agents.Request
+	remaining time.Duration
 }
 
 func (s *script) call(ctx context.Context, action string) agents.Result {
 	o := s.cfg.Exec.Run(ctx, exec.Command{
-		Path: s.path, Args: append(arguments(s.req.Params), action), Dir: "/", Env: slices.Concat(s.cfg.Env, s.req.Env),
-		Timeout: s.left, Started: s.req.Started,
+		Path: s.path, Args: append(positionalArgs(s.req.Params), action), Dir: "/", Env: slices.Concat(s.cfg.Env, s.req.Env),
+		Timeout: s.remaining, Started: s.req.Started,
 	})
-	if s.left > 0 {
-		s.left = max(s.left-o.Ended.Sub(o.Started), time.Millisecond)
+	if s.remaining > 0 {
+		s.remaining = max(s.remaining-o.Ended.Sub(o.Started), time.Millisecond)
 	}
 	return o.Result("Resource agent", s.path, s.req.Timeout, func(code int) agents.ExitCode {
 		switch {
-		case action == "status" && !running(string(o.Stdout)):
+		case action == "status" && !outputSaysRunning(string(o.Stdout)):
 			return agents.NotRunning
 		case action == "status" || code == 0:
 			return agents.OK
@@ -114,9 +114,9 @@ func (s *script) call(ctx context.Context, action string) agents.Result {
 	})
 }
 
-// arguments converts the numbered parameters to positional arguments. Missing numbers
+// positionalArgs converts the numbered parameters to positional arguments. Missing numbers
 // become empty strings.
-func arguments(params map[string]string) []string {
+func positionalArgs(params map[string]string) []string {
 	var args []string
 	for i := range MaxArguments {
 		if v, ok := params[strconv.Itoa(i+1)]; ok {
@@ -126,7 +126,7 @@ func arguments(params map[string]string) []string {
 	return args
 }
 
-func running(output string) bool {
+func outputSaysRunning(output string) bool {
 	if strings.Contains(strings.ToLower(output), "not running") {
 		return false
 	}

@@ -65,7 +65,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	case err != nil:
 		return exec.Missing(filepath.Join(c.cfg.Dir, req.Type), err)
 	}
-	action, code := req.Action, plainCode
+	action, code := req.Action, translateExitCode
 	switch req.Action {
 	case "monitor", "status":
 		action, code = "status", StatusCode
@@ -80,9 +80,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	return o.Result("Resource agent", path, req.Timeout, code)
 }
 
-// plainCode translates the exit code of an action other than status. Codes 0 to 7 have
+// translateExitCode translates the exit code of an action other than status. Codes 0 to 7 have
 // the same meaning as in OCF.
-func plainCode(code int) agents.ExitCode {
+func translateExitCode(code int) agents.ExitCode {
 	if code < 0 || code > 7 {
 		return agents.GenericError
 	}

@@ -16,9 +16,9 @@ import (
 const (
 	// maxCached is the maximum number of agents in a cache.
 	maxCached = 4096
-	// askAgainAfter is how long a failure to get metadata is cached. If failures were not
+	// errorCacheTime is how long a failure to get metadata is cached. If failures were not
 	// cached, an agent that hangs would be started again for every caller.
-	askAgainAfter = time.Minute
+	errorCacheTime = time.Minute
 )
 
 // A Cache stores each agent's metadata until the agent's file changes. It is safe for
@@ -32,12 +32,12 @@ type Cache struct {
 // An entry is the cached metadata of one agent. The channel acts as a lock that guards
 // the other fields.
 type entry struct {
-	lock chan struct{}
-	mod  time.Time
-	size int64
-	text string
-	err  error
-	at   time.Duration // when err occurred
+	lock     chan struct{}
+	mod      time.Time
+	size     int64
+	text     string
+	err      error
+	failedAt time.Duration // when fetching the metadata last failed
 }
 
 // NewCache returns an empty cache. If ck is nil, the runtime clock is used.
@@ -66,14 +66,14 @@ func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) 
 	switch {
 	case same && e.text != "":
 		return e.text, nil
-	case same && e.err != nil && c.clock.Now()-e.at < askAgainAfter:
+	case same && e.err != nil && c.clock.Now()-e.failedAt < errorCacheTime:
 		return "", e.err
 	}
 	text, err := ask(ctx)
 	if ctx.Err() != nil {
 		return text, err // do not cache the error: the caller gave up, and the agent may be fine
 	}
-	e.mod, e.size, e.text, e.err, e.at = st.ModTime(), st.Size(), text, err, c.clock.Now()
+	e.mod, e.size, e.text, e.err, e.failedAt = st.ModTime(), st.Size(), text, err, c.clock.Now()
 	return text, err
 }
 

@@ -55,7 +55,7 @@ func TestMetadataErrorIsCachedTemporarily(t *testing.T) {
 	if asked != 1 {
 		t.Errorf("the metadata was fetched %d times in quick succession", asked)
 	}
-	ck.Advance(askAgainAfter)
+	ck.Advance(errorCacheTime)
 	if _, err := c.Get(t.Context(), path, ask); !errors.Is(err, broken) || asked != 2 {
 		t.Errorf("the metadata was fetched %d times: %v", asked, err)
 	}

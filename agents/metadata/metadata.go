@@ -32,7 +32,7 @@ var (
 // An Agent is the parsed metadata of an agent.
 type Agent struct {
 	Name       string
-	OCFVersion string // 1.0 or 1.1, as written
+	OCFVersion string // OCF version that the metadata declares: 1.0 or 1.1
 	Short      string
 	Long       string
 	Parameters []Parameter
@@ -60,7 +60,7 @@ type Action struct {
 	Depth     string
 	Timeout   time.Duration
 	Interval  time.Duration
-	Automatic bool // fence agents only: run when a node joins
+	Automatic bool // fence agents only: the action must run when a node joins
 	OnTarget  bool
 }
 
@@ -174,7 +174,7 @@ func checkDepth(text []byte) error {
 func (x xmlAgent) agent() Agent {
 	a := Agent{
 		Name: x.Name, OCFVersion: strings.TrimSpace(x.Version),
-		Short: pick(x.Short), Long: pick(x.Long),
+		Short: pickTranslation(x.Short), Long: pickTranslation(x.Long),
 	}
 	if a.Short == "" {
 		a.Short = x.ShortAttr
@@ -185,7 +185,7 @@ func (x xmlAgent) agent() Agent {
 	}
 	for _, p := range x.Params {
 		a.Parameters = append(a.Parameters, Parameter{
-			Name: p.Name, Short: pick(p.Short), Long: pick(p.Long),
+			Name: p.Name, Short: pickTranslation(p.Short), Long: pickTranslation(p.Long),
 			Type: p.Content.Type, Default: p.Content.Default,
 			Required: isTrue(p.Required), Unique: isTrue(p.Unique) || p.UniqueGroup != "",
 			Reloadable: isTrue(p.Reloadable), Private: isTrue(p.Private) || !marks && hasSecretName(p.Name),
@@ -244,9 +244,9 @@ func (a Agent) HasParameter(name string) bool {
 	return false
 }
 
-// pick returns the English text if there is one, otherwise a text without a language,
-// otherwise the first text.
-func pick(ts []xmlText) string {
+// pickTranslation chooses one of the translations of a description. It prefers English, then a text
+// without a language attribute, then the first text.
+func pickTranslation(ts []xmlText) string {
 	best := ""
 	for _, want := range []string{"en", ""} {
 		for _, t := range ts {

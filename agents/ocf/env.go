@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// daemonOnly lists the environment variables that are meant only for the daemon and are
+// daemonOnlyVars lists the environment variables that are meant only for the daemon and are
 // not passed to agents.
-var daemonOnly = []string{
+var daemonOnlyVars = []string{
 	"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_FDS", "LISTEN_PID",
 	"LISTEN_FDNAMES", "JOURNAL_STREAM", "INVOCATION_ID", "MAINPID", "SYSTEMD_EXEC_PID",
 	"MEMORY_PRESSURE_WATCH", "MEMORY_PRESSURE_WRITE", "CREDENTIALS_DIRECTORY",
 }
 
-// options lists the cluster-wide settings that agents read from the environment. Each is
+// clusterEnvDefaults lists the cluster-wide settings that agents read from the environment. Each is
 // set with both the PCMK_ and the HA_ prefix.
-var options = []struct{ name, value string }{
+var clusterEnvDefaults = []struct{ name, value string }{
 	{"cluster_type", "corosync"},
 	{"quorum_type", "corosync"},
 	{"debug", "0"},
@@ -35,7 +35,7 @@ func BaseEnv(daemon []string) []string {
 	var env []string
 	for _, e := range daemon {
 		k, v, ok := strings.Cut(e, "=")
-		if !ok || slices.Contains(daemonOnly, k) || strings.HasPrefix(k, "OCF_RESKEY_") {
+		if !ok || slices.Contains(daemonOnlyVars, k) || strings.HasPrefix(k, "OCF_RESKEY_") {
 			continue
 		}
 		have[k] = v
@@ -48,7 +48,7 @@ func BaseEnv(daemon []string) []string {
 		}
 	}
 	set("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
-	for _, o := range options {
+	for _, o := range clusterEnvDefaults {
 		set("PCMK_"+o.name, o.value)
 		set("HA_"+o.name, have["PCMK_"+o.name])
 	}
@@ -69,9 +69,9 @@ const (
 )
 
 // passableParams returns the parameters that can be passed to an agent as environment
-// variables. It also returns the names of those left out because their values are too long
-// or contain a NUL byte. A parameter with an invalid name is dropped silently, because no
-// agent could read it.
+// variables. The second result names the parameters that were omitted because their values are
+// too long or contain a NUL byte. A parameter with an invalid name is dropped silently,
+// because no agent could read it.
 func passableParams(params map[string]string) (kept map[string]string, left []string) {
 	kept = make(map[string]string, len(params))
 	total := 0

@@ -45,8 +45,9 @@ var (
 type Config struct {
 	// Dirs are the resource.d directories, in order of preference.
 	Dirs []string
-	// Root is the value of OCF_ROOT for an agent that has no OCF shell library next to its
-	// resource.d directory. If Root has no such library either, /usr/lib/ocf is used.
+	// Root is the fallback value of OCF_ROOT. It is used if there is no OCF shell library next
+	// to the agent's resource.d directory. If Root does not contain that library either,
+	// /usr/lib/ocf is used.
 	Root string
 	// Env is the base environment of every agent. See [BaseEnv].
 	Env []string
@@ -109,16 +110,17 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 		return *refused
 	}
 	secrets := secret.Among(req.Params, params)
-	var left []string
-	if req.Params, left = passableParams(params); len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
-		// Fail the action. Only monitors and stops go ahead, without the invalid
-		// parameters. That is safe because a start with these parameters always fails
-		// here.
+	params, left := passableParams(params)
+	req.Params = params
+	if len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
+		// Some parameters cannot be passed to the agent, so fail the action. Monitors and
+		// stops run anyway, without those parameters. That is safe because no start can have
+		// succeeded with this configuration.
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid,
 			"cannot pass %s to the agent: the value contains a NUL byte or is too long", strings.Join(left, ", "))
 	}
 	o := c.cfg.Exec.Run(ctx, exec.Command{
-		Path: path, Args: []string{c.verb(ctx, req)}, Env: c.environ(path, req), Dir: c.cfg.Dir,
+		Path: path, Args: []string{c.agentAction(ctx, req)}, Env: c.environ(path, req), Dir: c.cfg.Dir,
 		Timeout: req.Timeout, Started: req.Started,
 	})
 	o.Stdout, o.Stderr = secrets.Blank(o.Stdout), secrets.Blank(o.Stderr)
@@ -131,9 +133,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	return r
 }
 
-// verb returns the action name to pass to the agent. The cluster always requests
+// agentAction returns the action name to pass to the agent. The cluster always requests
 // reload-agent, but agents older than OCF 1.1 call that action reload.
-func (c *Class) verb(ctx context.Context, req agents.Request) string {
+func (c *Class) agentAction(ctx context.Context, req agents.Request) string {
 	if req.Action != "reload-agent" {
 		return req.Action
 	}
@@ -147,13 +149,13 @@ func (c *Class) verb(ctx context.Context, req agents.Request) string {
 	return req.Action
 }
 
-// Method root returns OCF_ROOT for the agent at path. That is the parent of the
+// ocfRoot returns OCF_ROOT for the agent at path. That is the parent of the
 // agent's resource.d directory if the OCF shell library is installed there, and
 // Config.Root otherwise.
 //
 // The value can differ between agents, because a node that has its own root directory runs
 // both its own agents and the host machine's.
-func (c *Class) root(path string) string {
+func (c *Class) ocfRoot(path string) string {
 	own := filepath.Dir(filepath.Dir(filepath.Dir(path)))
 	if hasLibrary(own) {
 		return own
@@ -170,7 +172,7 @@ func hasLibrary(root string) bool {
 func (c *Class) environ(path string, req agents.Request) []string {
 	env := slices.Clone(c.cfg.Env)
 	env = append(env,
-		"OCF_ROOT="+c.root(path),
+		"OCF_ROOT="+c.ocfRoot(path),
 		"OCF_RA_VERSION_MAJOR=1", "OCF_RA_VERSION_MINOR=1",
 		"OCF_EXIT_REASON_PREFIX="+reasonPrefix,
 		"OCF_RESOURCE_INSTANCE="+req.Instance,

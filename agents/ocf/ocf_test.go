@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// write installs an agent script under dir.
-func write(t *testing.T, dir, provider, name, script string) string {
+// installAgent installs an agent script under dir.
+func installAgent(t *testing.T, dir, provider, name, script string) string {
 	t.Helper()
 	p := filepath.Join(dir, provider, name)
 	if err := os.MkdirAll(filepath.Dir(p), 0o755); err != nil {
@@ -38,7 +38,7 @@ func request(action string) agents.Request {
 
 func TestAgentEnvironment(t *testing.T) {
 	dir := t.TempDir()
-	write(t, dir, "p", "T", "#!/bin/sh\necho \"argv $#: $1\"; env | grep -E '^(OCF|HA|PCMK|PATH|X)' | sort; cat")
+	installAgent(t, dir, "p", "T", "#!/bin/sh\necho \"argv $#: $1\"; env | grep -E '^(OCF|HA|PCMK|PATH|X)' | sort; cat")
 	c := New(Config{Dirs: []string{dir}, Env: BaseEnv([]string{"PATH=/usr/bin:/bin", "X=y", "NOTIFY_SOCKET=/run/x", "PCMK_debug=1", "OCF_RESKEY_old=1"})})
 	req := request("monitor")
 	req.Interval = 10 * time.Second
@@ -83,14 +83,14 @@ X=y
 	}
 }
 
-func TestAgentsFindTheirOwnShellLibrary(t *testing.T) {
+func TestOCFRootPointsToAgentsShellLibrary(t *testing.T) {
 	own, bare := t.TempDir(), t.TempDir()
 	if err := os.MkdirAll(filepath.Join(own, "lib/heartbeat"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	const script = "#!/bin/sh\necho $OCF_ROOT"
-	write(t, filepath.Join(own, "resource.d"), "p", "T", script)
-	write(t, filepath.Join(bare, "resource.d"), "p", "T", script)
+	installAgent(t, filepath.Join(own, "resource.d"), "p", "T", script)
+	installAgent(t, filepath.Join(bare, "resource.d"), "p", "T", script)
 	for dir, want := range map[string]string{own: own, bare: "/usr/lib/ocf"} {
 		r := New(Config{Dirs: []string{filepath.Join(dir, "resource.d")}}).Run(t.Context(), request("start"))
 		if got := strings.TrimSpace(string(r.Stdout)); got != want {
@@ -124,7 +124,7 @@ func TestAgentExitCodeAndReasonAreReported(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			write(t, dir, "p", "T", "#!/bin/sh\n"+c.script+"\n")
+			installAgent(t, dir, "p", "T", "#!/bin/sh\n"+c.script+"\n")
 			r := New(Config{Dirs: []string{dir}}).Run(t.Context(), request("start"))
 			got := agents.Result{Exit: r.Exit, Status: r.Status, Reason: r.Reason}
 			if d := cmp.Diff(c.want, got); d != "" {
@@ -136,7 +136,7 @@ func TestAgentExitCodeAndReasonAreReported(t *testing.T) {
 
 func TestTimeoutReasonMatchesPacemaker(t *testing.T) {
 	dir := t.TempDir()
-	write(t, dir, "p", "T", "#!/bin/sh\nsleep 1000")
+	installAgent(t, dir, "p", "T", "#!/bin/sh\nsleep 1000")
 	req := request("start")
 	req.Timeout = 10 * time.Millisecond
 	r := New(Config{Dirs: []string{dir}}).Run(t.Context(), req)
@@ -160,15 +160,15 @@ func TestUnrunnableAgentReportsFailure(t *testing.T) {
 		_ = os.RemoveAll(filepath.Join(dir, "p"))
 		switch name {
 		case "no permission":
-			if err := os.Chmod(write(t, dir, "p", "T", "#!/bin/sh\n"), 0o600); err != nil {
+			if err := os.Chmod(installAgent(t, dir, "p", "T", "#!/bin/sh\n"), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		case "bad shebang":
-			write(t, dir, "p", "T", "#!/no/such/shell\n")
+			installAgent(t, dir, "p", "T", "#!/no/such/shell\n")
 		case "no format":
-			write(t, dir, "p", "T", "neither script nor program")
+			installAgent(t, dir, "p", "T", "neither script nor program")
 		case "zero byte":
-			write(t, dir, "p", "T", "#!/bin/sh\n")
+			installAgent(t, dir, "p", "T", "#!/bin/sh\n")
 			req.Params = map[string]string{"a": "b\x00c"}
 		case "path":
 			req.Type = "../T"
@@ -184,8 +184,8 @@ func TestUnrunnableAgentReportsFailure(t *testing.T) {
 // running and a stop must succeed. Otherwise the node would be fenced.
 func TestProbeAndStopSucceedWithInvalidConfiguration(t *testing.T) {
 	dir := t.TempDir()
-	write(t, dir, "p", "T", "#!/bin/sh\n[ $1 = monitor ] && exit 7\nexit 0\n")
-	write(t, dir, "p", "my agent\\x2d", "#!/bin/sh\n[ $1 = monitor ] && exit 7\nexit 0\n")
+	installAgent(t, dir, "p", "T", "#!/bin/sh\n[ $1 = monitor ] && exit 7\nexit 0\n")
+	installAgent(t, dir, "p", "my agent\\x2d", "#!/bin/sh\n[ $1 = monitor ] && exit 7\nexit 0\n")
 	c := New(Config{Dirs: []string{dir}})
 	many := map[string]string{}
 	for i := range 100 {
@@ -217,7 +217,7 @@ func TestProbeAndStopSucceedWithInvalidConfiguration(t *testing.T) {
 
 func TestAgentsRunIfWorkingDirectoryIsMissing(t *testing.T) {
 	dir, work := t.TempDir(), filepath.Join(t.TempDir(), "cores")
-	write(t, dir, "p", "T", "#!/bin/sh\npwd\n")
+	installAgent(t, dir, "p", "T", "#!/bin/sh\npwd\n")
 	c := New(Config{Dirs: []string{dir}, Dir: work})
 	for _, there := range []bool{false, true, false} {
 		want := "/"
@@ -244,7 +244,7 @@ func TestOldAgentsReceiveLegacyReloadAction(t *testing.T) {
 		`<version>1.1</version><actions><action name="reload"/></actions>`:                              "reload-agent",
 	} {
 		dir := t.TempDir()
-		write(t, dir, "p", "T", "#!/bin/sh\n[ $1 = meta-data ] && echo '<resource-agent name=\"T\">"+actions+"</resource-agent>' || echo $1\n")
+		installAgent(t, dir, "p", "T", "#!/bin/sh\n[ $1 = meta-data ] && echo '<resource-agent name=\"T\">"+actions+"</resource-agent>' || echo $1\n")
 		r := New(Config{Dirs: []string{dir}}).Run(t.Context(), request("reload-agent"))
 		if got := strings.TrimSpace(string(r.Stdout)); got != want || r.Exit != agents.OK {
 			t.Errorf("the agent was called with action %q, want %q; metadata: %s", got, want, actions)
@@ -252,13 +252,13 @@ func TestOldAgentsReceiveLegacyReloadAction(t *testing.T) {
 	}
 }
 
-func TestDirectoriesAreSearchedInOrder(t *testing.T) {
+func TestAgentDirectoriesAreSearchedInOrder(t *testing.T) {
 	first, second := t.TempDir(), t.TempDir()
-	a := write(t, first, "heartbeat", "IPaddr2", "")
-	write(t, second, "heartbeat", "IPaddr2", "")
-	b := write(t, second, "heartbeat", "Filesystem", "")
-	write(t, second, "pacemaker", "ping", "")
-	write(t, first, "heartbeat", ".hidden", "")
+	a := installAgent(t, first, "heartbeat", "IPaddr2", "")
+	installAgent(t, second, "heartbeat", "IPaddr2", "")
+	b := installAgent(t, second, "heartbeat", "Filesystem", "")
+	installAgent(t, second, "pacemaker", "ping", "")
+	installAgent(t, first, "heartbeat", ".hidden", "")
 	if err := os.WriteFile(filepath.Join(first, "heartbeat", "README"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -287,7 +287,7 @@ func TestMetadataIsCachedUntilAgentChanges(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
 	script := "#!/bin/sh\necho $1 >>" + log + "\necho '<resource-agent name=\"T\"/>'\n"
-	path := write(t, dir, "p", "T", script)
+	path := installAgent(t, dir, "p", "T", script)
 	c := New(Config{Dirs: []string{dir}})
 	for range 2 {
 		if text, err := c.Metadata(t.Context(), "p", "T"); err != nil || text != "<resource-agent name=\"T\"/>\n" {
@@ -306,7 +306,7 @@ func TestMetadataIsCachedUntilAgentChanges(t *testing.T) {
 	for name, script := range map[string]string{
 		"fails": "exit 1", "no XML": "echo hello", "too much": "echo '<resource-agent>'; head -c 3000000 /dev/zero",
 	} {
-		write(t, dir, "p", "Bad", "#!/bin/sh\n"+script)
+		installAgent(t, dir, "p", "Bad", "#!/bin/sh\n"+script)
 		if text, err := c.Metadata(t.Context(), "p", "Bad"); err == nil {
 			t.Errorf("%s: %d bytes of metadata", name, len(text))
 		}
@@ -337,7 +337,7 @@ func FuzzExitReason(f *testing.F) {
 
 func TestMissingSecretFailsEveryActionExceptStop(t *testing.T) {
 	dir := t.TempDir()
-	write(t, dir, "p", "T", "#!/bin/sh\necho $OCF_RESKEY_passwd")
+	installAgent(t, dir, "p", "T", "#!/bin/sh\necho $OCF_RESKEY_passwd")
 	c := New(Config{Dirs: []string{dir}, Secrets: t.TempDir()})
 	for action, want := range map[string]agents.Status{"start": agents.StatusNoSecrets, "monitor": agents.StatusNoSecrets, "stop": agents.StatusDone} {
 		req := request(action)
@@ -352,7 +352,7 @@ func TestMissingSecretFailsEveryActionExceptStop(t *testing.T) {
 // configuration.
 func TestSecretsAreRedactedFromAgentOutput(t *testing.T) {
 	dir := t.TempDir()
-	write(t, dir, "p", "T", "#!/bin/sh\necho out $OCF_RESKEY_passwd\necho \"ocf-exit-reason:login with $OCF_RESKEY_passwd failed\" >&2\nexit 1")
+	installAgent(t, dir, "p", "T", "#!/bin/sh\necho out $OCF_RESKEY_passwd\necho \"ocf-exit-reason:login with $OCF_RESKEY_passwd failed\" >&2\nexit 1")
 	req := request("start")
 	req.Params = map[string]string{"passwd": "hunter2"}
 	r := New(Config{Dirs: []string{dir}}).Run(t.Context(), req)

@@ -23,10 +23,11 @@ const (
 	magic   = "SBD_SBD_"
 	version = 2
 	maxName = 63
-	// stampAt is the offset of the stamp, a value that tells otherwise identical messages
-	// apart. It comes after all mailbox fields that the sbd program reads.
-	stampAt    = 72
-	maxTimeout = time.Hour
+	// stampOffset is the offset of the stamp within a mailbox sector. The stamp is a number that
+	// distinguishes otherwise identical messages. It is stored after all the fields that the
+	// sbd program reads.
+	stampOffset = 72
+	maxTimeout  = time.Hour
 )
 
 // ErrNoHeader means that a disk was never formatted or has been wiped.
@@ -92,11 +93,11 @@ func (t Timeouts) Check() error {
 	return nil
 }
 
-// Method fresh returns how long a node may keep feeding its watchdog after it last
+// maxReadAge returns how long a node may keep feeding its watchdog after it last
 // read its mailbox. The upper bound is msgwait minus the watchdog timeout. A quarter of
 // that is kept as a safety margin, because the watchdog may fire late and clocks may
 // drift.
-func (t Timeouts) fresh() time.Duration { return (t.MsgWait - t.Watchdog) * 3 / 4 }
+func (t Timeouts) maxReadAge() time.Duration { return (t.MsgWait - t.Watchdog) * 3 / 4 }
 
 // A Header describes a disk.
 type Header struct {
@@ -137,8 +138,8 @@ type Slot struct {
 	Node    string
 	Message Message
 	From    string
-	// stamp distinguishes otherwise identical messages. The sbd program does not use it
-	// and writes 0.
+	// stamp is a number that distinguishes otherwise identical messages. The sbd program
+	// always writes 0 there.
 	stamp uint64
 }
 
@@ -168,12 +169,18 @@ func Parse(b []byte, sectorSize int) (Table, error) {
 	for i := 0; i < t.Header.Slots && Size(i+1, sectorSize) <= len(b); i++ {
 		name := b[Size(i, sectorSize):]
 		box := name[sectorSize:]
-		t.Slots = append(t.Slots, Slot{name[0] != 0, nameIn(name), Message(box[0]), nameIn(box), binary.BigEndian.Uint64(box[stampAt:])})
+		t.Slots = append(t.Slots, Slot{
+			Used:    name[0] != 0,
+			Node:    parseName(name),
+			Message: Message(box[0]),
+			From:    parseName(box),
+			stamp:   binary.BigEndian.Uint64(box[stampOffset:]),
+		})
 	}
 	return t, nil
 }
 
-func nameIn(sector []byte) string {
+func parseName(sector []byte) string {
 	name, _, _ := bytes.Cut(sector[1:1+maxName], []byte{0})
 	return string(name)
 }
@@ -211,23 +218,23 @@ func (t Table) Claim(node string) (*Write, error) {
 	return w, nil
 }
 
-func (t Table) post(slot int, m Message, from string, stamp uint64) *Write {
+func (t Table) messageWrite(slot int, m Message, from string, stamp uint64) *Write {
 	size := t.Header.SectorSize
 	w := &Write{Size(slot, size) + size, make([]byte, size)}
 	w.Data[0] = byte(m)
 	copy(w.Data[1:1+maxName], from)
-	binary.BigEndian.PutUint64(w.Data[stampAt:], stamp)
+	binary.BigEndian.PutUint64(w.Data[stampOffset:], stamp)
 	return w
 }
 
-// A Reading is the result of reading one disk on behalf of one node. It contains the slots
-// up to and including that node's slot, or all slots if the node has none. If a Reading
-// leads to a write, the disk is not read again until the write has finished.
+// A Reading is the result of reading one disk on behalf of one node. It contains the slots up
+// to and including that node's slot, or all slots if the node has none. If the caller responds
+// to a Reading with a write, the disk is not read again until the write has finished.
 type Reading struct {
 	Table
 	Disk         int // index in the list of devices
 	Began, Ended time.Duration
-	Err          error // error from this reading or from the preceding write
+	Err          error // error from reading the disk, or from the write before that read
 }
 
 // Majority returns the number of disks on which a message must be delivered.

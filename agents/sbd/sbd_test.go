@@ -14,7 +14,7 @@ import (
 )
 
 // deliver sends a message from the first node to the second.
-func (w *world) deliver(m Message) error {
+func (w *simCluster) deliver(m Message) error {
 	err, done := errors.New("delivery did not finish"), false
 	w.nodes[0].send(w.nodes[1], m, func(e error) { err, done = e, true })
 	w.Run(w.Now()+time.Minute, func() bool { return done })
@@ -31,60 +31,60 @@ func wantError(t *testing.T, err error, text string) {
 func TestNodeResetsAfterTooManyDiskFailures(t *testing.T) {
 	for _, c := range []struct {
 		disks, bad int
-		how        path
+		how        diskPath
 		healthy    bool
 		runs       bool
 	}{
-		{1, 1, path{lost: true}, false, false},
-		{1, 1, path{lost: true}, true, true},
-		{1, 1, path{delay: second}, false, true},
-		{1, 1, path{delay: time.Hour}, false, false},
-		{2, 1, path{lost: true}, false, true},
-		{2, 2, path{lost: true}, false, false},
-		{3, 1, path{delay: time.Hour}, false, true},
-		{3, 2, path{lost: true}, false, false},
+		{1, 1, diskPath{lost: true}, false, false},
+		{1, 1, diskPath{lost: true}, true, true},
+		{1, 1, diskPath{delay: second}, false, true},
+		{1, 1, diskPath{delay: time.Hour}, false, false},
+		{2, 1, diskPath{lost: true}, false, true},
+		{2, 2, diskPath{lost: true}, false, false},
+		{3, 1, diskPath{delay: time.Hour}, false, true},
+		{3, 2, diskPath{lost: true}, false, false},
 	} {
-		w := newWorld(1, c.disks)
+		w := newSimCluster(1, c.disks)
 		n := w.nodes[0]
 		for i := range c.bad {
 			n.paths[i], n.healthy = c.how, c.healthy
 		}
-		if w.pass(time.Minute); n.runs != c.runs {
+		if w.advance(time.Minute); n.runs != c.runs {
 			t.Errorf("%+v: the node has the wrong state; its self-fencing record is %v", c, n.ends)
 		}
 	}
 }
 
 func TestTimeoutActionAppliesWhenDisksAreLost(t *testing.T) {
-	w := newWorld(1, 1)
+	w := newSimCluster(1, 1)
 	n := w.nodes[0]
 	n.settings.DisksOnly, n.settings.OnTimeout, n.healthy, n.paths[0].lost = true, Off, true, true
 	n.restart()
 	n.feed(5 * second)
-	if w.pass(time.Minute); fmt.Sprint(n.ends) != "[off]" {
+	if w.advance(time.Minute); fmt.Sprint(n.ends) != "[off]" {
 		t.Error(n.ends)
 	}
 }
 
 func TestPoisonPillNeedsMajorityOfDisks(t *testing.T) {
 	for disks, fault := range map[int]string{1: "/a: the disk does not answer", 2: "/a: the disk does not answer", 3: ""} {
-		w := newWorld(1, disks)
+		w := newSimCluster(1, disks)
 		w.nodes[0].paths[0].delay, w.nodes[0].healthy = time.Hour, true
 		wantError(t, w.deliver(Reset), fault)
 	}
 }
 
 func TestConcurrentSendersDoNotDelayEachOther(t *testing.T) {
-	w := newWorld(1, 3)
+	w := newSimCluster(1, 3)
 	w.nodes[2].send(w.nodes[1], Off, func(error) {})
 	w.nodes[0].send(w.nodes[1], Reset, func(error) {})
-	if w.pass(12 * second); w.fenced != 2 {
+	if w.advance(12 * second); w.fenced != 2 {
 		t.Errorf("%d succeeded", w.fenced)
 	}
 }
 
 func TestSBDTestMessageDetectsRunningWatcher(t *testing.T) {
-	w := newWorld(1, 3)
+	w := newSimCluster(1, 3)
 	wantError(t, w.deliver(Test), "")
 	wantError(t, w.deliver(Off), "")
 	for range 2 { // the first test message must not remove the poison pill
@@ -95,41 +95,41 @@ func TestSBDTestMessageDetectsRunningWatcher(t *testing.T) {
 }
 
 func TestQuicklyRebootedNodeWaitsForFencingToFinish(t *testing.T) {
-	w := newWorld(1, 1)
+	w := newSimCluster(1, 1)
 	n := w.nodes[1]
 	w.After(2*second, n.boot)
 	if err := w.deliver(Reset); err != nil || n.runs {
 		t.Fatal(err, n.runs)
 	}
-	if w.pass(10 * second); !n.runs || len(n.ends) != 1 {
+	if w.advance(10 * second); !n.runs || len(n.ends) != 1 {
 		t.Error(n.runs, n.ends)
 	}
 }
 
 func TestNodeIgnoresStalePoisonPillAfterDiskRecovery(t *testing.T) {
-	w := newWorld(1, 3)
+	w := newSimCluster(1, 3)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
 	n.paths[2].lost = true
 	n.boot()
-	w.pass(time.Minute)
+	w.advance(time.Minute)
 	n.paths[2].lost = false
-	if w.pass(time.Minute); !n.runs || n.watcher.Faults(n.Now()) != nil {
+	if w.advance(time.Minute); !n.runs || n.watcher.Faults(n.Now()) != nil {
 		t.Error(n.ends, n.watcher.Faults(n.Now()))
 	}
 }
 
 func TestCleanStartModeWaitsUntilPoisonPillIsCleared(t *testing.T) {
-	w := newWorld(1, 2)
+	w := newSimCluster(1, 2)
 	n := w.nodes[1]
 	wantError(t, w.deliver(Reset), "")
 	n.settings.CleanStart, n.settings.Delay = true, 90*second
 	n.boot()
-	w.pass(time.Minute)
+	w.advance(time.Minute)
 	wantError(t, n.watcher.Faults(n.Now()), "SBD_STARTMODE")
 	wantError(t, w.deliver(Clear), "")
 	for _, runs := range []bool{false, true} {
-		if w.pass(20 * second); n.runs != runs {
+		if w.advance(20 * second); n.runs != runs {
 			t.Errorf("%v: runs: %t", w.Now(), n.runs)
 		}
 	}
@@ -144,9 +144,9 @@ func TestReplacementDiskMustBeCompatible(t *testing.T) {
 		"sectors of 4096":  Header{Timeouts: DefaultTimeouts(), Slots: 4, SectorSize: 4096}.Image(),
 		"slots are taken":  Header{Timeouts: DefaultTimeouts(), SectorSize: sector}.Image(),
 	} {
-		w := newWorld(1, 3)
+		w := newSimCluster(1, 3)
 		w.disks[0] = disk
-		w.pass(time.Minute)
+		w.advance(time.Minute)
 		wantError(t, w.nodes[1].watcher.Faults(w.nodes[1].Now()), fault)
 		wantError(t, w.deliver(Test), "")
 	}
@@ -166,7 +166,7 @@ func TestSBDVariablesAreParsedAndValidated(t *testing.T) {
 }
 
 func FuzzDisk(f *testing.F) {
-	f.Add(newWorld(1, 1).disks[0])
+	f.Add(newSimCluster(1, 1).disks[0])
 	f.Fuzz(func(t *testing.T, disk []byte) {
 		var r Reading
 		r.Table, r.Err = Parse(disk, sector)

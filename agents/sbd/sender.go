@@ -19,9 +19,9 @@ var (
 	errOverwritten = errors.New("another writer keeps overwriting the message in the node's mailbox")
 )
 
-// maxWaits limits the duration of a delivery, in multiples of msgwait. A delivery can take
+// maxMsgWaits limits the duration of a delivery, in multiples of msgwait. A delivery can take
 // longer than one msgwait, because the sender starts over if its poison pill is removed.
-const maxWaits = 3
+const maxMsgWaits = 3
 
 // A Sender delivers one message to one node.
 type Sender struct {
@@ -30,18 +30,18 @@ type Sender struct {
 	message  Message
 	stamp    uint64
 	began    time.Duration
-	timeouts Timeouts // the largest value of each timeout across all disks
+	timeouts Timeouts // the timeouts of the disk that has the longest msgwait
 	disks    []delivery
 }
 
 type delivery struct {
-	fault   error         // nil once the node has answered a test message or its mailbox is cleared
-	reached time.Duration // when the mailbox was last read
-	sent    bool
+	fault    error         // why delivery is incomplete; nil once a test or clear message has succeeded
+	lastRead time.Duration // when the mailbox was last read
+	sent     bool
 	// The fields below describe the poison pill on this disk: its content, its slot index,
 	// and the period during which it was seen on every read.
 	pill         Slot
-	at           int
+	slotIndex    int
 	since, until time.Duration
 }
 
@@ -49,7 +49,7 @@ type delivery struct {
 func NewSender(s Settings, to string, m Message, random uint64, now time.Duration) *Sender {
 	disks := make([]delivery, len(s.Devices))
 	for i := range disks {
-		disks[i] = delivery{fault: ErrSilent, reached: now}
+		disks[i] = delivery{fault: ErrSilent, lastRead: now}
 	}
 	return &Sender{settings: s, to: to, message: m, stamp: random, began: now, disks: disks}
 }
@@ -72,16 +72,16 @@ func (s *Sender) Read(r Reading) *Write {
 	if r.Header.MsgWait > s.timeouts.MsgWait {
 		s.timeouts = r.Header.Timeouts
 	}
-	d.reached = r.Ended
+	d.lastRead = r.Ended
 	if !d.needsWrite(s.message, r, at) {
 		return nil
 	}
 	d.sent = true
 	if s.message == Clear {
-		return r.post(at, Clear, "", 0)
+		return r.messageWrite(at, Clear, "", 0)
 	}
 	s.stamp++
-	return r.post(at, s.message, s.settings.Node, s.stamp)
+	return r.messageWrite(at, s.message, s.settings.Node, s.stamp)
 }
 
 // needsWrite records the content of the mailbox and reports whether the message must be
@@ -99,10 +99,10 @@ func (d *delivery) needsWrite(m Message, r Reading, at int) bool {
 		return !d.sent
 	case m == Clear || !d.sent || !slot.Message.Pill() || slot.stamp == 0:
 		return true
-	case slot == d.pill && at == d.at:
+	case slot == d.pill && at == d.slotIndex:
 		d.until = r.Began
-	default: // another sender's pill counts too; overwriting it would restart that sender's wait
-		d.pill, d.at, d.since, d.until = slot, at, r.Ended, r.Began
+	default: // accept another sender's poison pill too: overwriting it would restart that sender's wait
+		d.pill, d.slotIndex, d.since, d.until = slot, at, r.Ended, r.Began
 	}
 	return false
 }
@@ -114,18 +114,19 @@ func (s *Sender) Done(now time.Duration) (bool, error) {
 	t, need := cmp.Or(s.timeouts, DefaultTimeouts()), Majority(len(s.disks))
 	limit := t.MsgWait
 	if s.message.Pill() {
-		limit *= maxWaits
+		limit *= maxMsgWaits
 	}
 	var done, reached int
 	faults := make([]error, len(s.disks))
 	for i, d := range s.disks {
-		switch faults[i] = d.fault; {
-		case s.heldFrom(d.since) >= need:
+		faults[i] = d.fault
+		switch {
+		case s.countDisksHoldingPill(d.since) >= need:
 			return true, nil
 		case d.fault == nil:
 			done++
 		case errors.Is(d.fault, ErrPill):
-		case now < d.reached+t.Watchdog:
+		case now < d.lastRead+t.Watchdog:
 			reached++
 			if errors.Is(d.fault, errOverwritten) && now < s.began+limit {
 				faults[i] = nil
@@ -145,9 +146,9 @@ func (s *Sender) Done(now time.Duration) (bool, error) {
 	return true, fmt.Errorf("%s for %s: %w", s.message, s.to, Describe(s.settings.Devices, faults))
 }
 
-// heldFrom counts the disks that held a poison pill for the whole msgwait period that
+// countDisksHoldingPill counts the disks that held a poison pill for the whole msgwait period that
 // begins at the given time.
-func (s *Sender) heldFrom(from time.Duration) (n int) {
+func (s *Sender) countDisksHoldingPill(from time.Duration) (n int) {
 	for _, d := range s.disks {
 		if d.pill.Used && d.since <= from && d.until >= from+s.timeouts.MsgWait {
 			n++

@@ -20,7 +20,7 @@ type Settings struct {
 	Devices    []string      // SBD_DEVICE
 	Node       string        // slot name: -n in SBD_OPTS, or else the host name
 	CleanStart bool          // SBD_STARTMODE=clean
-	Delay      time.Duration // SBD_DELAY_START; negative means msgwait
+	Delay      time.Duration // SBD_DELAY_START; a negative value means a delay of msgwait
 	DisksOnly  bool          // SBD_PACEMAKER=no
 	OnTimeout  Message       // SBD_TIMEOUT_ACTION
 }
@@ -39,8 +39,8 @@ func ParseVariables(text string) Variables {
 	return v
 }
 
-// options returns all values of one option in SBD_OPTS.
-func (v Variables) options(flag string) (values []string) {
+// optionValues returns all values of one option in SBD_OPTS.
+func (v Variables) optionValues(flag string) (values []string) {
 	words := strings.Fields(v["SBD_OPTS"])
 	for i, word := range words {
 		if rest, ok := strings.CutPrefix(word, flag); ok && rest != "" {
@@ -54,7 +54,7 @@ func (v Variables) options(flag string) (values []string) {
 
 // Devices returns the configured disks.
 func (v Variables) Devices() []string {
-	if list := v.options("-d"); len(list) > 0 {
+	if list := v.optionValues("-d"); len(list) > 0 {
 		return list
 	}
 	return SplitDevices(v["SBD_DEVICE"])
@@ -88,7 +88,7 @@ func CheckDevices(list []string) error {
 // invalid values. Devices and Node are set even if there is an error.
 func (v Variables) Settings(host string) (Settings, error) {
 	s := Settings{Devices: v.Devices(), Node: host, CleanStart: v["SBD_STARTMODE"] == "clean", OnTimeout: Reset}
-	if names := v.options("-n"); len(names) > 0 {
+	if names := v.optionValues("-n"); len(names) > 0 {
 		s.Node = names[len(names)-1]
 	}
 	errs := []error{CheckDevices(s.Devices), CheckName(s.Node)}

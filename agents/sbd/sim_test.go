@@ -20,12 +20,13 @@ const (
 	sector = 512
 )
 
-// A world simulates three nodes that share virtual disks. Each node has a watchdog.
-type world struct {
+// A simCluster simulates three nodes that share virtual disks. Each node has a watchdog.
+type simCluster struct {
 	*sim.World
 	disks [][]byte
 	nodes []*node
-	// tamper injects a bug by altering a reading before a Watcher or Sender sees it.
+	// tamper injects a bug by altering the result of a disk read before a Watcher or Sender
+	// sees it.
 	tamper     func(r *Reading, sender bool)
 	fenced     int
 	violations []string
@@ -33,9 +34,9 @@ type world struct {
 
 type node struct {
 	*sim.Host
-	w        *world
+	w        *simCluster
 	settings Settings
-	paths    []path
+	paths    []diskPath
 	watcher  *Watcher
 	healthy  bool
 	runs     bool // the node may be running resources
@@ -43,31 +44,31 @@ type node struct {
 	feeds    int
 }
 
-// A path is a node's connection to a disk.
-type path struct {
+// A diskPath is a node's connection to a disk.
+type diskPath struct {
 	lost  bool
 	delay time.Duration // maximum delay in each direction
 }
 
 func image(t Timeouts) []byte { return Header{Timeouts: t, Slots: 4, SectorSize: sector}.Image() }
 
-func newWorld(seed uint64, disks int) *world {
-	w := &world{World: sim.New(seed), tamper: func(*Reading, bool) {}}
+func newSimCluster(seed uint64, disks int) *simCluster {
+	w := &simCluster{World: sim.New(seed), tamper: func(*Reading, bool) {}}
 	for range disks {
 		w.disks = append(w.disks, image(DefaultTimeouts()))
 	}
 	for i := range 3 {
-		n := &node{Host: sim.NewHost(w.World), w: w, paths: make([]path, disks)}
+		n := &node{Host: sim.NewHost(w.World), w: w, paths: make([]diskPath, disks)}
 		n.settings = Settings{Devices: []string{"/a", "/b", "/c"}[:disks], Node: fmt.Sprint("node", i), OnTimeout: Reset}
 		n.SetClock(sim.Clock{Origin: w.Between(0, time.Hour), Drift: w.Rand().Int64N(20000) - 10000})
 		w.nodes = append(w.nodes, n)
 		n.boot()
 	}
-	w.pass(10 * second)
+	w.advance(10 * second)
 	return w
 }
 
-func (w *world) pass(d time.Duration) { w.Run(w.Now()+d, func() bool { return false }) }
+func (w *simCluster) advance(d time.Duration) { w.Run(w.Now()+d, func() bool { return false }) }
 
 func (n *node) boot() {
 	if !n.Up() {
@@ -85,7 +86,7 @@ func (n *node) restart() {
 	n.watch(next)
 }
 
-func (n *node) end(how string) {
+func (n *node) selfFence(how string) {
 	n.Crash()
 	n.runs, n.ends = false, append(n.ends, how)
 	n.feeds++
@@ -93,12 +94,12 @@ func (n *node) end(how string) {
 
 func (n *node) watch(watcher *Watcher) {
 	n.watcher = watcher
-	n.drive(false, watcher.Read, watcher.Pause, func() bool {
+	n.runDiskIO(false, watcher.Read, watcher.Pause, func() bool {
 		if n.watcher != watcher {
 			return false
 		}
 		if o := watcher.Order(n.Now(), n.healthy); o.End.Pill() {
-			n.end(o.End.String())
+			n.selfFence(o.End.String())
 		} else if o.Feed > 0 {
 			n.feed(o.Feed)
 		}
@@ -112,14 +113,14 @@ func (n *node) feed(timeout time.Duration) {
 	feeds := n.feeds
 	n.w.After(timeout, func() {
 		if n.feeds == feeds {
-			n.end("watchdog")
+			n.selfFence("watchdog")
 		}
 	})
 }
 
-// drive performs the disk I/O for a Watcher or Sender until step returns false. A write
+// runDiskIO performs the disk I/O for a Watcher or Sender until step returns false. A write
 // that has been issued takes effect even if the node crashes before it completes.
-func (n *node) drive(sender bool, read func(Reading) *Write, pause func() time.Duration, step func() bool) {
+func (n *node) runDiskIO(sender bool, read func(Reading) *Write, pause func() time.Duration, step func() bool) {
 	goes := true
 	var tick func()
 	tick = func() {
@@ -167,11 +168,11 @@ func (n *node) io(disk int, effect, then func()) {
 func (n *node) send(to *node, m Message, then func(error)) {
 	s := NewSender(n.settings, to.settings.Node, m, n.w.Rand().Uint64(), n.Now())
 	ran, incarnation := to.runs, len(to.ends)
-	n.drive(true, s.Read, func() time.Duration { return Tick }, func() bool {
+	n.runDiskIO(true, s.Read, func() time.Duration { return Tick }, func() bool {
 		done, err := s.Done(n.Now())
 		if done && err == nil && m.Pill() && ran {
 			if n.w.fenced++; len(to.ends) == incarnation {
-				n.w.violations = append(n.w.violations, fmt.Sprintf("%v: %s counts as fenced, and runs", n.w.Now(), to.settings.Node))
+				n.w.violations = append(n.w.violations, fmt.Sprintf("%v: %s is considered fenced but is still running", n.w.Now(), to.settings.Node))
 			}
 		}
 		if done {
@@ -181,14 +182,14 @@ func (n *node) send(to *node, m Message, then func(error)) {
 	})
 }
 
-func (w *world) fault() {
+func (w *simCluster) injectFault() {
 	pick := w.Rand().IntN
 	n, other, disk := w.nodes[pick(3)], w.nodes[pick(3)], pick(len(w.disks))
 	lasts := w.Between(0, 20*second)
 	switch kind := pick(14); kind {
 	case 0, 1, 2:
-		n.paths[disk] = path{lost: kind == 0, delay: w.Between(0, 8*second)}
-		w.After(lasts, func() { n.paths[disk] = path{} })
+		n.paths[disk] = diskPath{lost: kind == 0, delay: w.Between(0, 8*second)}
+		w.After(lasts, func() { n.paths[disk] = diskPath{} })
 	case 3:
 		n.Pause()
 		w.After(lasts/3, n.Resume)
@@ -204,25 +205,25 @@ func (w *world) fault() {
 	}
 }
 
-func (w *world) injectFaults() {
+func (w *simCluster) injectFaults() {
 	for range 60 {
-		w.fault()
-		w.pass(w.Between(0, 3*second))
+		w.injectFault()
+		w.advance(w.Between(0, 3*second))
 	}
 }
 
 func TestRunningNodeIsNeverConsideredFenced(t *testing.T) {
 	fenced := 0
 	for seed := range *seeds {
-		w := newWorld(uint64(seed), 1+seed%3)
+		w := newSimCluster(uint64(seed), 1+seed%3)
 		w.injectFaults()
 		for range 3 { // let the deliveries finish, and then let the nodes clear leftover poison pills
-			w.pass(30 * second)
+			w.advance(30 * second)
 			for _, n := range w.nodes {
 				n.boot()
 			}
 		}
-		w.pass(20 * second)
+		w.advance(20 * second)
 		if fenced += w.fenced; len(w.violations) > 0 {
 			t.Fatalf("seed %d: %v", seed, w.violations)
 		}
@@ -253,7 +254,7 @@ func TestSimulationDetectsInjectedBugs(t *testing.T) {
 	} {
 		found := false
 		for seed := 0; !found && seed < 20000; seed++ {
-			w := newWorld(uint64(seed), 1+seed%3)
+			w := newSimCluster(uint64(seed), 1+seed%3)
 			w.tamper = tamper
 			if w.injectFaults(); len(w.violations) > 0 {
 				found = true

@@ -33,21 +33,21 @@ var (
 // disks.
 type Watcher struct {
 	settings Settings
-	timeouts Timeouts // taken from the first usable disk
-	disks    []watched
+	timeouts Timeouts // the timeouts stored on the first usable disk
+	disks    []diskState
 	began    time.Duration
 	started  bool
-	fed      time.Duration
+	lastFed  time.Duration
 	end      Order // set once the node must fence itself
 }
 
-type watched struct {
-	fault   error         // error from the last reading
-	until   time.Duration // the watchdog may be fed until this time without another successful read
-	settled time.Duration // when any competing claim to the slot must have become visible
-	// Field live is set once the mailbox has been seen empty since startup. Any poison
-	// pill found after that is new.
-	live       bool
+type diskState struct {
+	fault          error         // error from the last read of the disk
+	feedUntil      time.Duration // the watchdog may be fed until this time without another successful read
+	claimSettlesAt time.Duration // time by which another node's claim to the same slot would be visible
+	// seenEmpty is set once the mailbox has been seen empty since startup. Any poison pill that is
+	// found after that is new and must be obeyed.
+	seenEmpty  bool
 	stale      Slot
 	staleSince time.Duration
 }
@@ -57,24 +57,24 @@ type Order struct {
 	// Feed is the timeout with which to feed the watchdog, or 0 if it must not be fed. No
 	// resource may run on the node before the watchdog is first fed.
 	Feed time.Duration
-	// End is set to a poison pill if the machine must fence itself immediately. Why then
-	// gives the reason.
+	// End is the action (reset, off or crashdump) with which the machine must fence itself
+	// immediately, if any. The Why field then holds the reason.
 	End Message
 	Why string
 }
 
 // NewWatcher returns a Watcher for a node that is not running any resources yet.
 func NewWatcher(s Settings, now time.Duration) *Watcher {
-	return &Watcher{settings: s, disks: make([]watched, len(s.Devices)), began: now}
+	return &Watcher{settings: s, disks: make([]diskState, len(s.Devices)), began: now}
 }
 
 // Resume tells a new Watcher that it replaces an earlier one, and that the node may
 // already be running resources. The Watcher then obeys every poison pill and never treats
 // a pill as stale.
 func (w *Watcher) Resume(t Timeouts) {
-	w.timeouts, w.started, w.fed = t, true, w.began
+	w.timeouts, w.started, w.lastFed = t, true, w.began
 	for i := range w.disks {
-		w.disks[i].live = true
+		w.disks[i].seenEmpty = true
 	}
 }
 
@@ -82,8 +82,10 @@ func (w *Watcher) Resume(t Timeouts) {
 // read.
 func (w *Watcher) Timeouts() Timeouts { return w.timeouts }
 
-// Pause returns the time between two readings of a disk.
-func (w *Watcher) Pause() time.Duration { return max(Tick, min(w.timeouts.Loop, w.timeouts.fresh()/3)) }
+// Pause returns how long to wait between two reads of a disk.
+func (w *Watcher) Pause() time.Duration {
+	return max(Tick, min(w.timeouts.Loop, w.timeouts.maxReadAge()/3))
+}
 
 // Delay returns the startup delay that SBD_DELAY_START requests.
 func (w *Watcher) Delay() time.Duration {
@@ -97,14 +99,14 @@ func (w *Watcher) Delay() time.Duration {
 // or nil.
 func (w *Watcher) Read(r Reading) (write *Write) {
 	d := &w.disks[r.Disk]
-	write, d.fault = w.read(d, r)
+	write, d.fault = w.handleReading(d, r)
 	if d.fault == nil {
-		d.until = r.Began + w.timeouts.fresh()
+		d.feedUntil = r.Began + w.timeouts.maxReadAge()
 	}
 	return write
 }
 
-func (w *Watcher) read(d *watched, r Reading) (*Write, error) {
+func (w *Watcher) handleReading(d *diskState, r Reading) (*Write, error) {
 	if err := cmp.Or(r.Err, r.Header.Check()); err != nil {
 		return nil, err
 	}
@@ -112,34 +114,34 @@ func (w *Watcher) read(d *watched, r Reading) (*Write, error) {
 	at := r.Find(w.settings.Node)
 	switch {
 	case at >= 0 && r.Slots[at].Message.Pill():
-		return w.pill(d, r, at)
+		return w.handlePoisonPill(d, r, at)
 	case r.Header.Timeouts != w.timeouts:
 		return nil, fmt.Errorf("the disk's timeouts are %+v, not %+v: format all disks with the same timeouts and restart the cluster on this node", r.Header.Timeouts, w.timeouts)
 	case at < 0:
-		d.settled = r.Ended + w.timeouts.Allocate
+		d.claimSettlesAt = r.Ended + w.timeouts.Allocate
 		claim, err := r.Claim(w.settings.Node)
 		return claim, cmp.Or(err, errClaiming)
-	case !w.started && r.Began < d.settled:
+	case !w.started && r.Began < d.claimSettlesAt:
 		return nil, errClaiming
 	}
-	d.live, d.stale = w.started, Slot{}
+	d.seenEmpty, d.stale = w.started, Slot{}
 	if r.Slots[at].Message == Clear {
 		return nil, nil
 	}
 	// A node answers a test message by clearing its mailbox. An exit message is also
 	// cleared, but it is not obeyed: if the watcher exited, nothing would monitor the
 	// node.
-	return r.post(at, Clear, "", 0), nil
+	return r.messageWrite(at, Clear, "", 0), nil
 }
 
-// pill handles a poison pill in the mailbox. A new pill is obeyed. A pill from before
+// handlePoisonPill handles a poison pill in the mailbox. A new pill is obeyed. A pill from before
 // startup is not cleared until its sender has finished waiting. If the node cleared it
 // sooner and rejoined the cluster, the sender could still declare the running node fenced.
-func (w *Watcher) pill(d *watched, r Reading, at int) (*Write, error) {
+func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, error) {
 	slot := r.Slots[at]
-	d.until = 0
+	d.feedUntil = 0
 	switch {
-	case d.live:
+	case d.seenEmpty:
 		w.end = Order{End: slot.Message, Why: fmt.Sprintf("%s from %s on %s", slot.Message, slot.From, w.settings.Devices[r.Disk])}
 		return nil, errors.New(w.end.Why)
 	case w.settings.CleanStart && !w.started:
@@ -147,7 +149,7 @@ func (w *Watcher) pill(d *watched, r Reading, at int) (*Write, error) {
 	case slot != d.stale:
 		d.stale, d.staleSince = slot, r.Ended
 	case r.Began >= d.staleSince+w.timeouts.MsgWait+senderGrace:
-		return r.post(at, Clear, "", 0), errStale
+		return r.messageWrite(at, Clear, "", 0), errStale
 	}
 	return nil, errStale
 }
@@ -158,7 +160,7 @@ func (w *Watcher) pill(d *watched, r Reading, at int) (*Write, error) {
 func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	free := 0
 	for _, d := range w.disks {
-		if now < d.until {
+		if now < d.feedUntil {
 			free++
 		}
 		healthy = healthy && !errors.Is(d.fault, errStale)
@@ -167,15 +169,17 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 	if !w.started && enough && now >= w.began+w.Delay() {
 		w.started = true
 		for i, d := range w.disks {
-			w.disks[i].live = now < d.until
+			w.disks[i].seenEmpty = now < d.feedUntil
 		}
 	}
 	switch {
 	case !w.started || w.end.End.Pill():
 	case enough || healthy && !w.settings.DisksOnly:
-		w.fed = now
+		w.lastFed = now
 		return Order{Feed: w.timeouts.Watchdog}
-	case now >= w.fed+w.timeouts.Watchdog-2*Tick: // act before the watchdog fires: it always resets, whatever action is configured
+	case now >= w.lastFed+w.timeouts.Watchdog-2*Tick:
+		// Act just before the watchdog fires. The watchdog would always reset the node,
+		// even if SBD_TIMEOUT_ACTION asks for a different action.
 		w.end = Order{End: w.settings.OnTimeout, Why: fmt.Sprintf("too many SBD disks are unavailable: %v", w.Faults(now))}
 	}
 	return w.end
@@ -185,7 +189,8 @@ func (w *Watcher) Order(now time.Duration, healthy bool) Order {
 func (w *Watcher) Faults(now time.Duration) error {
 	faults := make([]error, len(w.disks))
 	for i, d := range w.disks {
-		if faults[i] = d.fault; d.fault == nil && now >= max(d.until, w.began+time.Second) {
+		faults[i] = d.fault
+		if d.fault == nil && now >= max(d.feedUntil, w.began+time.Second) {
 			faults[i] = ErrSilent
 		}
 	}

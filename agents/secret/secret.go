@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// machineDir is the default directory for secrets.
-	machineDir = "/var/lib/pacemaker/lrm/secrets"
+	// defaultDir is the default directory for secrets.
+	defaultDir = "/var/lib/pacemaker/lrm/secrets"
 	// placeholder is the value that replaces a secret in the CIB.
 	placeholder = "lrm://"
 	// maxSecret is the maximum size of a secret in bytes.
@@ -29,10 +29,10 @@ const (
 // ErrMissing means that a secret is missing or corrupt on this node.
 var ErrMissing = errors.New("secret: not available on this node")
 
-// ForAction returns the parameters for an action, with the secrets filled in. If a secret
-// is unavailable, it returns a failure result instead, and the action must not run. A stop
-// gets the parameters unchanged and runs anyway, because a resource must be stopped even
-// if its secrets are gone.
+// ForAction returns the parameters for an action, with the secrets filled in. If a secret is
+// unavailable, it returns a failure result instead, and the action must not run. The exception
+// is a stop, which then runs with the unchanged parameters, because a resource must be stopped
+// even if its secrets are gone.
 func ForAction(dir, resource, action string, params map[string]string) (map[string]string, *agents.Result) {
 	whole, err := Resolve(dir, resource, params)
 	switch {
@@ -79,7 +79,7 @@ func read(dir, resource, name string) (string, error) {
 		return "", fmt.Errorf("%w: parameter %q of %q", ErrMissing, name, resource)
 	}
 	if dir == "" {
-		dir = machineDir
+		dir = defaultDir
 	}
 	path := filepath.Join(dir, resource, name)
 	text, err := readFile(path)

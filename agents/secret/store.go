@@ -55,7 +55,10 @@ func (d Folder) Set(k Key, value string) error {
 	}
 	// If an agent is started after the value is written but before the checksum is, its
 	// action fails with a checksum error.
-	return errors.Join(atomicfile.WriteFile(file, []byte(value+"\n"), 0o600), atomicfile.WriteFile(file+".sign", []byte(sumOf(value)+"\n"), 0o600))
+	return errors.Join(
+		atomicfile.WriteFile(file, []byte(value+"\n"), 0o600),
+		atomicfile.WriteFile(file+".sign", []byte(sumOf(value)+"\n"), 0o600),
+	)
 }
 
 // Get returns a secret. If the checksum is missing or wrong, it returns both the value

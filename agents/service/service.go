@@ -33,7 +33,7 @@ type Class struct {
 // New returns a Class that delegates to lsb and systemd.
 func New(lsb Scripts, systemd Manager) *Class { return &Class{lsb: lsb, systemd: systemd} }
 
-func (c *Class) pick(name string) Manager {
+func (c *Class) classFor(name string) Manager {
 	if c.lsb.Has(name) {
 		return c.lsb
 	}
@@ -42,12 +42,12 @@ func (c *Class) pick(name string) Manager {
 
 // Run runs an action of a service.
 func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
-	return c.pick(req.Type).Run(ctx, req)
+	return c.classFor(req.Type).Run(ctx, req)
 }
 
 // Metadata returns the metadata of a service.
 func (c *Class) Metadata(ctx context.Context, provider, name string) (string, error) {
-	return c.pick(name).Metadata(ctx, provider, name)
+	return c.classFor(name).Metadata(ctx, provider, name)
 }
 
 // List returns the names of the init scripts, followed by those of the systemd units.

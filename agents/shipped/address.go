@@ -26,21 +26,21 @@ type address struct {
 	noRoute         bool // noprefixroute
 	preferred       int  // preferred lifetime in seconds, or forever
 	arpCount        int
-	refresh         int // number of announcements to send with each monitor
+	refresh         int // number of ARP or NDP announcements to send in each monitor action
 	arpInterval     time.Duration
 	arpInBackground bool
-	detect          bool // first check whether another machine has the IPv4 address
-	lvs             bool // keep the address on lo while the resource is stopped
+	detect          bool // before starting, check whether another machine has the IPv4 address
+	lvs             bool // keep the address on the loopback interface while the resource is stopped
 	addrLabel       int  // label that keeps an IPv6 address from being used as a source; -1 for none
 }
 
-// forever is Linux's value for an infinite address lifetime.
-const forever = int(^uint32(0))
+// infiniteLifetime is Linux's value for an infinite address lifetime.
+const infiniteLifetime = int(^uint32(0))
 
-// address parses the parameters of IPaddr2. It returns the IP address and the interface
+// parseAddress parses the parameters of IPaddr2. It returns the IP address and the interface
 // even if other parameters are invalid.
-func (c *Call) address() (address, error) {
-	a := address{bits: -1, preferred: forever, addrLabel: -1}
+func (c *Call) parseAddress() (address, error) {
+	a := address{bits: -1, preferred: infiniteLifetime, addrLabel: -1}
 	text := c.param("ip", "")
 	if text == "" {
 		return a, errors.New("parameter ip is not set: give the address, such as 192.0.2.10")
@@ -50,7 +50,7 @@ func (c *Call) address() (address, error) {
 	if err != nil || ip.Zone() != "" || ip.IsUnspecified() || ip.Is4In6() {
 		return a, fmt.Errorf("parameter ip: %q is not an address", text)
 	}
-	if a.ip, err = c.ofInstance(ip); err != nil {
+	if a.ip, err = c.instanceAddress(ip); err != nil {
 		return a, err
 	}
 	a.nic, a.label, _ = strings.Cut(c.param("nic", ""), ":")
@@ -65,18 +65,21 @@ func (c *Call) address() (address, error) {
 			return a, fmt.Errorf("parameter cidr_netmask: %w", err)
 		}
 	}
-	if a.broadcast = c.param("broadcast", ""); a.broadcast != "" && a.broadcast != "+" && a.broadcast != "-" {
+	a.broadcast = c.param("broadcast", "")
+	if a.broadcast != "" && a.broadcast != "+" && a.broadcast != "-" {
 		if b, err := netip.ParseAddr(a.broadcast); err != nil || !b.Is4() || !a.ip.Is4() {
 			return a, fmt.Errorf("parameter broadcast: %q is not a broadcast address of %s", a.broadcast, a.ip)
 		}
 	}
-	return a, a.flags(c)
+	return a, a.parseOptions(c)
 }
 
-// flags parses the parameters that control how the address is added and announced.
-func (a *address) flags(c *Call) error {
-	a.noDAD, a.noRoute = c.flag("nodad", false), c.flag("noprefixroute", false)
-	a.arpInBackground, a.detect, a.lvs = c.flag("arp_bg", true), c.flag("run_arping", false), c.flag("lvs_support", false)
+// parseOptions parses the parameters that control how the address is added and announced.
+func (a *address) parseOptions(c *Call) error {
+	a.noDAD, a.noRoute = c.boolParam("nodad", false), c.boolParam("noprefixroute", false)
+	a.arpInBackground = c.boolParam("arp_bg", true)
+	a.detect = c.boolParam("run_arping", false)
+	a.lvs = c.boolParam("lvs_support", false)
 	type number struct {
 		name string
 		to   *int
@@ -87,17 +90,18 @@ func (a *address) flags(c *Call) error {
 	if c.param("preferred_lft", "forever") != "forever" {
 		numbers = append(numbers, number{"preferred_lft", &a.preferred, 0})
 	}
-	if c.flag("lvs_ipv6_addrlabel", false) {
+	if c.boolParam("lvs_ipv6_addrlabel", false) {
 		numbers = append(numbers, number{"lvs_ipv6_addrlabel_value", &a.addrLabel, 99})
 	}
 	for _, n := range numbers {
 		var ok bool
-		if *n.to, ok = c.number(n.name, n.def); !ok {
+		if *n.to, ok = c.intParam(n.name, n.def); !ok {
 			return fmt.Errorf("parameter %s: %q is not a number", n.name, c.param(n.name, ""))
 		}
 	}
 	a.arpInterval = time.Duration(min(every, 60_000)) * time.Millisecond
-	a.arpCount, a.refresh, a.preferred = min(a.arpCount, maxAnnounce), min(a.refresh, maxAnnounce), min(a.preferred, forever)
+	a.arpCount, a.refresh = min(a.arpCount, maxAnnounce), min(a.refresh, maxAnnounce)
+	a.preferred = min(a.preferred, infiniteLifetime)
 	switch {
 	case a.lvs && a.ip.Is6():
 		return errors.New("parameter lvs_support applies only to IPv4 addresses: use lvs_ipv6_addrlabel")
@@ -107,16 +111,16 @@ func (a *address) flags(c *Call) error {
 	return nil
 }
 
-// ofInstance returns the IP address of this clone instance. If unique_clone_address is
+// instanceAddress returns the IP address of this clone instance. If unique_clone_address is
 // set, the instance number is added to the last byte of the configured address.
-func (c *Call) ofInstance(ip netip.Addr) (netip.Addr, error) {
-	if !c.flag("unique_clone_address", false) {
+func (c *Call) instanceAddress(ip netip.Addr) (netip.Addr, error) {
+	if !c.boolParam("unique_clone_address", false) {
 		return ip, nil
 	}
-	if !c.flag("CRM_meta_globally_unique", false) {
+	if !c.boolParam("CRM_meta_globally_unique", false) {
 		return ip, errors.New("parameter unique_clone_address needs a clone with globally-unique=true")
 	}
-	n, _ := c.number("CRM_meta_clone", 0)
+	n, _ := c.intParam("CRM_meta_clone", 0)
 	b := ip.AsSlice()
 	n += int(b[len(b)-1])
 	if n > 255 {
@@ -147,8 +151,8 @@ func parseMask(s string, most int) (int, error) {
 	return ones, nil
 }
 
-// labelOn returns the address's label on an interface, or "" if it has none.
-func (a address) labelOn(nic string) (string, error) {
+// interfaceLabel returns the address's label on an interface, or "" if it has none.
+func (a address) interfaceLabel(nic string) (string, error) {
 	if a.label == "" || !a.ip.Is4() {
 		return "", nil
 	}
@@ -159,20 +163,20 @@ func (a address) labelOn(nic string) (string, error) {
 	return l, nil
 }
 
-// broadcastOf returns the broadcast address to use in network n, or nil if there is none.
-func (a address) broadcastOf(n *net.IPNet) net.IP {
+// broadcastAddress returns the broadcast address to use in network n, or nil if there is none.
+func (a address) broadcastAddress(n *net.IPNet) net.IP {
 	switch a.broadcast {
 	case "", "+":
-		return lastOf(n)
+		return lastAddress(n)
 	case "-":
 		return n.IP.Mask(n.Mask)
 	}
 	return netip.MustParseAddr(a.broadcast).AsSlice()
 }
 
-// lastOf returns the last address of a network, or nil if the network is too small to
+// lastAddress returns the last address of a network, or nil if the network is too small to
 // have a broadcast address.
-func lastOf(n *net.IPNet) net.IP {
+func lastAddress(n *net.IPNet) net.IP {
 	ones, size := n.Mask.Size()
 	if size-ones < 2 {
 		return nil

@@ -43,7 +43,7 @@ func (c *Call) announce(ctx context.Context, a address, link netlink.Link) {
 		return
 	}
 	if !a.arpInBackground {
-		c.repeat(ctx, a, attrs.Index, attrs.HardwareAddr)
+		c.repeatAnnouncement(ctx, a, attrs.Index, attrs.HardwareAddr)
 		return
 	}
 	self, err := os.Executable()
@@ -52,7 +52,7 @@ func (c *Call) announce(ctx context.Context, a address, link netlink.Link) {
 		return
 	}
 	// Do not use ctx, because the command must outlive this process.
-	cmd := osexec.Command(self, "ocf", "IPaddr2", "announce") //nolint:noctx // see above
+	cmd := osexec.Command(self, "ocf", "IPaddr2", "announce") //nolint:noctx // the command outlives ctx
 	cmd.Env = append(os.Environ(), "OCF_RESKEY_nic="+attrs.Name, "OCF_RESKEY_arp_count="+strconv.Itoa(a.arpCount), "QUORATE_EXECUTOR=")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
@@ -62,23 +62,25 @@ func (c *Call) announce(ctx context.Context, a address, link netlink.Link) {
 	_ = cmd.Process.Release()
 }
 
-// addressAnnounce is the action that the background process runs.
+// addressAnnounce repeats the ARP or NDP announcements of an address. The start action runs it
+// in a background process.
 func addressAnnounce(ctx context.Context, c *Call) agents.ExitCode {
-	a, err := c.address()
+	a, err := c.parseAddress()
 	if err != nil {
 		return c.fail(agents.NotConfigured, "%v", err)
 	}
-	link, _, err := a.place()
+	link, _, err := a.findInterface()
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
-	c.repeat(ctx, a, link.Attrs().Index, link.Attrs().HardwareAddr)
+	c.repeatAnnouncement(ctx, a, link.Attrs().Index, link.Attrs().HardwareAddr)
 	return agents.OK
 }
 
-// repeat repeats the announcement as long as this node has the address. Announcing an
-// address that has moved elsewhere would draw traffic away from its new node.
-func (c *Call) repeat(ctx context.Context, a address, index int, mac net.HardwareAddr) {
+// repeatAnnouncement sends further ARP or NDP announcements for as long as this node has the
+// IP address. Announcing an address that has moved elsewhere would draw traffic away from its
+// new node.
+func (c *Call) repeatAnnouncement(ctx context.Context, a address, index int, mac net.HardwareAddr) {
 	t := time.NewTicker(max(a.arpInterval, time.Millisecond))
 	defer t.Stop()
 	for range a.arpCount - 1 {
@@ -87,7 +89,7 @@ func (c *Call) repeat(ctx context.Context, a address, index int, mac net.Hardwar
 		case <-ctx.Done():
 			return
 		}
-		if found, err := a.holders(); err != nil || len(found) == 0 {
+		if found, err := a.findAssigned(); err != nil || len(found) == 0 {
 			return
 		}
 		if err := sendAnnouncement(index, mac, a.ip); err != nil {
@@ -106,8 +108,8 @@ func sendAnnouncement(index int, mac net.HardwareAddr, ip netip.Addr) error {
 	return sendNeighbourAdvertisement(index, mac, ip)
 }
 
-// The two ARP operations. Both are sent, because some hosts update their cache only for
-// requests and others only for replies.
+// These are the ARP operation codes. An address is announced with both, because some hosts
+// update their cache only for requests and others only for replies.
 const (
 	arpRequest = 1
 	arpReply   = 2
@@ -140,9 +142,9 @@ const (
 	arpProbeTimeout = time.Second
 )
 
-// probeOwner returns the hardware address of another machine that has the IPv4 address,
+// findAddressOwner returns the hardware address of another machine that has the IPv4 address,
 // or "" if no machine replies.
-func probeOwner(ctx context.Context, link *netlink.LinkAttrs, ip netip.Addr) (string, error) {
+func findAddressOwner(ctx context.Context, link *netlink.LinkAttrs, ip netip.Addr) (string, error) {
 	proto := binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, unix.ETH_P_ARP))
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, int(proto))
 	if err != nil {
@@ -193,9 +195,9 @@ func sendARP(index int, mac net.HardwareAddr, ip netip.Addr) error {
 	return nil
 }
 
-// advertisement returns an unsolicited neighbor advertisement that overrides cached
+// neighborAdvertisement returns an unsolicited neighbor advertisement that overrides cached
 // entries. The kernel fills in the checksum.
-func advertisement(mac net.HardwareAddr, ip netip.Addr) []byte {
+func neighborAdvertisement(mac net.HardwareAddr, ip netip.Addr) []byte {
 	p := make([]byte, 24, 32)
 	p[0] = 136  // neighbor advertisement
 	p[4] = 0x20 // override
@@ -224,7 +226,7 @@ func sendNeighbourAdvertisement(index int, mac net.HardwareAddr, ip netip.Addr) 
 		},
 		func() error {
 			all := &unix.SockaddrInet6{Addr: netip.MustParseAddr("ff02::1").As16(), ZoneId: uint32(index)}
-			return unix.Sendto(fd, advertisement(mac, ip), 0, all)
+			return unix.Sendto(fd, neighborAdvertisement(mac, ip), 0, all)
 		},
 	} {
 		if err := set(); err != nil {

@@ -22,17 +22,17 @@ func attributeActions() map[string]action {
 	}
 }
 
-type marker struct{ state, name, active, inactive string }
+type attributeParams struct{ state, name, active, inactive string }
 
-func (c *Call) marker() marker {
-	return marker{
-		state: stateIn("state", "opa-%s.state")(c), name: c.param("name", "opa-"+c.instance()),
+func (c *Call) parseAttributeParams() attributeParams {
+	return attributeParams{
+		state: stateFileFunc("state", "opa-%s.state")(c), name: c.param("name", "opa-"+c.instance()),
 		active: c.param("active_value", "1"), inactive: c.param("inactive_value", "0"),
 	}
 }
 
 func attributeValidate(_ context.Context, c *Call) agents.ExitCode {
-	if m := c.marker(); m.active == m.inactive {
+	if m := c.parseAttributeParams(); m.active == m.inactive {
 		return c.fail(agents.NotConfigured, "active_value and inactive_value are both %q", m.active)
 	}
 	return agents.OK
@@ -42,35 +42,36 @@ func attributeStart(ctx context.Context, c *Call) agents.ExitCode {
 	if rc := attributeValidate(ctx, c); rc != agents.OK {
 		return rc
 	}
-	m := c.marker()
+	m := c.parseAttributeParams()
 	if err := writeFile(m.state, nil); err != nil {
 		return c.fail(agents.GenericError, "state file: %v", err)
 	}
-	return c.mark(ctx, m.active)
+	return c.setStateAttribute(ctx, m.active)
 }
 
 func attributeStop(ctx context.Context, c *Call) agents.ExitCode {
-	m := c.marker()
-	return cmp.Or(c.removeStateFile(m.state), c.mark(ctx, m.inactive))
+	m := c.parseAttributeParams()
+	return cmp.Or(c.removeStateFile(m.state), c.setStateAttribute(ctx, m.inactive))
 }
 
-func (c *Call) mark(ctx context.Context, value string) agents.ExitCode {
-	if err := updateAttribute(ctx, "-n", c.marker().name, "-U", value); err != nil {
+func (c *Call) setStateAttribute(ctx context.Context, value string) agents.ExitCode {
+	if err := updateAttribute(ctx, "-n", c.parseAttributeParams().name, "-U", value); err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	return agents.OK
 }
 
 func attributeMonitor(ctx context.Context, c *Call) agents.ExitCode {
-	m := c.marker()
+	m := c.parseAttributeParams()
 	started, rc := c.stateFileExists(m.state)
 	out, _ := osexec.CommandContext(ctx, "attrd_updater", "-n", m.name, "-Q").Output() // fails if the attribute is not set
 	_, value, _ := strings.Cut(strings.TrimSuffix(string(out), "\"\n"), ` value="`)
 	switch {
 	case rc != agents.OK, started && value == m.active:
 		return rc
-	case started && value == "" && c.probe():
-		return c.mark(ctx, m.active) // the cluster restarted and lost the attribute while the resource stayed active
+	case started && value == "" && c.isProbe():
+		// The cluster restarted and lost the attribute while the resource stayed active.
+		return c.setStateAttribute(ctx, m.active)
 	case !started && (value == "" || value == m.inactive):
 		return agents.NotRunning
 	}

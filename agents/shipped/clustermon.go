@@ -39,7 +39,7 @@ func (c *Call) clusterMonPID() int {
 }
 
 func clusterMonValidate(_ context.Context, c *Call) agents.ExitCode {
-	if n, ok := c.number("update", 1); !ok || n == 0 {
+	if n, ok := c.intParam("update", 1); !ok || n == 0 {
 		return c.fail(agents.NotConfigured, "parameter update: %q is not a number of milliseconds", c.param("update", ""))
 	}
 	for _, kind := range []string{"pid", "html"} {
@@ -54,7 +54,7 @@ func clusterMonStart(ctx context.Context, c *Call) agents.ExitCode {
 	if rc := clusterMonValidate(ctx, c); rc != agents.OK || c.clusterMonPID() != 0 {
 		return rc
 	}
-	ms, _ := c.number("update", 15000)
+	ms, _ := c.intParam("update", 15000)
 	if ms < 1000 {
 		ms *= 1000 // older configurations specify seconds
 	}

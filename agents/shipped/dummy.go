@@ -24,10 +24,10 @@ func dummyActions() map[string]action {
 	}
 }
 
-// dummyState returns the path of the state file. When the agent runs as
-// ocf:pacemaker:Dummy, it uses Pacemaker's path, because users delete that file to
-// simulate a failure. But if a state file exists where earlier Quorate releases kept it,
-// that file is used.
+// dummyState returns the path of the state file. When the agent runs as ocf:pacemaker:Dummy,
+// it uses Pacemaker's path, because users delete that file to simulate a failure. However, if
+// a state file already exists at the path that earlier Quorate releases used, it takes
+// precedence.
 func (c *Call) dummyState() string {
 	file := c.stateFile("state")
 	if c.Getenv("OCF_RESOURCE_PROVIDER") == "pacemaker" && c.Getenv("HA_RSCTMP") == "" {
@@ -58,7 +58,7 @@ func (c *Call) removeStateFile(file string) agents.ExitCode {
 
 // dummySleep sleeps for the time given by the op_sleep parameter.
 func (c *Call) dummySleep(ctx context.Context) {
-	d, ok := c.seconds("op_sleep", 0)
+	d, ok := c.durationParam("op_sleep", 0)
 	if !ok || d == 0 {
 		return
 	}
@@ -92,8 +92,8 @@ func dummyMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	if there, rc := c.stateFileExists(c.dummyState()); there || rc != agents.OK {
 		return rc
 	}
-	if !c.probe() && c.action == "monitor" {
-		c.reason("No process state file found")
+	if !c.isProbe() && c.action == "monitor" {
+		c.printExitReason("No process state file found")
 	}
 	return agents.NotRunning
 }
@@ -101,7 +101,7 @@ func dummyMonitor(ctx context.Context, c *Call) agents.ExitCode {
 func dummyReload(context.Context, *Call) agents.ExitCode { return agents.OK }
 
 func dummyValidate(_ context.Context, c *Call) agents.ExitCode {
-	if _, ok := c.seconds("op_sleep", 0); !ok {
+	if _, ok := c.durationParam("op_sleep", 0); !ok {
 		return c.fail(agents.InvalidParam, "op_sleep: %q is not a duration", c.param("op_sleep", ""))
 	}
 	return agents.OK

@@ -69,8 +69,8 @@ func (c *Call) fenceParams() (map[string]string, error) {
 	return params, nil
 }
 
-// plug returns the name of the node to fence.
-func (c *Call) plug() string { return c.param("plug", c.param("port", c.param("nodename", ""))) }
+// fenceTarget returns the name of the node to fence.
+func (c *Call) fenceTarget() string { return c.param("plug", c.param("port", c.param("nodename", ""))) }
 
 func (c *Call) fenceFail(err error) agents.ExitCode {
 	fmt.Fprintf(c.Stderr, "%s: %v\n", c.name, err)

@@ -30,11 +30,15 @@ type filesystem struct {
 	device, dir, fstype, options string
 }
 
-// filesystem parses the parameters of the Filesystem agent. An error means that they are
+// parseFilesystem parses the parameters of the Filesystem agent. An error means that they are
 // invalid, so no start action can have mounted anything with them. The dir field, if not
 // empty, is valid even after an error.
-func (c *Call) filesystem() (filesystem, error) {
-	f := filesystem{device: source(c.param("device", "")), fstype: c.param("fstype", ""), options: c.param("options", "")}
+func (c *Call) parseFilesystem() (filesystem, error) {
+	f := filesystem{
+		device:  normalizeDevice(c.param("device", "")),
+		fstype:  c.param("fstype", ""),
+		options: c.param("options", ""),
+	}
 	dir := strings.TrimRight(c.param("directory", ""), "/")
 	if !filepath.IsAbs(dir) {
 		return f, fmt.Errorf("parameter directory: %q is not an absolute path", c.param("directory", ""))
@@ -53,9 +57,9 @@ func (c *Call) filesystem() (filesystem, error) {
 	return f, nil
 }
 
-// source returns the device in the form that mount and fsck accept. It converts mount's
+// normalizeDevice returns the device in the form that mount and fsck accept. It converts mount's
 // -U and -L options, which the device parameter may contain, to UUID= and LABEL= tags.
-func source(device string) string {
+func normalizeDevice(device string) string {
 	for _, o := range []struct{ option, tag string }{{"--uuid", "UUID="}, {"--label", "LABEL="}, {"-U", "UUID="}, {"-L", "LABEL="}} {
 		if v, ok := strings.CutPrefix(strings.TrimSpace(device), o.option); ok {
 			return o.tag + strings.Trim(v, "= \t\"'")
@@ -64,9 +68,9 @@ func source(device string) string {
 	return device
 }
 
-// link returns the path under /dev/disk for a tag such as UUID=, or "" if the device is
+// udevLink returns the path under /dev/disk for a tag such as UUID=, or "" if the device is
 // not a tag.
-func (f filesystem) link() string {
+func (f filesystem) udevLink() string {
 	tag, value, ok := strings.Cut(f.device, "=")
 	subdir := map[string]string{"UUID": "by-uuid", "LABEL": "by-label", "PARTUUID": "by-partuuid", "PARTLABEL": "by-partlabel"}[tag]
 	if !ok || subdir == "" {
@@ -75,7 +79,7 @@ func (f filesystem) link() string {
 	return filepath.Join("/dev/disk", subdir, value)
 }
 
-func (f filesystem) bind() bool {
+func (f filesystem) isBindMount() bool {
 	for o := range strings.SplitSeq(f.options, ",") {
 		if o == "bind" || o == "rbind" || o == "--bind" || o == "--rbind" {
 			return true
@@ -84,8 +88,8 @@ func (f filesystem) bind() bool {
 	return f.fstype == "bind"
 }
 
-// network reports whether this is a network file system.
-func (f filesystem) network() bool {
+// isNetworkFS reports whether this is a network file system.
+func (f filesystem) isNetworkFS() bool {
 	switch strings.TrimPrefix(f.fstype, "fuse.") {
 	case "nfs", "nfs4", "cifs", "smbfs", "smb3", "glusterfs", "ceph", "aznfs", "efs":
 		return true
@@ -93,69 +97,72 @@ func (f filesystem) network() bool {
 	return false
 }
 
-// virtual reports whether the file system has no real device, so that the device parameter
+// isVirtual reports whether the file system has no real device, so that the device parameter
 // is only a name and not a path.
-func (f filesystem) virtual() bool {
+func (f filesystem) isVirtual() bool {
 	switch f.fstype {
 	case "tmpfs", "overlay", "overlayfs", "none", "proc", "sysfs", "zfs", "lustre":
 		return true
 	}
-	return f.network()
+	return f.isNetworkFS()
 }
 
-// shared reports whether several nodes may mount the file system at the same time.
-func (f filesystem) shared() bool {
-	return f.fstype == "gfs2" || f.fstype == "ocfs2" || f.virtual() && f.fstype != "zfs" || f.bind()
+// isShareable reports whether several nodes may mount the file system at the same time.
+func (f filesystem) isShareable() bool {
+	return f.fstype == "gfs2" || f.fstype == "ocfs2" || f.isVirtual() && f.fstype != "zfs" || f.isBindMount()
 }
 
-// readOnly reports whether the mount options include ro.
-func (f filesystem) readOnly() bool {
+// isReadOnly reports whether the mount options include ro.
+func (f filesystem) isReadOnly() bool {
 	return slices.Contains(strings.Split(f.options, ","), "ro")
 }
 
 func filesystemValidate(_ context.Context, c *Call) agents.ExitCode {
-	f, err := c.filesystem()
+	f, err := c.parseFilesystem()
 	if err != nil {
-		return c.misconfigured("%v", err)
+		return c.failNotConfigured("%v", err)
 	}
-	if n, _ := c.number("CRM_meta_clone_max", 1); n > 1 && !f.shared() && !f.readOnly() && !c.flag("force_clones", false) {
-		return c.misconfigured("a clone would mount %s on several nodes at once, which corrupts a file system of type %s", f.device, f.fstype)
+	instances, _ := c.intParam("CRM_meta_clone_max", 1)
+	if instances > 1 && !f.isShareable() && !f.isReadOnly() && !c.boolParam("force_clones", false) {
+		return c.failNotConfigured(
+			"a clone would mount %s on several nodes at once, which corrupts a file system of type %s",
+			f.device, f.fstype)
 	}
-	if f.virtual() && !f.bind() || f.link() != "" {
-		return agents.OK // mount will report any problem
+	if f.isVirtual() && !f.isBindMount() || f.udevLink() != "" {
+		return agents.OK // the mount command will report any problem with the device
 	}
 	if _, err := os.Stat(f.device); err != nil {
-		return c.absent("parameter device: %v", err)
+		return c.failNotInstalled("parameter device: %v", err)
 	}
 	return agents.OK
 }
 
 func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
-	f, err := c.filesystem()
+	f, err := c.parseFilesystem()
 	if err != nil {
-		return c.misconfigured("%v", err)
+		return c.failNotConfigured("%v", err)
 	}
-	list, err := mounts()
+	list, err := readMounts()
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
-	if _, mounted := at(list, f.dir); mounted {
+	if _, mounted := mountAt(list, f.dir); mounted {
 		return agents.OK
 	}
-	if hidden := below(list, f.dir); len(hidden) > 0 {
+	if hidden := mountsUnder(list, f.dir); len(hidden) > 0 {
 		return c.fail(agents.GenericError, "%s is already mounted, and mounting %s would hide it: add an ordering constraint that starts this resource first", hidden[0].dir, f.dir)
 	}
-	f.await(ctx)
+	f.waitForDevice(ctx)
 	if rc := filesystemValidate(ctx, c); rc != agents.OK {
 		return rc
 	}
 	if err := os.MkdirAll(f.dir, 0o755); err != nil {
 		return c.fail(agents.NotInstalled, "mount point: %v", err)
 	}
-	if rc := c.check(ctx, f); rc != agents.OK {
+	if rc := c.runFsck(ctx, f); rc != agents.OK {
 		return rc
 	}
-	if out, err := command(ctx, "mount", f.mountArgs()...); err != nil {
+	if out, err := runCommand(ctx, "mount", f.mountArgs()...); err != nil {
 		return c.fail(agents.GenericError, "mount %s on %s: %s", f.device, f.dir, errorText(out, err))
 	}
 	return agents.OK
@@ -164,10 +171,10 @@ func filesystemStart(ctx context.Context, c *Call) agents.ExitCode {
 // deviceWait is how many seconds to wait for a newly attached device to appear.
 const deviceWait = "10"
 
-// await waits for udev to process new devices, but only if the device to be mounted does
+// waitForDevice waits for udev to process new devices, but only if the device to be mounted does
 // not exist yet.
-func (f filesystem) await(ctx context.Context) {
-	file := f.link()
+func (f filesystem) waitForDevice(ctx context.Context) {
+	file := f.udevLink()
 	if file == "" {
 		file = f.device
 	}
@@ -175,7 +182,7 @@ func (f filesystem) await(ctx context.Context) {
 		return
 	}
 	// Ignore errors: without udev, there is nothing to wait for.
-	_, _ = command(ctx, "udevadm", "settle", "--timeout="+deviceWait, "--exit-if-exists="+file)
+	_, _ = runCommand(ctx, "udevadm", "settle", "--timeout="+deviceWait, "--exit-if-exists="+file)
 }
 
 func (f filesystem) mountArgs() []string {
@@ -199,9 +206,9 @@ func (f filesystem) mountArgs() []string {
 	return append(args, "--", f.device, f.dir)
 }
 
-// check runs fsck if run_fsck requests it. By default, it checks only file systems that
+// runFsck runs fsck if run_fsck requests it. By default, it checks only file systems that
 // have no journal.
-func (c *Call) check(ctx context.Context, f filesystem) agents.ExitCode {
+func (c *Call) runFsck(ctx context.Context, f filesystem) agents.ExitCode {
 	switch c.param("run_fsck", "auto") {
 	case "no", "false", "0":
 		return agents.OK
@@ -210,16 +217,16 @@ func (c *Call) check(ctx context.Context, f filesystem) agents.ExitCode {
 			return agents.OK
 		}
 	}
-	if f.virtual() || f.bind() {
+	if f.isVirtual() || f.isBindMount() {
 		return agents.OK
 	}
 	args := []string{"-a", f.device}
 	if f.fstype != "" {
 		args = append([]string{"-t", f.fstype}, args...)
 	}
-	out, err := command(ctx, "fsck", args...)
+	out, err := runCommand(ctx, "fsck", args...)
 	var exit *osexec.ExitError
-	const uncorrected = 4 // lowest failure code; 1 and 2 mean that errors were corrected
+	const uncorrected = 4 // fsck's lowest failure code; 1 and 2 mean that it corrected the errors
 	if errors.As(err, &exit) && exit.ExitCode() < uncorrected {
 		err = nil
 	}
@@ -229,7 +236,7 @@ func (c *Call) check(ctx context.Context, f filesystem) agents.ExitCode {
 	return agents.OK
 }
 
-func command(ctx context.Context, name string, args ...string) (string, error) {
+func runCommand(ctx context.Context, name string, args ...string) (string, error) {
 	out, err := osexec.CommandContext(ctx, name, args...).CombinedOutput()
 	return strings.TrimSpace(string(out)), err
 }

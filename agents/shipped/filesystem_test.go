@@ -37,7 +37,7 @@ func TestFilesystemLifecycle(t *testing.T) {
 		} {
 			t.Run(fmt.Sprintf("%s of %s", name, filepath.Base(filepath.Dir(dir))), func(t *testing.T) {
 				r := newResource(t, dir, "heartbeat", "Filesystem", params)
-				r.lifecycle()
+				r.checkLifecycle()
 			})
 		}
 	}
@@ -55,8 +55,8 @@ func provideModprobe(t *testing.T) {
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 }
 
-// disk creates a loop device with a file system, backed by a file in dir.
-func disk(t *testing.T, dir string) string {
+// createLoopDevice creates a loop device with a file system, backed by a file in dir.
+func createLoopDevice(t *testing.T, dir string) string {
 	t.Helper()
 	image := filepath.Join(dir, "image")
 	if err := os.WriteFile(image, nil, 0o600); err != nil {
@@ -88,7 +88,7 @@ func TestFilesystemWriteCheckBypassesPageCache(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
-	r := newResource(t, shippedScript, "heartbeat", "Filesystem", map[string]string{"device": disk(t, dir), "directory": t.TempDir(), "fstype": "ext2", "OCF_CHECK_LEVEL": "20"})
+	r := newResource(t, shippedScript, "heartbeat", "Filesystem", map[string]string{"device": createLoopDevice(t, dir), "directory": t.TempDir(), "fstype": "ext2", "OCF_CHECK_LEVEL": "20"})
 	r.want("start", agents.OK)
 	if err := os.WriteFile(filepath.Join(dir, "fill"), make([]byte, 2<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
 		t.Fatalf("the disk is not full: %v", err)
@@ -101,10 +101,10 @@ func TestFilesystemAgentMountsBlockDevice(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	loop := disk(t, t.TempDir())
+	loop := createLoopDevice(t, t.TempDir())
 	for _, level := range []string{"10", "20"} {
 		r := newResource(t, shippedScript, "heartbeat", "Filesystem", map[string]string{"device": loop, "directory": t.TempDir(), "fstype": "ext2", "OCF_CHECK_LEVEL": level})
-		r.lifecycle()
+		r.checkLifecycle()
 		// A bind mount elsewhere keeps the disk busy, so stop must unmount it too.
 		r.want("start", agents.OK)
 		view := t.TempDir()
@@ -112,7 +112,7 @@ func TestFilesystemAgentMountsBlockDevice(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.want("stop", agents.OK)
-		if list, err := mounts(); err != nil || slices.ContainsFunc(list, func(m mount) bool { return m.source == loop }) {
+		if list, err := readMounts(); err != nil || slices.ContainsFunc(list, func(m mount) bool { return m.source == loop }) {
 			t.Errorf("%s is still mounted: %v", loop, err)
 		}
 	}
@@ -123,11 +123,11 @@ func TestFilesystemDeviceMayBeUUIDOrLabel(t *testing.T) {
 		"-U 1234-abcd": "UUID=1234-abcd", "-U1234-abcd": "UUID=1234-abcd", "--uuid=1234-abcd": "UUID=1234-abcd", "-L data": "LABEL=data",
 		"--label data": "LABEL=data", "LABEL=data": "LABEL=data", "/dev/sdb1": "/dev/sdb1", "server:/path": "server:/path",
 	} {
-		if got := source(device); got != want {
+		if got := normalizeDevice(device); got != want {
 			t.Errorf("%s is %s, not %s", device, got, want)
 		}
 	}
-	if l := (filesystem{device: "UUID=1234-abcd"}).link(); l != "/dev/disk/by-uuid/1234-abcd" {
+	if l := (filesystem{device: "UUID=1234-abcd"}).udevLink(); l != "/dev/disk/by-uuid/1234-abcd" {
 		t.Error(l)
 	}
 }
@@ -189,9 +189,9 @@ func TestBindMountsOfAFilesystemAreFound(t *testing.T) {
 	}
 	list := toMounts(infos)
 	for dir, want := range map[string]string{"/data": "[/srv/web/tmp /srv/web]", "/early": "[/late]", "/a": "[]", "/late": "[]"} {
-		m, _ := at(list, dir)
+		m, _ := mountAt(list, dir)
 		dirs := []string{}
-		for _, v := range views(list, m) {
+		for _, v := range bindMountsOf(list, m) {
 			dirs = append(dirs, v.dir)
 		}
 		if got := fmt.Sprint(dirs); got != want {
@@ -266,7 +266,7 @@ func TestFilesystemStopSparesProcessesInOtherNamespaces(t *testing.T) {
 	if err := mine.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if got := usersOf(dir, os.Getpid()); len(got) != 1 || got[0] != mine.Process.Pid {
+	if got := processesUsing(dir, os.Getpid()); len(got) != 1 || got[0] != mine.Process.Pid {
 		t.Errorf("the processes that use the mount are %v; the test's process is %d and the container's is %d", got, mine.Process.Pid, other.Process.Pid)
 	}
 	_ = mine.Process.Kill()

@@ -18,15 +18,15 @@ import (
 )
 
 func filesystemMonitor(_ context.Context, c *Call) agents.ExitCode {
-	f, err := c.filesystem()
+	f, err := c.parseFilesystem()
 	if f.dir == "" {
-		return c.misconfigured("%v", err)
+		return c.failNotConfigured("%v", err)
 	}
-	list, err := mounts()
+	list, err := readMounts()
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
-	m, mounted := at(list, f.dir)
+	m, mounted := mountAt(list, f.dir)
 	if !mounted {
 		return agents.NotRunning
 	}
@@ -46,20 +46,20 @@ func filesystemMonitor(_ context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// block is the size and alignment of the monitor's reads and writes. It is valid for
+// ioBlockSize is the size and alignment of the monitor's reads and writes. It is valid for
 // direct I/O on any disk.
-const block = 4096
+const ioBlockSize = 4096
 
 func alignedBlock() ([]byte, error) {
-	b, err := unix.Mmap(-1, 0, block, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
+	b, err := unix.Mmap(-1, 0, ioBlockSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {
 		return nil, fmt.Errorf("allocate a buffer: %w", err)
 	}
 	return b, nil
 }
 
-// onBlockDevice reports whether the file system is on a block device.
-func (m mount) onBlockDevice() bool {
+// isOnBlockDevice reports whether the file system is on a block device.
+func (m mount) isOnBlockDevice() bool {
 	st, err := os.Stat(m.source)
 	return err == nil && st.Mode()&os.ModeDevice != 0 && st.Mode()&os.ModeCharDevice == 0
 }
@@ -67,7 +67,7 @@ func (m mount) onBlockDevice() bool {
 // readTest reads the first block of the device. It bypasses the page cache, which would
 // hide a failed disk. It does nothing if the file system has no block device.
 func readTest(m mount) error {
-	if !m.onBlockDevice() {
+	if !m.isOnBlockDevice() {
 		return nil
 	}
 	b, err := alignedBlock()
@@ -108,7 +108,7 @@ func (c *Call) writeTest(f filesystem, m mount) error {
 	text := time.Now().UTC().Format(time.RFC3339Nano) + "\n"
 	copy(b, text)
 	path, direct := c.statusFile(f), 0
-	if m.onBlockDevice() {
+	if m.isOnBlockDevice() {
 		direct = unix.O_DIRECT
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {

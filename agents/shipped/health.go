@@ -37,9 +37,9 @@ func colorOf(isYellow, isRed bool) color {
 	return green
 }
 
-// limits parses integer parameters into the given variables, whose current values are the
-// defaults.
-func (c *Call) limits(into map[string]*int) (err error) {
+// parseIntParams parses the agent's integer parameters into the given variables. A variable
+// keeps its value if its parameter is not set.
+func (c *Call) parseIntParams(into map[string]*int) (err error) {
 	for name, n := range into {
 		if *n, err = strconv.Atoi(c.param(name, strconv.Itoa(*n))); err != nil {
 			return fmt.Errorf("parameter %s: %q is not a whole number", name, c.param(name, ""))
@@ -59,22 +59,24 @@ const (
 const cpuSample = time.Second
 
 func cpuHealth() sensor {
-	return sensor{state: stateIn("state", "HealthCPU-%s.state"), dampen: "30s", prepare: func(c *Call) (measurement, error) {
+	state := stateFileFunc("state", "HealthCPU-%s.state")
+	return sensor{state: state, dampen: "30s", prepare: func(c *Call) (measurement, error) {
 		warn, fail := 50, 10
 		return func(ctx context.Context) (map[string]string, error) {
 			idle, err := cpuPercent(ctx, idleColumn)
 			return map[string]string{"#health-cpu": colorOf(idle < warn, idle < fail).String()}, err
-		}, c.limits(map[string]*int{"yellow_limit": &warn, "red_limit": &fail})
+		}, c.parseIntParams(map[string]*int{"yellow_limit": &warn, "red_limit": &fail})
 	}}
 }
 
 func ioWaitHealth() sensor {
-	return sensor{state: stateIn("state", "HealthIoWait-%s.state"), dampen: "5s", prepare: func(c *Call) (measurement, error) {
+	state := stateFileFunc("state", "HealthIoWait-%s.state")
+	return sensor{state: state, dampen: "5s", prepare: func(c *Call) (measurement, error) {
 		warn, fail := 10, 15
 		return func(ctx context.Context) (map[string]string, error) {
 			wait, err := cpuPercent(ctx, ioWaitColumn)
 			return map[string]string{"#health-iowait": colorOf(wait > warn, wait > fail).String()}, err
-		}, c.limits(map[string]*int{"yellow_limit": &warn, "red_limit": &fail})
+		}, c.parseIntParams(map[string]*int{"yellow_limit": &warn, "red_limit": &fail})
 	}}
 }
 
@@ -121,7 +123,9 @@ type smartCheck struct {
 
 func smartHealth() sensor {
 	return sensor{
-		state: stateIn("state", "HealthSMART-%s.state"), dampen: "5s", cleared: func(*Call) string { return smartAttribute },
+		state:             stateFileFunc("state", "HealthSMART-%s.state"),
+		dampen:            "5s",
+		attributeToDelete: func(*Call) string { return smartAttribute },
 		prepare: func(c *Call) (measurement, error) {
 			s := &smartCheck{
 				program: c.param("smartctl", "/usr/sbin/smartctl"), high: 60, margin: 5,
@@ -130,7 +134,11 @@ func smartHealth() sensor {
 			if len(s.types) > 0 && len(s.types) != len(s.drives) {
 				return nil, fmt.Errorf("the \"devices\" parameter lists %d device types, but there are %d drives", len(s.types), len(s.drives))
 			}
-			return s.measure, c.limits(map[string]*int{"temp_lower_limit": &s.low, "temp_upper_limit": &s.high, "temp_warning": &s.margin})
+			return s.measure, c.parseIntParams(map[string]*int{
+				"temp_lower_limit": &s.low,
+				"temp_upper_limit": &s.high,
+				"temp_warning":     &s.margin,
+			})
 		},
 	}
 }

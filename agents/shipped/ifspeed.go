@@ -15,32 +15,34 @@ import (
 
 func interfaceSpeed() sensor {
 	name := func(c *Call) string { return c.param("name", "ifspeed") }
-	return sensor{state: stateIn("state", "resource-agents/ifspeed-%s"), dampen: "5s", cleared: name, prepare: func(c *Call) (measurement, error) {
+	state := stateFileFunc("state", "resource-agents/ifspeed-%s")
+	return sensor{state: state, dampen: "5s", attributeToDelete: name, prepare: func(c *Call) (measurement, error) {
 		iface, weight := c.param("iface", ""), 1000
-		a, err := c.address()
+		a, err := c.parseAddress()
 		if iface == "" && err != nil {
 			return nil, errors.Join(errors.New("parameter iface is not set, and the interface cannot be derived from parameter ip"), err)
 		}
 		return func(context.Context) (map[string]string, error) {
 			if iface == "" {
-				link, _, err := a.place()
+				link, _, err := a.findInterface()
 				if err != nil { // an interface that is down has no routes
 					c.log("%v", err)
 					return map[string]string{name(c): "0"}, nil
 				}
 				iface = link.Attrs().Name
 			}
-			speed := interfaces{"/sys/class/net", strings.Fields(c.param("bridge_ports", "detect"))}.speed(iface)
-			if c.flag("debug", false) {
+			speed := sysfsNet{"/sys/class/net", strings.Fields(c.param("bridge_ports", "detect"))}.speed(iface)
+			if c.boolParam("debug", false) {
 				c.log("%s has %d Mbit/s", iface, speed)
 			}
 			return map[string]string{name(c): strconv.Itoa(speed * weight / 1000)}, nil
-		}, c.limits(map[string]*int{"weight_base": &weight})
+		}, c.parseIntParams(map[string]*int{"weight_base": &weight})
 	}}
 }
 
-// interfaces reads the kernel's hierarchy of network interfaces, which has no cycles.
-type interfaces struct {
+// sysfsNet reads from sysfs how bonds, bridges and VLANs are stacked on other network
+// interfaces. That hierarchy has no cycles, so recursion over it always ends.
+type sysfsNet struct {
 	dir     string
 	uplinks []string // uplink ports of a bridge; "detect" selects the ports that lead to the root bridge
 }
@@ -51,7 +53,7 @@ const bondEfficiency = 80
 
 // speed returns the speed of an interface in Mbit/s. For a bond, bridge or VLAN, it is
 // derived from the underlying interfaces that are up.
-func (t interfaces) speed(name string) int {
+func (t sysfsNet) speed(name string) int {
 	read := func(file string) string { return readText(filepath.Join(t.dir, name, file)) }
 	if read("carrier") != "1" {
 		return 0
@@ -82,7 +84,7 @@ func (t interfaces) speed(name string) int {
 	return sum
 }
 
-func (t interfaces) ownSpeed(name string) int {
+func (t sysfsNet) ownSpeed(name string) int {
 	if n, err := strconv.Atoi(readText(filepath.Join(t.dir, name, "speed"))); err == nil && n > 0 {
 		return n
 	}

@@ -31,25 +31,25 @@ func addressActions() map[string]action {
 		"validate-all": addressValidate, "announce": addressAnnounce,
 	}
 	for name, f := range actions {
-		actions[name] = inNetwork(f)
+		actions[name] = withNetworkNamespace(f)
 	}
 	return actions
 }
 
-// inNetwork wraps an action so that it runs in the namespace given by the
+// withNetworkNamespace wraps an action so that it runs in the namespace given by the
 // network_namespace parameter.
-func inNetwork(f action) action {
+func withNetworkNamespace(f action) action {
 	return func(ctx context.Context, c *Call) agents.ExitCode {
 		name := c.param("network_namespace", "")
 		if name == "" {
 			return f(ctx, c)
 		}
 		if !agents.ValidName(name) {
-			return c.misconfigured("parameter network_namespace: %q is not a namespace", name)
+			return c.failNotConfigured("parameter network_namespace: %q is not a valid namespace name", name)
 		}
 		ns, err := os.Open(filepath.Join("/run/netns", name))
 		if errors.Is(err, os.ErrNotExist) {
-			return c.absent("network namespace %s is not on this node", name)
+			return c.failNotInstalled("network namespace %s is not on this node", name)
 		}
 		if err != nil {
 			return c.fail(agents.GenericError, "network namespace: %v", err)
@@ -58,35 +58,35 @@ func inNetwork(f action) action {
 		// The thread stays in the other namespace until the process exits.
 		runtime.LockOSThread()
 		if err := unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET); err != nil {
-			return c.system(err, "enter network namespace "+name)
+			return c.failSyscall(err, "enter network namespace "+name)
 		}
 		return f(ctx, c)
 	}
 }
 
 func addressValidate(_ context.Context, c *Call) agents.ExitCode {
-	a, err := c.address()
+	a, err := c.parseAddress()
 	if err != nil {
-		return c.misconfigured("%v", err)
+		return c.failNotConfigured("%v", err)
 	}
 	if a.nic == "" && a.ip.IsLinkLocalUnicast() && a.ip.Is6() {
-		return c.misconfigured("parameter nic must be set for the link-local address %s", a.ip)
+		return c.failNotConfigured("parameter nic must be set for the link-local address %s", a.ip)
 	}
 	const instead = "Linux no longer supports CLUSTERIP; use a load balancer such as LVS"
 	if c.param("clusterip_hash", "") != "" {
-		return c.misconfigured("parameter clusterip_hash: nodes cannot share one address: " + instead)
+		return c.failNotConfigured("parameter clusterip_hash: nodes cannot share one address: " + instead)
 	}
-	if n, _ := c.number("CRM_meta_clone_max", 1); n > 1 && a.nic != "lo" && !c.flag("unique_clone_address", false) {
-		return c.misconfigured("instances of a clone cannot share %s: "+instead+", or set unique_clone_address", a.ip)
+	if n, _ := c.intParam("CRM_meta_clone_max", 1); n > 1 && a.nic != "lo" && !c.boolParam("unique_clone_address", false) {
+		return c.failNotConfigured("instances of a clone cannot share %s: "+instead+", or set unique_clone_address", a.ip)
 	}
 	return agents.OK
 }
 
-// Method holders returns the kernel's entries for the IP address on the configured
+// findAssigned returns the kernel's entries for the IP address on the configured
 // interface. If no interface is configured, it searches all interfaces except loopback. An
 // address on loopback is there for load balancing or routing and does not belong to the
 // resource.
-func (a address) holders() ([]netlink.Addr, error) {
+func (a address) findAssigned() ([]netlink.Addr, error) {
 	list, err := netlink.AddrList(nil, a.family())
 	if err != nil {
 		return nil, fmt.Errorf("list addresses: %w", err)
@@ -142,11 +142,11 @@ func (a address) family() int {
 }
 
 func addressMonitor(ctx context.Context, c *Call) agents.ExitCode {
-	a, err := c.address()
+	a, err := c.parseAddress()
 	if err != nil && !a.ip.IsValid() {
-		return c.misconfigured("%v", err)
+		return c.failNotConfigured("%v", err)
 	}
-	found, err := a.holders()
+	found, err := a.findAssigned()
 	switch {
 	case err != nil:
 		return c.fail(agents.GenericError, "%v", err)
@@ -168,40 +168,40 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	if rc := addressValidate(ctx, c); rc != agents.OK {
 		return rc
 	}
-	a, _ := c.address()
-	found, err := a.holders()
+	a, _ := c.parseAddress()
+	found, err := a.findAssigned()
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	if len(found) > 0 {
 		return agents.OK
 	}
-	link, bits, err := a.place()
+	link, bits, err := a.findInterface()
 	if isNoSuchLink(err) {
-		return c.absent("%v", err)
+		return c.failNotInstalled("%v", err)
 	}
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	nic := link.Attrs().Name
-	if _, err := a.labelOn(nic); err != nil {
-		return c.misconfigured("%v", err)
+	if _, err := a.interfaceLabel(nic); err != nil {
+		return c.failNotConfigured("%v", err)
 	}
 	if a.detect && a.ip.Is4() && len(link.Attrs().HardwareAddr) == macLen {
-		if other, err := probeOwner(ctx, link.Attrs(), a.ip); err != nil {
-			return c.system(err, "check whether another machine already has "+a.ip.String())
+		if other, err := findAddressOwner(ctx, link.Attrs(), a.ip); err != nil {
+			return c.failSyscall(err, "check whether another machine already has "+a.ip.String())
 		} else if other != "" {
 			return c.fail(agents.GenericError, "another machine has %s: %s", a.ip, other)
 		}
 	}
-	if err := c.prepare(ctx, a); err != nil {
-		return c.system(err, "remove "+a.ip.String()+" from lo")
+	if err := c.prepareLVS(ctx, a); err != nil {
+		return c.failSyscall(err, "remove "+a.ip.String()+" from lo")
 	}
 	if err := a.add(link, bits); err != nil {
-		return c.system(err, "add "+a.ip.String()+" to "+nic)
+		return c.failSyscall(err, "add "+a.ip.String()+" to "+nic)
 	}
 	if a.ip.Is6() && !a.noDAD {
-		if err := a.awaitUnique(ctx, link); err != nil {
+		if err := a.waitForDAD(ctx, link); err != nil {
 			_ = a.remove(link.Attrs().Index)
 			return c.fail(agents.GenericError, "%v", err)
 		}
@@ -210,18 +210,18 @@ func addressStart(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// Method system reports a failed system call and returns the matching exit code.
-func (c *Call) system(err error, what string) agents.ExitCode {
+// failSyscall reports a failed system call and returns the matching exit code.
+func (c *Call) failSyscall(err error, what string) agents.ExitCode {
 	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EACCES) {
 		return c.fail(agents.InsufficientPriv, "%s: %v", what, err)
 	}
 	return c.fail(agents.GenericError, "%s: %v", what, err)
 }
 
-// Method place returns the interface and the prefix length for the address. A value
+// findInterface returns the interface and the prefix length for the address. A value
 // that is not configured is taken from the most specific directly connected network that
 // contains the address.
-func (a address) place() (netlink.Link, int, error) {
+func (a address) findInterface() (netlink.Link, int, error) {
 	var link netlink.Link
 	var err error
 	if a.nic != "" {
@@ -264,12 +264,12 @@ func (a address) add(link netlink.Link, bits int) error {
 	name := link.Attrs().Name
 	addr := &netlink.Addr{
 		IPNet:       &net.IPNet{IP: a.ip.AsSlice(), Mask: net.CIDRMask(bits, a.ip.BitLen())},
-		PreferedLft: a.preferred, ValidLft: forever,
+		PreferedLft: a.preferred, ValidLft: infiniteLifetime,
 	}
 	if a.ip.Is4() {
-		addr.Broadcast = a.broadcastOf(addr.IPNet)
+		addr.Broadcast = a.broadcastAddress(addr.IPNet)
 		var err error
-		if addr.Label, err = a.labelOn(name); err != nil {
+		if addr.Label, err = a.interfaceLabel(name); err != nil {
 			return err
 		}
 	}
@@ -294,12 +294,12 @@ func (a address) add(link netlink.Link, bits int) error {
 // detection.
 const dadPollInterval = 20 * time.Millisecond
 
-// awaitUnique waits until the kernel has completed duplicate address detection.
-func (a address) awaitUnique(ctx context.Context, link netlink.Link) error {
+// waitForDAD waits until the kernel has completed duplicate address detection.
+func (a address) waitForDAD(ctx context.Context, link netlink.Link) error {
 	t := time.NewTicker(dadPollInterval)
 	defer t.Stop()
 	for {
-		found, err := address{ip: a.ip, nic: link.Attrs().Name}.holders()
+		found, err := address{ip: a.ip, nic: link.Attrs().Name}.findAssigned()
 		switch {
 		case err != nil:
 			return err
@@ -319,20 +319,20 @@ func (a address) awaitUnique(ctx context.Context, link netlink.Link) error {
 }
 
 func addressStop(ctx context.Context, c *Call) agents.ExitCode {
-	a, err := c.address()
+	a, err := c.parseAddress()
 	if err != nil && !a.ip.IsValid() {
-		return c.misconfigured("%v", err)
+		return c.failNotConfigured("%v", err)
 	}
-	found, err := a.holders()
+	found, err := a.findAssigned()
 	if err != nil {
 		return c.fail(agents.GenericError, "%v", err)
 	}
 	for _, f := range found {
 		if err := a.remove(f.LinkIndex); err != nil {
-			return c.system(err, "remove "+a.ip.String())
+			return c.failSyscall(err, "remove "+a.ip.String())
 		}
 	}
-	c.restore(ctx, a)
+	c.restoreLVS(ctx, a)
 	return agents.OK
 }
 
@@ -361,17 +361,17 @@ func (a address) remove(index int) error {
 	return nil
 }
 
-// prepare makes the changes that LVS load balancing needs before the address is added. A
+// prepareLVS makes the changes that LVS load balancing needs before the address is added. A
 // backend server (an LVS "real server") keeps the address on lo. When that server becomes
 // the load balancer, the address must be removed from lo.
-func (c *Call) prepare(ctx context.Context, a address) error {
+func (c *Call) prepareLVS(ctx context.Context, a address) error {
 	if a.addrLabel >= 0 {
-		c.addrLabel(ctx, "add", a)
+		c.updateAddrLabel(ctx, "add", a)
 	}
 	if !a.lvs || a.nic == "lo" {
 		return nil
 	}
-	found, err := address{ip: a.ip, nic: "lo"}.holders()
+	found, err := address{ip: a.ip, nic: "lo"}.findAssigned()
 	if err != nil || len(found) == 0 {
 		return err
 	}
@@ -386,11 +386,11 @@ func (c *Call) prepare(ctx context.Context, a address) error {
 	return nil
 }
 
-// restore undoes the LVS changes that the prepare method made. Errors are only logged,
+// restoreLVS undoes the LVS changes that prepareLVS made. Errors are only logged,
 // because the resource is stopped either way.
-func (c *Call) restore(ctx context.Context, a address) {
+func (c *Call) restoreLVS(ctx context.Context, a address) {
 	if a.addrLabel >= 0 {
-		c.addrLabel(ctx, "del", a)
+		c.updateAddrLabel(ctx, "del", a)
 	}
 	note := c.stateFile("lo")
 	if _, err := os.Stat(note); err != nil {
@@ -398,7 +398,7 @@ func (c *Call) restore(ctx context.Context, a address) {
 	}
 	lo, err := netlink.LinkByName("lo")
 	if err == nil {
-		err = address{ip: a.ip, preferred: forever}.add(lo, a.ip.BitLen())
+		err = address{ip: a.ip, preferred: infiniteLifetime}.add(lo, a.ip.BitLen())
 	}
 	if err != nil {
 		c.log("cannot restore address %s on the loopback interface: %v", a.ip, err)
@@ -407,10 +407,11 @@ func (c *Call) restore(ctx context.Context, a address) {
 	_ = os.Remove(note)
 }
 
-// addrLabel adds or deletes the label that keeps this machine from using the IPv6 address
+// updateAddrLabel adds or deletes the label that keeps this machine from using the IPv6 address
 // as a source address.
-func (c *Call) addrLabel(ctx context.Context, verb string, a address) {
-	if out, err := command(ctx, "ip", "addrlabel", verb, "prefix", a.ip.String(), "label", strconv.Itoa(a.addrLabel)); err != nil {
+func (c *Call) updateAddrLabel(ctx context.Context, verb string, a address) {
+	out, err := runCommand(ctx, "ip", "addrlabel", verb, "prefix", a.ip.String(), "label", strconv.Itoa(a.addrLabel))
+	if err != nil {
 		c.log("ip addrlabel %s: %s", verb, errorText(out, err))
 	}
 }

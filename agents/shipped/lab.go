@@ -50,13 +50,13 @@ func (c *Call) labRequest(ctx context.Context, method, verb string, withNode boo
 	}
 	u := base + "/" + verb
 	if withNode {
-		node := c.plug()
+		node := c.fenceTarget()
 		if node == "" {
 			return "", errors.New("parameter plug is not set: give the name of the node to fence")
 		}
 		u += "?node=" + url.QueryEscape(node)
 	}
-	timeout, ok := c.seconds("timeout", labDefaultTimeout)
+	timeout, ok := c.durationParam("timeout", labDefaultTimeout)
 	if !ok || timeout == 0 {
 		timeout = labDefaultTimeout
 	}

@@ -173,9 +173,9 @@ func (r *resource) want(action string, code agents.ExitCode) {
 	}
 }
 
-// lifecycle checks the sequence that every agent must support: probe, start twice,
+// checkLifecycle checks the sequence that every agent must support: probe, start twice,
 // monitor, stop twice and probe again.
-func (r *resource) lifecycle() {
+func (r *resource) checkLifecycle() {
 	r.t.Helper()
 	r.want("validate-all", agents.OK)
 	r.want("monitor", agents.NotRunning)

@@ -24,8 +24,8 @@ type mount struct {
 	options             string
 }
 
-// mounts returns the mount table, in the order in which the mounts were made.
-func mounts() ([]mount, error) {
+// readMounts returns the mount table, in the order in which the mounts were made.
+func readMounts() ([]mount, error) {
 	infos, err := mountinfo.GetMounts(nil)
 	return toMounts(infos), err
 }
@@ -46,8 +46,8 @@ func toMounts(infos []*mountinfo.Info) []mount {
 	return list
 }
 
-// Function at returns the topmost file system mounted on dir.
-func at(list []mount, dir string) (mount, bool) {
+// mountAt returns the topmost file system mounted on dir.
+func mountAt(list []mount, dir string) (mount, bool) {
 	for _, m := range slices.Backward(list) {
 		if m.dir == dir {
 			return m, true
@@ -56,44 +56,44 @@ func at(list []mount, dir string) (mount, bool) {
 	return mount{}, false
 }
 
-// Function under reports whether path is dir or is inside dir.
-func under(path, dir string) bool {
+// isUnder reports whether path is dir or is inside dir.
+func isUnder(path, dir string) bool {
 	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// Function views finds the bind mounts that expose m's files elsewhere. It returns
+// bindMountsOf finds the bind mounts that expose m's files elsewhere. It returns
 // them and their submounts in unmount order. It searches only mounts made after m, because
 // an earlier mount cannot be a bind mount of m.
-func views(list []mount, m mount) []mount {
+func bindMountsOf(list []mount, m mount) []mount {
 	var found []mount
 	after := list[slices.IndexFunc(list, func(o mount) bool { return o.id == m.id })+1:]
 	for _, v := range slices.Backward(after) {
-		if v.device == m.device && under(v.root, m.root) && !under(v.dir, m.dir) && v.dir != "/" {
-			found = append(found, below(after, v.dir)...)
+		if v.device == m.device && isUnder(v.root, m.root) && !isUnder(v.dir, m.dir) && v.dir != "/" {
+			found = append(found, mountsUnder(after, v.dir)...)
 		}
 	}
 	return found
 }
 
-// Function below returns the mounts at and below dir, in unmount order.
-func below(list []mount, dir string) []mount {
+// mountsUnder returns the mounts at and below dir, in unmount order.
+func mountsUnder(list []mount, dir string) []mount {
 	var found []mount
 	for _, m := range slices.Backward(list) {
-		if under(m.dir, dir) {
+		if isUnder(m.dir, dir) {
 			found = append(found, m)
 		}
 	}
 	return found
 }
 
-// usersOf returns the processes that use a path at or below dir as an open file, a mapped
+// processesUsing returns the processes that use a path at or below dir as an open file, a mapped
 // file, or their working or root directory.
 //
 // It compares paths instead of devices. If dir is a bind mount, comparing devices would
 // match every user of the underlying file system. For a process in another mount
 // namespace, such as a container, the device must match as well, because the same path may
 // name a different directory in that namespace.
-func usersOf(dir string, self int) []int {
+func processesUsing(dir string, self int) []int {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil
@@ -112,7 +112,7 @@ func usersOf(dir string, self int) []int {
 		}
 		proc := filepath.Join("/proc", e.Name())
 		ns, err := os.Readlink(filepath.Join(proc, "ns/mnt"))
-		if err == nil && u.usedBy(proc, ns == own) {
+		if err == nil && u.isUsedBy(proc, ns == own) {
 			pids = append(pids, pid)
 		}
 	}
@@ -122,21 +122,21 @@ func usersOf(dir string, self int) []int {
 // devicesOf returns the device numbers of the file systems mounted at and below dir.
 func devicesOf(dir string) map[uint64]bool {
 	devices := map[uint64]bool{}
-	list, err := mounts()
+	list, err := readMounts()
 	if err != nil {
 		return devices
 	}
-	for _, m := range below(list, dir) {
-		if dev, ok := device(m.dir); ok {
+	for _, m := range mountsUnder(list, dir) {
+		if dev, ok := deviceNumber(m.dir); ok {
 			devices[dev] = true
 		}
 	}
 	return devices
 }
 
-// device returns the device number of the file system that contains path. It does not
+// deviceNumber returns the device number of the file system that contains path. It does not
 // contact the server of a network file system, which may be down.
-func device(path string) (uint64, bool) {
+func deviceNumber(path string) (uint64, bool) {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, path, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE, &st); err != nil {
 		return 0, false
@@ -172,21 +172,21 @@ type usageCheck struct {
 	devices map[uint64]bool
 }
 
-func (u usageCheck) under(path string) bool {
+func (u usageCheck) contains(path string) bool {
 	return path == u.dir || strings.HasPrefix(path, u.dir+"/")
 }
 
-// usedBy reports whether the process with the given /proc directory uses the mount.
-func (u usageCheck) usedBy(proc string, sameNamespace bool) bool {
+// isUsedBy reports whether the process with the given /proc directory uses the mount.
+func (u usageCheck) isUsedBy(proc string, sameNamespace bool) bool {
 	at := func(link string) bool {
 		p, err := os.Readlink(link)
-		if err != nil || !u.under(p) {
+		if err != nil || !u.contains(p) {
 			return false
 		}
 		if sameNamespace {
 			return true
 		}
-		dev, ok := device(link)
+		dev, ok := deviceNumber(link)
 		return ok && u.devices[dev]
 	}
 	for _, l := range []string{"cwd", "root", "exe"} {
@@ -201,17 +201,18 @@ func (u usageCheck) usedBy(proc string, sameNamespace bool) bool {
 			}
 		}
 	}
-	return sameNamespace && u.maps(proc)
+	return sameNamespace && u.hasMappedFile(proc)
 }
 
-// Method maps reports whether the process has memory-mapped a file on the mount.
-func (u usageCheck) maps(proc string) bool {
+// hasMappedFile reports whether the process has memory-mapped a file on the mount.
+func (u usageCheck) hasMappedFile(proc string) bool {
 	b, err := os.ReadFile(filepath.Join(proc, "maps"))
 	if err != nil {
 		return false
 	}
 	for line := range strings.Lines(string(b)) {
-		if i := strings.IndexByte(line, '/'); i >= 0 && u.under(strings.TrimSuffix(strings.TrimSpace(line[i:]), " (deleted)")) {
+		i := strings.IndexByte(line, '/')
+		if i >= 0 && u.contains(strings.TrimSuffix(strings.TrimSpace(line[i:]), " (deleted)")) {
 			return true
 		}
 	}

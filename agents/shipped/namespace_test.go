@@ -33,7 +33,7 @@ func TestIPaddr2Lifecycle(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newResource(t, shippedScript, "heartbeat", "IPaddr2", params)
-			r.lifecycle()
+			r.checkLifecycle()
 			r.want("start", agents.OK)
 			t.Logf("start took %v", r.took)
 			r.want("stop", agents.OK)
@@ -46,7 +46,7 @@ func TestDebianIPaddr2Lifecycle(t *testing.T) {
 		return
 	}
 	r := newResource(t, debianAgents, "heartbeat", "IPaddr2", map[string]string{"ip": "192.0.2.20", "nic": "eth0", "cidr_netmask": "24", "arp_interval": "1"})
-	r.lifecycle()
+	r.checkLifecycle()
 	r.want("start", agents.OK)
 	t.Logf("start took %v", r.took)
 	r.want("stop", agents.OK)
@@ -114,7 +114,7 @@ func TestIPaddr2CloneInstancesGetDistinctAddresses(t *testing.T) {
 	r := newResource(t, shippedScript, "heartbeat", "IPaddr2", params)
 	r.want("start", agents.NotConfigured)
 	params["unique_clone_address"], params["CRM_meta_globally_unique"] = "true", "true"
-	r.lifecycle()
+	r.checkLifecycle()
 	r.want("start", agents.OK)
 	if a := addressesOf(t, "eth0", netlink.FAMILY_V4); a[len(a)-1].IP.String() != "192.0.2.11" {
 		t.Errorf("clone instance 1 has the addresses %v", a)
@@ -139,14 +139,14 @@ func TestIPaddr2SetsPreferredLifetime(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	for lifetime, want := range map[string]int{"0": 0, "forever": forever} {
+	for lifetime, want := range map[string]int{"0": 0, "forever": infiniteLifetime} {
 		r := newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "2001:db8::10", "nodad": "1", "preferred_lft": lifetime})
 		r.want("start", agents.OK)
 		found := false
 		for _, a := range addressesOf(t, "eth0", netlink.FAMILY_V6) {
 			if a.IP.String() == "2001:db8::10" {
 				found = true
-				if a.PreferedLft != want || a.ValidLft != forever {
+				if a.PreferedLft != want || a.ValidLft != infiniteLifetime {
 					t.Errorf("preferred_lft=%s: the preferred lifetime is %d and the valid lifetime is %d", lifetime, a.PreferedLft, a.ValidLft)
 				}
 			}
@@ -197,7 +197,7 @@ func TestIPaddr2AcceptsAlternativeInterfaceName(t *testing.T) {
 	if out, err := osexec.CommandContext(t.Context(), "ip", "link", "property", "add", "dev", "eth0", "altname", "uplink").CombinedOutput(); err != nil {
 		t.Skipf("cannot add an alternative interface name: %v: %s", err, out)
 	}
-	newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "192.0.2.10", "nic": "uplink"}).lifecycle()
+	newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "192.0.2.10", "nic": "uplink"}).checkLifecycle()
 }
 
 func TestIPaddr2DetectsDuplicateIPv4Address(t *testing.T) {
@@ -208,7 +208,7 @@ func TestIPaddr2DetectsDuplicateIPv4Address(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fd := listen(t, unix.ETH_P_ARP)
+	fd := listenOnPeer(t, unix.ETH_P_ARP)
 	r := newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "192.0.2.10", "run_arping": "true", "arp_count": "1"})
 	r.want("start", agents.OK)
 	r.want("stop", agents.OK)
@@ -243,7 +243,7 @@ func TestIPaddr2WorksInAnotherNetworkNamespace(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = osexec.Command("ip", "netns", "del", "qtest").Run() })
 	r := newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "203.0.113.5", "nic": "lo", "network_namespace": "qtest"})
-	r.lifecycle()
+	r.checkLifecycle()
 	r.want("start", agents.OK)
 	out, err := osexec.CommandContext(t.Context(), "ip", "-n", "qtest", "addr").CombinedOutput()
 	if err != nil || !bytes.Contains(out, []byte("203.0.113.5")) || len(addressesOf(t, "lo", netlink.FAMILY_V4)) != 1 {
@@ -272,8 +272,8 @@ func TestIPaddr2DetectsDuplicateIPv6Address(t *testing.T) {
 	}
 }
 
-// listen opens a packet socket on the other end of the veth pair.
-func listen(t *testing.T, proto uint16) int {
+// listenOnPeer opens a packet socket on the other end of the veth pair.
+func listenOnPeer(t *testing.T, proto uint16) int {
 	t.Helper()
 	peer, err := netlink.LinkByName("peer0")
 	if err != nil {
@@ -298,7 +298,7 @@ func TestIPaddr2RepeatsGratuitousARP(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	fd := listen(t, unix.ETH_P_ARP)
+	fd := listenOnPeer(t, unix.ETH_P_ARP)
 	r := newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "192.0.2.10", "arp_count": "3", "arp_interval": "20"})
 	r.want("start", agents.OK)
 	eth0, _ := netlink.LinkByName("eth0")
@@ -321,11 +321,11 @@ func TestIPaddr2SendsNeighborAdvertisementForIPv6(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
-	fd := listen(t, unix.ETH_P_IPV6)
+	fd := listenOnPeer(t, unix.ETH_P_IPV6)
 	r := newResource(t, shippedScript, "heartbeat", "IPaddr2", map[string]string{"ip": "2001:db8::10", "nodad": "1", "arp_count": "1"})
 	r.want("start", agents.OK)
 	eth0, _ := netlink.LinkByName("eth0")
-	want := advertisement(eth0.Attrs().HardwareAddr, netip.MustParseAddr("2001:db8::10"))
+	want := neighborAdvertisement(eth0.Attrs().HardwareAddr, netip.MustParseAddr("2001:db8::10"))
 	buf := make([]byte, 1500)
 	for {
 		n, _, err := unix.Recvfrom(fd, buf, 0)
@@ -356,7 +356,7 @@ func TestDebianNginxLifecycle(t *testing.T) {
 	if err := os.WriteFile(conf, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	newResource(t, debianAgents, "heartbeat", "nginx", map[string]string{"configfile": conf, "port": "8099", "status10url": "http://127.0.0.1:8099/", "status10regex": "ok"}).lifecycle()
+	newResource(t, debianAgents, "heartbeat", "nginx", map[string]string{"configfile": conf, "port": "8099", "status10url": "http://127.0.0.1:8099/", "status10regex": "ok"}).checkLifecycle()
 }
 
 func TestPingCountsReachableHosts(t *testing.T) {
@@ -388,7 +388,7 @@ func TestBroadcastAddressIsLastAddressOfNetwork(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.IP = ip.To4()
-		if got := lastOf(n).String(); got != want {
+		if got := lastAddress(n).String(); got != want {
 			t.Errorf("%s: %s, not %s", in, got, want)
 		}
 	}

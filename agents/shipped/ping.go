@@ -48,10 +48,10 @@ func (c *Call) pinger() (pinger, error) {
 		return p, fmt.Errorf("parameter host_list is not set: give the addresses to ping, separated by spaces")
 	}
 	var ok [4]bool
-	p.multiplier, ok[0] = c.number("multiplier", 1)
-	p.attempts, ok[1] = c.number("attempts", 3)
-	p.timeout, ok[2] = c.seconds("timeout", 2*time.Second)
-	p.minimum, ok[3] = c.number("failure_score", 0)
+	p.multiplier, ok[0] = c.intParam("multiplier", 1)
+	p.attempts, ok[1] = c.intParam("attempts", 3)
+	p.timeout, ok[2] = c.durationParam("timeout", 2*time.Second)
+	p.minimum, ok[3] = c.intParam("failure_score", 0)
 	for i, n := range []string{"multiplier", "attempts", "timeout", "failure_score"} {
 		if !ok[i] {
 			return p, fmt.Errorf("parameter %s: %q is not a number", n, c.param(n, ""))
@@ -83,7 +83,7 @@ func pingStop(ctx context.Context, c *Call) agents.ExitCode {
 	if rc := c.removeStateFile(c.pingState()); rc != agents.OK {
 		return rc
 	}
-	c.attrd(ctx, "-D", "-n", c.param("name", "pingd"), "-d", c.param("dampen", "5s"))
+	c.tryUpdateAttribute(ctx, "-D", "-n", c.param("name", "pingd"), "-d", c.param("dampen", "5s"))
 	return agents.OK
 }
 
@@ -106,7 +106,7 @@ func (c *Call) pingUpdate(ctx context.Context, p pinger) agents.ExitCode {
 	var all sync.WaitGroup
 	for i, h := range p.hosts {
 		all.Go(func() {
-			err := p.reach(ctx, h)
+			err := p.ping(ctx, h)
 			alive[i] = err == nil
 			if err != nil {
 				c.log("%s: %v", h, err)
@@ -125,23 +125,23 @@ func (c *Call) pingUpdate(ctx context.Context, p pinger) agents.ExitCode {
 	if c.action != "monitor" {
 		set = "-B" // also set the dampening, which may have changed
 	}
-	c.attrd(ctx, "-n", p.name, set, strconv.Itoa(score), "-d", p.dampen)
+	c.tryUpdateAttribute(ctx, "-n", p.name, set, strconv.Itoa(score), "-d", p.dampen)
 	if score < p.minimum {
 		return c.fail(agents.GenericError, "%s is %d, less than failure_score %d", p.name, score, p.minimum)
 	}
 	return agents.OK
 }
 
-// attrd updates a transient node attribute. A failed update is only logged, because the
-// resource itself has not failed.
-func (c *Call) attrd(ctx context.Context, args ...string) {
+// tryUpdateAttribute updates a transient node attribute. A failed update is only logged,
+// because the resource itself has not failed.
+func (c *Call) tryUpdateAttribute(ctx context.Context, args ...string) {
 	if err := updateAttribute(ctx, args...); err != nil {
 		c.log("%v", err)
 	}
 }
 
-// reach sends echo requests to a host until it replies or the attempts are used up.
-func (p pinger) reach(ctx context.Context, host string) error {
+// ping sends echo requests to a host until it replies or the attempts are used up.
+func (p pinger) ping(ctx context.Context, host string) error {
 	addrs, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
 		return err
@@ -155,7 +155,7 @@ func (p pinger) reach(ctx context.Context, host string) error {
 	}
 	conn, err := icmp.ListenPacket(network, any)
 	var to net.Addr = &net.IPAddr{IP: ip.AsSlice(), Zone: ip.Zone()}
-	if err != nil { // not permitted to use raw sockets
+	if err != nil { // raw sockets are not permitted, so try a datagram socket
 		network = map[int]string{1: "udp4", 58: "udp6"}[proto]
 		if conn, err = icmp.ListenPacket(network, any); err != nil {
 			return err

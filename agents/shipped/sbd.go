@@ -33,15 +33,15 @@ func sbdActions() map[string]action {
 	return actions
 }
 
-// An sbdVerdict is the result that the child process sends to its parent.
-type sbdVerdict struct {
+// An sbdResult is the result that the child process sends to its parent.
+type sbdResult struct {
 	Nodes []string
 	Off   bool
 	Fault string
 }
 
 func sbdParent(ctx context.Context, c *Call) agents.ExitCode {
-	v, err := c.askChild(ctx)
+	v, err := c.runSBDChild(ctx)
 	switch {
 	case err != nil:
 		return c.fenceFail(fmt.Errorf("disk I/O process: %w", err))
@@ -55,17 +55,17 @@ func sbdParent(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-func (c *Call) askChild(ctx context.Context) (v sbdVerdict, err error) {
+func (c *Call) runSBDChild(ctx context.Context) (v sbdResult, err error) {
 	self, err := os.Executable()
 	if err != nil {
 		return v, err
 	}
 	task := c.action
-	if task == "reboot" && c.flag("crashdump", false) {
+	if task == "reboot" && c.boolParam("crashdump", false) {
 		task = "crashdump"
 	}
 	child := exec.CommandContext(ctx, self, "ocf", c.name, "child")
-	child.Stdin = strings.NewReader(fmt.Sprintf("plug=%s\ntask=%s\n", c.plug(), task))
+	child.Stdin = strings.NewReader(fmt.Sprintf("plug=%s\ntask=%s\n", c.fenceTarget(), task))
 	out, err := child.StdoutPipe()
 	if err == nil {
 		err = child.Start()
@@ -78,7 +78,7 @@ func (c *Call) askChild(ctx context.Context) (v sbdVerdict, err error) {
 
 func sbdChild(ctx context.Context, c *Call) agents.ExitCode {
 	nodes, err := c.sbdTask(ctx, c.param("task", ""))
-	v := sbdVerdict{Nodes: nodes, Off: errors.Is(err, sbd.ErrPill)}
+	v := sbdResult{Nodes: nodes, Off: errors.Is(err, sbd.ErrPill)}
 	if err != nil {
 		v.Fault = err.Error()
 	}
@@ -95,12 +95,13 @@ func (c *Call) sbdTask(ctx context.Context, task string) (nodes []string, err er
 	}
 	messages := map[string]sbd.Message{"on": sbd.Clear, "off": sbd.Off, "reboot": sbd.Reset, "crashdump": sbd.Crashdump, "status": sbd.Test}
 	if m, ok := messages[task]; ok {
-		return nil, disks.Send(ctx, clock.Runtime(), s, c.plug(), m)
+		return nil, disks.Send(ctx, clock.Runtime(), s, c.fenceTarget(), m)
 	}
 	tables, faults := disks.Tables(ctx, clock.Runtime(), s.Devices)
 	usable := 0
 	for i, t := range tables {
-		if faults[i] = cmp.Or(faults[i], t.Header.Check()); faults[i] == nil {
+		faults[i] = cmp.Or(faults[i], t.Header.Check())
+		if faults[i] == nil {
 			usable++
 		}
 		for _, slot := range t.Slots {

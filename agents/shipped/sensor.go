@@ -28,9 +28,9 @@ type sensor struct {
 	// prepare validates the parameters and returns the function that takes the
 	// measurement.
 	prepare func(*Call) (measurement, error)
-	// Function cleared names the node attribute to delete on stop. If the function is
-	// nil, the attributes keep their last values.
-	cleared func(*Call) string
+	// attributeToDelete returns the name of the node attribute to delete when the resource
+	// stops. If the function is nil, the attributes keep their last values.
+	attributeToDelete func(*Call) string
 }
 
 type measurement func(context.Context) (attributes map[string]string, err error)
@@ -57,8 +57,8 @@ func (s sensor) start(ctx context.Context, c *Call) agents.ExitCode {
 }
 
 func (s sensor) stop(ctx context.Context, c *Call) agents.ExitCode {
-	if s.cleared != nil {
-		c.attrd(ctx, "-D", "-n", s.cleared(c))
+	if s.attributeToDelete != nil {
+		c.tryUpdateAttribute(ctx, "-D", "-n", s.attributeToDelete(c))
 	}
 	return c.removeStateFile(s.state(c))
 }
@@ -86,7 +86,8 @@ func (s sensor) update(ctx context.Context, c *Call) agents.ExitCode {
 		set = "-U"
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if err := updateAttribute(ctx, "-n", name, set, values[name], "-d", c.param("dampen", c.param("delay", s.dampen))); err != nil {
+		dampen := c.param("dampen", c.param("delay", s.dampen))
+		if err := updateAttribute(ctx, "-n", name, set, values[name], "-d", dampen); err != nil {
 			return c.fail(agents.GenericError, "%s: %v", name, err)
 		}
 	}
@@ -100,10 +101,10 @@ func updateAttribute(ctx context.Context, args ...string) error {
 	return nil
 }
 
-// stateIn returns a function that reads the state file's path from the given parameter.
+// stateFileFunc returns a function that reads the state file's path from the given parameter.
 // The default path is the same as in Pacemaker, so that a resource started under Pacemaker
 // is still recognized as running.
-func stateIn(param, format string) func(*Call) string {
+func stateFileFunc(param, format string) func(*Call) string {
 	return func(c *Call) string {
 		name := fmt.Sprintf(format, c.instance())
 		return c.param(param, filepath.Join(cmp.Or(c.Getenv("HA_RSCTMP"), "/run"), name))

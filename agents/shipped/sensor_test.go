@@ -29,7 +29,7 @@ func fakeTools(t *testing.T) string {
 	return dir
 }
 
-func TestSensorAgentsSetNodeAttributes(t *testing.T) {
+func TestMonitoringAgentsSetNodeAttributes(t *testing.T) {
 	for _, row := range []struct {
 		agent, params, attribute, want string
 		code                           agents.ExitCode
@@ -71,7 +71,7 @@ func TestSensorAgentsSetNodeAttributes(t *testing.T) {
 func TestAttributeAgentReflectsResourceState(t *testing.T) {
 	file := filepath.Join(fakeTools(t), "opa-r1")
 	r := newResource(t, shippedScript, "pacemaker", "attribute", nil)
-	r.lifecycle()
+	r.checkLifecycle()
 	stopped := readText(file)
 	r.want("start", agents.OK)
 	os.Remove(file)
@@ -111,7 +111,7 @@ func TestBondAndBridgeSpeedCalculation(t *testing.T) {
 			file, text, _ := strings.Cut(pair, "=")
 			writeFile(filepath.Join(dir, row.name, file), []byte(text))
 		}
-		if got := (interfaces{dir, []string{"detect"}}).speed(row.name); got != row.want {
+		if got := (sysfsNet{dir, []string{"detect"}}).speed(row.name); got != row.want {
 			t.Errorf("%s: %d, want %d", row.name, got, row.want)
 		}
 	}

@@ -46,8 +46,8 @@ type agent struct {
 	fence bool
 }
 
-// table returns all shipped agents. The metadata of each is in meta/NAME.xml.
-func table() []agent {
+// allAgents returns all shipped agents. The metadata of each is in meta/NAME.xml.
+func allAgents() []agent {
 	return []agent{
 		{name: "Dummy", actions: dummyActions()},
 		{name: "Stateful", actions: statefulActions()},
@@ -72,7 +72,7 @@ func table() []agent {
 // Names returns the names of the shipped agents.
 func Names() []string {
 	var names []string
-	for _, a := range table() {
+	for _, a := range allAgents() {
 		names = append(names, a.name)
 	}
 	return names
@@ -82,7 +82,7 @@ func Names() []string {
 // only its last element is used.
 func (c *Call) Run(ctx context.Context, name, act string) agents.ExitCode {
 	c.name, c.action = filepath.Base(name), act
-	for _, a := range table() {
+	for _, a := range allAgents() {
 		if a.name != c.name {
 			continue
 		}
@@ -91,7 +91,7 @@ func (c *Call) Run(ctx context.Context, name, act string) agents.ExitCode {
 		}
 		return c.run(ctx, a)
 	}
-	c.reason("%s is not one of the agents that Quorate ships: %s", name, strings.Join(Names(), ", "))
+	c.printExitReason("%s is not one of the agents that Quorate ships: %s", name, strings.Join(Names(), ", "))
 	return agents.NotInstalled
 }
 
@@ -145,8 +145,8 @@ func (c *Call) param(name, def string) string {
 	return def
 }
 
-// flag returns the value of a boolean parameter.
-func (c *Call) flag(name string, def bool) bool {
+// boolParam returns the value of a boolean parameter.
+func (c *Call) boolParam(name string, def bool) bool {
 	v := c.param(name, "")
 	if v == "" {
 		return def
@@ -154,9 +154,9 @@ func (c *Call) flag(name string, def bool) bool {
 	return value.True(v) || strings.EqualFold(v, "ja")
 }
 
-// number returns the value of a parameter and reports whether it is a non-negative
+// intParam returns the value of a parameter and reports whether it is a non-negative
 // integer.
-func (c *Call) number(name string, def int) (int, bool) {
+func (c *Call) intParam(name string, def int) (int, bool) {
 	v := c.param(name, "")
 	if v == "" {
 		return def, true
@@ -165,9 +165,9 @@ func (c *Call) number(name string, def int) (int, bool) {
 	return n, err == nil && n >= 0
 }
 
-// seconds returns the value of a duration parameter, which is either a possibly
+// durationParam returns the value of a duration parameter, which is either a possibly
 // fractional number of seconds or a number with a unit.
-func (c *Call) seconds(name string, def time.Duration) (time.Duration, bool) {
+func (c *Call) durationParam(name string, def time.Duration) (time.Duration, bool) {
 	v := strings.TrimSpace(c.param(name, ""))
 	if v == "" {
 		return def, true
@@ -185,42 +185,42 @@ func (c *Call) instance() string {
 	return "default"
 }
 
-// probe reports whether this call is a probe, that is, a one-shot monitor.
-func (c *Call) probe() bool {
+// isProbe reports whether this call is a probe, that is, a non-recurring monitor.
+func (c *Call) isProbe() bool {
 	i := c.param("CRM_meta_interval", "0")
 	return c.action == "monitor" && (i == "0" || i == "")
 }
 
-// reason prints an OCF exit reason.
-func (c *Call) reason(format string, args ...any) {
+// printExitReason prints an OCF exit reason.
+func (c *Call) printExitReason(format string, args ...any) {
 	fmt.Fprintf(c.Stderr, "ocf-exit-reason:"+format+"\n", args...)
 }
 
 // fail prints an exit reason and returns code.
 func (c *Call) fail(code agents.ExitCode, format string, args ...any) agents.ExitCode {
-	c.reason(format, args...)
+	c.printExitReason(format, args...)
 	return code
 }
 
-// misconfigured returns the exit code for parameters that are invalid on every node. The
+// failNotConfigured returns the exit code for parameters that are invalid on every node. The
 // resource cannot be running with such parameters, so a stop succeeds and a probe reports
 // "not running".
-func (c *Call) misconfigured(format string, args ...any) agents.ExitCode {
-	return c.nothingRuns(agents.NotConfigured, format, args...)
+func (c *Call) failNotConfigured(format string, args ...any) agents.ExitCode {
+	return c.failUnlessStopOrProbe(agents.NotConfigured, format, args...)
 }
 
-// Method absent returns the exit code to use when this node lacks something that the
+// failNotInstalled returns the exit code to use when this node lacks something that the
 // resource needs. A stop still succeeds, and a probe reports "not running".
-func (c *Call) absent(format string, args ...any) agents.ExitCode {
-	return c.nothingRuns(agents.NotInstalled, format, args...)
+func (c *Call) failNotInstalled(format string, args ...any) agents.ExitCode {
+	return c.failUnlessStopOrProbe(agents.NotInstalled, format, args...)
 }
 
-func (c *Call) nothingRuns(code agents.ExitCode, format string, args ...any) agents.ExitCode {
+func (c *Call) failUnlessStopOrProbe(code agents.ExitCode, format string, args ...any) agents.ExitCode {
 	switch {
 	case c.action == "stop":
 		c.log(format, args...)
 		return agents.OK
-	case c.probe():
+	case c.isProbe():
 		c.log(format, args...)
 		return agents.NotRunning
 	}

@@ -24,7 +24,7 @@ import (
 )
 
 func TestMetadataMatchesImplementedActions(t *testing.T) {
-	for _, a := range table() {
+	for _, a := range allAgents() {
 		var out, errs bytes.Buffer
 		c := &Call{Getenv: func(string) string { return "" }, Stdin: strings.NewReader("action=metadata\n"), Stdout: &out, Stderr: &errs}
 		act := "meta-data"
@@ -90,11 +90,11 @@ func TestEachWrapperScriptRunsItsAgent(t *testing.T) {
 }
 
 func TestDummyLifecycle(t *testing.T) {
-	newResource(t, shippedScript, "heartbeat", "Dummy", nil).lifecycle()
+	newResource(t, shippedScript, "heartbeat", "Dummy", nil).checkLifecycle()
 }
 
 func TestDebianDummyLifecycle(t *testing.T) {
-	newResource(t, debianAgents, "heartbeat", "Dummy", nil).lifecycle()
+	newResource(t, debianAgents, "heartbeat", "Dummy", nil).checkLifecycle()
 }
 
 func TestDummyAgentFailsToStartOnConfiguredNode(t *testing.T) {
@@ -109,7 +109,7 @@ func TestDummyAgentFailsToStartOnConfiguredNode(t *testing.T) {
 
 func TestStatefulAgentChangesRoles(t *testing.T) {
 	r := newResource(t, shippedScript, "pacemaker", "Stateful", nil)
-	r.lifecycle()
+	r.checkLifecycle()
 	r.want("promote", agents.NotRunning)
 	r.want("start", agents.OK)
 	r.want("promote", agents.OK)
@@ -160,7 +160,7 @@ func freePort(t *testing.T) string {
 func TestWebdemoLifecycle(t *testing.T) {
 	port := freePort(t)
 	r := newResource(t, shippedScript, "quorate", "webdemo", map[string]string{"port": port, "address": "127.0.0.1", "CRM_meta_on_node": "node7"})
-	r.lifecycle()
+	r.checkLifecycle()
 	r.want("start", agents.OK)
 	resp, err := http.Get("http://127.0.0.1:" + port + "/")
 	if err != nil {
@@ -184,7 +184,7 @@ func TestWebdemoLifecycle(t *testing.T) {
 			break
 		}
 	}
-	r.want("monitor", agents.NotRunning) // the result must be stable
+	r.want("monitor", agents.NotRunning) // a second monitor must give the same result
 	l, err := net.Listen("tcp", "127.0.0.1:"+port)
 	if err != nil {
 		t.Fatal(err)

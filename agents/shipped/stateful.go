@@ -37,7 +37,8 @@ func (c *Call) role() (state, role string, rc agents.ExitCode) {
 	case err != nil:
 		return state, "", c.fail(agents.GenericError, "state file: %v", err)
 	}
-	switch role = strings.TrimSpace(string(b)); role {
+	role = strings.TrimSpace(string(b))
+	switch role {
 	case "promoted":
 		return state, role, agents.RunningPromoted
 	case "unpromoted":
@@ -50,13 +51,13 @@ func (c *Call) setRole(ctx context.Context, state, role, score string) agents.Ex
 	if err := writeFile(state, []byte(role+"\n")); err != nil {
 		return c.fail(agents.GenericError, "state file: %v", err)
 	}
-	c.promotionScore(ctx, score)
+	c.setPromotionScore(ctx, score)
 	return agents.OK
 }
 
-// promotionScore sets this instance's promotion score, or deletes it if score is empty. A
+// setPromotionScore sets this instance's promotion score, or deletes it if score is empty. A
 // failure is only logged, because the instance works without a score.
-func (c *Call) promotionScore(ctx context.Context, score string) {
+func (c *Call) setPromotionScore(ctx context.Context, score string) {
 	args := []string{"--promotion", "-l", "reboot", "-v", score}
 	if score == "" {
 		args = []string{"--promotion", "-l", "reboot", "-D"}
@@ -82,7 +83,7 @@ func statefulStart(ctx context.Context, c *Call) agents.ExitCode {
 }
 
 func statefulStop(ctx context.Context, c *Call) agents.ExitCode {
-	c.promotionScore(ctx, "")
+	c.setPromotionScore(ctx, "")
 	return dummyStop(ctx, c)
 }
 
@@ -90,12 +91,12 @@ func statefulStop(ctx context.Context, c *Call) agents.ExitCode {
 // again, because a node loses its transient attributes when it rejoins.
 func statefulMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	_, _, rc := c.role()
-	if c.probe() {
+	if c.isProbe() {
 		switch rc {
 		case agents.RunningPromoted:
-			c.promotionScore(ctx, promotedScore)
+			c.setPromotionScore(ctx, promotedScore)
 		case agents.OK:
-			c.promotionScore(ctx, unpromotedScore)
+			c.setPromotionScore(ctx, unpromotedScore)
 		}
 	}
 	return rc

@@ -19,18 +19,18 @@ import (
 )
 
 func systemInfo() sensor {
-	return sensor{state: stateIn("pidfile", "SysInfo-%s"), dampen: "0s", prepare: func(c *Call) (measurement, error) {
+	return sensor{state: stateFileFunc("pidfile", "SysInfo-%s"), dampen: "0s", prepare: func(c *Call) (measurement, error) {
 		name := c.param("disk_unit", "G")
-		unit, ok := bytesOf("1"+name, 0)
+		unit, ok := parseSize("1"+name, 0)
 		if !ok || unit == 0 {
 			return nil, fmt.Errorf("parameter disk_unit: %q is not one of B, K, M, G, T or P", name)
 		}
-		least, ok := bytesOf(c.param("min_disk_free", "0"), unit)
+		least, ok := parseSize(c.param("min_disk_free", "0"), unit)
 		if !ok {
 			return nil, fmt.Errorf("parameter min_disk_free: %q is not a size such as 500M", c.param("min_disk_free", ""))
 		}
 		return func(context.Context) (map[string]string, error) {
-			values, health := machineFacts(), green
+			values, health := systemAttributes(), green
 			for dir := range strings.FieldsSeq("/ " + c.param("disks", "")) {
 				var fs unix.Statfs_t
 				if err := unix.Statfs(dir, &fs); err != nil {
@@ -48,9 +48,9 @@ func systemInfo() sensor {
 	}}
 }
 
-// bytesOf parses a size and returns it in bytes. A number without a suffix is multiplied
+// parseSize parses a size and returns it in bytes. A number without a suffix is multiplied
 // by unit.
-func bytesOf(text string, unit float64) (float64, bool) {
+func parseSize(text string, unit float64) (float64, bool) {
 	m := regexp.MustCompile(`^([\d.]+) ?(?:([BKMGTP])I?B?)?$`).FindStringSubmatch(strings.ToUpper(text))
 	if m == nil {
 		return 0, false
@@ -66,9 +66,9 @@ func bytesOf(text string, unit float64) (float64, bool) {
 // multiple of it, so that the attributes do not change with every monitor action.
 const memoryStep = 50
 
-// machineFacts returns the system information attributes, omitting those that are
+// systemAttributes returns the system information attributes, omitting those that are
 // unavailable.
-func machineFacts() map[string]string {
+func systemAttributes() map[string]string {
 	values := map[string]string{}
 	var u unix.Utsname
 	if unix.Uname(&u) == nil {
@@ -88,7 +88,7 @@ func machineFacts() map[string]string {
 	}
 	values["cpu_info"], values["cpu_speed"], values["cpu_cores"] = facts["model name"], facts["bogomips"], strconv.Itoa(cores)
 	for name, key := range map[string]string{"ram_total": "memtotal", "ram_free": "memavailable", "free_swap": "swapfree"} {
-		if n, ok := bytesOf(facts[key], 1); ok {
+		if n, ok := parseSize(facts[key], 1); ok {
 			values[name] = fmt.Sprint(int64(math.Ceil(n/(memoryStep<<20))) * memoryStep)
 		}
 	}

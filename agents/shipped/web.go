@@ -50,9 +50,9 @@ func (c *Call) webAddress() (string, error) {
 
 func webValidate(_ context.Context, c *Call) agents.ExitCode {
 	if _, err := c.webAddress(); err != nil {
-		return c.misconfigured("%v", err)
+		return c.failNotConfigured("%v", err)
 	}
-	if root := c.param("docroot", ""); root != "" && !c.probe() {
+	if root := c.param("docroot", ""); root != "" && !c.isProbe() {
 		if st, err := os.Stat(root); err != nil || !st.IsDir() {
 			return c.fail(agents.NotInstalled, "parameter docroot: %s is not a directory", root)
 		}
@@ -157,15 +157,15 @@ func terminate(pid int) bool {
 	defer func() { _ = unix.Close(fd) }()
 	for _, sig := range []unix.Signal{unix.SIGTERM, unix.SIGKILL} {
 		_ = unix.PidfdSendSignal(fd, sig, nil, 0)
-		if gone(fd, stopGrace) {
+		if waitForExit(fd, stopGrace) {
 			return true
 		}
 	}
 	return false
 }
 
-// Function gone waits for a process to exit and reports whether it exited in time.
-func gone(fd int, within time.Duration) bool {
+// waitForExit waits for a process to exit and reports whether it exited in time.
+func waitForExit(fd int, within time.Duration) bool {
 	for {
 		n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(within.Milliseconds()))
 		if !errors.Is(err, unix.EINTR) {
@@ -177,7 +177,7 @@ func gone(fd int, within time.Duration) bool {
 func webMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	addr, err := c.webAddress()
 	if err != nil {
-		return c.misconfigured("%v", err)
+		return c.failNotConfigured("%v", err)
 	}
 	p, _, err := c.webProcess()
 	switch {

@@ -19,9 +19,9 @@ import (
 )
 
 var (
-	// errLost means that the reply to a request was lost, as happens while systemd
+	// errReplyLost means that the reply to a request was lost, as happens while systemd
 	// re-executes itself. The request can be retried.
-	errLost = errors.New("systemd does not answer")
+	errReplyLost = errors.New("systemd does not answer")
 	// errNoSystemd is returned for every request if the machine does not run systemd.
 	errNoSystemd = errors.New("systemd is not running on this machine")
 )
@@ -33,12 +33,12 @@ const connectTimeout = 5 * time.Second
 // A connection is a D-Bus connection to systemd.
 type connection struct {
 	*sd.Conn
-	ended  []<-chan struct{} // closed on disconnect; one for the method-call socket, one for the signal socket
+	ended  []<-chan struct{} // one per socket (method calls, signals); closed when that socket disconnects
 	cancel context.CancelFunc
 }
 
-// end closes the connection.
-func (c *connection) end() {
+// disconnect closes the connection.
+func (c *connection) disconnect() {
 	c.Close()
 	c.cancel()
 }
@@ -58,7 +58,7 @@ func connect(ctx context.Context) (*connection, error) {
 	if _, serr := os.Stat("/run/systemd/system"); errors.Is(serr, os.ErrNotExist) {
 		return nil, errNoSystemd // the same check as in sd_booted(3)
 	}
-	return nil, fmt.Errorf("%w: %w", errLost, err)
+	return nil, fmt.Errorf("%w: %w", errReplyLost, err)
 }
 
 // dialWith connects to systemd with the given dial function. The argument hello must be
@@ -93,14 +93,14 @@ func dialWith(ctx context.Context, dial func(...dbus.ConnOption) (*dbus.Conn, er
 	}
 	// Subscribe to the signals that report finished jobs.
 	if err := c.Subscribe(); err != nil {
-		c.end()
+		c.disconnect()
 		return nil, fmt.Errorf("subscribe: %w", err)
 	}
 	return c, nil
 }
 
-// classify wraps err with [errLost] if it means that the reply to a call was lost.
-func (c *connection) classify(err error) error {
+// wrapIfReplyLost wraps err with [errReplyLost] if it means that the reply to a call was lost.
+func (c *connection) wrapIfReplyLost(err error) error {
 	var answer dbus.Error
 	switch {
 	case err == nil, errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
@@ -113,7 +113,7 @@ func (c *connection) classify(err error) error {
 		!errors.Is(err, syscall.EPIPE) && !errors.Is(err, syscall.ECONNRESET):
 		return err
 	}
-	return fmt.Errorf("%w: %w", errLost, err)
+	return fmt.Errorf("%w: %w", errReplyLost, err)
 }
 
 // isBusError reports whether a D-Bus error name means that the bus cannot reach systemd.

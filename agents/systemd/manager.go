@@ -20,7 +20,7 @@ type unit struct {
 }
 
 // A manager is the part of systemd's API that this package uses. Any method may return
-// [errLost].
+// [errReplyLost].
 type manager interface {
 	unit(ctx context.Context, name string) (unit, error)
 	// job starts, stops or restarts a unit, waits for the job and returns its result:
@@ -52,12 +52,12 @@ func (b *bus) get(ctx context.Context) (*connection, error) {
 		return b.conn, nil
 	}
 	if b.conn != nil {
-		b.conn.end()
+		b.conn.disconnect()
 		b.conn = nil
 	}
 	conn, err := connect(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("systemd: no connection: %w", err)
+		return nil, fmt.Errorf("systemd: cannot connect: %w", err)
 	}
 	b.conn = conn
 	return conn, nil
@@ -70,7 +70,7 @@ func (b *bus) unit(ctx context.Context, name string) (unit, error) {
 	}
 	p, err := conn.GetUnitPropertiesContext(ctx, name)
 	if err != nil {
-		return unit{}, fmt.Errorf("systemd: cannot read the properties of %s: %w", name, conn.classify(err))
+		return unit{}, fmt.Errorf("systemd: cannot read the properties of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
 	var u unit
 	var ok bool
@@ -108,7 +108,7 @@ func (b *bus) job(ctx context.Context, verb, name string) (string, error) {
 		return "", fmt.Errorf("systemd: unknown job type %q", verb)
 	}
 	if err != nil {
-		return "", fmt.Errorf("systemd: %s %s: %w", verb, name, conn.classify(err))
+		return "", fmt.Errorf("systemd: %s %s: %w", verb, name, conn.wrapIfReplyLost(err))
 	}
 	unitState := time.NewTicker(jobPollInterval)
 	defer unitState.Stop()
@@ -125,7 +125,7 @@ func (b *bus) job(ctx context.Context, verb, name string) (string, error) {
 				continue
 			}
 		}
-		return "", fmt.Errorf("systemd: wait for %s of %s: %w", verb, name, errLost)
+		return "", fmt.Errorf("systemd: wait for %s of %s: %w", verb, name, errReplyLost)
 	}
 }
 
@@ -136,7 +136,7 @@ func (b *bus) busy(ctx context.Context, name string) (bool, error) {
 	}
 	p, err := conn.GetUnitPropertyContext(ctx, name, "Job")
 	if err != nil {
-		return false, fmt.Errorf("systemd: cannot read the current job of %s: %w", name, conn.classify(err))
+		return false, fmt.Errorf("systemd: cannot read the current job of %s: %w", name, conn.wrapIfReplyLost(err))
 	}
 	// The property is a pair of job ID and object path. ID 0 means that there is no job.
 	if job, ok := p.Value.Value().([]any); ok && len(job) > 0 {
@@ -151,7 +151,7 @@ func (b *bus) reload(ctx context.Context) error {
 		return err
 	}
 	if err := conn.ReloadContext(ctx); err != nil {
-		return fmt.Errorf("systemd: reload: %w", conn.classify(err))
+		return fmt.Errorf("systemd: reload: %w", conn.wrapIfReplyLost(err))
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (b *bus) files(ctx context.Context) ([]string, error) {
 	}
 	list, err := conn.ListUnitFilesContext(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("systemd: list unit files: %w", conn.classify(err))
+		return nil, fmt.Errorf("systemd: list unit files: %w", conn.wrapIfReplyLost(err))
 	}
 	paths := make([]string, len(list))
 	for i, f := range list {

@@ -17,7 +17,7 @@ import (
 func retry[T any](ctx context.Context, c *Class, request func(context.Context) (T, error)) (T, error) {
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
 		v, err := request(ctx)
-		if !errors.Is(err, errLost) || !c.pause(ctx, wait) {
+		if !errors.Is(err, errReplyLost) || !c.pause(ctx, wait) {
 			return v, err
 		}
 	}
@@ -44,20 +44,20 @@ func (c *Class) reload(ctx context.Context) error {
 	return err
 }
 
-// Method job runs a systemd job and returns the result. If the result is lost, the
+// runJob runs a systemd job and returns the result. If the result is lost, the
 // request is sent again, unless the unit has already reached the desired state. Resending
 // is safe because systemd merges the request with any job that is still queued or running.
-func (c *Class) job(ctx context.Context, verb, name string) (string, error) {
+func (c *Class) runJob(ctx context.Context, verb, name string) (string, error) {
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
 		result, err := c.mgr.job(ctx, verb, name)
-		if !errors.Is(err, errLost) || !c.pause(ctx, wait) {
+		if !errors.Is(err, errReplyLost) || !c.pause(ctx, wait) {
 			return result, err
 		}
 		u, err := c.unitState(ctx, name)
 		if err != nil {
 			return "", err
 		}
-		if verb == "start" && up(u) || verb == "stop" && !up(u) && u.active != "deactivating" {
+		if verb == "start" && isActive(u) || verb == "stop" && !isActive(u) && u.active != "deactivating" {
 			return "done", nil
 		}
 	}

@@ -60,9 +60,9 @@ var suffixes = []string{
 	".target", ".snapshot", ".slice", ".scope",
 }
 
-// The "listed" constant is how many unit types [Class.List] includes, counted from the
-// start of the suffixes slice.
-const listed = 5
+// listedUnitTypes is the number of unit types that [Class.List] includes. They are the first
+// entries of the suffixes slice.
+const listedUnitTypes = 5
 
 // UnitName returns the unit name for a resource type. It appends ".service" unless the
 // type already ends in a unit suffix.
@@ -76,9 +76,9 @@ func UnitName(typ string) string {
 // maxUnitName is the maximum length of a unit name in bytes.
 const maxUnitName = 255
 
-// runnable reports whether name is a valid unit name and not a template without an
-// instance.
-func runnable(name string) bool {
+// isRunnableUnitName reports whether name is a valid name for a unit that can be started. A
+// template such as getty@.service cannot be started without an instance name.
+func isRunnableUnitName(name string) bool {
 	prefix := strings.TrimSuffix(name, filepath.Ext(name))
 	for i := range len(prefix) {
 		switch c := prefix[i]; {
@@ -103,7 +103,7 @@ func (c *Class) Available(ctx context.Context) bool {
 // Run runs an action on a unit.
 func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	name := UnitName(req.Type)
-	if !runnable(name) {
+	if !isRunnableUnitName(name) {
 		return agents.NoSuchName(req.Action, "%q is not a valid name for a runnable unit", name)
 	}
 	began := c.cfg.Clock.Wall()
@@ -126,13 +126,13 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	}
 	r.Started, r.Ended = began, c.cfg.Clock.Wall()
 	switch {
-	case !failed(r):
+	case !isExecError(r):
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		r.Exit, r.Status = agents.GenericError, agents.StatusTimeout
-		lost := strings.Contains(r.Reason, errLost.Error())
+		lost := strings.Contains(r.Reason, errReplyLost.Error())
 		r.Reason = "Systemd unit " + name + " did not complete " + req.Action + " within " + agents.Readable(timeout)
 		if lost {
-			r.Reason += ": " + errLost.Error()
+			r.Reason += ": " + errReplyLost.Error()
 		}
 	case ctx.Err() != nil:
 		r.Exit, r.Status = agents.GenericError, agents.StatusCancelled
@@ -140,7 +140,7 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	return r
 }
 
-func failed(r agents.Result) bool { return r.Status == agents.StatusError }
+func isExecError(r agents.Result) bool { return r.Status == agents.StatusError }
 
 // errorResult returns the result for a failed request to systemd. If the machine does not
 // run systemd, no unit can be running, so a stop succeeds.
@@ -151,11 +151,11 @@ func errorResult(action string, err error) agents.Result {
 	return agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
 }
 
-// missing reports whether the unit does not exist or could not be loaded.
-func missing(u unit) bool { return u.load != "loaded" && u.load != "masked" }
+// isMissing reports whether the unit does not exist or could not be loaded.
+func isMissing(u unit) bool { return u.load != "loaded" && u.load != "masked" }
 
-// absentUnit returns the result for a unit that is missing and not running.
-func absentUnit(name string, u unit) agents.Result {
+// missingUnitResult returns the result for a unit that is missing and not running.
+func missingUnitResult(name string, u unit) agents.Result {
 	why := "not found"
 	if u.load != "not-found" {
 		why = "cannot be used (" + u.load + "): see systemctl status"
@@ -168,20 +168,20 @@ func (c *Class) start(ctx context.Context, verb, name string) agents.Result {
 	if err != nil {
 		return errorResult(verb, err)
 	}
-	if missing(u) {
-		return absentUnit(name, u)
+	if isMissing(u) {
+		return missingUnitResult(name, u)
 	}
 	if err := c.installDropIn(ctx, name); err != nil {
 		c.cfg.Log.Warn("cannot install the drop-in file", "unit", name, "error", err)
 	}
-	result, err := c.job(ctx, verb, name)
+	result, err := c.runJob(ctx, verb, name)
 	if err != nil {
 		return errorResult(verb, err)
 	}
-	if u, err = c.settled(ctx, name); err != nil {
+	if u, err = c.waitUntilSettled(ctx, name); err != nil {
 		return errorResult(verb, err)
 	}
-	if !up(u) {
+	if !isActive(u) {
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not %s: job result %s, state %s/%s", name, verb, result, u.active, u.sub)
 	}
 	return agents.Result{}
@@ -192,56 +192,57 @@ func (c *Class) stop(ctx context.Context, name string) agents.Result {
 	if err != nil {
 		return errorResult("stop", err)
 	}
-	if missing(u) && !up(u) {
+	if isMissing(u) && !isActive(u) {
 		c.removeDropIn(ctx, name)
 		return agents.Result{}
 	}
-	if slices.ContainsFunc(strings.Fields(managerUnits), func(manager string) bool {
+	clusterStopping := slices.ContainsFunc(strings.Fields(managerUnits), func(manager string) bool {
 		leaving, err := retry(ctx, c, func(ctx context.Context) (bool, error) { return c.mgr.busy(ctx, manager) })
 		return err == nil && leaving
-	}) {
+	})
+	if clusterStopping {
 		// systemd is stopping the cluster's service, which is waiting for this unit to
 		// stop. But the drop-in file tells systemd to stop this unit only after the
 		// cluster's service. Remove the drop-in first to avoid a deadlock.
 		c.removeDropIn(ctx, name)()
 	} else {
-		// Do not wait for systemd to reload, because the result does not depend on the
-		// reload.
+		// Remove the drop-in after the stop. The stop's result does not depend on the daemon
+		// reload that follows, so do not wait for it.
 		defer func() { c.removeDropIn(ctx, name) }()
 	}
-	result, err := c.job(ctx, "stop", name)
+	result, err := c.runJob(ctx, "stop", name)
 	if err != nil {
 		return errorResult("stop", err)
 	}
-	if u, err = c.settled(ctx, name); err != nil {
+	if u, err = c.waitUntilSettled(ctx, name); err != nil {
 		return errorResult("stop", err)
 	}
-	if up(u) {
+	if isActive(u) {
 		return agents.Failed(agents.GenericError, agents.StatusDone, "systemd unit %s did not stop: job result %s, state %s/%s", name, result, u.active, u.sub)
 	}
 	return agents.Result{}
 }
 
 func (c *Class) monitor(ctx context.Context, name string) agents.Result {
-	u, err := c.settled(ctx, name)
+	u, err := c.waitUntilSettled(ctx, name)
 	switch {
 	case err != nil:
 		return errorResult("monitor", err)
-	case missing(u) && !up(u):
-		return absentUnit(name, u)
-	case !up(u):
+	case isMissing(u) && !isActive(u):
+		return missingUnitResult(name, u)
+	case !isActive(u):
 		return agents.Result{Exit: agents.NotRunning}
 	}
 	return agents.Result{}
 }
 
-func up(u unit) bool {
+func isActive(u unit) bool {
 	return u.active == "active" || u.active == "reloading" || u.active == "refreshing"
 }
 
-// settled waits until a unit is neither activating nor deactivating and returns its
+// waitUntilSettled waits until a unit is neither activating nor deactivating and returns its
 // state.
-func (c *Class) settled(ctx context.Context, name string) (unit, error) {
+func (c *Class) waitUntilSettled(ctx context.Context, name string) (unit, error) {
 	for wait := minPoll; ; wait = min(2*wait, maxPoll) {
 		u, err := c.unitState(ctx, name)
 		if err != nil || u.active != "activating" && u.active != "deactivating" {
@@ -263,14 +264,14 @@ func (c *Class) Metadata(ctx context.Context, _, typ string) (string, error) {
 		name = strings.TrimSuffix(name, ".service") + "pacemaker"
 	}
 	name = UnitName(name)
-	if !runnable(name) {
+	if !isRunnableUnitName(name) {
 		return "", fmt.Errorf("%w: %q", ErrNotFound, typ)
 	}
 	u, err := c.unitState(ctx, name)
 	if err != nil {
 		return "", err
 	}
-	if missing(u) {
+	if isMissing(u) {
 		return "", fmt.Errorf("%w: %s", ErrNotFound, name)
 	}
 	return metadata.Systemd(typ, u.description), nil
@@ -287,7 +288,7 @@ func (c *Class) List(ctx context.Context, _ string) ([]string, error) {
 	var names []string
 	for _, p := range paths {
 		base := filepath.Base(p)
-		if slices.Contains(suffixes[:listed], filepath.Ext(base)) {
+		if slices.Contains(suffixes[:listedUnitTypes], filepath.Ext(base)) {
 			names = append(names, strings.TrimSuffix(base, ".service"))
 		}
 	}
@@ -302,10 +303,10 @@ const (
 	managerUnits = "pacemaker.service pacemaker_remote.service"
 )
 
-// dropIn returns the text of a unit's drop-in file. The file keeps systemd from restarting
+// dropInText returns the text of a unit's drop-in file. The file keeps systemd from restarting
 // a service on its own, and from stopping the unit at shutdown before the cluster has
 // stopped it.
-func dropIn(name string) string {
+func dropInText(name string) string {
 	title, service := strings.CutSuffix(name, ".service")
 	if strings.HasSuffix(title, "\\") {
 		title = name // a trailing backslash would continue the line
@@ -320,18 +321,18 @@ func dropIn(name string) string {
 // installDropIn writes a unit's drop-in and makes systemd load it.
 func (c *Class) installDropIn(ctx context.Context, name string) error {
 	dir := filepath.Join(c.cfg.DropInDir, name+".d")
-	path, text := filepath.Join(dir, dropInName), dropIn(name)
+	path, text := filepath.Join(dir, dropInName), dropInText(name)
 	if old, err := os.ReadFile(path); err != nil || string(old) != text {
 		if err := errors.Join(
 			os.MkdirAll(dir, 0o755), os.WriteFile(path, []byte(text), 0o644),
-			os.Chmod(dir, 0o755), os.Chmod(path, 0o644), // regardless of the umask
+			os.Chmod(dir, 0o755), os.Chmod(path, 0o644), // set the permissions regardless of the umask
 		); err != nil {
 			return fmt.Errorf("systemd: %w", err)
 		}
 	}
 	u, err := c.unitState(ctx, name)
 	if err == nil && !u.stale && slices.Contains(u.dropIns, path) {
-		return nil // already loaded; skip the reload, which takes longer than starting the unit
+		return nil // systemd already has the drop-in, so skip the slow daemon reload
 	}
 	return c.reload(ctx)
 }

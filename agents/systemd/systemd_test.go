@@ -20,16 +20,16 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// The fake type simulates systemd with a single unit.
+// fake simulates systemd with a single unit.
 type fake struct {
-	u       unit
-	job1    string        // result of a job
-	after   []string      // successive states that the unit reports, one per query
-	takes   time.Duration // duration of a job
-	err     error
-	leaving bool // systemd is stopping pacemaker.service
-	log     []string
-	reloads chan struct{}
+	u         unit
+	jobResult string        // result of a job
+	after     []string      // successive states that the unit reports, one per query
+	takes     time.Duration // duration of a job
+	err       error
+	leaving   bool // systemd is stopping pacemaker.service
+	log       []string
+	reloads   chan struct{}
 }
 
 func (f *fake) unit(context.Context, string) (unit, error) {
@@ -45,7 +45,7 @@ func (f *fake) job(ctx context.Context, verb, name string) (string, error) {
 	defer t.Stop()
 	select {
 	case <-t.C:
-		return f.job1, f.err
+		return f.jobResult, f.err
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
@@ -76,7 +76,7 @@ func run(t *testing.T, c *Class, action string) agents.Result {
 	return c.Run(t.Context(), agents.Request{Type: "web", Action: action, Timeout: 20 * time.Second})
 }
 
-func TestResultDependsOnUnitState(t *testing.T) {
+func TestActionResultDependsOnSystemdUnitState(t *testing.T) {
 	loaded := func(active string) unit { return unit{load: "loaded", active: active} }
 	gone := unit{load: "not-found", active: "inactive"}
 	for _, c := range []struct {
@@ -91,14 +91,14 @@ func TestResultDependsOnUnitState(t *testing.T) {
 		{"monitor of failed", "monitor", fake{u: loaded("failed")}, 7, 0},
 		{"monitor of activating", "monitor", fake{u: loaded("inactive"), after: []string{"activating", "activating", "active"}}, 0, 0},
 		{"monitor of nothing", "monitor", fake{u: gone}, 5, agents.StatusNotInstalled},
-		{"start", "start", fake{u: loaded("inactive"), job1: "done", after: []string{"inactive", "inactive", "active"}}, 0, 0},
+		{"start", "start", fake{u: loaded("inactive"), jobResult: "done", after: []string{"inactive", "inactive", "active"}}, 0, 0},
 		{"start of nothing", "start", fake{u: gone}, 5, agents.StatusNotInstalled},
-		{"start that fails", "start", fake{u: loaded("inactive"), job1: "failed", after: []string{"inactive", "inactive", "failed"}}, 1, 0},
+		{"start that fails", "start", fake{u: loaded("inactive"), jobResult: "failed", after: []string{"inactive", "inactive", "failed"}}, 1, 0},
 		{"start that never ends", "start", fake{u: loaded("inactive"), takes: time.Hour}, 1, agents.StatusTimeout},
-		{"stop", "stop", fake{u: loaded("active"), job1: "done", after: []string{"active", "deactivating", "inactive"}}, 0, 0},
-		{"stop into failure", "stop", fake{u: loaded("active"), job1: "done", after: []string{"active", "failed"}}, 0, 0},
+		{"stop", "stop", fake{u: loaded("active"), jobResult: "done", after: []string{"active", "deactivating", "inactive"}}, 0, 0},
+		{"stop into failure", "stop", fake{u: loaded("active"), jobResult: "done", after: []string{"active", "failed"}}, 0, 0},
 		{"stop of nothing", "stop", fake{u: gone}, 0, 0},
-		{"stop without effect", "stop", fake{u: loaded("active"), job1: "canceled"}, 1, 0},
+		{"stop without effect", "stop", fake{u: loaded("active"), jobResult: "canceled"}, 1, 0},
 		{"no systemd", "monitor", fake{err: errors.New("no bus")}, 1, agents.StatusError},
 		{"unknown action", "promote", fake{}, 3, 0},
 	} {
@@ -119,49 +119,49 @@ func TestResultDependsOnUnitState(t *testing.T) {
 	}
 }
 
-// The reexecuting type is a fake systemd that loses replies, as the real systemd does
-// while it re-executes itself.
-type reexecuting struct {
+// reexecutingSystemd is a fake systemd that loses replies, as the real systemd does while it
+// re-executes itself.
+type reexecutingSystemd struct {
 	*fake
 	lost  int  // number of replies still to lose
 	takes bool // whether a job takes effect although its result is lost
 	jobs  int
 }
 
-func (m *reexecuting) loses() bool {
+func (m *reexecutingSystemd) loses() bool {
 	m.lost--
 	return m.lost >= 0
 }
 
-func (m *reexecuting) unit(ctx context.Context, name string) (unit, error) {
+func (m *reexecutingSystemd) unit(ctx context.Context, name string) (unit, error) {
 	if m.loses() {
-		return unit{}, fmt.Errorf("properties: %w: connection reset by peer", errLost)
+		return unit{}, fmt.Errorf("properties: %w: connection reset by peer", errReplyLost)
 	}
 	return m.fake.unit(ctx, name)
 }
 
-func (m *reexecuting) busy(ctx context.Context, name string) (bool, error) {
+func (m *reexecutingSystemd) busy(ctx context.Context, name string) (bool, error) {
 	if m.loses() {
-		return false, errLost
+		return false, errReplyLost
 	}
 	return m.fake.busy(ctx, name)
 }
 
-func (m *reexecuting) reload(ctx context.Context) error {
+func (m *reexecutingSystemd) reload(ctx context.Context) error {
 	if m.loses() {
-		return errLost
+		return errReplyLost
 	}
 	return m.fake.reload(ctx)
 }
 
-func (m *reexecuting) job(_ context.Context, verb, _ string) (string, error) {
+func (m *reexecutingSystemd) job(_ context.Context, verb, _ string) (string, error) {
 	m.jobs++
 	lost := m.loses()
 	if !lost || m.takes {
 		m.u.active = map[string]string{"start": "active", "stop": "inactive"}[verb]
 	}
 	if lost {
-		return "", errLost
+		return "", errReplyLost
 	}
 	return "done", nil
 }
@@ -176,7 +176,7 @@ func TestActionsSurviveSystemdReexec(t *testing.T) {
 		for lost := range 8 {
 			for _, takes := range []bool{true, false} {
 				synctest.Test(t, func(t *testing.T) {
-					m := &reexecuting{fake: &fake{u: unit{load: "loaded", active: c.before}}, lost: lost, takes: takes}
+					m := &reexecutingSystemd{fake: &fake{u: unit{load: "loaded", active: c.before}}, lost: lost, takes: takes}
 					cl := class(t, m.fake)
 					cl.mgr, cl.cfg.DropInDir, cl.cfg.Clock = m, dir, clock.Runtime()
 					if r := run(t, cl, c.action); r.Exit != agents.OK || r.Status != agents.StatusDone || m.u.active != c.after {
@@ -192,9 +192,9 @@ func TestActionsSurviveSystemdReexec(t *testing.T) {
 func TestActionChecksUnitStateAfterLostJobResult(t *testing.T) {
 	for takes, want := range map[bool]int{true: 1, false: 2} {
 		synctest.Test(t, func(t *testing.T) {
-			m := &reexecuting{fake: &fake{u: unit{load: "loaded", active: "inactive"}}, lost: 1, takes: takes}
+			m := &reexecutingSystemd{fake: &fake{u: unit{load: "loaded", active: "inactive"}}, lost: 1, takes: takes}
 			cl := &Class{cfg: Config{Clock: clock.Runtime()}, mgr: m}
-			if result, err := cl.job(t.Context(), "start", "web.service"); result != "done" || err != nil || m.jobs != want {
+			if result, err := cl.runJob(t.Context(), "start", "web.service"); result != "done" || err != nil || m.jobs != want {
 				t.Errorf("done %v: %q after %d jobs, %v", takes, result, m.jobs, err)
 			}
 		})
@@ -204,7 +204,7 @@ func TestActionChecksUnitStateAfterLostJobResult(t *testing.T) {
 func TestTimeoutReportsUnresponsiveSystemd(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		m := &reexecuting{fake: &fake{u: unit{load: "loaded", active: "active"}}, lost: 1 << 30}
+		m := &reexecutingSystemd{fake: &fake{u: unit{load: "loaded", active: "active"}}, lost: 1 << 30}
 		cl := class(t, m.fake)
 		cl.mgr, cl.cfg.DropInDir, cl.cfg.Clock = m, dir, clock.Runtime()
 		r := run(t, cl, "monitor")
@@ -244,7 +244,7 @@ func TestDropInFileMatchesUnitType(t *testing.T) {
 		"backup.timer":         "[Unit]\nDescription=Cluster Controlled backup.timer\nBefore=pacemaker.service pacemaker_remote.service\n",
 		`odd\.service`:         "[Unit]\nDescription=Cluster Controlled odd\\.service\nBefore=pacemaker.service pacemaker_remote.service\n\n[Service]\nRestart=no\n",
 	} {
-		f := &fake{u: unit{load: "loaded", active: "active"}, job1: "done"}
+		f := &fake{u: unit{load: "loaded", active: "active"}, jobResult: "done"}
 		c := class(t, f)
 		if r := c.Run(t.Context(), agents.Request{Type: name, Action: "start", Timeout: time.Minute}); r.Exit != agents.OK {
 			t.Errorf("%+v", r)
@@ -261,7 +261,7 @@ func TestDropInFileMatchesUnitType(t *testing.T) {
 // until pacemaker.service has stopped. To avoid this deadlock, the stop action must remove
 // the drop-in first.
 func TestStopDoesNotDeadlockWithPacemakerShutdown(t *testing.T) {
-	f := &fake{u: unit{load: "loaded", active: "active"}, job1: "done", leaving: true}
+	f := &fake{u: unit{load: "loaded", active: "active"}, jobResult: "done", leaving: true}
 	c := class(t, f)
 	if r := run(t, c, "start"); r.Exit != agents.OK {
 		t.Fatalf("%+v", r)
@@ -269,7 +269,7 @@ func TestStopDoesNotDeadlockWithPacemakerShutdown(t *testing.T) {
 	<-f.reloads
 	f.u.active = "inactive"
 	stopped := make(chan int, 1)
-	c.mgr = &hooked{f, func() { stopped <- len(f.reloads) }}
+	c.mgr = &hookedSystemd{f, func() { stopped <- len(f.reloads) }}
 	if r := run(t, c, "stop"); r.Exit != agents.OK {
 		t.Errorf("%+v", r)
 	}
@@ -278,19 +278,19 @@ func TestStopDoesNotDeadlockWithPacemakerShutdown(t *testing.T) {
 	}
 }
 
-// The hooked type is a fake systemd that calls a function when a job begins.
-type hooked struct {
+// hookedSystemd is a fake systemd that calls a function when a job begins.
+type hookedSystemd struct {
 	*fake
 	begins func()
 }
 
-func (h *hooked) job(ctx context.Context, verb, name string) (string, error) {
+func (h *hookedSystemd) job(ctx context.Context, verb, name string) (string, error) {
 	h.begins()
 	return h.fake.job(ctx, verb, name)
 }
 
 func TestDropInFileExistsWhileUnitIsStarted(t *testing.T) {
-	f := &fake{u: unit{load: "loaded", active: "active"}, job1: "done"}
+	f := &fake{u: unit{load: "loaded", active: "active"}, jobResult: "done"}
 	c := class(t, f)
 	path := filepath.Join(c.cfg.DropInDir, "web.service.d", "50-pacemaker.conf")
 	if r := run(t, c, "start"); r.Exit != agents.OK {

@@ -42,7 +42,7 @@ func open(path string, mode int) (*device, error) {
 		return nil, errors.Unwrap(err) // strip the path from the error, because the caller adds it
 	}
 	block := st.Mode().Type() == fs.ModeDevice
-	if !block && !st.Mode().IsRegular() { // reject other files: opening a watchdog device by mistake would arm it
+	if !block && !st.Mode().IsRegular() { // accidentally opening a watchdog device would arm it
 		return nil, errors.New("not a block device or a regular file")
 	}
 	f, err := os.OpenFile(path, mode|unix.O_DIRECT|unix.O_DSYNC, 0)
@@ -50,13 +50,13 @@ func open(path string, mode int) (*device, error) {
 		return nil, fmt.Errorf("open for direct I/O: %w", errors.Unwrap(err))
 	}
 	d := &device{File: f, sector: fileSector}
-	if err := d.measure(block); err != nil {
+	if err := d.detectLayout(block); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return d, nil
 }
 
-func (d *device) measure(block bool) error {
+func (d *device) detectLayout(block bool) error {
 	if block {
 		size, err := unix.IoctlGetUint32(int(d.Fd()), unix.BLKSSZGET)
 		if err != nil {
@@ -73,7 +73,7 @@ func (d *device) measure(block bool) error {
 
 // read returns the header and the first slots of the disk.
 func (d *device) read(slots int) ([]byte, error) {
-	b := aligned(sbd.Size(slots, d.sector))
+	b := alignedBuffer(sbd.Size(slots, d.sector))
 	_, err := d.ReadAt(b, d.base)
 	if errors.Is(err, io.EOF) {
 		err = fmt.Errorf("the disk is too small: %d bytes are needed", d.base+int64(sbd.Size(sbd.MaxSlots, d.sector)))
@@ -82,15 +82,15 @@ func (d *device) read(slots int) ([]byte, error) {
 }
 
 func (d *device) write(w sbd.Write) error {
-	b := aligned(len(w.Data))
+	b := alignedBuffer(len(w.Data))
 	copy(b, w.Data)
 	_, err := d.WriteAt(b, d.base+int64(w.Offset))
 	return err
 }
 
-// read reads and parses a disk. It opens the disk read-only, because udev probes a device
+// readTable reads and parses a disk. It opens the disk read-only, because udev probes a device
 // whenever a writer closes it.
-func read(path string, slots int) (sbd.Table, error) {
+func readTable(path string, slots int) (sbd.Table, error) {
 	d, err := open(path, os.O_RDONLY)
 	if err != nil {
 		return sbd.Table{}, err
@@ -137,8 +137,8 @@ func Create(path string, t sbd.Timeouts, force bool) error {
 	return d.write(sbd.Write{Data: h.Image()})
 }
 
-// aligned returns a page-aligned buffer, as direct I/O requires.
-func aligned(n int) []byte {
+// alignedBuffer returns a page-aligned buffer, as direct I/O requires.
+func alignedBuffer(n int) []byte {
 	const page = 4096
 	b := make([]byte, n+page)
 	return b[-uintptr(unsafe.Pointer(&b[0]))%page:][:n]

@@ -27,21 +27,21 @@ const (
 // receiver calls [Turn.Then].
 type Turn struct {
 	sbd.Reading
-	next chan<- next
+	next chan<- pollInstruction
 }
 
-type next struct {
+type pollInstruction struct {
 	write *sbd.Write
 	pause time.Duration
 }
 
 // The Then method resumes the goroutine that polls the disk. That goroutine performs the
 // write w (if not nil), sleeps for the given pause, and reads the disk again.
-func (t Turn) Then(w *sbd.Write, pause time.Duration) { t.next <- next{w, pause} }
+func (t Turn) Then(w *sbd.Write, pause time.Duration) { t.next <- pollInstruction{w, pause} }
 
 // Poll repeatedly reads a node's slot on each device until ctx is done.
 func Poll(ctx context.Context, c clock.Clock, devices []string, node string) <-chan Turn {
-	turns := make(chan Turn, len(devices)) // each disk sends one Turn at a time
+	turns := make(chan Turn, len(devices)) // each disk has at most one unprocessed read result
 	for i, path := range devices {
 		go poll(ctx, c, i, path, node, turns)
 	}
@@ -49,15 +49,15 @@ func Poll(ctx context.Context, c clock.Clock, devices []string, node string) <-c
 }
 
 func poll(ctx context.Context, c clock.Clock, disk int, path, node string, turns chan<- Turn) {
-	answer, slots := make(chan next, 1), 0
+	answer, slots := make(chan pollInstruction, 1), 0
 	var unwritten error
 	for ctx.Err() == nil {
 		r := sbd.Reading{Disk: disk, Began: c.Now(), Err: unwritten}
 		if r.Err == nil && slots > 0 {
-			r.Table, r.Err = read(path, slots)
+			r.Table, r.Err = readTable(path, slots)
 		}
 		if r.Err == nil && (slots == 0 || r.Find(node) < 0) {
-			r.Table, r.Err = read(path, sbd.MaxSlots)
+			r.Table, r.Err = readTable(path, sbd.MaxSlots)
 		}
 		r.Ended, slots, unwritten = c.Now(), r.Find(node)+1, nil
 		turns <- Turn{r, answer}
@@ -129,7 +129,7 @@ func Allocate(ctx context.Context, c clock.Clock, path, node string) error {
 		return err
 	}
 	for range maxClaims {
-		t, err := read(path, sbd.MaxSlots)
+		t, err := readTable(path, sbd.MaxSlots)
 		if err = cmp.Or(err, t.Header.Check(), ctx.Err()); err != nil || t.Find(node) >= 0 {
 			return err
 		}

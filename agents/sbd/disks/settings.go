@@ -14,15 +14,15 @@ import (
 )
 
 // The Ours function returns the SBD variables from Quorate's configuration file.
-func Ours(node paths.Tree) (sbd.Variables, error) { return variables(node, "/etc/default/quorate") }
+func Ours(node paths.Tree) (sbd.Variables, error) { return readVariables(node, "/etc/default/quorate") }
 
 // The Theirs function returns the variables from the sbd daemon's configuration file.
 func Theirs(node paths.Tree) (sbd.Variables, error) {
-	return variables(node, "/etc/default/sbd", "/etc/sysconfig/sbd")
+	return readVariables(node, "/etc/default/sbd", "/etc/sysconfig/sbd")
 }
 
-// variables parses the SBD variables in the first configuration file that exists.
-func variables(node paths.Tree, files ...string) (sbd.Variables, error) {
+// readVariables parses the SBD variables in the first configuration file that exists.
+func readVariables(node paths.Tree, files ...string) (sbd.Variables, error) {
 	for _, file := range files {
 		text, err := os.ReadFile(node.Abs(file))
 		if !errors.Is(err, fs.ErrNotExist) {

@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	// The blank constant is the text that replaces a secret in an agent's output.
-	blank = "***"
-	// minBlank is the minimum length in bytes of a value that is redacted. A shorter value
+	// redactedText is the text that replaces a secret in an agent's output.
+	redactedText = "***"
+	// minRedactedLen is the minimum length in bytes of a value that is redacted. A shorter value
 	// is too weak a secret to be worth hiding, and redacting it would garble the text.
-	minBlank = 3
-	// minAnywhere is the minimum length of a value that is redacted even inside a longer
-	// word.
-	minAnywhere = 8
+	minRedactedLen = 3
+	// minSubstringLen is the length from which a secret is redacted even if it appears inside a
+	// longer word.
+	minSubstringLen = 8
 )
 
 // A parameter is considered secret if its name contains one of the secretWords.
@@ -61,7 +61,7 @@ func Among(given, whole map[string]string) Blanker {
 func Of(values []string) Blanker {
 	var b Blanker
 	for _, v := range values {
-		if len(v) >= minBlank && v != placeholder {
+		if len(v) >= minRedactedLen && v != placeholder {
 			b.values = append(b.values, []byte(v))
 		}
 	}
@@ -88,11 +88,11 @@ func replace(text, value []byte) []byte {
 			break
 		}
 		begin, end := at+i, at+i+len(value)
-		if len(value) < minAnywhere && !isWholeWord(text, begin, end) {
+		if len(value) < minSubstringLen && !isWholeWord(text, begin, end) {
 			at = begin + 1
 			continue
 		}
-		out = append(append(out, text[from:begin]...), blank...)
+		out = append(append(out, text[from:begin]...), redactedText...)
 		from, at = end, end
 	}
 	if from == 0 {
