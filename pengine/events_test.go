@@ -128,7 +128,7 @@ func startTwice(t *rapid.T, c *status.Cluster, root *etree.Element) {
 	}
 	n := rapid.SampledFrom(online).Draw(t, "second node")
 	if c.FindResource(historyName(r), status.MatchHistory) == nil {
-		return // a clone instance that has no history yet
+		return // the resource is a clone instance that has no history yet
 	}
 	in := simulate.Injections{Ops: []string{historyName(r) + "_monitor_0@" + n.Name + "=0"}}
 	if err := injectEvents(root, in); err != nil {

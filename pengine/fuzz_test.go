@@ -62,7 +62,7 @@ func FuzzSchedule(f *testing.F) {
 // FuzzWorlds lets the fuzzer drive the generators of random clusters, events and CIB damage.
 func FuzzWorlds(f *testing.F) {
 	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) {
-		root := drawWorld(t)
+		root := drawCluster(t)
 		for range rapid.IntRange(0, 3).Draw(t, "troubles") {
 			randomEvent(t, root)
 		}

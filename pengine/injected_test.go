@@ -20,9 +20,9 @@ type injectedBug struct {
 	fault                                   func(g *graph.Graph)
 }
 
-// running returns an operation history as XML. The arguments alternate between a resource
-// and that resource's last successful task.
-func running(pairs ...string) string {
+// historyXML returns an operation history as XML. The arguments are pairs of a resource ID and
+// that resource's last successful operation.
+func historyXML(pairs ...string) string {
 	var b strings.Builder
 	for i := 0; i+1 < len(pairs); i += 2 {
 		fmt.Fprintf(&b, `<lrm_resource id="%[1]s" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="%[1]s_last_0" operation_key="%[1]s_%[2]s_0" operation="%[2]s" `+
@@ -31,9 +31,9 @@ func running(pairs ...string) string {
 	return b.String()
 }
 
-// Function first returns a graph mutation. The mutation removes an action's inputs, so
+// runFirst returns a graph mutation. The mutation removes an action's inputs, so
 // that the action runs before all others.
-func first(key string) func(g *graph.Graph) {
+func runFirst(key string) func(g *graph.Graph) {
 	return func(g *graph.Graph) {
 		for i, s := range g.Synapses {
 			if s.Actions[0].OperationKey == key {
@@ -46,9 +46,9 @@ func first(key string) func(g *graph.Graph) {
 	}
 }
 
-// Function extra returns a graph mutation. The mutation adds a resource action that
+// insertAction returns a graph mutation. The mutation adds a resource action that
 // runs before all others.
-func extra(rsc, task, node string) func(g *graph.Graph) {
+func insertAction(rsc, task, node string) func(g *graph.Graph) {
 	return func(g *graph.Graph) {
 		g.Synapses = slices.Insert(g.Synapses, 0, &graph.Synapse{ID: 1000, Actions: []*graph.Action{{
 			Kind: graph.RscOp, ID: 1000, Operation: task, OperationKey: rsc + "_" + task + "_0", OnNode: node, OnNodeUUID: strings.TrimPrefix(node, "node"),
@@ -68,42 +68,42 @@ func TestInvariantsDetectInjectedBugs(t *testing.T) {
 	for name, p := range map[string]injectedBug{
 		"an unmanaged resource is stopped": {
 			invariant: "managed", resources: strings.Replace(plainA, "/>", `><meta_attributes id="m"><nvpair id="m1" name="is-managed" value="false"/></meta_attributes></primitive>`, 1),
-			states: running("a", "start"), fault: extra("a", "stop", "node1"),
+			states: historyXML("a", "start"), fault: insertAction("a", "stop", "node1"),
 		},
-		"a resource starts on a standby node":             {invariant: "node", resources: plainA, fault: extra("a", "start", "node3")},
-		"a resource starts on a node that awaits fencing": {invariant: "node", resources: plainA, fault: extra("a", "start", "node4")},
+		"a resource starts on a standby node":             {invariant: "node", resources: plainA, fault: insertAction("a", "start", "node3")},
+		"a resource starts on a node that awaits fencing": {invariant: "node", resources: plainA, fault: insertAction("a", "start", "node4")},
 		"a resource starts on a banned node": {
 			invariant: "ban", resources: plainA,
-			constraints: `<rsc_location id="l" rsc="a" node="node2" score="-INFINITY"/>`, fault: extra("a", "start", "node2"),
+			constraints: `<rsc_location id="l" rsc="a" node="node2" score="-INFINITY"/>`, fault: insertAction("a", "start", "node2"),
 		},
 		"a start does not wait for the stop elsewhere": {
-			invariant: "once", resources: plainA, states: running("a", "start"),
-			constraints: `<rsc_location id="l" rsc="a" node="node1" score="-INFINITY"/>`, fault: first("a_start_0"),
+			invariant: "once", resources: plainA, states: historyXML("a", "start"),
+			constraints: `<rsc_location id="l" rsc="a" node="node1" score="-INFINITY"/>`, fault: runFirst("a_start_0"),
 		},
-		"a resource starts a second time": {invariant: "once", resources: plainA, states: running("a", "start"), fault: extra("a", "start", "node1")},
+		"a resource starts a second time": {invariant: "once", resources: plainA, states: historyXML("a", "start"), fault: insertAction("a", "start", "node1")},
 		"a clone has too many instances": {
-			invariant: "limit", states: running("a", "start"), fault: extra("a", "start", "node2"),
+			invariant: "limit", states: historyXML("a", "start"), fault: insertAction("a", "start", "node2"),
 			resources: `<clone id="c"><meta_attributes id="m"><nvpair id="m1" name="clone-max" value="1"/></meta_attributes>` + plainA + `</clone>`,
 		},
 		"an inactive instance is promoted": {
-			invariant: "role", fault: extra("a", "promote", "node1"),
+			invariant: "role", fault: insertAction("a", "promote", "node1"),
 			resources: `<clone id="c"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/></meta_attributes>` + plainA + `</clone>`,
 		},
-		"an ordered start runs too early":  {invariant: "order", resources: plainA + plainB, constraints: bAfter, fault: first("b_start_0")},
-		"an ordered stop runs too early":   {invariant: "order", options: `<nvpair id="o2" name="stop-all-resources" value="true"/>`, resources: plainA + plainB, constraints: bAfter, states: running("a", "start", "b", "start"), fault: first("a_stop_0")},
-		"a member of a group starts first": {invariant: "order", resources: `<group id="g">` + plainA + plainB + `</group>`, fault: first("b_start_0")},
+		"an ordered start runs too early":  {invariant: "order", resources: plainA + plainB, constraints: bAfter, fault: runFirst("b_start_0")},
+		"an ordered stop runs too early":   {invariant: "order", options: `<nvpair id="o2" name="stop-all-resources" value="true"/>`, resources: plainA + plainB, constraints: bAfter, states: historyXML("a", "start", "b", "start"), fault: runFirst("a_stop_0")},
+		"a member of a group starts first": {invariant: "order", resources: `<group id="g">` + plainA + plainB + `</group>`, fault: runFirst("b_start_0")},
 		"a resource starts without its colocation primary": {
 			invariant: "colocation", resources: plainA + plainB, constraints: `<rsc_colocation id="l" rsc="b" with-rsc="a" score="INFINITY"/><rsc_location id="l2" rsc="a" node="node1" score="100"/>`,
-			fault: extra("b", "start", "node2"),
+			fault: insertAction("b", "start", "node2"),
 		},
 		"a resource starts despite an anti-colocation": {
-			invariant: "apart", resources: plainA + plainB, states: running("a", "start"),
-			constraints: `<rsc_colocation id="l" rsc="b" with-rsc="a" score="-INFINITY"/>`, fault: extra("b", "start", "node1"),
+			invariant: "apart", resources: plainA + plainB, states: historyXML("a", "start"),
+			constraints: `<rsc_colocation id="l" rsc="b" with-rsc="a" score="-INFINITY"/>`, fault: insertAction("b", "start", "node1"),
 		},
-		"a resource starts without its ticket": {invariant: "ticket", resources: plainA, constraints: `<rsc_ticket id="t" rsc="a" ticket="T"/>`, fault: extra("a", "start", "node1")},
-		"a resource starts without quorum":     {invariant: "quorum", resources: plainA, options: `<nvpair id="q" name="no-quorum-policy" value="stop"/>`, fault: extra("a", "start", "node1")},
+		"a resource starts without its ticket": {invariant: "ticket", resources: plainA, constraints: `<rsc_ticket id="t" rsc="a" ticket="T"/>`, fault: insertAction("a", "start", "node1")},
+		"a resource starts without quorum":     {invariant: "quorum", resources: plainA, options: `<nvpair id="q" name="no-quorum-policy" value="stop"/>`, fault: insertAction("a", "start", "node1")},
 		"a node is overloaded": {
-			invariant: "capacity", options: `<nvpair id="p" name="placement-strategy" value="utilization"/>`, fault: extra("a", "start", "node2"),
+			invariant: "capacity", options: `<nvpair id="p" name="placement-strategy" value="utilization"/>`, fault: insertAction("a", "start", "node2"),
 			resources: strings.Replace(plainA, "/>", `><utilization id="u"><nvpair id="u1" name="cpu" value="9"/></utilization></primitive>`, 1),
 		},
 		"two actions wait for each other": {invariant: "liveness", resources: plainA + plainB, fault: func(g *graph.Graph) {
@@ -121,9 +121,9 @@ func TestInvariantsDetectInjectedBugs(t *testing.T) {
 			for i := 1; i <= 4; i++ {
 				standby := ""
 				if i == 3 {
-					standby = pairs("instance_attributes", "s", "standby", "on")
+					standby = nvpairsXML("instance_attributes", "s", "standby", "on")
 				}
-				fmt.Fprintf(&nodes, `<node id="%d" uname="node%d">%s%s</node>`, i, i, standby, pairs("utilization", fmt.Sprintf("u%d", i), "cpu", "8"))
+				fmt.Fprintf(&nodes, `<node id="%d" uname="node%d">%s%s</node>`, i, i, standby, nvpairsXML("utilization", fmt.Sprintf("u%d", i), "cpu", "8"))
 				lrm := ""
 				if i == 1 {
 					lrm = `<lrm id="1"><lrm_resources>` + p.states + `</lrm_resources></lrm>`
@@ -158,14 +158,14 @@ func TestMismatchBetweenModelAndCIBIsDetected(t *testing.T) {
 	if err := w.run(); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.agrees(unpack(t, root)); err != nil {
+	if err := w.compareWithCIB(unpack(t, root)); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.agrees(unpack(t, parse(t, text))); err == nil {
+	if err := w.compareWithCIB(unpack(t, parse(t, text))); err == nil {
 		t.Error("no error for a resource that is active only in the model")
 	}
-	delete(w.roles, place{"a", "node1"})
-	if err := w.agrees(unpack(t, root)); err == nil {
+	delete(w.roles, placement{"a", "node1"})
+	if err := w.compareWithCIB(unpack(t, root)); err == nil {
 		t.Error("no error for a resource that is active only in the CIB")
 	}
 }

@@ -30,18 +30,18 @@ var invariants = []invariant{
 	{"capacity", checkCapacity},
 }
 
-// stateless reports whether a node is a remote or guest node that has no node_state yet.
+// lacksNodeState reports whether a node is a remote or guest node that has no node_state yet.
 // Such nodes have no #uname attribute, so colocations cannot tell them apart, and
 // colocated resources can end up on different nodes. Pacemaker behaves the same way. This
 // does not happen in a real cluster, because the controller writes the node_state before
 // it connects to a node.
-func (w *walk) stateless(node string) bool {
+func (w *walk) lacksNodeState(node string) bool {
 	n := w.c.FindNode(node)
 	return n != nil && n.Attrs["#uname"] == ""
 }
 
-// begins reports whether an action makes a resource active on its node.
-func begins(a *graph.Action) bool {
+// isActivation reports whether an action makes a resource active on its node.
+func isActivation(a *graph.Action) bool {
 	return a.Kind == graph.RscOp && (a.Operation == "start" || a.Operation == "migrate_from")
 }
 
@@ -63,10 +63,10 @@ func checkManaged(w *walk, a *graph.Action, r *status.Resource) string {
 // four exceptions:
 //   - A live migration to a guest does not wait for the guest.
 //   - A resource with requires=nothing does not wait for a remote node.
-//   - A guest that is in standby because of a failure gets its resource back.
+//   - A resource may start again on a guest that is in standby because of a failure.
 //   - Without fencing, a remote node whose connection host is lost is considered connected.
 func checkNode(w *walk, a *graph.Action, r *status.Resource) string {
-	if !begins(a) && (a.Kind != graph.RscOp || a.Operation != "promote") {
+	if !isActivation(a) && (a.Kind != graph.RscOp || a.Operation != "promote") {
 		return ""
 	}
 	n := w.c.FindNode(a.OnNode)
@@ -86,10 +86,10 @@ func checkNode(w *walk, a *graph.Action, r *status.Resource) string {
 		return ""
 	}
 	lost := n.Connection != nil && slices.ContainsFunc(n.Connection.ActiveOn, func(h *status.Node) bool { return !h.Online })
-	if n.Connection == nil || n.Connection.Is(status.Managed) && !lost && len(w.where(n.Connection)) == 0 {
+	if n.Connection == nil || n.Connection.Is(status.Managed) && !lost && len(w.activeNodes(n.Connection)) == 0 {
 		return a.OnNode + " has no active connection"
 	}
-	if n.IsGuest() && len(w.where(n.Connection.Launcher)) == 0 {
+	if n.IsGuest() && len(w.activeNodes(n.Connection.Launcher)) == 0 {
 		return "the launcher of " + a.OnNode + " is not active"
 	}
 	return ""
@@ -97,7 +97,7 @@ func checkNode(w *walk, a *graph.Action, r *status.Resource) string {
 
 // checkBan checks that no resource starts on a node that it is banned from.
 func checkBan(w *walk, a *graph.Action, r *status.Resource) string {
-	if !begins(a) || r == nil || w.stateless(a.OnNode) {
+	if !isActivation(a) || r == nil || w.lacksNodeState(a.OnNode) {
 		return ""
 	}
 	for x := r; x != nil; x = x.Parent {
@@ -115,17 +115,17 @@ func checkBan(w *walk, a *graph.Action, r *status.Resource) string {
 // It also checks that a primitive or unique clone instance does not start while it is
 // active on another node.
 func checkOnce(w *walk, a *graph.Action, r *status.Resource) string {
-	if !begins(a) || r == nil {
+	if !isActivation(a) || r == nil {
 		return ""
 	}
 	me := historyName(r)
-	if _, here := w.roles[place{me, a.OnNode}]; here && !w.unsure[place{me, a.OnNode}] && a.Operation == "start" && !w.stateless(a.OnNode) {
+	if _, here := w.roles[placement{me, a.OnNode}]; here && !w.unsure[placement{me, a.OnNode}] && a.Operation == "start" && !w.lacksNodeState(a.OnNode) {
 		return r.ID + " is active on " + a.OnNode + " already"
 	}
 	if !r.Is(status.Unique) {
 		return ""
 	}
-	for _, n := range w.where(r) {
+	for _, n := range w.activeNodes(r) {
 		if n == a.OnNode || a.Operation == "migrate_from" && n == a.Attr("CRM_meta_migrate_source") {
 			continue
 		}
@@ -149,10 +149,10 @@ func checkLimit(w *walk, a *graph.Action, r *status.Resource) string {
 	for p := range w.first {
 		on[p.rsc]++
 		if on[p.rsc] > 1 && top.Is(status.Unique) && status.StripInstance(p.rsc) == r.XMLID() {
-			return "" // a separate invariant covers an instance that is active on two nodes
+			return "" // another invariant checks for instances that are active on two nodes
 		}
 	}
-	count := func(roles map[place]status.Role, least status.Role) int {
+	count := func(roles map[placement]status.Role, least status.Role) int {
 		n := 0
 		for p, role := range roles {
 			same := p.rsc == historyName(r) || top.Is(status.Unique) && status.StripInstance(p.rsc) == r.XMLID()
@@ -164,9 +164,9 @@ func checkLimit(w *walk, a *graph.Action, r *status.Resource) string {
 		return n
 	}
 	switch {
-	case begins(a) && count(w.roles, status.RoleStarted) >= max(top.CloneMax, count(w.first, status.RoleStarted)):
+	case isActivation(a) && count(w.roles, status.RoleStarted) >= max(top.CloneMax, count(w.first, status.RoleStarted)):
 		return fmt.Sprintf("%s starts although %d instances are active", r.ID, count(w.roles, status.RoleStarted))
-	case a.Operation == "promote" && w.roles[place{historyName(r), a.OnNode}] != status.RolePromoted &&
+	case a.Operation == "promote" && w.roles[placement{historyName(r), a.OnNode}] != status.RolePromoted &&
 		count(w.roles, status.RolePromoted) >= max(top.PromotedMax, count(w.first, status.RolePromoted)):
 		return fmt.Sprintf("%s is promoted although %d instances are already promoted", r.ID, count(w.roles, status.RolePromoted))
 	}
@@ -178,14 +178,14 @@ func checkRole(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp || a.Operation != "promote" {
 		return ""
 	}
-	if _, active := w.roles[place{historyName(r), a.OnNode}]; !active {
+	if _, active := w.roles[placement{historyName(r), a.OnNode}]; !active {
 		return r.ID + " is promoted without being active"
 	}
 	return ""
 }
 
-// members returns the primitives that a resource consists of.
-func (w *walk) members(id string) []*status.Resource {
+// primitivesOf returns the primitives that a resource consists of.
+func (w *walk) primitivesOf(id string) []*status.Resource {
 	r := w.c.FindResource(id, status.MatchExact)
 	if r == nil {
 		return nil
@@ -201,21 +201,21 @@ func (w *walk) members(id string) []*status.Resource {
 	return out
 }
 
-// up reports whether a resource has reached the state that an ordering requires. For a
-// clone or bundle, it is enough that one instance has reached that state.
-func (w *walk) up(id, task, node string) bool {
+// hasReachedRole reports whether a resource is started or promoted, as an ordering constraint
+// requires. For a clone or bundle, it is enough that one instance has reached that state.
+func (w *walk) hasReachedRole(id, task, node string) bool {
 	r := w.c.FindResource(id, status.MatchExact)
 	least := status.RoleStarted
 	if task == "promote" {
 		least = status.RolePromoted
 	}
-	list := w.members(id)
+	list := w.primitivesOf(id)
 	any := r != nil && (r.Variant == status.Clone || r.Variant == status.BundleVariant)
 	for _, p := range list {
 		have := status.RoleUnknown
-		for _, n := range w.where(p) {
+		for _, n := range w.activeNodes(p) {
 			if node == "" || n == node {
-				have = max(have, w.roles[place{historyName(p), n}])
+				have = max(have, w.roles[placement{historyName(p), n}])
 			}
 		}
 		if any && have >= least {
@@ -228,7 +228,7 @@ func (w *walk) up(id, task, node string) bool {
 	return !any && len(list) > 0
 }
 
-func (w *walk) below(r *status.Resource, id string) bool {
+func (w *walk) isDescendantOf(r *status.Resource, id string) bool {
 	for x := r; x != nil; x = x.Parent {
 		if x.ID == id {
 			return true
@@ -250,7 +250,7 @@ func checkOrder(w *walk, a *graph.Action, r *status.Resource) string {
 	}
 	for _, o := range w.plan.orders {
 		first := w.c.FindResource(o.a, status.MatchExact)
-		if first == nil || o.sameNode && w.stateless(a.OnNode) || w.c.FindResource(o.b, status.MatchExact) == nil {
+		if first == nil || o.sameNode && w.lacksNodeState(a.OnNode) || w.c.FindResource(o.b, status.MatchExact) == nil {
 			continue
 		}
 		if then := w.c.FindResource(o.b, status.MatchExact); o.oneWay && then.Variant == status.Clone {
@@ -260,24 +260,24 @@ func checkOrder(w *walk, a *graph.Action, r *status.Resource) string {
 		if o.sameNode {
 			node = a.OnNode
 		}
-		begun := a.Operation == o.bTask || o.bTask == "start" && begins(a)
-		if begun && w.below(r, o.b) && !w.up(o.a, o.aTask, node) && first.Variant != status.BundleVariant && !w.inside(o.a, o.b) {
+		begun := a.Operation == o.bTask || o.bTask == "start" && isActivation(a)
+		if begun && w.isDescendantOf(r, o.b) && !w.hasReachedRole(o.a, o.aTask, node) && first.Variant != status.BundleVariant && !w.runsInGuestOf(o.a, o.b) {
 			return fmt.Sprintf("%s %ss before %s (%s)", r.ID, o.bTask, o.a, o.id)
 		}
 		ends := o.aTask == "start" && a.Operation == "stop" || o.aTask == "promote" && a.Operation == "demote"
-		if !ends || o.oneWay || !w.below(r, o.a) || first.Variant == status.Clone || first.Variant == status.BundleVariant || o.bTask != "start" {
+		if !ends || o.oneWay || !w.isDescendantOf(r, o.a) || first.Variant == status.Clone || first.Variant == status.BundleVariant || o.bTask != "start" {
 			continue
 		}
-		if _, here := w.roles[place{historyName(r), a.OnNode}]; !here {
+		if _, here := w.roles[placement{historyName(r), a.OnNode}]; !here {
 			continue // this stop only cleans up after a failure
 		}
-		for _, m := range w.members(o.b) {
-			for _, n := range w.where(m) {
+		for _, m := range w.primitivesOf(o.b) {
+			for _, n := range w.activeNodes(m) {
 				on := w.before.FindNode(n)
-				if node != "" && n != node || on.Maintenance || w.plan.migrated[place{historyName(m), n}] && m.Top(false).Variant == status.Clone {
+				if node != "" && n != node || on.Maintenance || w.plan.migrated[placement{historyName(m), n}] && m.Top(false).Variant == status.Clone {
 					continue
 				}
-				if m.Is(status.Managed) && !m.Is(status.Blocked) && on.Online && !on.Unclean && !w.c.FindNode(n).Unclean && !w.unsure[place{historyName(m), n}] {
+				if m.Is(status.Managed) && !m.Is(status.Blocked) && on.Online && !on.Unclean && !w.c.FindNode(n).Unclean && !w.unsure[placement{historyName(m), n}] {
 					return fmt.Sprintf("%s stops before %s (%s)", r.ID, m.ID, o.id)
 				}
 			}
@@ -286,12 +286,12 @@ func checkOrder(w *walk, a *graph.Action, r *status.Resource) string {
 	return ""
 }
 
-// Method inside reports whether resource a runs, or will run, on a guest node launched
+// runsInGuestOf reports whether resource a runs, or will run, on a guest node launched
 // by resource b. Both arguments are resource IDs.
-func (w *walk) inside(a, b string) bool {
-	for _, m := range w.members(a) {
-		for _, node := range append(w.where(m), w.plan.landing[historyName(m)]...) {
-			if n := w.c.FindNode(node); n.IsGuest() && (w.below(n.Connection.Launcher, b) || w.below(n.Connection, b)) {
+func (w *walk) runsInGuestOf(a, b string) bool {
+	for _, m := range w.primitivesOf(a) {
+		for _, node := range append(w.activeNodes(m), w.plan.startNodes[historyName(m)]...) {
+			if n := w.c.FindNode(node); n.IsGuest() && (w.isDescendantOf(n.Connection.Launcher, b) || w.isDescendantOf(n.Connection, b)) {
 				return true
 			}
 		}
@@ -299,8 +299,8 @@ func (w *walk) inside(a, b string) bool {
 	return false
 }
 
-// value returns the value of the node attribute that a colocation compares.
-func (w *walk) value(node, attr string) string {
+// attributeValue returns the value of the node attribute that a colocation compares.
+func (w *walk) attributeValue(node, attr string) string {
 	if attr == "" || attr == "#uname" {
 		return node
 	}
@@ -310,7 +310,7 @@ func (w *walk) value(node, attr string) string {
 	return ""
 }
 
-func (w *walk) holdsBundle(id string) bool {
+func (w *walk) involvesBundle(id string) bool {
 	r := w.c.FindResource(id, status.MatchExact)
 	return r == nil || r.Variant == status.BundleVariant || r.InBundle()
 }
@@ -321,26 +321,26 @@ func checkColocation(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp {
 		return ""
 	}
-	for _, c := range w.plan.together {
+	for _, c := range w.plan.colocations {
 		switch {
-		case w.holdsBundle(c.a) || w.holdsBundle(c.b) || !w.below(r, c.a) || w.stateless(a.OnNode):
+		case w.involvesBundle(c.a) || w.involvesBundle(c.b) || !w.isDescendantOf(r, c.a) || w.lacksNodeState(a.OnNode):
 			continue
 		case c.attr != "" && (c.aRole != "" || c.bRole != ""):
 			continue // such a colocation only affects scores
-		case c.aRole == "Promoted" && a.Operation != "promote", c.aRole == "" && !begins(a):
+		case c.aRole == "Promoted" && a.Operation != "promote", c.aRole == "" && !isActivation(a):
 			continue
 		}
-		at := w.value(a.OnNode, c.attr)
+		at := w.attributeValue(a.OnNode, c.attr)
 		ok := false
-		for _, m := range w.members(c.b) {
-			list := append(w.where(m), w.plan.landing[historyName(m)]...)
+		for _, m := range w.primitivesOf(c.b) {
+			list := append(w.activeNodes(m), w.plan.startNodes[historyName(m)]...)
 			if c.bRole == "Promoted" {
 				list = slices.DeleteFunc(list, func(n string) bool {
-					return w.roles[place{historyName(m), n}] != status.RolePromoted && !slices.Contains(w.plan.promoting[historyName(m)], n)
+					return w.roles[placement{historyName(m), n}] != status.RolePromoted && !slices.Contains(w.plan.promoting[historyName(m)], n)
 				})
 			}
 			for _, n := range list {
-				ok = ok || w.value(n, c.attr) == at
+				ok = ok || w.attributeValue(n, c.attr) == at
 			}
 		}
 		if !ok {
@@ -356,14 +356,14 @@ func checkAntiColocation(w *walk, a *graph.Action, r *status.Resource) string {
 	if r == nil || a.Kind != graph.RscOp || a.Operation != "start" {
 		return ""
 	}
-	for _, c := range w.plan.apart {
+	for _, c := range w.plan.antiColocations {
 		other := ""
 		switch {
-		case c.aRole != "" || c.bRole != "" || c.attr != "" || w.holdsBundle(c.a) || w.holdsBundle(c.b):
+		case c.aRole != "" || c.bRole != "" || c.attr != "" || w.involvesBundle(c.a) || w.involvesBundle(c.b):
 			continue
-		case w.below(r, c.a):
+		case w.isDescendantOf(r, c.a):
 			other = c.b
-		case w.below(r, c.b):
+		case w.isDescendantOf(r, c.b):
 			other = c.a
 		default:
 			continue
@@ -371,9 +371,9 @@ func checkAntiColocation(w *walk, a *graph.Action, r *status.Resource) string {
 		if o := w.c.FindResource(other, status.MatchExact); o.Variant == status.Clone && r.Top(false).Variant == status.Clone {
 			continue
 		}
-		for _, m := range w.members(other) {
-			places := append(w.where(m), w.plan.landing[historyName(m)]...)
-			if slices.Contains(w.where(m), a.OnNode) && m.Is(status.Managed) && !slices.ContainsFunc(places, w.stateless) {
+		for _, m := range w.primitivesOf(other) {
+			places := append(w.activeNodes(m), w.plan.startNodes[historyName(m)]...)
+			if slices.Contains(w.activeNodes(m), a.OnNode) && m.Is(status.Managed) && !slices.ContainsFunc(places, w.lacksNodeState) {
 				return fmt.Sprintf("%s starts on %s while %s is active there (%s)", r.ID, a.OnNode, m.ID, c.id)
 			}
 		}
@@ -383,7 +383,7 @@ func checkAntiColocation(w *walk, a *graph.Action, r *status.Resource) string {
 
 // checkTicket checks that no resource starts without the tickets that it depends on.
 func checkTicket(w *walk, a *graph.Action, r *status.Resource) string {
-	if r == nil || !begins(a) {
+	if r == nil || !isActivation(a) {
 		return ""
 	}
 	for x := r; x != nil; x = x.Parent {
@@ -398,7 +398,7 @@ func checkTicket(w *walk, a *graph.Action, r *status.Resource) string {
 
 // checkQuorum checks that no resource that requires quorum starts without it.
 func checkQuorum(w *walk, a *graph.Action, r *status.Resource) string {
-	if r == nil || !begins(a) || w.c.Quorate || w.c.Options.NoQuorum != status.NoQuorumStop {
+	if r == nil || !isActivation(a) || w.c.Quorate || w.c.Options.NoQuorum != status.NoQuorumStop {
 		return ""
 	}
 	if r.Any(status.NeedsQuorum | status.NeedsFencing | status.NeedsUnfencing) {
@@ -411,7 +411,7 @@ func checkQuorum(w *walk, a *graph.Action, r *status.Resource) string {
 // resources. As in Pacemaker, the utilization of an unmanaged resource affects only the
 // resources that are assigned later.
 func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
-	if r == nil || !begins(a) || w.c.Options.Placement == "default" {
+	if r == nil || !isActivation(a) || w.c.Options.Placement == "default" {
 		return ""
 	}
 	n := w.c.FindNode(a.OnNode)
@@ -419,7 +419,7 @@ func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 	if err != nil || len(r.Utilization) == 0 {
 		return ""
 	}
-	load := func(roles map[place]status.Role) int {
+	load := func(roles map[placement]status.Role) int {
 		sum := 0
 		for p := range roles {
 			if p.node == a.OnNode && w.byHist[p.rsc][0].Is(status.Managed) {
@@ -431,38 +431,40 @@ func checkCapacity(w *walk, a *graph.Action, r *status.Resource) string {
 	}
 	own, _ := strconv.Atoi(r.Utilization["cpu"])
 	if sum := load(w.roles) + own; sum > room && load(w.first) <= room {
-		return fmt.Sprintf("%s overloads %s: %d of %d (%s)", r.ID, a.OnNode, sum, room, strings.Join(w.where(r), " "))
+		return fmt.Sprintf("%s overloads %s: %d of %d (%s)", r.ID, a.OnNode, sum, room, strings.Join(w.activeNodes(r), " "))
 	}
 	return ""
 }
 
-// atRest checks the invariants that must hold after a graph has been executed completely.
-func (w *walk) atRest() string {
-	if w.aborted || len(w.waiting()) > 0 || slices.ContainsFunc(primitives(w.c), func(r *status.Resource) bool { return r.Is(status.Blocked) || !managed(r) }) {
+// checkFinalState checks the invariants that must hold after a graph has been executed completely.
+func (w *walk) checkFinalState() string {
+	if w.aborted || len(w.unfiredSynapses()) > 0 || slices.ContainsFunc(primitives(w.c), func(r *status.Resource) bool { return r.Is(status.Blocked) || !isFullyManaged(r) }) {
 		return "" // a blocked or unmanaged resource can block others
 	}
 	for _, r := range primitives(w.c) {
-		free := managed(r) && !r.Is(status.Removed)
+		free := isFullyManaged(r) && !r.Is(status.Removed)
 		for x := r; x != nil; x = x.Parent {
 			for node := range w.plan.bans[x.ID] {
-				if _, here := w.roles[place{historyName(r), node}]; here && free && w.controllable(node) && x.Variant != status.BundleVariant {
+				if _, here := w.roles[placement{historyName(r), node}]; here && free && w.isControllable(node) && x.Variant != status.BundleVariant {
 					return fmt.Sprintf("ban at rest: %s is active on %s", r.ID, node)
 				}
 			}
 		}
-		if on := slices.DeleteFunc(w.where(r), func(n string) bool { return !w.controllable(n) }); len(on) > 1 && free && r.Is(status.Unique) {
+		if on := slices.DeleteFunc(w.activeNodes(r), func(n string) bool { return !w.isControllable(n) }); len(on) > 1 && free && r.Is(status.Unique) {
 			return fmt.Sprintf("once at rest: %s is active on %s", r.ID, strings.Join(on, " "))
 		}
 	}
-	for _, c := range w.plan.together {
-		if c.aRole != "" || c.bRole != "" || w.holdsBundle(c.a) || w.holdsBundle(c.b) {
+	for _, c := range w.plan.colocations {
+		if c.aRole != "" || c.bRole != "" || w.involvesBundle(c.a) || w.involvesBundle(c.b) {
 			continue
 		}
-		for _, a := range w.members(c.a) {
-			for _, n := range w.where(a) {
-				ok := !managed(a) || a.Is(status.Removed) || !w.controllable(n)
-				for _, b := range w.members(c.b) {
-					ok = ok || !managed(b) || slices.ContainsFunc(w.where(b), func(o string) bool { return w.value(o, c.attr) == w.value(n, c.attr) || w.stateless(o) })
+		for _, a := range w.primitivesOf(c.a) {
+			for _, n := range w.activeNodes(a) {
+				ok := !isFullyManaged(a) || a.Is(status.Removed) || !w.isControllable(n)
+				for _, b := range w.primitivesOf(c.b) {
+					ok = ok || !isFullyManaged(b) || slices.ContainsFunc(w.activeNodes(b), func(o string) bool {
+						return w.attributeValue(o, c.attr) == w.attributeValue(n, c.attr) || w.lacksNodeState(o)
+					})
 				}
 				if !ok {
 					return fmt.Sprintf("colocation at rest: %s is on %s without %s (%s)", a.ID, n, c.b, c.id)
@@ -473,8 +475,8 @@ func (w *walk) atRest() string {
 	return ""
 }
 
-// managed reports whether the resource and all of its ancestors are managed.
-func managed(r *status.Resource) bool {
+// isFullyManaged reports whether the resource and all of its ancestors are managed.
+func isFullyManaged(r *status.Resource) bool {
 	for ; r != nil; r = r.Parent {
 		if !r.Is(status.Managed) {
 			return false
@@ -483,11 +485,11 @@ func managed(r *status.Resource) bool {
 	return true
 }
 
-// controllable reports whether the cluster can run actions on the node without restrictions.
-func (w *walk) controllable(node string) bool {
+// isControllable reports whether the cluster can run actions on the node without restrictions.
+func (w *walk) isControllable(node string) bool {
 	n := w.c.FindNode(node)
-	if n == nil || !n.Online || n.Unclean || n.Maintenance || n.Pending || w.stateless(node) {
+	if n == nil || !n.Online || n.Unclean || n.Maintenance || n.Pending || w.lacksNodeState(node) {
 		return false
 	}
-	return n.Connection == nil || n.Connection.Is(status.Managed) && !slices.ContainsFunc(n.Connection.ActiveOn, func(h *status.Node) bool { return !w.controllable(h.Name) })
+	return n.Connection == nil || n.Connection.Is(status.Managed) && !slices.ContainsFunc(n.Connection.ActiveOn, func(h *status.Node) bool { return !w.isControllable(h.Name) })
 }

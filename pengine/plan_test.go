@@ -13,22 +13,22 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A plan holds the constraints that the invariants check. It is parsed independently of the
-// scheduler.
-type plan struct {
-	bans      map[string]map[string]bool // by resource ID and node name
-	together  []pairOf                   // a must run with b
-	apart     []pairOf
-	orders    []pairOf // b must start after a
-	tickets   map[string][]string
-	landing   map[string][]string // nodes on which the graph starts a resource, by history ID
-	promoting map[string][]string
-	leaving   map[place]bool
-	migrated  map[place]bool
+// A constraintModel holds the constraints that the invariants check. It is parsed
+// independently of the scheduler.
+type constraintModel struct {
+	bans            map[string]map[string]bool // by resource ID and node name
+	colocations     []pairConstraint           // colocations: resource a must run on the same node as resource b
+	antiColocations []pairConstraint
+	orders          []pairConstraint // orderings: resource b must start after resource a
+	tickets         map[string][]string
+	startNodes      map[string][]string // nodes on which the graph starts a resource, by history ID
+	promoting       map[string][]string
+	leaving         map[placement]bool
+	migrated        map[placement]bool
 }
 
-// A pairOf is a constraint between two resources, which are identified by their IDs.
-type pairOf struct {
+// A pairConstraint is a constraint between two resources, which are identified by their IDs.
+type pairConstraint struct {
 	id, a, b     string
 	attr         string
 	aRole, bRole string // for colocations
@@ -38,8 +38,8 @@ type pairOf struct {
 	sameNode     bool // a and b are members of a cloned group, so the constraint applies per node
 }
 
-func readPlan(w *walk) *plan {
-	p := &plan{bans: map[string]map[string]bool{}, tickets: map[string][]string{}, landing: map[string][]string{}, promoting: map[string][]string{}, leaving: map[place]bool{}, migrated: map[place]bool{}}
+func readConstraints(w *walk) *constraintModel {
+	p := &constraintModel{bans: map[string]map[string]bool{}, tickets: map[string][]string{}, startNodes: map[string][]string{}, promoting: map[string][]string{}, leaving: map[placement]bool{}, migrated: map[placement]bool{}}
 	for e := range document.Children(document.At(w.before.Root, "configuration", "constraints"), "") {
 		switch e.Tag {
 		case "rsc_location":
@@ -54,9 +54,9 @@ func readPlan(w *walk) *plan {
 				p.tickets[document.Get(e, "rsc")] = append(p.tickets[document.Get(e, "rsc")], t)
 			}
 		case "rsc_colocation":
-			p.colocation(e)
+			p.parseColocation(e)
 		case "rsc_order":
-			p.order(e)
+			p.parseOrder(e)
 		}
 	}
 	for i, o := range p.orders {
@@ -64,9 +64,9 @@ func readPlan(w *walk) *plan {
 			p.orders[i].again = p.orders[i].again || i != j && o.a == x.a && o.b == x.b
 		}
 	}
-	p.orders = slices.DeleteFunc(p.orders, func(o pairOf) bool { return o.again || o.id == "" })
+	p.orders = slices.DeleteFunc(p.orders, func(o pairConstraint) bool { return o.again || o.id == "" })
 	for _, top := range w.c.Resources {
-		p.groups(top)
+		p.addGroupConstraints(top)
 	}
 	for _, s := range w.g.Synapses {
 		for _, a := range s.Actions {
@@ -76,10 +76,10 @@ func readPlan(w *walk) *plan {
 			}
 			switch a.Operation {
 			case "start", "migrate_from":
-				p.migrated[place{historyName(r), a.OnNode}] = a.Operation == "migrate_from"
-				p.landing[historyName(r)] = append(p.landing[historyName(r)], a.OnNode)
+				p.migrated[placement{historyName(r), a.OnNode}] = a.Operation == "migrate_from"
+				p.startNodes[historyName(r)] = append(p.startNodes[historyName(r)], a.OnNode)
 			case "stop":
-				p.leaving[place{historyName(r), a.OnNode}] = true
+				p.leaving[placement{historyName(r), a.OnNode}] = true
 			case "promote":
 				p.promoting[historyName(r)] = append(p.promoting[historyName(r)], a.OnNode)
 			}
@@ -88,8 +88,8 @@ func readPlan(w *walk) *plan {
 	return p
 }
 
-// sets returns the pairs of consecutive members in each sequential resource set.
-func sets(e *etree.Element) (out [][2]string) {
+// consecutivePairs returns the pairs of consecutive members in each sequential resource set.
+func consecutivePairs(e *etree.Element) (out [][2]string) {
 	for s := range document.Children(e, "resource_set") {
 		if document.Get(s, "sequential") == "false" {
 			continue
@@ -105,41 +105,41 @@ func sets(e *etree.Element) (out [][2]string) {
 	return out
 }
 
-func (p *plan) colocation(e *etree.Element) {
-	c := pairOf{
+func (p *constraintModel) parseColocation(e *etree.Element) {
+	c := pairConstraint{
 		id: document.ID(e), a: document.Get(e, "rsc"), b: document.Get(e, "with-rsc"), attr: document.Get(e, "node-attribute"),
 		aRole: document.Get(e, "rsc-role"), bRole: document.Get(e, "with-rsc-role"),
 	}
 	switch document.Get(e, "score") {
 	case "INFINITY":
-		for _, s := range sets(e) {
-			p.together = append(p.together, pairOf{id: c.id, a: s[1], b: s[0]})
+		for _, s := range consecutivePairs(e) {
+			p.colocations = append(p.colocations, pairConstraint{id: c.id, a: s[1], b: s[0]})
 		}
 		if c.a != "" {
-			p.together = append(p.together, c)
+			p.colocations = append(p.colocations, c)
 		}
 	case "-INFINITY":
 		if c.a != "" {
-			p.apart = append(p.apart, c)
+			p.antiColocations = append(p.antiColocations, c)
 		}
 	}
 }
 
-// order parses an rsc_order element. Optional orderings are recorded only to detect
+// parseOrder parses an rsc_order element. Optional orderings are recorded only to detect
 // duplicates. Duplicates matter because, as in Pacemaker, only the first ordering between
 // two actions takes effect, even if a later one is stricter.
-func (p *plan) order(e *etree.Element) {
+func (p *constraintModel) parseOrder(e *etree.Element) {
 	if document.Get(e, "kind") != "Mandatory" {
-		p.orders = append(p.orders, pairOf{a: document.Get(e, "first"), b: document.Get(e, "then")})
+		p.orders = append(p.orders, pairConstraint{a: document.Get(e, "first"), b: document.Get(e, "then")})
 		return
 	}
-	for _, s := range sets(e) {
-		p.orders = append(p.orders, pairOf{id: document.ID(e), a: s[0], b: s[1], aTask: "start", bTask: "start"})
+	for _, s := range consecutivePairs(e) {
+		p.orders = append(p.orders, pairConstraint{id: document.ID(e), a: s[0], b: s[1], aTask: "start", bTask: "start"})
 	}
 	if document.Get(e, "first") == "" {
 		return
 	}
-	o := pairOf{
+	o := pairConstraint{
 		id: document.ID(e), a: document.Get(e, "first"), b: document.Get(e, "then"), aTask: "start", bTask: "start",
 		oneWay: document.Get(e, "symmetrical") == "false",
 	}
@@ -149,16 +149,17 @@ func (p *plan) order(e *etree.Element) {
 	p.orders = append(p.orders, o)
 }
 
-// groups adds the implicit constraints of groups: each member runs with and after the previous one.
-func (p *plan) groups(r *status.Resource) {
+// addGroupConstraints adds the implicit constraints of groups: each member runs with and after
+// the previous one.
+func (p *constraintModel) addGroupConstraints(r *status.Resource) {
 	if r.Variant == status.Group {
 		for i := 1; i < len(r.Children); i++ {
 			a, b := r.Children[i-1], r.Children[i]
-			p.together = append(p.together, pairOf{id: "group " + r.ID, a: b.ID, b: a.ID})
-			p.orders = append(p.orders, pairOf{id: "group " + r.ID, a: a.ID, b: b.ID, aTask: "start", bTask: "start", sameNode: r.Parent != nil})
+			p.colocations = append(p.colocations, pairConstraint{id: "group " + r.ID, a: b.ID, b: a.ID})
+			p.orders = append(p.orders, pairConstraint{id: "group " + r.ID, a: a.ID, b: b.ID, aTask: "start", bTask: "start", sameNode: r.Parent != nil})
 		}
 	}
 	for _, k := range r.Children {
-		p.groups(k)
+		p.addGroupConstraints(k)
 	}
 }

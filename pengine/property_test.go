@@ -34,8 +34,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// atLeast raises the number of rapid checks for one test.
-func atLeast(t *testing.T, n int) {
+// setMinChecks raises the number of rapid checks for one test.
+func setMinChecks(t *testing.T, n int) {
 	f := flag.Lookup("rapid.checks")
 	if before := f.Value.String(); before == f.DefValue && !testing.Short() {
 		if err := f.Value.Set(strconv.Itoa(n)); err != nil {
@@ -66,13 +66,13 @@ func schedule(t interface{ Fatal(...any) }, root *etree.Element) *sched.Result {
 // maxRounds limits the number of rounds of random events and recovery.
 const maxRounds = 3
 
-// TestEveryLegalExecutionKeepsInvariants generates small clusters and executes their transitions in
-// random orders that the graph allows, with failures and interruptions. It then applies random
-// events and repeats. The invariants are checked before every action.
-func TestEveryLegalExecutionKeepsInvariants(t *testing.T) {
-	atLeast(t, 1000)
+// TestInvariantsHoldInEveryAllowedActionOrder generates small clusters and executes their
+// transitions in random orders that the graph allows, with failures and interruptions. It then
+// applies random events and repeats. The invariants are checked before every action.
+func TestInvariantsHoldInEveryAllowedActionOrder(t *testing.T) {
+	setMinChecks(t, 1000)
 	rapid.Check(t, func(t *rapid.T) {
-		root := drawWorld(t)
+		root := drawCluster(t)
 		history := ""
 		for round := range rapid.IntRange(1, maxRounds).Draw(t, "rounds") {
 			if round > 0 {
@@ -99,10 +99,10 @@ func randomWalk(t *rapid.T, root *etree.Element, round int) error {
 	}
 	w := newWalk(root, before, res)
 	ends := -1
-	if one(t, 4, "interrupted") {
+	if oneIn(t, 4, "interrupted") {
 		ends = rapid.IntRange(0, len(res.Graph.Synapses)).Draw(t, "after")
 	}
-	failing := one(t, 3, "failing")
+	failing := oneIn(t, 3, "failing")
 	w.choose = func(n int) int {
 		if ends == 0 {
 			return -1
@@ -110,20 +110,20 @@ func randomWalk(t *rapid.T, root *etree.Element, round int) error {
 		ends--
 		return rapid.IntRange(0, n-1).Draw(t, "next")
 	}
-	w.fails = func(*graph.Action) bool { return failing && one(t, 8, "fails") }
+	w.fails = func(*graph.Action) bool { return failing && oneIn(t, 8, "fails") }
 	if err := w.run(); err != nil {
 		return err
 	}
-	if why := w.atRest(); why != "" && ends < 0 {
+	if why := w.checkFinalState(); why != "" && ends < 0 {
 		return fmt.Errorf("invariant %s\nsteps:\n%s", why, strings.Join(w.trace, "\n"))
 	}
-	return w.agrees(unpack(t, root))
+	return w.compareWithCIB(unpack(t, root))
 }
 
-// maxRest is the maximum number of transitions that a cluster may need to become stable. A
-// cluster needs more than one if a transition brings up nodes that then have to be probed
-// or receive resources.
-const maxRest = 3
+// maxTransitionsToStabilize is the maximum number of transitions that a cluster may need to
+// become stable. A cluster needs more than one if a transition brings up nodes that then have
+// to be probed or receive resources.
+const maxTransitionsToStabilize = 3
 
 // TestClusterBecomesStable checks that nothing is left to do after a few transitions. It excludes:
 //   - Anti-colocations. The first resource is assigned without knowing where the second ends up,
@@ -131,9 +131,9 @@ const maxRest = 3
 //   - Graphs with actions that wait for an unrunnable action.
 //   - Resources without stickiness, which may move again after the other resources have started.
 func TestClusterBecomesStable(t *testing.T) {
-	atLeast(t, 1000)
+	setMinChecks(t, 1000)
 	rapid.Check(t, func(t *rapid.T) {
-		root := drawWorld(t)
+		root := drawCluster(t)
 		for e := range document.All(root, "rsc_colocation") {
 			if strings.HasPrefix(document.Get(e, "score"), "-") {
 				t.Skip("the cluster has an anti-colocation")
@@ -142,28 +142,28 @@ func TestClusterBecomesStable(t *testing.T) {
 		setPair(document.At(root, "configuration", "rsc_defaults"), "meta_attributes", "defaults", "resource-stickiness", "1000")
 		first := string(document.Format(root))
 		var last *graph.Graph
-		for range maxRest {
+		for range maxTransitionsToStabilize {
 			w := newWalk(root, unpack(t, root), schedule(t, root))
 			last = w.g
-			if idle(last) {
+			if isIdle(last) {
 				return
 			}
 			if err := w.run(); err != nil {
 				t.Fatalf("%v\n%s", err, first)
 			}
-			if len(w.waiting()) > 0 {
+			if len(w.unfiredSynapses()) > 0 {
 				return
 			}
 		}
 		last = schedule(t, root).Graph
-		if !idle(last) {
+		if !isIdle(last) {
 			t.Fatalf("the cluster did not become stable\n%s\n%s", first, graph.Marshal(last))
 		}
 	})
 }
 
-// idle reports whether a graph contains only pseudo actions.
-func idle(g *graph.Graph) bool {
+// isIdle reports whether a graph contains only pseudo actions.
+func isIdle(g *graph.Graph) bool {
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			if a.Kind != graph.PseudoEvent {
@@ -178,18 +178,18 @@ func idle(g *graph.Graph) bool {
 // must not modify the input.
 func TestScheduleIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		root := drawWorld(t)
+		root := drawCluster(t)
 		for range rapid.IntRange(0, 2).Draw(t, "rounds") {
 			w := newWalk(root, unpack(t, root), schedule(t, root))
 			if err := w.run(); err != nil {
-				t.Skip("TestEveryLegalExecutionKeepsInvariants covers this failure")
+				t.Skip("TestInvariantsHoldInEveryAllowedActionOrder covers this failure")
 			}
 			randomEvent(t, root)
 		}
 		text := document.Format(root)
-		first := outcome(t, root)
+		first := scheduleAsText(t, root)
 		for range 3 {
-			if again := outcome(t, parse(t, string(text))); again != first {
+			if again := scheduleAsText(t, parse(t, string(text))); again != first {
 				t.Fatalf("two scheduler runs on the same input differ\n%s\n%s\n%s", first, again, text)
 			}
 		}
@@ -207,8 +207,8 @@ func unpack(t interface{ Fatal(...any) }, root *etree.Element) *status.Cluster {
 	return c
 }
 
-// outcome runs the scheduler and returns its complete result as text.
-func outcome(t *rapid.T, root *etree.Element) string {
+// scheduleAsText runs the scheduler and returns its complete result as text.
+func scheduleAsText(t *rapid.T, root *etree.Element) string {
 	r, err := sched.Schedule(sched.Input{CIB: root, Now: testTime, Scores: true, Utilization: true, TransitionID: 1})
 	if err != nil {
 		t.Fatal(err)

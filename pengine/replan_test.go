@@ -25,31 +25,31 @@ import (
 	"github.com/quorate/quorate/transition/machine"
 )
 
-// A dc executes transitions like a DC that replans while actions are running. It uses a
+// A simulatedDC executes transitions like a DC that replans while actions are running. It uses a
 // [walk] to check the invariants before each action and to track where each resource is
 // active.
-type dc struct {
+type simulatedDC struct {
 	t interface {
 		Fatal(args ...any)
 		Fatalf(format string, args ...any)
 	}
-	root   *etree.Element
-	number int // ID of the current transition
-	ledger *replan.Ledger
-	m      *machine.Machine
-	w      *walk
-	flight map[int]*graph.Action
-	keys   map[int]graph.Key
-	fired  []string // actions fired since the last plan
-	held   []string
-	again  bool
+	root     *etree.Element
+	number   int // ID of the current transition
+	ledger   *replan.Ledger
+	m        *machine.Machine
+	w        *walk
+	inFlight map[int]*graph.Action
+	keys     map[int]graph.Key
+	fired    []string // actions fired since the last plan
+	held     []string
+	again    bool
 }
 
-// compute computes a new plan and starts it, taking running actions into account.
-func (d *dc) compute() { d.begin(d.ask()) }
+// replan computes a new plan and starts it, taking running actions into account.
+func (d *simulatedDC) replan() { d.begin(d.runScheduler()) }
 
-// ask runs the scheduler on the current state.
-func (d *dc) ask() *sched.Result {
+// runScheduler runs the scheduler on the current CIB and returns the result.
+func (d *simulatedDC) runScheduler() *sched.Result {
 	shown := d.root
 	if d.ledger != nil {
 		shown = d.ledger.Show(d.root)
@@ -57,35 +57,35 @@ func (d *dc) ask() *sched.Result {
 	return schedule(d.t, document.Clone(shown))
 }
 
-func (d *dc) begin(res *sched.Result) {
+func (d *simulatedDC) begin(res *sched.Result) {
 	w := newWalk(d.root, unpack(d.t, d.root), res)
 	opts := transition.Options{MigrationLimit: -1}
 	g := res.Graph
 	d.fired, d.again, d.held = nil, false, nil
 	d.number++
 	if d.ledger == nil {
-		d.ledger, d.flight, d.keys = replan.NewLedger(g), map[int]*graph.Action{}, map[int]graph.Key{}
+		d.ledger, d.inFlight, d.keys = replan.NewLedger(g), map[int]*graph.Action{}, map[int]graph.Key{}
 	} else {
 		plan := d.ledger.Next(d.root, g)
 		g, d.ledger, d.again, d.held = plan.Graph, plan.Ledger, plan.Again, plan.Held
 		flight, keys := map[int]*graph.Action{}, map[int]graph.Key{}
 		for _, r := range plan.Running {
-			if d.flight[r.Former] == nil {
+			if d.inFlight[r.Former] == nil {
 				d.t.Fatalf("the plan lists action %d as running, but it is not", r.Former)
 			}
-			flight[r.ID], keys[r.ID] = d.flight[r.Former], d.keys[r.Former]
+			flight[r.ID], keys[r.ID] = d.inFlight[r.Former], d.keys[r.Former]
 			opts.Running = append(opts.Running, transition.Running{ActionID: r.ID})
 		}
-		for id, a := range d.flight {
+		for id, a := range d.inFlight {
 			if !slices.ContainsFunc(plan.Running, func(r replan.Moved) bool { return r.Former == id }) {
 				d.t.Fatalf("the plan omits %s on %s (%d), which is running: %v %v %v\n%s\n%s", a.OperationKey, a.OnNode, id, plan.Held, plan.Again, plan.Running, graph.Marshal(res.Graph), strings.Join(d.trace(), "\n"))
 			}
 		}
-		d.flight, d.keys = flight, keys
+		d.inFlight, d.keys = flight, keys
 		w.g = g
-		d.remember(w)
+		d.copyRunningState(w)
 	}
-	if len(d.flight) == 0 {
+	if len(d.inFlight) == 0 {
 		// Other tests check the scheduler's own decisions, so only basic invariants apply here.
 		w.invariants = []invariant{{"once", checkOnce}, {"role", checkRole}, {"managed", checkManaged}}
 	}
@@ -111,14 +111,14 @@ func (d *dc) begin(res *sched.Result) {
 		d.t.Fatalf("%v\n%s", err, graph.Marshal(g))
 	}
 	d.m = m
-	d.take(m.Start(0))
+	d.fireActions(m.Start(0))
 }
 
-// remember copies part of the previous model into w: the state of the resources that have
-// running actions. The CIB does not show that state.
-func (d *dc) remember(w *walk) {
+// copyRunningState copies the state of resources that have running actions from the previous
+// transition's model into the new one. The CIB does not show that state.
+func (d *simulatedDC) copyRunningState(w *walk) {
 	busy := map[string]bool{}
-	for _, a := range d.flight {
+	for _, a := range d.inFlight {
 		if r := d.w.resource(a); r != nil {
 			busy[historyName(r)] = true
 		}
@@ -139,33 +139,33 @@ func (d *dc) remember(w *walk) {
 	w.joined, w.trace = d.w.joined, append(d.w.trace, "-- planned again")
 }
 
-// lost fails the actions that were running on nodes that have left.
-func (d *dc) lost() {
+// failLostActions fails the actions that were running on nodes that have left.
+func (d *simulatedDC) failLostActions() {
 	c := unpack(d.t, d.root)
-	for _, id := range d.running() {
-		a := d.flight[id]
+	for _, id := range d.runningIDs() {
+		a := d.inFlight[id]
 		n := c.FindNode(a.OnNode)
 		if n != nil && (n.Online || n.Remote) || a.Operation == "stonith" {
 			continue
 		}
-		delete(d.flight, id)
+		delete(d.inFlight, id)
 		d.w.trace = append(d.w.trace, "lost: "+a.OperationKey+" "+a.OnNode)
 		d.again = d.ledger.Ended(id, true) || d.again
 		out, err := d.m.Confirm(0, transition.Confirm{ActionID: id, Failed: true})
 		if err != nil {
 			d.t.Fatal(err)
 		}
-		d.take(out)
+		d.fireActions(out)
 	}
 }
 
-func (d *dc) trace() []string { return d.w.trace }
+func (d *simulatedDC) trace() []string { return d.w.trace }
 
-// take fires the actions that the transition state machine has declared ready.
-func (d *dc) take(out machine.Output) {
+// fireActions fires the actions that the transition state machine has declared ready.
+func (d *simulatedDC) fireActions(out machine.Output) {
 	for _, a := range out.Fire {
-		for _, o := range d.flight {
-			if o.Primitive != nil && a.Primitive != nil && o.Primitive.ID == a.Primitive.ID && o.OnNode == a.OnNode && changes(o) && changes(a) {
+		for _, o := range d.inFlight {
+			if o.Primitive != nil && a.Primitive != nil && o.Primitive.ID == a.Primitive.ID && o.OnNode == a.OnNode && isStateChange(o) && isStateChange(a) {
 				d.t.Fatalf("%s begins while %s runs on %s\n%s", a.OperationKey, o.OperationKey, a.OnNode, strings.Join(d.trace(), "\n"))
 			}
 		}
@@ -174,35 +174,36 @@ func (d *dc) take(out machine.Output) {
 		}
 		key := graph.Key{ActionID: a.ID, TransitionID: d.number, UUID: "dc"}
 		d.ledger.Fired(a.ID, key, d.root)
-		d.flight[a.ID], d.keys[a.ID] = a, key
+		d.inFlight[a.ID], d.keys[a.ID] = a, key
 		d.fired = append(d.fired, a.OperationKey+"@"+a.OnNode)
-		begin(d.root, a, key)
-		if r := d.w.resource(a); r != nil && begins(a) {
+		writePendingEntry(d.root, a, key)
+		if r := d.w.resource(a); r != nil && isActivation(a) {
 			// Once the action has been fired, the resource may be active on its node.
-			p := place{historyName(r), a.OnNode}
+			p := placement{historyName(r), a.OnNode}
 			d.w.roles[p], d.w.unsure[p] = max(d.w.roles[p], status.RoleStarted), true
 		}
 	}
 }
 
-// changes reports whether an action is a non-recurring operation that changes or probes a resource.
-func changes(a *graph.Action) bool {
+// isStateChange reports whether an action is a non-recurring operation that changes or probes
+// a resource.
+func isStateChange(a *graph.Action) bool {
 	return a.Kind == graph.RscOp && a.Operation != "notify" && a.Operation != "cancel" && a.Attr("CRM_meta_interval") == ""
 }
 
-// end completes a running action. The action fails if the argument bad is true.
-func (d *dc) end(id int, bad bool) {
-	a := d.flight[id]
+// completeAction completes a running action. The action fails if the argument bad is true.
+func (d *simulatedDC) completeAction(id int, bad bool) {
+	a := d.inFlight[id]
 	if found, ok := d.ledger.Find(d.keys[id]); !ok || found != id {
 		d.t.Fatalf("the ledger finds action %d for the key of %d", found, id)
 	}
-	delete(d.flight, id)
+	delete(d.inFlight, id)
 	bad = bad && a.Kind == graph.RscOp && a.Attr("CRM_meta_op_target_rc") != "7"
-	d.w.do(a, bad)
+	d.w.execute(a, bad)
 	if r := d.w.resource(a); r != nil && a.Attr("CRM_meta_op_target_rc") == "7" {
 		// The probe found the resource stopped. That result is authoritative, even if a
 		// random event started the resource while the probe was running.
-		delete(d.w.roles, place{historyName(r), a.OnNode})
+		delete(d.w.roles, placement{historyName(r), a.OnNode})
 	}
 	if d.ledger.Ended(id, bad) {
 		d.again = true
@@ -211,14 +212,14 @@ func (d *dc) end(id int, bad bool) {
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	d.take(out)
+	d.fireActions(out)
 }
 
-// running returns the IDs of the running actions.
-func (d *dc) running() []int { return slices.Sorted(maps.Keys(d.flight)) }
+// runningIDs returns the IDs of the running actions.
+func (d *simulatedDC) runningIDs() []int { return slices.Sorted(maps.Keys(d.inFlight)) }
 
-// begin writes the pending history entry that a node records when an operation starts.
-func begin(root *etree.Element, a *graph.Action, key graph.Key) {
+// writePendingEntry writes the pending history entry that a node records when an operation starts.
+func writePendingEntry(root *etree.Element, a *graph.Action, key graph.Key) {
 	if a.Kind != graph.RscOp || slices.Contains([]string{"notify", "cancel", "delete", "lrm_delete"}, a.Operation) {
 		return
 	}
@@ -277,50 +278,50 @@ func begin(root *etree.Element, a *graph.Action, key graph.Key) {
 }
 
 func TestReplanningKeepsInvariants(t *testing.T) {
-	atLeast(t, 300)
+	setMinChecks(t, 300)
 	rapid.Check(t, func(t *rapid.T) {
-		root := drawWorld(t)
+		root := drawCluster(t)
 		first := string(document.Format(root))
-		d := &dc{t: t, root: root}
-		d.compute()
+		d := &simulatedDC{t: t, root: root}
+		d.replan()
 		defer func() {
 			if t.Failed() {
 				t.Logf("%s", first)
 			}
 		}()
 		for range rapid.IntRange(0, 30).Draw(t, "steps") {
-			if len(d.flight) > 0 && !one(t, 4, "event") {
-				d.end(rapid.SampledFrom(d.running()).Draw(t, "ends"), one(t, 12, "fails"))
+			if len(d.inFlight) > 0 && !oneIn(t, 4, "event") {
+				d.completeAction(rapid.SampledFrom(d.runningIDs()).Draw(t, "ends"), oneIn(t, 12, "fails"))
 				continue
 			}
-			if one(t, 2, "trouble") {
+			if oneIn(t, 2, "trouble") {
 				d.w.trace = append(d.w.trace, "-- "+randomEvent(t, d.root))
-				d.lost()
+				d.failLostActions()
 			}
-			res := d.ask()
+			res := d.runScheduler()
 			for range rapid.IntRange(0, 2).Draw(t, "meanwhile") {
-				if len(d.flight) > 0 {
-					d.end(rapid.SampledFrom(d.running()).Draw(t, "ends"), one(t, 12, "fails"))
+				if len(d.inFlight) > 0 {
+					d.completeAction(rapid.SampledFrom(d.runningIDs()).Draw(t, "ends"), oneIn(t, 12, "fails"))
 				}
 			}
 			d.begin(res)
 		}
 		for i := 0; ; i++ {
-			for len(d.flight) > 0 {
-				d.end(rapid.SampledFrom(d.running()).Draw(t, "ends"), false)
+			for len(d.inFlight) > 0 {
+				d.completeAction(rapid.SampledFrom(d.runningIDs()).Draw(t, "ends"), false)
 			}
 			if i == 5 {
 				break
 			}
-			d.compute()
+			d.replan()
 		}
 	})
 }
 
-// active returns the active resources and their roles. It omits their nodes, because the
+// activeResources returns the active resources and their roles. It omits their nodes, because the
 // choice between nodes with equal scores depends on the order in which resources are
 // assigned.
-func (d *dc) active() string {
+func (d *simulatedDC) activeResources() string {
 	var list []string
 	for p, role := range d.w.roles {
 		list = append(list, fmt.Sprint(p.rsc, " ", role))
@@ -332,9 +333,9 @@ func (d *dc) active() string {
 // If no events occur, the same resources must be active in the end no matter how often the DC
 // replans. Clusters that may never become stable are excluded, as in TestClusterBecomesStable.
 func TestReplanningKeepsTheSameResourcesActive(t *testing.T) {
-	atLeast(t, 300)
+	setMinChecks(t, 300)
 	rapid.Check(t, func(t *rapid.T) {
-		root := drawWorld(t)
+		root := drawCluster(t)
 		for e := range document.All(root, "rsc_colocation") {
 			if strings.HasPrefix(document.Get(e, "score"), "-") {
 				t.Skip("the cluster has an anti-colocation")
@@ -342,32 +343,32 @@ func TestReplanningKeepsTheSameResourcesActive(t *testing.T) {
 		}
 		setPair(document.At(root, "configuration", "rsc_defaults"), "meta_attributes", "defaults", "resource-stickiness", "1000")
 		text := document.Format(root)
-		straight, often := &dc{t: t, root: root}, &dc{t: t, root: parse(t, string(text))}
-		if !straight.settle(func() bool { return false }) {
+		straight, often := &simulatedDC{t: t, root: root}, &simulatedDC{t: t, root: parse(t, string(text))}
+		if !straight.runUntilStable(func() bool { return false }) {
 			t.Skip("the cluster does not become stable even without replanning")
 		}
-		if !often.settle(func() bool { return one(t, 3, "again") }) {
+		if !often.runUntilStable(func() bool { return oneIn(t, 3, "again") }) {
 			t.Fatalf("the cluster does not become stable with replanning\n%s\n%s", strings.Join(often.trace(), "\n"), text)
 		}
-		if got, want := often.active(), straight.active(); got != want {
+		if got, want := often.activeResources(), straight.activeResources(); got != want {
 			t.Fatalf("ends with %s, not %s\n%s\n-- without planning again:\n%s\n%s", got, want,
 				strings.Join(often.trace(), "\n"), strings.Join(straight.trace(), "\n"), text)
 		}
 	})
 }
 
-// Method settle executes transitions until one is empty, and reports whether that
+// runUntilStable executes transitions until one is empty, and reports whether that
 // happened. After each action result, the callback decides whether to replan.
-func (d *dc) settle(again func() bool) bool {
+func (d *simulatedDC) runUntilStable(again func() bool) bool {
 	for range 6 {
-		d.compute()
-		if len(d.flight) == 0 {
+		d.replan()
+		if len(d.inFlight) == 0 {
 			return true
 		}
-		for len(d.flight) > 0 {
-			d.end(d.running()[0], false)
+		for len(d.inFlight) > 0 {
+			d.completeAction(d.runningIDs()[0], false)
 			if again() {
-				d.compute()
+				d.replan()
 			}
 		}
 	}

@@ -95,20 +95,20 @@ func TestReplanWithEachKindOfRunningAction(t *testing.T) {
 			if tc.resources == "" {
 				tc.resources, tc.constraints = usual, after
 			}
-			d := &dc{t: t, root: smallCluster(t, tc.resources, tc.constraints)}
-			d.until(tc.running, tc.first)
+			d := &simulatedDC{t: t, root: smallCluster(t, tc.resources, tc.constraints)}
+			d.runUntil(tc.running, tc.first)
 			if tc.event != nil {
 				tc.event(d.root)
 			}
-			d.compute()
+			d.replan()
 			if got := strings.Join(d.fired, " "); got != tc.fires {
 				t.Errorf("fires %q, want %q\n%s", got, tc.fires, strings.Join(d.trace(), "\n"))
 			}
 			if waits := slices.Contains(d.held, "a") || slices.Contains(d.held, "c"); waits != tc.waits {
 				t.Errorf("held %v", d.held)
 			}
-			for len(d.flight) > 0 {
-				d.end(d.running()[0], false)
+			for len(d.inFlight) > 0 {
+				d.completeAction(d.runningIDs()[0], false)
 			}
 			if d.again != tc.waits {
 				t.Errorf("requests another plan = %v, want the opposite", d.again)
@@ -125,17 +125,17 @@ func smallCluster(t *testing.T, resources, constraints string) *etree.Element {
 		`<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`, resources, constraints))
 }
 
-// Method until executes transitions and stops when op is the only running action. The
-// optional edit is applied once the cluster is stable, in order to trigger op.
-func (d *dc) until(op string, first edit) {
+// runUntil executes transitions until the given operation is the only running action. If an edit
+// is given, it is applied once the cluster is stable, to trigger that operation.
+func (d *simulatedDC) runUntil(op string, first edit) {
 	for range 5 {
-		d.compute()
-		for len(d.flight) > 0 {
-			next := slices.IndexFunc(d.running(), func(id int) bool { return d.flight[id].OperationKey+"@"+d.flight[id].OnNode != op || first != nil })
+		d.replan()
+		for len(d.inFlight) > 0 {
+			next := slices.IndexFunc(d.runningIDs(), func(id int) bool { return d.inFlight[id].OperationKey+"@"+d.inFlight[id].OnNode != op || first != nil })
 			if next < 0 {
 				return
 			}
-			d.end(d.running()[next], false)
+			d.completeAction(d.runningIDs()[next], false)
 		}
 		if first != nil {
 			first(d.root)
@@ -148,14 +148,14 @@ func (d *dc) until(op string, first edit) {
 // If an action succeeds while the scheduler is running, the result is merged into the new
 // plan. If the action fails, its resource waits for the next plan, which is requested
 // immediately.
-func TestResultThatArrivesDuringSchedulingIsAppliedToThePlan(t *testing.T) {
+func TestActionResultDuringSchedulingUpdatesNewPlan(t *testing.T) {
 	for _, bad := range []bool{false, true} {
-		d := &dc{t: t, root: smallCluster(t, dummy("a")+dummy("b")+dummy("x"), `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`)}
-		d.until("a_start_0@node1", nil)
-		plan := d.ask()
-		d.end(d.running()[0], bad)
-		for len(d.flight) > 0 {
-			d.end(d.running()[0], false)
+		d := &simulatedDC{t: t, root: smallCluster(t, dummy("a")+dummy("b")+dummy("x"), `<rsc_order id="o" first="a" then="b" kind="Mandatory"/>`)}
+		d.runUntil("a_start_0@node1", nil)
+		plan := d.runScheduler()
+		d.completeAction(d.runningIDs()[0], bad)
+		for len(d.inFlight) > 0 {
+			d.completeAction(d.runningIDs()[0], false)
 		}
 		d.begin(plan)
 		if starts := slices.Contains(d.fired, "b_start_0@node2"); d.again != bad || slices.Contains(d.held, "a") != bad || starts {
@@ -187,8 +187,8 @@ func TestNewDCWaitsForPendingOperations(t *testing.T) {
 			first: promotionScore("node1", "10"), running: "a_promote_0@node1", waitsFor: "c_promoted_0",
 		},
 	} {
-		d := &dc{t: t, root: smallCluster(t, tc.resources, tc.constraints)}
-		d.until(tc.running, tc.first)
+		d := &simulatedDC{t: t, root: smallCluster(t, tc.resources, tc.constraints)}
+		d.runUntil(tc.running, tc.first)
 		if tc.event != nil {
 			tc.event(d.root)
 		}
@@ -204,11 +204,11 @@ func TestNewDCWaitsForPendingOperations(t *testing.T) {
 	}
 }
 
-// Show must not modify the CIB, because the DC continues to use it.
+// Ledger.Show must not modify the CIB, because the DC continues to use it.
 func TestLedgerLeavesCIBUnchanged(t *testing.T) {
 	for _, op := range []string{"a_monitor_0@node1", "a_start_0@node1", "a_monitor_10000@node1"} {
-		d := &dc{t: t, root: smallCluster(t, dummy("a")+dummy("b"), "")}
-		d.until(op, nil)
+		d := &simulatedDC{t: t, root: smallCluster(t, dummy("a")+dummy("b"), "")}
+		d.runUntil(op, nil)
 		before := string(document.Format(d.root))
 		shown := string(document.Format(d.ledger.Show(d.root)))
 		if after := string(document.Format(d.root)); after != before {
@@ -229,13 +229,13 @@ func TestPostNotificationsSurviveReplanning(t *testing.T) {
 		"the promotion is no longer wanted": promotionScore("node1", "-INFINITY"),
 		"another resource changes":          parameter("b", "1"),
 	} {
-		d := &dc{t: t, root: smallCluster(t, fmt.Sprintf(promotable, true, dummy("a"))+dummy("b"), "")}
-		d.until("a_promote_0@node1", promotionScore("node1", "10"))
+		d := &simulatedDC{t: t, root: smallCluster(t, fmt.Sprintf(promotable, true, dummy("a"))+dummy("b"), "")}
+		d.runUntil("a_promote_0@node1", promotionScore("node1", "10"))
 		before := len(d.trace())
 		event(d.root)
-		d.compute()
-		for len(d.flight) > 0 {
-			d.end(d.running()[0], false)
+		d.replan()
+		for len(d.inFlight) > 0 {
+			d.completeAction(d.runningIDs()[0], false)
 		}
 		after := strings.Join(d.trace()[before:], "\n")
 		if strings.Count(after, "a_post_notify_promote_0") != 2 {
@@ -248,16 +248,16 @@ func TestPostNotificationsSurviveReplanning(t *testing.T) {
 // Until that run, the monitor's history entry stays pending.
 func TestDelayedMonitorIsScheduledOnce(t *testing.T) {
 	late := strings.Replace(dummy("a"), `interval="10s"`, `interval="10s" start-delay="1h"`, 1)
-	d := &dc{t: t, root: smallCluster(t, late, "")}
+	d := &simulatedDC{t: t, root: smallCluster(t, late, "")}
 	for range 4 {
-		d.compute()
-		for len(d.flight) > 0 {
-			id := d.running()[0]
-			if d.flight[id].StartsLater() {
-				delete(d.flight, id) // the node runs the monitor later without the DC
+		d.replan()
+		for len(d.inFlight) > 0 {
+			id := d.runningIDs()[0]
+			if d.inFlight[id].StartsLater() {
+				delete(d.inFlight, id) // the node runs the monitor later without the DC
 				continue
 			}
-			d.end(id, false)
+			d.completeAction(id, false)
 		}
 	}
 	if n := strings.Count(strings.Join(d.trace(), "\n"), "a_monitor_10000"); n != 1 {
@@ -268,7 +268,7 @@ func TestDelayedMonitorIsScheduledOnce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if idle(res.Graph) != want {
+		if isIdle(res.Graph) != want {
 			t.Errorf("after %v without a result: rescheduled = %v, want the opposite", after, want)
 		}
 	}

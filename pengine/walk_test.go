@@ -18,8 +18,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A place is a resource, identified by its history ID, on a node.
-type place struct{ rsc, node string }
+// A placement is a pair of a resource and a node. The resource is identified by the ID that it has
+// in the operation history.
+type placement struct{ rsc, node string }
 
 // A walk executes a graph one synapse at a time, in any order that the graph allows, and checks the
 // invariants before each action. It maintains a model of where each resource is active. The model
@@ -32,11 +33,11 @@ type walk struct {
 	choose     func(n int) int // selects one of n ready synapses; a negative result stops the walk
 	fails      func(*graph.Action) bool
 	invariants []invariant
-	plan       *plan
-	roles      map[place]status.Role
-	first      map[place]status.Role // the initial roles
-	unsure     map[place]bool        // an operation failed, so the resource may or may not be active
-	gone       map[string]bool       // nodes that were fenced or shut down
+	plan       *constraintModel
+	roles      map[placement]status.Role
+	first      map[placement]status.Role // the initial roles
+	unsure     map[placement]bool        // an operation failed, so the resource may or may not be active
+	gone       map[string]bool           // nodes that were fenced or shut down
 	done       map[int]bool
 	failed     map[int]bool
 	joined     map[string]bool // remote nodes that were connected during the walk
@@ -57,8 +58,8 @@ const maxSteps = 10000
 
 func newWalk(root *etree.Element, before *status.Cluster, res *sched.Result) *walk {
 	w := &walk{
-		g: res.Graph, root: root, c: res.Cluster, before: before, roles: map[place]status.Role{}, first: map[place]status.Role{},
-		unsure: map[place]bool{}, gone: map[string]bool{}, joined: map[string]bool{}, done: map[int]bool{}, failed: map[int]bool{},
+		g: res.Graph, root: root, c: res.Cluster, before: before, roles: map[placement]status.Role{}, first: map[placement]status.Role{},
+		unsure: map[placement]bool{}, gone: map[string]bool{}, joined: map[string]bool{}, done: map[int]bool{}, failed: map[int]bool{},
 		byName: map[string]*status.Resource{}, byHist: map[string][]*status.Resource{}, invariants: invariants,
 		choose: func(int) int { return 0 }, fails: func(*graph.Action) bool { return false },
 	}
@@ -71,14 +72,14 @@ func newWalk(root *etree.Element, before *status.Cluster, res *sched.Result) *wa
 			if !n.Online && !n.Unclean && !n.Remote {
 				continue // the node was fenced or shut down cleanly
 			}
-			w.roles[place{historyName(r), n.Name}] = r.Role
-			w.first[place{historyName(r), n.Name}] = r.Role
+			w.roles[placement{historyName(r), n.Name}] = r.Role
+			w.first[placement{historyName(r), n.Name}] = r.Role
 			if r.Any(status.Failed|status.Blocked|status.StartPending) || len(r.ActiveOn) > 1 || len(r.DanglingMigrations) > 0 {
-				w.unsure[place{historyName(r), n.Name}] = true
+				w.unsure[placement{historyName(r), n.Name}] = true
 			}
 		}
 	}
-	w.plan = readPlan(w)
+	w.plan = readConstraints(w)
 	return w
 }
 
@@ -92,7 +93,7 @@ func (w *walk) run() error {
 			}
 		}
 		if len(ready) == 0 {
-			return w.finished()
+			return w.checkLiveness()
 		}
 		i := w.choose(len(ready))
 		if i < 0 {
@@ -109,7 +110,7 @@ func (w *walk) run() error {
 	return fmt.Errorf("the graph did not finish within the step limit")
 }
 
-func (w *walk) finished() error {
+func (w *walk) checkLiveness() error {
 	if w.aborted {
 		return nil
 	}
@@ -117,7 +118,7 @@ func (w *walk) finished() error {
 	// not in the graph. However, they must not wait for each other in a loop. Loops
 	// through a guest node or a live migration are tolerated. The reason is that Pacemaker
 	// lets a resource inside a guest be ordered before the guest's own launcher.
-	left := w.waiting()
+	left := w.unfiredSynapses()
 	for more := true; more; {
 		more = false
 		for id, s := range left {
@@ -149,8 +150,8 @@ func (w *walk) finished() error {
 	return nil
 }
 
-// waiting returns the synapses that have not fired, by action ID.
-func (w *walk) waiting() map[int]*graph.Synapse {
+// unfiredSynapses returns the synapses that have not fired, by action ID.
+func (w *walk) unfiredSynapses() map[int]*graph.Synapse {
 	left := map[int]*graph.Synapse{}
 	for _, s := range w.g.Synapses {
 		for _, a := range s.Actions {
@@ -197,7 +198,7 @@ func (w *walk) step(a *graph.Action) error {
 	if err := w.check(a); err != nil {
 		return err
 	}
-	w.do(a, a.Kind == graph.RscOp && a.Attr("CRM_meta_op_target_rc") != "7" && w.fails(a))
+	w.execute(a, a.Kind == graph.RscOp && a.Attr("CRM_meta_op_target_rc") != "7" && w.fails(a))
 	return nil
 }
 
@@ -213,8 +214,8 @@ func (w *walk) check(a *graph.Action) error {
 	return nil
 }
 
-// do executes an action. The action fails if the argument bad is true.
-func (w *walk) do(a *graph.Action, bad bool) {
+// execute executes an action. The action fails if the argument bad is true.
+func (w *walk) execute(a *graph.Action, bad bool) {
 	run := simulate.Run{CIB: w.root, Cluster: w.c, Now: testTime, Graph: &graph.Graph{Attributes: w.g.Attributes, Synapses: []*graph.Synapse{{Actions: []*graph.Action{a}}}}}
 	if bad {
 		interval, _ := strconv.ParseUint(a.Attr("CRM_meta_interval"), 10, 32)
@@ -238,30 +239,30 @@ func (w *walk) apply(a *graph.Action, r *status.Resource, bad bool) {
 	case a.Operation == "stonith" && a.Kind == graph.PseudoEvent:
 		// A guest node is down if its launcher is not active. The launcher may have
 		// stopped in this transition or in an earlier one.
-		if n := w.c.FindNode(a.OnNode); n.IsGuest() && len(w.where(n.Connection.Launcher)) == 0 {
+		if n := w.c.FindNode(a.OnNode); n.IsGuest() && len(w.activeNodes(n.Connection.Launcher)) == 0 {
 			w.emptyNode(a.OnNode)
 		}
 	case a.Operation == "clear_failcount", a.Operation == "cancel", a.Operation == "delete", a.Operation == "lrm_delete":
-		w.clean(a)
+		w.applyCleanup(a)
 	case a.Operation == "do_shutdown":
 		w.takeDown(a.OnNode)
 		if err := injectEvents(w.root, simulate.Injections{Down: []string{a.OnNode}}); err != nil {
 			panic(err)
 		}
 	case a.Kind == graph.RscOp && r != nil && a.Attr("CRM_meta_interval") == "":
-		w.operate(a, r, bad)
+		w.applyOperation(a, r, bad)
 	case a.Kind == graph.RscOp && r != nil:
 		// A graph may monitor a resource on a restarting guest node after the resource has
 		// moved away. Pacemaker's graphs do the same.
-		if _, here := w.roles[place{historyName(r), a.OnNode}]; !here {
-			w.unsure[place{historyName(r), a.OnNode}] = true
+		if _, here := w.roles[placement{historyName(r), a.OnNode}]; !here {
+			w.unsure[placement{historyName(r), a.OnNode}] = true
 		}
 	}
 }
 
-// clean updates the status section in the ways that a real controller does but the
+// applyCleanup updates the status section in the ways that a real controller does but the
 // simulator does not.
-func (w *walk) clean(a *graph.Action) {
+func (w *walk) applyCleanup(a *graph.Action) {
 	st := document.ChildWith(document.Child(w.root, "status"), "node_state", "uname", a.OnNode)
 	rsc, _, _, err := graph.ParseOpKey(a.OperationKey)
 	if err != nil || st == nil {
@@ -286,7 +287,7 @@ func (w *walk) clean(a *graph.Action) {
 		default:
 			if e.Tag == "lrm_resource" && id == rsc {
 				drop = append(drop, e)
-				delete(w.roles, place{rsc, a.OnNode})
+				delete(w.roles, placement{rsc, a.OnNode})
 			}
 		}
 	}
@@ -295,8 +296,8 @@ func (w *walk) clean(a *graph.Action) {
 	}
 }
 
-func (w *walk) operate(a *graph.Action, r *status.Resource, bad bool) {
-	p := place{historyName(r), a.OnNode}
+func (w *walk) applyOperation(a *graph.Action, r *status.Resource, bad bool) {
+	p := placement{historyName(r), a.OnNode}
 	if bad {
 		w.unsure[p] = true
 		switch a.Operation {
@@ -305,9 +306,9 @@ func (w *walk) operate(a *graph.Action, r *status.Resource, bad bool) {
 		case "promote":
 			w.roles[p] = status.RolePromoted
 		case "migrate_to", "migrate_from":
-			w.roles[place{p.rsc, a.Attr("CRM_meta_migrate_target")}] = status.RoleStarted
-			w.unsure[place{p.rsc, a.Attr("CRM_meta_migrate_target")}] = true
-			w.unsure[place{p.rsc, a.Attr("CRM_meta_migrate_source")}] = true
+			w.roles[placement{p.rsc, a.Attr("CRM_meta_migrate_target")}] = status.RoleStarted
+			w.unsure[placement{p.rsc, a.Attr("CRM_meta_migrate_target")}] = true
+			w.unsure[placement{p.rsc, a.Attr("CRM_meta_migrate_source")}] = true
 		}
 		return
 	}
@@ -318,36 +319,36 @@ func (w *walk) operate(a *graph.Action, r *status.Resource, bad bool) {
 			w.roles[p] = status.RoleUnpromoted
 		}
 		delete(w.unsure, p)
-		w.endInside(r)
+		w.stopGuestsOf(r)
 		if r.Is(status.IsConnection) {
 			w.joined[p.rsc] = true
 			delete(w.gone, p.rsc)
 		}
 	case "migrate_to": // until migrate_from, the resource may be active on both nodes
 		w.unsure[p] = true
-		w.unsure[place{p.rsc, a.Attr("CRM_meta_migrate_target")}] = true
+		w.unsure[placement{p.rsc, a.Attr("CRM_meta_migrate_target")}] = true
 	case "migrate_from":
 		delete(w.unsure, p)
-		w.unsure[place{p.rsc, a.Attr("CRM_meta_migrate_source")}] = true // until the source has stopped the resource
+		w.unsure[placement{p.rsc, a.Attr("CRM_meta_migrate_source")}] = true // until the source has stopped the resource
 		w.roles[p] = status.RoleStarted
-		delete(w.roles, place{p.rsc, a.Attr("CRM_meta_migrate_source")})
+		delete(w.roles, placement{p.rsc, a.Attr("CRM_meta_migrate_source")})
 	case "promote":
 		w.roles[p] = status.RolePromoted
 	case "demote":
 		w.roles[p] = status.RoleUnpromoted
 	case "stop":
 		delete(w.roles, p)
-		if !r.Is(status.IsConnection) { // a connection that failed twice has a history on both nodes
+		if !r.Is(status.IsConnection) { // a connection that failed on two nodes has a history on both
 			delete(w.unsure, p)
 		}
-		if len(w.where(r)) == 0 {
-			w.endInside(r)
+		if len(w.activeNodes(r)) == 0 {
+			w.stopGuestsOf(r)
 		}
 	}
 }
 
-// endInside stops the guest nodes that a resource launches.
-func (w *walk) endInside(r *status.Resource) {
+// stopGuestsOf simulates the stop of the guest nodes that run inside a resource.
+func (w *walk) stopGuestsOf(r *status.Resource) {
 	for _, n := range w.c.Nodes {
 		if n.IsGuest() && n.Connection.Launcher == r {
 			w.emptyNode(n.Name)
@@ -359,7 +360,7 @@ func (w *walk) endInside(r *status.Resource) {
 func (w *walk) takeDown(node string) {
 	for _, p := range w.placesOn(node) {
 		for _, r := range w.byHist[p.rsc] {
-			w.endInside(r)
+			w.stopGuestsOf(r)
 		}
 	}
 	w.emptyNode(node)
@@ -381,8 +382,8 @@ func (w *walk) emptyNode(node string) {
 	}
 }
 
-func (w *walk) placesOn(node string) []place {
-	var out []place
+func (w *walk) placesOn(node string) []placement {
+	var out []placement
 	for p := range w.roles {
 		if p.node == node {
 			out = append(out, p)
@@ -391,8 +392,8 @@ func (w *walk) placesOn(node string) []place {
 	return out
 }
 
-// where returns the nodes on which a resource is active in the model.
-func (w *walk) where(r *status.Resource) []string {
+// activeNodes returns the nodes on which a resource is active in the model.
+func (w *walk) activeNodes(r *status.Resource) []string {
 	var out []string
 	for p := range w.roles {
 		if p.rsc == historyName(r) {
@@ -403,12 +404,12 @@ func (w *walk) where(r *status.Resource) []string {
 	return out
 }
 
-// agrees compares the model with the state in the CIB.
-func (w *walk) agrees(after *status.Cluster) error {
-	seen := map[place]bool{}
+// compareWithCIB compares the model with the state in the CIB.
+func (w *walk) compareWithCIB(after *status.Cluster) error {
+	seen := map[placement]bool{}
 	for _, r := range primitives(after) {
 		for _, n := range r.ActiveOn {
-			p := place{historyName(r), n.Name}
+			p := placement{historyName(r), n.Name}
 			seen[p] = true
 			if w.joined[n.Name] && n.IsRemote() {
 				continue // once a remote node reconnects, the CIB shows its old history again
@@ -419,7 +420,7 @@ func (w *walk) agrees(after *status.Cluster) error {
 		}
 	}
 	for p := range w.roles {
-		if n := w.c.FindNode(p.node); n.Remote && (n.Connection == nil || len(w.where(n.Connection)) == 0) {
+		if n := w.c.FindNode(p.node); n.Remote && (n.Connection == nil || len(w.activeNodes(n.Connection)) == 0) {
 			continue // the state of a disconnected remote node is unknown
 		}
 		if !seen[p] && !w.unsure[p] {

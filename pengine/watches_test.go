@@ -36,22 +36,22 @@ func TestAttributesUsedInConfigurationAreWatched(t *testing.T) {
 
 // Setting an attribute that Watches reports as unwatched must not change the scheduler's result.
 func TestUnwatchedAttributesDoNotAffectResult(t *testing.T) {
-	atLeast(t, 300)
+	setMinChecks(t, 300)
 	rapid.Check(t, func(t *rapid.T) {
-		root := drawWorld(t)
-		if one(t, 2, "running") {
+		root := drawCluster(t)
+		if oneIn(t, 2, "running") {
 			if err := newWalk(root, unpack(t, root), schedule(t, root)).run(); err != nil {
-				t.Skip("TestEveryLegalExecutionKeepsInvariants covers this failure")
+				t.Skip("TestInvariantsHoldInEveryAllowedActionOrder covers this failure")
 			}
 		}
 		state := simulate.NodeState(root, "node1", "")
 		setTransient(state, "else", "1") // create the node_state and its attribute set first
 		watched := status.Watches(root)
-		before := outcome(t, root)
+		before := scheduleAsText(t, root)
 		name := pick(t, "name", "rack", "cpu", "memory", "standby", "maintenance", "shutdown", "terminate", "site-name", "pingd", "x", "probe_complete",
 			"resource-discovery-enabled", "master-r1c", "fail-count-r1#monitor_10000", "#health-disk", "#node-unfenced", "health", "promotion-r1", "r1")
 		setTransient(state, name, pick(t, "value", "a", "b", "0", "1", "true", "INFINITY", "-INFINITY", "red"))
-		if after := outcome(t, root); after != before && !watched(name) {
+		if after := scheduleAsText(t, root); after != before && !watched(name) {
 			t.Fatalf("unwatched attribute %s changed the result\n%s\n%s", name, before, after)
 		}
 	})

@@ -53,9 +53,9 @@ type Item struct {
 	Most   int       // maximum files in the series; 0 disables it, negative means [Most]
 	CIB    []byte    // XML text; must not be modified afterward
 	Graph  []byte    // the resulting transition graph
-	At     time.Time // the time that the scheduler used
-	// Idle marks an input that resulted in no actions. Such inputs are dropped first if inputs
-	// arrive faster than they can be written.
+	At     time.Time // the current time that was passed to the scheduler
+	// Idle marks a scheduler input that resulted in no actions. Such inputs are dropped first
+	// if inputs arrive faster than they can be written.
 	Idle bool
 	// Private makes this input and all earlier ones readable only by root and the daemons,
 	// like the CIB itself. If Private is false, the operators' group can also read the
@@ -98,20 +98,20 @@ func New(dir string, clk clock.Clock, log *slog.Logger) (*Archive, error) {
 		dir: dir, clock: clk, log: log, free: freeSpace, next: map[Series]int{},
 		jobs: make(chan job, queueSize), closing: make(chan struct{}), done: make(chan struct{}),
 	}
-	go a.write()
+	go a.writeLoop()
 	return a, nil
 }
 
-// volatile matches those attributes of the root element that change even if the cluster's
+// volatileAttrs matches those attributes of the root element that change even if the cluster's
 // state stays the same.
-var volatile = lazy.Regexp(` (admin_epoch|epoch|num_updates|cib-last-written|update-[a-z]+|execution-date|transition_id)="[^"]*"`)
+var volatileAttrs = lazy.Regexp(` (admin_epoch|epoch|num_updates|cib-last-written|update-[a-z]+|execution-date|transition_id)="[^"]*"`)
 
 // fingerprint returns a hash of XML documents that ignores their volatile attributes.
 func fingerprint(texts ...[]byte) [sha256.Size]byte {
 	h := sha256.New()
 	for _, text := range texts {
 		tag := bytes.IndexByte(text, '>') + 1
-		h.Write(volatile().ReplaceAll(text[:tag], nil))
+		h.Write(volatileAttrs().ReplaceAll(text[:tag], nil))
 		h.Write(text[tag:])
 	}
 	return [sha256.Size]byte(h.Sum(nil))
@@ -121,7 +121,7 @@ func fingerprint(texts ...[]byte) [sha256.Size]byte {
 // dropped. If neither the input nor its graph has changed since the last save, Save
 // returns the path of the existing file.
 func (a *Archive) Save(in Item) string {
-	a.guard(in.Private)
+	a.restrictAccess(in.Private)
 	if in.Most == 0 {
 		return ""
 	}
@@ -136,7 +136,7 @@ func (a *Archive) Save(in Item) string {
 	}
 	n, known := a.next[in.Series]
 	if !known {
-		n = a.readNext(in.Series)
+		n = a.readNextNumber(in.Series)
 	}
 	if n >= in.Most {
 		n = 0
@@ -144,8 +144,8 @@ func (a *Archive) Save(in Item) string {
 	if len(a.jobs) >= queueSize || in.Idle && len(a.jobs) >= queueSize/2 {
 		a.dropped++
 		if now := a.clock.Now(); a.warnedAt == 0 || now >= a.warnedAt+warnInterval {
-			a.log.Warn("dropping scheduler inputs because they arrive faster than they can be compressed", "inputs",
-				a.dropped, "folder", a.dir)
+			a.log.Warn("dropping scheduler inputs because they arrive faster than they can be compressed",
+				"inputs", a.dropped, "folder", a.dir)
 			a.dropped, a.warnedAt = 0, max(now, 1)
 		}
 		return ""
@@ -156,9 +156,9 @@ func (a *Archive) Save(in Item) string {
 	return j.path
 }
 
-// Method guard removes group access from the existing files when [Item.Private]
+// restrictAccess removes group access from the existing files when [Item.Private]
 // becomes true.
-func (a *Archive) guard(private bool) {
+func (a *Archive) restrictAccess(private bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if private && !a.private {
@@ -185,8 +185,8 @@ func (a *Archive) mode() fs.FileMode {
 
 func (a *Archive) lastFile(s Series) string { return filepath.Join(a.dir, string(s)+".last") }
 
-// readNext returns the next sequence number of a series from its .last file.
-func (a *Archive) readNext(s Series) int {
+// readNextNumber returns the next sequence number of a series from its .last file.
+func (a *Archive) readNextNumber(s Series) int {
 	text, err := os.ReadFile(a.lastFile(s))
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
@@ -203,8 +203,8 @@ func (a *Archive) readNext(s Series) int {
 	return n
 }
 
-// write is the goroutine that writes the queued inputs.
-func (a *Archive) write() {
+// writeLoop is the goroutine that writes the queued inputs.
+func (a *Archive) writeLoop() {
 	defer close(a.done)
 	for j := range a.jobs {
 		began := a.clock.Now()

@@ -128,7 +128,7 @@ func TestOverloadedArchiveDropsIdleInputsFirst(t *testing.T) {
 
 func TestOldInputsAreDeletedWhenDiskIsFull(t *testing.T) {
 	dir := t.TempDir()
-	for i := range spared + 10 {
+	for i := range minKeptInputs + 10 {
 		name := filepath.Join(dir, "pe-input-"+strconv.Itoa(i)+".bz2")
 		if err := os.WriteFile(name, nil, 0o600); err != nil {
 			t.Fatal(err)
@@ -139,20 +139,20 @@ func TestOldInputsAreDeletedWhenDiskIsFull(t *testing.T) {
 	}
 	a := open(t, dir)
 	defer a.Close()
-	free := uint64(reserve - 4)
+	free := uint64(reservedSpace - 4)
 	a.free = func(string) (uint64, uint64, error) { free++; return free, 1 << 40, nil }
 	a.makeRoom()
 	left, err := filepath.Glob(filepath.Join(dir, "*.bz2"))
-	if err != nil || len(left) != spared+8 {
+	if err != nil || len(left) != minKeptInputs+8 {
 		t.Errorf("%d inputs are left, %v", len(left), err)
 	}
 	free = 0
 	a.makeRoom()
 	left, _ = filepath.Glob(filepath.Join(dir, "*.bz2"))
-	if len(left) != spared {
+	if len(left) != minKeptInputs {
 		t.Errorf("%d inputs are left on a full disk", len(left))
 	}
-	if _, err := os.Stat(filepath.Join(dir, "pe-input-"+strconv.Itoa(spared+9)+".bz2")); err != nil {
+	if _, err := os.Stat(filepath.Join(dir, "pe-input-"+strconv.Itoa(minKeptInputs+9)+".bz2")); err != nil {
 		t.Errorf("the newest input was deleted: %v", err)
 	}
 }

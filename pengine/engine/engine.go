@@ -89,7 +89,7 @@ func (e *Engine) Compute(ctx context.Context, req pengine.Request) (pengine.Repl
 		FenceNodes: res.Fence,
 	}
 	series := seriesOf(res)
-	reply.InputFile = e.keep(req, series, res, reply.Graph, acl.Enabled(current))
+	reply.InputFile = e.archiveInput(req, series, res, reply.Graph, acl.Enabled(current))
 	reply.Elapsed = e.cfg.Clock.Now() - begin
 	e.metrics.count(res, series, reply.Elapsed)
 	e.cfg.Log.Info("transition computed", "transition", id, "reference", req.Reference, "actions", reply.Actions,
@@ -139,19 +139,19 @@ func seriesOf(res *sched.Result) archive.Series {
 	return archive.Input
 }
 
-// limits maps each series to the cluster option that limits its number of files.
-var limits = map[archive.Series]string{
+// seriesLimitOptions maps each series to the cluster option that limits its number of files.
+var seriesLimitOptions = map[archive.Series]string{
 	archive.Input: "pe-input-series-max", archive.Warn: "pe-warn-series-max", archive.Error: "pe-error-series-max",
 }
 
-// Method keep archives the input and the time at which it was evaluated. An input is
-// skipped if it produced no actions, warnings or errors. Most CIB writes produce such
-// inputs, which are useless for troubleshooting.
-func (e *Engine) keep(req pengine.Request, s archive.Series, res *sched.Result, g []byte, private bool) string {
+// archiveInput archives a scheduler input, together with the time at which it was evaluated.
+// An input is skipped if it produced no actions, warnings or errors. Most CIB writes produce
+// such inputs, which are useless for troubleshooting.
+func (e *Engine) archiveInput(req pengine.Request, s archive.Series, res *sched.Result, g []byte, private bool) string {
 	if e.archive == nil || req.Trial {
 		return ""
 	}
-	most := res.Cluster.Options.Int(limits[s])
+	most := res.Cluster.Options.Int(seriesLimitOptions[s])
 	idle := !slices.ContainsFunc(res.Graph.Synapses, func(s *graph.Synapse) bool {
 		return slices.ContainsFunc(s.Actions, func(a *graph.Action) bool { return a.Kind != graph.PseudoEvent })
 	})

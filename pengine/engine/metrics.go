@@ -56,9 +56,9 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	return m
 }
 
-// operations lists the operations that have their own label value in the metrics. The rest
+// labeledOperations lists the operations that have their own label value in the metrics. The rest
 // are counted as "other".
-var operations = map[string]bool{
+var labeledOperations = map[string]bool{
 	"start":           true,
 	"stop":            true,
 	"monitor":         true,
@@ -82,7 +82,7 @@ func (m *metrics) count(res *sched.Result, s archive.Series, took time.Duration)
 	for _, syn := range res.Graph.Synapses {
 		for _, a := range syn.Actions {
 			op := a.Operation
-			if !operations[op] {
+			if !labeledOperations[op] {
 				op = "other"
 			}
 			m.actions.WithLabelValues(op).Inc()

@@ -11,24 +11,24 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// whyBlocked finds out why the actions of a resource cannot run.
-func (x *search) whyBlocked(t *sched.ResourceTrace, depth int) {
+// explainBlocked finds out why the actions of a resource cannot run.
+func (x *search) explainBlocked(t *sched.ResourceTrace, depth int) {
 	for i := range t.Actions {
 		a := &t.Actions[i]
 		if a.Runnable || a.Task != "start" && a.Task != "promote" && a.Task != "stop" && a.Task != "demote" {
 			continue
 		}
-		x.actionLosses(t, a, "runnable", depth)
+		x.explainClearedFlag(t, a, "runnable", depth)
 		if n := x.v.node(a.Node); n != nil {
-			x.node(n, depth)
+			x.explainIfUnavailable(n, depth)
 		}
-		x.noQuorum(t.Resource)
-		if len(a.Losses) == 0 && a.Reason != "" && !x.again("reason "+t.Resource.ID+a.Task, depth) {
+		x.addQuorumCause(t.Resource)
+		if len(a.Losses) == 0 && a.Reason != "" && !x.shouldSkip("reason "+t.Resource.ID+a.Task, depth) {
 			x.add(finding{
 				Cause: Cause{
 					Kind: KindReason,
 					Node: a.Node,
-					With: x.other(t.Resource),
+					With: x.otherResourceID(t.Resource),
 					Text: t.Resource.ID + ": the " + a.Task + " cannot run: " + a.Reason,
 				},
 			})
@@ -36,7 +36,7 @@ func (x *search) whyBlocked(t *sched.ResourceTrace, depth int) {
 	}
 }
 
-func (x *search) noQuorum(r *status.Resource) {
+func (x *search) addQuorumCause(r *status.Resource) {
 	c := x.v.c
 	if c.Quorate || c.Options.NoQuorum == status.NoQuorumIgnore {
 		return
@@ -45,22 +45,22 @@ func (x *search) noQuorum(r *status.Resource) {
 		Cause{
 			Kind: KindQuorum,
 			ID:   "no-quorum-policy",
-			With: x.other(r),
+			With: x.otherResourceID(r),
 			Text: "the cluster has no quorum and no-quorum-policy is " + c.Options.Text("no-quorum-policy"),
 		},
 		[]Edit{{Kind: RegainQuorum}, {Kind: SetOption, Name: "no-quorum-policy", Value: "ignore"}},
 	})
 }
 
-// actionLosses finds out why the scheduler cleared a flag of an action, such as "optional"
-// or "runnable". It looks for the other actions that were responsible.
-func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag string, depth int) {
+// explainClearedFlag finds out which other actions made an action required or unrunnable. The flag
+// argument names the flag that the scheduler cleared: "optional" or "runnable".
+func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace, flag string, depth int) {
 	for _, l := range a.Losses {
 		if l.Flag == "optional" && l.Resource == t.Resource.ID && l.Task == "" {
-			x.changed(t.Resource, a.Node)
+			x.addDefinitionChange(t.Resource, a.Node)
 			continue
 		}
-		if l.Flag != flag || l.Resource == "" || x.again("loss "+t.Resource.ID+a.Task+l.Resource+l.Task+flag, depth) {
+		if l.Flag != flag || l.Resource == "" || x.shouldSkip("loss "+t.Resource.ID+a.Task+l.Resource+l.Task+flag, depth) {
 			continue
 		}
 		other := x.v.byID[l.Resource]
@@ -69,12 +69,12 @@ func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag
 		}
 		if other.Resource == t.Resource ||
 			other.Resource.Variant != status.Primitive && contains(other.Resource, t.Resource) {
-			x.within(other, l, flag, depth)
+			x.explainViaOwnAction(other, l, flag, depth)
 			continue
 		}
 		f := finding{Cause: Cause{Kind: KindAction, Node: l.Node, With: l.Resource, Text: x.lossText(t, a, l, flag)}}
 		for _, tag := range []string{"rsc_order", "rsc_colocation"} {
-			for _, id := range x.between(tag, t.Resource, other.Resource) {
+			for _, id := range x.constraintsBetween(tag, t.Resource, other.Resource) {
 				if f.ID == "" {
 					f.ID = id
 					f.Text += " (constraint " + id + ")"
@@ -84,21 +84,22 @@ func (x *search) actionLosses(t *sched.ResourceTrace, a *sched.ActionTrace, flag
 		}
 		x.add(f)
 		if flag == "runnable" {
-			x.whyDown(other, depth+1)
+			x.explainDependency(other, depth+1)
 		} else {
-			x.whyTouched(other, depth+1)
+			x.explainDependencyActions(other, depth+1)
 		}
 	}
 }
 
-// Method within follows the cause of a cleared flag one step further back. It is used
-// when the responsible action belongs to the same resource or to one of its ancestors.
-func (x *search) within(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
+// explainViaOwnAction continues the search for the reason why an action is required or
+// unrunnable. It handles the case in which the responsible action belongs to the same resource
+// or to one of its ancestors, by examining that action in turn.
+func (x *search) explainViaOwnAction(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {
-			x.actionLosses(other, b, flag, depth+1)
-			if flag == "optional" { // a stop may be required because the resource's start is unrunnable
-				x.actionLosses(other, b, "runnable", depth+1)
+			x.explainClearedFlag(other, b, flag, depth+1)
+			if flag == "optional" { // a stop may be required because the resource cannot start
+				x.explainClearedFlag(other, b, "runnable", depth+1)
 			}
 		}
 	}
@@ -125,17 +126,17 @@ func (x *search) lossText(t *sched.ResourceTrace, a *sched.ActionTrace, l sched.
 	return what + " is required because of the " + task + " of " + l.Resource
 }
 
-// whyTouched finds out why actions are scheduled for a resource that the queried resource
-// depends on.
-func (x *search) whyTouched(t *sched.ResourceTrace, depth int) {
-	if t == nil || x.again("touched "+t.Resource.ID, depth) {
+// explainDependencyActions finds out why actions are scheduled for a resource that the queried
+// resource depends on.
+func (x *search) explainDependencyActions(t *sched.ResourceTrace, depth int) {
+	if t == nil || x.shouldSkip("touched "+t.Resource.ID, depth) {
 		return
 	}
 	if t.Resource.Variant != status.Primitive {
-		for _, k := range x.v.deciding(t.Resource) {
+		for _, k := range x.v.placementPrimitives(t.Resource) {
 			kt := x.v.trace(k)
 			if f := x.v.outcome(k, kt.Assigned); f.Verb != "" {
-				x.whyTouched(kt, depth)
+				x.explainDependencyActions(kt, depth)
 				return
 			}
 		}
@@ -155,39 +156,39 @@ func (x *search) whyTouched(t *sched.ResourceTrace, depth int) {
 		})
 		return
 	case f.Now != "" && f.Next != f.Now:
-		x.whyNot(t, f.Now, depth)
+		x.explainNotOnNode(t, f.Now, depth)
 		if f.Next == "" {
-			x.whyDown(t, depth)
+			x.explainDependency(t, depth)
 		}
 		return
 	}
-	x.disturbed(t, f, depth)
+	x.explainRestart(t, f, depth)
 }
 
-// whyDisturbed finds out why a resource moves or restarts.
-func (x *search) whyDisturbed(t *sched.ResourceTrace, f Fate) {
+// explainMoveOrRestart finds out why a resource moves or restarts.
+func (x *search) explainMoveOrRestart(t *sched.ResourceTrace, f Fate) {
 	if f.Now != "" && f.Next != f.Now {
-		x.failures(t.Resource, f.Now)
-		x.whyNot(t, f.Now, 0)
-		if p := place(t, f.Now); p != nil && p.Score >= 0 && p.Available {
-			x.whyHere(t, f.Next)
+		x.addFailures(t.Resource, f.Now)
+		x.explainNotOnNode(t, f.Now, 0)
+		if p := scoreOnNode(t, f.Now); p != nil && p.Score >= 0 && p.Available {
+			x.explainPlacement(t, f.Next)
 		}
 	}
-	x.disturbed(t, f, 0)
+	x.explainRestart(t, f, 0)
 }
 
-// Method disturbed finds out why a running resource has to be stopped and started.
-func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
+// explainRestart finds out why a running resource has to be stopped and started.
+func (x *search) explainRestart(t *sched.ResourceTrace, f Fate, depth int) {
 	r := t.Resource
-	x.failures(r, f.Now)
+	x.addFailures(r, f.Now)
 	if len(r.ActiveOn) > 1 {
 		fd := finding{
-			Cause: Cause{Kind: KindMultiple, With: x.other(r), Text: r.ID + " is active on more than one node"},
+			Cause: Cause{Kind: KindMultiple, With: x.otherResourceID(r), Text: r.ID + " is active on more than one node"},
 		}
 		for _, n := range r.ActiveOn {
 			fd.edits = append(fd.edits, Edit{Kind: Forget, Resource: status.StripInstance(r.ID), Node: n.Name})
 		}
-		h := holder(r, "multiple-active")
+		h := findMetaOwner(r, "multiple-active")
 		fd.edits = append(fd.edits, Edit{Kind: SetMeta, Resource: configID(h), Name: "multiple-active", Value: "block"})
 		x.add(fd)
 	}
@@ -198,75 +199,76 @@ func (x *search) disturbed(t *sched.ResourceTrace, f Fate, depth int) {
 		}
 		if strings.HasPrefix(a.Reason, "resource definition change") || strings.Contains(a.Reason, "changed") ||
 			t.Reloading {
-			x.changed(r, f.Now)
+			x.addDefinitionChange(r, f.Now)
 		}
-		x.actionLosses(t, a, "optional", depth)
-		x.actionLosses(t, a, "runnable", depth)
+		x.explainClearedFlag(t, a, "optional", depth)
+		x.explainClearedFlag(t, a, "runnable", depth)
 	}
 	for h := r.Parent; h != nil; h = h.Parent {
 		ht := x.v.trace(h)
 		for i := range ht.Actions {
-			x.actionLosses(ht, &ht.Actions[i], "optional", depth+1)
+			x.explainClearedFlag(ht, &ht.Actions[i], "optional", depth+1)
 		}
 	}
 	if f.Now != "" {
 		if n := x.v.node(f.Now); n != nil && n.IsGuest() {
-			x.whyTouched(x.v.trace(n.Connection.Launcher), depth+1)
-			x.whyTouched(x.v.trace(n.Connection), depth+1)
+			x.explainDependencyActions(x.v.trace(n.Connection.Launcher), depth+1)
+			x.explainDependencyActions(x.v.trace(n.Connection), depth+1)
 		} else if n != nil && n.Remote && n.Connection != nil {
-			x.whyTouched(x.v.trace(n.Connection), depth+1)
+			x.explainDependencyActions(x.v.trace(n.Connection), depth+1)
 		}
 	}
 	for _, n := range r.ActiveOn {
-		x.node(n, depth)
+		x.explainIfUnavailable(n, depth)
 	}
 }
 
-// Method changed records a cause: the resource's definition has changed since the
+// addDefinitionChange records a cause: the resource's definition has changed since the
 // resource started.
-func (x *search) changed(r *status.Resource, node string) {
+func (x *search) addDefinitionChange(r *status.Resource, node string) {
 	x.add(finding{
 		Cause{
 			Kind: KindChanged,
 			Node: node,
 			ID:   r.ID,
-			With: x.other(r),
+			With: x.otherResourceID(r),
 			Text: "the definition of " + r.ID + " has changed since it was started",
 		},
 		[]Edit{{Kind: SetMeta, Resource: configID(r), Name: "is-managed", Value: "false"}},
 	})
 }
 
-// whyHere finds out why a resource prefers the given node, and what keeps it off the other nodes.
-func (x *search) whyHere(t *sched.ResourceTrace, node string) {
-	if x.unmanaged(t) {
+// explainPlacement finds out why a resource prefers the given node, and what keeps it off the
+// other nodes.
+func (x *search) explainPlacement(t *sched.ResourceTrace, node string) {
+	if x.explainIfUnmanaged(t) {
 		return
 	}
-	p := place(t, node)
+	p := scoreOnNode(t, node)
 	if p != nil {
 		for i := range p.Steps {
 			if s := &p.Steps[i]; s.Score > 0 {
-				x.step(t, p, s, 0)
+				x.addScoreCause(t, p, s, 0)
 			}
 		}
 	}
 	for h := t.Resource.Parent; h != nil && t.Resource.Top(false).Variant == status.Clone; h = h.Parent {
-		if hp := place(x.v.trace(h), node); hp != nil {
+		if hp := scoreOnNode(x.v.trace(h), node); hp != nil {
 			for i := range hp.Steps {
 				if s := &hp.Steps[i]; s.Score > 0 {
-					x.step(x.v.trace(h), hp, s, 0)
+					x.addScoreCause(x.v.trace(h), hp, s, 0)
 				}
 			}
 		}
 	}
 	for _, n := range x.v.c.Nodes {
-		if n.Name == node || n.IsGuest() && place(t, n.Name) == nil {
+		if n.Name == node || n.IsGuest() && scoreOnNode(t, n.Name) == nil {
 			continue
 		}
-		if q := place(t, n.Name); q == nil || p == nil || q.Score < p.Score || !q.Available {
-			x.whyNot(t, n.Name, 0)
+		if q := scoreOnNode(t, n.Name); q == nil || p == nil || q.Score < p.Score || !q.Available {
+			x.explainNotOnNode(t, n.Name, 0)
 		} else {
-			x.worse(t, q, 0)
+			x.explainLowerScore(t, q, 0)
 		}
 	}
 	if len(x.found) == 0 {
@@ -292,17 +294,17 @@ func (x *search) promotionEdits(r *status.Resource, node, value string) []Edit {
 	return []Edit{x.setAttr(node, "master-"+name, value)}
 }
 
-// whyNotPromoted finds out why an instance is demoted or is not promoted.
-func (x *search) whyNotPromoted(t *sched.ResourceTrace, node string) {
+// explainNotPromoted finds out why an instance is demoted or is not promoted.
+func (x *search) explainNotPromoted(t *sched.ResourceTrace, node string) {
 	r := t.Resource
 	top := r.Top(false)
-	if x.general(t) {
+	if x.findGlobalCauses(t) {
 		return
 	}
-	x.unmanaged(t)
-	x.failures(r, node)
+	x.explainIfUnmanaged(t)
+	x.addFailures(r, node)
 	if role, ok := r.TargetRole(); ok {
-		h := holder(r, "target-role")
+		h := findMetaOwner(r, "target-role")
 		x.add(finding{
 			Cause{
 				Kind: string(sched.CauseTargetRole),
@@ -313,7 +315,7 @@ func (x *search) whyNotPromoted(t *sched.ResourceTrace, node string) {
 		})
 	}
 	if t.Assigned != node {
-		x.whyNot(t, node, 0)
+		x.explainNotOnNode(t, node, 0)
 	}
 	if x.v.outcome(r, t.Assigned).Next != "" {
 		x.add(finding{
@@ -344,14 +346,14 @@ func (x *search) whyNotPromoted(t *sched.ResourceTrace, node string) {
 			[]Edit{{Kind: SetMeta, Resource: configID(top), Name: "promoted-max", Value: strconv.Itoa(promoted + 1)}},
 		})
 	}
-	x.roleConstraints(r)
-	x.tickets(r)
-	x.whyBlocked(t, 0)
-	x.disturbed(t, x.v.outcome(r, t.Assigned), 0)
+	x.addRoleConstraints(r)
+	x.checkTickets(r)
+	x.explainBlocked(t, 0)
+	x.explainRestart(t, x.v.outcome(r, t.Assigned), 0)
 }
 
-// roleConstraints records the constraints that apply to the promoted role of the resource.
-func (x *search) roleConstraints(r *status.Resource) {
+// addRoleConstraints records the constraints that apply to the promoted role of the resource.
+func (x *search) addRoleConstraints(r *status.Resource) {
 	for i := range x.constraints {
 		k := &x.constraints[i]
 		if !k.mentions(r) || k.tag == "rsc_order" || k.tag == "rsc_ticket" || !namesRole(k) {
@@ -379,10 +381,10 @@ func namesRole(k *constraint) bool {
 	return false
 }
 
-// whyPromoted finds out why an instance is promoted.
-func (x *search) whyPromoted(t *sched.ResourceTrace, node string) {
+// explainPromoted finds out why an instance is promoted.
+func (x *search) explainPromoted(t *sched.ResourceTrace, node string) {
 	r := t.Resource
-	if x.unmanaged(t) {
+	if x.explainIfUnmanaged(t) {
 		return
 	}
 	x.add(finding{
@@ -395,9 +397,9 @@ func (x *search) whyPromoted(t *sched.ResourceTrace, node string) {
 		},
 		append(x.promotionEdits(r, node, "-INFINITY"), x.promotionEdits(r, node, "")...),
 	})
-	x.roleConstraints(r)
+	x.addRoleConstraints(r)
 	for _, k := range x.v.primitives(r.Top(false)) {
-		if k == t || k.Assigned == "" || k.Assigned == node || !x.v.equivalent(k.Resource, r) {
+		if k == t || k.Assigned == "" || k.Assigned == node || !x.v.areEquivalent(k.Resource, r) {
 			continue
 		}
 		x.add(finding{

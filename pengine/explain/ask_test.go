@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-func (y *tally) String() string {
+func (y *answerStats) String() string {
 	return fmt.Sprintf("%5d questions: %5.1f %% with a cause, %5.1f %% with a change, %5.1f %% with a single one, %5.1f %% with one that removes a cause; %5d changes, %5.1f %% hold; %5.1f %% of %d answers hold",
 		y.questions, percent(y.causes, y.questions), percent(y.changes, y.questions), percent(y.single, y.questions), percent(y.direct, y.questions),
 		y.offered, percent(y.hold, y.offered), percent(y.answersHold, y.answers), y.answers)
@@ -114,8 +114,9 @@ func questions(t *testing.T, in sched.Input) []question {
 	return out
 }
 
-// ask asks a question and checks the answer.
-func ask(t *testing.T, name string, e *explain.Explainer, in sched.Input, q question, tallies ...*tally) {
+// checkAnswer asks the explainer a question, verifies each suggested change and updates the
+// statistics.
+func checkAnswer(t *testing.T, name string, e *explain.Explainer, in sched.Input, q question, tallies ...*answerStats) {
 	before := document.Compact(in.CIB)
 	a, err := e.Ask(q.Question)
 	if err != nil {
@@ -127,7 +128,7 @@ func ask(t *testing.T, name string, e *explain.Explainer, in sched.Input, q ques
 	}
 	holds, direct, single := 0, 0, 0
 	for _, c := range a.Changes {
-		why := replay(t, in, c)
+		why := verifyChange(t, in, c)
 		if why == "" {
 			holds++
 		} else if testing.Verbose() {
@@ -161,10 +162,10 @@ func one(yes bool) int {
 	return 0
 }
 
-// replay applies a suggested change to a copy of the CIB and simulates the transition. It
+// verifyChange applies a suggested change to a copy of the CIB and simulates the transition. It
 // returns "" if the change has the predicted effect. Otherwise, it returns a description
 // of how the result differs from the prediction.
-func replay(t *testing.T, in sched.Input, c explain.Change) string {
+func verifyChange(t *testing.T, in sched.Input, c explain.Change) string {
 	root := document.Clone(in.CIB)
 	if !c.Apply(root) {
 		return "the edit changes nothing"
@@ -188,7 +189,7 @@ func replay(t *testing.T, in sched.Input, c explain.Change) string {
 		return err.Error()
 	}
 	e := c.Effect
-	active, promoted := where(after, e.Resource)
+	active, promoted := activeAndPromotedNodes(after, e.Resource)
 	switch here := slices.Contains(active, e.Node); e.Kind {
 	case explain.EffectRuns:
 		if !here {
@@ -202,13 +203,13 @@ func replay(t *testing.T, in sched.Input, c explain.Change) string {
 		if !here {
 			return fmt.Sprintf("it runs on %v", active)
 		}
-		return disturbs(rep.Result, e)
+		return findDisruption(rep.Result, e)
 	case explain.EffectPromoted, explain.EffectNotPromoted:
 		if slices.Contains(promoted, e.Node) != (e.Kind == explain.EffectPromoted) {
 			return fmt.Sprintf("it is promoted on %v", promoted)
 		}
 	case explain.EffectManaged:
-		if unmanaged(after, e.Resource) {
+		if isUnmanaged(after, e.Resource) {
 			return "it is still unmanaged"
 		}
 	case explain.EffectAllowed:
@@ -228,8 +229,9 @@ func replay(t *testing.T, in sched.Input, c explain.Change) string {
 
 func named(id, name string) bool { return id == name || status.StripInstance(id) == name }
 
-// where returns the nodes on which the named resource is active and those on which it is promoted.
-func where(c *status.Cluster, name string) (active, promoted []string) {
+// activeAndPromotedNodes returns the nodes on which the named resource is active and those on
+// which it is promoted.
+func activeAndPromotedNodes(c *status.Cluster, name string) (active, promoted []string) {
 	var walk func(*status.Resource)
 	walk = func(r *status.Resource) {
 		for _, k := range r.Children {
@@ -251,8 +253,8 @@ func where(c *status.Cluster, name string) (active, promoted []string) {
 	return active, promoted
 }
 
-// unmanaged reports whether any instance of the named resource is unmanaged.
-func unmanaged(c *status.Cluster, name string) bool {
+// isUnmanaged reports whether any instance of the named resource is unmanaged.
+func isUnmanaged(c *status.Cluster, name string) bool {
 	any := false
 	var walk func(*status.Resource)
 	walk = func(r *status.Resource) {
@@ -267,8 +269,9 @@ func unmanaged(c *status.Cluster, name string) bool {
 	return any
 }
 
-// disturbs describes the first action in the graph that interrupts the resource, or returns "".
-func disturbs(r *sched.Result, e explain.Effect) string {
+// findDisruption describes the first action in the graph that interrupts the resource, or
+// returns "".
+func findDisruption(r *sched.Result, e explain.Effect) string {
 	for _, s := range r.Graph.Synapses {
 		for _, a := range s.Actions {
 			if a.Primitive == nil || a.OnNode != e.Node || !named(a.Primitive.ID, e.Resource) && !named(a.Primitive.LongID, e.Resource) {

@@ -40,7 +40,7 @@ func TestExplainHandlesDamagedCIBs(t *testing.T) {
 			}
 		}
 		for range rapid.IntRange(1, 10).Draw(r, "damages") {
-			breakOne(r, root)
+			damageRandomElement(r, root)
 		}
 		in := sched.Input{CIB: root, Now: testTime, TransitionID: 1}
 		e, err := explain.New(in)
@@ -58,8 +58,9 @@ func TestExplainHandlesDamagedCIBs(t *testing.T) {
 	})
 }
 
-// breakOne removes or duplicates a random element, or removes or changes one of its attributes.
-func breakOne(t *rapid.T, root *etree.Element) {
+// damageRandomElement removes or duplicates a random element, or removes or changes one of its
+// attributes.
+func damageRandomElement(t *rapid.T, root *etree.Element) {
 	all := root.FindElements(".//*")
 	if len(all) == 0 {
 		return

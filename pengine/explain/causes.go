@@ -39,36 +39,36 @@ const (
 	KindReason    = "reason"      // the reason that the scheduler gave for an action
 )
 
-// Method causes finds the reasons for the outcome of one resource instance.
-func (x *search) causes(f Fate, node string) {
+// findCauses finds the reasons for the scheduler's decision about one resource instance.
+func (x *search) findCauses(f Fate, node string) {
 	t := x.instance(f)
 	switch x.goal.aim {
 	case aimRun:
-		x.whyNot(t, node, 0)
+		x.explainNotOnNode(t, node, 0)
 	case aimRunAny:
-		x.whyStops(t, f, node)
+		x.explainStopped(t, f, node)
 	case aimLeave:
 		if f.Blocked {
-			x.whyBlocked(t, 0)
+			x.explainBlocked(t, 0)
 		}
-		x.whyHere(t, node)
+		x.explainPlacement(t, node)
 	case aimKeep:
-		x.whyDisturbed(t, f)
+		x.explainMoveOrRestart(t, f)
 	case aimPromote:
-		x.whyNotPromoted(t, node)
+		x.explainNotPromoted(t, node)
 	case aimUnpromote:
-		x.whyPromoted(t, node)
+		x.explainPromoted(t, node)
 	}
 	if len(x.found) == 0 && f.Reason != "" {
 		x.add(finding{Cause: Cause{Kind: KindReason, Text: x.subject.name + ": " + f.Reason}})
 	}
-	x.found = append(x.awaited(t), x.found...)
+	x.found = append(x.pendingFencingCauses(t), x.found...)
 }
 
-// Method awaited returns one cause for each node that must be fenced before the
+// pendingFencingCauses returns one cause for each node that must be fenced before the
 // resource can start. Users need to know about these nodes: if fencing fails, the resource
 // stays stopped even though healthy nodes are available.
-func (x *search) awaited(t *sched.ResourceTrace) []finding {
+func (x *search) pendingFencingCauses(t *sched.ResourceTrace) []finding {
 	starts := slices.ContainsFunc(t.Actions, func(a sched.ActionTrace) bool { return a.Task == "start" && a.Required })
 	needs := t.Resource.ActionRequires("start")
 	if !starts || needs == status.RequiresNothing {
@@ -88,9 +88,10 @@ func (x *search) awaited(t *sched.ResourceTrace) []finding {
 	return list
 }
 
-// Method again reports whether the search should skip a question. A question is
-// skipped if it was already examined or if a search limit has been reached.
-func (x *search) again(key string, depth int) bool {
+// shouldSkip reports whether the search for causes should skip the step with the given key. A step
+// is skipped if it has already been taken or if a search limit has been reached. Otherwise,
+// the step is recorded as taken.
+func (x *search) shouldSkip(key string, depth int) bool {
 	if depth > maxDepth || x.seen[key] || len(x.found) >= maxFound {
 		return true
 	}
@@ -98,29 +99,29 @@ func (x *search) again(key string, depth int) bool {
 	return false
 }
 
-// whyStops finds out why a resource stops or is not running on any node.
-func (x *search) whyStops(t *sched.ResourceTrace, f Fate, node string) {
-	x.unmanaged(t)
-	x.whyBlocked(t, 0)
+// explainStopped finds out why a resource stops or is not running on any node.
+func (x *search) explainStopped(t *sched.ResourceTrace, f Fate, node string) {
+	x.explainIfUnmanaged(t)
+	x.explainBlocked(t, 0)
 	if node != "" {
-		x.whyNot(t, node, 0)
+		x.explainNotOnNode(t, node, 0)
 	}
 	for _, n := range x.v.c.Nodes {
-		if n.Name != node && (!n.IsGuest() || place(t, n.Name) != nil) {
-			x.whyNot(t, n.Name, 0)
+		if n.Name != node && (!n.IsGuest() || scoreOnNode(t, n.Name) != nil) {
+			x.explainNotOnNode(t, n.Name, 0)
 		}
 	}
 	if f.Now != "" {
-		x.failures(t.Resource, f.Now)
+		x.addFailures(t.Resource, f.Now)
 	}
 }
 
-// Method general finds the causes that keep a resource stopped on all nodes. It
+// findGlobalCauses finds the causes that keep a resource stopped on all nodes. It
 // returns true if there is no need to look for further causes.
-func (x *search) general(t *sched.ResourceTrace) bool {
+func (x *search) findGlobalCauses(t *sched.ResourceTrace) bool {
 	r, c := t.Resource, x.v.c
 	say := func(kind, id, text string, edits ...Edit) {
-		x.add(finding{Cause{Kind: kind, ID: id, With: x.other(r), Text: text}, edits})
+		x.add(finding{Cause{Kind: kind, ID: id, With: x.otherResourceID(r), Text: text}, edits})
 	}
 	switch {
 	case r.Is(status.Removed):
@@ -137,7 +138,7 @@ func (x *search) general(t *sched.ResourceTrace) bool {
 			Edit{Kind: SetOption, Name: "stop-all-resources", Value: "false"})
 		return true
 	}
-	x.targetRole(r)
+	x.addTargetRoleCause(r)
 	if !c.Quorate && (c.Options.NoQuorum != status.NoQuorumIgnore) {
 		say(KindQuorum, "no-quorum-policy",
 			"the cluster has no quorum and no-quorum-policy is "+c.Options.Text("no-quorum-policy"),
@@ -146,8 +147,9 @@ func (x *search) general(t *sched.ResourceTrace) bool {
 	return false
 }
 
-// Method other returns the ID of r, or "" if r is the queried resource.
-func (x *search) other(r *status.Resource) string {
+// otherResourceID returns the ID of a resource, or "" if it is the resource that the user
+// asked about.
+func (x *search) otherResourceID(r *status.Resource) string {
 	if x.subject != nil && r != nil {
 		for _, t := range x.subject.prims {
 			if t.Resource == r {
@@ -158,17 +160,17 @@ func (x *search) other(r *status.Resource) string {
 	return r.ID
 }
 
-func (x *search) targetRole(r *status.Resource) {
+func (x *search) addTargetRoleCause(r *status.Resource) {
 	role, ok := r.TargetRole()
 	if !ok || role != status.RoleStopped {
 		return
 	}
-	h := holder(r, "target-role")
+	h := findMetaOwner(r, "target-role")
 	x.add(finding{
 		Cause{
 			Kind: string(sched.CauseTargetRole),
 			ID:   configID(h),
-			With: x.other(r),
+			With: x.otherResourceID(r),
 			Text: "target-role of " + configID(h) + " is " + role.String(),
 		},
 		[]Edit{
@@ -178,8 +180,8 @@ func (x *search) targetRole(r *status.Resource) {
 	})
 }
 
-// unmanaged reports whether the resource is unmanaged and, if so, records why.
-func (x *search) unmanaged(t *sched.ResourceTrace) bool {
+// explainIfUnmanaged reports whether the resource is unmanaged and, if so, records why.
+func (x *search) explainIfUnmanaged(t *sched.ResourceTrace) bool {
 	r, c := t.Resource, x.v.c
 	if r.Is(status.Managed) {
 		return false
@@ -200,10 +202,10 @@ func (x *search) unmanaged(t *sched.ResourceTrace) bool {
 	case r.Is(status.Blocked):
 		x.add(finding{
 			Cause{Kind: KindBlocked, ID: r.ID, Text: r.ID + " is blocked until its failure is cleaned up"},
-			x.cleanUps(r, ""),
+			x.cleanupEdits(r, ""),
 		})
-		x.failures(r, "")
-		x.tickets(r)
+		x.addFailures(r, "")
+		x.checkTickets(r)
 		return true
 	case c.Options.Maintenance:
 		text, id = "the cluster is in maintenance mode", "maintenance-mode"
@@ -216,19 +218,19 @@ func (x *search) unmanaged(t *sched.ResourceTrace) bool {
 		}
 	}
 	for _, name := range []string{"is-managed", "maintenance"} {
-		h, value := holder(r, name), "true"
+		h, value := findMetaOwner(r, name), "true"
 		if name == "maintenance" {
 			value = "false"
 		}
 		edits = append(edits, Edit{Kind: SetMeta, Resource: configID(h), Name: name, Value: value})
 	}
 	x.add(finding{Cause{Kind: KindUnmanaged, ID: id, Text: text}, edits})
-	x.tickets(r)
+	x.checkTickets(r)
 	return true
 }
 
-// cleanUps returns the edits that clear a resource's failures.
-func (x *search) cleanUps(r *status.Resource, node string) []Edit {
+// cleanupEdits returns the edits that clear a resource's failures.
+func (x *search) cleanupEdits(r *status.Resource, node string) []Edit {
 	id := status.StripInstance(r.ID)
 	if r.Is(status.Unique) {
 		id = r.ID
@@ -243,28 +245,28 @@ func (x *search) cleanUps(r *status.Resource, node string) []Edit {
 	return []Edit{{Kind: CleanUp, Resource: id}}
 }
 
-// Method failures records a resource's failed operations on a node. An empty node name
+// addFailures records a resource's failed operations on a node. An empty node name
 // means all nodes. The result is true if any operation has failed.
-func (x *search) failures(r *status.Resource, node string) bool {
+func (x *search) addFailures(r *status.Resource, node string) bool {
 	any := false
 	for _, f := range x.v.c.Failed {
-		if f.Rsc != r && !x.v.equivalent(f.Rsc, r) || node != "" && f.Node.Name != node {
+		if f.Rsc != r && !x.v.areEquivalent(f.Rsc, r) || node != "" && f.Node.Name != node {
 			continue
 		}
 		any = true
 		x.add(finding{
 			Cause{
-				Kind: KindFailure, Node: f.Node.Name, ID: f.Key, With: x.other(r),
+				Kind: KindFailure, Node: f.Node.Name, ID: f.Key, With: x.otherResourceID(r),
 				Text: f.Node.Name + ": " + f.Task + " of " + f.Rsc.ID + " failed (" + f.Exit.String() + ")",
-			}, x.cleanUps(f.Rsc, f.Node.Name),
+			}, x.cleanupEdits(f.Rsc, f.Node.Name),
 		})
 	}
 	return any
 }
 
-// Method tickets checks the tickets that the resource depends on. It records a cause
+// checkTickets checks the tickets that the resource depends on. It records a cause
 // for each ticket that is not granted or is in standby.
-func (x *search) tickets(r *status.Resource) {
+func (x *search) checkTickets(r *status.Resource) {
 	for i := range x.constraints {
 		k := &x.constraints[i]
 		if k.tag != "rsc_ticket" || !k.mentions(r) {
@@ -274,16 +276,16 @@ func (x *search) tickets(r *status.Resource) {
 		if t := x.v.c.Tickets[id]; t != nil && t.Granted && !t.Standby {
 			continue
 		}
-		x.ticket(r, id, "")
+		x.addTicketCause(r, id, "")
 	}
 }
 
-func (x *search) ticket(r *status.Resource, id, node string) {
+func (x *search) addTicketCause(r *status.Resource, id, node string) {
 	f := finding{
 		Cause{
 			Kind:  string(sched.CauseTicket),
 			ID:    id,
-			With:  x.other(r),
+			With:  x.otherResourceID(r),
 			Score: "-INFINITY",
 			Text:  r.ID + " needs ticket " + id + ", which is not granted or is in standby",
 		},
@@ -297,10 +299,10 @@ func (x *search) ticket(r *status.Resource, id, node string) {
 	x.add(f)
 }
 
-// Method node reports whether a node is unable to run resources. If so, it records
+// explainIfUnavailable reports whether a node is unable to run resources. If so, it records
 // why.
-func (x *search) node(n *status.Node, depth int) bool {
-	if mayRun(n) && !n.Pending {
+func (x *search) explainIfUnavailable(n *status.Node, depth int) bool {
+	if canRunResources(n) && !n.Pending {
 		return false
 	}
 	up := []Edit{{Kind: BringUp, Node: n.Name}}
@@ -310,9 +312,9 @@ func (x *search) node(n *status.Node, depth int) bool {
 	if n.Remote && n.Connection != nil && !n.Online {
 		say(KindOffline, "the node's connection resource "+n.Connection.ID+" is not running",
 			Edit{Kind: CleanUp, Resource: n.Connection.ID})
-		x.failures(n.Connection, "")
-		if t := x.v.trace(n.Connection); t != nil && !x.again("conn "+n.Name, depth) {
-			x.whyDown(t, depth+1)
+		x.addFailures(n.Connection, "")
+		if t := x.v.trace(n.Connection); t != nil && !x.shouldSkip("conn "+n.Name, depth) {
+			x.explainDependency(t, depth+1)
 		}
 		return true
 	}
@@ -320,7 +322,7 @@ func (x *search) node(n *status.Node, depth int) bool {
 		var edits []Edit
 		for _, f := range x.v.c.Failed {
 			if f.Node == n {
-				edits = append(edits, x.cleanUps(f.Rsc, n.Name)[0])
+				edits = append(edits, x.cleanupEdits(f.Rsc, n.Name)[0])
 			}
 		}
 		say(KindUnclean, "the node is unclean and has to be fenced"+x.fencingReason(n), append(edits, up...)...)
@@ -335,7 +337,7 @@ func (x *search) node(n *status.Node, depth int) bool {
 		if n.StandbyOnFail {
 			for _, f := range x.v.c.Failed {
 				if f.Node == n {
-					edits = append(edits, x.cleanUps(f.Rsc, n.Name)[0])
+					edits = append(edits, x.cleanupEdits(f.Rsc, n.Name)[0])
 				}
 			}
 		}
@@ -359,33 +361,33 @@ func (x *search) fencingReason(n *status.Node) string {
 	return ""
 }
 
-// whyDown examines a resource that the queried resource depends on. It finds out why that
+// explainDependency examines a resource that the queried resource depends on. It finds out why that
 // resource is stopped or is being disrupted.
-func (x *search) whyDown(t *sched.ResourceTrace, depth int) {
-	if t == nil || x.again("down "+t.Resource.ID, depth) {
+func (x *search) explainDependency(t *sched.ResourceTrace, depth int) {
+	if t == nil || x.shouldSkip("down "+t.Resource.ID, depth) {
 		return
 	}
 	r := t.Resource
 	if r.Variant != status.Primitive {
-		for _, k := range x.v.deciding(r) {
+		for _, k := range x.v.placementPrimitives(r) {
 			kt := x.v.trace(k)
 			if f := x.v.outcome(k, kt.Assigned); f.Next == "" || f.Verb != "" {
-				x.whyDown(kt, depth)
+				x.explainDependency(kt, depth)
 				return
 			}
 		}
 		return
 	}
 	f := x.v.outcome(r, t.Assigned)
-	x.unmanaged(t)
-	x.whyBlocked(t, depth)
+	x.explainIfUnmanaged(t)
+	x.explainBlocked(t, depth)
 	if f.Next == "" {
 		for _, n := range x.v.c.Nodes {
-			x.whyNot(t, n.Name, depth)
+			x.explainNotOnNode(t, n.Name, depth)
 		}
 	}
-	x.failures(r, "")
+	x.addFailures(r, "")
 	if f.Now != "" && f.Next != f.Now {
-		x.whyNot(t, f.Now, depth)
+		x.explainNotOnNode(t, f.Now, depth)
 	}
 }

@@ -45,8 +45,8 @@ func constraints(c *status.Cluster) []constraint {
 	return out
 }
 
-// names returns all IDs by which a constraint can refer to the resource.
-func names(r *status.Resource) []string {
+// referenceIDs returns all IDs by which a constraint can refer to the resource.
+func referenceIDs(r *status.Resource) []string {
 	var out []string
 	for x := r; x != nil; x = x.Parent {
 		out = append(out, x.ID, status.StripInstance(x.ID), x.XMLID())
@@ -55,7 +55,7 @@ func names(r *status.Resource) []string {
 }
 
 func (k *constraint) mentions(r *status.Resource) bool {
-	for _, n := range names(r) {
+	for _, n := range referenceIDs(r) {
 		if k.refs[n] {
 			return true
 		}
@@ -63,9 +63,9 @@ func (k *constraint) mentions(r *status.Resource) bool {
 	return false
 }
 
-// Method between returns the IDs of the constraints that refer to both resources. It
+// constraintsBetween returns the IDs of the constraints that refer to both resources. It
 // considers only constraints with the given XML tag.
-func (x *search) between(tag string, a, b *status.Resource) []string {
+func (x *search) constraintsBetween(tag string, a, b *status.Resource) []string {
 	var out []string
 	for i := range x.constraints {
 		k := &x.constraints[i]
@@ -76,8 +76,9 @@ func (x *search) between(tag string, a, b *status.Resource) []string {
 	return out
 }
 
-// owner returns the constraint that has the given ID or contains a rule or set with that ID.
-func (x *search) owner(id string) *constraint {
+// findConstraint returns the constraint that has the given ID or contains a rule or set with
+// that ID.
+func (x *search) findConstraint(id string) *constraint {
 	for i := range x.constraints {
 		if k := &x.constraints[i]; k.id == id || document.ByID(k.e, "", id) != nil {
 			return k
@@ -97,10 +98,10 @@ func configID(r *status.Resource) string {
 	return r.ID
 }
 
-// Function holder finds the resource that explicitly sets the named meta-attribute. It
+// findMetaOwner finds the resource that explicitly sets the named meta-attribute. It
 // checks r first and then r's ancestors, nearest first. If none sets the attribute, the
 // result is r.
-func holder(r *status.Resource, name string) *status.Resource {
+func findMetaOwner(r *status.Resource, name string) *status.Resource {
 	for h := r; h != nil; h = h.Parent {
 		for b := range document.Children(h.XML, "meta_attributes") {
 			if document.ChildWith(b, "nvpair", "name", name) != nil {
@@ -129,7 +130,7 @@ func (x *search) ruleEdits(k *constraint, node *status.Node) []Edit {
 		case op == "eq" && node.Attrs[name] == value, op == "ne" && node.Attrs[name] != value && value == "":
 		case op == "ne" && node.Attrs[name] == value:
 		case op == "lt" || op == "lte" || op == "gt" || op == "gte":
-			out = append(out, steps(set, value)...)
+			out = append(out, thresholdEdits(set, value)...)
 			continue
 		default:
 			set.Value = value
@@ -159,8 +160,9 @@ func (x *search) setAttr(node, name, value string) Edit {
 // maxRuleEdits limits the number of edits that are derived from one rule.
 const maxRuleEdits = 6
 
-// steps returns edits that set an attribute to the values just below and just above a limit.
-func steps(e Edit, limit string) []Edit {
+// thresholdEdits returns two edits for a rule that compares a node attribute with a number.
+// They set the attribute to that number minus 1 and plus 1.
+func thresholdEdits(e Edit, limit string) []Edit {
 	n, ok := status.ParseAmount(limit)
 	if !ok {
 		return nil

@@ -18,16 +18,15 @@ import (
 // corpusDir is the location of the optional conformance corpus, outside the module.
 const corpusDir = "../../../shared/conformance/scheduler"
 
-// These are the minimum percentages of answers or questions in each category. The test
-// fails if a percentage is lower.
+// These are the minimum success rates, in percent, that the corpus test requires.
 const (
 	wantHold    = 95 // answers in which every change has the predicted effect
 	wantCauses  = 95 // questions that get a cause
 	wantChanges = 90 // questions that get a change
 )
 
-// By default, the test asks only a sample of the questions, and these are the sampling
-// intervals. The environment variable EXPLAIN_EVERY overrides the interval.
+// The corpus test asks only every nth question. These are the values of n for normal runs and
+// for -short. The environment variable EXPLAIN_EVERY overrides them.
 const sampleEvery, sampleShort = 61, 401
 
 type corpusCase struct {
@@ -35,8 +34,8 @@ type corpusCase struct {
 	Args []string `json:"args"`
 }
 
-// tally holds statistics about the answers.
-type tally struct {
+// answerStats holds statistics about the answers.
+type answerStats struct {
 	questions, causes, changes, single, direct int
 	offered, hold, answers, answersHold        int
 }
@@ -63,7 +62,7 @@ func TestSuggestedChangesWorkOnCorpus(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	total, kinds, asked := &tally{}, map[string]*tally{}, 0
+	total, kinds, asked := &answerStats{}, map[string]*answerStats{}, 0
 	for _, c := range cases {
 		if only := os.Getenv("EXPLAIN_CASE"); only != "" && only != c.Name {
 			continue
@@ -79,9 +78,9 @@ func TestSuggestedChangesWorkOnCorpus(t *testing.T) {
 				continue
 			}
 			if kinds[q.kind] == nil {
-				kinds[q.kind] = &tally{}
+				kinds[q.kind] = &answerStats{}
 			}
-			ask(t, c.Name, e, in, q, total, kinds[q.kind])
+			checkAnswer(t, c.Name, e, in, q, total, kinds[q.kind])
 		}
 	}
 	for _, k := range slices.Sorted(maps.Keys(kinds)) {

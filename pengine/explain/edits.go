@@ -56,9 +56,9 @@ var editTable = map[EditKind]func(Edit, *etree.Element) bool{
 	BringUp:          Edit.bringUp,
 	GrantTicket:      Edit.grantTicket,
 	RegainQuorum:     func(_ Edit, cib *etree.Element) bool { document.Set(cib, "have-quorum", "1"); return true },
-	Prefer:           func(e Edit, cib *etree.Element) bool { return e.locate(cib, "cli-prefer-", "INFINITY") },
-	Ban:              func(e Edit, cib *etree.Element) bool { return e.locate(cib, "cli-ban-", "-INFINITY") },
-	Allow:            func(e Edit, cib *etree.Element) bool { return e.locate(cib, "allow-", "0") },
+	Prefer:           func(e Edit, cib *etree.Element) bool { return e.addLocation(cib, "cli-prefer-", "INFINITY") },
+	Ban:              func(e Edit, cib *etree.Element) bool { return e.addLocation(cib, "cli-ban-", "-INFINITY") },
+	Allow:            func(e Edit, cib *etree.Element) bool { return e.addLocation(cib, "allow-", "0") },
 }
 
 // Apply applies the edit to a CIB. It returns false if there was nothing to change.
@@ -96,10 +96,10 @@ func (e Edit) setScore(cib *etree.Element) bool {
 	return true
 }
 
-// Function pair sets a name-value pair and reports whether anything changed. An empty
+// setPair sets a name-value pair and reports whether anything changed. An empty
 // value deletes the pair. The pair goes into the first child element that has the given
 // tag and no rule.
-func pair(parent *etree.Element, tag, name, value string) bool {
+func setPair(parent *etree.Element, tag, name, value string) bool {
 	if parent == nil {
 		return false
 	}
@@ -133,7 +133,7 @@ func (e Edit) setMeta(cib *etree.Element) bool {
 	for r := range document.All(list, "") {
 		if document.ID(r) == e.Resource &&
 			(r.Tag == "primitive" || r.Tag == "group" || r.Tag == "clone" || r.Tag == "master" || r.Tag == "bundle") {
-			return pair(r, "meta_attributes", e.Name, e.Value)
+			return setPair(r, "meta_attributes", e.Name, e.Value)
 		}
 	}
 	return false
@@ -149,10 +149,10 @@ func (e Edit) setOption(cib *etree.Element) bool {
 	}
 	for old, name := range oldOptions {
 		if name == e.Name {
-			pair(config, "cluster_property_set", old, "")
+			setPair(config, "cluster_property_set", old, "")
 		}
 	}
-	return pair(config, "cluster_property_set", e.Name, e.Value)
+	return setPair(config, "cluster_property_set", e.Name, e.Value)
 }
 
 // oldOptions maps deprecated option names to current ones. Setting an option removes its deprecated
@@ -187,7 +187,7 @@ func nodeState(cib *etree.Element, name string) *etree.Element {
 
 func (e Edit) setNodeAttr(cib *etree.Element) bool {
 	if e.Lifetime == "" {
-		return pair(nodeElement(cib, e.Node), "instance_attributes", e.Name, e.Value)
+		return setPair(nodeElement(cib, e.Node), "instance_attributes", e.Name, e.Value)
 	}
 	st := nodeState(cib, e.Node)
 	if st == nil {
@@ -197,16 +197,16 @@ func (e Edit) setNodeAttr(cib *etree.Element) bool {
 	if t == nil {
 		t = document.Add(st, "transient_attributes", "id", document.ID(st))
 	}
-	return pair(t, "instance_attributes", e.Name, e.Value)
+	return setPair(t, "instance_attributes", e.Name, e.Value)
 }
 
 func (e Edit) setCapacity(cib *etree.Element) bool {
-	return pair(nodeElement(cib, e.Node), "utilization", e.Name, e.Value)
+	return setPair(nodeElement(cib, e.Node), "utilization", e.Name, e.Value)
 }
 
-// Method histories returns the lrm_resource elements for e.Resource on e.Node. An
+// findHistories returns the lrm_resource elements for e.Resource on e.Node. An
 // empty e.Node means all nodes.
-func (e Edit) histories(cib *etree.Element) (out []*etree.Element) {
+func (e Edit) findHistories(cib *etree.Element) (out []*etree.Element) {
 	for st := range document.Children(document.Child(cib, "status"), "node_state") {
 		if e.Node != "" && st != nodeState(cib, e.Node) {
 			continue
@@ -233,9 +233,9 @@ func stripInstance(id string) string {
 // resource is found to be healthy.
 func (e Edit) cleanUp(cib *etree.Element) bool {
 	changed := false
-	for _, h := range e.histories(cib) {
+	for _, h := range e.findHistories(cib) {
 		for _, op := range h.ChildElements() {
-			if failedOp(op) {
+			if isFailedOp(op) {
 				h.RemoveChild(op)
 				changed = true
 			}
@@ -247,7 +247,7 @@ func (e Edit) cleanUp(cib *etree.Element) bool {
 		}
 		for set := range document.Children(document.Child(st, "transient_attributes"), "instance_attributes") {
 			for _, p := range set.ChildElements() {
-				if e.countsFailures(document.Get(p, "name")) {
+				if e.isFailureAttr(document.Get(p, "name")) {
 					set.RemoveChild(p)
 					changed = true
 				}
@@ -257,9 +257,9 @@ func (e Edit) cleanUp(cib *etree.Element) bool {
 	return changed
 }
 
-// countsFailures reports whether name is a fail-count or last-failure attribute of the edit's
+// isFailureAttr reports whether name is a fail-count or last-failure attribute of the edit's
 // resource.
-func (e Edit) countsFailures(name string) bool {
+func (e Edit) isFailureAttr(name string) bool {
 	for _, prefix := range []string{"fail-count-", "last-failure-"} {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {
 			rest, _, _ = strings.Cut(rest, "#")
@@ -269,8 +269,8 @@ func (e Edit) countsFailures(name string) bool {
 	return false
 }
 
-// failedOp reports whether a history entry is a last-failure entry or has an unexpected result.
-func failedOp(op *etree.Element) bool {
+// isFailedOp reports whether a history entry is a last-failure entry or has an unexpected result.
+func isFailedOp(op *etree.Element) bool {
 	if strings.HasSuffix(document.ID(op), "_last_failure_0") {
 		return true
 	}
@@ -295,7 +295,7 @@ func failedOp(op *etree.Element) bool {
 // which the resource is found to be stopped.
 func (e Edit) forget(cib *etree.Element) bool {
 	changed := false
-	for _, h := range e.histories(cib) {
+	for _, h := range e.findHistories(cib) {
 		changed = h.Parent().RemoveChild(h) != nil || changed
 	}
 	return e.cleanUp(cib) || changed
@@ -323,8 +323,8 @@ func (e Edit) bringUp(cib *etree.Element) bool {
 	for _, a := range [][2]string{{"in_ccm", "true"}, {"crmd", "online"}, {"join", "member"}, {"expected", "member"}} {
 		document.Set(st, a[0], a[1])
 	}
-	pair(document.Child(st, "transient_attributes"), "instance_attributes", "shutdown", "")
-	pair(document.Child(st, "transient_attributes"), "instance_attributes", "terminate", "")
+	setPair(document.Child(st, "transient_attributes"), "instance_attributes", "shutdown", "")
+	setPair(document.Child(st, "transient_attributes"), "instance_attributes", "terminate", "")
 	return true
 }
 
@@ -346,7 +346,7 @@ func (e Edit) grantTicket(cib *etree.Element) bool {
 	return true
 }
 
-func (e Edit) locate(cib *etree.Element, prefix, score string) bool {
+func (e Edit) addLocation(cib *etree.Element, prefix, score string) bool {
 	list := document.At(cib, "configuration", "constraints")
 	if list == nil {
 		return false

@@ -19,12 +19,12 @@ var (
 
 // Limits on the work that is done for one question.
 const (
-	maxTrials   = 40 // scheduler runs to verify changes
-	maxChanges  = 3  // changes that are suggested
-	maxTogether = 4  // edits in one change
-	maxCauses   = 12 // causes that are reported
-	maxFound    = 60 // causes that are examined
-	maxDepth    = 4  // length of a chain of causes
+	maxTrials        = 40 // scheduler runs to verify changes
+	maxChanges       = 3  // changes that are suggested
+	maxCombinedEdits = 4  // edits in one change
+	maxCauses        = 12 // causes that are reported
+	maxFound         = 60 // causes that are examined
+	maxDepth         = 4  // length of a chain of causes
 )
 
 // A Question asks about a resource and, optionally, about a specific node.
@@ -82,7 +82,7 @@ type search struct {
 	outcomes []Fate
 	goal     goal
 	found    []finding
-	seen     map[string]bool // questions that were already examined
+	seen     map[string]bool // keys of the search steps that have already been taken
 	trials   int
 }
 
@@ -115,7 +115,7 @@ func Explain(in sched.Input, q Question) (*Answer, error) {
 // Ask answers a question.
 func (e *Explainer) Ask(q Question) (*Answer, error) {
 	x := &search{Explainer: e, seen: map[string]bool{}}
-	subjects := x.v.subjects(q.Resource)
+	subjects := x.v.findSubjects(q.Resource)
 	if len(subjects) == 0 {
 		return nil, fmt.Errorf("%w: %s", ErrUnknownResource, q.Resource)
 	}
@@ -127,18 +127,18 @@ func (e *Explainer) Ask(q Question) (*Answer, error) {
 		}
 		node = n.Name
 		if !n.IsGuest() {
-			subjects = x.v.hosts(subjects)
+			subjects = x.v.replaceWithContainers(subjects)
 		}
 	}
-	outcome := x.focus(subjects, q.Resource, node)
+	outcome := x.selectInstance(subjects, q.Resource, node)
 	if node == "" {
-		node = nodeOf(outcome)
+		node = defaultNode(outcome)
 	}
 	x.goal = goalOf(outcome, node, x.outcomes)
 	if q.Promoted && x.goal.aim == aimLeave && outcome.NextRole == status.RoleUnpromoted {
 		x.goal.aim = aimPromote
 	}
-	x.causes(outcome, node)
+	x.findCauses(outcome, node)
 	a := &Answer{Question: q, Subject: x.subject.name, Node: node, Fates: x.outcomesAt(outcome, node)}
 	a.Outcome = x.describe(outcome, node)
 	for _, f := range x.found {
@@ -146,24 +146,24 @@ func (e *Explainer) Ask(q Question) (*Answer, error) {
 			a.Causes = append(a.Causes, f.Cause)
 		}
 	}
-	a.Changes = x.changes()
+	a.Changes = x.suggestChanges()
 	a.Trials = x.trials
 	return a, nil
 }
 
-// nodeOf returns the default node for a question: the instance's current node, or its next node if
-// the instance is not running yet.
-func nodeOf(f Fate) string {
+// defaultNode returns the default node for a question: the instance's current node, or its
+// next node if the instance is not running yet.
+func defaultNode(f Fate) string {
 	if f.Now != "" && f.Verb != "Start" {
 		return f.Now
 	}
 	return f.Next
 }
 
-// Method focus selects one instance to describe when the question matches several. It
+// selectInstance selects one instance to describe when the question matches several. It
 // prefers an instance on the given node, then an instance with scheduled actions, then a
 // running instance.
-func (x *search) focus(subjects []subject, name, node string) Fate {
+func (x *search) selectInstance(subjects []subject, name, node string) Fate {
 	best, rank := Fate{}, -1
 	for i := range subjects {
 		s := &subjects[i]

@@ -52,20 +52,20 @@ func (e Effect) String() string {
 	}
 }
 
-// aim is the outcome that a suggested change has to produce.
-type aim int
+// goalKind is the kind of outcome that a suggested change has to produce.
+type goalKind int
 
 const (
-	aimRun       aim = iota // the resource runs on the node
-	aimRunAny               // the resource runs on any node
-	aimLeave                // the resource does not run on the node
-	aimKeep                 // the resource stays on the node, preferably without a restart
-	aimPromote              // the resource is promoted on the node
-	aimUnpromote            // the resource is not promoted on the node
+	aimRun       goalKind = iota // the resource runs on the node
+	aimRunAny                    // the resource runs on any node
+	aimLeave                     // the resource does not run on the node
+	aimKeep                      // the resource stays on the node, preferably without a restart
+	aimPromote                   // the resource is promoted on the node
+	aimUnpromote                 // the resource is not promoted on the node
 )
 
 type goal struct {
-	aim  aim
+	aim  goalKind
 	node string
 }
 
@@ -74,7 +74,7 @@ type nodeOutcome struct {
 	active, promoted, touched bool
 }
 
-func on(outcomes []Fate, node string) (a nodeOutcome) {
+func outcomeOnNode(outcomes []Fate, node string) (a nodeOutcome) {
 	if node == "" {
 		return a
 	}
@@ -90,10 +90,10 @@ func on(outcomes []Fate, node string) (a nodeOutcome) {
 	return a
 }
 
-// Method met reports whether a scheduler run achieves the goal. It also returns an
-// [Effect] that describes the run's outcomes.
-func (g goal) met(name string, outcomes []Fate) (Effect, bool) {
-	a := on(outcomes, g.node)
+// isMet reports whether the result of a what-if scheduler run achieves the goal. It also returns
+// an [Effect] that describes that result.
+func (g goal) isMet(name string, outcomes []Fate) (Effect, bool) {
+	a := outcomeOnNode(outcomes, g.node)
 	e := Effect{Resource: name, Node: g.node}
 	switch g.aim {
 	case aimRun, aimRunAny:
@@ -131,7 +131,7 @@ func (g goal) met(name string, outcomes []Fate) (Effect, bool) {
 // goalOf returns the goal that a suggested change must achieve to alter the outcome that
 // the user asked about.
 func goalOf(f Fate, node string, outcomes []Fate) goal {
-	a := on(outcomes, node)
+	a := outcomeOnNode(outcomes, node)
 	switch {
 	case f.Verb == "Promote":
 		return goal{aimUnpromote, node}

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Method limits records clone-max as a cause if all instances of the clone are already
+// checkCloneMax records clone-max as a cause if all instances of the clone are already
 // assigned.
-func (x *search) limits(t *sched.ResourceTrace, depth int) {
+func (x *search) checkCloneMax(t *sched.ResourceTrace, depth int) {
 	r := t.Resource
 	top := r.Top(false)
 	if top.Variant != status.Clone ||
@@ -47,13 +47,13 @@ func (x *search) runsSomewhere(r *status.Resource) bool {
 	return false
 }
 
-// perNode records clone-node-max as a cause if the node already has the maximum number of
+// checkCloneNodeMax records clone-node-max as a cause if the node already has the maximum number of
 // instances.
-func (x *search) perNode(t *sched.ResourceTrace, node string) {
+func (x *search) checkCloneNodeMax(t *sched.ResourceTrace, node string) {
 	top := t.Resource.Top(false)
 	count := 0
 	for _, o := range x.v.primitives(top) {
-		if o.Assigned == node && o != t && (o.Resource.Parent == top || x.v.equivalent(o.Resource, t.Resource)) {
+		if o.Assigned == node && o != t && (o.Resource.Parent == top || x.v.areEquivalent(o.Resource, t.Resource)) {
 			count++
 		}
 	}

@@ -14,55 +14,54 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// whyNot finds out what keeps a primitive off a node.
-func (x *search) whyNot(t *sched.ResourceTrace, node string, depth int) {
-	if t == nil || x.again("not "+t.Resource.ID+" "+node, depth) {
+// explainNotOnNode finds out what keeps a primitive off a node.
+func (x *search) explainNotOnNode(t *sched.ResourceTrace, node string, depth int) {
+	if t == nil || x.shouldSkip("not "+t.Resource.ID+" "+node, depth) {
 		return
 	}
 	r := t.Resource
 	n := x.v.node(node)
-	if x.general(t) || n == nil {
+	if x.findGlobalCauses(t) || n == nil {
 		return
 	}
 	if t.Assigned != node || !r.Is(status.Managed) {
-		x.unmanaged(t)
+		x.explainIfUnmanaged(t)
 	}
-	x.node(n, depth)
+	x.explainIfUnavailable(n, depth)
 	if f := x.v.outcome(r, t.Assigned); f.Blocked || f.Verb == "Stop" && t.Assigned != "" {
-		x.whyBlocked(t, depth)
+		x.explainBlocked(t, depth)
 	}
-	x.unplaced(t, depth)
-	if x.inside(t, n, depth) {
+	x.explainUnassigned(t, depth)
+	if x.explainViaContainer(t, n, depth) {
 		return
 	}
-	p := place(t, node)
+	p := scoreOnNode(t, node)
 	switch {
 	case p == nil:
-		x.optIn(r, node)
+		x.addOptInCause(r, node)
 	case t.Assigned == node:
-		x.whyBlocked(t, depth)
+		x.explainBlocked(t, depth)
 	default:
-		x.bans(t, p, depth)
+		x.explainNegativeScore(t, p, depth)
 		if p.Score >= 0 && p.Available {
-			x.worse(t, p, depth)
+			x.explainLowerScore(t, p, depth)
 		}
 	}
 	for h := r.Parent; h != nil; h = h.Parent { // check the enclosing groups and clones too
 		ht := x.v.trace(h)
-		if hp := place(ht, node); hp != nil && hp.Score < 0 {
-			x.bans(ht, hp, depth)
+		if hp := scoreOnNode(ht, node); hp != nil && hp.Score < 0 {
+			x.explainNegativeScore(ht, hp, depth)
 		} else if ht != nil && hp == nil && h.Variant != status.BundleVariant {
-			x.optIn(h, node)
+			x.addOptInCause(h, node)
 		}
 	}
-	x.limits(t, depth)
+	x.checkCloneMax(t, depth)
 }
 
-// Method unplaced finds out why the scheduler assigned a resource to a node and later
-// unassigned it.
-func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
+// explainUnassigned finds out why the scheduler withdrew a resource's assignment to a node.
+func (x *search) explainUnassigned(t *sched.ResourceTrace, depth int) {
 	u := t.Unplaced
-	if u == nil || x.again("unplaced "+t.Resource.ID, depth) {
+	if u == nil || x.shouldSkip("unplaced "+t.Resource.ID, depth) {
 		return
 	}
 	other := x.v.byID[u.With]
@@ -74,7 +73,7 @@ func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 		tag, text = "rsc_order", t.Resource.ID+" has to start after "+u.With+", which has no instance on a suitable node"
 	}
 	f := finding{Cause: Cause{Kind: string(u.Kind), With: u.With, Text: text}}
-	for _, id := range x.between(tag, t.Resource, other.Resource) {
+	for _, id := range x.constraintsBetween(tag, t.Resource, other.Resource) {
 		if f.ID == "" {
 			f.ID = id
 			f.Text += " (constraint " + id + ")"
@@ -82,13 +81,13 @@ func (x *search) unplaced(t *sched.ResourceTrace, depth int) {
 		f.edits = append(f.edits, Edit{Kind: RemoveConstraint, ID: id})
 	}
 	x.add(f)
-	x.whyDown(other, depth+1)
+	x.explainDependency(other, depth+1)
 }
 
-// Method inside explains the placement of a bundled resource by explaining the
+// explainViaContainer explains the placement of a bundled resource by explaining the
 // placement of its container. It returns true if there is no need to look for further
 // causes.
-func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool {
+func (x *search) explainViaContainer(t *sched.ResourceTrace, n *status.Node, depth int) bool {
 	r := t.Resource
 	if !r.InBundle() || r.Is(status.ReplicaContainer) {
 		return false
@@ -105,12 +104,12 @@ func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool 
 						Text: n.Name + ": its container " + l.Resource.ID + " " + shortOutcome(f),
 					},
 				})
-				x.whyDown(l, depth+1)
+				x.explainDependency(l, depth+1)
 			}
 		}
 		return false
 	}
-	for _, k := range x.v.deciding(b) {
+	for _, k := range x.v.placementPrimitives(b) {
 		kt := x.v.trace(k)
 		if !n.IsGuest() && kt.Assigned != n.Name {
 			x.add(finding{
@@ -121,7 +120,7 @@ func (x *search) inside(t *sched.ResourceTrace, n *status.Node, depth int) bool 
 					Text: n.Name + ": " + r.ID + " can run only on nodes that host a container of " + b.ID,
 				},
 			})
-			x.whyNot(kt, n.Name, depth+1)
+			x.explainNotOnNode(kt, n.Name, depth+1)
 			return true
 		}
 	}
@@ -144,8 +143,8 @@ func shortOutcome(f Fate) string {
 	return "runs on " + f.Next
 }
 
-// optIn records that no constraint allows the resource on a node in an opt-in cluster.
-func (x *search) optIn(r *status.Resource, node string) {
+// addOptInCause records that no constraint allows the resource on a node in an opt-in cluster.
+func (x *search) addOptInCause(r *status.Resource, node string) {
 	if x.v.c.Options.SymmetricCluster && !r.Is(status.ExclusiveProbes) {
 		return
 	}
@@ -154,7 +153,7 @@ func (x *search) optIn(r *status.Resource, node string) {
 			Kind: KindOptIn,
 			Node: node,
 			ID:   "symmetric-cluster",
-			With: x.other(r),
+			With: x.otherResourceID(r),
 			Text: node + ": no location constraint allows " + r.ID + " on this node " +
 				"(one is required if symmetric-cluster=false or resource-discovery=exclusive)",
 		},
@@ -165,10 +164,10 @@ func (x *search) optIn(r *status.Resource, node string) {
 	})
 }
 
-// Method bans explains why the resource has a negative score on a node. It records a
+// explainNegativeScore explains why the resource has a negative score on a node. It records a
 // cause for each contribution that makes the score negative.
-func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
-	if p.Score >= 0 || x.again("bans "+t.Resource.ID+" "+p.Node, depth) {
+func (x *search) explainNegativeScore(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
+	if p.Score >= 0 || x.shouldSkip("bans "+t.Resource.ID+" "+p.Node, depth) {
 		return
 	}
 	for i := range p.Steps {
@@ -182,52 +181,52 @@ func (x *search) bans(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 				continue
 			}
 		}
-		x.step(t, p, s, depth)
+		x.addScoreCause(t, p, s, depth)
 	}
 }
 
-// Method worse finds out why the scheduler preferred the resource's assigned node to
-// the node in p.
-func (x *search) worse(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
-	best := place(t, t.Assigned)
-	if best == nil || best == p || x.again("worse "+t.Resource.ID+" "+p.Node, depth) {
+// explainLowerScore finds out why the scheduler chose the resource's assigned node instead of
+// the given node.
+func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
+	best := scoreOnNode(t, t.Assigned)
+	if best == nil || best == p || x.shouldSkip("worse "+t.Resource.ID+" "+p.Node, depth) {
 		return
 	}
 	id := t.Resource.ID
 	if p.Score == best.Score {
 		x.add(finding{Cause: Cause{
-			Kind: KindTie, Node: p.Node, With: x.other(t.Resource), Score: p.Score.String(),
+			Kind: KindTie, Node: p.Node, With: x.otherResourceID(t.Resource), Score: p.Score.String(),
 			Text: p.Node + ": " + id + " has the same score (" + p.Score.String() + ") here as on " + best.Node +
 				"; ties go to the node with fewer resources, then by node name",
 		}})
 	} else {
 		x.add(finding{Cause: Cause{
-			Kind: KindScore, Node: p.Node, With: x.other(t.Resource), Score: p.Score.String(),
+			Kind: KindScore, Node: p.Node, With: x.otherResourceID(t.Resource), Score: p.Score.String(),
 			Text: id + " has a higher score on " + best.Node + " (" + best.Score.String() + ") than on " +
 				p.Node + " (" + p.Score.String() + ")",
 		}})
 	}
 	for i := range best.Steps {
 		if s := &best.Steps[i]; s.Score > 0 {
-			x.step(t, best, s, depth)
+			x.addScoreCause(t, best, s, depth)
 		}
 	}
 	for i := range p.Steps {
 		if s := &p.Steps[i]; s.Score < 0 {
-			x.step(t, p, s, depth)
+			x.addScoreCause(t, p, s, depth)
 		}
 	}
-	x.raise(t, p, best)
-	x.utilized(t.Resource, p.Node)
+	x.suggestHigherScore(t, p, best)
+	x.addUtilizationCause(t.Resource, p.Node)
 }
 
-// raise suggests raising the score of a location constraint, so that the node in p
-// outranks the best node.
-func (x *search) raise(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
+// suggestHigherScore suggests raising the score of a location constraint, so that the given
+// node outranks the node that currently has the best score.
+func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	need := best.Score - p.Score + 1
 	for i := range p.Steps {
 		s := &p.Steps[i]
-		k := x.owner(s.ID)
+		k := x.findConstraint(s.ID)
 		if s.Kind != sched.CauseLocation || k == nil || s.Score >= status.Infinity || s.Score <= -status.Infinity {
 			continue
 		}
@@ -238,7 +237,7 @@ func (x *search) raise(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 				Kind:  string(s.Kind),
 				Node:  p.Node,
 				ID:    s.ID,
-				With:  x.other(t.Resource),
+				With:  x.otherResourceID(t.Resource),
 				Score: s.Score.String(),
 				Text:  p.Node + ": constraint " + k.id + " gives this node a score of only " + s.Score.String(),
 			},
@@ -247,20 +246,20 @@ func (x *search) raise(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	}
 }
 
-// Method step records one contribution to a node score as a cause. It also records the
+// addScoreCause records one contribution to a node score as a cause. It also records the
 // edits that would remove the contribution.
-func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Contribution, depth int) {
+func (x *search) addScoreCause(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Contribution, depth int) {
 	r := t.Resource
 	f := finding{Cause: Cause{Kind: string(s.Kind), Node: p.Node, ID: s.ID, With: s.With, Score: s.Score.String()}}
 	verb, who := scoreVerb(s.Score), ""
-	if o := x.other(r); o != "" {
+	if o := x.otherResourceID(r); o != "" {
 		who = o + " is "
 	}
 	score := " (score " + s.Score.String() + ")"
 	partner := x.v.byID[s.With]
 	switch s.Kind {
 	case sched.CauseLocation:
-		k := x.owner(s.ID)
+		k := x.findConstraint(s.ID)
 		if k == nil {
 			break
 		}
@@ -287,41 +286,41 @@ func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Cont
 			{Kind: Forget, Resource: status.StripInstance(r.ID), Node: s.ID},
 		}
 	case sched.CauseTicket:
-		x.ticket(r, s.ID, p.Node)
+		x.addTicketCause(r, s.ID, p.Node)
 		return
 	case sched.CauseTargetRole:
-		x.targetRole(r)
+		x.addTargetRoleCause(r)
 		if s.ID == "" || s.ID == "target-role" {
 			return
 		}
 		f.Text = r.ID + " must be stopped: " + s.ID
-		x.failures(r, "")
+		x.addFailures(r, "")
 	case sched.CauseCapacity:
 		f.Text = "not enough free capacity for " + x.nameOf(r)
 		f.edits = x.capacityEdits(r, p.Node)
 	case sched.CauseInstances:
-		x.perNode(t, p.Node)
-		x.limits(t, depth)
+		x.checkCloneNodeMax(t, p.Node)
+		x.checkCloneMax(t, depth)
 		return
 	case sched.CauseRemote:
 		f.Text = x.nameOf(r) + " can run only on cluster nodes, not on remote or guest nodes"
 	case sched.CauseDiscovery:
 		f.Text = who + "allowed only on nodes that have a constraint with resource-discovery=exclusive"
 		f.edits = []Edit{{Kind: Allow, Resource: topID(r), Node: p.Node, Value: "exclusive"}}
-		if id := x.exclusive(r); id != "" {
+		if id := x.findExclusiveConstraint(r); id != "" {
 			f.edits = append(f.edits, Edit{Kind: RemoveConstraint, ID: id})
 		}
 	case sched.CauseContainer:
 		f.Text = x.nameOf(r) + " has to run with its container " + s.With
 	case sched.CauseHistory:
-		f = x.history(f, r, p.Node)
+		f = x.explainHistoryScore(f, r, p.Node)
 	case sched.CauseNode:
 		return
 	case sched.CausePromotion:
 		f.Text = "the promotion score of " + r.ID + " is " + s.Score.String()
 		f.edits = x.promotionEdits(r, p.Node, "0")
 	default:
-		x.partner(f, t, p, s, partner, depth)
+		x.addColocationCause(f, t, p, s, partner, depth)
 		return
 	}
 	if f.Text != "" {
@@ -333,7 +332,7 @@ func (x *search) step(t *sched.ResourceTrace, p *sched.PlaceTrace, s *sched.Cont
 // stickinessEdits returns edits that set the stickiness of the resource or of an ancestor to 0.
 func stickinessEdits(r *status.Resource) []Edit {
 	var out []Edit
-	for _, h := range []*status.Resource{holder(r, "resource-stickiness"), r, r.Top(true)} {
+	for _, h := range []*status.Resource{findMetaOwner(r, "resource-stickiness"), r, r.Top(true)} {
 		out = append(out, Edit{Kind: SetMeta, Resource: configID(h), Name: "resource-stickiness", Value: "0"})
 	}
 	return out
@@ -352,14 +351,14 @@ func scoreVerb(s status.Score) string {
 
 // nameOf returns "the resource" for the subject of the question, and the ID for any other resource.
 func (x *search) nameOf(r *status.Resource) string {
-	if x.other(r) == "" {
+	if x.otherResourceID(r) == "" {
 		return "the resource"
 	}
 	return r.ID
 }
 
-// Method partner records a colocation as the cause of a change to a node score.
-func (x *search) partner(
+// addColocationCause records a colocation as the cause of a change to a node score.
+func (x *search) addColocationCause(
 	f finding,
 	t *sched.ResourceTrace,
 	p *sched.PlaceTrace,
@@ -376,7 +375,7 @@ func (x *search) partner(
 	} else {
 		f.Text = p.Node + ": the colocation of " + name + " with " + s.With + " adds " + s.Score.String() + " to the score"
 	}
-	if k := x.owner(s.ID); k != nil {
+	if k := x.findConstraint(s.ID); k != nil {
 		f.ID = k.id
 		f.Text += " (constraint " + k.id + ")"
 		f.edits = append(f.edits, Edit{Kind: RemoveConstraint, ID: k.id})
@@ -386,7 +385,7 @@ func (x *search) partner(
 		if s.Score < 0 && s.Kind == sched.CauseColocation {
 			kind = Ban
 		}
-		if mayRun(x.v.node(p.Node)) {
+		if canRunResources(x.v.node(p.Node)) {
 			f.edits = append(f.edits, Edit{Kind: kind, Resource: topID(partner.Resource), Node: p.Node})
 		}
 	}
@@ -394,7 +393,7 @@ func (x *search) partner(
 	if partner == nil {
 		return
 	}
-	list := x.v.deciding(partner.Resource)
+	list := x.v.placementPrimitives(partner.Resource)
 	if len(list) == 0 {
 		return
 	}
@@ -402,19 +401,19 @@ func (x *search) partner(
 	switch {
 	case s.Kind == sched.CauseElsewhere:
 		if outcome := x.v.outcome(pt.Resource, pt.Assigned); outcome.Next == "" {
-			x.whyDown(pt, depth+1)
+			x.explainDependency(pt, depth+1)
 		}
-		x.whyNot(pt, p.Node, depth+1)
+		x.explainNotOnNode(pt, p.Node, depth+1)
 	case s.Kind == sched.CauseDependent && s.Score < 0:
-		if q := place(pt, p.Node); q != nil {
-			x.bans(pt, q, depth+1)
+		if q := scoreOnNode(pt, p.Node); q != nil {
+			x.explainNegativeScore(pt, q, depth+1)
 		}
-		x.whyNot(pt, p.Node, depth+1)
+		x.explainNotOnNode(pt, p.Node, depth+1)
 	case s.Kind == sched.CauseDependent:
-		if q := place(pt, p.Node); q != nil && !x.again("for "+pt.Resource.ID+p.Node, depth+1) {
+		if q := scoreOnNode(pt, p.Node); q != nil && !x.shouldSkip("for "+pt.Resource.ID+p.Node, depth+1) {
 			for i := range q.Steps {
 				if q.Steps[i].Score > 0 {
-					x.step(pt, q, &q.Steps[i], depth+1)
+					x.addScoreCause(pt, q, &q.Steps[i], depth+1)
 				}
 			}
 		}
@@ -429,23 +428,23 @@ func (x *search) failCount(f finding, r *status.Resource, node string) finding {
 	n := x.v.node(node)
 	count, _ := x.v.c.FailCount(n, who, status.FailEffective|status.FailLaunched, nil)
 	f.Text = "fail count " + count.String() + " of " + who.ID + " reached migration-threshold " + who.MigrationThreshold.String()
-	f.edits = x.cleanUps(who, node)[:1]
+	f.edits = x.cleanupEdits(who, node)[:1]
 	f.edits = append(f.edits,
 		Edit{Kind: SetMeta, Resource: configID(who), Name: "migration-threshold", Value: "INFINITY"})
 	for _, l := range who.Launched {
-		f.edits = append(f.edits, x.cleanUps(l, node)[0])
+		f.edits = append(f.edits, x.cleanupEdits(l, node)[0])
 	}
 	return f
 }
 
-// history describes a score that results from the operation history.
-func (x *search) history(f finding, r *status.Resource, node string) finding {
+// explainHistoryScore explains a node score that the resource's operation history caused.
+func (x *search) explainHistoryScore(f finding, r *status.Resource, node string) finding {
 	f.Text = f.ID
 	switch {
 	case strings.HasPrefix(f.ID, "removed"):
 		f.edits = []Edit{{Kind: SetOption, Name: "stop-removed-resources", Value: "false"}}
 	case strings.HasPrefix(f.ID, "active on more"):
-		h := holder(r, "multiple-active")
+		h := findMetaOwner(r, "multiple-active")
 		f.edits = []Edit{{Kind: SetMeta, Resource: configID(h), Name: "multiple-active", Value: "stop_start"}}
 		for _, n := range r.ActiveOn {
 			f.edits = append(f.edits, Edit{Kind: Forget, Resource: status.StripInstance(r.ID), Node: n.Name})
@@ -453,8 +452,8 @@ func (x *search) history(f finding, r *status.Resource, node string) finding {
 	default:
 		x.primFailures(r)
 		for _, k := range x.v.primitives(r) {
-			f.edits = append(f.edits, x.cleanUps(k.Resource, node)...)
-			if x.v.equivalent(k.Resource, r) || len(f.edits) > maxRuleEdits {
+			f.edits = append(f.edits, x.cleanupEdits(k.Resource, node)...)
+			if x.v.areEquivalent(k.Resource, r) || len(f.edits) > maxRuleEdits {
 				break
 			}
 		}
@@ -464,7 +463,7 @@ func (x *search) history(f finding, r *status.Resource, node string) finding {
 
 func (x *search) primFailures(r *status.Resource) {
 	for _, k := range x.v.primitives(r) {
-		x.failures(k.Resource, "")
+		x.addFailures(k.Resource, "")
 	}
 }
 
@@ -482,9 +481,9 @@ func (x *search) healthEdits(node string) []Edit {
 	return append(out, Edit{Kind: SetOption, Name: "node-health-strategy", Value: "none"})
 }
 
-// Method utilized records the placement strategy as a cause if the strategy considers
+// addUtilizationCause records the placement strategy as a cause if the strategy considers
 // the resource's utilization.
-func (x *search) utilized(r *status.Resource, node string) {
+func (x *search) addUtilizationCause(r *status.Resource, node string) {
 	if x.v.c.Options.Placement == "default" || len(r.Utilization) == 0 {
 		return
 	}
@@ -493,7 +492,7 @@ func (x *search) utilized(r *status.Resource, node string) {
 			Kind: string(sched.CauseCapacity),
 			Node: node,
 			ID:   "placement-strategy",
-			With: x.other(r),
+			With: x.otherResourceID(r),
 			Text: node + ": placement-strategy is " + x.v.c.Options.Placement + ", which considers each node's free capacity",
 		},
 		x.capacityEdits(r, node),
@@ -535,9 +534,9 @@ func sum(a, b string) string {
 	return strconv.FormatInt(x+y, 10)
 }
 
-// Method exclusive looks for resource-discovery=exclusive in the resource's location
+// findExclusiveConstraint looks for resource-discovery=exclusive in the resource's location
 // constraints. It returns the ID of a matching constraint, or "".
-func (x *search) exclusive(r *status.Resource) string {
+func (x *search) findExclusiveConstraint(r *status.Resource) string {
 	for i := range x.constraints {
 		if k := &x.constraints[i]; k.tag == "rsc_location" && k.mentions(r) &&
 			document.Get(k.e, "resource-discovery") == "exclusive" {

@@ -45,7 +45,7 @@ func drawScenario(t *rapid.T) *scenario {
 			for _, p := range parts {
 				s.running += " " + p + "@" + on
 				if rapid.IntRange(0, 5).Draw(t, "failed") == 0 {
-					s.ops[p+"@"+on] = done(p, "monitor", "10000", on, 4, 7, 0)
+					s.ops[p+"@"+on] = historyEntryXML(p, "monitor", "10000", on, 4, 7, 0)
 					s.transient[on] += fmt.Sprintf(" fail-count-%s#monitor_10000=1", p)
 				}
 			}
@@ -87,7 +87,7 @@ func TestSuggestedChangesWorkInSmallClusters(t *testing.T) {
 				r.Fatalf("%s@%s: no cause\n%s\n%s", q.Resource, q.Node, a.Text(), before)
 			}
 			for _, c := range a.Changes {
-				if why := replay(t, in, c); why != "" {
+				if why := verifyChange(t, in, c); why != "" {
 					r.Fatalf("%s@%s: %v does not hold: %s\n%s\n%s", q.Resource, q.Node, c.Effect, why, a.Text(), before)
 				}
 			}

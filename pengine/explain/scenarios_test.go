@@ -48,8 +48,8 @@ func dummy(id, meta string) string {
 		id, id, nvpairs(id+"-m", meta), id)
 }
 
-// done returns the XML of a history entry for an operation without parameters.
-func done(rsc, task, interval, node string, call, rc, want int) string {
+// historyEntryXML returns the XML of a history entry for an operation without parameters.
+func historyEntryXML(rsc, task, interval, node string, call, rc, want int) string {
 	key := fmt.Sprintf("%d:1:%d:12345678-1234-1234-1234-123456789012", call, want)
 	id := rsc + "_last_0"
 	if interval != "0" {
@@ -85,7 +85,7 @@ func (s *scenario) cib(t testing.TB) *etree.Element {
 		}
 		for p := range strings.FieldsSeq(s.running) {
 			if rsc, on, _ := strings.Cut(p, "@"); on == n {
-				entry(rsc, done(rsc, "start", "0", n, 2, 0, 0)+done(rsc, "monitor", "10000", n, 3, 0, 0)+s.ops[p])
+				entry(rsc, historyEntryXML(rsc, "start", "0", n, 2, 0, 0)+historyEntryXML(rsc, "monitor", "10000", n, 3, 0, 0)+s.ops[p])
 			}
 		}
 		for p, ops := range s.ops {
@@ -119,8 +119,8 @@ const (
 	dbIsPinned = `<rsc_location id="db-at" rsc="db" node="node2" score="INFINITY"/>`
 )
 
-// wants holds what a test case expects an answer to contain.
-type wants struct {
+// expectation holds what a test case expects an answer to contain.
+type expectation struct {
 	question string
 	kind     string
 	text     string // a substring of the cause's text
@@ -128,9 +128,9 @@ type wants struct {
 	effect   explain.EffectKind
 }
 
-// TestAnswerIdentifiesEachKindOfCause asks about small clusters that each have one unusual condition. The answer
-// must name that condition and suggest the edit that removes it.
-func TestAnswerIdentifiesEachKindOfCause(t *testing.T) {
+// TestExplanationIdentifiesEachKindOfCause asks about small clusters that each have one
+// unusual condition. The answer must name that condition and suggest the edit that removes it.
+func TestExplanationIdentifiesEachKindOfCause(t *testing.T) {
 	web := dummy("web", "")
 	for name, c := range causeCases(web) {
 		t.Run(name, func(t *testing.T) {
@@ -152,7 +152,7 @@ func TestAnswerIdentifiesEachKindOfCause(t *testing.T) {
 				t.Errorf("the effect is %v, want %s", a.Changes[i].Effect, c.effect)
 			}
 			for _, f := range a.Changes {
-				if why := replay(t, in, f); why != "" {
+				if why := verifyChange(t, in, f); why != "" {
 					t.Errorf("%v: %v does not hold: %s", f.Edits, f.Effect, why)
 				}
 			}
@@ -160,8 +160,8 @@ func TestAnswerIdentifiesEachKindOfCause(t *testing.T) {
 	}
 }
 
-// TestAnswerIsFormattedAsTextAndXML checks the complete output for one answer.
-func TestAnswerIsFormattedAsTextAndXML(t *testing.T) {
+// TestExplanationIsFormattedAsTextAndXML checks the complete output for one answer.
+func TestExplanationIsFormattedAsTextAndXML(t *testing.T) {
 	s := scenario{rsc: dummy("web", "resource-stickiness=10"), cons: banNode1, running: "web@node1"}
 	a, err := explain.Explain(sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}, explain.Question{Resource: "web"})
 	if err != nil {
@@ -184,12 +184,12 @@ What would change that:
 }
 
 // A resource cannot start on a healthy node until a lost node has been fenced.
-func TestAnswerMentionsPendingFencing(t *testing.T) {
+func TestExplanationMentionsPendingFencing(t *testing.T) {
 	const device = `<primitive id="fence" class="stonith" type="fence_pdu"/>`
 	for requires, waits := range map[string]bool{"fencing": true, "quorum": false, "nothing": false} {
 		s := scenario{
 			options: "fencing-enabled=true", rsc: device + dummy("web", "requires="+requires), dirty: "node3",
-			ops: map[string]string{"web@node3": done("web", "monitor", "0", "node3", 2, 7, 7)},
+			ops: map[string]string{"web@node3": historyEntryXML("web", "monitor", "0", "node3", 2, 7, 7)},
 		}
 		a, err := explain.Explain(sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}, explain.Question{Resource: "web"})
 		if err != nil {
@@ -215,7 +215,7 @@ func TestUnknownNamesAreRejected(t *testing.T) {
 }
 
 // If no single edit is enough, the answer must suggest a combination in which every edit is needed.
-func TestCombinedChangeIsMinimal(t *testing.T) {
+func TestSuggestedCombinationHasNoUnnecessaryEdits(t *testing.T) {
 	s := scenario{rsc: dummy("web", ""), cons: banNode1, nodeAttrs: map[string]string{"node1": "standby=on"}, running: "web@node2"}
 	in := sched.Input{CIB: s.cib(t), Now: testTime, TransitionID: 1}
 	a, err := explain.Explain(in, explain.Question{Resource: "web", Node: "node1"})
@@ -228,11 +228,11 @@ func TestCombinedChangeIsMinimal(t *testing.T) {
 	for i := range a.Changes[0].Edits {
 		less := a.Changes[0]
 		less.Edits = slices.Delete(slices.Clone(less.Edits), i, i+1)
-		if replay(t, in, less) == "" {
+		if verifyChange(t, in, less) == "" {
 			t.Errorf("%s is not needed:\n%s", a.Changes[0].Edits[i], a.Text())
 		}
 	}
-	if why := replay(t, in, a.Changes[0]); why != "" {
+	if why := verifyChange(t, in, a.Changes[0]); why != "" {
 		t.Errorf("the change does not have the predicted effect: %s\n%s", why, a.Text())
 	}
 }

@@ -15,7 +15,7 @@ import (
 func (x *search) describe(f Fate, node string) string {
 	name := x.subject.name
 	if x.subject.anonymous && node != "" {
-		a := on(x.outcomes, node)
+		a := outcomeOnNode(x.outcomes, node)
 		now := false
 		for _, o := range x.outcomes {
 			now = now || o.Now == node

@@ -46,9 +46,9 @@ func (v *view) trace(r *status.Resource) *sched.ResourceTrace {
 	return v.byID[r.ID]
 }
 
-// place returns the trace of the resource's score on a node, or nil if the resource is not
+// scoreOnNode returns the trace of the resource's score on a node, or nil if the resource is not
 // allowed on the node.
-func place(t *sched.ResourceTrace, node string) *sched.PlaceTrace {
+func scoreOnNode(t *sched.ResourceTrace, node string) *sched.PlaceTrace {
 	if t == nil {
 		return nil
 	}
@@ -133,12 +133,12 @@ func (v *view) primitives(r *status.Resource) []*sched.ResourceTrace {
 	return out
 }
 
-// subjects returns the subjects that a name refers to. For a group, clone or bundle, these are its
-// members in order.
-func (v *view) subjects(name string) []subject {
+// findSubjects returns the resources that a name in a question refers to. For a group, clone or
+// bundle, these are its members in order.
+func (v *view) findSubjects(name string) []subject {
 	var found []*status.Resource
 	if t := v.byID[name]; t != nil {
-		found = v.deciding(t.Resource)
+		found = v.placementPrimitives(t.Resource)
 	} else {
 		for _, t := range v.traces {
 			if r := t.Resource; r.Variant == status.Primitive &&
@@ -149,7 +149,7 @@ func (v *view) subjects(name string) []subject {
 		if found == nil {
 			for _, t := range v.traces { // the name may refer to a cloned group
 				if r := t.Resource; status.StripInstance(r.ID) == name {
-					found = append(found, v.deciding(r)...)
+					found = append(found, v.placementPrimitives(r)...)
 				}
 			}
 		}
@@ -161,9 +161,9 @@ func (v *view) subjects(name string) []subject {
 	return out
 }
 
-// Method deciding returns the primitives that determine where a resource runs. For a
+// placementPrimitives returns the primitives that determine where a resource runs. For a
 // bundle, these are the bundle's containers.
-func (v *view) deciding(r *status.Resource) []*status.Resource {
+func (v *view) placementPrimitives(r *status.Resource) []*status.Resource {
 	var out []*status.Resource
 	for _, t := range v.primitives(r) {
 		if r.Variant == status.BundleVariant && !t.Resource.Is(status.ReplicaContainer) {
@@ -193,7 +193,7 @@ func (v *view) addSubject(list []subject, r *status.Resource) []subject {
 	if anonymous { // include all instances, regardless of which one the question named
 		s.prims = nil
 		for _, o := range v.traces {
-			if o.Resource.Variant == status.Primitive && v.equivalent(o.Resource, r) {
+			if o.Resource.Variant == status.Primitive && v.areEquivalent(o.Resource, r) {
 				s.prims = append(s.prims, o)
 			}
 		}
@@ -207,15 +207,16 @@ func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 		return list
 	}
 	s := subject{name: b.ID, anonymous: true}
-	for _, k := range v.deciding(b) {
+	for _, k := range v.placementPrimitives(b) {
 		s.prims = append(s.prims, v.trace(k))
 	}
 	return append(list, s)
 }
 
-// Method hosts replaces each bundled resource in the list with the bundle's
-// containers. It is used when the question is about a node that is not a guest node.
-func (v *view) hosts(list []subject) []subject {
+// replaceWithContainers replaces each bundled resource in the list with the bundle's
+// containers. This is needed if the user asks about a host node, because only the containers
+// run there.
+func (v *view) replaceWithContainers(list []subject) []subject {
 	var out []subject
 	for _, s := range list {
 		if r := s.prims[0].Resource; r.InBundle() {
@@ -227,8 +228,8 @@ func (v *view) hosts(list []subject) []subject {
 	return out
 }
 
-// equivalent reports whether two primitives are interchangeable instances of the same resource.
-func (v *view) equivalent(a, b *status.Resource) bool {
+// areEquivalent reports whether two primitives are interchangeable instances of the same resource.
+func (v *view) areEquivalent(a, b *status.Resource) bool {
 	if a.Is(status.ReplicaContainer) || b.Is(status.ReplicaContainer) {
 		return a.Is(status.ReplicaContainer) && b.Is(status.ReplicaContainer) && a.Top(true) == b.Top(true)
 	}
@@ -244,9 +245,9 @@ func (v *view) outcomes(s *subject) []Fate {
 	return out
 }
 
-// refreshed looks up a subject by name in the result of another scheduler run.
-func (v *view) refreshed(name string) *subject {
-	list := v.subjects(name)
+// findSubject looks up the queried resource by name in the result of a what-if scheduler run.
+func (v *view) findSubject(name string) *subject {
+	list := v.findSubjects(name)
 	if len(list) == 0 {
 		return nil
 	}
@@ -262,7 +263,7 @@ func (v *view) node(name string) *status.Node {
 	return v.c.Nodes[i]
 }
 
-// mayRun reports whether a node can currently run resources.
-func mayRun(n *status.Node) bool {
+// canRunResources reports whether a node can currently run resources.
+func canRunResources(n *status.Node) bool {
 	return n != nil && n.Online && !n.Shutdown && !n.Unclean && !n.Standby && !n.Maintenance
 }

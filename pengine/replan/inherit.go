@@ -21,6 +21,12 @@ func (l *Ledger) Inherit(a *graph.Action) int {
 	g := *l.graph // copy the graph, because the transition engine may still read the original
 	g.Synapses = append(slices.Clip(g.Synapses), s)
 	l.graph = &g
-	l.acts[a.ID] = &act{src: a, syn: s, state: Running, unseen: true, key: graph.Key{ActionID: a.ID, UUID: "inherited"}}
+	l.acts[a.ID] = &trackedAction{
+		src:            a,
+		syn:            s,
+		state:          Running,
+		outcomeUnknown: true,
+		key:            graph.Key{ActionID: a.ID, UUID: "inherited"},
+	}
 	return a.ID
 }

@@ -28,33 +28,33 @@ const (
 // A Ledger tracks the actions of one transition while it executes.
 type Ledger struct {
 	graph *graph.Graph
-	acts  map[int]*act
+	acts  map[int]*trackedAction
 	keys  map[graph.Key]int // the IDs of the fired actions, by transition key
-	// Field kept counts the unfinished actions from earlier transitions. It has one
-	// entry for each set of related resources that has such actions.
-	kept []int
+	// unfinishedBySet holds the number of unfinished actions from earlier transitions, with
+	// one counter for each affected set of related resources.
+	unfinishedBySet []int
 }
 
-type act struct {
+type trackedAction struct {
 	src   *graph.Action
 	syn   *graph.Synapse
 	state State
 	key   graph.Key // the transition key with which the action was fired
-	// Field before holds the history record that this action overwrites, or nil if
-	// there is none.
-	before *etree.Element
-	// Field unseen is true if the action's outcome was unknown when [Ledger.Show] was
+	// previousEntry is the operation history entry that this action overwrites, or nil if there is
+	// none.
+	previousEntry *etree.Element
+	// outcomeUnknown is true if the action's outcome was unknown when [Ledger.Show] was
 	// last called.
-	unseen bool
-	set    int // the index into Ledger.kept plus 1; 0 if the action belongs to the current plan
+	outcomeUnknown bool
+	set            int // 1-based index into Ledger.unfinishedBySet; 0 for an action of the current plan
 }
 
 // NewLedger returns a ledger for a graph in which no action has been fired.
 func NewLedger(g *graph.Graph) *Ledger {
-	l := &Ledger{graph: g, acts: make(map[int]*act, len(g.Synapses)), keys: map[graph.Key]int{}}
+	l := &Ledger{graph: g, acts: make(map[int]*trackedAction, len(g.Synapses)), keys: map[graph.Key]int{}}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
-			l.acts[a.ID] = &act{src: a, syn: s}
+			l.acts[a.ID] = &trackedAction{src: a, syn: s}
 		}
 	}
 	return l
@@ -67,7 +67,7 @@ func (l *Ledger) Fired(id int, key graph.Key, cib *etree.Element) {
 	if a == nil || a.state != Waiting {
 		return
 	}
-	a.state, a.key, a.unseen = Running, key, true
+	a.state, a.key, a.outcomeUnknown = Running, key, true
 	l.keys[key] = id
 	if a.src.StartsLater() {
 		a.state = Done // the transition does not wait for a monitor with a start delay
@@ -75,7 +75,7 @@ func (l *Ledger) Fired(id int, key graph.Key, cib *etree.Element) {
 	}
 	if a.src.Kind == graph.RscOp {
 		if e := document.ChildWith(historyOf(cib, a.src), "lrm_rsc_op", "id", recordID(a.src)); e != nil {
-			a.before = document.Clone(e)
+			a.previousEntry = document.Clone(e)
 		}
 	}
 }
@@ -103,8 +103,8 @@ func (l *Ledger) Ended(id int, failed bool) (again bool) {
 	if a.set == 0 {
 		return false
 	}
-	l.kept[a.set-1]--
-	return l.kept[a.set-1] == 0
+	l.unfinishedBySet[a.set-1]--
+	return l.unfinishedBySet[a.set-1] == 0
 }
 
 // State returns the state of the action with the given ID.
@@ -119,12 +119,12 @@ func (l *Ledger) State(id int) State {
 // as pending, and all other running actions appear not to have begun. The result shares
 // elements with the argument, so the caller may only serialize or clone the result.
 func (l *Ledger) Show(cib *etree.Element) *etree.Element {
-	var running []*act
+	var running []*trackedAction
 	for _, s := range l.graph.Synapses {
 		for _, src := range s.Actions {
 			a := l.acts[src.ID]
-			a.unseen = a.state == Running
-			if a.unseen && src.Kind == graph.RscOp && src.Primitive != nil {
+			a.outcomeUnknown = a.state == Running
+			if a.outcomeUnknown && src.Kind == graph.RscOp && src.Primitive != nil {
 				running = append(running, a)
 			}
 		}
@@ -132,31 +132,31 @@ func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 	if len(running) == 0 {
 		return cib
 	}
-	cib = withOwnStates(cib, running)
+	cib = copyForEditing(cib, running)
 	for _, a := range running {
 		if a.src.Operation == "start" {
-			a.showPending(cib)
+			a.addPendingEntry(cib)
 		} else {
-			a.restore(cib)
+			a.restoreHistoryEntry(cib)
 		}
 	}
 	return cib
 }
 
-// withOwnStates returns a shallow copy of the CIB. Only the node_state elements of nodes
+// copyForEditing returns a shallow copy of the CIB. Only the node_state elements of nodes
 // with a running action are copied deeply.
-func withOwnStates(cib *etree.Element, running []*act) *etree.Element {
+func copyForEditing(cib *etree.Element, running []*trackedAction) *etree.Element {
 	busy := map[string]bool{}
 	for _, a := range running {
 		busy[a.src.OnNode] = true
 	}
-	root := shallow(cib)
+	root := shallowCopy(cib)
 	for i, t := range root.Child {
 		status, ok := t.(*etree.Element)
 		if !ok || status.Tag != "status" {
 			continue
 		}
-		status = shallow(status)
+		status = shallowCopy(status)
 		root.Child[i] = status
 		for j, t := range status.Child {
 			if state, ok := t.(*etree.Element); ok && busy[document.Get(state, "uname")] {
@@ -167,12 +167,12 @@ func withOwnStates(cib *etree.Element, running []*act) *etree.Element {
 	return root
 }
 
-func shallow(e *etree.Element) *etree.Element {
+func shallowCopy(e *etree.Element) *etree.Element {
 	return &etree.Element{Space: e.Space, Tag: e.Tag, Attr: e.Attr, Child: slices.Clone(e.Child)}
 }
 
-// restore puts back the history record that a running action has replaced.
-func (a *act) restore(cib *etree.Element) {
+// restoreHistoryEntry puts back the history record that a running action has replaced.
+func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 	h := historyOf(cib, a.src)
 	e := document.ChildWith(h, "lrm_rsc_op", "id", recordID(a.src))
 	if e == nil || document.Get(e, "op-status") != "-1" || keyOf(e) != a.key {
@@ -180,16 +180,16 @@ func (a *act) restore(cib *etree.Element) {
 	}
 	at := e.Index()
 	h.RemoveChildAt(at)
-	if a.before != nil {
-		h.InsertChildAt(at, document.Clone(a.before))
+	if a.previousEntry != nil {
+		h.InsertChildAt(at, document.Clone(a.previousEntry))
 	} else if document.Child(h, "lrm_rsc_op") == nil {
 		h.Parent().RemoveChild(h)
 	}
 }
 
-// showPending adds the history record of a pending start, if the node has not written that
+// addPendingEntry adds the history record of a pending start, if the node has not written that
 // record yet.
-func (a *act) showPending(cib *etree.Element) {
+func (a *trackedAction) addPendingEntry(cib *etree.Element) {
 	state := document.ChildWith(document.Child(cib, "status"), "node_state", "uname", a.src.OnNode)
 	if state == nil {
 		return

@@ -13,10 +13,10 @@ import (
 // infinity is the priority of the synapses that still fire after an abort.
 const infinity = 1000000
 
-// Method leftover returns the synapses that an aborted transition still executes.
+// remainingSynapses returns the synapses that an aborted transition still executes.
 // These include the running actions. They also include pseudo events and notifications
 // that have infinite priority and follow a running or completed action.
-func (l *Ledger) leftover() map[*graph.Synapse]bool {
+func (l *Ledger) remainingSynapses() map[*graph.Synapse]bool {
 	most := len(l.graph.Synapses)
 	left := map[*graph.Synapse]bool{}
 	waits := make(map[*graph.Synapse]int, most)
@@ -49,7 +49,8 @@ func (l *Ledger) leftover() map[*graph.Synapse]bool {
 				if st == Failed && then.Priority < infinity {
 					continue
 				}
-				if waits[then]--; waits[then] == 0 {
+				waits[then]--
+				if waits[then] == 0 {
 					ready = append(ready, then)
 				}
 			}
@@ -59,7 +60,7 @@ func (l *Ledger) leftover() map[*graph.Synapse]bool {
 }
 
 // merge builds the plan from the new graph and the remaining actions of the former transition.
-func (n *next) merge() *Plan {
+func (n *planner) merge() *Plan {
 	p := &Plan{Again: n.again, Held: slices.Sorted(maps.Keys(n.blocked))}
 	out := &graph.Graph{Attributes: n.g.Attributes}
 	moved := map[int]int{}
@@ -70,33 +71,33 @@ func (n *next) merge() *Plan {
 			m.next = max(m.next, a.ID+1)
 		}
 	}
-	for id, a := range n.twins {
-		if n.adopts(a) {
+	for id, a := range n.counterparts {
+		if n.isAdopted(a) {
 			moved[a.src.ID] = id
 		}
 	}
 	for _, s := range n.l.graph.Synapses {
-		if slices.ContainsFunc(s.Actions, func(a *graph.Action) bool { return n.keeps(n.l.acts[a.ID]) }) {
-			m.carry(s)
+		if slices.ContainsFunc(s.Actions, func(a *graph.Action) bool { return n.isCarriedOver(n.l.acts[a.ID]) }) {
+			m.carryOver(s)
 		}
 	}
-	m.plan()
+	m.copyNewActions()
 	p.Graph, p.Ledger = out, NewLedger(out)
 	for _, old := range slices.Sorted(maps.Keys(moved)) {
 		was, is := n.l.acts[old], p.Ledger.acts[moved[old]]
 		if was.state == Running && is != nil {
-			is.state, is.key, is.before, is.unseen = Running, was.key, was.before, true
+			is.state, is.key, is.previousEntry, is.outcomeUnknown = Running, was.key, was.previousEntry, true
 			p.Ledger.keys[was.key] = moved[old]
 			p.Running = append(p.Running, Moved{ID: moved[old], Former: old})
 		}
 	}
-	p.Ledger.keep(m.carried, n.rel)
+	p.Ledger.countUnfinished(m.carried, n.rel)
 	return p
 }
 
-// Method keep counts the unfinished actions in each set of related resources. A set
-// gets a new plan only after these actions finish.
-func (l *Ledger) keep(ids []int, rel *relations) {
+// countUnfinished counts the unfinished actions of the previous transition for each set of related
+// resources. No new actions are scheduled for a set until those actions have finished.
+func (l *Ledger) countUnfinished(ids []int, rel *relations) {
 	index := map[string]int{}
 	for _, id := range ids {
 		a := l.acts[id]
@@ -105,20 +106,20 @@ func (l *Ledger) keep(ids []int, rel *relations) {
 		}
 		name := "node " + a.src.OnNode
 		if a.src.Primitive != nil {
-			name = rel.set(a.src.Primitive.ID)
+			name = rel.setOf(a.src.Primitive.ID)
 		}
 		if index[name] == 0 {
-			l.kept = append(l.kept, 0)
-			index[name] = len(l.kept)
+			l.unfinishedBySet = append(l.unfinishedBySet, 0)
+			index[name] = len(l.unfinishedBySet)
 		}
 		a.set = index[name]
-		l.kept[a.set-1]++
+		l.unfinishedBySet[a.set-1]++
 	}
 }
 
 // A merger builds the graph of a plan.
 type merger struct {
-	n        *next
+	n        *planner
 	out      *graph.Graph
 	ids      map[int]int // old action ID to new action ID, for the actions that the new graph takes over
 	next     int         // the next unused action ID
@@ -126,8 +127,9 @@ type merger struct {
 	carried  []int
 }
 
-// carry copies a synapse of the former transition into the plan, together with its unfinished inputs.
-func (m *merger) carry(s *graph.Synapse) {
+// carryOver copies a synapse of the former transition into the plan, together with its
+// unfinished inputs.
+func (m *merger) carryOver(s *graph.Synapse) {
 	c := &graph.Synapse{ID: m.synapses, Priority: s.Priority}
 	m.synapses++
 	running := false
@@ -148,19 +150,19 @@ func (m *merger) carry(s *graph.Synapse) {
 		if running || from.state >= Done {
 			continue
 		}
-		m.carry(from.syn)
+		m.carryOver(from.syn)
 		in.ActionID = m.ids[in.ActionID]
 		c.Inputs = append(c.Inputs, in)
 	}
 	m.out.Synapses = append(m.out.Synapses, c)
 }
 
-// Method plan copies the new graph's actions into the plan. It omits actions that must
+// copyNewActions copies the new graph's actions into the plan. It omits actions that must
 // wait for a later plan, along with their dependents. It also omits actions that have
 // completed since the graph was computed.
-func (m *merger) plan() {
+func (m *merger) copyNewActions() {
 	n := m.n
-	out := map[int]bool{} // the actions that have to wait
+	out := map[int]bool{} // the actions that are deferred to a later plan
 	after := make(map[int][]*graph.Synapse, len(n.g.Synapses))
 	var ids []int
 	drop := func(s *graph.Synapse) {
@@ -171,12 +173,12 @@ func (m *merger) plan() {
 			}
 		}
 	}
-	done := func(id int) bool { return n.twins[id] != nil && n.twins[id].state == Done }
+	done := func(id int) bool { return n.counterparts[id] != nil && n.counterparts[id].state == Done }
 	for _, s := range n.g.Synapses {
 		for _, in := range s.Inputs {
 			after[in.ActionID] = append(after[in.ActionID], s)
 		}
-		if slices.ContainsFunc(s.Actions, func(a *graph.Action) bool { return !done(a.ID) && n.waits(a) }) {
+		if slices.ContainsFunc(s.Actions, func(a *graph.Action) bool { return !done(a.ID) && n.mustWait(a) }) {
 			drop(s)
 		}
 	}
@@ -184,7 +186,7 @@ func (m *merger) plan() {
 		id := ids[0]
 		ids = ids[1:]
 		for _, s := range after[id] {
-			if !slices.ContainsFunc(s.Actions, n.goesOn) {
+			if !slices.ContainsFunc(s.Actions, n.isAlreadyRunning) {
 				drop(s)
 			}
 		}

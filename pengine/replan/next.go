@@ -41,53 +41,65 @@ type Moved struct {
 // the result of the last [Ledger.Show]. Only the configuration section of cib is read. The ledger must not
 // be used afterward.
 func (l *Ledger) Next(cib *etree.Element, g *graph.Graph) *Plan {
-	n := &next{
-		l: l, g: g, rel: relate(cib), left: l.leftover(), does: make(map[ident]*graph.Action, len(g.Synapses)), synapse: make(map[int]*graph.Synapse, len(g.Synapses)),
-		twins: map[int]*act{}, has: map[*act]bool{}, blocked: map[string]bool{}, nodes: map[string]bool{},
-		migrating: map[string]bool{},
+	n := &planner{
+		l:              l,
+		g:              g,
+		rel:            findRelations(cib),
+		remaining:      l.remainingSynapses(),
+		byIdentity:     make(map[actionIdentity]*graph.Action, len(g.Synapses)),
+		synapse:        make(map[int]*graph.Synapse, len(g.Synapses)),
+		counterparts:   map[int]*trackedAction{},
+		hasCounterpart: map[*trackedAction]bool{},
+		blocked:        map[string]bool{},
+		blockedNodes:   map[string]bool{},
+		migrationNodes: map[string]bool{},
 	}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			n.synapse[a.ID] = s
 			if a.Kind != graph.PseudoEvent {
-				n.does[identOf(a)] = a
+				n.byIdentity[identityOf(a)] = a
 			}
 		}
 	}
-	n.decide()
+	n.findBlockedSets()
 	return n.merge()
 }
 
-// The next type holds the state of one call to [Ledger.Next].
-type next struct {
-	l       *Ledger
-	g       *graph.Graph
-	rel     *relations
-	left    map[*graph.Synapse]bool // the synapses that the former transition would still execute
-	does    map[ident]*graph.Action // the actions of the new graph, by identity
-	synapse map[int]*graph.Synapse  // the synapses of the new graph, by action ID
-	twins   map[int]*act            // fired actions of the former transition, by their ID in the new graph
-	has     map[*act]bool           // the actions that are values in the twins map
-	blocked map[string]bool         // the sets of related resources that get no new actions
-	nodes   map[string]bool         // nodes whose running fencing or shutdown contradicts the new graph
-	again   bool
-	// Field migrating lists the source and target nodes of migrations that are left
-	// out of the new graph.
-	migrating map[string]bool
+// planner holds the state of one call to [Ledger.Next].
+type planner struct {
+	l              *Ledger
+	g              *graph.Graph
+	rel            *relations
+	remaining      map[*graph.Synapse]bool          // the synapses that the former transition would still execute
+	byIdentity     map[actionIdentity]*graph.Action // the actions of the new graph, by identity
+	synapse        map[int]*graph.Synapse           // the synapses of the new graph, by action ID
+	counterparts   map[int]*trackedAction           // already fired actions, by the ID of their counterpart in the new graph
+	hasCounterpart map[*trackedAction]bool          // the fired actions that have a counterpart in the new graph
+	blocked        map[string]bool                  // the sets of related resources that get no new actions
+	blockedNodes   map[string]bool                  // nodes whose fencing or shutdown is in progress but not in the new graph
+	again          bool
+	// migrationNodes holds the source and target nodes of running migrations that the new graph
+	// does not take over.
+	migrationNodes map[string]bool
 }
 
-// An ident identifies an action across graphs. The operation key cannot serve this
+// An actionIdentity identifies an action across graphs. The operation key cannot serve this
 // purpose: a clone instance's key changes once the instance has an operation history.
-type ident struct {
+type actionIdentity struct {
 	kind                          graph.Kind
 	operation, resource, node     string
 	interval, about, notification string
 }
 
-func identOf(a *graph.Action) ident {
-	id := ident{
-		kind: a.Kind, operation: a.Operation, node: a.OnNode, interval: a.Attr("CRM_meta_interval"),
-		about: a.Attr("CRM_meta_operation") + a.Attr("CRM_meta_op"), notification: a.Attr("CRM_meta_notify_type") + a.Attr("CRM_meta_notify_operation"),
+func identityOf(a *graph.Action) actionIdentity {
+	id := actionIdentity{
+		kind:         a.Kind,
+		operation:    a.Operation,
+		node:         a.OnNode,
+		interval:     a.Attr("CRM_meta_interval"),
+		about:        a.Attr("CRM_meta_operation") + a.Attr("CRM_meta_op"),
+		notification: a.Attr("CRM_meta_notify_type") + a.Attr("CRM_meta_notify_operation"),
 	}
 	if a.Primitive != nil {
 		id.resource = a.Primitive.ID
@@ -95,83 +107,88 @@ func identOf(a *graph.Action) ident {
 	return id
 }
 
-// decide determines which sets of related resources get no new actions. These are the sets
+// findBlockedSets determines which sets of related resources get no new actions. These are the sets
 // whose running actions do not fit into the new graph.
-func (n *next) decide() {
+func (n *planner) findBlockedSets() {
 	var begun []*graph.Action
 	for _, s := range n.l.graph.Synapses {
 		for _, src := range s.Actions {
 			a := n.l.acts[src.ID]
-			if src.Kind == graph.PseudoEvent || a.state == Waiting && !n.left[s] || a.state != Waiting && !a.unseen {
+			if src.Kind == graph.PseudoEvent || a.state == Waiting && !n.remaining[s] ||
+				a.state != Waiting && !a.outcomeUnknown {
 				continue
 			}
-			same := n.does[identOf(src)]
-			if same == nil || a.state == Failed || a.state != Waiting && !sameWork(src, same) {
+			same := n.byIdentity[identityOf(src)]
+			if same == nil || a.state == Failed || a.state != Waiting && !haveSameParams(src, same) {
 				n.block(a)
 			} else if a.state != Waiting {
-				n.twins[same.ID], n.has[a] = a, true
+				n.counterparts[same.ID], n.hasCounterpart[a] = a, true
 				begun = append(begun, same)
 			}
 		}
 	}
 	for _, a := range begun {
-		// Fencing is exempt from this check, because fencing a node earlier than planned
+		// A running action does not fit into the new graph if that graph orders unfinished
+		// actions before it. Fencing is exempt, because fencing a node earlier than planned
 		// does no harm.
-		if !fencing(a) && !n.reached(n.synapse[a.ID], map[int]bool{}) {
-			n.block(n.twins[a.ID])
+		if !isFencing(a) && !n.areInputsSatisfied(n.synapse[a.ID], map[int]bool{}) {
+			n.block(n.counterparts[a.ID])
 		}
 	}
-	for _, a := range n.l.acts { // the order is irrelevant
+	for _, a := range n.l.acts { // the iteration order does not matter
 		target := a.src.Attr("CRM_meta_migrate_target")
-		if target != "" && a.unseen && n.isBlocked(a.src) {
-			n.migrating[target] = true
-			n.migrating[a.src.Attr("CRM_meta_migrate_source")] = true
+		if target != "" && a.outcomeUnknown && n.isBlocked(a.src) {
+			n.migrationNodes[target] = true
+			n.migrationNodes[a.src.Attr("CRM_meta_migrate_source")] = true
 		}
 	}
 }
 
 // block prevents new actions for the sets of related resources that the given action
 // affects.
-func (n *next) block(a *act) {
+func (n *planner) block(a *trackedAction) {
 	n.again = n.again || a.state >= Done
-	for _, s := range n.rel.sets(a.src) {
+	for _, s := range n.rel.affectedSets(a.src) {
 		n.blocked[s] = true
 	}
 	if a.src.Primitive == nil {
-		n.nodes[a.src.OnNode] = true
+		n.blockedNodes[a.src.OnNode] = true
 	}
 }
 
 // isBlocked reports whether an action affects a set of related resources, or a node, that
 // must not get new actions.
-func (n *next) isBlocked(a *graph.Action) bool {
-	return a.Primitive == nil && n.nodes[a.OnNode] || slices.ContainsFunc(n.rel.sets(a), func(s string) bool { return n.blocked[s] })
+func (n *planner) isBlocked(a *graph.Action) bool {
+	return a.Primitive == nil && n.blockedNodes[a.OnNode] ||
+		slices.ContainsFunc(n.rel.affectedSets(a), func(s string) bool { return n.blocked[s] })
 }
 
-// adopts reports whether the new graph takes over a running action of the former graph.
-func (n *next) adopts(a *act) bool {
-	return a.state == Running && n.has[a] && (fencing(a.src) || !n.isBlocked(a.src))
+// isAdopted reports whether the new graph takes over a running action of the former graph.
+func (n *planner) isAdopted(a *trackedAction) bool {
+	return a.state == Running && n.hasCounterpart[a] && (isFencing(a.src) || !n.isBlocked(a.src))
 }
 
-// goesOn reports whether an action of the new graph is already running.
-func (n *next) goesOn(a *graph.Action) bool { return n.twins[a.ID] != nil && n.adopts(n.twins[a.ID]) }
+// isAlreadyRunning reports whether an action of the new graph is already running.
+func (n *planner) isAlreadyRunning(a *graph.Action) bool {
+	return n.counterparts[a.ID] != nil && n.isAdopted(n.counterparts[a.ID])
+}
 
-// Method keeps reports whether an action from the former transition continues without
+// isCarriedOver reports whether an action from the former transition continues without
 // being part of the new graph.
-func (n *next) keeps(a *act) bool {
+func (n *planner) isCarriedOver(a *trackedAction) bool {
 	switch {
-	case a.src.Kind == graph.PseudoEvent || !n.left[a.syn] || a.state >= Done || n.adopts(a):
+	case a.src.Kind == graph.PseudoEvent || !n.remaining[a.syn] || a.state >= Done || n.isAdopted(a):
 		return false
-	case fencing(a.src):
+	case isFencing(a.src):
 		return a.state == Running
 	}
 	return n.isBlocked(a.src)
 }
 
-// sameWork reports whether two actions have the same parameters. It ignores notification data, except in a
-// notify action. It also ignores the instance number, because the next plan may number the instances of an
-// anonymous clone differently.
-func sameWork(a, b *graph.Action) bool { return maps.Equal(params(a), params(b)) }
+// haveSameParams reports whether two actions have the same parameters. It ignores notification
+// data, except in a notify action. It also ignores the instance number, because the next plan
+// may number the instances of an anonymous clone differently.
+func haveSameParams(a, b *graph.Action) bool { return maps.Equal(params(a), params(b)) }
 
 func params(a *graph.Action) map[string]string {
 	m := a.Parameters()
@@ -182,15 +199,15 @@ func params(a *graph.Action) map[string]string {
 	return m
 }
 
-func fencing(a *graph.Action) bool { return a.Operation == "stonith" }
+func isFencing(a *graph.Action) bool { return a.Operation == "stonith" }
 
-// reached reports whether all inputs of a synapse of the new graph are satisfied. An input
-// is satisfied if its action has completed since the graph was computed, or if it is a
-// pseudo event whose own inputs are satisfied. The argument seen holds the pseudo events
-// on the current search path.
-func (n *next) reached(s *graph.Synapse, seen map[int]bool) bool {
+// areInputsSatisfied reports whether all inputs of a synapse of the new graph are satisfied.
+// An input is satisfied if its action has completed since the graph was computed, or if it is
+// a pseudo event whose own inputs are satisfied. The argument seen holds the pseudo events on
+// the current search path.
+func (n *planner) areInputsSatisfied(s *graph.Synapse, seen map[int]bool) bool {
 	for _, in := range s.Inputs {
-		if a := n.twins[in.ActionID]; a != nil && a.state == Done {
+		if a := n.counterparts[in.ActionID]; a != nil && a.state == Done {
 			continue
 		}
 		from := n.synapse[in.ActionID]
@@ -198,7 +215,7 @@ func (n *next) reached(s *graph.Synapse, seen map[int]bool) bool {
 			return false
 		}
 		seen[in.ActionID] = true
-		if !n.reached(from, seen) {
+		if !n.areInputsSatisfied(from, seen) {
 			return false
 		}
 		delete(seen, in.ActionID)
@@ -206,31 +223,31 @@ func (n *next) reached(s *graph.Synapse, seen map[int]bool) bool {
 	return true
 }
 
-// waits reports whether an action of the new graph has to wait for another plan.
-func (n *next) waits(a *graph.Action) bool {
+// mustWait reports whether an action of the new graph has to wait for another plan.
+func (n *planner) mustWait(a *graph.Action) bool {
 	switch {
-	case a.Kind == graph.PseudoEvent || n.goesOn(a):
+	case a.Kind == graph.PseudoEvent || n.isAlreadyRunning(a):
 		return false
-	case fencing(a):
+	case isFencing(a):
 		// A fencing action waits only for another fencing action against the same node.
-		return n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) && n.keeps(o) })
-	case isProbe(a) && n.runs(a.OnNode, func(o *act) bool { return fencing(o.src) }):
+		return n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) && n.isCarriedOver(o) })
+	case isProbe(a) && n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) }):
 		// The node rejoined while it was being fenced. Probe it without waiting for the
 		// fencing to end, so that the DC learns which resources run there. The fence
 		// device may still take the node down. Without the probe results, the DC would
 		// then have to fence the node a second time.
 		return n.isBlocked(a)
 	case a.Operation == "do_shutdown":
-		return n.isBlocked(a) || n.migrating[a.OnNode] || n.runs(a.OnNode, n.keeps)
-	case a.Operation == "stop" && a.Primitive != nil && n.migrating[a.Primitive.ID]:
+		return n.isBlocked(a) || n.migrationNodes[a.OnNode] || n.hasRunningAction(a.OnNode, n.isCarriedOver)
+	case a.Operation == "stop" && a.Primitive != nil && n.migrationNodes[a.Primitive.ID]:
 		return true // stopping the connection is the equivalent of a shutdown for a remote node
 	}
-	return n.nodes[a.OnNode] || n.isBlocked(a)
+	return n.blockedNodes[a.OnNode] || n.isBlocked(a)
 }
 
-// Method runs reports whether any running action on the node satisfies the given
+// hasRunningAction reports whether any running action on the node satisfies the given
 // predicate.
-func (n *next) runs(node string, like func(*act) bool) bool {
+func (n *planner) hasRunningAction(node string, like func(*trackedAction) bool) bool {
 	for _, a := range n.l.acts {
 		if a.state == Running && a.src.OnNode == node && like(a) {
 			return true

@@ -16,26 +16,26 @@ import (
 // the same set if one affects the placement or order of the other. A set also contains the
 // remote nodes, guest nodes and containers that its resources create.
 type relations struct {
-	above map[string]string
+	parent map[string]string
 	// bundles holds the IDs of all bundles. They are needed to recognize a bundle's
 	// implicit resources, whose names begin with the bundle's ID.
 	bundles []string
-	// Field stands maps each template and tag to the resources that it expands to in a
+	// expansions maps each template and tag to the resources that it expands to in a
 	// constraint.
-	stands map[string][]string
+	expansions map[string][]string
 }
 
-// The capacity constant names a dummy resource. If the placement strategy uses
-// utilization, every resource with utilization is related to this dummy. That puts all
-// such resources in one set.
-const capacity = "\x00capacity"
+// capacityResource is the name of a dummy resource. If the placement strategy considers
+// utilization, all resources with utilization attributes are linked to the dummy. They then
+// form one set, because they compete for node capacity.
+const capacityResource = "\x00capacity"
 
-// relate computes the sets of related resources. The members of a group, clone or bundle
+// findRelations computes the sets of related resources. The members of a group, clone or bundle
 // are related, and so are the resources in one order or colocation constraint. A guest
 // node is related to its container. If the placement strategy uses utilization, all
 // resources that have utilization are also related.
-func relate(cib *etree.Element) *relations {
-	r := &relations{above: map[string]string{}, stands: map[string][]string{}}
+func findRelations(cib *etree.Element) *relations {
+	r := &relations{parent: map[string]string{}, expansions: map[string][]string{}}
 	conf := document.Child(cib, "configuration")
 	counts := false
 	for p := range document.All(document.Child(conf, "crm_config"), "nvpair") {
@@ -53,14 +53,14 @@ func relate(cib *etree.Element) *relations {
 	}
 	for t := range document.Children(document.Child(conf, "resources"), "template") {
 		if counts && document.Child(t, "utilization") != nil {
-			for _, made := range r.stands[document.ID(t)] {
-				r.join(made, capacity)
+			for _, made := range r.expansions[document.ID(t)] {
+				r.join(made, capacityResource)
 			}
 		}
 	}
 	for t := range document.Children(document.Child(conf, "tags"), "tag") {
 		for ref := range document.Children(t, "obj_ref") {
-			r.stands[document.ID(t)] = append(r.stands[document.ID(t)], document.ID(ref))
+			r.expansions[document.ID(t)] = append(r.expansions[document.ID(t)], document.ID(ref))
 		}
 	}
 	for c := range document.Children(document.Child(conf, "constraints"), "") {
@@ -77,11 +77,11 @@ func (r *relations) readResource(top *etree.Element, capacityCounts bool) {
 		case "primitive", "group", "clone", "master", "bundle":
 			r.join(document.ID(top), document.ID(e))
 			if t := document.Get(e, "template"); t != "" {
-				r.stands[t] = append(r.stands[t], document.ID(e))
+				r.expansions[t] = append(r.expansions[t], document.ID(e))
 			}
 		case "utilization":
 			if capacityCounts {
-				r.join(document.ID(top), capacity)
+				r.join(document.ID(top), capacityResource)
 			}
 		case "nvpair":
 			if document.Get(e, "name") == "remote-node" {
@@ -112,19 +112,19 @@ func (r *relations) readConstraint(c *etree.Element) {
 			first = name
 		}
 		r.join(first, name)
-		names = append(names, r.stands[name]...)
+		names = append(names, r.expansions[name]...)
 	}
 }
 
 func (r *relations) join(a, b string) {
 	if a, b = r.root(a), r.root(b); a != b {
-		r.above[b] = a
+		r.parent[b] = a
 	}
 }
 
 func (r *relations) root(name string) string {
 	for {
-		up, has := r.above[name]
+		up, has := r.parent[name]
 		if !has {
 			return name
 		}
@@ -132,11 +132,11 @@ func (r *relations) root(name string) string {
 	}
 }
 
-// set returns the name of the set that contains the named resource, remote node or guest
+// setOf returns the name of the set that contains the named resource, remote node or guest
 // node.
-func (r *relations) set(name string) string {
+func (r *relations) setOf(name string) string {
 	name, _, _ = strings.Cut(name, ":")
-	if _, has := r.above[name]; !has {
+	if _, has := r.parent[name]; !has {
 		for _, b := range r.bundles {
 			if strings.HasPrefix(name, b+"-") {
 				name = b
@@ -146,16 +146,16 @@ func (r *relations) set(name string) string {
 	return r.root(name)
 }
 
-// Method sets returns the sets of related resources that an action affects. One set
+// affectedSets returns the sets of related resources that an action affects. One set
 // contains the action's resource. If the action runs on a remote or guest node, the set
 // containing that node is also returned.
-func (r *relations) sets(a *graph.Action) []string {
+func (r *relations) affectedSets(a *graph.Action) []string {
 	var list []string
 	if a.Primitive != nil {
-		list = append(list, r.set(a.Primitive.ID))
+		list = append(list, r.setOf(a.Primitive.ID))
 	}
 	if a.RouterNode != "" && a.RouterNode != a.OnNode {
-		list = append(list, r.set(a.OnNode))
+		list = append(list, r.setOf(a.OnNode))
 	}
 	return list
 }

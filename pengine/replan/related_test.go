@@ -43,7 +43,7 @@ func TestRelatedResourcesAreInTheSameSet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r := relate(cib); (r.set(tc.x) == r.set(tc.y)) != tc.same {
+		if r := findRelations(cib); (r.setOf(tc.x) == r.setOf(tc.y)) != tc.same {
 			t.Errorf("%s: %s and %s: %v", tc.why, tc.x, tc.y, !tc.same)
 		}
 	}

@@ -73,17 +73,17 @@ type action struct {
 	needs      status.Requires
 	priority   score
 	config     *etree.Element
-	before     []*related // in the order of creation
-	after      []*related
+	before     []*orderingEdge // in the order of creation
+	after      []*orderingEdge
 	// runnableBefore counts the runnable actions that are ordered before this one. If
-	// wantRunnable is not zero, this action is runnable only when runnableBefore is at
-	// least wantRunnable.
-	runnableBefore, wantRunnable int
-	walk                         int // number of the last graph traversal that visited this action
+	// minRunnable is not zero, this action is runnable only when runnableBefore is at
+	// least minRunnable.
+	runnableBefore, minRunnable int
+	walk                        int // number of the last graph traversal that visited this action
 }
 
-// related is one end of an ordering between two actions.
-type related struct {
+// orderingEdge is one end of an ordering between two actions.
+type orderingEdge struct {
 	action *action
 	rel    relation
 	graph  bool // the ordering was added to the graph as an input
@@ -94,17 +94,17 @@ func (a *action) set(f actionFlags)         { a.flags |= f }
 func (a *action) clear(f actionFlags)       { a.flags &^= f }
 func (f actionFlags) is(o actionFlags) bool { return f&o == o }
 
-// The method because sets the reason for the action. It replaces an existing reason only
-// if force is true.
-func (a *action) because(why string, force bool) {
+// setReason records why the action is scheduled. It replaces an existing reason only if force is
+// true.
+func (a *action) setReason(why string, force bool) {
 	if a.reason == "" || force {
 		a.reason = why
 	}
 }
 
-// asReason describes this action as the reason for clearing flag f on another action. An
+// describeAsCause describes this action as the reason for clearing flag f on another action. An
 // example result is "unrunnable db start".
-func (a *action) asReason(f actionFlags) string {
+func (a *action) describeAsCause(f actionFlags) string {
 	word := "required"
 	switch f {
 	case runnable:
@@ -118,15 +118,15 @@ func (a *action) asReason(f actionFlags) string {
 	return word + " " + a.task
 }
 
-// lose clears the action's flag f and records which other action was the cause.
-func (a *action) lose(f actionFlags, cause *action) {
+// clearFlagDueTo clears the action's flag f and records which other action was the cause.
+func (a *action) clearFlagDueTo(f actionFlags, cause *action) {
 	if a.is(f) {
 		a.clear(f)
 		if a.s.in.Trace {
-			a.s.noteLoss(a, loss{flag: f, cause: cause})
+			a.s.recordClearedFlag(a, clearedFlag{flag: f, cause: cause})
 		}
 		if a.rsc != cause.rsc {
-			a.because(cause.asReason(f), false)
+			a.setReason(cause.describeAsCause(f), false)
 		}
 	}
 }
@@ -145,7 +145,7 @@ func (a *action) intervalMS() uint {
 
 // opAction finds or creates an action of a resource. The node may be nil.
 func (s *scheduler) opAction(r *rsc, key, task string, on *node, isOptional bool) *action {
-	a := r.existing(key, on)
+	a := r.findOldestAction(key, on)
 	if a == nil {
 		a = s.newAction(key, task, r, on, isOptional)
 	}
@@ -218,12 +218,12 @@ func (s *scheduler) newAction(key, task string, r *rsc, on *node, isOptional boo
 	return a
 }
 
-// Method existing returns the oldest action with the given key on the given node. As a
+// findOldestAction returns the oldest action with the given key on the given node. As a
 // side effect, it binds matching actions that have no node yet to the given node.
-func (r *rsc) existing(key string, on *node) *action {
+func (r *rsc) findOldestAction(key string, on *node) *action {
 	var oldest *action
 	for _, a := range r.actions {
-		if sameName(a.key, key) && a.bind(on) && oldest == nil {
+		if equalIgnoringCase(a.key, key) && a.bind(on) && oldest == nil {
 			oldest = a
 		}
 	}
@@ -239,8 +239,8 @@ func (a *action) bind(on *node) bool {
 	return on == nil || a.node == on
 }
 
-// sameName compares two action keys or task names, ignoring case.
-func sameName(a, b string) bool {
+// equalIgnoringCase compares two action keys or task names, ignoring case.
+func equalIgnoringCase(a, b string) bool {
 	return len(a) == len(b) && (a == b || strings.EqualFold(a, b))
 }
 
@@ -249,7 +249,7 @@ func sameName(a, b string) bool {
 func (r *rsc) find(key string, on *node) []*action {
 	var out []*action
 	for _, a := range r.actions {
-		if sameName(a.key, key) && a.bind(on) {
+		if equalIgnoringCase(a.key, key) && a.bind(on) {
 			out = append(out, a)
 		}
 	}
@@ -260,7 +260,7 @@ func (r *rsc) find(key string, on *node) []*action {
 func (r *rsc) findExact(key string, on *node) []*action {
 	var out []*action
 	for _, a := range r.actions {
-		if on != nil && a.node == on && sameName(a.key, key) {
+		if on != nil && a.node == on && equalIgnoringCase(a.key, key) {
 			out = append(out, a)
 		}
 	}
@@ -275,12 +275,12 @@ func (r *rsc) findTask(task string, on *node, exact bool) []*action {
 	return r.find(r.key(task), on)
 }
 
-// latest returns the newest action with the given key, task and node. An empty key, an empty task
-// or a nil node matches any value.
-func (r *rsc) latest(key, task string, on *node) *action {
+// latestAction returns the newest action with the given key, task and node. An empty key, an
+// empty task or a nil node matches any value.
+func (r *rsc) latestAction(key, task string, on *node) *action {
 	for _, a := range slices.Backward(r.actions) {
-		if (on == nil || a.node == on) && (task == "" || sameName(a.task, task)) &&
-			(key == "" || sameName(a.key, key)) {
+		if (on == nil || a.node == on) && (task == "" || equalIgnoringCase(a.task, task)) &&
+			(key == "" || equalIgnoringCase(a.key, key)) {
 			return a
 		}
 	}
@@ -310,13 +310,13 @@ func (r *rsc) opKey(task string, intervalMS uint) string {
 // taskKey caches the action key of a task.
 type taskKey struct{ task, key string }
 
-func (r *rsc) act(task string, on *node, isOptional bool) *action {
+func (r *rsc) taskAction(task string, on *node, isOptional bool) *action {
 	return r.s.opAction(r, r.key(task), task, on, isOptional)
 }
 
 // pseudoOp finds or creates a pseudo action of the resource.
 func (r *rsc) pseudoOp(task string, isOptional, isRunnable bool) *action {
-	a := r.act(task, nil, isOptional)
+	a := r.taskAction(task, nil, isOptional)
 	a.set(pseudo)
 	if isRunnable {
 		a.set(runnable)
@@ -366,11 +366,11 @@ func (s *scheduler) updateRunnable(a *action) {
 		switch s.quorumPolicy(r) {
 		case status.NoQuorumStop:
 			a.clear(runnable)
-			a.because("no quorum", true)
+			a.setReason("no quorum", true)
 		case status.NoQuorumFreeze:
 			if !r.Active(true) || r.NextRole > r.Role {
 				a.clear(runnable)
-				a.because("quorum freeze", true)
+				a.setReason("quorum freeze", true)
 			}
 		default:
 			a.set(runnable)
@@ -390,17 +390,17 @@ func order(first, then *action, rel relation) bool {
 		}
 	}
 	s := first.s
-	first.after = append(first.after, s.relate(then, rel))
-	then.before = append(then.before, s.relate(first, rel))
+	first.after = append(first.after, s.newEdge(then, rel))
+	then.before = append(then.before, s.newEdge(first, rel))
 	return true
 }
 
 // slabSize is the number of small objects that are allocated together in one slab.
 const slabSize = 256
 
-func (s *scheduler) relate(a *action, rel relation) *related {
+func (s *scheduler) newEdge(a *action, rel relation) *orderingEdge {
 	if len(s.relatedSlab) == 0 {
-		s.relatedSlab = make([]related, slabSize)
+		s.relatedSlab = make([]orderingEdge, slabSize)
 	}
 	r := &s.relatedSlab[0]
 	s.relatedSlab = s.relatedSlab[1:]
@@ -408,17 +408,18 @@ func (s *scheduler) relate(a *action, rel relation) *related {
 	return r
 }
 
-// takeIntents creates the actions that were requested while the operation history was unpacked.
-func (s *scheduler) takeIntents() {
+// processIntents creates the actions that the operation history requires. Package status records
+// them as intents while it unpacks the history.
+func (s *scheduler) processIntents() {
 	list := s.c.Intents
 	s.c.Intents = nil // processing an intent may add new ones, which a nested call handles
 	for _, i := range list {
 		r := s.of[i.Rsc]
 		unmanaged := i.Managed && !r.Is(status.Managed)
 		if unmanaged {
-			r.Set(status.Managed) // the resource was still managed when the intent was recorded
+			r.Set(status.Managed) // temporarily restore the flag that the resource had when the intent was recorded
 		}
-		if a := s.takeIntent(i, r); a != nil && i.Offline && !a.is(onDC) {
+		if a := s.processIntent(i, r); a != nil && i.Offline && !a.is(onDC) {
 			a.clear(runnable)
 		}
 		if unmanaged {
@@ -427,18 +428,18 @@ func (s *scheduler) takeIntents() {
 	}
 }
 
-// takeIntent processes one [status.Intent], which requests an action because of the
-// operation history. If this creates a resource action, takeIntent returns the action.
-func (s *scheduler) takeIntent(i status.Intent, r *rsc) *action {
+// processIntent processes one [status.Intent], which requests an action because of the
+// operation history. If this creates a resource action, processIntent returns the action.
+func (s *scheduler) processIntent(i status.Intent, r *rsc) *action {
 	switch i.Kind {
 	case status.IntentFence:
 		s.fenceOp(i.Node, "", true, i.Reason, i.PriorityDelay)
 	case status.IntentAction:
 		return s.opAction(r, graph.OpKey(r.ID, i.Task, i.IntervalMS), i.Task, i.Node, true)
 	case status.IntentStop:
-		return r.act(taskStop, i.Node, false)
+		return r.taskAction(taskStop, i.Node, false)
 	case status.IntentDemote:
-		return r.act(taskDemote, i.Node, false)
+		return r.taskAction(taskDemote, i.Node, false)
 	case status.IntentStopOptional:
 		for _, a := range r.findTask(taskStop, i.Node, false) {
 			a.set(optional)
@@ -452,13 +453,13 @@ func (s *scheduler) takeIntent(i status.Intent, r *rsc) *action {
 		}
 		return clear
 	case status.IntentDeleteHistory:
-		return r.act(taskLRMDelete, i.Node, false)
+		return r.taskAction(taskLRMDelete, i.Node, false)
 	}
 	return nil
 }
 
 func (s *scheduler) clearFailCount(r *rsc, n *node) *action {
-	a := r.act(taskClear, n, false)
+	a := r.taskAction(taskClear, n, false)
 	a.meta.set("op_no_wait", "true")
 	return a
 }

@@ -28,9 +28,9 @@ func (s *scheduler) assignResources() {
 	s.showCapacities("Remaining")
 }
 
-// placeBest assigns the resource to its best allowed node.
-func (r *rsc) placeBest(prefer *node, stopIfFail bool) {
-	if free := r.banInsufficient(); prefer == nil {
+// assignBestNode assigns the resource to its best allowed node.
+func (r *rsc) assignBestNode(prefer *node, stopIfFail bool) {
+	if free := r.banUndersizedNodes(); prefer == nil {
 		prefer = free
 	}
 	if !r.has(unassigned) {
@@ -39,20 +39,20 @@ func (r *rsc) placeBest(prefer *node, stopIfFail bool) {
 	places := r.allowed.list()
 	current := r.CurrentNode()
 	r.s.sortPlaces(places, current)
-	var best, chosen *alloc
+	var best, chosen *nodeScore
 	if len(places) > 0 {
 		best = places[0]
 	}
 	if prefer != nil && best != nil {
 		chosen = r.allowed.get(prefer)
-		if chosen != nil && (chosen.score < best.score || !chosen.usable()) {
+		if chosen != nil && (chosen.score < best.score || !chosen.isUsable()) {
 			chosen = nil
 		}
 	}
 	if chosen == nil && best != nil {
 		chosen = best
 		uniqueClone := r.parent.isVariant(status.Clone) && r.parent.Is(status.Unique)
-		if !uniqueClone && chosen.score > 0 && available(chosen.node) && current != nil && available(current) &&
+		if !uniqueClone && chosen.score > 0 && isAvailable(chosen.node) && current != nil && isAvailable(current) &&
 			current.Base >= 0 {
 			for _, a := range places[1:] {
 				if a.score != chosen.score {
@@ -64,30 +64,30 @@ func (r *rsc) placeBest(prefer *node, stopIfFail bool) {
 			}
 		}
 	}
-	r.place(chosen, false, stopIfFail)
+	r.assignNode(chosen, false, stopIfFail)
 }
 
-// place assigns the resource and its descendants to the given node. A nil node means that
+// assignNode assigns the resource and its descendants to the given node. A nil node means that
 // they cannot run anywhere.
-func (r *rsc) place(to *alloc, force, stopIfFail bool) (moved bool) {
+func (r *rsc) assignNode(to *nodeScore, force, stopIfFail bool) (moved bool) {
 	if len(r.children) > 0 {
 		for _, k := range r.children {
-			moved = k.place(to, force, stopIfFail) || moved
+			moved = k.assignNode(to, force, stopIfFail) || moved
 		}
 		return moved
 	}
-	if !force && to != nil && (to.score < 0 || !to.usable() && !to.node.IsGuest()) {
+	if !force && to != nil && (to.score < 0 || !to.isUsable() && !to.node.IsGuest()) {
 		if stopIfFail {
 			r.SetNextRole(status.RoleStopped, "node availability")
 		}
 		to = nil
 	}
 	moved = r.assigned.on() != to.on()
-	r.unplace()
+	r.unassign()
 	r.unmark(unassigned)
 	if to == nil {
 		if stopIfFail {
-			r.placedNowhere()
+			r.handleUnassigned()
 		}
 		return moved
 	}
@@ -99,8 +99,9 @@ func (r *rsc) place(to *alloc, force, stopIfFail bool) (moved bool) {
 	return moved
 }
 
-// placedNowhere adjusts the existing actions of a resource that could not be assigned to any node.
-func (r *rsc) placedNowhere() {
+// handleUnassigned adjusts the existing actions of a resource that could not be assigned to
+// any node.
+func (r *rsc) handleUnassigned() {
 	r.SetNextRole(status.RoleStopped, "unable to assign")
 	for _, a := range r.actions {
 		switch a.task {
@@ -116,10 +117,10 @@ func (r *rsc) placedNowhere() {
 	}
 }
 
-func (r *rsc) unplace() {
+func (r *rsc) unassign() {
 	r.mark(unassigned)
 	for _, k := range r.children {
-		k.unplace()
+		k.unassign()
 	}
 	if len(r.children) > 0 || r.assigned == nil {
 		return

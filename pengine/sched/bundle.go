@@ -53,8 +53,8 @@ func (b *bundle) containers() []*rsc {
 
 func (b *bundle) perHost() int { return b.limit }
 
-// outer returns the resources of a replica that run on the host and not in the container.
-func (rep *replica) outer() []*rsc {
+// hostResources returns the resources of a replica that run on the host and not in the container.
+func (rep *replica) hostResources() []*rsc {
 	return slices.DeleteFunc([]*rsc{rep.ip, rep.container, rep.remote}, func(r *rsc) bool { return r == nil })
 }
 
@@ -66,8 +66,8 @@ func (r *rsc) bundleOf() *bundle {
 	return r.bundle
 }
 
-// inContainer returns the resource that runs inside the container r, or nil.
-func (r *rsc) inContainer() *rsc {
+// containedResource returns the resource that runs inside the container r, or nil.
+func (r *rsc) containedResource() *rsc {
 	if b := r.bundleOf(); b != nil {
 		for _, rep := range b.replicas {
 			if rep.container == r {
@@ -78,9 +78,9 @@ func (r *rsc) inContainer() *rsc {
 	return nil
 }
 
-// inBundle reports whether both r and n belong to a bundle: r as part of the inner clone,
-// and n as a guest node.
-func (r *rsc) inBundle(n *node) bool {
+// isInBundleOn reports whether the resource runs inside a bundle's containers and the node is the
+// guest node of a bundle.
+func (r *rsc) isInBundleOn(n *node) bool {
 	b := r.bundleOf()
 	return b != nil && b.child != nil && r.top() == b.child && n.Connection != nil && n.Connection.InBundle()
 }
@@ -91,7 +91,7 @@ func (r *rsc) inBundle(n *node) bool {
 // that case.
 const maxBundleDepth = 200
 
-func (b bundleVariant) assign(prefer *node, stopIfFail bool) *alloc {
+func (b bundleVariant) assign(prefer *node, stopIfFail bool) *nodeScore {
 	r, s := b.rsc, b.s
 	if s.bundleDepth >= maxBundleDepth {
 		s.errorf("breaking an endless loop of colocations at bundle " + r.ID)
@@ -121,9 +121,9 @@ func (b bundleVariant) assign(prefer *node, stopIfFail bool) *alloc {
 	return nil
 }
 
-// settleHosts records the final host of each container. The host may differ from the one
+// recordFinalHosts records the final host of each container. The host may differ from the one
 // first chosen, because the scheduler can unassign a container later.
-func (b *bundle) settleHosts() {
+func (b *bundle) recordFinalHosts() {
 	for _, rep := range b.replicas {
 		rep.Host = rep.container.node()
 	}
@@ -151,7 +151,7 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 	for _, a := range rep.child.allowed.list() {
 		if a.node != rep.Node {
 			a.set(-infinity, s.cause(CauseContainer, "", rep.container))
-		} else if rep.child.thresholdReached(a.node) == nil {
+		} else if rep.child.resourceOverThreshold(a.node) == nil {
 			a.set(infinity, s.cause(CauseContainer, "", rep.container))
 		}
 	}
@@ -163,11 +163,11 @@ func (s *scheduler) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
 func (b bundleVariant) createActions() {
 	r := b.rsc
 	for _, rep := range r.bundle.replicas {
-		for _, k := range rep.outer() {
+		for _, k := range rep.hostResources() {
 			k.v.createActions()
 		}
 	}
-	b.s.instanceActions(r, r.bundle.containers())
+	b.s.createInstanceActions(r, r.bundle.containers())
 	k := r.bundle.child
 	if k == nil {
 		return
@@ -238,7 +238,7 @@ func compatibleContainer(dependent, primary *rsc) *rsc {
 	}
 	on := func(n *node) *rsc {
 		for _, c := range primary.bundle.containers() {
-			if n != nil && c.matches(n, status.RoleUnknown, false, "") {
+			if n != nil && c.hasRoleOn(n, status.RoleUnknown, false, "") {
 				return c
 			}
 		}
@@ -266,13 +266,13 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 			return dependent.v.applyColocation(dependent, c, col, true)
 		}
 		if col.score >= infinity {
-			dependent.place(nil, true, true)
-			dependent.noteUnplaced(CauseElsewhere, col.id, primary)
+			dependent.assignNode(nil, true, true)
+			dependent.recordUnassigned(CauseElsewhere, col.id, primary)
 		}
 		return 0
 	}
 	var sum score
-	var hosts []*alloc
+	var hosts []*nodeScore
 	for _, rep := range primary.bundle.replicas {
 		c := rep.container
 		if col.score < infinity {
@@ -280,21 +280,21 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 			continue
 		}
 		to := c.assignedTo()
-		if to == nil || c.anyFlag(status.Blocked) ||
+		if to == nil || c.hasFlagInTree(status.Blocked) ||
 			col.primaryRole >= status.RolePromoted && (rep.child == nil || rep.child.NextRole < status.RolePromoted) {
 			continue
 		}
-		hosts = append([]*alloc{to}, hosts...)
+		hosts = append([]*nodeScore{to}, hosts...)
 	}
 	if col.score >= infinity {
-		col.intersect(dependent, hosts, false)
+		col.restrictToNodes(dependent, hosts, false)
 	}
 	return sum
 }
 
-// seesColocations reports whether the bundle's colocations apply to the given resource,
+// colocationsApplyTo reports whether the bundle's colocations apply to the given resource,
 // which is the bundle or one of its parts.
-func (b bundleVariant) seesColocations(orig *rsc) bool {
+func (b bundleVariant) colocationsApplyTo(orig *rsc) bool {
 	r := b.rsc
 	if orig == r || orig.Is(status.ReplicaContainer) {
 		return true
@@ -310,13 +310,13 @@ func (b bundleVariant) seesColocations(orig *rsc) bool {
 }
 
 func (b bundleVariant) collectWithThis(orig *rsc, list *[]*colocation) {
-	if b.seesColocations(orig) {
+	if b.colocationsApplyTo(orig) {
 		addColocations(list, b.withThis, true)
 	}
 }
 
 func (b bundleVariant) collectThisWith(orig *rsc, list *[]*colocation) {
-	if b.seesColocations(orig) {
+	if b.colocationsApplyTo(orig) {
 		addColocations(list, b.thisWith, false)
 	}
 }

@@ -15,7 +15,7 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 	return collectiveFlags(a, b.bundle.containers(), n)
 }
 
-func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changed {
+func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changedActions {
 	return b.s.updateInstances(first, then, n, flags, filter, rel)
 }
 
@@ -38,7 +38,7 @@ func (b bundleVariant) addToGraph() {
 		b.bundle.child.v.addToGraph()
 	}
 	for _, rep := range b.bundle.replicas {
-		for _, k := range rep.outer() {
+		for _, k := range rep.hostResources() {
 			k.v.addToGraph()
 		}
 	}
@@ -57,13 +57,13 @@ func (b bundleVariant) createProbe(n *node) bool {
 		if c.v.createProbe(n) {
 			any = true
 			if r.bundle.limit == 1 {
-				b.startAfterProbe(rep)
+				b.orderStartsAfterProbe(rep)
 			}
 		}
 		if rep.remote == nil || !rep.remote.v.createProbe(n) {
 			continue
 		}
-		if probe := rep.remote.latest(rep.remote.key(taskMonitor), "", n); probe != nil {
+		if probe := rep.remote.latestAction(rep.remote.key(taskMonitor), "", n); probe != nil {
 			any = true
 			b.s.addOrdering(ordering{
 				first:      c,
@@ -77,9 +77,9 @@ func (b bundleVariant) createProbe(n *node) bool {
 	return any
 }
 
-// startAfterProbe orders the probe of one container before the starts of the bundle's other
+// orderStartsAfterProbe orders the probe of one container before the starts of the bundle's other
 // containers on the same node.
-func (b bundleVariant) startAfterProbe(probed *replica) {
+func (b bundleVariant) orderStartsAfterProbe(probed *replica) {
 	for _, rep := range b.bundle.replicas {
 		if rep != probed {
 			b.s.addOrdering(ordering{
@@ -103,7 +103,7 @@ func (b bundleVariant) shutdownLock() {}
 func (b bundleVariant) changes() []Change {
 	var out []Change
 	for _, rep := range b.bundle.replicas {
-		for _, k := range append(rep.outer(), rep.child) {
+		for _, k := range append(rep.hostResources(), rep.child) {
 			if k != nil {
 				out = append(out, k.v.changes()...)
 			}

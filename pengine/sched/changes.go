@@ -98,7 +98,7 @@ func (p primitive) changes() []Change {
 	if current == nil && (r.Is(status.Removed) || next == nil) || !r.Is(status.Managed) {
 		return nil
 	}
-	return r.change(current, next)
+	return r.summarizeChange(current, next)
 }
 
 func first(list []*action) *action {
@@ -108,7 +108,7 @@ func first(list []*action) *action {
 	return list[0]
 }
 
-func (r *rsc) line(verb string, from, to *node, a, source *action) []Change {
+func (r *rsc) summaryLine(verb string, from, to *node, a, source *action) []Change {
 	if source == nil {
 		source = a
 	}
@@ -126,8 +126,8 @@ func (r *rsc) line(verb string, from, to *node, a, source *action) []Change {
 	return []Change{c}
 }
 
-// change returns the transition summary lines for one resource.
-func (r *rsc) change(current, next *node) []Change {
+// summarizeChange returns the transition summary lines for one resource.
+func (r *rsc) summarizeChange(current, next *node) []Change {
 	moving := current != nil && next != nil && current != next
 	start := first(r.findTask(taskStart, next, false))
 	var stopOn *node
@@ -140,7 +140,7 @@ func (r *rsc) change(current, next *node) []Change {
 	}
 	promote, demote := first(r.findTask(taskPromote, next, false)), first(r.findTask(taskDemote, next, false))
 	if r.Role == r.NextRole {
-		return r.sameRole(current, next, moving, start, stop, promote, demote)
+		return r.summarizeSameRole(current, next, moving, start, stop, promote, demote)
 	}
 	switch {
 	case stop != nil && (r.NextRole == status.RoleStopped || start != nil && !start.is(runnable)):
@@ -151,40 +151,40 @@ func (r *rsc) change(current, next *node) []Change {
 			if op != nil && op.reason != "" {
 				why = op
 			}
-			out = append(out, r.line("Stop", n, nil, op, why)...)
+			out = append(out, r.summaryLine("Stop", n, nil, op, why)...)
 		}
 		return out
 	case stop != nil && r.Is(status.Failed|status.StopIfFailed):
-		return r.line("Recover", current, next, stop, start)
+		return r.summaryLine("Recover", current, next, stop, start)
 	case moving:
-		return r.line("Move", current, next, stop, nil)
+		return r.summaryLine("Move", current, next, stop, nil)
 	case r.has(reloading):
-		return r.line("Reload", current, next, start, nil)
+		return r.summaryLine("Reload", current, next, start, nil)
 	case stop != nil && !stop.is(optional):
-		return r.line("Restart", current, next, start, nil)
+		return r.summaryLine("Restart", current, next, start, nil)
 	case r.Role == status.RolePromoted:
-		return r.line("Demote", current, next, demote, nil)
+		return r.summaryLine("Demote", current, next, demote, nil)
 	case r.NextRole == status.RolePromoted:
-		return r.line("Promote", current, next, promote, nil)
+		return r.summaryLine("Promote", current, next, promote, nil)
 	case r.Role == status.RoleStopped && r.NextRole > status.RoleStopped:
-		return r.line("Start", current, next, start, nil)
+		return r.summaryLine("Start", current, next, start, nil)
 	}
 	return nil
 }
 
-func (r *rsc) sameRole(current, next *node, moving bool, start, stop, promote, demote *action) []Change {
+func (r *rsc) summarizeSameRole(current, next *node, moving bool, start, stop, promote, demote *action) []Change {
 	if next == nil {
 		return nil
 	}
 	migrate := first(r.findTask(taskMigrateFrom, next, false))
 	switch {
 	case migrate != nil && current != nil && migrate.is(runnable):
-		return r.line("Migrate", current, next, start, nil)
+		return r.summaryLine("Migrate", current, next, start, nil)
 	case r.has(reloading):
-		return r.line("Reload", current, next, start, nil)
+		return r.summaryLine("Reload", current, next, start, nil)
 	case start == nil || start.is(optional):
 		if demote != nil && promote != nil && !demote.is(optional) && !promote.is(optional) {
-			return r.line("Re-promote", current, next, promote, demote)
+			return r.summaryLine("Re-promote", current, next, promote, demote)
 		}
 		return nil
 	case !start.is(runnable):
@@ -192,15 +192,15 @@ func (r *rsc) sameRole(current, next *node, moving bool, start, stop, promote, d
 		if stop != nil && stop.reason != "" {
 			why = stop
 		}
-		return r.line("Stop", current, nil, stop, why)
+		return r.summaryLine("Stop", current, nil, stop, why)
 	case moving:
 		verb := "Move"
 		if r.Is(status.Failed) {
 			verb = "Recover"
 		}
-		return r.line(verb, current, next, stop, nil)
+		return r.summaryLine(verb, current, next, stop, nil)
 	case r.Is(status.Failed):
-		return r.line("Recover", current, nil, stop, nil)
+		return r.summaryLine("Recover", current, nil, stop, nil)
 	}
-	return r.line("Restart", current, next, start, nil)
+	return r.summaryLine("Restart", current, next, start, nil)
 }

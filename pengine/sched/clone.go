@@ -14,7 +14,7 @@ import (
 // clone implements variant for clones.
 type clone struct{ primitive }
 
-func (c clone) assign(prefer *node, stopIfFail bool) *alloc {
+func (c clone) assign(prefer *node, stopIfFail bool) *nodeScore {
 	r := c.rsc
 	if !r.has(unassigned) || r.has(assigning) {
 		return nil
@@ -40,7 +40,7 @@ func (c clone) assign(prefer *node, stopIfFail bool) *alloc {
 }
 
 func (c clone) createActions() {
-	c.s.instanceActions(c.rsc, c.children)
+	c.s.createInstanceActions(c.rsc, c.children)
 	if c.Is(status.Promotable) {
 		c.promotableActions()
 	}
@@ -77,8 +77,8 @@ func (c clone) internalConstraints() {
 	}
 }
 
-// interleaves reports whether a colocation applies to pairs of instances instead of whole clones.
-func (s *scheduler) interleaves(c *colocation) bool {
+// isInterleaved reports whether a colocation applies to pairs of instances instead of whole clones.
+func (s *scheduler) isInterleaved(c *colocation) bool {
 	if c.dependent.Variant <= status.Group || !value.True(c.dependent.Meta["interleave"]) {
 		return false
 	}
@@ -108,31 +108,31 @@ func (c clone) applyColocation(dependent, primary *rsc, col *colocation, _ bool)
 	}
 	if primary.Is(status.Promotable) && col.primaryRole != status.RoleUnknown {
 		if dependent.has(unassigned) {
-			col.withPromotable(dependent, primary)
+			col.applyWithPromotable(dependent, primary)
 			return 0
 		}
 		if col.dependentRole == status.RolePromoted {
-			return col.promotablePriority(dependent, primary)
+			return col.applyToPromotionPriority(dependent, primary)
 		}
 	}
-	if c.s.interleaves(col) {
-		if k := compatible(dependent, primary, status.RoleUnknown, false, ""); k != nil {
+	if c.s.isInterleaved(col) {
+		if k := findPairedInstance(dependent, primary, status.RoleUnknown, false, ""); k != nil {
 			return dependent.v.applyColocation(dependent, k, col, true)
 		}
 		if col.score >= infinity {
-			dependent.place(nil, true, true)
-			dependent.noteUnplaced(CauseElsewhere, col.id, primary)
+			dependent.assignNode(nil, true, true)
+			dependent.recordUnassigned(CauseElsewhere, col.id, primary)
 		}
 		return 0
 	}
 	if col.score >= infinity {
-		var nodes []*alloc
+		var nodes []*nodeScore
 		for _, k := range primary.children {
-			if a := k.assignedTo(); a != nil && !k.anyFlag(status.Blocked) {
+			if a := k.assignedTo(); a != nil && !k.hasFlagInTree(status.Blocked) {
 				nodes = append(nodes, a)
 			}
 		}
-		col.intersect(dependent, nodes, false)
+		col.restrictToNodes(dependent, nodes, false)
 		return 0
 	}
 	var sum score
@@ -160,7 +160,7 @@ func (c clone) actionFlags(a *action, n *node) actionFlags {
 	return collectiveFlags(a, a.rsc.children, n)
 }
 
-func (c clone) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changed {
+func (c clone) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changedActions {
 	return c.s.updateInstances(first, then, n, flags, filter, rel)
 }
 

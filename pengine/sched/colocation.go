@@ -21,7 +21,7 @@ type colocation struct {
 	influence, explicit        bool
 }
 
-// selectFlags select which colocations propagate node scores, and how.
+// selectFlags control how node scores are propagated through colocations.
 type selectFlags uint
 
 const (
@@ -43,12 +43,12 @@ func (s *scheduler) newColocation(c colocation) {
 	insertSorted(&c.dependent.thisWith, p, false)
 	insertSorted(&c.primary.withThis, p, true)
 	if c.score <= -infinity {
-		antiOrder(c.dependent, c.dependentRole, c.primary, c.primaryRole)
-		antiOrder(c.primary, c.primaryRole, c.dependent, c.dependentRole)
+		orderAntiColocation(c.dependent, c.dependentRole, c.primary, c.primaryRole)
+		orderAntiColocation(c.primary, c.primaryRole, c.dependent, c.dependentRole)
 	}
 }
 
-func antiOrder(first *rsc, firstRole status.Role, then *rsc, thenRole status.Role) {
+func orderAntiColocation(first *rsc, firstRole status.Role, then *rsc, thenRole status.Role) {
 	down, up := []string{taskStop}, []string{taskStart}
 	switch firstRole {
 	case status.RolePromoted:
@@ -124,9 +124,9 @@ func (r *rsc) thisWithColocations() []*colocation {
 	return list
 }
 
-// influences reports whether the dependent's node preferences affect the placement of r. If r is
+// hasInfluence reports whether the dependent's node preferences affect the placement of r. If r is
 // nil, the colocation's primary resource is used.
-func (c *colocation) influences(r *rsc) bool {
+func (c *colocation) hasInfluence(r *rsc) bool {
 	if r == nil {
 		r = c.primary
 	}
@@ -141,7 +141,7 @@ func nodeAttr(n *node, attr string, r *rsc) (string, bool) {
 	target := ""
 	if r != nil {
 		target = r.Meta["container-attribute-target"]
-		if n.IsGuest() && r.inBundle(n) {
+		if n.IsGuest() && r.isInBundleOn(n) {
 			target = "host"
 		}
 	}
@@ -157,10 +157,10 @@ func sameAttr(a string, okA bool, b string, okB bool) bool {
 	return okA == okB && strings.EqualFold(a, b)
 }
 
-type affects int
+type colocationEffect int
 
 const (
-	affectsNothing affects = iota
+	affectsNothing colocationEffect = iota
 	affectsLocation
 	affectsRole
 )
@@ -169,15 +169,16 @@ const (
 // the resource inside the container.
 func (r *rsc) roleRsc() *rsc {
 	if r.Is(status.ReplicaContainer) {
-		if k := r.inContainer(); k != nil {
+		if k := r.containedResource(); k != nil {
 			return k
 		}
 	}
 	return r
 }
 
-// affects returns whether a colocation affects the dependent's location, its role or neither.
-func (c *colocation) affects(dependent, primary *rsc, preview bool) affects {
+// effect returns what a colocation affects: the dependent resource's location, its role or
+// neither.
+func (c *colocation) effect(dependent, primary *rsc, preview bool) colocationEffect {
 	if !preview && primary.has(unassigned) {
 		return affectsNothing
 	}
@@ -207,7 +208,7 @@ func (s *scheduler) blockDependents(a *action) {
 		r = r.parent
 	}
 	for _, k := range r.children {
-		if b := k.latest("", a.task, nil); b == nil || b.is(runnable) {
+		if b := k.latestAction("", a.task, nil); b == nil || b.is(runnable) {
 			return
 		}
 	}
@@ -228,9 +229,9 @@ func (r *rsc) blockTask(task string, cause *rsc) {
 		if a.is(runnable) && a.task == task {
 			a.clear(runnable)
 			if r.s.in.Trace {
-				r.s.noteLoss(a, loss{flag: runnable, with: cause.ID})
+				r.s.recordClearedFlag(a, clearedFlag{flag: runnable, with: cause.ID})
 			}
-			a.because("colocation with "+cause.ID, false)
+			a.setReason("colocation with "+cause.ID, false)
 			r.s.blockDependents(a)
 			r.s.update(a)
 		}

@@ -15,7 +15,7 @@ import (
 
 // unpackColocation parses an rsc_colocation element.
 func (s *scheduler) unpackColocation(e *etree.Element) {
-	x, ok := s.expandTwo(e, "rsc", "with-rsc", "rsc-role", "with-rsc-role", "role")
+	x, ok := s.expandBinaryTags(e, "rsc", "with-rsc", "rsc-role", "with-rsc-role", "role")
 	if !ok {
 		return
 	}
@@ -30,7 +30,7 @@ func (s *scheduler) unpackColocation(e *etree.Element) {
 		}
 	}
 	influence, has := document.Lookup(x, "influence")
-	inf := opt{influence, has}
+	inf := optionalAttr{influence, has}
 	var last *etree.Element
 	for set := range document.Children(x, "resource_set") {
 		if document.ID(set) == "" {
@@ -48,7 +48,7 @@ func (s *scheduler) unpackColocation(e *etree.Element) {
 	}
 }
 
-func (s *scheduler) colocateTwo(e *etree.Element, c colocation, inf opt) {
+func (s *scheduler) colocateTwo(e *etree.Element, c colocation, inf optionalAttr) {
 	c.dependent, c.primary = s.resource(document.Get(e, "rsc")), s.resource(document.Get(e, "with-rsc"))
 	if c.dependent == nil || c.primary == nil {
 		s.errorf("ignoring constraint '" + c.id + "' because it refers to a resource that does not exist")
@@ -57,11 +57,11 @@ func (s *scheduler) colocateTwo(e *etree.Element, c colocation, inf opt) {
 	r1, has1 := document.Lookup(e, "rsc-role")
 	r2, has2 := document.Lookup(e, "with-rsc-role")
 	c.attr = document.Get(e, "node-attribute")
-	s.colocate(c, opt{r1, has1}, opt{r2, has2}, inf, c.dependent)
+	s.colocate(c, optionalAttr{r1, has1}, optionalAttr{r2, has2}, inf, c.dependent)
 }
 
 // colocate fills in the roles and the influence of a colocation and records it.
-func (s *scheduler) colocate(c colocation, role1, role2, inf opt, critical *rsc) {
+func (s *scheduler) colocate(c colocation, role1, role2, inf optionalAttr, critical *rsc) {
 	var ok bool
 	if c.dependentRole, ok = s.constraintRole(c.id, role1.value, role1.has); !ok {
 		return
@@ -82,7 +82,7 @@ func (s *scheduler) colocate(c colocation, role1, role2, inf opt, critical *rsc)
 }
 
 // colocateSet colocates the members of a resource set with each other.
-func (s *scheduler) colocateSet(set *etree.Element, c colocation, inf opt) {
+func (s *scheduler) colocateSet(set *etree.Element, c colocation, inf optionalAttr) {
 	c.id = document.ID(set)
 	if v, has := document.Lookup(set, "score"); has {
 		var ok bool
@@ -98,8 +98,8 @@ func (s *scheduler) colocateSet(set *etree.Element, c colocation, inf opt) {
 	ordering, has := document.Lookup(set, "ordering")
 	withPrevious := !has || strings.EqualFold(ordering, "group")
 	r, hasRole := document.Lookup(set, "role")
-	role := opt{r, hasRole}
-	list, _ := s.refs(set)
+	role := optionalAttr{r, hasRole}
+	list, _ := s.setMembers(set)
 	if c.score > 0 {
 		for i := 1; i < len(list); i++ {
 			c.dependent, c.primary = list[i], list[i-1]
@@ -124,18 +124,18 @@ func (s *scheduler) colocateSet(set *etree.Element, c colocation, inf opt) {
 }
 
 // colocateSets colocates a resource set with the set that follows it.
-func (s *scheduler) colocateSets(set1, set2 *etree.Element, c colocation, inf opt) {
+func (s *scheduler) colocateSets(set1, set2 *etree.Element, c colocation, inf optionalAttr) {
 	if c.score == 0 {
 		return
 	}
 	v1, has1 := document.Lookup(set1, "role")
 	v2, has2 := document.Lookup(set2, "role")
-	role1, role2 := opt{v1, has1}, opt{v2, has2}
-	list1, ok := s.sideOfSet(set1, false)
+	role1, role2 := optionalAttr{v1, has1}, optionalAttr{v2, has2}
+	list1, ok := s.boundaryMembers(set1, false)
 	if !ok {
 		return
 	}
-	list2, ok := s.sideOfSet(set2, true)
+	list2, ok := s.boundaryMembers(set2, true)
 	if !ok {
 		return
 	}
@@ -147,10 +147,10 @@ func (s *scheduler) colocateSets(set1, set2 *etree.Element, c colocation, inf op
 	}
 }
 
-// sideOfSet returns the members of a set that are colocated with an adjacent set. For a
+// boundaryMembers returns the members of a set that are colocated with an adjacent set. For a
 // sequential set, it returns only the first or the last member. For any other set, it
 // returns all members that exist.
-func (s *scheduler) sideOfSet(set *etree.Element, last bool) (list []*rsc, ok bool) {
+func (s *scheduler) boundaryMembers(set *etree.Element, last bool) (list []*rsc, ok bool) {
 	var ids []string
 	for ref := range document.Children(set, "resource_ref") {
 		ids = append(ids, document.ID(ref))

@@ -9,8 +9,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// toScores applies a colocation to the dependent's node scores.
-func (c *colocation) toScores(dependent, primary *rsc) {
+// applyToScores applies a colocation to the dependent's node scores.
+func (c *colocation) applyToScores(dependent, primary *rsc) {
 	value, known := "", false
 	if primary.assigned != nil {
 		value, known = nodeAttr(primary.node(), c.attr, primary)
@@ -38,8 +38,8 @@ func (c *colocation) toScores(dependent, primary *rsc) {
 	}
 }
 
-// toPriority applies a colocation to the dependent's promotion priority.
-func (c *colocation) toPriority(dependent, primary *rsc) score {
+// applyToPriority applies a colocation to the dependent's promotion priority.
+func (c *colocation) applyToPriority(dependent, primary *rsc) score {
 	if dependent.assigned == nil {
 		return 0
 	}
@@ -65,10 +65,10 @@ func (c *colocation) toPriority(dependent, primary *rsc) score {
 	return delta
 }
 
-// intersect bans the dependent from all nodes that are not in the given list.
-func (c *colocation) intersect(dependent *rsc, nodes []*alloc, merge bool) {
+// restrictToNodes bans the dependent from all nodes that are not in the given list.
+func (c *colocation) restrictToNodes(dependent *rsc, nodes []*nodeScore, merge bool) {
 	for _, a := range dependent.allowed.list() {
-		var found *alloc
+		var found *nodeScore
 		for _, node := range slices.Backward(nodes) {
 			if node.node == a.node {
 				found = node
@@ -83,14 +83,14 @@ func (c *colocation) intersect(dependent *rsc, nodes []*alloc, merge bool) {
 	}
 }
 
-// The spent constant is a marker, used only while scores are propagated through
+// canceledScore is a sentinel score that is used only while scores are propagated through
 // colocations. It means that a negative score has canceled out a positive one.
-const spent = infinity * -100
+const canceledScore = infinity * -100
 
 // colocationScores returns the node scores that r contributes through a colocation. If r
 // is a group member that the colocation names explicitly, the scores include the group's
 // location constraints.
-func (r *rsc) colocationScores(c *colocation) table {
+func (r *rsc) colocationScores(c *colocation) scoreTable {
 	if r != c.dependent || !c.explicit || !r.parent.isVariant(status.Group) || r == r.parent.children[0] {
 		return r.allowed
 	}
@@ -104,11 +104,11 @@ func (r *rsc) colocationScores(c *colocation) table {
 	return preferred
 }
 
-// bestMatching returns the highest score in the table among the nodes that match n. A node
+// bestMatchingScore returns the highest score in the table among the nodes that match n. A node
 // matches if it is available and its value for the given attribute equals n's value.
-func (s *scheduler) bestMatching(preferred table, r *rsc, attr string, n *node, target *rsc) score {
-	if attr == status.AttrName && s.plainNames {
-		if a := preferred.get(n); a != nil && available(n) {
+func (s *scheduler) bestMatchingScore(preferred scoreTable, r *rsc, attr string, n *node, target *rsc) score {
+	if attr == status.AttrName && s.simpleNodeNames {
+		if a := preferred.get(n); a != nil && isAvailable(n) {
 			return max(a.score, -infinity)
 		}
 		return -infinity
@@ -116,7 +116,7 @@ func (s *scheduler) bestMatching(preferred table, r *rsc, attr string, n *node, 
 	value, known := nodeAttr(n, attr, target)
 	best := -infinity
 	for _, a := range preferred {
-		if a == nil || a.score <= best || !available(a.node) {
+		if a == nil || a.score <= best || !isAvailable(a.node) {
 			continue
 		}
 		if v, ok := nodeAttr(a.node, attr, r); sameAttr(v, ok, value, known) {
@@ -136,27 +136,27 @@ func (r *rsc) allowedOnOne() bool {
 	return n == 1
 }
 
-// addMatching adds a fraction of the source resource's node scores to the table t. For
+// addMatchingScores adds a fraction of the source resource's node scores to the table t. For
 // each node in t, it uses the source's best score among the matching nodes. Nodes match if
 // they have the same value for the colocation's node attribute.
-func (s *scheduler) addMatching(t table, source, target *rsc, c *colocation, factor float32, onlyPositive bool) {
+func (s *scheduler) addMatchingScores(t scoreTable, source, target *rsc, c *colocation, factor float32, onlyPositive bool) {
 	preferred := source.colocationScores(c)
 	for _, a := range t {
 		if a == nil {
 			continue
 		}
-		best := s.bestMatching(preferred, source, c.attr, a.node, target)
+		best := s.bestMatchingScore(preferred, source, c.attr, a.node, target)
 		if factor < 0 && best < 0 &&
-			(c.primary.Stickiness >= -best || !c.influences(nil) || !c.dependent.allowedOnOne()) {
+			(c.primary.Stickiness >= -best || !c.hasInfluence(nil) || !c.dependent.allowedOnOne()) {
 			continue
 		}
-		if a.score == spent {
+		if a.score == canceledScore {
 			continue
 		}
-		delta := part(factor, best)
+		delta := scaleScore(factor, best)
 		sum := delta.Add(a.score)
 		if onlyPositive && sum < 0 && a.score > 0 {
-			a.score = spent
+			a.score = canceledScore
 			continue
 		}
 		if onlyPositive && sum < 0 && a.score == 0 {
@@ -166,9 +166,9 @@ func (s *scheduler) addMatching(t table, source, target *rsc, c *colocation, fac
 	}
 }
 
-// part multiplies a score by a factor and rounds the result. A nonzero product never rounds to
-// zero.
-func part(factor float32, v score) score {
+// scaleScore multiplies a score by a factor and rounds the result. A nonzero product never
+// rounds to zero.
+func scaleScore(factor float32, v score) score {
 	f := factor * float32(v)
 	var d score
 	if f < 0 {
@@ -186,22 +186,22 @@ func part(factor float32, v score) score {
 	return d
 }
 
-// passScores adds the node preferences of r, and of all resources colocated with r, to the
+// propagateScores adds the node preferences of r, and of all resources colocated with r, to the
 // target's node table. If the target's table is nil, it is first initialized with a copy
 // of r's table.
-func (r *rsc) passScores(target *rsc, nodes *table, c *colocation, factor float32, flags selectFlags) {
+func (r *rsc) propagateScores(target *rsc, nodes *scoreTable, c *colocation, factor float32, flags selectFlags) {
 	if r.has(updatingScores) {
 		return
 	}
 	r.mark(updatingScores)
 	defer r.unmark(updatingScores)
-	var work table
+	var work scoreTable
 	if *nodes == nil {
 		work = r.allowed.clone()
 		target = r
 	} else {
 		work = (*nodes).clone()
-		r.s.addMatching(work, r, target, c, factor, flags&selectNonNegative != 0)
+		r.s.addMatchingScores(work, r, target, c, factor, flags&selectNonNegative != 0)
 	}
 	if work.anyUsable() {
 		list := r.withThisColocations
@@ -214,7 +214,7 @@ func (r *rsc) passScores(target *rsc, nodes *table, c *colocation, factor float3
 			f := factor * float32(o.score) / float32(infinity)
 			if flags&selectThisWith != 0 {
 				other = o.primary
-			} else if !o.influences(nil) {
+			} else if !o.hasInfluence(nil) {
 				continue
 			}
 			other.v.addColocatedScores(target, &work, o, f, flags)
@@ -224,7 +224,7 @@ func (r *rsc) passScores(target *rsc, nodes *table, c *colocation, factor float3
 	}
 	if flags&selectNonNegative != 0 {
 		for _, a := range work {
-			if a != nil && a.score == spent {
+			if a != nil && a.score == canceledScore {
 				a.score = 1
 			}
 		}
@@ -234,7 +234,7 @@ func (r *rsc) passScores(target *rsc, nodes *table, c *colocation, factor float3
 
 // addDependentScores adds the dependent's node preferences to the primary's scores.
 func (c *colocation) addDependentScores(primary *rsc) {
-	if !c.influences(nil) {
+	if !c.hasInfluence(nil) {
 		return
 	}
 	flags := selectActive

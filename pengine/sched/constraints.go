@@ -117,10 +117,10 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	return cp
 }
 
-// toSet converts a constraint attribute into an equivalent resource set. Normally only a
+// convertToSet converts a constraint attribute into an equivalent resource set. Normally only a
 // reference to a tag is converted. If the convert argument is true, a reference to a
 // resource is converted too.
-func (s *scheduler) toSet(e *etree.Element, attr string, convert bool) *etree.Element {
+func (s *scheduler) convertToSet(e *etree.Element, attr string, convert bool) *etree.Element {
 	id, has := document.Lookup(e, attr)
 	if !has {
 		return nil
@@ -144,8 +144,8 @@ func (s *scheduler) toSet(e *etree.Element, attr string, convert bool) *etree.El
 	return set
 }
 
-// valid reports whether id refers to a resource, template or tag.
-func (s *scheduler) valid(constraint, id string) bool {
+// isValidReference reports whether id refers to a resource, template or tag.
+func (s *scheduler) isValidReference(constraint, id string) bool {
 	if s.resource(id) == nil && len(s.tagRefs(id)) == 0 {
 		s.errorf("ignoring constraint '" + constraint + "' because '" + id + "' is not a valid resource or tag")
 		return false
@@ -153,8 +153,8 @@ func (s *scheduler) valid(constraint, id string) bool {
 	return true
 }
 
-// expandOne expands tags in a constraint that refers to one resource in its rsc attribute.
-func (s *scheduler) expandOne(e *etree.Element, roleAttr string) (*etree.Element, bool) {
+// expandUnaryTags expands tags in a constraint that refers to one resource in its rsc attribute.
+func (s *scheduler) expandUnaryTags(e *etree.Element, roleAttr string) (*etree.Element, bool) {
 	if x := s.expandSets(e); x != nil {
 		return x, true
 	}
@@ -162,14 +162,14 @@ func (s *scheduler) expandOne(e *etree.Element, roleAttr string) (*etree.Element
 	if !has {
 		return e, true
 	}
-	if !s.valid(document.ID(e), id) {
+	if !s.isValidReference(document.ID(e), id) {
 		return nil, false
 	}
 	if s.resource(id) != nil {
 		return e, true
 	}
 	cp := document.Clone(e)
-	if set := s.toSet(cp, "rsc", false); set != nil {
+	if set := s.convertToSet(cp, "rsc", false); set != nil {
 		if role, has := document.Lookup(e, roleAttr); has {
 			document.Set(set, "role", role)
 			document.Unset(cp, roleAttr)
@@ -178,8 +178,8 @@ func (s *scheduler) expandOne(e *etree.Element, roleAttr string) (*etree.Element
 	return cp, true
 }
 
-// expandTwo expands tags in a constraint that refers to two resources.
-func (s *scheduler) expandTwo(e *etree.Element, attr1, attr2, from1, from2, to string) (*etree.Element, bool) {
+// expandBinaryTags expands tags in a constraint that refers to two resources.
+func (s *scheduler) expandBinaryTags(e *etree.Element, attr1, attr2, from1, from2, to string) (*etree.Element, bool) {
 	if x := s.expandSets(e); x != nil {
 		return x, true
 	}
@@ -188,7 +188,7 @@ func (s *scheduler) expandTwo(e *etree.Element, attr1, attr2, from1, from2, to s
 	if !has1 || !has2 {
 		return e, true
 	}
-	if !s.valid(document.ID(e), id1) || !s.valid(document.ID(e), id2) {
+	if !s.isValidReference(document.ID(e), id1) || !s.isValidReference(document.ID(e), id2) {
 		return nil, false
 	}
 	r1, r2 := s.resource(id1), s.resource(id2)
@@ -201,7 +201,7 @@ func (s *scheduler) expandTwo(e *etree.Element, attr1, attr2, from1, from2, to s
 	}
 	cp := document.Clone(e)
 	for _, side := range [][2]string{{attr1, from1}, {attr2, from2}} {
-		set := s.toSet(cp, side[0], true)
+		set := s.convertToSet(cp, side[0], true)
 		if v, has := document.Lookup(e, side[1]); set != nil && has {
 			document.Set(set, to, v)
 			document.Unset(cp, side[1])
@@ -210,8 +210,8 @@ func (s *scheduler) expandTwo(e *etree.Element, attr1, attr2, from1, from2, to s
 	return cp, true
 }
 
-// refs returns the resources of a set. If one of them does not exist, ok is false.
-func (s *scheduler) refs(set *etree.Element) (list []*rsc, ok bool) {
+// setMembers returns the resources of a set. If one of them does not exist, ok is false.
+func (s *scheduler) setMembers(set *etree.Element) (list []*rsc, ok bool) {
 	for ref := range document.Children(set, "resource_ref") {
 		r := s.resource(document.ID(ref))
 		if r == nil {
@@ -278,18 +278,18 @@ func (s *scheduler) newLocation(id string, r *rsc, discovery string, nodes []pla
 }
 
 func (s *scheduler) unpackLocation(e *etree.Element) {
-	x, ok := s.expandOne(e, "role")
+	x, ok := s.expandUnaryTags(e, "role")
 	if !ok {
 		return
 	}
 	sets := false
 	for set := range document.Children(x, "resource_set") {
 		sets = true
-		list, ok := s.refs(set)
+		list, ok := s.setMembers(set)
 		role, hasRole := document.Lookup(set, "role")
 		score, hasScore := document.Lookup(set, "score")
 		for _, r := range list {
-			s.locate(x, r, opt{role, hasRole}, opt{score, hasScore}, nil)
+			s.addLocation(x, r, optionalAttr{role, hasRole}, optionalAttr{score, hasScore}, nil)
 		}
 		if !ok {
 			return
@@ -299,20 +299,20 @@ func (s *scheduler) unpackLocation(e *etree.Element) {
 		return
 	}
 	if id, has := document.Lookup(x, "rsc"); has {
-		s.locate(x, s.resource(id), opt{}, opt{}, nil)
+		s.addLocation(x, s.resource(id), optionalAttr{}, optionalAttr{}, nil)
 	}
 	if pattern, has := document.Lookup(x, "rsc-pattern"); has {
-		s.locatePattern(x, pattern)
+		s.addPatternLocation(x, pattern)
 	}
 }
 
-// opt is an optional attribute value.
-type opt struct {
+// optionalAttr is an optional attribute value.
+type optionalAttr struct {
 	value string
 	has   bool
 }
 
-func (s *scheduler) locatePattern(e *etree.Element, pattern string) {
+func (s *scheduler) addPatternLocation(e *etree.Element, pattern string) {
 	pattern, invert := strings.CutPrefix(pattern, "!")
 	re, err := regexp.CompilePOSIX(pattern)
 	if err != nil {
@@ -324,12 +324,12 @@ func (s *scheduler) locatePattern(e *etree.Element, pattern string) {
 		if (m != nil) == invert {
 			continue
 		}
-		s.locate(e, r, opt{}, opt{}, m)
+		s.addLocation(e, r, optionalAttr{}, optionalAttr{}, m)
 	}
 }
 
-// locate applies an rsc_location element to one resource.
-func (s *scheduler) locate(e *etree.Element, r *rsc, role, value opt, sub []string) {
+// addLocation applies an rsc_location element to one resource.
+func (s *scheduler) addLocation(e *etree.Element, r *rsc, role, value optionalAttr, sub []string) {
 	if r == nil {
 		return
 	}
@@ -339,7 +339,7 @@ func (s *scheduler) locate(e *etree.Element, r *rsc, role, value opt, sub []stri
 		value.value, value.has = document.Lookup(e, "score")
 	}
 	if !hasNode || !value.has {
-		s.locateRule(e, r, sub)
+		s.addRuleLocation(e, r, sub)
 		return
 	}
 	n := s.findNode(name)
@@ -362,7 +362,7 @@ func (s *scheduler) locate(e *etree.Element, r *rsc, role, value opt, sub []stri
 	s.newLocation(id, r, document.Get(e, "resource-discovery"), []place{{n, sc}}).role = filter
 }
 
-func locationRole(o opt) (status.Role, bool) {
+func locationRole(o optionalAttr) (status.Role, bool) {
 	if !o.has {
 		return status.RoleUnknown, true
 	}
@@ -376,14 +376,14 @@ func locationRole(o opt) (status.Role, bool) {
 	}
 }
 
-func (s *scheduler) locateRule(e *etree.Element, r *rsc, sub []string) {
+func (s *scheduler) addRuleLocation(e *etree.Element, r *rsc, sub []string) {
 	x := document.Child(e, "rule")
 	if x == nil {
 		return
 	}
 	id := document.ID(x)
 	spec, has := document.Lookup(x, "role")
-	role, ok := locationRole(opt{spec, has})
+	role, ok := locationRole(optionalAttr{spec, has})
 	op := strings.ToLower(document.Get(x, "boolean-op"))
 	if id == "" || !ok || op != "" && op != "and" && op != "or" {
 		s.errorf("ignoring location constraint '" + document.ID(e) + "' because its rule '" + id + "' is not valid")
@@ -429,7 +429,7 @@ func (r *rsc) applyOwnLocation(l *location) {
 		v := p.score
 		a := r.allowed.get(p.node)
 		if a == nil {
-			a = &alloc{node: p.node, probe: p.node.BaseProbe}
+			a = &nodeScore{node: p.node, probe: p.node.BaseProbe}
 			r.allowed[p.node.Index] = a
 		}
 		a.add(v, r.s.cause(l.kind, l.id, nil))

@@ -73,7 +73,7 @@ func (r *rsc) applyStickiness() {
 	if !r.s.c.Options.SymmetricCluster && r.allowed.get(n) == nil {
 		return
 	}
-	r.ban(n, r.Stickiness, r.s.cause(CauseStickiness, "", nil))
+	r.adjustScore(n, r.Stickiness, r.s.cause(CauseStickiness, "", nil))
 }
 
 // applyThreshold bans a resource from a node on which it has reached its migration threshold.
@@ -84,14 +84,14 @@ func (r *rsc) applyThreshold(n *node) {
 	if len(r.children) > 0 || len(r.findTask(taskClear, n, true)) > 0 {
 		return
 	}
-	if f := r.thresholdReached(n); f != nil {
-		f.ban(n, -infinity, r.s.cause(CauseFailCount, "", r))
+	if f := r.resourceOverThreshold(n); f != nil {
+		f.adjustScore(n, -infinity, r.s.cause(CauseFailCount, "", r))
 	}
 }
 
-// thresholdReached checks whether r has reached its migration threshold on the node. If
+// resourceOverThreshold checks whether r has reached its migration threshold on the node. If
 // so, it returns the resource to ban from the node. Otherwise, it returns nil.
-func (r *rsc) thresholdReached(n *node) *rsc {
+func (r *rsc) resourceOverThreshold(n *node) *rsc {
 	if r.MigrationThreshold == 0 || r.Is(status.IgnoreFailure) {
 		return nil
 	}
@@ -117,15 +117,15 @@ func (r *rsc) applyExclusive(n *node) {
 	}
 }
 
-// lockToShutdown implements shutdown-lock: while a resource's node is shut down, the
+// applyShutdownLock implements shutdown-lock: while a resource's node is shut down, the
 // resource is banned from all other nodes.
-func (r *rsc) lockToShutdown() {
+func (r *rsc) applyShutdownLock() {
 	if r.Any(status.FenceDevice | status.IsConnection) {
 		return
 	}
 	if r.LockNode != nil {
 		if len(r.ActiveOn) > 0 {
-			r.act(taskLRMDelete, r.LockNode, false)
+			r.taskAction(taskLRMDelete, r.LockNode, false)
 			r.LockNode, r.LockTime = nil, time.Time{}
 		}
 	} else if len(r.ActiveOn) == 1 {
@@ -141,7 +141,7 @@ func (r *rsc) lockToShutdown() {
 	}
 	for _, n := range r.s.nodes {
 		if n != r.LockNode {
-			r.ban(n, -infinity, r.s.cause(CauseLock, r.LockNode.Name, nil))
+			r.adjustScore(n, -infinity, r.s.cause(CauseLock, r.LockNode.Name, nil))
 		}
 	}
 }

@@ -9,18 +9,18 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// demoteBefore applies the inverse of a mandatory order such as "start A, then promote B".
+// demoteBeforeStop applies the inverse of a mandatory order such as "start A, then promote B".
 // If A is about to stop, B's promoted instances are demoted first, and are promoted again
 // once A has restarted. Pacemaker differs: it orders B's demotion before A's stop, but
 // schedules the demotion only if a colocation requires it.
-func (s *scheduler) demoteBefore(first, then *action) changed {
+func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
 	if !first.rsc.isVariant(status.Clone) || instanceTask(first) != taskDemote && instanceTask(first) != taskDemoted {
 		return 0
 	}
-	if then.rsc == nil || then.rsc.top() == first.rsc.top() || !then.endsService() || !s.ownHistory() {
+	if then.rsc == nil || then.rsc.top() == first.rsc.top() || !then.removesRole() || !s.hasQuorateHistory() {
 		return 0
 	}
-	var ch changed
+	var ch changedActions
 	for _, instance := range first.rsc.primitives() {
 		if instance.Role != status.RolePromoted || !instance.Is(status.Managed) {
 			continue
@@ -29,7 +29,7 @@ func (s *scheduler) demoteBefore(first, then *action) changed {
 			if !a.is(optional) {
 				continue
 			}
-			a.lose(optional, then)
+			a.clearFlagDueTo(optional, then)
 			ch |= changedFirst
 			s.update(a)
 			for _, v := range slices.Backward(a.after) {
@@ -40,10 +40,10 @@ func (s *scheduler) demoteBefore(first, then *action) changed {
 	return ch
 }
 
-// endsService reports whether the action takes away a role that dependent resources need.
+// removesRole reports whether the action takes away a role that dependent resources need.
 // Only a stop or a demotion can do so. The result is false for a live migration, and for a
 // clone that keeps at least one instance in the role.
-func (a *action) endsService() bool {
+func (a *action) removesRole() bool {
 	if a.task != taskStop && a.task != taskDemote || a.is(migratable) || !a.is(runnable) {
 		return false
 	}

@@ -34,7 +34,7 @@ func FenceDevices(root *etree.Element, now time.Time, on string) ([]FenceDevice,
 	if err != nil {
 		return nil, err
 	}
-	takeTransientAttributes(c)
+	addTransientAttributes(c)
 	s := newScheduler(c, Input{CIB: root, Now: now})
 	for e := range document.Children(document.At(c.Root, "configuration", "constraints"), "rsc_location") {
 		if document.ID(e) != "" {
@@ -66,9 +66,9 @@ func fenceDevices(rscs []*rsc, on *node, list []FenceDevice) []FenceDevice {
 	return list
 }
 
-// takeTransientAttributes adds the transient attributes to each node, because rules may refer to
+// addTransientAttributes adds the transient attributes to each node, because rules may refer to
 // them.
-func takeTransientAttributes(c *status.Cluster) {
+func addTransientAttributes(c *status.Cluster) {
 	for e := range document.Children(document.Child(c.Root, "status"), "node_state") {
 		n := c.FindNodeID(document.ID(e))
 		if n == nil {

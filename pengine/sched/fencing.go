@@ -14,7 +14,7 @@ import (
 // fenceNode marks a node as unclean and creates its fencing action.
 func (s *scheduler) fenceNode(n *node, reason string, priorityDelay bool) {
 	s.c.FenceNode(n, reason, priorityDelay)
-	s.takeIntents()
+	s.processIntents()
 }
 
 // fenceOp finds or creates a fencing action for a node. The op is "off", "reboot" or "on", or empty
@@ -30,7 +30,7 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 		a.meta.set("on_node", n.Name)
 		a.meta.set("on_node_uuid", string(n.ID))
 		a.meta.set("stonith_action", op)
-		if s.c.EnableUnfencing && s.unfencingDigests(a, n) {
+		if s.c.EnableUnfencing && s.addUnfencingDigests(a, n) {
 			isOptional = false
 		}
 	}
@@ -42,7 +42,7 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 	if !isOptional && s.c.CanFence(n) {
 		a.clear(optional)
 		if reason != "" {
-			a.because(reason, false)
+			a.setReason(reason, false)
 		}
 	} else if reason != "" && a.reason == "" {
 		a.reason = reason
@@ -50,9 +50,9 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 	return a
 }
 
-// unfencingDigests adds parameter digests to the action, covering each fence device that
+// addUnfencingDigests adds parameter digests to the action, covering each fence device that
 // unfences nodes. It reports whether any digest has changed.
-func (s *scheduler) unfencingDigests(a *action, n *node) bool {
+func (s *scheduler) addUnfencingDigests(a *action, n *node) bool {
 	changed := false
 	var all, secure strings.Builder
 	for _, r := range s.c.UnfencingDevices() {
@@ -119,18 +119,18 @@ func (s *scheduler) unfence(r *rsc, n *node, reason string) {
 	}
 }
 
-func unfenced(n *node) bool {
+func isUnfenced(n *node) bool {
 	v, ok := n.Attrs["#node-unfenced"]
 	return ok && v != "0"
 }
 
-// orderVsUnfencing orders an action after the unfencing of its node.
-func (r *rsc) orderVsUnfencing(n *node, a *action, rel relation) {
+// orderAfterUnfencing orders an action after the unfencing of its node.
+func (r *rsc) orderAfterUnfencing(n *node, a *action, rel relation) {
 	if !(r.Is(status.FenceDevice) && r.s.c.EnableUnfencing) && !r.Is(status.NeedsUnfencing) {
 		return
 	}
 	order(r.s.fenceOp(n, "on", true, "", false), a, rel)
-	if !unfenced(n) {
+	if !isUnfenced(n) {
 		r.s.unfence(nil, n, "required by "+r.ID+" "+a.task)
 	}
 }
@@ -228,8 +228,8 @@ func (s *scheduler) fenceGuest(n *node) {
 	conn := s.of[n.Connection]
 	var stop *action
 	if l := conn.launcher; l != nil {
-		stop = l.latest("", taskStop, nil)
-		if l.latest("", taskStart, nil) != nil {
+		stop = l.latestAction("", taskStop, nil)
+		if l.latestAction("", taskStart, nil) != nil {
 			op = "reboot"
 		}
 	}
@@ -241,7 +241,7 @@ func (s *scheduler) fenceGuest(n *node) {
 	case stop != nil:
 		order(stop, f, relUnrunnableFirstBlocks|relFirstImpliesThen)
 	default:
-		stop = conn.latest("", taskStop, nil)
+		stop = conn.latestAction("", taskStop, nil)
 		if stop != nil {
 			order(stop, f, relOrdered)
 		}
@@ -286,7 +286,7 @@ func (r *rsc) startsVsFencing(f *action) {
 			order(f, a, relOrdered)
 		case status.RequiresQuorum:
 			if a.task == taskStart && r.allowed.get(f.node) != nil && !r.knownOn(f.node) &&
-				!r.unrelatedToGuest(f.node) {
+				!r.isUnrelatedToGuest(f.node) {
 				order(f, a, relOrdered|relUnrunnableFirstBlocks)
 			}
 		}
@@ -298,7 +298,7 @@ func (r *rsc) stopsVsFencing(f *action) {
 	implicit := r.Is(status.NeedsFencing) || f.node.IsGuest()
 	var parentStop *action
 	if len(stops) > 0 && implicit {
-		parentStop = r.top().latest("", taskStop, nil)
+		parentStop = r.top().latestAction("", taskStop, nil)
 	}
 	for _, a := range stops {
 		a.set(pseudo | runnable)

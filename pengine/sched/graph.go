@@ -37,7 +37,7 @@ func (s *scheduler) makeGraph() {
 	}
 	for _, r := range s.rscs {
 		if r.bundle != nil {
-			r.bundle.settleHosts()
+			r.bundle.recordFinalHosts()
 		}
 		r.v.addToGraph()
 	}
@@ -70,8 +70,8 @@ func (s *scheduler) maintenanceNodes() []graph.MaintenanceNode {
 	return out
 }
 
-// wanted reports whether the action belongs in the transition graph.
-func (a *action) wanted() bool {
+// belongsInGraph reports whether the action belongs in the transition graph.
+func (a *action) belongsInGraph() bool {
 	if !a.is(runnable) || a.is(optional) && !a.is(alwaysInGraph) {
 		return false
 	}
@@ -93,9 +93,9 @@ func (a *action) wanted() bool {
 	return n.Online && !n.Unclean
 }
 
-// wantedInput reports whether action a has to wait for the given input. It also clears orderings
-// that turn out not to apply.
-func (s *scheduler) wantedInput(a *action, in *related) bool {
+// isRequiredInput reports whether action a has to wait for the given input. It also clears
+// orderings that turn out not to apply.
+func (s *scheduler) isRequiredInput(a *action, in *orderingEdge) bool {
 	if in.graph {
 		return true
 	}
@@ -131,7 +131,7 @@ func (s *scheduler) wantedInput(a *action, in *related) bool {
 	case b.rsc != nil && b.rsc != a.rsc && b.rsc.Is(status.Failed) && !b.rsc.Is(status.Managed) &&
 		strings.HasSuffix(b.key, "_stop_0") && a.rsc.isVariant(status.Clone):
 		return false
-	case b.is(optional) && b.flags&(alwaysInGraph|inGraph) == 0 && !b.wanted():
+	case b.is(optional) && b.flags&(alwaysInGraph|inGraph) == 0 && !b.belongsInGraph():
 		return false
 	}
 	return true
@@ -139,8 +139,8 @@ func (s *scheduler) wantedInput(a *action, in *related) bool {
 
 // hasLoop reports whether the given input depends, directly or indirectly, on the action
 // passed as the first argument.
-func (s *scheduler) hasLoop(start, a *action, in *related) bool {
-	if in.action.is(detectLoop) || !s.wantedInput(a, in) {
+func (s *scheduler) hasLoop(start, a *action, in *orderingEdge) bool {
+	if in.action.is(detectLoop) || !s.isRequiredInput(a, in) {
 		return false
 	}
 	if in.action == start {
@@ -163,7 +163,7 @@ func (a *action) deduplicate() {
 	}
 	a.set(deduplicated)
 	slices.Reverse(a.before)
-	slices.SortStableFunc(a.before, func(x, y *related) int { return x.action.id - y.action.id })
+	slices.SortStableFunc(a.before, func(x, y *orderingEdge) int { return x.action.id - y.action.id })
 	out := a.before[:0]
 	for _, in := range a.before {
 		if n := len(out); n > 0 && out[n-1].action == in.action {
@@ -179,11 +179,11 @@ func (a *action) deduplicate() {
 
 func (s *scheduler) toGraph(a *action) {
 	a.deduplicate()
-	if a.is(inGraph) || !a.wanted() {
+	if a.is(inGraph) || !a.belongsInGraph() {
 		return
 	}
 	a.set(inGraph)
-	g := s.newGraphed()
+	g := s.newSynapseWithAction()
 	syn := &g.synapse
 	syn.ID = len(s.graph.Synapses)
 	prio := a.priority
@@ -195,12 +195,12 @@ func (s *scheduler) toGraph(a *action) {
 	}
 	syn.Priority = max(0, int(prio))
 	s.graph.Synapses = append(s.graph.Synapses, syn)
-	s.graphAction(a, &g.action)
+	s.fillGraphAction(a, &g.action)
 	g.actions[0] = &g.action
 	syn.Actions = g.actions[:]
 	inputs := 0
 	for _, in := range a.before {
-		if s.wantedInput(a, in) {
+		if s.isRequiredInput(a, in) {
 			in.graph = true
 			inputs++
 		}
@@ -216,16 +216,16 @@ func (s *scheduler) toGraph(a *action) {
 	}
 }
 
-// graphed holds a synapse and its only action in one allocation.
-type graphed struct {
+// synapseWithAction holds a synapse and its only action in one allocation.
+type synapseWithAction struct {
 	synapse graph.Synapse
 	action  graph.Action
 	actions [1]*graph.Action
 }
 
-func (s *scheduler) newGraphed() *graphed {
+func (s *scheduler) newSynapseWithAction() *synapseWithAction {
 	if len(s.graphedSlab) == 0 {
-		s.graphedSlab = make([]graphed, slabSize)
+		s.graphedSlab = make([]synapseWithAction, slabSize)
 	}
 	g := &s.graphedSlab[0]
 	s.graphedSlab = s.graphedSlab[1:]
@@ -246,24 +246,24 @@ func (s *scheduler) graphInput(a *action) graph.Input {
 	if a.rsc != nil && a.rsc.HistoryID != "" {
 		in.OperationKey, in.InternalKey = a.historyKey(), a.key
 	}
-	if a.shownOnNode() {
+	if a.hasNodeInGraph() {
 		in.OnNode, in.OnNodeUUID = a.node.Name, string(a.node.ID)
-		if r := s.router(a); r != nil {
+		if r := s.routerNode(a); r != nil {
 			in.RouterNode = r.Name
 		}
 	}
 	return in
 }
 
-// shownOnNode reports whether the action's element in the graph names the node on which
+// hasNodeInGraph reports whether the action's element in the graph names the node on which
 // the action runs.
-func (a *action) shownOnNode() bool {
+func (a *action) hasNodeInGraph() bool {
 	return a.node != nil &&
 		(!a.is(pseudo) || a.task == taskFence || a.task == taskShutdown || a.task == taskClear || a.task == taskLRMDelete)
 }
 
-// graphAction fills in the graph element g from the scheduler's action.
-func (s *scheduler) graphAction(a *action, g *graph.Action) {
+// fillGraphAction fills in the graph element g from the scheduler's action.
+func (s *scheduler) fillGraphAction(a *action, g *graph.Action) {
 	in := s.graphInput(a)
 	*g = graph.Action{
 		Kind: in.Kind, ID: in.ActionID, Operation: in.Operation, OperationKey: in.OperationKey,
@@ -281,9 +281,9 @@ func (s *scheduler) graphAction(a *action, g *graph.Action) {
 	if a.rsc != nil && !a.is(pseudo) {
 		s.graphPrimitive(a, g)
 	}
-	s.graphAttributes(a, g)
-	if a.shownOnNode() {
-		s.graphDowned(a, g)
+	s.addGraphAttributes(a, g)
+	if a.hasNodeInGraph() {
+		s.addDownedNodes(a, g)
 	}
 }
 
@@ -321,8 +321,8 @@ func (s *scheduler) graphPrimitive(a *action, g *graph.Action) {
 	g.Primitive, r.graphed = p, p
 }
 
-// graphAttributes collects the parameters and meta-attributes that are passed to the agent.
-func (s *scheduler) graphAttributes(a *action, g *graph.Action) {
+// addGraphAttributes collects the parameters and meta-attributes that are passed to the agent.
+func (s *scheduler) addGraphAttributes(a *action, g *graph.Action) {
 	attrs := &s.attrs
 	attrs.list = attrs.list[:0]
 	if s.in.FeatureSet != "" {
@@ -332,9 +332,9 @@ func (s *scheduler) graphAttributes(a *action, g *graph.Action) {
 		attrs.add(k, a.extra[k])
 	}
 	if r := a.rsc; r != nil && (a.node != nil || r.Variant == status.Primitive) {
-		s.graphParams(a, g)
+		s.addGraphParams(a, g)
 	}
-	if a.shownOnNode() {
+	if a.hasNodeInGraph() {
 		a.meta.set("on_node", g.OnNode)
 		a.meta.set("on_node_uuid", g.OnNodeUUID)
 	}
@@ -343,32 +343,31 @@ func (s *scheduler) graphAttributes(a *action, g *graph.Action) {
 		r.v.graphMeta(attrs)
 	}
 	if a.rsc != nil {
-		s.guestMeta(a, attrs)
+		s.addGuestMeta(a, attrs)
 	}
 	g.Attributes = make([]graph.Attr, 0, len(attrs.list))
 	for _, at := range attrs.list {
-		if attributeName(at.Name) {
+		if isXMLAttributeName(at.Name) {
 			g.Attributes = append(g.Attributes, at)
 		}
 	}
 }
 
-// graphParams adds the resource's parameters to a graph action.
-func (s *scheduler) graphParams(a *action, g *graph.Action) {
+// addGraphParams adds the resource's parameters to a graph action.
+func (s *scheduler) addGraphParams(a *action, g *graph.Action) {
 	r := a.rsc
 	params := s.c.Params(r.Resource, a.node)
 	for _, k := range keysOf(params) {
 		v := params[k]
-		if addr := ""; k == "addr" && v == "#uname" {
-			addr = s.c.BundleAddress(r.Resource)
-			if addr != "" {
+		if k == "addr" && v == "#uname" {
+			if addr := s.c.BundleAddress(r.Resource); addr != "" {
 				v = addr
 			} else if base, ok := s.c.Params(r.Resource, nil)["addr"]; ok {
 				v = base
 			}
 		}
 		switch {
-		case attributeName(k):
+		case isXMLAttributeName(k):
 			s.attrs.add(k, v)
 		case k != "":
 			g.Params = append(g.Params, graph.Attr{Name: k, Value: v})
@@ -376,9 +375,9 @@ func (s *scheduler) graphParams(a *action, g *graph.Action) {
 	}
 }
 
-// attributeName reports whether a parameter name is a valid XML attribute name. Other parameters
-// are written as child elements.
-func attributeName(k string) bool {
+// isXMLAttributeName reports whether a parameter name is a valid XML attribute name. Other
+// parameters are written as child elements.
+func isXMLAttributeName(k string) bool {
 	for i, c := range k {
 		letter := c == '_' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' ||
 			c >= 0xc0 && c <= 0x24f && c != 0xd7 && c != 0xf7
@@ -389,9 +388,9 @@ func attributeName(k string) bool {
 	return k != ""
 }
 
-// guestMeta adds the meta-attributes that tell an agent on a guest node the name of the physical
+// addGuestMeta adds the meta-attributes that tell an agent on a guest node the name of the physical
 // host.
-func (s *scheduler) guestMeta(a *action, attrs *attrSet) {
+func (s *scheduler) addGuestMeta(a *action, attrs *attrSet) {
 	if !a.node.IsGuest() {
 		return
 	}
@@ -416,8 +415,8 @@ func (s *scheduler) guestMeta(a *action, attrs *attrSet) {
 	attrs.add("CRM_meta_physical_host", host.Name)
 }
 
-// graphDowned records which nodes are expected to go down as a result of the action.
-func (s *scheduler) graphDowned(a *action, g *graph.Action) {
+// addDownedNodes records which nodes are expected to go down as a result of the action.
+func (s *scheduler) addDownedNodes(a *action, g *graph.Action) {
 	switch {
 	case a.task == taskShutdown:
 		g.Downed = []graph.Downed{{Node: string(a.node.ID)}}

@@ -14,7 +14,7 @@ type group struct{ primitive }
 
 func (g group) last() *rsc { return g.children[len(g.children)-1] }
 
-func (g group) assign(prefer *node, stopIfFail bool) *alloc {
+func (g group) assign(prefer *node, stopIfFail bool) *nodeScore {
 	r := g.rsc
 	if !r.has(unassigned) {
 		return r.assigned
@@ -25,7 +25,7 @@ func (g group) assign(prefer *node, stopIfFail bool) *alloc {
 	r.mark(assigning)
 	r.Role = r.children[0].Role
 	r.s.showScores(r, "pcmk__group_assign")
-	var first *alloc
+	var first *nodeScore
 	for _, k := range r.children {
 		if a := k.v.assign(prefer, stopIfFail); first == nil {
 			first = a
@@ -59,13 +59,13 @@ func (g group) internalConstraints() {
 	orderTasks(r, taskStart, r, taskStarted, relUnrunnableFirstBlocks)
 	var previous, lastActive *rsc
 	for _, m := range r.children {
-		g.member(m, previous, &lastActive)
+		g.addMemberConstraints(m, previous, &lastActive)
 		previous = m
 	}
 }
 
-// member creates the implicit orderings and colocations of one group member.
-func (g group) member(m, previous *rsc, lastActive **rsc) {
+// addMemberConstraints creates the implicit orderings and colocations of one group member.
+func (g group) addMemberConstraints(m, previous *rsc, lastActive **rsc) {
 	r := g.rsc
 	promotable := r.top().Is(status.Promotable)
 	m.v.internalConstraints()
@@ -182,7 +182,7 @@ func (g group) actionFlags(a *action, n *node) actionFlags {
 	f := optional | runnable | pseudo
 	for _, m := range g.children {
 		task := primitiveTask(m, a.task)
-		b := m.latest("", task, n)
+		b := m.latestAction("", task, n)
 		if b == nil {
 			if task != taskStop && task != taskDemote {
 				f &^= runnable
@@ -202,7 +202,8 @@ func (g group) actionFlags(a *action, n *node) actionFlags {
 	return f
 }
 
-// primitiveTask maps the task of a collective resource to the corresponding task of its child r.
+// primitiveTask maps the task of a group, clone or bundle to the corresponding task of the
+// given child resource.
 func primitiveTask(r *rsc, task string) string {
 	if r.Variant != status.Primitive {
 		switch task {
@@ -238,10 +239,10 @@ func primitiveTask(r *rsc, task string) string {
 	return "no_action"
 }
 
-func (g group) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changed {
+func (g group) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changedActions {
 	ch := g.s.updateOrdered(first, then, flags, filter, rel)
 	for _, m := range then.rsc.children {
-		if b := m.latest("", then.task, n); b != nil {
+		if b := m.latestAction("", then.task, n); b != nil {
 			ch |= m.v.updateOrdered(first, b, n, flags, filter, rel)
 		}
 	}
@@ -329,7 +330,7 @@ func (g group) collectThisWith(orig *rsc, list *[]*colocation) {
 	}
 }
 
-func (g group) addColocatedScores(target *rsc, nodes *table, c *colocation, factor float32, flags selectFlags) {
+func (g group) addColocatedScores(target *rsc, nodes *scoreTable, c *colocation, factor float32, flags selectFlags) {
 	if g.has(updatingScores) {
 		return
 	}

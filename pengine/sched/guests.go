@@ -10,12 +10,13 @@ import "github.com/quorate/quorate/pengine/status"
 // runs on none of its possible hosts. An empty operation history does not prove any of
 // these conditions.
 //
-// Pacemaker lacks these rules, so they are skipped if Pacemaker wrote the whole history.
+// Pacemaker does not have these rules. For compatibility, they are skipped if all entries in
+// the operation history were written by Pacemaker.
 
-// awaitContainer delays a guest's fencing action f until the guest's container l is known
-// to be down.
+// awaitContainer delays the fencing action of a guest node until the guest's container is
+// known to be down.
 func (s *scheduler) awaitContainer(l *rsc, f *action) {
-	if !s.ownHistory() {
+	if !s.hasQuorateHistory() {
 		return
 	}
 	const rel = relOrdered | relUnrunnableFirstBlocks
@@ -24,7 +25,7 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 			order(stop, f, rel)
 		}
 	}
-	proofs, possible := l.proofsOfAbsence()
+	proofs, possible := l.actionsProvingStopped()
 	for _, proof := range proofs {
 		order(proof, f, rel)
 	}
@@ -33,10 +34,10 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 	}
 }
 
-// proofsOfAbsence returns the probes and fencing actions that must succeed to prove that a
+// actionsProvingStopped returns the probes and fencing actions that must succeed to prove that a
 // container is stopped. A container that is known to be active needs none. The second
 // result is false if a possible host can be neither probed nor fenced.
-func (r *rsc) proofsOfAbsence() (proofs []*action, possible bool) {
+func (r *rsc) actionsProvingStopped() (proofs []*action, possible bool) {
 	if len(r.ActiveOn) > 0 {
 		return nil, true
 	}
@@ -44,7 +45,7 @@ func (r *rsc) proofsOfAbsence() (proofs []*action, possible bool) {
 	possible = true
 	for _, n := range s.nodes {
 		switch {
-		case r.Probed.Has(n), n.Remote && !r.nests():
+		case r.Probed.Has(n), n.Remote && !r.allowsNesting():
 		case !n.Unclean:
 			proofs = append(proofs, r.findTask(taskMonitor, n, true)...)
 		case s.c.CanFence(n):
@@ -56,24 +57,24 @@ func (r *rsc) proofsOfAbsence() (proofs []*action, possible bool) {
 	return proofs, possible
 }
 
-// nests reports whether r is the container of a guest node and may itself run on a remote
+// allowsNesting reports whether r is the container of a guest node and may itself run on a remote
 // node.
-func (r *rsc) nests() bool {
+func (r *rsc) allowsNesting() bool {
 	conn := r.guestConnection()
 	return conn != nil && conn.has(nestingAllowed)
 }
 
-// neverInGuest reports whether the resource is of a kind that cannot run on a guest node.
-func (r *rsc) neverInGuest() bool {
-	return r.Any(status.FenceDevice|status.IsConnection) || r.guestConnection() != nil && !r.nests()
+// cannotRunInGuest reports whether the resource is of a kind that cannot run on a guest node.
+func (r *rsc) cannotRunInGuest() bool {
+	return r.Any(status.FenceDevice|status.IsConnection) || r.guestConnection() != nil && !r.allowsNesting()
 }
 
-// unrelatedToGuest reports whether n is a guest whose fencing cannot affect the resource.
-func (r *rsc) unrelatedToGuest(n *node) bool {
+// isUnrelatedToGuest reports whether n is a guest whose fencing cannot affect the resource.
+func (r *rsc) isUnrelatedToGuest(n *node) bool {
 	if !n.IsGuest() || r.Resource == n.Connection || r.Resource == n.Connection.Launcher {
 		return false
 	}
-	return r.neverInGuest() && r.s.ownHistory()
+	return r.cannotRunInGuest() && r.s.hasQuorateHistory()
 }
 
 // awaitUnknownGuests delays the start of a resource that might already be running in a
@@ -82,17 +83,17 @@ func (r *rsc) unrelatedToGuest(n *node) bool {
 // then probe the resource there.
 func (s *scheduler) awaitUnknownGuests() {
 	for _, n := range s.nodes {
-		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.ownHistory() {
+		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.hasQuorateHistory() {
 			continue
 		}
 		if n.RemoteFenced {
 			continue
 		}
-		proofs := s.proofsOfEmptyGuest(n)
+		proofs := s.actionsProvingGuestDown(n)
 		if len(proofs) == 0 {
 			continue
 		}
-		starts := startsOfPossibleTenants(s.rscs, n, nil)
+		starts := startsOfUnprobedResources(s.rscs, n, nil)
 		if len(starts) == 0 {
 			continue
 		}
@@ -108,16 +109,16 @@ func (s *scheduler) awaitUnknownGuests() {
 	}
 }
 
-// proofsOfEmptyGuest returns the actions that must succeed to prove that a guest node is
+// actionsProvingGuestDown returns the actions that must succeed to prove that a guest node is
 // down.
-func (s *scheduler) proofsOfEmptyGuest(n *node) []*action {
+func (s *scheduler) actionsProvingGuestDown(n *node) []*action {
 	for _, op := range []string{"off", "reboot"} {
 		if f := s.singletons["stonith-"+n.Name+"-"+op]; f != nil && n.RemoteReset {
 			return []*action{f}
 		}
 	}
 	l := s.of[n.Connection.Launcher]
-	proofs, _ := l.proofsOfAbsence()
+	proofs, _ := l.actionsProvingStopped()
 	if n.Online {
 		return proofs
 	}
@@ -129,15 +130,15 @@ func (s *scheduler) proofsOfEmptyGuest(n *node) []*action {
 	return proofs
 }
 
-// startsOfPossibleTenants finds resources that appear inactive but might be running in the
+// startsOfUnprobedResources finds resources that appear inactive but might be running in the
 // guest node. It appends their start actions to the starts slice.
-func startsOfPossibleTenants(list []*rsc, guest *node, starts []*action) []*action {
+func startsOfUnprobedResources(list []*rsc, guest *node, starts []*action) []*action {
 	for _, r := range list {
 		if len(r.children) > 0 {
-			starts = startsOfPossibleTenants(r.children, guest, starts)
+			starts = startsOfUnprobedResources(r.children, guest, starts)
 			continue
 		}
-		if len(r.ActiveOn) > 0 || r.knownOn(guest) || r.neverInGuest() || r.InBundle() {
+		if len(r.ActiveOn) > 0 || r.knownOn(guest) || r.cannotRunInGuest() || r.InBundle() {
 			continue
 		}
 		if a := r.allowed.get(guest); a != nil && a.probe != status.ProbeNever {
@@ -147,22 +148,22 @@ func startsOfPossibleTenants(list []*rsc, guest *node, starts []*action) []*acti
 	return starts
 }
 
-// reconnectsAll reports whether the graph starts the connection of every node marked
+// reconnectsAllNodes reports whether the graph starts the connection of every node marked
 // [status.Node.Reconnecting]. For a guest node, the graph must also leave the container
 // running.
-func (s *scheduler) reconnectsAll() bool {
+func (s *scheduler) reconnectsAllNodes() bool {
 	for _, n := range s.nodes {
 		if !n.Reconnecting {
 			continue
 		}
 		conn := s.of[n.Connection]
-		if start := conn.latest("", taskStart, nil); start == nil || !start.is(inGraph) {
+		if start := conn.latestAction("", taskStart, nil); start == nil || !start.is(inGraph) {
 			return false
 		}
 		if conn.launcher == nil {
 			continue
 		}
-		if stop := conn.launcher.latest("", taskStop, nil); stop != nil && !stop.is(optional) {
+		if stop := conn.launcher.latestAction("", taskStop, nil); stop != nil && !stop.is(optional) {
 			return false
 		}
 	}

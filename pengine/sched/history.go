@@ -22,7 +22,7 @@ func (s *scheduler) internalConstraints() {
 // checkHistory compares the operation history with the configuration to detect changed resources.
 func (s *scheduler) checkHistory() {
 	for _, n := range s.nodes {
-		if !n.Maintenance && !available(n) {
+		if !n.Maintenance && !isAvailable(n) {
 			continue
 		}
 		state := document.ChildWith(document.Child(s.c.Root, "status"), "node_state", "uname", n.Name)
@@ -53,7 +53,7 @@ func (r *rsc) agentChanged(e *etree.Element, n *node, active bool) bool {
 		}
 	}
 	if is && active {
-		r.act(taskStop, n, false)
+		r.taskAction(taskStop, n, false)
 		r.Set(status.StartPending)
 	}
 	return is
@@ -132,7 +132,7 @@ func (r *rsc) checkConfig(n *node, op *etree.Element) bool {
 	d := s.c.CompareDigest(r.Resource, op, n)
 	if s.c.Sanitized && d.Result != status.DigestSame {
 		if secure, has := document.Lookup(op, "op-secure-digest"); has && d.Same(secure, d.Secure) {
-			s.showNotes(r.privateNote(task, interval, n, document.Get(op, "transition-magic")))
+			s.showNotes(r.privateParamsNote(task, interval, n, document.Get(op, "transition-magic")))
 			return false
 		}
 	}
@@ -159,9 +159,9 @@ func (r *rsc) checkConfig(n *node, op *etree.Element) bool {
 
 func (r *rsc) forceRestart(task string, interval uint, n *node) {
 	a := r.s.opAction(r, r.opKey(task, interval), task, nil, false)
-	a.because("resource definition change", true)
+	a.setReason("resource definition change", true)
 	if r.s.in.Trace {
-		r.s.noteLoss(a, loss{flag: optional, with: r.ID})
+		r.s.recordClearedFlag(a, clearedFlag{flag: optional, with: r.ID})
 	}
 	r.s.unfence(r, n, "Device parameters changed")
 }
@@ -172,12 +172,12 @@ func (r *rsc) reload(n *node) {
 		return
 	}
 	if r.Is(status.StartPending) {
-		r.act(taskStop, n, false)
+		r.taskAction(taskStop, n, false)
 		return
 	}
 	r.mark(reloading)
-	a := r.act(taskReload, n, false)
-	a.because("resource definition change", false)
+	a := r.taskAction(taskReload, n, false)
+	a.setReason("resource definition change", false)
 	for _, task := range []string{taskStop, taskDemote} {
 		r.s.addOrdering(ordering{firstAction: a, then: r, thenKey: r.key(task), rel: relOrdered | relThenCancelsFirst})
 	}

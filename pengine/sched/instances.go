@@ -13,10 +13,10 @@ import (
 
 // canRun reports whether an instance is allowed to run on a node.
 func (r *rsc) canRun(n *node, perNode int) bool {
-	if r.Is(status.Removed) || !available(n) {
+	if r.Is(status.Removed) || !isAvailable(n) {
 		return false
 	}
-	a := r.topAllowed(n)
+	a := r.parentScoreOn(n)
 	return a != nil && a.score >= 0 && a.count < perNode
 }
 
@@ -37,20 +37,20 @@ func (r *rsc) banUnavailable(perNode int) {
 
 // colocationScore returns the score that an instance's colocations give to node n.
 func (r *rsc) colocationScore(n *node) score {
-	t := make(table, len(r.s.nodes))
-	t[n.Index] = &alloc{node: n, score: n.Base}
+	t := make(scoreTable, len(r.s.nodes))
+	t[n.Index] = &nodeScore{node: n, score: n.Base}
 	for _, c := range r.thisWithColocations() {
 		c.primary.v.addColocatedScores(r, &t, c, float32(c.score)/float32(infinity), 0)
 	}
 	for _, c := range r.withThisColocations() {
-		if c.influences(r) {
+		if c.hasInfluence(r) {
 			c.dependent.v.addColocatedScores(r, &t, c, float32(c.score)/float32(infinity), selectNonNegative)
 		}
 	}
 	return t[n.Index].score
 }
 
-func (r *rsc) didFail() bool { return r.anyFlag(status.Failed) }
+func (r *rsc) didFail() bool { return r.hasFlagInTree(status.Failed) }
 
 // compareInstances defines the order in which instances are assigned.
 func compareInstances(x, y *rsc) int {
@@ -59,7 +59,7 @@ func compareInstances(x, y *rsc) int {
 	if all1 > 0 && all2 > 0 && all1 != all2 {
 		return better(all1 < all2)
 	}
-	ok1, ok2 := x.mayRun(&n1), y.mayRun(&n2)
+	ok1, ok2 := x.isAllowedOn(&n1), y.isAllowedOn(&n2)
 	if ok1 != ok2 {
 		return better(ok1)
 	}
@@ -72,11 +72,11 @@ func compareInstances(x, y *rsc) int {
 	case n1 == nil || n2 == nil:
 		return better(n1 != nil)
 	}
-	ok1, ok2 = available(n1), available(n2)
+	ok1, ok2 = isAvailable(n1), isAvailable(n2)
 	if ok1 != ok2 {
 		return better(ok1)
 	}
-	a1, a2 := x.topAllowed(n1), y.topAllowed(n2)
+	a1, a2 := x.parentScoreOn(n1), y.parentScoreOn(n2)
 	switch {
 	case a1 == nil && a2 == nil:
 		return 0
@@ -96,9 +96,9 @@ func compareInstances(x, y *rsc) int {
 	return x.number - y.number
 }
 
-// mayRun reports whether the resource is allowed on the node that n points to. If not, it
+// isAllowedOn reports whether the resource is allowed on the node that n points to. If not, it
 // sets *n to nil.
-func (r *rsc) mayRun(n **node) bool {
+func (r *rsc) isAllowedOn(n **node) bool {
 	if *n == nil {
 		return true
 	}
@@ -109,16 +109,16 @@ func (r *rsc) mayRun(n **node) bool {
 	return true
 }
 
-func (r *rsc) countParent(a *alloc) {
+func (r *rsc) countParent(a *nodeScore) {
 	if a == nil {
 		return
 	}
-	if p := r.topAllowed(a.node); p != nil {
+	if p := r.parentScoreOn(a.node); p != nil {
 		p.count++
 	}
 }
 
-func (r *rsc) assignInstance(prefer *node, perNode int) *alloc {
+func (r *rsc) assignInstance(prefer *node, perNode int) *nodeScore {
 	if r.has(assigning) {
 		return nil
 	}
@@ -128,7 +128,7 @@ func (r *rsc) assignInstance(prefer *node, perNode int) *alloc {
 	return chosen
 }
 
-type backup map[*rsc]table
+type backup map[*rsc]scoreTable
 
 func (b backup) save(r *rsc) {
 	b[r] = r.allowed.clone()
@@ -144,18 +144,18 @@ func (b backup) restore(r *rsc) {
 	}
 }
 
-// assignEarly tries to keep a clone instance on its current node. If the instance prefers
+// tryKeepOnNode tries to keep a clone instance on its current node. If the instance prefers
 // another node, the preferred node is reserved for one of the remaining instances, and the
 // assignment is retried.
-func (r *rsc) assignEarly(current *node, perNode, left int) bool {
-	if !r.allowed.get(current).usable() {
+func (r *rsc) tryKeepOnNode(current *node, perNode, left int) bool {
+	if !r.allowed.get(current).isUsable() {
 		return false
 	}
 	b := backup{}
 	b.save(r)
 	parentAllowed := r.parent.allowed
 	r.parent.allowed = parentAllowed.clone()
-	var chosen *alloc
+	var chosen *nodeScore
 	for reserved := 0; reserved < left; {
 		chosen = r.assignInstance(current, perNode)
 		if chosen.on() == current {
@@ -167,7 +167,7 @@ func (r *rsc) assignEarly(current *node, perNode, left int) bool {
 			break
 		}
 		reserved++
-		r.unplace()
+		r.unassign()
 		chosen = nil
 	}
 	r.parent.allowed = parentAllowed
@@ -175,16 +175,16 @@ func (r *rsc) assignEarly(current *node, perNode, left int) bool {
 	return chosen != nil
 }
 
-// preferred returns the instance's current node if the instance should stay there, or nil.
-func (r *rsc) preferred(optimal int) *node {
+// nodeToKeep returns the instance's current node if the instance should stay there, or nil.
+func (r *rsc) nodeToKeep(optimal int) *node {
 	if len(r.ActiveOn) == 0 || !r.has(unassigned) || r.Is(status.Failed) {
 		return nil
 	}
 	n := r.CurrentNode()
-	if !available(n) || n.Base < 0 {
+	if !isAvailable(n) || n.Base < 0 {
 		return nil
 	}
-	if a := r.topAllowed(n); a != nil && a.count >= optimal {
+	if a := r.parentScoreOn(n); a != nil && a.count >= optimal {
 		return nil
 	}
 	return n
@@ -195,7 +195,7 @@ func (s *scheduler) assignInstances(collective *rsc, list []*rsc, limit, perNode
 	nodes := 0
 	for _, a := range collective.allowed.list() {
 		a.count = 0
-		if available(a.node) {
+		if isAvailable(a.node) {
 			nodes++
 		}
 	}
@@ -211,7 +211,7 @@ func (s *scheduler) assignInstances(collective *rsc, list []*rsc, limit, perNode
 		if !k.has(unassigned) {
 			continue
 		}
-		if n := k.preferred(optimal); n != nil && k.assignEarly(n, perNode, limit-done) {
+		if n := k.nodeToKeep(optimal); n != nil && k.tryKeepOnNode(n, perNode, limit-done) {
 			done++
 		}
 	}
@@ -220,7 +220,7 @@ func (s *scheduler) assignInstances(collective *rsc, list []*rsc, limit, perNode
 			continue
 		}
 		if done >= limit {
-			k.ban(nil, -infinity, s.cause(CauseInstances, "all", collective))
+			k.adjustScore(nil, -infinity, s.cause(CauseInstances, "all", collective))
 		} else if k.assignInstance(nil, perNode) != nil {
 			done++
 		}
@@ -255,9 +255,9 @@ func (r *rsc) addState(st *instanceState) {
 	st.restarting = st.restarting || starting && stopping
 }
 
-// instanceActions creates the actions of the instances and the pseudo actions of their clone or
-// bundle.
-func (s *scheduler) instanceActions(r *rsc, list []*rsc) {
+// createInstanceActions creates the actions of the instances and the pseudo actions of their
+// clone or bundle.
+func (s *scheduler) createInstanceActions(r *rsc, list []*rsc) {
 	var st instanceState
 	for _, k := range list {
 		k.v.createActions()
@@ -288,15 +288,15 @@ func (r *rsc) instances() []*rsc {
 	return r.children
 }
 
-// matches reports whether an instance has the given role on node n.
-func (r *rsc) matches(n *node, role status.Role, current bool, attr string) bool {
+// hasRoleOn reports whether an instance has the given role on node n.
+func (r *rsc) hasRoleOn(n *node, role status.Role, current bool, attr string) bool {
 	if role != status.RoleUnknown && role != r.State(current) {
 		return false
 	}
 	var on *node
-	if !r.anyFlag(status.Blocked) {
+	if !r.hasFlagInTree(status.Blocked) {
 		if current {
-			on = r.currentOne()
+			on = r.soleActiveNode()
 		} else {
 			on = r.assignedTo().on()
 		}
@@ -312,12 +312,12 @@ func (r *rsc) matches(n *node, role status.Role, current bool, attr string) bool
 	return sameAttr(a, okA, b, okB)
 }
 
-// compatible returns the instance of a clone or bundle that is paired with r for
+// findPairedInstance returns the instance of a clone or bundle that is paired with r for
 // interleaving, or nil if no instance matches.
-func compatible(r, collective *rsc, role status.Role, current bool, attr string) *rsc {
+func findPairedInstance(r, collective *rsc, role status.Role, current bool, attr string) *rsc {
 	on := func(n *node) *rsc {
 		for _, k := range collective.instances() {
-			if k.matches(n, role, current, attr) {
+			if k.hasRoleOn(n, role, current, attr) {
 				return k
 			}
 		}
@@ -325,7 +325,7 @@ func compatible(r, collective *rsc, role status.Role, current bool, attr string)
 	}
 	var n *node
 	if current {
-		n = r.currentOne()
+		n = r.soleActiveNode()
 	} else {
 		n = r.assignedTo().on()
 	}
@@ -368,23 +368,23 @@ func instanceAction(a *action, k *rsc, task string, n *node, first bool) *action
 		}
 	}
 	if inside {
-		if in := k.inContainer(); in != nil {
-			return in.latest("", task, nil)
+		if in := k.containedResource(); in != nil {
+			return in.latestAction("", task, nil)
 		}
 	}
-	return k.latest("", task, n)
+	return k.latestAction("", task, n)
 }
 
-func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actionFlags, rel relation) changed {
-	var ch changed
+func (s *scheduler) updateInterleaved(first, then *action, n *node, filter actionFlags, rel relation) changedActions {
+	var ch changedActions
 	task := instanceTask(first)
 	current := strings.HasSuffix(first.key, "_stopped_0") || strings.HasSuffix(first.key, "_demoted_0")
 	for _, k := range then.rsc.instances() {
-		f := compatible(k, first.rsc, status.RoleUnknown, current, "")
+		f := findPairedInstance(k, first.rsc, status.RoleUnknown, current, "")
 		if f == nil {
-			if !current && rel&(relUnrunnableFirstBlocks|relFirstImpliesThen) != 0 && k.place(nil, true, true) {
+			if !current && rel&(relUnrunnableFirstBlocks|relFirstImpliesThen) != 0 && k.assignNode(nil, true, true) {
 				ch |= changedThen
-				k.noteUnplaced(CauseOrder, "", first.rsc)
+				k.recordUnassigned(CauseOrder, "", first.rsc)
 			}
 			continue
 		}
@@ -417,7 +417,7 @@ func canInterleave(first, then *action) bool {
 }
 
 // updateInstances applies an ordering to a clone or bundle and to its instances.
-func (s *scheduler) updateInstances(first, then *action, n *node, flags, filter actionFlags, rel relation) changed {
+func (s *scheduler) updateInstances(first, then *action, n *node, flags, filter actionFlags, rel relation) changedActions {
 	if then.rsc == nil {
 		return 0
 	}
@@ -426,7 +426,7 @@ func (s *scheduler) updateInstances(first, then *action, n *node, flags, filter 
 	}
 	ch := s.updateOrdered(first, then, flags, filter, rel)
 	for _, k := range then.rsc.instances() {
-		a := k.latest("", then.task, n)
+		a := k.latestAction("", then.task, n)
 		if a == nil || !k.v.actionFlags(a, n).is(runnable) {
 			continue
 		}
@@ -451,7 +451,7 @@ func collectiveFlags(a *action, list []*rsc, n *node) actionFlags {
 		if k.Variant != status.Primitive {
 			on = nil
 		}
-		b := k.latest("", task, on)
+		b := k.latestAction("", task, on)
 		if b == nil {
 			continue
 		}

@@ -28,7 +28,7 @@ func TestStopOnOfflineNodeIsScheduledOnceAndCausesFencing(t *testing.T) {
 	n, r := c.FindNode("a"), c.FindResource("r", status.MatchExact)
 	n.Online = false // the stop is unrunnable, so the node has to be fenced
 	c.Intents = []status.Intent{{Kind: status.IntentStop, Rsc: r, Node: n, Managed: true}}
-	s.takeIntents()
+	s.processIntents()
 	if len(c.Intents) > 0 || !n.Unclean {
 		t.Errorf("got %d remaining intents and unclean=%t, want 0 and true", len(c.Intents), n.Unclean)
 	}
@@ -53,7 +53,7 @@ func TestStopIsKeptWhenResourceBecomesUnmanaged(t *testing.T) {
 	n, r := c.FindNode("a"), c.FindResource("r", status.MatchExact)
 	c.Intents = []status.Intent{{Kind: status.IntentStop, Rsc: r, Node: n, Managed: true}}
 	r.Clear(status.Managed)
-	s.takeIntents()
+	s.processIntents()
 	if stops := s.of[r].findTask(taskStop, n, true); len(stops) != 1 || stops[0].is(optional) {
 		t.Errorf("the requested stop is missing or optional: %v", stops)
 	}

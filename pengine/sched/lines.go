@@ -44,15 +44,15 @@ func (s *scheduler) showNotes(notes ...string) {
 	}
 }
 
-// privateNote returns the message that says that only the private parameters of a resource
+// privateParamsNote returns the message that says that only the private parameters of a resource
 // have changed.
-func (r *rsc) privateNote(task string, intervalMS uint, n *node, magic string) string {
+func (r *rsc) privateParamsNote(task string, intervalMS uint, n *node, magic string) string {
 	return fmt.Sprintf("Only 'private' parameters to %s-interval %s for %s on %s changed: %s",
-		readable(intervalMS), task, r.ID, n.Name, magic)
+		formatInterval(intervalMS), task, r.ID, n.Name, magic)
 }
 
-// readable formats an interval in the same way as Pacemaker.
-func readable(ms uint) string {
+// formatInterval formats an interval in the same way as Pacemaker.
+func formatInterval(ms uint) string {
 	if ms == 0 {
 		return "0s"
 	}

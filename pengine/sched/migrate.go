@@ -11,13 +11,13 @@ import (
 // canMigrate reports whether the resource can be live-migrated.
 func (r *rsc) canMigrate(current *node) bool {
 	return r.Is(status.Migratable|status.Managed) && !r.Any(status.Failed|status.StartPending) &&
-		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.guestRestarts(r.node())
+		current != nil && !current.Unclean && r.assigned != nil && !r.node().Unclean && !r.s.willGuestRestart(r.node())
 }
 
-// guestRestarts reports whether the node is a running guest that will be stopped and then
+// willGuestRestart reports whether the node is a running guest that will be stopped and then
 // started on another host. A resource must not migrate to such a guest, because the
 // resource would be lost when the guest stops.
-func (s *scheduler) guestRestarts(n *node) bool {
+func (s *scheduler) willGuestRestart(n *node) bool {
 	if !n.IsGuest() {
 		return false
 	}
@@ -26,14 +26,14 @@ func (s *scheduler) guestRestarts(n *node) bool {
 	return host != nil && host != l.node() && !l.Is(status.Migratable)
 }
 
-// migrate creates the actions for a live migration.
-func (r *rsc) migrate(current *node) {
-	start, stop := r.act(taskStart, r.node(), true), r.act(taskStop, current, true)
+// createMigrationActions creates the actions for a live migration.
+func (r *rsc) createMigrationActions(current *node) {
+	start, stop := r.taskAction(taskStart, r.node(), true), r.taskAction(taskStop, current, true)
 	var to *action
 	if r.MigrationTarget == nil {
-		to = r.act(taskMigrateTo, current, true)
+		to = r.taskAction(taskMigrateTo, current, true)
 	}
-	from := r.act(taskMigrateFrom, r.node(), true)
+	from := r.taskAction(taskMigrateFrom, r.node(), true)
 	start.set(migratable | pseudo)
 	stop.set(migratable)
 	from.set(migratable)
@@ -64,18 +64,18 @@ func (r *rsc) migrate(current *node) {
 	}
 }
 
-// finishHandover completes the migration of a remote connection resource, even though the
-// resource is no longer assigned to the migration's target. At this point, the source has
-// disconnected from the remote node and the target has not connected yet. Without the
-// migrate_from action, no cluster node could stop the resources on the remote node.
-func (r *rsc) finishHandover() {
+// finishConnectionMigration completes the migration of a remote connection resource, even
+// though the resource is no longer assigned to the migration's target. At this point, the
+// source has disconnected from the remote node and the target has not connected yet. Without
+// the migrate_from action, no cluster node could stop the resources on the remote node.
+func (r *rsc) finishConnectionMigration() {
 	remote := r.s.findNode(r.ID)
 	if remote == nil || !remote.RemoteTracked || len(remote.Running) == 0 || r.Is(status.Failed) || r.HandedTo.Unclean {
 		return
 	}
-	r.attach = r.act(taskMigrateFrom, r.HandedTo, false)
-	r.attach.meta.set("migrate_source", r.HandedFrom.Name)
-	r.attach.meta.set("migrate_target", r.HandedTo.Name)
+	r.migrateFrom = r.taskAction(taskMigrateFrom, r.HandedTo, false)
+	r.migrateFrom.meta.set("migrate_source", r.HandedFrom.Name)
+	r.migrateFrom.meta.set("migrate_target", r.HandedTo.Name)
 	orderTasks(r, taskMigrateFrom, r, taskStop, relOrdered)
 }
 
@@ -89,7 +89,7 @@ func taskOf(a *action, key string) string {
 
 // orderMigrations adds the orderings of migration actions that an ordering constraint implies.
 func (s *scheduler) orderMigrations(o *ordering) {
-	if o.first == nil || o.then == nil || o.first == o.then || o.first.isParent(o.then) || o.then.isParent(o.first) {
+	if o.first == nil || o.then == nil || o.first == o.then || o.first.hasAncestor(o.then) || o.then.hasAncestor(o.first) {
 		return
 	}
 	m1, m2 := o.first.Is(status.Migratable), o.then.Is(status.Migratable)

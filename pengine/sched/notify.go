@@ -19,7 +19,7 @@ type notification struct {
 	active, inactive             []notifyEntry
 	start, stop, promote, demote []notifyEntry
 	promoted, unpromoted         []notifyEntry
-	allowed                      table
+	allowed                      scoreTable
 	keys                         [][2]string
 }
 
@@ -122,21 +122,21 @@ func (r *rsc) createNotifications() {
 	}
 	for _, n := range []*notification{r.notify.start, r.notify.stop, r.notify.promote, r.notify.demote} {
 		if n != nil {
-			n.collect(r, true)
-			n.environment(r)
+			n.collectInstances(r, true)
+			n.buildEnvironment(r)
 			n.create(r)
 		}
 	}
 }
 
-// collect builds the lists of clone instances that the notification passes to the agents.
-func (n *notification) collect(r *rsc, activity bool) {
+// collectInstances builds the lists of clone instances that the notification passes to the agents.
+func (n *notification) collectInstances(r *rsc, activity bool) {
 	if n.allowed == nil {
 		n.allowed = r.allowed
 	}
 	if len(r.children) > 0 {
 		for _, k := range r.children {
-			n.collect(k, activity)
+			n.collectInstances(k, activity)
 		}
 		return
 	}
@@ -219,8 +219,8 @@ func (n *notification) addList(name string, list []notifyEntry) string {
 	return r
 }
 
-// environment builds the notify_* variables that are passed to agents.
-func (n *notification) environment(r *rsc) {
+// buildEnvironment builds the notify_* variables that are passed to agents.
+func (n *notification) buildEnvironment(r *rsc) {
 	required := n.addList("stop", n.stop) != " " && n.task == taskStop
 	required = required || len(n.start) > 0 && n.task == taskStart || len(n.demote) > 0 && n.task == taskDemote ||
 		len(n.promote) > 0 && n.task == taskPromote
@@ -301,7 +301,7 @@ func (n *notification) create(r *rsc) {
 }
 
 func (n *notification) createDown(r *rsc) {
-	stop := r.latest("", taskStop, nil)
+	stop := r.latestAction("", taskStop, nil)
 	for _, on := range r.ActiveOn {
 		if stop != nil && stop.is(pseudo) && (on.Unclean || on.RemoteReset) {
 			continue
@@ -314,9 +314,9 @@ func (n *notification) createDown(r *rsc) {
 }
 
 func (n *notification) createUp(r *rsc) {
-	start := r.latest("", taskStart, nil)
+	start := r.latestAction("", taskStart, nil)
 	if start != nil && start.node != nil && start.node.Connection != nil {
-		conn := r.s.of[start.node.Connection].latest("", taskStart, nil)
+		conn := r.s.of[start.node.Connection].latestAction("", taskStart, nil)
 		if conn != nil && !conn.is(runnable) {
 			return
 		}
@@ -363,7 +363,7 @@ func (r *rsc) notifyAfterFencing(stop, fencing *action) {
 	if n == nil {
 		return
 	}
-	n.collect(r, false)
+	n.collectInstances(r, false)
 	n.add("notify_stop_resource", r.ID)
 	n.add("notify_stop_uname", stop.node.Name)
 	n.create(r.top())

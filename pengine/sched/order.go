@@ -55,7 +55,7 @@ func (s *scheduler) orderKind(e *etree.Element) orderKind {
 	return kindMandatory
 }
 
-func (s *scheduler) symmetry(e *etree.Element, kind orderKind, inherited opt) symmetry {
+func (s *scheduler) symmetry(e *etree.Element, kind orderKind, inherited optionalAttr) symmetry {
 	if _, has := document.Lookup(e, "kind"); has {
 		kind = s.orderKind(e)
 	} else if _, has := document.Lookup(e, "score"); has {
@@ -101,8 +101,8 @@ func orderRelation(kind orderKind, first string, sym symmetry) relation {
 func (s *scheduler) unpackOrder(e *etree.Element) {
 	inherited, has := document.Lookup(e, "symmetrical")
 	kind := s.orderKind(e)
-	sym := s.symmetry(e, kind, opt{})
-	x, ok := s.expandTwo(e, "first", "then", "first-action", "then-action", "action")
+	sym := s.symmetry(e, kind, optionalAttr{})
+	x, ok := s.expandBinaryTags(e, "first", "then", "first-action", "then-action", "action")
 	if !ok {
 		return
 	}
@@ -111,7 +111,7 @@ func (s *scheduler) unpackOrder(e *etree.Element) {
 	}
 	var last *etree.Element
 	for set := range document.Children(x, "resource_set") {
-		if !s.orderSet(set, kind, opt{inherited, has}) {
+		if !s.orderSet(set, kind, optionalAttr{inherited, has}) {
 			return
 		}
 		if last != nil {
@@ -142,8 +142,8 @@ func (s *scheduler) orderTwo(e *etree.Element, kind orderKind, sym symmetry) {
 		thenTask = firstTask
 	}
 	rel := orderRelation(kind, firstTask, sym)
-	if least := first.leastBefore(e); least > 0 {
-		s.orderLeast(document.ID(e), first, firstTask, then, thenTask, rel, least)
+	if least := first.minRunnableInstances(e); least > 0 {
+		s.orderAfterMinInstances(document.ID(e), first, firstTask, then, thenTask, rel, least)
 	} else {
 		orderTasks(first, firstTask, then, thenTask, rel)
 	}
@@ -153,9 +153,9 @@ func (s *scheduler) orderTwo(e *etree.Element, kind orderKind, sym symmetry) {
 	}
 }
 
-// leastBefore returns how many clone instances must be runnable to satisfy an ordering (clone-min).
-// Zero means that the ordering applies to the clone as a whole.
-func (r *rsc) leastBefore(e *etree.Element) int {
+// minRunnableInstances returns how many clone instances must be runnable to satisfy an
+// ordering (clone-min). Zero means that the ordering applies to the clone as a whole.
+func (r *rsc) minRunnableInstances(e *etree.Element) int {
 	if r.Variant != status.Clone {
 		return 0
 	}
@@ -169,11 +169,11 @@ func (r *rsc) leastBefore(e *etree.Element) int {
 	return 0
 }
 
-func (s *scheduler) orderLeast(
+func (s *scheduler) orderAfterMinInstances(
 	id string, first *rsc, firstTask string, then *rsc, thenTask string, rel relation, least int,
 ) {
 	met := s.pseudoAction("clone-one-or-more:" + id)
-	met.wantRunnable = least
+	met.minRunnable = least
 	for _, k := range first.children {
 		s.addOrdering(ordering{
 			first:      k,
@@ -188,7 +188,7 @@ func (s *scheduler) orderLeast(
 }
 
 // orderSet orders the members of a resource set.
-func (s *scheduler) orderSet(set *etree.Element, parent orderKind, inherited opt) bool {
+func (s *scheduler) orderSet(set *etree.Element, parent orderKind, inherited optionalAttr) bool {
 	kind := parent
 	if _, has := document.Lookup(set, "kind"); has {
 		kind = s.orderKind(set)
@@ -203,7 +203,7 @@ func (s *scheduler) orderSet(set *etree.Element, parent orderKind, inherited opt
 	}
 	sym := s.symmetry(set, parent, inherited)
 	rel := orderRelation(kind, task, sym)
-	list, ok := s.refs(set)
+	list, ok := s.setMembers(set)
 	if !ok {
 		return false
 	}
@@ -245,14 +245,14 @@ func (s *scheduler) orderSets(id string, set1, set2 *etree.Element, kind orderKi
 	all, given := boolAttr(set1, "require-all")
 	all = all || !given || task1 == taskStop || task1 == taskDemote
 	rel := orderRelation(kind, task1, sym)
-	list1, ok1 := s.refs(set1)
-	list2, ok2 := s.refs(set2)
+	list1, ok1 := s.setMembers(set1)
+	list2, ok2 := s.setMembers(set2)
 	if !ok1 || !ok2 {
 		return false
 	}
 	if !all {
 		any := s.pseudoAction("one-or-more:" + document.ID(set1))
-		any.wantRunnable = 1
+		any.minRunnable = 1
 		for _, r := range list1 {
 			s.addOrdering(ordering{
 				first:      r,

@@ -11,15 +11,16 @@ import "github.com/quorate/quorate/pengine/status"
 // start before the member is up. The pseudo actions stay optional, so they do not restart
 // anything.
 //
-// Pacemaker lacks this rule, so the rule is skipped if Pacemaker wrote the whole history.
+// Pacemaker does not have this rule. For compatibility, the rule is skipped if all entries in
+// the operation history were written by Pacemaker.
 func (s *scheduler) awaitPendingStarts() {
 	var pending []*rsc
 	for _, a := range s.actions {
-		if a.task == taskStart && a.rsc != nil && a.rsc.parent != nil && a.rsc.Is(status.StartPending) && a.wanted() {
+		if a.task == taskStart && a.rsc != nil && a.rsc.parent != nil && a.rsc.Is(status.StartPending) && a.belongsInGraph() {
 			pending = append(pending, a.rsc)
 		}
 	}
-	if len(pending) == 0 || !s.ownHistory() {
+	if len(pending) == 0 || !s.hasQuorateHistory() {
 		return
 	}
 	for _, member := range pending {

@@ -28,7 +28,7 @@ const pendingStartCIB = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_co
  op-status="-1" interval="0" op-sequence="1" op-digest="%[2]s" transition-key="1:1:0:dc" transition-magic="-1:193;1:1:0:dc"/>
 </lrm_resource></lrm_resources></lrm></node_state></status></cib>`
 
-func TestResourceOrderedAfterGroupOrCloneWaitsForPendingStart(t *testing.T) {
+func TestDependentOfGroupOrCloneWaitsForPendingStart(t *testing.T) {
 	for _, kind := range []string{"group", "clone"} {
 		t.Run(kind, func(t *testing.T) {
 			root, err := document.Parse(fmt.Appendf(nil, pendingStartCIB, kind, opdigest.All(nil)))

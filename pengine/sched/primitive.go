@@ -12,7 +12,7 @@ import (
 // primitive implements variant for primitive resources. The other variants embed it.
 type primitive struct{ *rsc }
 
-func (p primitive) assign(prefer *node, stopIfFail bool) *alloc {
+func (p primitive) assign(prefer *node, stopIfFail bool) *nodeScore {
 	r, s := p.rsc, p.s
 	if r.parent != nil && !r.parent.has(assigning) {
 		r.parent.v.assign(prefer, stopIfFail)
@@ -38,7 +38,7 @@ func (p primitive) assign(prefer *node, stopIfFail bool) *alloc {
 		}
 	}
 	if r.NextRole == status.RoleStopped {
-		r.ban(nil, -infinity, s.cause(CauseTargetRole, r.NextRoleWhy, nil))
+		r.adjustScore(nil, -infinity, s.cause(CauseTargetRole, r.NextRoleWhy, nil))
 	} else if r.NextRole > r.Role && !s.c.Quorate && s.c.Options.NoQuorum == status.NoQuorumFreeze {
 		r.SetNextRole(r.Role, "no-quorum-policy=freeze")
 	}
@@ -49,15 +49,15 @@ func (p primitive) assign(prefer *node, stopIfFail bool) *alloc {
 	switch {
 	case !r.Is(status.Managed):
 		r.SetNextRole(r.Role, "unmanaged")
-		var to *alloc
+		var to *nodeScore
 		if n := r.CurrentNode(); n != nil {
-			to = &alloc{node: n, score: n.Base}
+			to = &nodeScore{node: n, score: n.Base}
 		}
-		r.place(to, true, stopIfFail)
+		r.assignNode(to, true, stopIfFail)
 	case s.c.Options.StopAll:
-		r.place(nil, true, stopIfFail)
+		r.assignNode(nil, true, stopIfFail)
 	default:
-		r.placeBest(prefer, stopIfFail)
+		r.assignBestNode(prefer, stopIfFail)
 	}
 	r.unmark(assigning)
 	if r.Is(status.IsConnection) {
@@ -83,7 +83,7 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 // applyThisWith applies a colocation in which r is the dependent. An optional colocation that
 // leaves no usable node is rolled back.
 func (r *rsc) applyThisWith(c *colocation) {
-	var backup table
+	var backup scoreTable
 	if c.dependentRole >= status.RolePromoted || c.score < 0 && c.score > -infinity {
 		backup = r.allowed.clone()
 	}
@@ -107,7 +107,7 @@ func (p primitive) createActions() {
 	}
 	current, all, clean := r.ActiveNode()
 	for _, n := range r.DanglingMigrations {
-		r.act(taskStop, n, false).set(migrationAbort)
+		r.taskAction(taskStop, n, false).set(migrationAbort)
 	}
 	moving := current != nil && r.assigned != nil && current != r.node() && r.NextRole >= status.RoleStarted
 	migrate := moving && r.canMigrate(current)
@@ -140,7 +140,7 @@ func (p primitive) createActions() {
 	elsewhere := r.PendingAction == taskStart && r.PendingNode != r.node() && r.PendingNode.Unclean &&
 		r.activeOn(r.node())
 	if r.Is(status.StartPending) && !elsewhere {
-		r.act(taskStart, r.node(), true).set(alwaysInGraph)
+		r.taskAction(taskStart, r.node(), true).set(alwaysInGraph)
 	}
 	if r.Is(status.PromotePending) && !moving && r.NextRole == status.RolePromoted {
 		r.Role = status.RoleUnpromoted // actions that depend on the promotion must wait for it
@@ -157,7 +157,7 @@ func (p primitive) createActions() {
 	case r.Is(status.Blocked):
 		needStop = true
 	case r.Role > status.RoleStarted && current != nil && r.assigned != nil:
-		if !r.act(taskStart, r.node(), true).is(optional) {
+		if !r.taskAction(taskStart, r.node(), true).is(optional) {
 			needStop = true
 		}
 	}
@@ -165,19 +165,19 @@ func (p primitive) createActions() {
 		r.demote(false) // the resource must be promoted again, and its dependents must wait for that
 		needPromote = true
 	}
-	r.restart(current, needStop, needPromote)
+	r.scheduleRestart(current, needStop, needPromote)
 	for role := r.Role; role != r.NextRole; {
-		next := nextStep(role, r.NextRole)
-		if !r.step(role, next, r.node(), false) {
+		next := nextRoleToward(role, r.NextRole)
+		if !r.scheduleRoleChange(role, next, r.node(), false) {
 			break
 		}
 		role = next
 	}
-	r.recurring()
+	r.createRecurringActions()
 	if migrate {
-		r.migrate(current)
+		r.createMigrationActions(current)
 	} else if r.Is(status.IsConnection) && r.HandedTo != nil {
-		r.finishHandover()
+		r.finishConnectionMigration()
 	}
 }
 
@@ -212,10 +212,10 @@ func (p primitive) internalConstraints() {
 		}
 	}
 	if len(r.Utilization) > 0 && s.c.Options.Placement != "default" {
-		r.utilizationConstraints()
+		r.addUtilizationOrderings()
 	}
 	if r.launcher != nil {
-		r.launcherConstraints()
+		r.addLauncherConstraints()
 	}
 	if r.Any(status.IsConnection | status.FenceDevice) {
 		r.avoidRemoteNodes()
@@ -230,9 +230,9 @@ func (r *rsc) avoidRemoteNodes() {
 	}
 }
 
-// launcherConstraints creates the constraints between a resource and its launcher, which
+// addLauncherConstraints creates the constraints between a resource and its launcher, which
 // is the VM or container resource that it runs in.
-func (r *rsc) launcherConstraints() {
+func (r *rsc) addLauncherConstraints() {
 	l := r.launcher
 	var remote *rsc
 	switch {
@@ -281,11 +281,11 @@ func (p primitive) applyColocation(dependent, primary *rsc, c *colocation, forDe
 	if forDependent {
 		return primary.v.applyColocation(dependent, primary, c, false)
 	}
-	switch c.affects(dependent, primary, false) {
+	switch c.effect(dependent, primary, false) {
 	case affectsRole:
-		return c.toPriority(dependent, primary)
+		return c.applyToPriority(dependent, primary)
 	case affectsLocation:
-		c.toScores(dependent, primary)
+		c.applyToScores(dependent, primary)
 	}
 	return 0
 }
@@ -322,15 +322,15 @@ func (p primitive) collectThisWith(orig *rsc, list *[]*colocation) {
 	}
 }
 
-func (p primitive) addColocatedScores(target *rsc, nodes *table, c *colocation, factor float32, flags selectFlags) {
-	p.passScores(target, nodes, c, factor, flags)
+func (p primitive) addColocatedScores(target *rsc, nodes *scoreTable, c *colocation, factor float32, flags selectFlags) {
+	p.propagateScores(target, nodes, c, factor, flags)
 }
 
 func (p primitive) applyLocation(l *location) { p.applyOwnLocation(l) }
 
 func (p primitive) actionFlags(a *action, _ *node) actionFlags { return a.flags }
 
-func (p primitive) updateOrdered(first, then *action, _ *node, flags, filter actionFlags, rel relation) changed {
+func (p primitive) updateOrdered(first, then *action, _ *node, flags, filter actionFlags, rel relation) changedActions {
 	return p.s.updateOrdered(first, then, flags, filter, rel)
 }
 
@@ -352,7 +352,7 @@ func (p primitive) graphMeta(attrs *attrSet) {
 	}
 }
 
-func (p primitive) shutdownLock() { p.lockToShutdown() }
+func (p primitive) shutdownLock() { p.applyShutdownLock() }
 
 // cleanUp schedules the deletion of the resource's history on a node.
 func (r *rsc) cleanUp(n *node, isOptional bool) {
@@ -363,7 +363,7 @@ func (r *rsc) cleanUp(n *node, isOptional bool) {
 	if r.Is(status.Failed) || n.Unclean || !n.Online {
 		return
 	}
-	r.act(taskDelete, n, isOptional)
+	r.taskAction(taskDelete, n, isOptional)
 	orderTasks(r, taskStop, r, taskDelete, rel)
 	orderTasks(r, taskDelete, r, taskStart, rel)
 }

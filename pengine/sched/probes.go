@@ -19,7 +19,7 @@ func (s *scheduler) scheduleActions() {
 	}
 	if s.c.Options.StopRemovedResources {
 		for _, r := range s.rscs {
-			s.clearRemoved(r)
+			s.clearRemovedFailCounts(r)
 		}
 	}
 	for _, r := range s.rscs {
@@ -27,8 +27,8 @@ func (s *scheduler) scheduleActions() {
 	}
 }
 
-// clearRemoved clears the fail counts of a removed resource.
-func (s *scheduler) clearRemoved(r *rsc) {
+// clearRemovedFailCounts clears the fail counts of a removed resource.
+func (s *scheduler) clearRemovedFailCounts(r *rsc) {
 	if !r.Is(status.Removed) {
 		return
 	}
@@ -89,16 +89,16 @@ func (p primitive) createProbe(n *node) bool {
 		a == nil && n.BaseProbe == status.ProbeNever {
 		return false
 	}
-	if n.IsGuest() && !r.guestProbe(n, top) {
+	if n.IsGuest() && !r.checkGuestProbe(n, top) {
 		return false
 	}
-	r.probe(n, top)
+	r.scheduleProbe(n, top)
 	return true
 }
 
-// guestProbe reports whether the resource can be probed on a guest node. If not, it makes
+// checkGuestProbe reports whether the resource can be probed on a guest node. If not, it makes
 // the resource's start wait until the guest's launcher has been probed or stopped.
-func (r *rsc) guestProbe(n *node, top *rsc) bool {
+func (r *rsc) checkGuestProbe(n *node, top *rsc) bool {
 	guest := r.s.of[n.Connection.Launcher]
 	if guest.Role == status.RoleStopped {
 		if guest.assigned != nil && !guest.Probed.Has(guest.node()) {
@@ -114,11 +114,11 @@ func (r *rsc) guestProbe(n *node, top *rsc) bool {
 	return true
 }
 
-// probe creates a probe and orders the resource's start after it.
-func (r *rsc) probe(n *node, top *rsc) {
-	a := r.act(taskMonitor, n, false)
+// scheduleProbe creates a probe and orders the resource's start after it.
+func (r *rsc) scheduleProbe(n *node, top *rsc) {
+	a := r.taskAction(taskMonitor, n, false)
 	a.clear(optional)
-	r.orderVsUnfencing(n, a, relOrdered)
+	r.orderAfterUnfencing(n, a, relOrdered)
 	if !r.activeOn(n) {
 		a.meta.set("op_target_rc", "7")
 	} else if r.Role == status.RolePromoted {
@@ -140,7 +140,7 @@ func (s *scheduler) orderProbes() {
 	for _, r := range s.rscs {
 		s.orderProbesOf(r)
 	}
-	s.probesBeforeStops()
+	s.extendStopOrderingsToProbes()
 }
 
 func (s *scheduler) orderProbesOf(r *rsc) {
@@ -153,14 +153,14 @@ func (s *scheduler) orderProbesOf(r *rsc) {
 	for _, probe := range r.findTask(taskMonitor, nil, false) {
 		for _, after := range slices.Backward(probe.after) {
 
-			probeBeforeStarts(probe, after)
+			orderProbeBeforeStarts(probe, after)
 			s.walk++
-			probeBeforeRestarts(probe, after.action, s.walk)
+			orderProbeBeforeRestarts(probe, after.action, s.walk)
 		}
 	}
 }
 
-func probeBeforeStarts(probe *action, after *related) {
+func orderProbeBeforeStarts(probe *action, after *orderingEdge) {
 	b := after.action
 	if b.rsc == nil || b.rsc.Variant <= status.Group || probe.is(runnable) || after.rel.is(relUnrunnableFirstBlocks) ||
 		probe.rsc.top() != b.rsc ||
@@ -176,10 +176,10 @@ func probeBeforeStarts(probe *action, after *related) {
 	}
 }
 
-// probeBeforeRestarts finds the resources that restart because of the probed resource, and
+// orderProbeBeforeRestarts finds the resources that restart because of the probed resource, and
 // makes their stops wait for the probe. The probe's result may show that the restarts are
 // unnecessary.
-func probeBeforeRestarts(probe, after *action, walk int) {
+func orderProbeBeforeRestarts(probe, after *action, walk int) {
 	if probe.rsc == nil || probe.rsc.Variant != status.Primitive || probe.task != taskMonitor || after.walk == walk {
 		return
 	}
@@ -206,7 +206,7 @@ func probeBeforeRestarts(probe, after *action, walk int) {
 	if r != nil && r.Variant > status.Group {
 		interleave = value.True(r.Meta["interleave"])
 		if interleave {
-			goesWith = compatible(probe.rsc, r, status.RoleUnknown, false, "")
+			goesWith = findPairedInstance(probe.rsc, r, status.RoleUnknown, false, "")
 		}
 	}
 	for _, w := range slices.Backward(after.after) {
@@ -223,13 +223,13 @@ func probeBeforeRestarts(probe, after *action, walk int) {
 				continue
 			}
 		}
-		probeBeforeRestarts(probe, w.action, walk)
+		orderProbeBeforeRestarts(probe, w.action, walk)
 	}
 }
 
-// probesBeforeStops extends orderings to probes: if an action waits for a resource to
+// extendStopOrderingsToProbes extends orderings to probes: if an action waits for a resource to
 // stop, the action also waits for the resource's probes.
-func (s *scheduler) probesBeforeStops() {
+func (s *scheduler) extendStopOrderingsToProbes() {
 	for _, o := range s.orderings {
 		if o.rel == 0 || o.first == nil || o.first == o.then || o.thenAction == nil && o.thenKey == "" {
 			continue

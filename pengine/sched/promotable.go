@@ -17,7 +17,7 @@ func (r *rsc) addPromotionScores() {
 	r.mark(promotionAdded)
 	for _, k := range r.children {
 		for _, a := range k.allowed.list() {
-			if !available(a.node) {
+			if !isAvailable(a.node) {
 				continue
 			}
 			v, _ := k.promotionScore(a.node)
@@ -177,7 +177,7 @@ func (r *rsc) sortPromotable() {
 		}
 	}
 	for _, c := range r.withThisColocations() {
-		if c.primaryRole == status.RolePromoted && c.influences(nil) {
+		if c.primaryRole == status.RolePromoted && c.hasInfluence(nil) {
 			c.dependent.v.addColocatedScores(r, &r.allowed, c, float32(c.score)/float32(infinity),
 				selectActive|selectNonNegative)
 		}
@@ -208,10 +208,10 @@ func (r *rsc) sortPromotable() {
 	r.unmark(updatingScores)
 }
 
-// promotionPlace returns the node on which an instance can be promoted, or nil.
-func (r *rsc) promotionPlace() *alloc {
+// promotionNode returns the node on which an instance can be promoted, or nil.
+func (r *rsc) promotionNode() *nodeScore {
 	for _, k := range r.children {
-		if k.promotionPlace() == nil {
+		if k.promotionNode() == nil {
 			return nil
 		}
 	}
@@ -223,7 +223,8 @@ func (r *rsc) promotionPlace() *alloc {
 		if r.State(true) != status.RolePromoted {
 			return nil
 		}
-	case r.Priority < 0 || !available(to.node) || to.node.IsGuest() && r.s.of[to.node.Connection.Launcher].assignedTo() == nil:
+	case r.Priority < 0 || !isAvailable(to.node) ||
+		to.node.IsGuest() && r.s.of[to.node.Connection.Launcher].assignedTo() == nil:
 		return nil
 	}
 	top := r.top()
@@ -237,9 +238,9 @@ func (r *rsc) promotionPlace() *alloc {
 func (r *rsc) setRole(promoted *int) {
 	top := r.top()
 	r.s.showPromotion(r)
-	var chosen *alloc
+	var chosen *nodeScore
 	if r.promotionPriority >= 0 && (*promoted < top.PromotedMax || !top.Is(status.Managed)) {
-		chosen = r.promotionPlace()
+		chosen = r.promotionNode()
 	}
 	frozen := r.Role < status.RolePromoted && !r.s.c.Quorate && r.s.c.Options.NoQuorum == status.NoQuorumFreeze
 	if chosen == nil || frozen {
@@ -344,9 +345,9 @@ func (r *rsc) orderPromotable() {
 	}
 }
 
-// withPromotable applies a colocation whose primary is a specific role of a promotable clone.
-func (c *colocation) withPromotable(dependent, primary *rsc) {
-	var affected []*alloc
+// applyWithPromotable applies a colocation whose primary is a specific role of a promotable clone.
+func (c *colocation) applyWithPromotable(dependent, primary *rsc) {
+	var affected []*nodeScore
 	for _, k := range primary.children {
 		to := k.assignedTo()
 		if to == nil || k.State(false) != c.primaryRole {
@@ -363,13 +364,14 @@ func (c *colocation) withPromotable(dependent, primary *rsc) {
 		affected = append(affected, to)
 	}
 	if c.score >= infinity && (c.dependentRole != status.RolePromoted || c.primaryRole != status.RolePromoted) {
-		c.intersect(dependent, affected, true)
+		c.restrictToNodes(dependent, affected, true)
 	}
 }
 
-// promotablePriority applies a colocation between two roles to the dependent's promotion priority.
-func (c *colocation) promotablePriority(dependent, primary *rsc) score {
-	if compatible(dependent, primary, c.primaryRole, false, c.attr) != nil {
+// applyToPromotionPriority applies a colocation between two roles to the dependent's promotion
+// priority.
+func (c *colocation) applyToPromotionPriority(dependent, primary *rsc) score {
+	if findPairedInstance(dependent, primary, c.primaryRole, false, c.attr) != nil {
 		dependent.Priority = dependent.Priority.Add(c.score)
 		return c.score
 	}

@@ -21,9 +21,9 @@ type recurringOp struct {
 	interval uint
 }
 
-// recurringOpOf parses a configured operation. If the operation is not recurring or is invalid, ok
-// is false.
-func (r *rsc) recurringOpOf(e *etree.Element) (op recurringOp, ok bool) {
+// parseRecurringOp parses a configured operation. If the operation is not recurring or is
+// invalid, ok is false.
+func (r *rsc) parseRecurringOp(e *etree.Element) (op recurringOp, ok bool) {
 	op.interval = status.IntervalMS(e)
 	if op.interval == 0 {
 		return op, false
@@ -58,17 +58,17 @@ func (r *rsc) recurringOpOf(e *etree.Element) (op recurringOp, ok bool) {
 	return op, id != "" && r.Operation(op.name, op.interval, false) != nil
 }
 
-// recurring creates the recurring actions of the resource.
-func (r *rsc) recurring() {
+// createRecurringActions creates the recurring actions of the resource.
+func (r *rsc) createRecurringActions() {
 	if r.Any(status.Blocked | status.InMaintenance) {
 		return
 	}
 	var start *action
 	if r.assigned != nil && !r.node().Maintenance && (r.NextRole != status.RoleStopped || !r.Is(status.Managed)) {
-		start = r.act(taskStart, r.node(), true)
+		start = r.taskAction(taskStart, r.node(), true)
 	}
 	for _, e := range r.Operations() {
-		op, ok := r.recurringOpOf(e)
+		op, ok := r.parseRecurringOp(e)
 		if !ok {
 			continue
 		}
@@ -79,9 +79,9 @@ func (r *rsc) recurring() {
 	}
 }
 
-// recursAlready reports whether the recurring operation is already active on the node and does not
-// need to be rescheduled.
-func (r *rsc) recursAlready(n *node, key string, start *action) bool {
+// isRecurringOpActive reports whether the recurring operation is already active on the node
+// and does not need to be rescheduled.
+func (r *rsc) isRecurringOpActive(n *node, key string, start *action) bool {
 	if n == nil || !r.v.actionFlags(start, nil).is(optional) {
 		return false
 	}
@@ -98,7 +98,7 @@ func (r *rsc) recurActive(start *action, n *node, op recurringOp) {
 	if op.role == status.RoleStopped {
 		return
 	}
-	already := r.recursAlready(n, op.key, start)
+	already := r.isRecurringOpActive(n, op.key, start)
 	match := r.NextRole == op.role
 	if op.role == status.RoleUnknown {
 		match = r.NextRole != status.RolePromoted
@@ -125,7 +125,7 @@ func (r *rsc) recurActive(start *action, n *node, op recurringOp) {
 	s.addOrdering(ordering{first: r, firstKey: r.key(taskReload), thenKey: m.key, thenAction: m, rel: rel})
 	if r.NextRole == status.RolePromoted {
 		afterPromotion := relOrdered | relUnrunnableFirstBlocks
-		if s.ownHistory() {
+		if s.hasQuorateHistory() {
 			afterPromotion |= relFirstImpliesThen // the controller cancels monitors when it promotes an instance again
 		}
 		s.addOrdering(ordering{

@@ -100,12 +100,12 @@ func (s *scheduler) applyOrderings() {
 	for _, v := range slices.Backward(s.actions) {
 		s.update(v)
 	}
-	s.dropInvalid()
-	s.releaseStops()
+	s.dropInvalidOrderings()
+	s.breakConnectionCycles()
 }
 
-// findByTask returns the actions of r that have the same task and interval as the given
-// action key, even if the key contains the ID of another resource.
+// findByTask returns the resource's actions whose task and interval match the given action
+// key. The resource ID in the key is ignored.
 func (r *rsc) findByTask(key string) []*action {
 	if list := r.find(key, nil); len(list) > 0 {
 		return list
@@ -174,13 +174,13 @@ func (s *scheduler) orderAfter(first *action, then *rsc, o *ordering) {
 	}
 }
 
-// dropInvalid removes two kinds of ordering. The first kind would create a loop. The
+// dropInvalidOrderings removes two kinds of ordering. The first kind would create a loop. The
 // second would make a guest node's launcher wait for an action inside that guest.
-func (s *scheduler) dropInvalid() {
+func (s *scheduler) dropInvalidOrderings() {
 	for _, a := range slices.Backward(s.actions) {
 		for _, in := range slices.Backward(a.before) {
 
-			guest := !in.rel.is(relGuestAllowed) && in.action.rsc != nil && a.rsc.runsGuest(in.action.node)
+			guest := !in.rel.is(relGuestAllowed) && in.action.rsc != nil && a.rsc.launchesGuest(in.action.node)
 			loop := in.rel == relIfOnSameNodeOrTarget && a.rsc != nil && a.task == taskMigrateTo && s.hasLoop(a, a, in)
 			if guest || loop {
 				in.rel = 0
@@ -189,17 +189,17 @@ func (s *scheduler) dropInvalid() {
 	}
 }
 
-// runsGuest reports whether n is a guest node that the resource launches.
-func (r *rsc) runsGuest(n *node) bool {
+// launchesGuest reports whether n is a guest node that the resource launches.
+func (r *rsc) launchesGuest(n *node) bool {
 	return r != nil && len(r.launched) > 0 && n != nil && n.Connection != nil && n.Connection.Launcher == r.Resource
 }
 
-// The changed type records which of two ordered actions had its flags changed: "first",
-// "then" or both.
-type changed uint
+// changedActions records which of two ordered actions had its flags changed: the earlier one, the
+// later one or both.
+type changedActions uint
 
 const (
-	changedFirst changed = 1 << iota
+	changedFirst changedActions = 1 << iota
 	changedThen
 )
 
@@ -219,10 +219,10 @@ func (a *action) flagsFor(n *node) actionFlags {
 	return g
 }
 
-// Method completed maps an action of a group, clone or bundle to the pseudo action
+// completionAction maps an action of a group, clone or bundle to the pseudo action
 // that marks its completion. For example, "start" maps to "running". Other actions are
 // returned unchanged.
-func (a *action) completed() *action {
+func (a *action) completionAction() *action {
 	r := a.rsc
 	if r == nil || r.Variant == status.Primitive || strings.Contains(a.key, taskNotify) {
 		return a
@@ -243,7 +243,7 @@ func (a *action) completed() *action {
 	if r.Is(status.Notify) && (r.Variant >= status.Clone || r.InBundle()) {
 		key = graph.NotifyKey(id, "confirmed-post", done)
 	}
-	if b := r.latest(key, "", nil); b != nil {
+	if b := r.latestAction(key, "", nil); b != nil {
 		return b
 	}
 	return a
@@ -259,16 +259,16 @@ func (s *scheduler) update(then *action) {
 	if s.updates > maxUpdates {
 		return
 	}
-	var ch changed
+	var ch changedActions
 	last := then.flags
-	if then.wantRunnable > 0 {
+	if then.minRunnable > 0 {
 		then.runnableBefore = 0
 		then.clear(runnable)
 	}
 	for _, v := range slices.Backward(then.before) {
 		s.updateFrom(then, v, &ch)
 	}
-	if then.wantRunnable > 0 {
+	if then.minRunnable > 0 {
 		if last == then.flags {
 			ch &^= changedThen
 		} else {
@@ -295,7 +295,7 @@ func (a *action) groupNode() *node {
 	return a.node
 }
 
-func (s *scheduler) updateFrom(then *action, in *related, ch *changed) {
+func (s *scheduler) updateFrom(then *action, in *orderingEdge, ch *changedActions) {
 	first := in.action
 	firstNode, thenNode := first.groupNode(), then.groupNode()
 	if in.rel.is(relIfOnSameNode) && firstNode != nil && thenNode != nil && firstNode != thenNode {
@@ -309,8 +309,8 @@ func (s *scheduler) updateFrom(then *action, in *related, ch *changed) {
 			first.rsc.unmark(reloading)
 		}
 	}
-	if first.rsc != nil && then.rsc != nil && first.rsc != then.rsc && !then.rsc.isParent(first.rsc) {
-		first = first.completed()
+	if first.rsc != nil && then.rsc != nil && first.rsc != then.rsc && !then.rsc.hasAncestor(first.rsc) {
+		first = first.completionAction()
 	}
 	if first == in.action {
 		*ch |= s.updatePair(first, then, first.flagsFor(thenNode), then.flagsFor(firstNode), in)
@@ -328,8 +328,8 @@ func (s *scheduler) updateFrom(then *action, in *related, ch *changed) {
 
 // updatePair updates two ordered actions according to each flag of the relation between
 // them.
-func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *related) changed {
-	var ch changed
+func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *orderingEdge) changedActions {
+	var ch changedActions
 	n := then.node
 	on := func(r *rsc, flags, filter actionFlags, rel relation) {
 		ch |= r.v.updateOrdered(first, then, n, flags, filter, rel)
@@ -352,7 +352,7 @@ func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *rela
 	if in.rel.is(relThenImpliesFirst) {
 		if first.rsc != nil {
 			on(first.rsc, ff, optional, relThenImpliesFirst)
-			ch |= s.demoteBefore(first, then)
+			ch |= s.demoteBeforeStop(first, then)
 		} else if !ff.is(optional) && first.is(runnable) {
 			first.clear(runnable)
 			ch |= changedFirst
@@ -366,7 +366,7 @@ func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *rela
 			on(then.rsc, ff, runnable, relMinRunnable)
 		} else if ff.is(runnable) {
 			then.runnableBefore++
-			if then.runnableBefore >= then.wantRunnable && !then.is(runnable) {
+			if then.runnableBefore >= then.minRunnable && !then.is(runnable) {
 				then.set(runnable)
 				ch |= changedThen
 			}
@@ -398,7 +398,7 @@ func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *rela
 	return ch | s.updateGraphed(first, then, ff, tf, in)
 }
 
-func (s *scheduler) updateGraphed(first, then *action, ff, tf actionFlags, in *related) (ch changed) {
+func (s *scheduler) updateGraphed(first, then *action, ff, tf actionFlags, in *orderingEdge) (ch changedActions) {
 	if first.is(runnable) && in.rel.is(relFirstImpliesThenGraphed) && !ff.is(optional) {
 		then.set(alwaysInGraph)
 	}
@@ -412,7 +412,7 @@ func (s *scheduler) updateGraphed(first, then *action, ff, tf actionFlags, in *r
 		then.is(runnable) {
 		then.clear(runnable)
 		if s.in.Trace {
-			s.noteLoss(then, loss{flag: runnable, cause: first})
+			s.recordClearedFlag(then, clearedFlag{flag: runnable, cause: first})
 		}
 		ch |= changedThen
 	}
@@ -421,51 +421,51 @@ func (s *scheduler) updateGraphed(first, then *action, ff, tf actionFlags, in *r
 
 // updateOrdered updates the flags of two ordered actions. It contains the logic that all resource
 // variants share.
-func (s *scheduler) updateOrdered(first, then *action, flags, filter actionFlags, rel relation) changed {
+func (s *scheduler) updateOrdered(first, then *action, flags, filter actionFlags, rel relation) changedActions {
 	ff, tf := first.flags, then.flags
 	if rel.is(relAsymmetric) {
-		asymmetric(first, then)
+		updateAsymmetric(first, then)
 	}
 	if rel.is(relThenImpliesFirst) && !tf.is(optional) {
 		if filter.is(optional) && !flags.is(optional) && ff.is(optional) {
-			first.lose(optional, then)
+			first.clearFlagDueTo(optional, then)
 		}
 		if flags.is(migratable) && !then.is(migratable) {
-			first.lose(migratable, then)
+			first.clearFlagDueTo(migratable, then)
 		}
 	}
 	if rel.is(relPromotedThenImpliesFirst) && then.rsc != nil && then.rsc.Role == status.RolePromoted &&
 		filter.is(optional) &&
 		!then.is(optional) {
-		first.lose(optional, then)
+		first.clearFlagDueTo(optional, then)
 		if first.is(migratable) && !then.is(migratable) {
-			first.lose(migratable, then)
+			first.clearFlagDueTo(migratable, then)
 		}
 	}
 	if rel.is(relUnmigratableThenBlocks) && filter.is(optional) {
 		if !then.is(migratable | runnable) {
-			first.lose(runnable, then)
+			first.clearFlagDueTo(runnable, then)
 		}
 		if !then.is(optional) {
-			first.lose(optional, then)
+			first.clearFlagDueTo(optional, then)
 		}
 	}
 	if rel.is(relFirstElseThen) && filter.is(optional) && !first.is(runnable) {
-		then.lose(migratable, first)
+		then.clearFlagDueTo(migratable, first)
 		then.clear(pseudo)
 	}
 	if rel.is(relUnrunnableFirstBlocks) && filter.is(runnable) && then.is(runnable) && !flags.is(runnable) {
-		then.lose(runnable, first)
-		then.lose(migratable, first)
+		then.clearFlagDueTo(runnable, first)
+		then.clearFlagDueTo(migratable, first)
 	}
 	if rel.is(relFirstImpliesThen) && filter.is(optional) && then.is(optional) && !flags.is(optional) &&
 		!first.is(migratable) {
-		then.lose(optional, first)
+		then.clearFlagDueTo(optional, first)
 	}
 	if rel.is(relIntermediateStop) {
-		restart(first, then, filter)
+		updateRestartStop(first, then, filter)
 	}
-	var ch changed
+	var ch changedActions
 	if tf != then.flags {
 		ch |= changedThen
 		if then.rsc != nil && then.rsc.parent != nil {
@@ -478,7 +478,7 @@ func (s *scheduler) updateOrdered(first, then *action, flags, filter actionFlags
 	return ch
 }
 
-func asymmetric(first, then *action) {
+func updateAsymmetric(first, then *action) {
 	if then.rsc == nil || first.is(runnable) {
 		return
 	}
@@ -492,25 +492,25 @@ func asymmetric(first, then *action) {
 			return
 		}
 	}
-	then.lose(optional, first)
-	then.lose(runnable, first)
+	then.clearFlagDueTo(optional, first)
+	then.clearFlagDueTo(runnable, first)
 }
 
-// restart updates the stop of a restarting resource. If the start is required, the stop
+// updateRestartStop updates the stop of a restarting resource. If the start is required, the stop
 // becomes required too. The argument "first" is the stop, and "then" is the start.
-func restart(first, then *action, filter actionFlags) {
+func updateRestartStop(first, then *action, filter actionFlags) {
 	needed := filter.is(optional) && !then.is(optional)
 	stop := filter.is(runnable) && !then.is(runnable) && then.rsc.Is(status.Managed) && first.rsc == then.rsc
 	if !needed && !stop {
 		return
 	}
 	if first.is(runnable) || !then.is(optional) {
-		first.lose(optional, then)
+		first.clearFlagDueTo(optional, then)
 	}
 	if !then.is(migratable) {
-		first.lose(migratable, then)
+		first.clearFlagDueTo(migratable, then)
 	}
 	if !first.is(optional) && !first.is(runnable) {
-		then.lose(runnable, first)
+		then.clearFlagDueTo(runnable, first)
 	}
 }

@@ -45,8 +45,8 @@ func (s *scheduler) failedRemote(n *node) bool {
 	return n.IsRemote() && n.Connection != nil && s.remoteState(n) == remoteFailed
 }
 
-// afterStart orders an action after the start of a resource.
-func afterStart(first *rsc, a *action, extra relation) {
+// orderAfterStart orders an action after the start of a resource.
+func orderAfterStart(first *rsc, a *action, extra relation) {
 	if first != nil {
 		first.s.addOrdering(ordering{
 			first:      first,
@@ -58,8 +58,8 @@ func afterStart(first *rsc, a *action, extra relation) {
 	}
 }
 
-// beforeStop orders an action before the stop of a resource.
-func beforeStop(a *action, then *rsc, extra relation) {
+// orderBeforeStop orders an action before the stop of a resource.
+func orderBeforeStop(a *action, then *rsc, extra relation) {
 	if then != nil {
 		then.s.addOrdering(ordering{
 			first:       a.rsc,
@@ -92,8 +92,8 @@ func (s *scheduler) orderRemoteConnections() {
 			continue
 		}
 		conn := s.of[a.node.Connection]
-		if conn.attach != nil {
-			order(conn.attach, a, relOrdered)
+		if conn.migrateFrom != nil {
+			order(conn.migrateFrom, a, relOrdered)
 		}
 		// Make the resource's stops on other nodes wait for the connection to start. Skip
 		// this if the resource is also active on the remote node, because a moving
@@ -123,17 +123,18 @@ func (s *scheduler) orderRemoteConnections() {
 // has started. The connection fails to start if resources are still running on the fenced
 // node.
 //
-// Pacemaker lacks this rule, so the rule is skipped if Pacemaker wrote the whole history.
+// Pacemaker does not have this rule. For compatibility, the rule is skipped if all entries in
+// the operation history were written by Pacemaker.
 func (s *scheduler) connectBeforeUnfencing() {
 	for _, n := range s.nodes {
 		if !n.IsRemote() || n.Connection == nil || len(n.Connection.ActiveOn) > 0 {
 			continue
 		}
 		on := s.singletons["stonith-"+n.Name+"-on"]
-		if on == nil || !s.ownHistory() {
+		if on == nil || !s.hasQuorateHistory() {
 			continue
 		}
-		if start := s.of[n.Connection].latest("", taskStart, nil); start != nil {
+		if start := s.of[n.Connection].latestAction("", taskStart, nil); start != nil {
 			order(start, on, relOrdered|relUnrunnableFirstBlocks)
 		} else {
 			on.clear(runnable)
@@ -141,16 +142,16 @@ func (s *scheduler) connectBeforeUnfencing() {
 	}
 }
 
-// releaseStops breaks ordering cycles that involve remote connections. When a resource
+// breakConnectionCycles breaks ordering cycles that involve remote connections. When a resource
 // moves to a remote node, its stop on the old node normally waits for the connection to
 // start. That way, the resource keeps running if the connection fails. This ordering is
-// only a precaution, so releaseStops drops it if the connection also waits for the stop.
-func (s *scheduler) releaseStops() {
+// only a precaution, so breakConnectionCycles drops it if the connection also waits for the stop.
+func (s *scheduler) breakConnectionCycles() {
 	if !s.c.HaveRemoteNodes {
 		return
 	}
 	for _, a := range s.actions {
-		if a.task != taskStop || !a.wanted() {
+		if a.task != taskStop || !a.belongsInGraph() {
 			continue
 		}
 		for _, in := range a.before {
@@ -166,20 +167,20 @@ func (s *scheduler) releaseStops() {
 	}
 }
 
-// waitsFor reports whether one action waits for another, directly or indirectly. The
-// search skips migrations, because a migration's target may be the node that is about to
+// waitsFor reports whether one action waits for another, directly or indirectly. The search
+// does not follow migrations, because a migration's target may be the node that is about to
 // stop.
 func (s *scheduler) waitsFor(a, other *action, seen map[*action]bool) bool {
 	if a == other {
 		return true
 	}
-	if seen[a] || !a.wanted() || a.task == taskMigrateTo || a.task == taskMigrateFrom {
+	if seen[a] || !a.belongsInGraph() || a.task == taskMigrateTo || a.task == taskMigrateFrom {
 		return false
 	}
 	seen[a] = true
 	for _, in := range a.before {
-		input := *in // wantedInput may clear the relation
-		if s.wantedInput(a, &input) && s.waitsFor(in.action, other, seen) {
+		input := *in // isRequiredInput may clear the relation
+		if s.isRequiredInput(a, &input) && s.waitsFor(in.action, other, seen) {
 			return true
 		}
 	}
@@ -202,34 +203,34 @@ func (s *scheduler) orderOnRemote(a *action, conn *rsc) {
 		if state == remoteFailed {
 			extra = relFirstImpliesThen
 		}
-		afterStart(conn, a, extra)
+		orderAfterStart(conn, a, extra)
 	case taskStop:
 		switch {
 		case state == remoteAlive:
-			beforeStop(a, conn, relThenImpliesFirst)
+			orderBeforeStop(a, conn, relThenImpliesFirst)
 		case state == remoteFailed:
 			s.fenceNode(a.node, "resources are active but connection is unrecoverable", false)
 		case conn.NextRole == status.RoleStopped:
-			beforeStop(a, conn, relThenImpliesFirst)
+			orderBeforeStop(a, conn, relThenImpliesFirst)
 		default:
-			afterStart(conn, a, 0)
+			orderAfterStart(conn, a, 0)
 		}
 	case taskDemote:
 		if state == remoteResting || state == remoteUnknown {
-			afterStart(conn, a, 0)
+			orderAfterStart(conn, a, 0)
 		}
 	default:
 		if a.intervalMS() > 0 {
-			afterStart(conn, a, relFirstImpliesThen)
+			orderAfterStart(conn, a, relFirstImpliesThen)
 			return
 		}
 		if a.task == taskMonitor && state == remoteFailed {
 			s.fenceNode(a.node, "resources are in unknown state and connection is unrecoverable", false)
 		}
 		if conn.CurrentNode() != nil && state == remoteStopped {
-			beforeStop(a, conn, relUnrunnableFirstBlocks)
+			orderBeforeStop(a, conn, relUnrunnableFirstBlocks)
 		} else {
-			afterStart(conn, a, 0)
+			orderAfterStart(conn, a, 0)
 		}
 	}
 }
@@ -241,41 +242,41 @@ func (s *scheduler) orderInGuest(a *action, conn *rsc) {
 	}
 	switch task := migrationAsStop(a.task); task {
 	case taskStart, taskPromote:
-		afterStart(l, a, relFirstImpliesThen)
-		afterStart(conn, a, 0)
+		orderAfterStart(l, a, relFirstImpliesThen)
+		orderAfterStart(conn, a, 0)
 	case taskStop, taskDemote:
 		if a.node.Reconnecting {
-			afterStart(conn, a, 0)
+			orderAfterStart(conn, a, 0)
 		} else if !l.Is(status.Failed) {
-			beforeStop(a, conn, 0)
+			orderBeforeStop(a, conn, 0)
 		}
 	default:
-		if a.isProbe() && conn.CurrentNode() != nil && s.remoteState(a.node) == remoteStopped && s.ownHistory() {
+		if a.isProbe() && conn.CurrentNode() != nil && s.remoteState(a.node) == remoteStopped && s.hasQuorateHistory() {
 			// The connection is about to stop, so probe first. This is the last chance to
 			// learn whether the resource is running on the node.
-			beforeStop(a, conn, relUnrunnableFirstBlocks)
+			orderBeforeStop(a, conn, relUnrunnableFirstBlocks)
 			return
 		}
 		if a.intervalMS() == 0 {
-			afterStart(conn, a, 0)
+			orderAfterStart(conn, a, 0)
 			return
 		}
 		switch task {
 		case taskMonitor, taskStopped, taskStarted, taskNotify, taskNotified, taskPromoted, taskDemoted:
-			afterStart(conn, a, relFirstImpliesThen)
+			orderAfterStart(conn, a, relFirstImpliesThen)
 		}
 	}
 }
 
-// router returns the cluster node that forwards the action to its remote node, or nil.
-func (s *scheduler) router(a *action) *node {
+// routerNode returns the cluster node that forwards the action to its remote node, or nil.
+func (s *scheduler) routerNode(a *action) *node {
 	if a.task == taskFence || a.node == nil || !a.node.Remote || a.node.Connection == nil {
 		return nil
 	}
 	r := s.of[a.node.Connection]
 	began, ended := r.CurrentNode(), r.node()
-	if r.attach != nil {
-		began = r.attach.node
+	if r.migrateFrom != nil {
+		began = r.migrateFrom.node
 	}
 	switch {
 	case began == nil:

@@ -50,7 +50,7 @@ type Result struct {
 func Schedule(in Input) (*Result, error) {
 	set := status.Settings{Now: in.Now, Sanitized: in.Sanitized}
 	s, err := runStages(in, set)
-	if err == nil && !s.reconnectsAll() {
+	if err == nil && !s.reconnectsAllNodes() {
 		// The graph does not reconnect every disconnected remote or guest node. Schedule
 		// again, and this time treat such nodes as lost.
 		set.NoReconnect = true
@@ -70,8 +70,8 @@ func runStages(in Input, set status.Settings) (*scheduler, error) {
 	s := newScheduler(c, in)
 	s.notes = c.UnfencingNotes()
 	for _, stage := range []func(){
-		s.takeIntents,
-		func() { s.scores = nil }, // these lines are already in s.notes
+		s.processIntents,
+		func() { s.scores = nil }, // discard the unfencing notes, which s.notes already holds
 		s.applyHealth,
 		s.unpackConstraints,
 		s.applyNodeCriteria,

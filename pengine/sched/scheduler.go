@@ -21,36 +21,36 @@ const infinity = status.Infinity
 
 // scheduler holds the state of one scheduler run.
 type scheduler struct {
-	hasOwnHistory *bool // caches the result of ownHistory
+	quorateHistory *bool // caches the result of hasQuorateHistory
 
-	in         Input
-	c          *status.Cluster
-	nodes      []*node // sorted by name
-	rscs       []*rsc  // top-level resources, in assignment order
-	of         map[*status.Resource]*rsc
-	placed     []int               // number of resources assigned to each node
-	capacity   []map[string]string // remaining capacity of each node
-	actions    []*action           // in the order of creation
-	singletons map[string]*action  // actions without a resource, by key
-	metas      map[metaKey]*opMeta // cache of configured operation meta-attributes
-	plainNames bool                // node names are unique and there are no guest nodes
-	orderings  []*ordering         // constraints for applyOrderings
-	locations  []*location         // in the order in which they were unpacked
-	scores     []Line
-	notes      []string
-	graph      *graph.Graph
-	attrs      attrSet // scratch space for the action being added to the graph
+	in              Input
+	c               *status.Cluster
+	nodes           []*node // sorted by name
+	rscs            []*rsc  // top-level resources, in assignment order
+	of              map[*status.Resource]*rsc
+	placed          []int               // number of resources assigned to each node
+	capacity        []map[string]string // remaining capacity of each node
+	actions         []*action           // in the order of creation
+	singletons      map[string]*action  // actions without a resource, by key
+	metas           map[metaKey]*opMeta // cache of configured operation meta-attributes
+	simpleNodeNames bool                // node names are unique and there are no guest nodes
+	orderings       []*ordering         // ordering constraints that applyOrderings will process
+	locations       []*location         // in the order in which they were unpacked
+	scores          []Line
+	notes           []string
+	graph           *graph.Graph
+	attrs           attrSet // scratch space for the action being added to the graph
 
 	// Slabs from which small objects are allocated.
-	relatedSlab  []related
+	relatedSlab  []orderingEdge
 	orderingSlab []ordering
 	actionSlab   []action
-	graphedSlab  []graphed
+	graphedSlab  []synapseWithAction
 	updates      int
-	bundleDepth  int                // recursion depth of bundle assignment
-	walk         int                // number of the current graph traversal
-	losses       map[*action][]loss // recorded only if Input.Trace is set
-	unplaced     map[*rsc]Cause     // recorded only if Input.Trace is set
+	bundleDepth  int                       // recursion depth of bundle assignment
+	walk         int                       // number of the current graph traversal
+	losses       map[*action][]clearedFlag // recorded only if Input.Trace is set
+	unplaced     map[*rsc]Cause            // recorded only if Input.Trace is set
 }
 
 // schedFlags is a set of resource properties that are used only during scheduling.
@@ -78,8 +78,8 @@ type rsc struct {
 	launcher *rsc
 	launched []*rsc
 	sf       schedFlags
-	allowed  table
-	assigned *alloc
+	allowed  scoreTable
+	assigned *nodeScore
 	actions  []*action // in the order of creation
 	graphed  *graph.Primitive
 	number   int       // instance number, for a clone instance
@@ -91,7 +91,7 @@ type rsc struct {
 	promotionPriority  score
 	notify             *notifications
 	bundle             *bundle
-	attach             *action // a connection's migrate_from action; see finishHandover
+	migrateFrom        *action // the migrate_from action that completes a remote connection's migration
 }
 
 func (r *rsc) has(f schedFlags) bool { return r.sf&f == f }
@@ -113,7 +113,7 @@ func newScheduler(c *status.Cluster, in Input) *scheduler {
 		s.capacity[i] = make(map[string]string, len(n.Utilization))
 		maps.Copy(s.capacity[i], n.Utilization)
 	}
-	s.plainNames = plainNames(c.Nodes)
+	s.simpleNodeNames = hasSimpleNodeNames(c.Nodes)
 	for _, r := range c.Resources {
 		s.rscs = append(s.rscs, s.wrap(r, nil))
 	}
@@ -128,9 +128,9 @@ func newScheduler(c *status.Cluster, in Input) *scheduler {
 	return s
 }
 
-// plainNames reports whether there are no guest nodes and each node has a unique name that equals
-// its #uname attribute.
-func plainNames(nodes []*node) bool {
+// hasSimpleNodeNames reports whether there are no guest nodes and each node has a unique name
+// that equals its #uname attribute.
+func hasSimpleNodeNames(nodes []*node) bool {
 	seen := make(map[string]bool, len(nodes))
 	for _, n := range nodes {
 		name := strings.ToLower(n.Name)
@@ -175,7 +175,7 @@ func (s *scheduler) wrap(r *status.Resource, parent *rsc) *rsc {
 // variant is the behavior that differs between primitives, groups, clones and bundles.
 type variant interface {
 	// assign assigns the resource, or each of its children, to a node.
-	assign(prefer *node, stopIfFail bool) *alloc
+	assign(prefer *node, stopIfFail bool) *nodeScore
 	createActions()
 	// createProbe schedules a probe on node n if one is needed, and reports whether it did.
 	createProbe(n *node) bool
@@ -188,10 +188,10 @@ type variant interface {
 	colocated(orig *rsc, list []*rsc) []*rsc
 	collectWithThis(orig *rsc, list *[]*colocation)
 	collectThisWith(orig *rsc, list *[]*colocation)
-	addColocatedScores(target *rsc, nodes *table, c *colocation, factor float32, flags selectFlags)
+	addColocatedScores(target *rsc, nodes *scoreTable, c *colocation, factor float32, flags selectFlags)
 	applyLocation(l *location)
 	actionFlags(a *action, n *node) actionFlags
-	updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changed
+	updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changedActions
 	addToGraph()
 	graphMeta(attrs *attrSet)
 	addUtilization(orig *rsc, all []*rsc, sum map[string]string)
@@ -208,8 +208,8 @@ func (r *rsc) top() *rsc {
 	return r
 }
 
-// isParent reports whether p is an ancestor of r.
-func (r *rsc) isParent(p *rsc) bool {
+// hasAncestor reports whether p is an ancestor of r.
+func (r *rsc) hasAncestor(p *rsc) bool {
 	if r == nil || p == nil {
 		return false
 	}
@@ -226,14 +226,14 @@ func (r *rsc) isVariant(v status.Variant) bool { return r != nil && r.Variant ==
 func (r *rsc) isAnonymousClone() bool { return r != nil && r.IsAnonymousClone() }
 
 // assignedNodes returns the nodes that the resource or its descendants are assigned to.
-func (r *rsc) assignedNodes() []*alloc {
+func (r *rsc) assignedNodes() []*nodeScore {
 	if len(r.children) == 0 {
 		if r.assigned == nil {
 			return nil
 		}
-		return []*alloc{r.assigned}
+		return []*nodeScore{r.assigned}
 	}
-	var out []*alloc
+	var out []*nodeScore
 	for _, k := range r.children {
 	next:
 		for _, a := range k.assignedNodes() {
@@ -250,16 +250,16 @@ func (r *rsc) assignedNodes() []*alloc {
 
 // assignedTo returns the node that the resource is assigned to. It returns nil if the
 // resource is assigned to no node or to several.
-func (r *rsc) assignedTo() *alloc {
+func (r *rsc) assignedTo() *nodeScore {
 	if list := r.assignedNodes(); len(list) == 1 {
 		return list[0]
 	}
 	return nil
 }
 
-// currentOne returns the node on which the resource is active. It returns nil if the
+// soleActiveNode returns the node on which the resource is active. It returns nil if the
 // resource is active on no node or on several.
-func (r *rsc) currentOne() *node {
+func (r *rsc) soleActiveNode() *node {
 	if list := r.Nodes(false); len(list) == 1 {
 		return list[0]
 	}
@@ -273,22 +273,22 @@ func (r *rsc) activeOn(n *node) bool {
 	return slices.Contains(r.ActiveOn, n)
 }
 
-// anyFlag reports whether the resource or any descendant has the flag.
-func (r *rsc) anyFlag(f status.Flags) bool {
+// hasFlagInTree reports whether the resource or any descendant has the flag.
+func (r *rsc) hasFlagInTree(f status.Flags) bool {
 	if r.Is(f) {
 		return true
 	}
 	for _, k := range r.children {
-		if k.anyFlag(f) {
+		if k.hasFlagInTree(f) {
 			return true
 		}
 	}
 	return false
 }
 
-// ban adds v to the score of the resource and its descendants on node n, or on all nodes
-// if n is nil. Despite the name, v may be positive.
-func (r *rsc) ban(n *node, v score, why *Cause) {
+// adjustScore adds a value to the node score of the resource and its descendants. A nil node
+// means all nodes.
+func (r *rsc) adjustScore(n *node, v score, why *Cause) {
 	if n != nil {
 		r.addScore(n, v, why)
 		return
@@ -307,7 +307,7 @@ func (r *rsc) addScore(n *node, v score, why *Cause) {
 	}
 	a := r.allowed[n.Index]
 	if a == nil {
-		a = &alloc{node: n, score: n.Base, probe: n.BaseProbe}
+		a = &nodeScore{node: n, score: n.Base, probe: n.BaseProbe}
 		r.allowed[n.Index] = a
 	}
 	a.add(v, why)

@@ -26,10 +26,10 @@ import (
 // testTime is the time of all scheduler runs: 2027-01-15 08:00:00 UTC.
 var testTime = time.Unix(1_800_000_000, 0).UTC()
 
-// The real constant names an environment variable that holds the path of Pacemaker's
-// crm_simulate. The tests compare their graphs with that program's. It must use the same
-// feature set as this scheduler's graphs.
-const real = "QUORATE_REAL_SIMULATE"
+// realSimulateEnv is the name of an environment variable that holds the path of Pacemaker's
+// crm_simulate. If it is set, the tests compare their graphs with that program's graphs, which
+// must have the same feature set.
+const realSimulateEnv = "QUORATE_REAL_SIMULATE"
 
 // TestScripts runs the scheduler on the scripts in testdata. The input of each case is a CIB in
 // terse notation. The arguments select the output: changes, scores (of the named resources),
@@ -46,7 +46,7 @@ func TestScripts(t *testing.T) {
 				d.Fatalf(t, "%v", err)
 			}
 			if !d.HasArg("invalid") && !d.HasArg("own") {
-				compare(t, d, document.Clone(root))
+				compareWithPacemaker(t, d, document.Clone(root))
 			}
 			res, err := sched.Schedule(sched.Input{CIB: root, Now: testTime, Scores: true, Utilization: true, TransitionID: 1})
 			if err != nil {
@@ -146,9 +146,9 @@ func writeGraph(b *strings.Builder, g *graph.Graph, words, attrs []string) {
 	}
 }
 
-// compare checks that Pacemaker's scheduler produces the same graph.
-func compare(t *testing.T, d *datadriven.TestData, root *etree.Element) {
-	bin := os.Getenv(real)
+// compareWithPacemaker checks that Pacemaker's scheduler produces the same graph.
+func compareWithPacemaker(t *testing.T, d *datadriven.TestData, root *etree.Element) {
+	bin := os.Getenv(realSimulateEnv)
 	if bin == "" {
 		return
 	}

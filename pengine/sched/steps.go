@@ -7,9 +7,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// nextStep returns the next role that a resource passes through on its way from one role
+// nextRoleToward returns the next role that a resource passes through on its way from one role
 // to another.
-func nextStep(from, to status.Role) status.Role {
+func nextRoleToward(from, to status.Role) status.Role {
 	table := [5][5]status.Role{
 		{status.RoleUnknown, status.RoleStopped, status.RoleStopped, status.RoleStopped, status.RoleStopped},
 		{status.RoleStopped, status.RoleStopped, status.RoleStarted, status.RoleUnpromoted, status.RoleUnpromoted},
@@ -20,8 +20,9 @@ func nextStep(from, to status.Role) status.Role {
 	return table[from][to]
 }
 
-// step creates the actions for one role change. It returns false if the change needs no action.
-func (r *rsc) step(from, to status.Role, n *node, isOptional bool) bool {
+// scheduleRoleChange creates the actions for one role change. It returns false if the change
+// needs no action.
+func (r *rsc) scheduleRoleChange(from, to status.Role, n *node, isOptional bool) bool {
 	switch {
 	case from == status.RolePromoted && to != status.RolePromoted && to != status.RoleUnknown:
 		r.demote(isOptional)
@@ -39,15 +40,15 @@ func (r *rsc) step(from, to status.Role, n *node, isOptional bool) bool {
 	return true
 }
 
-// expectedOn reports whether a resource that is active on several nodes keeps running on node n
+// isExpectedOn reports whether a resource that is active on several nodes keeps running on node n
 // (multiple-active=stop_unexpected).
-func (r *rsc) expectedOn(n *node) bool {
+func (r *rsc) isExpectedOn(n *node) bool {
 	return r.has(stopUnexpected|restarting) && r.NextRole > status.RoleStopped && r.node() == n && n != nil
 }
 
 func (r *rsc) stop(isOptional bool) {
 	for _, n := range r.ActiveOn {
-		if r.expectedOn(n) {
+		if r.isExpectedOn(n) {
 			continue
 		}
 		if r.MigrationTarget != nil {
@@ -56,11 +57,11 @@ func (r *rsc) stop(isOptional bool) {
 			}
 			isOptional = false
 		}
-		a := r.act(taskStop, n, isOptional)
+		a := r.taskAction(taskStop, n, isOptional)
 		if r.assigned == nil {
-			a.because("node availability", true)
+			a.setReason("node availability", true)
 		} else if r.has(restarting | stopUnexpected) {
-			a.because("being multiply active", true)
+			a.setReason("being multiply active", true)
 		}
 		if !r.Is(status.Managed) {
 			a.clear(runnable)
@@ -72,14 +73,14 @@ func (r *rsc) stop(isOptional bool) {
 }
 
 func (r *rsc) start(n *node, isOptional bool) {
-	a := r.act(taskStart, n, true)
+	a := r.taskAction(taskStart, n, true)
 	if n != nil {
-		r.orderVsUnfencing(n, a, relFirstImpliesThen)
+		r.orderAfterUnfencing(n, a, relFirstImpliesThen)
 	}
 	if a.is(runnable) && !isOptional {
 		a.clear(optional)
 	}
-	if r.expectedOn(n) {
+	if r.isExpectedOn(n) {
 		a.set(pseudo)
 	}
 }
@@ -93,35 +94,35 @@ func (r *rsc) promote(n *node, isOptional bool) {
 			return
 		}
 	}
-	a := r.act(taskPromote, n, isOptional)
-	if r.expectedOn(n) {
+	a := r.taskAction(taskPromote, n, isOptional)
+	if r.isExpectedOn(n) {
 		a.set(pseudo)
 	}
 }
 
 func (r *rsc) demote(isOptional bool) {
 	for _, n := range r.ActiveOn {
-		if !r.expectedOn(n) {
-			r.act(taskDemote, n, isOptional)
+		if !r.isExpectedOn(n) {
+			r.taskAction(taskDemote, n, isOptional)
 		}
 	}
 }
 
-// restart creates the actions that stop the resource and bring it back to its current role.
-func (r *rsc) restart(current *node, needStop, needPromote bool) {
+// scheduleRestart creates the actions that stop the resource and bring it back to its current role.
+func (r *rsc) scheduleRestart(current *node, needStop, needPromote bool) {
 	r.mark(restarting)
 	role := r.Role
 	for role != status.RoleStopped {
-		next := nextStep(role, status.RoleStopped)
-		if !r.step(role, next, current, !needStop) {
+		next := nextRoleToward(role, status.RoleStopped)
+		if !r.scheduleRoleChange(role, next, current, !needStop) {
 			break
 		}
 		role = next
 	}
 	for r.Role <= r.NextRole && role != r.Role && !r.Is(status.Blocked) {
-		next := nextStep(role, r.Role)
+		next := nextRoleToward(role, r.Role)
 		required := needStop || next == status.RolePromoted && needPromote
-		if !r.step(role, next, r.node(), !required) {
+		if !r.scheduleRoleChange(role, next, r.node(), !required) {
 			break
 		}
 		role = next

@@ -9,55 +9,55 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// alloc holds a resource's score and probe mode for one node.
-type alloc struct {
+// nodeScore holds a resource's score and probe mode for one node.
+type nodeScore struct {
 	node  *node
 	score score
 	count int
 	probe status.ProbeMode
-	why   *trail // contributions to the score, if Input.Trace is set
+	why   *scoreHistory // contributions to the score, if Input.Trace is set
 }
 
-func (a *alloc) on() *node {
+func (a *nodeScore) on() *node {
 	if a == nil {
 		return nil
 	}
 	return a.node
 }
 
-func (a *alloc) add(v score, why *Cause) {
+func (a *nodeScore) add(v score, why *Cause) {
 	a.score = a.score.Add(v)
 	if why != nil && v != 0 {
-		a.note(v, why, false)
+		a.recordContribution(v, why, false)
 	}
 }
 
-func (a *alloc) set(v score, why *Cause) {
+func (a *nodeScore) set(v score, why *Cause) {
 	a.score = v
 	if why != nil {
-		a.note(v, why, true)
+		a.recordContribution(v, why, true)
 	}
 }
 
-func (a *alloc) copy() *alloc {
+func (a *nodeScore) copy() *nodeScore {
 	cp := *a
 	return &cp
 }
 
-// table holds the allowed nodes of a resource, indexed by node. The entry of a node that is not
-// allowed is nil.
-type table []*alloc
+// scoreTable holds the allowed nodes of a resource, indexed by node. The entry of a node that
+// is not allowed is nil.
+type scoreTable []*nodeScore
 
-func newTable(nodes []*node, from *status.Places, traced bool) table {
-	t := make(table, len(nodes))
-	slab := make([]alloc, from.Len())
+func newTable(nodes []*node, from *status.Places, traced bool) scoreTable {
+	t := make(scoreTable, len(nodes))
+	slab := make([]nodeScore, from.Len())
 	for i, n := range nodes {
 		a := from.On(n)
 		if a == nil {
 			continue
 		}
 		t[i], slab = &slab[0], slab[1:]
-		*t[i] = alloc{node: n, score: a.Score, probe: a.Probe}
+		*t[i] = nodeScore{node: n, score: a.Score, probe: a.Probe}
 		if traced {
 			traceAllowed(t[i], a)
 		}
@@ -65,18 +65,18 @@ func newTable(nodes []*node, from *status.Places, traced bool) table {
 	return t
 }
 
-func (t table) get(n *node) *alloc {
+func (t scoreTable) get(n *node) *nodeScore {
 	if n == nil || t == nil {
 		return nil
 	}
 	return t[n.Index]
 }
 
-func (t table) clone() table {
+func (t scoreTable) clone() scoreTable {
 	if t == nil {
 		return nil
 	}
-	cp, slab := make(table, len(t)), make([]alloc, len(t))
+	cp, slab := make(scoreTable, len(t)), make([]nodeScore, len(t))
 	for i, a := range t {
 		if a != nil {
 			slab[i] = *a
@@ -87,8 +87,8 @@ func (t table) clone() table {
 }
 
 // list returns the non-nil entries of the table in node order.
-func (t table) list() []*alloc {
-	out := make([]*alloc, 0, len(t))
+func (t scoreTable) list() []*nodeScore {
+	out := make([]*nodeScore, 0, len(t))
 	for _, a := range t {
 		if a != nil {
 			out = append(out, a)
@@ -97,40 +97,40 @@ func (t table) list() []*alloc {
 	return out
 }
 
-// available reports whether a node can currently run resources.
-func available(n *node) bool {
+// isAvailable reports whether a node can currently run resources.
+func isAvailable(n *node) bool {
 	return n != nil && n.Online && !n.Shutdown && !n.Unclean && !n.Standby && !n.Maintenance
 }
 
-// usable reports whether the node is available and its score is not negative.
-func (a *alloc) usable() bool { return a != nil && available(a.node) && a.score >= 0 }
+// isUsable reports whether the node is available and its score is not negative.
+func (a *nodeScore) isUsable() bool { return a != nil && isAvailable(a.node) && a.score >= 0 }
 
-func (t table) anyUsable() bool {
+func (t scoreTable) anyUsable() bool {
 	for _, a := range t {
-		if a.usable() {
+		if a.isUsable() {
 			return true
 		}
 	}
 	return false
 }
 
-// topAllowed returns the entry for node n in the parent's table, or in the resource's own table if
-// it has no parent.
-func (r *rsc) topAllowed(n *node) *alloc {
+// parentScoreOn looks up a node among the allowed nodes of the resource's parent. If the resource
+// has no parent, its own allowed nodes are used.
+func (r *rsc) parentScoreOn(n *node) *nodeScore {
 	if r.parent == nil {
 		return r.allowed.get(n)
 	}
 	return r.parent.allowed.get(n)
 }
 
-// compare ranks two nodes for a resource. The result is negative if the first node is
+// compareNodes ranks two nodes for a resource. The result is negative if the first node is
 // better. If the nodes are otherwise equal, the preferred node wins.
-func (s *scheduler) compare(a, b *alloc, preferred *node) int {
+func (s *scheduler) compareNodes(a, b *nodeScore, preferred *node) int {
 	x, y := -infinity, -infinity
-	if available(a.node) {
+	if isAvailable(a.node) {
 		x = a.score
 	}
-	if available(b.node) {
+	if isAvailable(b.node) {
 		y = b.score
 	}
 	if x != y {

@@ -84,8 +84,9 @@ func (t *hashTable) grow() {
 	}
 }
 
-// hashed returns the nodes in the order in which Pacemaker's hash table would iterate over them.
-func hashed(list []*alloc) []*alloc {
+// inHashTableOrder returns the nodes in the order in which Pacemaker's hash table would
+// iterate over them.
+func inHashTableOrder(list []*nodeScore) []*nodeScore {
 	if len(list) >= 1<<maxShift {
 		return list
 	}
@@ -93,7 +94,7 @@ func hashed(list []*alloc) []*alloc {
 	for i, a := range list {
 		t.put(string(a.node.ID), i)
 	}
-	out := make([]*alloc, 0, len(list))
+	out := make([]*nodeScore, 0, len(list))
 	for _, e := range t.slots {
 		if e.hash != 0 {
 			out = append(out, list[e.at])

@@ -21,13 +21,13 @@ func TestNodeOrderMatchesGLibHashTable(t *testing.T) {
 		"5 11 4 10 3 9 2 8 1 7 6 12",
 		"23 30 11 29 17 5 24 31 12 36 6 18 25 13 1 20 37 19 7 26 32 14 2 21 38 8 33 27 40 15 3 22 39 9 10 28 34 16 4 35",
 	} {
-		var list []*alloc
+		var list []*nodeScore
 		for i := range strings.Fields(want) {
 			n := &node{ID: status.NodeID(fmt.Sprint("node", i+1))}
-			list = append(list, &alloc{node: n})
+			list = append(list, &nodeScore{node: n})
 		}
 		var got []string
-		for _, a := range hashed(list) {
+		for _, a := range inHashTableOrder(list) {
 			got = append(got, strings.TrimPrefix(string(a.node.ID), "node"))
 		}
 		if s := strings.Join(got, " "); s != want {

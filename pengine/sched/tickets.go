@@ -29,7 +29,7 @@ type ticketRef struct {
 	role   status.Role
 }
 
-func (t *ticketRef) held() bool { return t.ticket.Granted && !t.ticket.Standby }
+func (t *ticketRef) isHeld() bool { return t.ticket.Granted && !t.ticket.Standby }
 
 // unpackTicket parses an rsc_ticket element.
 func (s *scheduler) unpackTicket(e *etree.Element) {
@@ -39,7 +39,7 @@ func (s *scheduler) unpackTicket(e *etree.Element) {
 		return
 	}
 	t := s.c.Ticket(name)
-	x, ok := s.expandOne(e, "rsc-role")
+	x, ok := s.expandUnaryTags(e, "rsc-role")
 	if !ok {
 		return
 	}
@@ -47,9 +47,9 @@ func (s *scheduler) unpackTicket(e *etree.Element) {
 	for set := range document.Children(x, "resource_set") {
 		sets = true
 		role, has := document.Lookup(set, "role")
-		list, ok := s.refs(set)
+		list, ok := s.setMembers(set)
 		for _, r := range list {
-			s.tieTicket(x, r, t, opt{role, has})
+			s.addTicketDependency(x, r, t, optionalAttr{role, has})
 		}
 		if !ok {
 			return
@@ -65,10 +65,10 @@ func (s *scheduler) unpackTicket(e *etree.Element) {
 		return
 	}
 	role, has := document.Lookup(x, "rsc-role")
-	s.tieTicket(x, r, t, opt{role, has})
+	s.addTicketDependency(x, r, t, optionalAttr{role, has})
 }
 
-func (s *scheduler) tieTicket(e *etree.Element, r *rsc, t *status.Ticket, spec opt) {
+func (s *scheduler) addTicketDependency(e *etree.Element, r *rsc, t *status.Ticket, spec optionalAttr) {
 	role, ok := s.constraintRole(document.ID(e), spec.value, spec.has)
 	if !ok {
 		return
@@ -92,7 +92,7 @@ func (s *scheduler) tieTicket(e *etree.Element, r *rsc, t *status.Ticket, spec o
 		}
 	}
 	r.tickets = append(r.tickets, ref)
-	if !ref.held() {
+	if !ref.isHeld() {
 		r.applyTicket(ref)
 	}
 }
@@ -110,14 +110,14 @@ func (r *rsc) applyTicket(t *ticketRef) {
 	switch {
 	case t.ticket.Granted || len(r.ActiveOn) == 0:
 		if t.role != status.RolePromoted || t.loss == lossStop {
-			r.ban(nil, -infinity, why)
+			r.adjustScore(nil, -infinity, why)
 		}
 	case t.loss == lossStop, t.loss == lossDemote && t.role != status.RolePromoted:
-		r.ban(nil, -infinity, why)
+		r.adjustScore(nil, -infinity, why)
 	case t.loss == lossFence && roleMatches:
-		r.ban(nil, -infinity, why)
-		if len(t.ticket.State) == 0 && r.s.ownHistory() {
-			return // the ticket's state is missing rather than revoked, which is not a reason to fence
+		r.adjustScore(nil, -infinity, why)
+		if len(t.ticket.State) == 0 && r.s.hasQuorateHistory() {
+			return // do not fence: the ticket's state is unknown, and the ticket was not revoked
 		}
 		for _, n := range r.ActiveOn {
 			r.s.fenceNode(n, "deadman ticket was lost", false)
@@ -131,8 +131,8 @@ func (r *rsc) applyTicket(t *ticketRef) {
 // requirePromotionTickets prevents promotion if the promoted role needs a ticket that is not held.
 func (r *rsc) requirePromotionTickets() {
 	for _, t := range r.tickets {
-		if t.role == status.RolePromoted && !t.held() {
-			r.ban(nil, -infinity, r.s.cause(CauseTicket, t.ticket.ID, nil))
+		if t.role == status.RolePromoted && !t.isHeld() {
+			r.adjustScore(nil, -infinity, r.s.cause(CauseTicket, t.ticket.ID, nil))
 		}
 	}
 }

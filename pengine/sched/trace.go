@@ -50,10 +50,10 @@ type Contribution struct {
 	Set   bool
 }
 
-// trail is a linked list of the contributions to a score, newest first. Copies of a score
+// scoreHistory is a linked list of the contributions to a score, newest first. Copies of a score
 // share the older part of the list. The list is empty unless Input.Trace is set.
-type trail struct {
-	previous *trail
+type scoreHistory struct {
+	previous *scoreHistory
 	step     Contribution
 }
 
@@ -78,37 +78,38 @@ func (c *colocation) cause(kind CauseKind, with *rsc) *Cause {
 	return c.dependent.s.cause(kind, c.id, with)
 }
 
-// note records a contribution to the score.
-func (a *alloc) note(v score, c *Cause, set bool) {
-	a.why = &trail{previous: a.why, step: Contribution{Cause: *c, Score: v, Set: set}}
+// recordContribution records a contribution to the score.
+func (a *nodeScore) recordContribution(v score, c *Cause, set bool) {
+	a.why = &scoreHistory{previous: a.why, step: Contribution{Cause: *c, Score: v, Set: set}}
 }
 
-// traceAllowed records the contributions that were made to a score while the status was unpacked.
-func traceAllowed(a *alloc, from *status.Allowed) {
+// traceAllowed copies into the trace the score changes that were made while the CIB's status
+// section was unpacked.
+func traceAllowed(a *nodeScore, from *status.Allowed) {
 	if a.node.Base != 0 {
-		a.note(a.node.Base, &Cause{Kind: CauseNode}, false)
+		a.recordContribution(a.node.Base, &Cause{Kind: CauseNode}, false)
 	}
 	for _, w := range from.Why {
-		a.note(w.Score, &Cause{Kind: CauseHistory, ID: w.Text}, false)
+		a.recordContribution(w.Score, &Cause{Kind: CauseHistory, ID: w.Text}, false)
 	}
 }
 
-// loss records that a flag of an action was cleared because of another action or a
+// clearedFlag records that a flag of an action was cleared because of another action or a
 // colocation.
-type loss struct {
+type clearedFlag struct {
 	flag  actionFlags
 	cause *action
 	with  string
 }
 
-// noteUnplaced records why the scheduler unassigned a resource and its descendants from
+// recordUnassigned records why the scheduler unassigned a resource and its descendants from
 // their node.
-func (r *rsc) noteUnplaced(kind CauseKind, id string, with *rsc) {
+func (r *rsc) recordUnassigned(kind CauseKind, id string, with *rsc) {
 	if !r.s.in.Trace {
 		return
 	}
 	for _, k := range r.children {
-		k.noteUnplaced(kind, id, with)
+		k.recordUnassigned(kind, id, with)
 	}
 	if r.s.unplaced == nil {
 		r.s.unplaced = map[*rsc]Cause{}
@@ -118,14 +119,14 @@ func (r *rsc) noteUnplaced(kind CauseKind, id string, with *rsc) {
 	}
 }
 
-// maxLosses limits the number of cleared flags that are recorded for one action.
-const maxLosses = 16
+// maxClearedFlags limits the number of cleared flags that are recorded for one action.
+const maxClearedFlags = 16
 
-func (s *scheduler) noteLoss(a *action, l loss) {
+func (s *scheduler) recordClearedFlag(a *action, l clearedFlag) {
 	if s.losses == nil {
-		s.losses = map[*action][]loss{}
+		s.losses = map[*action][]clearedFlag{}
 	}
-	if list := s.losses[a]; len(list) < maxLosses && !slices.Contains(list, l) {
+	if list := s.losses[a]; len(list) < maxClearedFlags && !slices.Contains(list, l) {
 		s.losses[a] = append(list, l)
 	}
 }
@@ -207,7 +208,7 @@ func (r *rsc) trace() ResourceTrace {
 		t.Unplaced = &c
 	}
 	for _, a := range r.allowed.list() {
-		p := PlaceTrace{Node: a.node.Name, Score: a.score, Available: available(a.node)}
+		p := PlaceTrace{Node: a.node.Name, Score: a.score, Available: isAvailable(a.node)}
 		for w := a.why; w != nil; w = w.previous {
 			p.Steps = append(p.Steps, w.step)
 		}

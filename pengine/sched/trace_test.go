@@ -13,7 +13,7 @@ import (
 func TestDisabledTraceDoesNotAllocate(t *testing.T) {
 	r := &rsc{Resource: &status.Resource{}, s: &scheduler{}}
 	c := &colocation{id: "c", dependent: r}
-	a := &alloc{node: &node{}}
+	a := &nodeScore{node: &node{}}
 	step := func() {
 		a.add(1, r.s.cause(CauseLocation, "l", r))
 		a.set(1, c.cause(CauseElsewhere, r))
@@ -29,7 +29,7 @@ func TestDisabledTraceDoesNotAllocate(t *testing.T) {
 
 func BenchmarkDisabledTrace(b *testing.B) {
 	r := &rsc{Resource: &status.Resource{}, s: &scheduler{}}
-	a := &alloc{node: &node{}}
+	a := &nodeScore{node: &node{}}
 	b.ReportAllocs()
 	for b.Loop() {
 		a.add(1, r.s.cause(CauseLocation, "l", r))

@@ -16,12 +16,12 @@ import (
 // its dependents. With this ordering, the unexpected probe result aborts the transition
 // before any harm is done.
 //
-// Pacemaker has no such rule, so the rule is skipped if Pacemaker wrote the whole
-// operation history.
+// Pacemaker does not have this rule. For compatibility, the rule is skipped if all entries in
+// the operation history were written by Pacemaker.
 func (s *scheduler) awaitRelatedProbes() {
 	var probes, waiting []*action
 	for _, a := range s.actions {
-		if a.rsc == nil || a.is(pseudo) || !a.wanted() {
+		if a.rsc == nil || a.is(pseudo) || !a.belongsInGraph() {
 			continue
 		}
 		switch a.task {
@@ -33,7 +33,7 @@ func (s *scheduler) awaitRelatedProbes() {
 			waiting = append(waiting, a)
 		}
 	}
-	if len(probes) == 0 || len(waiting) == 0 || !s.ownHistory() {
+	if len(probes) == 0 || len(waiting) == 0 || !s.hasQuorateHistory() {
 		return
 	}
 	sets := s.relatedSets()
@@ -41,7 +41,7 @@ func (s *scheduler) awaitRelatedProbes() {
 	for _, probe := range probes {
 		set := sets.find(probe.rsc)
 		s.walk++
-		open[set] = s.leadingProbes(probe, open[set])
+		open[set] = s.appendProbesWithoutInputs(probe, open[set])
 	}
 	// Use one pseudo action as a barrier for each set of related resources, so that the
 	// number of inputs grows linearly rather than quadratically.
@@ -64,20 +64,20 @@ func (s *scheduler) awaitRelatedProbes() {
 
 func (a *action) isProbe() bool { return a.task == taskMonitor && a.intervalMS() == 0 }
 
-// leadingProbes searches an action and its predecessors for probes that have no inputs,
+// appendProbesWithoutInputs searches an action and its predecessors for probes that have no inputs,
 // and appends those probes to the list. Waiting for such a probe is safe: the wait cannot
 // create a cycle, and an unreachable remote node cannot prolong it. A probe on a remote
 // node is replaced by the probes of the node's connection resource.
-func (s *scheduler) leadingProbes(a *action, list []*action) []*action {
+func (s *scheduler) appendProbesWithoutInputs(a *action, list []*action) []*action {
 	if a.walk == s.walk {
 		return list
 	}
 	a.walk = s.walk
 	first := true
 	for _, in := range a.before {
-		if in.rel != 0 && in.action.wanted() {
+		if in.rel != 0 && in.action.belongsInGraph() {
 			first = false
-			list = s.leadingProbes(in.action, list)
+			list = s.appendProbesWithoutInputs(in.action, list)
 		}
 	}
 	if first && a.isProbe() {
@@ -86,14 +86,14 @@ func (s *scheduler) leadingProbes(a *action, list []*action) []*action {
 	return list
 }
 
-// ownHistory reports whether any history entry was written by Quorate rather than by
+// hasQuorateHistory reports whether any history entry was written by Quorate rather than by
 // Pacemaker.
-func (s *scheduler) ownHistory() bool {
-	if s.hasOwnHistory == nil {
+func (s *scheduler) hasQuorateHistory() bool {
+	if s.quorateHistory == nil {
 		found := hasSequence(s.c)
-		s.hasOwnHistory = &found
+		s.quorateHistory = &found
 	}
-	return *s.hasOwnHistory
+	return *s.quorateHistory
 }
 
 func hasSequence(c *status.Cluster) bool {

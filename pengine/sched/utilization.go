@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// amount parses a utilization value. An invalid value is treated as 0.
-func amount(s string) int64 {
+// parseUtilization parses a utilization value. An invalid value is treated as 0.
+func parseUtilization(s string) int64 {
 	n, ok := status.ParseAmount(s)
 	if !ok {
 		return 0
@@ -45,29 +45,33 @@ func (s *scheduler) compareCapacity(a, b *node) int {
 		}
 	}
 	for _, k := range keysOf(x) {
-		cmp(amount(x[k]), amount(y[k]))
+		cmp(parseUtilization(x[k]), parseUtilization(y[k]))
 	}
 	for _, k := range keysOf(y) {
 		if _, has := x[k]; !has {
-			cmp(0, amount(y[k]))
+			cmp(0, parseUtilization(y[k]))
 		}
 	}
 	return result
 }
 
-func change(m, by map[string]string, sign int64) {
+func adjustUtilization(m, by map[string]string, sign int64) {
 	for _, k := range keysOf(by) {
-		m[k] = strconv.FormatInt(min(max(amount(m[k])+sign*amount(by[k]), -1<<31), 1<<31-1), 10)
+		m[k] = strconv.FormatInt(min(max(parseUtilization(m[k])+sign*parseUtilization(by[k]), -1<<31), 1<<31-1), 10)
 	}
 }
 
-func (s *scheduler) consume(n *node, u map[string]string) { change(s.capacity[n.Index], u, -1) }
+func (s *scheduler) consume(n *node, u map[string]string) {
+	adjustUtilization(s.capacity[n.Index], u, -1)
+}
 
-func (s *scheduler) release(n *node, u map[string]string) { change(s.capacity[n.Index], u, 1) }
+func (s *scheduler) release(n *node, u map[string]string) {
+	adjustUtilization(s.capacity[n.Index], u, 1)
+}
 
-func (s *scheduler) enough(n *node, need map[string]string) bool {
+func (s *scheduler) hasCapacity(n *node, need map[string]string) bool {
 	for _, k := range keysOf(need) {
-		if amount(need[k]) > amount(s.capacity[n.Index][k]) {
+		if parseUtilization(need[k]) > parseUtilization(s.capacity[n.Index][k]) {
 			return false
 		}
 	}
@@ -78,13 +82,13 @@ func contains(list []*rsc, r *rsc) bool {
 	return slices.Contains(list, r)
 }
 
-// banInsufficient bans the resource from nodes with too little capacity.
+// banUndersizedNodes bans the resource from nodes with too little capacity.
 //
-// If some node can hold the resource and everything colocated with it, banInsufficient
-// bans the nodes that cannot, and returns nil. If no node can, it bans only the nodes that
-// are too small for the resource alone. It then returns the node with the most free
+// If some node has room for the resource and everything colocated with it, all nodes without
+// that much room are banned, and the result is nil. Otherwise, only the nodes that are too
+// small for the resource alone are banned, and the result is the node with the most free
 // capacity.
-func (r *rsc) banInsufficient() *node {
+func (r *rsc) banUndersizedNodes() *node {
 	s := r.s
 	if s.c.Options.Placement == "default" {
 		return nil
@@ -100,11 +104,11 @@ func (r *rsc) banInsufficient() *node {
 	var largest *node
 	any := false
 	places := r.allowed.list()
-	for _, a := range hashed(places) {
-		if !a.usable() {
+	for _, a := range inHashTableOrder(places) {
+		if !a.isUsable() {
 			continue
 		}
-		any = any || s.enough(a.node, need)
+		any = any || s.hasCapacity(a.node, need)
 		if largest == nil || s.compareCapacity(a.node, largest) < 0 {
 			largest = a.node
 		}
@@ -113,8 +117,8 @@ func (r *rsc) banInsufficient() *node {
 		need = r.Utilization
 	}
 	for _, a := range places {
-		if a.usable() && !s.enough(a.node, need) {
-			r.ban(a.node, -infinity, s.cause(CauseCapacity, "", nil))
+		if a.isUsable() && !s.hasCapacity(a.node, need) {
+			r.adjustScore(a.node, -infinity, s.cause(CauseCapacity, "", nil))
 		}
 	}
 	if any {
@@ -133,7 +137,7 @@ func (p primitive) colocated(orig *rsc, list []*rsc) []*rsc {
 	}
 	list = append([]*rsc{r}, list...)
 	for _, c := range r.thisWithColocations() {
-		if c.primary != orig && c.score == infinity && c.affects(r, c.primary, true) == affectsLocation {
+		if c.primary != orig && c.score == infinity && c.effect(r, c.primary, true) == affectsLocation {
 			list = c.primary.v.colocated(orig, list)
 		}
 	}
@@ -141,7 +145,7 @@ func (p primitive) colocated(orig *rsc, list []*rsc) []*rsc {
 		if c.dependent == orig || r.Variant == status.Clone && c.dependent.Variant != status.Clone {
 			continue
 		}
-		if c.score == infinity && c.affects(c.dependent, r, true) == affectsLocation {
+		if c.score == infinity && c.effect(c.dependent, r, true) == affectsLocation {
 			list = c.dependent.v.colocated(orig, list)
 		}
 	}
@@ -150,7 +154,7 @@ func (p primitive) colocated(orig *rsc, list []*rsc) []*rsc {
 
 func (p primitive) addUtilization(_ *rsc, _ []*rsc, sum map[string]string) {
 	if p.has(unassigned) {
-		change(sum, p.Utilization, 1)
+		adjustUtilization(sum, p.Utilization, 1)
 	}
 }
 
@@ -195,12 +199,12 @@ func (c clone) addUtilization(orig *rsc, all []*rsc, sum map[string]string) {
 // sortResources sorts the resources into assignment order for the placement strategies that
 // consider utilization.
 func (s *scheduler) sortResources() {
-	places := make([]*alloc, 0, len(s.nodes))
+	places := make([]*nodeScore, 0, len(s.nodes))
 	for _, n := range s.nodes {
-		places = append(places, &alloc{node: n, score: n.Base})
+		places = append(places, &nodeScore{node: n, score: n.Base})
 	}
 	s.sortPlaces(places, nil)
-	scoreOn := func(t table, n *node) score {
+	scoreOn := func(t scoreTable, n *node) score {
 		if a := t.get(n); a != nil {
 			return a.score
 		}
@@ -210,7 +214,7 @@ func (s *scheduler) sortResources() {
 		if a.Priority != b.Priority {
 			return better(a.Priority > b.Priority)
 		}
-		var x, y table
+		var x, y scoreTable
 		a.v.addColocatedScores(nil, &x, nil, 1, selectThisWith)
 		b.v.addColocatedScores(nil, &y, nil, 1, selectThisWith)
 		p, q := scoreOn(x, a.CurrentNode()), scoreOn(y, b.CurrentNode())
@@ -227,13 +231,13 @@ func (s *scheduler) sortResources() {
 	})
 }
 
-func (s *scheduler) sortPlaces(list []*alloc, preferred *node) {
-	status.MergeSort(list, func(a, b *alloc) int { return s.compare(a, b, preferred) })
+func (s *scheduler) sortPlaces(list []*nodeScore, preferred *node) {
+	status.MergeSort(list, func(a, b *nodeScore) int { return s.compareNodes(a, b, preferred) })
 }
 
-// loadStopped returns the pseudo action that completes when all resources leaving node n have
+// loadStoppedAction returns the pseudo action that completes when all resources leaving node n have
 // stopped.
-func (s *scheduler) loadStopped(n *node) *action {
+func (s *scheduler) loadStoppedAction(n *node) *action {
 	a := s.pseudoAction("load_stopped_" + n.Name)
 	if a.node == nil {
 		a.node = n
@@ -242,16 +246,16 @@ func (s *scheduler) loadStopped(n *node) *action {
 	return a
 }
 
-// utilizationConstraints orders stops on a node before the starts that need the freed capacity.
-func (r *rsc) utilizationConstraints() {
+// addUtilizationOrderings orders stops on a node before the starts that need the freed capacity.
+func (r *rsc) addUtilizationOrderings() {
 	s := r.s
 	for _, n := range r.ActiveOn {
 		s.addOrdering(ordering{
-			first: r, firstKey: r.key(taskStop), thenAction: s.loadStopped(n), rel: relIfOnSameNodeOrTarget,
+			first: r, firstKey: r.key(taskStop), thenAction: s.loadStoppedAction(n), rel: relIfOnSameNodeOrTarget,
 		})
 	}
 	for _, a := range r.allowed.list() {
-		l := s.loadStopped(a.node)
+		l := s.loadStoppedAction(a.node)
 		s.addOrdering(ordering{firstAction: l, then: r, thenKey: r.key(taskStart), rel: relIfOnSameNodeOrTarget})
 		s.addOrdering(ordering{firstAction: l, then: r, thenKey: r.key(taskMigrateTo), rel: relIfOnSameNodeOrTarget})
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// histories is an index of the operation histories in the status section. The section is
+// historyIndex is an index of the operation histories in the status section. The section is
 // too large to be searched for each simulated operation.
-type histories struct {
+type historyIndex struct {
 	cib   *etree.Element
 	nodes map[string]*nodeHistory // by node name
 }
@@ -28,7 +28,7 @@ type nodeHistory struct {
 }
 
 // node returns the history of a node, creating its node_state if necessary.
-func (h *histories) node(name, uuid string) *nodeHistory {
+func (h *historyIndex) node(name, uuid string) *nodeHistory {
 	if n := h.nodes[name]; n != nil {
 		return n
 	}

@@ -20,7 +20,7 @@ func TestHistoryLookupHandlesDuplicateIDs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := histories{cib: cib}
+	h := historyIndex{cib: cib}
 	n := h.node("a", "1")
 	find := func(name, id string) (string, int) {
 		e, call := n.resource(name, &graph.Primitive{ID: id, Type: "new"})

@@ -50,14 +50,14 @@ type injector struct {
 // apply applies the injections.
 func (j *injector) apply(i *Injections) error {
 	if i.Quorum != "" {
-		j.report(setting{"quorum", i.Quorum})
-		update(j.cib, j.cib, "have-quorum", i.Quorum)
+		j.report(settingChange{"quorum", i.Quorum})
+		updateAttrs(j.cib, j.cib, "have-quorum", i.Quorum)
 	}
 	if i.Watchdog != "" {
-		j.report(setting{"watchdog", i.Watchdog})
+		j.report(settingChange{"watchdog", i.Watchdog})
 		setOption(j.cib, "have-watchdog", i.Watchdog)
 	}
-	if err := j.nodes(i); err != nil {
+	if err := j.injectNodeEvents(i); err != nil {
 		return err
 	}
 	for _, t := range []struct {
@@ -71,19 +71,19 @@ func (j *injector) apply(i *Injections) error {
 	} {
 		for _, id := range t.list {
 			j.report(ticketChange{t.action, id})
-			update(j.cib, ticketState(j.cib, id), t.attr, t.value)
+			updateAttrs(j.cib, ticketState(j.cib, id), t.attr, t.value)
 		}
 	}
 	for _, spec := range i.Ops {
-		if err := j.op(spec); err != nil {
+		if err := j.injectOperation(spec); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// nodes brings nodes up, takes them down or makes them fail.
-func (j *injector) nodes(i *Injections) error {
+// injectNodeEvents brings nodes up, takes them down or makes them fail.
+func (j *injector) injectNodeEvents(i *Injections) error {
 	for _, t := range []struct {
 		list   []string
 		action string
@@ -91,15 +91,15 @@ func (j *injector) nodes(i *Injections) error {
 	}{{i.Up, "Online", true}, {i.Down, "Offline", false}, {i.Fail, "Failing", true}} {
 		for _, name := range t.list {
 			j.report(nodeChange{t.action, name})
-			e, err := j.state(name)
+			e, err := j.nodeState(name)
 			if err != nil {
 				return err
 			}
-			state := stateOf(t.up, "crm_simulate")
+			state := nodeStateAttrs(t.up, "crm_simulate")
 			if t.action == "Failing" {
 				state[1] = "false" // the value of the in_ccm attribute
 			}
-			update(j.cib, e, state...)
+			updateAttrs(j.cib, e, state...)
 			if t.action == "Offline" {
 				dropHistory(j.cib, e)
 			}
@@ -108,8 +108,8 @@ func (j *injector) nodes(i *Injections) error {
 	return nil
 }
 
-// state returns the node_state element of a node, creating it if necessary.
-func (j *injector) state(name string) (*etree.Element, error) {
+// nodeState returns the node_state element of a node, creating it if necessary.
+func (j *injector) nodeState(name string) (*etree.Element, error) {
 	if n := j.c.FindNode(name); n != nil {
 		name = n.Name // use the configured capitalization
 	}
@@ -117,7 +117,7 @@ func (j *injector) state(name string) (*etree.Element, error) {
 		nodes := document.Section(j.cib, "nodes")
 		if document.ChildWith(nodes, "node", "uname", name) == nil {
 			document.Add(nodes, "node", "id", name, "uname", name)
-			reconfigured(j.cib)
+			bumpEpoch(j.cib)
 		}
 	}
 	uuid := ""
@@ -139,7 +139,7 @@ func setOption(cib *etree.Element, name, value string) {
 		if document.Get(p, "name") == name {
 			if document.Get(p, "value") != value {
 				document.Set(p, "value", value)
-				reconfigured(cib)
+				bumpEpoch(cib)
 			}
 			return
 		}
@@ -150,7 +150,7 @@ func setOption(cib *etree.Element, name, value string) {
 		set = document.Add(config, "cluster_property_set", "id", bootstrap)
 	}
 	document.Add(set, "nvpair", "id", bootstrap+"-"+name, "name", name, "value", value)
-	reconfigured(cib)
+	bumpEpoch(cib)
 }
 
 func ticketState(cib *etree.Element, id string) *etree.Element {
@@ -188,8 +188,9 @@ func splitSpec(spec string) (key, node string, rc, fields int) {
 	return key, node, rc, 3
 }
 
-// op injects the result of one operation. An invalid specification is reported and skipped.
-func (j *injector) op(spec string) error {
+// injectOperation injects the result of one operation. An invalid specification is reported
+// and skipped.
+func (j *injector) injectOperation(spec string) error {
 	j.report(opSpec(spec))
 	key, node, rc, fields := splitSpec(spec)
 	if fields != 3 {
@@ -206,12 +207,12 @@ func (j *injector) op(spec string) error {
 		j.reportError("Invalid resource name: " + rsc)
 		return nil
 	}
-	n, err := j.state(node)
+	n, err := j.nodeState(node)
 	if err != nil {
 		return err
 	}
 	fatal := task == "stop" || task == "start" && j.c.Options.StartFailureIsFatal
-	j.failure(n, rsc, task, interval, rc, fatal)
+	j.recordFailure(n, rsc, task, interval, rc, fatal)
 	h, call := newNodeHistory(n).resource(rsc, &graph.Primitive{
 		ID: rsc, Class: document.Get(r.XML, "class"),
 		Provider: document.Get(r.XML, "provider"), Type: document.Get(r.XML, "type"),
@@ -220,12 +221,12 @@ func (j *injector) op(spec string) error {
 		Resource: document.ID(h), Task: task, IntervalMS: interval, RC: rc, CallID: call, Node: node, At: j.now,
 		Reason: "Simulated action result",
 	})
-	updated(j.cib)
+	bumpNumUpdates(j.cib)
 	return nil
 }
 
-// failure updates a node's fail-count and last-failure attributes for a failed operation.
-func (j *injector) failure(n *etree.Element, rsc, task string, interval uint, rc int, fatal bool) {
+// recordFailure updates a node's fail-count and last-failure attributes for a failed operation.
+func (j *injector) recordFailure(n *etree.Element, rsc, task string, interval uint, rc int, fatal bool) {
 	if rc == 0 || rc == 7 && interval == 0 {
 		return
 	}

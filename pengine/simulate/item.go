@@ -15,14 +15,14 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// setting reports a change to the cluster's quorum or watchdog state.
-type setting struct{ name, value string }
+// settingChange is an output item that reports a change to the cluster's quorum or watchdog state.
+type settingChange struct{ name, value string }
 
-func (s setting) Text() string { return "Setting " + s.name + ": " + s.value }
+func (s settingChange) Text() string { return "Setting " + s.name + ": " + s.value }
 
 // XML exists only to implement [Item]. The XML output writes settings as attributes of the
 // enclosing list instead.
-func (s setting) XML() *etree.Element { return document.New("setting", s.name, s.value) }
+func (s settingChange) XML() *etree.Element { return document.New("setting", s.name, s.value) }
 
 // nodeChange reports that a node is brought up, taken down or failed.
 type nodeChange struct{ action, node string }
@@ -113,12 +113,12 @@ func (c clusterAction) XML() *etree.Element {
 	return e
 }
 
-// fencing reports that a node is fenced.
-type fencing struct{ target, op string }
+// fencingAction is an output item that reports the fencing of a node.
+type fencingAction struct{ target, op string }
 
-func (f fencing) Text() string { return fmt.Sprintf("Fencing %s (%s)", f.target, f.op) }
+func (f fencingAction) Text() string { return fmt.Sprintf("Fencing %s (%s)", f.target, f.op) }
 
-func (f fencing) XML() *etree.Element {
+func (f fencingAction) XML() *etree.Element {
 	return document.New("fencing_action", "target", f.target, "op", f.op)
 }
 
@@ -174,7 +174,7 @@ func (t Timing) XML() *etree.Element {
 type scoreLine struct {
 	sched.Line
 
-	order order
+	order utilizationOrder
 }
 
 func (l scoreLine) Text() string {

@@ -11,13 +11,14 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// An order sorts utilization attributes in the same way as Pacemaker's crm_simulate, which prints
-// them in the iteration order of a hash table. Programs parse that output, so the order matters.
-type order map[string]int // position of each name's first occurrence in the CIB
+// An utilizationOrder sorts utilization attributes in the same way as Pacemaker's
+// crm_simulate, which prints them in the iteration order of a hash table. Programs parse that
+// output, so the order matters.
+type utilizationOrder map[string]int // position of each name's first occurrence in the CIB
 
-// newOrder records the order in which utilization attributes first occur in a CIB.
-func newOrder(cib *etree.Element) order {
-	o := order{}
+// newUtilizationOrder records the order in which utilization attributes first occur in a CIB.
+func newUtilizationOrder(cib *etree.Element) utilizationOrder {
+	o := utilizationOrder{}
 	for set := range document.All(document.Child(cib, "configuration"), "utilization") {
 		for p := range document.Children(set, "nvpair") {
 			if name := document.Get(p, "name"); o[name] == 0 {
@@ -50,7 +51,7 @@ var primes = map[int]uint32{
 const maxSlots = 4096
 
 // keys returns the keys of values in the iteration order of the hash table.
-func (o order) keys(values map[string]string) []string {
+func (o utilizationOrder) keys(values map[string]string) []string {
 	names := sortedKeys(values)
 	slices.SortStableFunc(names, func(a, b string) int { return o[a] - o[b] })
 	if len(names) >= maxSlots/2 {

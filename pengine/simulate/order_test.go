@@ -24,7 +24,7 @@ func TestUtilizationOrderMatchesPacemaker(t *testing.T) {
 			document.Add(set, "nvpair", "name", name)
 			values[name] = "1"
 		}
-		if got := newOrder(cib).keys(values); !slices.Equal(got, want) {
+		if got := newUtilizationOrder(cib).keys(values); !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 	}
@@ -36,7 +36,7 @@ func TestAllUtilizationAttributesAreListed(t *testing.T) {
 		for i := range n {
 			values[fmt.Sprintf("kind-%d", i)] = "1"
 		}
-		got := order{}.keys(values)
+		got := utilizationOrder{}.keys(values)
 		slices.Sort(got)
 		if !slices.Equal(got, sortedKeys(values)) {
 			t.Fatalf("with %d attributes, got %v", n, got)

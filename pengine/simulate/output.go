@@ -121,7 +121,7 @@ func (x *XMLOutput) Begin(p Part) {
 
 // Item implements [Output].
 func (x *XMLOutput) Item(i Item) {
-	if s, ok := i.(setting); ok {
+	if s, ok := i.(settingChange); ok {
 		document.Set(x.list, s.name, s.value)
 		return
 	}

@@ -36,7 +36,7 @@ func NodeState(cib *etree.Element, name, uuid string) *etree.Element {
 			uuid = document.ID(n)
 		}
 	}
-	updated(cib)
+	bumpNumUpdates(cib)
 	if n := document.ChildWith(st, "node_state", "id", uuid); n != nil {
 		document.Set(n, "uname", name)
 		return n
@@ -44,32 +44,32 @@ func NodeState(cib *etree.Element, name, uuid string) *etree.Element {
 	return document.Add(st, "node_state", "id", uuid, "uname", name)
 }
 
-// updated increments num_updates, as cibd does for a status change.
-func updated(cib *etree.Element) {
+// bumpNumUpdates increments num_updates, as cibd does for a status change.
+func bumpNumUpdates(cib *etree.Element) {
 	admin, epoch, updates := document.Versions(cib)
 	document.SetVersions(cib, admin, epoch, updates+1)
 }
 
-// reconfigured increments the epoch, as cibd does for a configuration change.
-func reconfigured(cib *etree.Element) {
+// bumpEpoch increments the epoch, as cibd does for a configuration change.
+func bumpEpoch(cib *etree.Element) {
 	admin, epoch, _ := document.Versions(cib)
 	document.SetVersions(cib, admin, epoch+1, 0)
 }
 
-// update sets attributes and increments num_updates once if any of them changed.
-func update(cib, e *etree.Element, pairs ...string) {
+// updateAttrs sets attributes and increments num_updates once if any of them changed.
+func updateAttrs(cib, e *etree.Element, pairs ...string) {
 	changed := false
 	for i := 0; i+1 < len(pairs); i += 2 {
 		changed = changed || document.Get(e, pairs[i]) != pairs[i+1]
 		document.Set(e, pairs[i], pairs[i+1])
 	}
 	if changed {
-		updated(cib)
+		bumpNumUpdates(cib)
 	}
 }
 
-// stateOf returns the node_state attributes of a node that is up or down.
-func stateOf(up bool, origin string) []string {
+// nodeStateAttrs returns the node_state attributes of a node that is up or down.
+func nodeStateAttrs(up bool, origin string) []string {
 	if up {
 		return []string{
 			"in_ccm",

@@ -92,12 +92,12 @@ func Simulate(cib *etree.Element, o Options) (*Report, error) {
 func Profile(cib *etree.Element, o Options) error {
 	s := &simulation{Options: o, cib: cib, out: o.Out}
 	s.Quiet = o.Quiet || o.Date == "" // do not print the CIB's execution date
-	s.effective()
-	res, err := s.decide()
+	s.setEffectiveTime()
+	res, err := s.runScheduler()
 	if err != nil {
 		return err
 	}
-	s.items(res.Scores)
+	s.printScoreLines(res.Scores)
 	return nil
 }
 
@@ -109,7 +109,7 @@ func (s *simulation) run(rep *Report) error {
 		return err
 	}
 	if !s.Quiet {
-		s.current(c)
+		s.printCurrentStatus(c)
 	}
 	if s.Inject.Any() {
 		if err := s.inject(c); err != nil {
@@ -137,30 +137,30 @@ func (s *simulation) run(rep *Report) error {
 		return err
 	}
 	s.out.Space()
-	s.out.Status(partRevised, c, s.shown(false))
+	s.out.Status(partRevised, c, s.showOptions(false))
 	return nil
 }
 
 // unpack unpacks the CIB at the effective time.
 func (s *simulation) unpack() (*status.Cluster, error) {
-	s.effective()
+	s.setEffectiveTime()
 	c, err := status.Unpack(s.cib, status.Settings{Now: s.now, Sanitized: s.Sanitized})
 	if err == nil {
-		s.notes(c.UnfencingNotes())
+		s.printNotes(c.UnfencingNotes())
 	}
 	return c, err
 }
 
-// notes prints the notes that were produced while unpacking the CIB.
-func (s *simulation) notes(list []string) {
+// printNotes prints the notes that were produced while unpacking the CIB.
+func (s *simulation) printNotes(list []string) {
 	for _, n := range list {
 		s.info(n)
 	}
 }
 
-// effective determines the effective time: the time that the user set, or else the CIB's execution
-// date.
-func (s *simulation) effective() {
+// setEffectiveTime sets the time at which the scheduler evaluates the CIB. That is the time
+// that the user specified, or else the CIB's execution date.
+func (s *simulation) setEffectiveTime() {
 	s.now = s.Now
 	if s.Date != "" {
 		s.info("Setting effective cluster time: " + s.Date)
@@ -180,34 +180,34 @@ func (s *simulation) info(line string) {
 	}
 }
 
-// space prints an empty line if anything has been printed before.
-func (s *simulation) space() {
+// printSeparator prints an empty line if anything has been printed before.
+func (s *simulation) printSeparator() {
 	if s.printed {
 		s.out.Space()
 	}
 	s.printed = true
 }
 
-func (s *simulation) shown(pending bool) show.Options {
+func (s *simulation) showOptions(pending bool) show.Options {
 	return show.Options{Inactive: true, Pending: pending, Attributes: s.Attributes, FailCounts: s.FailCounts}
 }
 
-func (s *simulation) current(c *status.Cluster) {
+func (s *simulation) printCurrentStatus(c *status.Cluster) {
 	if c.Options.Maintenance {
 		s.out.Maintenance()
 		s.printed = true
 	}
 	if c.Disabled > 0 || c.Blocked > 0 {
-		s.space()
+		s.printSeparator()
 		s.out.Info(strconv.Itoa(c.Disabled) + " of " + strconv.Itoa(c.Instances) + " resource instances DISABLED and " +
 			strconv.Itoa(c.Blocked) + " BLOCKED from further action due to failure")
 	}
-	s.space()
-	s.out.Status(partCurrent, c, s.shown(s.Pending))
+	s.printSeparator()
+	s.out.Status(partCurrent, c, s.showOptions(s.Pending))
 }
 
 func (s *simulation) inject(c *status.Cluster) error {
-	s.space()
+	s.printSeparator()
 	j := injector{
 		cib:         s.cib,
 		c:           c,
@@ -224,7 +224,7 @@ func (s *simulation) inject(c *status.Cluster) error {
 		s.out.End()
 	}
 	if err == nil {
-		s.effective()
+		s.setEffectiveTime()
 	}
 	return err
 }
@@ -241,16 +241,16 @@ func (s *simulation) report(i Item) {
 }
 
 func (s *simulation) schedule(rep *Report) error {
-	res, err := s.decide()
+	res, err := s.runScheduler()
 	if err != nil {
 		return err
 	}
 	rep.Result = res
 	if s.Inject.Any() { // without injections, unpack has already printed the same notes
-		s.notes(res.Notes)
+		s.printNotes(res.Notes)
 	}
 	if s.Scores || s.Utilization {
-		s.scores(res.Scores)
+		s.printScores(res.Scores)
 	}
 	if s.OnResult != nil {
 		if err := s.OnResult(res); err != nil {
@@ -258,21 +258,21 @@ func (s *simulation) schedule(rep *Report) error {
 		}
 	}
 	if !s.Quiet {
-		s.space()
+		s.printSeparator()
 		s.out.Summary(res.Changes)
 	}
 	return nil
 }
 
-func (s *simulation) decide() (*sched.Result, error) {
+func (s *simulation) runScheduler() (*sched.Result, error) {
 	return sched.Schedule(sched.Input{
 		CIB: s.cib, Now: s.now, Sanitized: s.Sanitized, Scores: s.Scores, Utilization: s.Utilization, TransitionID: 1,
 		FeatureSet: featureSet,
 	})
 }
 
-func (s *simulation) scores(lines []sched.Line) {
-	s.space()
+func (s *simulation) printScores(lines []sched.Line) {
+	s.printSeparator()
 	switch {
 	case s.Scores && s.Utilization:
 		s.out.Begin(partBoth)
@@ -281,12 +281,12 @@ func (s *simulation) scores(lines []sched.Line) {
 	default:
 		s.out.Begin(partUtilization)
 	}
-	s.items(lines)
+	s.printScoreLines(lines)
 	s.out.End()
 }
 
-func (s *simulation) items(lines []sched.Line) {
-	kinds := newOrder(s.cib)
+func (s *simulation) printScoreLines(lines []sched.Line) {
+	kinds := newUtilizationOrder(s.cib)
 	for _, l := range lines {
 		if l.Kind == sched.LineNote {
 			s.info(l.Text)
@@ -298,7 +298,7 @@ func (s *simulation) items(lines []sched.Line) {
 
 // execute simulates the transition and reports whether it completed.
 func (s *simulation) execute(res *sched.Result) bool {
-	s.space()
+	s.printSeparator()
 	if !s.Quiet {
 		s.out.Begin(partTransition)
 		defer s.out.End()

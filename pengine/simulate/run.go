@@ -36,24 +36,24 @@ type Run struct {
 	confirmed map[int]bool
 	failed    map[int]bool
 	abort     int
-	history   histories
+	history   historyIndex
 }
 
 // Execute simulates the graph. It returns false if some actions could never run.
 func (r *Run) Execute() (complete bool) {
 	r.confirmed, r.failed = make(map[int]bool, len(r.Graph.Synapses)), map[int]bool{}
-	r.history = histories{cib: r.CIB}
+	r.history = historyIndex{cib: r.CIB}
 	left := slices.Clone(r.Graph.Synapses)
 	skipped := false
 	for progress := true; progress; {
 		progress, skipped = false, false
 		waiting := left[:0]
 		for _, s := range left {
-			if !r.ready(s) {
+			if !r.isReady(s) {
 				waiting = append(waiting, s)
 				continue
 			}
-			if r.blocked(s) {
+			if r.isBlocked(s) {
 				waiting = append(waiting, s)
 				skipped = true
 				continue
@@ -69,9 +69,9 @@ func (r *Run) Execute() (complete bool) {
 	return len(left) == 0 || skipped || r.abort > 0
 }
 
-// ready reports whether all inputs of a synapse have completed. A synapse with priority INFINITY
+// isReady reports whether all inputs of a synapse have completed. A synapse with priority INFINITY
 // also accepts failed inputs.
-func (r *Run) ready(s *graph.Synapse) bool {
+func (r *Run) isReady(s *graph.Synapse) bool {
 	for _, in := range s.Inputs {
 		if !r.confirmed[in.ActionID] || r.failed[in.ActionID] && s.Priority < int(status.Infinity) {
 			return false
@@ -80,7 +80,7 @@ func (r *Run) ready(s *graph.Synapse) bool {
 	return true
 }
 
-func (r *Run) blocked(s *graph.Synapse) bool {
+func (r *Run) isBlocked(s *graph.Synapse) bool {
 	for _, a := range s.Actions {
 		if a.Kind != graph.PseudoEvent && s.Priority < r.abort {
 			return true
@@ -106,26 +106,26 @@ func (r *Run) execute(a *graph.Action) {
 	case a.Kind == graph.CrmEvent:
 		r.report(clusterAction{a.Operation, "", a.OnNode})
 	case a.Primitive != nil:
-		r.operate(a)
+		r.runResourceAction(a)
 	}
 }
 
 // fence simulates the fencing of a node.
 func (r *Run) fence(a *graph.Action) {
 	op := a.Attr("CRM_meta_stonith_action")
-	r.report(fencing{a.OnNode, op})
+	r.report(fencingAction{a.OnNode, op})
 	if op == "on" {
 		return
 	}
 	n := r.history.node(a.OnNode, "")
-	update(r.CIB, n.state, stateOf(false, "simulate_fencing_action")...)
+	updateAttrs(r.CIB, n.state, nodeStateAttrs(false, "simulate_fencing_action")...)
 	n.drop(r.CIB)
 }
 
 func dropHistory(cib, n *etree.Element) {
 	for _, tag := range []string{"lrm", "transient_attributes"} {
 		if document.Child(n, tag) != nil {
-			updated(cib)
+			bumpNumUpdates(cib)
 		}
 		for e := document.Child(n, tag); e != nil; e = document.Child(n, tag) {
 			n.RemoveChild(e)
@@ -133,8 +133,8 @@ func dropHistory(cib, n *etree.Element) {
 	}
 }
 
-// operate simulates a resource action.
-func (r *Run) operate(a *graph.Action) {
+// runResourceAction simulates a resource action.
+func (r *Run) runResourceAction(a *graph.Action) {
 	p := a.Primitive
 	name := p.ID
 	if r.Cluster.FindResource(name, status.MatchHistory) == nil && p.LongID != "" &&
@@ -155,25 +155,25 @@ func (r *Run) operate(a *graph.Action) {
 	h, call := n.resource(name, p)
 	r.report(agentAction{name, a.Operation, a.OnNode, uint(interval)})
 	rc := target
-	if code, who, ok := r.failure(a, name, uint(interval)); ok {
+	if code, who, ok := r.findInjectedFailure(a, name, uint(interval)); ok {
 		rc = code
 		r.report(injectedFailure{a.ID, rc})
 		r.failed[a.ID] = true
 		r.abort = int(status.Infinity)
 		fatal := a.Operation == "stop" || a.Operation == "start" && r.Graph.Attr("failed-start-offset") != "1"
 		j := injector{now: r.Now, report: r.report}
-		j.failure(n.state, who, a.Operation, uint(interval), rc, fatal)
+		j.recordFailure(n.state, who, a.Operation, uint(interval), rc, fatal)
 	}
 	Record(h, Op{
 		Resource: p.ID, Task: a.Operation, IntervalMS: uint(interval), RC: rc, TargetRC: target, CallID: call,
-		Node: a.OnNode, Params: parameters(a), At: r.Now, Reason: "User-injected result",
+		Node: a.OnNode, Params: recordedParams(a), At: r.Now, Reason: "User-injected result",
 	})
-	updated(r.CIB)
+	bumpNumUpdates(r.CIB)
 }
 
-// parameters returns the attributes of an action that go into its history entry: all parameters,
-// and the meta-attributes in recordedMeta.
-func parameters(a *graph.Action) map[string]string {
+// recordedParams returns the attributes of an action that go into its history entry: all
+// parameters, and the meta-attributes in recordedMeta.
+func recordedParams(a *graph.Action) map[string]string {
 	params := map[string]string{}
 	for _, list := range [][]graph.Attr{a.Attributes, a.Params} {
 		for _, at := range list {
@@ -195,8 +195,9 @@ var recordedMeta = map[string]bool{
 	"migrate_target":   true,
 }
 
-// failure looks up whether a failure was injected for an action and, if so, returns its exit code.
-func (r *Run) failure(a *graph.Action, name string, interval uint) (rc int, who string, ok bool) {
+// findInjectedFailure looks up whether a failure was injected for an action and, if so,
+// returns its exit code.
+func (r *Run) findInjectedFailure(a *graph.Action, name string, interval uint) (rc int, who string, ok bool) {
 	for _, spec := range r.Failures {
 		for _, rsc := range []string{name, a.Primitive.ID} {
 			key := graph.OpKey(rsc, a.Operation, interval) + "@" + a.OnNode + "="

@@ -22,7 +22,7 @@ func Summary(changes []sched.Change) []string {
 		if n := len(c.Resource); n > id {
 			id = n + 2
 		}
-		detail = max(detail, len(details(c)))
+		detail = max(detail, len(formatDetails(c)))
 	}
 	for _, c := range changes {
 		switch {
@@ -30,7 +30,7 @@ func Summary(changes []sched.Change) []string {
 			out = append(out, fmt.Sprintf("%s %s '%s'", c.Verb, c.Node, c.Reason))
 		case c.Node != "":
 		default:
-			line := fmt.Sprintf("%-8s   %-*s   ( %*s )", c.Verb, id, c.Resource, detail, details(c))
+			line := fmt.Sprintf("%-8s   %-*s   ( %*s )", c.Verb, id, c.Resource, detail, formatDetails(c))
 			switch {
 			case c.Reason != "" && c.Blocked:
 				line += "  due to " + c.Reason + " (blocked)"
@@ -45,8 +45,8 @@ func Summary(changes []sched.Change) []string {
 	return out
 }
 
-// details formats the nodes and roles of a resource before and after a change.
-func details(c sched.Change) string {
+// formatDetails formats the nodes and roles of a resource before and after a change.
+func formatDetails(c sched.Change) string {
 	roles := c.Role > status.RoleStarted || c.Next > status.RoleUnpromoted
 	sameHost, sameRole := c.From == c.To, c.Role == c.Next
 	switch {

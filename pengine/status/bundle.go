@@ -54,9 +54,9 @@ func (rep *BundleReplica) Parts() []*Resource {
 	return out
 }
 
-// active reports whether any resource of the bundle is active. If the argument all is
+// isActive reports whether any resource of the bundle is active. If the argument all is
 // true, every resource must be active.
-func (b *Bundle) active(all bool) bool {
+func (b *Bundle) isActive(all bool) bool {
 	for _, rep := range b.Replicas {
 		for _, r := range rep.Parts() {
 			if on := r.Active(all); on != all {
@@ -182,13 +182,13 @@ func (c *Cluster) unpackBundle(r *Resource) error {
 	if s.launch == nil {
 		return errInvalid
 	}
-	s.promoted = min(minInt(document.Get(s.launch, "promoted-max"), 0, 0), maxInstances)
+	s.promoted = min(parseIntAtLeast(document.Get(s.launch, "promoted-max"), 0, 0), maxInstances)
 	if v, has := document.Lookup(s.launch, "replicas"); !has && s.promoted > 0 {
 		s.replicas = s.promoted
 	} else {
-		s.replicas = min(minInt(v, 1, 1), maxInstances)
+		s.replicas = min(parseIntAtLeast(v, 1, 1), maxInstances)
 	}
-	s.perHost = minInt(document.Get(s.launch, "replicas-per-host"), 1, 1)
+	s.perHost = parseIntAtLeast(document.Get(s.launch, "replicas-per-host"), 1, 1)
 	if s.perHost == 1 {
 		r.Clear(Unique)
 	}
@@ -196,12 +196,12 @@ func (c *Cluster) unpackBundle(r *Resource) error {
 	s.network = document.Child(r.XML, "network")
 	s.storage()
 	s.portMappings()
-	if err := s.inside(); err != nil {
+	if err := s.createReplicas(); err != nil {
 		return err
 	}
 	r.Bundle.PerHost = s.perHost
 	for _, rep := range r.Bundle.Replicas {
-		if err := s.replica(rep); err != nil {
+		if err := s.createReplicaResources(rep); err != nil {
 			return err
 		}
 	}
@@ -252,8 +252,8 @@ func (s *bundleSpec) rangeStart() (string, bool) { return document.Lookup(s.netw
 
 func (s *bundleSpec) controlPort() (string, bool) { return document.Lookup(s.network, "control-port") }
 
-// validNetwork reports whether the network settings let the cluster connect to the containers.
-func (s *bundleSpec) validNetwork() bool {
+// hasValidNetwork reports whether the network settings let the cluster connect to the containers.
+func (s *bundleSpec) hasValidNetwork() bool {
 	if _, has := s.rangeStart(); has {
 		return true
 	}
@@ -267,8 +267,8 @@ func (s *bundleSpec) validNetwork() bool {
 	return false
 }
 
-// inside creates the replicas and the clone that runs inside the containers.
-func (s *bundleSpec) inside() error {
+// createReplicas creates the replicas and the clone that runs inside the containers.
+func (s *bundleSpec) createReplicas() error {
 	b, prim := s.r.Bundle, document.Child(s.r.XML, "primitive")
 	if prim == nil {
 		for i := range s.replicas {
@@ -276,7 +276,7 @@ func (s *bundleSpec) inside() error {
 		}
 		return nil
 	}
-	if !s.validNetwork() {
+	if !s.hasValidNetwork() {
 		s.c.errorf("cannot control %s inside %s without either ip-range-start or control-port", document.ID(prim),
 			s.r.ID)
 		return errInvalid
@@ -325,13 +325,13 @@ func (s *bundleSpec) cloneXML(prim *etree.Element) *etree.Element {
 	}
 	e := document.New("clone", "id", s.r.ID+"-"+suffix)
 	m := document.Add(e, "meta_attributes", "id", s.r.ID+"-clone-meta")
-	pair(m, "ordered", "true")
-	pair(m, "clone-max", strconv.Itoa(s.replicas))
-	pair(m, "clone-node-max", strconv.Itoa(s.perHost))
-	pair(m, "globally-unique", strconv.FormatBool(s.perHost > 1))
+	addPair(m, "ordered", "true")
+	addPair(m, "clone-max", strconv.Itoa(s.replicas))
+	addPair(m, "clone-node-max", strconv.Itoa(s.perHost))
+	addPair(m, "globally-unique", strconv.FormatBool(s.perHost > 1))
 	if s.promoted > 0 {
-		pair(m, "promotable", "true")
-		pair(m, "promoted-max", strconv.Itoa(s.promoted))
+		addPair(m, "promotable", "true")
+		addPair(m, "promoted-max", strconv.Itoa(s.promoted))
 	}
 	e.AddChild(document.Clone(prim))
 	return e

@@ -54,11 +54,11 @@ type Cluster struct {
 	rscDefaults, opDefaults *etree.Element
 	resourcesXML            *etree.Element
 	statusXML               *etree.Element
-	arrivals                []arrival
+	pendingMigrations       []pendingMigration
 	stopNeeded              []*Resource
 	histories               map[string]map[string]*etree.Element // lrm_resource by node name and resource ID
 	digests                 map[digestKey]*Digest
-	restarts                map[*etree.Element]bool // expired entries, treated as having changed parameters
+	restarts                map[*etree.Element]bool // expired history entries, whose parameters count as changed
 	named                   map[string][]*Resource  // resources by ID and by history ID, in search order
 }
 
@@ -161,7 +161,7 @@ func Unpack(root *etree.Element, set Settings) (*Cluster, error) {
 		c.unpackStatus()
 	}
 	for _, r := range c.Resources {
-		c.count(r)
+		c.countInstances(r)
 	}
 	return c, nil
 }
@@ -203,7 +203,7 @@ func appendOnce(list []string, s string) []string {
 	return append(list, s)
 }
 
-func (c *Cluster) intend(i Intent) {
+func (c *Cluster) addIntent(i Intent) {
 	i.Managed = i.Rsc != nil && i.Rsc.Is(Managed)
 	n := i.Node
 	i.Offline = n != nil && !n.Online && (!n.IsGuest() || n.RemoteReset)
@@ -224,19 +224,19 @@ func (c *Cluster) intend(i Intent) {
 // ruleInput returns the input for evaluating rules that depend only on the time.
 func (c *Cluster) ruleInput() *rule.Input { return &rule.Input{Now: c.Now, Change: c.recheck} }
 
-// count adds a resource to the instance counts that status tools show.
-func (c *Cluster) count(r *Resource) {
+// countInstances adds a resource to the instance counts that status tools show.
+func (c *Cluster) countInstances(r *Resource) {
 	if r.Bundle != nil {
 		for _, rep := range r.Bundle.Replicas {
 			for _, k := range rep.Parts() {
-				c.count(k)
+				c.countInstances(k)
 			}
 		}
 		return
 	}
 	if len(r.Children) > 0 {
 		for _, k := range r.Children {
-			c.count(k)
+			c.countInstances(k)
 		}
 		return
 	}

@@ -66,7 +66,7 @@ func (c *Cluster) unpackResources(locationOnly bool) {
 			c.errorf("ignoring <%s> resource '%s' because its configuration is invalid", e.Tag, id)
 			continue
 		}
-		c.addTop(r)
+		c.addTopLevel(r)
 	}
 	for _, r := range c.Resources {
 		c.linkLauncher(r)
@@ -74,7 +74,7 @@ func (c *Cluster) unpackResources(locationOnly bool) {
 			c.linkConnection(r)
 		}
 	}
-	c.sortTops()
+	c.sortTopLevel()
 	if c.Options.FencingEnabled && !c.HaveFencing {
 		c.errorf(
 			"resource start-up disabled since no fencing resources have been defined. Either configure some or disable fencing with the fencing-enabled option. NOTE: Clusters with shared data need fencing to ensure data integrity.",
@@ -115,7 +115,7 @@ func (c *Cluster) linkConnection(r *Resource) {
 	}
 	n.Connection = r
 	if r.Launcher == nil {
-		c.startupFencing(n)
+		c.applyStartupFencing(n)
 	} else {
 		n.Attrs["#kind"] = "container"
 	}
@@ -153,7 +153,7 @@ func (c *Cluster) unpackResource(e *etree.Element, parent *Resource, instance st
 		r.ID = id + ":" + instance
 		r.Meta["clone"] = instance
 	}
-	c.metaAttributes(r)
+	c.collectMetaAttributes(r)
 	c.unpackMeta(r)
 	if role, ok := r.TargetRole(); ok {
 		r.NextRole = role
@@ -188,10 +188,10 @@ func (c *Cluster) unpackVariant(r *Resource, instance string) error {
 	return c.unpackPrimitive(r)
 }
 
-// metaAttributes collects a resource's meta-attributes. In order of precedence, they come from its
-// XML attributes, its own meta_attributes blocks, the blocks of its ancestors, the resource
-// defaults and the other meta-attributes of its parent.
-func (c *Cluster) metaAttributes(r *Resource) {
+// collectMetaAttributes collects a resource's meta-attributes. In order of precedence, they
+// come from its XML attributes, its own meta_attributes blocks, the blocks of its ancestors,
+// the resource defaults and the other meta-attributes of its parent.
+func (c *Cluster) collectMetaAttributes(r *Resource) {
 	add := func(k, v string) {
 		if _, has := r.Meta[k]; !has && !strings.EqualFold(v, "#default") {
 			r.Meta[k] = v
@@ -291,7 +291,7 @@ func (r *Resource) uniqueWanted() bool {
 	if v, has := r.Meta["globally-unique"]; has {
 		return value.True(v)
 	}
-	return minInt(r.Meta["clone-node-max"], 1, 0) > 1
+	return parseIntAtLeast(r.Meta["clone-node-max"], 1, 0) > 1
 }
 
 func (c *Cluster) unpackRequires(r *Resource, v string, has bool) {
@@ -381,7 +381,7 @@ func (c *Cluster) unpackClone(r *Resource) error {
 	number := func(def int, names ...string) int {
 		for _, n := range names {
 			if v, has := r.Meta[n]; has {
-				return min(minInt(v, def, 0), maxInstances)
+				return min(parseIntAtLeast(v, def, 0), maxInstances)
 			}
 		}
 		return def

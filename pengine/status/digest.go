@@ -31,19 +31,19 @@ type Digest struct {
 	Result               DigestMatch
 	All, Restart, Secure string
 	restart              bool // the Restart field has been computed
-	// Field foreign translates Pacemaker's digests into Quorate's digests of the same
-	// parameters.
-	foreign map[string]string
+	// pacemakerDigests maps each digest that Pacemaker would compute to Quorate's digest of
+	// the same parameters.
+	pacemakerDigests map[string]string
 }
 
 // sum returns the digest of the parameters and records the equivalent Pacemaker digests.
 func (d *Digest) sum(params map[string]string) string {
 	own := opdigest.Sum(params)
 	for _, other := range opdigest.Foreign(params) {
-		if d.foreign == nil {
-			d.foreign = map[string]string{}
+		if d.pacemakerDigests == nil {
+			d.pacemakerDigests = map[string]string{}
 		}
-		d.foreign[other] = own
+		d.pacemakerDigests[other] = own
 	}
 	return own
 }
@@ -51,7 +51,7 @@ func (d *Digest) sum(params map[string]string) string {
 // Same reports whether a recorded digest and a current digest represent the same
 // parameters. The current digest (the second argument) must be one of the digests in d.
 func (d *Digest) Same(recorded, now string) bool {
-	return recorded == now || d.foreign[recorded] == now && now != ""
+	return recorded == now || d.pacemakerDigests[recorded] == now && now != ""
 }
 
 // digestKey is the key of the digest cache.
@@ -60,10 +60,10 @@ type digestKey struct {
 	op   string
 }
 
-// parameters returns two sets of parameters: all those that go into an operation's digest,
+// digestParams returns two sets of parameters: all those that go into an operation's digest,
 // and those of the resource alone. The overrides take precedence over configured values.
 // The third result is true if the operation has instance attributes of its own.
-func (c *Cluster) parameters(
+func (c *Cluster) digestParams(
 	r *Resource, n *Node, task string, intervalMS uint, overrides map[string]string,
 ) (all, own map[string]string, operation bool) {
 	all = copyMap(overrides)
@@ -94,7 +94,7 @@ func (c *Cluster) parameters(
 
 // digest computes the digests of an operation. Its history entry op may be nil.
 func (c *Cluster) digest(r *Resource, n *Node, task string, intervalMS uint, op *etree.Element, secure bool) *Digest {
-	all, own, operation := c.parameters(r, n, task, intervalMS, nil)
+	all, own, operation := c.digestParams(r, n, task, intervalMS, nil)
 	d := &Digest{}
 	d.All = d.sum(all)
 	if intervalMS == 0 && operation {

@@ -40,7 +40,7 @@ func (c *Cluster) Digests(r *Resource, n *Node, overrides map[string]string) Dig
 	if ms, err := strconv.ParseUint(overrides[opdigest.MetaName("interval")], 10, 32); err == nil {
 		list.IntervalMS = uint(ms)
 	}
-	all, own, _ := c.parameters(r, n, list.Task, list.IntervalMS, overrides)
+	all, own, _ := c.digestParams(r, n, list.Task, list.IntervalMS, overrides)
 	add := func(kind string, params map[string]string) {
 		list.Digests = append(list.Digests, ParamsDigest{Kind: kind, Sum: opdigest.Sum(params), Params: params})
 	}
@@ -66,7 +66,7 @@ func (c *Cluster) bestDigestEntry(r *Resource, n *Node) *etree.Element {
 		}
 		history := document.ChildWith(document.At(state, "lrm", "lrm_resources"), "lrm_resource", "id", r.ID)
 		for op := range document.Children(history, "lrm_rsc_op") {
-			if best == nil || betterForDigest(op, best) {
+			if best == nil || isBetterForDigest(op, best) {
 				best = op
 			}
 		}
@@ -74,10 +74,11 @@ func (c *Cluster) bestDigestEntry(r *Resource, n *Node) *etree.Element {
 	return best
 }
 
-// betterForDigest reports whether one history entry represents a resource's parameters better than
-// another. It prefers, in this order: operations that activated the resource, recurring operations,
-// successful operations, entries with a restart digest, and newer entries.
-func betterForDigest(op, than *etree.Element) bool {
+// isBetterForDigest reports whether one history entry represents a resource's parameters
+// better than another. It prefers, in this order: operations that activated the resource,
+// recurring operations, successful operations, entries with a restart digest, and newer
+// entries.
+func isBetterForDigest(op, than *etree.Element) bool {
 	rank := func(e *etree.Element) int {
 		recurring := uintAttr(e, "interval") > 0
 		switch document.Get(e, "operation") {

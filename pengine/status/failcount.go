@@ -37,9 +37,9 @@ func (r *Resource) failName() string {
 	return StripInstance(name)
 }
 
-// failAttr reports whether attr has the form PREFIX-NAME[:N]#OP_INTERVAL, where prefix is
+// isFailAttr reports whether attr has the form PREFIX-NAME[:N]#OP_INTERVAL, where prefix is
 // "fail-count" or "last-failure" and name is the resource's name.
-func failAttr(attr, prefix, name string, unique bool) bool {
+func isFailAttr(attr, prefix, name string, unique bool) bool {
 	rest, ok := strings.CutPrefix(attr, prefix+"-"+name)
 	if !ok {
 		return false
@@ -95,17 +95,17 @@ func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element
 	name, unique := r.failName(), r.Is(Unique)
 	var lastUnix int64
 	for _, k := range n.failAttrs(name) {
-		if failAttr(k, "fail-count", name, unique) {
+		if isFailAttr(k, "fail-count", name, unique) {
 			if s, ok := ParseScore(n.Attrs[k], 0); ok {
 				count = count.Add(s)
 			}
-		} else if failAttr(k, "last-failure", name, unique) {
+		} else if isFailAttr(k, "last-failure", name, unique) {
 			if t, ok := value.Int(n.Attrs[k]); ok {
 				lastUnix = max(lastUnix, t)
 			}
 		}
 	}
-	if count > 0 && r.FailureTimeoutMS > 0 && c.blocksFailure(n, r, op) {
+	if count > 0 && r.FailureTimeoutMS > 0 && c.hasBlockingFailure(n, r, op) {
 		r.FailureTimeoutMS = 0
 	}
 	if f&FailEffective != 0 && count > 0 && lastUnix > 0 && r.FailureTimeoutMS > 0 &&
@@ -135,9 +135,9 @@ func seconds(ms uint) uint {
 	return max(1, (ms+500)/1000)
 }
 
-// blocksFailure reports whether an operation with on-fail=block has failed. Such a failure prevents
-// the resource's failures from expiring.
-func (c *Cluster) blocksFailure(n *Node, r *Resource, op *etree.Element) bool {
+// hasBlockingFailure reports whether an operation with on-fail=block has failed. Such a
+// failure prevents the resource's failures from expiring.
+func (c *Cluster) hasBlockingFailure(n *Node, r *Resource, op *etree.Element) bool {
 	id := StripInstance(r.ID)
 	for _, p := range c.primitivesByID(id) {
 		for conf := range document.All(p, "op") {
@@ -145,7 +145,7 @@ func (c *Cluster) blocksFailure(n *Node, r *Resource, op *etree.Element) bool {
 				continue
 			}
 			if op != nil {
-				if failedAs(id, conf, op) {
+				if isFailureOf(id, conf, op) {
 					return true
 				}
 				continue
@@ -153,7 +153,7 @@ func (c *Cluster) blocksFailure(n *Node, r *Resource, op *etree.Element) bool {
 			for h := range document.Children(c.History(n.Name, id), "lrm_rsc_op") {
 				if document.Get(h, "operation") == document.Get(conf, "name") &&
 					uintAttr(h, "interval") == IntervalMS(conf) &&
-					failedAs(id, conf, h) {
+					isFailureOf(id, conf, h) {
 					return true
 				}
 			}
@@ -172,8 +172,8 @@ func (c *Cluster) primitivesByID(id string) []*etree.Element {
 	return out
 }
 
-// failedAs reports whether the history entry op is a failure of the configured operation conf.
-func failedAs(id string, conf, op *etree.Element) bool {
+// isFailureOf reports whether the history entry op is a failure of the configured operation conf.
+func isFailureOf(id string, conf, op *etree.Element) bool {
 	if IntervalMS(conf) != uintAttr(op, "interval") || document.Get(conf, "name") != document.Get(op, "operation") {
 		return false
 	}

@@ -67,15 +67,15 @@ func (c *Cluster) FindResource(id string, m Match) *Resource {
 // before their children. The caller must not modify the result.
 func (c *Cluster) Named(id string) []*Resource { return c.named[id] }
 
-// addTop adds a top-level resource to the cluster.
-func (c *Cluster) addTop(r *Resource) {
+// addTopLevel adds a top-level resource to the cluster.
+func (c *Cluster) addTopLevel(r *Resource) {
 	r.place = len(c.Resources)
 	c.Resources = append(c.Resources, r)
 	c.index(r)
 }
 
-// sortTops sorts the top-level resources by priority and rebuilds the name index.
-func (c *Cluster) sortTops() {
+// sortTopLevel sorts the top-level resources by priority and rebuilds the name index.
+func (c *Cluster) sortTopLevel() {
 	slices.SortStableFunc(c.Resources, func(a, b *Resource) int { return int(b.Priority) - int(a.Priority) })
 	clear(c.named)
 	for i, r := range c.Resources {

@@ -31,8 +31,8 @@ const findHistory = `
 <lrm_resource id="u:7" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="u2" operation="monitor" operation_key="u:7_monitor_0" call-id="4" rc-code="7" op-status="0" interval="0" transition-key="1:1:7:x" transition-magic="0:7;1:1:7:x"/></lrm_resource>
 <lrm_resource id="gone" class="ocf" provider="pacemaker" type="Dummy"><lrm_rsc_op id="g1" operation="start" operation_key="gone_start_0" call-id="5" rc-code="0" op-status="0" interval="0" transition-key="1:1:0:x" transition-magic="0:0;1:1:0:x"/></lrm_resource>`
 
-// search is a reference implementation of FindResource that does not use the index.
-func search(c *Cluster, id string, m Match) *Resource {
+// linearSearch is a reference implementation of FindResource that does not use the index.
+func linearSearch(c *Cluster, id string, m Match) *Resource {
 	for _, r := range c.Resources {
 		if f := r.Find(id, m); f != nil {
 			return f
@@ -54,7 +54,7 @@ func TestFindResourceMatchesLinearSearch(t *testing.T) {
 		t.Helper()
 		for _, id := range []string{"low", "high", "anon", "grp", "grp:0", "grp:2", "in1", "in2", "in1:0", "in1:1", "in2:2", "uniq", "u", "u:0", "u:1", "u:7", "gone", "", "none"} {
 			for _, m := range []Match{MatchExact, MatchHistory, MatchAnonBasename, MatchHistory | MatchBasename} {
-				want, got := search(c, id, m), c.FindResource(id, m)
+				want, got := linearSearch(c, id, m), c.FindResource(id, m)
 				if got != want {
 					t.Errorf("%s, %q with %d: found %s, want %s", when, id, m, name(got), name(want))
 				}
@@ -77,7 +77,7 @@ func TestFindResourceMatchesLinearSearch(t *testing.T) {
 		t.Fatal("no instance added")
 	}
 	compare("after adding an instance")
-	if f := c.FindResource("in2:3", MatchExact); f == nil || f != search(c, "in2:3", MatchExact) {
+	if f := c.FindResource("in2:3", MatchExact); f == nil || f != linearSearch(c, "in2:3", MatchExact) {
 		t.Errorf("the member of the new instance is found as %s", name(f))
 	}
 }

@@ -69,7 +69,7 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 		c.errorf("ignoring invalid lrm_resource entry: no id")
 		return nil
 	}
-	ops := entries(e)
+	ops := historyEntries(e)
 	if len(ops) == 0 && !c.Options.ShutdownLock {
 		return nil
 	}
@@ -78,7 +78,7 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 		if len(ops) == 0 {
 			return nil
 		}
-		r = c.removedResource(e, n)
+		r = c.createRemovedResource(e, n)
 		if r == nil {
 			return nil
 		}
@@ -94,8 +94,8 @@ func (c *Cluster) unpackResourceHistory(n *Node, e *etree.Element) *Resource {
 	for _, op := range ops {
 		c.unpackOp(r, n, op, &lastFailure, &onFail)
 	}
-	start, stop := activeOps(ops)
-	c.recurringOps(n, r, start, stop, ops)
+	start, stop := findLastStartAndStop(ops)
+	c.recordRecurringOps(n, r, start, stop, ops)
 	c.applyState(r, n, onFail)
 	if role, ok := r.TargetRole(); ok && (r.NextRole == RoleUnknown || role < r.NextRole) {
 		r.SetNextRole(role, "target-role")
@@ -157,9 +157,9 @@ func NewerOp(a, b *etree.Element) int {
 	return 1
 }
 
-// activeOps returns two indexes into a sorted history: the entry that last activated the
+// findLastStartAndStop returns two indexes into a sorted history: the entry that last activated the
 // resource, and the last successful stop. An index is -1 if there is no such entry.
-func activeOps(ops []*etree.Element) (start, stop int) {
+func findLastStartAndStop(ops []*etree.Element) (start, stop int) {
 	start, stop = -1, -1
 	monitor, role := -1, -1
 	for i, op := range ops {
@@ -186,8 +186,8 @@ func activeOps(ops []*etree.Element) (start, stop int) {
 	return start, stop
 }
 
-// recurringOps records an intent for each active recurring operation.
-func (c *Cluster) recurringOps(n *Node, r *Resource, start, stop int, ops []*etree.Element) {
+// recordRecurringOps records an intent for each active recurring operation.
+func (c *Cluster) recordRecurringOps(n *Node, r *Resource, start, stop int, ops []*etree.Element) {
 	if !n.Online {
 		return
 	}
@@ -196,21 +196,21 @@ func (c *Cluster) recurringOps(n *Node, r *Resource, start, stop int, ops []*etr
 			continue
 		}
 		ms := uintAttr(op, "interval")
-		if ms == 0 || document.Get(op, "op-status") == "-1" && !c.startsLater(r, n, op, ms) {
+		if ms == 0 || document.Get(op, "op-status") == "-1" && !c.isAwaitingStartDelay(r, n, op, ms) {
 			continue
 		}
-		c.intend(Intent{Kind: IntentAction, Rsc: r, Node: n, Task: document.Get(op, "operation"), IntervalMS: ms})
+		c.addIntent(Intent{Kind: IntentAction, Rsc: r, Node: n, Task: document.Get(op, "operation"), IntervalMS: ms})
 	}
 }
 
-// The overdue constant is the grace period for the first result of a delayed operation. If
+// firstResultGracePeriod is the grace period for the first result of a delayed operation. If
 // no result arrives within this period, the operation counts as lost.
-const overdue = time.Minute
+const firstResultGracePeriod = time.Minute
 
-// startsLater reports whether a pending recurring operation has a start delay and is not
+// isAwaitingStartDelay reports whether a pending recurring operation has a start delay and is not
 // overdue. Such an operation must not be scheduled again. Otherwise, each transition would
 // restart the delay, and the operation would never run.
-func (c *Cluster) startsLater(r *Resource, n *Node, op *etree.Element, intervalMS uint) bool {
+func (c *Cluster) isAwaitingStartDelay(r *Resource, n *Node, op *etree.Element, intervalMS uint) bool {
 	began, known := unixAttr(op, "last-rc-change")
 	task := document.Get(op, "operation")
 	meta := c.OpMeta(r, n, task, intervalMS, r.Operation(task, intervalMS, true))
@@ -219,7 +219,7 @@ func (c *Cluster) startsLater(r *Resource, n *Node, op *etree.Element, intervalM
 		return false
 	}
 	timeout, _ := strconv.ParseUint(meta["timeout"], 10, 32)
-	late := began.Add(time.Duration(delay+timeout)*time.Millisecond + overdue)
+	late := began.Add(time.Duration(delay+timeout)*time.Millisecond + firstResultGracePeriod)
 	c.recheck(late)
 	return c.Now.Before(late)
 }
@@ -231,7 +231,7 @@ func (c *Cluster) shutdownLock(e *etree.Element, r *Resource, n *Node) {
 	}
 	limit := c.Options.ShutdownLockLimitMS
 	if limit > 0 && c.Now.Unix() > at.Unix()+int64(seconds(limit)) {
-		c.intend(Intent{Kind: IntentDeleteHistory, Rsc: r, Node: n})
+		c.addIntent(Intent{Kind: IntentDeleteHistory, Rsc: r, Node: n})
 		return
 	}
 	r.LockNode, r.LockTime = n, at
@@ -309,8 +309,8 @@ func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resour
 	return found
 }
 
-// removedResource creates a resource that has a history but is no longer configured.
-func (c *Cluster) removedResource(e *etree.Element, n *Node) *Resource {
+// createRemovedResource creates a resource that has a history but is no longer configured.
+func (c *Cluster) createRemovedResource(e *etree.Element, n *Node) *Resource {
 	x := etree.NewElement("primitive")
 	for _, a := range e.Attr {
 		document.Set(x, a.Key, a.Value)
@@ -332,7 +332,7 @@ func (c *Cluster) removedResource(e *etree.Element, n *Node) *Resource {
 		r.Set(RemovedLaunched)
 	}
 	r.Set(Removed)
-	c.addTop(r)
+	c.addTopLevel(r)
 	if !c.Options.StopRemovedResources {
 		r.Clear(Managed)
 	} else {
@@ -353,13 +353,13 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 		}
 	}
 	if active && !n.Online && !n.Maintenance && r.Is(Managed) {
-		c.fenceForActive(r, n)
+		c.fenceLostNode(r, n)
 	}
 	seen := onFail
 	if n.Unclean {
 		onFail = OnFailIgnore
 	}
-	c.react(r, n, onFail, active)
+	c.applyOnFail(r, n, onFail, active)
 	if r.Is(Failed | IsConnection) {
 		if own := c.FindNode(r.ID); own != nil && own.Unclean {
 			own.Seen = true
@@ -378,15 +378,15 @@ func (c *Cluster) applyState(r *Resource, n *Node, onFail OnFail) {
 	case strings.Contains(r.HistoryID, ":"):
 		r.setHistoryID("")
 	default:
-		c.intend(Intent{Kind: IntentStopOptional, Rsc: r, Node: n})
+		c.addIntent(Intent{Kind: IntentStopOptional, Rsc: r, Node: n})
 	}
 	if r.Role == RoleStopped && len(r.ActiveOn) > 0 && r.MigrationTarget != nil && r.MigrationSource == n {
 		r.Role = RoleStarted
 	}
 }
 
-// fenceForActive fences a lost node on which the resource was active.
-func (c *Cluster) fenceForActive(r *Resource, n *Node) {
+// fenceLostNode fences a lost node on which the resource was active.
+func (c *Cluster) fenceLostNode(r *Resource, n *Node) {
 	reason := r.ID + " is thought to be active there"
 	n.RemoteAbsent = false // the history shows an active resource, so the node is not known to be down
 	switch {
@@ -401,12 +401,12 @@ func (c *Cluster) fenceForActive(r *Resource, n *Node) {
 	c.FenceNode(n, reason, false)
 }
 
-// react applies the on-fail policy for a failure of the resource on node n.
-func (c *Cluster) react(r *Resource, n *Node, onFail OnFail, active bool) {
+// applyOnFail applies the on-fail policy for a failure of the resource on node n.
+func (c *Cluster) applyOnFail(r *Resource, n *Node, onFail OnFail, active bool) {
 	switch onFail {
 	case OnFailDemote:
 		r.Set(Failed)
-		c.intend(Intent{Kind: IntentDemote, Rsc: r, Node: n})
+		c.addIntent(Intent{Kind: IntentDemote, Rsc: r, Node: n})
 	case OnFailFence:
 		c.FenceNode(n, r.ID+" failed there", false)
 	case OnFailStandby:
@@ -421,7 +421,7 @@ func (c *Cluster) react(r *Resource, n *Node, onFail OnFail, active bool) {
 	case OnFailRestart:
 		if active {
 			r.Set(Failed | StopIfFailed)
-			c.intendStop(r, n)
+			c.requestStop(r, n)
 		}
 	case OnFailRestartContainer:
 		r.Set(Failed | StopIfFailed)
@@ -429,9 +429,9 @@ func (c *Cluster) react(r *Resource, n *Node, onFail OnFail, active bool) {
 		case r.Launcher != nil && r.InBundle():
 			c.stopNeeded = append([]*Resource{r.Launcher}, c.stopNeeded...)
 		case r.Launcher != nil:
-			c.intendStop(r.Launcher, n)
+			c.requestStop(r.Launcher, n)
 		case active:
-			c.intendStop(r, n)
+			c.requestStop(r, n)
 		}
 	case OnFailResetRemote:
 		c.resetRemote(r, n, active)
@@ -446,17 +446,17 @@ func (c *Cluster) resetRemote(r *Resource, n *Node, active bool) {
 		}
 	}
 	if active {
-		c.intendStop(r, n)
+		c.requestStop(r, n)
 	}
 	if r.ReconnectMS > 0 {
 		r.SetNextRole(RoleStopped, "remote reset")
 	}
 }
 
-// intendStop requests a stop. If the stop cannot run because the node is offline, the node is
+// requestStop requests a stop. If the stop cannot run because the node is offline, the node is
 // fenced.
-func (c *Cluster) intendStop(r *Resource, n *Node) {
-	c.intend(Intent{Kind: IntentStop, Rsc: r, Node: n})
+func (c *Cluster) requestStop(r *Resource, n *Node) {
+	c.addIntent(Intent{Kind: IntentStop, Rsc: r, Node: n})
 	if !n.Online && (!n.IsGuest() || n.RemoteReset) && r.Is(Managed) && !n.Unclean {
 		c.FenceNode(n, "stop is unrunnable", false)
 	}
@@ -485,7 +485,7 @@ func (c *Cluster) addRunning(r *Resource, n *Node, failed bool) {
 	}
 	if r.Variant == Primitive {
 		if _, count := r.ActiveRequires(); count > 1 {
-			multiplyActive(r)
+			handleMultiplyActive(r)
 		}
 	}
 	if r.Parent != nil {
@@ -493,7 +493,7 @@ func (c *Cluster) addRunning(r *Resource, n *Node, failed bool) {
 	}
 }
 
-func multiplyActive(r *Resource) {
+func handleMultiplyActive(r *Resource) {
 	switch r.MultipleActive {
 	case MultipleStop:
 		r.banEverywhere("active on more than one node with multiple-active=stop_only")
@@ -526,8 +526,8 @@ func addPriority(r *Resource, n *Node, failed bool) {
 	}
 }
 
-// expiry returns the resource's failure timeout. Zero means that failures never expire.
-func (h *entry) expiry() time.Duration {
+// failureTimeout returns the resource's failure timeout. Zero means that failures never expire.
+func (h *entry) failureTimeout() time.Duration {
 	return time.Duration(seconds(h.r.FailureTimeoutMS)) * time.Second
 }
 
@@ -535,14 +535,14 @@ func (h *entry) expiry() time.Duration {
 // also returns two indexes: the entry that last activated the resource, and the last
 // successful stop. An index is -1 if there is no such entry.
 func SortedHistory(e *etree.Element) (ops []*etree.Element, start, stop int) {
-	ops = entries(e)
+	ops = historyEntries(e)
 	SortOps(ops)
-	start, stop = activeOps(ops)
+	start, stop = findLastStartAndStop(ops)
 	return ops, start, stop
 }
 
-// entries returns the entries of an lrm_resource element in reverse document order.
-func entries(e *etree.Element) []*etree.Element {
+// historyEntries returns the entries of an lrm_resource element in reverse document order.
+func historyEntries(e *etree.Element) []*etree.Element {
 	if e == nil || len(e.Child) == 0 {
 		return nil
 	}

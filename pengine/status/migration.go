@@ -12,19 +12,19 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// onlyOp returns the history entry for a task of a resource on a node. If several entries
-// match, as can happen with recurring monitors, it returns nil because it cannot tell
-// which entry is reliable. If the argument "other" is not empty, a migration entry must
-// involve the node of that name. If the argument "done" is not negative, the operation
-// must have completed with that exit code.
-func (c *Cluster) onlyOp(rsc, task, node, other string, done ExitCode) *etree.Element {
+// findUniqueOp returns the history entry for a task of a resource on a node. It returns nil if
+// several entries match, as can happen with recurring monitors, because it cannot tell which
+// one is reliable. If peer is not empty, a migration entry matches only if its other node has
+// that name. If wantExit is not negative, the operation must have completed with that exit
+// code.
+func (c *Cluster) findUniqueOp(rsc, task, node, peer string, wantExit ExitCode) *etree.Element {
 	var only *etree.Element
 	for op := range document.Children(c.History(node, rsc), "lrm_rsc_op") {
 		if document.Get(op, "operation") != task {
 			continue
 		}
-		if other != "" && (task == "migrate_to" && document.Get(op, "migrate_target") != other ||
-			task == "migrate_from" && document.Get(op, "migrate_source") != other) {
+		if peer != "" && (task == "migrate_to" && document.Get(op, "migrate_target") != peer ||
+			task == "migrate_from" && document.Get(op, "migrate_source") != peer) {
 			continue
 		}
 		if only != nil {
@@ -32,15 +32,15 @@ func (c *Cluster) onlyOp(rsc, task, node, other string, done ExitCode) *etree.El
 		}
 		only = op
 	}
-	if only != nil && done >= 0 &&
-		(ExitCode(intAttr(only, "rc-code", 1)) != done || ExecStatus(intAttr(only, "op-status", 4)) != ExecDone) {
+	if only != nil && wantExit >= 0 &&
+		(ExitCode(intAttr(only, "rc-code", 1)) != wantExit || ExecStatus(intAttr(only, "op-status", 4)) != ExecDone) {
 		return nil
 	}
 	return only
 }
 
-// unknownOn reports whether the resource has no completed operation in the node's history.
-func (h *entry) unknownOn(node string) bool {
+// isUnknownOn reports whether the resource has no completed operation in the node's history.
+func (h *entry) isUnknownOn(node string) bool {
 	for op := range document.Children(h.c.History(node, h.r.ID), "lrm_rsc_op") {
 		if rc, has := document.Lookup(op, "rc-code"); has && rc != "193" {
 			return false
@@ -50,7 +50,7 @@ func (h *entry) unknownOn(node string) bool {
 }
 
 func (h *entry) stoppedAfter(node string, op *etree.Element) bool {
-	m := h.c.onlyOp(h.r.ID, "monitor", node, "", ExitNotRunning)
+	m := h.c.findUniqueOp(h.r.ID, "monitor", node, "", ExitNotRunning)
 	return m != nil && NewerOp(m, op) > 0
 }
 
@@ -75,9 +75,9 @@ func (h *entry) newerStateAfterMigrate(node string, to, from *etree.Element) boo
 	return op != nil && (h.changedAfter(node, op) || h.stoppedAfter(node, op))
 }
 
-// migrationNodes returns the source and target nodes of a migration entry. The argument
-// "mine" is "migrate_source" or "migrate_target". The entry is invalid unless that
-// attribute names the node that recorded the entry.
+// migrationNodes returns the source and target nodes of a migration entry. The argument names
+// the attribute (migrate_source or migrate_target) that must refer to the node that recorded
+// the entry. If it refers to another node, the entry is invalid.
 func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	source, ok1 := document.Lookup(h.xml, "migrate_source")
 	target, ok2 := document.Lookup(h.xml, "migrate_target")
@@ -92,11 +92,11 @@ func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	return source, target, true
 }
 
-// secondHalf returns the migrate_from entry that belongs to this migrate_to entry, or nil.
+// findMigrateFrom returns the migrate_from entry that belongs to this migrate_to entry, or nil.
 // It ignores a migrate_from entry that remains on the target from an earlier migration
 // between the same nodes.
-func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element {
-	from := h.c.onlyOp(h.r.ID, "migrate_from", target, source, done)
+func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Element {
+	from := h.c.findUniqueOp(h.r.ID, "migrate_from", target, source, done)
 	if from == nil || h.changedAfter(source, h.xml) {
 		return from
 	}
@@ -106,7 +106,7 @@ func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element 
 		}
 		return from
 	}
-	if !h.recordedByUs() && NewerOp(from, h.xml) > 0 {
+	if !h.isRecordedByQuorate() && NewerOp(from, h.xml) > 0 {
 		return from
 	}
 	if sameTransition(from, h.xml) || !h.changedAfter(target, from) {
@@ -118,10 +118,11 @@ func (h *entry) secondHalf(source, target string, done ExitCode) *etree.Element 
 	return nil
 }
 
-// targetActed reports whether the target has acted on the resource since this migrate_to entry. If
-// it has, the target's own history shows whether the resource is active there.
-func (h *entry) targetActed(source, target string, from *etree.Element) bool {
-	if from == nil && !h.changedAfter(source, h.xml) && h.recordedByUs() {
+// hasTargetActed reports whether the migration's target node has run an operation on the resource
+// since this migrate_to entry. If it has, the target's own history shows whether the resource
+// is active there.
+func (h *entry) hasTargetActed(source, target string, from *etree.Element) bool {
+	if from == nil && !h.changedAfter(source, h.xml) && h.isRecordedByQuorate() {
 		// The resource has to be stopped on the source anyway, so an extra stop on the
 		// target is harmless. Compare transitions instead of timestamps, because the
 		// timestamps come from two different clocks.
@@ -135,7 +136,7 @@ func (h *entry) targetActed(source, target string, from *etree.Element) bool {
 	return h.newerStateAfterMigrate(target, h.xml, from)
 }
 
-func (h *entry) recordedByUs() bool { return document.Get(h.xml, SequenceAttr) != "" }
+func (h *entry) isRecordedByQuorate() bool { return document.Get(h.xml, SequenceAttr) != "" }
 
 func changesState(op *etree.Element) bool {
 	switch document.Get(op, "operation") {
@@ -145,44 +146,45 @@ func changesState(op *etree.Element) bool {
 	return false
 }
 
-// An arrival is an unfinished migration to a remote or guest node. It is saved for later
+// A pendingMigration is an unfinished migration to a remote or guest node. It is saved for later
 // processing, because whether the target is online becomes known only after the source's
 // history has been read.
-type arrival struct {
+type pendingMigration struct {
 	resource *Resource
 	target   *Node
 }
 
 func (h *entry) isUnreadRemote(target *Node) bool {
-	return target != nil && target.Remote && !target.unpacked && h.recordedByUs()
+	return target != nil && target.Remote && !target.unpacked && h.isRecordedByQuorate()
 }
 
-// stopArrivals stops resources on the remote nodes that an unfinished migration may have reached.
-func (c *Cluster) stopArrivals() {
-	for _, a := range c.arrivals {
+// stopOnMigrationTargets stops resources on the remote nodes that an unfinished migration may
+// have reached.
+func (c *Cluster) stopOnMigrationTargets() {
+	for _, a := range c.pendingMigrations {
 		if a.target.Online || a.target.Unclean && !a.target.RemoteAbsent {
-			c.intendStop(a.resource, a.target)
+			c.requestStop(a.resource, a.target)
 		}
 	}
 }
 
-// migrateToPending handles a pending migrate_to, during which the resource may become active on the
-// target at any time.
-func (h *entry) migrateToPending() {
+// handlePendingMigrateTo handles a pending migrate_to, during which the resource may become
+// active on the target at any time.
+func (h *entry) handlePendingMigrateTo() {
 	target := h.c.FindNode(document.Get(h.xml, "migrate_target"))
 	switch {
 	case target == nil:
 	case h.n.Unclean && h.isUnreadRemote(target):
-		h.c.arrivals = append(h.c.arrivals, arrival{h.r, target})
+		h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{h.r, target})
 	case h.n.Unclean:
-		h.c.intendStop(h.r, target)
+		h.c.requestStop(h.r, target)
 	case h.n.Online:
 		target.MigrationPending = true
 	}
 }
 
-// migrateToSuccess determines the state of a migration whose migrate_to has succeeded.
-func (h *entry) migrateToSuccess() {
+// handleMigrateToSuccess determines the state of a migration whose migrate_to has succeeded.
+func (h *entry) handleMigrateToSuccess() {
 	source, target, ok := h.migrationNodes("migrate_source")
 	if !ok {
 		return
@@ -190,15 +192,15 @@ func (h *entry) migrateToSuccess() {
 	c, r := h.c, h.r
 	sourceNewer := h.changedAfter(source, h.xml)
 	rc, status := ExitOK, ExecPending
-	from := h.secondHalf(source, target, -1)
+	from := h.findMigrateFrom(source, target, -1)
 	if from != nil {
 		if sourceNewer {
 			return
 		}
 		rc, status = ExitCode(intAttr(from, "rc-code", 0)), ExecStatus(intAttr(from, "op-status", -1))
 	}
-	targetNewer := h.targetActed(source, target, from)
-	if sourceNewer && targetNewer || from == nil && h.overtaken(source, target, targetNewer) {
+	targetNewer := h.hasTargetActed(source, target, from)
+	if sourceNewer && targetNewer || from == nil && h.isMigrationObsolete(source, target, targetNewer) {
 		return
 	}
 	if rc == ExitOK && status == ExecDone {
@@ -209,7 +211,7 @@ func (h *entry) migrateToSuccess() {
 	r.Role = RoleStarted
 	t := c.FindNode(target)
 	if !targetNewer && h.isUnreadRemote(t) {
-		c.arrivals = append(c.arrivals, arrival{r, t})
+		c.pendingMigrations = append(c.pendingMigrations, pendingMigration{r, t})
 	}
 	activeOnTarget := !targetNewer && t != nil && t.Online
 	if status != ExecPending {
@@ -221,7 +223,7 @@ func (h *entry) migrateToSuccess() {
 		}
 		return
 	}
-	if t != nil && t.Online && h.unknownOn(target) {
+	if t != nil && t.Online && h.isUnknownOn(target) {
 		return
 	}
 	if activeOnTarget {
@@ -236,56 +238,56 @@ func (h *entry) migrateToSuccess() {
 	}
 }
 
-func (h *entry) migrateToFailure() {
+func (h *entry) handleMigrateToFailure() {
 	source, target, ok := h.migrationNodes("migrate_source")
 	if !ok {
 		return
 	}
 	r := h.r
 	r.Role = RoleStarted
-	from := h.secondHalf(source, target, ExitOK)
-	if !h.unknownOn(target) && !h.targetActed(source, target, from) {
+	from := h.findMigrateFrom(source, target, ExitOK)
+	if !h.isUnknownOn(target) && !h.hasTargetActed(source, target, from) {
 		if t := h.c.FindNode(target); t != nil && t.Online {
 			h.c.addRunning(r, t, false)
 		} else if h.isUnreadRemote(t) {
-			h.c.arrivals = append(h.c.arrivals, arrival{r, t})
+			h.c.pendingMigrations = append(h.c.pendingMigrations, pendingMigration{r, t})
 		}
 	} else if !h.changedAfter(source, h.xml) {
 		r.DanglingMigrations = append([]*Node{h.n}, r.DanglingMigrations...)
 	}
 }
 
-func (h *entry) migrateFromFailure() {
+func (h *entry) handleMigrateFromFailure() {
 	source, target, ok := h.migrationNodes("migrate_target")
 	if !ok {
 		return
 	}
 	r := h.r
 	r.Role = RoleStarted
-	to := h.c.onlyOp(r.ID, "migrate_to", source, target, ExitOK)
-	if !h.unknownOn(source) && !h.newerStateAfterMigrate(source, to, h.xml) {
+	to := h.c.findUniqueOp(r.ID, "migrate_to", source, target, ExitOK)
+	if !h.isUnknownOn(source) && !h.newerStateAfterMigrate(source, to, h.xml) {
 		if s := h.c.FindNode(source); s != nil && s.Online {
 			h.c.addRunning(r, s, true)
 		}
 	}
 }
 
-// Method announced reports whether the source node's history already implies that the
+// isImpliedBySource reports whether the source node's history already implies that the
 // migrating resource is active on the target. The receiver must be a migrate_from entry.
-func (h *entry) announced() bool {
+func (h *entry) isImpliedBySource() bool {
 	source := h.c.FindNode(document.Get(h.xml, "migrate_source"))
 	if source == nil || !source.Online || !h.n.Online {
 		return false
 	}
-	to := h.c.onlyOp(h.r.ID, "migrate_to", source.Name, h.n.Name, ExitOK)
-	return to != nil && !h.changedAfter(source.Name, to) && !h.unknownOn(h.n.Name)
+	to := h.c.findUniqueOp(h.r.ID, "migrate_to", source.Name, h.n.Name, ExitOK)
+	return to != nil && !h.changedAfter(source.Name, to) && !h.isUnknownOn(h.n.Name)
 }
 
-// Method overtaken reports whether an unfinished migration is obsolete. A migration is
+// isMigrationObsolete reports whether an unfinished migration is obsolete. A migration is
 // obsolete if both nodes have run newer operations since the migrate_to. Treating it as
 // still in progress would restart the resource in every transition. Timestamps are not
 // compared, because they are whole seconds from two different clocks.
-func (h *entry) overtaken(source, target string, targetNewer bool) bool {
+func (h *entry) isMigrationObsolete(source, target string, targetNewer bool) bool {
 	last := func(node string) (*etree.Element, graph.Key) {
 		op := document.ChildWith(h.c.History(node, h.r.ID), "lrm_rsc_op", "id", h.r.ID+"_last_0")
 		key, _ := graph.ParseKey(document.Get(op, "transition-key"))
@@ -298,14 +300,15 @@ func (h *entry) overtaken(source, target string, targetNewer bool) bool {
 	case err != nil || here == nil || there == nil || NewerOp(here, h.xml) <= 0:
 		return false
 	case targetNewer || document.Get(there, "operation") == "start":
-		// A start on the target must be newer than the resource's last run on the source.
+		// A start on the migration's target can only have happened after the resource stopped
+		// on the source.
 		return true
-	case h.recordedByUs() && document.Get(there, "operation") == "monitor" && document.Get(there, "rc-code") == "0":
+	case h.isRecordedByQuorate() && document.Get(there, "operation") == "monitor" && document.Get(there, "rc-code") == "0":
 		// The probe found the resource running on the target, so the probe must have run
 		// after the migration.
 		return true
 	case thereBy.UUID == by.UUID:
 		return thereBy.TransitionID > by.TransitionID
 	}
-	return thereBy.UUID == hereBy.UUID // true if one DC, a later one, initiated both operations
+	return thereBy.UUID == hereBy.UUID // true if the same later DC initiated both operations
 }

@@ -29,7 +29,7 @@ type Node struct {
 	Online, Unclean, Pending  bool
 	Standby, StandbyOnFail    bool
 	Maintenance, Shutdown     bool
-	Seen, ExpectedUp          bool // Seen: the node has a node_state; ExpectedUp: it should be a member
+	Seen, ExpectedUp          bool // whether the node has a node_state, and whether it should be a member
 	IsDC                      bool
 	NoProbes                  bool // a remote node with resource-discovery-enabled=false
 	RemoteReset, RemoteFenced bool
@@ -39,8 +39,8 @@ type Node struct {
 	// connect.
 	RemoteAbsent      bool
 	RemoteMaintenance bool
-	// RemoteTracked is set if the node's state has an attribute named "absent". Only
-	// Quorate writes that attribute.
+	// RemoteTracked is set if the controller records whether this remote node is absent. It
+	// does so in the "absent" attribute of the node_state, which Pacemaker never writes.
 	RemoteTracked bool
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.
@@ -203,7 +203,7 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 		}
 	case n.Remote && n.Connection != nil && n.Connection.Is(RemovedLaunched):
 		n.Connection.Set(Failed | StopIfFailed)
-	case n.IsRemote() && c.neverThere(n):
+	case n.IsRemote() && c.wasNeverUsed(n):
 		n.Unclean = false
 		c.warnf("not fencing %s: it was never connected, and nothing ever ran there", n.Name)
 	case n.IsRemote() && n.RemoteAbsent && len(n.Running) == 0:
@@ -213,22 +213,22 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 			n.RemoteReset = true
 		}
 		n.Unclean = true
-		c.intend(Intent{Kind: IntentFence, Node: n, Reason: reason})
+		c.addIntent(Intent{Kind: IntentFence, Node: n, Reason: reason})
 	case n.Unclean: // already marked
 	default:
 		n.Unclean = true
-		c.intend(Intent{Kind: IntentFence, Node: n, Reason: reason, PriorityDelay: priorityDelay})
+		c.addIntent(Intent{Kind: IntentFence, Node: n, Reason: reason, PriorityDelay: priorityDelay})
 	}
 }
 
-// neverThere reports whether a remote node is configured but has never been used. Such a
+// wasNeverUsed reports whether a remote node is configured but has never been used. Such a
 // node has never been connected, has no history, and has no entry in the nodes section.
 // Pacemaker fences such a node.
 //
 // If the status section is erased, only the entry in the nodes section shows that the node
 // was used. The controller must therefore write that entry before it runs anything on a
 // remote node.
-func (c *Cluster) neverThere(n *Node) bool {
+func (c *Cluster) wasNeverUsed(n *Node) bool {
 	if n.Connection == nil ||
 		document.ChildWith(document.At(c.Root, "configuration", "nodes"), "node", "id", string(n.ID)) != nil {
 		return false

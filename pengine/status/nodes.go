@@ -26,22 +26,22 @@ func (c *Cluster) unpackNodes(nodes *etree.Element) {
 		if n == nil {
 			return
 		}
-		c.startupFencing(n)
-		c.nodeAttrs(e, n, false)
+		c.applyStartupFencing(n)
+		c.unpackNodeAttrs(e, n, false)
 	}
 }
 
-// startupFencing marks a node as unclean if startup-fencing is enabled. The node stays
+// applyStartupFencing marks a node as unclean if startup-fencing is enabled. The node stays
 // unclean until its state is known.
-func (c *Cluster) startupFencing(n *Node) {
+func (c *Cluster) applyStartupFencing(n *Node) {
 	if n.Remote && n.Connection == nil {
 		return
 	}
 	n.Unclean = c.Options.StartupFencing
 }
 
-// nodeAttrs adds the attributes and utilization values in an element to a node.
-func (c *Cluster) nodeAttrs(e *etree.Element, n *Node, overwrite bool) {
+// unpackNodeAttrs adds the attributes and utilization values in an element to a node.
+func (c *Cluster) unpackNodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 	n.Attrs["#uname"], n.Attrs["#id"] = n.Name, string(n.ID)
 	if c.DC == nil && strings.EqualFold(string(n.ID), document.Get(c.Root, "dc-uuid")) {
 		c.DC = n
@@ -78,12 +78,12 @@ func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
 	for _, e := range childList(c.resourcesXML) {
 		switch {
 		case isConnection(e):
-			c.remoteNode(document.ID(e))
+			c.createRemoteNode(document.ID(e))
 		case e.Tag == "primitive":
-			c.guestNode(e, nodesOnly)
+			c.createGuestNode(e, nodesOnly)
 		case e.Tag == "group":
 			for _, k := range childList(e) {
-				c.guestNode(k, nodesOnly)
+				c.createGuestNode(k, nodesOnly)
 			}
 		}
 	}
@@ -96,15 +96,15 @@ func childList(e *etree.Element) []*etree.Element {
 	return e.ChildElements()
 }
 
-func (c *Cluster) remoteNode(name string) {
+func (c *Cluster) createRemoteNode(name string) {
 	if name != "" && c.FindNode(name) == nil {
 		c.createNode(name, name, "remote", 0)
 	}
 }
 
-// guestNode creates the guest node and the connection that a resource's remote-node meta-attribute
-// defines.
-func (c *Cluster) guestNode(e *etree.Element, nodeOnly bool) {
+// createGuestNode creates the guest node and the connection that a resource's remote-node
+// meta-attribute defines.
+func (c *Cluster) createGuestNode(e *etree.Element, nodeOnly bool) {
 	meta := map[string]string{"remote-connect-timeout": "60s"}
 	for set := range document.Children(e, "meta_attributes") {
 		for p := range document.Children(set, "nvpair") {
@@ -118,16 +118,16 @@ func (c *Cluster) guestNode(e *etree.Element, nodeOnly bool) {
 		document.ChildWith(c.resourcesXML, "", "id", name) != nil {
 		return
 	}
-	c.remoteNode(name)
+	c.createRemoteNode(name)
 	if nodeOnly {
 		return
 	}
 	conn := c.connectionXML(c.resourcesXML, name, "60s")
 	m := document.Child(conn, "meta_attributes")
-	pair(m, "container", document.ID(e))
+	addPair(m, "container", document.ID(e))
 	for _, p := range [][2]string{{"remote-allow-migrate", "allow-migrate"}, {"is-managed", "is-managed"}} {
 		if v, ok := meta[p[0]]; ok {
-			pair(m, p[1], v)
+			addPair(m, p[1], v)
 		}
 	}
 	if start := document.ByID(conn, "op", name+"-start-0"); start != nil {
@@ -139,7 +139,7 @@ func (c *Cluster) guestNode(e *etree.Element, nodeOnly bool) {
 			if params == nil {
 				params = document.Add(conn, "instance_attributes", "id", name+"-instance_attributes")
 			}
-			pair(params, p[1], v)
+			addPair(params, p[1], v)
 		}
 	}
 }
@@ -148,13 +148,13 @@ func (c *Cluster) guestNode(e *etree.Element, nodeOnly bool) {
 func (c *Cluster) connectionXML(parent *etree.Element, name, timeout string) *etree.Element {
 	e := document.Add(parent, "primitive", "id", name, "class", "ocf", "provider", "pacemaker", "type", "remote")
 	m := document.Add(e, "meta_attributes", "id", name+"-meta_attributes")
-	pair(m, "internal_rsc", "true")
+	addPair(m, "internal_rsc", "true")
 	ops := document.Add(e, "operations")
 	document.Add(ops, "op", "id", name+"-monitor-30s", "interval", "30s", "name", "monitor", "timeout", "30s")
 	document.Add(ops, "op", "id", name+"-start-0", "interval", "0", "name", "start", "timeout", timeout)
 	return e
 }
 
-func pair(set *etree.Element, name, value string) {
+func addPair(set *etree.Element, name, value string) {
 	document.Add(set, "nvpair", "id", document.ID(set)+"-"+name, "name", name, "value", value)
 }

@@ -24,11 +24,11 @@ func normalize(root *etree.Element) *etree.Element {
 	}
 	if hasRefs(config) {
 		refs := 0
-		resolve(config, document.NewIndex(config), &refs, 0)
+		resolveRefs(config, document.NewIndex(config), &refs, 0)
 	}
 	for m := range document.All(document.Child(config, "resources"), "") {
 		if m.Tag == "master" {
-			promotableClone(m)
+			convertToPromotableClone(m)
 		}
 	}
 	constraints := document.Child(config, "constraints")
@@ -65,8 +65,9 @@ func hasRefs(e *etree.Element) bool {
 // maxRefDepth limits how deeply id-ref references may be nested.
 const maxRefDepth = 16
 
-// resolve replaces each element that has an id-ref attribute with a copy of the referenced element.
-func resolve(e *etree.Element, index document.Index, refs *int, depth int) {
+// resolveRefs replaces each element that has an id-ref attribute with a copy of the referenced
+// element.
+func resolveRefs(e *etree.Element, index document.Index, refs *int, depth int) {
 	if depth > maxRefDepth {
 		return
 	}
@@ -86,15 +87,15 @@ func resolve(e *etree.Element, index document.Index, refs *int, depth int) {
 			e.RemoveChildAt(i)
 			e.InsertChildAt(i, cp)
 			k = cp
-			resolve(k, index, refs, depth+1)
+			resolveRefs(k, index, refs, depth+1)
 			continue
 		}
-		resolve(k, index, refs, depth)
+		resolveRefs(k, index, refs, depth)
 	}
 }
 
-// promotableClone converts a legacy master element to a promotable clone.
-func promotableClone(m *etree.Element) {
+// convertToPromotableClone converts a legacy master element to a promotable clone.
+func convertToPromotableClone(m *etree.Element) {
 	m.Tag = "clone"
 	meta := etree.NewElement("meta_attributes")
 	document.Set(meta, "id", document.ID(m)+"-promotable")

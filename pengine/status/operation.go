@@ -156,7 +156,7 @@ func (c *Cluster) OpMeta(r *Resource, n *Node, task string, intervalMS uint, op 
 	}
 	meta["timeout"] = timeoutMS(meta["timeout"])
 	c.checkOnFail(r, task, op, meta)
-	c.startDelay(meta, intervalMS)
+	c.normalizeStartDelay(meta, intervalMS)
 	return meta
 }
 
@@ -168,8 +168,8 @@ func timeoutMS(s string) string {
 	return strconv.FormatUint(uint64(min(ms, math.MaxInt32)), 10)
 }
 
-// startDelay converts start-delay to milliseconds, or computes it from interval-origin.
-func (c *Cluster) startDelay(meta map[string]string, intervalMS uint) {
+// normalizeStartDelay converts start-delay to milliseconds, or computes it from interval-origin.
+func (c *Cluster) normalizeStartDelay(meta map[string]string, intervalMS uint) {
 	if v, has := meta["start-delay"]; has {
 		meta["start-delay"] = strconv.FormatUint(uint64(min(millis(v), math.MaxInt32)), 10)
 		return

@@ -89,7 +89,7 @@ func (c *Cluster) noQuorumPolicy(v string) NoQuorumPolicy {
 	case "fence", "suicide":
 		if !c.Options.FencingEnabled {
 			c.errorf("resetting no-quorum-policy to 'stop' because fencing is disabled")
-		} else if c.Quorate || minInt(document.Get(c.Root, "no-quorum-panic"), 0, 0) != 0 {
+		} else if c.Quorate || parseIntAtLeast(document.Get(c.Root, "no-quorum-panic"), 0, 0) != 0 {
 			return NoQuorumFence
 		}
 	}

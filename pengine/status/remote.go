@@ -28,9 +28,10 @@ func (n *Node) awaitsConnection(connection *Resource) bool {
 // section does not show. That is the case if the node was once connected, but the CIB
 // records no operation history, fencing or shutdown for the node.
 //
-// Pacemaker lacks this rule, so the rule is skipped if Pacemaker wrote the whole history.
+// Pacemaker does not have this rule. For compatibility, the rule is skipped if all entries in
+// the operation history were written by Pacemaker.
 func (n *Node) HistoryLost(c *Cluster) bool {
-	if !n.IsRemote() || n.RemoteTracked || n.RemoteFenced || c.neverThere(n) {
+	if !n.IsRemote() || n.RemoteTracked || n.RemoteFenced || c.wasNeverUsed(n) {
 		return false
 	}
 	if document.Child(document.ChildWith(c.statusXML, "node_state", "uname", n.Name), "lrm") != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// replica creates the resources of one bundle replica.
-func (s *bundleSpec) replica(rep *BundleReplica) error {
+// createReplicaResources creates the resources of one bundle replica.
+func (s *bundleSpec) createReplicaResources(rep *BundleReplica) error {
 	r := s.r
 	add := func(e *etree.Element) (*Resource, error) {
 		k, err := s.c.unpackResource(e, r, "")
@@ -35,7 +35,7 @@ func (s *bundleSpec) replica(rep *BundleReplica) error {
 	if rep.Child == nil {
 		return nil
 	}
-	name := s.guestNode(rep)
+	name := s.createGuestNode(rep)
 	if rep.Remote, err = add(s.remoteXML(rep, name)); err != nil {
 		return err
 	}
@@ -54,8 +54,9 @@ func (s *bundleSpec) replica(rep *BundleReplica) error {
 	return nil
 }
 
-// guestNode creates the guest node of a replica and restricts the replica's clone instance to it.
-func (s *bundleSpec) guestNode(rep *BundleReplica) (name string) {
+// createGuestNode creates the guest node of a replica and restricts the replica's clone
+// instance to it.
+func (s *bundleSpec) createGuestNode(rep *BundleReplica) (name string) {
 	c := s.c
 	name = s.r.ID + "-" + strconv.Itoa(rep.Offset)
 	if c.FindResource(name, MatchHistory) != nil {
@@ -95,15 +96,15 @@ func (r *Resource) disallow(n *Node) {
 func (s *bundleSpec) remoteXML(rep *BundleReplica, name string) *etree.Element {
 	e := document.New("primitive", "id", name, "class", "ocf", "provider", "pacemaker", "type", "remote")
 	m := document.Add(e, "meta_attributes", "id", name+"-meta_attributes")
-	pair(m, "internal_rsc", "true")
-	pair(m, "container", rep.Container.ID)
+	addPair(m, "internal_rsc", "true")
+	addPair(m, "container", rep.Container.ID)
 	p := document.Add(e, "instance_attributes", "id", name+"-instance_attributes")
 	addr := rep.Address
 	if addr == "" {
 		addr = "#uname"
 	}
-	pair(p, "addr", addr)
-	pair(p, "port", s.remotePort())
+	addPair(p, "addr", addr)
+	addPair(p, "port", s.remotePort())
 	document.Add(document.Add(e, "operations"), "op", "id", name+"-monitor-30s", "interval", "30s", "name", "monitor",
 		"timeout", "30s")
 	return e
@@ -120,15 +121,15 @@ func (s *bundleSpec) agentXML(id, agent string, offset int) (e, params *etree.El
 
 func (s *bundleSpec) addressXML(rep *BundleReplica) *etree.Element {
 	e, p := s.agentXML(s.r.ID+"-ip-"+rep.Address, "IPaddr2", rep.Offset)
-	pair(p, "ip", rep.Address)
+	addPair(p, "ip", rep.Address)
 	if v, has := document.Lookup(s.network, "host-interface"); has {
-		pair(p, "nic", v)
+		addPair(p, "nic", v)
 	}
 	mask, has := document.Lookup(s.network, "host-netmask")
 	if !has {
 		mask = "32"
 	}
-	pair(p, "cidr_netmask", mask)
+	addPair(p, "cidr_netmask", mask)
 	return e
 }
 
@@ -136,22 +137,22 @@ func (s *bundleSpec) containerXML(rep *BundleReplica) *etree.Element {
 	agent := s.r.Bundle.Agent
 	e, p := s.agentXML(s.r.ID+"-"+agent+"-"+strconv.Itoa(rep.Offset), agent, rep.Offset)
 	if v, has := document.Lookup(s.launch, "image"); has {
-		pair(p, "image", v)
+		addPair(p, "image", v)
 	}
-	pair(p, "allow_pull", "true")
-	pair(p, "force_kill", "false")
-	pair(p, "reuse", "false")
+	addPair(p, "allow_pull", "true")
+	addPair(p, "force_kill", "false")
+	addPair(p, "reuse", "false")
 	options, dirs := s.runOptions(rep)
-	pair(p, "run_opts", options)
-	pair(p, "mount_points", strings.Join(dirs, ","))
+	addPair(p, "run_opts", options)
+	addPair(p, "mount_points", strings.Join(dirs, ","))
 	command, has := document.Lookup(s.launch, "run-command")
 	if !has && rep.Child != nil {
 		command, has = remoteCommand, true
 	}
 	if has {
-		pair(p, "run_cmd", command)
+		addPair(p, "run_cmd", command)
 	}
-	pair(p, "monitor_cmd", "/bin/true")
+	addPair(p, "monitor_cmd", "/bin/true")
 	return e
 }
 

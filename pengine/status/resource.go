@@ -234,7 +234,7 @@ func (r *Resource) Active(all bool) bool {
 		return false
 	}
 	if r.Bundle != nil {
-		return r.Bundle.active(all)
+		return r.Bundle.isActive(all)
 	}
 	any := false
 	for _, k := range r.Children {
@@ -343,8 +343,8 @@ func (r *Resource) ActiveRequires() (*Node, int) {
 	return n, clean
 }
 
-// Ban adds s to the score of the resource and its descendants on node n, or on all nodes
-// if n is nil. Despite the name, s may be positive.
+// Ban adds a value to the node score of the resource and its descendants. A nil node means all
+// nodes. Despite the method's name, the value may be positive.
 func (r *Resource) Ban(n *Node, s Score, why string) {
 	if n != nil {
 		r.addScore(n, s, why)

@@ -26,9 +26,9 @@ func isProbeEntry(op *etree.Element) bool {
 	return IsProbe(document.Get(op, "operation"), uintAttr(op, "interval"))
 }
 
-// maskedFailure reports whether an entry is a probe that failed only because the resource cannot
-// run on the node, for example because its agent is not installed.
-func maskedFailure(op *etree.Element) bool {
+// isMaskedProbeFailure reports whether an entry is a probe that failed only because the
+// resource cannot run on the node, for example because its agent is not installed.
+func isMaskedProbeFailure(op *etree.Element) bool {
 	if !isProbeEntry(op) {
 		return false
 	}
@@ -37,7 +37,7 @@ func maskedFailure(op *etree.Element) bool {
 		ExecStatus(intAttr(op, "op-status", -2)) == ExecNotInstalled
 }
 
-func (h *entry) masked() bool { return !h.r.InBundle() && maskedFailure(h.xml) }
+func (h *entry) isMasked() bool { return !h.r.InBundle() && isMaskedProbeFailure(h.xml) }
 
 // newEntry parses a history entry. If the entry should be ignored, ok is false.
 func (c *Cluster) newEntry(r *Resource, n *Node, op *etree.Element) (h entry, ok bool) {
@@ -80,14 +80,14 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	if h.task == "start" && r.Is(IsConnection) && h.status != ExecPending && h.exit != ExitOK {
 		r.Set(ConnectFailed)
 	}
-	expired := h.expired()
+	expired := h.checkExpiry()
 	old := h.exit
 	h.remap(onFail, expired)
-	if expired && h.expiredResult(old) {
+	if expired && h.handleExpiredFailure(old) {
 		return
 	}
-	if h.masked() {
-		h.maskProbe(*lastFailure, onFail)
+	if h.isMasked() {
+		h.handleMaskedProbe(*lastFailure, onFail)
 		return
 	}
 	parent := r
@@ -96,27 +96,27 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	}
 	switch h.status {
 	case ExecPending:
-		h.pending(*lastFailure)
+		h.handlePending(*lastFailure)
 		return
 	case ExecDone:
-		h.success(h.exit, *lastFailure, onFail)
+		h.handleSuccess(h.exit, *lastFailure, onFail)
 		return
 	case ExecNotInstalled:
-		strategy, role := h.handling()
+		strategy, role := h.failurePolicy()
 		if strategy == OnFailIgnore {
 			*onFail = OnFailBan
 		}
 		parent.Ban(n, -Infinity, "the agent is not installed")
-		h.failure(strategy, role, lastFailure, onFail)
+		h.handleFailure(strategy, role, lastFailure, onFail)
 		return
 	case ExecNotConnected:
 		if n.Remote && n.Connection != nil && n.Connection.Is(Managed) {
 			n.Connection.Set(Failed | StopIfFailed)
 		}
 	}
-	strategy, role := h.handling()
+	strategy, role := h.failurePolicy()
 	if strategy == OnFailIgnore || strategy == OnFailRestartContainer && h.task == "stop" {
-		h.success(h.target, *lastFailure, onFail)
+		h.handleSuccess(h.target, *lastFailure, onFail)
 		r.Set(IgnoreFailure)
 		h.recordFailure()
 		if strategy == OnFailRestartContainer && *onFail <= OnFailRestart {
@@ -124,7 +124,7 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 		}
 		return
 	}
-	h.failure(strategy, role, lastFailure, onFail)
+	h.handleFailure(strategy, role, lastFailure, onFail)
 	switch h.status {
 	case ExecErrorHard:
 		parent.Ban(n, -Infinity, "operation "+h.id+" failed with a hard error: "+h.exit.String())
@@ -133,13 +133,13 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	}
 }
 
-// handling returns the on-fail policy of the entry's operation, and the role that the
+// failurePolicy returns the on-fail policy of the entry's operation, and the role that the
 // resource should have after the operation fails.
-func (h *entry) handling() (OnFail, Role) {
+func (h *entry) failurePolicy() (OnFail, Role) {
 	op := h.r.Operation(h.task, h.intervalMS, true)
 	meta := h.c.OpMeta(h.r, h.n, h.task, h.intervalMS, op)
 	f := h.c.OnFailOf(h.r, h.task, h.intervalMS, meta)
-	if _, asked := meta["on-fail"]; f == OnFailFence && !asked && h.neverActive() {
+	if _, asked := meta["on-fail"]; f == OnFailFence && !asked && h.isStopOfNeverActive() {
 		h.c.warnf("%s failed to stop on %s but was never active there; blocking it instead of fencing the node "+
 			"(check that the software it needs is installed)", h.r.ID, h.n.Name)
 		f = OnFailBlock
@@ -180,8 +180,8 @@ func (h *entry) recordFailure() {
 	})
 }
 
-// failure updates the resource's state after a failure that is not ignored.
-func (h *entry) failure(strategy OnFail, role Role, lastFailure **etree.Element, onFail *OnFail) {
+// handleFailure updates the resource's state after a failure that is not ignored.
+func (h *entry) handleFailure(strategy OnFail, role Role, lastFailure **etree.Element, onFail *OnFail) {
 	r := h.r
 	*lastFailure = h.xml
 	if h.c.Options.SymmetricCluster || h.exit != ExitNotInstalled {
@@ -192,9 +192,9 @@ func (h *entry) failure(strategy OnFail, role Role, lastFailure **etree.Element,
 	case "stop":
 		r.Ban(h.n, -Infinity, "the resource failed to stop on this node")
 	case "migrate_to":
-		h.migrateToFailure()
+		h.handleMigrateToFailure()
 	case "migrate_from":
-		h.migrateFromFailure()
+		h.handleMigrateFromFailure()
 	case "promote":
 		r.Role = RolePromoted
 	case "demote":
@@ -225,8 +225,8 @@ func (h *entry) failure(strategy OnFail, role Role, lastFailure **etree.Element,
 	}
 }
 
-// blockIfStuck blocks a resource whose stop has failed on a node that cannot be fenced.
-func (h *entry) blockIfStuck() {
+// blockIfCannotFence blocks a resource whose stop has failed on a node that cannot be fenced.
+func (h *entry) blockIfCannotFence() {
 	if h.task == "stop" && !h.c.CanFence(h.n) {
 		h.r.Clear(Managed)
 		h.r.Set(Blocked)
@@ -246,7 +246,7 @@ func (h *entry) remap(onFail *OnFail, expired bool) {
 	if h.exit != orig && !expired && (!h.n.Shutdown || h.n.Online) {
 		h.recordFailure()
 	}
-	if h.masked() && (h.status != ExecDone || h.exit != ExitNotRunning) {
+	if h.isMasked() && (h.status != ExecDone || h.exit != ExitNotRunning) {
 		h.status, h.exit = ExecDone, ExitNotRunning
 	}
 	switch h.status {
@@ -302,7 +302,7 @@ func (h *entry) remapExit(onFail *OnFail, expired bool) {
 			return
 		}
 		if !expired {
-			h.blockIfStuck()
+			h.blockIfCannotFence()
 		}
 		h.status = ExecErrorHard
 	default:
@@ -312,9 +312,9 @@ func (h *entry) remapExit(onFail *OnFail, expired bool) {
 	}
 }
 
-// expired reports whether the entry is a failure that has outlived its failure timeout. It also
+// checkExpiry reports whether the entry is a failure that has outlived its failure timeout. It also
 // schedules the clearing of expired fail counts. A pending operation never expires.
-func (h *entry) expired() bool {
+func (h *entry) checkExpiry() bool {
 	c, r := h.c, h.r
 	if h.status == ExecNotInstalled || h.status == ExecPending {
 		return false
@@ -322,7 +322,7 @@ func (h *entry) expired() bool {
 	isLast := strings.HasSuffix(h.id, "_last_failure_0")
 	expired, clear := false, ""
 	var unexpired Score
-	if limit := h.expiry(); limit > 0 {
+	if limit := h.failureTimeout(); limit > 0 {
 		if ran, ok := unixAttr(h.xml, "last-rc-change"); ok {
 			expired = !c.Now.Before(ran.Add(limit)) && !h.waitsForFencing()
 			var last time.Time
@@ -351,7 +351,7 @@ func (h *entry) expired() bool {
 		clear = "resource parameters have changed"
 	}
 	if clear != "" {
-		c.intend(Intent{
+		c.addIntent(Intent{
 			Kind:               IntentClearFailCount,
 			Rsc:                r,
 			Node:               h.n,
@@ -395,10 +395,10 @@ func (h *entry) paramsChanged() bool {
 	return false
 }
 
-// expiredResult handles an expired failure. It returns false if the entry still has to be
+// handleExpiredFailure handles an expired failure. It returns false if the entry still has to be
 // processed.
-func (h *entry) expiredResult(old ExitCode) bool {
-	if h.masked() && old != h.target {
+func (h *entry) handleExpiredFailure(old ExitCode) bool {
+	if h.isMasked() && old != h.target {
 		if h.r.Role <= RoleStopped {
 			h.r.Role = RoleUnknown
 		}
@@ -420,25 +420,25 @@ func (h *entry) expiredResult(old ExitCode) bool {
 	return false
 }
 
-// maskProbe bans the resource from a node after a probe has shown that the resource cannot
+// handleMaskedProbe bans the resource from a node after a probe has shown that the resource cannot
 // run there.
-func (h *entry) maskProbe(lastFailure *etree.Element, onFail *OnFail) {
+func (h *entry) handleMaskedProbe(lastFailure *etree.Element, onFail *OnFail) {
 	b := h.r
 	if !b.Is(Unique) {
 		b = b.Top(false)
 	}
-	h.success(h.target, lastFailure, onFail)
+	h.handleSuccess(h.target, lastFailure, onFail)
 	h.recordFailure()
 	b.Ban(h.n, -Infinity,
 		"the probe showed that the resource cannot run on this node: "+ExitCode(intAttr(h.xml, "rc-code", 0)).String())
 }
 
-// success updates the resource's state after an operation that succeeded or whose failure is
+// handleSuccess updates the resource's state after an operation that succeeded or whose failure is
 // ignored.
-func (h *entry) success(exit ExitCode, lastFailure *etree.Element, onFail *OnFail) {
+func (h *entry) handleSuccess(exit ExitCode, lastFailure *etree.Element, onFail *OnFail) {
 	r, clear := h.r, false
 	switch {
-	case exit == ExitNotInstalled || h.masked():
+	case exit == ExitNotInstalled || h.isMasked():
 		r.Role = RoleStopped
 	case exit == ExitNotRunning:
 		clear = true
@@ -448,7 +448,7 @@ func (h *entry) success(exit ExitCode, lastFailure *etree.Element, onFail *OnFai
 			r.setActive()
 		}
 	case h.task == "start" && Annotation(h.xml, RoleAttr) == RolePromoted.String():
-		r.Role, clear = RolePromoted, true // a reload, which is recorded as a start
+		r.Role, clear = RolePromoted, true // this entry is a reload, which the history records as a start
 	case h.task == "start" || h.task == "migrate_from":
 		r.Role, clear = RoleStarted, true
 	case h.task == "stop":
@@ -459,7 +459,7 @@ func (h *entry) success(exit ExitCode, lastFailure *etree.Element, onFail *OnFai
 		clear = *onFail == OnFailDemote
 		r.Role = RoleUnpromoted
 	case h.task == "migrate_to":
-		h.migrateToSuccess()
+		h.handleMigrateToSuccess()
 	case r.Role < RoleStarted:
 		r.setActive()
 	}
@@ -479,8 +479,8 @@ func (h *entry) success(exit ExitCode, lastFailure *etree.Element, onFail *OnFai
 	}
 }
 
-// pending updates the resource's state for an operation that is in progress.
-func (h *entry) pending(lastFailure *etree.Element) {
+// handlePending updates the resource's state for an operation that is in progress.
+func (h *entry) handlePending(lastFailure *etree.Element) {
 	if h.failedSince(lastFailure) {
 		return
 	}
@@ -499,7 +499,7 @@ func (h *entry) pending(lastFailure *etree.Element) {
 		if r.Role < RoleStarted {
 			r.setActive()
 		}
-		h.c.intendStop(r, h.n)
+		h.c.requestStop(r, h.n)
 	case "demote":
 		// The instance remains promoted until the demotion finishes, regardless of older
 		// entries.
@@ -508,19 +508,20 @@ func (h *entry) pending(lastFailure *etree.Element) {
 	case "migrate_from":
 		// The history of the migration's source usually shows that the resource is
 		// arriving on this node, but the source's entry may be missing or outdated.
-		if !h.announced() {
+		if !h.isImpliedBySource() {
 			r.Set(StartPending)
 			r.setActive()
 		}
 	case "migrate_to":
-		h.migrateToPending()
+		h.handlePendingMigrateTo()
 	}
 	if r.PendingAction == "" && !IsProbe(h.task, h.intervalMS) {
 		r.PendingAction, r.PendingNode = h.task, h.n
 	}
 }
 
-// failedSince reports whether f is a failure of the same operation that is newer than the entry.
+// failedSince reports whether the given failure belongs to the same operation as this history
+// entry and is newer.
 func (h *entry) failedSince(f *etree.Element) bool {
 	if f == nil || document.Get(f, "operation") != h.task || uintAttr(f, "interval") != h.intervalMS {
 		return false
@@ -551,7 +552,7 @@ func (c *Cluster) FailedProbe(r *Resource, node string) *FailedOp {
 		id = document.ID(top.ChildXML)
 	}
 	for _, f := range c.Failed {
-		if !maskedFailure(f.XML) {
+		if !isMaskedProbeFailure(f.XML) {
 			continue
 		}
 		on, has := document.Lookup(f.XML, "on_node")

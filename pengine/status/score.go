@@ -48,8 +48,9 @@ func ParseScore(s string, def Score) (score Score, ok bool) {
 	return Score(n), true
 }
 
-// minInt parses an integer and applies the lower bound least. It returns def if s is not an integer.
-func minInt(s string, def, least int) int {
+// parseIntAtLeast parses an integer and applies the lower bound least. It returns def if s is
+// not an integer.
+func parseIntAtLeast(s string, def, least int) int {
 	n, ok := value.Int(s)
 	if !ok {
 		return def

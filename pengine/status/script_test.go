@@ -120,14 +120,14 @@ func show(t *testing.T, d *datadriven.TestData, b *strings.Builder, c *status.Cl
 			}
 		default:
 			for _, v := range arg.Vals {
-				one(t, d, b, c, arg.Key, v)
+				showProperty(t, d, b, c, arg.Key, v)
 			}
 		}
 	}
 }
 
-// one prints a property of one resource. The name may have the form resource@node.
-func one(t *testing.T, d *datadriven.TestData, b *strings.Builder, c *status.Cluster, what, name string) {
+// showProperty prints a property of one resource. The name may have the form resource@node.
+func showProperty(t *testing.T, d *datadriven.TestData, b *strings.Builder, c *status.Cluster, what, name string) {
 	id, node, _ := strings.Cut(name, "@")
 	r, n := c.FindResource(id, status.MatchHistory), c.FindNode(node)
 	if r == nil {

@@ -35,7 +35,7 @@ func TestSortingIsStable(t *testing.T) {
 // The history has a promotion, a monitor and a pending notification. Comparing these
 // entries by age yields a cycle, but they must still be sorted in the same order as in
 // Pacemaker's scheduler.
-func TestHistoryWithPendingEntryIsSortedAsInPacemaker(t *testing.T) {
+func TestPendingHistoryEntrySortsAsInPacemaker(t *testing.T) {
 	var ops []*etree.Element
 	add := func(id string, call, transition int, controller string) {
 		magic := fmt.Sprintf("0:0;1:%d:0:%s", transition, controller)

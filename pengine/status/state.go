@@ -32,7 +32,7 @@ func (c *Cluster) unpackStatus() {
 	c.unpackHistories(c.Options.FencingEnabled)
 	for _, r := range c.stopNeeded {
 		if n := r.CurrentNode(); n != nil {
-			c.intendStop(r, n)
+			c.requestStop(r, n)
 		}
 	}
 	for _, n := range c.Nodes {
@@ -43,13 +43,13 @@ func (c *Cluster) unpackStatus() {
 			n.Connection.SetNextRole(RoleStopped, "remote shutdown")
 		}
 		if !n.unpacked {
-			c.remoteOnline(n)
+			c.determineRemoteOnline(n)
 		}
-		if n.Unclean && n.IsRemote() && n.Connection != nil && n.Connection.Is(ConnectFailed) && c.neverThere(n) {
+		if n.Unclean && n.IsRemote() && n.Connection != nil && n.Connection.Is(ConnectFailed) && c.wasNeverUsed(n) {
 			n.Unclean = false // the node's state is unknown only because it was never connected
 		}
 	}
-	c.stopArrivals()
+	c.stopOnMigrationTargets()
 }
 
 // Ticket returns the ticket with the given ID. If there is none, it creates one that is not
@@ -100,12 +100,12 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 		return
 	}
 	if n.Remote {
-		n.RemoteFenced = minInt(document.Get(e, "node_fenced"), 0, 0) != 0
+		n.RemoteFenced = parseIntAtLeast(document.Get(e, "node_fenced"), 0, 0) != 0
 		n.RemoteAbsent = value.True(document.Get(e, "absent")) && !n.IsGuest()
 		n.RemoteTracked = document.Get(e, "absent") != "" && !n.IsGuest()
 		return
 	}
-	c.nodeAttrs(document.Child(e, "transient_attributes"), n, true)
+	c.unpackNodeAttrs(document.Child(e, "transient_attributes"), n, true)
 	if value.True(n.Attrs["standby"]) {
 		n.Standby = true
 	}
@@ -115,14 +115,14 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	n.FeatureSet = n.Attrs["#feature-set"]
 	n.Unclean = false
 	n.Seen = true
-	c.online(e, n)
+	c.determineOnline(e, n)
 	if !c.Quorate && n.Online && c.Options.NoQuorum == NoQuorumFence {
 		c.FenceNode(n, "cluster does not have quorum", false)
 	}
 }
 
-// online determines whether a cluster node is online.
-func (c *Cluster) online(e *etree.Element, n *Node) {
+// determineOnline determines whether a cluster node is online.
+func (c *Cluster) determineOnline(e *etree.Element, n *Node) {
 	n.Join, n.Expected = document.Get(e, "join"), document.Get(e, "expected")
 	n.Member, n.Controller = c.memberSince(e), controllerSince(e)
 	n.Shutdown = n.ShutdownRequested()
@@ -194,7 +194,7 @@ func (c *Cluster) onlineFencing(e *etree.Element, n *Node) bool {
 	switch {
 	case n.Join == "banned":
 		c.FenceNode(n, "peer failed Pacemaker membership criteria", false)
-	case n.terminate():
+	case n.isFencingRequested():
 		if n.Member <= 0 && n.Controller <= 0 && n.Join == "down" {
 			return false
 		}
@@ -218,8 +218,8 @@ func (c *Cluster) onlineFencing(e *etree.Element, n *Node) bool {
 	return n.Member > 0
 }
 
-// terminate reports whether the node's terminate attribute requests fencing.
-func (n *Node) terminate() bool {
+// isFencingRequested reports whether the node's terminate attribute requests fencing.
+func (n *Node) isFencingRequested() bool {
 	v, has := n.Attrs["terminate"]
 	if !has {
 		return false
@@ -244,8 +244,8 @@ func (c *Cluster) pendingTooLong(n *Node) bool {
 	return false
 }
 
-// remoteOnline determines whether a remote or guest node is online.
-func (c *Cluster) remoteOnline(n *Node) {
+// determineRemoteOnline determines whether a remote or guest node is online.
+func (c *Cluster) determineRemoteOnline(n *Node) {
 	r := n.Connection
 	if r == nil {
 		n.Online = false
@@ -282,15 +282,15 @@ func (c *Cluster) remoteOnline(n *Node) {
 	}
 }
 
-// remoteAttrs unpacks the attributes and state of a remote or guest node.
-func (c *Cluster) remoteAttrs(n *Node, e *etree.Element) {
-	n.RemoteMaintenance = minInt(document.Get(e, "node_in_maintenance"), 0, 0) != 0
+// unpackRemoteAttrs unpacks the attributes and state of a remote or guest node.
+func (c *Cluster) unpackRemoteAttrs(n *Node, e *etree.Element) {
+	n.RemoteMaintenance = parseIntAtLeast(document.Get(e, "node_in_maintenance"), 0, 0) != 0
 	r := n.Connection
 	if !n.RemoteReset && (n.Online || !n.HistoryLost(c)) {
 		n.Unclean = false
 		n.Seen = true
 	}
-	c.nodeAttrs(document.Child(e, "transient_attributes"), n, true)
+	c.unpackNodeAttrs(document.Child(e, "transient_attributes"), n, true)
 	if n.ShutdownRequested() {
 		n.Shutdown = true
 	}
@@ -323,8 +323,8 @@ func (c *Cluster) unpackHistories(fence bool) bool {
 			continue
 		}
 		if n.Remote {
-			c.remoteOnline(n)
-			c.remoteAttrs(n, e)
+			c.determineRemoteOnline(n)
+			c.unpackRemoteAttrs(n, e)
 		}
 		n.unpacked = true
 		c.unpackHistory(n, e)

@@ -152,7 +152,7 @@ func TestFailCountAttributeMatchesOnlyItsOwnResource(t *testing.T) {
 		{"fail-count-a#_0", "a", true, false},
 		{"last-failure-a#start_0", "a", true, false},
 	} {
-		if got := failAttr(c.attr, "fail-count", c.name, c.unique); got != c.want {
+		if got := isFailAttr(c.attr, "fail-count", c.name, c.unique); got != c.want {
 			t.Errorf("%s of %s (unique %t): %t", c.attr, c.name, c.unique, got)
 		}
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// watched lists the node attributes that the scheduler reads in every cluster, and watchedPrefixes
-// lists the prefixes of further such attributes.
+// watchedAttrs lists the node attributes that the scheduler reads in every cluster, and
+// watchedPrefixes lists the prefixes of further such attributes.
 var (
-	watched = []string{
+	watchedAttrs = []string{
 		"standby",
 		"maintenance",
 		"shutdown",
@@ -35,7 +35,7 @@ const ProofPrefix = "#fence-proof-"
 func Watches(cib *etree.Element) func(name string) bool {
 	named := map[string]bool{}
 	add := func(name string) { named[strings.ToLower(name)] = true }
-	for _, name := range watched {
+	for _, name := range watchedAttrs {
 		add(name)
 	}
 	for e := range document.All(document.Child(cib, "configuration"), "") {

@@ -57,14 +57,14 @@ func (w *writer) line(depth int, words []string, line string) error {
 	case "quorum":
 		document.Set(w.root, "have-quorum", args[0])
 	case "option":
-		w.pairs(document.Child(w.config, "crm_config"), "cluster_property_set", "options", args)
+		w.addPairs(document.Child(w.config, "crm_config"), "cluster_property_set", "options", args)
 	case "defaults", "op-defaults":
 		tag := map[string]string{"defaults": "rsc_defaults", "op-defaults": "op_defaults"}[verb]
 		e := document.Child(w.config, tag)
 		if e == nil {
 			e = document.Add(w.config, tag)
 		}
-		w.pairs(e, "meta_attributes", verb, args)
+		w.addPairs(e, "meta_attributes", verb, args)
 	case "node":
 		return w.node(args)
 	case "primitive", "group", "clone", "bundle", "template":
@@ -74,9 +74,9 @@ func (w *writer) line(depth int, words []string, line string) error {
 		if tickets == nil {
 			tickets = document.Add(w.status, "tickets")
 		}
-		w.attrs(document.Add(tickets, "ticket_state", "id", args[0], "granted", args[1]), args[2:])
+		w.setAttrs(document.Add(tickets, "ticket_state", "id", args[0], "granted", args[1]), args[2:])
 	case "ran":
-		return w.ran(args)
+		return w.addHistoryEntry(args)
 	case "xml":
 		e, err := document.Parse([]byte(strings.TrimSpace(strings.SplitN(line, args[0], 2)[1])))
 		if err != nil {
@@ -90,13 +90,13 @@ func (w *writer) line(depth int, words []string, line string) error {
 		}
 		return ErrWord
 	default:
-		return w.constraint(verb, args)
+		return w.addConstraint(verb, args)
 	}
 	return nil
 }
 
-// constraint adds a constraint from its positional arguments and name=value attributes.
-func (w *writer) constraint(verb string, args []string) error {
+// addConstraint adds a constraint from its positional arguments and name=value attributes.
+func (w *writer) addConstraint(verb string, args []string) error {
 	names, ok := map[string][]string{
 		"location": {"id", "rsc", "node", "score"}, "colocation": {"id", "rsc", "with-rsc", "score"},
 		"order": {"id", "first", "then"}, "ticket": {"id", "rsc", "ticket"},
@@ -108,12 +108,12 @@ func (w *writer) constraint(verb string, args []string) error {
 	for i, n := range names {
 		document.Set(e, n, args[i])
 	}
-	w.attrs(e, args[len(names):])
+	w.setAttrs(e, args[len(names):])
 	return nil
 }
 
-// attrs sets attributes from words of the form name=value.
-func (w *writer) attrs(e *etree.Element, words []string) {
+// setAttrs sets attributes from words of the form name=value.
+func (w *writer) setAttrs(e *etree.Element, words []string) {
 	for _, x := range words {
 		if k, v, ok := strings.Cut(x, "="); ok {
 			document.Set(e, k, v)
@@ -121,8 +121,8 @@ func (w *writer) attrs(e *etree.Element, words []string) {
 	}
 }
 
-// pairs adds words of the form name=value as nvpairs.
-func (w *writer) pairs(e *etree.Element, tag, id string, words []string) {
+// addPairs adds words of the form name=value as nvpairs.
+func (w *writer) addPairs(e *etree.Element, tag, id string, words []string) {
 	set := document.Child(e, tag)
 	for _, x := range words {
 		k, v, ok := strings.Cut(x, "=")
@@ -136,9 +136,9 @@ func (w *writer) pairs(e *etree.Element, tag, id string, words []string) {
 	}
 }
 
-// byPrefix groups words by the prefix before the first dot. For example, "attr.x=1" is stored as
-// "x=1" under "attr".
-func byPrefix(words []string) (by map[string][]string, rest []string) {
+// groupByPrefix groups words by the prefix before the first dot. For example, "attr.x=1" is
+// stored as "x=1" under "attr".
+func groupByPrefix(words []string) (by map[string][]string, rest []string) {
 	by = map[string][]string{}
 	for _, x := range words {
 		name, _, _ := strings.Cut(x, "=")
@@ -155,10 +155,10 @@ func byPrefix(words []string) (by map[string][]string, rest []string) {
 func (w *writer) node(args []string) error {
 	w.members++
 	id, name := strconv.Itoa(w.members), args[0]
-	by, rest := byPrefix(args[1:])
+	by, rest := groupByPrefix(args[1:])
 	e := document.Add(w.nodes, "node", "id", id, "uname", name)
-	w.pairs(e, "instance_attributes", name+"-attrs", by["attr"])
-	w.pairs(e, "utilization", name+"-util", by["util"])
+	w.addPairs(e, "instance_attributes", name+"-attrs", by["attr"])
+	w.addPairs(e, "utilization", name+"-util", by["util"])
 	crmd, join, member, expected := "online", "member", "true", "member"
 	for _, x := range rest {
 		switch x {
@@ -176,7 +176,7 @@ func (w *writer) node(args []string) error {
 	}
 	st := document.Add(w.status, "node_state", "id", id, "uname", name, "in_ccm", member, "crmd", crmd, "join", join,
 		"expected", expected)
-	w.attrs(st, by["state"])
+	w.setAttrs(st, by["state"])
 	w.transient(st, by["transient"])
 	return nil
 }
@@ -184,13 +184,13 @@ func (w *writer) node(args []string) error {
 func (w *writer) transient(st *etree.Element, words []string) {
 	if len(words) > 0 {
 		t := document.Add(st, "transient_attributes", "id", document.ID(st))
-		w.pairs(t, "instance_attributes", "status-"+document.ID(st), words)
+		w.addPairs(t, "instance_attributes", "status-"+document.ID(st), words)
 	}
 }
 
 func (w *writer) resource(depth int, kind string, args []string) error {
 	id := args[0]
-	by, rest := byPrefix(args[1:])
+	by, rest := groupByPrefix(args[1:])
 	parent := w.resources
 	if depth > 0 {
 		if depth > len(w.stack) {
@@ -214,17 +214,17 @@ func (w *writer) resource(depth int, kind string, args []string) error {
 		}
 		document.Set(e, "type", parts[len(parts)-1])
 	}
-	w.attrs(e, rest)
+	w.setAttrs(e, rest)
 	if document.Get(e, "template") != "" {
 		for _, a := range []string{"class", "provider", "type"} {
 			document.Unset(e, a)
 		}
 	}
-	w.pairs(e, "meta_attributes", id+"-meta", by["meta"])
-	w.pairs(e, "instance_attributes", id+"-params", by["params"])
+	w.addPairs(e, "meta_attributes", id+"-meta", by["meta"])
+	w.addPairs(e, "instance_attributes", id+"-params", by["params"])
 	for _, tag := range []string{"podman", "docker", "network"} {
 		if list, has := by[tag]; has {
-			w.attrs(document.Add(e, tag), list)
+			w.setAttrs(document.Add(e, tag), list)
 		}
 	}
 	if len(by["op"]) > 0 {
@@ -233,15 +233,15 @@ func (w *writer) resource(depth int, kind string, args []string) error {
 			words := strings.Split(x, ",")
 			task, interval, _ := strings.Cut(words[0], "=")
 			op := document.Add(ops, "op", "id", fmt.Sprintf("%s-op%d", id, i), "name", task, "interval", interval)
-			w.attrs(op, words[1:])
+			w.setAttrs(op, words[1:])
 		}
 	}
-	w.pairs(e, "utilization", id+"-util", by["util"])
+	w.addPairs(e, "utilization", id+"-util", by["util"])
 	return nil
 }
 
-// ran adds a history entry. Its arguments are NODE RESOURCE TASK [name=value ...].
-func (w *writer) ran(args []string) error {
+// addHistoryEntry adds a history entry. Its arguments are NODE RESOURCE TASK [name=value ...].
+func (w *writer) addHistoryEntry(args []string) error {
 	if len(args) < 3 {
 		return ErrWord
 	}
@@ -307,7 +307,7 @@ func (w *writer) ran(args []string) error {
 		params["CRM_meta_interval"], params["CRM_meta_timeout"] = strconv.FormatUint(uint64(interval), 10), "20000"
 	}
 	document.Set(op, "op-digest", opdigest.All(params))
-	w.attrs(op, rest)
+	w.setAttrs(op, rest)
 	if document.Get(op, "op-digest") == "none" {
 		document.Unset(op, "op-digest")
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// brief prints the number of active primitives for each agent and node. If inactive is set, it also
-// prints a line for each agent that is not active on any node.
-func brief(t List, list []*status.Resource, inactive, nodes bool) bool {
+// writeBrief prints the number of active primitives for each agent and node. If inactive is
+// set, it also prints a line for each agent that is not active on any node.
+func writeBrief(t List, list []*status.Resource, inactive, nodes bool) bool {
 	total, active := map[string]int{}, map[string]map[string]int{}
 	for _, r := range list {
 		if r.Variant != status.Primitive || r.Is(status.Removed) && !r.Active(true) {
@@ -49,8 +49,8 @@ func brief(t List, list []*status.Resource, inactive, nodes bool) bool {
 	return shown
 }
 
-// counted returns the resources in list that are selected for the brief output.
-func (o Options) counted(list []*status.Resource) []*status.Resource {
+// selectForBrief returns the resources in list that are selected for the brief output.
+func (o Options) selectForBrief(list []*status.Resource) []*status.Resource {
 	var out []*status.Resource
 	for _, r := range list {
 		if o.Resources.Has(r.PrintableID()) || r.Parent != nil && o.Resources.Has(r.Parent.PrintableID()) {

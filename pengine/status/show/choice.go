@@ -66,14 +66,13 @@ func ChooseResources(c *status.Cluster, name string) Choice {
 	return out
 }
 
-// itself reports whether the filter selects the resource by its own ID.
-func (c Choice) itself(r *status.Resource) bool { return c.Has(r.PrintableID()) || c.Has(r.ID) }
+// selectsByID reports whether the filter selects the resource by its own ID.
+func (c Choice) selectsByID(r *status.Resource) bool { return c.Has(r.PrintableID()) || c.Has(r.ID) }
 
-// Takes reports whether the filter selects the resource or one of its descendants. If the
-// argument "above" is true, the resource also counts as selected if one of its ancestors
-// is.
-func (c Choice) Takes(r *status.Resource, above bool) bool {
-	if c.itself(r) || r.Variant == status.Clone && c.Has(document.ID(r.ChildXML)) {
+// Takes reports whether the filter selects the resource or one of its descendants. If
+// withAncestors is true, selecting an ancestor of the resource also counts.
+func (c Choice) Takes(r *status.Resource, withAncestors bool) bool {
+	if c.selectsByID(r) || r.Variant == status.Clone && c.Has(document.ID(r.ChildXML)) {
 		return true
 	}
 	parts := r.Children
@@ -87,7 +86,7 @@ func (c Choice) Takes(r *status.Resource, above bool) bool {
 		return true
 	}
 	switch {
-	case !above || r.Parent == nil:
+	case !withAncestors || r.Parent == nil:
 		return false
 	case r.Variant == status.Group:
 		return c.Has(r.Top(false).PrintableID())
@@ -95,19 +94,19 @@ func (c Choice) Takes(r *status.Resource, above bool) bool {
 	return c.Takes(r.Top(true), false)
 }
 
-// onShown reports whether a resource passes the node filter. A resource passes if it is
+// passesNodeFilter reports whether a resource passes the node filter. A resource passes if it is
 // inactive or runs on a selected node.
-func (o Options) onShown(r *status.Resource) bool {
+func (o Options) passesNodeFilter(r *status.Resource) bool {
 	if o.Nodes.Everything() || !r.Active(false) {
 		return true
 	}
 	return slices.ContainsFunc(r.Nodes(false), func(n *status.Node) bool { return o.Nodes.Has(n.Name) })
 }
 
-// members returns the members of a group that should be shown: the selected members and, if the
-// group itself is selected, its active members.
-func (o Options) members(r *status.Resource) []*status.Resource {
-	whole := o.Resources.itself(r)
+// shownMembers returns the members of a group that should be shown: the selected members and,
+// if the group itself is selected, its active members.
+func (o Options) shownMembers(r *status.Resource) []*status.Resource {
+	whole := o.Resources.selectsByID(r)
 	var out []*status.Resource
 	for _, k := range r.Children {
 		taken, present := o.Resources.Takes(k, false), o.Inactive || k.Active(false)

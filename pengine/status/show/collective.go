@@ -18,11 +18,11 @@ func group(t List, r *status.Resource, o Options) bool {
 	if !o.Inactive && !r.Active(true) && r.Active(false) {
 		words = append(words, inactiveMembers(r))
 	}
-	l := lazy{List: t, header: "Resource Group: " + r.ID + remarks(r, words...) + o.description(r)}
+	l := lazyList{List: t, header: "Resource Group: " + r.ID + remarks(r, words...) + o.description(r)}
 	if o.Brief {
-		brief(&l, o.counted(r.Children), true, !o.Alone)
+		writeBrief(&l, o.selectForBrief(r.Children), true, !o.Alone)
 	} else {
-		for _, k := range o.members(r) {
+		for _, k := range o.shownMembers(r) {
 			Resource(&l, k, o)
 		}
 	}
@@ -42,19 +42,19 @@ func inactiveMembers(r *status.Resource) string {
 	return strconv.Itoa(n) + " members inactive"
 }
 
-// instances holds the instances of a clone, grouped by how they are shown.
-type instances struct {
+// instanceLists holds the instances of a clone, grouped by how they are shown.
+type instanceLists struct {
 	full              []*status.Resource
 	promoted, started []string
 	stopped           map[string]string // the state to show, keyed by instance ID or node name
 }
 
 func clone(t List, r *status.Resource, o Options) bool {
-	in := instances{stopped: map[string]string{}}
-	whole := o.Resources.itself(r)
+	in := instanceLists{stopped: map[string]string{}}
+	whole := o.Resources.selectsByID(r)
 	for _, k := range r.Children {
-		if o.onShown(k) && o.Resources.Takes(k, whole) {
-			in.sort(r, k, o)
+		if o.passesNodeFilter(k) && o.Resources.Takes(k, whole) {
+			in.classify(r, k, o)
 		}
 	}
 	var words []string
@@ -64,7 +64,7 @@ func clone(t List, r *status.Resource, o Options) bool {
 	if r.Is(status.Unique) {
 		words = append(words, "unique")
 	}
-	l := lazy{
+	l := lazyList{
 		List:   t,
 		header: "Clone Set: " + r.ID + " [" + document.ID(r.ChildXML) + "]" + remarks(r, words...) + o.description(r),
 	}
@@ -74,7 +74,7 @@ func clone(t List, r *status.Resource, o Options) bool {
 		Resource(&l, k, inside)
 	}
 	if !o.Detail {
-		in.lists(&l, r, o)
+		in.write(&l, r, o)
 		if o.Inactive {
 			l.start() // show the header even if the clone has no instances
 		}
@@ -82,8 +82,8 @@ func clone(t List, r *status.Resource, o Options) bool {
 	return l.finish()
 }
 
-// sort adds an instance to the list in which it should be shown.
-func (in *instances) sort(r, k *status.Resource, o Options) {
+// classify adds an instance to the list in which it should be shown.
+func (in *instanceLists) classify(r, k *status.Resource, o Options) {
 	part := k.Active(false)
 	switch {
 	case o.Detail,
@@ -132,7 +132,7 @@ func configuredRole(r *status.Resource) status.Role {
 	return status.ParseRole(v)
 }
 
-func (in *instances) lists(t List, r *status.Resource, o Options) {
+func (in *instanceLists) write(t List, r *status.Resource, o Options) {
 	if len(in.promoted) > 0 {
 		t.Item("Promoted: " + sorted(in.promoted))
 	}
@@ -193,7 +193,7 @@ func bundle(t List, r *status.Resource, o Options) bool {
 	if r.Is(status.Unique) {
 		unique = " (unique)"
 	}
-	l := lazy{
+	l := lazyList{
 		List:   t,
 		header: fmt.Sprintf("Container bundle%s: %s [%s]%s%s", set, r.ID, r.Bundle.Image, unique, o.description(r)),
 	}
@@ -202,11 +202,11 @@ func bundle(t List, r *status.Resource, o Options) bool {
 	} else if !r.Is(status.Managed) {
 		l.header += " (unmanaged)"
 	}
-	whole := o.Resources.itself(r)
+	whole := o.Resources.selectsByID(r)
 	for _, rep := range r.Bundle.Replicas {
 		parts := o.replicaParts(rep, whole)
 		switch {
-		case !o.onShown(rep.Container):
+		case !o.passesNodeFilter(rep.Container):
 		case o.Implicit || !whole && len(parts) > 0:
 			if len(r.Bundle.Replicas) > 1 {
 				l.Item("Replica[" + strconv.Itoa(rep.Offset) + "]")
@@ -219,7 +219,7 @@ func bundle(t List, r *status.Resource, o Options) bool {
 			}
 			l.End()
 		case whole:
-			l.Item(replica(rep, o))
+			l.Item(replicaLine(rep, o))
 		}
 	}
 	return l.finish()
@@ -231,8 +231,8 @@ func (o Options) replicaParts(rep *status.BundleReplica, whole bool) []*status.R
 	return slices.DeleteFunc(rep.Parts(), func(k *status.Resource) bool { return !o.Resources.Takes(k, whole) })
 }
 
-// replica returns the status line of a bundle replica.
-func replica(rep *status.BundleReplica, o Options) string {
+// replicaLine returns the status line of a bundle replica.
+func replicaLine(rep *status.BundleReplica, o Options) string {
 	shown, named := rep.Child, rep.Remote
 	if shown == nil {
 		shown = rep.Container

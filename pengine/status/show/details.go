@@ -38,16 +38,16 @@ func Attributes(n *status.Node) []Attribute {
 			continue
 		}
 		a := Attribute{Name: name, Value: value}
-		a.Expected, a.Ping = connectivity(n, name)
+		a.Expected, a.Ping = expectedPingScore(n, name)
 		out = append(out, a)
 	}
 	slices.SortFunc(out, func(a, b Attribute) int { return strings.Compare(a.Name, b.Name) })
 	return out
 }
 
-// connectivity looks for a ping resource on the node that sets the attribute, and returns the value
-// that the attribute has when all hosts are reachable.
-func connectivity(n *status.Node, attr string) (expected int, ok bool) {
+// expectedPingScore looks for a ping resource on the node that sets the attribute, and returns
+// the value that the attribute has when all hosts are reachable.
+func expectedPingScore(n *status.Node, attr string) (expected int, ok bool) {
 	for _, r := range n.Running {
 		switch strings.ToLower(document.Get(r.XML, "type")) {
 		case "ping", "pingd":
@@ -89,11 +89,11 @@ func (a Attribute) text() string {
 }
 
 // NodeAttributes writes an empty line and the list of node attributes, unless there are none.
-func NodeAttributes(t *Text, c *status.Cluster) { AttributeList(&spaced{Text: t}, c, Options{}) }
+func NodeAttributes(t *Text, c *status.Cluster) { AttributeList(&spacedList{Text: t}, c, Options{}) }
 
 // AttributeList writes the list of node attributes, unless there are none.
 func AttributeList(t List, c *status.Cluster, o Options) {
-	l := lazy{List: t, header: "Node Attributes"}
+	l := lazyList{List: t, header: "Node Attributes"}
 	for _, n := range c.Nodes {
 		attrs := Attributes(n)
 		if len(attrs) == 0 || !o.Nodes.Has(n.Name) {
@@ -108,15 +108,15 @@ func AttributeList(t List, c *status.Cluster, o Options) {
 	l.finish()
 }
 
-// spaced is a List that writes an empty line before its first header.
-type spaced struct {
+// spacedList is a List that writes an empty line before its first header.
+type spacedList struct {
 	*Text
 
 	begun bool
 }
 
 // Begin implements [List].
-func (s *spaced) Begin(header string) {
+func (s *spacedList) Begin(header string) {
 	if !s.begun {
 		s.begun = true
 		s.Space()

@@ -11,15 +11,15 @@ type List interface {
 	End()
 }
 
-// lazy is a List that writes its header only when the first item is added.
-type lazy struct {
+// lazyList is a List that writes its header only when the first item is added.
+type lazyList struct {
 	List
 
 	header string
 	begun  bool
 }
 
-func (l *lazy) start() {
+func (l *lazyList) start() {
 	if !l.begun {
 		l.begun = true
 		l.List.Begin(l.header)
@@ -27,19 +27,19 @@ func (l *lazy) start() {
 }
 
 // Begin implements [List].
-func (l *lazy) Begin(header string) {
+func (l *lazyList) Begin(header string) {
 	l.start()
 	l.List.Begin(header)
 }
 
 // Item implements [List].
-func (l *lazy) Item(line string) {
+func (l *lazyList) Item(line string) {
 	l.start()
 	l.List.Item(line)
 }
 
 // finish ends the list and reports whether its header was written.
-func (l *lazy) finish() bool {
+func (l *lazyList) finish() bool {
 	if l.begun {
 		l.End()
 	}

@@ -17,8 +17,8 @@ type Options struct {
 	Implicit bool // include implicit resources
 	Brief    bool // show counts of primitives instead of their names
 	ByNode   bool // group resources by node
-	// Descriptions adds each resource's description to the output. Alone does the same,
-	// and also omits the node on which the resource runs.
+	// The Descriptions option adds each resource's description to the output. The Alone option
+	// also adds descriptions, and omits the node on which each resource runs.
 	Alone, Descriptions bool
 	// Nodes and Resources limit the output to the selected nodes and resources.
 	Nodes, Resources Choice
@@ -34,7 +34,7 @@ func Status(t *Text, c *status.Cluster, o Options) {
 	}
 	Resources(t, c, o)
 	if o.Attributes {
-		AttributeList(&spaced{Text: t}, c, o)
+		AttributeList(&spacedList{Text: t}, c, o)
 	}
 	if o.FailCounts {
 		MigrationSummary(t, c)
@@ -89,7 +89,7 @@ func NodeName(n *status.Node, detail bool) string {
 
 // Nodes writes the list of nodes and reports whether there was any node to show.
 func Nodes(t List, c *status.Cluster, o Options) bool {
-	l := lazy{List: t, header: "Node List"}
+	l := lazyList{List: t, header: "Node List"}
 	lists := map[string][]string{}
 	for _, n := range c.Nodes {
 		if !o.Nodes.Has(n.Name) {
@@ -101,7 +101,7 @@ func Nodes(t List, c *status.Cluster, o Options) bool {
 		special := n.Unclean || n.Pending || n.StandbyOnFail && n.Online || n.Standby || n.Maintenance || health <= 0
 		switch {
 		case special || o.ByNode || o.Detail:
-			node(&l, n, nodeLine(n, name, health, o), o)
+			writeNode(&l, n, nodeLine(n, name, health, o), o)
 		case n.Online && n.IsGuest():
 			lists["GuestOnline"] = append(lists["GuestOnline"], name)
 		case n.Online && n.Remote:
@@ -123,13 +123,13 @@ func Nodes(t List, c *status.Cluster, o Options) bool {
 	return l.finish()
 }
 
-// node writes a node and, if the output is grouped by node, its resources.
-func node(t List, n *status.Node, line string, o Options) {
+// writeNode writes a node and, if the output is grouped by node, its resources.
+func writeNode(t List, n *status.Node, line string, o Options) {
 	if !o.ByNode {
 		t.Item(line)
 		return
 	}
-	running := o.counted(n.Running)
+	running := o.selectForBrief(n.Running)
 	if o.Brief && len(running) == 0 {
 		return
 	}
@@ -137,7 +137,7 @@ func node(t List, n *status.Node, line string, o Options) {
 	t.Begin("Resources")
 	o.Alone = true
 	if o.Brief {
-		brief(t, running, false, false)
+		writeBrief(t, running, false, false)
 	} else {
 		for _, r := range n.Running {
 			Resource(t, r, o)

@@ -24,9 +24,9 @@ func Resources(t List, c *status.Cluster, o Options) {
 		head, none = "Full List of Resources", "No resources"
 	}
 	t.Begin(head)
-	shown := o.Brief && !o.ByNode && brief(t, o.counted(c.Resources), o.Inactive, !o.Alone)
+	shown := o.Brief && !o.ByNode && writeBrief(t, o.selectForBrief(c.Resources), o.Inactive, !o.Alone)
 	for _, r := range c.Resources {
-		if o.lists(r) {
+		if o.shouldList(r) {
 			shown = Resource(t, r, o) || shown
 		}
 	}
@@ -36,8 +36,8 @@ func Resources(t List, c *status.Cluster, o Options) {
 	t.End()
 }
 
-// lists reports whether a top-level resource belongs in the list of resources.
-func (o Options) lists(r *status.Resource) bool {
+// shouldList reports whether a top-level resource belongs in the list of resources.
+func (o Options) shouldList(r *status.Resource) bool {
 	all, part := r.Active(true), r.Active(false)
 	switch {
 	case r.Is(status.Removed) && !all:
@@ -49,7 +49,7 @@ func (o Options) lists(r *status.Resource) bool {
 	case !part:
 		return o.Inactive
 	}
-	return o.onShown(r)
+	return o.passesNodeFilter(r)
 }
 
 // Resource writes a resource and its descendants, and reports whether there was anything to show.
@@ -135,7 +135,7 @@ func Primitive(r *status.Resource, name string, n *status.Node, o Options) strin
 			b.WriteString(" (" + f.Exit.String() + ") ")
 		}
 	}
-	if f := flags(r, n, o); len(f) > 0 {
+	if f := statusAnnotations(r, n, o); len(f) > 0 {
 		b.WriteString(" (" + strings.Join(f, ", ") + ")")
 	}
 	o.Descriptions = o.Descriptions || several
@@ -150,8 +150,8 @@ func Primitive(r *status.Resource, name string, n *status.Node, o Options) strin
 	return b.String()
 }
 
-// flags returns the annotations for a resource's status line, such as "disabled".
-func flags(r *status.Resource, n *status.Node, o Options) []string {
+// statusAnnotations returns the annotations for a resource's status line, such as "disabled".
+func statusAnnotations(r *status.Resource, n *status.Node, o Options) []string {
 	var f []string
 	if n != nil && !n.Online && n.Unclean {
 		f = append(f, "UNCLEAN")

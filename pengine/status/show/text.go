@@ -15,9 +15,9 @@ type Text struct {
 	// Plain omits headers and indentation, for output that programs parse.
 	Plain bool
 
-	b       strings.Builder
-	depth   int
-	settled int // length of b after the last item
+	b        strings.Builder
+	depth    int
+	itemsEnd int // length of b after the last item
 }
 
 // Begin starts a nested list. If the header is empty, it only increases the indentation.
@@ -41,7 +41,7 @@ func (t *Text) Item(line string) {
 		t.indent()
 	}
 	t.b.WriteString(quote.Line(line) + "\n")
-	t.settled = t.b.Len()
+	t.itemsEnd = t.b.Len()
 }
 
 // End ends the current list.
@@ -60,16 +60,16 @@ func (t *Text) String() string { return t.b.String() }
 func (t *Text) Take() string {
 	s := t.b.String()
 	t.b.Reset()
-	t.settled = 0
+	t.itemsEnd = 0
 	return s
 }
 
 // TakeItems is like Take, but leaves any text after the last item in the buffer.
 func (t *Text) TakeItems() string {
 	s := t.b.String()
-	settled := t.settled
+	settled := t.itemsEnd
 	t.b.Reset()
 	t.b.WriteString(s[settled:])
-	t.settled = 0
+	t.itemsEnd = 0
 	return s[:settled]
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// zoned formats a time with its UTC offset, for XML output.
-func zoned(t time.Time) string {
+// formatWithZone formats a time with its UTC offset, for XML output.
+func formatWithZone(t time.Time) string {
 	if _, offset := t.Zone(); offset == 0 {
 		return t.Format("2006-01-02 15:04:05Z")
 	}
@@ -45,9 +45,8 @@ func element(tag string, pairs ...any) *etree.Element {
 	return e
 }
 
-// The function named "given" returns a map entry as a value for [element], or nil if the
-// entry does not exist.
-func given(table map[string]string, name string) *string {
+// optionalEntry returns a map entry as a value for [element], or nil if the entry does not exist.
+func optionalEntry(table map[string]string, name string) *string {
 	if v, ok := table[name]; ok {
 		return &v
 	}
@@ -108,7 +107,7 @@ func (o Options) NodesXML(c *status.Cluster) *etree.Element {
 			alone := o
 			alone.Alone = true
 			for _, r := range n.Running {
-				add(e, ResourceXML(r, alone))
+				addIfNotNil(e, ResourceXML(r, alone))
 			}
 		}
 		list.AddChild(e)
@@ -128,8 +127,8 @@ func featureSet(n *status.Node) *string {
 	return &set
 }
 
-// add appends the child e unless it is nil.
-func add(to, e *etree.Element) {
+// addIfNotNil appends the child e unless it is nil.
+func addIfNotNil(to, e *etree.Element) {
 	if e != nil {
 		to.AddChild(e)
 	}
@@ -143,13 +142,13 @@ func ResourcesXML(c *status.Cluster, o Options) *etree.Element {
 	}
 	var list *etree.Element
 	for _, r := range c.Resources {
-		if !o.lists(r) {
+		if !o.shouldList(r) {
 			continue
 		}
 		if list == nil {
 			list = document.New("resources")
 		}
-		add(list, ResourceXML(r, o))
+		addIfNotNil(list, ResourceXML(r, o))
 	}
 	return list
 }
@@ -174,11 +173,11 @@ func (o Options) descriptionXML(r *status.Resource) *string {
 	if !o.Alone && !o.Descriptions {
 		return nil
 	}
-	return attr(r.XML, "description")
+	return optionalAttr(r.XML, "description")
 }
 
 func groupXML(r *status.Resource, o Options) *etree.Element {
-	shown := o.members(r)
+	shown := o.shownMembers(r)
 	if len(shown) == 0 {
 		return nil
 	}
@@ -186,25 +185,25 @@ func groupXML(r *status.Resource, o Options) *etree.Element {
 		"maintenance", r.Is(status.InMaintenance), "managed", r.Is(status.Managed), "disabled", r.Disabled(),
 		"description", o.descriptionXML(r))
 	for _, k := range shown {
-		add(e, ResourceXML(k, o))
+		addIfNotNil(e, ResourceXML(k, o))
 	}
 	return e
 }
 
 func cloneXML(r *status.Resource, o Options) *etree.Element {
-	target := given(r.Meta, "target-role")
+	target := optionalEntry(r.Meta, "target-role")
 	if target == nil && len(r.Children) > 0 {
-		target = given(r.Children[0].Meta, "target-role")
+		target = optionalEntry(r.Children[0].Meta, "target-role")
 	}
 	e := element("clone", "id", r.ID, "multi_state", r.Is(status.Promotable), "unique", r.Is(status.Unique),
 		"maintenance", r.Is(status.InMaintenance), "managed", r.Is(status.Managed), "disabled", r.Disabled(),
 		"failed", r.Is(status.Failed), "failure_ignored", r.Is(status.IgnoreFailure), "target_role", target,
 		"description", o.descriptionXML(r))
-	whole, inside := o.Resources.itself(r), o
+	whole, inside := o.Resources.selectsByID(r), o
 	inside.Resources = Choice{}
 	for _, k := range r.Children {
-		if o.onShown(k) && o.Resources.Takes(k, whole) {
-			add(e, ResourceXML(k, inside))
+		if o.passesNodeFilter(k) && o.Resources.Takes(k, whole) {
+			addIfNotNil(e, ResourceXML(k, inside))
 		}
 	}
 	if len(e.Child) == 0 {
@@ -215,7 +214,7 @@ func cloneXML(r *status.Resource, o Options) *etree.Element {
 
 func primitiveXML(r *status.Resource, o Options) *etree.Element {
 	e := element("resource", "id", r.PrintableID(), "resource_agent", r.Agent(), "role", State(r, o.Pending),
-		"target_role", given(r.Meta, "target-role"), "active", r.Active(true), "orphaned", r.Is(status.Removed),
+		"target_role", optionalEntry(r.Meta, "target-role"), "active", r.Active(true), "orphaned", r.Is(status.Removed),
 		"removed", r.Is(status.Removed), "blocked", r.Is(status.Blocked), "maintenance", r.Is(status.InMaintenance),
 		"managed", r.Is(status.Managed), "failed", r.Is(status.Failed), "failure_ignored", r.Is(status.IgnoreFailure),
 		"nodes_running_on", len(r.ActiveOn))
@@ -238,15 +237,15 @@ func bundleXML(r *status.Resource, o Options) *etree.Element {
 	e := element("bundle", "id", r.ID, "type", r.Bundle.Agent, "image", r.Bundle.Image, "unique", r.Is(status.Unique),
 		"maintenance", r.Is(status.InMaintenance), "managed", r.Is(status.Managed), "failed", r.Is(status.Failed),
 		"description", o.descriptionXML(r))
-	whole := o.Resources.itself(r)
+	whole := o.Resources.selectsByID(r)
 	for _, rep := range r.Bundle.Replicas {
 		parts := o.replicaParts(rep, whole)
-		if !o.onShown(rep.Container) || len(parts) == 0 {
+		if !o.passesNodeFilter(rep.Container) || len(parts) == 0 {
 			continue
 		}
 		re := element("replica", "id", rep.Offset)
 		for _, k := range parts {
-			add(re, ResourceXML(k, o))
+			addIfNotNil(re, ResourceXML(k, o))
 		}
 		e.AddChild(re)
 	}
@@ -319,9 +318,9 @@ func FailuresXML(shown []*status.FailedOp) *etree.Element {
 			reason = "none"
 		}
 		e := element("failure", key, f.Key, "node", f.Node.Name, "exitstatus", f.Exit.String(), "exitreason", reason,
-			"exitcode", int(f.Exit), "call", attr(f.XML, "call-id"), "status", execText(f.Status))
+			"exitcode", int(f.Exit), "call", optionalAttr(f.XML, "call-id"), "status", execText(f.Status))
 		if at, ok := lastChange(f); ok && at.Unix() > 0 {
-			document.Set(e, "last-rc-change", zoned(at))
+			document.Set(e, "last-rc-change", formatWithZone(at))
 			for _, p := range [][2]string{{"queued", "queue-time"}, {"exec", "exec-time"}} {
 				if v, has := document.Lookup(f.XML, p[1]); has {
 					document.Set(e, p[0], v)
@@ -335,8 +334,8 @@ func FailuresXML(shown []*status.FailedOp) *etree.Element {
 	return list
 }
 
-// attr returns an XML attribute as a value for [element], or nil if it is not set.
-func attr(e *etree.Element, name string) *string {
+// optionalAttr returns an XML attribute as a value for [element], or nil if it is not set.
+func optionalAttr(e *etree.Element, name string) *string {
 	if v, ok := document.Lookup(e, name); ok {
 		return &v
 	}

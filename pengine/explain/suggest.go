@@ -25,33 +25,33 @@ func (c *Change) Apply(cib *etree.Element) bool {
 // Single reports whether the change consists of one edit.
 func (c *Change) Single() bool { return len(c.Edits) == 1 }
 
-// changes returns the changes that would alter the outcome. It tries four kinds of change
+// suggestChanges returns the changes that would alter the outcome. It tries four kinds of change
 // in order, and stops at the first kind that works. First, it tries single edits that
 // remove a cause. Second, it tries single edits that override all causes. Third, it tries
 // combinations of edits. Last, it tries edits that only lift a ban or make the resource
 // managed.
-func (x *search) changes() []Change {
-	edits := x.candidates()
-	out := x.singles(edits, false)
+func (x *search) suggestChanges() []Change {
+	edits := x.candidateEdits()
+	out := x.trySingleEdits(edits, false)
 	if len(out) == 0 {
-		out = x.singles(x.overrides(), true)
+		out = x.trySingleEdits(x.overrideEdits(), true)
 	}
 	if len(out) == 0 {
-		out = x.together(edits)
+		out = x.tryCombinedEdits(edits)
 	}
 	if len(out) == 0 && x.goal.aim == aimRun {
-		out = x.lifted(edits)
+		out = x.changesToLiftBan(edits)
 	}
 	if len(out) == 0 {
-		out = x.managed(edits)
+		out = x.changesToManage(edits)
 	}
 	return out
 }
 
-// Method candidates returns the edits of all causes, without duplicates. They are
-// sorted by [Edit.class], least invasive first. Within a class, the first edit of every
-// cause comes before the second edit of any cause, and so on.
-func (x *search) candidates() []Edit {
+// candidateEdits returns the edits of all causes, without duplicates. They are sorted by
+// [Edit.invasiveness], least invasive first. Equally invasive edits are taken from the causes in
+// round-robin order.
+func (x *search) candidateEdits() []Edit {
 	var out []Edit
 	for rank, more := 0, true; more; rank++ {
 		more = false
@@ -64,14 +64,13 @@ func (x *search) candidates() []Edit {
 			}
 		}
 	}
-	slices.SortStableFunc(out, func(a, b Edit) int { return a.class() - b.class() })
+	slices.SortStableFunc(out, func(a, b Edit) int { return a.invasiveness() - b.invasiveness() })
 	return out
 }
 
-// class ranks an edit by how invasive it is. From least to most invasive, the classes are
-// repairing the cluster's state, changing constraints, changing settings and moving
-// resources.
-func (e Edit) class() int {
+// invasiveness ranks an edit. From least to most invasive, the ranks are repairing the
+// cluster's state, changing constraints, changing settings and moving resources.
+func (e Edit) invasiveness() int {
 	switch e.Kind {
 	case CleanUp, BringUp, GrantTicket, RegainQuorum, SetNodeAttr:
 		return 0
@@ -94,64 +93,65 @@ func (e Edit) class() int {
 	return 2
 }
 
-func (x *search) singles(edits []Edit, override bool) []Change {
+func (x *search) trySingleEdits(edits []Edit, override bool) []Change {
 	var out []Change
 	for _, e := range edits {
 		if len(out) >= maxChanges || x.trials >= maxTrials {
 			break
 		}
-		if effect, ok := x.try(e); ok {
+		if effect, ok := x.tryEdits(e); ok {
 			out = append(out, Change{Edits: []Edit{e}, Effect: effect, Override: override})
 		}
 	}
 	return out
 }
 
-// Method together tries several edits at once. If the combination meets the goal, the
-// method then drops the unnecessary edits.
-func (x *search) together(edits []Edit) []Change {
+// tryCombinedEdits tries several edits at once. If the combination achieves the desired
+// outcome, it is reduced to the edits that are necessary.
+func (x *search) tryCombinedEdits(edits []Edit) []Change {
 	var list []Edit
 	for _, f := range x.found {
-		if len(f.edits) > 0 && !slices.Contains(list, f.edits[0]) && len(list) < maxTogether*2 {
+		if len(f.edits) > 0 && !slices.Contains(list, f.edits[0]) && len(list) < maxCombinedEdits*2 {
 			list = append(list, f.edits[0])
 		}
 	}
-	list = append(list, x.overrides()...)
+	list = append(list, x.overrideEdits()...)
 	if len(list) < 2 {
 		return nil
 	}
-	effect, ok := x.try(list...)
+	effect, ok := x.tryEdits(list...)
 	if !ok {
 		return nil
 	}
 	for i := 0; i < len(list) && len(list) > 1; {
 		fewer := slices.Delete(slices.Clone(list), i, i+1)
-		if e, ok := x.try(fewer...); ok {
+		if e, ok := x.tryEdits(fewer...); ok {
 			list, effect = fewer, e
 		} else {
 			i++
 		}
 	}
-	if len(list) > maxTogether {
+	if len(list) > maxCombinedEdits {
 		return nil
 	}
 	return []Change{{Edits: list, Effect: effect}}
 }
 
-// try applies edits to a copy of the CIB and reports whether the outcome meets the goal.
-func (x *search) try(edits ...Edit) (Effect, bool) {
-	v := x.replay(edits...)
+// tryEdits applies edits to a copy of the CIB, runs the scheduler on the copy, and reports whether
+// the result is the desired outcome.
+func (x *search) tryEdits(edits ...Edit) (Effect, bool) {
+	v := x.scheduleWithEdits(edits...)
 	if v == nil {
 		return Effect{}, false
 	}
-	s := v.refreshed(x.subject.name)
+	s := v.findSubject(x.subject.name)
 	if s == nil {
 		return Effect{}, false
 	}
-	return x.goal.met(x.subject.name, v.outcomes(s))
+	return x.goal.isMet(x.subject.name, v.outcomes(s))
 }
 
-func (x *search) replay(edits ...Edit) *view {
+func (x *search) scheduleWithEdits(edits ...Edit) *view {
 	in := x.in
 	in.CIB = document.Clone(x.in.CIB)
 	if c := (Change{Edits: edits}); !c.Apply(in.CIB) {
@@ -165,9 +165,9 @@ func (x *search) replay(edits ...Edit) *view {
 	return newView(r)
 }
 
-// Method managed returns changes that make the queried resource managed again. The
-// changes need not meet the goal.
-func (x *search) managed(edits []Edit) []Change {
+// changesToManage returns changes that make the queried resource managed again, even if they
+// would not affect where it runs.
+func (x *search) changesToManage(edits []Edit) []Change {
 	isManaged := func(s *subject) bool {
 		return !slices.ContainsFunc(s.prims,
 			func(t *sched.ResourceTrace) bool { return !t.Resource.Is(status.Managed) })
@@ -180,23 +180,23 @@ func (x *search) managed(edits []Edit) []Change {
 		if len(out) >= maxChanges || x.trials >= maxTrials {
 			break
 		}
-		v := x.replay(e)
+		v := x.scheduleWithEdits(e)
 		if v == nil {
 			continue
 		}
-		if s := v.refreshed(x.subject.name); s != nil && isManaged(s) {
+		if s := v.findSubject(x.subject.name); s != nil && isManaged(s) {
 			out = append(out, Change{Edits: []Edit{e}, Effect: Effect{Kind: EffectManaged, Resource: x.subject.name}})
 		}
 	}
 	return out
 }
 
-// Method lifted returns changes that allow the queried resource on the node, even if
+// changesToLiftBan returns changes that allow the queried resource on the node, even if
 // the resource would still not run there.
-func (x *search) lifted(edits []Edit) []Change {
+func (x *search) changesToLiftBan(edits []Edit) []Change {
 	banned := func(v *view, s *subject) bool {
 		for _, t := range s.prims {
-			if p := place(t, x.goal.node); p != nil && p.Score >= 0 && p.Available {
+			if p := scoreOnNode(t, x.goal.node); p != nil && p.Score >= 0 && p.Available {
 				return false
 			}
 		}
@@ -210,11 +210,11 @@ func (x *search) lifted(edits []Edit) []Change {
 		if len(out) >= maxChanges || x.trials >= maxTrials {
 			break
 		}
-		v := x.replay(e)
+		v := x.scheduleWithEdits(e)
 		if v == nil {
 			continue
 		}
-		if s := v.refreshed(x.subject.name); s != nil && !banned(v, s) {
+		if s := v.findSubject(x.subject.name); s != nil && !banned(v, s) {
 			out = append(out, Change{
 				Edits:  []Edit{e},
 				Effect: Effect{Kind: EffectAllowed, Resource: x.subject.name, Node: x.goal.node},
@@ -224,9 +224,9 @@ func (x *search) lifted(edits []Edit) []Change {
 	return out
 }
 
-// Method overrides returns edits that force the desired outcome regardless of the
+// overrideEdits returns edits that force the desired outcome regardless of the
 // causes. Examples are a ban and a move.
-func (x *search) overrides() []Edit {
+func (x *search) overrideEdits() []Edit {
 	r := x.subject.prims[0].Resource
 	top := topID(r)
 	n := x.goal.node
@@ -255,7 +255,7 @@ func (x *search) overrides() []Edit {
 	default:
 		out := []Edit{{Kind: Prefer, Resource: top, Node: n}}
 		for _, f := range x.outcomes {
-			if f.Next != "" && f.Next != n && !x.subject.anonymous && len(out) <= maxTogether {
+			if f.Next != "" && f.Next != n && !x.subject.anonymous && len(out) <= maxCombinedEdits {
 				out = append(out, Edit{Kind: Ban, Resource: top, Node: f.Next})
 			}
 		}

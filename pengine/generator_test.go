@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A world generates a small random cluster with nodes of every type, resources of every variant and
-// constraints between them.
-type world struct {
+// A clusterGenerator generates a small random cluster with nodes of every type, resources of
+// every variant and constraints between them.
+type clusterGenerator struct {
 	t        *rapid.T
 	nodes    []string // cluster nodes
 	inner    []string // names of remote and guest nodes
@@ -23,8 +23,8 @@ type world struct {
 	promoted map[string]bool
 }
 
-// one returns true with a probability of 1/n.
-func one(t *rapid.T, n int, label string) bool {
+// oneIn returns true with a probability of 1/n.
+func oneIn(t *rapid.T, n int, label string) bool {
 	return rapid.IntRange(1, n).Draw(t, label) == n
 }
 
@@ -32,9 +32,9 @@ func pick(t *rapid.T, label string, from ...string) string {
 	return rapid.SampledFrom(from).Draw(t, label)
 }
 
-// drawWorld generates a cluster in which no resource is running yet.
-func drawWorld(t *rapid.T) *etree.Element {
-	w := &world{t: t, promoted: map[string]bool{}}
+// drawCluster generates a cluster in which no resource is running yet.
+func drawCluster(t *rapid.T) *etree.Element {
+	w := &clusterGenerator{t: t, promoted: map[string]bool{}}
 	for i := range rapid.IntRange(1, 4).Draw(t, "nodes") {
 		w.nodes = append(w.nodes, fmt.Sprintf("node%d", i+1))
 	}
@@ -49,15 +49,15 @@ func drawWorld(t *rapid.T) *etree.Element {
 	return root
 }
 
-func (w *world) quorum() int {
-	if one(w.t, 12, "quorum lost") {
+func (w *clusterGenerator) quorum() int {
+	if oneIn(w.t, 12, "quorum lost") {
 		return 0
 	}
 	return 1
 }
 
-// pairs returns the XML for a block of name-value pairs, or "" if all values are empty.
-func pairs(tag, id string, kv ...string) string {
+// nvpairsXML returns the XML for a block of name-value pairs, or "" if all values are empty.
+func nvpairsXML(tag, id string, kv ...string) string {
 	var b strings.Builder
 	for i := 0; i+1 < len(kv); i += 2 {
 		if kv[i+1] != "" {
@@ -70,9 +70,9 @@ func pairs(tag, id string, kv ...string) string {
 	return fmt.Sprintf(`<%s id="%s">%s</%s>`, tag, id, b.String(), tag)
 }
 
-func (w *world) options() string {
+func (w *clusterGenerator) options() string {
 	t := w.t
-	return pairs("cluster_property_set", "options",
+	return nvpairsXML("cluster_property_set", "options",
 		"fencing-enabled", pick(t, "fencing", "true", "true", "false"),
 		"symmetric-cluster", pick(t, "symmetric", "", "", "", "", "false"),
 		"no-quorum-policy", pick(t, "no-quorum-policy", "", "", "freeze", "ignore", "demote", "fence"),
@@ -88,20 +88,20 @@ func (w *world) options() string {
 	)
 }
 
-func (w *world) nodeList() string {
+func (w *clusterGenerator) nodeList() string {
 	var b strings.Builder
 	for i, n := range w.nodes {
 		fmt.Fprintf(&b, `<node id="%d" uname="%s">%s%s</node>`, i+1, n,
-			pairs("instance_attributes", n+"-a",
+			nvpairsXML("instance_attributes", n+"-a",
 				"standby", pick(w.t, "standby", "", "", "", "", "", "on"),
 				"maintenance", pick(w.t, "maintenance", "", "", "", "", "", "", "", "true"),
 				"rack", pick(w.t, "rack", "a", "b")),
-			pairs("utilization", n+"-u", "cpu", pick(w.t, "capacity", "2", "4", "8")))
+			nvpairsXML("utilization", n+"-u", "cpu", pick(w.t, "capacity", "2", "4", "8")))
 	}
 	return b.String()
 }
 
-func (w *world) states() string {
+func (w *clusterGenerator) states() string {
 	var b strings.Builder
 	for i, n := range w.nodes {
 		crmd, join := "online", "member"
@@ -116,20 +116,20 @@ func (w *world) states() string {
 		}
 		fmt.Fprintf(&b, `<node_state id="%d" uname="%s" in_ccm="%t" crmd="%s" join="%s" expected="%s"/>`, i+1, n, member, crmd, join, join)
 	}
-	if one(w.t, 2, "ticket") {
-		fmt.Fprintf(&b, `<tickets><ticket_state id="T" granted="%t"/></tickets>`, one(w.t, 2, "granted"))
+	if oneIn(w.t, 2, "ticket") {
+		fmt.Fprintf(&b, `<tickets><ticket_state id="T" granted="%t"/></tickets>`, oneIn(w.t, 2, "granted"))
 	}
 	return b.String()
 }
 
-func (w *world) defaults() string {
-	return `<rsc_defaults>` + pairs("meta_attributes", "defaults", "resource-stickiness", pick(w.t, "stickiness", "", "1", "1000")) + `</rsc_defaults>`
+func (w *clusterGenerator) defaults() string {
+	return `<rsc_defaults>` + nvpairsXML("meta_attributes", "defaults", "resource-stickiness", pick(w.t, "stickiness", "", "1", "1000")) + `</rsc_defaults>`
 }
 
-// meta generates the meta-attributes that any resource can have.
-func (w *world) meta(id string, more ...string) string {
+// metaAttributes generates the meta-attributes that any resource can have.
+func (w *clusterGenerator) metaAttributes(id string, more ...string) string {
 	t := w.t
-	return pairs("meta_attributes", id+"-meta", append(more,
+	return nvpairsXML("meta_attributes", id+"-meta", append(more,
 		"priority", pick(t, "priority", "", "", "", "5", "10"),
 		"migration-threshold", pick(t, "threshold", "", "", "1", "3"),
 		"failure-timeout", pick(t, "failure-timeout", "", "", "", "60s"),
@@ -140,7 +140,7 @@ func (w *world) meta(id string, more ...string) string {
 		"critical", pick(t, "critical", "", "", "", "", "false"))...)
 }
 
-func (w *world) operations(id string, promotable bool) string {
+func (w *clusterGenerator) operations(id string, promotable bool) string {
 	t := w.t
 	var b strings.Builder
 	onFail := func(words ...string) string {
@@ -155,32 +155,32 @@ func (w *world) operations(id string, promotable bool) string {
 		fmt.Fprintf(&b, `<op id="%s-mp" name="monitor" interval="9s" role="Promoted"%s/>`, id, onFail("demote", "restart"))
 	}
 	fmt.Fprintf(&b, `<op id="%s-mon" name="monitor" interval="10s"%s%s/>`, id, role, onFail("ignore", "block", "stop", "standby", "fence"))
-	if one(t, 4, "start op") {
+	if oneIn(t, 4, "start op") {
 		fmt.Fprintf(&b, `<op id="%s-start" name="start" interval="0"%s/>`, id, onFail("block", "stop", "ignore"))
 	}
-	if one(t, 4, "stop op") {
+	if oneIn(t, 4, "stop op") {
 		fmt.Fprintf(&b, `<op id="%s-stop" name="stop" interval="0"%s/>`, id, onFail("block", "ignore"))
 	}
 	return `<operations>` + b.String() + `</operations>`
 }
 
-func (w *world) primitive(id string, promotable bool, more ...string) string {
+func (w *clusterGenerator) primitive(id string, promotable bool, more ...string) string {
 	agent := `class="ocf" provider="pacemaker" type="Dummy"`
 	if promotable {
 		agent = `class="ocf" provider="pacemaker" type="Stateful"`
 	}
-	if one(w.t, 6, "template") {
+	if oneIn(w.t, 6, "template") {
 		agent = `template="tpl"`
 		if promotable {
 			agent = `template="tpl-stateful"`
 		}
 	}
 	return fmt.Sprintf(`<primitive id="%s" %s>%s%s%s</primitive>`, id, agent,
-		w.meta(id, append(more, "allow-migrate", pick(w.t, "migrate", "", "", "true"))...),
-		w.operations(id, promotable), pairs("utilization", id+"-u", "cpu", pick(w.t, "load", "", "", "1", "2")))
+		w.metaAttributes(id, append(more, "allow-migrate", pick(w.t, "migrate", "", "", "true"))...),
+		w.operations(id, promotable), nvpairsXML("utilization", id+"-u", "cpu", pick(w.t, "load", "", "", "1", "2")))
 }
 
-func (w *world) resources() string {
+func (w *clusterGenerator) resources() string {
 	t := w.t
 	var b strings.Builder
 	b.WriteString(`<template id="tpl" class="ocf" provider="pacemaker" type="Dummy"><meta_attributes id="tpl-m"><nvpair id="tpl-m-p" name="priority" value="3"/></meta_attributes></template>` +
@@ -203,7 +203,7 @@ func (w *world) resources() string {
 			w.inner = append(w.inner, "guest"+id)
 		case "remote":
 			fmt.Fprintf(&b, `<primitive id="%s" class="ocf" provider="pacemaker" type="remote">%s<operations><op id="%s-mon" name="monitor" interval="10s"/></operations></primitive>`,
-				id, pairs("instance_attributes", id+"-i", "reconnect_interval", pick(t, "reconnect", "", "60s")), id)
+				id, nvpairsXML("instance_attributes", id+"-i", "reconnect_interval", pick(t, "reconnect", "", "60s")), id)
 			w.inner = append(w.inner, id)
 			continue // connections get no constraints
 		}
@@ -212,19 +212,19 @@ func (w *world) resources() string {
 	return b.String()
 }
 
-func (w *world) group(id string) string {
+func (w *clusterGenerator) group(id string) string {
 	var b strings.Builder
 	for i := range rapid.IntRange(1, 3).Draw(w.t, "members") {
 		b.WriteString(w.primitive(fmt.Sprintf("%s%c", id, 'a'+i), false))
 	}
-	return fmt.Sprintf(`<group id="%s">%s%s</group>`, id, w.meta(id), b.String())
+	return fmt.Sprintf(`<group id="%s">%s%s</group>`, id, w.metaAttributes(id), b.String())
 }
 
-func (w *world) clone(id string, promotable bool) string {
+func (w *clusterGenerator) clone(id string, promotable bool) string {
 	t := w.t
 	w.promoted[id] = promotable
 	inside := w.primitive(id+"c", promotable)
-	if !promotable && one(t, 4, "cloned group") {
+	if !promotable && oneIn(t, 4, "cloned group") {
 		inside = w.group(id + "g")
 	}
 	more := []string{
@@ -236,33 +236,33 @@ func (w *world) clone(id string, promotable bool) string {
 	switch {
 	case promotable:
 		more = append(more, "promotable", "true", "promoted-max", pick(t, "promoted-max", "", "", "2"))
-	case one(t, 4, "unique"):
+	case oneIn(t, 4, "unique"):
 		more = append(more, "globally-unique", "true", "clone-node-max", pick(t, "node-max", "", "2"))
 	}
-	return fmt.Sprintf(`<clone id="%s">%s%s</clone>`, id, w.meta(id, more...), inside)
+	return fmt.Sprintf(`<clone id="%s">%s%s</clone>`, id, w.metaAttributes(id, more...), inside)
 }
 
-func (w *world) bundle(id string) string {
+func (w *clusterGenerator) bundle(id string) string {
 	t := w.t
 	promoted, inside, network := "", "", ""
-	if one(t, 3, "promotable bundle") {
+	if oneIn(t, 3, "promotable bundle") {
 		promoted = ` promoted-max="1"`
 	}
-	if one(t, 4, "empty bundle") {
+	if oneIn(t, 4, "empty bundle") {
 		promoted = ""
 	} else {
 		inside = w.primitive(id+"p", promoted != "")
 		network = fmt.Sprintf(`<network control-port="%d"/>`, 9000+len(w.inner))
 	}
 	w.promoted[id] = promoted != ""
-	return fmt.Sprintf(`<bundle id="%s">%s<podman image="i" replicas="%s"%s/>%s%s</bundle>`, id, w.meta(id), pick(t, "replicas", "1", "2", "3"), promoted, network, inside)
+	return fmt.Sprintf(`<bundle id="%s">%s<podman image="i" replicas="%s"%s/>%s%s</bundle>`, id, w.metaAttributes(id), pick(t, "replicas", "1", "2", "3"), promoted, network, inside)
 }
 
-func (w *world) score() string {
+func (w *clusterGenerator) score() string {
 	return pick(w.t, "score", "-INFINITY", "-INFINITY", "-50", "50", "INFINITY", "INFINITY", "INFINITY")
 }
 
-func (w *world) constraints() string {
+func (w *clusterGenerator) constraints() string {
 	t := w.t
 	if len(w.tops) == 0 {
 		return ""
@@ -279,16 +279,16 @@ func (w *world) constraints() string {
 				pick(t, "discovery", "", "", "", ` resource-discovery="never"`, ` resource-discovery="exclusive"`))
 		case kind == "rule":
 			fmt.Fprintf(&b, `<rsc_location id="%s" rsc="%s"><rule id="%s-r" score="%s"%s><expression id="%s-e" attribute="rack" operation="eq" value="a"/></rule></rsc_location>`,
-				id, a, id, w.score(), w.role(a, ` role="Promoted"`), id)
+				id, a, id, w.score(), w.maybeRole(a, ` role="Promoted"`), id)
 		case kind == "ticket":
 			fmt.Fprintf(&b, `<rsc_ticket id="%s" rsc="%s" ticket="T" loss-policy="%s"/>`, id, a, pick(t, "loss", "stop", "stop", "freeze", "fence"))
 		case a == z: // do not constrain a resource with itself
 		case kind == "colocation":
 			fmt.Fprintf(&b, `<rsc_colocation id="%s" rsc="%s" with-rsc="%s" score="%s"%s%s%s/>`, id, z, a, w.score(),
-				w.role(a, ` with-rsc-role="Promoted"`), w.role(z, ` rsc-role="Promoted"`), pick(t, "attribute", "", "", "", ` node-attribute="rack"`))
+				w.maybeRole(a, ` with-rsc-role="Promoted"`), w.maybeRole(z, ` rsc-role="Promoted"`), pick(t, "attribute", "", "", "", ` node-attribute="rack"`))
 		case kind == "order":
 			fmt.Fprintf(&b, `<rsc_order id="%s" first="%s" then="%s" kind="%s"%s%s/>`, id, a, z, pick(t, "strict", "Mandatory", "Mandatory", "Mandatory", "Optional", "Serialize"),
-				pick(t, "symmetrical", "", "", "", ` symmetrical="false"`), w.role(a, ` first-action="promote" then-action="start"`))
+				pick(t, "symmetrical", "", "", "", ` symmetrical="false"`), w.maybeRole(a, ` first-action="promote" then-action="start"`))
 		case kind == "set":
 			tag := pick(t, "set of", "rsc_colocation", "rsc_order")
 			extra := ` score="INFINITY"`
@@ -296,16 +296,16 @@ func (w *world) constraints() string {
 				extra = ` kind="Mandatory"`
 			}
 			fmt.Fprintf(&b, `<%s id="%s"%s><resource_set id="%s-s" sequential="%t"><resource_ref id="%s"/><resource_ref id="%s"/></resource_set></%s>`,
-				tag, id, extra, id, !one(t, 4, "loose"), a, z, tag)
+				tag, id, extra, id, !oneIn(t, 4, "loose"), a, z, tag)
 		}
 	}
 	return b.String()
 }
 
-// Method role returns either the given text or "". It returns the text only for a
-// promotable resource, and then with a probability of 1/2.
-func (w *world) role(rsc, text string) string {
-	if w.promoted[rsc] && one(w.t, 2, "role") {
+// maybeRole returns the given role attribute for half of the calls if the resource is promotable.
+// Otherwise, it returns "".
+func (w *clusterGenerator) maybeRole(rsc, text string) string {
+	if w.promoted[rsc] && oneIn(w.t, 2, "role") {
 		return text
 	}
 	return ""

@@ -14,11 +14,11 @@ import (
 // to start it, and was unable to probe it.
 const KnownActive = "known-active"
 
-// neverActive reports whether the entry is a failed stop, and the resource is not known to
-// have run on any node. An example is a bundle whose container runtime is missing.
+// isStopOfNeverActive reports whether the history entry is a failed stop of a resource that is not
+// known to have run on any node. An example is a bundle whose container runtime is missing.
 // Pacemaker fences every node on which such a stop fails, and may thus fence the whole
 // cluster.
-func (h *entry) neverActive() bool {
+func (h *entry) isStopOfNeverActive() bool {
 	if h.task != "stop" || document.Get(h.xml, KnownActive) != "false" {
 		return false
 	}

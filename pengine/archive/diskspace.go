@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// reserve is the disk space that the archive leaves free, because the CIB is on the
+	// reservedSpace is the disk space that the archive leaves free, because the CIB is on the
 	// same disk and must remain writable. On a small disk, the archive leaves 5% of the
 	// disk free instead.
-	reserve = 64 << 20
-	// spared is the number of recent inputs that are never deleted to free space.
-	spared = 20
+	reservedSpace = 64 << 20
+	// minKeptInputs is the number of recent inputs that are never deleted to free space.
+	minKeptInputs = 20
 )
 
 func freeSpace(dir string) (free, size uint64, err error) {
@@ -34,13 +34,13 @@ func freeSpace(dir string) (free, size uint64, err error) {
 func (a *Archive) makeRoom() {
 	scarce := func() bool {
 		free, size, err := a.free(a.dir)
-		return err == nil && free < min(reserve, size/20)
+		return err == nil && free < min(reservedSpace, size/20)
 	}
 	if !scarce() {
 		return
 	}
 	removed := 0
-	for _, path := range a.oldest() {
+	for _, path := range a.deletableInputs() {
 		if !scarce() {
 			break
 		}
@@ -55,8 +55,8 @@ func (a *Archive) makeRoom() {
 	}
 }
 
-// oldest returns the paths of the inputs that may be deleted, oldest first.
-func (a *Archive) oldest() []string {
+// deletableInputs returns the paths of the inputs that may be deleted, oldest first.
+func (a *Archive) deletableInputs() []string {
 	files, err := os.ReadDir(a.dir)
 	if err != nil {
 		return nil
@@ -74,7 +74,7 @@ func (a *Archive) oldest() []string {
 	}
 	slices.SortFunc(list, func(x, y input) int { return int(x.at - y.at) })
 	var paths []string
-	for _, i := range list[:max(len(list)-spared, 0)] {
+	for _, i := range list[:max(len(list)-minKeptInputs, 0)] {
 		paths = append(paths, i.path)
 	}
 	return paths
