@@ -19,21 +19,22 @@ import (
 func Run(t *testing.T, open func(t *testing.T) transition.Engine) {
 	t.Helper()
 	for name, test := range map[string]func(*testing.T, transition.Engine){
-		"a run completes":                           completes,
-		"an abort ends a run":                       abort,
-		"an invalid graph is rejected":              refused,
-		"a second run ends the first":               second,
-		"a failure is reported with its reason":     failure,
-		"Next returns when its context is canceled": canceled,
-		"a running action is not fired again":       running,
-		"a per-node limit is enforced":              busy,
+		"a run completes":                           testCompletion,
+		"an abort ends a run":                       testAbort,
+		"an invalid graph is rejected":              testInvalidGraph,
+		"a second run ends the first":               testSecondRun,
+		"a failure is reported with its reason":     testFailure,
+		"Next returns when its context is canceled": testCancellation,
+		"a running action is not fired again":       testRunningAction,
+		"a per-node limit is enforced":              testNodeLimit,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, open(t)) })
 	}
 }
 
-// chain returns a transition graph with a start action followed by a monitor action.
-func chain() *graph.Graph {
+// startThenMonitorGraph returns a transition graph with a start action followed by a monitor
+// action.
+func startThenMonitorGraph() *graph.Graph {
 	start := &graph.Action{
 		ID: 1, Kind: graph.RscOp, Operation: "start", OperationKey: "a_start_0", OnNode: "n1", OnNodeUUID: "1",
 		Primitive:  &graph.Primitive{ID: "a", Class: "ocf", Provider: "pacemaker", Type: "Dummy"},
@@ -78,7 +79,7 @@ func begin(t *testing.T, e transition.Engine, g *graph.Graph) transition.Run {
 	return r
 }
 
-func fired(t *testing.T, r transition.Run) *graph.Action {
+func wantFire(t *testing.T, r transition.Run) *graph.Action {
 	t.Helper()
 	s, err := r.Next(t.Context())
 	if err != nil {
@@ -91,7 +92,7 @@ func fired(t *testing.T, r transition.Run) *graph.Action {
 	return f.Action
 }
 
-func done(t *testing.T, r transition.Run) *transition.Done {
+func wantDone(t *testing.T, r transition.Run) *transition.Done {
 	t.Helper()
 	s, err := r.Next(t.Context())
 	if err != nil {
@@ -111,18 +112,18 @@ func confirm(t *testing.T, r transition.Run, c transition.Confirm) {
 	}
 }
 
-func completes(t *testing.T, e transition.Engine) {
-	g := chain()
+func testCompletion(t *testing.T, e transition.Engine) {
+	g := startThenMonitorGraph()
 	r := begin(t, e, g)
-	if a := fired(t, r); a != g.Synapses[0].Actions[0] {
+	if a := wantFire(t, r); a != g.Synapses[0].Actions[0] {
 		t.Fatalf("fired %+v, want the first action of the graph", a)
 	}
 	confirm(t, r, transition.Confirm{ActionID: 1})
-	if a := fired(t, r); a.ID != 2 {
+	if a := wantFire(t, r); a.ID != 2 {
 		t.Fatalf("fired %d", a.ID)
 	}
 	confirm(t, r, transition.Confirm{ActionID: 2})
-	if d := done(t, r); !d.Complete || d.Aborted || d.Status != "Complete" || d.Completed != 2 ||
+	if d := wantDone(t, r); !d.Complete || d.Aborted || d.Status != "Complete" || d.Completed != 2 ||
 		d.Follow != transition.FollowDone {
 		t.Errorf("%+v", *d)
 	}
@@ -131,9 +132,9 @@ func completes(t *testing.T, e transition.Engine) {
 	}
 }
 
-func abort(t *testing.T, e transition.Engine) {
-	r := begin(t, e, chain())
-	fired(t, r)
+func testAbort(t *testing.T, e transition.Engine) {
+	r := begin(t, e, startThenMonitorGraph())
+	wantFire(t, r)
 	if err := r.Abort(t.Context(), transition.Abort{
 		Priority: transition.Infinity, Follow: transition.FollowRestart,
 		Why: "because",
@@ -141,7 +142,7 @@ func abort(t *testing.T, e transition.Engine) {
 		t.Fatal(err)
 	}
 	confirm(t, r, transition.Confirm{ActionID: 1})
-	d := done(t, r)
+	d := wantDone(t, r)
 	if d.Complete || !d.Aborted || d.Why != "because" || d.Follow != transition.FollowRestart ||
 		d.Status != "Stopped" ||
 		d.Skipped != 1 {
@@ -149,69 +150,69 @@ func abort(t *testing.T, e transition.Engine) {
 	}
 }
 
-func refused(t *testing.T, e transition.Engine) {
-	g := chain()
+func testInvalidGraph(t *testing.T, e transition.Engine) {
+	g := startThenMonitorGraph()
 	g.Synapses[1].Actions[0].ID = 1
 	if _, err := e.Begin(t.Context(), g, transition.Options{}); !errors.Is(err, transition.ErrInvalid) {
 		t.Errorf("got %v", err)
 	}
 }
 
-func second(t *testing.T, e transition.Engine) {
-	one := begin(t, e, chain())
-	fired(t, one)
-	two := begin(t, e, chain())
+func testSecondRun(t *testing.T, e transition.Engine) {
+	one := begin(t, e, startThenMonitorGraph())
+	wantFire(t, one)
+	two := begin(t, e, startThenMonitorGraph())
 	if _, err := one.Next(t.Context()); !errors.Is(err, transition.ErrClosed) {
 		t.Errorf("Next on the first run returned %v, want ErrClosed", err)
 	}
-	if a := fired(t, two); a.ID != 1 {
+	if a := wantFire(t, two); a.ID != 1 {
 		t.Errorf("the second transition fired action %d", a.ID)
 	}
 }
 
-func failure(t *testing.T, e transition.Engine) {
-	r := begin(t, e, chain())
-	fired(t, r)
+func testFailure(t *testing.T, e transition.Engine) {
+	r := begin(t, e, startThenMonitorGraph())
+	wantFire(t, r)
 	confirm(t, r, transition.Confirm{ActionID: 1, Failed: true})
-	d := done(t, r)
+	d := wantDone(t, r)
 	if d.Complete || d.Why != "a_start_0 failed" || d.Incomplete != 1 || d.Follow != transition.FollowRestart {
 		t.Errorf("%+v", *d)
 	}
 }
 
-func running(t *testing.T, e transition.Engine) {
+func testRunningAction(t *testing.T, e transition.Engine) {
 	opts := transition.Options{MigrationLimit: -1, Running: []transition.Running{{ActionID: 1, For: time.Second}}}
-	r, err := e.Begin(t.Context(), chain(), opts)
+	r, err := e.Begin(t.Context(), startThenMonitorGraph(), opts)
 	if err != nil {
 		t.Fatal(err)
 	}
 	confirm(t, r, transition.Confirm{ActionID: 1})
-	if a := fired(t, r); a.ID != 2 {
+	if a := wantFire(t, r); a.ID != 2 {
 		t.Fatalf("fired %d", a.ID)
 	}
 	opts.Running[0].ActionID = 77
-	if _, err := e.Begin(t.Context(), chain(), opts); !errors.Is(err, transition.ErrInvalid) {
+	if _, err := e.Begin(t.Context(), startThenMonitorGraph(), opts); !errors.Is(err, transition.ErrInvalid) {
 		t.Errorf("Begin with an unknown running action returned %v, want ErrInvalid", err)
 	}
 }
 
-func busy(t *testing.T, e transition.Engine) {
-	g := chain()
+func testNodeLimit(t *testing.T, e transition.Engine) {
+	g := startThenMonitorGraph()
 	g.Synapses[1].Inputs = nil
 	r, err := e.Begin(t.Context(), g, transition.Options{MigrationLimit: -1, NodeLimits: map[string]int{"n1": 1}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	fired(t, r)
+	wantFire(t, r)
 	confirm(t, r, transition.Confirm{ActionID: 1, Failed: true})
-	if d := done(t, r); d.Completed != 1 {
+	if d := wantDone(t, r); d.Completed != 1 {
 		t.Errorf("both actions were fired despite the node limit: %+v", *d)
 	}
 }
 
-func canceled(t *testing.T, e transition.Engine) {
-	r := begin(t, e, chain())
-	fired(t, r)
+func testCancellation(t *testing.T, e transition.Engine) {
+	r := begin(t, e, startThenMonitorGraph())
+	wantFire(t, r)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := r.Next(ctx); !errors.Is(err, context.Canceled) {

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// large returns a graph for the first start of many resources, with a probe on each node followed
-// by a start.
-func large(resources, nodes int) *Graph {
+// largeGraph returns a graph for the first start of many resources, with a probe on each node
+// followed by a start.
+func largeGraph(resources, nodes int) *Graph {
 	g := &Graph{Attributes: []Attr{{"cluster-delay", "60s"}, {"transition_id", "1"}}}
 	id := 0
 	add := func(r int, op string, node int, in []Input) Input {
@@ -36,7 +36,7 @@ func large(resources, nodes int) *Graph {
 }
 
 func BenchmarkMarshal(b *testing.B) {
-	g := large(500, 16)
+	g := largeGraph(500, 16)
 	b.ReportAllocs()
 	for b.Loop() {
 		b.SetBytes(int64(len(Marshal(g))))
@@ -44,7 +44,7 @@ func BenchmarkMarshal(b *testing.B) {
 }
 
 func BenchmarkParse(b *testing.B) {
-	text := Marshal(large(500, 16))
+	text := Marshal(largeGraph(500, 16))
 	b.SetBytes(int64(len(text)))
 	b.ReportAllocs()
 	for b.Loop() {

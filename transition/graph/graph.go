@@ -75,7 +75,7 @@ func (a *Action) OfConnection() bool {
 // than one node. It returns false for fence devices and remote connections, because they
 // hold no data.
 func (a *Action) StartsExclusive() bool {
-	return a.Operation == "start" && a.exclusive()
+	return a.Operation == "start" && a.isExclusive()
 }
 
 // NeedsCertificate reports whether the action requires proof that it is safe. That applies to
@@ -83,14 +83,14 @@ func (a *Action) StartsExclusive() bool {
 func (a *Action) NeedsCertificate() bool {
 	switch a.Operation {
 	case "start", "migrate_to", "migrate_from":
-		return a.exclusive()
+		return a.isExclusive()
 	case "promote":
 		return a.Primitive != nil
 	}
 	return false
 }
 
-func (a *Action) exclusive() bool {
+func (a *Action) isExclusive() bool {
 	if a.Primitive == nil || a.Primitive.Class == "stonith" || a.OfConnection() {
 		return false
 	}
@@ -113,10 +113,10 @@ func (a *Action) Parameters() map[string]string {
 // an action counts as complete as soon as it is initiated. With interval-origin, its first
 // run may be a day away, and the cluster must not wait that long.
 func (a *Action) StartsLater() bool {
-	return positive(a.Attr("CRM_meta_interval")) && positive(a.Attr("CRM_meta_start_delay"))
+	return isPositive(a.Attr("CRM_meta_interval")) && isPositive(a.Attr("CRM_meta_start_delay"))
 }
 
-func positive(ms string) bool {
+func isPositive(ms string) bool {
 	n, err := strconv.ParseInt(ms, 10, 64)
 	return err == nil && n > 0
 }

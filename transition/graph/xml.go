@@ -75,8 +75,8 @@ var escapes = map[rune]string{
 	'\r': "&#13;",
 }
 
-// plain reports whether a string can be written without escaping.
-func plain(s string) bool {
+// needsNoEscaping reports whether a string can be written without escaping.
+func needsNoEscaping(s string) bool {
 	for i := range len(s) {
 		switch c := s[i]; {
 		case c < ' ', c >= utf8.RuneSelf, c == '<', c == '>', c == '&', c == '"':
@@ -87,7 +87,7 @@ func plain(s string) bool {
 }
 
 func (w *writer) escape(s string) {
-	if plain(s) {
+	if needsNoEscaping(s) {
 		w.WriteString(s)
 		return
 	}
@@ -121,7 +121,7 @@ func (w *writer) synapse(s *Synapse) {
 		w.open(
 			4,
 			string(in.Kind),
-			header(in.ActionID, "", in.Operation, in.OperationKey, in.InternalKey, in.OnNode, in.OnNodeUUID,
+			commonAttrs(in.ActionID, "", in.Operation, in.OperationKey, in.InternalKey, in.OnNode, in.OnNodeUUID,
 				in.RouterNode, ""),
 			true,
 		)
@@ -133,8 +133,8 @@ func (w *writer) synapse(s *Synapse) {
 	w.close(1, "synapse")
 }
 
-// header returns the XML attributes that actions and inputs have in common.
-func header(id int, mode, op, key, internal, node, uuid, router, lock string) []Attr {
+// commonAttrs returns the XML attributes that actions and inputs have in common.
+func commonAttrs(id int, mode, op, key, internal, node, uuid, router, lock string) []Attr {
 	var out []Attr
 	for _, a := range []Attr{
 		{"mode", mode},
@@ -155,7 +155,7 @@ func header(id int, mode, op, key, internal, node, uuid, router, lock string) []
 }
 
 func (w *writer) action(a *Action) {
-	attrs := header(a.ID, a.Mode, a.Operation, a.OperationKey, a.InternalKey, a.OnNode, a.OnNodeUUID, a.RouterNode,
+	attrs := commonAttrs(a.ID, a.Mode, a.Operation, a.OperationKey, a.InternalKey, a.OnNode, a.OnNodeUUID, a.RouterNode,
 		a.ShutdownLock)
 	w.open(3, string(a.Kind), attrs, false)
 	if p := a.Primitive; p != nil {
@@ -236,15 +236,15 @@ func (p *parser) token(tok xml.Token) error {
 		if p.count > MaxActions || len(p.path) > maxDepth {
 			return fmt.Errorf("too many elements: %w", ErrBadGraph)
 		}
-		return p.element(t)
+		return p.handleStartElement(t)
 	case xml.EndElement:
 		p.path = p.path[:len(p.path)-1]
 	}
 	return nil
 }
 
-// element handles a start tag according to its parent element.
-func (p *parser) element(e xml.StartElement) error {
+// handleStartElement handles a start tag according to its parent element.
+func (p *parser) handleStartElement(e xml.StartElement) error {
 	attrs := attrMap(e)
 	parent := ""
 	if n := len(p.path); n > 1 {

@@ -62,7 +62,7 @@ func TestMalformedGraphsAreRefused(t *testing.T) {
 	}
 }
 
-func TestKeysRoundTrip(t *testing.T) {
+func TestTransitionAndOperationKeysRoundTrip(t *testing.T) {
 	m := Magic{OpStatus: 0, RC: 7, Key: Key{ActionID: 3, TransitionID: 12, TargetRC: 0, UUID: "5a1f0d2c-9d12-4f62-9a46-0123456789ab"}}
 	got, err := ParseMagic(m.String())
 	if err != nil || got != m {

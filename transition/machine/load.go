@@ -8,24 +8,24 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// load counts the actions in flight on each node and enforces the per-node limits.
-type load struct {
+// nodeLoad counts the actions in flight on each node and enforces the per-node limits.
+type nodeLoad struct {
 	nodeLimit, migrationLimit int
 	limits                    map[string]int // per-node overrides of nodeLimit
 	jobs, migrations          map[string]int // by node name
 }
 
-func newLoad(opts transition.Options) load {
-	return load{
+func newLoad(opts transition.Options) nodeLoad {
+	return nodeLoad{
 		nodeLimit: opts.NodeLimit, limits: opts.NodeLimits, migrationLimit: opts.MigrationLimit,
 		jobs: map[string]int{}, migrations: map[string]int{},
 	}
 }
 
-// allows reports whether an action can start without exceeding a node's limits. A migration counts
-// on both its source and its target. Cluster events are not limited, so fencing never waits for a
-// resource action.
-func (l *load) allows(a *graph.Action) bool {
+// canStart reports whether an action can start without exceeding a node's limits. A migration
+// counts on both its source and its target. Cluster events are not limited, so fencing never
+// waits for a resource action.
+func (l *nodeLoad) canStart(a *graph.Action) bool {
 	if a.Kind != graph.RscOp {
 		return true
 	}
@@ -45,10 +45,10 @@ func (l *load) allows(a *graph.Action) bool {
 	return true
 }
 
-func (l *load) add(a *graph.Action)    { l.count(a, 1) }
-func (l *load) remove(a *graph.Action) { l.count(a, -1) }
+func (l *nodeLoad) add(a *graph.Action)    { l.count(a, 1) }
+func (l *nodeLoad) remove(a *graph.Action) { l.count(a, -1) }
 
-func (l *load) count(a *graph.Action, by int) {
+func (l *nodeLoad) count(a *graph.Action, by int) {
 	if a.Kind != graph.RscOp {
 		return
 	}
@@ -65,9 +65,9 @@ func isMigration(a *graph.Action) bool {
 	return a.Operation == "migrate_to" || a.Operation == "migrate_from"
 }
 
-// nodesOf returns the nodes against whose limits an action counts. If a cluster node hosts
-// the connection to a remote node, neither the connection's actions nor the remote node's
-// actions count toward the host's limit.
+// nodesOf returns the nodes whose concurrency limits apply to an action. If a cluster node
+// hosts the connection to a remote node, neither the connection's actions nor the remote
+// node's actions count toward the host's limit.
 func nodesOf(a *graph.Action) []string {
 	if a.OfConnection() {
 		return nil

@@ -37,7 +37,7 @@ const (
 type synapse struct {
 	src     *graph.Synapse
 	order   int
-	lane    lane
+	group   limitGroup
 	waiting int // number of inputs that have not completed
 	open    int // number of its own actions that have not completed
 	state   synState
@@ -49,7 +49,7 @@ type action struct {
 	fired    bool
 	done     bool
 	failed   bool
-	early    bool          // considered complete before its result arrived
+	early    bool          // the action has a start delay, so it counted as complete before its result arrived
 	deadline time.Duration // 0 if the action has no timeout
 }
 
@@ -60,9 +60,9 @@ type Machine struct {
 	synapses   []*synapse
 	actions    map[int]*action
 	dependents map[int][]*synapse // by ID of the input action
-	ready      ready
+	ready      readyQueue
 	inFlight   map[*action]bool // actions that were fired and have not completed
-	load       load
+	load       nodeLoad
 	pending    int
 	done       int
 	fired      int // total number of synapses fired
@@ -70,7 +70,7 @@ type Machine struct {
 	abortPriority int
 	follow        transition.Completion
 	why           string
-	over          *transition.Done
+	outcome       *transition.Done
 }
 
 // New creates a machine for a graph. It returns an error if the graph has duplicate action IDs or
@@ -80,11 +80,16 @@ type Machine struct {
 // a resource cannot start. The synapse then never fires, but the rest of the graph runs.
 func New(g *graph.Graph, opts transition.Options) (*Machine, error) {
 	m := &Machine{
-		opts: opts, delay: clusterDelay(g), actions: map[int]*action{},
-		dependents: map[int][]*synapse{}, load: newLoad(opts), ready: ready{}, inFlight: map[*action]bool{},
+		opts:       opts,
+		delay:      clusterDelay(g),
+		actions:    map[int]*action{},
+		dependents: map[int][]*synapse{},
+		load:       newLoad(opts),
+		ready:      readyQueue{},
+		inFlight:   map[*action]bool{},
 	}
 	for i, s := range g.Synapses {
-		syn := &synapse{src: s, order: i, open: len(s.Actions), lane: laneOf(s, i)}
+		syn := &synapse{src: s, order: i, open: len(s.Actions), group: limitGroupOf(s, i)}
 		m.synapses = append(m.synapses, syn)
 		for _, a := range s.Actions {
 			if _, twice := m.actions[a.ID]; twice {
@@ -164,7 +169,7 @@ func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, erro
 	if a == nil {
 		return out, fmt.Errorf("%w: no action %d in this graph", transition.ErrInvalid, c.ActionID)
 	}
-	if a.done && !a.early || m.over != nil {
+	if a.done && !a.early || m.outcome != nil {
 		return out, nil
 	}
 	failed := c.Failed && !c.CanFail
@@ -179,8 +184,8 @@ func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, erro
 		return out, fmt.Errorf("%w: action %d was not fired", transition.ErrInvalid, c.ActionID)
 	}
 	if failed && !c.Quiet {
-		m.raise(transition.Abort{
-			Priority: transition.Infinity, // a failure must hold back even the synapses with the highest priority
+		m.recordAbort(transition.Abort{
+			Priority: transition.Infinity, // after a failure, only synapses with infinite priority may fire
 			Follow:   transition.FollowRestart,
 			Why:      a.src.OperationKey + " failed",
 		})
@@ -193,8 +198,8 @@ func (m *Machine) Confirm(now time.Duration, c transition.Confirm) (Output, erro
 // least that of the abort.
 func (m *Machine) Abort(now time.Duration, a transition.Abort) Output {
 	var out Output
-	if m.over == nil {
-		m.raise(a)
+	if m.outcome == nil {
+		m.recordAbort(a)
 		m.advance(now, &out)
 	}
 	return out
@@ -204,7 +209,7 @@ func (m *Machine) Abort(now time.Duration, a transition.Abort) Output {
 // Tick aborts the transition.
 func (m *Machine) Tick(now time.Duration) Output {
 	var out Output
-	if m.over != nil {
+	if m.outcome != nil {
 		return out
 	}
 	for _, syn := range m.synapses {
@@ -218,7 +223,7 @@ func (m *Machine) Tick(now time.Duration) Output {
 			}
 			out.Timeouts = append(out.Timeouts, src)
 			m.finish(a, true)
-			m.raise(transition.Abort{
+			m.recordAbort(transition.Abort{
 				Priority: transition.Infinity, Follow: transition.FollowRestart,
 				Why: "timed out waiting for the result of " + src.OperationKey,
 			})
@@ -231,7 +236,7 @@ func (m *Machine) Tick(now time.Duration) Output {
 // Deadline returns the time at which the caller must next call [Machine.Tick]. If no
 // action has a deadline, ok is false.
 func (m *Machine) Deadline() (at time.Duration, ok bool) {
-	if m.over != nil {
+	if m.outcome != nil {
 		return 0, false
 	}
 	for a := range m.inFlight {
@@ -257,9 +262,9 @@ func (m *Machine) InFlight() []*graph.Action {
 
 // Over returns the outcome of the transition, or nil if the transition is still in
 // progress.
-func (m *Machine) Over() *transition.Done { return m.over }
+func (m *Machine) Over() *transition.Done { return m.outcome }
 
-func (m *Machine) raise(a transition.Abort) {
+func (m *Machine) recordAbort(a transition.Abort) {
 	if a.Priority > m.abortPriority {
 		m.abortPriority = a.Priority
 		m.why = a.Why
@@ -274,7 +279,7 @@ func (m *Machine) block(a *action) {
 		a.syn.state = synBlocked
 		m.ready.remove(a.syn)
 	}
-	m.release(a)
+	m.notifyDependents(a)
 }
 
 // finish records the result of a fired action.
@@ -289,12 +294,12 @@ func (m *Machine) finish(a *action, failed bool) {
 		m.done++
 		m.pending--
 	}
-	m.release(a)
+	m.notifyDependents(a)
 }
 
-// release tells the dependent synapses that an action has finished. If the action failed,
+// notifyDependents updates the synapses that wait for a finished action. If the action failed,
 // only synapses with infinite priority count that input as satisfied.
-func (m *Machine) release(a *action) {
+func (m *Machine) notifyDependents(a *action) {
 	for _, dep := range m.dependents[a.src.ID] {
 		if a.failed && dep.src.Priority < transition.Infinity {
 			continue
@@ -309,22 +314,22 @@ func (m *Machine) release(a *action) {
 // advance fires synapses until no more can fire, and ends the transition if no action is
 // in flight.
 func (m *Machine) advance(now time.Duration, out *Output) {
-	if m.over != nil {
+	if m.outcome != nil {
 		return
 	}
-	for m.pass(now, out) {
+	for m.fireReady(now, out) {
 	}
 	if m.pending == 0 {
 		m.finishRun()
-		out.Done = m.over
+		out.Done = m.outcome
 	}
 }
 
-// pass fires the ready synapses in graph order. It reports whether any of them completed
+// fireReady fires the ready synapses in graph order. It reports whether any of them completed
 // immediately, which may have made other synapses ready.
-func (m *Machine) pass(now time.Duration, out *Output) bool {
+func (m *Machine) fireReady(now time.Duration, out *Output) bool {
 	again := false
-	for syn := range m.ready.firing(m.mayFire) {
+	for syn := range m.ready.fireable(m.canFire) {
 		if m.opts.BatchLimit > 0 && m.pending >= m.opts.BatchLimit {
 			return false
 		}
@@ -335,12 +340,12 @@ func (m *Machine) pass(now time.Duration, out *Output) bool {
 	return again
 }
 
-func (m *Machine) mayFire(syn *synapse) bool {
+func (m *Machine) canFire(syn *synapse) bool {
 	for _, a := range syn.src.Actions {
 		if a.Kind == graph.PseudoEvent {
 			continue
 		}
-		if syn.src.Priority < m.abortPriority || !m.load.allows(a) {
+		if syn.src.Priority < m.abortPriority || !m.load.canStart(a) {
 			return false
 		}
 	}
@@ -417,7 +422,7 @@ func (m *Machine) finishRun() {
 		d.Status = "Complete"
 	}
 	d.Complete = d.Completed == len(m.synapses)
-	m.over = d
+	m.outcome = d
 }
 
 // defaultClusterDelay is added to each action's timeout if the graph does not set cluster-delay.

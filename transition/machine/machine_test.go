@@ -166,12 +166,12 @@ func TestRandomTransitionsRespectOrderAndLimits(t *testing.T) {
 		}
 		faults := rapid.Bool().Draw(t, "trouble")
 		w := &watcher{t: t, g: g, opts: opts, fired: map[int]bool{}, done: map[int]bool{}, failed: map[int]bool{}}
-		w.take(m.Start(0))
+		w.checkOutput(m.Start(0))
 		for step := 0; m.Over() == nil; step++ {
 			if step > 10*len(g.Synapses)+10 {
 				t.Fatal("the transition does not end")
 			}
-			w.one(m, faults)
+			w.step(m, faults)
 		}
 		if !faults && !m.Over().Complete {
 			t.Fatalf("the transition did not complete: %+v", *m.Over())
@@ -187,7 +187,7 @@ type watcher struct {
 	flight              []*graph.Action
 }
 
-func (w *watcher) take(out Output) {
+func (w *watcher) checkOutput(out Output) {
 	for _, a := range out.Fire {
 		if w.fired[a.ID] {
 			w.t.Fatalf("action %d fired twice", a.ID)
@@ -208,7 +208,7 @@ func (w *watcher) take(out Output) {
 				continue
 			}
 			for _, in := range s.Inputs {
-				if !w.reached(in.ActionID, s.Priority) {
+				if !w.isSatisfied(in.ActionID, s.Priority) {
 					w.t.Fatalf("action %d fired before its input %d", a.ID, in.ActionID)
 				}
 			}
@@ -221,12 +221,12 @@ func (w *watcher) take(out Output) {
 	}
 }
 
-// reached reports whether an input is satisfied for a synapse with the given priority.
-func (w *watcher) reached(id, prio int) bool {
+// isSatisfied reports whether an input is satisfied for a synapse with the given priority.
+func (w *watcher) isSatisfied(id, prio int) bool {
 	a := w.g.Synapses[id-1].Actions[0]
 	if a.Kind == graph.PseudoEvent {
 		for _, in := range w.g.Synapses[id-1].Inputs {
-			if !w.reached(in.ActionID, w.g.Synapses[id-1].Priority) {
+			if !w.isSatisfied(in.ActionID, w.g.Synapses[id-1].Priority) {
 				return false
 			}
 		}
@@ -235,12 +235,12 @@ func (w *watcher) reached(id, prio int) bool {
 	return w.done[id] && (!w.failed[id] || prio == transition.Infinity)
 }
 
-func (w *watcher) one(m *Machine, faults bool) {
+func (w *watcher) step(m *Machine, faults bool) {
 	if len(w.flight) == 0 {
 		w.t.Fatal("no action is in flight, but the transition has not ended")
 	}
 	if faults && rapid.IntRange(0, 9).Draw(w.t, "abort") == 0 {
-		w.take(m.Abort(0, transition.Abort{Priority: rapid.SampledFrom([]int{1, transition.Infinity}).Draw(w.t, "p"), Why: "x"}))
+		w.checkOutput(m.Abort(0, transition.Abort{Priority: rapid.SampledFrom([]int{1, transition.Infinity}).Draw(w.t, "p"), Why: "x"}))
 		return
 	}
 	i := rapid.IntRange(0, len(w.flight)-1).Draw(w.t, "which")
@@ -252,5 +252,5 @@ func (w *watcher) one(m *Machine, faults bool) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.take(out)
+	w.checkOutput(out)
 }

@@ -10,68 +10,69 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A lane groups the synapses that are subject to the same concurrency limits. If the first
-// synapse in a lane cannot fire, the rest of the lane can be skipped. As a result, the
+// A limitGroup identifies the synapses that are subject to the same concurrency limits. If the
+// first synapse in a group cannot fire, the rest of the group can be skipped. As a result, the
 // cost of handling a result does not depend on the number of waiting probes.
-type lane struct {
+type limitGroup struct {
 	kind     graph.Kind
 	node     string // the node whose limit applies
 	priority int
-	alone    int // nonzero and unique for a synapse that needs its own lane
+	uniqueID int // a unique nonzero number if the synapse shares its limits with no other
 }
 
-func laneOf(s *graph.Synapse, order int) lane {
+func limitGroupOf(s *graph.Synapse, order int) limitGroup {
 	if len(s.Actions) == 1 {
 		switch a := s.Actions[0]; {
 		case a.Kind != graph.RscOp || a.OfConnection():
-			return lane{kind: a.Kind, priority: s.Priority}
+			return limitGroup{kind: a.Kind, priority: s.Priority}
 		case !isMigration(a):
-			return lane{kind: a.Kind, node: a.OnNode, priority: s.Priority}
+			return limitGroup{kind: a.Kind, node: a.OnNode, priority: s.Priority}
 		}
 	}
-	return lane{alone: order + 1}
+	return limitGroup{uniqueID: order + 1}
 }
 
-// ready holds the unfired synapses whose inputs have completed. Each lane is sorted in graph order.
-type ready map[lane][]*synapse
+// readyQueue holds the unfired synapses whose inputs have completed. They are grouped by the
+// concurrency limits that apply to them, and each group is sorted in graph order.
+type readyQueue map[limitGroup][]*synapse
 
-func (r ready) find(s *synapse) (at int, found bool) {
-	return slices.BinarySearchFunc(r[s.lane], s, func(a, b *synapse) int { return a.order - b.order })
+func (r readyQueue) find(s *synapse) (at int, found bool) {
+	return slices.BinarySearchFunc(r[s.group], s, func(a, b *synapse) int { return a.order - b.order })
 }
 
-func (r ready) add(s *synapse) {
+func (r readyQueue) add(s *synapse) {
 	at, _ := r.find(s)
-	r[s.lane] = slices.Insert(r[s.lane], at, s)
+	r[s.group] = slices.Insert(r[s.group], at, s)
 }
 
-func (r ready) remove(s *synapse) {
+func (r readyQueue) remove(s *synapse) {
 	switch at, found := r.find(s); {
 	case !found:
-	case len(r[s.lane]) == 1:
-		delete(r, s.lane)
+	case len(r[s.group]) == 1:
+		delete(r, s.group)
 	case at == 0:
-		r[s.lane] = r[s.lane][1:]
+		r[s.group] = r[s.group][1:]
 	default:
-		r[s.lane] = slices.Delete(r[s.lane], at, at+1)
+		r[s.group] = slices.Delete(r[s.group], at, at+1)
 	}
 }
 
-// Method firing iterates over the ready synapses in graph order, and yields those that
-// the concurrency limits allow. Once a limit holds a synapse back, the rest of that
-// synapse's lane is skipped in this iteration.
-func (r ready) firing(may func(*synapse) bool) iter.Seq[*synapse] {
-	var lanes [][]*synapse
+// fireable iterates over the ready synapses in graph order, and yields those that the
+// concurrency limits allow. Once a limit holds a synapse back, the other synapses with the
+// same limits are skipped in this iteration.
+func (r readyQueue) fireable(may func(*synapse) bool) iter.Seq[*synapse] {
+	var groups [][]*synapse
 	for _, l := range r {
 		if may(l[0]) {
-			lanes = append(lanes, slices.Clone(l))
+			groups = append(groups, slices.Clone(l))
 		}
 	}
 	byFirst := func(a, b []*synapse) int { return a[0].order - b[0].order }
-	slices.SortFunc(lanes, byFirst)
+	slices.SortFunc(groups, byFirst)
 	return func(yield func(*synapse) bool) {
-		for len(lanes) > 0 {
-			l := lanes[0]
-			lanes = lanes[1:]
+		for len(groups) > 0 {
+			l := groups[0]
+			groups = groups[1:]
 			if !may(l[0]) {
 				continue
 			}
@@ -80,8 +81,8 @@ func (r ready) firing(may func(*synapse) bool) iter.Seq[*synapse] {
 			}
 			l = l[1:]
 			if len(l) > 0 {
-				at, _ := slices.BinarySearchFunc(lanes, l, byFirst)
-				lanes = slices.Insert(lanes, at, l)
+				at, _ := slices.BinarySearchFunc(groups, l, byFirst)
+				groups = slices.Insert(groups, at, l)
 			}
 		}
 	}

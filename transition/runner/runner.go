@@ -71,8 +71,13 @@ func (e *Engine) Begin(_ context.Context, g *graph.Graph, opts transition.Option
 		e.current.stop()
 	}
 	r := &run{
-		m: m, cfg: e.cfg, calls: make(chan call, maxCalls), quit: make(chan struct{}),
-		wake: make(chan struct{}, 1), fired: map[int]time.Duration{}, began: e.cfg.Clock.Now(),
+		m:     m,
+		cfg:   e.cfg,
+		calls: make(chan call, maxCalls),
+		quit:  make(chan struct{}),
+		wake:  make(chan struct{}, 1),
+		fired: map[int]time.Duration{},
+		began: e.cfg.Clock.Now(),
 	}
 	for _, a := range opts.Running {
 		r.fired[a.ActionID] = r.began - a.For
@@ -107,7 +112,7 @@ type run struct {
 	quit     chan struct{}
 	stopOnce sync.Once
 	began    time.Duration
-	fired    map[int]time.Duration // owned by loop
+	fired    map[int]time.Duration // when each action was fired; owned by the loop goroutine
 
 	// wake is signaled when steps are queued for [transition.Run.Next]. The size of the
 	// graph bounds that queue, because each action fires once and times out at most once.
@@ -135,7 +140,7 @@ func (r *run) loop() {
 		case <-due:
 			r.emit(r.m.Tick(r.cfg.Clock.Now()))
 		case c := <-r.calls:
-			c.reply <- r.serve(c)
+			c.reply <- r.handleCall(c)
 		}
 	}
 	for { // ignore calls that arrive after the run has ended
@@ -148,10 +153,10 @@ func (r *run) loop() {
 	}
 }
 
-func (r *run) serve(c call) error {
+func (r *run) handleCall(c call) error {
 	now := r.cfg.Clock.Now()
 	if c.confirm == nil && c.abort == nil {
-		return nil // a health check
+		return nil // an empty call is a health check
 	}
 	if c.abort != nil {
 		r.emit(r.m.Abort(now, *c.abort))
@@ -245,15 +250,15 @@ func (r *run) Next(ctx context.Context) (transition.Step, error) {
 
 // Confirm implements [transition.Run].
 func (r *run) Confirm(ctx context.Context, c transition.Confirm) error {
-	return r.ask(ctx, call{confirm: &c})
+	return r.sendCall(ctx, call{confirm: &c})
 }
 
 // Abort implements [transition.Run].
 func (r *run) Abort(ctx context.Context, a transition.Abort) error {
-	return r.ask(ctx, call{abort: &a})
+	return r.sendCall(ctx, call{abort: &a})
 }
 
-func (r *run) ask(ctx context.Context, c call) error {
+func (r *run) sendCall(ctx context.Context, c call) error {
 	c.reply = make(chan error, 1)
 	select {
 	case <-ctx.Done():

@@ -61,7 +61,7 @@ func (s *service) Run(st stream) error {
 	if err := st.Send(&transitionv1.RunResponse{Kind: &transitionv1.RunResponse_Begun{Begun: true}}); err != nil {
 		return err
 	}
-	go listen(ctx, cancel, st, run)
+	go forwardRequests(ctx, cancel, st, run)
 	for {
 		step, err := run.Next(ctx)
 		if err != nil {
@@ -90,10 +90,10 @@ func send(st stream, step transition.Step) (done bool, err error) {
 	return done, st.Send(resp)
 }
 
-// listen forwards the caller's confirmations and abort requests to the engine. If the
-// caller disconnects, listen aborts the transition, because nobody would execute further
+// forwardRequests forwards the caller's confirmations and abort requests to the engine. If the
+// caller disconnects, it aborts the transition, because nobody would execute further
 // actions.
-func listen(ctx context.Context, cancel context.CancelFunc, st stream, run transition.Run) {
+func forwardRequests(ctx context.Context, cancel context.CancelFunc, st stream, run transition.Run) {
 	defer cancel()
 	for {
 		req, err := st.Recv()
