@@ -13,11 +13,11 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// sinceAccess is the first protocol version in which every replica checks a write against
+// versionACLChecks is the first protocol version in which every replica checks a write against
 // the ACLs when it applies the write, so that all replicas decide alike. In a group that
 // uses an older version, only the sending replica checks the write, against its current
 // document. The other members apply whatever they receive.
-const sinceAccess = 3
+const versionACLChecks = 3
 
 // checkAccess returns an error if the ACLs deny a new request. It does not check a retry
 // of a request that was already applied, because the retry only returns the result of the
@@ -31,9 +31,9 @@ func (c *Core) checkAccess(m *message) error {
 	var err error
 	switch m.Kind {
 	case kindWrite:
-		err = c.mayWrite(cib.Request(*m.Req), *m.Meta)
+		err = c.checkWriteAccess(cib.Request(*m.Req), *m.Meta)
 	case kindAttr:
-		err = c.maySet(*m.Attr)
+		err = c.checkAttrAccess(*m.Attr)
 	}
 	if err != nil {
 		c.notice(0, "refused by access control lists", "why", err)
@@ -41,21 +41,21 @@ func (c *Core) checkAccess(m *message) error {
 	return err
 }
 
-func denied(err error) bool {
+func isACLError(err error) bool {
 	e, ok := errors.AsType[*cib.Error](err)
 	return ok && e.Code == cib.CodeNoPriv
 }
 
-func (c *Core) mayWrite(req cib.Request, meta operation.Meta) error {
+func (c *Core) checkWriteAccess(req cib.Request, meta operation.Meta) error {
 	if _, bound := acl.Of(c.root, acl.User{Name: req.User, Groups: req.Groups}); !bound {
 		return nil
 	}
 	meta.KeepStatus, meta.Decided = true, false
 	out, err := operation.Apply(c.root, req, meta)
-	if denied(err) {
+	if isACLError(err) {
 		return err
 	}
-	if err != nil || c.negotiated.version >= sinceAccess {
+	if err != nil || c.negotiated.version >= versionACLChecks {
 		return nil
 	}
 	// Replicas of older releases apply the write without first replacing the values that
@@ -67,10 +67,10 @@ func (c *Core) mayWrite(req cib.Request, meta operation.Meta) error {
 	return nil
 }
 
-// maySet checks an update of transient attributes against the ACLs. The user needs
+// checkAttrAccess checks an update of transient attributes against the ACLs. The user needs
 // permission to write the values to the current document, even if the actual write is
 // delayed or never happens.
-func (c *Core) maySet(up attrs.Update) error {
+func (c *Core) checkAttrAccess(up attrs.Update) error {
 	u := acl.User{Name: up.User, Groups: up.Groups}
 	rules, bound := acl.Of(c.root, u)
 	if !bound {
@@ -88,7 +88,7 @@ func (c *Core) maySet(up attrs.Update) error {
 			}
 		}
 		t.Write.User, t.Write.Groups = u.Name, u.Groups
-		if _, err := operation.Apply(c.root, t.Write, operation.Meta{KeepStatus: true}); denied(err) {
+		if _, err := operation.Apply(c.root, t.Write, operation.Meta{KeepStatus: true}); isACLError(err) {
 			return err
 		}
 	}

@@ -18,9 +18,9 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// aclsOn returns a request that enables ACLs. The ACLs let user u read everything, and
+// enableACLs returns a request that enables ACLs. The ACLs let user u read everything, and
 // give u the specified kind of permission for resources and for the standby attribute.
-func aclsOn(kind string) cib.Request {
+func enableACLs(kind string) cib.Request {
 	return cib.Request{Op: cib.OpModify, Section: "configuration", CanCreate: true, Data: fmt.Appendf(nil, `<configuration>
 		<crm_config><cluster_property_set id="o"><nvpair id="o-acl" name="enable-acl" value="true"/></cluster_property_set></crm_config>
 		<nodes><node id="1" uname="node1"/></nodes>
@@ -29,18 +29,18 @@ func aclsOn(kind string) cib.Request {
 		<acl_target id="u"><role id="r"/></acl_target></acls></configuration>`, kind)}
 }
 
-func (r *rig) asU(n messaging.NodeID, id uint64, name string) {
+func (r *testGroup) asU(n messaging.NodeID, id uint64, name string) {
 	r.step(n, &Write{ID: id, Req: cib.Request{
 		Op: cib.OpCreate, Section: "resources", Data: fmt.Appendf(nil, `<primitive id=%q class="lsb" type="x"/>`, name), User: "u",
 	}, Meta: operation.Meta{User: "u"}})
 }
 
-func (r *rig) setAsU(n messaging.NodeID, id uint64, up cib.AttrUpdate) {
+func (r *testGroup) setAsU(n messaging.NodeID, id uint64, up cib.AttrUpdate) {
 	up.Node, up.User = "node1", "u"
 	r.step(n, &SetAttr{ID: id, Up: attrs.Update{NodeID: "1", AttrUpdate: up}})
 }
 
-func (r *rig) agree() {
+func (r *testGroup) agree() {
 	r.t.Helper()
 	want := r.cores[1].digest()
 	for n, c := range r.cores {
@@ -58,15 +58,15 @@ func isDenied(err error) bool {
 // A user's permission is revoked while the user's write is in flight. Every node must
 // decide by the order in which the two messages are delivered.
 func TestEveryReplicaChecksACLs(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	all := []messaging.NodeID{1, 2, 3}
-	r.step(1, &Write{ID: 1, Req: aclsOn("write")})
-	r.flow(all...)
+	r.step(1, &Write{ID: 1, Req: enableACLs("write")})
+	r.deliverAll(all...)
 	r.asU(2, 2, "a")
-	r.flow(all...)
-	r.step(1, &Write{ID: 3, Req: aclsOn("read")})
+	r.deliverAll(all...)
+	r.step(1, &Write{ID: 3, Req: enableACLs("read")})
 	r.asU(2, 4, "b")
-	r.flow(all...)
+	r.deliverAll(all...)
 	r.asU(2, 5, "c")
 	if !isDenied(r.answers[5]) || len(r.sent) > 0 {
 		t.Errorf("a denied write returned %v and sent %d messages", r.answers[5], len(r.sent))
@@ -87,16 +87,16 @@ func TestEveryReplicaChecksACLs(t *testing.T) {
 
 // The first release applies every write that it receives, without checking ACLs.
 func TestOldProtocolChecksACLsOnlyOnSender(t *testing.T) {
-	r, all := speaking(t, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: 1, Newest: 1})
-	r.step(1, &Write{ID: 1, Req: aclsOn("write")})
-	r.flow(all...)
+	r, all := newGroupWithVersions(t, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: Oldest, Newest: Newest}, protocol.Range{Oldest: 1, Newest: 1})
+	r.step(1, &Write{ID: 1, Req: enableACLs("write")})
+	r.deliverAll(all...)
 	r.asU(2, 2, "a")
-	r.flow(all...)
-	r.step(1, &Write{ID: 3, Req: aclsOn("read")})
-	r.flow(all...)
+	r.deliverAll(all...)
+	r.step(1, &Write{ID: 3, Req: enableACLs("read")})
+	r.deliverAll(all...)
 	r.asU(2, 4, "b")
 	r.setAsU(2, 5, cib.AttrUpdate{Name: "standby", Value: "on"})
-	r.flow(all...)
+	r.deliverAll(all...)
 	if !r.answered(2) || r.answers[2] != nil || !isDenied(r.answers[4]) || !isDenied(r.answers[5]) {
 		t.Errorf("allowed: %v, denied: %v, %v", r.answers[2], r.answers[4], r.answers[5])
 	}
@@ -104,12 +104,12 @@ func TestOldProtocolChecksACLsOnlyOnSender(t *testing.T) {
 }
 
 func TestAttributeUpdatesAreCheckedAgainstACLs(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	all := []messaging.NodeID{1, 2, 3}
-	r.step(1, &Write{ID: 1, Req: aclsOn("write")})
+	r.step(1, &Write{ID: 1, Req: enableACLs("write")})
 	r.step(1, &SetAttr{ID: 2, Up: attrs.Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{Node: "node1", Name: "terminate", Value: "false"}}})
 	// The update above also creates the node_state element that will hold the user's attributes.
-	r.flow(all...)
+	r.deliverAll(all...)
 	id := uint64(10)
 	for _, tt := range []struct {
 		up     cib.AttrUpdate
@@ -129,7 +129,7 @@ func TestAttributeUpdatesAreCheckedAgainstACLs(t *testing.T) {
 	} {
 		id++
 		r.setAsU(2, id, tt.up)
-		r.flow(all...)
+		r.deliverAll(all...)
 		if !r.answered(id) || isDenied(r.answers[id]) != tt.denied || !tt.denied && r.answers[id] != nil {
 			t.Errorf("%+v: %v", tt.up, r.answers[id])
 		}

@@ -33,10 +33,10 @@ const (
 	// compareAfter is the number of ticks without a configuration write after which the
 	// members compare the digests of their documents.
 	compareAfter = 2
-	// hangsAfter is the number of ticks after which an unresponsive disk counts as failed.
+	// diskTimeoutTicks is the number of ticks after which an unresponsive disk counts as failed.
 	// This time is shorter than the default timeout of a write, and longer than the pause
 	// between attempts to write to a failing disk.
-	hangsAfter = 40
+	diskTimeoutTicks = 40
 )
 
 // An Event is an input to the replication state machine, [Core].

@@ -45,7 +45,7 @@ func (c *Core) deliver(from messaging.MemberID, body []byte) {
 	case kindState:
 		c.handleStatement(from, m)
 	case kindPart:
-		c.received(from, m)
+		c.onPart(from, m)
 	}
 }
 
@@ -53,36 +53,36 @@ func (c *Core) deliver(from messaging.MemberID, body []byte) {
 func (c *Core) deliverInGroup(from messaging.MemberID, m message) {
 	switch m.Kind {
 	case kindAck:
-		c.echoed(from, m)
+		c.onEcho(from, m)
 	case kindAsk:
 		if from != c.self {
 			c.wantEcho(c.hasTerms())
 			c.wantEcho(false)
 		}
 	case kindRing:
-		c.ringReported(m.Ring)
+		c.onRingReport(m.Ring)
 	case kindPromise:
-		c.promised(from, m)
+		c.onPromise(from, m)
 	case kindConfirm:
-		c.confirm(from, m)
+		c.onConfirm(from, m)
 	case kindCompare:
-		c.compare()
+		c.sendDigest()
 	}
 }
 
 // apply applies one write at its position in the message order.
 func (c *Core) apply(from messaging.MemberID, m message) {
-	var o *op
+	var o *pendingWrite
 	if from == c.self {
 		o = c.ops[m.Seq]
-		if m.Seq == c.gathered {
-			c.gathered = 0
+		if m.Seq == c.batchInFlight {
+			c.batchInFlight = 0
 		}
 	}
-	if m.Kind == kindAttrs && c.negotiated.version < sinceAttributes {
-		if o != nil { // no member applies this batch; older releases do not even give it a position
+	if m.Kind == kindAttrs && c.negotiated.version < versionBatchedAttrs {
+		if o != nil { // all members skip the batch, because older releases cannot decode it
 			delete(c.ops, o.seq)
-			c.resubmitSeparately(o.asks, o.seq)
+			c.resubmitSeparately(o.updates, o.seq)
 		}
 		return
 	}
@@ -96,7 +96,7 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 	durable := m.Kind == kindWrite && !m.Req.HeldOnly && !volatile && err == nil
 	if from != c.self {
 		onDisk := durable && c.hasTerms()
-		if m.All || c.echoes(from, onDisk) {
+		if m.All || c.mustEcho(from, onDisk) {
 			c.wantEcho(onDisk)
 		}
 		return
@@ -105,55 +105,55 @@ func (c *Core) apply(from messaging.MemberID, m message) {
 		o.applied, o.pos, o.result, o.err = true, c.applied, res, err
 		if durable {
 			o.durable, o.persist, o.quorate = true, c.persisted, c.hadQuorum && c.hasTerms()
-			o.unconfirmed = c.hasTerms() && !c.auth.decided()
+			o.unconfirmed = c.hasTerms() && !c.auth.isDecided()
 		}
 		c.waits = append(c.waits, o)
 	}
-	c.settle()
+	c.answerCompletedWrites()
 }
 
 // applyOnce executes a message. If the message is a retry with a known request ID,
 // applyOnce returns the result of the first attempt instead. On the replica that sent the
 // message, o is the pending write, and receives one error for each attribute update.
-func (c *Core) applyOnce(from messaging.MemberID, m *message, o *op) (cib.Result, bool, error) {
-	if c.negotiated.version >= sinceAttributes && (m.Kind == kindAttr || m.Kind == kindAttrs) {
-		errs := c.applyAll(from, m.updates())
+func (c *Core) applyOnce(from messaging.MemberID, m *message, o *pendingWrite) (cib.Result, bool, error) {
+	if c.negotiated.version >= versionBatchedAttrs && (m.Kind == kindAttr || m.Kind == kindAttrs) {
+		errs := c.applyBatch(from, m.updates())
 		res := cib.Result{Version: operation.VersionOf(c.root)}
 		if m.Kind == kindAttr {
 			return res, true, errs[0]
 		}
 		if o != nil {
-			for i, a := range o.asks {
+			for i, a := range o.updates {
 				a.err = errs[i]
 			}
 		}
 		return res, true, nil
 	}
 	key := m.key()
-	if key == "" || c.negotiated.version < sinceRequestIDs {
+	if key == "" || c.negotiated.version < versionRequestIDs {
 		return c.execute(from, m)
 	}
 	if a, again := c.results.byKey[key]; again {
 		return a.Result, a.Light, a.error()
 	}
 	res, volatile, err := c.execute(from, m)
-	c.results.put(answer{Key: key, Result: res, Err: asError(err), Light: volatile})
+	c.results.put(cachedResult{Key: key, Result: res, Err: asError(err), Light: volatile})
 	return res, volatile, err
 }
 
-// Method execute executes a message. Its boolean result is true if the change affects
-// only the status section, which is not stored on disk.
+// execute applies a write, an attribute update or a flush. Its boolean result is true if the
+// change affects only the status section, which is not stored on disk.
 func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, volatile bool, err error) {
 	switch m.Kind {
 	case kindWrite:
-		m.Meta.KeepStatus, m.Meta.Decided = true, c.negotiated.version < sinceAccess
+		m.Meta.KeepStatus, m.Meta.Decided = true, c.negotiated.version < versionACLChecks
 		return c.write(cib.Request(*m.Req), *m.Meta)
 	case kindAttr:
-		if c.negotiated.version >= sinceAccess {
-			err = c.maySet(*m.Attr)
+		if c.negotiated.version >= versionACLChecks {
+			err = c.checkAttrAccess(*m.Attr)
 		}
 		if err == nil {
-			err = c.updateOld(from, *m.Attr)
+			err = c.applyLegacyUpdate(from, *m.Attr)
 		}
 		res.Version = operation.VersionOf(c.root)
 	case kindFlush:
@@ -165,15 +165,15 @@ func (c *Core) execute(from messaging.MemberID, m *message) (res cib.Result, vol
 
 // flush writes the dampened values of an attribute, or of all attributes if name is "".
 func (c *Core) flush(name string) {
-	if c.negotiated.version < sinceAttributes {
-		if err := c.requests(c.table.Flush(c.root, name), ""); err != nil {
+	if c.negotiated.version < versionBatchedAttrs {
+		if err := c.applyAttrWrites(c.table.Flush(c.root, name), ""); err != nil {
 			c.notice(1, "attribute not written", "name", name, "err", err)
 		}
 		return
 	}
 	c.table.Expire(name)
 	if failed := c.writeDue(); len(failed) > 0 {
-		c.notice(1, "attributes not written", "name", name, "count", len(failed), "err", failed.first(""))
+		c.notice(1, "attributes not written", "name", name, "count", len(failed), "err", failed.firstError(""))
 	}
 }
 
@@ -195,7 +195,7 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, vola
 	// A merge prefers a document that has received writes. The controllers' own writes are
 	// not counted, because every new DC repeats them.
 	if out.Config && !req.HeldOnly && c.hasTerms() {
-		c.record.count(c.group)
+		c.record.countChange(c.group)
 		c.stampWrite()
 		raised := out.Result.Version.AdminEpoch > operation.VersionOf(old).AdminEpoch
 		if raised && req.Op != cib.OpErase && req.Op != cib.OpUpgrade {
@@ -208,9 +208,9 @@ func (c *Core) write(req cib.Request, meta operation.Meta) (res cib.Result, vola
 	return out.Result, !out.Config, nil
 }
 
-// updateOld applies an attribute update as the protocol versions before sinceAttributes
+// applyLegacyUpdate applies an attribute update as the protocol versions before versionBatchedAttrs
 // do.
-func (c *Core) updateOld(from messaging.MemberID, up attrs.Update) error {
+func (c *Core) applyLegacyUpdate(from messaging.MemberID, up attrs.Update) error {
 	up.Old = true
 	eff, err := c.table.Apply(c.root, up)
 	if err != nil {
@@ -221,15 +221,15 @@ func (c *Core) updateOld(from messaging.MemberID, up attrs.Update) error {
 			c.act(&StartTimer{Name: t.Name, After: t.After})
 		}
 	}
-	return c.requests(eff.Writes, up.User)
+	return c.applyAttrWrites(eff.Writes, up.User)
 }
 
-// The method requests applies the CIB writes that result from attribute updates, and
+// applyAttrWrites applies the CIB writes that result from attribute updates, and
 // returns the first error.
-func (c *Core) requests(reqs []cib.Request, user string) error {
+func (c *Core) applyAttrWrites(reqs []cib.Request, user string) error {
 	var first error
 	for _, req := range reqs {
-		meta := operation.Meta{Client: req.Client, User: user, KeepStatus: true, Decided: c.negotiated.version < sinceAccess}
+		meta := operation.Meta{Client: req.Client, User: user, KeepStatus: true, Decided: c.negotiated.version < versionACLChecks}
 		if _, _, err := c.write(req, meta); err != nil && first == nil {
 			first = err
 		}

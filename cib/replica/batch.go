@@ -18,9 +18,9 @@ import (
 // accumulate for the next. A batch of hundreds of updates costs one message, one document change and one
 // notification.
 
-// sinceAttributes is the protocol version that introduced batched updates. It also made an
+// versionBatchedAttrs is the protocol version that introduced batched updates. It also made an
 // attribute's properties the same on all nodes (see [attrs.Table.Take]).
-const sinceAttributes = 4
+const versionBatchedAttrs = 4
 
 // Limits of one batch of updates. Updates that do not fit go into the next batch.
 const (
@@ -28,8 +28,8 @@ const (
 	maxUpdatesLen = 256 << 10
 )
 
-// The ask type holds a client's attribute update until the update is answered.
-type ask struct {
+// pendingUpdate holds a client's attribute update until the update is answered.
+type pendingUpdate struct {
 	id  uint64
 	up  attrs.Update
 	err error
@@ -62,7 +62,7 @@ type sentFields struct {
 	ID          string        `codec:"k,omitempty"`
 }
 
-// The method updates returns the attribute updates that a message contains.
+// updates returns the attribute updates that a message contains.
 func (m *message) updates() []attrs.Update {
 	if m.Kind == kindAttr {
 		return []attrs.Update{*m.Attr}
@@ -74,25 +74,25 @@ func (m *message) updates() []attrs.Update {
 	return list
 }
 
-// update accepts an attribute update from a client.
-func (c *Core) update(id uint64, up attrs.Update) {
+// submitUpdate accepts an attribute update from a client.
+func (c *Core) submitUpdate(id uint64, up attrs.Update) {
 	switch {
 	case up.Flush:
 		c.submit(id, message{Kind: kindFlush, Name: up.Name})
-	case c.mode == ModeRefused || c.negotiated.version < sinceAttributes:
-		c.updateAlone(id, up)
+	case c.mode == ModeRefused || c.negotiated.version < versionBatchedAttrs:
+		c.submitUnbatched(id, up)
 	default:
 		if err := c.checkAccess(&message{Kind: kindAttr, Attr: &up}); err != nil {
 			c.act(&Answer{ID: id, Err: err})
 			return
 		}
-		c.asks = append(c.asks, &ask{id: id, up: up})
+		c.queuedUpdates = append(c.queuedUpdates, &pendingUpdate{id: id, up: up})
 		c.byID[id] = 0
 	}
 }
 
-// updateAlone sends one update in the unbatched form that older releases understand.
-func (c *Core) updateAlone(id uint64, up attrs.Update) {
+// submitUnbatched sends one update in the unbatched form that older releases understand.
+func (c *Core) submitUnbatched(id uint64, up attrs.Update) {
 	if c.mode != ModeAlone && (up.Utilization || up.DampenOnly && up.Pattern) {
 		c.act(&Answer{ID: id, Err: &cib.Error{
 			Code: cib.CodeProtocol, Op: cib.OpModify, What: cib.OutcomeLater,
@@ -111,20 +111,20 @@ func (c *Core) updateAlone(id uint64, up attrs.Update) {
 	c.submit(id, message{Kind: kindAttr, Attr: &up, All: up.Everywhere})
 }
 
-// gather sends the queued updates as a batch, unless the previous batch is still in flight.
-func (c *Core) gather() {
-	for c.gathered == 0 && len(c.asks) > 0 {
+// sendBatch sends the queued updates as a batch, unless the previous batch is still in flight.
+func (c *Core) sendBatch() {
+	for c.batchInFlight == 0 && len(c.queuedUpdates) > 0 {
 		n, size := 0, 0
-		for n < min(len(c.asks), maxUpdates) && size < maxUpdatesLen && (n == 0 || !c.asks[n].up.Everywhere) {
-			size += len(c.asks[n].up.Name) + len(c.asks[n].up.Value)
+		for n < min(len(c.queuedUpdates), maxUpdates) && size < maxUpdatesLen && (n == 0 || !c.queuedUpdates[n].up.Everywhere) {
+			size += len(c.queuedUpdates[n].up.Name) + len(c.queuedUpdates[n].up.Value)
 			n++
-			if c.asks[n-1].up.Everywhere {
+			if c.queuedUpdates[n-1].up.Everywhere {
 				break // this update waits for all nodes, so keep later updates out of its batch
 			}
 		}
-		list := c.asks[:n:n]
-		c.asks = c.asks[n:]
-		if c.mode == ModeRefused || c.negotiated.version < sinceAttributes {
+		list := c.queuedUpdates[:n:n]
+		c.queuedUpdates = c.queuedUpdates[n:]
+		if c.mode == ModeRefused || c.negotiated.version < versionBatchedAttrs {
 			c.resubmitSeparately(list, 0)
 			continue
 		}
@@ -134,25 +134,25 @@ func (c *Core) gather() {
 			m.Attrs = append(m.Attrs, sentUpdate{sentFields(a.up.AttrUpdate), a.up.NodeID})
 			c.byID[a.id] = c.seq
 		}
-		o := &op{seq: c.seq, asks: list, body: encode(&m), all: list[0].up.Everywhere}
-		c.ops[o.seq], c.gathered = o, o.seq
+		o := &pendingWrite{seq: c.seq, updates: list, body: encode(&m), all: list[0].up.Everywhere}
+		c.ops[o.seq], c.batchInFlight = o, o.seq
 		c.sendOp(o)
 	}
 }
 
 // resubmitSeparately resubmits the updates of a batch one by one. It is used when a node with an older
 // release has joined since the batch was made.
-func (c *Core) resubmitSeparately(list []*ask, seq uint64) {
+func (c *Core) resubmitSeparately(list []*pendingUpdate, seq uint64) {
 	for _, a := range list {
 		if was, waits := c.byID[a.id]; waits && was == seq {
 			delete(c.byID, a.id)
-			c.update(a.id, a.up)
+			c.submitUpdate(a.id, a.up)
 		}
 	}
 }
 
-// applyAll applies a batch of updates and returns the error of each.
-func (c *Core) applyAll(from messaging.MemberID, list []attrs.Update) []error {
+// applyBatch applies a batch of updates and returns the error of each.
+func (c *Core) applyBatch(from messaging.MemberID, list []attrs.Update) []error {
 	errs := make([]error, len(list))
 	first := map[string]int{} // index of the first update with each request key
 	again := make([]int, len(list))
@@ -169,7 +169,7 @@ func (c *Core) applyAll(from messaging.MemberID, list []attrs.Update) []error {
 			}
 			first[key] = i
 		}
-		errs[i] = c.take(from, up)
+		errs[i] = c.applyToTable(from, up)
 	}
 	failed := c.writeDue()
 	version := operation.VersionOf(c.root)
@@ -179,19 +179,19 @@ func (c *Core) applyAll(from messaging.MemberID, list []attrs.Update) []error {
 			continue
 		}
 		if errs[i] == nil {
-			errs[i] = failed.of(up)
+			errs[i] = failed.errorFor(up)
 		}
 		key := updateKey(&up)
 		if _, known := c.results.byKey[key]; key == "" || known || cib.OutcomeOf(errs[i]) == cib.OutcomeLater {
 			continue // a temporary failure is not remembered, so that a retry is executed
 		}
-		c.results.put(answer{Key: key, Result: cib.Result{Version: version}, Err: asError(errs[i]), Light: true})
+		c.results.put(cachedResult{Key: key, Result: cib.Result{Version: version}, Err: asError(errs[i]), Light: true})
 	}
 	return errs
 }
 
-func (c *Core) take(from messaging.MemberID, up attrs.Update) error {
-	if err := c.maySet(up); err != nil {
+func (c *Core) applyToTable(from messaging.MemberID, up attrs.Update) error {
+	if err := c.checkAttrAccess(up); err != nil {
 		return err
 	}
 	timers, err := c.table.Take(c.root, up)
@@ -216,21 +216,21 @@ func updateError(err error) error {
 	return &cib.Error{Code: cib.CodeDataErr, Op: cib.OpModify, Msg: err.Error()}
 }
 
-// notWritten holds the errors of attributes that could not be written to the document.
-type notWritten map[attrs.Key]error
+// writeErrors holds the errors of attributes that could not be written to the document.
+type writeErrors map[attrs.Key]error
 
-// The "of" method returns the reason why an update could not be written to the document,
+// errorFor returns the reason why an update could not be written to the document,
 // or nil.
-func (n notWritten) of(up attrs.Update) error {
+func (n writeErrors) errorFor(up attrs.Update) error {
 	if len(n) == 0 || !up.Pattern {
 		return n[attrs.Key{NodeID: up.NodeID, Name: up.Name}]
 	}
-	return n.first(up.NodeID)
+	return n.firstError(up.NodeID)
 }
 
-// Method first returns one of the errors for the given node's attributes, or for any
+// firstError returns one of the errors for the given node's attributes, or for any
 // node's if node is "". All replicas choose the same error.
-func (n notWritten) first(node string) error {
+func (n writeErrors) firstError(node string) error {
 	var first error
 	for key, err := range n {
 		if (node == "" || key.NodeID == node) && (first == nil || err.Error() < first.Error()) {
@@ -242,28 +242,28 @@ func (n notWritten) first(node string) error {
 
 // writeDue writes all attribute values that are due. It makes as few changes to the
 // document as possible.
-func (c *Core) writeDue() notWritten {
+func (c *Core) writeDue() writeErrors {
 	due := c.table.Due()
-	err := c.requests(c.table.Writes(c.root, due), "")
+	err := c.applyAttrWrites(c.table.Writes(c.root, due), "")
 	if err == nil {
 		return nil
 	}
-	failed := notWritten{}
+	failed := writeErrors{}
 	if len(due) == 1 {
 		failed[due[0].Key] = err
 		return failed
 	}
 	for _, e := range due { // write them one by one, so that one bad value does not block the others
-		if err := c.requests(c.table.Writes(c.root, []attrs.Entry{e}), ""); err != nil {
+		if err := c.applyAttrWrites(c.table.Writes(c.root, []attrs.Entry{e}), ""); err != nil {
 			failed[e.Key] = err
 		}
 	}
 	return failed
 }
 
-// finishAll answers all updates of a batch.
-func (c *Core) finishAll(o *op) {
-	for _, a := range o.asks {
+// finishBatch answers all updates of a batch.
+func (c *Core) finishBatch(o *pendingWrite) {
+	for _, a := range o.updates {
 		if was, waits := c.byID[a.id]; waits && was == o.seq {
 			delete(c.byID, a.id)
 			c.act(&Answer{ID: a.id, Result: o.result, Err: cmp.Or(a.err, o.err)})

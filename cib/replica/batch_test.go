@@ -17,14 +17,14 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// set submits an update of an attribute of node 1.
-func (r *rig) set(n messaging.NodeID, id uint64, up cib.AttrUpdate) {
+// setAttr submits an update of an attribute of node 1.
+func (r *testGroup) setAttr(n messaging.NodeID, id uint64, up cib.AttrUpdate) {
 	up.Node = "node1"
 	r.step(n, &SetAttr{ID: id, Up: attrs.Update{NodeID: "1", AttrUpdate: up}})
 }
 
-// same checks that the nodes have identical state, and returns their attributes.
-func (r *rig) same(nodes ...messaging.NodeID) string {
+// checkSameState checks that the nodes have identical state, and returns their attributes.
+func (r *testGroup) checkSameState(nodes ...messaging.NodeID) string {
 	r.t.Helper()
 	for _, n := range nodes {
 		if r.cores[n].digest() != r.cores[nodes[0]].digest() {
@@ -35,18 +35,18 @@ func (r *rig) same(nodes ...messaging.NodeID) string {
 }
 
 func TestConcurrentAttributeUpdatesAreBatched(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	before := operation.VersionOf(r.cores[1].Root())
 	for i := range uint64(100) {
-		r.set(1, 1+i, cib.AttrUpdate{Name: "count", Value: "value++"})
+		r.setAttr(1, 1+i, cib.AttrUpdate{Name: "count", Value: "value++"})
 	}
-	r.set(1, 200, cib.AttrUpdate{Name: "bad", Value: "\x01"})
-	r.set(1, 201, cib.AttrUpdate{Name: "other", Value: "x"})
+	r.setAttr(1, 200, cib.AttrUpdate{Name: "bad", Value: "\x01"})
+	r.setAttr(1, 201, cib.AttrUpdate{Name: "other", Value: "x"})
 	if len(r.sent) != 1 {
 		t.Fatalf("%d messages are under way", len(r.sent))
 	}
-	r.flow(1, 2, 3)
-	if got := r.same(1, 2, 3); got != "[{node1 count 100} {node1 other x}]" {
+	r.deliverAll(1, 2, 3)
+	if got := r.checkSameState(1, 2, 3); got != "[{node1 count 100} {node1 other x}]" {
 		t.Error(got)
 	}
 	if now := operation.VersionOf(r.cores[1].Root()); now.NumUpdates != before.NumUpdates+2 {
@@ -65,17 +65,17 @@ func TestConcurrentAttributeUpdatesAreBatched(t *testing.T) {
 // If a node that runs the first release joins while updates are in flight, each update is
 // still applied exactly once.
 func TestPendingUpdatesApplyOnceWhenOldReplicaJoins(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	for i := range uint64(10) {
-		r.set(1, 1+i, cib.AttrUpdate{Name: "count", Value: "value++"})
+		r.setAttr(1, 1+i, cib.AttrUpdate{Name: "count", Value: "value++"})
 	}
-	r.set(1, 11, cib.AttrUpdate{Name: "cpu", Value: "4", Utilization: true})
+	r.setAttr(1, 11, cib.AttrUpdate{Name: "cpu", Value: "4", Utilization: true})
 	r.add(4, document.Empty(""))
 	r.cores[4].supported = protocol.Range{Oldest: 1, Newest: 1}
 	all := []messaging.NodeID{1, 2, 3, 4}
-	r.group(all, all[3:], nil)
-	r.flow(all...)
-	if got := r.same(all...); got != "[{node1 count 10}]" {
+	r.changeMembership(all, all[3:], nil)
+	r.deliverAll(all...)
+	if got := r.checkSameState(all...); got != "[{node1 count 10}]" {
 		t.Error(got)
 	}
 	for i := range uint64(10) {
@@ -92,9 +92,9 @@ func TestPendingUpdatesApplyOnceWhenOldReplicaJoins(t *testing.T) {
 }
 
 func TestAttributeUpdateCanWaitForAllNodes(t *testing.T) {
-	r := three(t)
-	r.set(1, 1, cib.AttrUpdate{Name: "a", Value: "1"})
-	r.set(1, 2, cib.AttrUpdate{Name: "b", Value: "1", Everywhere: true})
+	r := newGroupOfThree(t)
+	r.setAttr(1, 1, cib.AttrUpdate{Name: "a", Value: "1"})
+	r.setAttr(1, 2, cib.AttrUpdate{Name: "b", Value: "1", Everywhere: true})
 	var behind []Deliver // messages not yet delivered to node 3, which hangs
 	for len(r.sent) > 0 {
 		d := r.sent[0]
@@ -109,29 +109,29 @@ func TestAttributeUpdateCanWaitForAllNodes(t *testing.T) {
 	for _, d := range behind {
 		r.step(3, &d)
 	}
-	r.flow(1, 2, 3)
+	r.deliverAll(1, 2, 3)
 	if !r.answered(2) || r.answers[2] != nil {
 		t.Errorf("with node 3: %v", r.answers)
 	}
 }
 
 func TestFlushWritesDampenedValues(t *testing.T) {
-	r := three(t)
-	r.set(2, 1, cib.AttrUpdate{Name: "a", Value: "1", Dampen: 1e10})
-	r.flow(1, 2, 3)
+	r := newGroupOfThree(t)
+	r.setAttr(2, 1, cib.AttrUpdate{Name: "a", Value: "1", Dampen: 1e10})
+	r.deliverAll(1, 2, 3)
 	if strings.Contains(string(document.Format(r.cores[1].Root())), `name="a"`) {
 		t.Fatal("not dampened")
 	}
-	r.set(1, 2, cib.AttrUpdate{Flush: true})
-	r.flow(1, 2, 3)
+	r.setAttr(1, 2, cib.AttrUpdate{Flush: true})
+	r.deliverAll(1, 2, 3)
 	if !r.answered(2) || !strings.Contains(string(document.Format(r.cores[1].Root())), `name="a"`) {
-		t.Errorf("answers %v, attributes %s", r.answers, r.same(1, 2, 3))
+		t.Errorf("answers %v, attributes %s", r.answers, r.checkSameState(1, 2, 3))
 	}
 }
 
 // An update that was refused because the table was full succeeds on retry once there is room.
 func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	var entries []attrs.Entry
 	for i := range attrs.MaxEntries {
 		entries = append(entries, attrs.Entry{Key: attrs.Key{NodeID: "9", Name: fmt.Sprint(i)}, Private: true})
@@ -140,17 +140,17 @@ func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 		c.table = attrs.Load(entries, nil)
 	}
 	up := cib.AttrUpdate{Name: "new", Value: "1", ID: "x"}
-	r.set(1, 1, up)
-	r.flow(1, 2, 3)
+	r.setAttr(1, 1, up)
+	r.deliverAll(1, 2, 3)
 	if err := r.answers[1]; cib.OutcomeOf(err) != cib.OutcomeLater || !strings.Contains(fmt.Sprint(err), `"new" is new`) {
 		t.Errorf("in a full table: %v", err)
 	}
 	for _, c := range r.cores {
 		c.table.Forget("9")
 	}
-	r.set(2, 2, up)
-	r.flow(1, 2, 3)
-	if got := r.same(1, 2, 3); r.answers[2] != nil || got != "[{node1 new 1}]" {
+	r.setAttr(2, 2, up)
+	r.deliverAll(1, 2, 3)
+	if got := r.checkSameState(1, 2, 3); r.answers[2] != nil || got != "[{node1 new 1}]" {
 		t.Errorf("with room: %v, %s", r.answers[2], got)
 	}
 }
@@ -161,14 +161,14 @@ func TestRetriedUpdateIsAppliedAfterTemporaryFailure(t *testing.T) {
 func TestOldProtocolUpdatesAttributesWithoutSideEffects(t *testing.T) {
 	root := document.Empty("")
 	document.Unset(root, "validate-with")
-	r := newRig(t)
+	r := newTestGroup(t)
 	r.add(1, root)
 	r.cores[1].supported = protocol.Range{Oldest: 1, Newest: 1}
-	r.group([]messaging.NodeID{1}, []messaging.NodeID{1}, nil)
-	r.flow(1)
-	r.set(1, 1, cib.AttrUpdate{Name: "a", Value: "1"})
-	r.flow(1)
-	if with, has := document.Lookup(r.cores[1].Root(), "validate-with"); has || r.same(1) != "[{node1 a 1}]" {
-		t.Errorf("validate-with=%q, attributes %s", with, r.same(1))
+	r.changeMembership([]messaging.NodeID{1}, []messaging.NodeID{1}, nil)
+	r.deliverAll(1)
+	r.setAttr(1, 1, cib.AttrUpdate{Name: "a", Value: "1"})
+	r.deliverAll(1)
+	if with, has := document.Lookup(r.cores[1].Root(), "validate-with"); has || r.checkSameState(1) != "[{node1 a 1}]" {
+		t.Errorf("validate-with=%q, attributes %s", with, r.checkSameState(1))
 	}
 }

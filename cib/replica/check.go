@@ -25,22 +25,22 @@ const (
 	maxOutcomes = 1024
 )
 
-// check is the digest of the replica's state at one position in the message order.
-type check struct {
+// digestSample is the digest of the replica's state at one position in the message order.
+type digestSample struct {
 	n      uint64
 	digest string
 }
 
-// The outcomes type holds running checksums of recent write results (error codes and
+// resultChecksums holds running checksums of recent write results (error codes and
 // versions).
-type outcomes struct {
+type resultChecksums struct {
 	sums [maxOutcomes]uint64 // indexed by position
 	last uint64
 }
 
-func (o *outcomes) latest() uint64 { return o.sums[o.last%maxOutcomes] }
+func (o *resultChecksums) latest() uint64 { return o.sums[o.last%maxOutcomes] }
 
-func (o *outcomes) add(pos uint64, root *etree.Element, err error) {
+func (o *resultChecksums) add(pos uint64, root *etree.Element, err error) {
 	const fnvPrime = 1099511628211
 	v, code := operation.VersionOf(root), uint64(0)
 	if e, ok := errors.AsType[*cib.Error](err); ok {
@@ -53,25 +53,25 @@ func (o *outcomes) add(pos uint64, root *etree.Element, err error) {
 	o.sums[pos%maxOutcomes], o.last = sum, pos
 }
 
-// contradict reports whether this replica's checksum at position pos differs from sum.
-func (o *outcomes) contradict(pos, sum uint64) bool {
+// differsAt reports whether this replica's checksum at position pos differs from sum.
+func (o *resultChecksums) differsAt(pos, sum uint64) bool {
 	return pos <= o.last && o.last-pos < maxOutcomes && o.sums[pos%maxOutcomes] != sum
 }
 
-// matches reports whether the checksum and digest in another member's echo agree with
+// echoMatches reports whether the checksum and digest in another member's echo agree with
 // those that this replica computed.
-func (c *Core) matches(m message) bool {
+func (c *Core) echoMatches(m message) bool {
 	for _, ch := range c.checks {
 		if ch.n == m.ChkN && ch.digest != m.Chk {
 			return false
 		}
 	}
-	return !c.hasTerms() || !c.outcomes.contradict(m.Pos, m.Sum)
+	return !c.hasTerms() || !c.outcomes.differsAt(m.Pos, m.Sum)
 }
 
-// Method diverged starts a synchronization after a member is found to have a different
+// onDivergence starts a synchronization after a member is found to have a different
 // document.
-func (c *Core) diverged(from messaging.MemberID, pos uint64) {
+func (c *Core) onDivergence(from messaging.MemberID, pos uint64) {
 	if !c.resyncing {
 		c.notice(2, "replicas differ", "node", from.Node, "position", pos, "version", operation.VersionOf(c.root).String())
 	}
@@ -90,7 +90,7 @@ func (c *Core) resync() {
 func (c *Core) noteOutcome(from messaging.MemberID, m *message, err error) {
 	c.outcomes.add(c.applied, c.root, err)
 	if c.applied%checkEvery == 0 {
-		c.checks = appendBounded(c.checks, check{c.applied, c.digest()}, maxChecks)
+		c.checks = appendBounded(c.checks, digestSample{c.applied, c.digest()}, maxChecks)
 	}
 	if m.Kind != kindWrite || m.Meta.Client == controllerClient || len(c.members) == 1 {
 		return
@@ -119,11 +119,11 @@ func (c *Core) compareWhenQuiet() {
 	}
 }
 
-// compare makes every member compute the digest of its state at the same position in the
+// sendDigest makes every member compute the digest of its state at the same position in the
 // message order, and send that digest in an echo.
-func (c *Core) compare() {
+func (c *Core) sendDigest() {
 	c.applied++
 	c.outcomes.add(c.applied, c.root, nil)
-	c.checks = appendBounded(c.checks, check{c.applied, c.digest()}, maxChecks)
+	c.checks = appendBounded(c.checks, digestSample{c.applied, c.digest()}, maxChecks)
 	c.wantEcho(false)
 }

@@ -27,40 +27,40 @@ type Core struct {
 	root    *etree.Element
 	writes  operation.Series // applies writes to root
 	table   attrs.Table
-	results answers // results of recent requests that have an ID
+	results resultCache // results of recent requests that have an ID
 	grants  grants
 	record  record
 
 	supported  protocol.Range // protocol versions that this replica supports
-	negotiated negotiated     // protocol version agreed at the latest synchronization
+	negotiated negotiation    // protocol version agreed at the latest synchronization
 
 	membership
 	ringState
 	position
 	storage
 
-	ops      map[uint64]*op    // this replica's unanswered writes, by sequence number
-	waits    []*op             // unanswered writes that are already applied, in order
-	byID     map[uint64]uint64 // caller's ID to sequence number; 0 for an update not sent yet
-	asks     []*ask            // attribute updates that have not been sent yet
-	gathered uint64            // sequence number of the batch in flight, or 0
-	seq      uint64
-	stale    uint64 // sequence number of the oldest waiting write at the latest tick
+	ops           map[uint64]*pendingWrite // this replica's unanswered writes, by sequence number
+	waits         []*pendingWrite          // unanswered writes that are already applied, in order
+	byID          map[uint64]uint64        // caller's ID to sequence number; 0 for an update not sent yet
+	queuedUpdates []*pendingUpdate         // attribute updates that have not been sent yet
+	batchInFlight uint64                   // sequence number of the batch in flight, or 0
+	seq           uint64
+	stale         uint64 // sequence number of the oldest waiting write at the latest tick
 
 	sync syncState
 	out  []Action
 }
 
-// The type membership holds what a replica knows about its current process group and about
+// membership holds what a replica knows about its current process group and about
 // the groups that it was in before.
 type membership struct {
 	mode    Mode
 	members []messaging.MemberID // does not include excluded members
 	tag     string               // identifies the current group and synchronization
 	lineage string               // tag of the latest group in which this replica was ready
-	group   string               // a short, unique name for that same group
-	// Field continuing lists the members that have never left since the group with the
-	// tag c.lineage was formed.
+	group   string               // short, unique name of the latest group in which this replica was ready
+	// continuing lists the members that have stayed in the process group without
+	// interruption since this replica was last ready.
 	continuing []messaging.MemberID
 	syncedSize int             // number of members at the latest synchronization
 	splitAt    cib.Version     // version at the latest synchronization, or when members last left
@@ -68,11 +68,11 @@ type membership struct {
 	// minority is set if this replica is in the smaller part of a group that split. It is cleared at the
 	// next synchronization.
 	minority bool
-	// Field witnesses lists the nodes of the group that are voters, according to the
-	// Voter flag in each node's stored [record].
-	witnesses []messaging.NodeID
-	auth      authority
-	hadQuorum bool // the group had quorum the last time that its quorum state was known
+	// presentVoters lists the group's nodes that count as voters, because their disks took part
+	// in an earlier term with a majority (see record.Voter).
+	presentVoters []messaging.NodeID
+	auth          quorumState
+	hadQuorum     bool // the group had quorum the last time that its quorum state was known
 }
 
 // ringState is what a replica knows about the ring.
@@ -89,46 +89,47 @@ type ringState struct {
 type position struct {
 	applied    uint64 // number of writes applied
 	acked      map[messaging.MemberID]echo
-	own        echoing
-	echoAll    bool // a neighbor hangs or cannot store, so every member must echo
-	confirming bool // a confirmation from this member is in flight
-	checks     []check
-	outcomes   outcomes
+	own        echoState
+	echoAll    bool // a member that normally acknowledges our writes cannot, so all members must
+	confirming bool // this member has sent a kindConfirm message that is still in flight
+	checks     []digestSample
+	outcomes   resultChecksums
 	compareIn  int  // ticks until digests are compared; 0 if no comparison is due
 	resyncing  bool // this member has asked for a synchronization
 }
 
-// The type storage holds what a replica knows about its disk and its snapshot.
+// storage holds what a replica knows about its disk and its snapshot.
 type storage struct {
 	persisted  uint64 // index of the latest Persist
 	mark       Mark   // mark of the latest Persist
 	stored     uint64 // index of the latest Persist that succeeded
-	unstored   []unstored
+	unstored   []pendingPersist
 	diskFailed bool   // the latest Stored reported an error
 	diskTicks  int    // ticks spent waiting for the disk since the latest Stored
 	overdue    uint64 // index of the latest Persist that timed out
-	promiseAt  uint64 // index of the Persist that stores the proposed term; 0 once the group is told
+	promiseAt  uint64 // index of the Persist for the proposed term; 0 after the promise is sent
 
 	resume        *savedStatus // snapshot of the previous process; nil after the first synchronization
 	changes       uint64
 	checkpointDue bool // the write being applied has changed a ticket
 }
 
-// op is an unanswered write that originated at this replica.
-type op struct {
+// pendingWrite is an unanswered write that originated at this replica.
+type pendingWrite struct {
 	id      uint64
 	seq     uint64
 	body    []byte
 	sent    bool
 	applied bool
-	all     bool   // every member must confirm the write, not just a majority
-	asks    []*ask // the attribute updates in the message, if it is a batch
-	pos     uint64 // position in the group's message order, once applied
-	persist uint64 // index of the Persist that must succeed before the reply
-	enough  bool   // enough members have confirmed the write
-	durable bool   // enough members must store the write, not just apply it
-	// The unconfirmed flag is set while the write still needs a [stamp] from the current
-	// group. The stamp counts the write as part of that group's [term].
+	all     bool             // every member must confirm the write, not just a majority
+	updates []*pendingUpdate // the attribute updates in the message, if it is a batch
+	pos     uint64           // position in the group's message order, once applied
+	persist uint64           // index of the Persist that must succeed before the reply
+	enough  bool             // enough members have confirmed the write
+	durable bool             // enough members must store the write, not just apply it
+	// unconfirmed is set if the write was applied before the current group agreed on an
+	// election [term]. The write must be stored again with a [stamp] from that term before
+	// it is acknowledged.
 	unconfirmed bool
 	quorate     bool // the group had quorum when the write was applied
 	result      cib.Result
@@ -141,10 +142,10 @@ type op struct {
 func New(root *etree.Element) *Core {
 	return &Core{
 		root:       root,
-		grants:     grants{}.follow(root, ""),
+		grants:     grants{}.updatedFrom(root, ""),
 		supported:  protocol.Range{Oldest: Oldest, Newest: Newest},
 		membership: membership{mode: ModeAlone, had: map[string]bool{}},
-		ops:        map[uint64]*op{},
+		ops:        map[uint64]*pendingWrite{},
 		byID:       map[uint64]uint64{},
 	}
 }
@@ -164,13 +165,13 @@ func (c *Core) Waiting() bool {
 // this replica's next [Stored] event.
 func (c *Core) AwaitsDisk() bool {
 	return c.promiseAt > 0 || c.own.wanted.durable > c.progress().durable ||
-		slices.ContainsFunc(c.waits, func(o *op) bool { return o.persist > c.stored })
+		slices.ContainsFunc(c.waits, func(o *pendingWrite) bool { return o.persist > c.stored })
 }
 
 // tick handles the timeouts for unresponsive members and disks, and starts a comparison of
 // digests when one is due.
 func (c *Core) tick() {
-	c.watchDisk()
+	c.checkDiskTimeout()
 	if c.mode == ModeMeeting {
 		c.checkSyncProgress()
 	}
@@ -180,7 +181,7 @@ func (c *Core) tick() {
 	c.compareWhenQuiet()
 	if len(c.waits) > 0 && !c.waits[0].enough {
 		if c.stale == c.waits[0].seq {
-			c.askAll()
+			c.requestEchoFromAll()
 		}
 		c.stale = c.waits[0].seq
 	}
@@ -204,23 +205,23 @@ func (c *Core) Step(ev Event) []Action {
 		c.self, c.node = ev.Self, ev.Self.Node
 		c.sendWaiting()
 	case *Quorum:
-		c.ringChanged(ev.View)
+		c.onQuorumView(ev.View)
 	case *View:
-		c.view(ev.Change)
+		c.onViewChange(ev.Change)
 	case *Deliver:
 		if ev.Transitional {
 			c.leaveTerm()
 		}
 		c.deliver(ev.From, ev.Body)
 	case *Lost:
-		c.lost()
+		c.onGroupLost()
 	case *Write:
 		c.submit(ev.ID, message{Kind: kindWrite, Req: (*sentRequest)(&ev.Req), Meta: &ev.Meta})
 	case *SetAttr:
-		c.update(ev.ID, ev.Up)
+		c.submitUpdate(ev.ID, ev.Up)
 	case *Stored:
 		c.diskTicks, c.overdue = 0, 0
-		c.storedTo(ev)
+		c.onStored(ev)
 	case *TimerFired:
 		c.send(message{Kind: kindFlush, Name: ev.Name})
 	case *Tick:
@@ -228,7 +229,7 @@ func (c *Core) Step(ev Event) []Action {
 	case *GiveUp:
 		c.giveUp(ev.ID)
 	}
-	c.gather()
+	c.sendBatch()
 	return c.out
 }
 
@@ -241,7 +242,7 @@ func (c *Core) giveUp(id uint64) {
 	o := c.ops[seq]
 	switch {
 	case seq == 0:
-		c.asks = slices.DeleteFunc(c.asks, func(a *ask) bool { return a.id == id })
+		c.queuedUpdates = slices.DeleteFunc(c.queuedUpdates, func(a *pendingUpdate) bool { return a.id == id })
 	case o != nil && !o.sent:
 		delete(c.ops, seq)
 	default:
@@ -280,7 +281,7 @@ func (c *Core) send(m message) {
 
 func (c *Core) submit(id uint64, m message) {
 	if c.mode == ModeRefused {
-		c.act(&Answer{ID: id, Err: c.refused()})
+		c.act(&Answer{ID: id, Err: c.excludedError()})
 		return
 	}
 	if err := c.checkAccess(&m); err != nil {
@@ -290,13 +291,13 @@ func (c *Core) submit(id uint64, m message) {
 	c.seq++
 	all := m.All
 	m.Proto, m.Seq, m.All = uint8(c.negotiated.version), c.seq, all || c.echoAll
-	o := &op{id: id, seq: c.seq, body: encode(&m), all: all}
+	o := &pendingWrite{id: id, seq: c.seq, body: encode(&m), all: all}
 	c.ops[c.seq] = o
 	c.byID[id] = c.seq
 	c.sendOp(o)
 }
 
-func (c *Core) sendOp(o *op) {
+func (c *Core) sendOp(o *pendingWrite) {
 	if c.self == (messaging.MemberID{}) {
 		return
 	}
@@ -304,31 +305,32 @@ func (c *Core) sendOp(o *op) {
 	c.act(&Multicast{Body: o.body})
 }
 
-// ordered returns this replica's unanswered writes in the order in which they were submitted.
-func (c *Core) ordered() []*op {
-	all := make([]*op, 0, len(c.ops))
+// pendingInOrder returns this replica's unanswered writes in the order in which they were
+// submitted.
+func (c *Core) pendingInOrder() []*pendingWrite {
+	all := make([]*pendingWrite, 0, len(c.ops))
 	for _, o := range c.ops {
 		all = append(all, o)
 	}
-	slices.SortFunc(all, func(a, b *op) int { return cmp.Compare(a.seq, b.seq) })
+	slices.SortFunc(all, func(a, b *pendingWrite) int { return cmp.Compare(a.seq, b.seq) })
 	return all
 }
 
 func (c *Core) sendWaiting() {
-	for _, o := range c.ordered() {
+	for _, o := range c.pendingInOrder() {
 		if !o.sent {
 			c.sendOp(o)
 		}
 	}
 }
 
-func (c *Core) finish(o *op) {
+func (c *Core) finish(o *pendingWrite) {
 	delete(c.ops, o.seq)
-	if o.seq == c.gathered {
-		c.gathered = 0
+	if o.seq == c.batchInFlight {
+		c.batchInFlight = 0
 	}
-	if o.asks != nil {
-		c.finishAll(o)
+	if o.updates != nil {
+		c.finishBatch(o)
 		return
 	}
 	if c.byID[o.id] != o.seq {
@@ -338,27 +340,31 @@ func (c *Core) finish(o *op) {
 	c.act(&Answer{ID: o.id, Result: o.result, Err: o.err})
 }
 
-// Method lost resets the group state after this replica has dropped out of its group.
+// onGroupLost resets the group state after this replica has dropped out of its group.
 // Writes that were already sent fail with an unknown outcome, because other members may
 // have applied them.
-func (c *Core) lost() {
-	for _, o := range c.ordered() {
+func (c *Core) onGroupLost() {
+	for _, o := range c.pendingInOrder() {
 		if o.sent {
-			o.err = &cib.Error{Code: cib.CodeDisconnect, Msg: "Connection to the cluster was lost: it is not known whether the change took effect", What: cib.OutcomeOpen}
+			o.err = &cib.Error{
+				Code: cib.CodeDisconnect,
+				Msg:  "Connection to the cluster was lost: it is not known whether the change took effect",
+				What: cib.OutcomeOpen,
+			}
 			c.finish(o)
 		}
 	}
 	c.waits = nil
 	c.noteSeparation()
-	c.auth, c.promiseAt, c.position = authority{}, 0, position{}
+	c.auth, c.promiseAt, c.position = quorumState{}, 0, position{}
 	c.ring, c.ringID = nil, messaging.RingID{}
 	c.self, c.members, c.mode = messaging.MemberID{}, nil, ModeAlone
 	c.lineage, c.tag, c.continuing = "", "", nil
-	c.sync, c.negotiated = syncState{}, negotiated{}
+	c.sync, c.negotiated = syncState{}, negotiation{}
 }
 
-// view handles a membership change.
-func (c *Core) view(ch *messaging.ConfigChange) {
+// onViewChange handles a membership change.
+func (c *Core) onViewChange(ch *messaging.ConfigChange) {
 	before := c.members
 	if ch.Ring.Seq >= c.ringID.Seq {
 		c.ringID = ch.Ring
@@ -366,13 +372,13 @@ func (c *Core) view(ch *messaging.ConfigChange) {
 	if c.resume != nil && c.resume.Ring != ch.Ring {
 		c.resume = nil // the ring has changed since the snapshot, or this node's stack was restarted
 	}
-	if len(ch.Joined) > 0 || len(c.without(ch.Members)) == 0 {
+	if len(ch.Joined) > 0 || len(c.withoutExcluded(ch.Members)) == 0 {
 		c.negotiated.refused = nil // an excluded member may have been upgraded, or only excluded members remain
 	}
-	c.members = c.without(ch.Members)
+	c.members = c.withoutExcluded(ch.Members)
 	if c.mode == ModeReady {
 		c.continuing = before
-		c.shrunk(before)
+		c.onMembersLeft(before)
 	}
 	wereContinuing := len(c.continuing)
 	c.continuing = slices.DeleteFunc(slices.Clone(c.continuing), func(m messaging.MemberID) bool {
@@ -380,7 +386,7 @@ func (c *Core) view(ch *messaging.ConfigChange) {
 		return slices.ContainsFunc(ch.Joined, is) || slices.ContainsFunc(ch.Left, is)
 	})
 	if len(c.continuing) < wereContinuing {
-		c.auth = authority{} // the members that left may have continued without this one
+		c.auth = quorumState{} // the members that left may have continued without this one
 	}
 	c.forgetDeparted(ch.Left)
 	if c.mode == ModeRefused && c.negotiated.refused != nil {
@@ -388,25 +394,25 @@ func (c *Core) view(ch *messaging.ConfigChange) {
 	}
 	if c.mode == ModeReady && len(ch.Joined) == 0 {
 		c.notice(0, "member left", "members", len(c.members))
-		// A tag made from the member list alone might not be unique, because the same
+		// A group tag made from the member list alone might not be unique, because the same
 		// members may have formed a group before. Derive the new tag from the current one
 		// instead.
-		c.newGroup(chain(c.tag, ch))
-		c.settle()
+		c.newGroup(deriveTag(c.tag, ch))
+		c.answerCompletedWrites()
 		if c.table.Pending() && c.members[0] == c.self {
 			c.send(message{Kind: kindFlush})
 		}
 		return
 	}
 	c.beginSync(tagOf(ch), false)
-	c.settle()
+	c.answerCompletedWrites()
 }
 
 // newGroup starts a new group, in which the positions of writes are counted from zero.
 func (c *Core) newGroup(tag string) {
 	c.tag, c.lineage = tag, tag
-	// The tag alone does not identify the group. Tags can repeat after the messaging layer
-	// loses its stored ring number.
+	// The tag alone does not identify the group, because it contains the ring number. That
+	// number can repeat if the messaging layer loses its stored state.
 	c.group = shortHash(tag, c.record.Promised, c.record.Last, operation.VersionOf(c.root))
 	c.position = position{acked: map[messaging.MemberID]echo{}}
 	c.changes++
@@ -416,8 +422,8 @@ func (c *Core) newGroup(tag string) {
 	for _, o := range c.waits {
 		o.pos = 0 // all remaining members have applied the write
 	}
-	c.unconfirm()
-	c.resetAuthority()
+	c.requireNewStamps()
+	c.resetQuorumState()
 	c.checkpoint()
 }
 
@@ -428,7 +434,7 @@ func tagOf(ch *messaging.ConfigChange) string {
 	return fmt.Sprintf("%s %v", ch.Ring, ch.Members)
 }
 
-func chain(before string, ch *messaging.ConfigChange) string {
+func deriveTag(before string, ch *messaging.ConfigChange) string {
 	sum := sha256.Sum256([]byte(before))
 	return tagOf(ch) + " " + hex.EncodeToString(sum[:8])
 }

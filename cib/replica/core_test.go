@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// rig is a group of replicas in which the test controls the delivery of every message.
-type rig struct {
+// testGroup is a group of replicas in which the test controls the delivery of every message.
+type testGroup struct {
 	t       *testing.T
 	cores   map[messaging.NodeID]*Core
 	sent    []Deliver // undelivered messages, in the order sent
@@ -30,13 +30,13 @@ type rig struct {
 	ring    uint64
 }
 
-func newRig(t *testing.T) *rig {
-	return &rig{t: t, cores: map[messaging.NodeID]*Core{}, answers: map[uint64]error{}}
+func newTestGroup(t *testing.T) *testGroup {
+	return &testGroup{t: t, cores: map[messaging.NodeID]*Core{}, answers: map[uint64]error{}}
 }
 
 func member(n messaging.NodeID) messaging.MemberID { return messaging.MemberID{Node: n, Client: 1} }
 
-func (r *rig) step(n messaging.NodeID, ev Event) {
+func (r *testGroup) step(n messaging.NodeID, ev Event) {
 	for _, a := range slices.Clone(r.cores[n].Step(ev)) {
 		switch a := a.(type) {
 		case *Multicast:
@@ -53,14 +53,14 @@ func (r *rig) step(n messaging.NodeID, ev Event) {
 }
 
 // add starts a replica with a document.
-func (r *rig) add(n messaging.NodeID, root *etree.Element) {
+func (r *testGroup) add(n messaging.NodeID, root *etree.Element) {
 	r.cores[n] = New(root)
 	r.step(n, &Joined{Self: member(n)})
 }
 
-// group announces a new membership to the given nodes. The arguments joined and left are
+// changeMembership announces a new membership to the given nodes. The arguments joined and left are
 // the differences from the previous membership.
-func (r *rig) group(nodes, joined, left []messaging.NodeID) {
+func (r *testGroup) changeMembership(nodes, joined, left []messaging.NodeID) {
 	r.ring++
 	ch := &messaging.ConfigChange{Ring: messaging.RingID{Rep: nodes[0], Seq: r.ring}}
 	for _, n := range nodes {
@@ -77,8 +77,8 @@ func (r *rig) group(nodes, joined, left []messaging.NodeID) {
 	}
 }
 
-// flow delivers messages among the given nodes until no message is left.
-func (r *rig) flow(nodes ...messaging.NodeID) {
+// deliverAll delivers messages among the given nodes until no message is left.
+func (r *testGroup) deliverAll(nodes ...messaging.NodeID) {
 	for i := 0; len(r.sent) > 0; i++ {
 		if i > 10_000 {
 			r.t.Fatal("the group never stops sending messages")
@@ -95,26 +95,26 @@ func (r *rig) flow(nodes ...messaging.NodeID) {
 }
 
 // write submits the creation of a resource.
-func (r *rig) write(n messaging.NodeID, id uint64, name string) {
+func (r *testGroup) write(n messaging.NodeID, id uint64, name string) {
 	r.step(n, &Write{ID: id, Req: cib.Request{
 		Op: cib.OpCreate, Section: "resources", Data: fmt.Appendf(nil, `<primitive id=%q class="lsb" type="x"/>`, name),
 	}})
 }
 
-func (r *rig) answered(id uint64) bool {
+func (r *testGroup) answered(id uint64) bool {
 	_, ok := r.answers[id]
 	return ok
 }
 
-// The function three returns a synchronized group of three replicas.
-func three(t *testing.T) *rig {
-	r := newRig(t)
+// newGroupOfThree returns a synchronized group of three replicas.
+func newGroupOfThree(t *testing.T) *testGroup {
+	r := newTestGroup(t)
 	all := []messaging.NodeID{1, 2, 3}
 	for _, n := range all {
 		r.add(n, document.Empty(""))
 	}
-	r.group(all, all, nil)
-	r.flow(all...)
+	r.changeMembership(all, all, nil)
+	r.deliverAll(all...)
 	for n, c := range r.cores {
 		if c.Mode() != ModeReady {
 			t.Fatalf("node %d is %s", n, c.Mode())
@@ -126,13 +126,13 @@ func three(t *testing.T) *rig {
 func has(root *etree.Element, id string) bool { return document.ByID(root, "", id) != nil }
 
 func TestWriteWaitsForMajority(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	r.write(1, 7, "a")
 	d := r.sent[0]
 	r.sent = nil
 	r.step(1, &d)
 	if !has(r.cores[1].Root(), "a") || r.answered(7) {
-		t.Fatal("answered when only the origin held it")
+		t.Fatal("the write was acknowledged when only its origin had applied it")
 	}
 	r.step(2, &d)
 	echo := r.sent
@@ -170,7 +170,7 @@ func TestWriteWaitsForDisk(t *testing.T) {
 			actions = more
 		}
 	}
-	st := state{Version: operation.VersionOf(c.root), Digest: c.digest(), Min: 1, Max: 1}
+	st := statement{Version: operation.VersionOf(c.root), Digest: c.digest(), Min: 1, Max: 1}
 	deliver([]Action{&Multicast{Body: encode(&message{Kind: kindState, Tag: c.tag, St: &st})}})
 	if c.Mode() != ModeReady {
 		t.Fatal(c.Mode())
@@ -209,7 +209,7 @@ func TestOnlyMajorityAcknowledgesWritesAfterSplit(t *testing.T) {
 		{[]messaging.NodeID{1, 2}, []messaging.NodeID{3}, true},
 		{[]messaging.NodeID{1}, []messaging.NodeID{2, 3}, false},
 	} {
-		r := three(t)
+		r := newGroupOfThree(t)
 		r.write(1, 7, "a")
 		d := r.sent[0]
 		r.sent = nil
@@ -217,8 +217,8 @@ func TestOnlyMajorityAcknowledgesWritesAfterSplit(t *testing.T) {
 			r.step(n, &d)
 		}
 		r.sent = nil // the echo is lost in the membership change
-		r.group(tc.nodes, nil, tc.left)
-		r.flow(tc.nodes...)
+		r.changeMembership(tc.nodes, nil, tc.left)
+		r.deliverAll(tc.nodes...)
 		if !r.answered(7) || (r.answers[7] == nil) != tc.acked {
 			t.Errorf("with %v: answered %t, %v", tc.nodes, r.answered(7), r.answers[7])
 		}
@@ -226,20 +226,20 @@ func TestOnlyMajorityAcknowledgesWritesAfterSplit(t *testing.T) {
 }
 
 func TestJoiningNodeSuppliesConfigurationButNotStatus(t *testing.T) {
-	r := newRig(t)
+	r := newTestGroup(t)
 	r.add(1, document.Empty(""))
 	r.add(2, document.Empty(""))
-	r.group([]messaging.NodeID{1, 2}, []messaging.NodeID{1, 2}, nil)
-	r.flow(1, 2)
+	r.changeMembership([]messaging.NodeID{1, 2}, []messaging.NodeID{1, 2}, nil)
+	r.deliverAll(1, 2)
 	r.step(1, &Write{ID: 1, Req: cib.Request{Op: cib.OpCreate, Section: "status", Data: []byte(`<node_state id="1" uname="node1"/>`)}})
 	r.step(1, &SetAttr{ID: 2, Up: attrs.Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{Node: "node1", Name: "x", Value: "1", Private: true}}})
-	r.flow(1, 2)
+	r.deliverAll(1, 2)
 	newer := document.Empty("")
 	document.SetVersions(newer, 0, 9, 0)
 	document.Add(document.Section(newer, "resources"), "primitive", "id", "fromdisk", "class", "lsb", "type", "x")
 	r.add(3, newer)
-	r.group([]messaging.NodeID{1, 2, 3}, []messaging.NodeID{3}, nil)
-	r.flow(1, 2, 3)
+	r.changeMembership([]messaging.NodeID{1, 2, 3}, []messaging.NodeID{3}, nil)
+	r.deliverAll(1, 2, 3)
 	for n, c := range r.cores {
 		root := c.Root()
 		if !has(root, "fromdisk") || document.ChildWith(document.Section(root, "status"), "node_state", "id", "1") == nil {
@@ -261,11 +261,11 @@ func TestJoiningNodeSuppliesConfigurationButNotStatus(t *testing.T) {
 }
 
 func TestDivergedReplicasResynchronize(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	document.Set(r.cores[3].root, "no-quorum-panic", "1") // simulate memory corruption
 	for i := range 2 * checkEvery {
 		r.write(1, uint64(100+i), fmt.Sprint("p", i))
-		r.flow(1, 2, 3)
+		r.deliverAll(1, 2, 3)
 	}
 	for n, c := range r.cores {
 		if c.digest() != r.cores[1].digest() || document.Get(c.Root(), "no-quorum-panic") != "" {
@@ -278,13 +278,13 @@ func TestDivergedReplicasResynchronize(t *testing.T) {
 }
 
 func TestWritesWaitUntilSynchronizationEnds(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	r.add(4, document.Empty(""))
 	all := []messaging.NodeID{1, 2, 3, 4}
-	r.group(all, all[3:], nil)
-	r.write(2, 1, "a") // ordered after the statements but before the document
+	r.changeMembership(all, all[3:], nil)
+	r.write(2, 1, "a") // delivered in the middle of the synchronization
 	r.write(4, 2, "b")
-	r.flow(all...)
+	r.deliverAll(all...)
 	for n, c := range r.cores {
 		if !has(c.Root(), "a") || !has(c.Root(), "b") {
 			t.Errorf("node %d misses a write", n)
@@ -298,9 +298,9 @@ func TestWritesWaitUntilSynchronizationEnds(t *testing.T) {
 }
 
 func TestWriteQueueIsBoundedDuringSync(t *testing.T) {
-	r := three(t)
-	r.group([]messaging.NodeID{1, 2, 3}, []messaging.NodeID{3}, nil)
-	r.sent = nil // drop the statements, so that the synchronization never ends
+	r := newGroupOfThree(t)
+	r.changeMembership([]messaging.NodeID{1, 2, 3}, []messaging.NodeID{3}, nil)
+	r.sent = nil // drop the members' messages, so that the synchronization never ends
 	write := func(id uint64) {
 		r.step(1, &Write{ID: id, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: []byte("<x/>")}})
 		sent := r.sent[0]
@@ -319,7 +319,7 @@ func TestWriteQueueIsBoundedDuringSync(t *testing.T) {
 }
 
 func TestHungMemberDoesNotBlockWrites(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	// Node 2 would normally acknowledge the writes of node 1, but node 2 hangs. Node 3
 	// acknowledges them once node 1 asks all members.
 	r.write(1, 7, "a")
@@ -347,20 +347,20 @@ func TestHungMemberDoesNotBlockWrites(t *testing.T) {
 	r.write(1, 8, "b")
 	deliver()
 	if !r.answered(8) {
-		t.Error("the next write waits for the member that hangs, too")
+		t.Error("the next write also waited for the hung member")
 	}
 	// When node 2 resumes, it reaches the same state.
 	for _, d := range behind {
 		r.step(2, &d)
 	}
-	r.flow(1, 2, 3)
+	r.deliverAll(1, 2, 3)
 	if r.cores[2].digest() != r.cores[1].digest() {
 		t.Error("node 2 differs")
 	}
 }
 
 func TestSyncContinuesWithoutHungMember(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	newer := document.Empty("")
 	document.SetVersions(newer, 0, 9, 0)
 	r.cores[2].root = newer // the hung member also has a different document
@@ -402,14 +402,14 @@ func TestSyncContinuesWithoutHungMember(t *testing.T) {
 	for _, ev := range behind {
 		r.step(2, ev)
 	}
-	r.flow(all...)
+	r.deliverAll(all...)
 	if r.cores[2].Mode() != ModeReady || r.cores[2].digest() != r.cores[1].digest() || !has(r.cores[2].Root(), "held") {
 		t.Errorf("node 2 is %s with %s", r.cores[2].Mode(), document.Compact(r.cores[2].Root()))
 	}
 }
 
 func TestLargeDocumentIsSentInChunks(t *testing.T) {
-	r := newRig(t)
+	r := newTestGroup(t)
 	big := document.Empty("")
 	document.SetVersions(big, 0, 5, 0)
 	for i := range 20 {
@@ -418,13 +418,13 @@ func TestLargeDocumentIsSentInChunks(t *testing.T) {
 	}
 	r.add(1, big)
 	r.add(2, document.Empty(""))
-	r.group([]messaging.NodeID{1, 2}, []messaging.NodeID{1, 2}, nil)
+	r.changeMembership([]messaging.NodeID{1, 2}, []messaging.NodeID{1, 2}, nil)
 	for _, d := range r.sent {
 		if len(d.Body) > PartSize+4096 {
 			t.Errorf("a message of %d bytes", len(d.Body))
 		}
 	}
-	r.flow(1, 2)
+	r.deliverAll(1, 2)
 	if !document.Equal(r.cores[1].Root(), r.cores[2].Root()) {
 		t.Error("the documents differ")
 	}
@@ -433,7 +433,7 @@ func TestLargeDocumentIsSentInChunks(t *testing.T) {
 func FuzzDeliver(f *testing.F) {
 	meta := operation.Meta{Node: "n"}
 	f.Add(encode(&message{Proto: 1, Kind: kindWrite, Seq: 1, Req: &sentRequest{Op: cib.OpBump}, Meta: &meta}))
-	f.Add(encode(&message{Proto: 1, Kind: kindState, Tag: "x", St: &state{Digest: "d"}}))
+	f.Add(encode(&message{Proto: 1, Kind: kindState, Tag: "x", St: &statement{Digest: "d"}}))
 	f.Add(encode(&message{Proto: 1, Kind: kindPart, Part: &part{Total: 1, Data: []byte("<cib/>")}}))
 	f.Add(encode(&message{Proto: 1, Kind: kindAttr, Attr: &attrs.Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{Node: "n", Name: "x", Value: "value++"}}}))
 	f.Add(encode(&message{Proto: 1, Kind: kindAck, Pos: 1}))

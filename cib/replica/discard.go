@@ -16,17 +16,17 @@ import (
 
 // losesChanges reports whether this replica's document has configuration changes that the chosen
 // document lacks. It returns false for a document that is merely behind.
-func (c *Core) losesChanges(chosen state, root *etree.Element) bool {
+func (c *Core) losesChanges(chosen statement, root *etree.Element) bool {
 	own, version := c.record, operation.VersionOf(c.root)
 	notBehind := compareEpochs(version, chosen.Version) >= 0
 	switch {
-	case c.digest() == chosen.Digest || !configured(c.root):
+	case c.digest() == chosen.Digest || !isConfigured(c.root):
 		return false
 	case chosen.Running && chosen.Lineage == c.lineage:
 		return notBehind // the two replicas applied the same writes with different results
 	case own.ID != "" && own.ID == chosen.Record.ID:
 		return !chosen.Record.contains(own.Last)
-	case strings.HasPrefix(chosen.Record.ID, createdPrefix) || !configured(root):
+	case strings.HasPrefix(chosen.Record.ID, createdPrefix) || !isConfigured(root):
 		return true
 	case strings.HasPrefix(own.ID, createdPrefix) && chosen.Record.ID != "":
 		return true
@@ -43,9 +43,9 @@ func compareEpochs(a, b cib.Version) int {
 	return a.Compare(b)
 }
 
-// report logs that this replica's document is being replaced. If the replacement loses
-// changes, report also saves the old document.
-func (c *Core) report(root *etree.Element, ch choice, lost bool) {
+// reportReplacement logs that this replica's document is being replaced. If the replacement loses
+// changes, it also saves the old document.
+func (c *Core) reportReplacement(root *etree.Element, ch choice, lost bool) {
 	own, chosen := document.Child(c.root, "configuration"), document.Child(root, "configuration")
 	fields := []any{
 		"from", operation.VersionOf(c.root).String(),

@@ -20,15 +20,15 @@ type echo struct {
 	failed  bool   // the member's disk failed to store one of the later writes
 }
 
-// The type echoing tracks the acknowledgements (echoes) that this member sends.
-type echoing struct {
+// echoState tracks the acknowledgements (echoes) that this member sends.
+type echoState struct {
 	sent     echo
-	wanted   echo // the positions that other members are waiting for
+	wanted   echo // the write positions that other members want acknowledged
 	inFlight bool
 }
 
-// The unstored type describes a [Persist] action that the disk has not completed yet.
-type unstored struct {
+// pendingPersist describes a [Persist] action that the disk has not completed yet.
+type pendingPersist struct {
 	index uint64
 	pos   uint64 // position of the write that caused the Persist
 }
@@ -43,17 +43,17 @@ func (c *Core) persist() {
 	if n := len(c.unstored); n >= maxUnstored {
 		c.unstored[n-1].index = c.persisted
 	} else {
-		c.unstored = append(c.unstored, unstored{index: c.persisted, pos: c.applied})
+		c.unstored = append(c.unstored, pendingPersist{index: c.persisted, pos: c.applied})
 	}
 	c.mark = c.record.mark()
 	c.act(&Persist{Index: c.persisted, Root: c.root, Mark: c.mark})
 }
 
-func (c *Core) storedTo(ev *Stored) {
+func (c *Core) onStored(ev *Stored) {
 	c.diskFailed = ev.Err != nil
 	if ev.Err == nil {
 		c.stored = max(c.stored, ev.Index)
-		c.unstored = slices.DeleteFunc(c.unstored, func(u unstored) bool { return u.index <= c.stored })
+		c.unstored = slices.DeleteFunc(c.unstored, func(u pendingPersist) bool { return u.index <= c.stored })
 	}
 	for _, o := range c.waits {
 		if ev.Err != nil && o.persist > c.stored && o.persist <= ev.Index {
@@ -62,30 +62,29 @@ func (c *Core) storedTo(ev *Stored) {
 	}
 	c.answerProposal(ev)
 	c.sendEcho()
-	c.settle()
+	c.answerCompletedWrites()
 }
 
-// watchDisk marks the disk as failed if it has not answered for too long. Writes from this
+// checkDiskTimeout marks the disk as failed if it has not answered for too long. Writes from this
 // member and from other members then stop waiting for the disk.
-func (c *Core) watchDisk() {
+func (c *Core) checkDiskTimeout() {
 	if len(c.unstored) == 0 {
 		return
 	}
 	c.diskTicks++
-	if c.diskTicks == hangsAfter {
-		c.notice(1, "disk does not answer", "waited", hangsAfter*TickEvery)
+	if c.diskTicks == diskTimeoutTicks {
+		c.notice(1, "disk does not answer", "waited", diskTimeoutTicks*TickEvery)
 	}
 	if c.DiskHangs() && (c.overdue < c.persisted || len(c.waits) > 0) {
 		c.overdue = c.persisted
-		c.storedTo(&Stored{Index: c.persisted, Err: errDiskHangs})
+		c.onStored(&Stored{Index: c.persisted, Err: errDiskHangs})
 	}
 }
 
 // DiskHangs reports whether a [Persist] has had no answer for so long that the disk counts as failed.
-func (c *Core) DiskHangs() bool { return c.diskTicks >= hangsAfter }
+func (c *Core) DiskHangs() bool { return c.diskTicks >= diskTimeoutTicks }
 
-// progress returns the echo that describes how far this member has applied and stored the
-// writes.
+// progress returns the positions up to which this member has applied and stored the writes.
 func (c *Core) progress() echo {
 	if len(c.unstored) == 0 {
 		return echo{applied: c.applied, durable: c.applied}
@@ -93,10 +92,10 @@ func (c *Core) progress() echo {
 	return echo{applied: c.applied, durable: max(c.unstored[0].pos, 1) - 1, failed: c.diskFailed}
 }
 
-// Method echoes reports whether this member must acknowledge writes from the given
+// mustEcho reports whether this member must acknowledge writes from the given
 // sender. Only the sender's successors in the member list acknowledge its writes, and only
 // as many as are needed for a majority.
-func (c *Core) echoes(origin messaging.MemberID, durable bool) bool {
+func (c *Core) mustEcho(origin messaging.MemberID, durable bool) bool {
 	at, own := slices.Index(c.members, origin), slices.Index(c.members, c.self)
 	if at < 0 || own < 0 {
 		return false
@@ -110,7 +109,8 @@ func (c *Core) echoes(origin messaging.MemberID, durable bool) bool {
 	return (own-at+n)%n <= needed
 }
 
-// wantEcho notes that another member waits for this one to apply or store the latest write.
+// wantEcho records that another member is waiting for this member to acknowledge the latest
+// write. If durable is true, the acknowledgement must wait until the write is on disk.
 func (c *Core) wantEcho(durable bool) {
 	if durable {
 		c.own.wanted.durable = c.applied
@@ -120,8 +120,8 @@ func (c *Core) wantEcho(durable bool) {
 	c.sendEcho()
 }
 
-// sendEcho sends an echo if this member has made progress that another member is waiting
-// for. At most one echo is in flight at a time.
+// sendEcho sends an echo (an acknowledgement of writes) if this member has made progress
+// that another member is waiting for. At most one echo is in flight at a time.
 func (c *Core) sendEcho() {
 	if c.own.inFlight || c.mode != ModeReady {
 		return
@@ -143,36 +143,37 @@ func (c *Core) sendEcho() {
 	c.send(m)
 }
 
-// echoed handles an echo from a member.
-func (c *Core) echoed(from messaging.MemberID, m message) {
+// onEcho handles a member's echo, which acknowledges the writes up to some position.
+func (c *Core) onEcho(from messaging.MemberID, m message) {
 	if from == c.self {
 		c.own.inFlight = false
 		c.sendEcho()
 		return
 	}
 	if m.Pos > c.applied {
-		return // an echo never precedes its write, so this one is from an earlier group with the same tag
+		return // this acknowledges an unknown write, so it is from an earlier group with the same tag
 	}
-	if !c.matches(m) {
-		c.diverged(from, m.Pos)
+	if !c.echoMatches(m) {
+		c.onDivergence(from, m.Pos)
 		return // the sender does not hold the same writes, so its echo is ignored
 	}
 	c.acked[from] = echo{applied: m.Pos, durable: m.Durable, failed: m.Failed}
 	if m.Failed && !c.echoAll && len(c.waits) > 0 {
-		c.askAll()
+		c.requestEchoFromAll()
 	}
-	c.settle()
+	c.answerCompletedWrites()
 }
 
-// askAll asks every member to send an echo. It is used when a member that would normally
-// acknowledge this member's writes hangs or cannot store them.
-func (c *Core) askAll() {
+// requestEchoFromAll asks every member to acknowledge this member's writes. It is used when
+// one of the members that normally do so hangs or cannot store the writes.
+func (c *Core) requestEchoFromAll() {
 	c.echoAll = true
 	c.send(message{Kind: kindAsk, Tag: c.tag})
 }
 
-// settle answers the waiting writes that have failed or have been confirmed by enough members.
-func (c *Core) settle() {
+// answerCompletedWrites answers the waiting writes that have failed or have been confirmed
+// by enough members.
+func (c *Core) answerCompletedWrites() {
 	left := c.waits[:0]
 	for _, o := range c.waits {
 		switch {
@@ -194,7 +195,7 @@ func (c *Core) settle() {
 }
 
 // appliedByEnough reports whether a majority of the group has applied a write, or all members if o.all is set.
-func (c *Core) appliedByEnough(o *op) bool {
+func (c *Core) appliedByEnough(o *pendingWrite) bool {
 	needed := len(c.members) / 2
 	if o.all {
 		needed = len(c.members) - 1
@@ -208,9 +209,9 @@ func (c *Core) appliedByEnough(o *op) bool {
 }
 
 // onEnoughDisks reports whether enough members have stored a write together with its
-// [stamp]. It assumes that this member, which sent the write, has stored it; [Core.settle]
-// checks that separately. It returns an error if the write can never be acknowledged.
-func (c *Core) onEnoughDisks(o *op) (bool, error) {
+// [stamp]. It counts this member's own disk without checking it; the caller does that. It
+// returns an error if the write can never be acknowledged.
+func (c *Core) onEnoughDisks(o *pendingWrite) (bool, error) {
 	const tooFewDisks = "but too few nodes could store it: see crm_mon for the nodes whose disks fail"
 	switch {
 	case c.mode != ModeReady:
@@ -246,10 +247,10 @@ func madeButUnsafe(code cib.Code, why string) error {
 	return &cib.Error{Code: code, What: cib.OutcomeMade, Msg: "Change is in effect, " + why}
 }
 
-// unconfirm marks the waiting configuration writes as needing a new stamp (a term and an
+// requireNewStamps marks the waiting configuration writes as needing a new stamp (a term and an
 // index). This is necessary when the group's membership or quorum has changed since the
 // writes were applied.
-func (c *Core) unconfirm() {
+func (c *Core) requireNewStamps() {
 	for _, o := range c.waits {
 		o.unconfirmed = o.durable && c.hasTerms()
 		o.enough = o.enough && !o.unconfirmed
@@ -259,7 +260,7 @@ func (c *Core) unconfirm() {
 // requestConfirmation handles the writes that were applied before the group knew whether
 // it had quorum. It asks the members to give those writes a [stamp] and to store them.
 func (c *Core) requestConfirmation() {
-	if c.confirming || c.mode != ModeReady || !c.auth.decided() {
+	if c.confirming || c.mode != ModeReady || !c.auth.isDecided() {
 		return
 	}
 	m := message{Kind: kindConfirm, Tag: c.tag}
@@ -274,19 +275,20 @@ func (c *Core) requestConfirmation() {
 	}
 }
 
-// confirm applies a kindConfirm message. Like a write, the message takes a position in the
-// message order. Every member acknowledges it with an echo.
-func (c *Core) confirm(from messaging.MemberID, m message) {
+// onConfirm handles a request to stamp and store the writes that were applied before the
+// current term began. Like a write, the request takes a position in the message order. Every
+// member acknowledges it.
+func (c *Core) onConfirm(from messaging.MemberID, m message) {
 	if from == c.self {
 		c.confirming = false
 	}
-	if !c.auth.decided() {
+	if !c.auth.isDecided() {
 		return // the sender asks again once the group knows whether it has quorum
 	}
 	c.applied++
 	c.outcomes.add(c.applied, c.root, nil)
 	if m.Stamp {
-		c.record.count(c.group) // count it again: the other side of a split may have counted a different write
+		c.record.countChange(c.group) // the other side of a split may have counted a different write
 		c.stampWrite()
 	}
 	c.persist()
@@ -299,12 +301,12 @@ func (c *Core) confirm(from messaging.MemberID, m message) {
 			o.unconfirmed, o.pos, o.persist = false, c.applied, c.persisted
 		}
 	}
-	c.settle()
+	c.answerCompletedWrites()
 }
 
-// shrunk handles the waiting writes when members have left. The members that remain have applied
-// the same writes (virtual synchrony), but may not have stored them yet.
-func (c *Core) shrunk(before []messaging.MemberID) {
+// onMembersLeft handles the waiting writes when members have left. The members that remain
+// have applied the same writes (virtual synchrony), but may not have stored them yet.
+func (c *Core) onMembersLeft(before []messaging.MemberID) {
 	continuing := 0
 	for _, m := range before {
 		if slices.Contains(c.members, m) {
@@ -315,7 +317,7 @@ func (c *Core) shrunk(before []messaging.MemberID) {
 		c.noteSeparation()
 	}
 	c.minority = c.minority || 2*continuing < len(before)
-	c.unconfirm()
+	c.requireNewStamps()
 	for _, o := range c.waits {
 		switch {
 		case o.enough:

@@ -14,20 +14,20 @@ import (
 func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 	for _, allLosePower := range []bool{false, true} {
 		t.Run(fmt.Sprint("all lose power: ", allLosePower), func(t *testing.T) {
-			w := running(t, 3, nil)
+			w := newRunningCluster(t, 3, nil)
 			a, b, c := w.nodes[0], w.nodes[1], w.nodes[2]
 			c.paused = true
-			w.create(a)
+			w.createResource(a)
 			for range 20 {
 				for _, n := range []*node{a, b} {
 					w.run(n, -1)
-					w.order(n)
+					w.deliverNext(n)
 					w.save(n)
 				}
 			}
 			c.inbox, c.paused = nil, false
 			for range 2 {
-				w.create(c)
+				w.createResource(c)
 				w.handle(c, &Deliver{From: c.member, Body: w.sent[c.id][0], Transitional: true})
 				w.sent[c.id] = nil
 			}
@@ -38,11 +38,11 @@ func TestAcknowledgedWriteSurvivesMessageLoss(t *testing.T) {
 			if allLosePower {
 				w.powerOff()
 			}
-			w.settle()
-			if lost := w.lost(); len(lost) > 0 {
+			w.healAndDrain()
+			if lost := w.lostWrites(); len(lost) > 0 {
 				t.Errorf("acknowledged writes are lost: %v", lost)
 			}
-			if unsaved := w.unsaved(); len(unsaved) > 0 {
+			if unsaved := w.unsavedWrites(); len(unsaved) > 0 {
 				t.Errorf("writes were discarded without being saved: %v", unsaved)
 			}
 		})

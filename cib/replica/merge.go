@@ -15,16 +15,16 @@ import (
 	"github.com/quorate/quorate/cib/operation"
 )
 
-// install replaces this replica's state with the configuration and status that it received
+// installMerged replaces this replica's state with the configuration and status that it received
 // during a synchronization.
-func (c *Core) install(ch choice) {
+func (c *Core) installMerged(ch choice) {
 	root, status, err := assemble(c.sync.config.data.Bytes(), c.sync.status.data.Bytes())
 	if err != nil {
 		// All members received the same chunks, so all of them get this error. Each member
 		// keeps its own document. The next digest comparison or synchronization detects if
 		// those documents differ.
 		c.notice(2, "document of the meeting is unusable", "from", ch.config.Node, "err", err)
-		c.ready()
+		c.finishSync()
 		return
 	}
 	lost := c.losesChanges(c.sync.states[ch.config], root)
@@ -37,22 +37,22 @@ func (c *Core) install(ch choice) {
 		status.Done.dropConfigWrites()
 	}
 	c.table, c.results = attrs.Load(status.Entries, status.Dampen), status.Done.load()
-	c.grants = status.Grants.follow(root, "")
+	c.grants = status.Grants.updatedFrom(root, "")
 	c.setMergedVersion(root, c.reconcileStatus(root, ch))
 
 	old := c.root
 	if document.Equal(old, root) {
 		c.root = root
-		c.ready()
+		c.finishSync()
 		return
 	}
-	c.report(root, ch, lost)
+	c.reportReplacement(root, ch, lost)
 	c.root = root
 	c.act(&Publish{Old: old, New: root, Client: "cib_sync", Whole: true, Op: "cib_sync"})
 	if !sameConfig || operation.VersionOf(old) != operation.VersionOf(root) {
 		c.persist()
 	}
-	c.ready()
+	c.finishSync()
 }
 
 // configDigest returns a digest of the configuration section.
@@ -68,17 +68,17 @@ func configDigest(root *etree.Element) string {
 // adoptRecord adopts the replication record of the document that the synchronization
 // chose.
 func (c *Core) adoptRecord(ch choice) {
-	c.witnesses = nil
+	c.presentVoters = nil
 	if !c.hasTerms() {
-		// This group does not use terms, so the [term] in the record would soon be out of
-		// date.
+		// This group uses an older protocol without election terms. Drop the stored term,
+		// because it would soon be out of date.
 		c.record = record{Revoked: c.record.Revoked}
 		return
 	}
 	merged := c.sync.states.mergedRecord(c.sync.voters, ch)
 	for _, m := range c.sync.voters {
 		if rec := c.sync.states[m].Record; rec.Voter && rec.ID == merged.ID {
-			c.witnesses = append(c.witnesses, m.Node)
+			c.presentVoters = append(c.presentVoters, m.Node)
 		}
 	}
 	merged.Voter = c.record.Voter && c.record.ID == merged.ID
@@ -98,7 +98,7 @@ func (c *Core) reconcileStatus(root *etree.Element, ch choice) bool {
 	// lost power.
 	outdated := source.Running && !source.InTerm && source.Record.ID == c.record.ID &&
 		source.Record.Term.compare(c.record.Term) < 0
-	revoked := c.revokeEnded(root, outdated)
+	revoked := c.revokeEndedGrants(root, outdated)
 	restored := c.restoreAttrs(root, source)
 	return revoked || restored || source.Resumed || source.Digest != c.sync.states[ch.config].Digest
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-func (r *rig) ticket(n messaging.NodeID, granted bool) {
+func (r *testGroup) ticket(n messaging.NodeID, granted bool) {
 	data := fmt.Appendf(nil, `<tickets><ticket_state id="main" granted="%t"/></tickets>`, granted)
 	r.step(n, &Write{ID: 99, Req: cib.Request{Op: cib.OpModify, Section: "status", CanCreate: true, Data: data}})
 }
@@ -27,19 +27,19 @@ func isGranted(c *Core) bool {
 }
 
 func TestMergeKeepsTicketRevocationsAndNodeAttributes(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	all, larger, smaller := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
 	r.ticket(1, true)
 	r.step(3, &SetAttr{ID: 1, Up: attrs.Update{NodeID: "3", AttrUpdate: cib.AttrUpdate{Node: "node3", Name: "private", Value: "1", Private: true}}})
-	r.flow(all...)
-	r.group(larger, nil, smaller)
-	r.flow(larger...)
-	r.group(smaller, nil, larger)
+	r.deliverAll(all...)
+	r.changeMembership(larger, nil, smaller)
+	r.deliverAll(larger...)
+	r.changeMembership(smaller, nil, larger)
 	r.ticket(3, false)
 	r.step(3, &SetAttr{ID: 2, Up: attrs.Update{NodeID: "3", AttrUpdate: cib.AttrUpdate{Node: "node3", Name: "standby", Value: "on"}}})
-	r.flow(smaller...)
-	r.group(all, all, nil)
-	r.flow(all...)
+	r.deliverAll(smaller...)
+	r.changeMembership(all, all, nil)
+	r.deliverAll(all...)
 	for n, c := range r.cores {
 		if isGranted(c) {
 			t.Errorf("node %d has the revoked ticket", n)
@@ -60,37 +60,37 @@ func TestReplicaIgnoresOutdatedSnapshot(t *testing.T) {
 		"too late":     {2 * MaxSnapshotAge, false, false},
 		"another ring": {time.Second, true, false},
 	} {
-		r, one := speaking(t, protocol.Range{Oldest: Oldest, Newest: Newest})
+		r, one := newGroupWithVersions(t, protocol.Range{Oldest: Oldest, Newest: Newest})
 		r.ticket(1, true)
-		r.flow(one...)
+		r.deliverAll(one...)
 		r.cores[1] = Start(Config{Snapshot: r.cores[1].Snapshot().Encode(), SnapshotAge: tc.age})
 		r.step(1, &Joined{Self: member(1)})
 		if !tc.newRing {
 			r.ring--
 		}
-		r.group(one, one, nil)
-		r.flow(one...)
+		r.changeMembership(one, one, nil)
+		r.deliverAll(one...)
 		if got := isGranted(r.cores[1]); got != tc.want {
 			t.Errorf("%s: granted is %t", name, got)
 		}
 	}
 }
 
-func TestLaggingNodeReportsNoLostChanges(t *testing.T) {
-	r := three(t)
+func TestNodeThatIsOnlyBehindReportsNoLoss(t *testing.T) {
+	r := newGroupOfThree(t)
 	all, larger, smaller := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
 	for _, c := range r.cores {
 		c.record.ID = createdPrefix + "test"
 	}
 	r.write(1, 1, "shared")
-	r.flow(all...)
-	r.group(smaller, nil, larger)
-	r.flow(smaller...)
-	r.group(larger, nil, smaller)
+	r.deliverAll(all...)
+	r.changeMembership(smaller, nil, larger)
+	r.deliverAll(smaller...)
+	r.changeMembership(larger, nil, smaller)
 	r.write(1, 2, "gained")
-	r.flow(larger...)
-	r.group(all, all, nil)
-	r.flow(all...)
+	r.deliverAll(larger...)
+	r.changeMembership(all, all, nil)
+	r.deliverAll(all...)
 	i := slices.IndexFunc(r.notices, func(s string) bool { return strings.HasPrefix(s, "3: 0 configuration replaced") })
 	if i < 0 {
 		t.Fatalf("node 3 did not log the replacement: %v", r.notices)

@@ -54,9 +54,10 @@ type message struct {
 	Pos   uint64          `codec:"o,omitempty"` // kindAck: position of the last applied write
 	Chk   string          `codec:"c,omitempty"` // kindAck: the digest at position ChkN
 	ChkN  uint64          `codec:"cn,omitempty"`
-	St    *state          `codec:"st,omitempty"`
+	St    *statement      `codec:"st,omitempty"`
 	Part  *part           `codec:"pt,omitempty"`
-	// All asks every member to echo this write, for example because a neighbor hangs.
+	// All asks every member to acknowledge this write. Normally only a few members do, but
+	// one of them may hang.
 	All bool `codec:"l,omitempty"`
 	// Out lists the members that have not described their documents in the current
 	// synchronization.
@@ -85,13 +86,13 @@ type sentRequest struct {
 	HeldOnly                        bool     `codec:",omitempty"`
 }
 
-// state is a member's statement: the description of its document that it sends in a synchronization.
-type state struct {
+// A statement is the description of its document that a member sends in a synchronization.
+type statement struct {
 	Version cib.Version `codec:"v"`
 	Digest  string      `codec:"d"` // see [Core.digest]
 	Lineage string      `codec:"l,omitempty"`
-	// Running is set if the member has been running in the group that Lineage names. Its
-	// status section is then current.
+	// Running is set if the member was part of a working group (identified by Lineage)
+	// before this synchronization. Its status section is then up to date.
 	Running bool `codec:"r,omitempty"`
 	// Quorate is set if the document was written with quorum. It is used to rank documents
 	// that have no terms; see [Core.claimsQuorum].
@@ -107,10 +108,10 @@ type state struct {
 	// InTerm is set if the member's group had agreed on a [term] before this
 	// synchronization began.
 	InTerm bool `codec:"it,omitempty"`
-	// Survivor is set if the member's group still has quorum, and made its latest write
-	// with quorum but without a majority. When a two-node cluster splits, both sides may
-	// use the same [term] number. Survivor breaks that tie in favor of the side that was
-	// not fenced.
+	// Survivor is set if the member's group still has quorum, and made its latest write with
+	// quorum but without a majority. When a two-node cluster splits, both sides may use the
+	// same election term. A merge then prefers the side with Survivor set, which is the one
+	// that was not fenced.
 	Survivor bool `codec:"sv,omitempty"`
 	// Resumed is set if the member's status section comes from the snapshot that it saved
 	// before a restart. ResumedAt is the version of that snapshot.
@@ -132,7 +133,7 @@ type statusPart struct {
 	XML     []byte                   `codec:"x"`
 	Entries []attrs.Entry            `codec:"e,omitempty"`
 	Dampen  map[string]time.Duration `codec:"d,omitempty"`
-	Done    *answersPart             `codec:"a,omitempty"`
+	Done    *resultCacheWire         `codec:"a,omitempty"`
 	Grants  grants                   `codec:"g,omitempty"`
 	// Config is the digest of the configuration to which the results in Done refer.
 	Config string `codec:"c,omitempty"`
@@ -141,13 +142,13 @@ type statusPart struct {
 // errMessage is returned for a message that cannot be decoded.
 var errMessage = errors.New("replica: malformed message")
 
-// handle is the codec's configuration. All encoders share it, because it caches how each
+// msgpackHandle is the codec's configuration. All encoders share it, because it caches how each
 // type is encoded.
-var handle = &codec.MsgpackHandle{WriteExt: true}
+var msgpackHandle = &codec.MsgpackHandle{WriteExt: true}
 
 func encode(v any) []byte {
 	buf := make([]byte, 0, 512)
-	if err := codec.NewEncoderBytes(&buf, handle).Encode(v); err != nil {
+	if err := codec.NewEncoderBytes(&buf, msgpackHandle).Encode(v); err != nil {
 		panic("replica: encode: " + err.Error()) // plain structs always encode
 	}
 	return buf

@@ -9,7 +9,7 @@ import (
 )
 
 // coldStart powers everything off and starts the given nodes with the given node list.
-func (w *world) coldStart(list []int, up ...int) {
+func (w *simCluster) coldStart(list []int, up ...int) {
 	w.t.Helper()
 	w.powerOff()
 	for _, n := range w.nodes {
@@ -30,7 +30,7 @@ func (w *world) coldStart(list []int, up ...int) {
 func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 	for _, boots := range []int{1, 2} {
 		t.Run(fmt.Sprint("boots ", boots), func(t *testing.T) {
-			w := running(t, 3, nil)
+			w := newRunningCluster(t, 3, nil)
 			all := []int{1, 2, 3}
 			for range 2 {
 				w.coldStart([]int{1}, 1)
@@ -49,7 +49,7 @@ func TestRemovedNodesCannotRollBackConfiguration(t *testing.T) {
 // and node 2 is reinstalled with an empty disk. Nobody writes until node 1 is back. The
 // writes must survive, because two of the three nodes kept their disks.
 func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
-	w := running(t, 3, nil)
+	w := newRunningCluster(t, 3, nil)
 	w.crash(w.nodes[2])
 	w.drain()
 	w.commit(w.nodes[0], 3)
@@ -66,14 +66,14 @@ func TestAcknowledgedWritesSurviveNodeReinstallation(t *testing.T) {
 // later receive that write. Node 3 then misses further writes, and runs with a node list
 // that contains only itself. The first write must not make node 3 count as a majority.
 func TestStaleNodeCannotClaimMajority(t *testing.T) {
-	w := running(t, 3, nil)
+	w := newRunningCluster(t, 3, nil)
 	w.tieBreaker = func(int) bool { return true }
 	w.crash(w.nodes[1])
 	w.crash(w.nodes[2])
 	w.drain()
 	w.commit(w.nodes[0], 1)
 	w.tieBreaker = nil
-	w.settle()
+	w.healAndDrain()
 
 	w.crash(w.nodes[2])
 	w.drain()

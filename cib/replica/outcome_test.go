@@ -13,19 +13,19 @@ import (
 // Every error from a write must say whether the change took effect.
 func TestReplicaErrorsReportWriteOutcome(t *testing.T) {
 	for name, tc := range map[string]struct {
-		end     func(r *rig)
+		end     func(r *testGroup)
 		want    cib.Outcome
 		applied bool // the origin has applied the write before the failure
 	}{
-		"the group is lost":                            {func(r *rig) { r.step(1, &Lost{}) }, cib.OutcomeOpen, false},
-		"the group is lost after the write is applied": {func(r *rig) { r.step(1, &Lost{}) }, cib.OutcomeOpen, true},
-		"only a minority remains":                      {func(r *rig) { r.group([]messaging.NodeID{1}, nil, []messaging.NodeID{2, 3}) }, cib.OutcomeMade, true},
-		"timeout while in flight":                      {func(r *rig) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, false},
-		"timeout after only the origin applied it":     {func(r *rig) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, true},
+		"the group is lost":                            {func(r *testGroup) { r.step(1, &Lost{}) }, cib.OutcomeOpen, false},
+		"the group is lost after the write is applied": {func(r *testGroup) { r.step(1, &Lost{}) }, cib.OutcomeOpen, true},
+		"only a minority remains":                      {func(r *testGroup) { r.changeMembership([]messaging.NodeID{1}, nil, []messaging.NodeID{2, 3}) }, cib.OutcomeMade, true},
+		"timeout while in flight":                      {func(r *testGroup) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, false},
+		"timeout after only the origin applied it":     {func(r *testGroup) { r.step(1, &GiveUp{ID: 1}); r.step(1, &GiveUp{ID: 2}) }, cib.OutcomeOpen, true},
 	} {
-		r := three(t)
+		r := newGroupOfThree(t)
 		r.write(1, 1, "a")
-		r.set(1, 2, cib.AttrUpdate{Name: "x", Value: "1"})
+		r.setAttr(1, 2, cib.AttrUpdate{Name: "x", Value: "1"})
 		if tc.applied {
 			sent := r.sent
 			r.sent = nil
@@ -43,23 +43,23 @@ func TestReplicaErrorsReportWriteOutcome(t *testing.T) {
 }
 
 func TestUnsentWriteIsNotApplied(t *testing.T) {
-	r := newRig(t)
-	r.cores[1] = New(three(t).cores[1].Root()) // a replica that has not joined a group
+	r := newTestGroup(t)
+	r.cores[1] = New(newGroupOfThree(t).cores[1].Root()) // a replica that has not joined a group
 	r.write(1, 1, "a")
-	r.set(1, 2, cib.AttrUpdate{Name: "x", Value: "1"})
+	r.setAttr(1, 2, cib.AttrUpdate{Name: "x", Value: "1"})
 	r.step(1, &GiveUp{ID: 1})
 	r.step(1, &GiveUp{ID: 2})
-	busy := three(t)
-	busy.set(1, 3, cib.AttrUpdate{Name: "x", Value: "1"})
-	busy.set(1, 4, cib.AttrUpdate{Name: "y", Value: "1"}) // queued behind the previous update
+	busy := newGroupOfThree(t)
+	busy.setAttr(1, 3, cib.AttrUpdate{Name: "x", Value: "1"})
+	busy.setAttr(1, 4, cib.AttrUpdate{Name: "y", Value: "1"}) // queued behind the previous update
 	busy.step(1, &GiveUp{ID: 4})
-	busy.flow(1, 2, 3)
+	busy.deliverAll(1, 2, 3)
 	for id, err := range map[uint64]error{1: r.answers[1], 2: r.answers[2], 4: busy.answers[4]} {
 		if err == nil || cib.OutcomeOf(err) != cib.OutcomeLater {
 			t.Errorf("write %d: %v", id, err)
 		}
 	}
-	if got := busy.same(1, 2, 3); got != "[{node1 x 1}]" {
+	if got := busy.checkSameState(1, 2, 3); got != "[{node1 x 1}]" {
 		t.Error(got)
 	}
 }

@@ -12,28 +12,28 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// quorum sets have-quorum, as the DC of a partition does.
-func (r *rig) quorum(n messaging.NodeID, id uint64, value string) {
+// setHaveQuorum sets have-quorum, as the DC of a partition does.
+func (r *testGroup) setHaveQuorum(n messaging.NodeID, id uint64, value string) {
 	r.step(n, &Write{ID: id, Req: cib.Request{Op: cib.OpModify, Data: fmt.Appendf(nil, `<cib have-quorum=%q/>`, value)}})
 }
 
 func TestMergeRanksQuorumAboveVersion(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	all, majority, alone := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{2, 3}, []messaging.NodeID{1}
-	r.quorum(1, 1, "1")
-	r.flow(all...)
+	r.setHaveQuorum(1, 1, "1")
+	r.deliverAll(all...)
 
-	r.group(alone, nil, majority)
-	r.flow(alone...)
-	r.quorum(1, 2, "0")
+	r.changeMembership(alone, nil, majority)
+	r.deliverAll(alone...)
+	r.setHaveQuorum(1, 2, "0")
 	for i := range 5 {
 		r.write(1, uint64(10+i), fmt.Sprint("alone", i))
 	}
-	r.flow(alone...)
-	r.group(majority, nil, alone)
-	r.flow(majority...)
+	r.deliverAll(alone...)
+	r.changeMembership(majority, nil, alone)
+	r.deliverAll(majority...)
 	r.write(2, 20, "acknowledged")
-	r.flow(majority...)
+	r.deliverAll(majority...)
 	if !r.answered(20) || r.answers[20] != nil {
 		t.Fatalf("write of the quorate side: %v", r.answers)
 	}
@@ -42,8 +42,8 @@ func TestMergeRanksQuorumAboveVersion(t *testing.T) {
 		t.Fatalf("version %s of the quorate side is not below %s: nothing is tested", v, given)
 	}
 
-	r.group(all, all, nil)
-	r.flow(all...)
+	r.changeMembership(all, all, nil)
+	r.deliverAll(all...)
 	for n, c := range r.cores {
 		if !has(c.Root(), "acknowledged") || has(c.Root(), "alone0") {
 			t.Errorf("node %d does not have the document of the quorate side", n)
@@ -55,27 +55,27 @@ func TestMergeRanksQuorumAboveVersion(t *testing.T) {
 }
 
 func TestMergeIgnoresStaleQuorumClaim(t *testing.T) {
-	r := three(t)
+	r := newGroupOfThree(t)
 	all, majority, alone := []messaging.NodeID{1, 2, 3}, []messaging.NodeID{1, 2}, []messaging.NodeID{3}
-	r.quorum(1, 1, "1")
-	r.flow(all...)
+	r.setHaveQuorum(1, 1, "1")
+	r.deliverAll(all...)
 
-	r.group(alone, nil, majority)
-	r.flow(alone...)
+	r.changeMembership(alone, nil, majority)
+	r.deliverAll(alone...)
 	for i := range 3 {
 		r.write(3, uint64(10+i), fmt.Sprint("alone", i))
 	}
-	r.flow(alone...)
-	r.group(majority, nil, alone)
-	r.flow(majority...)
+	r.deliverAll(alone...)
+	r.changeMembership(majority, nil, alone)
+	r.deliverAll(majority...)
 	r.write(2, 20, "acknowledged")
-	r.flow(majority...)
+	r.deliverAll(majority...)
 	if !r.answered(20) || r.answers[20] != nil {
 		t.Fatalf("write of the majority: %v", r.answers)
 	}
 
-	r.group(all, all, nil)
-	r.flow(all...)
+	r.changeMembership(all, all, nil)
+	r.deliverAll(all...)
 	for n, c := range r.cores {
 		if !has(c.Root(), "acknowledged") {
 			t.Errorf("node %d has lost an acknowledged write", n)

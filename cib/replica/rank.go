@@ -18,15 +18,15 @@ import (
 // controllerClient is the client name under which the controllers write.
 const controllerClient = "crmd"
 
-// choice names the members that supply the configuration and the status. All members compute the same choice.
+// choice names the members whose configuration and status section the group adopts in a
+// synchronization. All members compute the same choice.
 type choice struct {
 	config, status messaging.MemberID
 	merged         bool // configuration and status come from different documents
 }
 
-// The type statements holds each member's description of its document during a
-// synchronization.
-type statements map[messaging.MemberID]state
+// statements holds each member's description of its document during a synchronization.
+type statements map[messaging.MemberID]statement
 
 // rank chooses the members whose configuration and status the group will use. See
 // docs/design/cib.md for why the chosen configuration contains every acknowledged write.
@@ -40,7 +40,7 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	for _, id := range slices.Sorted(maps.Keys(byIdentity)) {
 		best = append(best, s.bestOfIdentity(byIdentity[id]))
 	}
-	best = s.highest(best, func(st state) uint64 { return st.Version.AdminEpoch })
+	best = s.withHighestKey(best, func(st statement) uint64 { return st.Version.AdminEpoch })
 	if slices.ContainsFunc(best, s.succeedsOlderRelease) {
 		best = slices.DeleteFunc(best, func(m messaging.MemberID) bool {
 			rec := s[m].Record
@@ -50,7 +50,7 @@ func (s statements) rank(members []messaging.MemberID) choice {
 	// The remaining documents have different identities, so their terms cannot be
 	// compared.
 	config := slices.MaxFunc(best, func(a, b messaging.MemberID) int {
-		return cmp.Or(compareBool(s[a].Configured, s[b].Configured), s.byVersion(a, b))
+		return cmp.Or(compareBool(s[a].Configured, s[b].Configured), s.compareByVersion(a, b))
 	})
 	status := s.bestStatus(members, config)
 	return choice{config: config, status: status, merged: config != status}
@@ -84,13 +84,13 @@ func (s statements) succeedsOlderRelease(m messaging.MemberID) bool {
 
 // bestOfIdentity chooses among documents that have the same identity, or that all have none.
 func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.MemberID {
-	members = s.highest(members, func(st state) uint64 {
+	members = s.withHighestKey(members, func(st statement) uint64 {
 		if st.Record.ID == "" {
 			return st.Version.AdminEpoch
 		}
 		return st.Record.AdminEpoch
 	})
-	members = s.highest(members, func(st state) uint64 {
+	members = s.withHighestKey(members, func(st statement) uint64 {
 		if st.Configured || st.Record.Written != (stamp{}) {
 			return 1
 		}
@@ -98,20 +98,20 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 	})
 	if s[members[0]].Record.ID == "" {
 		return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
-			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.byVersion(a, b))
+			return cmp.Or(compareBool(s[a].Quorate, s[b].Quorate), s.compareByVersion(a, b))
 		})
 	}
-	// The latest [term] that had a majority includes all writes that earlier majorities
-	// acknowledged. Rule out the documents that missed this term. There are two
-	// exceptions: a document that was written with quorum but without a majority, and one
-	// that was written later under a different node list.
-	latest := s.highest(members, func(st state) uint64 { return st.Record.Term.Major })
+	// A document from the latest election [term] with a majority contains all writes that
+	// earlier majorities acknowledged. Rule out the documents that missed this term, unless
+	// they were written with quorum but without a majority, or were written later under a
+	// different node list.
+	latest := s.withHighestKey(members, func(st statement) uint64 { return st.Record.Term.Major })
 	members = slices.DeleteFunc(members, func(m messaging.MemberID) bool {
-		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteApartFrom(m, latest)
+		return !slices.Contains(latest, m) && !s[m].Record.Written.withoutMajority() && !s.wroteWithOtherNodeList(m, latest)
 	})
-	// If there are only two voters, each has every acknowledged write from their shared
-	// [term]. A higher write index in that term can therefore only come from
-	// unacknowledged writes. Those must not win against later, acknowledged writes.
+	// In a two-node cluster, both nodes store every write that a majority acknowledged. If
+	// one node has more writes from the same term, the extra writes were never acknowledged.
+	// They must not win against writes that the other node acknowledged later.
 	pair := !slices.ContainsFunc(members, func(m messaging.MemberID) bool { return len(s[m].Record.Voters) > 2 })
 	return slices.MaxFunc(members, func(a, b messaging.MemberID) int {
 		x, y := s[a], s[b]
@@ -122,15 +122,15 @@ func (s statements) bestOfIdentity(members []messaging.MemberID) messaging.Membe
 			cmp.Compare(x.Record.Written.Index, y.Record.Written.Index),
 			cmp.Compare(x.Record.Written.Weak, y.Record.Written.Weak),
 			x.Record.Term.compare(y.Record.Term),
-			s.byVersion(a, b),
+			s.compareByVersion(a, b),
 		)
 	})
 }
 
-// wroteApartFrom reports whether member m wrote in a later [term] than each of the given
+// wroteWithOtherNodeList reports whether member m wrote in a later [term] than each of the given
 // other members, and used a different node list than they did. Majorities of two different
 // node lists need not have a node in common.
-func (s statements) wroteApartFrom(m messaging.MemberID, others []messaging.MemberID) bool {
+func (s statements) wroteWithOtherNodeList(m messaging.MemberID, others []messaging.MemberID) bool {
 	own := s[m].Record
 	return !slices.ContainsFunc(others, func(o messaging.MemberID) bool {
 		other := s[o].Record
@@ -140,7 +140,7 @@ func (s statements) wroteApartFrom(m messaging.MemberID, others []messaging.Memb
 
 // bestStatus chooses the member whose status section is the most current.
 func (s statements) bestStatus(members []messaging.MemberID, config messaging.MemberID) messaging.MemberID {
-	termOf := func(st state) term {
+	termOf := func(st statement) term {
 		if st.Record.ID != s[config].Record.ID {
 			return term{}
 		}
@@ -154,9 +154,9 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 			x.ResumedAt.Compare(y.ResumedAt),
 			compareBool(x.InTerm || x.Quorate, y.InTerm || y.Quorate),
 			termOf(x).compare(termOf(y)),
-			cmp.Compare(s.size(a), s.size(b)),
+			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
 			compareBool(a == config, b == config),
-			s.byVersion(a, b),
+			s.compareByVersion(a, b),
 		)
 	})
 	if !s[status].Running && !s[status].Resumed {
@@ -165,8 +165,8 @@ func (s statements) bestStatus(members []messaging.MemberID, config messaging.Me
 	return status
 }
 
-// highest returns the members whose statements have the highest key.
-func (s statements) highest(members []messaging.MemberID, key func(state) uint64) []messaging.MemberID {
+// withHighestKey returns the members whose statements have the highest key.
+func (s statements) withHighestKey(members []messaging.MemberID, key func(statement) uint64) []messaging.MemberID {
 	var top uint64
 	for _, m := range members {
 		top = max(top, key(s[m]))
@@ -174,22 +174,22 @@ func (s statements) highest(members []messaging.MemberID, key func(state) uint64
 	return slices.DeleteFunc(slices.Clone(members), func(m messaging.MemberID) bool { return key(s[m]) < top })
 }
 
-// byVersion compares two members by the version of their documents. It breaks ties in the
+// compareByVersion compares two members by the version of their documents. It breaks ties in the
 // same way on all replicas.
-func (s statements) byVersion(a, b messaging.MemberID) int {
+func (s statements) compareByVersion(a, b messaging.MemberID) int {
 	x, y := s[a], s[b]
 	return cmp.Or(
 		x.Version.Compare(y.Version),
 		compareBool(x.Running, y.Running),
-		cmp.Compare(s.size(a), s.size(b)),
+		cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
 		cmp.Compare(x.Digest, y.Digest),
 		cmp.Compare(b.Node, a.Node),
 		cmp.Compare(b.Client, a.Client),
 	)
 }
 
-// size counts the members that come from the same group as m and have the same document.
-func (s statements) size(m messaging.MemberID) int {
+// countIdentical counts the members that come from the same group as m and have the same document.
+func (s statements) countIdentical(m messaging.MemberID) int {
 	own, n := s[m], 0
 	for _, other := range s {
 		if other.Digest == own.Digest && other.Lineage == own.Lineage && other.Running == own.Running {
@@ -208,7 +208,7 @@ func (s statements) rankLegacy(members []messaging.MemberID) choice {
 		return cmp.Or(
 			cmp.Compare(x.Version.AdminEpoch, y.Version.AdminEpoch),
 			compareBool(x.Quorate, y.Quorate),
-			s.byVersion(a, b),
+			s.compareByVersion(a, b),
 		)
 	}
 	byStatus := func(a, b messaging.MemberID) int {
@@ -216,7 +216,7 @@ func (s statements) rankLegacy(members []messaging.MemberID) choice {
 		return cmp.Or(
 			compareBool(x.Running, y.Running),
 			compareBool(x.Quorate, y.Quorate),
-			cmp.Compare(s.size(a), s.size(b)),
+			cmp.Compare(s.countIdentical(a), s.countIdentical(b)),
 			byConfig(a, b),
 		)
 	}
@@ -228,8 +228,8 @@ func (s statements) rankLegacy(members []messaging.MemberID) choice {
 	return ch
 }
 
-// The "only" method filters the statements down to those of the given members.
-func (s statements) only(members []messaging.MemberID) statements {
+// restrictTo filters the statements down to those of the given members.
+func (s statements) restrictTo(members []messaging.MemberID) statements {
 	kept := statements{}
 	for _, m := range members {
 		kept[m] = s[m]
@@ -273,9 +273,9 @@ func compareBool(a, b bool) int {
 // automaticProperties are the cluster properties that the DC writes into every document.
 var automaticProperties = []string{"have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name"}
 
-// configured reports whether anyone other than the controllers has written to a document. It looks only at
-// the content, so it also works for documents that other releases stored.
-func configured(root *etree.Element) bool {
+// isConfigured reports whether anyone other than the controllers has written to a document.
+// It looks only at the content, so it also works for documents that other releases stored.
+func isConfigured(root *etree.Element) bool {
 	if client := document.Get(root, "update-client"); client != "" && client != controllerClient {
 		return true
 	}

@@ -46,8 +46,8 @@ func (t term) String() string { return fmt.Sprintf("%d.%d", t.Major, t.Minor) }
 type stamp struct {
 	Term  term   `codec:"t"`
 	Index uint64 `codec:"i,omitempty"` // counts the writes of Term
-	// Weak counts the later writes that were made with quorum while the replicas had not
-	// agreed on a [term].
+	// Weak counts the writes after Index that were made while the ring had quorum but some
+	// of its nodes ran no replica. Such writes belong to no election [term].
 	Weak uint64 `codec:"w,omitempty"`
 }
 
@@ -70,20 +70,22 @@ type record struct {
 	// Promised is the highest term that has been proposed. The next proposal must use a
 	// higher term.
 	Promised term `codec:"p" json:"promised"`
-	// Term is the latest agreed [term] in which a group used this document.
+	// Term is the latest election [term] that a group established while it used this
+	// document.
 	Term term `codec:"t" json:"term"`
-	// Voters is the configured node list from the last time that a group with a majority
-	// agreed on a [term].
+	// Voters is the list of configured nodes at the time when a majority last established an
+	// election [term].
 	Voters []messaging.NodeID `codec:"vs,omitempty" json:"voters,omitempty"`
-	// Voter is set if this replica stored the document while its group had a majority and
-	// an agreed [term]. It is the only field that can differ between the members of a
+	// Voter is set if this replica has stored the document in an election [term] that had a
+	// majority. It is the only field of the record that can differ between the members of a
 	// group.
 	Voter bool `codec:"v,omitempty" json:"voter,omitempty"`
 	// AdminEpoch is the admin_epoch that an administrator last set explicitly in this
 	// document, or 0. It ignores the increments from erasing or upgrading the CIB, because
 	// those are not meant to override the documents of other replicas.
 	AdminEpoch uint64 `codec:"ae,omitempty" json:"admin_epoch,omitempty"`
-	// Past lists the segments before Last, oldest first.
+	// Past counts the configuration changes of the groups before the latest one, oldest
+	// first.
 	Past []segment `codec:"h,omitempty" json:"past,omitempty"`
 	// Revoked lists the ticket grants that have ended, oldest first.
 	Revoked []string `codec:"r,omitempty" json:"revoked,omitempty"`
@@ -142,13 +144,13 @@ func (m Mark) Doubted() Mark {
 }
 
 // precedesTerms reports whether the document came from an older release and has never been
-// used in a [term].
+// used in an election [term].
 func (r *record) precedesTerms() bool {
 	return !strings.HasPrefix(r.ID, createdPrefix) && r.Term == (term{})
 }
 
-// count records one configuration change made by a group.
-func (r *record) count(group string) {
+// countChange records one configuration change made by a group.
+func (r *record) countChange(group string) {
 	if r.Last.Group != group {
 		if r.Last.Count > 0 {
 			r.Past = appendBounded(r.Past, r.Last, maxSegments)
@@ -158,7 +160,8 @@ func (r *record) count(group string) {
 	r.Last.Count++
 }
 
-// contains reports whether the document is known to have all the changes of a segment.
+// contains reports whether the document is known to have all the changes that the segment s
+// counts.
 func (r *record) contains(s segment) bool {
 	covers := func(own segment) bool { return own.Group == s.Group && own.Count >= s.Count }
 	return s.Count == 0 || covers(r.Last) || slices.ContainsFunc(r.Past, covers)

@@ -15,21 +15,21 @@ import (
 
 // The tests in this file script one sequence of faults each.
 
-var withoutTerms = []protocol.Range{{Oldest: Oldest, Newest: sinceTerms - 1}}
+var withoutTerms = []protocol.Range{{Oldest: Oldest, Newest: versionTerms - 1}}
 
-// running returns a simulated cluster in which all nodes have stored one acknowledged
+// newRunningCluster returns a simulated cluster in which all nodes have stored one acknowledged
 // write.
-func running(t *testing.T, nodes int, releases []protocol.Range) *world {
-	w := newWorld(t, 1, nodes)
+func newRunningCluster(t *testing.T, nodes int, releases []protocol.Range) *simCluster {
+	w := newSimCluster(t, 1, nodes)
 	w.releases = releases
-	w.settle()
+	w.healAndDrain()
 	w.releases = nil
 	w.commit(w.nodes[0], 1)
 	return w
 }
 
 // drain runs the nodes until they are idle. The disks of the given nodes hang.
-func (w *world) drain(hanging ...*node) {
+func (w *simCluster) drain(hanging ...*node) {
 	for moved := true; moved; {
 		moved = false
 		for _, n := range w.nodes {
@@ -39,7 +39,7 @@ func (w *world) drain(hanging ...*node) {
 			stores := len(n.saves) > 0 && !slices.Contains(hanging, n)
 			moved = moved || len(n.inbox) > 0 || len(w.sent[n.id]) > 0 || stores
 			w.run(n, -1)
-			w.order(n)
+			w.deliverNext(n)
 			if stores {
 				w.save(n)
 			}
@@ -48,10 +48,10 @@ func (w *world) drain(hanging ...*node) {
 }
 
 // commit makes writes on a node and expects them to be acknowledged.
-func (w *world) commit(n *node, writes int) {
+func (w *simCluster) commit(n *node, writes int) {
 	w.t.Helper()
 	for range writes {
-		w.create(n)
+		w.createResource(n)
 		w.drain()
 		if !w.acked[n.asked[n.next]] {
 			w.t.Fatalf("write %s was not acknowledged", n.asked[n.next])
@@ -60,20 +60,20 @@ func (w *world) commit(n *node, writes int) {
 }
 
 // isolate separates one node from the others.
-func (w *world) isolate(n *node) {
-	before := w.snapshot()
+func (w *simCluster) isolate(n *node) {
+	before := w.memberships()
 	w.ring++
 	w.part[n.id] = 1
-	w.change(0, before)
-	w.change(1, before)
+	w.announceMembership(0, before)
+	w.announceMembership(1, before)
 }
 
 // splitDuringWrites separates two nodes when each has applied only its own write. This can
 // really happen: just before a membership change, the ring delivers later messages even if
 // an earlier one was lost.
-func (w *world) splitDuringWrites() {
+func (w *simCluster) splitDuringWrites() {
 	for _, n := range w.nodes {
-		w.create(n)
+		w.createResource(n)
 		w.handle(n, &Deliver{From: n.member, Body: w.sent[n.id][0]})
 		w.sent[n.id] = nil
 	}
@@ -81,30 +81,30 @@ func (w *world) splitDuringWrites() {
 }
 
 func TestDiscardedWriteIsNeverAcknowledged(t *testing.T) {
-	w := running(t, 2, nil)
+	w := newRunningCluster(t, 2, nil)
 	w.splitDuringWrites()
-	w.settle()
-	if lost := w.lost(); len(lost) > 0 {
+	w.healAndDrain()
+	if lost := w.lostWrites(); len(lost) > 0 {
 		t.Errorf("acknowledged, but not in the document: %v", lost)
 	}
 }
 
 func TestMergeBacksUpDiscardedWrite(t *testing.T) {
-	w := running(t, 2, nil)
+	w := newRunningCluster(t, 2, nil)
 	w.tieBreaker = func(int) bool { return true } // two_node
 	w.splitDuringWrites()
 	w.drain()
 	if len(w.acked) != 3 {
 		t.Fatalf("acknowledged: %v, want the writes of both sides", w.acked)
 	}
-	w.settle()
-	if missing := w.unsaved(); len(missing) > 0 {
+	w.healAndDrain()
+	if missing := w.unsavedWrites(); len(missing) > 0 {
 		t.Errorf("discarded without being saved: %v", missing)
 	}
 }
 
 func TestRetryReappliesDiscardedWrite(t *testing.T) {
-	w := running(t, 3, nil)
+	w := newRunningCluster(t, 3, nil)
 	alone := w.nodes[2]
 	send := func() {
 		alone.next++
@@ -117,21 +117,21 @@ func TestRetryReappliesDiscardedWrite(t *testing.T) {
 	w.commit(w.nodes[0], 1)
 	w.crash(w.nodes[0])
 	w.crash(w.nodes[1])
-	w.settle() // the configuration comes from the majority, the status from the node that kept running
+	w.healAndDrain() // the configuration comes from the majority, the status from the node that kept running
 
 	alone.asked[alone.next+1] = "repeated"
 	send()
 	w.drain()
-	if !w.safe["repeated"] || len(w.lost()) > 0 {
-		t.Errorf("acknowledged: %v, not in the document: %v", w.safe, w.lost())
+	if !w.safe["repeated"] || len(w.lostWrites()) > 0 {
+		t.Errorf("acknowledged: %v, not in the document: %v", w.safe, w.lostWrites())
 	}
 }
 
-// upgradeWithout returns a simulated cluster of three nodes with this history: the third
+// newPartlyUpgradedCluster returns a simulated cluster of three nodes with this history: the third
 // node left and changed its configuration under an older release. The other two nodes were
 // then upgraded and acknowledged a write.
-func upgradeWithout(t *testing.T) *world {
-	w := running(t, 3, withoutTerms)
+func newPartlyUpgradedCluster(t *testing.T) *simCluster {
+	w := newRunningCluster(t, 3, withoutTerms)
 	w.isolate(w.nodes[2])
 	w.drain()
 	w.commit(w.nodes[2], 3)
@@ -146,15 +146,15 @@ func upgradeWithout(t *testing.T) *world {
 func TestMajorityWritesSurvivePartialUpgrade(t *testing.T) {
 	for _, coldStart := range []bool{false, true} {
 		t.Run(fmt.Sprint("cold start ", coldStart), func(t *testing.T) {
-			w := upgradeWithout(t)
+			w := newPartlyUpgradedCluster(t)
 			if coldStart {
 				w.powerOff()
 			}
-			w.settle()
-			if lost := w.lost(); len(lost) > 0 {
+			w.healAndDrain()
+			if lost := w.lostWrites(); len(lost) > 0 {
 				t.Errorf("acknowledged with quorum and lost: %v", lost)
 			}
-			if missing := w.unsaved(); len(missing) > 0 {
+			if missing := w.unsavedWrites(); len(missing) > 0 {
 				t.Errorf("discarded without being saved: %v", missing)
 			}
 		})
@@ -162,9 +162,9 @@ func TestMajorityWritesSurvivePartialUpgrade(t *testing.T) {
 }
 
 func TestMajorityWritesSurvivePartialDowngrade(t *testing.T) {
-	w := running(t, 3, withoutTerms)
+	w := newRunningCluster(t, 3, withoutTerms)
 	w.powerOff()
-	w.settle()
+	w.healAndDrain()
 	w.commit(w.nodes[0], 1)
 	w.powerOff()
 	w.releases = withoutTerms
@@ -176,20 +176,20 @@ func TestMajorityWritesSurvivePartialDowngrade(t *testing.T) {
 	w.releases = nil
 	w.start(w.nodes[2])
 	w.drain()
-	w.settle()
-	if lost := w.lost(); len(lost) > 0 {
+	w.healAndDrain()
+	if lost := w.lostWrites(); len(lost) > 0 {
 		t.Errorf("acknowledged with quorum and lost: %v", lost)
 	}
 }
 
 func TestMergeWithOlderReleaseBacksUpConfiguration(t *testing.T) {
-	w := upgradeWithout(t)
+	w := newPartlyUpgradedCluster(t)
 	w.powerOff()
 	w.releases = withoutTerms
 	w.start(w.nodes[2])
 	w.releases = nil
-	w.settle()
-	if missing := w.unsaved(); len(missing) > 0 {
+	w.healAndDrain()
+	if missing := w.unsavedWrites(); len(missing) > 0 {
 		t.Errorf("discarded without being saved: %v", missing)
 	}
 }
@@ -197,13 +197,13 @@ func TestMergeWithOlderReleaseBacksUpConfiguration(t *testing.T) {
 func TestHangingDiskDoesNotBlockWritesForever(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		t.Run(fmt.Sprint("during a proposal ", restart), func(t *testing.T) {
-			w := running(t, 2, nil)
+			w := newRunningCluster(t, 2, nil)
 			origin, hanging := w.nodes[0], w.nodes[1]
 			if restart {
 				w.crash(origin)
 				w.start(origin)
 			}
-			w.create(origin)
+			w.createResource(origin)
 			for range 25 * time.Second / TickEvery {
 				w.drain(hanging)
 				for _, n := range w.nodes {
@@ -215,19 +215,19 @@ func TestHangingDiskDoesNotBlockWritesForever(t *testing.T) {
 			if !w.acked[origin.asked[origin.next]] {
 				t.Fatal("the write still waits for the disk of the other node")
 			}
-			w.create(origin)
+			w.createResource(origin)
 			w.drain(hanging)
 			if !w.acked[origin.asked[origin.next]] {
 				t.Error("the next write waits again")
 			}
-			w.settle()
+			w.healAndDrain()
 			w.check(1, false)
 		})
 	}
 }
 
-func TestSurvivingNodeKeepsItsCIBWhenFencedPeerRejoinsSlowly(t *testing.T) {
-	w := running(t, 2, nil)
+func TestSurvivorKeepsCIBWhenFencedPeerRejoins(t *testing.T) {
+	w := newRunningCluster(t, 2, nil)
 	w.tieBreaker = func(int) bool { return true } // two_node
 	survivor, fenced := w.nodes[0], w.nodes[1]
 	w.isolate(fenced)
@@ -238,25 +238,25 @@ func TestSurvivingNodeKeepsItsCIBWhenFencedPeerRejoinsSlowly(t *testing.T) {
 	w.split(1)
 	w.boot(fenced)
 	w.drain()
-	w.settle()
+	w.healAndDrain()
 	if !has(fenced.core.Root(), survivor.asked[survivor.next]) {
 		t.Error("the configuration of the fenced node replaced that of the survivor")
 	}
 }
 
 func TestMergePrefersAcknowledgedWrite(t *testing.T) {
-	w := running(t, 2, nil)
+	w := newRunningCluster(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
 	w.powerOff()
-	w.settle()
-	w.create(second)
+	w.healAndDrain()
+	w.createResource(second)
 	w.drain(first) // only the second node stores it, so it is not acknowledged
 	w.powerOff()
 	w.boot(second)
 	w.start(first)
 	w.drain()
 	w.commit(first, 1)
-	w.settle()
+	w.healAndDrain()
 	if !has(second.core.Root(), first.asked[first.next]) {
 		t.Error("the acknowledged write is lost")
 	}

@@ -27,14 +27,14 @@ type scenario struct {
 	grow bool
 	// badDisks lets disks fail and recover.
 	badDisks bool
-	// The conflicts flag allows two disjoint groups to accept writes with quorum, so that
-	// a merge cannot keep all writes. For example, node 2 of a two-node cluster writes
-	// while node 1's replica is down, or nodes are added while others are down.
+	// If conflicts is set, two disjoint groups may accept writes with quorum, so a merge
+	// cannot keep all writes. For example, node 2 of a two-node cluster writes while node
+	// 1's replica is down, or nodes are added while others are down.
 	conflicts bool
 }
 
-// create submits the creation of a resource.
-func (w *world) create(n *node) {
+// createResource submits the creation of a resource.
+func (w *simCluster) createResource(n *node) {
 	n.next++
 	id := fmt.Sprintf("r%d-%d", n.id, n.next)
 	n.asked[n.next] = id
@@ -42,8 +42,9 @@ func (w *world) create(n *node) {
 	w.handle(n, &Write{ID: n.next, Req: cib.Request{Op: cib.OpCreate, Section: "resources", Data: data}})
 }
 
-// work runs random steps, so that each node handles its events, messages and disk writes at its own pace.
-func (w *world) work(steps int, mayWrite func(*node) bool) {
+// runRandomSteps runs random steps, so that each node handles its events, messages and disk
+// writes at its own pace.
+func (w *simCluster) runRandomSteps(steps int, mayWrite func(*node) bool) {
 	for range steps {
 		n := w.nodes[w.rng.IntN(len(w.nodes))]
 		if n.core == nil {
@@ -53,19 +54,19 @@ func (w *world) work(steps int, mayWrite func(*node) bool) {
 		case r < 50:
 			w.run(n, 1+w.rng.IntN(4))
 		case r < 85:
-			w.order(n)
+			w.deliverNext(n)
 		case r < 93:
 			w.save(n)
 		case r < 95 && n.core.Waiting():
 			w.handle(n, &Tick{})
 		case r >= 97 && mayWrite(n):
-			w.create(n)
+			w.createResource(n)
 		}
 	}
 }
 
-// fault injects one random fault or repair.
-func (w *world) fault(s scenario) {
+// injectFault injects one random fault or repair.
+func (w *simCluster) injectFault(s scenario) {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
 	// Node 1 must not be in the ring without a running replica. It would give node 2
 	// quorum, and node 2 would then acknowledge its waiting writes alone.
@@ -91,7 +92,7 @@ func (w *world) fault(s scenario) {
 
 // deliverAfterGap delivers the messages that a node sent in its old group, but only to the members that
 // stay in its partition.
-func (w *world) deliverAfterGap(n *node, group []messaging.MemberID) {
+func (w *simCluster) deliverAfterGap(n *node, group []messaging.MemberID) {
 	for _, body := range w.sent[n.id] {
 		for _, p := range w.peers(w.part[n.id]) {
 			if slices.Contains(group, p.member) {
@@ -103,13 +104,13 @@ func (w *world) deliverAfterGap(n *node, group []messaging.MemberID) {
 }
 
 // kill ends a node's replica and leaves the node in the ring.
-func (w *world) kill(n *node) {
-	before := w.snapshot()
+func (w *simCluster) kill(n *node) {
+	before := w.memberships()
 	n.core, w.sent[n.id] = nil, nil
-	w.change(w.part[n.id], before)
+	w.announceMembership(w.part[n.id], before)
 }
 
-func (w *world) powerOff() {
+func (w *simCluster) powerOff() {
 	for _, n := range w.nodes {
 		n.core, n.inRing = nil, false
 	}
@@ -117,24 +118,24 @@ func (w *world) powerOff() {
 }
 
 // replaceMachines empties all disks but one, and lets the new machines form a cluster of their own.
-func (w *world) replaceMachines() {
-	w.settle()
+func (w *simCluster) replaceMachines() {
+	w.healAndDrain()
 	w.powerOff()
 	for _, n := range w.nodes[1:] {
 		n.disk, n.mark = nil, Mark{}
 		w.start(n)
 	}
 	for range 3 { // the new cluster goes through more terms than the old one may have had
-		w.work(300, func(*node) bool { return false })
+		w.runRandomSteps(300, func(*node) bool { return false })
 		w.crash(w.nodes[1])
 		w.start(w.nodes[1])
 	}
-	w.work(300, func(*node) bool { return false })
-	w.settle()
+	w.runRandomSteps(300, func(*node) bool { return false })
+	w.healAndDrain()
 }
 
-func survive(t testing.TB, seed uint64, s scenario, mutate func(*message)) *world {
-	w := newWorld(t, seed, s.nodes)
+func runScenario(t testing.TB, seed uint64, s scenario, mutate func(*message)) *simCluster {
+	w := newSimCluster(t, seed, s.nodes)
 	w.quiet, w.mutate = true, mutate
 	if s.arbiter {
 		w.tieBreaker = func(part int) bool { return w.nodes[0].core != nil && w.part[1] == part }
@@ -147,13 +148,13 @@ func survive(t testing.TB, seed uint64, s scenario, mutate func(*message)) *worl
 			w.start(n)
 		}
 	}
-	w.work(600, func(*node) bool { return false })
+	w.runRandomSteps(600, func(*node) bool { return false })
 	for round := range 60 {
-		w.fault(s)
+		w.injectFault(s)
 		if s.badDisks {
 			w.nodes[w.rng.IntN(s.nodes)].diskFails = w.rng.IntN(3) == 0
 		}
-		w.work(w.rng.IntN(100*s.nodes), func(*node) bool { return true })
+		w.runRandomSteps(w.rng.IntN(100*s.nodes), func(*node) bool { return true })
 		if s.replace && round == 30 {
 			w.replaceMachines()
 		}
@@ -165,10 +166,10 @@ func survive(t testing.TB, seed uint64, s scenario, mutate func(*message)) *worl
 			}
 			w.start(w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return n.absent })])
 			w.split(1)
-			w.work(1500, func(*node) bool { return false })
+			w.runRandomSteps(1500, func(*node) bool { return false })
 		}
 	}
-	w.settle()
+	w.healAndDrain()
 	return w
 }
 
@@ -188,16 +189,16 @@ func TestQuorateWritesSurvivePowerFailures(t *testing.T) {
 	for name, s := range scenarios {
 		t.Run(name, func(t *testing.T) {
 			safe := 0
-			for seed := range worlds() {
-				w := survive(t, seed, s, nil)
+			for seed := range seedCount() {
+				w := runScenario(t, seed, s, nil)
 				w.check(seed, true)
-				if missing := w.unsaved(); len(missing) > 0 {
+				if missing := w.unsavedWrites(); len(missing) > 0 {
 					t.Fatalf("seed %d: changes were discarded without being saved: %v", seed, missing)
 				}
 				safe += len(w.safe)
 			}
-			if safe < int(worlds()) {
-				t.Errorf("only %d writes were acknowledged with quorum in %d runs", safe, worlds())
+			if safe < int(seedCount()) {
+				t.Errorf("only %d writes were acknowledged with quorum in %d runs", safe, seedCount())
 			}
 		})
 	}
@@ -205,8 +206,8 @@ func TestQuorateWritesSurvivePowerFailures(t *testing.T) {
 
 func TestMergeBacksUpConflictingWrites(t *testing.T) {
 	for _, s := range []scenario{{nodes: 2, arbiter: true, conflicts: true}, {nodes: 5, grow: true, conflicts: true}} {
-		for seed := range worlds() {
-			if missing := survive(t, seed, s, nil).unsaved(); len(missing) > 0 {
+		for seed := range seedCount() {
+			if missing := runScenario(t, seed, s, nil).unsavedWrites(); len(missing) > 0 {
 				t.Fatalf("%+v, seed %d: changes were discarded without being saved: %v", s, seed, missing)
 			}
 		}
@@ -219,7 +220,7 @@ func TestSimulationCatchesMutants(t *testing.T) {
 	if testing.Short() {
 		t.Skip("some mutants need many seeds")
 	}
-	statement := func(change func(*state)) func(*message) {
+	mutateStatement := func(change func(*statement)) func(*message) {
 		return func(m *message) {
 			if m.St != nil {
 				change(m.St)
@@ -230,15 +231,15 @@ func TestSimulationCatchesMutants(t *testing.T) {
 		scenario string
 		mutate   func(*message)
 	}{
-		"documents are ranked without terms": {"three nodes", statement(func(st *state) { st.Record = record{} })},
-		"writes are not stamped":             {"three nodes", statement(func(st *state) { st.Record.Written = stamp{} })},
+		"documents are ranked without terms": {"three nodes", mutateStatement(func(st *statement) { st.Record = record{} })},
+		"writes are not stamped":             {"three nodes", mutateStatement(func(st *statement) { st.Record.Written = stamp{} })},
 		"an echo does not wait for the disk": {"three nodes", func(m *message) { m.Durable = m.Pos + 1000 }},
 		"the ring's quorum makes a majority": {"three nodes", func(m *message) {
 			if m.Ring != nil && m.Ring.Quorate {
 				m.Ring.Nodes = m.Ring.Members[:1]
 			}
 		}},
-		"an empty document may win": {"replaced machines", statement(func(st *state) {
+		"an empty document may win": {"replaced machines", mutateStatement(func(st *statement) {
 			if !st.Configured {
 				st.Configured, st.Version.Epoch = true, 1000
 			}
@@ -246,7 +247,7 @@ func TestSimulationCatchesMutants(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(300) {
-				if len(survive(t, seed, scenarios[tc.scenario], tc.mutate).lost()) > 0 {
+				if len(runScenario(t, seed, scenarios[tc.scenario], tc.mutate).lostWrites()) > 0 {
 					t.Logf("caught by seed %d", seed)
 					return
 				}

@@ -48,10 +48,11 @@ type node struct {
 	log       []string
 }
 
-// world is a simulated group that can be partitioned. Messages are ordered within each partition, and each
-// node handles its inbox at its own pace. When the membership changes, members that stay together first
-// receive every message that any of them has received (virtual synchrony).
-type world struct {
+// simCluster is a simulated group of replicas that can be partitioned. Messages are ordered
+// within each partition, and each node handles its inbox at its own pace. When the
+// membership changes, members that stay together first receive every message that any of
+// them has received (virtual synchrony).
+type simCluster struct {
 	t     testing.TB
 	rng   *rand.Rand
 	nodes []*node
@@ -62,7 +63,7 @@ type world struct {
 	safe  map[string]bool // the subset of acked that was requested and acknowledged with quorum
 	quiet bool
 	sent  map[messaging.NodeID][][]byte // messages that were sent but not yet ordered
-	// The counted map records, by request ID, whether each increment was acknowledged.
+	// counted records, by request ID, whether each increment was acknowledged.
 	counted map[string]bool
 	// If releases is set, each starting node picks one of these protocol ranges at random.
 	releases []protocol.Range
@@ -72,8 +73,8 @@ type world struct {
 	mutate func(*message)
 }
 
-func newWorld(t testing.TB, seed uint64, n int) *world {
-	w := &world{
+func newSimCluster(t testing.TB, seed uint64, n int) *simCluster {
+	w := &simCluster{
 		t: t, rng: rand.New(rand.NewPCG(seed, 7)), part: map[messaging.NodeID]int{},
 		counted: map[string]bool{}, acked: map[string]bool{}, safe: map[string]bool{}, sent: map[messaging.NodeID][][]byte{},
 	}
@@ -85,7 +86,7 @@ func newWorld(t testing.TB, seed uint64, n int) *world {
 	return w
 }
 
-func (w *world) peers(part int) []*node {
+func (w *simCluster) peers(part int) []*node {
 	var p []*node
 	for _, n := range w.nodes {
 		if n.core != nil && w.part[n.id] == part {
@@ -95,7 +96,7 @@ func (w *world) peers(part int) []*node {
 	return p
 }
 
-func (w *world) members(part int) []messaging.MemberID {
+func (w *simCluster) members(part int) []messaging.MemberID {
 	var ms []messaging.MemberID
 	for _, n := range w.peers(part) {
 		ms = append(ms, n.member)
@@ -104,8 +105,8 @@ func (w *world) members(part int) []messaging.MemberID {
 	return ms
 }
 
-// change delivers the new membership to every member of a partition.
-func (w *world) change(part int, before map[messaging.NodeID][]messaging.MemberID) {
+// announceMembership delivers the new membership to every member of a partition.
+func (w *simCluster) announceMembership(part int, before map[messaging.NodeID][]messaging.MemberID) {
 	now := w.members(part)
 	for _, n := range w.peers(part) {
 		ch := &messaging.ConfigChange{Ring: messaging.RingID{Rep: 1, Seq: w.ring}, Members: now}
@@ -119,7 +120,7 @@ func (w *world) change(part int, before map[messaging.NodeID][]messaging.MemberI
 				ch.Left = append(ch.Left, messaging.MemberChange{Member: m, Reason: messaging.ReasonNodeDown})
 			}
 		}
-		events := []Event{&View{Change: ch}, &Quorum{View: w.quorum(part)}}
+		events := []Event{&View{Change: ch}, &Quorum{View: w.quorumView(part)}}
 		if len(ch.Joined)+len(ch.Left) == 0 {
 			events = events[1:] // only the ring has changed
 		}
@@ -130,8 +131,8 @@ func (w *world) change(part int, before map[messaging.NodeID][]messaging.MemberI
 	}
 }
 
-// quorum returns the quorum view of a partition.
-func (w *world) quorum(part int) messaging.QuorumView {
+// quorumView returns the quorum view of a partition.
+func (w *simCluster) quorumView(part int) messaging.QuorumView {
 	view := messaging.QuorumView{Ring: messaging.RingID{Rep: 1, Seq: w.ring}}
 	present := 0
 	for _, n := range w.nodes {
@@ -148,18 +149,18 @@ func (w *world) quorum(part int) messaging.QuorumView {
 }
 
 // boot starts a node's messaging daemon.
-func (w *world) boot(n *node) {
+func (w *simCluster) boot(n *node) {
 	if n.inRing {
 		return
 	}
-	before := w.snapshot()
+	before := w.memberships()
 	n.inRing, n.absent = true, false
 	w.ring++
-	w.change(w.part[n.id], before)
+	w.announceMembership(w.part[n.id], before)
 }
 
-// snapshot returns the current group membership as each node sees it.
-func (w *world) snapshot() map[messaging.NodeID][]messaging.MemberID {
+// memberships returns the current group membership as each node sees it.
+func (w *simCluster) memberships() map[messaging.NodeID][]messaging.MemberID {
 	before := map[messaging.NodeID][]messaging.MemberID{}
 	for _, n := range w.nodes {
 		if n.core != nil {
@@ -169,9 +170,9 @@ func (w *world) snapshot() map[messaging.NodeID][]messaging.MemberID {
 	return before
 }
 
-func (w *world) start(n *node) {
+func (w *simCluster) start(n *node) {
 	w.boot(n)
-	before := w.snapshot()
+	before := w.memberships()
 	w.conns++
 	cfg := Config{Mark: n.mark, Seed: fmt.Sprint(w.conns)}
 	if n.disk != nil {
@@ -186,13 +187,13 @@ func (w *world) start(n *node) {
 	w.sent[n.id] = nil
 	before[n.id] = nil
 	n.inbox = append(n.inbox, &Joined{Self: n.member})
-	w.change(w.part[n.id], before)
+	w.announceMembership(w.part[n.id], before)
 }
 
 // mayCrash reports whether the node n can crash while a majority stays up. A node that has
 // restarted but has not synchronized yet counts as down, because it lacks the recent
 // writes.
-func (w *world) mayCrash(n *node) bool {
+func (w *simCluster) mayCrash(n *node) bool {
 	down := 1
 	for _, o := range w.nodes {
 		if o != n && (o.core == nil || o.core.Mode() != ModeReady || len(o.core.members) == 1 || o.joinPending()) {
@@ -212,17 +213,17 @@ func (n *node) joinPending() bool {
 
 // crash powers a node off. Messages that no other node has received are lost, even if the node delivered
 // them to itself.
-func (w *world) crash(n *node) {
-	before := w.snapshot()
+func (w *simCluster) crash(n *node) {
+	before := w.memberships()
 	n.core, n.inRing = nil, false
 	w.sent[n.id] = nil
 	w.ring++
-	w.change(w.part[n.id], before)
+	w.announceMembership(w.part[n.id], before)
 }
 
 // split assigns the nodes to partitions at random. split(1) heals all partitions.
-func (w *world) split(parts int) {
-	before := w.snapshot()
+func (w *simCluster) split(parts int) {
+	before := w.memberships()
 	w.ring++
 	for _, n := range w.nodes {
 		w.part[n.id] = 0
@@ -236,11 +237,11 @@ func (w *world) split(parts int) {
 		}
 	}
 	for p := range parts {
-		w.change(p, before)
+		w.announceMembership(p, before)
 	}
 }
 
-func (w *world) mutated(body []byte) []byte {
+func (w *simCluster) mutated(body []byte) []byte {
 	if w.mutate == nil {
 		return body
 	}
@@ -249,9 +250,9 @@ func (w *world) mutated(body []byte) []byte {
 	return encode(&m)
 }
 
-// order takes the next message that n has sent and delivers it to n's partition. Occasionally n crashes
-// after delivering the message only to itself.
-func (w *world) order(n *node) {
+// deliverNext takes the next message that n has sent and delivers it to n's partition.
+// Occasionally n crashes after delivering the message only to itself.
+func (w *simCluster) deliverNext(n *node) {
 	if len(w.sent[n.id]) == 0 || n.core == nil {
 		return
 	}
@@ -270,7 +271,7 @@ func (w *world) order(n *node) {
 	}
 }
 
-func (w *world) run(n *node, max int) {
+func (w *simCluster) run(n *node, max int) {
 	for i := 0; (max < 0 || i < max) && n.core != nil && len(n.inbox) > 0 && !n.paused; i++ {
 		ev := n.inbox[0]
 		n.inbox = n.inbox[1:]
@@ -278,7 +279,7 @@ func (w *world) run(n *node, max int) {
 	}
 }
 
-func (w *world) handle(n *node, ev Event) {
+func (w *simCluster) handle(n *node, ev Event) {
 	if q, ok := ev.(*Quorum); ok {
 		n.quorate = q.View.Quorate
 	}
@@ -303,7 +304,7 @@ func (w *world) handle(n *node, ev Event) {
 	}
 }
 
-func (w *world) answered(n *node, a *Answer) {
+func (w *simCluster) answered(n *node, a *Answer) {
 	id := n.asked[a.ID]
 	if _, counts := w.counted[id]; counts {
 		w.counted[id] = w.counted[id] || a.Err == nil
@@ -319,18 +320,18 @@ func (w *world) answered(n *node, a *Answer) {
 
 // hasQuorum reports whether a node has handled all membership changes and is in a
 // partition that has quorum. Only nodes whose replica is running count toward that quorum.
-func (w *world) hasQuorum(n *node) bool {
+func (w *simCluster) hasQuorum(n *node) bool {
 	behind := slices.ContainsFunc(n.inbox, func(ev Event) bool {
 		_, isMessage := ev.(*Deliver)
 		return !isMessage
 	})
 	part := w.part[n.id]
-	replicas := 2*len(w.members(part)) > len(w.quorum(part).Nodes) || w.tieBreaker != nil && w.tieBreaker(part)
+	replicas := 2*len(w.members(part)) > len(w.quorumView(part).Nodes) || w.tieBreaker != nil && w.tieBreaker(part)
 	return replicas && !behind && n.quorate
 }
 
 // save completes a node's pending disk writes.
-func (w *world) save(n *node) {
+func (w *simCluster) save(n *node) {
 	if n.core == nil || len(n.saves) == 0 {
 		return
 	}
@@ -349,7 +350,7 @@ func (w *world) save(n *node) {
 	w.handle(n, &Stored{Index: last.Index})
 }
 
-func (w *world) ask(n *node) {
+func (w *simCluster) submitRandomRequest(n *node) {
 	if n.core == nil {
 		return
 	}
@@ -358,7 +359,7 @@ func (w *world) ask(n *node) {
 	meta := operation.Meta{Node: fmt.Sprint("node", n.id), Client: "test", Written: "now"}
 	switch w.rng.IntN(7) {
 	case 6: // change the permissions of user u
-		w.handle(n, &Write{ID: n.next, Meta: meta, Req: aclsOn([]string{"read", "write"}[w.rng.IntN(2)])})
+		w.handle(n, &Write{ID: n.next, Meta: meta, Req: enableACLs([]string{"read", "write"}[w.rng.IntN(2)])})
 	case 5:
 		req := cib.Request{Op: cib.OpCreate, Section: "resources", Data: fmt.Appendf(nil, `<primitive id="u%s" class="lsb" type="x"/>`, id), User: "u"}
 		w.handle(n, &Write{ID: n.next, Req: req, Meta: meta})
@@ -379,7 +380,7 @@ func (w *world) ask(n *node) {
 		w.handle(n, &Write{ID: n.next, Req: req, Meta: meta})
 	case 1:
 		for range 1 + w.rng.IntN(4) {
-			w.handle(n, &SetAttr{ID: n.next, Up: attrs.Update{NodeID: fmt.Sprint(n.id), AttrUpdate: w.attribute(meta.Node)}})
+			w.handle(n, &SetAttr{ID: n.next, Up: attrs.Update{NodeID: fmt.Sprint(n.id), AttrUpdate: w.randomAttrUpdate(meta.Node)}})
 			n.next++
 		}
 	default:
@@ -389,8 +390,8 @@ func (w *world) ask(n *node) {
 	}
 }
 
-// attribute returns a random attribute update.
-func (w *world) attribute(node string) cib.AttrUpdate {
+// randomAttrUpdate returns a random attribute update.
+func (w *simCluster) randomAttrUpdate(node string) cib.AttrUpdate {
 	up := cib.AttrUpdate{Node: node, Name: fmt.Sprint("a", w.rng.IntN(5)), Value: []string{"value++", "x", "y"}[w.rng.IntN(3)]}
 	switch w.rng.IntN(10) {
 	case 0:
@@ -418,15 +419,15 @@ func (w *world) attribute(node string) cib.AttrUpdate {
 }
 
 // step performs one random action.
-func (w *world) step(partitions bool) {
+func (w *simCluster) step(partitions bool) {
 	n := w.nodes[w.rng.IntN(len(w.nodes))]
 	switch r := w.rng.IntN(1000); {
 	case r < 500:
 		w.run(n, 1+w.rng.IntN(4))
 	case r < 800:
-		w.order(n)
+		w.deliverNext(n)
 	case r < 880:
-		w.ask(n)
+		w.submitRandomRequest(n)
 	case r < 960:
 		w.save(n)
 	case r < 970:
@@ -455,8 +456,8 @@ func (w *world) step(partitions bool) {
 	}
 }
 
-// settle repairs all faults and runs the nodes until they are idle.
-func (w *world) settle() {
+// healAndDrain repairs all faults and runs the nodes until they are idle.
+func (w *simCluster) healAndDrain() {
 	w.quiet = true
 	w.split(1)
 	for _, n := range w.nodes {
@@ -470,7 +471,7 @@ func (w *world) settle() {
 		for _, n := range w.nodes {
 			moved = moved || len(n.inbox) > 0 || len(w.sent[n.id]) > 0 || len(n.saves) > 0
 			w.run(n, -1)
-			w.order(n)
+			w.deliverNext(n)
 			w.save(n)
 		}
 		if !moved {
@@ -482,7 +483,7 @@ func (w *world) settle() {
 	}
 }
 
-func (w *world) check(seed uint64, partitions bool) {
+func (w *simCluster) check(seed uint64, partitions bool) {
 	first := w.nodes[0].core
 	for _, n := range w.nodes {
 		if n.core.Mode() != ModeReady {
@@ -499,7 +500,7 @@ func (w *world) check(seed uint64, partitions bool) {
 			w.t.Fatalf("seed %d: node %d has %d writes without answer", seed, n.id, len(n.core.ops))
 		}
 	}
-	if lost := w.lost(); len(lost) > 0 && w.releases == nil {
+	if lost := w.lostWrites(); len(lost) > 0 && w.releases == nil {
 		w.t.Fatalf("seed %d: writes that were acknowledged with quorum are lost: %v", seed, lost)
 	}
 	if partitions {
@@ -514,14 +515,14 @@ func (w *world) check(seed uint64, partitions bool) {
 	}
 }
 
-// lost returns the writes that were acknowledged with quorum and are not in the document.
-func (w *world) lost() []string {
+// lostWrites returns the writes that were acknowledged with quorum and are not in the document.
+func (w *simCluster) lostWrites() []string {
 	have := document.NewIndex(w.nodes[0].core.Root())
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.safe)), func(id string) bool { return have[id] != nil })
 }
 
 // checkCount verifies that increments apply at most once, and exactly once if acknowledged.
-func (w *world) checkCount(seed uint64) {
+func (w *simCluster) checkCount(seed uint64) {
 	if w.releases != nil {
 		return // the first release does not deduplicate retries
 	}
@@ -540,16 +541,16 @@ func (w *world) checkCount(seed uint64) {
 	}
 }
 
-// worlds returns the number of seeds to run.
-func worlds() uint64 {
+// seedCount returns the number of seeds to run.
+func seedCount() uint64 {
 	if testing.Short() {
 		return 5
 	}
 	return uint64(*seeds)
 }
 
-func simulate(t testing.TB, seed uint64, n int, partitions bool, releases ...protocol.Range) *world {
-	w := newWorld(t, seed, n)
+func simulate(t testing.TB, seed uint64, n int, partitions bool, releases ...protocol.Range) *simCluster {
+	w := newSimCluster(t, seed, n)
 	w.releases = releases
 	for _, nd := range w.nodes {
 		w.start(nd)
@@ -557,7 +558,7 @@ func simulate(t testing.TB, seed uint64, n int, partitions bool, releases ...pro
 	for range 4000 {
 		w.step(partitions)
 	}
-	w.settle()
+	w.healAndDrain()
 	w.check(seed, partitions)
 	return w
 }
@@ -566,16 +567,16 @@ var seeds = flag.Int("seeds", 30, "number of seeds to simulate")
 
 func TestAcknowledgedWritesSurviveCrashesOfAMinority(t *testing.T) {
 	acked := 0
-	for seed := range worlds() {
+	for seed := range seedCount() {
 		acked += len(simulate(t, seed, 3+2*int(seed%2), false).acked)
 	}
-	if acked < 20*int(worlds()) {
-		t.Errorf("only %d writes were acknowledged in %d runs", acked, worlds())
+	if acked < 20*int(seedCount()) {
+		t.Errorf("only %d writes were acknowledged in %d runs", acked, seedCount())
 	}
 }
 
-// unsaved returns the acknowledged writes that no current or discarded document contains.
-func (w *world) unsaved() []string {
+// unsavedWrites returns the acknowledged writes that no current or discarded document contains.
+func (w *simCluster) unsavedWrites() []string {
 	missing := maps.Clone(w.acked)
 	documents := []*etree.Element{w.nodes[0].core.Root()}
 	for _, n := range w.nodes {
@@ -590,9 +591,9 @@ func (w *world) unsaved() []string {
 }
 
 func TestReplicasAgreeAfterPartitions(t *testing.T) {
-	for seed := range worlds() {
+	for seed := range seedCount() {
 		w := simulate(t, seed, 2+int(seed%4), true)
-		if missing := w.unsaved(); len(missing) > 0 {
+		if missing := w.unsavedWrites(); len(missing) > 0 {
 			t.Fatalf("seed %d: changes were discarded without being saved: %v", seed, missing)
 		}
 	}

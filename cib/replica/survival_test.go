@@ -13,14 +13,14 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func (w *world) request(n *node, req cib.Request) {
+func (w *simCluster) request(n *node, req cib.Request) {
 	n.next++
 	w.handle(n, &Write{ID: n.next, Req: req})
 }
 
-func (w *world) wantNothingLost() {
+func (w *simCluster) wantNothingLost() {
 	w.t.Helper()
-	if lost := w.lost(); len(lost) > 0 {
+	if lost := w.lostWrites(); len(lost) > 0 {
 		w.t.Errorf("acknowledged with quorum and lost: %v", lost)
 	}
 }
@@ -29,7 +29,7 @@ func (w *world) wantNothingLost() {
 // and receives no writes. It must not replace the other nodes' acknowledged writes when it
 // rejoins.
 func TestAcknowledgedWritesSurviveWhenStaleNodeRejoins(t *testing.T) {
-	w := running(t, 3, nil)
+	w := newRunningCluster(t, 3, nil)
 	first, second, stale := w.nodes[0], w.nodes[1], w.nodes[2]
 	w.crash(stale)
 	w.drain()
@@ -43,14 +43,14 @@ func TestAcknowledgedWritesSurviveWhenStaleNodeRejoins(t *testing.T) {
 		w.powerOff()
 	}
 	first.absent, second.absent = false, false
-	w.settle()
+	w.healAndDrain()
 	w.wantNothingLost()
 }
 
 // The node that runs "cibadmin --upgrade" loses power before the other nodes have received
 // the request.
 func TestLaterWritesSurviveInterruptedSchemaUpgrade(t *testing.T) {
-	w := running(t, 3, nil)
+	w := newRunningCluster(t, 3, nil)
 	origin := w.nodes[2]
 	w.request(origin, cib.Request{Op: cib.OpModify, Data: []byte(`<cib validate-with="pacemaker-3.5"/>`)})
 	w.drain()
@@ -60,20 +60,20 @@ func TestLaterWritesSurviveInterruptedSchemaUpgrade(t *testing.T) {
 	w.crash(origin)
 	w.drain()
 	w.commit(w.nodes[0], 3)
-	w.settle()
+	w.healAndDrain()
 	w.wantNothingLost()
 }
 
 // An administrator runs "cibadmin --erase" on a node that has no quorum. The node then
 // rejoins the cluster.
 func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
-	w := running(t, 3, nil)
+	w := newRunningCluster(t, 3, nil)
 	w.isolate(w.nodes[2])
 	w.drain()
 	w.request(w.nodes[2], cib.Request{Op: cib.OpErase})
 	w.drain()
 	w.commit(w.nodes[0], 3)
-	w.settle()
+	w.healAndDrain()
 	w.wantNothingLost()
 }
 
@@ -81,14 +81,14 @@ func TestIsolatedNodeCannotEraseClusterConfiguration(t *testing.T) {
 // same tag. A confirmation from the first group must not acknowledge a write in the
 // second.
 func TestReplicaIgnoresConfirmationFromEarlierGroup(t *testing.T) {
-	w := running(t, 3, nil)
+	w := newRunningCluster(t, 3, nil)
 	origin, slow, third := w.nodes[0], w.nodes[1], w.nodes[2]
 	run := func() { // like drain, but without the paused node
 		for range 200 {
 			for _, n := range w.nodes {
 				if n.core != nil && !n.paused {
 					w.run(n, -1)
-					w.order(n)
+					w.deliverNext(n)
 					w.save(n)
 				}
 			}
@@ -113,26 +113,26 @@ func TestReplicaIgnoresConfirmationFromEarlierGroup(t *testing.T) {
 	}
 	slow.paused = false
 	w.drain(slow)
-	// The second node stores the proposed [term] and reports that it has done so. The
-	// group receives the next write before it receives that report.
-	w.create(origin)
+	// The second node stores the proposed election term. Its promise reaches the group only
+	// after the next write does.
+	w.createResource(origin)
 	id := origin.asked[origin.next]
 	w.save(slow)
-	w.order(origin)
+	w.deliverNext(origin)
 	w.drain(slow)
 	if w.safe[id] && !has(slow.disk, id) && !has(third.disk, id) {
 		t.Error("a write was acknowledged while it was on only one of three disks")
 	}
 }
 
-func pingd(w *world, n *node, value string) {
+func pingd(w *simCluster, n *node, value string) {
 	n.next++
 	up := cib.AttrUpdate{Node: "node1", Name: "pingd", Value: value, Dampen: 5 * time.Second}
 	w.handle(n, &SetAttr{ID: n.next, Up: attrs.Update{NodeID: "1", AttrUpdate: up}})
 	w.drain()
 }
 
-func (w *world) fireTimers(n *node) {
+func (w *simCluster) fireTimers(n *node) {
 	timers := n.timers
 	n.timers = nil
 	for _, name := range timers {
@@ -151,33 +151,33 @@ func pingdInDocument(n *node) string {
 
 // The ping agent reports that connectivity is lost, and the dampening timer fires during a fault.
 func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
-	for name, fault := range map[string]func(w *world, n *node){
-		"no fault": func(w *world, n *node) { w.fireTimers(n) },
-		"two nodes join one after the other": func(w *world, n *node) {
+	for name, fault := range map[string]func(w *simCluster, n *node){
+		"no fault": func(w *simCluster, n *node) { w.fireTimers(n) },
+		"two nodes join one after the other": func(w *simCluster, n *node) {
 			w.start(w.nodes[3])
 			w.run(n, -1)
 			w.fireTimers(n)
 			for len(w.sent[n.id]) > 0 {
-				w.order(n)
+				w.deliverNext(n)
 			}
 			w.start(w.nodes[4])
 		},
-		"messagingd restarts": func(w *world, n *node) {
+		"messagingd restarts": func(w *simCluster, n *node) {
 			core := n.core
 			w.handle(n, &Lost{})
 			w.fireTimers(n)
 			w.crash(n)
 			w.drain()
 			w.boot(n)
-			before := w.snapshot()
+			before := w.memberships()
 			w.conns++
 			n.core, n.member = core, messaging.MemberID{Node: n.id, Client: w.conns}
 			n.inbox = []Event{&Joined{Self: n.member}}
-			w.change(0, before)
+			w.announceMembership(0, before)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := running(t, 5, nil)
+			w := newRunningCluster(t, 5, nil)
 			w.quiet = true
 			n := w.nodes[0]
 			w.crash(w.nodes[3])
@@ -212,7 +212,7 @@ func TestDampenedValueIsWrittenDespiteFaults(t *testing.T) {
 // A node with quorum but no majority acknowledges the revocation of a ticket. The node
 // loses power before the revocation reaches its disk. The ticket must stay revoked.
 func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
-	w := running(t, 2, nil)
+	w := newRunningCluster(t, 2, nil)
 	first, second := w.nodes[0], w.nodes[1]
 	w.tieBreaker = func(part int) bool { return first.core != nil && w.part[1] == part }
 	ticket := func(granted string) {
@@ -230,7 +230,7 @@ func TestTicketRevocationSurvivesPowerLoss(t *testing.T) {
 		t.Fatal("the revocation was not acknowledged")
 	}
 	w.crash(first)
-	w.settle()
+	w.healAndDrain()
 	if isGranted(first.core) {
 		t.Error("the ticket is granted again")
 	}

@@ -22,14 +22,14 @@ type syncState struct {
 	states statements
 	out    map[messaging.MemberID]protocol.Range // unresponsive members and their protocol versions
 	ticks  int                                   // ticks since the last progress
-	// Field unsent holds the description of this member's document until the
-	// description is sent. If this member has a snapshot, it first waits for the other
-	// members that the snapshot lists.
-	unsent *state
+	// unsent holds the description of this member's document until the description is sent.
+	// If this member has a snapshot, it first waits for the other members that the snapshot
+	// lists.
+	unsent *statement
 	voters []messaging.MemberID // the members whose statements are ranked
 	chosen *choice
-	config collector
-	status collector
+	config chunkCollector
+	status chunkCollector
 	held   []heldMessage
 	length int // total size of the held messages, in bytes
 }
@@ -39,8 +39,8 @@ type heldMessage struct {
 	m    message
 }
 
-// collector reassembles the configuration or the status from its chunks.
-type collector struct {
+// chunkCollector reassembles the configuration or the status from its chunks.
+type chunkCollector struct {
 	next, total int
 	data        bytes.Buffer
 	done        bool
@@ -53,7 +53,7 @@ func (c *Core) beginSync(tag string, sameGroup bool) {
 	// An earlier synchronization may have been interrupted while it was holding writes.
 	// New members have not seen those writes, so all members drop them, and the original
 	// senders send them again.
-	again := []*op{}
+	again := []*pendingWrite{}
 	for _, h := range c.sync.held {
 		if h.from == c.self {
 			if o := c.ops[h.m.Seq]; o != nil {
@@ -61,7 +61,7 @@ func (c *Core) beginSync(tag string, sameGroup bool) {
 			}
 		}
 	}
-	st := c.statement(sameGroup)
+	st := c.makeStatement(sameGroup)
 	c.mode, c.tag = ModeMeeting, tag
 	c.sync = syncState{states: statements{}, out: map[messaging.MemberID]protocol.Range{}, unsent: &st}
 	if c.resume == nil || st.Resumed {
@@ -72,8 +72,8 @@ func (c *Core) beginSync(tag string, sameGroup bool) {
 	}
 }
 
-func (c *Core) statement(sameGroup bool) state {
-	st := state{
+func (c *Core) makeStatement(sameGroup bool) statement {
+	st := statement{
 		Version: operation.VersionOf(c.root),
 		Digest:  c.digest(),
 		Lineage: c.lineage,
@@ -82,10 +82,10 @@ func (c *Core) statement(sameGroup bool) state {
 		Min:     int(c.supported.Oldest),
 		Max:     int(c.supported.Newest),
 	}
-	if c.supported.Newest < sinceTerms {
+	if c.supported.Newest < versionTerms {
 		return st
 	}
-	st.Record, st.Configured, st.Own = c.record, configured(c.root), c.ownAttrs()
+	st.Record, st.Configured, st.Own = c.record, isConfigured(c.root), c.ownAttrs()
 	st.InTerm = c.auth.established
 	st.Survivor = c.auth.minor != (term{}) && c.record.Written.Term == c.auth.minor
 	if c.mayResume() {
@@ -105,7 +105,11 @@ func (c *Core) hold(from messaging.MemberID, m message, length int) {
 	if len(c.sync.held) >= maxHeld || c.sync.length+length > maxHeldLen {
 		c.notice(1, "held write dropped", "node", from.Node, "held", len(c.sync.held), "bytes", c.sync.length)
 		if o := c.ops[m.Seq]; from == c.self && o != nil {
-			o.err = &cib.Error{Code: cib.CodeTimeout, What: cib.OutcomeLater, Msg: "Too many changes are waiting while the nodes synchronize their CIBs; try again"}
+			o.err = &cib.Error{
+				Code: cib.CodeTimeout,
+				What: cib.OutcomeLater,
+				Msg:  "Too many changes are waiting while the nodes synchronize their CIBs; try again",
+			}
 			c.finish(o)
 		}
 		return
@@ -139,20 +143,20 @@ func (c *Core) tryChoose() {
 		}
 		supportedBy[member] = r
 	}
-	if len(voters) == 0 || !c.accept(agree(c.members, supportedBy, c.sync.states)) {
+	if len(voters) == 0 || !c.applyNegotiation(negotiateVersion(c.members, supportedBy, c.sync.states)) {
 		return
 	}
-	voters = c.without(voters)
+	voters = c.withoutExcluded(voters)
 	var ch choice
 	if c.hasTerms() {
-		ch = c.sync.states.only(voters).rank(voters)
+		ch = c.sync.states.restrictTo(voters).rank(voters)
 	} else {
-		ch = c.sync.states.only(voters).rankLegacy(voters)
+		ch = c.sync.states.restrictTo(voters).rankLegacy(voters)
 	}
 	c.sync.voters, c.sync.chosen, c.sync.ticks = voters, &ch, 0
-	if len(voters) == len(c.members) && c.agreed() {
+	if len(voters) == len(c.members) && c.allStatesEqual() {
 		c.adoptRecord(ch)
-		c.ready()
+		c.finishSync()
 		return
 	}
 	c.sendParts(ch)
@@ -217,8 +221,8 @@ func (c *Core) skipUnresponsive(m message) {
 	c.tryChoose()
 }
 
-// agreed reports whether all members have the same state already.
-func (c *Core) agreed() bool {
+// allStatesEqual reports whether all members have the same state already.
+func (c *Core) allStatesEqual() bool {
 	first := c.sync.states[c.members[0]]
 	for _, m := range c.members {
 		st := c.sync.states[m]
@@ -231,7 +235,7 @@ func (c *Core) agreed() bool {
 
 // offersSnapshot reports whether the member has state from a snapshot. The member's digest
 // does not cover that state.
-func (s *state) offersSnapshot() bool {
+func (s *statement) offersSnapshot() bool {
 	return s.Resumed || !s.Running && s.Own != nil && len(s.Own.Entries) > 0
 }
 
@@ -272,7 +276,7 @@ func (c *Core) sendPart(status bool, data []byte) {
 	}
 }
 
-func (c *Core) received(from messaging.MemberID, m message) {
+func (c *Core) onPart(from messaging.MemberID, m message) {
 	ch := c.sync.chosen
 	if c.mode != ModeMeeting || m.Tag != c.tag || ch == nil {
 		return
@@ -289,12 +293,12 @@ func (c *Core) received(from messaging.MemberID, m message) {
 	into.data.Write(m.Part.Data)
 	into.done = into.next == into.total
 	if c.sync.config.done && c.sync.status.done {
-		c.install(*ch)
+		c.installMerged(*ch)
 	}
 }
 
-// ready ends a synchronization and applies the held writes in order.
-func (c *Core) ready() {
+// finishSync ends a synchronization and applies the held writes in order.
+func (c *Core) finishSync() {
 	held := c.sync.held
 	states := c.sync.states
 	c.sync = syncState{}
@@ -304,8 +308,8 @@ func (c *Core) ready() {
 		c.persist()
 	}
 	c.newGroup(c.tag)
-	if c.negotiated.version < sinceRequestIDs {
-		c.results = answers{} // a member with an older release does not remember results
+	if c.negotiated.version < versionRequestIDs {
+		c.results = resultCache{} // a member with an older release does not remember results
 	}
 	c.splitAt, c.minority = operation.VersionOf(c.root), false
 	c.notice(0, "replicas agree", "members", len(c.members), "version", c.splitAt.String(),
@@ -321,5 +325,5 @@ func (c *Core) ready() {
 		// in no group.
 		c.send(message{Kind: kindFlush})
 	}
-	c.settle()
+	c.answerCompletedWrites()
 }

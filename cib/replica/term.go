@@ -9,9 +9,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// sinceTerms is the protocol version that introduced document identities, terms, and
+// versionTerms is the protocol version that introduced document identities, terms, and
 // acknowledgements that report what is on disk.
-const sinceTerms = 5
+const versionTerms = 5
 
 // A standing describes what kind of quorum a group has.
 type standing uint8
@@ -32,51 +32,50 @@ type ringReport struct {
 	Seed    string             `codec:"s"` // used to derive an identity for a document that has none
 }
 
-// The authority type holds the current group's [term] and its kind of quorum. It is
+// quorumState holds the current group's [term] and its kind of quorum. It is
 // computed only from ordered messages, so all members agree on it after each message.
-type authority struct {
+type quorumState struct {
 	standing standing
 	nodes    []messaging.NodeID // the configured nodes
 	term     term               // the proposed term, for standingQuorum and standingMajority
 	// promises has an entry for each member that has answered the proposal: true if it stored the term.
 	promises    map[messaging.MemberID]bool
 	established bool
-	// Field minor is the [term] that the group agreed on while it had quorum but no
-	// majority. A node that restarts joins the ring before its replica joins the group.
-	// The term is therefore kept even while some nodes in the ring have no replica in the
-	// group.
+	// minor is the election [term] that the group agreed on while it had quorum but no
+	// majority. It is kept while some nodes in the ring have no replica in the group,
+	// because a restarting node joins the ring before its replica joins the group.
 	minor term
 }
 
-// Method decided reports whether the group has either agreed on a [term] or found that
+// isDecided reports whether the group has either agreed on a [term] or found that
 // it cannot have one. Only then can writes be acknowledged.
-func (a *authority) decided() bool {
+func (a *quorumState) isDecided() bool {
 	return a.established || a.standing == standingNone || a.standing == standingWeak
 }
 
-// hasTerms reports whether the group uses terms.
-func (c *Core) hasTerms() bool { return c.negotiated.version >= sinceTerms }
+// hasTerms reports whether the group's protocol version supports election terms.
+func (c *Core) hasTerms() bool { return c.negotiated.version >= versionTerms }
 
-// resetAuthority forgets the quorum state when a new group forms. The state remains
+// resetQuorumState forgets the quorum state when a new group forms. The state remains
 // unknown until a member reports its view of the ring.
-func (c *Core) resetAuthority() {
-	c.auth, c.promiseAt = authority{}, 0
+func (c *Core) resetQuorumState() {
+	c.auth, c.promiseAt = quorumState{}, 0
 	if !c.watchesRing {
 		c.auth.standing = standingNone
 	}
 	c.reportRing()
 }
 
-// leaveTerm stops counting writes in the group's [term]. It is called when this replica
-// may have missed writes. If the replica kept counting, its count could overtake that of
-// the members that left, and a merge could drop a write that they acknowledged. A new
-// group always forms after this call.
+// leaveTerm stops stamping writes with the current election [term]. It is called when this
+// replica may have missed writes. Otherwise its write index could overtake that of the
+// members that left, and a merge could drop a write that they acknowledged. A new group
+// always forms after this call.
 func (c *Core) leaveTerm() {
-	c.auth, c.promiseAt = authority{}, 0
+	c.auth, c.promiseAt = quorumState{}, 0
 }
 
-// ringChanged handles a new quorum view.
-func (c *Core) ringChanged(view messaging.QuorumView) {
+// onQuorumView handles a new quorum view.
+func (c *Core) onQuorumView(view messaging.QuorumView) {
 	report := ringReport{Quorate: view.Quorate, Seed: c.seed}
 	for _, n := range view.Nodes {
 		report.Nodes = append(report.Nodes, n.ID)
@@ -102,27 +101,27 @@ func (c *Core) reportRing() {
 	}
 }
 
-// ringReported handles a member's view of the ring. It determines what kind of quorum the
+// onRingReport handles a member's view of the ring. It determines what kind of quorum the
 // group has, and proposes a term if the group is entitled to one.
-func (c *Core) ringReported(report *ringReport) {
+func (c *Core) onRingReport(report *ringReport) {
 	next := c.standingIn(report)
 	if next == c.auth.standing && slices.Equal(report.Nodes, c.auth.nodes) {
 		return
 	}
-	auth := authority{standing: next, nodes: report.Nodes}
+	auth := quorumState{standing: next, nodes: report.Nodes}
 	if next == standingWeak {
 		auth.minor = c.auth.minor
 	}
 	c.auth, c.promiseAt = auth, 0
 	c.hadQuorum = next > standingNone
-	c.unconfirm()
+	c.requireNewStamps()
 	switch next {
 	case standingMajority:
-		c.propose(term{Major: c.record.Promised.Major + 1}, report.Seed)
+		c.proposeTerm(term{Major: c.record.Promised.Major + 1}, report.Seed)
 	case standingQuorum:
-		c.propose(term{Major: c.record.Promised.Major, Minor: c.record.Promised.Minor + 1}, report.Seed)
+		c.proposeTerm(term{Major: c.record.Promised.Major, Minor: c.record.Promised.Minor + 1}, report.Seed)
 	}
-	c.settle()
+	c.answerCompletedWrites()
 }
 
 func (c *Core) standingIn(report *ringReport) standing {
@@ -149,23 +148,24 @@ func (c *Core) isMajority(present, nodes []messaging.NodeID) bool {
 	}
 	voters := c.record.Voters
 	witnesses := slices.DeleteFunc(slices.Clone(present), func(id messaging.NodeID) bool {
-		return !slices.Contains(c.witnesses, id)
+		return !slices.Contains(c.presentVoters, id)
 	})
 	if len(voters) == 0 || 2*countIn(witnesses, voters) > len(voters) {
 		return true
 	}
-	// Most of the previous voters have lost their disks or were removed from the node
-	// list. A removed voter may still have a newer document. The current document must
-	// receive a write before it can rank above such a document.
+	// Most of the previous voters have lost their disks or were removed from the node list,
+	// and a removed voter may still have a newer document. The group therefore counts as a
+	// majority only if all configured nodes are present. It must also include all previous
+	// voters, or have written to the document since its last majority.
 	written := c.record.Written.Term
 	writtenSince := written.Minor > 0 && written.Major == c.record.Term.Major
 	return n == len(nodes) && (countIn(present, voters) == len(voters) || writtenSince)
 }
 
-// propose stores a proposed term on disk. No write is counted in that term until enough
+// proposeTerm stores a proposed term on disk. No write is counted in that term until enough
 // members have stored the term. Otherwise a later group could choose the same term number
 // for a different document.
-func (c *Core) propose(t term, seed string) {
+func (c *Core) proposeTerm(t term, seed string) {
 	if c.record.ID == "" {
 		c.record.ID = inheritedPrefix + shortHash(seed, c.tag)
 	}
@@ -187,9 +187,9 @@ func (c *Core) answerProposal(ev *Stored) {
 	c.send(message{Kind: kindPromise, Tag: c.tag, Term: new(c.auth.term), Failed: ev.Err != nil})
 }
 
-// Method promised handles a member's answer to a proposed [term]. The term takes
+// onPromise handles a member's answer to a proposed [term]. The term takes
 // effect once enough members have stored it.
-func (c *Core) promised(from messaging.MemberID, m message) {
+func (c *Core) onPromise(from messaging.MemberID, m message) {
 	a := &c.auth
 	if a.promises == nil || a.established || *m.Term != a.term {
 		return
@@ -204,17 +204,17 @@ func (c *Core) promised(from messaging.MemberID, m message) {
 	wanted, least := c.disksNeeded()
 	enough := len(stored) >= wanted && (a.standing == standingQuorum || c.isMajority(stored, a.nodes))
 	if enough || len(a.promises) == len(c.members) && len(stored) >= least {
-		c.establish()
+		c.establishTerm()
 	}
-	c.settle()
+	c.answerCompletedWrites()
 }
 
-func (c *Core) establish() {
+func (c *Core) establishTerm() {
 	c.auth.established, c.promiseAt = true, 0
 	c.record.Term = c.auth.term
 	if c.auth.standing == standingMajority {
 		c.record.Voters, c.record.Voter = c.auth.nodes, true
-		c.witnesses = nodesOf(c.members)
+		c.presentVoters = nodesOf(c.members)
 	} else {
 		c.auth.minor = c.auth.term
 	}
@@ -244,10 +244,11 @@ func (c *Core) stampWrite() {
 	case c.auth.established:
 		*written = stamp{Term: c.auth.term, Index: 1}
 	case c.auth.standing == standingWeak:
-		// In a two-node cluster, a write that is acknowledged with a majority is stored on
-		// both nodes. If this node has no write from the last proposed [term], the other
-		// node's writes from that term therefore had no such acknowledgement. They must
-		// not win against the current write.
+		// In a two-node cluster, a majority acknowledges a write only after both nodes have
+		// stored it. If this node has no write from the last proposed [term], then no write
+		// from that term was acknowledged by a majority. Advance the stamp to that term, so
+		// that the other node's unacknowledged writes cannot win against this one in a
+		// merge.
 		promised := term{Major: c.record.Promised.Major}
 		if len(c.auth.nodes) <= 2 && written.Term.compare(promised) < 0 {
 			*written = stamp{Term: promised}
@@ -267,12 +268,12 @@ func (c *Core) claimsQuorum(sameGroup bool) bool {
 	if sameGroup {
 		return true // members with an older release claim quorum too, so let the version decide
 	}
-	if c.auth.established && configured(c.root) {
+	if c.auth.established && isConfigured(c.root) {
 		return true // the ring has confirmed the quorum, and writes have been acknowledged with it
 	}
 	// When a majority shrinks, the remaining members still have all its writes. An example
 	// is the survivor in a two-node cluster.
-	return configured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.syncedSize > len(c.ring.Nodes))
+	return isConfigured(c.root) && (!c.watchesRing || c.ring != nil && 2*c.syncedSize > len(c.ring.Nodes))
 }
 
 func nodesOf(members []messaging.MemberID) []messaging.NodeID {

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// The grants type maps each granted ticket to a unique name for its current grant. The
+// grants maps each granted ticket to a unique name for its current grant. The
 // names let a merge tell a revoked grant from a later grant of the same ticket. The map is
 // never modified once it is in use.
 type grants map[string]string
@@ -22,9 +22,9 @@ func ticketsOf(root *etree.Element) *etree.Element {
 	return document.Child(document.Child(root, "status"), "tickets")
 }
 
-// follow returns the ticket grants in a document. The name of each new grant is derived
-// from the "origin" argument.
-func (g grants) follow(root *etree.Element, origin string) grants {
+// updatedFrom returns the ticket grants in a document. Grants that are already in g keep their
+// names. The name of each new grant is derived from seed.
+func (g grants) updatedFrom(root *etree.Element, seed string) grants {
 	next := grants{}
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
 		if !value.True(document.Get(ticket, "granted")) {
@@ -33,7 +33,7 @@ func (g grants) follow(root *etree.Element, origin string) grants {
 		id := document.ID(ticket)
 		name, known := g[id]
 		if !known {
-			name = shortHash(id, document.Get(ticket, "last-granted"), origin)
+			name = shortHash(id, document.Get(ticket, "last-granted"), seed)
 		}
 		next[id] = name
 	}
@@ -46,7 +46,7 @@ func (c *Core) trackTickets(old *etree.Element) (revoked bool) {
 	if ticketsOf(old) == ticketsOf(c.root) {
 		return false
 	}
-	next := c.grants.follow(c.root, shortHash(c.group, c.applied))
+	next := c.grants.updatedFrom(c.root, shortHash(c.group, c.applied))
 	for _, id := range slices.Sorted(maps.Keys(c.grants)) {
 		if _, granted := next[id]; !granted {
 			c.record.revoke(c.grants[id])
@@ -58,10 +58,10 @@ func (c *Core) trackTickets(old *etree.Element) (revoked bool) {
 	return revoked
 }
 
-// revokeEnded revokes a ticket in a merged document if any member knows that the ticket's
+// revokeEndedGrants revokes a ticket in a merged document if any member knows that the ticket's
 // grant has ended. If the status section is outdated, it revokes all tickets. It reports
 // whether it changed root.
-func (c *Core) revokeEnded(root *etree.Element, outdated bool) bool {
+func (c *Core) revokeEndedGrants(root *etree.Element, outdated bool) bool {
 	changed := false
 	for ticket := range document.Children(ticketsOf(root), "ticket_state") {
 		grant, granted := c.grants[document.ID(ticket)]
@@ -72,6 +72,6 @@ func (c *Core) revokeEnded(root *etree.Element, outdated bool) bool {
 			changed = true
 		}
 	}
-	c.grants = c.grants.follow(root, "")
+	c.grants = c.grants.updatedFrom(root, "")
 	return changed
 }

@@ -26,13 +26,13 @@ const (
 )
 
 // supported returns the protocol versions that a member claims to support.
-func (s *state) supported() protocol.Range {
+func (s *statement) supported() protocol.Range {
 	version := func(n int) protocol.Version { return protocol.Version(min(max(n, 1), 255)) } //nolint:gosec // the value is clamped to the range of the type
 	return protocol.Range{Oldest: version(s.Min), Newest: version(s.Max)}
 }
 
-// negotiated is the result of the protocol version negotiation in a synchronization.
-type negotiated struct {
+// negotiation is the result of the protocol version negotiation in a synchronization.
+type negotiation struct {
 	version protocol.Version
 	// supportedBy holds the versions that each member supports.
 	supportedBy map[messaging.MemberID]protocol.Range
@@ -41,10 +41,14 @@ type negotiated struct {
 	refused []messaging.MemberID
 }
 
-// Function agree finds the highest protocol version that all members support. If there
+// negotiateVersion finds the highest protocol version that all members support. If there
 // is no such version, it picks the one that the most running members with quorum support.
 // A tie is broken by counting all running members, and then by counting all members.
-func agree(members []messaging.MemberID, supportedBy map[messaging.MemberID]protocol.Range, states map[messaging.MemberID]state) negotiated {
+func negotiateVersion(
+	members []messaging.MemberID,
+	supportedBy map[messaging.MemberID]protocol.Range,
+	states map[messaging.MemberID]statement,
+) negotiation {
 	type option struct {
 		version             protocol.Version
 		quorate, running, n int
@@ -73,7 +77,7 @@ func agree(members []messaging.MemberID, supportedBy map[messaging.MemberID]prot
 			best = o
 		}
 	}
-	t := negotiated{version: best.version, supportedBy: supportedBy}
+	t := negotiation{version: best.version, supportedBy: supportedBy}
 	for _, m := range members {
 		if !includes(supportedBy[m], t.version) {
 			t.refused = append(t.refused, m)
@@ -84,26 +88,31 @@ func agree(members []messaging.MemberID, supportedBy map[messaging.MemberID]prot
 
 func includes(r protocol.Range, v protocol.Version) bool { return r.Oldest <= v && v <= r.Newest }
 
-// accept adopts the result of the version negotiation. It reports whether this replica remains in the group.
-func (c *Core) accept(t negotiated) bool {
+// applyNegotiation adopts the result of the version negotiation. It reports whether this
+// replica remains in the group.
+func (c *Core) applyNegotiation(t negotiation) bool {
 	for _, m := range t.refused {
 		if m != c.self {
-			c.notice(1, "node left out of the replication", "node", m.Node, "why", t.refusal(m))
+			c.notice(1, "node left out of the replication", "node", m.Node, "why", t.exclusionMessage(m))
 		}
 	}
 	t.refused = append(t.refused, c.negotiated.refused...) // keep those excluded by earlier synchronizations
 	c.negotiated = t
-	c.members = c.without(c.members)
+	c.members = c.withoutExcluded(c.members)
 	if !slices.Contains(t.refused, c.self) {
 		return true
 	}
 	c.mode, c.sync = ModeRefused, syncState{}
 	c.lineage, c.continuing = "", nil // its status section will become outdated
-	c.notice(2, "this node is left out of the replication", "why", t.refusal(c.self))
-	for _, o := range c.ordered() {
-		o.err = c.refused()
+	c.notice(2, "this node is left out of the replication", "why", t.exclusionMessage(c.self))
+	for _, o := range c.pendingInOrder() {
+		o.err = c.excludedError()
 		if o.applied {
-			o.err = &cib.Error{Code: cib.CodeTimeout, Msg: "It is not known whether the change took effect: " + t.refusal(c.self), What: cib.OutcomeOpen}
+			o.err = &cib.Error{
+				Code: cib.CodeTimeout,
+				Msg:  "It is not known whether the change took effect: " + t.exclusionMessage(c.self),
+				What: cib.OutcomeOpen,
+			}
 		}
 		c.finish(o)
 	}
@@ -111,9 +120,9 @@ func (c *Core) accept(t negotiated) bool {
 	return false
 }
 
-// refusal returns a message that explains why a member is excluded and which nodes to
+// exclusionMessage returns a message that explains why a member is excluded and which nodes to
 // upgrade.
-func (t *negotiated) refusal(m messaging.MemberID) string {
+func (t *negotiation) exclusionMessage(m messaging.MemberID) string {
 	who := fmt.Sprintf("node %d", m.Node)
 	old := who
 	if t.supportedBy[m].Oldest > t.version {
@@ -122,11 +131,11 @@ func (t *negotiated) refusal(m messaging.MemberID) string {
 	return fmt.Sprintf("%s speaks CIB protocol %v, the cluster uses %d: upgrade %s", who, t.supportedBy[m], t.version, old)
 }
 
-func (c *Core) refused() error {
-	return &cib.Error{Code: cib.CodeProtocol, Msg: "Change is refused: " + c.negotiated.refusal(c.self), What: cib.OutcomeLater}
+func (c *Core) excludedError() error {
+	return &cib.Error{Code: cib.CodeProtocol, Msg: "Change is refused: " + c.negotiated.exclusionMessage(c.self), What: cib.OutcomeLater}
 }
 
-// The "without" method returns the given members, minus the excluded ones.
-func (c *Core) without(members []messaging.MemberID) []messaging.MemberID {
+// withoutExcluded returns the given members, minus the excluded ones.
+func (c *Core) withoutExcluded(members []messaging.MemberID) []messaging.MemberID {
 	return slices.DeleteFunc(slices.Clone(members), func(m messaging.MemberID) bool { return slices.Contains(c.negotiated.refused, m) })
 }

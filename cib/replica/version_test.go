@@ -19,7 +19,7 @@ import (
 func TestMixedReleasesUseHighestCommonProtocolVersion(t *testing.T) {
 	releases := []protocol.Range{{Oldest: 1, Newest: 1}, {Oldest: 1, Newest: 2}, {Oldest: 1, Newest: 3}, {Oldest: 1, Newest: 4}, {Oldest: 1, Newest: 5}}
 	used := map[protocol.Version]int{}
-	for seed := range worlds() {
+	for seed := range seedCount() {
 		w := simulate(t, 1000+seed, 2+int(seed%4), seed%2 == 0, releases...)
 		want := w.nodes[0].core.supported.Newest
 		for _, n := range w.nodes {
@@ -37,9 +37,9 @@ func TestMixedReleasesUseHighestCommonProtocolVersion(t *testing.T) {
 	}
 }
 
-// speaking returns a group of replicas that support the given protocol versions.
-func speaking(t *testing.T, ranges ...protocol.Range) (*rig, []messaging.NodeID) {
-	r := newRig(t)
+// newGroupWithVersions returns a group of replicas that support the given protocol versions.
+func newGroupWithVersions(t *testing.T, ranges ...protocol.Range) (*testGroup, []messaging.NodeID) {
+	r := newTestGroup(t)
 	var all []messaging.NodeID
 	for i, supported := range ranges {
 		n := messaging.NodeID(i + 1)
@@ -47,13 +47,13 @@ func speaking(t *testing.T, ranges ...protocol.Range) (*rig, []messaging.NodeID)
 		r.cores[n].supported = supported
 		all = append(all, n)
 	}
-	r.group(all, all, nil)
-	r.flow(all...)
+	r.changeMembership(all, all, nil)
+	r.deliverAll(all...)
 	return r, all
 }
 
 func TestIncompatibleMemberIsExcluded(t *testing.T) {
-	r, all := speaking(t, protocol.Range{Oldest: 2, Newest: 3}, protocol.Range{Oldest: 2, Newest: 2}, protocol.Range{Oldest: 1, Newest: 1})
+	r, all := newGroupWithVersions(t, protocol.Range{Oldest: 2, Newest: 3}, protocol.Range{Oldest: 2, Newest: 2}, protocol.Range{Oldest: 1, Newest: 1})
 	for n, want := range map[messaging.NodeID]Mode{1: ModeReady, 2: ModeReady, 3: ModeRefused} {
 		if got := r.cores[n].Mode(); got != want {
 			t.Errorf("node %d is %s, want %s", n, got, want)
@@ -61,7 +61,7 @@ func TestIncompatibleMemberIsExcluded(t *testing.T) {
 	}
 	r.write(1, 7, "a")
 	r.write(3, 8, "b")
-	r.flow(all...)
+	r.deliverAll(all...)
 	if !r.answered(7) || r.answers[7] != nil {
 		t.Errorf("the others do not go on: %v", r.answers)
 	}
@@ -76,17 +76,17 @@ func TestIncompatibleMemberIsExcluded(t *testing.T) {
 		}
 	}
 	// The excluded node stays excluded when another member leaves, and accepts writes once it is alone.
-	r.group([]messaging.NodeID{2, 3}, nil, []messaging.NodeID{1})
-	r.flow(2, 3)
+	r.changeMembership([]messaging.NodeID{2, 3}, nil, []messaging.NodeID{1})
+	r.deliverAll(2, 3)
 	r.write(2, 9, "c")
-	r.flow(2, 3)
+	r.deliverAll(2, 3)
 	if r.answers[9] != nil || !r.answered(9) || r.cores[3].Mode() != ModeRefused {
 		t.Errorf("after node 1 left: %v, node 3 is %s", r.answers, r.cores[3].Mode())
 	}
-	r.group([]messaging.NodeID{3}, nil, []messaging.NodeID{2})
-	r.flow(3)
+	r.changeMembership([]messaging.NodeID{3}, nil, []messaging.NodeID{2})
+	r.deliverAll(3)
 	r.write(3, 10, "d")
-	r.flow(3)
+	r.deliverAll(3)
 	if r.answers[10] != nil || !r.answered(10) {
 		t.Errorf("alone node 3 is %s: %v", r.cores[3].Mode(), r.answers)
 	}
@@ -96,13 +96,13 @@ func TestIncompatibleMemberIsExcluded(t *testing.T) {
 // be excluded, even if the joining nodes are the majority.
 func TestIncompatibleNewNodesCannotEvictRunningMembers(t *testing.T) {
 	old, later := protocol.Range{Oldest: 1, Newest: 1}, protocol.Range{Oldest: 2, Newest: 2}
-	r, _ := speaking(t, old)
+	r, _ := newGroupWithVersions(t, old)
 	for _, n := range []messaging.NodeID{2, 3} {
 		r.add(n, document.Empty(""))
 		r.cores[n].supported = later
 	}
-	r.group([]messaging.NodeID{1, 2, 3}, []messaging.NodeID{2, 3}, nil)
-	r.flow(1, 2, 3)
+	r.changeMembership([]messaging.NodeID{1, 2, 3}, []messaging.NodeID{2, 3}, nil)
+	r.deliverAll(1, 2, 3)
 	if r.cores[1].Mode() != ModeReady || r.cores[2].Mode() != ModeRefused || r.cores[3].Mode() != ModeRefused {
 		t.Errorf("node 1 is %s, 2 %s, 3 %s", r.cores[1].Mode(), r.cores[2].Mode(), r.cores[3].Mode())
 	}

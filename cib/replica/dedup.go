@@ -19,11 +19,11 @@ const (
 	maxOutput      = 16 << 10 // a longer output is not remembered
 )
 
-// sinceRequestIDs is the protocol version that introduced the deduplication of requests by ID.
-const sinceRequestIDs = 2
+// versionRequestIDs is the protocol version that introduced the deduplication of requests by ID.
+const versionRequestIDs = 2
 
-// An answer is the remembered result of a request that has an ID.
-type answer struct {
+// A cachedResult is the remembered result of a request that has an ID.
+type cachedResult struct {
 	Key    string     `codec:"k"` // user name and request ID
 	Result cib.Result `codec:"r"`
 	Err    *cib.Error `codec:"e,omitempty"`
@@ -31,14 +31,14 @@ type answer struct {
 }
 
 // error returns a copy of the remembered error, which the caller may modify.
-func (a *answer) error() error {
+func (a *cachedResult) error() error {
 	if a.Err == nil {
 		return nil
 	}
 	return new(*a.Err)
 }
 
-func (a *answer) size() int {
+func (a *cachedResult) size() int {
 	n := len(a.Key) + len(a.Result.Output) + 64
 	if a.Err != nil {
 		n += len(a.Err.Msg) + len(a.Err.Output)
@@ -46,19 +46,19 @@ func (a *answer) size() int {
 	return n
 }
 
-// The type answers holds the results of the most recent requests. It is part of the
+// resultCache holds the results of the most recent requests. It is part of the
 // replicated state, so all replicas must update it identically. The zero value is empty.
-type answers struct {
-	byKey map[string]answer
+type resultCache struct {
+	byKey map[string]cachedResult
 	order []string // keys, oldest first
 	bytes int
 	sum   []byte // running hash of every answer that was added, including its error text
 }
 
-// answersPart is the wire form of the type answers.
-type answersPart struct {
-	List []answer `codec:"l"`
-	Sum  []byte   `codec:"s"`
+// resultCacheWire is the wire form of a resultCache.
+type resultCacheWire struct {
+	List []cachedResult `codec:"l"`
+	Sum  []byte         `codec:"s"`
 }
 
 // key returns the deduplication key of a request, or "" if the request has no ID.
@@ -79,7 +79,7 @@ func updateKey(up *attrs.Update) string {
 	return up.User + "\x00" + up.ID
 }
 
-func (as *answers) put(a answer) {
+func (as *resultCache) put(a cachedResult) {
 	if len(a.Result.Output) > maxOutput {
 		a.Result.Output = nil
 	}
@@ -96,20 +96,20 @@ func (as *answers) put(a answer) {
 	}
 }
 
-func (as *answers) add(a answer) {
+func (as *resultCache) add(a cachedResult) {
 	if as.byKey == nil {
-		as.byKey = map[string]answer{}
+		as.byKey = map[string]cachedResult{}
 	}
 	as.byKey[a.Key] = a
 	as.order = append(as.order, a.Key)
 	as.bytes += a.size()
 }
 
-func (as *answers) part() *answersPart {
+func (as *resultCache) part() *resultCacheWire {
 	if len(as.sum) == 0 {
 		return nil
 	}
-	p := &answersPart{Sum: as.sum}
+	p := &resultCacheWire{Sum: as.sum}
 	for _, k := range as.order {
 		p.List = append(p.List, as.byKey[k])
 	}
@@ -119,14 +119,14 @@ func (as *answers) part() *answersPart {
 // dropConfigWrites forgets the results of successful configuration writes, so that a retry
 // of such a write is executed again. This is needed when a merge takes the configuration
 // from a member that may not have those writes.
-func (p *answersPart) dropConfigWrites() {
+func (p *resultCacheWire) dropConfigWrites() {
 	if p != nil {
-		p.List = slices.DeleteFunc(p.List, func(a answer) bool { return a.Err == nil && !a.Light })
+		p.List = slices.DeleteFunc(p.List, func(a cachedResult) bool { return a.Err == nil && !a.Light })
 	}
 }
 
-func (p *answersPart) load() answers {
-	var as answers
+func (p *resultCacheWire) load() resultCache {
+	var as resultCache
 	if p == nil {
 		return as
 	}

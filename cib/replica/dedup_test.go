@@ -14,14 +14,14 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// failure increments a fail count on node1, using the given request ID.
-func (r *rig) failure(by messaging.NodeID, id uint64, number string) {
+// incrementFailCount increments a fail count on node1, using the given request ID.
+func (r *testGroup) incrementFailCount(by messaging.NodeID, id uint64, number string) {
 	r.step(by, &SetAttr{ID: id, Up: attrs.Update{NodeID: "1", AttrUpdate: cib.AttrUpdate{
 		Node: "node1", Name: "fail-count", Value: "value++", ID: number,
 	}}})
 }
 
-func (r *rig) count(n messaging.NodeID) string {
+func (r *testGroup) count(n messaging.NodeID) string {
 	list := r.cores[n].Attrs("fail-count", "")
 	if len(list) == 0 {
 		return ""
@@ -30,19 +30,19 @@ func (r *rig) count(n messaging.NodeID) string {
 }
 
 func TestRetryOnAnyNodeIsAppliedOnce(t *testing.T) {
-	r := three(t)
-	r.failure(1, 1, "a")
-	r.failure(1, 2, "a") // retried before the first attempt is delivered
-	r.flow(1, 2, 3)
-	r.failure(2, 3, "a")
-	r.flow(1, 2, 3)
+	r := newGroupOfThree(t)
+	r.incrementFailCount(1, 1, "a")
+	r.incrementFailCount(1, 2, "a") // retried before the first attempt is delivered
+	r.deliverAll(1, 2, 3)
+	r.incrementFailCount(2, 3, "a")
+	r.deliverAll(1, 2, 3)
 	// A new member receives the remembered results even though its document is already identical.
 	r.add(4, document.Clone(r.cores[1].Root()))
 	all := []messaging.NodeID{1, 2, 3, 4}
-	r.group(all, all[3:], nil)
-	r.flow(all...)
-	r.failure(4, 4, "a")
-	r.flow(all...)
+	r.changeMembership(all, all[3:], nil)
+	r.deliverAll(all...)
+	r.incrementFailCount(4, 4, "a")
+	r.deliverAll(all...)
 	for _, n := range all {
 		if got := r.count(n); got != "1" {
 			t.Errorf("node %d counts %s", n, got)
@@ -62,16 +62,16 @@ func TestRetryOnAnyNodeIsAppliedOnce(t *testing.T) {
 // the other members must not remember them either.
 func TestOldProtocolIgnoresRequestIDs(t *testing.T) {
 	this := protocol.Range{Oldest: Oldest, Newest: Newest}
-	r, all := speaking(t, this, this)
-	r.failure(1, 1, "a")
-	r.flow(all...)
+	r, all := newGroupWithVersions(t, this, this)
+	r.incrementFailCount(1, 1, "a")
+	r.deliverAll(all...)
 	r.add(3, document.Empty(""))
 	r.cores[3].supported = protocol.Range{Oldest: 1, Newest: 1}
 	all = append(all, 3)
-	r.group(all, all[2:], nil)
-	r.flow(all...)
-	r.failure(1, 2, "a")
-	r.flow(all...)
+	r.changeMembership(all, all[2:], nil)
+	r.deliverAll(all...)
+	r.incrementFailCount(1, 2, "a")
+	r.deliverAll(all...)
 	for _, n := range all {
 		if got := r.count(n); got != "2" || len(r.cores[n].results.order) != 0 {
 			t.Errorf("node %d counts %s and remembers %v", n, got, r.cores[n].results.order)
@@ -80,22 +80,22 @@ func TestOldProtocolIgnoresRequestIDs(t *testing.T) {
 }
 
 func TestRememberedResultsAreBounded(t *testing.T) {
-	var as answers
+	var as resultCache
 	for i := range 3 * maxAnswers {
-		as.put(answer{Key: fmt.Sprint(i), Result: cib.Result{Output: make([]byte, i%2*2*maxOutput)}})
+		as.put(cachedResult{Key: fmt.Sprint(i), Result: cib.Result{Output: make([]byte, i%2*2*maxOutput)}})
 	}
 	if len(as.order) != maxAnswers || len(as.byKey) != maxAnswers || as.order[0] != fmt.Sprint(2*maxAnswers) {
 		t.Errorf("%d are kept, the oldest is %s", len(as.order), as.order[0])
 	}
 	for i := range 200 {
-		as.put(answer{Key: fmt.Sprint("large", i), Result: cib.Result{Output: make([]byte, maxOutput)}})
+		as.put(cachedResult{Key: fmt.Sprint("large", i), Result: cib.Result{Output: make([]byte, maxOutput)}})
 	}
 	if as.bytes > maxAnswerBytes || len(as.order) == 0 || len(as.byKey) != len(as.order) {
 		t.Errorf("%d bytes are kept for %d requests", as.bytes, len(as.order))
 	}
 	got := as.part().load()
 	if got.bytes != as.bytes || len(got.order) != len(as.order) || string(got.sum) != string(as.sum) {
-		t.Error("another replica gets something else")
+		t.Error("the cache changed when it was encoded and decoded")
 	}
 }
 

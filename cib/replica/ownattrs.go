@@ -33,10 +33,10 @@ type ownAttrs struct {
 	Entries []attrs.Entry `codec:"e,omitempty"` // private and dampened values
 }
 
-// aboutNode reports whether an attribute is one that the cluster sets on a node, such as
+// isSetByCluster reports whether an attribute is one that the cluster sets on a node, such as
 // the time of unfencing. The node must not restore such an attribute after the cluster has
 // erased it.
-func aboutNode(name string) bool {
+func isSetByCluster(name string) bool {
 	return name == "terminate" || strings.HasPrefix(name, "#") && !strings.HasPrefix(name, "#health")
 }
 
@@ -87,7 +87,7 @@ func (c *Core) ownAttrs() *ownAttrs {
 // it changed root. The status section may come from just one of the merging partitions.
 // Each member of the other partitions gets back the attributes that it reported for its
 // own node.
-func (c *Core) restoreAttrs(root *etree.Element, source state) bool {
+func (c *Core) restoreAttrs(root *etree.Element, source statement) bool {
 	changed := false
 	for _, m := range c.members {
 		st := c.sync.states[m]
@@ -104,14 +104,15 @@ func (c *Core) restoreAttrs(root *etree.Element, source state) bool {
 			state = document.Add(statusOf(root), "node_state", "id", fmt.Sprint(m.Node), "uname", document.Get(own, "uname"))
 			changed = true
 		}
-		changed = overlay(state, document.Child(own, "transient_attributes"), st.Own.Had) || changed
+		changed = mergeOwnAttrs(state, document.Child(own, "transient_attributes"), st.Own.Had) || changed
 	}
 	return changed
 }
 
-// overlay copies a node's own attributes into its node_state and removes those that the node has deleted.
-// It keeps attributes that other nodes added in the meantime. It reports whether it changed state.
-func overlay(state, own *etree.Element, had []string) bool {
+// mergeOwnAttrs copies a node's own attributes into its node_state and removes those that
+// the node has deleted. It keeps attributes that other nodes added in the meantime. It
+// reports whether it changed state.
+func mergeOwnAttrs(state, own *etree.Element, had []string) bool {
 	values := map[string]string{}
 	for nv := range document.All(own, "nvpair") {
 		values[document.Get(nv, "name")] = document.Get(nv, "value")
@@ -124,7 +125,7 @@ func overlay(state, own *etree.Element, had []string) bool {
 			_, hadIt := slices.BinarySearch(had, name)
 			present[name] = true
 			switch {
-			case aboutNode(name):
+			case isSetByCluster(name):
 			case has && value != document.Get(nv, "value"):
 				document.Set(nv, "value", value)
 				changed = true
@@ -136,8 +137,8 @@ func overlay(state, own *etree.Element, had []string) bool {
 	}
 	for set := range document.Children(own, "") {
 		for nv := range document.Children(set, "nvpair") {
-			if name := document.Get(nv, "name"); !present[name] && !aboutNode(name) {
-				childLike(childLike(state, own), set).AddChild(document.Clone(nv))
+			if name := document.Get(nv, "name"); !present[name] && !isSetByCluster(name) {
+				findOrAddChild(findOrAddChild(state, own), set).AddChild(document.Clone(nv))
 				changed = true
 			}
 		}
@@ -145,9 +146,9 @@ func overlay(state, own *etree.Element, had []string) bool {
 	return changed
 }
 
-// childLike returns the child of parent that has the same tag and id as the element model.
+// findOrAddChild returns the child of parent that has the same tag and id as the element model.
 // It adds such a child if there is none.
-func childLike(parent, model *etree.Element) *etree.Element {
+func findOrAddChild(parent, model *etree.Element) *etree.Element {
 	if child := document.ChildWith(parent, model.Tag, "id", document.ID(model)); child != nil {
 		return child
 	}
