@@ -97,9 +97,9 @@ type Change struct {
 	// the first change that a watch delivers, and when the document was replaced because
 	// this node joined the cluster or partitions merged.
 	Snapshot []byte
-	// Line identifies an unbroken sequence of changes, in which no version number occurs
-	// twice. [WatchAfter] uses Line to resume a watch. Line is "" if a watch cannot be
-	// resumed from this change.
+	// Line is the ID of an uninterrupted sequence of changes in which no version number
+	// occurs twice. [WatchAfter] uses Line to resume a watch. Line is "" if a watch cannot
+	// be resumed from this change.
 	Line string
 }
 

@@ -80,7 +80,7 @@ type Error struct {
 	Msg  string // uses Pacemaker's wording if there is one, such as "File exists"
 	// Output is the <failed> element as XML text, or nil.
 	Output []byte
-	// The field What holds the value that [Error.Outcome] returns.
+	// What holds the value that [Error.Outcome] returns.
 	What Outcome
 }
 

@@ -21,10 +21,9 @@ const (
 	Write
 )
 
-// Method under returns a user's right to an element. The receiver r is the user's
-// right to the element's parent. The argument k holds the kinds of the permissions that
-// select the element itself.
-func (r Right) under(k kind) Right {
+// forChild returns a user's right to an element, given the right r to its parent and the kinds
+// k of the permissions that select the element itself.
+func (r Right) forChild(k kind) Right {
 	switch {
 	case k&deny != 0:
 		return None
@@ -64,7 +63,7 @@ func (r Rules) On(root *etree.Element) Access {
 	a.rights = map[*etree.Element]Right{}
 	a.assignRights(root, None)
 	a.hideTrial()
-	a.secret = a.secrets(root)
+	a.secret = a.findSecretOps(root)
 	return a
 }
 
@@ -76,7 +75,7 @@ func (a Access) hideTrial() {
 	if record == nil {
 		return
 	}
-	// The record may contain a protected element that the commit removed from the
+	// The rollback record may contain a protected element that the commit removed from the
 	// document. The record is therefore also hidden from any user who has a deny rule.
 	restricted := a.denies
 	for e := range document.All(document.Child(a.root, "configuration"), "") {
@@ -92,7 +91,7 @@ func (a Access) hideTrial() {
 
 // assignRights computes the user's right to the element e and to each of its descendants.
 func (a Access) assignRights(e *etree.Element, above Right) {
-	right := above.under(a.marks[e])
+	right := above.forChild(a.marks[e])
 	if right != None {
 		a.rights[e] = right
 	}
@@ -108,7 +107,7 @@ func (a Access) To(e *etree.Element) Right { return a.rights[e] }
 func (a Access) View() *etree.Element { return a.view(a.root, None) }
 
 func (a Access) view(e *etree.Element, above Right) *etree.Element {
-	right := above.under(a.marks[e])
+	right := above.forChild(a.marks[e])
 	seen := &etree.Element{Space: e.Space, Tag: e.Tag}
 	if right != None {
 		for i := range e.Attr {

@@ -20,8 +20,9 @@ type difference struct {
 	err     error
 }
 
-// key is the identity by which old and new children are matched.
-type key struct {
+// childKey identifies a child element, so that it can be matched across two versions of a
+// document.
+type childKey struct {
 	tag, id string
 	nth     int // index among siblings with the same tag and id
 }
@@ -29,15 +30,15 @@ type key struct {
 // childList holds the child elements of one element with their keys.
 type childList struct {
 	list []*etree.Element
-	keys []key
-	at   map[key]int
+	keys []childKey
+	at   map[childKey]int
 }
 
-func children(e *etree.Element) childList {
-	f := childList{at: map[key]int{}}
-	seen := map[key]int{}
+func indexChildren(e *etree.Element) childList {
+	f := childList{at: map[childKey]int{}}
+	seen := map[childKey]int{}
 	for c := range document.Children(e, "") {
-		k := key{tag: c.FullTag(), id: document.ID(c)}
+		k := childKey{tag: c.FullTag(), id: document.ID(c)}
 		seen[k]++
 		k.nth = seen[k]
 		f.at[k] = len(f.list)
@@ -48,24 +49,24 @@ func children(e *etree.Element) childList {
 
 // compare checks the differences between the old and new versions of one element.
 func (d *difference) compare(g *Guard, old, now *etree.Element) {
-	if !document.SameAttrs(old, now) || !slices.Equal(texts(old), texts(now)) {
+	if !document.SameAttrs(old, now) || !slices.Equal(textNodes(old), textNodes(now)) {
 		if g.rights[old] != Write || setsHiddenAttr(old, now) {
 			d.deny("change", old)
 			return
 		}
 		d.changed = append(d.changed, now)
 	}
-	was, is := children(old), children(now)
+	was, is := indexChildren(old), indexChildren(now)
 	for i, k := range was.keys {
 		if _, stays := is.at[k]; !stays {
-			d.remove(g, was.list[i])
+			d.checkDelete(g, was.list[i])
 		}
 	}
-	last := -1 // elements that the user may not write must keep their order
+	last := -1 // the user must not reorder elements without write access to them
 	for i, c := range is.list {
 		j, known := was.at[is.keys[i]]
 		if !known {
-			d.create(c)
+			d.checkCreate(c)
 			continue
 		}
 		mate := was.list[j]
@@ -91,13 +92,13 @@ func setsHiddenAttr(old, now *etree.Element) bool {
 
 func (d *difference) deny(what string, e *etree.Element) {
 	if d.err == nil {
-		d.err = denied(what, e)
+		d.err = deniedError(what, e)
 	}
 }
 
-// remove checks that the user has write access to a deleted element and all its
+// checkDelete checks that the user has write access to a deleted element and all its
 // descendants.
-func (d *difference) remove(g *Guard, e *etree.Element) {
+func (d *difference) checkDelete(g *Guard, e *etree.Element) {
 	for c := range document.All(e, "") {
 		if g.rights[c] != Write {
 			d.deny("delete", c)
@@ -106,13 +107,13 @@ func (d *difference) remove(g *Guard, e *etree.Element) {
 	}
 }
 
-// Method create records that the write added an element. It denies the write if the
+// checkCreate records that the write added an element. It denies the write if the
 // element contains a placeholder for a hidden value. Such an element can only be a copy of
 // content that the user may not read.
-func (d *difference) create(e *etree.Element) {
+func (d *difference) checkCreate(e *etree.Element) {
 	for c := range document.All(e, "") {
 		hidden := slices.ContainsFunc(c.Attr, func(a etree.Attr) bool { return strings.Contains(a.Value, placeholder) }) ||
-			slices.ContainsFunc(texts(c), func(t string) bool { return strings.Contains(t, placeholder) })
+			slices.ContainsFunc(textNodes(c), func(t string) bool { return strings.Contains(t, placeholder) })
 		if hidden {
 			d.deny("copy", c)
 			return
@@ -121,8 +122,8 @@ func (d *difference) create(e *etree.Element) {
 	d.created = append(d.created, e)
 }
 
-// texts lists the text nodes and comments that are direct children of an element.
-func texts(e *etree.Element) []string {
+// textNodes lists the text nodes and comments that are direct children of an element.
+func textNodes(e *etree.Element) []string {
 	var list []string
 	for _, t := range e.Child {
 		switch t := t.(type) {

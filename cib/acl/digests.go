@@ -21,18 +21,18 @@ func (a Access) isSecretDigest(e *etree.Element, attr *etree.Attr) bool {
 	return a.secret[e] && slices.Contains(digestAttrs, attr.Key)
 }
 
-// Method secrets returns the operation history entries of all resources that have
+// findSecretOps returns the operation history entries of all resources that have
 // hidden parameters. A hidden parameter outside a primitive, such as in a template or
 // group, is assumed to apply to all resources.
-func (a Access) secrets(root *etree.Element) map[*etree.Element]bool {
+func (a Access) findSecretOps(root *etree.Element) map[*etree.Element]bool {
 	resources := document.Section(root, "resources")
-	hidden := a.hidden(resources)
+	hidden := a.countHiddenParams(resources)
 	if hidden == 0 {
 		return nil
 	}
 	open := map[string]bool{} // primitives without hidden parameters
 	for p := range document.All(resources, "primitive") {
-		n := a.hidden(p)
+		n := a.countHiddenParams(p)
 		hidden -= n
 		open[document.ID(p)] = n == 0
 	}
@@ -42,8 +42,8 @@ func (a Access) secrets(root *etree.Element) map[*etree.Element]bool {
 	return list
 }
 
-// hidden returns the number of parameters in an element that the user may not read.
-func (a Access) hidden(e *etree.Element) int {
+// countHiddenParams returns the number of parameters in an element that the user may not read.
+func (a Access) countHiddenParams(e *etree.Element) int {
 	n := 0
 	for nv := range document.All(e, "nvpair") {
 		if a.rights[nv] == None {
@@ -53,8 +53,8 @@ func (a Access) hidden(e *etree.Element) int {
 	return n
 }
 
-// markSecretOps records in list, for each operation history entry below e, whether the
-// entry's resource has hidden parameters.
+// markSecretOps records in the given map, for each operation history entry below e, whether
+// the entry's resource has hidden parameters.
 func markSecretOps(list map[*etree.Element]bool, e *etree.Element, secret func(resource string) bool, within bool) {
 	for c := range document.Children(e, "") {
 		switch c.Tag {

@@ -62,7 +62,7 @@ func (g *Guard) Hidden(root *etree.Element) map[string]bool {
 
 // mask replaces the unreadable values in c, which is a copy of e, with placeholders.
 func (g *Guard) mask(c, e *etree.Element, a Access, above Right) {
-	right := above.under(a.marks[e])
+	right := above.forChild(a.marks[e])
 	g.rights[c] = right
 	for i := range c.Attr {
 		at := &c.Attr[i]
@@ -108,7 +108,7 @@ func (g *Guard) reveal(text string) string {
 func (g *Guard) Check(after *etree.Element) error {
 	var d difference
 	if after.FullTag() != g.before.FullTag() {
-		return denied("replace", g.before)
+		return deniedError("replace", g.before)
 	}
 	d.compare(g, g.before, after)
 	if d.err != nil {
@@ -133,39 +133,39 @@ func (g *Guard) Check(after *etree.Element) error {
 	now := g.rules.On(after)
 	for _, e := range d.changed {
 		if now.To(e) != Write {
-			return denied("change", e)
+			return deniedError("change", e)
 		}
 	}
 	for _, e := range d.created {
-		if err := now.create(e); err != nil {
+		if err := now.checkCreate(e); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func denied(what string, e *etree.Element) error {
+func deniedError(what string, e *etree.Element) error {
 	return fmt.Errorf("%w: to %s %s", ErrDenied, what, document.Path(e))
 }
 
-// create checks that the user may create an element and its descendants.
-func (a Access) create(e *etree.Element) error {
-	written, err := a.creates(e)
+// checkCreate checks that the user may create an element and its descendants.
+func (a Access) checkCreate(e *etree.Element) error {
+	written, err := a.checkSubtree(e)
 	if err == nil && !written {
-		err = denied("create", e)
+		err = deniedError("create", e)
 	}
 	return err
 }
 
-// Method creates checks the user's permissions for a newly created subtree. It also
+// checkSubtree checks the user's permissions for a newly created subtree. It also
 // reports whether the user may write any element of the subtree.
-func (a Access) creates(e *etree.Element) (written bool, err error) {
+func (a Access) checkSubtree(e *etree.Element) (written bool, err error) {
 	written = a.To(e) == Write
-	if !written && !isScaffolding(e) {
-		return false, denied("create", e)
+	if !written && !isBareContainer(e) {
+		return false, deniedError("create", e)
 	}
 	for c := range document.Children(e, "") {
-		w, err := a.creates(c)
+		w, err := a.checkSubtree(c)
 		if err != nil {
 			return false, err
 		}
@@ -174,9 +174,9 @@ func (a Access) creates(e *etree.Element) (written bool, err error) {
 	return written, nil
 }
 
-// isScaffolding reports whether an element is only a container: it is outside the acls section, has no
-// attribute other than id, and has only elements as children.
-func isScaffolding(e *etree.Element) bool {
+// isBareContainer reports whether an element is only a container: it is outside the acls
+// section, has no attribute other than id, and has only elements as children.
+func isBareContainer(e *etree.Element) bool {
 	for i := range e.Attr {
 		if e.Attr[i].FullKey() != "id" {
 			return false

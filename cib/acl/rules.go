@@ -61,7 +61,7 @@ func List(root *etree.Element, u User) Rules {
 	p := parser{lists: document.Section(root, "acls")}
 	if node, remote := strings.CutPrefix(u.Name, RemotePrefix); remote {
 		u.Name = node
-		p.remoteNode(node)
+		p.addRemoteNodePermissions(node)
 	}
 	for e := range document.Children(p.lists, "") {
 		name, named := document.Lookup(e, "name")
@@ -71,11 +71,11 @@ func List(root *etree.Element, u User) Rules {
 		switch e.Tag {
 		case "acl_target", "acl_user":
 			if name != "" && name == u.Name {
-				p.entry(e, nil)
+				p.addPermissions(e, nil)
 			}
 		case "acl_group":
 			if name != "" && slices.Contains(u.Groups, name) {
-				p.entry(e, nil)
+				p.addPermissions(e, nil)
 			}
 		}
 	}
@@ -113,17 +113,17 @@ type parser struct {
 	rules Rules
 }
 
-// Method entry collects the permissions of a user, group or role, following references
+// addPermissions collects the permissions of a user, group or role, following references
 // to roles. It also accepts the syntax of schemas up to 1.3: acl_user, role_ref, and
 // <read>, <write> and <deny> elements.
-func (p *parser) entry(e *etree.Element, within []string) {
+func (p *parser) addPermissions(e *etree.Element, within []string) {
 	for c := range document.Children(e, "") {
 		tag := c.Tag
 		if tag == "acl_permission" {
 			tag = document.Get(c, "kind")
 		}
 		if k, ok := kinds[tag]; ok {
-			p.permission(c, k)
+			p.addPermission(c, k)
 			continue
 		}
 		if tag != "role" && tag != "role_ref" {
@@ -131,7 +131,7 @@ func (p *parser) entry(e *etree.Element, within []string) {
 		}
 		id := document.ID(c)
 		if role := document.ChildWith(p.lists, "acl_role", "id", id); role != nil && !slices.Contains(within, id) {
-			p.entry(role, append(within, id))
+			p.addPermissions(role, append(within, id))
 		}
 	}
 }
@@ -141,18 +141,18 @@ func (p *parser) entry(e *etree.Element, within []string) {
 // have such a name.
 const RemotePrefix = "node:"
 
-// remoteNode adds the permissions that resource agents need on a remote node. It also adds
-// the permissions of the "pacemaker-remote" role.
-func (p *parser) remoteNode(name string) {
+// addRemoteNodePermissions adds the permissions that resource agents need on a remote node.
+// It also adds the permissions of the "pacemaker-remote" role.
+func (p *parser) addRemoteNodePermissions(name string) {
 	p.rules.list = append(p.rules.list, permission{read, "/cib/configuration/nodes"}, permission{read, "/cib/status"})
 	if !strings.Contains(name, "'") {
 		p.rules.list = append(p.rules.list, permission{write, "/cib/status/node_state[@uname='" + name + "']/transient_attributes"})
 	}
 	const role = "pacemaker-remote"
-	p.entry(document.ChildWith(p.lists, "acl_role", "id", role), []string{role})
+	p.addPermissions(document.ChildWith(p.lists, "acl_role", "id", role), []string{role})
 }
 
-func (p *parser) permission(e *etree.Element, k kind) {
+func (p *parser) addPermission(e *etree.Element, k kind) {
 	first := func(names ...string) (string, bool) {
 		for _, n := range names {
 			if v, ok := document.Lookup(e, n); ok {

@@ -48,13 +48,13 @@ func Check(root *etree.Element, lines document.Lines, now time.Time) []Hint {
 		}
 	}
 	c.findNodes()
-	c.rules()
-	c.locations()
-	c.allowed()
-	c.colocations()
-	c.orders()
-	c.operations()
-	c.fencing()
+	c.checkRules()
+	c.checkLocations()
+	c.checkAsymmetricCluster()
+	c.checkColocations()
+	c.checkOrders()
+	c.checkOperations()
+	c.checkFencing()
 	slices.SortStableFunc(c.hints, func(a, b Hint) int { return a.Line - b.Line })
 	return c.hints
 }
@@ -80,29 +80,29 @@ type checker struct {
 	lines document.Lines
 	now   time.Time
 	byID  map[string]*etree.Element
-	nodes nodes
+	nodes nodeSet
 	hints []Hint
 }
 
-// hint adds a hint about an element, prefixed with the element's tag and ID.
-func (c *checker) hint(e *etree.Element, format string, args ...any) {
+// addHint adds a hint about an element, prefixed with the element's tag and ID.
+func (c *checker) addHint(e *etree.Element, format string, args ...any) {
 	if len(c.hints) < maxHints {
 		name := strings.TrimSpace(e.Tag + " " + document.ID(e))
 		c.hints = append(c.hints, Hint{Line: c.lines[e], Text: name + ": " + fmt.Sprintf(format, args...)})
 	}
 }
 
-// Method chosen adds a hint about a setting that may be deliberate.
-func (c *checker) chosen(e *etree.Element, format string, args ...any) {
+// addChosenHint adds a hint about a setting that may be deliberate.
+func (c *checker) addChosenHint(e *etree.Element, format string, args ...any) {
 	before := len(c.hints)
-	c.hint(e, format, args...)
+	c.addHint(e, format, args...)
 	for i := range c.hints[before:] {
 		c.hints[before+i].Chosen = true
 	}
 }
 
-// target returns the element that e refers to by id-ref, or e itself.
-func (c *checker) target(e *etree.Element) *etree.Element {
+// resolveRef returns the element that e refers to by id-ref, or e itself.
+func (c *checker) resolveRef(e *etree.Element) *etree.Element {
 	if ref, ok := document.Lookup(e, "id-ref"); ok && c.byID[ref] != nil {
 		return c.byID[ref]
 	}

@@ -17,15 +17,15 @@ import (
 
 const infinity = value.Infinity
 
-// nodes is the set of known node names. Names are compared in lowercase.
-type nodes struct {
+// nodeSet is the set of known node names. Names are compared in lowercase.
+type nodeSet struct {
 	names      []string // in their original spelling
 	known      map[string]bool
 	incomplete bool // there may be nodes that the configuration does not list
 }
 
 func (c *checker) findNodes() {
-	n := nodes{known: map[string]bool{}}
+	n := nodeSet{known: map[string]bool{}}
 	add := func(name string) {
 		if name != "" && !n.known[strings.ToLower(name)] {
 			n.names, n.known[strings.ToLower(name)] = append(n.names, name), true
@@ -48,13 +48,14 @@ func (c *checker) findNodes() {
 	c.nodes = n
 }
 
-// unknown returns a hint if a name is not the name of a known node, and "" otherwise.
-func (n *nodes) unknown(name string) string {
+// hintIfUnknown returns a hint if a name is not the name of a known node, and "" otherwise.
+func (n *nodeSet) hintIfUnknown(name string) string {
 	if name == "" || n.incomplete || n.known[strings.ToLower(name)] {
 		return ""
 	}
 	for _, known := range n.names {
-		if short, _, _ := strings.Cut(known, "."); strings.EqualFold(short, name) || strings.HasPrefix(strings.ToLower(name), strings.ToLower(known)+".") {
+		if short, _, _ := strings.Cut(known, "."); strings.EqualFold(short, name) ||
+			strings.HasPrefix(strings.ToLower(name), strings.ToLower(known)+".") {
 			return fmt.Sprintf("there is no node named %s: did you mean %s?", name, known)
 		}
 	}
@@ -66,31 +67,32 @@ func (n *nodes) unknown(name string) string {
 	return fmt.Sprintf("there is no node named %s: the nodes are %s; use one of these, or remove the reference", name, list)
 }
 
-// locations checks the location constraints.
-func (c *checker) locations() {
+// checkLocations checks the location constraints.
+func (c *checker) checkLocations() {
 	type place struct{ rsc, node string }
 	scores := map[place][]int{}
 	banned := map[string]map[string]bool{}
 	for e := range document.Children(document.Section(c.root, "constraints"), "rsc_location") {
 		node := document.Get(e, "node")
-		if text := c.nodes.unknown(node); text != "" {
-			c.hint(e, "%s", text)
+		if text := c.nodes.hintIfUnknown(node); text != "" {
+			c.addHint(e, "%s", text)
 		}
 		for x := range document.All(e, "expression") {
-			if document.Get(x, "attribute") == "#uname" && strings.EqualFold(document.Get(x, "operation"), "eq") && document.Get(x, "value-source") == "" {
-				if text := c.nodes.unknown(document.Get(x, "value")); text != "" {
-					c.hint(x, "%s", text)
+			if document.Get(x, "attribute") == "#uname" && strings.EqualFold(document.Get(x, "operation"), "eq") &&
+				document.Get(x, "value-source") == "" {
+				if text := c.nodes.hintIfUnknown(document.Get(x, "value")); text != "" {
+					c.addHint(x, "%s", text)
 				}
 			}
 		}
-		c.tooLarge(e)
+		c.checkScoreRange(e)
 		rsc, n := document.Get(e, "rsc"), score(e)
 		if rsc == "" || node == "" || document.Get(e, "role") != "" || document.Child(e, "lifetime") != nil {
 			continue
 		}
 		at := place{rsc, strings.ToLower(node)}
 		if slices.Contains(scores[at], -n) && (n == infinity || n == -infinity) {
-			c.hint(e,
+			c.addHint(e,
 				"another location constraint gives %s the opposite score on %s: -INFINITY wins, so %s never runs there: remove one of the constraints",
 				rsc, node, rsc)
 		}
@@ -101,15 +103,16 @@ func (c *checker) locations() {
 		if banned[rsc] == nil {
 			banned[rsc] = map[string]bool{}
 		}
-		if banned[rsc][at.node] = true; len(banned[rsc]) == len(c.nodes.names) && !c.nodes.incomplete {
-			c.hint(e, "%s is now banned from every node, so it never runs: remove one of its location constraints", rsc)
+		banned[rsc][at.node] = true
+		if len(banned[rsc]) == len(c.nodes.names) && !c.nodes.incomplete {
+			c.addHint(e, "%s is now banned from every node, so it never runs: remove one of its location constraints", rsc)
 		}
 	}
 }
 
-// Method allowed looks for resources that can never run. In an asymmetric cluster, a
+// checkAsymmetricCluster looks for resources that can never run. In an asymmetric cluster, a
 // resource cannot run unless a location constraint mentions it.
-func (c *checker) allowed() {
+func (c *checker) checkAsymmetricCluster() {
 	if options.Read(c.root, c.now).Bool("symmetric-cluster") {
 		return
 	}
@@ -120,7 +123,7 @@ func (c *checker) allowed() {
 		}
 		named[document.Get(e, "rsc")] = true
 		for set := range document.Children(e, "resource_set") {
-			for r := range document.Children(c.target(set), "resource_ref") {
+			for r := range document.Children(c.resolveRef(set), "resource_ref") {
 				named[document.ID(r)] = true
 			}
 		}
@@ -142,23 +145,23 @@ func (c *checker) allowed() {
 			found = found || named[document.ID(m)] || m.Tag == "primitive" && tagged(document.ID(m))
 		}
 		if !found {
-			c.hint(r,
+			c.addHint(r,
 				"symmetric-cluster is false and no location constraint allows this resource on any node, so it never runs: add one with a positive score")
 		}
 	}
 }
 
-// colocations checks for contradictory colocation constraints.
-func (c *checker) colocations() {
+// checkColocations checks for contradictory colocation constraints.
+func (c *checker) checkColocations() {
 	scores := map[string][]int{}
 	for e := range document.Children(document.Section(c.root, "constraints"), "rsc_colocation") {
-		c.tooLarge(e)
+		c.checkScoreRange(e)
 		rsc, with, n := document.Get(e, "rsc"), document.Get(e, "with-rsc"), score(e)
 		if rsc == "" || n != infinity && n != -infinity {
 			continue
 		}
 		if rsc == with {
-			c.hint(e, "%s is colocated with itself: name another resource, or remove the constraint", rsc)
+			c.addHint(e, "%s is colocated with itself: name another resource, or remove the constraint", rsc)
 			continue
 		}
 		var pair []string
@@ -168,7 +171,7 @@ func (c *checker) colocations() {
 		slices.Sort(pair)
 		key := strings.Join(append(pair, document.Get(e, "node-attribute")), "\x00")
 		if slices.Contains(scores[key], -n) {
-			c.hint(e,
+			c.addHint(e,
 				"another colocation constraint gives %s and %s the opposite score, so one of them never runs: remove one of the constraints",
 				rsc, with)
 		}
@@ -182,17 +185,17 @@ func score(e *etree.Element) int {
 	return n
 }
 
-// tooLarge checks for a score whose magnitude exceeds INFINITY.
-func (c *checker) tooLarge(e *etree.Element) {
+// checkScoreRange checks for a score whose magnitude exceeds INFINITY.
+func (c *checker) checkScoreRange(e *etree.Element) {
 	text := document.Get(e, "score")
 	digits := strings.TrimLeft(strings.TrimLeft(text, "+-"), "0")
 	if strings.Trim(digits, "0123456789") == "" && (len(digits) > 7 || len(digits) == 7 && digits > "1000000") {
-		c.hint(e, "score=%q is out of range and is treated as INFINITY: use INFINITY, or a number below %d", text, infinity)
+		c.addHint(e, "score=%q is out of range and is treated as INFINITY: use INFINITY, or a number below %d", text, infinity)
 	}
 }
 
-// fencing checks whether the cluster can fence all of its nodes.
-func (c *checker) fencing() {
+// checkFencing checks whether the cluster can fence all of its nodes.
+func (c *checker) checkFencing() {
 	var other bool
 	covered, listed := map[string]bool{}, false
 	for p := range document.All(document.Section(c.root, "resources"), "primitive") {
@@ -200,7 +203,7 @@ func (c *checker) fencing() {
 			other = true
 			continue
 		}
-		names, ok := c.fences(p)
+		names, ok := c.fenceTargets(p)
 		if !ok {
 			return // the device determines its targets at run time
 		}
@@ -211,24 +214,25 @@ func (c *checker) fencing() {
 	}
 	enabled := options.Read(c.root, c.now).Bool("stonith-enabled")
 	if !enabled && other && len(c.nodes.names) > 1 {
-		c.chosen(c.setting("stonith-enabled", "stonith_enabled", "fencing-enabled"), "without fencing, a node that hangs or is cut off may keep writing data that another node "+
-			"has taken over: configure a fence device for each node, then set stonith-enabled to true")
+		c.addChosenHint(c.findOption("stonith-enabled", "stonith_enabled", "fencing-enabled"),
+			"without fencing, a node that hangs or is cut off may keep writing data that another node "+
+				"has taken over: configure a fence device for each node, then set stonith-enabled to true")
 	}
 	if !enabled || !listed {
 		return
 	}
 	for n := range document.Children(document.Section(c.root, "nodes"), "node") {
 		if name := document.Get(n, "uname"); !covered[strings.ToLower(name)] && document.Get(n, "type") != "remote" {
-			c.hint(n,
+			c.addHint(n,
 				"no fence device lists %s, so its resources cannot be recovered if it fails: add it to a pcmk_host_list or pcmk_host_map",
 				name)
 		}
 	}
 }
 
-// setting returns the last nvpair in crm_config that has one of the given names. If there
+// findOption returns the last nvpair in crm_config that has one of the given names. If there
 // is none, it returns the crm_config element itself.
-func (c *checker) setting(names ...string) *etree.Element {
+func (c *checker) findOption(names ...string) *etree.Element {
 	found := document.Section(c.root, "crm_config")
 	for p := range document.All(found, "nvpair") {
 		if slices.Contains(names, document.Get(p, "name")) {
@@ -238,15 +242,15 @@ func (c *checker) setting(names ...string) *etree.Element {
 	return found
 }
 
-// Method fences returns the nodes that a device is configured to fence. The second
+// fenceTargets returns the nodes that a device is configured to fence. The second
 // result is false if the device has no static list of nodes.
-func (c *checker) fences(p *etree.Element) (names []string, ok bool) {
+func (c *checker) fenceTargets(p *etree.Element) (names []string, ok bool) {
 	if document.Get(p, "template") != "" {
 		return nil, false
 	}
 	for set := range document.Children(p, "instance_attributes") {
-		for nv := range document.Children(c.target(set), "nvpair") {
-			nv = c.target(nv)
+		for nv := range document.Children(c.resolveRef(set), "nvpair") {
+			nv = c.resolveRef(nv)
 			switch v := document.Get(nv, "value"); document.Get(nv, "name") {
 			case "pcmk_host_check":
 				if v != "static-list" {

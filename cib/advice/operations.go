@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// operations checks for recurring operations that never run.
-func (c *checker) operations() {
+// checkOperations checks for recurring operations that never run.
+func (c *checker) checkOperations() {
 	for list := range document.All(document.Section(c.root, "resources"), "operations") {
 		type recurring struct {
 			name  string
@@ -32,7 +32,7 @@ func (c *checker) operations() {
 					once = op
 				}
 			case first[key] != nil:
-				c.hint(op, "%s already runs every %s (%s), and operations are identified by name and interval: give this one "+
+				c.addHint(op, "%s already runs every %s (%s), and operations are identified by name and interval: give this one "+
 					"another interval, such as %s", key.name, document.Get(op, "interval"), document.ID(first[key]), every+time.Second)
 			default:
 				first[key] = op
@@ -40,7 +40,7 @@ func (c *checker) operations() {
 			}
 		}
 		if once != nil && !watched {
-			c.hint(once, "interval=%q: this monitor runs only as a probe, so failures of the resource go undetected: give it an interval such as 10s",
+			c.addHint(once, "interval=%q: this monitor runs only as a probe, so failures of the resource go undetected: give it an interval such as 10s",
 				document.Get(once, "interval"))
 		}
 	}

@@ -26,8 +26,8 @@ type edge struct {
 	text string
 }
 
-// orders checks for cycles of order constraints, which keep their resources from starting.
-func (c *checker) orders() {
+// checkOrders checks for cycles of order constraints, which keep their resources from starting.
+func (c *checker) checkOrders() {
 	edges := map[event][]edge{}
 	add := func(from, to event, by *etree.Element, text string) {
 		edges[from] = append(edges[from], edge{to, by, text})
@@ -35,7 +35,7 @@ func (c *checker) orders() {
 	for e := range document.All(document.Section(c.root, "resources"), "") {
 		switch e.Tag {
 		case "primitive", "group", "clone", "master", "bundle":
-			implicitOrder(e, add)
+			addImplicitOrders(e, add)
 		}
 	}
 	var starts []event
@@ -43,25 +43,26 @@ func (c *checker) orders() {
 		if n, ok := value.Score(document.Get(o, "score")); document.Get(o, "kind") == "Serialize" || ok && n < 0 {
 			continue
 		}
-		for _, p := range c.pairs(o) {
-			add(event{p.first, p.firstDoes, true}, event{p.then, p.thenDoes, false}, o, p.first+" before "+p.then+" ("+document.ID(o)+")")
-			starts = append(starts, event{p.first, p.firstDoes, true})
+		for _, p := range c.actionPairs(o) {
+			add(event{p.first, p.firstAction, true}, event{p.then, p.thenAction, false}, o,
+				p.first+" before "+p.then+" ("+document.ID(o)+")")
+			starts = append(starts, event{p.first, p.firstAction, true})
 		}
 	}
-	w := walker{edges: edges, state: map[event]int{}}
+	w := cycleFinder{edges: edges, state: map[event]int{}}
 	for _, m := range starts {
 		w.walk(m)
 	}
 	for _, cycle := range w.cycles {
-		c.hint(cycle[len(cycle)-1].by,
+		c.addHint(cycle[len(cycle)-1].by,
 			"these order constraints form a cycle, so each action waits for the others: %s: remove one of them",
-			words(cycle))
+			formatCycle(cycle))
 	}
 }
 
-// implicitOrder adds the orderings that exist without a constraint: between the actions of
+// addImplicitOrders adds the orderings that exist without a constraint: between the actions of
 // a resource, and between a resource and its members.
-func implicitOrder(e *etree.Element, add func(from, to event, by *etree.Element, text string)) {
+func addImplicitOrders(e *etree.Element, add func(from, to event, by *etree.Element, text string)) {
 	id := document.ID(e)
 	add(event{id, "start", false}, event{id, "start", true}, nil, "")
 	add(event{id, "start", true}, event{id, "promote", false}, nil, "")
@@ -86,11 +87,11 @@ func implicitOrder(e *etree.Element, add func(from, to event, by *etree.Element,
 	}
 }
 
-type pair struct{ first, firstDoes, then, thenDoes string }
+type pair struct{ first, firstAction, then, thenAction string }
 
-// pairs splits an order constraint into pairs of actions. It keeps only starts and promotions, because
-// stops and demotions are ordered separately.
-func (c *checker) pairs(o *etree.Element) []pair {
+// actionPairs splits an order constraint into pairs of actions. It keeps only starts and
+// promotions, because stops and demotions are ordered separately.
+func (c *checker) actionPairs(o *etree.Element) []pair {
 	action := func(s, other string) string {
 		if s == "" {
 			return other
@@ -110,7 +111,7 @@ func (c *checker) pairs(o *etree.Element) []pair {
 	var last []string
 	lastDoes := ""
 	for set := range document.Children(o, "resource_set") {
-		set = c.target(set)
+		set = c.resolveRef(set)
 		does := action(document.Get(set, "action"), "start")
 		var members []string
 		for r := range document.Children(set, "resource_ref") {
@@ -131,7 +132,7 @@ func (c *checker) pairs(o *etree.Element) []pair {
 	}
 	return slices.DeleteFunc(list, func(p pair) bool {
 		up := []string{"start", "promote"}
-		return !slices.Contains(up, p.firstDoes) || !slices.Contains(up, p.thenDoes)
+		return !slices.Contains(up, p.firstAction) || !slices.Contains(up, p.thenAction)
 	})
 }
 
@@ -142,14 +143,14 @@ func nonEmpty(s string) []string {
 	return []string{s}
 }
 
-// States of an event during the search.
+// These are the states of an event during the depth-first search for cycles.
 const (
 	visiting = iota + 1
 	seen
 )
 
-// A walker finds cycles by depth-first search.
-type walker struct {
+// A cycleFinder finds cycles by depth-first search.
+type cycleFinder struct {
 	edges  map[event][]edge
 	state  map[event]int
 	at     []event
@@ -157,7 +158,7 @@ type walker struct {
 	cycles [][]edge
 }
 
-func (w *walker) walk(m event) {
+func (w *cycleFinder) walk(m event) {
 	if w.state[m] != 0 {
 		return
 	}
@@ -166,7 +167,7 @@ func (w *walker) walk(m event) {
 	for _, next := range w.edges[m] {
 		w.path = append(w.path, next)
 		if w.state[next.then] == visiting {
-			w.found(w.path[slices.Index(w.at, next.then):])
+			w.recordCycle(w.path[slices.Index(w.at, next.then):])
 		} else {
 			w.walk(next.then)
 		}
@@ -176,8 +177,8 @@ func (w *walker) walk(m event) {
 	w.state[m] = seen
 }
 
-// Method found records the order constraints that form a cycle.
-func (w *walker) found(path []edge) {
+// recordCycle records the order constraints that form a cycle.
+func (w *cycleFinder) recordCycle(path []edge) {
 	var cycle []edge
 	for _, s := range path {
 		if s.by != nil {
@@ -189,7 +190,7 @@ func (w *walker) found(path []edge) {
 	}
 }
 
-func words(cycle []edge) string {
+func formatCycle(cycle []edge) string {
 	var list []string
 	for _, s := range cycle {
 		list = append(list, s.text)

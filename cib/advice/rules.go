@@ -11,15 +11,15 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// rules checks all rules. Cluster options and meta-attributes are evaluated without a node, so their rules
-// cannot test node attributes.
-func (c *checker) rules() {
+// checkRules checks all rules. Cluster options and meta-attributes are evaluated without a
+// node, so their rules cannot test node attributes.
+func (c *checker) checkRules() {
 	for set := range document.All(document.Child(c.root, "configuration"), "") {
 		if set.Tag != "cluster_property_set" && set.Tag != "meta_attributes" {
 			continue
 		}
 		for r := range document.Children(set, "rule") {
-			for e := range document.All(c.target(r), "expression") {
+			for e := range document.All(c.resolveRef(r), "expression") {
 				c.checkNodeExpression(e)
 			}
 		}
@@ -27,10 +27,10 @@ func (c *checker) rules() {
 	for e := range document.All(document.Child(c.root, "configuration"), "") {
 		switch {
 		case e.Tag == "rsc_expression" && document.Get(e, "class") == "ocf" && document.Get(e, "provider") == "":
-			c.hint(e,
+			c.addHint(e,
 				"without a provider, this expression matches all ocf agents in Quorate but none in Pacemaker 2.1.5: specify the provider")
 		case e.Tag == "date_spec" && document.Get(e, "moon") != "":
-			c.hint(e,
+			c.addHint(e,
 				"moon=%q: moon phases are ignored (unlike in Pacemaker 2.1): remove the attribute",
 				document.Get(e, "moon"))
 		}
@@ -42,10 +42,10 @@ func (c *checker) checkNodeExpression(e *etree.Element) {
 	name := document.Get(e, "attribute")
 	switch op := strings.ToLower(document.Get(e, "operation")); op {
 	case "ne", "not_defined":
-		c.hint(e, "options and meta-attributes are evaluated without a node, so the attribute %s is undefined: "+
+		c.addHint(e, "options and meta-attributes are evaluated without a node, so the attribute %s is undefined: "+
 			"%s is always true in Quorate and since Pacemaker 2.1.8, but was always false before: remove the expression or the whole set", name, op)
 	default:
-		c.hint(e, "options and meta-attributes are evaluated without a node, so the attribute %s is undefined: "+
+		c.addHint(e, "options and meta-attributes are evaluated without a node, so the attribute %s is undefined: "+
 			"the expression is never true: use a location constraint or the node's own attributes instead", name)
 	}
 }

@@ -107,7 +107,7 @@ func applyAll(t *testing.T, root *etree.Element, reqs []cib.Request) *etree.Elem
 	return root
 }
 
-func TestFindAndUpdateSupportEveryScope(t *testing.T) {
+func TestAttributesCanBeFoundAndUpdatedInEveryScope(t *testing.T) {
 	root := document.Empty("")
 	document.Add(document.Section(root, "nodes"), "node", "id", "1", "uname", "node1")
 	for _, tc := range []struct {

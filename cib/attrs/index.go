@@ -16,9 +16,9 @@ type attrIndex map[string]*nodeIndex // keyed by node ID
 
 // nodeIndex locates the transient attributes of one node.
 type nodeIndex struct {
-	of     *etree.Element // the node's transient_attributes element
-	sets   []*etree.Element
-	byName map[string]location
+	element *etree.Element // the node's transient_attributes element
+	sets    []*etree.Element
+	byName  map[string]location
 	// repeated is set if several nvpairs have the same name. The map byName then holds the
 	// first of them.
 	repeated bool
@@ -37,9 +37,9 @@ func (s attrIndex) node(root *etree.Element, id string) *nodeIndex {
 		return nil
 	}
 	n := s[id]
-	if n == nil || !n.follow(of) {
+	if n == nil || !n.update(of) {
 		n = &nodeIndex{byName: map[string]location{}}
-		n.follow(of)
+		n.update(of)
 		s[id] = n
 	}
 	return n
@@ -47,11 +47,11 @@ func (s attrIndex) node(root *etree.Element, id string) *nodeIndex {
 
 func isSet(tag string) bool { return tag == "instance_attributes" || tag == "utilization" }
 
-// Method follow updates the index for a new version of the transient_attributes
+// update updates the index for a new version of the transient_attributes
 // element. It returns false if the index must be rebuilt instead. An update is possible
 // only if the existing attributes kept their positions and any new ones were appended.
-func (n *nodeIndex) follow(of *etree.Element) bool {
-	if n.of == of {
+func (n *nodeIndex) update(of *etree.Element) bool {
+	if n.element == of {
 		return true
 	}
 	var sets []*etree.Element
@@ -77,14 +77,14 @@ func (n *nodeIndex) follow(of *etree.Element) bool {
 			}
 		}
 		for j := len(before); j < len(set.Child); j++ {
-			n.enter(pairName(set.Child[j]), location{i, j})
+			n.add(pairName(set.Child[j]), location{i, j})
 		}
 	}
-	n.of, n.sets = of, sets
+	n.element, n.sets = of, sets
 	return true
 }
 
-func (n *nodeIndex) enter(name string, at location) {
+func (n *nodeIndex) add(name string, at location) {
 	if name == "" {
 		return
 	}
@@ -135,10 +135,10 @@ func (n *nodeIndex) pairs(name string) []*etree.Element {
 	return all
 }
 
-// Method home returns the existing attribute set that should receive a new nvpair, or
+// setForNewPair returns the existing attribute set that should receive a new nvpair, or
 // nil if there is none. It chooses the set with the given tag and ID. If id is "", it
 // chooses the first set that has the given tag and is not restricted by a rule.
-func (n *nodeIndex) home(tag, id string) *etree.Element {
+func (n *nodeIndex) setForNewPair(tag, id string) *etree.Element {
 	if n == nil {
 		return nil
 	}

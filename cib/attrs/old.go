@@ -26,23 +26,23 @@ func (t *Table) applyOld(root *etree.Element, up Update) (Effect, error) {
 	names := []string{up.Name}
 	if up.Pattern {
 		var err error
-		if names, err = t.matching(root, up); err != nil {
+		if names, err = t.matchingNames(root, up); err != nil {
 			return Effect{}, err
 		}
 	}
 	var eff Effect
 	for _, name := range names {
-		if err := t.one(root, up, name, &eff); err != nil {
+		if err := t.updateOneOld(root, up, name, &eff); err != nil {
 			return Effect{}, err
 		}
 	}
 	return eff, nil
 }
 
-func (t *Table) one(root *etree.Element, up Update, name string, eff *Effect) error {
+func (t *Table) updateOneOld(root *etree.Element, up Update, name string, eff *Effect) error {
 	t.init()
 	key := Key{up.NodeID, name}
-	if !t.room(key, up.Delete) {
+	if !t.hasRoomOld(key, up.Delete) {
 		return ErrFull
 	}
 	if up.SetDampen {
@@ -78,16 +78,16 @@ func (t *Table) one(root *etree.Element, up Update, name string, eff *Effect) er
 		e.Pending = true
 		eff.Timers = append(eff.Timers, Timer{name, wait})
 	default:
-		eff.Writes = append(eff.Writes, write(root, e)...)
+		eff.Writes = append(eff.Writes, writeRequests(root, e)...)
 	}
-	t.keep(e)
+	t.storeIfNeeded(e)
 	return nil
 }
 
-// Method room reports whether the table has space for another attribute. If the table
+// hasRoomOld reports whether the table has space for another attribute. If the table
 // is full, the method first drops the entries for deleted attributes, which then no longer
 // appear in queries.
-func (t *Table) room(key Key, deletion bool) bool {
+func (t *Table) hasRoomOld(key Key, deletion bool) bool {
 	if _, had := t.entries[key]; had || len(t.entries) < MaxEntries {
 		return true
 	}
@@ -95,9 +95,9 @@ func (t *Table) room(key Key, deletion bool) bool {
 	return deletion || len(t.entries) < MaxEntries
 }
 
-// keep stores an entry in the table if it is private, pending or deleted. It drops any
+// storeIfNeeded stores an entry in the table if it is private, pending or deleted. It drops any
 // other entry, because the document already has the value.
-func (t *Table) keep(e Entry) {
+func (t *Table) storeIfNeeded(e Entry) {
 	if e.Private || e.Pending || e.Deleted {
 		t.put(e)
 		return
@@ -105,8 +105,8 @@ func (t *Table) keep(e Entry) {
 	t.drop(e.Key)
 }
 
-// write returns the requests that write an entry to the document.
-func write(root *etree.Element, e Entry) []cib.Request {
+// writeRequests returns the requests that write an entry to the document.
+func writeRequests(root *etree.Element, e Entry) []cib.Request {
 	p := Place{Scope: ScopeStatus, NodeID: e.NodeID, NodeName: e.NodeName, Set: e.Set, Name: e.Name}
 	if !e.Deleted {
 		section, data := p.Update(root, e.Value)

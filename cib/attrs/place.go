@@ -95,12 +95,12 @@ func Find(root *etree.Element, p Place) []*etree.Element {
 	return found
 }
 
-// Method find returns the matching nvpairs, and the first set that contains a match.
-// If the argument "always" is true, the method skips sets that have a rule, because a new
-// value must not go into a conditional set.
-func (p Place) find(root *etree.Element, always bool) (found []*etree.Element, in *etree.Element) {
+// find returns the matching nvpairs, and the first set that contains a match. If
+// unconditionalOnly is true, it skips sets that have a rule, because a new value must not go
+// into a conditional set.
+func (p Place) find(root *etree.Element, unconditionalOnly bool) (found []*etree.Element, in *etree.Element) {
 	for set := range document.Children(p.owner(root), p.setTag()) {
-		if p.Set != "" && document.ID(set) != p.Set || always && !Always(set) {
+		if p.Set != "" && document.ID(set) != p.Set || unconditionalOnly && !Always(set) {
 			continue
 		}
 		for nv := range document.Children(set, "nvpair") {
@@ -192,10 +192,11 @@ func (p Place) Update(root *etree.Element, value string) (section string, data *
 	switch p.Scope {
 	case ScopeNodes, ScopeUtilization:
 		node := document.New("node", "id", p.NodeID, "uname", p.NodeName)
-		// This is a guest node that has no entry in the nodes section yet. The new entry
+		// A guest node may have no entry in the nodes section yet. The new entry
 		// needs a type. Otherwise it would describe a cluster node that has never been
 		// seen, and the cluster would fence that node.
-		if state := document.ChildWith(document.Section(root, "status"), "node_state", "id", p.NodeID); document.Get(state, "remote_node") == "true" {
+		state := document.ChildWith(document.Section(root, "status"), "node_state", "id", p.NodeID)
+		if document.Get(state, "remote_node") == "true" {
 			document.Set(node, "type", "remote")
 		}
 		node.AddChild(set)

@@ -59,14 +59,14 @@ type Entry struct {
 type Table struct {
 	entries   map[Key]Entry
 	dampen    map[string]time.Duration
-	names     map[string]named
+	names     map[string]nameSummary
 	deleted   int // number of entries that only record a deletion
 	attrIndex attrIndex
 	due       []Key // entries to be written now
 }
 
-// The named type summarizes the table entries for one attribute name across all nodes.
-type named struct {
+// nameSummary summarizes the table entries for one attribute name across all nodes.
+type nameSummary struct {
 	nodes   []string // IDs of the nodes that have an entry
 	private int      // number of private entries
 }
@@ -115,17 +115,17 @@ func (t *Table) init() {
 func (t *Table) put(e Entry) {
 	t.drop(e.Key)
 	t.entries[e.Key] = e
-	t.count(e, 1)
+	t.updateCounts(e, 1)
 }
 
 func (t *Table) drop(key Key) {
 	if e, had := t.entries[key]; had {
 		delete(t.entries, key)
-		t.count(e, -1)
+		t.updateCounts(e, -1)
 	}
 }
 
-func (t *Table) count(e Entry, by int) {
+func (t *Table) updateCounts(e Entry, by int) {
 	if e.Deleted && !e.Pending {
 		t.deleted += by
 	}
@@ -153,8 +153,8 @@ func (t *Table) forgetDeleted() {
 	}
 }
 
-// matching returns the names of the node's attributes that match the pattern in up.Name.
-func (t *Table) matching(root *etree.Element, up Update) ([]string, error) {
+// matchingNames returns the names of the node's attributes that match the pattern in up.Name.
+func (t *Table) matchingNames(root *etree.Element, up Update) ([]string, error) {
 	if len(up.Name) > MaxPattern {
 		return nil, fmt.Errorf("%w: pattern longer than %d bytes", ErrName, MaxPattern)
 	}
@@ -178,9 +178,9 @@ func (t *Table) Flush(root *etree.Element, name string) []cib.Request {
 	var writes []cib.Request
 	for _, e := range t.Entries() {
 		if e.Pending && (name == "" || e.Name == name) {
-			writes = append(writes, write(root, e)...)
+			writes = append(writes, writeRequests(root, e)...)
 			e.Pending = false
-			t.keep(e)
+			t.storeIfNeeded(e)
 		}
 	}
 	return writes
@@ -219,7 +219,7 @@ func (t *Table) ForgetPrivate(nodeID string) {
 func (t *Table) Restore(entries []Entry) {
 	t.init()
 	for _, e := range entries {
-		if _, known := t.entries[e.Key]; known || t.space() {
+		if _, known := t.entries[e.Key]; known || t.hasRoom() {
 			t.put(e)
 		}
 	}
@@ -247,7 +247,7 @@ func Load(entries []Entry, dampen map[string]time.Duration) Table {
 	t := Table{
 		entries:   map[Key]Entry{},
 		dampen:    map[string]time.Duration{},
-		names:     map[string]named{},
+		names:     map[string]nameSummary{},
 		attrIndex: attrIndex{},
 	}
 	for _, e := range entries {

@@ -27,7 +27,7 @@ func (t *Table) Targets(root *etree.Element, up Update) ([]Target, error) {
 	names := []string{up.Name}
 	if up.Pattern {
 		var err error
-		if names, err = t.matching(root, up); err != nil {
+		if names, err = t.matchingNames(root, up); err != nil {
 			return nil, err
 		}
 	}
@@ -46,7 +46,7 @@ func (t *Table) Targets(root *etree.Element, up Update) ([]Target, error) {
 // the user to read. An attribute that exists only in the table is checked as if it had
 // been written to the document.
 func (t *Table) Readable(root *etree.Element, rules acl.Rules, name, node string) []cib.Attr {
-	full := t.written(root)
+	full := t.documentWithEntries(root)
 	access := rules.On(full)
 	seen := map[cib.Attr]bool{} // keyed by node and name only
 	for st := range document.Children(document.Section(full, "status"), "node_state") {
@@ -61,9 +61,9 @@ func (t *Table) Readable(root *etree.Element, rules acl.Rules, name, node string
 	})
 }
 
-// Method written returns a copy of the document, extended by the attributes that exist
+// documentWithEntries returns a copy of the document, extended by the attributes that exist
 // only in the table.
-func (t *Table) written(root *etree.Element) *etree.Element {
+func (t *Table) documentWithEntries(root *etree.Element) *etree.Element {
 	full := document.Clone(root)
 	status := document.Section(full, "status")
 	if status == nil {
@@ -75,19 +75,20 @@ func (t *Table) written(root *etree.Element) *etree.Element {
 			continue
 		}
 		_, state := p.Update(full, e.Value)
-		add(status, state)
+		mergeInto(status, state)
 	}
 	return full
 }
 
-// add merges an element and its descendants into parent, reusing existing elements with the same tag and ID.
-func add(parent, e *etree.Element) {
+// mergeInto merges an element and its descendants into parent, reusing existing elements
+// with the same tag and ID.
+func mergeInto(parent, e *etree.Element) {
 	old := document.ChildWith(parent, e.Tag, "id", document.ID(e))
 	if old == nil {
 		parent.AddChild(document.Clone(e))
 		return
 	}
 	for c := range document.Children(e, "") {
-		add(old, c)
+		mergeInto(old, c)
 	}
 }

@@ -30,7 +30,7 @@ func (t *Table) Take(root *etree.Element, up Update) ([]Timer, error) {
 	names := []string{up.Name}
 	if up.Pattern {
 		var err error
-		if names, err = t.matching(root, up); err != nil {
+		if names, err = t.matchingNames(root, up); err != nil {
 			return nil, err
 		}
 	}
@@ -38,7 +38,7 @@ func (t *Table) Take(root *etree.Element, up Update) ([]Timer, error) {
 	var timers []Timer
 	var first error
 	for _, name := range names {
-		wait, err := t.take(root, up, name)
+		wait, err := t.updateOne(root, up, name)
 		if wait.After > 0 {
 			timers = append(timers, wait)
 		}
@@ -77,7 +77,7 @@ func validXMLText(s string) bool {
 	return true
 }
 
-func (t *Table) take(root *etree.Element, up Update, name string) (Timer, error) {
+func (t *Table) updateOne(root *etree.Element, up Update, name string) (Timer, error) {
 	key := Key{up.NodeID, name}
 	e, had := t.entries[key]
 	nv, _ := t.attrIndex.node(root, up.NodeID).pair(name)
@@ -88,7 +88,7 @@ func (t *Table) take(root *etree.Element, up Update, name string) (Timer, error)
 		}
 		return Timer{}, nil // the attribute does not exist, so there is nothing to dampen
 	}
-	if !known && !up.Delete && !t.space() {
+	if !known && !up.Delete && !t.hasRoom() {
 		return Timer{}, fmt.Errorf("%w: %q is new and there are %d already; delete some first", ErrFull, name, MaxEntries)
 	}
 	if up.SetDampen {
@@ -115,13 +115,13 @@ func (t *Table) take(root *etree.Element, up Update, name string) (Timer, error)
 	wait := max(up.Dampen, t.dampen[name])
 	switch {
 	case next.Private:
-		if had || t.space() {
+		if had || t.hasRoom() {
 			t.put(next)
 		}
 		return Timer{}, nil
 	case !had && nv != nil && !next.Deleted && next.Value == old:
 		return Timer{}, nil // the document already has this value
-	case wait > 0 && (had || t.space()): // if the table is full, write without dampening
+	case wait > 0 && (had || t.hasRoom()): // if the table is full, write without dampening
 		next.Pending = true
 		t.put(next)
 		return Timer{name, wait}, nil
@@ -170,10 +170,10 @@ func (t *Table) setDampening(name string, up Update) error {
 	return nil
 }
 
-// Method space reports whether the table has room for another entry. If the table is
+// hasRoom reports whether the table has room for another entry. If the table is
 // full, the method first drops the entries for deleted attributes, which then no longer
 // appear in queries.
-func (t *Table) space() bool {
+func (t *Table) hasRoom() bool {
 	if len(t.entries) < MaxEntries {
 		return true
 	}
@@ -222,7 +222,7 @@ func (t *Table) Due() []Entry {
 		list = append(list, e)
 		e.Pending = false
 		t.drop(key)
-		if e.Deleted && t.space() {
+		if e.Deleted && t.hasRoom() {
 			t.put(e)
 		}
 	}
@@ -238,7 +238,7 @@ func (t *Table) Writes(root *etree.Element, list []Entry) []cib.Request {
 	for _, e := range list {
 		index := t.attrIndex.node(root, e.NodeID)
 		if !e.Deleted {
-			w.value(e, index)
+			w.addValue(e, index)
 			continue
 		}
 		for _, nv := range index.pairs(e.Name) {
@@ -272,7 +272,7 @@ type writeBuilder struct {
 	sets      map[string]*etree.Element // the sets created so far, by node, tag and ID
 }
 
-func (w *writeBuilder) value(e Entry, index *nodeIndex) {
+func (w *writeBuilder) addValue(e Entry, index *nodeIndex) {
 	tag, usual := "instance_attributes", "status-"+e.NodeID
 	if e.Utilization {
 		tag, usual = "utilization", usual+"-utilization"
@@ -280,7 +280,7 @@ func (w *writeBuilder) value(e Entry, index *nodeIndex) {
 	id, setID := "", cmp.Or(e.Set, usual)
 	if nv, set := index.pair(e.Name); nv != nil {
 		tag, id, setID = set.Tag, document.ID(nv), document.ID(set)
-	} else if set := index.home(tag, e.Set); set != nil {
+	} else if set := index.setForNewPair(tag, e.Set); set != nil {
 		setID = document.ID(set)
 	}
 	key := e.NodeID + "\x00" + tag + "\x00" + setID

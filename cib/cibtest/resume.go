@@ -13,10 +13,10 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// read applies the changes from a watch to a document until the document reaches the given
-// version. It returns the resulting document and the last change. The initial document may
-// be nil if the watch starts with a snapshot.
-func read(ctx context.Context, t *testing.T, w cib.Watch, have []byte, until cib.Version) ([]byte, cib.Change) {
+// readUntilVersion applies the changes from a watch to a document until the document reaches
+// the given version. It returns the resulting document and the last change. The initial
+// document may be nil if the watch starts with a snapshot.
+func readUntilVersion(ctx context.Context, t *testing.T, w cib.Watch, have []byte, until cib.Version) ([]byte, cib.Change) {
 	t.Helper()
 	for {
 		ch, err := w.Next(ctx)
@@ -45,20 +45,20 @@ func read(ctx context.Context, t *testing.T, w cib.Watch, have []byte, until cib
 	}
 }
 
-// watchResumes closes a watch, and checks that a new watch can continue where the first
+// testWatchResumes closes a watch, and checks that a new watch can continue where the first
 // one stopped.
-func watchResumes(ctx context.Context, t *testing.T, s cib.Store) {
+func testWatchResumes(ctx context.Context, t *testing.T, s cib.Store) {
 	first := do(ctx, t, s, primitive("first"))
 	w, err := s.Watch(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	have, _ := read(ctx, t, w, nil, first.Version)
+	have, _ := readUntilVersion(ctx, t, w, nil, first.Version)
 	var res cib.Result
 	for i := range 3 {
 		res = do(ctx, t, s, primitive(fmt.Sprint("seen", i)))
 	}
-	have, last := read(ctx, t, w, have, res.Version)
+	have, last := readUntilVersion(ctx, t, w, have, res.Version)
 	_ = w.Close()
 	for i := range 3 {
 		res = do(ctx, t, s, primitive(fmt.Sprint("missed", i)))
@@ -88,8 +88,8 @@ func watchResumes(ctx context.Context, t *testing.T, s cib.Store) {
 		t.Fatal(err)
 	}
 	defer w.Close()
-	have, _ = read(ctx, t, w, have, res.Version)
+	have, _ = readUntilVersion(ctx, t, w, have, res.Version)
 	if whole := do(ctx, t, s, cib.Request{Op: cib.OpQuery}); string(have) != string(whole.Output) {
-		t.Errorf("the watches led to\n%s\nthe document is\n%s", have, whole.Output)
+		t.Errorf("applying the watched changes produced\n%s\nwant\n%s", have, whole.Output)
 	}
 }

@@ -26,18 +26,18 @@ const suiteTimeout = 5 * time.Minute
 func RunStore(t *testing.T, open func(t *testing.T) cib.Store) {
 	t.Helper()
 	for name, check := range map[string]func(context.Context, *testing.T, cib.Store){
-		"a write is read back":             writeIsRead,
-		"errors have a code and a message": refusals,
-		"a watch reproduces the document":  watchLeads,
-		"a watch can be resumed":           watchResumes,
-		"writers do not lose writes":       manyWriters,
-		"attributes":                       attributes,
-		"dampened attributes":              dampened,
-		"a dry run changes nothing":        dryRun,
-		"a retry is applied once":          repetition,
-		"an oversized request is refused":  tooLarge,
-		"a canceled write fails":           canceled,
-		"a watch ends with its context":    watchCanceled,
+		"a write is read back":             testWriteIsReadBack,
+		"errors have a code and a message": testErrorCodes,
+		"a watch reproduces the document":  testWatchReproducesDocument,
+		"a watch can be resumed":           testWatchResumes,
+		"writers do not lose writes":       testConcurrentWriters,
+		"attributes":                       testAttributes,
+		"dampened attributes":              testDampenedAttributes,
+		"a dry run changes nothing":        testDryRun,
+		"a retry is applied once":          testRetryIsAppliedOnce,
+		"an oversized request is refused":  testOversizedRequest,
+		"a canceled write fails":           testCanceledWrite,
+		"a watch ends with its context":    testCanceledWatch,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := open(t)
@@ -71,7 +71,7 @@ func code(err error) cib.Code {
 	return -1
 }
 
-func writeIsRead(ctx context.Context, t *testing.T, s cib.Store) {
+func testWriteIsReadBack(ctx context.Context, t *testing.T, s cib.Store) {
 	res := do(ctx, t, s, primitive("a"))
 	if !res.Applied || res.Version.Epoch == 0 {
 		t.Errorf("result %+v", res)
@@ -95,7 +95,7 @@ func writeIsRead(ctx context.Context, t *testing.T, s cib.Store) {
 	}
 }
 
-func refusals(ctx context.Context, t *testing.T, s cib.Store) {
+func testErrorCodes(ctx context.Context, t *testing.T, s cib.Store) {
 	do(ctx, t, s, primitive("a"))
 	_, err := s.Do(ctx, primitive("a"))
 	var ce *cib.Error
@@ -115,7 +115,7 @@ func refusals(ctx context.Context, t *testing.T, s cib.Store) {
 	}
 }
 
-func watchLeads(ctx context.Context, t *testing.T, s cib.Store) {
+func testWatchReproducesDocument(ctx context.Context, t *testing.T, s cib.Store) {
 	do(ctx, t, s, primitive("before"))
 	w, err := s.Watch(ctx)
 	if err != nil {
@@ -151,11 +151,11 @@ func watchLeads(ctx context.Context, t *testing.T, s cib.Store) {
 	}
 	whole := do(ctx, t, s, cib.Request{Op: cib.OpQuery})
 	if got := string(document.Format(root)); got != string(whole.Output) {
-		t.Errorf("the watch led to\n%s\nthe document is\n%s", got, whole.Output)
+		t.Errorf("applying the watched changes produced\n%s\nwant\n%s", got, whole.Output)
 	}
 }
 
-func manyWriters(ctx context.Context, t *testing.T, s cib.Store) {
+func testConcurrentWriters(ctx context.Context, t *testing.T, s cib.Store) {
 	const writers, each = 8, 10
 	var wg sync.WaitGroup
 	for i := range writers {
@@ -175,7 +175,7 @@ func manyWriters(ctx context.Context, t *testing.T, s cib.Store) {
 	}
 }
 
-func attributes(ctx context.Context, t *testing.T, s cib.Store) {
+func testAttributes(ctx context.Context, t *testing.T, s cib.Store) {
 	set := func(up cib.AttrUpdate) {
 		t.Helper()
 		if err := s.SetAttr(ctx, up); err != nil {
@@ -215,7 +215,7 @@ func attributes(ctx context.Context, t *testing.T, s cib.Store) {
 	}
 }
 
-func dampened(ctx context.Context, t *testing.T, s cib.Store) {
+func testDampenedAttributes(ctx context.Context, t *testing.T, s cib.Store) {
 	w, err := s.Watch(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -239,7 +239,7 @@ func dampened(ctx context.Context, t *testing.T, s cib.Store) {
 	}
 }
 
-func dryRun(ctx context.Context, t *testing.T, s cib.Store) {
+func testDryRun(ctx context.Context, t *testing.T, s cib.Store) {
 	before := do(ctx, t, s, cib.Request{Op: cib.OpQuery})
 	req := primitive("a")
 	req.DryRun = true
@@ -251,8 +251,8 @@ func dryRun(ctx context.Context, t *testing.T, s cib.Store) {
 	}
 }
 
-// repetition checks that requests are applied only once when a client retries them.
-func repetition(ctx context.Context, t *testing.T, s cib.Store) {
+// testRetryIsAppliedOnce checks that requests are applied only once when a client retries them.
+func testRetryIsAppliedOnce(ctx context.Context, t *testing.T, s cib.Store) {
 	for range 3 {
 		if err := s.SetAttr(ctx, cib.AttrUpdate{
 			Node:  "node1",
@@ -294,11 +294,11 @@ func repetition(ctx context.Context, t *testing.T, s cib.Store) {
 	}
 	refused.ID = strings.Repeat("x", cib.MaxID+1)
 	if _, err := s.Do(ctx, refused); code(err) != cib.CodeUsage {
-		t.Errorf("an endless ID: %v", err)
+		t.Errorf("an ID that is too long: got %v, want a usage error", err)
 	}
 }
 
-func tooLarge(ctx context.Context, t *testing.T, s cib.Store) {
+func testOversizedRequest(ctx context.Context, t *testing.T, s cib.Store) {
 	huge := strings.Repeat("x", cib.MaxRequest+1)
 	_, err := s.Do(ctx, cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="` + huge + `"/>`)})
 	if code(err) != cib.CodeDataErr || !strings.Contains(err.Error(), "exceeds the limit") {
@@ -311,16 +311,16 @@ func tooLarge(ctx context.Context, t *testing.T, s cib.Store) {
 	do(ctx, t, s, primitive("still-alive"))
 }
 
-func canceled(ctx context.Context, t *testing.T, s cib.Store) {
+func testCanceledWrite(ctx context.Context, t *testing.T, s cib.Store) {
 	ended, cancel := context.WithCancel(ctx)
 	cancel()
 	if _, err := s.Do(ended, primitive("x")); err == nil {
-		t.Error("a write with an ended context succeeded")
+		t.Error("a write with a canceled context succeeded")
 	}
 	do(ctx, t, s, primitive("y"))
 }
 
-func watchCanceled(ctx context.Context, t *testing.T, s cib.Store) {
+func testCanceledWatch(ctx context.Context, t *testing.T, s cib.Store) {
 	w, err := s.Watch(ctx)
 	if err != nil {
 		t.Fatal(err)

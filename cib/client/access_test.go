@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// The guarded helper starts a daemon with ACLs that are defined but not yet enabled. The
+// serveWithACLs starts a daemon with ACLs that are defined but not yet enabled. The
 // ACLs let the user "watcher" read everything except passwords and the attribute "secret".
-func guarded(t *testing.T) *Client {
+func serveWithACLs(t *testing.T) *Client {
 	t.Helper()
 	c, _ := serve(t)
 	put(t, c, "configuration", `<configuration><nodes><node id="1" uname="node1"/></nodes>
@@ -51,7 +51,7 @@ func text(t *testing.T, s cib.Store) string {
 }
 
 func TestUserNotListedInACLsHasNoAccess(t *testing.T) {
-	c := guarded(t)
+	c := serveWithACLs(t)
 	stranger := c.As("stranger")
 	if !strings.Contains(text(t, stranger), "CANARY") {
 		t.Error("ACLs apply although they are disabled")
@@ -79,7 +79,7 @@ func TestUserNotListedInACLsHasNoAccess(t *testing.T) {
 
 // The watch starts before ACLs are enabled, and continues while they are switched on and off.
 func TestWatchShowsOnlyReadableContent(t *testing.T) {
-	c := guarded(t)
+	c := serveWithACLs(t)
 	user := c.As("watcher")
 	w, err := user.Watch(t.Context())
 	if err != nil {
@@ -99,7 +99,7 @@ func TestWatchShowsOnlyReadableContent(t *testing.T) {
 			if on && bytes.Contains(append(ch.Patchset, ch.Snapshot...), []byte("CANARY")) {
 				t.Fatalf("the watch reveals a password: %s%s", ch.Patchset, ch.Snapshot)
 			}
-			mine = next(t, mine, ch)
+			mine = applyChange(t, mine, ch)
 		}
 	}
 	follow()
@@ -118,8 +118,8 @@ func TestWatchShowsOnlyReadableContent(t *testing.T) {
 	follow()
 }
 
-// next applies a change to root and returns the result.
-func next(t *testing.T, root *etree.Element, ch cib.Change) *etree.Element {
+// applyChange applies a change to root and returns the result.
+func applyChange(t *testing.T, root *etree.Element, ch cib.Change) *etree.Element {
 	t.Helper()
 	if ch.Snapshot != nil {
 		root, err := document.Parse(ch.Snapshot)
@@ -140,7 +140,7 @@ func next(t *testing.T, root *etree.Element, ch cib.Change) *etree.Element {
 }
 
 func TestACLsFilterPrivateAndDampenedAttributes(t *testing.T) {
-	c := guarded(t)
+	c := serveWithACLs(t)
 	for _, up := range []cib.AttrUpdate{
 		{Name: "secret", Value: "1"},
 		{Name: "open", Value: "1"},
@@ -172,6 +172,6 @@ func TestACLsFilterPrivateAndDampenedAttributes(t *testing.T) {
 	}
 	put(t, c, "acls", `<acl_role id="r"><acl_permission id="p2" kind="deny" xpath="//transient_attributes//nvpair[@name='late' or @name='hidden']"/></acl_role>`)
 	if got := names(c.As("watcher")); got != "open=1" {
-		t.Errorf("with what is not in the document denied: %s", got)
+		t.Errorf("with private and dampened attributes denied: got %s, want open=1", got)
 	}
 }

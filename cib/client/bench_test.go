@@ -24,7 +24,7 @@ func BenchmarkAttributes(b *testing.B) {
 					return c.SetAttr(b.Context(), cib.AttrUpdate{Node: "node1", Name: fmt.Sprint("attribute-", i%names), Value: fmt.Sprint(i)})
 				}
 				if watched {
-					follow(b, c)
+					drainWatch(b, c)
 				}
 				var n atomic.Int64
 				b.SetParallelism(64)
@@ -50,8 +50,8 @@ func BenchmarkAttributes(b *testing.B) {
 	}
 }
 
-// follow reads all changes, as the controller does.
-func follow(b *testing.B, c *Client) {
+// drainWatch reads all changes, as the controller does.
+func drainWatch(b *testing.B, c *Client) {
 	b.Helper()
 	w, err := c.Watch(b.Context())
 	if err != nil {

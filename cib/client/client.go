@@ -20,12 +20,12 @@ import (
 
 // A Client implements [cib.Store] over a socket.
 type Client struct {
-	conn  *ipc.DirectConn
-	api   cibv1.StoreClient
-	errs  ipc.ErrorTable
-	user  string // the user to act as; "" means the user of this process
-	more  *gatherer
-	reads *queries
+	conn    *ipc.DirectConn
+	api     cibv1.StoreClient
+	errs    ipc.ErrorTable
+	user    string // the user to act as; "" means the user of this process
+	batcher *updateBatcher
+	reads   *queryStream
 }
 
 var (
@@ -40,11 +40,11 @@ func Dial(path string, options ...ipc.DialOption) (*Client, error) {
 		return nil, fmt.Errorf("client: dial cibd: %w", err)
 	}
 	return &Client{
-		conn:  conn,
-		api:   cibv1.NewStoreClient(conn),
-		errs:  wire.Errors(),
-		more:  &gatherer{},
-		reads: newQueries(),
+		conn:    conn,
+		api:     cibv1.NewStoreClient(conn),
+		errs:    wire.Errors(),
+		batcher: &updateBatcher{},
+		reads:   newQueryStream(),
 	}, nil
 }
 
@@ -78,14 +78,14 @@ func (c *Client) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 
 func (c *Client) do(ctx context.Context, req *cibv1.DoRequest) (*cibv1.DoResponse, error) {
 	if cib.Op(req.GetOp()) == cib.OpQuery {
-		if resp := c.reads.ask(ctx, c.api, req); resp != nil {
+		if resp := c.reads.send(ctx, c.api, req); resp != nil {
 			return resp, nil
 		}
 	}
 	var daemon peer.Peer
 	resp, err := c.api.Do(ctx, req, grpc.Peer(&daemon))
 	if err != nil {
-		return nil, c.unanswered(err, &daemon)
+		return nil, c.convertCallError(err, &daemon)
 	}
 	return resp, nil
 }
@@ -98,30 +98,30 @@ func (c *Client) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	}
 	up.User = cmp.Or(up.User, c.user)
 	if up.Permanent || up.Everywhere || up.Flush {
-		return c.setAttr(ctx, wire.FromUpdate(up)) // these are slow and would delay a whole batch
+		return c.setAttr(ctx, wire.FromUpdate(up)) // such updates are slow and would delay a whole batch
 	}
-	return c.gather(ctx, wire.FromUpdate(up))
+	return c.sendOrQueue(ctx, wire.FromUpdate(up))
 }
 
 func (c *Client) setAttr(ctx context.Context, up *cibv1.SetAttrRequest) error {
 	var daemon peer.Peer
 	resp, err := c.api.SetAttr(ctx, up, grpc.Peer(&daemon))
 	if err != nil {
-		return c.unanswered(err, &daemon)
+		return c.convertCallError(err, &daemon)
 	}
-	return refusal(resp)
+	return refusalError(resp)
 }
 
-func refusal(resp *cibv1.SetAttrResponse) error {
+func refusalError(resp *cibv1.SetAttrResponse) error {
 	if r := resp.GetRefusal(); r != nil {
 		return wire.ToError(r)
 	}
 	return nil
 }
 
-// Method unanswered converts the error of a call that got no reply. A call without a
+// convertCallError converts the error of a call that got no reply. A call without a
 // peer address never had a connection, so its error is marked with [cib.NotSent].
-func (c *Client) unanswered(err error, daemon *peer.Peer) error {
+func (c *Client) convertCallError(err error, daemon *peer.Peer) error {
 	err = c.errs.FromStatus(err)
 	if daemon.Addr == nil {
 		return cib.NotSent(err)
@@ -159,7 +159,7 @@ func (c *Client) WatchAfter(ctx context.Context, last cib.Change) (cib.Watch, er
 		cancel()
 		return nil, c.errs.FromStatus(err)
 	}
-	w := &watch{errs: c.errs, cancel: cancel, changes: make(chan received), done: make(chan struct{})}
+	w := &watch{errs: c.errs, cancel: cancel, changes: make(chan watchResult), done: make(chan struct{})}
 	go w.receive(lifetime, stream)
 	return w, nil
 }
@@ -170,8 +170,8 @@ func (c *Client) Close() error {
 	return c.conn.Close()
 }
 
-// received is one change or error from a watch stream.
-type received struct {
+// watchResult is one change or error from a watch stream.
+type watchResult struct {
 	change cib.Change
 	err    error
 }
@@ -180,7 +180,7 @@ type received struct {
 type watch struct {
 	errs    ipc.ErrorTable
 	cancel  context.CancelFunc
-	changes chan received
+	changes chan watchResult
 	done    chan struct{}
 }
 
@@ -188,7 +188,7 @@ func (w *watch) receive(ctx context.Context, stream grpc.ServerStreamingClient[c
 	defer close(w.done)
 	for {
 		msg, err := stream.Recv()
-		r := received{err: w.errs.FromStatus(err)}
+		r := watchResult{err: w.errs.FromStatus(err)}
 		if err == nil {
 			r.change = wire.ToChange(msg)
 		}
@@ -199,7 +199,7 @@ func (w *watch) receive(ctx context.Context, stream grpc.ServerStreamingClient[c
 				return
 			}
 			if r.err == nil {
-				break // an error is not consumed, so that every later call of Next returns it
+				break // a change is delivered once, but an error is repeated for every later call of Next
 			}
 		}
 	}

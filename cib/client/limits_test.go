@@ -18,10 +18,10 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// The within helper fails the test if peak memory or CPU time exceeds the given limit. It
+// limitResources fails the test if peak memory or CPU time exceeds the given limit. It
 // measures CPU time rather than elapsed time, so that other programs do not affect the
 // result. The test is skipped in short mode, which may run under the race detector.
-func within(t *testing.T, bytes uint64, cpu time.Duration) {
+func limitResources(t *testing.T, bytes uint64, cpu time.Duration) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("the largest requests are skipped in short mode")
@@ -45,9 +45,9 @@ func within(t *testing.T, bytes uint64, cpu time.Duration) {
 	})
 }
 
-// The free helper turns off schema validation, so that the document may contain any
+// disableValidation turns off schema validation, so that the document may contain any
 // element.
-func free(t *testing.T, c cib.Store) {
+func disableValidation(t *testing.T, c cib.Store) {
 	t.Helper()
 	if _, err := c.Do(t.Context(), cib.Request{Op: cib.OpModify, Data: []byte(`<cib validate-with="none"/>`)}); err != nil {
 		t.Fatal(err)
@@ -57,9 +57,9 @@ func free(t *testing.T, c cib.Store) {
 // For each limit, this test sends the largest request that is accepted and one that is just too large.
 // docs/operations/security.md lists the limits and their error messages.
 func TestRequestLimitsMatchTheDocumentation(t *testing.T) {
-	within(t, 1<<30, 30*time.Second)
+	limitResources(t, 1<<30, 30*time.Second)
 	c, _ := serve(t)
-	free(t, c)
+	disableValidation(t, c)
 	lim := document.DefaultLimits()
 	others := 0
 	for line := range strings.Lines(text(t, c)) {
@@ -126,9 +126,9 @@ func TestRequestLimitsMatchTheDocumentation(t *testing.T) {
 // A replace or modify request can change many elements at once and must still be fast. A
 // patchset that would take minutes to apply is refused.
 func TestBulkChangesAreFast(t *testing.T) {
-	within(t, 1<<30, 20*time.Second)
+	limitResources(t, 1<<30, 20*time.Second)
 	c, _ := serve(t)
-	free(t, c)
+	disableValidation(t, c)
 	const many = 50_000
 	list := func(format string) []byte {
 		var b strings.Builder
@@ -174,10 +174,10 @@ func TestNodeAttributeSizeLimits(t *testing.T) {
 
 // This test fills the CIB to the last byte, and checks that it can still be queried, watched, stored and loaded.
 func TestLargestDocumentIsUsable(t *testing.T) {
-	within(t, 3<<30, 2*time.Minute)
+	limitResources(t, 3<<30, 2*time.Minute)
 	dir := t.TempDir()
 	c, stop := serveIn(t, dir)
-	free(t, c)
+	disableValidation(t, c)
 	limit := document.DefaultLimits().Size
 	// Each '>' takes four bytes when escaped.
 	full := func(id, n int) string {
@@ -206,17 +206,17 @@ func TestLargestDocumentIsUsable(t *testing.T) {
 	if n := len(text(t, c)); n != limit {
 		t.Errorf("the largest document has %d bytes, want %d", n, limit)
 	}
-	usable(t, c, id)
+	checkUsable(t, c, id)
 	before := text(t, c)
 	stop()
 	c, _ = serveIn(t, dir)
 	if text(t, c) != before {
-		t.Error("the document is another one after a restart")
+		t.Error("the document changed across a restart")
 	}
 }
 
-// usable checks that a document of the maximum size can be read, watched and written.
-func usable(t *testing.T, c *Client, id int) {
+// checkUsable checks that a document of the maximum size can be read, watched and written.
+func checkUsable(t *testing.T, c *Client, id int) {
 	t.Helper()
 	w, err := c.Watch(t.Context())
 	if err != nil {
@@ -237,6 +237,6 @@ func usable(t *testing.T, c *Client, id int) {
 		t.Errorf("the watch did not deliver the write: %v", err)
 	}
 	if _, err := c.Do(t.Context(), cib.Request{Op: cib.OpQuery, XPath: "//*"}); err == nil || !strings.Contains(err.Error(), "more than 67108864 bytes") {
-		t.Errorf("all elements with all that is in them: %.200v", err)
+		t.Errorf("query for //*: got %.200v, want a size limit error", err)
 	}
 }

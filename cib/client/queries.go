@@ -10,14 +10,14 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// streamAfter is the number of queries that a client sends as individual calls before
+// queriesBeforeStream is the number of queries that a client sends as individual calls before
 // opening a stream. Most tools send only one or two queries and never need a stream. The
 // count starts again if the stream fails.
-const streamAfter = 16
+const queriesBeforeStream = 16
 
-// The type queries sends the queries of a busy client over one stream. A query has no side
+// queryStream sends the queries of a busy client over one stream. A query has no side
 // effects, so if the stream fails, the query is simply repeated as an ordinary call.
-type queries struct {
+type queryStream struct {
 	lifetime context.Context //nolint:containedctx // ends when the client is closed
 	close    context.CancelFunc
 
@@ -27,18 +27,19 @@ type queries struct {
 	end    context.CancelFunc        // guarded by mu
 }
 
-func newQueries() *queries {
+func newQueryStream() *queryStream {
 	lifetime, end := context.WithCancel(context.Background())
-	return &queries{lifetime: lifetime, close: end}
+	return &queryStream{lifetime: lifetime, close: end}
 }
 
-// ask sends a query over the stream. It returns nil if the caller must use an ordinary call instead.
-func (q *queries) ask(ctx context.Context, api cibv1.StoreClient, query *cibv1.DoRequest) *cibv1.DoResponse {
+// send sends a query over the stream. It returns nil if the caller must use an ordinary call
+// instead.
+func (q *queryStream) send(ctx context.Context, api cibv1.StoreClient, query *cibv1.DoRequest) *cibv1.DoResponse {
 	if ctx.Err() != nil || q.lifetime.Err() != nil || !q.mu.TryLock() {
 		return nil
 	}
 	defer q.mu.Unlock()
-	if q.stream == nil && !q.begin(ctx, api) {
+	if q.stream == nil && !q.maybeOpen(ctx, api) {
 		return nil
 	}
 	defer context.AfterFunc(ctx, q.end)()
@@ -52,9 +53,10 @@ func (q *queries) ask(ctx context.Context, api cibv1.StoreClient, query *cibv1.D
 	return nil
 }
 
-// begin opens a stream once enough queries have been made, and reports whether it did.
-func (q *queries) begin(ctx context.Context, api cibv1.StoreClient) bool {
-	if q.calls++; q.calls <= streamAfter {
+// maybeOpen opens a stream once enough queries have been made, and reports whether it did.
+func (q *queryStream) maybeOpen(ctx context.Context, api cibv1.StoreClient) bool {
+	q.calls++
+	if q.calls <= queriesBeforeStream {
 		return false
 	}
 	q.calls = 0

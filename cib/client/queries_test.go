@@ -20,7 +20,7 @@ import (
 func TestStreamedQueriesMatchSingleCalls(t *testing.T) {
 	c, stop := serve(t)
 	query := cib.Request{Op: cib.OpQuery, Section: "nodes"}
-	for i := range 2 * streamAfter {
+	for i := range 2 * queriesBeforeStream {
 		node := fmt.Appendf(nil, `<node id="%d" uname="n%[1]d"/>`, i)
 		if _, err := c.Do(t.Context(), cib.Request{Op: cib.OpCreate, Section: "nodes", Data: node}); err != nil {
 			t.Fatal(err)
@@ -31,7 +31,7 @@ func TestStreamedQueriesMatchSingleCalls(t *testing.T) {
 	}
 	_, err := c.Do(t.Context(), cib.Request{Op: cib.OpQuery, XPath: "//none"})
 	if refused, ok := errors.AsType[*cib.Error](err); !ok || refused.Code != cib.CodeNoSuch {
-		t.Errorf("what is not there: %v", err)
+		t.Errorf("query without matches: got %v, want CodeNoSuch", err)
 	}
 	if c.reads.stream == nil {
 		t.Error("no stream is in use")

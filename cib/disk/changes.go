@@ -23,36 +23,37 @@ import (
 
 // Limits of the change log.
 const (
-	fullPart = 4 << 20 // size in bytes at which a new log file is started
-	maxParts = 16
-	// growth is the number of zero bytes by which a log file is extended in advance. A sync that does not
-	// have to update the file's length needs one disk write instead of two or three.
-	growth = 32 << 10
+	maxPartSize = 4 << 20 // size in bytes at which a new log file is started
+	maxParts    = 16
+	// preallocSize is the number of zero bytes by which a log file is extended in advance. A
+	// sync that does not have to update the file's length needs one disk write instead of
+	// two or three.
+	preallocSize = 32 << 10
 )
 
-// The changes type is the log of configuration changes. The log is split into files named
+// changeLog is the log of configuration changes. The log is split into files named
 // changes-N.log ("parts"), which are stored next to cib.xml. The first record of each part
 // names the version of cib.xml on which the part builds.
-type changes struct {
-	dir  string
-	part *os.File // the part being written, or nil
-	n    int      // number of the newest part
-	size int64    // bytes of records in part
-	room int64    // length of part, including the preallocated zeros
-	full int64    // size in bytes at which a new part is started
-	sync func(*os.File) error
+type changeLog struct {
+	dir       string
+	part      *os.File // the part being written, or nil
+	n         int      // number of the newest part
+	size      int64    // bytes of records in part
+	allocated int64    // length of part, including the preallocated zeros
+	maxSize   int64    // size in bytes at which a new part is started
+	sync      func(*os.File) error
 
 	patches patch.Series
 }
 
-func newChanges(dir string) changes {
-	return changes{dir: dir, full: fullPart, sync: func(f *os.File) error { return unix.Fdatasync(int(f.Fd())) }}
+func newChangeLog(dir string) changeLog {
+	return changeLog{dir: dir, maxSize: maxPartSize, sync: func(f *os.File) error { return unix.Fdatasync(int(f.Fd())) }}
 }
 
 func partName(n int) string { return fmt.Sprintf("changes-%d.log", n) }
 
-// parts returns the numbers of the log files in a directory, oldest first.
-func parts(dir string) []int {
+// listParts returns the numbers of the log files in a directory, oldest first.
+func listParts(dir string) []int {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil
@@ -68,10 +69,10 @@ func parts(dir string) []int {
 	return list
 }
 
-// begin creates the next log file and removes the oldest files beyond maxParts.
-func (c *changes) begin() error {
-	c.end()
-	old := parts(c.dir)
+// startPart creates the next log file and removes the oldest files beyond maxParts.
+func (c *changeLog) startPart() error {
+	c.closePart()
+	old := listParts(c.dir)
 	if len(old) > 0 {
 		c.n = max(c.n, old[len(old)-1])
 	}
@@ -82,7 +83,7 @@ func (c *changes) begin() error {
 	if err := atomicfile.SyncDir(c.dir); err != nil {
 		return errors.Join(err, f.Close())
 	}
-	c.part, c.size, c.room = f, 0, 0
+	c.part, c.size, c.allocated = f, 0, 0
 	c.n++
 	for _, n := range old[:max(0, len(old)+1-maxParts)] {
 		_ = os.Remove(filepath.Join(c.dir, partName(n))) // on failure, the next call tries again
@@ -90,17 +91,17 @@ func (c *changes) begin() error {
 	return nil
 }
 
-// end closes the current log file, so that the next record starts a new one.
-func (c *changes) end() {
+// closePart closes the current log file, so that the next record starts a new one.
+func (c *changeLog) closePart() {
 	if c.part != nil {
 		_ = c.part.Close() // every acknowledged record has already been synced
 		c.part = nil
 	}
 }
 
-// attached reports whether the open log file is still in the CIB directory. Someone may
+// isStillInDir reports whether the open log file is still in the CIB directory. Someone may
 // have emptied or replaced the directory since the file was opened.
-func (c *changes) attached() bool {
+func (c *changeLog) isStillInDir() bool {
 	// Ask statx only for the inode number, and not for timestamps. Once a file's
 	// timestamps have been queried, Linux updates them on the next write, which can double
 	// the cost of a sync.
@@ -112,22 +113,22 @@ func (c *changes) attached() bool {
 
 // write appends records and syncs them. After an error it abandons the file, because it is unknown how much
 // of the file would survive a power loss.
-func (c *changes) write(records []byte) error {
+func (c *changeLog) write(records []byte) error {
 	if c.part == nil {
-		if err := c.begin(); err != nil {
+		if err := c.startPart(); err != nil {
 			return err
 		}
 	}
 	end := c.size + int64(len(records))
-	if end > c.room {
-		records, c.room = append(records, make([]byte, growth)...), end+growth
+	if end > c.allocated {
+		records, c.allocated = append(records, make([]byte, preallocSize)...), end+preallocSize
 	}
 	_, err := c.part.WriteAt(records, c.size)
 	if err == nil {
 		err = c.sync(c.part)
 	}
 	if err != nil {
-		c.end()
+		c.closePart()
 		return fmt.Errorf("disk: write change log: %w", err)
 	}
 	c.size = end
@@ -161,7 +162,7 @@ func readPart(dir string, n int) ([][]byte, error) {
 // Changes iterates over the logged changes in a directory, newest first.
 func Changes(dir string) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
-		for _, n := range slices.Backward(parts(dir)) {
+		for _, n := range slices.Backward(listParts(dir)) {
 			bodies, err := readPart(dir, n)
 			if err != nil {
 				yield(Change{}, err)
@@ -177,13 +178,13 @@ func Changes(dir string) iter.Seq2[Change, error] {
 	}
 }
 
-// Function since returns the changes that were logged after a particular cib.xml was
+// changesSince returns the changes that were logged after a particular cib.xml was
 // written, oldest first. The digest identifies that file.
 //
-// If the log mentions a newer cib.xml, someone may have restored the older file on
-// purpose. The function then returns no changes, provided that the argument "latest" is
-// true.
-func since(dir, digest string, latest bool) ([]Change, error) {
+// If the log mentions a newer cib.xml, someone may have restored the older file on purpose.
+// In that case no changes are returned if isCurrentFile is set, which means that the digest
+// came from cib.xml and not from a backup.
+func changesSince(dir, digest string, isCurrentFile bool) ([]Change, error) {
 	var list []Change
 	if digest == "" {
 		return nil, nil
@@ -197,7 +198,7 @@ func since(dir, digest string, latest bool) ([]Change, error) {
 			slices.Reverse(list)
 			return list, nil
 		}
-		if ch.base != "" && latest {
+		if ch.base != "" && isCurrentFile {
 			return nil, nil
 		}
 	}

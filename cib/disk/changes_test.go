@@ -19,9 +19,9 @@ import (
 	"github.com/quorate/quorate/cib/patch"
 )
 
-// grown returns versions 1 to n of a document. Each version adds one resource and shares
+// growingVersions returns versions 1 to n of a document. Each version adds one resource and shares
 // its unchanged elements with the previous version.
-func grown(n int) []*etree.Element {
+func growingVersions(n int) []*etree.Element {
 	list := []*etree.Element{doc(1)}
 	for i := 1; i < n; i++ {
 		d := document.NewDraft(list[i-1])
@@ -40,8 +40,8 @@ func add(t *testing.T, s *Store, versions ...*etree.Element) {
 	}
 }
 
-// The holds helper checks that a new process would load the expected document from dir.
-func holds(t *testing.T, dir string, want *etree.Element) {
+// checkLoads checks that a new process would load the expected document from dir.
+func checkLoads(t *testing.T, dir string, want *etree.Element) {
 	t.Helper()
 	root, notes := open(t, dir).Load()
 	if len(notes) > 0 {
@@ -52,7 +52,7 @@ func holds(t *testing.T, dir string, want *etree.Element) {
 	}
 }
 
-func copied(t *testing.T, dir string) string {
+func copyDir(t *testing.T, dir string) string {
 	t.Helper()
 	to := t.TempDir()
 	if err := os.CopyFS(to, os.DirFS(dir)); err != nil {
@@ -62,24 +62,24 @@ func copied(t *testing.T, dir string) string {
 }
 
 func TestLoadReplaysLoggedChanges(t *testing.T) {
-	s, v := open(t, t.TempDir()), grown(9)
+	s, v := open(t, t.TempDir()), growingVersions(9)
 	add(t, s, v[0])
 	for _, root := range v[1:5] {
 		add(t, s, root)
-		holds(t, copied(t, s.dir), root)
+		checkLoads(t, copyDir(t, s.dir), root)
 	}
 	add(t, s, v[5:7]...) // several versions share one sync
 	if root, err := Read(s.path()); err != nil || epoch(t, root) != 1 || s.Ahead() == 0 {
 		t.Errorf("cib.xml was written for each change: epoch %d, %v", epoch(t, root), err)
 	}
-	holds(t, copied(t, s.dir), v[6])
+	checkLoads(t, copyDir(t, s.dir), v[6])
 	if err := s.Settle(); err != nil || s.Ahead() != 0 {
 		t.Errorf("%v, %d bytes are missing", err, s.Ahead())
 	}
 	if root, err := Read(s.path()); err != nil || !document.Equal(root, withoutStatus(v[6])) {
 		t.Errorf("cib.xml is not up to date: %v", err)
 	}
-	holds(t, copied(t, s.dir), v[6])
+	checkLoads(t, copyDir(t, s.dir), v[6])
 	add(t, s, v[7])
 
 	// A new process continues from the same state.
@@ -88,12 +88,12 @@ func TestLoadReplaysLoggedChanges(t *testing.T) {
 		t.Errorf("epoch %d, %d bytes are missing in cib.xml", epoch(t, root), next.Ahead())
 	}
 	add(t, next, v[8])
-	holds(t, s.dir, v[8])
+	checkLoads(t, s.dir, v[8])
 }
 
 // After a power loss, any subset of the unsynced data may be on disk.
 func TestLoadIgnoresIncompleteLogRecord(t *testing.T) {
-	s, v := open(t, t.TempDir()), grown(4)
+	s, v := open(t, t.TempDir()), growingVersions(4)
 	for _, root := range v[:3] {
 		add(t, s, root)
 	}
@@ -106,7 +106,7 @@ func TestLoadIgnoresIncompleteLogRecord(t *testing.T) {
 	after, err := os.ReadFile(log)
 	before, after = bytes.TrimRight(before, "\x00"), bytes.TrimRight(after, "\x00")
 	if err != nil || !bytes.HasPrefix(after, before) {
-		t.Fatal("a change is not behind those before", err)
+		t.Fatal("the new record was not appended to the earlier ones", err)
 	}
 	for n := len(before); n < len(after); n += 7 {
 		lost := slices.Concat(after[:n], make([]byte, len(after)-n))
@@ -130,7 +130,7 @@ func TestLoadIgnoresIncompleteLogRecord(t *testing.T) {
 		t.Fatal(notes)
 	}
 	add(t, next, v[3])
-	holds(t, s.dir, v[3])
+	checkLoads(t, s.dir, v[3])
 }
 
 // No matter which sync call fails, every version that Add reported as stored must be
@@ -138,7 +138,7 @@ func TestLoadIgnoresIncompleteLogRecord(t *testing.T) {
 func TestFailedSyncLosesNoStoredChange(t *testing.T) {
 	for fails := range 6 {
 		for _, lost := range []bool{true, false} { // whether the unsynced pages are lost
-			s, v := open(t, t.TempDir()), grown(8)
+			s, v := open(t, t.TempDir()), growingVersions(8)
 			add(t, s, v[0])
 			n := 0
 			s.log.sync = func(f *os.File) error {
@@ -153,7 +153,7 @@ func TestFailedSyncLosesNoStoredChange(t *testing.T) {
 			}
 			for i, root := range v[1:] {
 				if err := s.Add(root); err == nil {
-					holds(t, copied(t, s.dir), root)
+					checkLoads(t, copyDir(t, s.dir), root)
 				} else if i != fails {
 					t.Errorf("%v", err)
 				}
@@ -164,24 +164,24 @@ func TestFailedSyncLosesNoStoredChange(t *testing.T) {
 }
 
 func TestStoreStopsUsingDeletedLogFile(t *testing.T) {
-	s, v := open(t, filepath.Join(t.TempDir(), "cib")), grown(5)
+	s, v := open(t, filepath.Join(t.TempDir(), "cib")), growingVersions(5)
 	add(t, s, v[0])
 	add(t, s, v[1])
 	if err := os.Remove(filepath.Join(s.dir, partName(1))); err != nil {
 		t.Fatal(err)
 	}
 	add(t, s, v[2])
-	holds(t, s.dir, v[2])
+	checkLoads(t, s.dir, v[2])
 	add(t, s, v[3])
 	if err := os.RemoveAll(s.dir); err != nil {
 		t.Fatal(err)
 	}
 	add(t, s, v[4])
-	holds(t, s.dir, v[4])
+	checkLoads(t, s.dir, v[4])
 }
 
 func TestChangesSurviveDamagedCIBFiles(t *testing.T) {
-	s, v := open(t, t.TempDir()), grown(6)
+	s, v := open(t, t.TempDir()), growingVersions(6)
 	for i, root := range v {
 		add(t, s, root)
 		if i%2 == 0 {
@@ -200,7 +200,7 @@ func TestChangesSurviveDamagedCIBFiles(t *testing.T) {
 
 // If an administrator replaces cib.xml with an older file, the logged changes must not be replayed on it.
 func TestRestoredBackupOverridesChangeLog(t *testing.T) {
-	s, v := open(t, t.TempDir()), grown(5)
+	s, v := open(t, t.TempDir()), growingVersions(5)
 	for _, root := range v[:4] {
 		add(t, s, root)
 		if err := s.Settle(); err != nil {
@@ -211,12 +211,12 @@ func TestRestoredBackupOverridesChangeLog(t *testing.T) {
 	if err := os.Rename(filepath.Join(s.dir, "cib-1.raw"), s.path()); err != nil {
 		t.Fatal(err)
 	}
-	holds(t, s.dir, v[1])
+	checkLoads(t, s.dir, v[1])
 }
 
 func TestChangeLogKeepsLimitedHistory(t *testing.T) {
 	s := open(t, t.TempDir())
-	s.log.full = 2000
+	s.log.maxSize = 2000
 	var last *etree.Element
 	for i := range uint64(150) {
 		root := doc(i + 1)
@@ -224,10 +224,10 @@ func TestChangeLogKeepsLimitedHistory(t *testing.T) {
 		add(t, s, root)
 		last = root
 	}
-	if n := len(parts(s.dir)); n != maxParts {
+	if n := len(listParts(s.dir)); n != maxParts {
 		t.Errorf("%d parts, want %d", n, maxParts)
 	}
-	holds(t, s.dir, last)
+	checkLoads(t, s.dir, last)
 	now, n := document.Clone(withoutStatus(last)), 0
 	for ch, err := range Changes(s.dir) {
 		if err != nil {
@@ -248,7 +248,7 @@ func BenchmarkAdd(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	v := grown(1000)
+	v := growingVersions(1000)
 	i := 0
 	for b.Loop() {
 		if err := s.Add(v[i%len(v)]); err != nil {
@@ -267,5 +267,5 @@ func TestRootAttributeChangesAreLogged(t *testing.T) {
 	if s.Ahead() == 0 {
 		t.Error("the change was not written to the log")
 	}
-	holds(t, copied(t, s.dir), after)
+	checkLoads(t, copyDir(t, s.dir), after)
 }

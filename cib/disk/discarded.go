@@ -100,7 +100,7 @@ func ListDiscarded(cibDir string) ([]Discarded, error) {
 	return list, nil
 }
 
-// Close notes that an administrator has dealt with the document. The file is kept.
+// Close marks the discarded document as handled by an administrator. The file is kept.
 func (d Discarded) Close() error {
 	if err := os.Rename(d.Path, filepath.Join(filepath.Dir(d.Path), d.name(stateClosed))); err != nil {
 		return fmt.Errorf("disk: mark the discarded CIB as handled: %w", err)

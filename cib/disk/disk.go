@@ -48,16 +48,15 @@ type Store struct {
 	next    int // number of the next cib-N.raw
 	statfs  func(path string, st *unix.Statfs_t) error
 
-	log changes
-	// Field stored is the document that is on disk, without its status section. While
-	// the "consistent" flag is true, a new version can be logged as a difference from this
-	// document.
-	stored     *etree.Element
-	mark       Mark // the Mark of the stored document
-	consistent bool
-	digest     string // digest of cib.xml; cleared once a log record refers to it
-	size       int    // size of cib.xml in bytes
-	unsettled  int    // bytes of changes that are not in cib.xml yet
+	log changeLog
+	// stored is the document that is on disk, without its status section. While s.consistent
+	// is true, a new version can be logged as a difference from this document.
+	stored       *etree.Element
+	mark         Mark // the Mark of the stored document
+	consistent   bool
+	digest       string // digest of cib.xml; cleared once a log record refers to it
+	size         int    // size of cib.xml in bytes
+	pendingBytes int    // bytes of changes that are not in cib.xml yet
 }
 
 // A Note describes a problem that Load found, or how Load recovered from it.
@@ -76,7 +75,7 @@ func Open(dir string, backups int) (*Store, error) {
 	if backups <= 0 {
 		backups = DefaultBackups
 	}
-	return &Store{dir: dir, backups: backups, statfs: unix.Statfs, log: newChanges(dir)}, nil
+	return &Store{dir: dir, backups: backups, statfs: unix.Statfs, log: newChangeLog(dir)}, nil
 }
 
 // Lost reports whether cib.xml is missing.
@@ -90,8 +89,8 @@ func (s *Store) path() string { return filepath.Join(s.dir, "cib.xml") }
 // Load returns the newest undamaged document with the logged changes applied, or nil if there is none.
 func (s *Store) Load() (*etree.Element, []Note) {
 	var notes []Note
-	s.stored, s.mark, s.consistent, s.digest, s.unsettled = nil, Mark{}, false, "", 0
-	older := s.older()
+	s.stored, s.mark, s.consistent, s.digest, s.pendingBytes = nil, Mark{}, false, "", 0
+	older := s.listBackups()
 	s.next = 0
 	if len(older) > 0 {
 		s.next = (older[0].n + 1) % s.backups
@@ -122,7 +121,7 @@ func (s *Store) Load() (*etree.Element, []Note) {
 
 // replay applies the logged changes to a document that was read from a file.
 func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Note) {
-	list, err := since(s.dir, f.digest, latest)
+	list, err := changesSince(s.dir, f.digest, latest)
 	if err != nil {
 		notes = append(notes, Note{s.dir, "the change log is damaged", err})
 	}
@@ -133,7 +132,7 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 			notes = append(notes, Note{s.dir, fmt.Sprintf("%d logged changes do not apply to the document and were skipped",
 				len(list)-i), err})
 			list = list[:i]
-			root = f.again()
+			root = f.reparse()
 			for _, ch := range list {
 				root, _ = patch.Apply(root, ch.Forward) // these changes applied cleanly a moment ago
 			}
@@ -141,11 +140,12 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 		}
 		root = next
 	}
-	s.stored, s.mark, s.digest = withoutStatus(root), f.mark.after(list), f.digest
-	if s.consistent = latest && len(list) == 0 && f.digest != ""; s.consistent {
+	s.stored, s.mark, s.digest = withoutStatus(root), f.mark.withChanges(list), f.digest
+	s.consistent = latest && len(list) == 0 && f.digest != ""
+	if s.consistent {
 		s.size = f.size
 	} else {
-		s.unsettled = f.size
+		s.pendingBytes = f.size
 	}
 	return root, notes
 }
@@ -153,10 +153,10 @@ func (s *Store) replay(f file, latest bool, notes []Note) (*etree.Element, []Not
 // Ahead returns the size in bytes of the changes that are not in cib.xml yet. It returns
 // the size of the whole document if cib.xml has no digest, or if the document was loaded
 // from another file.
-func (s *Store) Ahead() int { return s.unsettled }
+func (s *Store) Ahead() int { return s.pendingBytes }
 
 // Size returns the approximate size of the document in bytes.
-func (s *Store) Size() int { return s.size + s.unsettled }
+func (s *Store) Size() int { return s.size + s.pendingBytes }
 
 type backup struct {
 	name string
@@ -164,8 +164,8 @@ type backup struct {
 	time int64
 }
 
-// older lists the cib-N.raw backups, newest first.
-func (s *Store) older() []backup {
+// listBackups lists the cib-N.raw backups, newest first.
+func (s *Store) listBackups() []backup {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
 		return nil
@@ -240,7 +240,7 @@ func (s *Store) SetMark(m Mark) {
 // AddMarked is like [Store.Add], and stores each version atomically with its mark.
 func (s *Store) AddMarked(versions ...Marked) error {
 	newest := versions[len(versions)-1]
-	if !s.consistent || s.log.part != nil && !s.log.attached() || s.Lost() {
+	if !s.consistent || s.log.part != nil && !s.log.isStillInDir() || s.Lost() {
 		return s.save(newest)
 	}
 	base := s.digest
@@ -251,7 +251,7 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		n := len(records)
 		logged := v.Mark
 		if base == "" { // the first record repeats the whole Mark, in case cib.xml is lost
-			logged = logged.since(mark)
+			logged = logged.diffFrom(mark)
 		}
 		records = s.log.appendRecord(records, base, logged, last, next)
 		if len(records) > n {
@@ -266,21 +266,21 @@ func (s *Store) AddMarked(versions ...Marked) error {
 		}
 		s.stored, s.mark, s.digest = last, mark, ""
 	}
-	s.unsettled += len(records)
+	s.pendingBytes += len(records)
 	if mark != newest.Mark {
 		// Only the Mark changed. Older releases cannot read a log record that has no
 		// change to the document, so rewrite cib.xml instead.
 		return s.save(newest)
 	}
-	if s.log.size >= s.log.full && s.Settle() == nil { // a failure is not urgent, because the changes are in the log
-		s.log.end()
+	if s.log.size >= s.log.maxSize && s.Settle() == nil { // a failure is not urgent, because the changes are in the log
+		s.log.closePart()
 	}
 	return nil
 }
 
-// Settle brings cib.xml up to date with the changes.
+// Settle rewrites cib.xml so that it includes all logged changes.
 func (s *Store) Settle() error {
-	if s.unsettled == 0 {
+	if s.pendingBytes == 0 {
 		return nil
 	}
 	return s.save(Marked{Root: s.stored, Mark: s.mark})
@@ -295,18 +295,18 @@ func (s *Store) save(v Marked) error {
 	data := encode(v)
 	// Make no backup if only the Mark changed, because a new backup would displace an
 	// older configuration.
-	sameConfig := s.consistent && s.unsettled == 0 && v.Mark != s.mark &&
+	sameConfig := s.consistent && s.pendingBytes == 0 && v.Mark != s.mark &&
 		document.Equal(document.Child(s.stored, "configuration"), document.Child(root, "configuration"))
 	if err := s.Room(len(data)); err != nil {
 		return err
 	}
 	// Remove Pacemaker's signature file. Pacemaker rejects a CIB file with a wrong
 	// signature, but accepts one without a signature.
-	unsign(s.path())
+	removeSignature(s.path())
 	if _, err := os.Lstat(s.path()); err == nil && !sameConfig {
 		old := filepath.Join(s.dir, fmt.Sprintf("cib-%d.raw", s.next))
 		_ = os.Remove(old)
-		unsign(old)
+		removeSignature(old)
 		// Keep the old file as a backup. If the hard link cannot be created, only that
 		// backup is lost.
 		if os.Link(s.path(), old) == nil {
@@ -320,13 +320,13 @@ func (s *Store) save(v Marked) error {
 		}
 		return fmt.Errorf("disk: save CIB: %w", err)
 	}
-	s.stored, s.consistent, s.digest, s.size, s.unsettled = withoutStatus(root), true, storedDigest(data), len(data), 0
+	s.stored, s.consistent, s.digest, s.size, s.pendingBytes = withoutStatus(root), true, storedDigest(data), len(data), 0
 	s.mark = v.Mark
 	return nil
 }
 
-// unsign removes the signature file that Pacemaker keeps next to a CIB file.
-func unsign(path string) { _ = os.Remove(path + ".sig") }
+// removeSignature removes the signature file that Pacemaker keeps next to a CIB file.
+func removeSignature(path string) { _ = os.Remove(path + ".sig") }
 
 const (
 	digestBegin = "<!-- quorate sha256 "
@@ -342,8 +342,8 @@ func encode(v Marked) []byte {
 	return append(data, digestBegin+hex.EncodeToString(sum[:])+commentEnd...)
 }
 
-// noStatus is the empty status section that every stored document has.
-var noStatus = document.New("status")
+// emptyStatus is the empty status section that every stored document has.
+var emptyStatus = document.New("status")
 
 // withoutStatus returns the document with an empty status section. The result shares its other elements
 // with root, so they must not be modified afterwards.
@@ -351,7 +351,7 @@ func withoutStatus(root *etree.Element) *etree.Element {
 	b := &etree.Element{Space: root.Space, Tag: root.Tag, Attr: slices.Clone(root.Attr)}
 	for _, t := range root.Child {
 		if e, ok := t.(*etree.Element); ok && e.Tag == "status" {
-			t = noStatus
+			t = emptyStatus
 		}
 		b.Child = append(b.Child, t)
 	}
@@ -394,11 +394,11 @@ func Read(path string) (*etree.Element, error) {
 
 // file is a parsed CIB file.
 type file struct {
-	root   *etree.Element
-	digest string // "" if the file has no digest
-	mark   Mark
-	size   int
-	again  func() *etree.Element // parses a fresh copy of the document
+	root    *etree.Element
+	digest  string // "" if the file has no digest
+	mark    Mark
+	size    int
+	reparse func() *etree.Element // parses a fresh copy of the document
 }
 
 func read(path string) (file, error) {
@@ -423,5 +423,5 @@ func read(path string) (file, error) {
 		root, _ := Decode(data) // the same data was already decoded above
 		return root
 	}
-	return file{root: root, digest: storedDigest(data), mark: markIn(data), size: len(data), again: again}, err
+	return file{root: root, digest: storedDigest(data), mark: parseMark(data), size: len(data), reparse: again}, err
 }

@@ -42,7 +42,7 @@ func open(t *testing.T, dir string) *Store {
 	return s
 }
 
-func TestSavedDocumentIsLoadedWithoutStatus(t *testing.T) {
+func TestStatusSectionIsNotSaved(t *testing.T) {
 	s := open(t, filepath.Join(t.TempDir(), "cib"))
 	if root, notes := s.Load(); root != nil || len(notes) != 0 {
 		t.Fatalf("an empty directory returned %v, %v", root, notes)

@@ -40,8 +40,8 @@ func (m Mark) appendComment(data []byte) []byte {
 	return fmt.Appendf(data, "%s%s %s%s", markBegin, m.Head, m.Base, commentEnd)
 }
 
-// markIn returns the mark in a file, which is on the line before the digest.
-func markIn(data []byte) Mark {
+// parseMark returns the mark in a file, which is on the line before the digest.
+func parseMark(data []byte) Mark {
 	end := bytes.LastIndex(data, []byte(digestBegin))
 	if end < 1 {
 		return Mark{}
@@ -55,17 +55,17 @@ func markIn(data []byte) Mark {
 	return Mark{Base: base, Head: head}
 }
 
-// Method since returns the part of m that must be logged. It clears Base if the
+// diffFrom returns the part of m that must be logged. It clears Base if the
 // previous mark had the same Base.
-func (m Mark) since(before Mark) Mark {
+func (m Mark) diffFrom(before Mark) Mark {
 	if m.Base == before.Base {
 		m.Base = ""
 	}
 	return m
 }
 
-// Method after applies a list of changes to the mark and returns the result.
-func (m Mark) after(changes []Change) Mark {
+// withChanges applies a list of changes to the mark and returns the result.
+func (m Mark) withChanges(changes []Change) Mark {
 	for _, ch := range changes {
 		if ch.mark.Head == "" || ch.mark.Base != "" {
 			m.Base = ch.mark.Base

@@ -11,8 +11,8 @@ import (
 	"github.com/moby/sys/mountinfo"
 )
 
-// Stale reports whether dir is mounted read-only for this process even though its file system is writable.
-// table is the content of /proc/self/mountinfo.
+// Stale reports whether dir is mounted read-only for this process even though its file
+// system is writable. The argument table is the content of /proc/self/mountinfo.
 //
 // A sandboxed systemd service has private mounts that are fixed when the service starts. A directory stays
 // read-only if its file system was read-only at that time, and loses its writable mount if it is removed

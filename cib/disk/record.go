@@ -35,7 +35,7 @@ var castagnoli = sync.OnceValue(func() *crc32.Table { return crc32.MakeTable(crc
 
 // appendRecord appends the log record for the change between two documents, or nothing if
 // the documents are equal. Both documents must have an empty status section.
-func (c *changes) appendRecord(b []byte, base string, mark Mark, old, next *etree.Element) []byte {
+func (c *changeLog) appendRecord(b []byte, base string, mark Mark, old, next *etree.Element) []byte {
 	e := document.New("change")
 	if base != "" {
 		document.Set(e, "base", base)
@@ -49,7 +49,8 @@ func (c *changes) appendRecord(b []byte, base string, mark Mark, old, next *etre
 	begin := len(b)
 	b = document.AppendStartTag(b, e, false)
 	empty := len(b)
-	if b = c.patches.AppendCompact(b, old, next); len(b) == empty {
+	b = c.patches.AppendCompact(b, old, next)
+	if len(b) == empty {
 		return b[:begin]
 	}
 	b = append(c.patches.AppendCompact(b, next, old), "</change>\n"...)

@@ -49,8 +49,8 @@ func (s *Store) Room(n int) error {
 // maxRemoved is the maximum number of files that one call of MakeRoom removes.
 const maxRemoved = 1000
 
-// MakeRoom removes the oldest scheduler inputs (pe-*) from the directory inputs until a document of n bytes
-// can be stored. It returns the number of files removed.
+// MakeRoom removes the oldest scheduler inputs (pe-*) from the given directory until a
+// document of n bytes can be stored. It returns the number of files removed.
 func (s *Store) MakeRoom(n int, inputs string) int {
 	entries, err := os.ReadDir(inputs)
 	if err != nil {

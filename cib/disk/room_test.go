@@ -46,9 +46,9 @@ func TestMissingDirectoryIsRecreated(t *testing.T) {
 	}
 }
 
-// small simulates a disk with the given number of blocks. Each file in the given directory
-// uses one block.
-func small(s *Store, directory string, blocks int) {
+// simulateSmallDisk simulates a disk with the given number of blocks. Each file in the given
+// directory uses one block.
+func simulateSmallDisk(s *Store, directory string, blocks int) {
 	s.statfs = func(_ string, st *unix.Statfs_t) error {
 		used, err := os.ReadDir(directory)
 		st.Bsize = reserve
@@ -74,7 +74,7 @@ func TestMakeRoomRemovesOldestSchedulerInputs(t *testing.T) {
 	for i := range 6 {
 		put(fmt.Sprintf("pe-input-%d.bz2", (i+3)%6), i+1)
 	}
-	small(s, inputs, 8)
+	simulateSmallDisk(s, inputs, 8)
 	if err := s.Room(1); !errors.Is(err, ErrFull) {
 		t.Fatalf("the disk is not full: %v", err)
 	}

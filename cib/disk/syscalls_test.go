@@ -39,8 +39,8 @@ func storeAll(dir string) {
 	if err != nil {
 		return
 	}
-	s.log.full = 2000
-	for i, root := range grown(versionsStored) {
+	s.log.maxSize = 2000
+	for i, root := range growingVersions(versionsStored) {
 		if s.Add(root) == nil {
 			fmt.Print(i + 1)
 		}
@@ -53,16 +53,16 @@ func TestFailingSystemCallsLoseNoAcknowledgedChange(t *testing.T) {
 	if testing.Short() || exec.Command("strace", "-o", os.DevNull, "true").Run() != nil {
 		t.Skip("needs strace, and is skipped in short mode")
 	}
-	versions, faults := grown(versionsStored), 0
+	versions, faults := growingVersions(versionsStored), 0
 	for call := range strings.FieldsSeq("openat write pwrite64 fchmod fsync fdatasync close /^renameat linkat unlinkat statfs statx newfstatat getdents64") {
-		_, calls := storeUnder(t, t.TempDir(), "trace="+call)
+		_, calls := storeUnderStrace(t, t.TempDir(), "trace="+call)
 		if calls == 0 {
 			t.Errorf("%s was never called", call)
 		}
 		for n := 1; n <= calls; n++ {
 			for _, fault := range []string{"error=EIO:when=%d", "error=ENOSPC:when=%d+", "signal=KILL:when=%d"} {
 				dir, inject := t.TempDir(), "inject="+call+":"+fmt.Sprintf(fault, n)
-				acked, _ := storeUnder(t, dir, "trace="+call, inject)
+				acked, _ := storeUnderStrace(t, dir, "trace="+call, inject)
 				faults++
 				root, notes := open(t, dir).Load()
 				if root == nil && acked == 0 {
@@ -77,9 +77,9 @@ func TestFailingSystemCallsLoseNoAcknowledgedChange(t *testing.T) {
 	t.Logf("%d faults", faults)
 }
 
-// storeUnder runs storeAll under strace. It returns the last epoch that was acknowledged
+// storeUnderStrace runs storeAll under strace. It returns the last epoch that was acknowledged
 // and how many calls were traced.
-func storeUnder(t *testing.T, dir string, expressions ...string) (acked uint64, calls int) {
+func storeUnderStrace(t *testing.T, dir string, expressions ...string) (acked uint64, calls int) {
 	t.Helper()
 	trace := filepath.Join(dir, "trace")
 	args := []string{"-f", "-qq", "-o", trace, "-e", "signal=none"}

@@ -279,14 +279,14 @@ func SameAttrs(a, b *etree.Element) bool {
 		if y := &b.Attr[i]; x.Key == y.Key && x.Value == y.Value && x.Space == y.Space {
 			continue
 		}
-		if v, ok := lookupSpaced(b, x.Space, x.Key); !ok || v != x.Value {
+		if v, ok := lookupNS(b, x.Space, x.Key); !ok || v != x.Value {
 			return false
 		}
 	}
 	return true
 }
 
-func lookupSpaced(e *etree.Element, space, key string) (string, bool) {
+func lookupNS(e *etree.Element, space, key string) (string, bool) {
 	for i := range e.Attr {
 		if a := &e.Attr[i]; a.Key == key && a.Space == space {
 			return a.Value, true

@@ -14,29 +14,29 @@ import (
 // element's attributes must be contiguous in memory.
 const minAttrs = 16
 
-// attributes parses the rest of a start tag and reports whether it is an empty-element tag.
-func (r *reader) attributes(e *etree.Element) (empty bool, err error) {
+// parseAttributes parses the rest of a start tag and reports whether it is an empty-element tag.
+func (r *reader) parseAttributes(e *etree.Element) (empty bool, err error) {
 	if len(r.attrs) < minAttrs {
 		r.attrs = make([]etree.Attr, 4*r.slab)
 	}
 	n := 0
 	for {
 		before := r.i
-		r.blanks()
+		r.skipSpace()
 		if r.i >= len(r.s) {
 			return false, r.fail(r.i, "premature end in the start tag of %s", e.FullTag())
 		}
 		switch r.s[r.i] {
 		case '>':
 			r.i++
-			r.seal(e, n)
+			r.assignAttrs(e, n)
 			return false, nil
 		case '/':
 			if r.i+1 >= len(r.s) || r.s[r.i+1] != '>' {
 				return false, r.fail(r.i, "/ without > in the start tag of %s", e.FullTag())
 			}
 			r.i += 2
-			r.seal(e, n)
+			r.assignAttrs(e, n)
 			return true, nil
 		}
 		if before == r.i {
@@ -50,25 +50,25 @@ func (r *reader) attributes(e *etree.Element) (empty bool, err error) {
 			copy(more, r.attrs[:n])
 			r.attrs = more
 		}
-		if err := r.attribute(e, n); err != nil {
+		if err := r.parseAttribute(e, n); err != nil {
 			return false, err
 		}
 		n++
 	}
 }
 
-// seal assigns the n attributes that were just parsed to the element.
-func (r *reader) seal(e *etree.Element, n int) {
+// assignAttrs assigns the n attributes that were just parsed to the element.
+func (r *reader) assignAttrs(e *etree.Element, n int) {
 	if n > 0 {
 		e.Attr = r.attrs[:n:n]
 		r.attrs = r.attrs[n:]
 	}
 }
 
-// attribute parses one attribute into r.attrs[n].
-func (r *reader) attribute(e *etree.Element, n int) error {
+// parseAttribute parses one attribute into r.attrs[n].
+func (r *reader) parseAttribute(e *etree.Element, n int) error {
 	at := r.i
-	space, key, err := r.name("attribute")
+	space, key, err := r.parseName("attribute")
 	if err != nil {
 		return err
 	}
@@ -77,34 +77,34 @@ func (r *reader) attribute(e *etree.Element, n int) error {
 			return r.fail(at, "attribute %s of %s is given twice", join(space, key), e.FullTag())
 		}
 	}
-	r.blanks()
+	r.skipSpace()
 	if r.i >= len(r.s) || r.s[r.i] != '=' {
 		return r.fail(r.i, "attribute %s of %s has no value", join(space, key), e.FullTag())
 	}
 	r.i++
-	r.blanks()
-	value, err := r.value(key)
+	r.skipSpace()
+	value, err := r.parseValue(key)
 	if err != nil {
 		return err
 	}
 	if space != "" || key == "xmlns" {
-		r.spaced = true
+		r.usesNamespaces = true
 	}
 	a := &r.attrs[n]
 	a.Space, a.Key, a.Value = space, key, value
 	return nil
 }
 
-// The stop table marks the bytes that interrupt the fast scan of an attribute value.
-var stop = func() (t [256]bool) {
+// stopBytes marks the bytes that interrupt the fast scan of an attribute value.
+var stopBytes = func() (t [256]bool) {
 	for _, c := range "\"'<&\t\n\r" {
 		t[c] = true
 	}
 	return t
 }()
 
-// value parses a quoted value and normalizes it as specified in XML 1.0, section 3.3.3.
-func (r *reader) value(key string) (string, error) {
+// parseValue parses a quoted value and normalizes it as specified in XML 1.0, section 3.3.3.
+func (r *reader) parseValue(key string) (string, error) {
 	if r.i >= len(r.s) || (r.s[r.i] != '"' && r.s[r.i] != '\'') {
 		return "", r.fail(r.i, "value of attribute %s is not quoted", key)
 	}
@@ -113,7 +113,7 @@ func (r *reader) value(key string) (string, error) {
 	from := r.i
 	var b *strings.Builder
 	for i := from; ; i++ {
-		for i < len(r.s) && !stop[r.s[i]] {
+		for i < len(r.s) && !stopBytes[r.s[i]] {
 			i++
 		}
 		if i >= len(r.s) {
@@ -142,7 +142,7 @@ func (r *reader) value(key string) (string, error) {
 			b.WriteString(r.s[r.mark:i])
 			switch {
 			case c == '&':
-				ch, n, err := r.reference(i)
+				ch, n, err := r.parseReference(i)
 				if err != nil {
 					return "", err
 				}
@@ -159,13 +159,13 @@ func (r *reader) value(key string) (string, error) {
 	}
 }
 
-// checkSpaces rejects namespace prefixes that are not declared in scope.
-func (r *reader) checkSpaces(e *etree.Element, at int) error {
-	if !declared(e, e.Space) {
+// checkNamespaces rejects namespace prefixes that are not declared in scope.
+func (r *reader) checkNamespaces(e *etree.Element, at int) error {
+	if !isPrefixDeclared(e, e.Space) {
 		return r.fail(at, "namespace prefix %s of element %s is not defined", e.Space, e.Tag)
 	}
 	for _, a := range e.Attr {
-		if a.Space != "xmlns" && !declared(e, a.Space) {
+		if a.Space != "xmlns" && !isPrefixDeclared(e, a.Space) {
 			return r.fail(at, "namespace prefix %s of attribute %s is not defined", a.Space, a.Key)
 		}
 		if a.Space == "xmlns" && a.Value == "" {
@@ -175,7 +175,7 @@ func (r *reader) checkSpaces(e *etree.Element, at int) error {
 	return nil
 }
 
-func declared(e *etree.Element, prefix string) bool {
+func isPrefixDeclared(e *etree.Element, prefix string) bool {
 	if prefix == "" || prefix == "xml" {
 		return true
 	}

@@ -5,28 +5,28 @@ package document
 
 import "github.com/beevik/etree"
 
-// Compare reports the differences between the trees a and b. It calls the first callback
-// for each element that is only in the first tree, and the second callback for each
-// element that is only in the second tree. A modified element is passed to both callbacks.
+// Compare reports the differences between the trees a and b. It calls onOld for each element
+// that is only in the first tree, and onNew for each element that is only in the second
+// tree. A modified element is passed to both callbacks.
 //
 // The callbacks also receive the element's ancestors, in a slice that is valid only during
 // the call. Subtrees that the two trees share (see [Draft]) are skipped.
-func Compare(a, b *etree.Element, gone, come func(above Trail, e *etree.Element)) {
-	c := comparison{gone: gone, come: come}
+func Compare(a, b *etree.Element, onOld, onNew func(above Trail, e *etree.Element)) {
+	c := comparison{onOld: onOld, onNew: onNew}
 	const usualDepth = 8
 	c.compare(make(Trail, 0, usualDepth), a, make(Trail, 0, usualDepth), b)
 }
 
 type comparison struct {
-	gone, come func(above Trail, e *etree.Element)
+	onOld, onNew func(above Trail, e *etree.Element)
 }
 
 func (c comparison) compare(overA Trail, a *etree.Element, overB Trail, b *etree.Element) {
 	if a == b {
 		return
 	}
-	c.gone(overA, a)
-	c.come(overB, b)
+	c.onOld(overA, a)
+	c.onNew(overB, b)
 	overA, overB = append(overA, a), append(overB, b)
 	was, is := Apart(a.Child, b.Child)
 	for ; len(was) > 0 && len(is) > 0; was, is = was[1:], is[1:] { // fast path: most children keep their positions
@@ -65,11 +65,11 @@ func (c comparison) compare(overA Trail, a *etree.Element, overB Trail, b *etree
 	}
 	for _, left := range candidates {
 		for _, e := range left {
-			each(overA, e, c.gone)
+			visitSubtree(overA, e, c.onOld)
 		}
 	}
 	for _, e := range fresh {
-		each(overB, e, c.come)
+		visitSubtree(overB, e, c.onNew)
 	}
 }
 
@@ -99,11 +99,11 @@ func Apart(a, b []etree.Token) (restA, restB []etree.Token) {
 	return a, b
 }
 
-// each calls f for an element and all its descendants.
-func each(above Trail, e *etree.Element, f func(above Trail, e *etree.Element)) {
+// visitSubtree calls f for an element and all its descendants.
+func visitSubtree(above Trail, e *etree.Element, f func(above Trail, e *etree.Element)) {
 	f(above, e)
 	above = append(above, e)
 	for c := range Children(e, "") {
-		each(above, c, f)
+		visitSubtree(above, c, f)
 	}
 }

@@ -243,8 +243,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// big returns a CIB of about n bytes.
-func big(n int) []byte {
+// largeCIB returns a CIB of about n bytes.
+func largeCIB(n int) []byte {
 	root := Empty("")
 	res := Section(root, "resources")
 	for i := 0; i < n/420; i++ {
@@ -258,7 +258,7 @@ func big(n int) []byte {
 }
 
 func BenchmarkParse(b *testing.B) {
-	text := big(10 << 20)
+	text := largeCIB(10 << 20)
 	b.SetBytes(int64(len(text)))
 	for b.Loop() {
 		if _, err := Parse(text); err != nil {
@@ -268,7 +268,7 @@ func BenchmarkParse(b *testing.B) {
 }
 
 func BenchmarkFormat(b *testing.B) {
-	root, err := Parse(big(1 << 20))
+	root, err := Parse(largeCIB(1 << 20))
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -280,7 +280,7 @@ func BenchmarkFormat(b *testing.B) {
 }
 
 func BenchmarkClone(b *testing.B) {
-	root, err := Parse(big(1 << 20))
+	root, err := Parse(largeCIB(1 << 20))
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -22,7 +22,7 @@ type Draft struct {
 // NewDraft starts a new version of a document.
 func NewDraft(root *etree.Element) *Draft {
 	d := &Draft{copies: map[*etree.Element]*etree.Element{}}
-	d.root = d.copied(root)
+	d.root = d.shallowCopy(root)
 	return d
 }
 
@@ -39,7 +39,7 @@ func (d *Draft) Edit(t Trail) *etree.Element {
 			t[i] = c
 			continue
 		}
-		c := d.copied(e)
+		c := d.shallowCopy(e)
 		if at := slices.IndexFunc(t[i-1].Child, func(k etree.Token) bool { return Shared(e, k) }); at >= 0 {
 			t[i-1].Child[at] = c
 		}
@@ -57,7 +57,7 @@ func (d *Draft) Now(e *etree.Element) *etree.Element {
 	return e
 }
 
-func (d *Draft) copied(e *etree.Element) *etree.Element {
+func (d *Draft) shallowCopy(e *etree.Element) *etree.Element {
 	c := &etree.Element{Space: e.Space, Tag: e.Tag, Attr: slices.Clone(e.Attr), Child: slices.Clone(e.Child)}
 	d.copies[e], d.copies[c] = c, c
 	return c

@@ -27,11 +27,11 @@ func Text(data []byte) ([]byte, error) { return text(data, DefaultLimits()) }
 func text(data []byte, lim Limits) ([]byte, error) {
 	if bytes.HasPrefix(data, []byte("BZh")) {
 		var err error
-		if data, err = unpack(data, lim); err != nil {
+		if data, err = decompress(data, lim); err != nil {
 			return nil, err
 		}
 	}
-	enc, name := wide(data)
+	enc, name := detectWideEncoding(data)
 	if enc == nil {
 		name = namedEncoding(data)
 		switch strings.ToLower(name) {
@@ -39,7 +39,7 @@ func text(data []byte, lim Limits) ([]byte, error) {
 			return data, nil
 		}
 		if bytes.HasPrefix(data, []byte("\uFEFF")) {
-			return undeclared(data), nil // the byte order mark overrides the declaration
+			return blankDeclaration(data), nil // the byte order mark overrides the declaration
 		}
 		if enc = encodingOf(name); enc == nil {
 			return nil, &SyntaxError{
@@ -49,14 +49,14 @@ func text(data []byte, lim Limits) ([]byte, error) {
 			}
 		}
 		if isWide(name) {
-			return undeclared(data), nil // the declaration is readable as ASCII, so the text is not UTF-16 or UTF-32
+			return blankDeclaration(data), nil // the declaration is readable as ASCII, so the text is not UTF-16 or UTF-32
 		}
 	}
 	return decode(data, enc, name, lim)
 }
 
-// unpack decompresses bzip2 data.
-func unpack(data []byte, lim Limits) ([]byte, error) {
+// decompress decompresses bzip2 data.
+func decompress(data []byte, lim Limits) ([]byte, error) {
 	out, err := io.ReadAll(io.LimitReader(bzip2.NewReader(bytes.NewReader(data)), int64(lim.Size)+1))
 	switch {
 	case err != nil:
@@ -71,8 +71,9 @@ func unpack(data []byte, lim Limits) ([]byte, error) {
 	return out, nil
 }
 
-// wide detects UTF-16 and UTF-32 by the byte order mark or by the encoding of the leading '<'.
-func wide(data []byte) (encoding.Encoding, string) {
+// detectWideEncoding detects UTF-16 and UTF-32 by the byte order mark or by the encoding of
+// the leading '<'.
+func detectWideEncoding(data []byte) (encoding.Encoding, string) {
 	for _, w := range []struct {
 		mark, first string
 		enc         encoding.Encoding
@@ -146,9 +147,9 @@ func namedEncoding(data []byte) string {
 	return name
 }
 
-// undeclared returns a copy of data in which the XML declaration is replaced by spaces, because the
-// declared encoding no longer applies.
-func undeclared(data []byte) []byte {
+// blankDeclaration returns a copy of data in which the XML declaration is replaced by
+// spaces, because the declared encoding no longer applies.
+func blankDeclaration(data []byte) []byte {
 	data = bytes.Clone(bytes.TrimPrefix(data, []byte("\uFEFF")))
 	d := declaration(data)
 	for i := range d {
@@ -168,5 +169,5 @@ func decode(data []byte, enc encoding.Encoding, name string, lim Limits) ([]byte
 		r := reader{s: string(out)}
 		return nil, r.fail(at, "invalid character for the document's encoding, %s", name)
 	}
-	return undeclared(out), nil
+	return blankDeclaration(out), nil
 }

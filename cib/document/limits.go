@@ -58,10 +58,10 @@ type Weight struct{ elements, size int }
 
 // Weigh returns the weight of a tree, and an error if the tree exceeds the limits.
 func Weigh(root *etree.Element, lim Limits) (w Weight, err error) {
-	each(nil, root, func(above Trail, e *etree.Element) {
+	visitSubtree(nil, root, func(above Trail, e *etree.Element) {
 		if err == nil {
 			w.add(above, e)
-			err = cmp.Or(lim.element(len(above)+1, e), w.within(lim))
+			err = cmp.Or(lim.checkElement(len(above)+1, e), w.checkLimits(lim))
 		}
 	})
 	return w, err
@@ -73,34 +73,34 @@ func (w Weight) After(old, next *etree.Element, lim Limits) (Weight, error) {
 	var err error
 	Compare(old, next, func(above Trail, e *etree.Element) {
 		w.elements--
-		w.size -= size(len(above), e)
+		w.size -= formattedSize(len(above), e)
 	}, func(above Trail, e *etree.Element) {
 		w.add(above, e)
 		if err == nil {
-			err = lim.element(len(above)+1, e)
+			err = lim.checkElement(len(above)+1, e)
 		}
 	})
-	return w, cmp.Or(err, w.within(lim))
+	return w, cmp.Or(err, w.checkLimits(lim))
 }
 
 func (w *Weight) add(above Trail, e *etree.Element) {
 	w.elements++
-	w.size += size(len(above), e)
+	w.size += formattedSize(len(above), e)
 }
 
 // Length returns the length of the text that [AppendFormat] produces for an element at the given depth. It
 // slightly overestimates elements that contain text.
 func Length(e *etree.Element, depth int) int {
-	n := size(depth, e)
+	n := formattedSize(depth, e)
 	for c := range Children(e, "") {
 		n += Length(c, depth+1)
 	}
 	return n
 }
 
-// size returns the formatted length of an element at the given depth, excluding its child elements. It
-// slightly overestimates if the element or an ancestor contains text.
-func size(depth int, e *etree.Element) int {
+// formattedSize returns the formatted length of an element at the given depth, excluding its
+// child elements. It slightly overestimates if the element or an ancestor contains text.
+func formattedSize(depth int, e *etree.Element) int {
 	name := len(e.FullTag())
 	n := 2*depth + len("</>\n") + name
 	for i := range e.Attr {
@@ -122,7 +122,7 @@ func size(depth int, e *etree.Element) int {
 	return n
 }
 
-func (w *Weight) within(lim Limits) error {
+func (w *Weight) checkLimits(lim Limits) error {
 	switch {
 	case w.elements > lim.Elements:
 		return fmt.Errorf("document: more than %d elements", lim.Elements)
@@ -132,10 +132,10 @@ func (w *Weight) within(lim Limits) error {
 	return nil
 }
 
-// element checks the limits that apply to a single element. It measures values in their
+// checkElement checks the limits that apply to a single element. It measures values in their
 // escaped form, because that is the form that is written and later parsed. For example, a
 // '>' may take one byte in a request, but takes four bytes when written.
-func (lim Limits) element(depth int, e *etree.Element) error {
+func (lim Limits) checkElement(depth int, e *etree.Element) error {
 	for i := range e.Attr {
 		a := &e.Attr[i]
 		if len(a.Value) <= lim.Value/longestEscape {

@@ -69,14 +69,14 @@ type reader struct {
 	count  int
 	starts []start // nil unless line numbers were requested
 
-	elems  []etree.Element
-	attrs  []etree.Attr
-	slab   int
-	depth  int
-	cur    *etree.Element
-	root   *etree.Element
-	mark   int  // first byte not yet copied while a value is unescaped
-	spaced bool // the document uses namespaces, so prefixes must be checked
+	elems          []etree.Element
+	attrs          []etree.Attr
+	slab           int
+	depth          int
+	cur            *etree.Element
+	root           *etree.Element
+	mark           int  // first byte not yet copied while a value is unescaped
+	usesNamespaces bool // the document uses namespaces, so prefixes must be checked
 }
 
 func (r *reader) fail(pos int, format string, args ...any) error {
@@ -98,12 +98,12 @@ func (r *reader) document() (*etree.Element, error) {
 		return nil, err
 	}
 	r.s = strings.TrimPrefix(r.s, "\uFEFF")
-	r.reserve()
-	if err := r.declaration(); err != nil {
+	r.preallocate()
+	if err := r.parseDeclaration(); err != nil {
 		return nil, err
 	}
 	for r.i < len(r.s) {
-		if err := r.content(); err != nil {
+		if err := r.parseContent(); err != nil {
 			return nil, err
 		}
 	}
@@ -139,10 +139,10 @@ func (r *reader) checkText() error {
 	return nil
 }
 
-// content parses the next text node or the next piece of markup.
-func (r *reader) content() error {
+// parseContent parses the next text node or the next piece of markup.
+func (r *reader) parseContent() error {
 	if r.s[r.i] != '<' {
-		return r.text()
+		return r.parseText()
 	}
 	rest := r.s[r.i:]
 	if len(rest) < 2 {
@@ -172,14 +172,16 @@ func (r *reader) startTag() error {
 	if r.cur == nil && r.root != nil {
 		return r.fail(at, "extra content after the root element")
 	}
-	if r.depth++; r.depth > r.lim.Depth {
+	r.depth++
+	if r.depth > r.lim.Depth {
 		return r.fail(at, "elements nest deeper than %d", r.lim.Depth)
 	}
-	if r.count++; r.count > r.lim.Elements {
+	r.count++
+	if r.count > r.lim.Elements {
 		return r.fail(at, "more than %d elements", r.lim.Elements)
 	}
 	r.i++
-	space, tag, err := r.name("element")
+	space, tag, err := r.parseName("element")
 	if err != nil {
 		return err
 	}
@@ -187,7 +189,7 @@ func (r *reader) startTag() error {
 	if r.starts != nil {
 		r.starts = append(r.starts, start{e, at})
 	}
-	empty, err := r.attributes(e)
+	empty, err := r.parseAttributes(e)
 	if err != nil {
 		return err
 	}
@@ -196,8 +198,8 @@ func (r *reader) startTag() error {
 	} else {
 		r.root = e
 	}
-	if r.spaced {
-		if err := r.checkSpaces(e, at); err != nil {
+	if r.usesNamespaces {
+		if err := r.checkNamespaces(e, at); err != nil {
 			return err
 		}
 	}
@@ -215,14 +217,14 @@ func (r *reader) endTag() error {
 		return r.fail(at, "end tag without a start")
 	}
 	r.i += 2
-	space, tag, err := r.name("element")
+	space, tag, err := r.parseName("element")
 	if err != nil {
 		return err
 	}
 	if tag != r.cur.Tag || space != r.cur.Space {
 		return r.fail(at, "opening and ending tag mismatch: %s and %s", r.cur.FullTag(), join(space, tag))
 	}
-	r.blanks()
+	r.skipSpace()
 	if r.i >= len(r.s) || r.s[r.i] != '>' {
 		return r.fail(r.i, "end tag of %s is not closed by >", join(space, tag))
 	}
@@ -241,7 +243,7 @@ func (r *reader) newElement(space, tag string) *etree.Element {
 	r.elems = r.elems[1:]
 	e.Space, e.Tag = space, tag
 	if space != "" {
-		r.spaced = true
+		r.usesNamespaces = true
 	}
 	return e
 }
@@ -255,7 +257,7 @@ func (r *reader) grow() {
 	}
 }
 
-func (r *reader) blanks() {
+func (r *reader) skipSpace() {
 	for r.i < len(r.s) {
 		switch r.s[r.i] {
 		case ' ', '\n', '\t', '\r':
@@ -273,13 +275,14 @@ func join(space, key string) string {
 	return space + ":" + key
 }
 
-// The short constant is the maximum length of an input whose elements the parser counts in
-// advance. The count lets the parser allocate the right amount of memory.
-const short = 8 << 10
+// maxShortInput is the maximum length of an input whose elements the parser counts in advance. The
+// count lets the parser allocate the right amount of memory.
+const maxShortInput = 8 << 10
 
-// reserve sizes the first slabs to fit a short text, such as a request or a patchset, to avoid wasting memory.
-func (r *reader) reserve() {
-	if len(r.s) <= short {
+// preallocate sizes the first slabs to fit a short text, such as a request or a patchset, to
+// avoid wasting memory.
+func (r *reader) preallocate() {
+	if len(r.s) <= maxShortInput {
 		r.grow()
 		r.elems = make([]etree.Element, strings.Count(r.s, "<")-strings.Count(r.s, "</"))
 		r.attrs = make([]etree.Attr, strings.Count(r.s, "=")+minAttrs)

@@ -12,9 +12,9 @@ import (
 	"github.com/beevik/etree"
 )
 
-// declaration reads the XML declaration, if there is one. Only version 1.x and
+// parseDeclaration reads the XML declaration, if there is one. Only version 1.x and
 // UTF-8 (or its subset ASCII) are accepted.
-func (r *reader) declaration() error {
+func (r *reader) parseDeclaration() error {
 	if !strings.HasPrefix(r.s, "<?xml") || len(r.s) < 6 || !strings.ContainsRune(" \t\r\n", rune(r.s[5])) {
 		return nil
 	}
@@ -24,7 +24,7 @@ func (r *reader) declaration() error {
 	}
 	decl := reader{s: r.s[5:end] + "/>", lim: r.lim}
 	var e etree.Element
-	if _, err := decl.attributes(&e); err != nil {
+	if _, err := decl.parseAttributes(&e); err != nil {
 		return r.fail(0, "malformed XML declaration")
 	}
 	seen := map[string]string{}
@@ -50,7 +50,7 @@ func (r *reader) procInst() error {
 	}
 	at := r.i
 	r.i += 2
-	_, target, err := r.name("processing instruction")
+	_, target, err := r.parseName("processing instruction")
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (r *reader) comment() error {
 		return r.fail(r.i, "comment exceeds %d bytes", r.lim.Value)
 	}
 	if r.cur != nil {
-		r.cur.AddChild(etree.NewComment(newlines(r.s[body : body+end])))
+		r.cur.AddChild(etree.NewComment(normalizeNewlines(r.s[body : body+end])))
 	}
 	r.i = body + end + 3
 	return nil
@@ -93,15 +93,15 @@ func (r *reader) cdata() error {
 	if end > r.lim.Value {
 		return r.fail(r.i, "text exceeds %d bytes", r.lim.Value)
 	}
-	r.addText(newlines(r.s[body : body+end]))
+	r.addText(normalizeNewlines(r.s[body : body+end]))
 	r.i = body + end + len(closing)
 	return nil
 }
 
-// text reads character data up to the next '<'.
-func (r *reader) text() error {
+// parseText reads character data up to the next '<'.
+func (r *reader) parseText() error {
 	from := r.i
-	r.blanks()
+	r.skipSpace()
 	if r.i >= len(r.s) || r.s[r.i] == '<' {
 		return nil
 	}
@@ -130,7 +130,7 @@ func (r *reader) text() error {
 	for i := from; i < end; i++ {
 		switch c := r.s[i]; c {
 		case '&':
-			ch, n, err := r.reference(i)
+			ch, n, err := r.parseReference(i)
 			if err != nil {
 				return err
 			}
@@ -164,7 +164,7 @@ func (r *reader) addText(s string) {
 	}
 }
 
-func newlines(s string) string {
+func normalizeNewlines(s string) string {
 	if !strings.Contains(s, "\r") {
 		return s
 	}
@@ -174,9 +174,9 @@ func newlines(s string) string {
 // maxReference is the maximum length of a character reference.
 const maxReference = 12
 
-// reference parses the reference that starts with the '&' at offset i, and returns its character and
-// length. It supports numeric references and XML's five predefined entities.
-func (r *reader) reference(i int) (rune, int, error) {
+// parseReference parses the reference that starts with the '&' at offset i, and returns its
+// character and length. It supports numeric references and XML's five predefined entities.
+func (r *reader) parseReference(i int) (rune, int, error) {
 	s := r.s[i:min(len(r.s), i+maxReference)]
 	end := strings.IndexByte(s, ';')
 	if end < 2 {
@@ -235,8 +235,8 @@ var nameByte = func() (t [256]byte) {
 	return t
 }()
 
-// name reads a qualified name.
-func (r *reader) name(what string) (space, local string, err error) {
+// parseName reads a qualified name.
+func (r *reader) parseName(what string) (space, local string, err error) {
 	at := r.i
 	local, err = r.ncName(what, at)
 	if err != nil {
@@ -262,7 +262,7 @@ func (r *reader) ncName(what string, at int) (string, error) {
 			break
 		}
 		ch, size := utf8.DecodeRuneInString(r.s[r.i:])
-		if !nameRune(ch, r.i == from) {
+		if !isNameRune(ch, r.i == from) {
 			break
 		}
 		r.i += size
@@ -273,13 +273,13 @@ func (r *reader) ncName(what string, at int) (string, error) {
 	if r.i-at > r.lim.Name {
 		return "", r.fail(at, "name of an %s exceeds %d bytes", what, r.lim.Name)
 	}
-	return interned(r.s[from:r.i]), nil
+	return intern(r.s[from:r.i]), nil
 }
 
-// interned returns a shared string constant for each XML name that is commonly searched
+// intern returns a shared string constant for each XML name that is commonly searched
 // for in long lists. Two interned names can be compared by pointer, which avoids reading
 // text that is scattered in memory.
-func interned(name string) string {
+func intern(name string) string {
 	switch name {
 	case "id":
 		return "id"
@@ -293,8 +293,8 @@ func interned(name string) string {
 	return name
 }
 
-// nameRune implements XML 1.0's NameStartChar and NameChar for non-ASCII characters.
-func nameRune(c rune, first bool) bool {
+// isNameRune implements XML 1.0's NameStartChar and NameChar for non-ASCII characters.
+func isNameRune(c rune, first bool) bool {
 	switch {
 	case c >= 0xC0 && c <= 0x2FF:
 		return c != 0xD7 && c != 0xF7

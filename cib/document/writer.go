@@ -11,7 +11,7 @@ import (
 
 // Format returns an element as text, indented by two spaces per level and ending in a newline. This is the
 // format that cibadmin prints and that is stored on disk.
-func Format(e *etree.Element) []byte { return written(e, 0) }
+func Format(e *etree.Element) []byte { return formatAtDepth(e, 0) }
 
 // AppendFormat appends the element's indented text, starting at the given depth.
 func AppendFormat(b []byte, e *etree.Element, depth int) []byte {
@@ -19,7 +19,7 @@ func AppendFormat(b []byte, e *etree.Element, depth int) []byte {
 }
 
 // Compact returns an element as a single line of text without a trailing newline.
-func Compact(e *etree.Element) []byte { return written(e, inline) }
+func Compact(e *etree.Element) []byte { return formatAtDepth(e, inline) }
 
 // AppendCompact appends the element's text on one line.
 func AppendCompact(b []byte, e *etree.Element) []byte {
@@ -29,9 +29,9 @@ func AppendCompact(b []byte, e *etree.Element) []byte {
 // inline is the depth value that disables indentation and line breaks.
 const inline = -1
 
-// written returns the XML text of an element. It preallocates the buffer, because growing
+// formatAtDepth returns the XML text of an element. It preallocates the buffer, because growing
 // the buffer would cost more than the formatting.
-func written(e *etree.Element, depth int) []byte {
+func formatAtDepth(e *etree.Element, depth int) []byte {
 	return appendElement(make([]byte, 0, roughLength(e, depth)), e, depth)
 }
 
@@ -162,7 +162,7 @@ func EscapeAttr(s string) string { return string(appendEscaped(nil, s, true)) }
 func appendEscaped(b []byte, s string, attr bool) []byte {
 	from := 0
 	for i := range len(s) {
-		if !special[s[i]] {
+		if !mayNeedEscape[s[i]] {
 			continue
 		}
 		if esc := escape(s[i], attr); esc != "" {
@@ -178,7 +178,7 @@ func appendEscaped(b []byte, s string, attr bool) []byte {
 func escapedLen(s string, attr bool) int {
 	n := len(s)
 	for i := range len(s) {
-		if !special[s[i]] {
+		if !mayNeedEscape[s[i]] {
 			continue
 		}
 		if esc := escape(s[i], attr); esc != "" {
@@ -218,5 +218,5 @@ func escape(c byte, attr bool) string {
 	return ""
 }
 
-// The table special marks the characters that may need escaping.
-var special = [256]bool{'&': true, '<': true, '>': true, '\r': true, '"': true, '\n': true, '\t': true}
+// mayNeedEscape marks the characters that may need escaping.
+var mayNeedEscape = [256]bool{'&': true, '<': true, '>': true, '\r': true, '"': true, '\n': true, '\t': true}

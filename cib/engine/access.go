@@ -47,7 +47,7 @@ func (s *userStore) Attrs(ctx context.Context, name, node string) ([]cib.Attr, e
 	}
 	var root *etree.Element
 	var table attrs.Table
-	if err := s.ask(ctx, func() { root, table = s.core.Root(), s.core.Table() }); err != nil {
+	if err := s.runInLoop(ctx, func() { root, table = s.core.Root(), s.core.Table() }); err != nil {
 		return nil, err
 	}
 	rules, bound := acl.Of(root, s.user)
@@ -59,7 +59,7 @@ func (s *userStore) Attrs(ctx context.Context, name, node string) ([]cib.Attr, e
 
 // Watch implements cib.Store.
 func (s *userStore) Watch(ctx context.Context) (cib.Watch, error) {
-	if _, err := s.present.Load().as(s.user); err != nil {
+	if _, err := s.current.Load().viewFor(s.user); err != nil {
 		return nil, err
 	}
 	w, err := s.watchAll(ctx)
@@ -78,14 +78,15 @@ func (s *userStore) Close() error { return nil }
 // maxViews is the maximum number of per-user views that are cached for one document.
 const maxViews = 64
 
-// The type views caches the ACL-filtered views of one document.
-type views struct {
+// viewCache caches the ACL-filtered views of one document.
+type viewCache struct {
 	mu     sync.Mutex
-	byUser map[string]func() (*present, error) // guarded by mu
+	byUser map[string]func() (*publishedDoc, error) // guarded by mu
 }
 
-// as returns the document filtered by a user's ACLs, or an error if the user may not read any of it.
-func (p *present) as(u acl.User) (*present, error) {
+// viewFor returns the document filtered by a user's ACLs, or an error if the user may not
+// read any of it.
+func (p *publishedDoc) viewFor(u acl.User) (*publishedDoc, error) {
 	if _, bound := acl.Of(p.root, u); !bound {
 		return p, nil
 	}
@@ -93,17 +94,17 @@ func (p *present) as(u acl.User) (*present, error) {
 	p.views.mu.Lock()
 	view, known := p.views.byUser[key]
 	if !known {
-		view = sync.OnceValues(func() (*present, error) {
+		view = sync.OnceValues(func() (*publishedDoc, error) {
 			root, err := operation.View(p.root, u)
 			if err != nil {
 				return nil, err
 			}
-			seen := newPresent(root, p.seq)
+			seen := newPublishedDoc(root, p.seq)
 			seen.version = p.version
 			return seen, nil
 		})
 		if p.views.byUser == nil {
-			p.views.byUser = map[string]func() (*present, error){}
+			p.views.byUser = map[string]func() (*publishedDoc, error){}
 		}
 		if len(p.views.byUser) < maxViews {
 			p.views.byUser[key] = view
@@ -135,8 +136,8 @@ func (w *userWatch) Next(ctx context.Context) (cib.Change, error) {
 		if ch.seq <= w.seq {
 			continue // the last delivery already included this change
 		}
-		p := w.engine.present.Load()
-		view, err := p.as(w.user)
+		p := w.engine.current.Load()
+		view, err := p.viewFor(w.user)
 		if err != nil {
 			return cib.Change{}, err
 		}

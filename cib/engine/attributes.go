@@ -32,35 +32,35 @@ func (e *Engine) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	nodeID := ""
 	if !up.Flush {
 		var err error
-		if up.Node, nodeID, err = e.target(ctx, up.Node); err != nil {
+		if up.Node, nodeID, err = e.resolveNode(ctx, up.Node); err != nil {
 			return err
 		}
 	}
 	if up.Permanent {
-		return e.permanent(ctx, up, nodeID)
+		return e.setPermanentAttr(ctx, up, nodeID)
 	}
 	begin := e.clk.Now()
 	_, err := e.submit(ctx, op, len(up.Value), &replica.SetAttr{Up: attrs.Update{AttrUpdate: up, NodeID: nodeID}})
-	e.met.request(opAttribute, err, e.clk.Now()-begin)
+	e.met.observeRequest(opAttribute, err, e.clk.Now()-begin)
 	return err
 }
 
-// target returns the name and ID of the node that an update applies to. An empty node name
+// resolveNode returns the name and ID of the node that an update applies to. An empty node name
 // means the local node.
-func (e *Engine) target(ctx context.Context, node string) (name, id string, err error) {
-	selfID, self := e.self(ctx)
+func (e *Engine) resolveNode(ctx context.Context, node string) (name, id string, err error) {
+	selfID, self := e.waitForIdentity(ctx)
 	if node == "" && self == "" {
-		return "", "", e.unsent(ctx, cib.OpModify) // the messaging layer has not been reached yet
+		return "", "", e.unsentError(ctx, cib.OpModify) // the messaging layer has not been reached yet
 	}
 	if node == "" {
 		node = self
 	}
-	id = attrs.NodeID(e.present.Load().root, node)
+	id = attrs.NodeID(e.current.Load().root, node)
 	if id == "" && node == self && selfID != 0 {
 		id = strconv.FormatUint(uint64(selfID), 10)
 	}
 	if id == "" {
-		id = e.askID(ctx, node)
+		id = e.lookupNodeID(ctx, node)
 	}
 	if id == "" {
 		return "", "", &cib.Error{Code: cib.CodeNoSuch, Op: cib.OpModify, Msg: fmt.Sprintf("Node %q is not known to the cluster", node)}
@@ -68,8 +68,8 @@ func (e *Engine) target(ctx context.Context, node string) (name, id string, err 
 	return node, id, nil
 }
 
-// askID asks the messaging layer for the ID of a node that is not in the document yet.
-func (e *Engine) askID(ctx context.Context, name string) string {
+// lookupNodeID asks the messaging layer for the ID of a node that is not in the document yet.
+func (e *Engine) lookupNodeID(ctx context.Context, name string) string {
 	st, err := e.cfg.Bus.Status(ctx)
 	if err != nil {
 		return ""
@@ -82,10 +82,10 @@ func (e *Engine) askID(ctx context.Context, name string) string {
 	return ""
 }
 
-// permanent changes permanent node attributes, which are in the nodes section, all in one
-// write.
-func (e *Engine) permanent(ctx context.Context, up cib.AttrUpdate, nodeID string) error {
-	root := e.present.Load().root
+// setPermanentAttr applies an update of permanent node attributes, which are stored in the nodes
+// section. It uses a single write, even if a pattern matches several attributes.
+func (e *Engine) setPermanentAttr(ctx context.Context, up cib.AttrUpdate, nodeID string) error {
+	root := e.current.Load().root
 	place := attrs.Place{Scope: attrs.ScopeNodes, NodeID: nodeID, NodeName: up.Node, Set: up.Set, Name: up.Name}
 	if up.Utilization {
 		place.Scope = attrs.ScopeUtilization
@@ -93,7 +93,7 @@ func (e *Engine) permanent(ctx context.Context, up cib.AttrUpdate, nodeID string
 	names := []string{up.Name}
 	if up.Pattern {
 		var err error
-		if names, err = matching(root, place, up.Name); err != nil {
+		if names, err = matchingNames(root, place, up.Name); err != nil {
 			return err
 		}
 	}
@@ -120,10 +120,14 @@ func (e *Engine) permanent(ctx context.Context, up cib.AttrUpdate, nodeID string
 	return err
 }
 
-// matching returns the names of the attributes at place that match a pattern.
-func matching(root *etree.Element, place attrs.Place, pattern string) ([]string, error) {
+// matchingNames returns the names of the attributes in the given place that match a pattern.
+func matchingNames(root *etree.Element, place attrs.Place, pattern string) ([]string, error) {
 	if len(pattern) > attrs.MaxPattern {
-		return nil, &cib.Error{Code: cib.CodeDataErr, Op: cib.OpModify, Msg: fmt.Sprintf("The pattern is longer than %d bytes", attrs.MaxPattern)}
+		return nil, &cib.Error{
+			Code: cib.CodeDataErr,
+			Op:   cib.OpModify,
+			Msg:  fmt.Sprintf("The pattern is longer than %d bytes", attrs.MaxPattern),
+		}
 	}
 	re, err := regexp.Compile(pattern)
 	if err != nil {
@@ -142,6 +146,6 @@ func matching(root *etree.Element, place attrs.Place, pattern string) ([]string,
 // Attrs implements cib.Store.
 func (e *Engine) Attrs(ctx context.Context, name, node string) ([]cib.Attr, error) {
 	var list []cib.Attr
-	err := e.ask(ctx, func() { list = e.core.Attrs(name, node) })
+	err := e.runInLoop(ctx, func() { list = e.core.Attrs(name, node) })
 	return list, err
 }

@@ -34,7 +34,7 @@ const (
 	maxInFlight = 1024 // unanswered writes
 	maxInBytes  = 64 << 20
 	firstRetry  = 20 * time.Millisecond
-	lastRetry   = 250 * time.Millisecond // short, because retries are cheap and waiting slows down failover
+	maxRetry    = 250 * time.Millisecond // short, because retries are cheap and waiting slows down failover
 	logEvery    = 30 * time.Second
 	maxVersions = 256 // versions queued for the disk; further ones are merged
 )
@@ -94,17 +94,17 @@ type Engine struct {
 	clk  clock.Clock
 
 	events  chan any // replica.Event, *call or func()
-	present atomic.Pointer[present]
+	current atomic.Pointer[publishedDoc]
 	identity
 	slots chan struct{} // holds one token per write in flight
 	bytes atomic.Int64  // total size of the writes in flight
 	size  atomic.Int64  // size of the document when it was last stored or loaded
 	// requests counts the writes in flight. It excludes attribute updates, which the replica batches itself.
 	requests atomic.Int32
-	// failing is the reason why the document cannot be stored, or "" if it can be stored.
-	failing atomic.Pointer[string]
-	out     queue[[]byte]
-	saves   queue[*replica.Persist]
+	// storageError is the reason why the document cannot be stored, or "" if it can be stored.
+	storageError atomic.Pointer[string]
+	out          queue[[]byte]
+	saves        queue[*replica.Persist]
 	// discards holds the documents whose changes were lost in a merge and that have not
 	// been saved yet.
 	discards queue[*etree.Element]
@@ -131,17 +131,17 @@ type identity struct {
 	named chan struct{}    // closed when the name is known
 }
 
-// The present type holds one immutable version of the document, as published to readers.
-type present struct {
+// publishedDoc holds one immutable version of the document, as published to readers.
+type publishedDoc struct {
 	root    *etree.Element
 	version cib.Version
 	seq     uint64 // number of versions published since the engine started
 	text    func() []byte
-	views   views
+	views   viewCache
 }
 
-func newPresent(root *etree.Element, seq uint64) *present {
-	return &present{
+func newPublishedDoc(root *etree.Element, seq uint64) *publishedDoc {
+	return &publishedDoc{
 		root: root, version: operation.VersionOf(root), seq: seq,
 		text: sync.OnceValue(func() []byte { return document.Format(root) }),
 	}
@@ -174,12 +174,12 @@ func Open(cfg Config) (*Engine, error) {
 		return nil, err
 	}
 	e.core = replica.Start(stored)
-	e.present.Store(newPresent(e.core.Root(), 1))
+	e.current.Store(newPublishedDoc(e.core.Root(), 1))
 	if e.met, err = newMetrics(cfg.Metrics, e); err != nil {
 		return nil, err
 	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
-	for _, f := range []func(){e.run, e.readGroup, e.saveAll, e.reportStorage, e.keepSnapshot} {
+	for _, f := range []func(){e.run, e.readGroup, e.saveAll, e.reportStorage, e.saveSnapshotsPeriodically} {
 		e.done.Go(f)
 	}
 	return e, nil
@@ -187,7 +187,12 @@ func Open(cfg Config) (*Engine, error) {
 
 // load reads the document and state that earlier runs of the daemon stored.
 func (e *Engine) load() (replica.Config, error) {
-	e.disk = storage{wait: firstSave, restart: make(chan struct{}), awaited: make(chan struct{}, 1), startedStale: stale(e.cfg.Dir)}
+	e.disk = storage{
+		wait:         firstSaveRetry,
+		restart:      make(chan struct{}),
+		awaited:      make(chan struct{}, 1),
+		startedStale: isMountStale(e.cfg.Dir),
+	}
 	stored := replica.Config{Seed: rand.Text(), Now: e.clk.Wall()}
 	if e.cfg.Dir != "" {
 		var err error
@@ -204,7 +209,7 @@ func (e *Engine) load() (replica.Config, error) {
 			e.disk.mark = e.disk.mark.Doubted()
 			e.disk.store.SetMark(disk.Mark(e.disk.mark))
 		}
-		stored.Root = e.rescued(root)
+		stored.Root = e.recoverUnsaved(root)
 		stored.Mark = e.disk.mark
 	}
 	if stored.Root == nil {
@@ -218,7 +223,7 @@ func (e *Engine) load() (replica.Config, error) {
 func (e *Engine) Close() error {
 	e.cancel()
 	e.done.Wait()
-	e.closed.Do(e.leaveSnapshot)
+	e.closed.Do(e.finalizeSnapshot)
 	e.watch.close(cib.ErrClosed)
 	return nil
 }
@@ -297,19 +302,19 @@ func (e *Engine) handle(ev any) {
 			r.ID = ev.id
 		}
 		e.calls[ev.id] = ev
-		e.act(e.core.Step(ev.ev))
+		e.runActions(e.core.Step(ev.ev))
 	case replica.Event:
 		if _, ok := ev.(*replica.Tick); ok {
 			e.ticking = false
 		}
-		e.act(e.core.Step(ev))
+		e.runActions(e.core.Step(ev))
 		if t, ok := ev.(*replica.TimerFired); ok {
 			delete(e.timers, t.Name)
 		}
 	}
 }
 
-func (e *Engine) act(actions []replica.Action) {
+func (e *Engine) runActions(actions []replica.Action) {
 	for _, a := range actions {
 		switch a := a.(type) {
 		case *replica.Multicast:
@@ -321,16 +326,16 @@ func (e *Engine) act(actions []replica.Action) {
 				// This engine has no CIB directory, so there is nothing to write. Report
 				// the document as stored once the remaining actions have run.
 				idx := a.Index
-				defer func() { e.act(e.core.Step(&replica.Stored{Index: idx})) }()
+				defer func() { e.runActions(e.core.Step(&replica.Stored{Index: idx})) }()
 				continue
 			}
-			e.saves.putOver(a, maxVersions)
+			e.saves.putOrReplaceLast(a, maxVersions)
 		case *replica.Discard:
 			if e.disk.store != nil {
-				e.discards.putOver(a.Root, disk.MaxDiscarded)
+				e.discards.putOrReplaceLast(a.Root, disk.MaxDiscarded)
 			}
 		case *replica.Checkpoint:
-			e.saveSnapshot(e.snapshot.number(), a.Snapshot)
+			e.saveSnapshot(e.snapshot.nextNumber(), a.Snapshot)
 		case *replica.Answer:
 			if c := e.calls[a.ID]; c != nil {
 				delete(e.calls, a.ID)
@@ -339,7 +344,7 @@ func (e *Engine) act(actions []replica.Action) {
 		case *replica.StartTimer:
 			e.startTimer(a)
 		case *replica.Notice:
-			e.notice(a)
+			e.logNotice(a)
 		}
 	}
 }
@@ -360,7 +365,7 @@ func (e *Engine) stopTimers() {
 	}
 }
 
-func (e *Engine) notice(n *replica.Notice) {
+func (e *Engine) logNotice(n *replica.Notice) {
 	level := slog.LevelInfo
 	switch n.Level {
 	case 1:
@@ -373,7 +378,7 @@ func (e *Engine) notice(n *replica.Notice) {
 }
 
 func (e *Engine) publish(p *replica.Publish) {
-	seq := e.present.Load().seq + 1
-	e.present.Store(newPresent(p.New, seq))
+	seq := e.current.Load().seq + 1
+	e.current.Store(newPublishedDoc(p.New, seq))
 	e.watch.publish(p, seq, e.cfg.WatchQueue)
 }

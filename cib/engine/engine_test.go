@@ -201,7 +201,7 @@ func TestMessagingOutageBlocksOnlyWrites(t *testing.T) {
 	})
 }
 
-func TestWatchThatFallsTooFarBehindIsCutOff(t *testing.T) {
+func TestSlowWatcherIsDisconnected(t *testing.T) {
 	e := start(t, cibtest.NewNet().Bus(1, "node1"), "", nil)
 	w, err := e.Watch(t.Context())
 	if err != nil {

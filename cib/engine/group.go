@@ -19,31 +19,31 @@ func (e *Engine) readGroup() {
 	logged := -logEvery
 	for e.ctx.Err() == nil {
 		began := e.clk.Now()
-		err := e.inGroup()
+		err := e.joinAndReceive()
 		if e.ctx.Err() != nil {
 			return
 		}
 		now := e.clk.Now()
-		if now-began > lastRetry {
+		if now-began > maxRetry {
 			wait, logged = firstRetry, -logEvery
 		}
 		if now-logged >= logEvery {
-			e.cfg.Log.Warn("not connected to the messaging layer", "retry_every", lastRetry, "err", err)
+			e.cfg.Log.Warn("not connected to the messaging layer", "retry_every", maxRetry, "err", err)
 			logged = now
 		}
 		if !e.sleep(wait) {
 			return
 		}
-		wait = min(2*wait, lastRetry)
+		wait = min(2*wait, maxRetry)
 	}
 }
 
 func (e *Engine) sleep(d time.Duration) bool {
-	rest(e.ctx, e.clk, d, nil)
+	sleepOrWake(e.ctx, e.clk, d, nil)
 	return e.ctx.Err() == nil
 }
 
-func (e *Engine) inGroup() error {
+func (e *Engine) joinAndReceive() error {
 	ctx, cancel := context.WithCancel(e.ctx)
 	defer cancel()
 	g, err := e.cfg.Bus.Join(ctx, Group)
@@ -93,16 +93,16 @@ func (e *Engine) inGroup() error {
 // watchQuorum passes the quorum views to the replica until ctx ends.
 func (e *Engine) watchQuorum(ctx context.Context) {
 	for logged := false; ctx.Err() == nil; {
-		err := e.passQuorum(ctx)
-		rest(ctx, e.clk, lastRetry, nil)
+		err := e.forwardQuorumViews(ctx)
+		sleepOrWake(ctx, e.clk, maxRetry, nil)
 		if ctx.Err() == nil && !logged {
-			e.cfg.Log.Warn("cannot watch quorum; configuration changes may be delayed", "retry_every", lastRetry, "err", err)
+			e.cfg.Log.Warn("cannot watch quorum; configuration changes may be delayed", "retry_every", maxRetry, "err", err)
 			logged = true
 		}
 	}
 }
 
-func (e *Engine) passQuorum(ctx context.Context) error {
+func (e *Engine) forwardQuorumViews(ctx context.Context) error {
 	watch, err := e.cfg.Bus.WatchQuorum(ctx)
 	if err != nil {
 		return err
@@ -126,11 +126,11 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 		if !ok {
 			return
 		}
-		if e.clk.Now()-sent > floodLasts {
+		if e.clk.Now()-sent > burstTimeout {
 			writers = 0
 		}
-		if writers >= lingerFrom {
-			bodies = e.linger(ctx, bodies, writers)
+		if writers >= batchThreshold {
+			bodies = e.collectBatch(ctx, bodies, writers)
 		}
 		writers, sent = int(e.requests.Load()), e.clk.Now()
 		for _, b := range bodies {
@@ -145,15 +145,15 @@ func (e *Engine) sendAll(ctx context.Context, fail context.CancelFunc, g messagi
 	}
 }
 
-// Method linger delays sending so that messages can be batched. It collects messages
-// until it has as many as there are writers, or until the time lingerFor has passed.
-func (e *Engine) linger(ctx context.Context, bodies [][]byte, writers int) [][]byte {
-	t := e.clk.NewTimer(lingerFor)
+// collectBatch delays sending so that messages can be batched. It collects messages until
+// it has as many as there are writers, or until maxBatchDelay has passed.
+func (e *Engine) collectBatch(ctx context.Context, bodies [][]byte, writers int) [][]byte {
+	t := e.clk.NewTimer(maxBatchDelay)
 	defer t.Stop()
 	for len(bodies) < writers {
 		select {
 		case <-e.out.more:
-			bodies = append(bodies, e.out.all()...)
+			bodies = append(bodies, e.out.drain()...)
 		case <-t.C():
 			return bodies
 		case <-ctx.Done():
@@ -193,9 +193,9 @@ func (e *Engine) setName(name string) {
 	}
 }
 
-// self returns the ID and name of this node. It waits until the name is known, which is after the first
-// contact with the messaging layer.
-func (e *Engine) self(ctx context.Context) (messaging.NodeID, string) {
+// waitForIdentity returns the ID and name of this node. It waits until the name is known,
+// which is after the first contact with the messaging layer.
+func (e *Engine) waitForIdentity(ctx context.Context) (messaging.NodeID, string) {
 	select {
 	case <-e.named:
 	case <-ctx.Done():

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// address is a typical resource definition of about 0.9 kB.
-const address = `<primitive id="address-%[1]d" class="ocf" provider="heartbeat" type="IPaddr2">
+// sampleResource is a typical resource definition of about 0.9 kB.
+const sampleResource = `<primitive id="address-%[1]d" class="ocf" provider="heartbeat" type="IPaddr2">
 <instance_attributes id="address-%[1]d-instance_attributes">
 <nvpair id="address-%[1]d-instance_attributes-ip" name="ip" value="192.0.2.1"/>
 <nvpair id="address-%[1]d-instance_attributes-cidr_netmask" name="cidr_netmask" value="24"/></instance_attributes>
@@ -35,10 +35,10 @@ func BenchmarkWriteIn5MB(b *testing.B) {
 	}
 	all := []byte("<resources>")
 	for i := range resources {
-		all = fmt.Appendf(all, address, i)
+		all = fmt.Appendf(all, sampleResource, i)
 	}
 	write("resources", append(all, "</resources>"...))
-	b.Logf("%d bytes", len(e.present.Load().text()))
+	b.Logf("%d bytes", len(e.current.Load().text()))
 	if _, err := e.Watch(b.Context()); err != nil {
 		b.Fatal(err)
 	}

@@ -50,7 +50,8 @@ func newMetrics(reg prometheus.Registerer, e *Engine) (*metrics, error) {
 			Name: "quorate_cib_save_errors_total", Help: "Documents that could not be stored.",
 		}),
 		notices: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "quorate_cib_replica_events_total", Help: "Replication events, such as synchronizations, replaced documents and differences between replicas.",
+			Name: "quorate_cib_replica_events_total",
+			Help: "Replication events, such as synchronizations, replaced documents and differences between replicas.",
 		}, []string{"event"}),
 	}
 	m.state.Store(&coreState{mode: replica.ModeAlone})
@@ -62,12 +63,16 @@ func newMetrics(reg prometheus.Registerer, e *Engine) (*metrics, error) {
 	}
 	all := []prometheus.Collector{
 		m.requests, m.latency, m.saved, m.saveErrors, m.notices,
-		gauge("quorate_cib_admin_epoch", "admin_epoch of the document.", func() float64 { return float64(e.present.Load().version.AdminEpoch) }),
-		gauge("quorate_cib_epoch", "epoch of the document.", func() float64 { return float64(e.present.Load().version.Epoch) }),
-		gauge("quorate_cib_num_updates", "num_updates of the document.", func() float64 { return float64(e.present.Load().version.NumUpdates) }),
-		gauge("quorate_cib_document_bytes", "Size of the document as text.", func() float64 { return float64(len(e.present.Load().text())) }),
+		gauge("quorate_cib_admin_epoch", "admin_epoch of the document.",
+			func() float64 { return float64(e.current.Load().version.AdminEpoch) }),
+		gauge("quorate_cib_epoch", "epoch of the document.", func() float64 { return float64(e.current.Load().version.Epoch) }),
+		gauge("quorate_cib_num_updates", "num_updates of the document.",
+			func() float64 { return float64(e.current.Load().version.NumUpdates) }),
+		gauge("quorate_cib_document_bytes", "Size of the document as text.",
+			func() float64 { return float64(len(e.current.Load().text())) }),
 		gauge("quorate_cib_watches", "Running watches.", func() float64 { return float64(e.watch.count()) }),
-		gauge("quorate_cib_members", "Number of replicas in the group, or 0 if this replica is not in a group.", func() float64 { return float64(m.state.Load().members) }),
+		gauge("quorate_cib_members", "Number of replicas in the group, or 0 if this replica is not in a group.",
+			func() float64 { return float64(m.state.Load().members) }),
 		gauge("quorate_cib_ready", "1 if this replica accepts writes, otherwise 0.", func() float64 {
 			if m.mode() == replica.ModeReady {
 				return 1
@@ -88,13 +93,13 @@ func (m *metrics) mode() replica.Mode { return m.state.Load().mode }
 // opAttribute is the value of the op label for updates of transient attributes.
 const opAttribute cib.Op = "attribute"
 
-// known lists the allowed values of the op label, to limit its cardinality.
-var known = map[cib.Op]bool{
+// knownOps lists the allowed values of the op label, to limit its cardinality.
+var knownOps = map[cib.Op]bool{
 	cib.OpQuery: true, cib.OpCreate: true, cib.OpModify: true, cib.OpReplace: true, cib.OpDelete: true, cib.OpDeleteAll: true,
 	cib.OpErase: true, cib.OpBump: true, cib.OpUpgrade: true, cib.OpApplyPatch: true, cib.OpSync: true, opAttribute: true,
 }
 
-func (m *metrics) request(op cib.Op, err error, took time.Duration) {
+func (m *metrics) observeRequest(op cib.Op, err error, took time.Duration) {
 	result := cib.CodeOK
 	var ce *cib.Error
 	switch {
@@ -106,7 +111,7 @@ func (m *metrics) request(op cib.Op, err error, took time.Duration) {
 	default:
 		result = cib.CodeDisconnect
 	}
-	if !known[op] {
+	if !knownOps[op] {
 		op = "other"
 	}
 	m.requests.WithLabelValues(string(op), fmt.Sprint(int(result))).Inc()

@@ -28,17 +28,17 @@ func (q *queue[T]) put(item T) {
 	}
 }
 
-// putOver appends an item to the queue. If the queue has already reached the given length,
+// putOrReplaceLast appends an item to the queue. If the queue has already reached the given length,
 // the new item replaces the last item instead.
-func (q *queue[T]) putOver(item T, most int) {
+func (q *queue[T]) putOrReplaceLast(item T, most int) {
 	q.mu.Lock()
 	q.items = q.items[:min(len(q.items), most-1)]
 	q.mu.Unlock()
 	q.put(item)
 }
 
-// all empties the queue and returns its items, without waiting.
-func (q *queue[T]) all() []T {
+// drain empties the queue and returns its items, without waiting.
+func (q *queue[T]) drain() []T {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	items := q.items
@@ -49,7 +49,7 @@ func (q *queue[T]) all() []T {
 // take waits until the queue is not empty, then removes and returns all items.
 func (q *queue[T]) take(ctx context.Context) ([]T, bool) {
 	for {
-		if items := q.all(); len(items) > 0 {
+		if items := q.drain(); len(items) > 0 {
 			return items, true
 		}
 		select {

@@ -34,7 +34,7 @@ func TestRecoveredReplicaRemainsNonVoterAfterRestart(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "cib.xml"), []byte("<cib"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_ = start(t, unreachable{}, dir, log).Close()
+		_ = start(t, unreachableBus{}, dir, log).Close()
 
 		s, err := disk.Open(dir, 0)
 		if err != nil {
@@ -46,7 +46,9 @@ func TestRecoveredReplicaRemainsNonVoterAfterRestart(t *testing.T) {
 	})
 }
 
-// unreachable is a messaging layer that is not running.
-type unreachable struct{ messaging.Bus }
+// unreachableBus is a messaging layer that is not running.
+type unreachableBus struct{ messaging.Bus }
 
-func (unreachable) Join(context.Context, string) (messaging.Group, error) { return nil, os.ErrNotExist }
+func (unreachableBus) Join(context.Context, string) (messaging.Group, error) {
+	return nil, os.ErrNotExist
+}

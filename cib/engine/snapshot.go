@@ -71,8 +71,9 @@ func (f *snapshotFile) open(runDir string) ([]byte, time.Duration) {
 	return body, sinceBoot() - savedAt
 }
 
-// number returns the next snapshot number. The event loop calls it whenever it takes a snapshot.
-func (f *snapshotFile) number() uint64 { return f.taken.Add(1) }
+// nextNumber returns the next snapshot number. The event loop calls it whenever it takes a
+// snapshot.
+func (f *snapshotFile) nextNumber() uint64 { return f.taken.Add(1) }
 
 // write replaces the snapshot file. If writing fails, the file is removed, so that the
 // daemon never resumes from an outdated snapshot.
@@ -121,8 +122,8 @@ func (e *Engine) saveSnapshot(number uint64, s *replica.Snapshot) {
 	f.written, f.failing = number, err != nil
 }
 
-// keepSnapshot saves the replica's state shortly after it changes.
-func (e *Engine) keepSnapshot() {
+// saveSnapshotsPeriodically saves the replica's state shortly after it changes.
+func (e *Engine) saveSnapshotsPeriodically() {
 	var (
 		savedChanges uint64
 		savedAt      time.Duration
@@ -133,9 +134,9 @@ func (e *Engine) keepSnapshot() {
 			number   uint64
 		)
 		begin := e.clk.Now()
-		err := e.ask(e.ctx, func() {
+		err := e.runInLoop(e.ctx, func() {
 			if e.core.Changes() != savedChanges || begin-savedAt >= snapshotRefresh {
-				snapshot, number = e.core.Snapshot(), e.snapshot.number()
+				snapshot, number = e.core.Snapshot(), e.snapshot.nextNumber()
 				savedChanges, savedAt = e.core.Changes(), begin
 			}
 		})
@@ -147,11 +148,11 @@ func (e *Engine) keepSnapshot() {
 	}
 }
 
-// leaveSnapshot saves or removes the snapshot after the engine's goroutines have ended.
-func (e *Engine) leaveSnapshot() {
+// finalizeSnapshot saves or removes the snapshot after the engine's goroutines have ended.
+func (e *Engine) finalizeSnapshot() {
 	if e.snapshot.path != "" && e.core.StackStopping() {
 		_ = os.Remove(e.snapshot.path) // the file may not exist
 		return
 	}
-	e.saveSnapshot(e.snapshot.number(), e.core.Snapshot())
+	e.saveSnapshot(e.snapshot.nextNumber(), e.core.Snapshot())
 }

@@ -18,9 +18,10 @@ import (
 )
 
 const (
-	// storageCheck is the interval at which the CIB directory is checked while nothing is being written.
-	storageCheck = 10 * time.Second
-	firstSave    = time.Second // initial delay before a failed save is retried
+	// storageCheckInterval is the interval at which the CIB directory is checked while
+	// nothing is being written.
+	storageCheckInterval = 10 * time.Second
+	firstSaveRetry       = time.Second // initial delay before a failed save is retried
 	// Changes are appended to the log and synced right away. The file cib.xml, which
 	// administrators and other programs read, is rewritten later: once no change has
 	// arrived for settlePause, but no later than settleLatest after the first change.
@@ -49,7 +50,7 @@ type storage struct {
 	settle       time.Duration      // time at which cib.xml will be rewritten
 	restart      chan struct{}
 	awaited      chan struct{} // signaled when a reply is waiting for the disk
-	pace         pace
+	pace         rateLimiter
 }
 
 // Restart returns a channel that is closed when the daemon should exit, because only a new
@@ -62,16 +63,16 @@ func (e *Engine) saveAll() {
 	if e.disk.store == nil {
 		return
 	}
-	for e.plan(); ; {
-		t := e.clk.NewTimer(e.pause())
+	for e.scheduleRewrite(); ; {
+		t := e.clk.NewTimer(e.nextSaveDelay())
 		select {
 		case <-e.saves.more:
-			rest(e.ctx, e.clk, e.disk.pace.turn(e.clk.Now()), e.disk.awaited)
+			sleepOrWake(e.ctx, e.clk, e.disk.pace.reserve(e.clk.Now()), e.disk.awaited)
 			e.takeQueued()
 		case <-t.C():
 		case <-e.ctx.Done():
 			t.Stop()
-			e.saveLast()
+			e.saveAtShutdown()
 			return
 		}
 		t.Stop()
@@ -81,23 +82,23 @@ func (e *Engine) saveAll() {
 	}
 }
 
-// pause returns how long the disk writer may sleep if no new version arrives.
-func (e *Engine) pause() time.Duration {
+// nextSaveDelay returns how long the disk writer may sleep if no new version arrives.
+func (e *Engine) nextSaveDelay() time.Duration {
 	switch {
 	case len(e.disk.unsaved) > 0:
 		return e.disk.wait
 	case e.disk.behind:
-		return min(storageCheck, max(0, e.disk.settle-e.clk.Now()))
+		return min(storageCheckInterval, max(0, e.disk.settle-e.clk.Now()))
 	}
-	return storageCheck
+	return storageCheckInterval
 }
 
-// saveLast brings cib.xml up to date at shutdown.
-func (e *Engine) saveLast() {
+// saveAtShutdown brings cib.xml up to date at shutdown.
+func (e *Engine) saveAtShutdown() {
 	var err error
 	e.takeQueued()
 	if len(e.disk.unsaved) > 0 {
-		err = e.add()
+		err = e.saveVersions()
 	}
 	if err = errors.Join(err, e.disk.store.Settle()); err != nil {
 		e.cfg.Log.Error("cannot store cib at shutdown", "folder", e.cfg.Dir, "err", err)
@@ -107,7 +108,7 @@ func (e *Engine) saveLast() {
 // saveOnce stores the unsaved versions or, if there are none, checks that the directory is writable. It
 // reports whether the disk writer should continue.
 func (e *Engine) saveOnce() bool {
-	if now := e.present.Load(); len(e.disk.unsaved) == 0 && now.version.Epoch > 0 && e.disk.store.Lost() {
+	if now := e.current.Load(); len(e.disk.unsaved) == 0 && now.version.Epoch > 0 && e.disk.store.Lost() {
 		e.disk.unsaved = []*replica.Persist{{Root: now.root, Mark: e.disk.mark}} // the directory was emptied or replaced
 	}
 	err := e.makeRoom(int(e.size.Load()))
@@ -115,7 +116,7 @@ func (e *Engine) saveOnce() bool {
 	case len(e.disk.unsaved) > 0:
 		begin := e.clk.Now()
 		if err == nil {
-			err = e.add()
+			err = e.saveVersions()
 		}
 		e.met.saved.Observe((e.clk.Now() - begin).Seconds())
 		if err != nil {
@@ -123,7 +124,7 @@ func (e *Engine) saveOnce() bool {
 		}
 		last := e.disk.unsaved[len(e.disk.unsaved)-1]
 		if e.post(e.ctx, &replica.Stored{Index: last.Index, Err: err}) != nil {
-			e.saveLast()
+			e.saveAtShutdown()
 			return false
 		}
 		if err != nil {
@@ -134,16 +135,16 @@ func (e *Engine) saveOnce() bool {
 	}
 	e.size.Store(int64(e.disk.store.Size()))
 	e.noteStorageError(err)
-	e.plan()
+	e.scheduleRewrite()
 	if err == nil {
 		if e.disk.rescued {
 			e.disk.rescued = false
-			_ = os.RemoveAll(e.rescue()) // a leftover copy is harmless, because the newer document wins
+			_ = os.RemoveAll(e.rescueDir()) // a leftover copy is harmless, because the newer document wins
 		}
-		e.disk.unsaved, e.disk.wait = nil, firstSave
+		e.disk.unsaved, e.disk.wait = nil, firstSaveRetry
 		return true
 	}
-	e.disk.wait = min(2*e.disk.wait, storageCheck)
+	e.disk.wait = min(2*e.disk.wait, storageCheckInterval)
 	return !e.restartIfStale()
 }
 
@@ -154,16 +155,17 @@ func (e *Engine) saveOnce() bool {
 // replaces it. takeQueued reads the queue of versions first, so it never gets such a
 // version without also getting the discarded document.
 func (e *Engine) takeQueued() {
-	e.disk.unsaved = append(e.disk.unsaved, e.saves.all()...)
+	e.disk.unsaved = append(e.disk.unsaved, e.saves.drain()...)
 	if n := len(e.disk.unsaved); n > 0 {
 		e.disk.mark = e.disk.unsaved[n-1].Mark
 	}
-	all := append(e.disk.discards, e.discards.all()...)
+	all := append(e.disk.discards, e.discards.drain()...)
 	e.disk.discards = all[max(0, len(all)-disk.MaxDiscarded):]
 }
 
-// add stores the unsaved versions. It saves the discarded documents first, and stops if that fails.
-func (e *Engine) add() error {
+// saveVersions stores the unsaved versions. It saves the discarded documents first, and
+// stops if that fails.
+func (e *Engine) saveVersions() error {
 	for len(e.disk.discards) > 0 {
 		saved, err := e.disk.store.Discard(e.disk.discards[0])
 		if err != nil {
@@ -182,8 +184,8 @@ func (e *Engine) add() error {
 	return e.disk.store.AddMarked(versions...)
 }
 
-// plan schedules the next rewrite of cib.xml.
-func (e *Engine) plan() {
+// scheduleRewrite schedules the next rewrite of cib.xml.
+func (e *Engine) scheduleRewrite() {
 	now := e.clk.Now()
 	switch {
 	case e.disk.store.Ahead() == 0:
@@ -191,7 +193,7 @@ func (e *Engine) plan() {
 	case !e.disk.behind:
 		e.disk.behind, e.disk.since, e.disk.settle = true, now, now+settlePause
 	case now >= e.disk.settle: // the last attempt failed
-		e.disk.settle = now + storageCheck
+		e.disk.settle = now + storageCheckInterval
 	default:
 		e.disk.settle = min(now+settlePause, e.disk.since+settleLatest)
 	}
@@ -213,9 +215,9 @@ func (e *Engine) makeRoom(n int) error {
 func (e *Engine) noteStorageError(err error) {
 	now := ""
 	if err != nil {
-		now = reason(err)
+		now = storageErrorReason(err)
 	}
-	before := e.failing.Swap(&now)
+	before := e.storageError.Swap(&now)
 	if before == nil && now == "" || before != nil && *before == now {
 		return
 	}
@@ -226,8 +228,8 @@ func (e *Engine) noteStorageError(err error) {
 	}
 }
 
-// reason returns the value of the cib.AttrStorage attribute for a storage error.
-func reason(err error) string {
+// storageErrorReason returns the value of the cib.AttrStorage attribute for a storage error.
+func storageErrorReason(err error) string {
 	switch {
 	case errors.Is(err, disk.ErrFull):
 		return "disk full"
@@ -240,20 +242,20 @@ func reason(err error) string {
 // restartIfStale requests a restart if this process's mount of the CIB directory is stale. It reports
 // whether it did.
 func (e *Engine) restartIfStale() bool {
-	if e.cfg.RunDir == "" || e.disk.startedStale || !stale(e.cfg.Dir) {
+	if e.cfg.RunDir == "" || e.disk.startedStale || !isMountStale(e.cfg.Dir) {
 		return false
 	}
-	if err := e.handOver(); err != nil {
+	if err := e.saveAndRequestRestart(); err != nil {
 		e.cfg.Log.Error("the daemon must restart to store the cib, but is postponing the restart because it cannot save a temporary copy", "err", err)
 		return false
 	}
 	return true
 }
 
-// handOver saves the document in RunDir and requests a restart of the daemon. The document
-// must be saved because this node may have the only copy.
-func (e *Engine) handOver() error {
-	keep, err := disk.Open(e.rescue(), 1)
+// saveAndRequestRestart saves the document in RunDir and requests a restart of the daemon.
+// The document must be saved because this node may have the only copy.
+func (e *Engine) saveAndRequestRestart() error {
+	keep, err := disk.Open(e.rescueDir(), 1)
 	if err != nil {
 		return err
 	}
@@ -263,7 +265,7 @@ func (e *Engine) handOver() error {
 			return err
 		}
 	}
-	latest := disk.Marked{Root: e.present.Load().root, Mark: disk.Mark(e.disk.mark)}
+	latest := disk.Marked{Root: e.current.Load().root, Mark: disk.Mark(e.disk.mark)}
 	if err := keep.AddMarked(latest); err != nil {
 		return err
 	}
@@ -271,23 +273,23 @@ func (e *Engine) handOver() error {
 	return nil
 }
 
-func stale(dir string) bool {
+func isMountStale(dir string) bool {
 	text, err := os.ReadFile(mountinfo)
 	return err == nil && disk.Stale(string(text), dir)
 }
 
-func (e *Engine) rescue() string { return e.cfg.RunDir + "/cib-unsaved" }
+func (e *Engine) rescueDir() string { return e.cfg.RunDir + "/cib-unsaved" }
 
-// Method rescued looks in RunDir for a document that a previous run of the daemon
+// recoverUnsaved looks in RunDir for a document that a previous run of the daemon
 // could not store. It returns that document if it is newer than root, and root otherwise.
-func (e *Engine) rescued(root *etree.Element) *etree.Element {
+func (e *Engine) recoverUnsaved(root *etree.Element) *etree.Element {
 	if e.cfg.RunDir == "" {
 		return root
 	}
-	if _, err := os.Stat(e.rescue()); err != nil {
+	if _, err := os.Stat(e.rescueDir()); err != nil {
 		return root
 	}
-	s, err := disk.Open(e.rescue(), 1)
+	s, err := disk.Open(e.rescueDir(), 1)
 	if err != nil {
 		return root
 	}
@@ -296,15 +298,15 @@ func (e *Engine) rescued(root *etree.Element) *etree.Element {
 		return root
 	}
 	e.cfg.Log.Warn("recovering the cib that the previous process could not store", "version", operation.VersionOf(left).String())
-	e.disk.mark, e.disk.discards = replica.Mark(s.Mark()), e.rescuedDiscards()
+	e.disk.mark, e.disk.discards = replica.Mark(s.Mark()), e.recoverDiscards()
 	e.disk.unsaved, e.disk.rescued = []*replica.Persist{{Root: left, Mark: e.disk.mark}}, true
 	return left
 }
 
-// rescuedDiscards returns the discarded documents in RunDir. A previous run of the daemon
+// recoverDiscards returns the discarded documents in RunDir. A previous run of the daemon
 // leaves them there if it cannot write to the CIB directory.
-func (e *Engine) rescuedDiscards() []*etree.Element {
-	list, failure := disk.ListDiscarded(e.rescue())
+func (e *Engine) recoverDiscards() []*etree.Element {
+	list, failure := disk.ListDiscarded(e.rescueDir())
 	var roots []*etree.Element
 	for _, d := range list {
 		root, err := disk.Read(d.Path)
@@ -322,7 +324,7 @@ func (e *Engine) rescuedDiscards() []*etree.Element {
 
 // checkRoom refuses a configuration change that could not be stored. The status section is kept only in
 // memory, so status changes are accepted even if the disk is full.
-func (e *Engine) checkRoom(req cib.Request, p *present, meta operation.Meta) error {
+func (e *Engine) checkRoom(req cib.Request, p *publishedDoc, meta operation.Meta) error {
 	if e.disk.store == nil || req.Section == "status" || req.HeldOnly {
 		return nil
 	}

@@ -56,7 +56,7 @@ func TestUnwritableDiskBlocksOnlyConfigurationChanges(t *testing.T) {
 		must(cib.Request{Op: cib.OpModify, Data: []byte(`<cib dc-uuid="1"/>`)})
 		reported := func() string {
 			t.Helper()
-			time.Sleep(storageCheck + 2*time.Second)
+			time.Sleep(storageCheckInterval + 2*time.Second)
 			synctest.Wait()
 			list, err := e.Attrs(ctx, cib.AttrStorage, "node1")
 			if err != nil || len(list) != 1 {
@@ -105,8 +105,8 @@ func TestUnsavedDocumentSurvivesDaemonRestart(t *testing.T) {
 	if err := create(t.Context(), e, "a"); err != nil {
 		t.Fatal(err)
 	}
-	_ = e.Close() // handOver is not safe while the disk writer runs
-	if err := e.handOver(); err != nil {
+	_ = e.Close() // saveAndRequestRestart is not safe while the disk writer runs
+	if err := e.saveAndRequestRestart(); err != nil {
 		t.Fatal(err)
 	}
 	select {
@@ -147,7 +147,7 @@ func TestCIBFileCatchesUpWithLoggedChanges(t *testing.T) {
 		time.Sleep(settlePause + time.Millisecond)
 		synctest.Wait()
 		if !has("b") {
-			t.Error("the file does not follow")
+			t.Error("cib.xml was not rewritten after the delay")
 		}
 		began := time.Now()
 		for i := 0; !has("r1"); i++ { // a steady stream of changes must not postpone the rewrite forever
@@ -184,7 +184,7 @@ func TestHungDiskCausesWriteErrorAndWarning(t *testing.T) {
 			t.Errorf("the write ended with %v", err)
 		}
 		reported := func() string {
-			time.Sleep(storageCheck + 2*time.Second)
+			time.Sleep(storageCheckInterval + 2*time.Second)
 			synctest.Wait()
 			list, err := e.Attrs(t.Context(), cib.AttrStorage, "node1")
 			if err != nil || len(list) != 1 {
@@ -221,8 +221,8 @@ func TestDiscardedDocumentSurvivesDaemonRestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		e.discards.put(e.present.Load().root)
-		if err := errors.Join(e.handOver(), e.Close()); err != nil {
+		e.discards.put(e.current.Load().root)
+		if err := errors.Join(e.saveAndRequestRestart(), e.Close()); err != nil {
 			t.Fatal(err)
 		}
 		cfg.Dir = t.TempDir()

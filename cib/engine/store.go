@@ -18,7 +18,7 @@ import (
 func (e *Engine) Do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	begin := e.clk.Now()
 	res, err := e.do(ctx, req)
-	e.met.request(req.Op, err, e.clk.Now()-begin)
+	e.met.observeRequest(req.Op, err, e.clk.Now()-begin)
 	return res, err
 }
 
@@ -26,9 +26,9 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	if e.ctx.Err() != nil {
 		return cib.Result{}, cib.NotSent(cib.ErrClosed)
 	}
-	p := e.present.Load()
+	p := e.current.Load()
 	if req.Op == cib.OpQuery {
-		p, err := p.as(acl.User{Name: req.User, Groups: req.Groups})
+		p, err := p.viewFor(acl.User{Name: req.User, Groups: req.Groups})
 		if err != nil {
 			return cib.Result{}, err
 		}
@@ -43,7 +43,11 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 			"Request of %d bytes exceeds the limit of %d", len(req.Data), cib.MaxRequest)}
 	}
 	if len(req.ID) > cib.MaxID {
-		return cib.Result{}, &cib.Error{Code: cib.CodeUsage, Op: req.Op, Msg: fmt.Sprintf("The request's ID is longer than %d bytes", cib.MaxID)}
+		return cib.Result{}, &cib.Error{
+			Code: cib.CodeUsage,
+			Op:   req.Op,
+			Msg:  fmt.Sprintf("The request's ID is longer than %d bytes", cib.MaxID),
+		}
 	}
 	if err := operation.CheckCost(p.root, req); err != nil {
 		return cib.Result{}, err
@@ -53,7 +57,7 @@ func (e *Engine) do(ctx context.Context, req cib.Request) (cib.Result, error) {
 	}
 	ctx, cancel := e.withDefaultTimeout(ctx)
 	defer cancel()
-	_, name := e.self(ctx)
+	_, name := e.waitForIdentity(ctx)
 	meta := operation.Meta{
 		Node: name, Client: req.Client, User: req.User,
 		Written: e.clk.Wall().Format(operation.WrittenLayout), KeepStatus: true,
@@ -84,67 +88,73 @@ func (e *Engine) submit(ctx context.Context, op cib.Op, size int, ev replica.Eve
 	case e.slots <- struct{}{}:
 		defer func() { <-e.slots }()
 	case <-ctx.Done():
-		return cib.Result{}, e.unsent(ctx, op)
+		return cib.Result{}, e.unsentError(ctx, op)
 	case <-e.ctx.Done():
 		return cib.Result{}, cib.NotSent(cib.ErrClosed)
 	}
 	if e.bytes.Add(int64(size)) > maxInBytes {
 		e.bytes.Add(int64(-size))
-		return cib.Result{}, &cib.Error{Code: cib.CodeTimeout, Op: op, What: cib.OutcomeLater, Msg: "Too many large changes are in progress; try again"}
+		return cib.Result{}, &cib.Error{
+			Code: cib.CodeTimeout,
+			Op:   op,
+			What: cib.OutcomeLater,
+			Msg:  "Too many large changes are in progress; try again",
+		}
 	}
 	defer e.bytes.Add(int64(-size))
 	c := &call{ev: ev, reply: make(chan replica.Answer, 1)}
 	if err := e.post(ctx, c); errors.Is(err, cib.ErrClosed) {
 		return cib.Result{}, cib.NotSent(err)
 	} else if err != nil {
-		return cib.Result{}, e.unsent(ctx, op)
+		return cib.Result{}, e.unsentError(ctx, op)
 	}
 	select {
 	case a := <-c.reply:
-		return answered(op, a)
+		return resultOf(op, a)
 	case <-ctx.Done():
 	case <-e.ctx.Done():
 		return cib.Result{}, cib.ErrClosed
 	}
-	// Ask the replica, which knows whether the write may have taken effect.
-	_ = e.post(e.ctx, func() { e.act(e.core.Step(&replica.GiveUp{ID: c.id})) }) // fails only if the engine is closing
+	// The context has ended. Ask the replica for the outcome, because only it knows whether
+	// the write may have taken effect.
+	_ = e.post(e.ctx, func() { e.runActions(e.core.Step(&replica.GiveUp{ID: c.id})) }) // fails only if the engine is closing
 	select {
 	case a := <-c.reply:
 		if errors.Is(ctx.Err(), context.Canceled) && a.Err != nil {
-			return cib.Result{}, canceled(ctx, a.Err)
+			return cib.Result{}, canceledError(ctx, a.Err)
 		}
-		return answered(op, a)
+		return resultOf(op, a)
 	case <-e.ctx.Done():
 		return cib.Result{}, cib.ErrClosed
 	}
 }
 
-func answered(op cib.Op, a replica.Answer) (cib.Result, error) {
+func resultOf(op cib.Op, a replica.Answer) (cib.Result, error) {
 	if ce, ok := errors.AsType[*cib.Error](a.Err); ok && ce.Op == "" {
 		ce.Op = op
 	}
 	return a.Result, a.Err
 }
 
-// canceled returns the context's error, marked with cib.NotSent if the write was never sent.
-func canceled(ctx context.Context, answer error) error {
+// canceledError returns the context's error, marked with cib.NotSent if the write was never sent.
+func canceledError(ctx context.Context, answer error) error {
 	if cib.OutcomeOf(answer) == cib.OutcomeLater {
 		return cib.NotSent(ctx.Err())
 	}
 	return ctx.Err()
 }
 
-// unsent returns the error for a write whose context ended before the write was submitted
+// unsentError returns the error for a write whose context ended before the write was submitted
 // to the replica.
-func (e *Engine) unsent(ctx context.Context, op cib.Op) error {
+func (e *Engine) unsentError(ctx context.Context, op cib.Op) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return cib.NotSent(ctx.Err())
 	}
 	return replica.Unsent(op, e.met.mode() == replica.ModeAlone)
 }
 
-// ask runs f in the event loop and waits for it to return.
-func (e *Engine) ask(ctx context.Context, f func()) error {
+// runInLoop runs f in the event loop and waits for it to return.
+func (e *Engine) runInLoop(ctx context.Context, f func()) error {
 	done := make(chan struct{})
 	if err := e.post(ctx, func() { f(); close(done) }); err != nil {
 		return err

@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/cib/replica"
 )
 
-// joinWait is how long this node waits for a DC before reporting a discarded
-// configuration, in seconds. Only the DC sends alerts, so without a DC the report would
-// appear only in crm_mon.
+// joinWait is the number of seconds that this node waits for a DC before it reports a
+// configuration that was discarded in a merge. Only the DC sends alerts, so without a DC the
+// report would appear only in crm_mon.
 const joinWait = 10
 
 // reportStorage keeps this node's attributes cib.AttrStorage and cib.AttrDiscarded up to date.
@@ -33,27 +33,28 @@ func (e *Engine) reportStorage() {
 			continue
 		}
 		if e.met.state.Load().diskHangs {
-			e.keepAttr(id, name, cib.AttrStorage, "hangs")
+			e.ensureAttr(id, name, cib.AttrStorage, "hangs")
 			continue // the disk hangs, so listing the directory might hang too
 		}
-		if why := e.failing.Load(); why != nil {
-			e.keepAttr(id, name, cib.AttrStorage, *why)
+		if why := e.storageError.Load(); why != nil {
+			e.ensureAttr(id, name, cib.AttrStorage, *why)
 		}
-		discarded, err := e.openDiscarded()
-		state := document.ChildWith(document.Section(e.present.Load().root, "status"), "node_state", "id", id)
+		discarded, err := e.discardedAttrValue()
+		state := document.ChildWith(document.Section(e.current.Load().root, "status"), "node_state", "id", id)
 		switch {
 		case err != nil: // cib.AttrStorage already reports that the directory is unusable
 		case discarded != "" && document.Get(state, "join") != "member" && waited < joinWait:
 			waited++
 		default:
 			waited = 0
-			e.keepAttr(id, name, cib.AttrDiscarded, discarded)
+			e.ensureAttr(id, name, cib.AttrDiscarded, discarded)
 		}
 	}
 }
 
-// openDiscarded returns the value for cib.AttrDiscarded.
-func (e *Engine) openDiscarded() (string, error) {
+// discardedAttrValue returns the value for the attribute cib.AttrDiscarded: the number and
+// version of the newest discarded configuration that no administrator has handled yet.
+func (e *Engine) discardedAttrValue() (string, error) {
 	list, err := disk.ListDiscarded(e.cfg.Dir)
 	for _, d := range slices.Backward(list) {
 		if !d.Closed {
@@ -63,11 +64,12 @@ func (e *Engine) openDiscarded() (string, error) {
 	return "", err
 }
 
-// keepAttr sets a transient attribute of this node unless it already has that value. An empty value deletes it.
-func (e *Engine) keepAttr(nodeID, node, name, value string) {
+// ensureAttr sets a transient attribute of this node unless it already has that value. An
+// empty value deletes it.
+func (e *Engine) ensureAttr(nodeID, node, name, value string) {
 	present := ""
 	place := attrs.Place{Scope: attrs.ScopeStatus, NodeID: nodeID, Name: name}
-	if found := attrs.Find(e.present.Load().root, place); len(found) > 0 {
+	if found := attrs.Find(e.current.Load().root, place); len(found) > 0 {
 		present = document.Get(found[0], "value")
 	}
 	if present == value {

@@ -26,31 +26,31 @@ type watchers struct {
 	list    map[*watcher]struct{} // guarded by mu
 	closed  error                 // guarded by mu
 	patches patch.Series          // guarded by mu
-	past    past                  // guarded by mu
+	history changeHistory         // guarded by mu
 }
 
-// The queued type holds a change, together with the sequence number of the resulting
+// queuedChange holds a change, together with the sequence number of the resulting
 // document.
-type queued struct {
+type queuedChange struct {
 	cib.Change
 	seq    uint64
 	aclsOn bool // ACLs are enabled in that document
 }
 
-func (q *queued) size() int { return len(q.Patchset) + len(q.Snapshot) }
+func (q *queuedChange) size() int { return len(q.Patchset) + len(q.Snapshot) }
 
 // watcher is one watch.
 type watcher struct {
 	all    *watchers
 	mu     sync.Mutex
-	queue  []queued // guarded by mu
-	bytes  int      // guarded by mu
-	broken error    // guarded by mu; returned once the queue is empty
+	queue  []queuedChange // guarded by mu
+	bytes  int            // guarded by mu
+	broken error          // guarded by mu; returned once the queue is empty
 	more   chan struct{}
-	pace   pace // guarded by mu
+	pace   rateLimiter // guarded by mu
 }
 
-func (ws *watchers) addLocked(first ...queued) *watcher {
+func (ws *watchers) addLocked(first ...queuedChange) *watcher {
 	w := &watcher{all: ws, queue: first, more: make(chan struct{}, 1)}
 	for _, ch := range first {
 		w.bytes += ch.size()
@@ -82,22 +82,22 @@ func (ws *watchers) close(err error) {
 func (ws *watchers) publish(p *replica.Publish, seq uint64, limit int) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
-	if !ws.past.begun() {
+	if !ws.history.isRecording() {
 		return
 	}
-	ch := queued{cib.Change{Version: operation.VersionOf(p.New), Client: p.Client}, seq, acl.Enabled(p.New)}
+	ch := queuedChange{cib.Change{Version: operation.VersionOf(p.New), Client: p.Client}, seq, acl.Enabled(p.New)}
 	if p.Whole {
 		ch.Snapshot = document.Format(p.New)
 	} else {
 		ch.Patchset = ws.patches.Format(p.Old, p.New)
 	}
-	ch.Line = ws.past.add(ch)
+	ch.Line = ws.history.add(ch)
 	for w := range ws.list {
 		w.put(ch, limit)
 	}
 }
 
-func (w *watcher) put(ch queued, limit int) {
+func (w *watcher) put(ch queuedChange, limit int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
@@ -135,7 +135,7 @@ func (w *watcher) Next(ctx context.Context) (cib.Change, error) {
 	return ch.Change, err
 }
 
-func (w *watcher) next(ctx context.Context) (queued, error) {
+func (w *watcher) next(ctx context.Context) (queuedChange, error) {
 	for {
 		w.mu.Lock()
 		if len(w.queue) > 0 {
@@ -149,16 +149,16 @@ func (w *watcher) next(ctx context.Context) (queued, error) {
 		case <-w.more: // drop a wakeup for changes that were already read
 		default:
 		}
-		err, pause := w.broken, w.pace.turn(w.all.clk.Now())
+		err, pause := w.broken, w.pace.reserve(w.all.clk.Now())
 		w.mu.Unlock()
 		if err != nil {
-			return queued{}, err
+			return queuedChange{}, err
 		}
-		rest(ctx, w.all.clk, pause, nil)
+		sleepOrWake(ctx, w.all.clk, pause, nil)
 		select {
 		case <-w.more:
 		case <-ctx.Done():
-			return queued{}, ctx.Err()
+			return queuedChange{}, ctx.Err()
 		}
 	}
 }

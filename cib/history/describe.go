@@ -38,7 +38,7 @@ func AuthorOf(ch disk.Change) Author {
 // Words describes a change in plain words, with one line for each modification.
 func Words(ch disk.Change) []string {
 	var lines []string
-	was := before(ch.Back)
+	was := collectOldValues(ch.Back)
 	say := func(parts ...string) { lines = append(lines, quote.Line(strings.Join(parts, ""))) }
 	for c := range document.Children(ch.Forward, "change") {
 		path := document.Get(c, "path")
@@ -46,31 +46,32 @@ func Words(ch disk.Change) []string {
 		switch document.Get(c, "operation") {
 		case "create":
 			if e := document.Child(c, ""); e != nil {
-				eachPair(e, owner(steps),
+				eachPair(e, ownerPrefix(steps),
 					func(of, name, value string) { say(of, name, "=", value, " (new)") },
-					func(e *etree.Element) { say("added ", name(e)) })
+					func(e *etree.Element) { say("added ", describeElement(e)) })
 			}
 		case "delete":
-			eachPair(was.gone(steps), owner(steps[:len(steps)-1]), func(of, name, value string) { say(of, name, " removed (was ", value, ")") },
-				func(e *etree.Element) { say("removed ", name(e)) })
+			eachPair(was.removedElement(steps), ownerPrefix(steps[:len(steps)-1]),
+				func(of, name, value string) { say(of, name, " removed (was ", value, ")") },
+				func(e *etree.Element) { say("removed ", describeElement(e)) })
 		case "move":
 			say("moved ", describeStep(steps[len(steps)-1]))
 		case "modify":
-			lines = append(lines, modified(c, steps, was.attributes[path])...)
+			lines = append(lines, describeModification(c, steps, was.attributes[path])...)
 		}
 	}
 	return lines
 }
 
-// The past type holds the values from before a change. It has only the values that appear
+// oldValues holds the values from before a change. It has only the values that appear
 // in the patchset for reverting the change.
-type past struct {
+type oldValues struct {
 	attributes map[string]*etree.Element // by path
 	removed    []*etree.Element
 }
 
-func before(back *etree.Element) past {
-	p := past{attributes: map[string]*etree.Element{}}
+func collectOldValues(back *etree.Element) oldValues {
+	p := oldValues{attributes: map[string]*etree.Element{}}
 	for c := range document.Children(back, "change") {
 		switch document.Get(c, "operation") {
 		case "modify":
@@ -84,10 +85,11 @@ func before(back *etree.Element) past {
 	return p
 }
 
-// gone returns the element that a change removed, or a stub with its tag and ID if the content is unknown.
-func (p past) gone(steps []string) *etree.Element {
+// removedElement returns the element that a change removed, or a stub with its tag and ID if
+// the content is unknown.
+func (p oldValues) removedElement(steps []string) *etree.Element {
 	last := describeStep(steps[len(steps)-1])
-	if i := slices.IndexFunc(p.removed, func(e *etree.Element) bool { return name(e) == last }); i >= 0 {
+	if i := slices.IndexFunc(p.removed, func(e *etree.Element) bool { return describeElement(e) == last }); i >= 0 {
 		return p.removed[i]
 	}
 	tag, id, _ := strings.Cut(last, " ")
@@ -114,8 +116,9 @@ func isSet(tag string) bool {
 	return strings.HasSuffix(tag, "_attributes") || tag == "cluster_property_set" || tag == "utilization"
 }
 
-// modified returns a description of the attributes that a change modified in an element.
-func modified(c *etree.Element, steps []string, old *etree.Element) []string {
+// describeModification returns a description of the attributes that a change modified in an
+// element.
+func describeModification(c *etree.Element, steps []string, old *etree.Element) []string {
 	var lines []string
 	now := document.Child(document.Child(c, "change-result"), "")
 	of := describeStep(steps[len(steps)-1]) + " "
@@ -126,7 +129,7 @@ func modified(c *etree.Element, steps []string, old *etree.Element) []string {
 			continue // skip the versions and the update-* attributes
 		}
 		if pair && key == "value" {
-			of, key = owner(steps[:len(steps)-1]), document.Get(now, "name")
+			of, key = ownerPrefix(steps[:len(steps)-1]), document.Get(now, "name")
 		}
 		line := of + key + "=" + value
 		if document.Get(a, "operation") == "unset" {
@@ -142,8 +145,9 @@ func modified(c *etree.Element, steps []string, old *etree.Element) []string {
 	return lines
 }
 
-// owner returns "ID: " for the object that owns the attribute set at a path, or "" for cluster-wide settings.
-func owner(steps []string) string {
+// ownerPrefix returns "ID: " for the object that owns the attribute set at a path, or "" for
+// cluster-wide settings.
+func ownerPrefix(steps []string) string {
 	for _, s := range slices.Backward(steps) {
 		tag, id, ok := strings.Cut(describeStep(s), " ")
 		if ok && !isSet(tag) {

@@ -65,8 +65,8 @@ func TestUndoRevertsChangeOrReportsConflict(t *testing.T) {
 	}
 }
 
-// draw returns a random configuration with a few resources and attributes.
-func draw(t *rapid.T) *etree.Element {
+// drawConfig returns a random configuration with a few resources and attributes.
+func drawConfig(t *rapid.T) *etree.Element {
 	root := document.Empty("")
 	resources := document.Section(root, "resources")
 	for _, id := range rapid.Permutation([]string{"a", "b", "c", "d", "e"}).Draw(t, "order")[:rapid.IntRange(0, 5).Draw(t, "n")] {
@@ -79,9 +79,9 @@ func draw(t *rapid.T) *etree.Element {
 }
 
 // Without later changes, undoing a change restores the previous document exactly.
-func TestUndoOfTheLastChangeGivesTheDocumentBefore(t *testing.T) {
+func TestUndoingLastChangeRestoresPreviousDocument(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		before, after := draw(t), draw(t)
+		before, after := drawConfig(t), drawConfig(t)
 		got, err := Undo(after, before, after)
 		if err != nil || !document.Equal(got, before) {
 			t.Fatalf("%v: from\n%sto\n%sand back\n%s", err, document.Format(before), document.Format(after), document.Format(got))

@@ -63,7 +63,7 @@ func versionOf(root *etree.Element) cib.Version {
 
 // At returns the configuration at an earlier version, by reverting changes from the current document.
 func At(now *etree.Element, changes Changes, version cib.Version) (*etree.Element, error) {
-	_, root, err := walk(now, changes, func(ch disk.Change) bool {
+	_, root, err := revertUntil(now, changes, func(ch disk.Change) bool {
 		before, _ := Versions(ch)
 		return before == version
 	}, versionOf(now) == version)
@@ -75,7 +75,7 @@ func At(now *etree.Element, changes Changes, version cib.Version) (*etree.Elemen
 
 // Around returns the configurations before and after the change that produced a version.
 func Around(now *etree.Element, changes Changes, version cib.Version) (before, after *etree.Element, err error) {
-	after, before, err = walk(now, changes, func(ch disk.Change) bool {
+	after, before, err = revertUntil(now, changes, func(ch disk.Change) bool {
 		_, after := Versions(ch)
 		return after == version
 	}, false)
@@ -85,17 +85,22 @@ func Around(now *etree.Element, changes Changes, version cib.Version) (before, a
 	return before, after, err
 }
 
-// Function walk reverts changes, newest first, up to and including the first one that
+// revertUntil reverts changes, newest first, up to and including the first one that
 // satisfies the predicate. It returns the documents after and before that change.
 //
-// The argument "there" says that the current document is already the wanted one. If it is
-// true, nothing is reverted and both results are the current configuration.
-func walk(now *etree.Element, changes Changes, fits func(disk.Change) bool, there bool) (after, before *etree.Element, err error) {
+// If alreadyThere is true, the current document is the wanted one. Nothing is then reverted,
+// and both results are the current configuration.
+func revertUntil(
+	now *etree.Element,
+	changes Changes,
+	fits func(disk.Change) bool,
+	alreadyThere bool,
+) (after, before *etree.Element, err error) {
 	at := document.Clone(now)
 	if st := document.Child(at, "status"); st != nil {
 		st.Child = nil
 	}
-	if there {
+	if alreadyThere {
 		return at, at, nil
 	}
 	for ch, err := range changes {

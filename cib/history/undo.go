@@ -20,12 +20,12 @@ import (
 func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 	next := document.Clone(now)
 	u := undoer{}
-	u.attributes(next, before, after, "validate-with")
+	u.revertAttributes(next, before, after, "validate-with")
 	conf := func(root *etree.Element) *etree.Element { return document.Child(root, "configuration") }
 	if conf(next) == nil || conf(before) == nil || conf(after) == nil {
 		return nil, fmt.Errorf("%w: there is no configuration", ErrConflict)
 	}
-	u.element(conf(next), conf(before), conf(after))
+	u.revertElement(conf(next), conf(before), conf(after))
 	if u.err != nil {
 		return nil, u.err
 	}
@@ -34,15 +34,15 @@ func Undo(now, before, after *etree.Element) (*etree.Element, error) {
 
 type undoer struct{ err error }
 
-func (u *undoer) conflict(e *etree.Element, format string, args ...any) {
+func (u *undoer) recordConflict(e *etree.Element, format string, args ...any) {
 	if u.err == nil {
 		u.err = fmt.Errorf("%w: %s %s", ErrConflict, document.Path(e), fmt.Sprintf(format, args...))
 	}
 }
 
-// Method element reverts the change to one element. It takes three versions of the
+// revertElement reverts the change to one element. It takes three versions of the
 // element: the current one, the one before the change, and the one after it.
-func (u *undoer) element(now, before, after *etree.Element) {
+func (u *undoer) revertElement(now, before, after *etree.Element) {
 	if document.Equal(before, after) {
 		return
 	}
@@ -52,34 +52,34 @@ func (u *undoer) element(now, before, after *etree.Element) {
 			names = append(names, e.Attr[i].FullKey())
 		}
 	}
-	u.attributes(now, before, after, names...)
-	was, is, here := listed(before), listed(after), listed(now)
+	u.revertAttributes(now, before, after, names...)
+	was, is, here := indexChildren(before), indexChildren(after), indexChildren(now)
 	for _, k := range is.keys {
 		if _, stays := was.at[k]; !stays {
-			u.added(now, here.at[k], is.at[k])
+			u.revertAddition(now, here.at[k], is.at[k])
 		}
 	}
-	u.order(now, was, is)
+	u.revertOrder(now, was, is)
 	for i, k := range was.keys {
 		switch counterpart, stays := is.at[k]; {
 		case !stays:
-			u.removed(now, here.at[k], was, i)
+			u.revertRemoval(now, here.at[k], was, i)
 		case here.at[k] != nil:
-			u.element(here.at[k], was.at[k], counterpart)
+			u.revertElement(here.at[k], was.at[k], counterpart)
 		case !document.Equal(was.at[k], counterpart):
-			u.conflict(now, "no longer contains %s", name(counterpart))
+			u.recordConflict(now, "no longer contains %s", describeElement(counterpart))
 		}
 	}
 	if a, b := text(before), text(after); a != b {
 		if text(now) != b {
-			u.conflict(now, "now has different text")
+			u.recordConflict(now, "now has different text")
 			return
 		}
 		setText(now, a)
 	}
 }
 
-func (u *undoer) attributes(now, before, after *etree.Element, names ...string) {
+func (u *undoer) revertAttributes(now, before, after *etree.Element, names ...string) {
 	for _, n := range names {
 		was, had := document.Lookup(before, n)
 		is, has := document.Lookup(after, n)
@@ -90,7 +90,7 @@ func (u *undoer) attributes(now, before, after *etree.Element, names ...string) 
 		switch {
 		case there == had && v == was: // already reverted
 		case there != has || v != is:
-			u.conflict(now, "has %s=%q now, not %q", n, v, is)
+			u.recordConflict(now, "has %s=%q now, not %q", n, v, is)
 		case had:
 			document.Set(now, n, was)
 		default:
@@ -99,29 +99,29 @@ func (u *undoer) attributes(now, before, after *etree.Element, names ...string) 
 	}
 }
 
-// Method added removes an element that the change added.
-func (u *undoer) added(now, here, counterpart *etree.Element) {
+// revertAddition removes an element that the change added.
+func (u *undoer) revertAddition(now, here, counterpart *etree.Element) {
 	switch {
 	case here == nil:
 	case !document.Equal(here, counterpart):
-		u.conflict(here, "was modified after it was added")
+		u.recordConflict(here, "was modified after it was added")
 	default:
 		now.RemoveChild(here)
 	}
 }
 
-// Method removed restores an element that the change removed. The element is inserted
+// revertRemoval restores an element that the change removed. The element is inserted
 // after the sibling that used to precede it.
-func (u *undoer) removed(now, here *etree.Element, was list, i int) {
+func (u *undoer) revertRemoval(now, here *etree.Element, was childList, i int) {
 	e := was.at[was.keys[i]]
 	if here != nil {
 		if !document.Equal(here, e) {
-			u.conflict(here, "was added again with different content")
+			u.recordConflict(here, "was added again with different content")
 		}
 		return
 	}
 	at := 0
-	present := listed(now)
+	present := indexChildren(now)
 	for _, k := range slices.Backward(was.keys[:i]) {
 		if before := present.at[k]; before != nil {
 			at = before.Index() + 1
@@ -131,22 +131,22 @@ func (u *undoer) removed(now, here *etree.Element, was list, i int) {
 	now.InsertChildAt(at, document.Clone(e))
 }
 
-// order restores the order of the children if the change had altered it.
-func (u *undoer) order(now *etree.Element, was, is list) {
-	both := func(l, other list) []key {
-		return slices.DeleteFunc(slices.Clone(l.keys), func(k key) bool { return other.at[k] == nil })
+// revertOrder restores the order of the children if the change had altered it.
+func (u *undoer) revertOrder(now *etree.Element, was, is childList) {
+	both := func(l, other childList) []childKey {
+		return slices.DeleteFunc(slices.Clone(l.keys), func(k childKey) bool { return other.at[k] == nil })
 	}
 	old, changed := both(was, is), both(is, was)
 	if slices.Equal(old, changed) {
 		return
 	}
-	here := listed(now)
-	present := slices.DeleteFunc(slices.Clone(here.keys), func(k key) bool { return is.at[k] == nil || was.at[k] == nil })
+	here := indexChildren(now)
+	present := slices.DeleteFunc(slices.Clone(here.keys), func(k childKey) bool { return is.at[k] == nil || was.at[k] == nil })
 	if slices.Equal(present, old) {
 		return
 	}
 	if !slices.Equal(present, changed) {
-		u.conflict(now, "was reordered again")
+		u.recordConflict(now, "was reordered again")
 		return
 	}
 	children := slices.Clone(now.Child)
@@ -161,22 +161,22 @@ func (u *undoer) order(now *etree.Element, was, is list) {
 	}
 }
 
-// key identifies an element among its siblings.
-type key struct {
+// childKey identifies an element among its siblings.
+type childKey struct {
 	tag, id string
 	nth     int
 }
 
-type list struct {
-	keys []key
-	at   map[key]*etree.Element
+type childList struct {
+	keys []childKey
+	at   map[childKey]*etree.Element
 }
 
-func listed(e *etree.Element) list {
-	l := list{at: map[key]*etree.Element{}}
-	seen := map[key]int{}
+func indexChildren(e *etree.Element) childList {
+	l := childList{at: map[childKey]*etree.Element{}}
+	seen := map[childKey]int{}
 	for c := range document.Children(e, "") {
-		k := key{tag: c.FullTag(), id: document.ID(c)}
+		k := childKey{tag: c.FullTag(), id: document.ID(c)}
 		if k.id == "" {
 			k.id = document.Get(c, "id-ref")
 		}
@@ -207,8 +207,8 @@ func setText(e *etree.Element, s string) {
 	}
 }
 
-// name returns a short description of an element, such as "primitive web".
-func name(e *etree.Element) string {
+// describeElement returns a short description of an element, such as "primitive web".
+func describeElement(e *etree.Element) string {
 	if id := document.ID(e); id != "" {
 		return e.Tag + " " + id
 	}

@@ -73,7 +73,7 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 	for _, r := range pool {
 		unplaced[document.ID(r)] = r
 	}
-	placements := m.placements(flat)
+	placements := m.chooseParents(flat)
 	var fill func(e *etree.Element) *etree.Element
 	fill = func(e *etree.Element) *etree.Element {
 		out := shallowCopy(e)
@@ -107,9 +107,9 @@ func (m *merger) assemble(flat *etree.Element) *etree.Element {
 	return out
 }
 
-// placements chooses one parent for each resource. If the change puts a resource in one
+// chooseParents chooses one parent for each resource. If the change puts a resource in one
 // place and the target document has it in another, the change wins.
-func (m *merger) placements(flat *etree.Element) map[string]*etree.Element {
+func (m *merger) chooseParents(flat *etree.Element) map[string]*etree.Element {
 	out := map[string]*etree.Element{}
 	for member := range document.All(flat, tagMember) {
 		id := document.ID(member)
@@ -123,23 +123,23 @@ func (m *merger) placements(flat *etree.Element) map[string]*etree.Element {
 	return out
 }
 
-// A key identifies an element among its siblings.
-type key struct {
+// A childKey identifies an element among its siblings.
+type childKey struct {
 	tag, name string
 	nth       int
 }
 
 // siblings holds the children of an element in order, with their keys.
 type siblings struct {
-	keys []key
-	at   map[key]*etree.Element
+	keys []childKey
+	at   map[childKey]*etree.Element
 }
 
 func childrenOf(e *etree.Element) siblings {
-	s := siblings{at: map[key]*etree.Element{}}
-	seen := map[key]int{}
+	s := siblings{at: map[childKey]*etree.Element{}}
+	seen := map[childKey]int{}
 	for c := range document.Children(e, "") {
-		k := key{tag: c.Tag, name: cmp.Or(document.ID(c), document.Get(c, "id-ref"))}
+		k := childKey{tag: c.Tag, name: cmp.Or(document.ID(c), document.Get(c, "id-ref"))}
 		switch {
 		case c.Tag == "nvpair":
 			k.name = cmp.Or(document.Get(c, "name"), k.name)
@@ -153,7 +153,7 @@ func childrenOf(e *etree.Element) siblings {
 	return s
 }
 
-// Method shared returns the keys that s, a and b have in common, ordered as in s.
-func (s siblings) shared(a, b siblings) []key {
-	return slices.DeleteFunc(slices.Clone(s.keys), func(k key) bool { return a.at[k] == nil || b.at[k] == nil })
+// commonKeys returns the keys that s, a and b have in common, ordered as in s.
+func (s siblings) commonKeys(a, b siblings) []childKey {
+	return slices.DeleteFunc(slices.Clone(s.keys), func(k childKey) bool { return a.at[k] == nil || b.at[k] == nil })
 }

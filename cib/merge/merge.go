@@ -62,7 +62,7 @@ func (c Change) Empty() bool { return document.Equal(c.before, c.after) }
 func (c Change) Apply(root *etree.Element) (*etree.Element, []Conflict) {
 	m := merger{added: map[*etree.Element]bool{}}
 	flat := flatten(root)
-	m.element(flat, c.before, c.after)
+	m.mergeElement(flat, c.before, c.after)
 	next := shallowCopy(root)
 	next.AddChild(m.assemble(flat))
 	for _, token := range root.Child {
@@ -97,8 +97,8 @@ type merger struct {
 	added     map[*etree.Element]bool // elements that the change added
 }
 
-// conflict records a conflict at an element of a flat configuration.
-func (m *merger) conflict(e *etree.Element, attribute string, gone bool) {
+// recordConflict records a conflict at an element of a flat configuration.
+func (m *merger) recordConflict(e *etree.Element, attribute string, gone bool) {
 	if e.Tag == "nvpair" {
 		attribute = document.Get(e, "name")
 	}
@@ -109,31 +109,31 @@ func (m *merger) conflict(e *etree.Element, attribute string, gone bool) {
 	m.conflicts = append(m.conflicts, Conflict{cmp.Or(document.ID(object), object.Tag), attribute, gone})
 }
 
-// Method element merges the change to one element. It compares the element's versions
+// mergeElement merges the change to one element. It compares the element's versions
 // from before and after the change, and applies the difference to the current version.
-func (m *merger) element(now, before, after *etree.Element) {
+func (m *merger) mergeElement(now, before, after *etree.Element) {
 	if before.Tag != after.Tag {
 		now.Tag = after.Tag
 	}
-	m.attributes(now, before, after)
+	m.mergeAttributes(now, before, after)
 	was, is, here := childrenOf(before), childrenOf(after), childrenOf(now)
-	m.order(now, was, is, here)
+	m.mergeOrder(now, was, is, here)
 	for _, k := range was.keys {
 		switch {
 		case is.at[k] == nil:
-			m.remove(here.at[k], was.at[k])
+			m.mergeRemoval(here.at[k], was.at[k])
 		case document.Equal(was.at[k], is.at[k]):
 		case here.at[k] == nil:
-			m.conflict(is.at[k], "", true)
+			m.recordConflict(is.at[k], "", true)
 		default:
-			m.element(here.at[k], was.at[k], is.at[k])
+			m.mergeElement(here.at[k], was.at[k], is.at[k])
 		}
 	}
 	at := 0 // insertion index: after the preceding sibling in the change
 	for _, k := range is.keys {
 		e := here.at[k]
 		if was.at[k] == nil {
-			e = m.add(now, at, e, is.at[k])
+			e = m.mergeAddition(now, at, e, is.at[k])
 		}
 		if e != nil {
 			at = e.Index() + 1
@@ -141,7 +141,7 @@ func (m *merger) element(now, before, after *etree.Element) {
 	}
 }
 
-func (m *merger) attributes(now, before, after *etree.Element) {
+func (m *merger) mergeAttributes(now, before, after *etree.Element) {
 	for _, a := range slices.Concat(before.Attr, after.Attr) {
 		name := a.FullKey()
 		was, had := document.Lookup(before, name)
@@ -151,7 +151,7 @@ func (m *merger) attributes(now, before, after *etree.Element) {
 			continue
 		}
 		if there != had || v != was {
-			m.conflict(now, name, false)
+			m.recordConflict(now, name, false)
 		}
 		if has {
 			document.Set(now, name, is)
@@ -171,19 +171,19 @@ func isContainer(e *etree.Element) bool {
 	return len(e.Attr) == 0 && e.Tag != "fencing-topology"
 }
 
-// Method add inserts an element that the change created, and returns the element that
-// ends up in the tree. The "here" argument is the element with the same key in the target
-// document, or nil if there is none.
-func (m *merger) add(parent *etree.Element, at int, here, e *etree.Element) *etree.Element {
+// mergeAddition inserts an element that the change created, and returns the element that ends
+// up in the tree. The argument here is the element with the same key in the target document,
+// or nil if there is none.
+func (m *merger) mergeAddition(parent *etree.Element, at int, here, e *etree.Element) *etree.Element {
 	switch {
 	case here == nil:
 	case document.Equal(here, e), e.Tag == "nvpair" && document.Get(here, "value") == document.Get(e, "value"):
 		return here
 	case isContainer(e) && isContainer(here):
-		m.element(here, document.New(e.Tag), e)
+		m.mergeElement(here, document.New(e.Tag), e)
 		return here
 	default:
-		m.conflict(here, "", false)
+		m.recordConflict(here, "", false)
 		at = here.Index()
 		parent.RemoveChildAt(at)
 	}
@@ -193,33 +193,34 @@ func (m *merger) add(parent *etree.Element, at int, here, e *etree.Element) *etr
 	return e
 }
 
-// Method remove deletes an element that the change deleted. It takes two versions of
+// mergeRemoval deletes an element that the change deleted. It takes two versions of
 // the element: the one in the target document, and the one from before the change.
-func (m *merger) remove(here, was *etree.Element) {
+func (m *merger) mergeRemoval(here, was *etree.Element) {
 	switch {
 	case here == nil:
 		return
 	case document.Equal(here, was):
 	case isContainer(was):
-		if m.element(here, was, shallowCopy(was)); len(here.Child) > 0 {
+		m.mergeElement(here, was, shallowCopy(was))
+		if len(here.Child) > 0 {
 			return
 		}
 	default:
-		m.conflict(here, "", true)
+		m.recordConflict(here, "", true)
 	}
 	here.Parent().RemoveChild(here)
 }
 
-// order reorders an element's children as the change did. It moves only the children that
+// mergeOrder reorders an element's children as the change did. It moves only the children that
 // exist in all three versions: before the change, after the change, and in the target
 // document.
-func (m *merger) order(now *etree.Element, was, is, here siblings) {
-	old, wanted, present := was.shared(is, here), is.shared(was, here), here.shared(was, is)
+func (m *merger) mergeOrder(now *etree.Element, was, is, here siblings) {
+	old, wanted, present := was.commonKeys(is, here), is.commonKeys(was, here), here.commonKeys(was, is)
 	if slices.Equal(old, wanted) || slices.Equal(present, wanted) {
 		return
 	}
 	if !slices.Equal(present, old) {
-		m.conflict(now, "", false)
+		m.recordConflict(now, "", false)
 	}
 	for i, k := range present {
 		now.Child[here.at[k].Index()] = here.at[wanted[i]]

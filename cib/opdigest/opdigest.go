@@ -19,8 +19,8 @@ func MetaName(meta string) string {
 	return MetaPrefix + strings.ReplaceAll(meta, "-", "_")
 }
 
-// notParameters lists the names that are always excluded from a digest.
-var notParameters = map[string]bool{
+// excludedNames lists the names that are always excluded from a digest.
+var excludedNames = map[string]bool{
 	"id": true, "crm_feature_set": true, "op-digest": true, "on_node": true, "on_node_uuid": true, "pcmk_external_ip": true,
 }
 
@@ -33,7 +33,7 @@ func Filter(params map[string]string) map[string]string {
 		recurring = true
 	}
 	for k, v := range params {
-		if notParameters[k] || (strings.HasPrefix(k, MetaPrefix) && !(recurring && k == MetaPrefix+"timeout")) {
+		if excludedNames[k] || (strings.HasPrefix(k, MetaPrefix) && !(recurring && k == MetaPrefix+"timeout")) {
 			continue
 		}
 		out[k] = v
@@ -51,7 +51,7 @@ func Sum(params map[string]string) string { return sum(params, escape) }
 func Foreign(params map[string]string) []string {
 	for _, v := range params {
 		if strings.ContainsAny(v, "\t\n\r'") {
-			return []string{sum(params, escapeClassic), sum(params, escapeLater)}
+			return []string{sum(params, escapeBefore218), sum(params, escapeSince218)}
 		}
 	}
 	return nil
@@ -61,7 +61,7 @@ func Foreign(params map[string]string) []string {
 // one that Quorate uses, the one of Pacemaker up to 2.1.7, and the one of later Pacemaker
 // releases.
 func Escapes() []func(*strings.Builder, string) {
-	return []func(*strings.Builder, string){escape, escapeClassic, escapeLater}
+	return []func(*strings.Builder, string){escape, escapeBefore218, escapeSince218}
 }
 
 func sum(params map[string]string, escape func(*strings.Builder, string)) string {
@@ -90,24 +90,24 @@ func All(params map[string]string) string { return Sum(Filter(params)) }
 // Only returns the digest of the named parameters. It is the op-restart-digest if names lists the
 // parameters that force a restart.
 func Only(params map[string]string, names []string) string {
-	return Sum(keep(Filter(params), names, true))
+	return Sum(filterByName(Filter(params), names, true))
 }
 
 // Without returns the digest of all parameters except the named ones. It is the op-secure-digest if names
 // lists the private parameters.
 func Without(params map[string]string, names []string) string {
-	return Sum(keep(Filter(params), names, false))
+	return Sum(filterByName(Filter(params), names, false))
 }
 
-// Function keep filters params in place. If the argument "among" is true, it keeps
-// only the named parameters. If that argument is false, it keeps all the others.
-func keep(params map[string]string, names []string, among bool) map[string]string {
+// filterByName filters params in place. It keeps only the named parameters if keepNamed is
+// true, and all the others otherwise.
+func filterByName(params map[string]string, names []string, keepNamed bool) map[string]string {
 	set := make(map[string]bool, len(names))
 	for _, n := range names {
 		set[n] = true
 	}
 	for k := range params {
-		if set[k] != among {
+		if set[k] != keepNamed {
 			delete(params, k)
 		}
 	}
@@ -138,8 +138,8 @@ func escape(b *strings.Builder, s string) {
 	}
 }
 
-// escapeLater escapes a value as Pacemaker 2.1.8 and later do.
-func escapeLater(b *strings.Builder, s string) {
+// escapeSince218 escapes a value as Pacemaker 2.1.8 and later do.
+func escapeSince218(b *strings.Builder, s string) {
 	var own strings.Builder
 	escape(&own, s)
 	_, _ = laterReferences.WriteString(b, own.String()) // writing to a strings.Builder cannot fail
@@ -147,9 +147,9 @@ func escapeLater(b *strings.Builder, s string) {
 
 var laterReferences = strings.NewReplacer("&#x9;", "&#x09;", "&#xA;", "&#x0A;", "&#xD;", "&#x0D;")
 
-// escapeClassic escapes a value as Pacemaker 2.1.7 and earlier do. Those releases stop
+// escapeBefore218 escapes a value as Pacemaker 2.1.7 and earlier do. Those releases stop
 // escaping at the first non-ASCII character.
-func escapeClassic(b *strings.Builder, s string) {
+func escapeBefore218(b *strings.Builder, s string) {
 	end := strings.IndexFunc(s, func(r rune) bool { return r >= 0x80 })
 	if end < 0 {
 		end = len(s)

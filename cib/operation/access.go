@@ -30,9 +30,9 @@ func View(root *etree.Element, u acl.User) (*etree.Element, error) {
 	return nil, &cib.Error{Code: cib.CodeNoPriv, Op: cib.OpQuery, Msg: msgDenied}
 }
 
-// allowed runs the operation on the document and checks that the ACLs permit the user to
+// runWithACLs runs the operation on the document and checks that the ACLs permit the user to
 // make the resulting changes.
-func (w *writer) allowed() error {
+func (w *writer) runWithACLs() error {
 	rules, bound := acl.Of(w.old, acl.User{Name: w.req.User, Groups: w.req.Groups})
 	if !bound || w.meta.Decided {
 		return w.run()
@@ -40,23 +40,23 @@ func (w *writer) allowed() error {
 	real := w.old
 	w.guard = rules.Guard(real)
 	if w.req.Op == cib.OpUpgrade && w.guard.Hides() {
-		return w.denied(fmt.Errorf("%w: to upgrade what is hidden", acl.ErrDenied))
+		return w.deniedError(fmt.Errorf("%w: to upgrade what is hidden", acl.ErrDenied))
 	}
 	w.old = w.guard.Document()
-	w.begin(w.old)
+	w.startDraft(w.old)
 	if err := w.run(); err != nil {
 		return err
 	}
 	w.old, w.root = real, document.Clone(w.root)
 	if err := w.guard.Check(w.root); err != nil {
-		return w.denied(err)
+		return w.deniedError(err)
 	}
 	return nil
 }
 
-// denied returns the error for an ACL violation. Clients see only Pacemaker's message. The reason goes to
-// the log, because it may name elements that the user cannot read.
-func (w *writer) denied(reason error) error {
+// deniedError returns the error for an ACL violation. Clients see only Pacemaker's message.
+// The reason goes to the log, because it may name elements that the user cannot read.
+func (w *writer) deniedError(reason error) error {
 	return fmt.Errorf("%w (user %s: %w)", w.refuse(cib.CodeNoPriv, msgDenied), w.req.User, reason)
 }
 

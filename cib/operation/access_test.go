@@ -37,7 +37,7 @@ func anyThing(t *rapid.T, id string) *etree.Element {
 
 // anyOperand returns a new element, or a possibly modified copy of one in the document.
 func anyOperand(t *rapid.T, root *etree.Element) *etree.Element {
-	all := valued(root)
+	all := elementsWithValue(root)
 	if len(all) == 0 || rapid.IntRange(0, 3).Draw(t, "new") == 0 {
 		return anyThing(t, fmt.Sprint("n", rapid.IntRange(0, 3).Draw(t, "new id")))
 	}
@@ -45,8 +45,8 @@ func anyOperand(t *rapid.T, root *etree.Element) *etree.Element {
 	return document.New(e.Tag, "id", document.ID(e), "class", pick(t, classes, "class"), "v", pick(t, secrets, "value"))
 }
 
-// valued lists the elements that have a value attribute, which may hold a secret.
-func valued(root *etree.Element) []*etree.Element {
+// elementsWithValue lists the elements that have a value attribute, which may hold a secret.
+func elementsWithValue(root *etree.Element) []*etree.Element {
 	var all []*etree.Element
 	for e := range document.All(root, "") {
 		if document.Get(e, "v") != "" {
@@ -70,7 +70,7 @@ func anyDocument(t *rapid.T) *etree.Element {
 		places = append(places, e)
 	}
 	document.Add(document.Section(root, "status"), "lrm_rsc_op", "id", "h")
-	digest(root)
+	setFakeDigest(root)
 	acls := document.Add(document.Section(root, "configuration"), "acls")
 	document.Add(document.Add(acls, "acl_target", "id", "u"), "role", "id", "r")
 	role := document.Add(acls, "acl_role", "id", "r")
@@ -89,8 +89,8 @@ func anyDocument(t *rapid.T) *etree.Element {
 	return root
 }
 
-// digest stores a fake digest of each resource's parameters in the operation history.
-func digest(root *etree.Element) {
+// setFakeDigest stores a fake digest of each resource's parameters in the operation history.
+func setFakeDigest(root *etree.Element) {
 	sum := ""
 	for nv := range document.All(document.Section(root, "resources"), "nvpair") {
 		sum += document.Get(nv, "v")
@@ -138,7 +138,7 @@ func anyRequest(t *rapid.T, root *etree.Element) cib.Request {
 // anyEdit returns a randomly edited copy of the document, or the patchset for those edits.
 func anyEdit(t *rapid.T, root *etree.Element, asPatch bool) *etree.Element {
 	next := document.Clone(root)
-	all := valued(next)
+	all := elementsWithValue(next)
 	for range rapid.IntRange(0, min(2, len(all))).Draw(t, "edits") {
 		e := rapid.SampledFrom(all).Draw(t, "edited element")
 		switch rapid.IntRange(0, 3).Draw(t, "edit") {
@@ -166,8 +166,8 @@ func anyEdit(t *rapid.T, root *etree.Element, asPatch bool) *etree.Element {
 	return document.New("diff", "format", "2")
 }
 
-// answer formats everything that a client learns from a request.
-func answer(res cib.Result, err error) string {
+// formatAnswer formats everything that a client learns from a request.
+func formatAnswer(res cib.Result, err error) string {
 	if ce, ok := errors.AsType[*cib.Error](err); ok {
 		return fmt.Sprintf("%d %s\n%s", ce.Code, ce.Msg, ce.Output)
 	}
@@ -185,13 +185,13 @@ func seen(root *etree.Element) string {
 // execute runs a request and returns the resulting document and the client's answer.
 func execute(root *etree.Element, req cib.Request) (*etree.Element, string) {
 	if req.Op == cib.OpQuery {
-		return root, answer(Query(root, req))
+		return root, formatAnswer(Query(root, req))
 	}
 	out, err := Apply(root, req, meta())
 	if err != nil {
-		return root, answer(cib.Result{}, err)
+		return root, formatAnswer(cib.Result{}, err)
 	}
-	return out.Root, answer(out.Result, nil)
+	return out.Root, formatAnswer(out.Result, nil)
 }
 
 // rights returns user u's right to each element, by id.
@@ -214,7 +214,7 @@ func TestRequestsNeverRevealHiddenContent(t *testing.T) {
 				document.Set(e, "v", secrets[1-strings.Index("01", v)])
 			}
 		}
-		digest(other)
+		setFakeDigest(other)
 		for range rapid.IntRange(1, 4).Draw(t, "requests") {
 			req := anyRequest(t, rapid.SampledFrom([]*etree.Element{one, other}).Draw(t, "guess"))
 			var a, b string
@@ -230,8 +230,9 @@ func TestRequestsNeverRevealHiddenContent(t *testing.T) {
 	})
 }
 
-// twice reports whether any id occurs twice. Schemas forbid that, and this test identifies elements by id.
-func twice(root *etree.Element) bool {
+// hasDuplicateID reports whether any id occurs twice. Schemas forbid that, and this test
+// identifies elements by id.
+func hasDuplicateID(root *etree.Element) bool {
 	ids := map[string]bool{}
 	for e := range document.All(root, "") {
 		id, has := document.Lookup(e, "id")
@@ -246,21 +247,21 @@ func twice(root *etree.Element) bool {
 	return false
 }
 
-// The kept helper lists the ids of the elements that the user may not write, in document
+// protectedIDs lists the ids of the elements that the user may not write, in document
 // order.
-func kept(root *etree.Element, rights map[string]acl.Right) []string {
+func protectedIDs(root *etree.Element, rights map[string]acl.Right) []string {
 	var ids []string
 	for e := range document.All(root, "") {
-		if r, known := rights[document.ID(e)]; known && document.ID(e) != "" && r != acl.Write && !inOwn(e, rights) {
+		if r, known := rights[document.ID(e)]; known && document.ID(e) != "" && r != acl.Write && !hasWritableAncestor(e, rights) {
 			ids = append(ids, document.ID(e))
 		}
 	}
 	return ids
 }
 
-// inOwn reports whether an element has an ancestor that the user may write. The user can
-// move such an element by moving that ancestor.
-func inOwn(e *etree.Element, rights map[string]acl.Right) bool {
+// hasWritableAncestor reports whether an element has an ancestor that the user may write.
+// The user can move such an element by moving that ancestor.
+func hasWritableAncestor(e *etree.Element, rights map[string]acl.Right) bool {
 	for e = e.Parent(); e != nil; e = e.Parent() {
 		if rights[document.ID(e)] == acl.Write && document.ID(e) != "" {
 			return true
@@ -275,9 +276,9 @@ func TestRequestsNeverChangeProtectedContent(t *testing.T) {
 		before := anyDocument(t)
 		for range 30 {
 			req := anyRequest(t, before)
-			if after, _ := execute(before, req); after != before && !twice(after) {
+			if after, _ := execute(before, req); after != before && !hasDuplicateID(after) {
 				done++
-				denied(t, before, after, req)
+				checkNoForbiddenChange(t, before, after, req)
 			}
 		}
 	})
@@ -286,8 +287,8 @@ func TestRequestsNeverChangeProtectedContent(t *testing.T) {
 	}
 }
 
-// The denied helper fails the test if the request made a forbidden change.
-func denied(t *rapid.T, before, after *etree.Element, req cib.Request) {
+// checkNoForbiddenChange fails the test if the request made a forbidden change.
+func checkNoForbiddenChange(t *rapid.T, before, after *etree.Element, req cib.Request) {
 	was, is := rights(before), acl.List(before, acl.User{Name: "u"}).On(after)
 	old, now := document.NewIndex(before), document.NewIndex(after)
 	for id, e := range old {
@@ -297,8 +298,8 @@ func denied(t *rapid.T, before, after *etree.Element, req cib.Request) {
 			t.Fatalf("%s %s changed %s", req.Op, req.Data, document.Path(e))
 		}
 	}
-	if a, b := kept(before, was), kept(after, was); !slices.Equal(a, b) {
-		t.Fatalf("%s %s moved what is not the user's: %v, %v", req.Op, req.Data, a, b)
+	if a, b := protectedIDs(before, was), protectedIDs(after, was); !slices.Equal(a, b) {
+		t.Fatalf("%s %s reordered protected elements from %v to %v", req.Op, req.Data, a, b)
 	}
 	for id, n := range now {
 		if e := old[id]; (e == nil || !document.SameAttrs(n, e)) && is.To(n) != acl.Write && len(n.Attr) > 1 {

@@ -9,14 +9,14 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Lists with up to this many children are searched linearly, without an index.
-const few = 4
+// maxLinearSearch is the largest number of children that is searched linearly, without an index.
+const maxLinearSearch = 4
 
 // A childIndex looks up an element's children without scanning them each time. It gives
 // the same results as the find function.
 type childIndex struct {
 	byID  map[[2]string]*etree.Element // for each tag and id to look up, the first matching child
-	byTag map[string]*etree.Element    // the same for tags that are looked up without an id
+	byTag map[string]*etree.Element    // for each tag to look up without an id, the first matching child
 }
 
 // indexChildren builds an index of parent's children. The index covers only the tags and

@@ -22,7 +22,7 @@ func (w *writer) create() error {
 	if err != nil {
 		return err
 	}
-	if w.whole() || in.Tag == "cib" {
+	if w.targetsWholeCIB() || in.Tag == "cib" {
 		return w.modify() // no section was given, so treat the request as a modify
 	}
 	parent := w.draft.Edit(w.section())
@@ -40,7 +40,7 @@ func (w *writer) create() error {
 	return nil
 }
 
-// Method items returns the elements that a request operates on. If the request's data
+// items returns the elements that a request operates on. If the request's data
 // is a whole section, these are the section's children. Otherwise the data itself is the
 // only item.
 func (w *writer) items(in *etree.Element) []*etree.Element {
@@ -68,7 +68,7 @@ func add(parent, item *etree.Element) {
 	c := document.Clone(item)
 	for e := range document.All(c, "") {
 		for i := range e.Attr {
-			e.Attr[i].Value = compute(e.Attr[i].Key, e.Attr[i].Value, "")
+			e.Attr[i].Value = applyIncrement(e.Attr[i].Key, e.Attr[i].Value, "")
 		}
 	}
 	document.Append(parent, c)
@@ -100,21 +100,21 @@ func (w *writer) modify() error {
 	return nil
 }
 
-// Method search finds the first element that has the same tag as the request's data
+// search finds the first element that has the same tag as the request's data
 // and satisfies the predicate. It returns the trail to that element. If the schema
 // guarantees that the id is unique, the method tries the section's direct children first.
 func (w *writer) search(from document.Trail, in *etree.Element, fits func(e, in *etree.Element) bool) document.Trail {
-	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.books.Unique(in) {
+	if len(from) > 2 && from[1].Tag == "configuration" && w.series != nil && w.series.validator.Unique(in) {
 		if e := w.series.find(from.End(), in); e != nil && fits(e, in) {
 			return from.Down(e)
 		}
 	}
-	return from.Search(alike(in, fits))
+	return from.Search(withSameTag(in, fits))
 }
 
-// Function alike narrows a predicate, so that it matches only elements with the same
+// withSameTag narrows a predicate, so that it matches only elements with the same
 // tag as the given element.
-func alike(in *etree.Element, fits func(e, in *etree.Element) bool) func(*etree.Element) bool {
+func withSameTag(in *etree.Element, fits func(e, in *etree.Element) bool) func(*etree.Element) bool {
 	return func(e *etree.Element) bool { return e.Tag == in.Tag && fits(e, in) }
 }
 
@@ -126,16 +126,16 @@ func sameIdentity(e, in *etree.Element) bool {
 	return e.Space == in.Space && hasA == hasB && a == b
 }
 
-// Function named reports whether e has the same namespace as the element from the
+// matchesID reports whether e has the same namespace as the element from the
 // request. If that element has an id, the ids must match too.
-func named(e, in *etree.Element) bool {
+func matchesID(e, in *etree.Element) bool {
 	id, has := document.Lookup(in, "id")
 	return e.Space == in.Space && (!has || document.ID(e) == id)
 }
 
-// Function matches compares e with the element from the request. It reports whether e
+// matchesAttrs compares e with the element from the request. It reports whether e
 // has the same namespace and all the requested attribute values.
-func matches(e, in *etree.Element) bool {
+func matchesAttrs(e, in *etree.Element) bool {
 	if e.Space != in.Space {
 		return false
 	}
@@ -155,11 +155,11 @@ func (w *writer) merge(to document.Trail, in *etree.Element) {
 	for i := range in.Attr {
 		a := &in.Attr[i]
 		was, has := document.Lookup(now(), a.FullKey())
-		if is := compute(a.Key, a.Value, was); !has || is != was {
+		if is := applyIncrement(a.Key, a.Value, was); !has || is != was {
 			document.Set(w.draft.Edit(to), a.FullKey(), is)
 		}
 	}
-	if len(in.Child) > few {
+	if len(in.Child) > maxLinearSearch {
 		w.mergeMany(to, in, indexChildren(now(), in))
 		return
 	}
@@ -185,9 +185,9 @@ func (w *writer) mergeMany(to document.Trail, in *etree.Element, there *childInd
 	}
 }
 
-// compute evaluates "name++", "name+=n" and "name-=n" against the old value of the attribute name. It
-// returns any other value unchanged.
-func compute(name, value, old string) string {
+// applyIncrement evaluates "name++", "name+=n" and "name-=n" against the old value of the
+// attribute name. It returns any other value unchanged.
+func applyIncrement(name, value, old string) string {
 	rest, ok := strings.CutPrefix(value, name)
 	if !ok {
 		return value
@@ -260,33 +260,33 @@ func (w *writer) replace() error {
 		return w.replaceAll(in)
 	}
 	from := document.Trail{w.root}
-	if !w.whole() && in.Tag != w.req.Section {
+	if !w.targetsWholeCIB() && in.Tag != w.req.Section {
 		from = w.section()
 	}
-	target := w.search(from, in, named)
+	target := w.search(from, in, matchesID)
 	if target == nil || target.End() == from.End() {
 		return w.refuse(cib.CodeNoSuch, msgNoSuch)
 	}
-	w.swap(target, in)
+	w.replaceElement(target, in)
 	return nil
 }
 
-// swap replaces the element at the end of the trail with a copy of the operand. The
+// replaceElement replaces the element at the end of the trail with a copy of the operand. The
 // replaced element must not be the root.
-func (w *writer) swap(target document.Trail, in *etree.Element) {
+func (w *writer) replaceElement(target document.Trail, in *etree.Element) {
 	parent := w.draft.Edit(target[:len(target)-1])
-	put(parent, w.draft.Now(target.End()), document.Clone(in))
+	replaceChild(parent, w.draft.Now(target.End()), document.Clone(in))
 }
 
-// put replaces one child of parent with another element.
-func put(parent, old, child *etree.Element) {
+// replaceChild replaces one child of parent with another element.
+func replaceChild(parent, old, child *etree.Element) {
 	if at := slices.Index(parent.Child, etree.Token(old)); at >= 0 {
 		parent.Child[at] = child
 	}
 }
 
 func (w *writer) replaceAll(in *etree.Element) error {
-	if !w.req.Force && older(in, w.old) {
+	if !w.req.Force && isOlder(in, w.old) {
 		return w.refuse(cib.CodeOld, msgOld)
 	}
 	next := document.Clone(in)
@@ -303,8 +303,8 @@ func (w *writer) replaceAll(in *etree.Element) error {
 			}
 		}
 	}
-	w.begin(next)
-	if w.req.Force && older(in, w.old) {
+	w.startDraft(next)
+	if w.req.Force && isOlder(in, w.old) {
 		// Keep the current version number. If the number went down, the next merge of
 		// partitions would prefer another node's outdated copy of the document.
 		a, e, n := document.Versions(w.old)
@@ -313,7 +313,7 @@ func (w *writer) replaceAll(in *etree.Element) error {
 	return nil
 }
 
-func older(a, b *etree.Element) bool {
+func isOlder(a, b *etree.Element) bool {
 	aa, ae, an := document.Versions(a)
 	ba, be, bn := document.Versions(b)
 	switch {
@@ -332,7 +332,7 @@ func (w *writer) keepStatus(next *etree.Element) {
 		return
 	}
 	if st := document.Child(next, "status"); st != nil {
-		put(next, st, old)
+		replaceChild(next, st, old)
 		return
 	}
 	document.Append(next, old)
@@ -348,7 +348,7 @@ func (w *writer) delete() error {
 	}
 	parent := w.section()
 	for _, item := range w.items(in) {
-		fits := alike(item, matches)
+		fits := withSameTag(item, matchesAttrs)
 		if found := parent.Search(func(e *etree.Element) bool { return e != parent.End() && fits(e) }); found != nil {
 			w.remove(found)
 			parent[len(parent)-1] = w.draft.Now(parent.End())
@@ -374,14 +374,14 @@ func (w *writer) erase() error {
 	if w.meta.KeepStatus {
 		w.keepStatus(next)
 	}
-	w.begin(next)
+	w.startDraft(next)
 	return nil
 }
 
 func (w *writer) upgrade() error {
 	with := document.Get(w.root, "validate-with")
 	to := schema.Target(with)
-	if with == to || w.legacy() && to != schema.Latest() {
+	if with == to || w.isLegacyMode() && to != schema.Latest() {
 		return nil
 	}
 	if with == "none" {
@@ -389,9 +389,9 @@ func (w *writer) upgrade() error {
 	} else {
 		up, err := schema.Upgrade(document.Clone(w.root), to)
 		if err != nil {
-			return w.refuse(cib.CodeConfig, msgUpgrade+": "+err.Error()+listed(up.Faults))
+			return w.refuse(cib.CodeConfig, msgUpgrade+": "+err.Error()+formatFaults(up.Faults))
 		}
-		w.begin(up.CIB)
+		w.startDraft(up.CIB)
 	}
 	a, _, _ := document.Versions(w.root)
 	document.SetVersions(w.root, a+1, 1, 0)
@@ -418,6 +418,6 @@ func (w *writer) patch() error {
 			document.Get(next, "admin_epoch") != document.Get(w.old, "admin_epoch") ||
 			document.Get(next, "num_updates") != document.Get(w.old, "num_updates")
 	}
-	w.begin(next)
+	w.startDraft(next)
 	return nil
 }

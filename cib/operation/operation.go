@@ -40,9 +40,9 @@ const WrittenLayout = "Mon Jan _2 15:04:05 2006"
 // An Outcome is the result of applying a write to a document.
 type Outcome struct {
 	Root *etree.Element // the resulting document; the input document if nothing changed
-	// Changed reports whether the write changed anything. Config reports whether the
-	// change must be stored on disk, which is the case if it affects the configuration,
-	// the epochs, the schema or the ports for remote access.
+	// Changed reports whether the write changed anything. Config reports whether the change
+	// must be stored on disk. That is the case if it affects the configuration, the epochs,
+	// the schema or the ports for remote access.
 	Changed, Config bool
 	Result          cib.Result
 }
@@ -52,7 +52,7 @@ type writer struct {
 	req  cib.Request
 	meta Meta
 	old  *etree.Element
-	// draft builds the new document, whose root element is root.
+	// draft builds the new document. The field root is the draft's root element.
 	draft *document.Draft
 	root  *etree.Element
 	data  *etree.Element // the operand, or nil
@@ -60,7 +60,7 @@ type writer struct {
 	versioned bool
 	// guard enforces the user's ACLs. It is nil if none apply.
 	guard *acl.Guard
-	// Field series is the [Series] that the write belongs to, or nil. The fields below
+	// series is the [Series] that the write belongs to, or nil. The fields below
 	// are used to update the Series after the write.
 	series *Series
 	weight document.Weight
@@ -78,7 +78,7 @@ func Apply(root *etree.Element, req cib.Request, meta Meta) (Outcome, error) {
 }
 
 func (w *writer) write() (Outcome, error) {
-	w.begin(w.old)
+	w.startDraft(w.old)
 	if len(w.req.Data) > 0 {
 		read := document.Parse
 		if !w.meta.File { // replicas of the first release accept only UTF-8
@@ -102,21 +102,21 @@ func (w *writer) write() (Outcome, error) {
 			return Outcome{}, w.refuse(cib.CodeConfig, fmt.Sprintf("%s: unknown section %q", msgSchema, w.req.Section))
 		}
 	}
-	if err := w.allowed(); err != nil {
+	if err := w.runWithACLs(); err != nil {
 		return Outcome{}, err
 	}
 	return w.finish()
 }
 
-// begin starts a new draft from the given document.
-func (w *writer) begin(from *etree.Element) {
+// startDraft starts a new draft from the given document.
+func (w *writer) startDraft(from *etree.Element) {
 	w.draft = document.NewDraft(from)
 	w.root = w.draft.Root()
 }
 
 func (w *writer) run() error {
 	if w.req.XPath != "" {
-		return w.byXPath()
+		return w.applyToXPath()
 	}
 	switch w.req.Op {
 	case cib.OpCreate:
@@ -146,11 +146,11 @@ func (w *writer) run() error {
 	return w.refuse(cib.CodeUsage, fmt.Sprintf("Operation %q is not supported", w.req.Op))
 }
 
-// legacy reports whether the cluster includes replicas of the earliest releases, in which
+// isLegacyMode reports whether the cluster includes replicas of the earliest releases, in which
 // case all replicas must behave as those releases do. Those releases never add
 // validate-with, always set the update-* attributes, and cannot upgrade beyond
 // [schema.Latest].
-func (w *writer) legacy() bool { return w.meta.Decided }
+func (w *writer) isLegacyMode() bool { return w.meta.Decided }
 
 func (w *writer) refuse(code cib.Code, msg string) error {
 	return &cib.Error{Code: code, Op: w.req.Op, Msg: msg}
@@ -171,7 +171,7 @@ const (
 // returns only that section.
 func (w *writer) operand() (*etree.Element, error) {
 	in := w.data
-	if in != nil && in.Tag == "cib" && !w.whole() {
+	if in != nil && in.Tag == "cib" && !w.targetsWholeCIB() {
 		in = document.Section(in, w.req.Section)
 	}
 	if in == nil {
@@ -180,7 +180,7 @@ func (w *writer) operand() (*etree.Element, error) {
 	return in, nil
 }
 
-func (w *writer) whole() bool {
+func (w *writer) targetsWholeCIB() bool {
 	return w.req.Section == "" || w.req.Section == "all" || w.req.Section == "cib"
 }
 
@@ -212,22 +212,22 @@ func (w *writer) finish() (Outcome, error) {
 	if !config && !w.versioned && document.Equal(w.old, w.root) {
 		return w.outcome(w.old, false, false), nil
 	}
-	if _, ok := document.Lookup(w.old, "validate-with"); !ok && !w.legacy() {
+	if _, ok := document.Lookup(w.old, "validate-with"); !ok && !w.isLegacyMode() {
 		document.Set(w.root, "validate-with", schema.Of(w.root)) // a saved CIB may lack validate-with
 	}
-	w.count(config)
+	w.incrementVersions(config)
 	if config {
-		w.provenance()
+		w.recordLastWriter()
 	}
 	a, e, n := document.Versions(w.root)
 	oa, oe, on := document.Versions(w.old)
 	moved := a != oa || e != oe || w.rootSettingChanged()
-	if config || !w.sameRoot() {
+	if config || !w.isRootUnchanged() {
 		if err := w.validate(); err != nil {
 			return Outcome{}, err
 		}
 	}
-	if err := w.bounded(); err != nil {
+	if err := w.checkSizeLimits(); err != nil {
 		return Outcome{}, err
 	}
 	if !moved && n == on && document.Equal(w.old, w.root) {
@@ -247,11 +247,11 @@ func (w *writer) rootSettingChanged() bool {
 	})
 }
 
-// sameRoot reports whether the root element has the same attributes and the same number of
+// isRootUnchanged reports whether the root element has the same attributes and the same number of
 // children as before the write. It ignores the version numbers. If both the root element
 // and the configuration are unchanged, the write affected only the status section and
 // needs no validation.
-func (w *writer) sameRoot() bool {
+func (w *writer) isRootUnchanged() bool {
 	if len(w.root.Child) != len(w.old.Child) || len(w.root.Attr) != len(w.old.Attr) {
 		return false
 	}
@@ -293,8 +293,8 @@ func (w *writer) checkVersions() error {
 	return nil
 }
 
-// count increments the version numbers, unless the operation has set them itself.
-func (w *writer) count(config bool) {
+// incrementVersions increments the version numbers, unless the operation has set them itself.
+func (w *writer) incrementVersions(config bool) {
 	if w.versioned {
 		return
 	}
@@ -311,7 +311,7 @@ func (w *writer) count(config bool) {
 	document.SetVersions(w.root, a, e, n)
 }
 
-func (w *writer) provenance() {
+func (w *writer) recordLastWriter() {
 	if w.meta.File {
 		return
 	}
@@ -321,7 +321,7 @@ func (w *writer) provenance() {
 		{"update-client", w.meta.Client},
 		{"update-user", w.meta.User},
 	} {
-		if kv[1] == "" || !w.legacy() && !schema.Signs(document.Get(w.root, "validate-with"), kv[0]) {
+		if kv[1] == "" || !w.isLegacyMode() && !schema.Signs(document.Get(w.root, "validate-with"), kv[0]) {
 			document.Unset(w.root, kv[0])
 			continue
 		}
@@ -329,9 +329,9 @@ func (w *writer) provenance() {
 	}
 }
 
-// listed formats a list of validation errors, one per line. It includes at most
+// formatFaults formats a list of validation errors, one per line. It includes at most
 // maxReported errors.
-func listed(faults []schema.Fault) string {
+func formatFaults(faults []schema.Fault) string {
 	var b strings.Builder
 	for i, f := range faults {
 		if i == maxReported {

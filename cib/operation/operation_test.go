@@ -65,7 +65,7 @@ func TestOperationsProduceExpectedDocuments(t *testing.T) {
 				return refusal(t, err)
 			}
 			text := fmt.Sprintf("version %s changed=%t config=%t\n", out.Result.Version, out.Changed, out.Config)
-			text += changes(root, out.Root)
+			text += describeChanges(root, out.Root)
 			if !d.HasArg("forget") {
 				root = out.Root
 			}
@@ -117,8 +117,8 @@ func refusal(t *testing.T, err error) string {
 	return fmt.Sprintf("error %d: %s\n%s%s", ce.Code, ce.Msg, reason, ce.Output)
 }
 
-// changes returns a short description of the differences between two documents.
-func changes(a, b *etree.Element) string {
+// describeChanges returns a short description of the differences between two documents.
+func describeChanges(a, b *etree.Element) string {
 	diff := patch.Make(a, b)
 	if diff == nil {
 		return ""

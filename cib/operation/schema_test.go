@@ -43,7 +43,7 @@ func TestLiveCIBAcceptsOnlyUTF8(t *testing.T) {
 		t.Errorf("file: %v", err)
 	}
 	if _, err := Apply(document.Empty(""), req, meta()); err == nil {
-		t.Error("members of the first release would refuse what this one took")
+		t.Error("the live CIB accepted a Latin-1 request, which replicas of the first release would refuse")
 	}
 }
 

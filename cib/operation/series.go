@@ -15,10 +15,10 @@ import (
 // the latest document, so that the cost of a write depends on the size of the change. Passing another
 // document is correct but slower. The zero value is ready to use.
 type Series struct {
-	at     *etree.Element // the document that the other fields describe, or nil
-	weight document.Weight
-	books  *schema.Books  // nil if not computed yet
-	places map[string]int // maps the id of a section's child to the child's last known position
+	at        *etree.Element // the document that the other fields describe, or nil
+	weight    document.Weight
+	validator *schema.Books  // nil if not computed yet
+	positions map[string]int // maps the id of a section's child to the child's last known position
 }
 
 // Next applies a write like [Apply], but the result shares its unchanged elements with root (see [document.Draft]).
@@ -40,29 +40,29 @@ func (s *Series) Next(root *etree.Element, req cib.Request, meta Meta) (Outcome,
 // validate checks the new document against its schema.
 func (w *writer) validate() error {
 	if w.series == nil {
-		return w.faulty(schema.Validate(w.root, nil))
+		return w.validationError(schema.Validate(w.root, nil))
 	}
-	if b := w.series.books; b != nil {
+	if b := w.series.validator; b != nil {
 		if commit, ok := b.Next(w.old, w.root); ok {
 			w.commit = commit
 			return nil
 		}
 	}
 	books, faults := schema.Open(w.root)
-	w.commit = func() { w.series.books = books }
-	return w.faulty(faults)
+	w.commit = func() { w.series.validator = books }
+	return w.validationError(faults)
 }
 
-func (w *writer) faulty(faults []schema.Fault) error {
+func (w *writer) validationError(faults []schema.Fault) error {
 	if len(faults) == 0 {
 		return nil
 	}
-	return w.refuse(cib.CodeConfig, msgSchema+listed(w.visibleFaults(faults)))
+	return w.refuse(cib.CodeConfig, msgSchema+formatFaults(w.visibleFaults(faults)))
 }
 
-// Method bounded refuses a write that would make the document too large to parse again
+// checkSizeLimits refuses a write that would make the document too large to parse again
 // from disk or from the network.
-func (w *writer) bounded() error {
+func (w *writer) checkSizeLimits() error {
 	var err error
 	if w.series != nil && w.series.at != nil {
 		if w.weight, err = w.series.weight.After(w.old, w.root, document.DefaultLimits()); err == nil {
@@ -78,24 +78,25 @@ func (w *writer) bounded() error {
 // find returns the child of a section that has item's tag and id. The id must be unique.
 func (s *Series) find(section, item *etree.Element) *etree.Element {
 	id := document.ID(item)
-	if at, seen := s.places[id]; seen && at < len(section.Child) {
+	if at, seen := s.positions[id]; seen && at < len(section.Child) {
 		if e, ok := section.Child[at].(*etree.Element); ok && e.Tag == item.Tag && document.ID(e) == id {
 			return e
 		}
 	}
 	found := find(section, item)
-	if found != nil && len(section.Child) > few {
-		if s.places == nil || len(s.places) > maxPlaces {
-			s.places = map[string]int{}
+	if found != nil && len(section.Child) > maxLinearSearch {
+		if s.positions == nil || len(s.positions) > maxPositions {
+			s.positions = map[string]int{}
 		}
 		for at, t := range section.Child {
 			if e, ok := t.(*etree.Element); ok {
-				s.places[document.ID(e)] = at
+				s.positions[document.ID(e)] = at
 			}
 		}
 	}
 	return found
 }
 
-// maxPlaces limits the size of Series.places, which also accumulates entries for deleted elements.
-const maxPlaces = 50_000
+// maxPositions limits the size of Series.positions, which also accumulates entries for deleted
+// elements.
+const maxPositions = 50_000

@@ -15,9 +15,10 @@ import (
 	"github.com/quorate/quorate/cib/xpath"
 )
 
-// byXPath applies a write to the first match of an XPath expression, or to all matches for OpDeleteAll.
-func (w *writer) byXPath() error {
-	found, err := w.selected()
+// applyToXPath applies a write to the first match of an XPath expression, or to all matches
+// for OpDeleteAll.
+func (w *writer) applyToXPath() error {
+	found, err := w.findMatches()
 	if err != nil {
 		return err
 	}
@@ -42,7 +43,7 @@ func (w *writer) byXPath() error {
 	case cib.OpCreate:
 		add(w.draft.Edit(target), w.data)
 	case cib.OpModify:
-		into := target.Search(alike(w.data, sameIdentity))
+		into := target.Search(withSameTag(w.data, sameIdentity))
 		if into == nil {
 			return w.refuse(cib.CodeNoSuch, msgNoSuch)
 		}
@@ -51,14 +52,14 @@ func (w *writer) byXPath() error {
 		if target.End() == w.root {
 			return w.replaceAll(w.data)
 		}
-		w.swap(target, w.data)
+		w.replaceElement(target, w.data)
 	default:
 		return w.refuse(cib.CodeUsage, "This operation takes no XPath")
 	}
 	return nil
 }
 
-func (w *writer) selected() ([]document.Trail, error) {
+func (w *writer) findMatches() ([]document.Trail, error) {
 	found, err := xpath.Trails(w.root, w.req.XPath)
 	if err != nil {
 		return nil, badXPath(w.req.Op, err)
@@ -134,8 +135,10 @@ func queryXPath(root *etree.Element, req cib.Request) (*etree.Element, error) {
 			answer = document.New("xpath-query-path", "id", t.Path())
 		}
 		// Nested matches are repeated in the answer, so it can be much larger than the document.
-		if room -= document.Length(answer, 1); room < 0 {
-			return nil, badXPath(req.Op, fmt.Errorf("%w: the answer would have more than %d bytes", xpath.ErrBound, document.DefaultLimits().Size))
+		room -= document.Length(answer, 1)
+		if room < 0 {
+			return nil, badXPath(req.Op, fmt.Errorf("%w: the answer would have more than %d bytes",
+				xpath.ErrBound, document.DefaultLimits().Size))
 		}
 		document.Append(all, answer)
 	}

@@ -5,13 +5,13 @@ package options
 
 // Common values of Option.UsedBy.
 var (
-	scheduler  = []string{"pengine"}
-	controller = []string{"crmd"}
-	both       = []string{"pengine", "crmd"}
+	usedByScheduler  = []string{"pengine"}
+	usedByController = []string{"crmd"}
+	usedByBoth       = []string{"pengine", "crmd"}
 )
 
-// colors lists the color names that can be used in place of a node health score.
-var colors = []string{"red", "yellow", "green"}
+// healthColors lists the color names that can be used in place of a node health score.
+var healthColors = []string{"red", "yellow", "green"}
 
 // clusterOptions are the options of crm_config, in the order in which they are documented.
 var clusterOptions = []Option{
@@ -20,7 +20,7 @@ var clusterOptions = []Option{
 		Type:      String,
 		Documents: Controld,
 		Generated: true,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "Version of the stack on the designated controller",
 	},
 	{
@@ -28,14 +28,14 @@ var clusterOptions = []Option{
 		Type:      String,
 		Documents: Controld,
 		Generated: true,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "The messaging stack that the cluster runs on",
 	},
 	{
 		Name:      "cluster-name",
 		Type:      String,
 		Documents: Controld,
-		UsedBy:    both,
+		UsedBy:    usedByBoth,
 		Text:      "The name of the cluster, available to rules as #cluster-name",
 	},
 	{
@@ -43,7 +43,7 @@ var clusterOptions = []Option{
 		Type:      Duration,
 		Default:   "20s",
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "How long to wait for other nodes when starting",
 	},
 	{
@@ -51,7 +51,7 @@ var clusterOptions = []Option{
 		Type:      Duration,
 		Default:   "15min",
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "How often to reevaluate time-based rules while the cluster is idle",
 	},
 	{
@@ -62,7 +62,7 @@ var clusterOptions = []Option{
 		Values:    []string{"stop", "panic"},
 		Since:     "2.0.3",
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "What a node does when it learns that it has been fenced",
 	},
 	{
@@ -71,7 +71,7 @@ var clusterOptions = []Option{
 		Default:   "2s",
 		Advanced:  true,
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "How long an election may take",
 	},
 	{
@@ -80,7 +80,7 @@ var clusterOptions = []Option{
 		Default:   "20min",
 		Advanced:  true,
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "How long a shutdown may take",
 	},
 	{
@@ -90,7 +90,7 @@ var clusterOptions = []Option{
 		Default:   "5s",
 		Advanced:  true,
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "How long a node may take to answer a join offer",
 	},
 	{
@@ -100,7 +100,7 @@ var clusterOptions = []Option{
 		Default:   "5s",
 		Advanced:  true,
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "How long a node may take to confirm its join",
 	},
 	{
@@ -110,7 +110,7 @@ var clusterOptions = []Option{
 		Default:   "0s",
 		Advanced:  true,
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "Delay before each scheduler run, so that changes can be batched",
 	},
 	{
@@ -119,7 +119,7 @@ var clusterOptions = []Option{
 		Default:   "stop",
 		Values:    []string{"stop", "freeze", "ignore", "demote", "fence", "suicide"},
 		Documents: Controld | Schedulerd,
-		UsedBy:    both,
+		UsedBy:    usedByBoth,
 		Text:      "What a partition without quorum does",
 	},
 	{
@@ -128,7 +128,7 @@ var clusterOptions = []Option{
 		Default:   "false",
 		Since:     "2.0.4",
 		Documents: Controld | Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether resources stay locked to a node that was shut down cleanly",
 	},
 	{
@@ -137,7 +137,7 @@ var clusterOptions = []Option{
 		Default:   "0",
 		Since:     "2.0.4",
 		Documents: Controld | Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Maximum duration of a shutdown lock; 0 means no limit",
 	},
 	{
@@ -153,7 +153,7 @@ var clusterOptions = []Option{
 		Type:      Boolean,
 		Default:   "true",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether resources may run anywhere unless a constraint says otherwise",
 	},
 	{
@@ -161,7 +161,7 @@ var clusterOptions = []Option{
 		Type:      Boolean,
 		Default:   "false",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether the cluster stops managing and monitoring all resources",
 	},
 	{
@@ -169,7 +169,7 @@ var clusterOptions = []Option{
 		Type:      Boolean,
 		Default:   "true",
 		Documents: Schedulerd,
-		UsedBy:    both,
+		UsedBy:    usedByBoth,
 		Text:      "Whether a failed start keeps a resource off the node",
 	},
 	{
@@ -177,7 +177,7 @@ var clusterOptions = []Option{
 		Type:      Boolean,
 		Default:   "true",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether resources are probed on nodes that join",
 	},
 
@@ -187,7 +187,7 @@ var clusterOptions = []Option{
 		Type:      Boolean,
 		Default:   "true",
 		Documents: Schedulerd,
-		UsedBy:    both,
+		UsedBy:    usedByBoth,
 		Text:      "Whether failed nodes are fenced before their resources are recovered",
 	},
 	{
@@ -196,10 +196,10 @@ var clusterOptions = []Option{
 		Type:      Select,
 		Default:   "reboot",
 		Values:    []string{"reboot", "off"},
-		words:     []string{"poweroff"},
-		same:      map[string]string{"poweroff": "off"},
+		keywords:  []string{"poweroff"},
+		aliases:   map[string]string{"poweroff": "off"},
 		Documents: Schedulerd,
-		UsedBy:    both,
+		UsedBy:    usedByBoth,
 		Text:      "What fencing does to a node",
 	},
 	{
@@ -208,7 +208,7 @@ var clusterOptions = []Option{
 		Type:      Duration,
 		Default:   "60s",
 		Documents: Schedulerd,
-		UsedBy:    both,
+		UsedBy:    usedByBoth,
 		Text:      "How long fencing may take",
 	},
 	{
@@ -218,7 +218,7 @@ var clusterOptions = []Option{
 		Default:   "10",
 		positive:  true,
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "How many times fencing of a node may fail before the cluster gives up",
 	},
 	{
@@ -227,7 +227,7 @@ var clusterOptions = []Option{
 		Type:      Timeout,
 		Default:   "0",
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "How long until a node without quorum is certain to have been reset by its watchdog",
 	},
 	{
@@ -235,7 +235,7 @@ var clusterOptions = []Option{
 		Type:      Duration,
 		Default:   "10min",
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "How often each node asks each fence device for the state of its targets; 0 disables the check",
 	},
 	{
@@ -244,7 +244,7 @@ var clusterOptions = []Option{
 		Default:   "false",
 		Generated: true,
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether a watchdog is in use; set by the cluster",
 	},
 	{
@@ -252,7 +252,7 @@ var clusterOptions = []Option{
 		Type:      Boolean,
 		Default:   "true",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether several nodes may be fenced at once",
 	},
 	{
@@ -260,7 +260,7 @@ var clusterOptions = []Option{
 		Type:      Boolean,
 		Default:   "true",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether nodes that were never seen are fenced",
 	},
 	{
@@ -269,7 +269,7 @@ var clusterOptions = []Option{
 		Default:   "0",
 		Since:     "2.0.4",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Extra delay before fencing the node that runs the higher-priority resources",
 	},
 	{
@@ -278,7 +278,7 @@ var clusterOptions = []Option{
 		Default:   "0",
 		Since:     "2.1.7",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "How long a node may be a member without a running controller before it is fenced; 0 means no limit",
 	},
 	{
@@ -288,7 +288,7 @@ var clusterOptions = []Option{
 		Since:     "2.1.10",
 		Advanced:  true,
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether a partition without quorum may fence remote nodes",
 	},
 
@@ -297,7 +297,7 @@ var clusterOptions = []Option{
 		Type:      Duration,
 		Default:   "60s",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Time allowed for messages between nodes, in addition to an action's timeout",
 	},
 	{
@@ -306,7 +306,7 @@ var clusterOptions = []Option{
 		Default:   "80%",
 		Unit:      "%",
 		Documents: Controld,
-		Idle:      notYet,
+		Idle:      notImplementedText,
 		Text:      "The system load at which recovery is slowed down",
 	},
 	{
@@ -315,7 +315,7 @@ var clusterOptions = []Option{
 		Default:   "0",
 		Unit:      "actions",
 		Documents: Controld,
-		UsedBy:    controller,
+		UsedBy:    usedByController,
 		Text:      "How many actions may run on a node at once; 0 means 8",
 	},
 	{
@@ -324,7 +324,7 @@ var clusterOptions = []Option{
 		Default:   "0",
 		Unit:      "actions",
 		Documents: Schedulerd,
-		UsedBy:    both,
+		UsedBy:    usedByBoth,
 		Text:      "How many actions may run in the cluster at once; 0 means no limit",
 	},
 	{
@@ -333,7 +333,7 @@ var clusterOptions = []Option{
 		Default:   "-1",
 		Unit:      "migrations",
 		Documents: Schedulerd,
-		UsedBy:    both,
+		UsedBy:    usedByBoth,
 		Text:      "How many live migrations may run on a node at once; -1 means no limit",
 	},
 	{
@@ -350,7 +350,7 @@ var clusterOptions = []Option{
 		Type:      Boolean,
 		Default:   "false",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether all resources are kept stopped",
 	},
 	{
@@ -359,7 +359,7 @@ var clusterOptions = []Option{
 		Type:      Boolean,
 		Default:   "true",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether resources that were removed from the configuration are stopped",
 	},
 	{
@@ -368,7 +368,7 @@ var clusterOptions = []Option{
 		Type:      Boolean,
 		Default:   "true",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Whether monitors that were removed from the configuration are canceled",
 	},
 	{
@@ -386,7 +386,7 @@ var clusterOptions = []Option{
 		Default:   "-1",
 		Unit:      "inputs",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "How many scheduler inputs with errors are kept; a negative value means 5000",
 	},
 	{
@@ -395,7 +395,7 @@ var clusterOptions = []Option{
 		Default:   "5000",
 		Unit:      "inputs",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "How many scheduler inputs with warnings are kept",
 	},
 	{
@@ -404,7 +404,7 @@ var clusterOptions = []Option{
 		Default:   "4000",
 		Unit:      "inputs",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "How many other scheduler inputs are kept",
 	},
 
@@ -414,7 +414,7 @@ var clusterOptions = []Option{
 		Default:   "none",
 		Values:    []string{"none", "migrate-on-red", "only-green", "progressive", "custom"},
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "How node health affects resource placement",
 	},
 	{
@@ -422,34 +422,34 @@ var clusterOptions = []Option{
 		Type:      Score,
 		Default:   "0",
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Base score of a node with health strategy progressive",
 	},
 	{
 		Name:      "node-health-green",
 		Type:      Score,
 		Default:   "0",
-		words:     colors,
+		keywords:  healthColors,
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Score of green health",
 	},
 	{
 		Name:      "node-health-yellow",
 		Type:      Score,
 		Default:   "0",
-		words:     colors,
+		keywords:  healthColors,
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Score of yellow health",
 	},
 	{
 		Name:      "node-health-red",
 		Type:      Score,
 		Default:   "-INFINITY",
-		words:     colors,
+		keywords:  healthColors,
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "Score of red health",
 	},
 	{
@@ -458,10 +458,10 @@ var clusterOptions = []Option{
 		Default:   "default",
 		Values:    []string{"default", "utilization", "minimal", "balanced"},
 		Documents: Schedulerd,
-		UsedBy:    scheduler,
+		UsedBy:    usedByScheduler,
 		Text:      "How utilization affects resource placement",
 	},
 }
 
-// notYet is the Option.Idle text for an option whose feature is not implemented.
-const notYet = "this release ignores it"
+// notImplementedText is the Option.Idle text for an option whose feature is not implemented.
+const notImplementedText = "this release ignores it"

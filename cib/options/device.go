@@ -3,8 +3,8 @@
 
 package options
 
-// fencing lists the packages that read the parameters of fence devices.
-var fencing = []string{"agents/fence"}
+// usedByFencing lists the packages that read the parameters of fence devices.
+var usedByFencing = []string{"agents/fence"}
 
 // deviceParameters are the fence device parameters that the cluster itself interprets. The per-action
 // parameters are generated from deviceActions.
@@ -13,40 +13,40 @@ var deviceParameters = []Option{
 		Name:     "pcmk_host_argument",
 		Type:     String,
 		Advanced: true,
-		UsedBy:   fencing,
+		UsedBy:   usedByFencing,
 		Text:     "Agent parameter that receives the target node; the default is port or plug if the agent has one, otherwise none",
 	},
 	{
 		Name:   "pcmk_host_map",
 		Type:   String,
-		UsedBy: fencing,
+		UsedBy: usedByFencing,
 		Text:   "Mapping from node names to the device's port names, such as node1:1;node2:2,3",
 	},
 	{
 		Name:   "pcmk_host_list",
 		Type:   String,
-		UsedBy: fencing,
+		UsedBy: usedByFencing,
 		Text:   "The nodes that the device can fence",
 	},
 	{
 		Name:   "pcmk_host_check",
 		Type:   Select,
 		Values: []string{"dynamic-list", "static-list", "status", "none"},
-		UsedBy: fencing,
+		UsedBy: usedByFencing,
 		Text:   "How to determine which nodes the device can fence; the default is static-list if pcmk_host_list or pcmk_host_map is set, and otherwise depends on the agent",
 	},
 	{
 		Name:    "pcmk_delay_max",
 		Type:    Duration,
 		Default: "0s",
-		UsedBy:  fencing,
+		UsedBy:  usedByFencing,
 		Text:    "Upper bound of a random delay before fencing",
 	},
 	{
 		Name:    "pcmk_delay_base",
 		Type:    String,
 		Default: "0s",
-		UsedBy:  fencing,
+		UsedBy:  usedByFencing,
 		Text:    "Fixed delay before fencing, optionally per node, such as node1:5s;node2:0s",
 	},
 	{
@@ -54,14 +54,15 @@ var deviceParameters = []Option{
 		Type:    Integer,
 		Default: "1",
 		Unit:    "actions",
-		UsedBy:  fencing,
+		UsedBy:  usedByFencing,
 		Text:    "How many actions the device may run at once; -1 means no limit",
 	},
 }
 
 // deviceActions lists the actions of fence agents, each with a phrase for use in descriptions.
 var deviceActions = []struct{ name, noun string }{
-	{"reboot", "a reboot"}, {"off", "turning off"}, {"on", "turning on"}, {"list", "a list action"}, {"monitor", "a monitor action"}, {"status", "a status action"},
+	{"reboot", "a reboot"}, {"off", "turning off"}, {"on", "turning on"},
+	{"list", "a list action"}, {"monitor", "a monitor action"}, {"status", "a status action"},
 }
 
 // actionParameters returns the options pcmk_ACTION_action, pcmk_ACTION_timeout and pcmk_ACTION_retries.
@@ -76,7 +77,7 @@ func actionParameters() []Option {
 				Type:     String,
 				Default:  a.name,
 				Advanced: true,
-				UsedBy:   fencing,
+				UsedBy:   usedByFencing,
 				Text:     "The agent action to run instead of " + a.name,
 			},
 			Option{
@@ -84,7 +85,7 @@ func actionParameters() []Option {
 				Type:     Timeout,
 				Default:  "60s",
 				Advanced: true,
-				UsedBy:   fencing,
+				UsedBy:   usedByFencing,
 				Text:     "How long " + a.noun + " may take",
 			},
 			Option{
@@ -93,7 +94,7 @@ func actionParameters() []Option {
 				Default:  "2",
 				Unit:     "attempts",
 				Advanced: true,
-				UsedBy:   fencing,
+				UsedBy:   usedByFencing,
 				Text:     "How many times " + a.noun + " is tried",
 			},
 		)

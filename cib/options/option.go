@@ -78,11 +78,11 @@ type Option struct {
 	Generated bool   // set by the cluster itself
 	Documents Daemon // the daemons whose metadata list it
 
-	spelled  []string          // the cached result of spellings
-	words    []string          // keywords that are accepted in addition to numbers or Values
-	same     map[string]string // maps aliases to their canonical values
-	instead  string            // the value used in place of an invalid one; "" means Default
-	positive bool              // the number must be greater than 0
+	allSpellings []string          // the cached result of spellings
+	keywords     []string          // keywords that are accepted in addition to numbers or Values
+	aliases      map[string]string // maps aliases to their canonical values
+	fallback     string            // the value used in place of an invalid one; "" means Default
+	positive     bool              // the number must be greater than 0
 }
 
 // Names returns the names of an option in order of precedence.
@@ -108,7 +108,7 @@ func (o *Option) spellings() []string {
 
 // Valid reports whether text is a valid value for the option.
 func (o *Option) Valid(text string) bool {
-	if word(o.words, text) != "" {
+	if findIgnoringCase(o.keywords, text) != "" {
 		return true
 	}
 	switch o.Type {
@@ -125,13 +125,14 @@ func (o *Option) Valid(text string) bool {
 		n, ok := value.Score(text)
 		return ok && (!o.positive || n > 0) && (o.Type != Percentage || n >= 0)
 	case Select:
-		return word(o.Values, text) != ""
+		return findIgnoringCase(o.Values, text) != ""
 	}
 	return true
 }
 
-// word returns the item of list that equals text, ignoring case, or "" if there is none.
-func word(list []string, text string) string {
+// findIgnoringCase returns the item of list that equals text, ignoring case, or "" if there
+// is none.
+func findIgnoringCase(list []string, text string) string {
 	i := slices.IndexFunc(list, func(w string) bool { return strings.EqualFold(w, text) })
 	if i < 0 {
 		return ""

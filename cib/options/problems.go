@@ -50,41 +50,41 @@ func Problems(root *etree.Element, now time.Time) []Problem {
 	if root == nil {
 		return nil
 	}
-	f := finder{cluster: Read(root, now)}
+	f := problemFinder{cluster: Read(root, now)}
 	f.list = f.cluster.Problems()
 	config := document.Child(root, "configuration")
 	for set := range document.Children(document.Child(config, "crm_config"), "cluster_property_set") {
-		f.pairs("", set, OfCluster)
+		f.checkPairs("", set, OfCluster)
 	}
-	f.resources(document.Child(config, "resources"))
+	f.checkResources(document.Child(config, "resources"))
 	for set := range document.Children(document.Child(config, "rsc_defaults"), "meta_attributes") {
-		f.pairs("rsc_defaults", set, OfPrimitive, OfCollection)
+		f.checkPairs("rsc_defaults", set, OfPrimitive, OfCollection)
 	}
 	for set := range document.Children(document.Child(config, "op_defaults"), "meta_attributes") {
-		f.pairs("op_defaults", set, OfOperation)
+		f.checkPairs("op_defaults", set, OfOperation)
 	}
-	f.sections(config)
+	f.checkSections(config)
 	return f.list
 }
 
-// A finder collects problems.
-type finder struct {
+// A problemFinder collects the problems in the settings of one CIB.
+type problemFinder struct {
 	cluster Cluster
 	list    []Problem
 }
 
-func (f *finder) add(p Problem) {
+func (f *problemFinder) add(p Problem) {
 	if len(f.list) < maxProblems && !slices.Contains(f.list, p) {
 		f.list = append(f.list, p)
 	}
 }
 
-// resources checks the resources below parent, recursively.
-func (f *finder) resources(parent *etree.Element) {
+// checkResources checks the resources below parent, recursively.
+func (f *problemFinder) checkResources(parent *etree.Element) {
 	for e := range document.Children(parent, "") {
 		id := document.ID(e)
 		for set := range document.Children(e, "meta_attributes") {
-			f.pairs(id, set, OfPrimitive, OfCollection)
+			f.checkPairs(id, set, OfPrimitive, OfCollection)
 		}
 		for op := range document.Children(document.Child(e, "operations"), "op") {
 			place := id + " " + document.Get(op, "name")
@@ -97,25 +97,25 @@ func (f *finder) resources(parent *etree.Element) {
 				}
 			}
 			for set := range document.Children(op, "meta_attributes") {
-				f.pairs(place, set, OfOperation)
+				f.checkPairs(place, set, OfOperation)
 			}
 		}
-		f.agent(id, e)
+		f.checkAgentName(id, e)
 		if document.Get(e, "class") == "stonith" {
 			for set := range document.Children(e, "instance_attributes") {
-				f.device(id, set)
+				f.checkDeviceParams(id, set)
 			}
 		}
 		switch e.Tag {
 		case "group", "clone", "master", "bundle":
-			f.resources(e)
+			f.checkResources(e)
 		}
 	}
 }
 
-// agent checks the agent name of a primitive or template. The schema accepts any text, and the cluster
-// would merely report an invalid name as not installed.
-func (f *finder) agent(id string, e *etree.Element) {
+// checkAgentName checks the agent name of a primitive or template. The schema accepts any
+// text, and the cluster would merely report an invalid name as not installed.
+func (f *problemFinder) checkAgentName(id string, e *etree.Element) {
 	class, classed := document.Lookup(e, "class")
 	if !classed {
 		return
@@ -140,8 +140,9 @@ func (f *finder) agent(id string, e *etree.Element) {
 	}
 }
 
-// device checks the names of a fence device's pcmk_* parameters. Package crmd/fencing checks their values.
-func (f *finder) device(id string, set *etree.Element) {
+// checkDeviceParams checks the names of a fence device's pcmk_* parameters. Package
+// crmd/fencing checks their values.
+func (f *problemFinder) checkDeviceParams(id string, set *etree.Element) {
 	for nv := range document.Children(set, "nvpair") {
 		name, v := document.Get(nv, "name"), document.Get(nv, "value")
 		if o, known := Lookup(OfDevice, name); !strings.HasPrefix(name, "pcmk") || known && !o.Valid(v) {
@@ -153,9 +154,9 @@ func (f *finder) device(id string, set *etree.Element) {
 	}
 }
 
-// pairs checks each nvpair in a set against the definitions of the options of the given
+// checkPairs checks each nvpair in a set against the definitions of the options of the given
 // kinds.
-func (f *finder) pairs(place string, set *etree.Element, kinds ...Kind) {
+func (f *problemFinder) checkPairs(place string, set *etree.Element, kinds ...Kind) {
 	if list := document.Child(set, "attributes"); list != nil {
 		set = list // Pacemaker 1.0 wrapped the nvpairs in this element
 	}
@@ -166,10 +167,10 @@ func (f *finder) pairs(place string, set *etree.Element, kinds ...Kind) {
 			continue
 		}
 		o := find(kinds, name)
-		// The value is invalid but not currently in effect, so the message names no
-		// substitute.
+		// If an invalid value is not currently in effect, the message does not name a
+		// fallback value.
 		if o != nil && o.Kind == OfCluster && !o.Valid(v) && f.cluster.values[name] != v {
-			f.add(Problem{place, name, v, fmt.Sprintf("%s: %q is not a %s", name, v, o.expects())})
+			f.add(Problem{place, name, v, fmt.Sprintf("%s: %q is not a %s", name, v, o.describeValidValues())})
 		} else if p, bad := Check(place, name, v, kinds...); bad {
 			f.add(p)
 		}
@@ -180,19 +181,19 @@ func (f *finder) pairs(place string, set *etree.Element, kinds ...Kind) {
 func Check(place, name, v string, kinds ...Kind) (p Problem, bad bool) {
 	o := find(kinds, name)
 	if o == nil {
-		meant := nearest.Word(name, names(kinds))
-		return Problem{place, name, v, fmt.Sprintf("%s%q is not an option: did you mean %q?", at(place), name, meant)}, meant != ""
+		meant := nearest.Word(name, optionNames(kinds))
+		return Problem{place, name, v, fmt.Sprintf("%s%q is not an option: did you mean %q?", placePrefix(place), name, meant)}, meant != ""
 	}
 	if !o.Valid(v) {
 		return invalidValue(o, place, name, v), true
 	}
 	idle := o.Idle != "" && !o.isDefault(v)
-	return Problem{place, name, v, fmt.Sprintf("%s%s=%s has no effect: %s", at(place), name, v, o.Idle)}, idle
+	return Problem{place, name, v, fmt.Sprintf("%s%s=%s has no effect: %s", placePrefix(place), name, v, o.Idle)}, idle
 }
 
-// sections reports a problem for each configuration section that has content but no
+// checkSections reports a problem for each configuration section that has content but no
 // effect.
-func (f *finder) sections(config *etree.Element) {
+func (f *problemFinder) checkSections(config *etree.Element) {
 	for _, o := range Of(OfConfiguration) {
 		for e := range document.Children(document.Child(config, o.Name), "") {
 			if o.Idle != "" {
@@ -211,8 +212,8 @@ func find(kinds []Kind, name string) *Option {
 	return nil
 }
 
-// names lists all names of the options of the given kinds.
-func names(kinds []Kind) []string {
+// optionNames lists all names of the options of the given kinds.
+func optionNames(kinds []Kind) []string {
 	var out []string
 	for _, k := range kinds {
 		for _, o := range Of(k) {
@@ -240,8 +241,8 @@ func (o *Option) isDefault(v string) bool {
 	return strings.EqualFold(v, o.Default)
 }
 
-// at returns the "place: " prefix of a message, or "" if place is empty.
-func at(place string) string {
+// placePrefix returns the "place: " prefix of a message, or "" if place is empty.
+func placePrefix(place string) string {
 	if place == "" {
 		return ""
 	}
@@ -250,7 +251,7 @@ func at(place string) string {
 
 // invalidValue returns the problem for an invalid value, including the value that is used instead.
 func invalidValue(o *Option, place, name, v string) Problem {
-	instead := cmp.Or(o.instead, o.Default)
+	instead := cmp.Or(o.fallback, o.Default)
 	if o.Type == Boolean && (o.Kind == OfPrimitive || o.Kind == OfCollection) {
 		instead = "false" // Pacemaker uses false regardless of the default
 	}
@@ -258,12 +259,12 @@ func invalidValue(o *Option, place, name, v string) Problem {
 	if instead != "" {
 		using = "using " + instead
 	}
-	return Problem{place, name, v, fmt.Sprintf("%s%s: %q is not a %s; %s", at(place), name, v, o.expects(), using)}
+	return Problem{place, name, v, fmt.Sprintf("%s%s: %q is not a %s; %s", placePrefix(place), name, v, o.describeValidValues(), using)}
 }
 
-// Method expects describes an option's valid values. The text completes a message of
+// describeValidValues describes an option's valid values. The text completes a message of
 // the form "X is not a ...".
-func (o *Option) expects() string {
+func (o *Option) describeValidValues() string {
 	switch o.Type {
 	case Boolean:
 		return "boolean (true, false)"

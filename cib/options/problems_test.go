@@ -72,10 +72,10 @@ func TestNumberOfReportedProblemsIsLimited(t *testing.T) {
 	for i := range maxProblems + 10 {
 		pairs = append(pairs, "stonith-enbled", strings.Repeat("x", i))
 	}
-	if n := len(Problems(with(t, pairs...), noon)); n != maxProblems {
+	if n := len(Problems(cibWithOptions(t, pairs...), noon)); n != maxProblems {
 		t.Errorf("%d problems are listed", n)
 	}
 	if Problems(nil, noon) != nil {
-		t.Error("nothing has problems")
+		t.Error("a nil CIB has problems")
 	}
 }

@@ -44,7 +44,7 @@ func Evaluate(config *etree.Element, in *rule.Input) Cluster {
 // nvpair sets it, the option has its default value. Mentions is much faster than
 // [Evaluate].
 func Mentions(config *etree.Element, name string) bool {
-	names := option(name).spelled
+	names := mustLookup(name).allSpellings
 	for nv := range document.All(config, "nvpair") {
 		if slices.Contains(names, nv.SelectAttrValue("name", "")) {
 			return true
@@ -59,18 +59,18 @@ func Lookup(kind Kind, name string) (*Option, bool) {
 	return o, ok
 }
 
-// option returns the definition of a cluster option. It panics if the name is unknown or
+// mustLookup returns the definition of a cluster option. It panics if the name is unknown or
 // the type is wrong, because that is a bug in the caller.
-func option(name string, types ...Type) *Option {
+func mustLookup(name string, types ...Type) *Option {
 	o, ok := Lookup(OfCluster, name)
 	invariant.Check(ok, "%q is not a known cluster option", name)
 	invariant.Check(len(types) == 0 || slices.Contains(types, o.Type), "cluster option %q is a %s, not a %v", name, o.Type, types)
 	return o
 }
 
-// set returns the raw value of an option, and reports whether it is set and valid.
-func (c Cluster) set(o *Option) (string, bool) {
-	for _, n := range o.spelled {
+// rawValue returns the raw value of an option, and reports whether it is set and valid.
+func (c Cluster) rawValue(o *Option) (string, bool) {
+	for _, n := range o.allSpellings {
 		if v, has := c.values[n]; has {
 			return v, o.Valid(v)
 		}
@@ -80,35 +80,35 @@ func (c Cluster) set(o *Option) (string, bool) {
 
 // Set reports whether an option is set to a valid value.
 func (c Cluster) Set(name string) bool {
-	_, ok := c.set(option(name))
+	_, ok := c.rawValue(mustLookup(name))
 	return ok
 }
 
 // Text returns the value of an option as text, or its default. The value of a Select option is returned in
 // its canonical spelling.
 func (c Cluster) Text(name string) string {
-	o := option(name)
-	v, ok := c.set(o)
+	o := mustLookup(name)
+	v, ok := c.rawValue(o)
 	if !ok {
 		return o.Default
 	}
 	if o.Type != Select {
 		return v
 	}
-	v = word(slices.Concat(o.Values, o.words), v)
-	return cmp.Or(o.same[v], v)
+	v = findIgnoringCase(slices.Concat(o.Values, o.keywords), v)
+	return cmp.Or(o.aliases[v], v)
 }
 
 // Bool returns the value of a boolean option.
 func (c Cluster) Bool(name string) bool {
-	option(name, Boolean)
+	mustLookup(name, Boolean)
 	v, _ := value.Bool(c.Text(name))
 	return v
 }
 
 // Duration returns the value of a duration or timeout option. Only a timeout can be negative.
 func (c Cluster) Duration(name string) time.Duration {
-	o := option(name, Duration, Timeout)
+	o := mustLookup(name, Duration, Timeout)
 	text := strings.TrimSpace(c.Text(name))
 	if rest, negative := strings.CutPrefix(text, "-"); negative && o.Type == Timeout {
 		d, _ := value.Duration(rest)
@@ -120,7 +120,7 @@ func (c Cluster) Duration(name string) time.Duration {
 
 // Int returns the value of a numeric option. INFINITY is returned as [value.Infinity].
 func (c Cluster) Int(name string) int {
-	option(name, Integer, Score, Percentage)
+	mustLookup(name, Integer, Score, Percentage)
 	text := c.Text(name)
 	if n, ok := value.Int(text); ok {
 		return int(n)

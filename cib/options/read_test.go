@@ -17,8 +17,8 @@ import (
 
 var noon = time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC)
 
-// cib returns a CIB whose crm_config has the given content.
-func cib(t *testing.T, config string) *etree.Element {
+// cibWithConfig returns a CIB whose crm_config has the given content.
+func cibWithConfig(t *testing.T, config string) *etree.Element {
 	t.Helper()
 	root, err := document.Parse([]byte(`<cib><configuration><crm_config>` + config + `</crm_config></configuration></cib>`))
 	if err != nil {
@@ -27,25 +27,25 @@ func cib(t *testing.T, config string) *etree.Element {
 	return root
 }
 
-// The with helper returns a CIB that has one set of cluster properties. Its arguments are
+// cibWithOptions returns a CIB that has one set of cluster properties. Its arguments are
 // alternating names and values.
-func with(t *testing.T, pairs ...string) *etree.Element {
+func cibWithOptions(t *testing.T, pairs ...string) *etree.Element {
 	t.Helper()
 	set := `<cluster_property_set id="s">`
 	for i := 0; i < len(pairs); i += 2 {
 		set += `<nvpair id="` + pairs[i] + `" name="` + pairs[i] + `" value="` + document.EscapeAttr(pairs[i+1]) + `"/>`
 	}
-	return cib(t, set+`</cluster_property_set>`)
+	return cibWithConfig(t, set+`</cluster_property_set>`)
 }
 
 func TestUnsetOptionsHaveValidDefaults(t *testing.T) {
-	for _, c := range []Cluster{{}, Read(nil, noon), Read(with(t), noon), Read(document.New("cib"), noon)} {
+	for _, c := range []Cluster{{}, Read(nil, noon), Read(cibWithOptions(t), noon), Read(document.New("cib"), noon)} {
 		if !c.Bool("stonith-enabled") || c.Duration("stonith-timeout") != time.Minute || c.Int("node-health-red") != -value.Infinity ||
 			c.Text("no-quorum-policy") != "stop" || c.Set("stonith-enabled") || c.Int("load-threshold") != 80 {
 			t.Errorf("wrong defaults in %v", c)
 		}
 	}
-	for _, o := range table() {
+	for _, o := range allOptions() {
 		if o.Default != "" && !o.Valid(o.Default) {
 			t.Errorf("%s cannot have its own default %q", o.Name, o.Default)
 		}
@@ -55,13 +55,13 @@ func TestUnsetOptionsHaveValidDefaults(t *testing.T) {
 func TestAllNamesOfAnOptionAreEquivalent(t *testing.T) {
 	for _, set := range []string{"stonith-enabled", "fencing-enabled", "stonith_enabled"} {
 		for _, word := range []string{"False", "NO", "off", "0"} {
-			c := Read(with(t, set, word), noon)
+			c := Read(cibWithOptions(t, set, word), noon)
 			if c.Bool("stonith-enabled") || c.Bool("fencing-enabled") || !c.Set("stonith-enabled") {
 				t.Errorf("%s=%s: fencing is on", set, word)
 			}
 		}
 	}
-	c := Read(with(t, "stonith-timeout", "10s", "fencing-timeout", "PT2M", "crmd-transition-delay", "3"), noon)
+	c := Read(cibWithOptions(t, "stonith-timeout", "10s", "fencing-timeout", "PT2M", "crmd-transition-delay", "3"), noon)
 	if d := c.Duration("stonith-timeout"); d != 2*time.Minute {
 		t.Errorf("the newer name does not take precedence: %v", d)
 	}
@@ -71,7 +71,7 @@ func TestAllNamesOfAnOptionAreEquivalent(t *testing.T) {
 }
 
 func TestReadHonorsPrecedenceAndRules(t *testing.T) {
-	c := Read(cib(t, `
+	c := Read(cibWithConfig(t, `
 		<cluster_property_set id="night" score="9"><rule id="r" score="0"><date_expression id="d" operation="lt" end="2020-01-01"/></rule>
 			<nvpair id="a" name="batch-limit" value="1"/></cluster_property_set>
 		<cluster_property_set id="other" score="5"><nvpair id="b" name="stonith-timeout" value="10s"/><nvpair id="c" name="batch-limit" value="2"/></cluster_property_set>
@@ -85,7 +85,7 @@ func TestReadHonorsPrecedenceAndRules(t *testing.T) {
 }
 
 func TestInvalidValuesFallBackToDefaults(t *testing.T) {
-	c := Read(with(t, "stonith-enabled", "flase", "stonith-timeout", "10 days", "no-quorum-policy", "Ignore", "stonith-max-attempts", "0",
+	c := Read(cibWithOptions(t, "stonith-enabled", "flase", "stonith-timeout", "10 days", "no-quorum-policy", "Ignore", "stonith-max-attempts", "0",
 		"placement-strategy", "best", "stonith-action", "PowerOff", "stonith-watchdog-timeout", "-1"), noon)
 	if !c.Bool("stonith-enabled") || c.Set("stonith-enabled") || c.Duration("stonith-timeout") != time.Minute || c.Int("stonith-max-attempts") != 10 {
 		t.Errorf("wrong values: %v", c)
@@ -136,7 +136,7 @@ func TestOptionNamesAreUnique(t *testing.T) {
 		name string
 	}
 	seen := map[key]string{}
-	for _, o := range table() {
+	for _, o := range allOptions() {
 		for _, n := range o.Names() {
 			k := key{o.Kind, n}
 			if seen[k] != "" {
@@ -147,8 +147,8 @@ func TestOptionNamesAreUnique(t *testing.T) {
 	}
 }
 
-// table returns the options of all kinds.
-func table() (rows []*Option) {
+// allOptions returns the options of all kinds.
+func allOptions() (rows []*Option) {
 	for kind := range indexes {
 		rows = append(rows, Of(Kind(kind))...)
 	}

@@ -33,8 +33,8 @@ func lazyIndex(kind Kind, documents Daemon, table func() []Option) func() option
 			o := &rows[i]
 			o.Kind = kind
 			o.Documents |= documents
-			o.spelled = o.spellings()
-			for _, name := range o.spelled {
+			o.allSpellings = o.spellings()
+			for _, name := range o.allSpellings {
 				s.byName[name] = o
 			}
 			s.rows[i] = o

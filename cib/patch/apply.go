@@ -50,7 +50,8 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 		default:
 			return nil, fmt.Errorf("%w: unknown element %s", ErrFormat, change.Tag)
 		}
-		if n++; n > MaxChanges {
+		n++
+		if n > MaxChanges {
 			return nil, fmt.Errorf("%w: more than %d changes", ErrFormat, MaxChanges)
 		}
 		next, err := applyChange(root, change)
@@ -173,7 +174,7 @@ func insert(parent *etree.Element, at int, t etree.Token) error {
 	if at < 0 || at > len(parent.Child) {
 		at = len(parent.Child)
 	}
-	put(parent, at, t)
+	insertAt(parent, at, t)
 	return nil
 }
 
@@ -190,8 +191,8 @@ func modify(e, change *etree.Element) error {
 	return nil
 }
 
-// put inserts a child at an index, which may equal the number of children.
-func put(w *etree.Element, at int, t etree.Token) {
+// insertAt inserts a child at an index, which may equal the number of children.
+func insertAt(w *etree.Element, at int, t etree.Token) {
 	if at >= len(w.Child) {
 		w.AddChild(t)
 		return

@@ -24,7 +24,7 @@ func tooManyChanges(a, b *etree.Element) bool {
 	if (len(was)+len(is))*most <= maxComparisons {
 		return false
 	}
-	free := map[key][]etree.Token{}
+	free := map[childKey][]etree.Token{}
 	for _, t := range was {
 		free[keyOf(t)] = append(free[keyOf(t)], t)
 	}
@@ -39,7 +39,7 @@ func tooManyChanges(a, b *etree.Element) bool {
 		partner[i], free[keyOf(t)] = queue[0], queue[1:]
 		changes--
 	}
-	for i, stays := range unmoved(was, partner) {
+	for i, stays := range longestOrderedSubsequence(was, partner) {
 		if partner[i] != nil && (!stays || changed(partner[i], is[i])) {
 			changes++
 		}

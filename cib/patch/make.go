@@ -23,19 +23,19 @@ func Make(a, b *etree.Element) *etree.Element { return new(Series).Make(a, b) }
 func (s *Series) Make(a, b *etree.Element) *etree.Element { return s.makeFrom(nil, a, b) }
 
 func (s *Series) makeFrom(from *pool, a, b *etree.Element) *etree.Element {
-	m := maker{series: s, pool: from, stack: s.stack[:0]}
+	m := diffBuilder{series: s, pool: from, stack: s.stack[:0]}
 	defer clear(s.stack[:])
 	if a.Tag != b.Tag || a.Space != b.Space || mustRecreate(a, b) {
 		m.create(0, b)
 	} else {
-		m.down([]etree.Token{a}, a)
-		m.element(a, b)
+		m.push([]etree.Token{a}, a)
+		m.diffElement(a, b)
 	}
 	if len(m.changes) == 0 {
 		return nil
 	}
 	if document.ID(a) == document.ID(b) { // if the root's id changes, every path depends on the order of the changes
-		m.deletesFirst()
+		m.moveDeletesFirst()
 	}
 	diff := m.pool.add(nil, "diff", "format", "2")
 	version := m.pool.add(diff, "version")
@@ -55,7 +55,7 @@ func WithoutVersions(diff *etree.Element) {
 	}
 }
 
-func (m *maker) addVersion(parent *etree.Element, tag string, root *etree.Element) {
+func (m *diffBuilder) addVersion(parent *etree.Element, tag string, root *etree.Element) {
 	admin, epoch, updates := document.Versions(root)
 	m.pool.add(parent, tag,
 		"admin_epoch", strconv.FormatUint(admin, 10),
@@ -63,10 +63,10 @@ func (m *maker) addVersion(parent *etree.Element, tag string, root *etree.Elemen
 		"num_updates", strconv.FormatUint(updates, 10))
 }
 
-// A maker records the steps that transform one document into another. It also applies each
-// step to its own copies of the child lists. That way, every recorded path and position
+// A diffBuilder records the steps that transform one document into another. It also applies
+// each step to its own copies of the child lists. That way, every recorded path and position
 // refers to the document as the preceding steps left it.
-type maker struct {
+type diffBuilder struct {
 	series  *Series
 	pool    *pool
 	changes []*etree.Element
@@ -74,23 +74,23 @@ type maker struct {
 	stack   []place // path from the root to the current element
 }
 
-func (m *maker) down(siblings []etree.Token, e *etree.Element) {
-	m.stack = append(m.stack, m.place(siblings, e))
+func (m *diffBuilder) push(siblings []etree.Token, e *etree.Element) {
+	m.stack = append(m.stack, m.locate(siblings, e))
 }
 
-// place returns the location of a child of the current element.
-func (m *maker) place(siblings []etree.Token, e *etree.Element) place {
+// locate returns the location of a child of the current element.
+func (m *diffBuilder) locate(siblings []etree.Token, e *etree.Element) place {
 	if _, named := document.Lookup(e, "id"); named && len(m.stack) > 0 && m.stack[len(m.stack)-1].distinct {
 		siblings = nil // the id is unique, so the siblings need not be scanned
 	}
-	return place{siblings: siblings, e: e, as: e}
+	return place{siblings: siblings, e: e, current: e}
 }
 
-func (m *maker) up() { m.stack = m.stack[:len(m.stack)-1] }
+func (m *diffBuilder) pop() { m.stack = m.stack[:len(m.stack)-1] }
 
 // path returns the path of the current element. Each component has the element's tag and
 // id, and also an index if the tag and id are ambiguous.
-func (m *maker) path() string {
+func (m *diffBuilder) path() string {
 	path := ""
 	for i := range m.stack {
 		if p := &m.stack[i]; p.path == "" {
@@ -101,14 +101,14 @@ func (m *maker) path() string {
 	return path
 }
 
-func (m *maker) note(operation, path string) *etree.Element {
+func (m *diffBuilder) addChange(operation, path string) *etree.Element {
 	change := m.pool.add(nil, "change", "operation", operation, "path", path)
 	m.changes, m.deletes = append(m.changes, change), m.deletes || operation == "delete"
 	return change
 }
 
-// element records the changes that turn the current element w into b.
-func (m *maker) element(w, b *etree.Element) {
+// diffElement records the changes that turn the current element w into b.
+func (m *diffBuilder) diffElement(w, b *etree.Element) {
 	if w == b {
 		return
 	}
@@ -122,29 +122,30 @@ func (m *maker) element(w, b *etree.Element) {
 	if len(was)+len(is) == 0 {
 		return
 	}
-	inPlace := aligned(was, is)
-	if len(w.Child) > few {
-		m.stack[len(m.stack)-1].distinct = m.series.distinct(m.path(), w, b, inPlace)
+	inPlace := childrenAlign(was, is)
+	if len(w.Child) > maxUncachedList {
+		m.stack[len(m.stack)-1].distinct = m.series.hasUniqueIDs(m.path(), w, b, inPlace)
 	}
 	if inPlace {
 		for i, t := range is {
 			if e, ok := t.(*etree.Element); ok && !document.Shared(t, was[i]) {
-				m.child(w.Child, was[i].(*etree.Element), e) //nolint:forcetypeassert // inPlace implies that both are elements
+				m.diffChild(w.Child, was[i].(*etree.Element), e) //nolint:forcetypeassert // inPlace implies that both are elements
 			}
 		}
 		return
 	}
-	m.children(w, b)
+	m.diffChildren(w, b)
 }
 
-func (m *maker) child(siblings []etree.Token, w, b *etree.Element) {
-	m.down(siblings, w)
-	m.element(w, b)
-	m.up()
+func (m *diffBuilder) diffChild(siblings []etree.Token, w, b *etree.Element) {
+	m.push(siblings, w)
+	m.diffElement(w, b)
+	m.pop()
 }
 
-// children records the changes that turn w's children into b's. It skips their shared prefix and suffix.
-func (m *maker) children(w, b *etree.Element) {
+// diffChildren records the changes that turn w's children into b's. It skips their shared
+// prefix and suffix.
+func (m *diffBuilder) diffChildren(w, b *etree.Element) {
 	same, most := 0, min(len(w.Child), len(b.Child))
 	for same < most && document.Shared(w.Child[same], b.Child[same]) {
 		same++
@@ -155,8 +156,8 @@ func (m *maker) children(w, b *etree.Element) {
 	}
 	wanted := b.Child[same : len(b.Child)-tail]
 	now := slices.Clone(w.Child)
-	partner := m.pair(&now, same, tail, wanted)
-	stay := unmoved(now[same:len(now)-tail], partner)
+	partner := m.matchChildren(&now, same, tail, wanted)
+	stay := longestOrderedSubsequence(now[same:len(now)-tail], partner)
 	for i, t := range wanted {
 		match := partner[i]
 		switch {
@@ -169,7 +170,7 @@ func (m *maker) children(w, b *etree.Element) {
 			now = m.move(now, m.indexAfterPredecessor(now, same, partner, i), match)
 		}
 		if e, ok := match.(*etree.Element); ok {
-			m.child(now, e, t.(*etree.Element)) //nolint:forcetypeassert // an element only matches an element
+			m.diffChild(now, e, t.(*etree.Element)) //nolint:forcetypeassert // an element only matches an element
 		}
 	}
 }
@@ -177,7 +178,7 @@ func (m *maker) children(w, b *etree.Element) {
 // indexAfterPredecessor returns the position at which the target's i-th child belongs in
 // the current list of children. That position is just after the child that precedes it in
 // the target.
-func (m *maker) indexAfterPredecessor(now []etree.Token, first int, partner []etree.Token, i int) int {
+func (m *diffBuilder) indexAfterPredecessor(now []etree.Token, first int, partner []etree.Token, i int) int {
 	if i == 0 {
 		return first
 	}
@@ -185,11 +186,11 @@ func (m *maker) indexAfterPredecessor(now []etree.Token, first int, partner []et
 	return from + slices.Index(now[from:], partner[i-1]) + 1
 }
 
-// deletesFirst moves the deletions before all other changes, as Pacemaker does. This is
+// moveDeletesFirst moves the deletions before all other changes, as Pacemaker does. This is
 // normally safe, because the deletions within one parent are recorded before its other
-// changes anyway. However, the order matters if a path contains an index or a deletion has
-// a position. In that case deletesFirst leaves the order unchanged.
-func (m *maker) deletesFirst() {
+// changes anyway. However, the order matters if a path contains an index or a deletion has a
+// position. In that case the order is left unchanged.
+func (m *diffBuilder) moveDeletesFirst() {
 	if !m.deletes {
 		return
 	}
@@ -197,7 +198,7 @@ func (m *maker) deletesFirst() {
 	for _, change := range m.changes {
 		path := document.Get(change, "path")
 		isDelete := document.Get(change, "operation") == "delete"
-		if numbered(path) || isDelete && document.Get(change, "position") != "" {
+		if hasIndexedStep(path) || isDelete && document.Get(change, "position") != "" {
 			return
 		}
 		if isDelete {
@@ -209,8 +210,8 @@ func (m *maker) deletesFirst() {
 	m.changes = append(deletes, others...)
 }
 
-// numbered reports whether a path may contain an indexed step such as tag[2].
-func numbered(path string) bool {
+// hasIndexedStep reports whether a path may contain an indexed step such as tag[2].
+func hasIndexedStep(path string) bool {
 	for {
 		_, after, ok := strings.Cut(path, "[")
 		if !ok {
@@ -223,28 +224,29 @@ func numbered(path string) bool {
 	}
 }
 
-// key is the identity by which old and new children are matched.
-type key struct {
+// childKey identifies a child, so that it can be matched across two versions of a document.
+type childKey struct {
 	kind    byte
 	tag, id string
 	named   bool
 }
 
-func keyOf(t etree.Token) key {
+func keyOf(t etree.Token) childKey {
 	switch t := t.(type) {
 	case *etree.Element:
 		id, named := document.Lookup(t, "id")
-		return key{'e', t.FullTag(), id, named}
+		return childKey{'e', t.FullTag(), id, named}
 	case *etree.Comment:
-		return key{kind: 'c', id: t.Data}
+		return childKey{kind: 'c', id: t.Data}
 	case *etree.CharData:
-		return key{kind: 't', id: t.Data}
+		return childKey{kind: 't', id: t.Data}
 	}
-	return key{}
+	return childKey{}
 }
 
-// aligned reports whether both lists have matching children in the same order, which is the common case.
-func aligned(was, is []etree.Token) bool {
+// childrenAlign reports whether both lists have matching children in the same order, which
+// is the common case.
+func childrenAlign(was, is []etree.Token) bool {
 	if len(was) != len(is) {
 		return false
 	}
@@ -262,11 +264,11 @@ func aligned(was, is []etree.Token) bool {
 	return true
 }
 
-// pair matches each child of the target element with one of the current children, and
+// matchChildren matches each child of the target element with one of the current children, and
 // deletes the current children that have no match. It skips the common prefix and suffix
 // of the two lists.
-func (m *maker) pair(now *[]etree.Token, first, tail int, wanted []etree.Token) []etree.Token {
-	free := map[key][]etree.Token{}
+func (m *diffBuilder) matchChildren(now *[]etree.Token, first, tail int, wanted []etree.Token) []etree.Token {
+	free := map[childKey][]etree.Token{}
 	there := slices.Clone((*now)[first : len(*now)-tail])
 	for _, t := range there {
 		k := keyOf(t)
@@ -297,15 +299,15 @@ func (m *maker) pair(now *[]etree.Token, first, tail int, wanted []etree.Token) 
 // mustRecreate reports whether the old element must be deleted and the new one created in
 // its place. That is necessary if the patchset format cannot express their difference, or
 // would need too many changes.
-func mustRecreate(a, b *etree.Element) bool { return mixed(a, b) || tooManyChanges(a, b) }
+func mustRecreate(a, b *etree.Element) bool { return differWithText(a, b) || tooManyChanges(a, b) }
 
-// mixed reports whether two elements differ and at least one of them contains text. The
+// differWithText reports whether two elements differ and at least one of them contains text. The
 // patchset format cannot express changes to text.
-func mixed(a, b *etree.Element) bool {
-	return (text(a) || text(b)) && !document.Equal(a, b)
+func differWithText(a, b *etree.Element) bool {
+	return (hasText(a) || hasText(b)) && !document.Equal(a, b)
 }
 
-func text(e *etree.Element) bool {
+func hasText(e *etree.Element) bool {
 	for _, t := range e.Child {
 		if _, ok := t.(*etree.CharData); ok {
 			return true
@@ -314,8 +316,9 @@ func text(e *etree.Element) bool {
 	return false
 }
 
-// unmoved selects the matched children that need not move: a longest subsequence that is already in the right order.
-func unmoved(now, partner []etree.Token) []bool {
+// longestOrderedSubsequence selects the matched children that need not move: a longest
+// subsequence that is already in the right order.
+func longestOrderedSubsequence(now, partner []etree.Token) []bool {
 	at := make(map[etree.Token]int, len(now))
 	for i, t := range now {
 		at[t] = i
@@ -346,28 +349,28 @@ func unmoved(now, partner []etree.Token) []bool {
 	return stay
 }
 
-func (m *maker) modify(w, b *etree.Element) {
-	change := m.note("modify", m.path())
+func (m *diffBuilder) modify(w, b *etree.Element) {
+	change := m.addChange("modify", m.path())
 	list := m.pool.add(change, "change-list")
 	for i, a := range b.Attr {
-		if v, ok := lookup(w, a, i); !ok || v != a.Value {
+		if v, ok := lookupAttrFrom(w, a, i); !ok || v != a.Value {
 			m.pool.add(list, "change-attr", "name", a.FullKey(), "operation", "set", "value", a.Value)
 		}
 	}
 	for i, a := range w.Attr {
-		if _, ok := lookup(b, a, i); !ok {
+		if _, ok := lookupAttrFrom(b, a, i); !ok {
 			m.pool.add(list, "change-attr", "name", a.FullKey(), "operation", "unset")
 		}
 	}
 	result := m.pool.add(m.pool.add(change, "change-result"), b.Tag)
 	result.Space, result.Attr = b.Space, append(result.Attr, b.Attr...)
 	p := &m.stack[len(m.stack)-1]
-	p.as, p.path = b, ""
+	p.current, p.path = b, ""
 }
 
-// Function lookup returns the value of an attribute of e. The search starts at the
+// lookupAttrFrom returns the value of an attribute of e. The search starts at the
 // given index, where the attribute is most likely to be.
-func lookup(e *etree.Element, a etree.Attr, likely int) (string, bool) {
+func lookupAttrFrom(e *etree.Element, a etree.Attr, likely int) (string, bool) {
 	for n := range e.Attr {
 		if i := (likely + n) % len(e.Attr); e.Attr[i].Key == a.Key && e.Attr[i].Space == a.Space {
 			return e.Attr[i].Value, true
@@ -376,12 +379,12 @@ func lookup(e *etree.Element, a etree.Attr, likely int) (string, bool) {
 	return "", false
 }
 
-func (m *maker) create(at int, t etree.Token) {
+func (m *diffBuilder) create(at int, t etree.Token) {
 	path := ""
 	if len(m.stack) > 0 {
 		path = m.path()
 	}
-	change := m.note("create", path)
+	change := m.addChange("create", path)
 	document.Set(change, "position", strconv.Itoa(at))
 	if c := document.CloneToken(t, document.Clone); c != nil {
 		change.AddChild(c)
@@ -390,32 +393,32 @@ func (m *maker) create(at int, t etree.Token) {
 
 // move moves a child so that it follows the child at index at-1, and records the move. The
 // recorded position does not count the moved child itself.
-func (m *maker) move(now []etree.Token, at int, match etree.Token) []etree.Token {
+func (m *diffBuilder) move(now []etree.Token, at int, match etree.Token) []etree.Token {
 	from := slices.Index(now, match)
 	if from < at {
 		at--
 	}
 	switch t := match.(type) {
 	case *etree.Element:
-		document.Set(m.note("move", m.path()+"/"+m.place(now, t).step()), "position", strconv.Itoa(at))
+		document.Set(m.addChange("move", m.path()+"/"+m.locate(now, t).step()), "position", strconv.Itoa(at))
 	case *etree.Comment:
 		// The format cannot move a comment, so delete and recreate it.
-		m.noteComment(from)
+		m.addCommentDeletion(from)
 		m.create(at, t)
 	}
 	return slices.Insert(slices.Delete(now, from, from+1), at, match)
 }
 
-func (m *maker) remove(now []etree.Token, t etree.Token) []etree.Token {
+func (m *diffBuilder) remove(now []etree.Token, t etree.Token) []etree.Token {
 	at := slices.Index(now, t)
 	if e, ok := t.(*etree.Element); ok {
-		m.note("delete", m.path()+"/"+m.place(now, e).step())
+		m.addChange("delete", m.path()+"/"+m.locate(now, e).step())
 	} else {
-		m.noteComment(at)
+		m.addCommentDeletion(at)
 	}
 	return slices.Delete(now, at, at+1)
 }
 
-func (m *maker) noteComment(at int) {
-	document.Set(m.note("delete", m.path()+"/comment"), "position", strconv.Itoa(at))
+func (m *diffBuilder) addCommentDeletion(at int) {
+	document.Set(m.addChange("delete", m.path()+"/comment"), "position", strconv.Itoa(at))
 }

@@ -19,7 +19,7 @@ func Names(diff *etree.Element) string {
 		line := document.Get(change, "operation") + " " + document.Get(change, "path")
 		if document.Get(change, "operation") == "create" {
 			for _, e := range change.ChildElements() {
-				line = strings.TrimSuffix(line, "/") + "/" + place{siblings: change.Child, e: e, as: e}.step()
+				line = strings.TrimSuffix(line, "/") + "/" + place{siblings: change.Child, e: e, current: e}.step()
 			}
 		}
 		var attrs []string

@@ -101,7 +101,7 @@ func TestGeneratedPatchsetTurnsSourceIntoTarget(t *testing.T) {
 		case 1, 2:
 			b = mutate(t, document.Clone(a))
 		default:
-			b = draft(t, a)
+			b = mutateAsDraft(t, a)
 		}
 		before := document.Compact(a)
 		diff := Make(a, b)
@@ -168,8 +168,8 @@ func mutate(t *rapid.T, root *etree.Element) *etree.Element {
 		case 0:
 			document.Set(e, "value", rapid.SampledFrom([]string{"1", "2", "3"}).Draw(t, "value"))
 		case 1:
-			if !text(e) {
-				put(e, rapid.IntRange(0, len(e.Child)).Draw(t, "at"), drawChild(t, 1))
+			if !hasText(e) {
+				insertAt(e, rapid.IntRange(0, len(e.Child)).Draw(t, "at"), drawChild(t, 1))
 			}
 		case 2:
 			if e != root {
@@ -179,16 +179,16 @@ func mutate(t *rapid.T, root *etree.Element) *etree.Element {
 			if e != root {
 				p := e.Parent()
 				p.RemoveChildAt(e.Index())
-				put(p, rapid.IntRange(0, len(p.Child)).Draw(t, "to"), e)
+				insertAt(p, rapid.IntRange(0, len(p.Child)).Draw(t, "to"), e)
 			}
 		}
 	}
 	return root
 }
 
-// draft returns a randomly edited version of a tree that shares its unchanged elements
+// mutateAsDraft returns a randomly edited version of a tree that shares its unchanged elements
 // with the original.
-func draft(t *rapid.T, root *etree.Element) *etree.Element {
+func mutateAsDraft(t *rapid.T, root *etree.Element) *etree.Element {
 	d := document.NewDraft(root)
 	for range rapid.IntRange(0, 5).Draw(t, "edits") {
 		all := slices.Collect(document.All(d.Root(), ""))
@@ -197,7 +197,7 @@ func draft(t *rapid.T, root *etree.Element) *etree.Element {
 		switch {
 		case edit == 0:
 			document.Set(d.Edit(trail), "value", rapid.SampledFrom([]string{"1", "2", "3"}).Draw(t, "value"))
-		case edit == 1 && !text(trail.End()):
+		case edit == 1 && !hasText(trail.End()):
 			e := d.Edit(trail)
 			e.Child = slices.Insert(e.Child, rapid.IntRange(0, len(e.Child)).Draw(t, "at"), drawChild(t, 1))
 		case edit >= 2 && len(trail) > 1:

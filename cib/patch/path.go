@@ -16,7 +16,7 @@ import (
 type place struct {
 	siblings []etree.Token
 	e        *etree.Element // the element as it appears in siblings
-	as       *etree.Element // the element with its current attributes
+	current  *etree.Element // the element with its current attributes
 	path     string         // computed on demand
 	distinct bool           // all children of the element have different ids
 }
@@ -24,15 +24,15 @@ type place struct {
 // step returns the path component for the element. The component has the element's tag and
 // id, and also an index if the tag and id are ambiguous.
 func (p place) step() string {
-	id, has := document.Lookup(p.as, "id")
-	step := p.as.FullTag()
+	id, has := document.Lookup(p.current, "id")
+	step := p.current.FullTag()
 	if has {
 		step += "[@id='" + escape(id) + "']"
 	}
 	n, total := 0, 0
 	for _, t := range p.siblings {
 		c, ok := t.(*etree.Element)
-		if !ok || c.Tag != p.as.Tag || c.Space != p.as.Space {
+		if !ok || c.Tag != p.current.Tag || c.Space != p.current.Space {
 			continue
 		}
 		switch cid, named := document.Lookup(c, "id"); {
@@ -76,7 +76,7 @@ func find(root *etree.Element, path string) *etree.Element {
 		}
 		rest = after
 		if cur == nil {
-			if !step.fits(root) || step.n > 1 {
+			if !step.matches(root) || step.n > 1 {
 				return nil
 			}
 			cur = root
@@ -98,7 +98,7 @@ type step struct {
 	n       int // index among matching siblings, starting at 1; 0 also means the first
 }
 
-func (s step) fits(e *etree.Element) bool {
+func (s step) matches(e *etree.Element) bool {
 	if e.FullTag() != s.tag {
 		return false
 	}
@@ -112,7 +112,7 @@ func (s step) fits(e *etree.Element) bool {
 func (s step) child(parent *etree.Element) *etree.Element {
 	n := max(s.n, 1)
 	for c := range document.Children(parent, "") {
-		if s.fits(c) {
+		if s.matches(c) {
 			if n--; n == 0 {
 				return c
 			}

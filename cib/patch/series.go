@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	few        = 32  // child lists up to this length are scanned instead of cached
-	maxLists   = 256 // maximum number of child lists that a Series caches
-	usualDepth = 8
+	maxUncachedList = 32  // child lists up to this length are scanned instead of cached
+	maxLists        = 256 // maximum number of child lists that a Series caches
+	usualDepth      = 8
 )
 
 // A Series creates patchsets between successive immutable versions of a document. A path
@@ -24,7 +24,7 @@ const (
 type Series struct {
 	lists map[string][2]*etree.Element // the latest two versions of each list, by path
 	pool  pool
-	stack [usualDepth]place // reused as the stack of each maker
+	stack [usualDepth]place // reused as the stack of each diffBuilder
 }
 
 // Format returns the patchset from a to b, formatted like [document.Format], or nil if the documents are equal.
@@ -46,15 +46,15 @@ func (s *Series) AppendCompact(text []byte, a, b *etree.Element) []byte {
 	return text
 }
 
-// Method distinct reports whether an element's children have unique ids both before
+// hasUniqueIDs reports whether an element's children have unique ids both before
 // and after a change. The inPlace argument is true if the change altered no id.
-func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
+func (s *Series) hasUniqueIDs(path string, a, b *etree.Element, inPlace bool) bool {
 	known := s.lists[path]
-	if !slices.Contains(known[:], a) && repeats(a.Child, a.Child) {
+	if !slices.Contains(known[:], a) && hasRepeatedID(a.Child, a.Child) {
 		return false
 	}
 	if !inPlace && !slices.Contains(known[:], b) {
-		if _, changed := document.Apart(a.Child, b.Child); repeats(changed, b.Child) {
+		if _, changed := document.Apart(a.Child, b.Child); hasRepeatedID(changed, b.Child) {
 			return false
 		}
 	}
@@ -65,9 +65,9 @@ func (s *Series) distinct(path string, a, b *etree.Element, inPlace bool) bool {
 	return true
 }
 
-// Function repeats reports whether any child in the first list has an id that occurs
+// hasRepeatedID reports whether any child in the first list has an id that occurs
 // more than once in the second list.
-func repeats(some, all []etree.Token) bool {
+func hasRepeatedID(some, all []etree.Token) bool {
 	seen := make(map[string]int, len(some))
 	for _, t := range some {
 		if k := keyOf(t); k.named {

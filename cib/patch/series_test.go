@@ -16,7 +16,7 @@ import (
 func TestPatchsetsHandleDuplicateIDsInLongLists(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := document.New("list")
-		for i := range few + 4 {
+		for i := range maxUncachedList + 4 {
 			document.Add(a, "e", "id", strconv.Itoa(i))
 		}
 		var s Series
@@ -26,7 +26,7 @@ func TestPatchsetsHandleDuplicateIDsInLongLists(t *testing.T) {
 			e := b.Child[len(b.Child)-rapid.IntRange(1, 3).Draw(t, "from the end")].(*etree.Element)
 			switch rapid.IntRange(0, 2).Draw(t, "change") {
 			case 0:
-				document.Append(b, document.New("e", "id", strconv.Itoa(rapid.IntRange(few, few+8).Draw(t, "id"))))
+				document.Append(b, document.New("e", "id", strconv.Itoa(rapid.IntRange(maxUncachedList, maxUncachedList+8).Draw(t, "id"))))
 			case 1:
 				document.Remove(b, e)
 			default:

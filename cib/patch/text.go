@@ -36,7 +36,7 @@ func Text(diff *etree.Element) string {
 		case "create":
 			lead := "++ " + path + ":  "
 			for _, t := range change.Child {
-				for text := range strings.Lines(string(written(t))) {
+				for text := range strings.Lines(string(formatToken(t))) {
 					line("%s%s", lead, strings.TrimSuffix(text, "\n"))
 					lead = "++" + strings.Repeat(" ", len(lead)-len("++"))
 				}
@@ -49,7 +49,7 @@ func Text(diff *etree.Element) string {
 		case "move":
 			line("+~ %s moved to offset %s", path, at)
 		case "modify":
-			set, unset := attributes(change)
+			set, unset := changedAttributes(change)
 			if len(set) > 0 {
 				line("+  %s:  %s", path, strings.Join(set, ", "))
 			}
@@ -61,8 +61,8 @@ func Text(diff *etree.Element) string {
 	return b.String()
 }
 
-// written returns a created element or comment as XML.
-func written(t etree.Token) []byte {
+// formatToken returns a created element or comment as XML.
+func formatToken(t etree.Token) []byte {
 	switch t := t.(type) {
 	case *etree.Element:
 		return document.Format(t)
@@ -72,8 +72,8 @@ func written(t etree.Token) []byte {
 	return nil
 }
 
-// attributes lists the attributes that a modify change sets and removes.
-func attributes(change *etree.Element) (set, unset []string) {
+// changedAttributes lists the attributes that a modify change sets and removes.
+func changedAttributes(change *etree.Element) (set, unset []string) {
 	for a := range document.Children(document.Child(change, "change-list"), "change-attr") {
 		name := "@" + document.Get(a, "name")
 		if document.Get(a, "operation") == "unset" {

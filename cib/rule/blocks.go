@@ -20,9 +20,9 @@ type Values = map[string]string
 // cluster_property_set or utilization. A set whose rule is false is skipped. If a name
 // occurs more than once, the value that is read first wins.
 //
-// The argument "first" is the ID of the set to start with. The other sets follow by
-// descending score. If two sets have equal scores, the later one in the document is read
-// first. Pacemaker does the same, although its manual says the opposite.
+// The set whose ID equals the argument first is read before all others. The other sets
+// follow by descending score. If two sets have equal scores, the later one in the document
+// is read first. Pacemaker does the same, although its manual says the opposite.
 func Blocks(parent *etree.Element, tag, first string, in *Input, values Values) {
 	if parent == nil {
 		return
@@ -37,7 +37,7 @@ func Blocks(parent *etree.Element, tag, first string, in *Input, values Values) 
 		sortBlocks(blocks, first)
 	}
 	for _, b := range blocks {
-		block(b, in, values)
+		readBlock(b, in, values)
 	}
 }
 
@@ -56,7 +56,7 @@ func sortBlocks(blocks []*etree.Element, first string) {
 	})
 }
 
-func block(b *etree.Element, in *Input, values Values) {
+func readBlock(b *etree.Element, in *Input, values Values) {
 	if r := b.SelectElement("rule"); r != nil && !Holds(r, in) {
 		return
 	}

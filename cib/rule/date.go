@@ -28,15 +28,15 @@ const (
 // Date evaluates a date_expression. For a date_spec, the first field that does not match
 // the current time determines whether the result is [Early] or [Over].
 func Date(e *etree.Element, in *Input) Phase {
-	start, hasStart, ok1 := when(e, "start", in.Now)
-	end, hasEnd, ok2 := when(e, "end", in.Now)
+	start, hasStart, ok1 := parseDateAttr(e, "start", in.Now)
+	end, hasEnd, ok2 := parseDateAttr(e, "end", in.Now)
 	switch strings.ToLower(e.SelectAttrValue("operation", "in_range")) {
 	case "in_range":
 		if !ok1 || !ok2 || !hasStart && !hasEnd {
 			return Unclear
 		}
 		if d := e.SelectElement("duration"); !hasEnd && d != nil {
-			length, ok := duration(d)
+			length, ok := parseDuration(d)
 			if !ok || !hasStart {
 				return Unclear
 			}
@@ -50,20 +50,20 @@ func Date(e *etree.Element, in *Input) Phase {
 		if in.Now.After(start) {
 			return InEffect
 		}
-		in.changes(start.Add(time.Second))
+		in.reportChange(start.Add(time.Second))
 		return Early
 	case "lt":
 		if !ok2 || !hasEnd {
 			return Unclear
 		}
 		if in.Now.Before(end) {
-			in.changes(end)
+			in.reportChange(end)
 			return InEffect
 		}
 		return Over
 	case "date_spec":
 		if spec := e.SelectElement("date_spec"); spec != nil && spec.SelectAttrValue("id", "") != "" {
-			return fits(spec, in.Now)
+			return evalDateSpec(spec, in.Now)
 		}
 	}
 	return Unclear
@@ -72,27 +72,27 @@ func Date(e *etree.Element, in *Input) Phase {
 // inRange evaluates a range whose start and end are both inclusive, with a resolution of one second.
 func inRange(in *Input, start time.Time, hasStart bool, end time.Time, hasEnd bool) Phase {
 	if hasStart && in.Now.Before(start) {
-		in.changes(start)
+		in.reportChange(start)
 		return Early
 	}
 	if hasEnd {
 		if in.Now.After(end) {
 			return Over
 		}
-		in.changes(end.Add(time.Second))
+		in.reportChange(end.Add(time.Second))
 	}
 	return InEffect
 }
 
-func (in *Input) changes(t time.Time) {
+func (in *Input) reportChange(t time.Time) {
 	if in.Change != nil {
 		in.Change(t)
 	}
 }
 
-// The "when" function parses a date attribute. Its last result is false if the
+// parseDateAttr parses a date attribute. Its last result is false if the
 // attribute is present but malformed.
-func when(e *etree.Element, name string, ref time.Time) (t time.Time, has, ok bool) {
+func parseDateAttr(e *etree.Element, name string, ref time.Time) (t time.Time, has, ok bool) {
 	a := e.SelectAttr(name)
 	if a == nil {
 		return t, false, true
@@ -101,8 +101,8 @@ func when(e *etree.Element, name string, ref time.Time) (t time.Time, has, ok bo
 	return t, err == nil, err == nil
 }
 
-// duration parses a duration element.
-func duration(e *etree.Element) (d iso8601.Duration, ok bool) {
+// parseDuration parses a duration element.
+func parseDuration(e *etree.Element) (d iso8601.Duration, ok bool) {
 	if e.SelectAttrValue("id", "") == "" {
 		return d, false
 	}
@@ -131,8 +131,8 @@ func duration(e *etree.Element) (d iso8601.Duration, ok bool) {
 	return d, true
 }
 
-// fits compares a time with each field of a date_spec.
-func fits(spec *etree.Element, t time.Time) Phase {
+// evalDateSpec compares a time with each field of a date_spec.
+func evalDateSpec(spec *etree.Element, t time.Time) Phase {
 	weekYear, week := t.ISOWeek()
 	weekday := (int(t.Weekday())+6)%7 + 1
 	for _, f := range []struct {
@@ -151,7 +151,7 @@ func fits(spec *etree.Element, t time.Time) Phase {
 		{"weekdays", weekday},
 	} {
 		if a := spec.SelectAttr(f.name); a != nil {
-			if p := within(a.Value, f.value); p != InEffect {
+			if p := compareWithRange(a.Value, f.value); p != InEffect {
 				return p
 			}
 		}
@@ -159,9 +159,9 @@ func fits(spec *etree.Element, t time.Time) Phase {
 	return InEffect
 }
 
-// The "within" function compares a value with a range of the form "n", "a-b", "a-" or
+// compareWithRange compares a value with a range of the form "n", "a-b", "a-" or
 // "-b".
-func within(s string, v int) Phase {
+func compareWithRange(s string, v int) Phase {
 	low, high, isRange := strings.Cut(s, "-")
 	if !isRange {
 		high = low
@@ -190,8 +190,8 @@ func within(s string, v int) Phase {
 	return InEffect
 }
 
-// operation evaluates an op_expression.
-func operation(e *etree.Element, in *Input) bool {
+// evalOpExpression evaluates an op_expression.
+func evalOpExpression(e *etree.Element, in *Input) bool {
 	name := e.SelectAttr("name")
 	if name == nil || name.Value != in.Op {
 		return false

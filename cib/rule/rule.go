@@ -49,14 +49,14 @@ func holds(rule *etree.Element, in *Input, depth int) bool {
 	}
 	conditions := rule.ChildElements()
 	for _, c := range conditions {
-		if condition(c, in, depth) == or {
+		if evalCondition(c, in, depth) == or {
 			return or
 		}
 	}
 	return !or || len(conditions) == 0
 }
 
-func condition(c *etree.Element, in *Input, depth int) bool {
+func evalCondition(c *etree.Element, in *Input, depth int) bool {
 	if c.Tag == "rule" {
 		return holds(c, in, depth+1)
 	}
@@ -65,25 +65,27 @@ func condition(c *etree.Element, in *Input, depth int) bool {
 	}
 	switch c.Tag {
 	case "expression":
-		return attribute(c, in)
+		return evalAttrExpression(c, in)
 	case "date_expression":
 		return Date(c, in) == InEffect
 	case "rsc_expression":
-		return same(c, "class", in.Class) && same(c, "provider", in.Provider) && same(c, "type", in.Type)
+		return attrAbsentOrEqual(c, "class", in.Class) &&
+			attrAbsentOrEqual(c, "provider", in.Provider) &&
+			attrAbsentOrEqual(c, "type", in.Type)
 	case "op_expression":
-		return operation(c, in)
+		return evalOpExpression(c, in)
 	}
 	return false
 }
 
-// same reports whether an attribute is absent or has the given value.
-func same(e *etree.Element, name, value string) bool {
+// attrAbsentOrEqual reports whether an attribute is absent or has the given value.
+func attrAbsentOrEqual(e *etree.Element, name, value string) bool {
 	a := e.SelectAttr(name)
 	return a == nil || a.Value == value
 }
 
-// attribute evaluates an expression on a node attribute.
-func attribute(e *etree.Element, in *Input) bool {
+// evalAttrExpression evaluates an expression on a node attribute.
+func evalAttrExpression(e *etree.Element, in *Input) bool {
 	name := e.SelectAttr("attribute")
 	if name == nil {
 		return false
@@ -180,14 +182,14 @@ func compare(typ, op, a string, hasA bool, b string, hasB bool) (int, bool) {
 	}
 	switch typ {
 	case "integer":
-		if x, ok := integer(a); ok {
-			if y, ok := integer(b); ok {
+		if x, ok := parseIntPrefix(a); ok {
+			if y, ok := parseIntPrefix(b); ok {
 				return order(x, y), true
 			}
 		}
 	case "number":
-		if x, ok := number(a); ok {
-			if y, ok := number(b); ok {
+		if x, ok := parseFloatPrefix(a); ok {
+			if y, ok := parseFloatPrefix(b); ok {
 				return order(x, y), true
 			}
 		}
@@ -208,8 +210,8 @@ func impliedType(op, a, b string) string {
 	return "string"
 }
 
-// integer parses the integer at the start of s, like C's strtoll.
-func integer(s string) (int64, bool) {
+// parseIntPrefix parses the integer at the start of s, like C's strtoll.
+func parseIntPrefix(s string) (int64, bool) {
 	s = strings.TrimSpace(s)
 	end := 0
 	for end < len(s) && (s[end] >= '0' && s[end] <= '9' || end == 0 && (s[end] == '-' || s[end] == '+')) {
@@ -223,8 +225,8 @@ func integer(s string) (int64, bool) {
 // magnitude is not treated as a number.
 const leastNormal = 0x1p-1022
 
-// number parses the number at the start of s and ignores the rest, like C's strtod.
-func number(s string) (float64, bool) {
+// parseFloatPrefix parses the number at the start of s and ignores the rest, like C's strtod.
+func parseFloatPrefix(s string) (float64, bool) {
 	s = strings.TrimLeft(s, " \t\n\v\f\r")
 	digits := strings.TrimLeft(s, "+-")
 	if len(s)-len(digits) > 1 {
@@ -238,7 +240,7 @@ func number(s string) (float64, bool) {
 	if strings.HasPrefix(lower, "inf") {
 		return math.Inf(1 - 2*strings.Count(sign, "-")), true
 	}
-	text := sign + decimal(digits)
+	text := sign + decimalPrefix(digits)
 	f, err := strconv.ParseFloat(text, 64)
 	if err != nil || math.Abs(f) <= leastNormal && strings.Trim(text, "0.eE") != "" {
 		return 0, false
@@ -246,8 +248,8 @@ func number(s string) (float64, bool) {
 	return f, true
 }
 
-// decimal returns the prefix of s that is a decimal number.
-func decimal(s string) string {
+// decimalPrefix returns the prefix of s that is a decimal number.
+func decimalPrefix(s string) string {
 	skip := func(at int) int {
 		for at < len(s) && s[at] >= '0' && s[at] <= '9' {
 			at++

@@ -33,13 +33,13 @@ func Advise(root *etree.Element, lines document.Lines) []Fault {
 		}
 	}
 	for e := range document.All(document.Section(root, "constraints"), "") {
-		v.dangling(e, known)
+		v.checkResourceRefs(e, known)
 	}
-	v.members(root)
+	v.checkTagMembers(root)
 	return v.faults
 }
 
-func (v *validator) dangling(e *etree.Element, known map[string]bool) {
+func (v *validator) checkResourceRefs(e *etree.Element, known map[string]bool) {
 	names := []string{"rsc", "with-rsc", "first", "then"}
 	if e.Tag == "resource_ref" {
 		names = []string{"id"}
@@ -51,9 +51,9 @@ func (v *validator) dangling(e *etree.Element, known map[string]bool) {
 	}
 }
 
-// members checks that the members of each <tag> element exist, and that each id-ref refers
+// checkTagMembers checks that the members of each <tag> element exist, and that each id-ref refers
 // to an element of the same type.
-func (v *validator) members(root *etree.Element) {
+func (v *validator) checkTagMembers(root *etree.Element) {
 	config := document.Child(root, "configuration")
 	kinds := map[string]string{}
 	for e := range document.All(config, "") {

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The function many returns a CIB with n resources, each with options and a constraint.
-func many(n int) *etree.Element {
+// cibWithResources returns a CIB with n resources, each with options and a constraint.
+func cibWithResources(n int) *etree.Element {
 	root := document.Empty("")
 	for i := range n {
 		id := fmt.Sprintf("r%d", i)
@@ -28,8 +28,8 @@ func many(n int) *etree.Element {
 	return root
 }
 
-func BenchmarkUpgradeOfWhatNeedsNoChange(b *testing.B) {
-	root := many(2000)
+func BenchmarkUpgradeWithoutTransformation(b *testing.B) {
+	root := cibWithResources(2000)
 	for b.Loop() {
 		if _, err := Upgrade(root, Newest()); err != nil {
 			b.Fatal(err)
@@ -37,8 +37,8 @@ func BenchmarkUpgradeOfWhatNeedsNoChange(b *testing.B) {
 	}
 }
 
-func BenchmarkUpgradeOfWhatNeedsChange(b *testing.B) {
-	root := many(2000)
+func BenchmarkUpgradeWithTransformation(b *testing.B) {
+	root := cibWithResources(2000)
 	document.Set(root, "validate-with", "pacemaker-3.10")
 	for p := range document.Children(document.Section(root, "resources"), "primitive") {
 		document.Unset(document.Child(document.Child(p, "meta_attributes"), "nvpair"), "value")

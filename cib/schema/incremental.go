@@ -26,11 +26,11 @@ func Open(root *etree.Element) (*Books, []Fault) {
 		return nil, faults
 	}
 	b := &Books{with: document.Get(root, "validate-with"), ids: map[string]int{}, refs: map[string]int{}}
-	if b.with != unchecked {
-		b.at = version(slices.Index(names, b.with))
+	if b.with != noValidation {
+		b.at = version(slices.Index(schemaNames, b.with))
 		d := b.delta()
-		document.Compare(document.New(""), root, func(document.Trail, *etree.Element) {}, d.count(+1))
-		d.enter()
+		document.Compare(document.New(""), root, func(document.Trail, *etree.Element) {}, d.counter(+1))
+		d.apply()
 	}
 	return b, nil
 }
@@ -42,25 +42,25 @@ func (b *Books) Next(old, next *etree.Element) (enter func(), ok bool) {
 	if document.Get(next, "validate-with") != b.with {
 		return nil, false
 	}
-	if b.with == unchecked {
+	if b.with == noValidation {
 		return func() {}, true
 	}
 	v := validator{root: next, ids: map[string]*etree.Element{}, v: b.at, most: 1}
-	v.numbers(next)
+	v.checkVersionNumbers(next)
 	d := b.delta()
-	gone, come := d.count(-1), d.count(+1)
+	gone, come := d.counter(-1), d.counter(+1)
 	var before *etree.Element
 	document.Compare(old, next, func(above document.Trail, e *etree.Element) {
 		before = e
 		gone(above, e)
 	}, func(above document.Trail, e *etree.Element) {
-		if !v.full() && !ofStatus(above, e) {
+		if !v.full() && !isInStatus(above, e) {
 			v.above = above
-			v.single(changedChildren(before, e), func(*etree.Element) {})
+			v.checkElement(changedChildren(before, e), func(*etree.Element) {})
 			come(above, e)
 		}
 	})
-	return d.enter, !v.full() && d.consistent()
+	return d.apply, !v.full() && d.isConsistent()
 }
 
 // changedChildren reduces a resources or constraints section to the children that have
@@ -76,7 +76,7 @@ func changedChildren(before, e *etree.Element) *etree.Element {
 
 // Unique reports whether the schema guarantees that at most one configuration element has the tag and ID of e.
 func (b *Books) Unique(e *etree.Element) bool {
-	return b != nil && b.with != unchecked && document.ID(e) != "" && elements()[e.FullTag()].attrs["id"].kind == "id"
+	return b != nil && b.with != noValidation && document.ID(e) != "" && elements()[e.FullTag()].attrs["id"].kind == "id"
 }
 
 // delta holds pending changes to the counts in a Books index.
@@ -87,11 +87,11 @@ type delta struct {
 
 func (b *Books) delta() *delta { return &delta{b, map[string]int{}, map[string]int{}} }
 
-// Method count returns a function that adjusts the ID counts for one element. The
+// counter returns a function that adjusts the ID counts for one element. The
 // function adds the given amount for each ID that the element defines or refers to.
-func (d *delta) count(by int) func(document.Trail, *etree.Element) {
+func (d *delta) counter(by int) func(document.Trail, *etree.Element) {
 	return func(above document.Trail, e *etree.Element) {
-		if ofStatus(above, e) {
+		if isInStatus(above, e) {
 			return
 		}
 		def := elements()[e.FullTag()]
@@ -99,16 +99,16 @@ func (d *delta) count(by int) func(document.Trail, *etree.Element) {
 			switch rule := def.attrs[e.Attr[i].FullKey()]; {
 			case rule.kind == "id":
 				d.ids[e.Attr[i].Value] += by
-			case rule.refers(d.of.at):
+			case rule.isReference(d.of.at):
 				d.refs[e.Attr[i].Value] += by
 			}
 		}
 	}
 }
 
-// consistent reports whether all IDs are unique and all references resolve once the
+// isConsistent reports whether all IDs are unique and all references resolve once the
 // pending changes are applied.
-func (d *delta) consistent() bool {
+func (d *delta) isConsistent() bool {
 	for id, by := range d.ids {
 		n := d.of.ids[id] + by
 		if n > 1 || n < 1 && d.of.refs[id]+d.refs[id] > 0 {
@@ -123,14 +123,15 @@ func (d *delta) consistent() bool {
 	return true
 }
 
-func (d *delta) enter() {
+func (d *delta) apply() {
 	add(d.of.ids, d.ids)
 	add(d.of.refs, d.refs)
 }
 
 func add(to, changes map[string]int) {
 	for id, by := range changes {
-		if to[id] += by; to[id] == 0 {
+		to[id] += by
+		if to[id] == 0 {
 			delete(to, id)
 		}
 	}

@@ -26,8 +26,8 @@ const (
 	corpusXML       = "../../../shared/conformance/scheduler/xml"
 )
 
-// inputs returns all available test CIBs, keyed by file name.
-func inputs(t *testing.T) map[string]*etree.Element {
+// testCIBs returns all available test CIBs, keyed by file name.
+func testCIBs(t *testing.T) map[string]*etree.Element {
 	t.Helper()
 	files, _ := filepath.Glob(filepath.Join(corpusXML, "*.xml"))
 	if dir := os.Getenv(casesVariable); dir != "" {
@@ -61,7 +61,7 @@ func TestValidationAgreesWithPacemakerSchemas(t *testing.T) {
 	if _, err := exec.LookPath("xmllint"); err != nil {
 		t.Fatal("the comparison was asked for and xmllint is missing: install libxml2-utils")
 	}
-	all := inputs(t)
+	all := testCIBs(t)
 	if len(all) == 0 {
 		t.Skip("no test CIBs are available")
 	}
@@ -74,7 +74,7 @@ func TestValidationAgreesWithPacemakerSchemas(t *testing.T) {
 	slices.Sort(keys)
 	docs := map[string]*etree.Element{}
 	for i, f := range keys {
-		for k := range 1 + rounds {
+		for k := range 1 + mutationsPerCIB {
 			root := document.Clone(all[f])
 			if k > 0 {
 				for range 1 + rnd.IntN(2) {
@@ -89,10 +89,10 @@ func TestValidationAgreesWithPacemakerSchemas(t *testing.T) {
 		}
 	}
 	compared, differ := 0, 0
-	for v, name := range names {
-		for path, want := range lint(t, filepath.Join(dir, name+".rng"), docs) {
+	for v, name := range schemaNames {
+		for path, want := range runXmllint(t, filepath.Join(dir, name+".rng"), docs) {
 			compared++
-			faults := faultsBy(docs[path], version(v), 1)
+			faults := validateAs(docs[path], version(v), 1)
 			if (len(faults) == 0) != want.valid {
 				if differ++; differ < 40 {
 					t.Errorf("%s by %s: the classic schema says %v %s, ours %v", filepath.Base(path), name, want.valid, want.why, faults)
@@ -103,8 +103,8 @@ func TestValidationAgreesWithPacemakerSchemas(t *testing.T) {
 	t.Logf("%d verdicts compared, %d differ", compared, differ)
 }
 
-// rounds is the number of mutated variants of each CIB.
-const rounds = 2
+// mutationsPerCIB is the number of mutated variants of each CIB.
+const mutationsPerCIB = 2
 
 // A verdict is xmllint's result for one document.
 type verdict struct {
@@ -112,8 +112,8 @@ type verdict struct {
 	why   string
 }
 
-// lint validates all documents with xmllint.
-func lint(t *testing.T, rng string, docs map[string]*etree.Element) map[string]verdict {
+// runXmllint validates all documents with xmllint.
+func runXmllint(t *testing.T, rng string, docs map[string]*etree.Element) map[string]verdict {
 	t.Helper()
 	out := map[string]verdict{}
 	args := []string{"--noout", "--relaxng", rng}
@@ -169,7 +169,7 @@ func mutate(root *etree.Element, rnd *rand.Rand) {
 		}
 	case 2: // add a child from the vocabulary
 		if len(def.childNames) > 0 {
-			e.AddChild(build(def.childNames[rnd.IntN(len(def.childNames))], rnd, 0))
+			e.AddChild(randomElement(def.childNames[rnd.IntN(len(def.childNames))], rnd, 0))
 		}
 	case 3: // remove the element
 		if e.Parent() != nil {
@@ -201,8 +201,8 @@ func someValue(kind string, rnd *rand.Rand) string {
 	return values[rnd.IntN(len(values))]
 }
 
-// build returns a random element that is likely, but not certain, to be valid.
-func build(tag string, rnd *rand.Rand, depth int) *etree.Element {
+// randomElement returns a random element that is likely, but not certain, to be valid.
+func randomElement(tag string, rnd *rand.Rand, depth int) *etree.Element {
 	e := etree.NewElement(tag)
 	def := elements()[tag]
 	for _, name := range def.order {
@@ -217,7 +217,7 @@ func build(tag string, rnd *rand.Rand, depth int) *etree.Element {
 	}
 	for _, child := range def.childNames {
 		if depth < 3 && (def.children[child].need == '+' || def.children[child].need == '!' || rnd.IntN(3) == 0) {
-			e.AddChild(build(child, rnd, depth+1))
+			e.AddChild(randomElement(child, rnd, depth+1))
 		}
 	}
 	return e

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// special checks the schema rules that the table in vocabulary.go cannot express.
-func (v *validator) special(e *etree.Element, counts map[string]int) {
+// checkSpecialRules checks the schema rules that the table in vocabulary.go cannot express.
+func (v *validator) checkSpecialRules(e *etree.Element, counts map[string]int) {
 	if has(e, "id-ref") && e.Tag != "operations" {
 		v.checkReference(e)
 		return
@@ -22,14 +22,14 @@ func (v *validator) special(e *etree.Element, counts map[string]int) {
 	switch e.Tag {
 	case "node":
 		if v.v < v12 {
-			v.need(e, "type")
+			v.requireAttrs(e, "type")
 		}
 	case "nvpair":
-		v.need(e, "name")
+		v.requireAttrs(e, "name")
 		if v.v >= v40 {
-			v.need(e, "value")
+			v.requireAttrs(e, "value")
 		}
-		v.banned(e)
+		v.checkObsoleteSetting(e)
 	case "clone", "master":
 		if n := counts["primitive"] + counts["group"]; n != 1 {
 			v.fault(e, fmt.Sprintf("needs exactly one primitive or group, has %d", n))
@@ -39,19 +39,19 @@ func (v *validator) special(e *etree.Element, counts map[string]int) {
 			v.fault(e, fmt.Sprintf("needs exactly one of docker, podman, rkt, has %d", n))
 		}
 	case "primitive", "template":
-		v.agent(e)
+		v.checkAgent(e)
 	case "port-mapping":
-		v.with(e, "internal-port", "port")
+		v.requireTogether(e, "internal-port", "port")
 	case "resource_set":
 		if counts["resource_ref"] == 0 {
 			v.fault(e, "expecting an element resource_ref, got nothing")
 		}
 	case "rule":
-		v.rule(e, counts)
+		v.checkRule(e, counts)
 	case "date_expression":
-		v.dateExpression(e, counts)
+		v.checkDateExpression(e, counts)
 	case "acl_permission":
-		v.with(e, "attribute", "object-type")
+		v.requireTogether(e, "attribute", "object-type")
 	case "read", "write", "deny":
 		if has(e, "xpath") == (has(e, "tag") || has(e, "ref")) {
 			v.fault(e, "needs either xpath or tag and ref")
@@ -65,11 +65,11 @@ func (v *validator) special(e *etree.Element, counts map[string]int) {
 			v.fault(e, "needs both target-attribute and target-value, or neither")
 		}
 	case "rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket":
-		v.constraint(e, counts)
+		v.checkConstraint(e, counts)
 	}
 }
 
-func (v *validator) need(e *etree.Element, list ...string) {
+func (v *validator) requireAttrs(e *etree.Element, list ...string) {
 	for _, name := range list {
 		if !has(e, name) {
 			v.fault(e, "attribute "+name+" is missing")
@@ -77,9 +77,9 @@ func (v *validator) need(e *etree.Element, list ...string) {
 	}
 }
 
-// The "with" method reports an error if an element has the first attribute but lacks the
+// requireTogether reports an error if an element has the first attribute but lacks the
 // second.
-func (v *validator) with(e *etree.Element, name, other string) {
+func (v *validator) requireTogether(e *etree.Element, name, other string) {
 	if has(e, name) && !has(e, other) {
 		v.fault(e, "attribute "+name+" needs "+other)
 	}
@@ -99,8 +99,8 @@ func (v *validator) checkReference(e *etree.Element) {
 	}
 }
 
-// agent checks the class, provider and type of a resource.
-func (v *validator) agent(e *etree.Element) {
+// checkAgent checks the class, provider and type of a resource.
+func (v *validator) checkAgent(e *etree.Element) {
 	class, classed := document.Lookup(e, "class")
 	if !classed {
 		for _, name := range []string{"provider", "type"} {
@@ -117,13 +117,13 @@ func (v *validator) agent(e *etree.Element) {
 		v.fault(e, "only class ocf has a provider")
 	}
 	if e.Tag == "primitive" {
-		v.need(e, "type")
+		v.requireAttrs(e, "type")
 	} else if v.v < v27 && slices.Contains([]string{"service", "systemd", "nagios"}, class) {
-		v.fault(e, fmt.Sprintf("class=%q is not allowed in a template by schema %s", class, names[v.v]))
+		v.fault(e, fmt.Sprintf("class=%q is not allowed in a template by schema %s", class, schemaNames[v.v]))
 	}
 }
 
-func (v *validator) rule(e *etree.Element, counts map[string]int) {
+func (v *validator) checkRule(e *etree.Element, counts map[string]int) {
 	n := 0
 	for _, c := range counts {
 		n += c
@@ -136,8 +136,9 @@ func (v *validator) rule(e *etree.Element, counts map[string]int) {
 	}
 }
 
-// dateExpression checks that a date expression has the attributes and children that its operation needs.
-func (v *validator) dateExpression(e *etree.Element, counts map[string]int) {
+// checkDateExpression checks that a date expression has the attributes and children that its
+// operation needs.
+func (v *validator) checkDateExpression(e *etree.Element, counts map[string]int) {
 	start, end, duration, spec := has(e, "start"), has(e, "end"), counts["duration"] > 0, counts["date_spec"] > 0
 	op := document.Get(e, "operation")
 	var good bool
@@ -161,13 +162,13 @@ func (v *validator) dateExpression(e *etree.Element, counts map[string]int) {
 	}
 }
 
-// constraint checks that a constraint names its resources either in attributes or in resource sets, and
-// that its other attributes suit that form.
-func (v *validator) constraint(e *etree.Element, counts map[string]int) {
+// checkConstraint checks that a constraint names its resources either in attributes or in
+// resource sets, and that its other attributes suit that form.
+func (v *validator) checkConstraint(e *etree.Element, counts map[string]int) {
 	var need, may []string
 	switch e.Tag {
 	case "rsc_location":
-		v.location(e, counts)
+		v.checkLocation(e, counts)
 		return
 	case "rsc_colocation":
 		need, may = []string{"rsc", "with-rsc"}, []string{"node-attribute", "rsc-role", "with-rsc-role"}
@@ -177,7 +178,7 @@ func (v *validator) constraint(e *etree.Element, counts map[string]int) {
 		need, may = []string{"rsc"}, []string{"rsc-role"}
 	}
 	if counts["resource_set"] == 0 {
-		v.need(e, need...)
+		v.requireAttrs(e, need...)
 		return
 	}
 	for _, name := range append(need, may...) {
@@ -190,7 +191,7 @@ func (v *validator) constraint(e *etree.Element, counts map[string]int) {
 	}
 }
 
-func (v *validator) location(e *etree.Element, counts map[string]int) {
+func (v *validator) checkLocation(e *etree.Element, counts map[string]int) {
 	named := has(e, "rsc") || has(e, "rsc-pattern")
 	switch sets := counts["resource_set"] > 0; {
 	case sets && (named || has(e, "role")):
@@ -200,7 +201,7 @@ func (v *validator) location(e *etree.Element, counts map[string]int) {
 	}
 	switch {
 	case counts["rule"] == 0:
-		v.need(e, "score", "node")
+		v.requireAttrs(e, "score", "node")
 	case has(e, "score") || has(e, "node"):
 		v.fault(e, "allows either rule or score and node, not both")
 	case counts["rule"] > 1 && v.v >= v40:
@@ -258,8 +259,8 @@ var bans = []ban{
 // oldStacks are values of cluster-infrastructure that no longer exist.
 var oldStacks = []string{"heartbeat", "openais", "classic openais", "classic openais (with plugin)", "cman"}
 
-// banned checks that an nvpair does not use an obsolete name or value.
-func (v *validator) banned(e *etree.Element) {
+// checkObsoleteSetting checks that an nvpair does not use an obsolete name or value.
+func (v *validator) checkObsoleteSetting(e *etree.Element) {
 	if len(v.above) < 2 {
 		return
 	}
@@ -267,7 +268,8 @@ func (v *validator) banned(e *etree.Element) {
 	name, value := document.Get(e, "name"), document.Get(e, "value")
 	for i := range bans {
 		b := &bans[i]
-		if b.in.has(v.v) && b.set == set.Tag && strings.Contains(b.names, name) && slices.Contains(strings.Split(b.where, "|"), holder.Tag) &&
+		if b.in.has(v.v) && b.set == set.Tag && strings.Contains(b.names, name) &&
+			slices.Contains(strings.Split(b.where, "|"), holder.Tag) &&
 			slices.Contains(strings.Fields(b.names), name) {
 			v.fault(e, fmt.Sprintf("name=%q is no longer allowed here", name))
 		}

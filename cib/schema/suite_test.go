@@ -45,9 +45,9 @@ func TestUpgradeStepsPassPacemakerRegressionTests(t *testing.T) {
 				if err := s.run(got, func(n string) { notes = append(notes, n) }); err != nil {
 					t.Fatal(err)
 				}
-				document.Set(got, "validate-with", names[s.to])
+				document.Set(got, "validate-with", schemaNames[s.to])
 				want := parseFile(t, filepath.Join(dir, s.directory, "ref", name+".ref-"+s.last))
-				if d := cmp.Diff(bare(want), bare(got)); d != "" {
+				if d := cmp.Diff(formatWithoutComments(want), formatWithoutComments(got)); d != "" {
 					t.Errorf("-classic +ours\n%s", d)
 				}
 				if d := cmp.Diff(messagesIn(t, filepath.Join(dir, s.directory, "ref.err", name+".ref.err-*")), notes); d != "" {
@@ -71,10 +71,10 @@ func parseFile(t *testing.T, path string) *etree.Element {
 	return root
 }
 
-// bare formats a document without its comments.
-func bare(root *etree.Element) string {
+// formatWithoutComments formats a document without its comments.
+func formatWithoutComments(root *etree.Element) string {
 	root = document.Clone(root)
-	each(root, func(e *etree.Element) {
+	walkTree(root, func(e *etree.Element) {
 		var kept []etree.Token
 		for _, k := range e.Child {
 			if _, comment := k.(*etree.Comment); !comment {

@@ -38,21 +38,21 @@ type Upgraded struct {
 type step struct {
 	from version
 	run  func(root *etree.Element, note func(string)) error
-	// The loses callback reports whether the CIB has a setting that the next major version
+	// wouldIgnoreSetting reports whether the CIB has a setting that the next major version
 	// would accept but ignore. It may be nil.
-	loses func(root *etree.Element) bool
+	wouldIgnoreSetting func(root *etree.Element) bool
 }
 
 var steps = []step{
-	{v13, acls13, nil},
-	{v210, upgrade210, loses210},
+	{v13, upgradeACLs13, nil},
+	{v210, upgrade210, hasObsoleteMeta210},
 	{v310, upgrade310, nil},
 }
 
-// needed reports whether a CIB must go through this transformation in order to reach the
+// isNeeded reports whether a CIB must go through this transformation in order to reach the
 // next schema.
-func (s *step) needed(root *etree.Element) bool {
-	return !valid(root, s.from+1) || s.loses != nil && s.loses(root)
+func (s *step) isNeeded(root *etree.Element) bool {
+	return !isValidAs(root, s.from+1) || s.wouldIgnoreSetting != nil && s.wouldIgnoreSetting(root)
 }
 
 // Upgrade upgrades a CIB to the given schema, one version at a time. It runs a
@@ -69,10 +69,10 @@ func Upgrade(root *etree.Element, to string) (Upgraded, error) {
 		document.Set(root, "validate-with", with)
 	}
 	u := Upgraded{CIB: root, From: with, To: with}
-	if with == unchecked {
+	if with == noValidation {
 		return u, nil
 	}
-	at, last := version(slices.Index(names, with)), version(slices.Index(names, to))
+	at, last := version(slices.Index(schemaNames, with)), version(slices.Index(schemaNames, to))
 	if at < 0 || last < 0 {
 		return u, fmt.Errorf("%w: validate-with=%q", ErrUnknownSchema, with)
 	}
@@ -82,15 +82,15 @@ func Upgrade(root *etree.Element, to string) (Upgraded, error) {
 	best, err := u.upgradeSteps(at, last)
 	switch {
 	case best < 0:
-		u.Faults = faultsBy(root, at, 0)
+		u.Faults = validateAs(root, at, 0)
 		return u, fmt.Errorf("%w: it is not valid by any schema from %s to %s", ErrNotUpgradable, with, to)
 	case err != nil:
 		return u, err
 	case best < last:
-		u.Faults, u.Stuck = faultsBy(u.CIB, best+1, 0), names[best]
-		return u, fmt.Errorf("%w: it would not upgrade past %s", ErrNotUpgradable, names[best])
+		u.Faults, u.Stuck = validateAs(u.CIB, best+1, 0), schemaNames[best]
+		return u, fmt.Errorf("%w: it would not upgrade past %s", ErrNotUpgradable, schemaNames[best])
 	}
-	u.To = names[best]
+	u.To = schemaNames[best]
 	if u.CIB == root {
 		u.CIB = document.Clone(root)
 	}
@@ -107,7 +107,7 @@ func Current(root *etree.Element) *etree.Element {
 		old = document.Clone(root)
 		document.Unset(old, "validate-with")
 	}
-	if v := slices.Index(names, Of(old)); v < 0 || version(v) >= v30 {
+	if v := slices.Index(schemaNames, Of(old)); v < 0 || version(v) >= v30 {
 		return root
 	}
 	up, err := Upgrade(old, Newest())
@@ -119,12 +119,12 @@ func Current(root *etree.Element) *etree.Element {
 
 // upgradeSteps upgrades the CIB one schema at a time. It returns the newest schema reached, or -1 if there is none.
 func (u *Upgraded) upgradeSteps(at, last version) (best version, err error) {
-	if at >= v30 && valid(u.CIB, last) {
+	if at >= v30 && isValidAs(u.CIB, last) {
 		return last, nil // each 3.x schema accepts everything that the earlier ones do
 	}
 	best = -1
 	for v := at; v <= last; v++ {
-		if !valid(u.CIB, v) {
+		if !isValidAs(u.CIB, v) {
 			if best >= 0 {
 				return best, err
 			}
@@ -132,15 +132,15 @@ func (u *Upgraded) upgradeSteps(at, last version) (best version, err error) {
 		}
 		best, err = v, nil
 		i := slices.IndexFunc(steps, func(s step) bool { return s.from == v })
-		if v == last || i < 0 || !steps[i].needed(u.CIB) {
+		if v == last || i < 0 || !steps[i].isNeeded(u.CIB) {
 			continue
 		}
 		next := document.Clone(u.CIB)
 		if err = steps[i].run(next, u.note); err != nil {
 			continue
 		}
-		if faults := faultsBy(next, v+1, 1); len(faults) > 0 {
-			err = fmt.Errorf("%w: what %s makes of it is not valid: %s", ErrNotUpgradable, names[v+1], faults[0])
+		if faults := validateAs(next, v+1, 1); len(faults) > 0 {
+			err = fmt.Errorf("%w: what %s makes of it is not valid: %s", ErrNotUpgradable, schemaNames[v+1], faults[0])
 			continue
 		}
 		u.CIB = next

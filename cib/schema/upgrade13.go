@@ -9,16 +9,16 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// acls13 upgrades ACLs from schema 1.3 to 2.0, in which a permission is an acl_permission element with a
-// kind, and users get permissions only through roles.
-func acls13(root *etree.Element, note func(string)) error {
-	document.Set(root, "validate-with", names[v20])
-	each(root, func(e *etree.Element) {
+// upgradeACLs13 upgrades ACLs from schema 1.3 to 2.0, in which a permission is an
+// acl_permission element with a kind, and users get permissions only through roles.
+func upgradeACLs13(root *etree.Element, note func(string)) error {
+	document.Set(root, "validate-with", schemaNames[v20])
+	walkTree(root, func(e *etree.Element) {
 		switch e.Tag {
 		case "role_ref":
 			e.Tag = "role"
 		case "read", "write", "deny":
-			permission(e, note)
+			convertPermission(e, note)
 		}
 	})
 	for _, user := range document.Section(root, "acls").ChildElements() {
@@ -46,8 +46,8 @@ func acls13(root *etree.Element, note func(string)) error {
 	return nil
 }
 
-// permission converts an old read, write or deny element to an acl_permission.
-func permission(e *etree.Element, note func(string)) {
+// convertPermission converts an old read, write or deny element to an acl_permission.
+func convertPermission(e *etree.Element, note func(string)) {
 	old := document.Clone(e)
 	kind := e.Tag
 	e.Tag, e.Attr = "acl_permission", nil

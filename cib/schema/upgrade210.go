@@ -17,9 +17,9 @@ import (
 type renaming struct {
 	old  string
 	name string // the new name; "" drops the setting
-	// The "only" field restricts the renaming to certain values, separated by '|'. In a
+	// onlyValues restricts the renaming to certain values, separated by '|'. In a
 	// table of renamings, unrestricted entries must come last.
-	only string
+	onlyValues string
 	// prefix restricts the renaming to values that have this prefix and no comma. The prefix is removed.
 	prefix string
 	value  string // the new value; "" keeps the old one
@@ -30,7 +30,7 @@ type renaming struct {
 // properties210 are the cluster properties that schema 3.0 no longer has.
 var properties210 = []renaming{
 	{
-		old: "cluster-infrastructure", only: strings.Join(oldStacks, "|"),
+		old: "cluster-infrastructure", onlyValues: strings.Join(oldStacks, "|"),
 		why: "corosync (2+) infrastructure can be used instead, though the value is not of significance",
 	},
 	{old: "cluster_recheck_interval", name: "cluster-recheck-interval"},
@@ -42,19 +42,19 @@ var properties210 = []renaming{
 	{old: "default-resource-stickiness", name: "resource-stickiness", where: "rsc_defaults"},
 	{old: "default_resource_stickiness", name: "resource-stickiness", where: "rsc_defaults"},
 	{
-		old:   "default-resource-failure-stickiness",
-		only:  "-INFINITY",
-		name:  "migration-threshold",
-		value: "1",
-		where: "rsc_defaults",
+		old:        "default-resource-failure-stickiness",
+		onlyValues: "-INFINITY",
+		name:       "migration-threshold",
+		value:      "1",
+		where:      "rsc_defaults",
 	},
 	{old: "default-resource-failure-stickiness", why: setThreshold},
 	{
-		old:   "default_resource_failure_stickiness",
-		only:  "-INFINITY",
-		name:  "migration-threshold",
-		value: "1",
-		where: "rsc_defaults",
+		old:        "default_resource_failure_stickiness",
+		onlyValues: "-INFINITY",
+		name:       "migration-threshold",
+		value:      "1",
+		where:      "rsc_defaults",
 	},
 	{old: "default_resource_failure_stickiness", why: setThreshold},
 	{old: "election_timeout", name: "election-timeout"},
@@ -98,17 +98,17 @@ var (
 		{old: "isolation-host", name: "target-role", value: "Stopped", why: useBundles},
 		{old: "isolation-instance", name: "target-role", value: "Stopped", why: useBundles},
 		{old: "isolation-wrapper", name: "target-role", value: "Stopped", why: useBundles},
-		{old: "resource-failure-stickiness", only: "-INFINITY", name: "migration-threshold", value: "1"},
+		{old: "resource-failure-stickiness", onlyValues: "-INFINITY", name: "migration-threshold", value: "1"},
 		{old: "resource-failure-stickiness", why: "migration-threshold can be configured instead"},
-		{old: "resource_failure_stickiness", only: "-INFINITY", name: "migration-threshold", value: "1"},
+		{old: "resource_failure_stickiness", onlyValues: "-INFINITY", name: "migration-threshold", value: "1"},
 		{old: "resource_failure_stickiness", why: "migration-threshold can be configured instead"},
 	}
 )
 
-// loses210 reports whether a resource has an obsolete meta-attribute that the upgrade must
-// translate. Schema 3.0 accepts some of these attributes but ignores them, which would
-// change when the cluster moves the resource.
-func loses210(root *etree.Element) bool {
+// hasObsoleteMeta210 reports whether a resource has an obsolete meta-attribute that the
+// upgrade must translate. Schema 3.0 accepts some of these attributes but ignores them,
+// which would change when the cluster moves the resource.
+func hasObsoleteMeta210(root *etree.Element) bool {
 	for e := range document.All(document.Section(root, "resources"), "meta_attributes") {
 		for p := range document.Children(e, "nvpair") {
 			if find(meta210, p) != nil {
@@ -125,7 +125,7 @@ func find(table []renaming, p *etree.Element) *renaming {
 		r := &table[i]
 		switch {
 		case r.old != name:
-		case r.only != "" && !slices.Contains(strings.Split(r.only, "|"), value):
+		case r.onlyValues != "" && !slices.Contains(strings.Split(r.onlyValues, "|"), value):
 		case r.prefix != "" && (!strings.HasPrefix(value, r.prefix) || strings.Contains(value, ",")):
 		default:
 			return r
@@ -146,31 +146,31 @@ type upgrader210 struct {
 // upgrade210 replaces the constructs that schema 3.0 no longer has.
 func upgrade210(root *etree.Element, note func(string)) error {
 	u := &upgrader210{root, note}
-	if err := u.enter(); err != nil {
+	if err := u.expandReferences(); err != nil {
 		return err
 	}
-	document.Set(root, "validate-with", names[v30])
-	u.properties()
+	document.Set(root, "validate-with", schemaNames[v30])
+	u.upgradeProperties()
 	for n := range document.Children(document.Section(root, "nodes"), "node") {
 		if document.Get(n, "type") == "normal" {
 			document.Set(n, "type", "member")
 		}
 	}
 	var resources []*etree.Element
-	each(document.Section(root, "resources"), func(e *etree.Element) {
+	walkTree(document.Section(root, "resources"), func(e *etree.Element) {
 		if e.Tag == "primitive" || e.Tag == "template" {
 			resources = append(resources, e)
 		}
 	})
 	for _, r := range resources {
-		u.operations(r)
+		u.upgradeOperations(r)
 		for _, set := range r.ChildElements() {
 			switch set.Tag {
 			case "instance_attributes":
-				u.apply(set, params210)
+				u.applyRenamings(set, params210)
 			case "meta_attributes":
-				u.apply(set, meta210)
-				onlyOnce(set)
+				u.applyRenamings(set, meta210)
+				dedupeTargetRole(set)
 			default:
 				continue
 			}
@@ -184,7 +184,7 @@ func upgrade210(root *etree.Element, note func(string)) error {
 			}
 		}
 	}
-	u.leave()
+	u.restoreReferences()
 	return nil
 }
 
@@ -195,8 +195,8 @@ func dropEmpty(set *etree.Element) {
 	}
 }
 
-// apply renames or drops the settings in an attribute set, according to the given table.
-func (u *upgrader210) apply(set *etree.Element, table []renaming) {
+// applyRenamings renames or drops the settings in an attribute set, according to the given table.
+func (u *upgrader210) applyRenamings(set *etree.Element, table []renaming) {
 	for _, p := range set.ChildElements() {
 		if p.Tag != "nvpair" {
 			continue
@@ -210,7 +210,7 @@ func (u *upgrader210) apply(set *etree.Element, table []renaming) {
 			drop(p)
 			continue
 		}
-		change(p, r)
+		renamePair(p, r)
 	}
 }
 
@@ -226,8 +226,8 @@ func (u *upgrader210) noteRenaming(set, p *etree.Element, r *renaming) {
 	u.note(fmt.Sprintf("%s: %s %s: %s: %s", kind, set.Tag, document.ID(p), what, r.why))
 }
 
-// change applies a renaming to an nvpair.
-func change(p *etree.Element, r *renaming) {
+// renamePair applies a renaming to an nvpair.
+func renamePair(p *etree.Element, r *renaming) {
 	document.Set(p, "name", r.name)
 	switch {
 	case r.value != "":
@@ -237,8 +237,8 @@ func change(p *etree.Element, r *renaming) {
 	}
 }
 
-// onlyOnce removes the duplicate target-role=Stopped settings that renaming can produce.
-func onlyOnce(set *etree.Element) {
+// dedupeTargetRole removes the duplicate target-role=Stopped settings that renaming can produce.
+func dedupeTargetRole(set *etree.Element) {
 	seen := false
 	for _, p := range set.ChildElements() {
 		if p.Tag != "nvpair" || document.Get(p, "name") != "target-role" || document.Get(p, "value") != "Stopped" {
@@ -251,8 +251,9 @@ func onlyOnce(set *etree.Element) {
 	}
 }
 
-// properties renames or drops obsolete cluster properties, or moves them to the defaults sections.
-func (u *upgrader210) properties() {
+// upgradeProperties renames or drops obsolete cluster properties, or moves them to the
+// defaults sections.
+func (u *upgrader210) upgradeProperties() {
 	config := document.Child(u.root, "configuration")
 	moved := map[string][]*etree.Element{}
 	for _, set := range document.Section(u.root, "crm_config").ChildElements() {
@@ -262,10 +263,10 @@ func (u *upgrader210) properties() {
 				continue
 			}
 			c := document.Clone(p)
-			change(c, r)
+			renamePair(c, r)
 			moved[r.where] = append(moved[r.where], c)
 		}
-		u.apply(set, properties210)
+		u.applyRenamings(set, properties210)
 		dropEmpty(set)
 	}
 	for _, where := range []string{"op_defaults", "rsc_defaults"} {
@@ -313,11 +314,11 @@ const (
 
 var foldTags = []string{"cluster_property_set", "instance_attributes", "meta_attributes"}
 
-// enter replaces each reference to an attribute set with a copy of that set.
-func (u *upgrader210) enter() error {
+// expandReferences replaces each reference to an attribute set with a copy of that set.
+func (u *upgrader210) expandReferences() error {
 	sets := map[string][]*etree.Element{}
 	var refs []*etree.Element
-	each(u.root, func(e *etree.Element) {
+	walkTree(u.root, func(e *etree.Element) {
 		if !slices.Contains(foldTags, e.Tag) {
 			return
 		}
@@ -335,7 +336,7 @@ func (u *upgrader210) enter() error {
 		}
 		c := document.Clone(found[0])
 		for _, k := range c.ChildElements() {
-			each(k, func(e *etree.Element) {
+			walkTree(k, func(e *etree.Element) {
 				if has(e, "id") && e.Tag != "resource_ref" {
 					document.Set(e, "id", partPrefix+id+"__"+document.ID(e))
 				}
@@ -347,12 +348,12 @@ func (u *upgrader210) enter() error {
 	return nil
 }
 
-// Method leave undoes [upgrader210.enter]. A copied set is turned back into a
+// restoreReferences undoes [upgrader210.expandReferences]. A copied set is turned back into a
 // reference if it still equals its original.
-func (u *upgrader210) leave() {
+func (u *upgrader210) restoreReferences() {
 	sets := map[string]*etree.Element{}
 	var copies []*etree.Element
-	each(u.root, func(e *etree.Element) {
+	walkTree(u.root, func(e *etree.Element) {
 		if !slices.Contains(foldTags, e.Tag) {
 			return
 		}
@@ -372,6 +373,6 @@ func (u *upgrader210) leave() {
 
 func withoutIDs(e *etree.Element) *etree.Element {
 	c := document.Clone(e)
-	each(c, func(k *etree.Element) { document.Unset(k, "id") })
+	walkTree(c, func(k *etree.Element) { document.Unset(k, "id") })
 	return c
 }

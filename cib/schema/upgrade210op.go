@@ -16,10 +16,10 @@ var opMeta = []string{"interval-origin", "start-delay", "enabled", "on-fail", "r
 
 const requires = "requires"
 
-// The method operations moves the "requires" setting from a resource's operations to the
+// upgradeOperations moves the "requires" setting from a resource's operations to the
 // resource itself. It also moves operation options from instance attributes to
 // meta-attributes.
-func (u *upgrader210) operations(rsc *etree.Element) {
+func (u *upgrader210) upgradeOperations(rsc *etree.Element) {
 	var ops []*etree.Element
 	for list := range document.Children(rsc, "operations") {
 		for op := range document.Children(list, "op") {
@@ -29,14 +29,14 @@ func (u *upgrader210) operations(rsc *etree.Element) {
 	if len(ops) == 0 {
 		return
 	}
-	taken := ownMeta(rsc)
-	added := requirements(rsc, ops, taken[requires])
+	taken := unconditionalMetaNames(rsc)
+	added := convertRequires(rsc, ops, taken[requires])
 	for _, op := range ops {
-		if document.Unset(op, requires) && !starts(op) {
+		if document.Unset(op, requires) && !isStartOrPromote(op) {
 			u.note("INFO: Resources-operation: " + document.ID(op) + " (rsc=" + document.ID(rsc) +
 				"): dropping requires: only start/promote operation taken into account")
 		}
-		u.options(op, taken)
+		u.moveOpOptions(op, taken)
 		for _, set := range op.ChildElements() {
 			if set.Tag != "meta_attributes" && set.Tag != "instance_attributes" {
 				continue
@@ -54,15 +54,16 @@ func (u *upgrader210) operations(rsc *etree.Element) {
 	}
 }
 
-// starts reports whether op is a start or promote operation. The "requires" setting has no
-// effect on other operations.
-func starts(op *etree.Element) bool {
+// isStartOrPromote reports whether op is a start or promote operation. The "requires"
+// setting has no effect on other operations.
+func isStartOrPromote(op *etree.Element) bool {
 	name := document.Get(op, "name")
 	return name == "start" || name == "promote"
 }
 
-// ownMeta returns the names of a resource's meta-attributes that are in sets without a rule.
-func ownMeta(rsc *etree.Element) map[string]bool {
+// unconditionalMetaNames returns the names of a resource's meta-attributes that are in sets
+// without a rule.
+func unconditionalMetaNames(rsc *etree.Element) map[string]bool {
 	out := map[string]bool{}
 	for set := range document.Children(rsc, "meta_attributes") {
 		if document.Child(set, "rule") == nil {
@@ -74,19 +75,18 @@ func ownMeta(rsc *etree.Element) map[string]bool {
 	return out
 }
 
-// Function requirements converts the "requires" settings of operations into
-// meta-attribute sets for their resource. An XML attribute of an op element has the
-// highest precedence; if several operations have one, the last wins. Next come the
-// operations' meta-attributes, and then their instance attributes.
+// convertRequires converts the "requires" settings of operations into meta-attribute sets
+// for their resource. An XML attribute of an op element has the highest precedence; if
+// several operations have one, the last wins. Next come the operations' meta-attributes, and
+// then their instance attributes.
 //
-// The argument "has" is true if the resource has its own "requires" setting. The result is
-// then nil.
-func requirements(rsc *etree.Element, ops []*etree.Element, has bool) []*etree.Element {
-	if has {
+// If hasOwn is true, the resource has its own "requires" setting, and the result is nil.
+func convertRequires(rsc *etree.Element, ops []*etree.Element, hasOwn bool) []*etree.Element {
+	if hasOwn {
 		return nil
 	}
 	for _, op := range slices.Backward(ops) {
-		if value, ok := document.Lookup(op, requires); ok && starts(op) {
+		if value, ok := document.Lookup(op, requires); ok && isStartOrPromote(op) {
 			set := document.New("meta_attributes", "id", prefix210+document.ID(rsc)+"-meta")
 			document.Add(set, "nvpair", "id", prefix210+document.ID(op)+"-meta-requires", "name", requires, "value", value)
 			return []*etree.Element{set}
@@ -96,7 +96,7 @@ func requirements(rsc *etree.Element, ops []*etree.Element, has bool) []*etree.E
 	for _, tag := range []string{"meta_attributes", "instance_attributes"} {
 		var sets []*etree.Element
 		for _, op := range ops {
-			if !starts(op) {
+			if !isStartOrPromote(op) {
 				continue
 			}
 			for set := range document.Children(op, tag) {
@@ -125,9 +125,9 @@ func requirements(rsc *etree.Element, ops []*etree.Element, has bool) []*etree.E
 	return out
 }
 
-// The method options moves an operation's options from its instance attributes to its
+// moveOpOptions moves an operation's options from its instance attributes to its
 // meta-attributes. It drops the options that the resource itself sets.
-func (u *upgrader210) options(op *etree.Element, taken map[string]bool) {
+func (u *upgrader210) moveOpOptions(op *etree.Element, taken map[string]bool) {
 	var plain []*etree.Element
 	var ruled []*etree.Element
 	last := map[string]*etree.Element{}
@@ -167,7 +167,7 @@ func (u *upgrader210) options(op *etree.Element, taken map[string]bool) {
 		}
 	}
 	if len(plain) > 0 {
-		into := plainMeta(op)
+		into := unconditionalMetaSet(op)
 		for _, p := range plain {
 			into.AddChild(p)
 		}
@@ -177,8 +177,9 @@ func (u *upgrader210) options(op *etree.Element, taken map[string]bool) {
 	}
 }
 
-// plainMeta returns the operation's first meta_attributes set without a rule, creating one if necessary.
-func plainMeta(op *etree.Element) *etree.Element {
+// unconditionalMetaSet returns the operation's first meta_attributes set without a rule,
+// creating one if necessary.
+func unconditionalMetaSet(op *etree.Element) *etree.Element {
 	for set := range document.Children(op, "meta_attributes") {
 		if document.Child(set, "rule") == nil {
 			return set

@@ -21,7 +21,7 @@ const prefix310 = "pcmk__3_10_upgrade-"
 type upgrader310 struct {
 	root *etree.Element
 	note func(string)
-	// The copies map marks each element that the upgrade added, or that it put in place of
+	// copies marks each element that the upgrade added, or that it put in place of
 	// a reference. At the end of the upgrade, a marked element is turned into a reference
 	// if another element has the same ID.
 	copies  map[*etree.Element]bool
@@ -32,27 +32,28 @@ type upgrader310 struct {
 // the document in place, and then restores the references.
 func upgrade310(root *etree.Element, note func(string)) error {
 	u := &upgrader310{root: root, note: note, copies: map[*etree.Element]bool{}}
-	if err := u.resolve(); err != nil {
+	if err := u.expandReferences(); err != nil {
 		return err
 	}
-	each(root, u.sets)
-	each(root, u.settings)
-	each(root, u.onlyFirst)
-	u.nodes()
-	u.promotables()
-	u.manyRules()
-	u.lifetimes()
-	u.agents()
-	u.dropped()
-	u.references()
+	walkTree(root, u.sortSets)
+	walkTree(root, u.upgradeSettings)
+	walkTree(root, u.dedupeNames)
+	u.convertPingNodes()
+	u.convertMasters()
+	u.splitMultiRuleLocations()
+	u.convertLifetimes()
+	u.dropUnsupportedResources()
+	u.dropUnsupportedMeta()
+	u.restoreReferences()
 	return nil
 }
 
-// each calls f for an element and its descendants, parents first. f may change the children of its argument.
-func each(e *etree.Element, f func(*etree.Element)) {
+// walkTree calls f for an element and its descendants, parents first. f may change the
+// children of its argument.
+func walkTree(e *etree.Element, f func(*etree.Element)) {
 	f(e)
 	for _, k := range e.ChildElements() {
-		each(k, f)
+		walkTree(k, f)
 	}
 }
 
@@ -68,15 +69,15 @@ func replace(old *etree.Element, with ...*etree.Element) {
 
 func drop(e *etree.Element) { e.Parent().RemoveChild(e) }
 
-// copied clones an element and marks the clone as a copy.
-func (u *upgrader310) copied(e *etree.Element) *etree.Element {
+// cloneAsCopy clones an element and marks the clone as a copy.
+func (u *upgrader310) cloneAsCopy(e *etree.Element) *etree.Element {
 	c := document.Clone(e)
-	each(c, func(k *etree.Element) { u.copies[k] = true })
+	walkTree(c, func(k *etree.Element) { u.copies[k] = true })
 	return c
 }
 
-// added creates a new element and records that the upgrade changed the document.
-func (u *upgrader310) added(tag string, attrs ...string) *etree.Element {
+// newElement creates a new element and records that the upgrade changed the document.
+func (u *upgrader310) newElement(tag string, attrs ...string) *etree.Element {
 	e := document.New(tag, attrs...)
 	u.copies[e] = true
 	u.changed = true
@@ -86,11 +87,11 @@ func (u *upgrader310) added(tag string, attrs ...string) *etree.Element {
 // maxResolved is the maximum number of references that are expanded.
 const maxResolved = 100_000
 
-// resolve replaces each reference with a copy of its target.
-func (u *upgrader310) resolve() error {
+// expandReferences replaces each reference with a copy of its target.
+func (u *upgrader310) expandReferences() error {
 	byID := map[string][]*etree.Element{}
 	total := 0
-	each(u.root, func(e *etree.Element) {
+	walkTree(u.root, func(e *etree.Element) {
 		if id, ok := document.Lookup(e, "id"); ok {
 			byID[id] = append(byID[id], e)
 		}
@@ -107,14 +108,15 @@ func (u *upgrader310) resolve() error {
 			}
 			var stand []*etree.Element
 			for _, target := range byID[ref] {
-				c := u.copied(target)
+				c := u.cloneAsCopy(target)
 				if name, named := document.Lookup(k, "name"); named && k.Tag == "nvpair" {
 					c.Child = nil
 					document.Set(c, "id", prefix310+ref+"-"+name)
 					document.Set(c, "name", name)
 				}
 				stand = append(stand, c)
-				if total++; total > maxResolved || depth > maxDepth {
+				total++
+				if total > maxResolved || depth > maxDepth {
 					return fmt.Errorf("%w: references lead to themselves or to too much", ErrNotUpgradable)
 				}
 			}
@@ -135,9 +137,9 @@ const maxDepth = 32
 
 var setTags = []string{"cluster_property_set", "instance_attributes", "meta_attributes", "utilization"}
 
-// The "sets" method sorts an element's attribute sets by precedence, and places them after
+// sortSets sorts an element's attribute sets by precedence, and places them after
 // its other children.
-func (u *upgrader310) sets(e *etree.Element) {
+func (u *upgrader310) sortSets(e *etree.Element) {
 	var other, sets []etree.Token
 	for _, t := range e.Child {
 		if k, ok := t.(*etree.Element); ok && slices.Contains(setTags, k.Tag) {
@@ -181,24 +183,24 @@ func setRank(e *etree.Element) [2]int {
 	return [2]int{4, -n}
 }
 
-// properties maps the old names of renamed cluster properties to their new names.
-var properties = map[string]string{
+// renamedProperties maps the old names of renamed cluster properties to their new names.
+var renamedProperties = map[string]string{
 	"crmd-finalization-timeout": "join-finalization-timeout",
 	"crmd-integration-timeout":  "join-integration-timeout",
 	"crmd-transition-delay":     "transition-delay",
 }
 
-// settings renames or drops individual obsolete settings.
-func (u *upgrader310) settings(e *etree.Element) {
+// upgradeSettings renames or drops individual obsolete settings.
+func (u *upgrader310) upgradeSettings(e *etree.Element) {
 	switch e.Tag {
 	case "cib":
-		document.Set(e, "validate-with", names[v40])
+		document.Set(e, "validate-with", schemaNames[v40])
 	case "date_spec":
 		if document.Unset(e, "moon") {
 			u.warn("Dropping moon attribute from date spec %s because moon phase is no longer supported", document.ID(e))
 		}
 	case "nvpair":
-		u.setting(e)
+		u.upgradePair(e)
 	case "fencing-level":
 		if n, err := strconv.Atoi(document.Get(e, "index")); err == nil && n > maxLevel {
 			u.drop(e)
@@ -216,7 +218,7 @@ func (u *upgrader310) drop(e *etree.Element) {
 	u.changed = true
 }
 
-func (u *upgrader310) setting(e *etree.Element) {
+func (u *upgrader310) upgradePair(e *etree.Element) {
 	name := document.Get(e, "name")
 	property := e.Parent().Tag == "cluster_property_set"
 	switch {
@@ -225,8 +227,8 @@ func (u *upgrader310) setting(e *etree.Element) {
 		u.drop(e)
 	case !has(e, "value"):
 		u.drop(e)
-	case property && properties[name] != "":
-		document.Set(e, "name", properties[name])
+	case property && renamedProperties[name] != "":
+		document.Set(e, "name", renamedProperties[name])
 		u.changed = true
 	case property && name == "stonith-action" && document.Get(e, "value") == "poweroff":
 		document.Set(e, "value", "off")
@@ -239,11 +241,11 @@ func (u *upgrader310) warn(format string, args ...any) {
 	u.note("WARNING: " + fmt.Sprintf(format, args...))
 }
 
-// unset is the special value that cancels the earlier values of the same setting.
-const unset = "#default"
+// defaultValue is the special value that cancels the earlier values of the same setting.
+const defaultValue = "#default"
 
-// onlyFirst removes duplicate names from a set, keeping the nvpair that takes effect.
-func (u *upgrader310) onlyFirst(set *etree.Element) {
+// dedupeNames removes duplicate names from a set, keeping the nvpair that takes effect.
+func (u *upgrader310) dedupeNames(set *etree.Element) {
 	byName := map[string][]*etree.Element{}
 	for p := range document.Children(set, "nvpair") {
 		name := document.Get(p, "name")
@@ -256,7 +258,7 @@ func (u *upgrader310) onlyFirst(set *etree.Element) {
 		}
 		keep := 0
 		for i, q := range list {
-			if document.Get(q, "value") == unset {
+			if document.Get(q, "value") == defaultValue {
 				keep = i + 1
 			}
 		}
@@ -269,9 +271,9 @@ func (u *upgrader310) onlyFirst(set *etree.Element) {
 	}
 }
 
-// The method nodes converts nodes of type "ping" to cluster members, and bans all
+// convertPingNodes converts nodes of type "ping" to cluster members, and bans all
 // resources from those nodes.
-func (u *upgrader310) nodes() {
+func (u *upgrader310) convertPingNodes() {
 	constraints := document.Section(u.root, "constraints")
 	for n := range document.Children(document.Section(u.root, "nodes"), "node") {
 		if document.Get(n, "type") != "ping" {
@@ -279,27 +281,28 @@ func (u *upgrader310) nodes() {
 		}
 		document.Set(n, "type", "member")
 		name := document.Get(n, "uname")
-		constraints.AddChild(u.added("rsc_location", "id", prefix310+"ping-node-ban-"+name, "rsc-pattern", ".*", "node", name,
+		constraints.AddChild(u.newElement("rsc_location", "id", prefix310+"ping-node-ban-"+name, "rsc-pattern", ".*", "node", name,
 			"score", "-INFINITY", "resource-discovery", "never"))
 	}
 }
 
-// promotables converts master elements to promotable clones.
-func (u *upgrader310) promotables() {
-	each(document.Section(u.root, "resources"), func(e *etree.Element) {
+// convertMasters converts master elements to promotable clones.
+func (u *upgrader310) convertMasters() {
+	walkTree(document.Section(u.root, "resources"), func(e *etree.Element) {
 		if e.Tag != "master" {
 			return
 		}
 		e.Tag = "clone"
 		id := prefix310 + "promotable-legacy-" + document.ID(e) + "-meta_attributes"
-		meta := u.added("meta_attributes", "id", id, "score", "INFINITY")
-		meta.AddChild(u.added("nvpair", "id", id+"-promotable", "name", "promotable", "value", "true"))
+		meta := u.newElement("meta_attributes", "id", id, "score", "INFINITY")
+		meta.AddChild(u.newElement("nvpair", "id", id+"-promotable", "name", "promotable", "value", "true"))
 		e.InsertChildAt(0, meta)
 	})
 }
 
-// manyRules splits a location constraint with several rules into one constraint per rule.
-func (u *upgrader310) manyRules() {
+// splitMultiRuleLocations splits a location constraint with several rules into one
+// constraint per rule.
+func (u *upgrader310) splitMultiRuleLocations() {
 	split := map[string]int{}
 	for _, loc := range document.Section(u.root, "constraints").ChildElements() {
 		if loc.Tag != "rsc_location" {
@@ -315,7 +318,7 @@ func (u *upgrader310) manyRules() {
 		split[document.ID(loc)] = len(rules)
 		var parts []*etree.Element
 		for i, rule := range rules {
-			part := u.added("rsc_location")
+			part := u.newElement("rsc_location")
 			part.Attr = slices.Clone(loc.Attr)
 			document.Set(part, "id", prefix310+document.ID(loc)+"-"+strconv.Itoa(i+1))
 			for _, tag := range []string{"resource_set", "rule", "lifetime"} {
@@ -323,9 +326,9 @@ func (u *upgrader310) manyRules() {
 					switch {
 					case tag == "rule" && k != rule:
 					case i == 0 || tag == "rule":
-						part.AddChild(u.moved(k))
+						part.AddChild(u.cloneKeepingMarks(k))
 					default:
-						part.AddChild(u.copied(k))
+						part.AddChild(u.cloneAsCopy(k))
 					}
 				}
 			}
@@ -354,9 +357,9 @@ func rename(e *etree.Element, old, name, value string) {
 	}
 }
 
-// Method moved clones an element for use in a new place. Descendants that are marked
+// cloneKeepingMarks clones an element for use in a new place. Descendants that are marked
 // in u.copies stay marked in the clone.
-func (u *upgrader310) moved(e *etree.Element) *etree.Element {
+func (u *upgrader310) cloneKeepingMarks(e *etree.Element) *etree.Element {
 	c := document.Clone(e)
 	var mark func(from, to *etree.Element)
 	mark = func(from, to *etree.Element) {
@@ -372,11 +375,11 @@ func (u *upgrader310) moved(e *etree.Element) *etree.Element {
 	return c
 }
 
-// The method references turns each copied element back into a reference if its ID is also
+// restoreReferences turns each copied element back into a reference if its ID is also
 // defined elsewhere. It also disables ACL permissions that refer to removed elements.
-func (u *upgrader310) references() {
+func (u *upgrader310) restoreReferences() {
 	ids, originals := map[string]bool{}, map[string]bool{}
-	each(u.root, func(e *etree.Element) {
+	walkTree(u.root, func(e *etree.Element) {
 		if id, ok := document.Lookup(e, "id"); ok {
 			ids[id] = true
 			if !u.copies[e] {
@@ -393,7 +396,7 @@ func (u *upgrader310) references() {
 		xpaths = xpaths || e.Tag == "acl_permission" && has(e, "xpath")
 		id, ok := document.Lookup(e, "id")
 		if ok && u.copies[e] && (originals[id] || seen[id]) {
-			each(e, func(k *etree.Element) { seen[document.ID(k)] = true })
+			walkTree(e, func(k *etree.Element) { seen[document.ID(k)] = true })
 			e.Attr, e.Child = nil, nil
 			document.Set(e, "id-ref", id)
 			return

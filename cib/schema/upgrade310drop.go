@@ -12,17 +12,17 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// lifetimes merges the <lifetime> element of each location constraint into the
+// convertLifetimes merges the <lifetime> element of each location constraint into the
 // constraint's rule. It drops the <lifetime> elements of all other constraints.
-func (u *upgrader310) lifetimes() {
+func (u *upgrader310) convertLifetimes() {
 	constraints := document.Section(u.root, "constraints")
-	live := u.liveRules(constraints)
+	live := u.referencedLifetimeRules(constraints)
 	for _, e := range constraints.ChildElements() {
 		life := document.Child(e, "lifetime")
 		switch {
 		case life == nil:
 		case e.Tag == "rsc_location":
-			u.limited(e, life)
+			u.mergeLifetime(e, life)
 		default:
 			u.warn("Dropping lifetime element from constraint %s because lifetime elements are no longer supported. "+
 				"Any rules contained there will no longer apply to the constraint", document.ID(e))
@@ -33,8 +33,8 @@ func (u *upgrader310) lifetimes() {
 		return
 	}
 	const id = prefix310 + "coloc-order-lifetime-rules"
-	keep := u.added("rsc_location", "id", id, "rsc-pattern", "a^")
-	rule := u.added("rule", "id", id+"-rule", "score", "-INFINITY")
+	keep := u.newElement("rsc_location", "id", id, "rsc-pattern", "a^")
+	rule := u.newElement("rule", "id", id+"-rule", "score", "-INFINITY")
 	for _, r := range live {
 		rule.AddChild(r)
 	}
@@ -42,11 +42,11 @@ func (u *upgrader310) lifetimes() {
 	constraints.AddChild(keep)
 }
 
-// liveRules returns the <lifetime> rules of colocation and order constraints, but only the
-// rules that other elements refer to.
-func (u *upgrader310) liveRules(constraints *etree.Element) []*etree.Element {
+// referencedLifetimeRules returns the <lifetime> rules of colocation and order constraints,
+// but only the rules that other elements refer to.
+func (u *upgrader310) referencedLifetimeRules(constraints *etree.Element) []*etree.Element {
 	inLimit, all := map[string]int{}, map[string]int{}
-	each(u.root, func(e *etree.Element) {
+	walkTree(u.root, func(e *etree.Element) {
 		if e.Tag != "rule" {
 			return
 		}
@@ -66,7 +66,7 @@ func (u *upgrader310) liveRules(constraints *etree.Element) []*etree.Element {
 		for life := range document.Children(e, "lifetime") {
 			for r := range document.Children(life, "rule") {
 				if id := document.ID(r); !u.copies[r] && inLimit[id] != all[id] {
-					live = append(live, u.moved(r))
+					live = append(live, u.cloneKeepingMarks(r))
 				}
 			}
 		}
@@ -74,18 +74,18 @@ func (u *upgrader310) liveRules(constraints *etree.Element) []*etree.Element {
 	return live
 }
 
-// Method limited combines the rules of a <lifetime> element with the location
+// mergeLifetime combines the rules of a <lifetime> element with the location
 // constraint's own rule or node.
-func (u *upgrader310) limited(loc, life *etree.Element) {
+func (u *upgrader310) mergeLifetime(loc, life *etree.Element) {
 	id := prefix310 + document.ID(loc)
-	both := u.added("rule", "id", id+"-lifetime-and-rule", "boolean-op", "and")
+	both := u.newElement("rule", "id", id+"-lifetime-and-rule", "boolean-op", "and")
 	own := document.Child(loc, "rule")
 	if own == nil {
-		own = u.added("rule", "id", id+"-node-score-rule")
+		own = u.newElement("rule", "id", id+"-node-score-rule")
 		if score, ok := document.Lookup(loc, "score"); ok {
 			document.Set(own, "score", score)
 		}
-		own.AddChild(u.added("expression", "id", id+"-node-score-rule-expr", "attribute", "#uname", "operation", "eq",
+		own.AddChild(u.newElement("expression", "id", id+"-node-score-rule-expr", "attribute", "#uname", "operation", "eq",
 			"value", document.Get(loc, "node")))
 	} else {
 		drop(own)
@@ -97,7 +97,7 @@ func (u *upgrader310) limited(loc, life *etree.Element) {
 	}
 	into := both
 	if len(limits) > 1 {
-		into = u.added("rule", "id", id+"-lifetime-or-rule", "boolean-op", "or")
+		into = u.newElement("rule", "id", id+"-lifetime-or-rule", "boolean-op", "or")
 		both.AddChild(into)
 	}
 	for _, r := range limits {
@@ -110,10 +110,10 @@ func (u *upgrader310) limited(loc, life *etree.Element) {
 	loc.AddChild(both)
 }
 
-// The method agents drops the resources whose agent class is no longer supported. It also
+// dropUnsupportedResources drops the resources whose agent class is no longer supported. It also
 // drops the constraints that are then left without a resource.
-func (u *upgrader310) agents() {
-	gone := u.goneResources()
+func (u *upgrader310) dropUnsupportedResources() {
+	gone := u.findUnsupportedResources()
 	if len(gone) == 0 {
 		return
 	}
@@ -130,7 +130,7 @@ func (u *upgrader310) agents() {
 	}
 	u.changed = true
 	var sets []*etree.Element
-	each(u.root, func(e *etree.Element) {
+	walkTree(u.root, func(e *etree.Element) {
 		if e.Tag == "resource_set" {
 			sets = append(sets, e)
 		}
@@ -161,20 +161,20 @@ func (u *upgrader310) agents() {
 	}
 }
 
-// goneClasses lists the agent classes that are no longer supported.
-var goneClasses = []string{"nagios", "upstart"}
+// unsupportedClasses lists the agent classes that are no longer supported.
+var unsupportedClasses = []string{"nagios", "upstart"}
 
-// goneResources returns the resources to drop, parents first, and adds a note for each.
-func (u *upgrader310) goneResources() []*etree.Element {
+// findUnsupportedResources returns the resources to drop, parents first, and adds a note for each.
+func (u *upgrader310) findUnsupportedResources() []*etree.Element {
 	resources := document.Section(u.root, "resources")
 	templates := map[string]string{}
 	for t := range document.All(resources, "template") {
-		if slices.Contains(goneClasses, strings.ToLower(document.Get(t, "class"))) {
+		if slices.Contains(unsupportedClasses, strings.ToLower(document.Get(t, "class"))) {
 			templates[document.ID(t)] = document.Get(t, "class")
 		}
 	}
 	class := func(p *etree.Element) (string, bool) {
-		if c := document.Get(p, "class"); slices.Contains(goneClasses, strings.ToLower(c)) {
+		if c := document.Get(p, "class"); slices.Contains(unsupportedClasses, strings.ToLower(c)) {
 			return c, true
 		}
 		c, ok := templates[document.Get(p, "template")]
@@ -209,7 +209,7 @@ func (u *upgrader310) goneResources() []*etree.Element {
 			if empty(e) {
 				u.note("INFO: Dropping " + e.Tag + " " + id + " because it would become empty")
 				out = append(out, e)
-				each(e, func(k *etree.Element) {
+				walkTree(e, func(k *etree.Element) {
 					if k != e && (k.Tag == "primitive" || k.Tag == "group") {
 						out = append(out, k)
 					}
@@ -231,8 +231,8 @@ func (u *upgrader310) goneResources() []*etree.Element {
 	return out
 }
 
-// goneMeta lists the meta-attributes that are no longer supported.
-var goneMeta = []struct {
+// unsupportedMeta lists the meta-attributes that are no longer supported.
+var unsupportedMeta = []struct {
 	parents, names []string
 	hint           string
 }{
@@ -248,14 +248,14 @@ var goneMeta = []struct {
 	},
 }
 
-// dropped removes the meta-attributes that are no longer supported.
-func (u *upgrader310) dropped() {
-	each(u.root, func(set *etree.Element) {
+// dropUnsupportedMeta removes the meta-attributes that are no longer supported.
+func (u *upgrader310) dropUnsupportedMeta() {
+	walkTree(u.root, func(set *etree.Element) {
 		if set.Tag != "meta_attributes" || set.Parent() == nil {
 			return
 		}
-		for i := range goneMeta {
-			g := &goneMeta[i]
+		for i := range unsupportedMeta {
+			g := &unsupportedMeta[i]
 			if !slices.Contains(g.parents, set.Parent().Tag) {
 				continue
 			}

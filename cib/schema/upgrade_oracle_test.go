@@ -19,18 +19,18 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// realVariable is the environment variable that holds the path of Pacemaker's
+// simulateVariable is the environment variable that holds the path of Pacemaker's
 // crm_simulate. The test uses that tool because it can save the CIB that it has upgraded.
-const realVariable = "QUORATE_REAL_SIMULATE"
+const simulateVariable = "QUORATE_REAL_SIMULATE"
 
 // This test upgrades real CIBs and random mutations of them to the newest schema, and compares the results
 // with those of Pacemaker's crm_simulate.
 func TestUpgradeMatchesPacemaker(t *testing.T) {
-	real := os.Getenv(realVariable)
+	real := os.Getenv(simulateVariable)
 	if real == "" {
-		t.Skipf("%s is not set to the path of Pacemaker's crm_simulate", realVariable)
+		t.Skipf("%s is not set to the path of Pacemaker's crm_simulate", simulateVariable)
 	}
-	all := inputs(t)
+	all := testCIBs(t)
 	if len(all) == 0 {
 		t.Skip("no test CIBs are available")
 	}
@@ -42,7 +42,7 @@ func TestUpgradeMatchesPacemaker(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(4, 0)) //nolint:gosec // acceptable in a test
 	upgraded, refused := 0, 0
 	for _, f := range keys {
-		for k := range 1 + rounds {
+		for k := range 1 + mutationsPerCIB {
 			root := document.Clone(all[f])
 			for range k {
 				mutate(root, rnd)

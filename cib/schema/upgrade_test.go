@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// TestUpgradesProduceExpectedConfigurationAndNotes prints the notes and the resulting
-// configuration for each "upgrade from=X.Y to=X.Y" test case.
-func TestUpgradesProduceExpectedConfigurationAndNotes(t *testing.T) {
+// TestUpgradeMatchesGoldenFiles prints the notes and the resulting configuration for each
+// "upgrade from=X.Y to=X.Y" test case.
+func TestUpgradeMatchesGoldenFiles(t *testing.T) {
 	datadriven.RunTest(t, "testdata/upgrades", func(t *testing.T, d *datadriven.TestData) string {
 		var from, to string
 		d.ScanArgs(t, "from", &from)
@@ -88,7 +88,7 @@ func FuzzUpgrade(f *testing.F) {
 		if after := string(document.Format(root)); after != before {
 			t.Errorf("%s\nwas changed to\n%s", before, after)
 		}
-		if err == nil && with != unchecked && with != Newest() {
+		if err == nil && with != noValidation && with != Newest() {
 			if faults := Validate(up.CIB, nil); len(faults) > 0 {
 				t.Errorf("%s\nbecame\n%s\nwhich is not valid: %v", before, document.Format(up.CIB), faults)
 			}

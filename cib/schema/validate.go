@@ -37,7 +37,7 @@ func (f Fault) String() string {
 // Validate checks a CIB against the schema that it names, and returns nil if it is valid.
 // The argument lines may be nil. A CIB with validate-with="none" is always valid.
 func Validate(root *etree.Element, lines document.Lines) []Fault {
-	v := validator{root: root, lines: lines, ids: map[string]*etree.Element{}, v: version(slices.Index(names, Latest()))}
+	v := validator{root: root, lines: lines, ids: map[string]*etree.Element{}, v: version(slices.Index(schemaNames, Latest()))}
 	if root.Tag != "cib" {
 		v.fault(root, "a CIB begins with the element cib")
 		return v.faults
@@ -45,27 +45,27 @@ func Validate(root *etree.Element, lines document.Lines) []Fault {
 	switch with, ok := document.Lookup(root, "validate-with"); {
 	case !ok:
 		v.fault(root, "attribute validate-with is missing")
-	case with == unchecked:
+	case with == noValidation:
 		return nil
 	case !Known(with):
 		v.fault(root, fmt.Sprintf("validate-with=%q names no known schema", with))
 	default:
-		v.v = version(slices.Index(names, with))
+		v.v = version(slices.Index(schemaNames, with))
 	}
 	v.run(root)
 	return v.faults
 }
 
-// faultsBy validates a CIB against the given schema version, regardless of validate-with.
-// The "most" argument is the maximum number of errors to return.
-func faultsBy(root *etree.Element, at version, most int) []Fault {
-	v := validator{root: root, ids: map[string]*etree.Element{}, v: at, most: most}
+// validateAs validates a CIB against the given schema version, regardless of validate-with. It
+// returns at most limit errors; 0 means MaxFaults.
+func validateAs(root *etree.Element, at version, limit int) []Fault {
+	v := validator{root: root, ids: map[string]*etree.Element{}, v: at, most: limit}
 	v.run(root)
 	return v.faults
 }
 
-// valid reports whether a CIB is valid in the given schema version.
-func valid(root *etree.Element, at version) bool { return len(faultsBy(root, at, 1)) == 0 }
+// isValidAs reports whether a CIB is valid in the given schema version.
+func isValidAs(root *etree.Element, at version) bool { return len(validateAs(root, at, 1)) == 0 }
 
 type validator struct {
 	v      version
@@ -100,13 +100,13 @@ func (v *validator) full() bool {
 }
 
 func (v *validator) run(root *etree.Element) {
-	v.numbers(root)
+	v.checkVersionNumbers(root)
 	v.element(root)
-	v.references()
+	v.checkReferencesResolve()
 }
 
-// numbers checks admin_epoch, epoch and num_updates.
-func (v *validator) numbers(root *etree.Element) {
+// checkVersionNumbers checks admin_epoch, epoch and num_updates.
+func (v *validator) checkVersionNumbers(root *etree.Element) {
 	for _, name := range []string{"admin_epoch", "epoch", "num_updates"} {
 		val, ok := document.Lookup(root, name)
 		if !ok {
@@ -118,24 +118,24 @@ func (v *validator) numbers(root *etree.Element) {
 }
 
 func (v *validator) element(e *etree.Element) {
-	if v.full() || ofStatus(v.above, e) {
+	if v.full() || isInStatus(v.above, e) {
 		return
 	}
-	v.single(e, func(t *etree.Element) {
+	v.checkElement(e, func(t *etree.Element) {
 		v.above = append(v.above, e)
 		v.element(t)
 		v.above = v.above[:len(v.above)-1]
 	})
 }
 
-// ofStatus reports whether an element is the status section or inside it.
-func ofStatus(above document.Trail, e *etree.Element) bool {
+// isInStatus reports whether an element is the status section or inside it.
+func isInStatus(above document.Trail, e *etree.Element) bool {
 	return len(above) == 1 && e.Tag == "status" || len(above) > 1 && above[1].Tag == "status"
 }
 
-// single checks one element without its descendants. It calls the given function for each
+// checkElement checks one element without its descendants. It calls the given function for each
 // child that the schema allows in the element.
-func (v *validator) single(e *etree.Element, below func(*etree.Element)) {
+func (v *validator) checkElement(e *etree.Element, below func(*etree.Element)) {
 	def, ok := elements()[e.FullTag()]
 	if !ok {
 		v.fault(e, "unknown element")
@@ -156,12 +156,12 @@ func (v *validator) single(e *etree.Element, below func(*etree.Element)) {
 			below(t)
 		}
 	}
-	v.counts(e, def, counts)
-	v.special(e, counts)
+	v.checkChildCounts(e, def, counts)
+	v.checkSpecialRules(e, counts)
 }
 
-// counts checks that an element has an allowed number of children of each kind.
-func (v *validator) counts(e *etree.Element, def element, counts map[string]int) {
+// checkChildCounts checks that an element has an allowed number of children of each kind.
+func (v *validator) checkChildCounts(e *etree.Element, def element, counts map[string]int) {
 	for _, name := range def.childNames {
 		k := def.children[name]
 		switch {
@@ -187,17 +187,17 @@ func (v *validator) misplaced(parent, child *etree.Element, def element) string 
 	if len(list) == 0 {
 		return "is not allowed in " + parent.FullTag() + ", which has no children"
 	}
-	return "is not allowed in " + parent.FullTag() + ", only " + strings.Join(list, ", ") + v.inVersion(def.children[child.FullTag()].in)
+	return "is not allowed in " + parent.FullTag() + ", only " + strings.Join(list, ", ") + v.schemaSuffix(def.children[child.FullTag()].in)
 }
 
-// inVersion returns a suffix for an error message that names the current schema. The
+// schemaSuffix returns a suffix for an error message that names the current schema. The
 // argument gives the schemas that allow the rejected construct. The suffix is "" if the
 // choice of schema is not the cause of the error.
-func (v *validator) inVersion(in span) string {
+func (v *validator) schemaSuffix(in span) string {
 	if in == (span{}) || in.has(v.v) {
 		return ""
 	}
-	return " (by schema " + names[v.v] + ")"
+	return " (by schema " + schemaNames[v.v] + ")"
 }
 
 func (v *validator) attributes(e *etree.Element, def element) {
@@ -205,7 +205,7 @@ func (v *validator) attributes(e *etree.Element, def element) {
 		a := &e.Attr[i]
 		rule, ok := def.attrs[a.FullKey()]
 		if !ok || !rule.in.has(v.v) {
-			v.fault(e, "unknown attribute "+a.FullKey()+v.inVersion(rule.in))
+			v.fault(e, "unknown attribute "+a.FullKey()+v.schemaSuffix(rule.in))
 			continue
 		}
 		v.value(e, rule, a.Value)
@@ -248,7 +248,7 @@ func (v *validator) value(e *etree.Element, rule attr, val string) {
 	case "id":
 		v.id(e, val)
 	case "ref", "idref", "member":
-		if rule.refers(v.v) {
+		if rule.isReference(v.v) {
 			v.refs = append(v.refs, reference{e, rule.name, val})
 		}
 	case "score":
@@ -260,14 +260,14 @@ func (v *validator) value(e *etree.Element, rule attr, val string) {
 	case "portrange", "devices":
 		v.pattern(e, rule, val)
 	default:
-		if list := allowed(rule.kind, v.v); !slices.Contains(list, val) {
+		if list := enumValuesIn(rule.kind, v.v); !slices.Contains(list, val) {
 			v.fault(e, fmt.Sprintf("%s=%q is none of %s", rule.name, val, strings.Join(list, ", ")))
 		}
 	}
 }
 
-// refers reports whether the attribute's value must be the ID of another element.
-func (a attr) refers(at version) bool {
+// isReference reports whether the attribute's value must be the ID of another element.
+func (a attr) isReference(at version) bool {
 	return a.kind == "ref" || a.kind == "idref" || a.kind == "member" && at < v33
 }
 
@@ -321,8 +321,8 @@ func (v *validator) id(e *etree.Element, id string) {
 	v.ids[id] = e
 }
 
-// references checks that every reference resolves.
-func (v *validator) references() {
+// checkReferencesResolve checks that every reference resolves.
+func (v *validator) checkReferencesResolve() {
 	for _, r := range v.refs {
 		if v.ids[r.to] == nil {
 			v.fault(r.from, fmt.Sprintf("IDREF attribute %s references an unknown ID %q", r.attr, r.to))

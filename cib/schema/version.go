@@ -13,23 +13,23 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// names lists the schemas, oldest first.
-var names = []string{
+// schemaNames lists the schemas, oldest first.
+var schemaNames = []string{
 	"pacemaker-1.0", "pacemaker-1.2", "pacemaker-1.3", "pacemaker-2.0", "pacemaker-2.1", "pacemaker-2.2",
 	"pacemaker-2.3", "pacemaker-2.4", "pacemaker-2.5", "pacemaker-2.6", "pacemaker-2.7", "pacemaker-2.8", "pacemaker-2.9",
 	"pacemaker-2.10", "pacemaker-3.0", "pacemaker-3.1", "pacemaker-3.2", "pacemaker-3.3", "pacemaker-3.4", "pacemaker-3.5",
 	"pacemaker-3.6", "pacemaker-3.7", "pacemaker-3.8", "pacemaker-3.9", "pacemaker-3.10", "pacemaker-4.0",
 }
 
-// unchecked is the validate-with value that disables validation.
-const unchecked = "none"
+// noValidation is the validate-with value that disables validation.
+const noValidation = "none"
 
 // Known reports whether a validate-with value names a schema, or is "none".
-func Known(name string) bool { return name == unchecked || slices.Contains(names, name) }
+func Known(name string) bool { return name == noValidation || slices.Contains(schemaNames, name) }
 
 // Older reports whether name is a known schema that is older than [Latest].
 func Older(name string) bool {
-	i, j := slices.Index(names, name), slices.Index(names, Latest())
+	i, j := slices.Index(schemaNames, name), slices.Index(schemaNames, Latest())
 	return i >= 0 && i < j
 }
 
@@ -41,7 +41,7 @@ func Latest() string { return document.DefaultSchema }
 // the given schema. The result is [Latest], or [Newest] if the CIB is already newer than
 // Latest.
 func Target(with string) string {
-	if slices.Index(names, with) > slices.Index(names, Latest()) {
+	if slices.Index(schemaNames, with) > slices.Index(schemaNames, Latest()) {
 		return Newest()
 	}
 	return Latest()
@@ -54,15 +54,15 @@ func Of(root *etree.Element) string {
 	if with, ok := document.Lookup(root, "validate-with"); ok {
 		return with
 	}
-	latest := version(slices.Index(names, Latest()))
+	latest := version(slices.Index(schemaNames, Latest()))
 	for v := latest; v >= 0; v-- {
-		if valid(root, v) {
-			return names[v]
+		if isValidAs(root, v) {
+			return schemaNames[v]
 		}
 	}
-	for v := always.to; v > latest; v-- {
-		if valid(root, v) {
-			return names[v]
+	for v := allVersions.to; v > latest; v-- {
+		if isValidAs(root, v) {
+			return schemaNames[v]
 		}
 	}
 	return Latest()
@@ -71,13 +71,13 @@ func Of(root *etree.Element) string {
 // Signs reports whether a schema allows the given attribute, such as update-origin, on the
 // cib element.
 func Signs(with, attribute string) bool {
-	v := slices.Index(names, with)
+	v := slices.Index(schemaNames, with)
 	a, ok := elements()["cib"].attrs[attribute]
 	return ok && (v < 0 || a.in.has(version(v)))
 }
 
 // Newest returns the newest known schema, which the scheduler uses.
-func Newest() string { return names[len(names)-1] }
+func Newest() string { return schemaNames[len(schemaNames)-1] }
 
 // A version identifies a schema by its index in the list of schema names.
 type version int
@@ -97,7 +97,7 @@ var (
 )
 
 func mustVersion(s string) version {
-	i := slices.Index(names, "pacemaker-"+s)
+	i := slices.Index(schemaNames, "pacemaker-"+s)
 	if i < 0 {
 		panic(fmt.Sprintf("schema: the vocabulary names the unknown version %q", s))
 	}
@@ -107,8 +107,8 @@ func mustVersion(s string) version {
 // A span is the inclusive range of versions in which something is allowed.
 type span struct{ from, to version }
 
-// The span named "always" covers every schema version.
-var always = span{0, version(len(names) - 1)}
+// allVersions covers every schema version.
+var allVersions = span{0, version(len(schemaNames) - 1)}
 
 func (s span) has(v version) bool { return s.from <= v && v <= s.to }
 
@@ -117,9 +117,9 @@ func (s span) has(v version) bool { return s.from <= v && v <= s.to }
 func readSpan(word string) (rest string, s span) {
 	rest, text, ok := strings.Cut(word, "@")
 	if !ok {
-		return word, always
+		return word, allVersions
 	}
-	s = always
+	s = allVersions
 	from, to, _ := strings.Cut(text, "-")
 	if from != "" {
 		s.from = mustVersion(from)

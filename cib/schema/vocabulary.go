@@ -160,8 +160,8 @@ func (e *element) addAttrs(word string) {
 
 // enums lists the values of each enumeration type. A value may be restricted to a range of
 // schema versions with the suffix @FROM-TO.
-var enums = sync.OnceValue(func() map[string][]word {
-	return map[string][]word{
+var enums = sync.OnceValue(func() map[string][]enumValue {
+	return map[string][]enumValue{
 		"bool":        words("true false 1 0"),
 		"nodetype":    words("member remote@1.3- ping@-3.10 normal@-2.10"),
 		"class":       words("ocf lsb heartbeat stonith upstart@-3.10 service@1.2- systemd@1.2- nagios@1.2-3.10"),
@@ -182,23 +182,23 @@ var enums = sync.OnceValue(func() map[string][]word {
 	}
 })
 
-// A word is one value of an enumeration.
-type word struct {
+// An enumValue is one value of an enumeration.
+type enumValue struct {
 	text string
 	in   span
 }
 
-func words(list string) []word {
-	var out []word
+func words(list string) []enumValue {
+	var out []enumValue
 	for w := range strings.FieldsSeq(list) {
 		text, in := readSpan(w)
-		out = append(out, word{text, in})
+		out = append(out, enumValue{text, in})
 	}
 	return out
 }
 
-// allowed returns the values of an enumeration in one schema version.
-func allowed(kind string, v version) []string {
+// enumValuesIn returns the values of an enumeration in one schema version.
+func enumValuesIn(kind string, v version) []string {
 	var out []string
 	for _, w := range enums()[kind] {
 		if w.in.has(v) {

@@ -51,13 +51,14 @@ type service struct {
 	s Store
 }
 
-// store returns the CIB as seen by the caller. Root and the daemons' user may name another user instead.
-func (s *service) store(ctx context.Context, named string) cib.Store {
+// storeFor returns the CIB as seen by the caller. Root and the daemons' user may name
+// another user instead.
+func (s *service) storeFor(ctx context.Context, named string) cib.Store {
 	return s.s.As(acl.User(ipc.CallerOf(ctx, named)))
 }
 
 func (s *service) Do(ctx context.Context, in *cibv1.DoRequest) (*cibv1.DoResponse, error) {
-	res, err := s.store(ctx, in.GetUser()).Do(ctx, wire.ToRequest(in))
+	res, err := s.storeFor(ctx, in.GetUser()).Do(ctx, wire.ToRequest(in))
 	var refused *cib.Error
 	switch {
 	case errors.As(err, &refused):
@@ -77,7 +78,8 @@ func (s *service) Queries(stream cibv1.Store_QueriesServer) error {
 		case err != nil:
 			return err
 		case cib.Op(in.GetQuery().GetOp()) != cib.OpQuery:
-			return status.Errorf(codes.InvalidArgument, "the query stream does not accept the operation %q: use the method Do", in.GetQuery().GetOp())
+			return status.Errorf(codes.InvalidArgument,
+				"the query stream does not accept the operation %q: use the method Do", in.GetQuery().GetOp())
 		}
 		answer, err := s.Do(stream.Context(), in.GetQuery())
 		if err != nil {
@@ -92,7 +94,7 @@ func (s *service) Queries(stream cibv1.Store_QueriesServer) error {
 func (s *service) Watch(in *cibv1.WatchRequest, stream grpc.ServerStreamingServer[cibv1.WatchResponse]) error {
 	ctx := stream.Context()
 	last := cib.Change{Version: wire.ToVersion(in.GetVersion()), Line: in.GetLine()}
-	w, err := cib.WatchAfter(ctx, s.store(ctx, in.GetUser()), last)
+	w, err := cib.WatchAfter(ctx, s.storeFor(ctx, in.GetUser()), last)
 	if err != nil {
 		return err
 	}
@@ -109,7 +111,7 @@ func (s *service) Watch(in *cibv1.WatchRequest, stream grpc.ServerStreamingServe
 }
 
 func (s *service) SetAttr(ctx context.Context, in *cibv1.SetAttrRequest) (*cibv1.SetAttrResponse, error) {
-	err := s.store(ctx, in.GetUser()).SetAttr(ctx, wire.ToUpdate(in))
+	err := s.storeFor(ctx, in.GetUser()).SetAttr(ctx, wire.ToUpdate(in))
 	if refused, ok := errors.AsType[*cib.Error](err); ok {
 		return &cibv1.SetAttrResponse{Refusal: wire.FromError(refused)}, nil
 	}
@@ -136,7 +138,7 @@ func (s *service) SetAttrs(ctx context.Context, in *cibv1.SetAttrsRequest) (*cib
 }
 
 func (s *service) Attrs(ctx context.Context, in *cibv1.AttrsRequest) (*cibv1.AttrsResponse, error) {
-	list, err := s.store(ctx, in.GetUser()).Attrs(ctx, in.GetName(), in.GetNode())
+	list, err := s.storeFor(ctx, in.GetUser()).Attrs(ctx, in.GetName(), in.GetNode())
 	if err != nil {
 		return nil, err
 	}

@@ -12,15 +12,15 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// references lists, for each tag, the attributes that refer to another element.
-var references = map[string][]string{
+// referenceAttrs lists, for each tag, the attributes that refer to another element.
+var referenceAttrs = map[string][]string{
 	"resource_ref": {"id"}, "obj_ref": {"id"}, "role": {"id"}, "primitive": {"template"}, "acl_permission": {"reference"},
 	"rsc_location": {"rsc"}, "rsc_ticket": {"rsc"}, "rsc_colocation": {"rsc", "with-rsc"}, "rsc_order": {"first", "then"},
 }
 
-// The contents map lists, for each kind of container element, the child tags that count as
+// requiredChildren lists, for each kind of container element, the child tags that count as
 // content. A container needs at least one such child.
-var contents = map[string][]string{
+var requiredChildren = map[string][]string{
 	"group": {"primitive"}, "clone": {"primitive", "group"}, "master": {"primitive", "group"},
 	"tag": {"obj_ref"}, "resource_set": {"resource_ref"},
 	"rsc_location": {"resource_set"}, "rsc_ticket": {"resource_set"}, "rsc_colocation": {"resource_set"}, "rsc_order": {"resource_set"},
@@ -33,15 +33,15 @@ var contents = map[string][]string{
 // resource, which adds a location constraint. The rollback must remove that constraint
 // together with the resource.
 func dropDependents(root, next *etree.Element) (dropped []string) {
-	had := definitions(root)
+	had := elementsByID(root)
 	for again := true; again; { // terminates, because every pass but the last removes an element
 		again = false
-		has := definitions(next)
+		has := elementsByID(next)
 		for _, e := range slices.Collect(document.All(document.Child(next, "configuration"), "")) {
 			gone := func(attr string) bool { return had[document.Get(e, attr)] != nil && has[document.Get(e, attr)] == nil }
 			was := had[document.ID(e)]
 			emptied := was != nil && was.Tag == e.Tag && hasMembers(was) && !hasMembers(e)
-			if emptied || gone("id-ref") || slices.ContainsFunc(references[e.Tag], gone) {
+			if emptied || gone("id-ref") || slices.ContainsFunc(referenceAttrs[e.Tag], gone) {
 				dropped, again = append(dropped, cmp.Or(document.ID(e), document.ID(e.Parent()))), true
 				e.Parent().RemoveChild(e)
 			}
@@ -52,17 +52,17 @@ func dropDependents(root, next *etree.Element) (dropped []string) {
 
 // hasMembers reports whether a group, set, tag or constraint still refers to any resource.
 func hasMembers(e *etree.Element) bool {
-	return contents[e.Tag] == nil ||
-		slices.ContainsFunc(contents[e.Tag], func(tag string) bool { return document.Child(e, tag) != nil }) ||
+	return requiredChildren[e.Tag] == nil ||
+		slices.ContainsFunc(requiredChildren[e.Tag], func(tag string) bool { return document.Child(e, tag) != nil }) ||
 		cmp.Or(document.Get(e, "rsc"), document.Get(e, "rsc-pattern"), document.Get(e, "first")) != ""
 }
 
-// definitions maps IDs to the configuration elements that define them. It skips elements
+// elementsByID maps IDs to the configuration elements that define them. It skips elements
 // in which the id attribute refers to another element.
-func definitions(root *etree.Element) map[string]*etree.Element {
+func elementsByID(root *etree.Element) map[string]*etree.Element {
 	out := map[string]*etree.Element{}
 	for e := range document.All(document.Child(root, "configuration"), "") {
-		if id := document.ID(e); id != "" && !slices.Contains(references[e.Tag], "id") {
+		if id := document.ID(e); id != "" && !slices.Contains(referenceAttrs[e.Tag], "id") {
 			out[id] = e
 		}
 	}

@@ -114,8 +114,9 @@ func Pending(root *etree.Element) (Trial, bool) {
 	return t, true
 }
 
-// Without returns a copy of the document from which the rollback record and its seal are
-// removed. If the document has neither, Without returns root itself.
+// Without returns a copy of the document from which the rollback record and its seal (see
+// the package comment) are removed. If the document has neither, Without returns root
+// itself.
 func Without(root *etree.Element) *etree.Element {
 	if len(recordElements(root)) == 0 {
 		return root
@@ -123,7 +124,8 @@ func Without(root *etree.Element) *etree.Element {
 	root = document.Clone(root)
 	for _, e := range recordElements(root) {
 		parent := e.Parent()
-		if parent.RemoveChild(e); parent.Tag == "acls" && len(parent.Child) == 0 {
+		parent.RemoveChild(e)
+		if parent.Tag == "acls" && len(parent.Child) == 0 {
 			parent.Parent().RemoveChild(parent)
 		}
 	}
@@ -136,7 +138,7 @@ func Confirm(root *etree.Element) (*etree.Element, error) {
 	if !ok {
 		return nil, ErrNone
 	}
-	return t.end(root, Without(root)), nil
+	return t.guardedPatchset(root, Without(root)), nil
 }
 
 // TakeBack returns the patchset that rolls back the unconfirmed commit. Later changes are
@@ -159,16 +161,16 @@ func TakeBack(root *etree.Element) (diff *etree.Element, lost []string, err erro
 	if faults := schema.Validate(next, nil); len(faults) > 0 {
 		return nil, nil, fmt.Errorf("trial: rolling back the commit would make the configuration invalid: %s", faults[0])
 	}
-	return t.end(root, next), lost, nil
+	return t.guardedPatchset(root, next), lost, nil
 }
 
-// Method end returns a patchset that turns the first document into the second, but
+// guardedPatchset returns a patchset that turns the first document into the second, but
 // applies only while this commit is unconfirmed.
 //
 // The patchset's first step moves the seal (see the package comment) to its current
 // position. That step changes nothing, but fails if the seal is gone. A version check is
 // not used, because it would also fail after any status change.
-func (t Trial) end(root, next *etree.Element) *etree.Element {
+func (t Trial) guardedPatchset(root, next *etree.Element) *etree.Element {
 	diff := patch.Make(root, next)
 	patch.WithoutVersions(diff)
 	at := slices.Index(document.Section(root, "acls").Child, etree.Token(t.seal(root)))

@@ -24,9 +24,9 @@ func addResource(parent *etree.Element, id string) {
 	document.Add(parent, "primitive", "id", id, "class", "lsb", "type", "x")
 }
 
-// onTrial returns two documents. The first has the resource "old". The second also has the
-// resource "new", which an unconfirmed commit added.
-func onTrial(t *testing.T) (before, root *etree.Element) {
+// withUnconfirmedCommit returns two documents. The first has the resource "old". The second
+// also has the resource "new", which an unconfirmed commit added.
+func withUnconfirmedCommit(t *testing.T) (before, root *etree.Element) {
 	t.Helper()
 	before = document.Empty("pacemaker-3.9")
 	addResource(document.Section(before, "resources"), "old")
@@ -51,7 +51,7 @@ func applied(t *testing.T, root, diff *etree.Element, err error) *etree.Element 
 }
 
 func TestRollbackRecordPassesValidation(t *testing.T) {
-	_, root := onTrial(t)
+	_, root := withUnconfirmedCommit(t)
 	for _, name := range []string{"pacemaker-1.2", "pacemaker-2.0", "pacemaker-3.9", schema.Newest()} {
 		document.Set(root, "validate-with", name)
 		if faults, problems := schema.Validate(root, nil), options.Problems(root, noon); len(faults)+len(problems) > 0 {
@@ -67,7 +67,7 @@ func TestRollbackRecordPassesValidation(t *testing.T) {
 }
 
 func TestConfirmAndRollbackAreMutuallyExclusive(t *testing.T) {
-	before, root := onTrial(t)
+	before, root := withUnconfirmedCommit(t)
 	keep, err := Confirm(root)
 	kept := applied(t, root, keep, err)
 	undo, _, err := TakeBack(root)
@@ -83,7 +83,7 @@ func TestConfirmAndRollbackAreMutuallyExclusive(t *testing.T) {
 }
 
 func TestRollbackKeepsIndependentLaterChanges(t *testing.T) {
-	want, root := onTrial(t)
+	want, root := withUnconfirmedCommit(t)
 	resources := document.Section(root, "resources")
 	document.Add(resources, "clone", "id", "many").AddChild(document.ByID(root, "", "new"))
 	document.Add(document.Section(root, "constraints"), "rsc_order", "id", "after", "first", "old", "then", "many")
@@ -96,14 +96,14 @@ func TestRollbackKeepsIndependentLaterChanges(t *testing.T) {
 }
 
 func TestRollbackRecordWithWrongDigestIsIgnored(t *testing.T) {
-	before, root := onTrial(t)
+	before, root := withUnconfirmedCommit(t)
 	document.Set(document.ChildWith(record(root), "nvpair", "name", nameUndo), "value", pack(merge.Diff(before, document.Empty(""))))
 	if _, _, err := TakeBack(root); !errors.Is(err, ErrNone) {
 		t.Errorf("got %v", err)
 	}
 }
 
-func FuzzAnyWayBack(f *testing.F) {
+func FuzzRollback(f *testing.F) {
 	root := document.Empty("")
 	addResource(document.Add(document.Section(root, "resources"), "group", "id", "g"), "a")
 	f.Add(merge.Diff(root, document.Empty("")).Bytes())

@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// The table functions maps each allowed XPath function to its cost per byte of text. It
+// functionCosts maps each allowed XPath function to its cost per byte of text. It
 // lists the functions of XPath 1.0 and four from later versions. It omits replace and
 // string-join, although the XPath library supports them, because they can produce very
 // long strings from short ones.
-var functions = map[string]int{
+var functionCosts = map[string]int{
 	"boolean": 0, "ceiling": 0, "count": 0, "false": 0, "floor": 0, "last": 0, "local-name": 0, "name": 0,
 	"namespace-uri": 0, "not": 0, "number": 1, "position": 0, "round": 0, "sum": 1, "true": 0,
 	"concat": 8, "contains": 1, "normalize-space": 8, "starts-with": 0, "string": 0, "string-length": 1,
@@ -32,9 +32,9 @@ const bytesPerStep = 128
 // bytesPerCall is the fixed overhead of a function call, expressed in bytes of text.
 const bytesPerCall = 8
 
-// A price is the cost of the function calls in an expression. It is charged in addition to
-// the cost of visiting nodes.
-type price struct {
+// A callCost is the cost of the function calls in an expression. It is charged in addition
+// to the cost of visiting nodes.
+type callCost struct {
 	value int // cost per byte of a value, for the most expensive chain of nested calls
 	fixed int // cost per evaluation, for the calls and their string literals
 }
@@ -42,8 +42,8 @@ type price struct {
 // checkFunctions rejects an expression that calls a function that is not allowed.
 // Otherwise it returns the cost of the expression's function calls. It leaves all other
 // errors to the XPath compiler.
-func checkFunctions(expr string) (price, error) {
-	var p price
+func checkFunctions(expr string) (callCost, error) {
+	var p callCost
 	var open []int // cost per byte inside each open parenthesis
 	cost := func() int {
 		if len(open) == 0 {
@@ -63,7 +63,7 @@ func checkFunctions(expr string) (price, error) {
 			i += n + 1
 			word = ""
 		case c == '(':
-			own, ok := functions[word]
+			own, ok := functionCosts[word]
 			if !ok && word != "" && !notFunctions[word] {
 				return p, fmt.Errorf("%w: %s() is not a function of XPath 1.0", ErrSyntax, word)
 			}

@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// The constant "element" is the value of navigator.attr and navigator.text while the
-// navigator is positioned on an element.
-const element = -1
+// onElement is the value of navigator.attr and navigator.text while the navigator is
+// positioned on an element.
+const onElement = -1
 
 // navigator walks a tree. Its position is the document node (at is nil), an element, one of that element's
 // attributes, or one of its text or comment children.
@@ -46,11 +46,12 @@ type budget struct {
 	nodes []node // preallocated and still unused
 	left  int
 	step  int // cost of one navigator step
-	price price
+	price callCost
 }
 
 func (b *budget) spend(n int) {
-	if b.left -= n; b.left < 0 {
+	b.left -= n
+	if b.left < 0 {
 		panic(budgetExceeded{})
 	}
 }
@@ -68,9 +69,9 @@ func (b *budget) node(e *etree.Element, up *node, index int) *node {
 
 func (n *navigator) step() { n.budget.spend(n.budget.step) }
 
-// Method read returns s unchanged. It charges the budget for the XPath functions that
+// chargeForText returns s unchanged. It charges the budget for the XPath functions that
 // may process s.
-func (n *navigator) read(s string) string {
+func (n *navigator) chargeForText(s string) string {
 	n.budget.spend(len(s) * (1 + n.budget.price.value) / bytesPerStep)
 	return s
 }
@@ -81,9 +82,9 @@ func (n *navigator) match() Match {
 	}
 	m := Match{Element: n.at.Element, at: n.at}
 	switch {
-	case n.attr != element:
+	case n.attr != onElement:
 		m.Attr, m.Value = n.at.Attr[n.attr].FullKey(), n.at.Attr[n.attr].Value
-	case n.text != element:
+	case n.text != onElement:
 		m.Text, m.Value = true, n.Value()
 	}
 	return m
@@ -94,9 +95,9 @@ func (n *navigator) NodeType() xpath.NodeType {
 	switch {
 	case n.at == nil:
 		return xpath.RootNode
-	case n.attr != element:
+	case n.attr != onElement:
 		return xpath.AttributeNode
-	case n.text != element:
+	case n.text != onElement:
 		if _, ok := n.at.Child[n.text].(*etree.Comment); ok {
 			return xpath.CommentNode
 		}
@@ -108,9 +109,9 @@ func (n *navigator) NodeType() xpath.NodeType {
 // LocalName implements xpath.NodeNavigator.
 func (n *navigator) LocalName() string {
 	switch {
-	case n.at == nil || n.text != element:
+	case n.at == nil || n.text != onElement:
 		return ""
-	case n.attr != element:
+	case n.attr != onElement:
 		return n.at.Attr[n.attr].Key
 	}
 	return n.at.Tag
@@ -119,9 +120,9 @@ func (n *navigator) LocalName() string {
 // Prefix implements xpath.NodeNavigator.
 func (n *navigator) Prefix() string {
 	switch {
-	case n.at == nil || n.text != element:
+	case n.at == nil || n.text != onElement:
 		return ""
-	case n.attr != element:
+	case n.attr != onElement:
 		return n.at.Attr[n.attr].Space
 	}
 	return n.at.Space
@@ -133,14 +134,14 @@ func (n *navigator) Value() string {
 	switch {
 	case n.at == nil:
 		return n.textOf(n.root)
-	case n.attr != element:
-		return n.read(n.at.Attr[n.attr].Value)
-	case n.text != element:
+	case n.attr != onElement:
+		return n.chargeForText(n.at.Attr[n.attr].Value)
+	case n.text != onElement:
 		switch t := n.at.Child[n.text].(type) {
 		case *etree.CharData:
-			return n.read(t.Data)
+			return n.chargeForText(t.Data)
 		case *etree.Comment:
-			return n.read(t.Data)
+			return n.chargeForText(t.Data)
 		}
 		return ""
 	}
@@ -158,7 +159,7 @@ func (n *navigator) gather(b *strings.Builder, e *etree.Element) {
 	for _, t := range e.Child {
 		switch t := t.(type) {
 		case *etree.CharData:
-			b.WriteString(n.read(t.Data))
+			b.WriteString(n.chargeForText(t.Data))
 		case *etree.Element:
 			n.gather(b, t)
 		}
@@ -173,7 +174,7 @@ func (n *navigator) Copy() xpath.NodeNavigator {
 }
 
 // MoveToRoot implements xpath.NodeNavigator.
-func (n *navigator) MoveToRoot() { n.at, n.attr, n.text = nil, element, element }
+func (n *navigator) MoveToRoot() { n.at, n.attr, n.text = nil, onElement, onElement }
 
 // MoveToParent implements xpath.NodeNavigator.
 func (n *navigator) MoveToParent() bool {
@@ -181,10 +182,10 @@ func (n *navigator) MoveToParent() bool {
 	switch {
 	case n.at == nil:
 		return false
-	case n.attr != element:
-		n.attr = element
-	case n.text != element:
-		n.text = element
+	case n.attr != onElement:
+		n.attr = onElement
+	case n.text != onElement:
+		n.text = onElement
 	default:
 		n.at = n.at.up
 	}
@@ -194,7 +195,7 @@ func (n *navigator) MoveToParent() bool {
 // MoveToNextAttribute implements xpath.NodeNavigator.
 func (n *navigator) MoveToNextAttribute() bool {
 	n.step()
-	if n.at == nil || n.text != element {
+	if n.at == nil || n.text != onElement {
 		return false
 	}
 	for i := n.attr + 1; i < len(n.at.Attr); i++ {
@@ -215,7 +216,7 @@ func (n *navigator) MoveToChild() bool {
 	case n.at == nil:
 		n.at = n.budget.node(n.root, nil, 0)
 		return true
-	case n.attr != element || n.text != element || len(n.at.Child) == 0:
+	case n.attr != onElement || n.text != onElement || len(n.at.Child) == 0:
 		return false
 	}
 	return n.moveToChildAt(n.at, 0, 1)
@@ -224,21 +225,21 @@ func (n *navigator) MoveToChild() bool {
 // MoveToFirst implements xpath.NodeNavigator.
 func (n *navigator) MoveToFirst() bool {
 	n.step()
-	parent, i, ok := n.place()
+	parent, i, ok := n.parentAndIndex()
 	return ok && i > 0 && n.moveToChildAt(parent, 0, 1)
 }
 
 // MoveToNext implements xpath.NodeNavigator.
 func (n *navigator) MoveToNext() bool {
 	n.step()
-	parent, i, ok := n.place()
+	parent, i, ok := n.parentAndIndex()
 	return ok && n.moveToChildAt(parent, i+1, 1)
 }
 
 // MoveToPrevious implements xpath.NodeNavigator.
 func (n *navigator) MoveToPrevious() bool {
 	n.step()
-	parent, i, ok := n.place()
+	parent, i, ok := n.parentAndIndex()
 	return ok && n.moveToChildAt(parent, i-1, -1)
 }
 
@@ -252,12 +253,13 @@ func (n *navigator) MoveTo(other xpath.NodeNavigator) bool {
 	return true
 }
 
-// place returns the parent of the current position and the position's index among the parent's children.
-func (n *navigator) place() (parent *node, index int, ok bool) {
+// parentAndIndex returns the parent of the current position and the position's index among
+// the parent's children.
+func (n *navigator) parentAndIndex() (parent *node, index int, ok bool) {
 	switch {
-	case n.at == nil || n.attr != element:
+	case n.at == nil || n.attr != onElement:
 		return nil, 0, false
-	case n.text != element:
+	case n.text != onElement:
 		return n.at, n.text, true
 	}
 	return n.at.up, n.at.index, n.at.up != nil
@@ -269,10 +271,10 @@ func (n *navigator) moveToChildAt(parent *node, i, direction int) bool {
 	for ; i >= 0 && i < len(parent.Child); i += direction {
 		switch t := parent.Child[i].(type) {
 		case *etree.Element:
-			n.at, n.attr, n.text = n.budget.node(t, parent, i), element, element
+			n.at, n.attr, n.text = n.budget.node(t, parent, i), onElement, onElement
 			return true
 		case *etree.CharData, *etree.Comment:
-			n.at, n.attr, n.text = parent, element, i
+			n.at, n.attr, n.text = parent, onElement, i
 			return true
 		}
 	}

@@ -121,7 +121,7 @@ func selectBounded(root *etree.Element, expr string, steps int) (found []Match, 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrSyntax, err)
 	}
-	top := &navigator{root: root, attr: element, text: element, budget: &budget{
+	top := &navigator{root: root, attr: onElement, text: onElement, budget: &budget{
 		left: steps, step: 1 + price.fixed/bytesPerStep, price: price,
 	}}
 	it, ok := compiled.Evaluate(top).(*xpath.NodeIterator)
@@ -138,11 +138,11 @@ func selectBounded(root *etree.Element, expr string, steps int) (found []Match, 
 		}
 		found = append(found, n.match())
 	}
-	return inOrder(root, found), nil
+	return sortMatches(root, found), nil
 }
 
-// inOrder sorts matches in document order and removes duplicates.
-func inOrder(root *etree.Element, found []Match) []Match {
+// sortMatches sorts matches in document order and removes duplicates.
+func sortMatches(root *etree.Element, found []Match) []Match {
 	if len(found) < 2 {
 		return found
 	}

@@ -16,30 +16,30 @@ import (
 const (
 	paceBurst = 32                    // loop iterations allowed in a burst
 	paceStep  = 10 * time.Millisecond // minimum interval between iterations after a burst
-	// If at least lingerFrom writes are in flight, the sender waits for more messages so
-	// that it can batch them. The wait is limited to lingerFor. After a pause of
-	// floodLasts without messages, the next message is sent at once.
-	lingerFrom = 6
-	floodLasts = 50 * time.Millisecond
-	lingerFor  = 5 * time.Millisecond
+	// If at least batchThreshold writes are in flight, the sender waits up to maxBatchDelay
+	// for more messages so that it can batch them. After a pause of burstTimeout without
+	// messages, the next message is sent at once.
+	batchThreshold = 6
+	burstTimeout   = 50 * time.Millisecond
+	maxBatchDelay  = 5 * time.Millisecond
 )
 
-// A pace is a rate limiter for the iterations ("turns") of one goroutine's loop. The zero
-// value is ready to use.
-type pace struct {
-	due time.Duration // time at which all turns so far would be over, if each lasted paceStep
+// A rateLimiter limits how often a goroutine's loop iterates. The zero value is ready to
+// use.
+type rateLimiter struct {
+	due time.Duration // when all iterations so far would end if each took paceStep
 }
 
-// turn records one loop iteration and returns how long the caller should wait before
+// reserve records one loop iteration and returns how long the caller should wait before
 // running it.
-func (p *pace) turn(now time.Duration) time.Duration {
+func (p *rateLimiter) reserve(now time.Duration) time.Duration {
 	p.due = min(max(p.due, now), now+paceBurst*paceStep) + paceStep
 	return max(0, p.due-now-paceBurst*paceStep)
 }
 
-// Function rest sleeps for d. It returns early if the given channel delivers a value
+// sleepOrWake sleeps for d. It returns early if the given channel delivers a value
 // or ctx is done.
-func rest(ctx context.Context, clk clock.Clock, d time.Duration, sooner <-chan struct{}) {
+func sleepOrWake(ctx context.Context, clk clock.Clock, d time.Duration, sooner <-chan struct{}) {
 	if d == 0 {
 		return
 	}

@@ -14,47 +14,47 @@ import (
 func version(n uint64) cib.Version { return cib.Version{Epoch: 1, NumUpdates: n} }
 
 func TestChangeHistoryIsBounded(t *testing.T) {
-	var p past
-	p.begin(queued{Change: cib.Change{Version: version(0)}})
+	var p changeHistory
+	p.startLine(queuedChange{Change: cib.Change{Version: version(0)}})
 	change := func(n uint64, size int) cib.Change {
 		ch := cib.Change{Version: version(n), Patchset: make([]byte, size)}
-		ch.Line = p.add(queued{Change: ch, seq: n})
+		ch.Line = p.add(queuedChange{Change: ch, seq: n})
 		return ch
 	}
 	first := change(1, 1)
-	for n := range uint64(maxPast) {
+	for n := range uint64(maxHistory) {
 		change(2+n, 1)
 	}
-	if _, _, known := p.since(first); !known || len(p.list) != maxPast {
+	if _, _, known := p.changesAfter(first); !known || len(p.list) != maxHistory {
 		t.Errorf("%d changes are kept, the first known: %t", len(p.list), known)
 	}
-	last := change(2+maxPast, 1)
-	if _, _, known := p.since(first); known {
-		t.Error("more changes are kept than may be")
+	last := change(2+maxHistory, 1)
+	if _, _, known := p.changesAfter(first); known {
+		t.Error("the history exceeds its limit")
 	}
-	huge := change(3+maxPast, maxPastBytes)
-	if list, _, known := p.since(last); !known || len(list) != 1 || len(p.list) != 1 {
+	huge := change(3+maxHistory, maxHistoryBytes)
+	if list, _, known := p.changesAfter(last); !known || len(list) != 1 || len(p.list) != 1 {
 		t.Errorf("behind the last small one are %d, known %t; %d are kept", len(list), known, len(p.list))
 	}
-	if list, state, known := p.since(huge); !known || len(list) != 0 || state.seq != 3+maxPast {
+	if list, state, known := p.changesAfter(huge); !known || len(list) != 0 || state.seq != 3+maxHistory {
 		t.Errorf("behind the latest are %d, known %t, state %d", len(list), known, state.seq)
 	}
 }
 
 // A version number can be reused after versions go backward or the whole document is replaced.
 func TestReusedVersionNumberResetsChangeHistory(t *testing.T) {
-	var p past
-	p.begin(queued{Change: cib.Change{Version: version(5)}})
+	var p changeHistory
+	p.startLine(queuedChange{Change: cib.Change{Version: version(5)}})
 	had := cib.Change{Version: version(6), Patchset: []byte("a")}
-	had.Line = p.add(queued{Change: had})
+	had.Line = p.add(queuedChange{Change: had})
 	for _, ch := range []cib.Change{{Version: version(4), Patchset: []byte("b")}, {Version: version(9), Snapshot: []byte("c")}} {
 		before := p.before.Line
-		if line := p.add(queued{Change: ch}); line == before {
-			t.Errorf("%s is in the line of those before", ch.Version)
+		if line := p.add(queuedChange{Change: ch}); line == before {
+			t.Errorf("%s did not start a new line", ch.Version)
 		}
-		p.add(queued{Change: cib.Change{Version: version(ch.Version.NumUpdates + 2)}})
-		if _, _, known := p.since(had); known {
-			t.Errorf("after %s: %s of the line before is taken for one of now", ch.Version, had.Version)
+		p.add(queuedChange{Change: cib.Change{Version: version(ch.Version.NumUpdates + 2)}})
+		if _, _, known := p.changesAfter(had); known {
+			t.Errorf("after %s: version %s from the previous line is still found", ch.Version, had.Version)
 		}
 	}
 }

@@ -17,10 +17,10 @@ import (
 	cibv1 "github.com/quorate/quorate/proto/cib/v1"
 )
 
-// The single type simulates an older daemon that does not support batched updates.
-type single struct{ grpc.ClientConnInterface }
+// noBatchConn simulates an older daemon that does not support batched updates.
+type noBatchConn struct{ grpc.ClientConnInterface }
 
-func (s single) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
+func (s noBatchConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
 	if method == cibv1.Store_SetAttrs_FullMethodName {
 		return status.Error(codes.PermissionDenied, "ipc: uid 0 may not call SetAttrs")
 	}
@@ -31,7 +31,7 @@ func TestConcurrentUpdatesApplyExactlyOnce(t *testing.T) {
 	for _, old := range []bool{false, true} {
 		c, _ := serve(t)
 		if old {
-			c.api = cibv1.NewStoreClient(single{c.conn})
+			c.api = cibv1.NewStoreClient(noBatchConn{c.conn})
 		}
 		var all sync.WaitGroup
 		for i := range 300 {
@@ -47,7 +47,7 @@ func TestConcurrentUpdatesApplyExactlyOnce(t *testing.T) {
 		}
 		all.Wait()
 		if list, err := c.Attrs(t.Context(), "count", ""); err != nil || fmt.Sprint(list) != "[{node1 count 297}]" {
-			t.Errorf("daemon takes one at a time: %t: %v, %v", old, list, err)
+			t.Errorf("old daemon = %t: got %v, %v, want a count of 297", old, list, err)
 		}
 	}
 }

@@ -13,16 +13,16 @@ import (
 )
 
 func TestRateLimiterAddsDelayOnlyAfterABurst(t *testing.T) {
-	var p pace
+	var p rateLimiter
 	now := time.Hour
 	for range 2 { // an idle period restores the burst allowance
 		for i := range paceBurst {
-			if wait := p.turn(now); wait != 0 {
+			if wait := p.reserve(now); wait != 0 {
 				t.Fatalf("turn %d waits %v", i, wait)
 			}
 		}
 		for range 1000 {
-			if wait := p.turn(now); wait != paceStep {
+			if wait := p.reserve(now); wait != paceStep {
 				t.Fatalf("a turn in a flood waits %v", wait)
 			}
 		}

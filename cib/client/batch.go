@@ -25,31 +25,31 @@ const (
 	maxCallSize = 1 << 20
 )
 
-// gatherer holds the attribute updates that are queued on one connection.
-type gatherer struct {
+// updateBatcher holds the attribute updates that are queued on one connection.
+type updateBatcher struct {
 	mu    sync.Mutex
-	calls int        // guarded by mu
-	wait  []*waiting // guarded by mu
+	calls int             // guarded by mu
+	wait  []*queuedUpdate // guarded by mu
 	// unbatched is set if the daemon is too old to accept batches.
 	unbatched bool // guarded by mu
 }
 
-type waiting struct {
+type queuedUpdate struct {
 	up     *cibv1.SetAttrRequest
 	answer chan error // has capacity 1
 }
 
-// gather sends an update, either immediately or as part of a batch.
-func (c *Client) gather(ctx context.Context, up *cibv1.SetAttrRequest) error {
-	g := c.more
+// sendOrQueue sends an update, either immediately or as part of a batch.
+func (c *Client) sendOrQueue(ctx context.Context, up *cibv1.SetAttrRequest) error {
+	g := c.batcher
 	g.mu.Lock()
 	if g.unbatched || g.calls < maxCalls {
 		g.calls++
 		g.mu.Unlock()
-		defer c.next()
+		defer c.sendQueued()
 		return c.setAttr(ctx, up)
 	}
-	w := &waiting{up: up, answer: make(chan error, 1)}
+	w := &queuedUpdate{up: up, answer: make(chan error, 1)}
 	g.wait = append(g.wait, w)
 	g.mu.Unlock()
 	select {
@@ -57,14 +57,14 @@ func (c *Client) gather(ctx context.Context, up *cibv1.SetAttrRequest) error {
 		return err
 	case <-ctx.Done():
 	}
-	if g.leave(w) {
+	if g.dequeue(w) {
 		return cib.NotSent(ctx.Err())
 	}
 	return ctx.Err()
 }
 
-// leave removes an update from the queue. It reports whether the update was still queued.
-func (g *gatherer) leave(w *waiting) bool {
+// dequeue removes an update from the queue. It reports whether the update was still queued.
+func (g *updateBatcher) dequeue(w *queuedUpdate) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for i, other := range g.wait {
@@ -76,9 +76,9 @@ func (g *gatherer) leave(w *waiting) bool {
 	return false
 }
 
-// next is called when a call completes. It sends the queued updates, if any, as a batch.
-func (c *Client) next() {
-	g := c.more
+// sendQueued is called when a call completes. It sends the queued updates, if any, as a batch.
+func (c *Client) sendQueued() {
+	g := c.batcher
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	n, size := 0, 0
@@ -93,14 +93,14 @@ func (c *Client) next() {
 	list := g.wait[:n:n]
 	g.wait = g.wait[n:]
 	go func() {
-		defer c.next()
+		defer c.sendQueued()
 		c.sendBatch(list)
 	}()
 }
 
 // sendBatch sends several updates in one call. The call has no deadline, because each
 // waiting caller watches its own context and the daemon applies its own write timeout.
-func (c *Client) sendBatch(list []*waiting) {
+func (c *Client) sendBatch(list []*queuedUpdate) {
 	req := &cibv1.SetAttrsRequest{Updates: make([]*cibv1.SetAttrRequest, len(list))}
 	for i, w := range list {
 		req.Updates[i] = w.up
@@ -118,18 +118,18 @@ func (c *Client) sendBatch(list []*waiting) {
 	}
 	for i, w := range list {
 		if err != nil {
-			w.answer <- c.unanswered(err, &daemon)
+			w.answer <- c.convertCallError(err, &daemon)
 			continue
 		}
-		w.answer <- refusal(resp.GetAnswers()[i])
+		w.answer <- refusalError(resp.GetAnswers()[i])
 	}
 }
 
 // sendSeparately sends the updates one by one and disables batching for this connection.
-func (c *Client) sendSeparately(list []*waiting) {
-	c.more.mu.Lock()
-	c.more.unbatched = true
-	c.more.mu.Unlock()
+func (c *Client) sendSeparately(list []*queuedUpdate) {
+	c.batcher.mu.Lock()
+	c.batcher.unbatched = true
+	c.batcher.mu.Unlock()
 	for _, w := range list {
 		go func() { w.answer <- c.setAttr(context.Background(), w.up) }()
 	}

@@ -15,11 +15,11 @@ import (
 
 // Limits on the changes that are kept for resuming watches.
 const (
-	maxPast      = 4096
-	maxPastBytes = 16 << 20
+	maxHistory      = 4096
+	maxHistoryBytes = 16 << 20
 )
 
-// The type past holds the most recent changes, so that watches can be resumed. Recording
+// changeHistory holds the most recent changes, so that watches can be resumed. Recording
 // starts with the first watch.
 //
 // A version number alone does not identify a document, for three reasons. A restarted
@@ -27,19 +27,19 @@ const (
 // increments the version on its own. An administrator may restore an older document. Each
 // of these events therefore starts a new sequence of documents, called a line (see
 // [cib.Change]). Within one line, versions only increase.
-type past struct {
+type changeHistory struct {
 	run   string // identifies this process
 	lines int
 	// before is the state of the document before the oldest recorded change.
-	before queued
-	list   []queued
+	before queuedChange
+	list   []queuedChange
 	bytes  int
 }
 
-func (p *past) begun() bool { return p.lines > 0 }
+func (p *changeHistory) isRecording() bool { return p.lines > 0 }
 
-// begin starts a new sequence of versions (see [cib.Change.Line]) at the given state.
-func (p *past) begin(state queued) {
+// startLine starts a new sequence of versions (see [cib.Change.Line]) at the given state.
+func (p *changeHistory) startLine(state queuedChange) {
 	if p.run == "" {
 		p.run = rand.Text()
 	}
@@ -48,44 +48,44 @@ func (p *past) begin(state queued) {
 	p.before, p.list, p.bytes = state, nil, 0
 }
 
-func (p *past) line() string { return fmt.Sprintf("%s.%d", p.run, p.lines) }
+func (p *changeHistory) line() string { return fmt.Sprintf("%s.%d", p.run, p.lines) }
 
 // add records a change and returns the value for its Line field.
-func (p *past) add(ch queued) string {
+func (p *changeHistory) add(ch queuedChange) string {
 	last := &p.before
 	if len(p.list) > 0 {
 		last = &p.list[len(p.list)-1]
 	}
 	if ch.Snapshot != nil || ch.Version.Compare(last.Version) <= 0 {
-		p.begin(ch)
+		p.startLine(ch)
 		return p.before.Line
 	}
 	ch.Line = last.Line
 	p.list = append(p.list, ch)
 	p.bytes += ch.size()
-	for len(p.list) > maxPast || p.bytes > maxPastBytes {
+	for len(p.list) > maxHistory || p.bytes > maxHistoryBytes {
 		p.before = p.list[0]
 		p.bytes -= p.before.size()
 		p.before.Patchset = nil
-		p.list[0] = queued{}
+		p.list[0] = queuedChange{}
 		p.list = p.list[1:]
 	}
 	return ch.Line
 }
 
-// Method since looks up a change in the history. It returns all later changes, and the
+// changesAfter looks up a change in the history. It returns all later changes, and the
 // document state just after the given change. The boolean result is false if the change is
 // not in the history.
-func (p *past) since(last cib.Change) (changes []queued, state queued, known bool) {
+func (p *changeHistory) changesAfter(last cib.Change) (changes []queuedChange, state queuedChange, known bool) {
 	if last.Line == "" || last.Line != p.before.Line {
-		return nil, queued{}, false
+		return nil, queuedChange{}, false
 	}
 	if last.Version == p.before.Version {
 		return p.list, p.before, true
 	}
 	at := sort.Search(len(p.list), func(i int) bool { return p.list[i].Version.Compare(last.Version) >= 0 })
 	if at == len(p.list) || p.list[at].Version != last.Version {
-		return nil, queued{}, false
+		return nil, queuedChange{}, false
 	}
 	return p.list[at+1:], p.list[at], true
 }
@@ -116,20 +116,20 @@ func (e *Engine) watchAll(ctx context.Context) (*watcher, error) {
 // That happens if the change is too old, or if the user is unprivileged and ACLs were
 // enabled at the time of the change.
 func (e *Engine) watchFrom(ctx context.Context, last cib.Change, privileged bool) (w *watcher, from uint64, err error) {
-	err = e.ask(ctx, func() {
-		p := e.present.Load()
+	err = e.runInLoop(ctx, func() {
+		p := e.current.Load()
 		e.watch.mu.Lock()
 		defer e.watch.mu.Unlock()
-		now := queued{cib.Change{Version: p.version}, p.seq, acl.Enabled(p.root)}
-		if !e.watch.past.begun() {
-			e.watch.past.begin(now)
+		now := queuedChange{cib.Change{Version: p.version}, p.seq, acl.Enabled(p.root)}
+		if !e.watch.history.isRecording() {
+			e.watch.history.startLine(now)
 		}
-		changes, state, known := e.watch.past.since(last)
+		changes, state, known := e.watch.history.changesAfter(last)
 		if known && len(changes) < e.cfg.WatchQueue/2 && (privileged || !state.aclsOn) {
-			w, from = e.watch.addLocked(append([]queued{}, changes...)...), state.seq
+			w, from = e.watch.addLocked(append([]queuedChange{}, changes...)...), state.seq
 			return
 		}
-		now.Snapshot, now.Line = p.text(), e.watch.past.before.Line
+		now.Snapshot, now.Line = p.text(), e.watch.history.before.Line
 		w = e.watch.addLocked(now)
 	})
 	return w, from, err
@@ -140,7 +140,7 @@ func (s *userStore) WatchAfter(ctx context.Context, last cib.Change) (cib.Watch,
 	if s.user.Privileged() {
 		return s.Engine.WatchAfter(ctx, last)
 	}
-	if _, err := s.present.Load().as(s.user); err != nil {
+	if _, err := s.current.Load().viewFor(s.user); err != nil {
 		return nil, err
 	}
 	w, from, err := s.watchFrom(ctx, last, false)
