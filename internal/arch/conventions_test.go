@@ -39,20 +39,20 @@ func TestEachExportedNameIsCommented(t *testing.T) {
 			continue
 		}
 		for _, d := range s.ast.Decls {
-			for _, name := range uncommented(d) {
+			for _, name := range uncommentedExports(d) {
 				t.Errorf("%s: %s has no comment", s.path, name)
 			}
 		}
 	}
 }
 
-// uncommented returns the exported names in a declaration that have no comment. A comment
+// uncommentedExports returns the exported names in a declaration that have no comment. A comment
 // on a group of constants or variables covers all its members.
-func uncommented(d ast.Decl) []string {
+func uncommentedExports(d ast.Decl) []string {
 	var bare []string
 	switch d := d.(type) {
 	case *ast.FuncDecl:
-		if d.Name.IsExported() && d.Doc == nil && onExported(d) {
+		if d.Name.IsExported() && d.Doc == nil && needsDocComment(d) {
 			bare = append(bare, d.Name.Name)
 		}
 	case *ast.GenDecl:
@@ -77,9 +77,9 @@ func uncommented(d ast.Decl) []string {
 	return bare
 }
 
-// onExported reports whether d needs a doc comment. Every function does. A method does if
+// needsDocComment reports whether d needs a doc comment. Every function does. A method does if
 // its type is exported, unless it implements a well-known interface.
-func onExported(d *ast.FuncDecl) bool {
+func needsDocComment(d *ast.FuncDecl) bool {
 	if d.Recv == nil {
 		return true
 	}

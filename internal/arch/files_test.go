@@ -13,14 +13,14 @@ import (
 	"testing"
 )
 
-// oneWay lists the packages whose files must not call each other mutually: if a.go calls
+// oneWayPackages lists the packages whose files must not call each other mutually: if a.go calls
 // into b.go, then b.go may not call into a.go. This rule makes it easy to see which files
 // a change can affect.
-var oneWay = []string{"crmd/core", "crmd/dc", "crmd/local", "crmd/calls"}
+var oneWayPackages = []string{"crmd/core", "crmd/dc", "crmd/local", "crmd/calls"}
 
 func TestNoTwoFilesCallEachOther(t *testing.T) {
-	for _, dir := range oneWay {
-		calls := callsOf(t, filepath.Join(root, dir))
+	for _, dir := range oneWayPackages {
+		calls := callsBetweenFiles(t, filepath.Join(root, dir))
 		if len(calls) == 0 {
 			t.Errorf("%s: found no calls between files, so the test checks nothing", dir)
 		}
@@ -44,10 +44,10 @@ func keysOf(m map[[2]string][]string) func(yield func([2]string) bool) {
 
 func comparePairs(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
 
-// callsOf returns, for each pair of files in a package, the functions that the first file
+// callsBetweenFiles returns, for each pair of files in a package, the functions that the first file
 // calls in the second. Methods are matched by name only, so a name that several types
 // share is ignored.
-func callsOf(t *testing.T, dir string) map[[2]string][]string {
+func callsBetweenFiles(t *testing.T, dir string) map[[2]string][]string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil || len(paths) == 0 {

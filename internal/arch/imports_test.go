@@ -17,14 +17,13 @@ type layer struct {
 	may    []string
 }
 
-// The "everything" variable lists the layers that programs and whole-system tests may
-// import.
-var everything = []string{"proto", "internal", "messaging", "agents", "cib", "lrmd", "transition", "pengine", "crmd"}
+// allLayers lists the layers that programs and whole-system tests may import.
+var allLayers = []string{"proto", "internal", "messaging", "agents", "cib", "lrmd", "transition", "pengine", "crmd"}
 
 var layers = []layer{
 	{".", nil}, // the embedded files
 	{"proto", nil},
-	{"internal/sim", everything}, // simulations of whole layers; see TestSimulationIsForTestsOnly
+	{"internal/sim", allLayers}, // simulations of whole layers; see TestSimulationIsForTestsOnly
 	{"internal", []string{"proto", "internal"}},
 	{"messaging", []string{"proto/messaging", "internal", "messaging"}},
 	{"agents", []string{"internal", "agents"}},
@@ -33,13 +32,13 @@ var layers = []layer{
 	{"transition/graph", []string{"internal", "transition/graph"}},
 	{"transition", []string{"proto/transition", "internal", "transition"}},
 	{"pengine", []string{"proto/pengine", "internal", "transition/graph", "pengine", "cib"}},
-	{"crmd", everything},
-	{"cli", append([]string{"cli"}, everything...)},
-	{"console", append([]string{"console", "cli/crm"}, everything...)},
+	{"crmd", allLayers},
+	{"cli", append([]string{"cli"}, allLayers...)},
+	{"console", append([]string{"console", "cli/crm"}, allLayers...)},
 	{"cmd/consoled", []string{"console", "internal"}}, // importing the command-line tools would slow down consoled's startup
 	{"cmd/console-login", []string{"console/login", "internal/paths"}},
-	{"cmd", append([]string{"cli", "cmd/internal"}, everything...)},
-	{"test", append([]string{"test", "cli"}, everything...)},
+	{"cmd", append([]string{"cli", "cmd/internal"}, allLayers...)},
+	{"test", append([]string{"test", "cli"}, allLayers...)},
 }
 
 // pureCIB lists the cib packages that do no I/O. They are the only ones that pengine may
@@ -56,7 +55,7 @@ func TestImportsFollowLayerOrder(t *testing.T) {
 		if s.isTest() {
 			continue
 		}
-		i := slices.IndexFunc(layers, func(l layer) bool { return within(s.dir, l.prefix) })
+		i := slices.IndexFunc(layers, func(l layer) bool { return isWithin(s.dir, l.prefix) })
 		if i < 0 {
 			t.Errorf("%s: the directory does not belong to any layer", s.path)
 			continue
@@ -71,22 +70,22 @@ func TestImportsFollowLayerOrder(t *testing.T) {
 }
 
 func allowed(from string, l layer, target string) bool {
-	app := withinAny(from, "cmd", "cli", "internal/sim", "test")
+	app := isWithinAny(from, "cmd", "cli", "internal/sim", "test")
 	switch {
-	case withinAny(target, appOnly...):
+	case isWithinAny(target, appOnly...):
 		return app
-	case within(from, "pengine") && within(target, "cib"):
-		return withinAny(target, pureCIB...)
+	case isWithin(from, "pengine") && isWithin(target, "cib"):
+		return isWithinAny(target, pureCIB...)
 	}
-	return withinAny(target, l.may...)
+	return isWithinAny(target, l.may...)
 }
 
 func TestSimulationIsForTestsOnly(t *testing.T) {
 	for _, s := range tree(t) {
-		if s.isTest() || withinAny(s.dir, "internal/sim", "test") {
+		if s.isTest() || isWithinAny(s.dir, "internal/sim", "test") {
 			continue
 		}
-		if slices.ContainsFunc(s.imports, func(i string) bool { return within(i, module+"/internal/sim") }) {
+		if slices.ContainsFunc(s.imports, func(i string) bool { return isWithin(i, module+"/internal/sim") }) {
 			t.Errorf("%s imports the simulation", s.path)
 		}
 	}
@@ -95,21 +94,21 @@ func TestSimulationIsForTestsOnly(t *testing.T) {
 func TestOnlyServersAndClientsImportProtobuf(t *testing.T) {
 	for _, s := range tree(t) {
 		last := path.Base(s.dir)
-		if withinAny(s.dir, "proto", "internal/ipc") || last == "server" || last == "client" ||
+		if isWithinAny(s.dir, "proto", "internal/ipc") || last == "server" || last == "client" ||
 			strings.HasSuffix(s.dir, "/server/wire") || s.isTest() {
 			continue
 		}
 		for _, imp := range s.imports {
-			if within(imp, module+"/proto") || within(imp, "google.golang.org/grpc") || within(imp, "google.golang.org/protobuf") {
+			if isWithin(imp, module+"/proto") || isWithin(imp, "google.golang.org/grpc") || isWithin(imp, "google.golang.org/protobuf") {
 				t.Errorf("%s imports %s outside a server or client directory", s.path, imp)
 			}
 		}
 	}
 }
 
-// cores lists the packages that are pure state machines: they take events and the time as
+// purePackages lists the packages that are pure state machines: they take events and the time as
 // input, and return outputs. Subdirectories are not included unless they are listed too.
-var cores = []string{
+var purePackages = []string{
 	"messaging/totem", "messaging/protocol", "messaging/link", "messaging/cpg", "messaging/quorum", "messaging/qnet", "messaging/qnetd", "messaging/qdevice", "messaging/qdevice/disk",
 	"cib/document", "cib/patch", "cib/rule", "cib/schema", "cib/xpath", "cib/opdigest", "cib/attrs", "cib/operation", "cib/replica", "cib/options", "cib/acl", "cib/advice", "cib/merge", "cib/trial",
 	"cli/crm/config", "cli/crm/forecast", "cli/crm/grammar", "cli/crm/prefs", "cli/crm/synopsis", "cli/crm/words",
@@ -123,24 +122,24 @@ var cores = []string{
 	"cli/adopt/handover", "cli/convert/plan", "cli/convert/heartbeat", "cli/convert/cman",
 }
 
-// impure lists the packages that a pure state machine may not import. math/rand/v2 is not
+// ioPackages lists the packages that a pure state machine may not import. math/rand/v2 is not
 // listed, because a generator that the caller seeds is deterministic. The linter forbids
 // the global functions of math/rand/v2.
-var impure = []string{"os", "os/exec", "net", "log", "log/slog", "math/rand", "crypto/rand", "syscall"}
+var ioPackages = []string{"os", "os/exec", "net", "log", "log/slog", "math/rand", "crypto/rand", "syscall"}
 
 func TestStateMachinesImportNoIOPackages(t *testing.T) {
 	files := tree(t)
-	for _, name := range slices.Concat(cores, pureCIB) {
+	for _, name := range slices.Concat(purePackages, pureCIB) {
 		if !slices.ContainsFunc(files, func(s *source) bool { return s.dir == name }) {
 			t.Errorf("%s is listed as a pure state machine but does not exist", name)
 		}
 	}
 	for _, s := range files {
-		if s.isTest() || !slices.Contains(cores, s.dir) {
+		if s.isTest() || !slices.Contains(purePackages, s.dir) {
 			continue
 		}
 		for _, imp := range s.imports {
-			if slices.Contains(impure, imp) || within(imp, module+"/internal/clock") {
+			if slices.Contains(ioPackages, imp) || isWithin(imp, module+"/internal/clock") {
 				t.Errorf("%s is a pure state machine and may not import %s", s.path, imp)
 			}
 		}
@@ -150,11 +149,11 @@ func TestStateMachinesImportNoIOPackages(t *testing.T) {
 func TestPolicyEngineDoesNoIO(t *testing.T) {
 	for _, s := range tree(t) {
 		last := path.Base(s.dir)
-		if !within(s.dir, "pengine") || s.isTest() || slices.Contains([]string{"server", "client", "engine", "archive"}, last) {
+		if !isWithin(s.dir, "pengine") || s.isTest() || slices.Contains([]string{"server", "client", "engine", "archive"}, last) {
 			continue
 		}
 		for _, imp := range s.imports {
-			if imp == "os" || imp == "net" || within(imp, module+"/internal/clock") {
+			if imp == "os" || imp == "net" || isWithin(imp, module+"/internal/clock") {
 				t.Errorf("%s imports %s", s.path, imp)
 			}
 		}

@@ -13,9 +13,9 @@ import (
 	"testing"
 )
 
-// installer returns an empty image directory and a function that runs dist/install.sh on
+// newInstaller returns an empty image directory and a function that runs dist/install.sh on
 // it with a few fake programs.
-func installer(t *testing.T) (image string, run func(mode string) string) {
+func newInstaller(t *testing.T) (image string, run func(mode string) string) {
 	t.Helper()
 	image, bin := t.TempDir(), t.TempDir()
 	for name, text := range map[string]string{"cibd": "", "quick": "echo crm_mon", "quorate": "printf 'sbin crm_mon\\nsbin crm\\n- run\\nbin other\\n'"} {
@@ -53,7 +53,7 @@ func filesOf(t *testing.T, image string) []string {
 // "make uninstall" removes everything that "make install" installed, except the settings
 // and any files that another package has replaced since.
 func TestUninstallRemovesOnlyQuorateFiles(t *testing.T) {
-	image, run := installer(t)
+	image, run := newInstaller(t)
 	run("install")
 	const settings = "/etc/default/quorate"
 	listed := append(strings.Fields(run("list")), settings)

@@ -14,9 +14,9 @@ import (
 	"github.com/quorate/quorate/cli/settings"
 )
 
-// The "acting" variable lists the directories that hold the code that acts on options.
+// optionUserDirs lists the directories that hold the code that acts on options.
 // Code elsewhere only displays or validates options.
-var acting = []string{"pengine", "crmd", "agents", "lrmd", "transition"}
+var optionUserDirs = []string{"pengine", "crmd", "agents", "lrmd", "transition"}
 
 // TestOptionTableMatchesImplementation checks the table in cib/options against the code. Every
 // directory in an option's UsedBy field must mention the option. An option that is marked
@@ -26,7 +26,7 @@ func TestOptionTableMatchesImplementation(t *testing.T) {
 	files := tree(t)
 	names := func(prefix string, o *options.Option) bool {
 		for _, s := range files {
-			if s.isTest() || !within(s.dir, prefix) {
+			if s.isTest() || !isWithin(s.dir, prefix) {
 				continue
 			}
 			for _, n := range o.Names() {
@@ -45,7 +45,7 @@ func TestOptionTableMatchesImplementation(t *testing.T) {
 			case o.Idle != "" && len(o.UsedBy) > 0:
 				t.Errorf("%s is marked Idle but has UsedBy %v: remove one of them", o.Name, o.UsedBy)
 			case o.Idle != "":
-				for _, prefix := range acting {
+				for _, prefix := range optionUserDirs {
 					if kind == options.OfCluster && names(prefix, o) {
 						t.Errorf("%s is named in %s, but its row in cib/options says that it has no effect: remove Idle, and fill in UsedBy", o.Name, prefix)
 					}
@@ -54,7 +54,7 @@ func TestOptionTableMatchesImplementation(t *testing.T) {
 				t.Errorf("option %s is neither used nor marked as ignored: fill in UsedBy or Idle", o.Name)
 			}
 			for _, prefix := range o.UsedBy {
-				if !names(prefix, o) && !perAction(o.Name) {
+				if !names(prefix, o) && !isPerActionParam(o.Name) {
 					t.Errorf("%s is not mentioned in %s, although UsedBy says so", o.Name, prefix)
 				}
 			}
@@ -62,9 +62,9 @@ func TestOptionTableMatchesImplementation(t *testing.T) {
 	}
 }
 
-// perAction reports whether name is a fence device parameter of the form
+// isPerActionParam reports whether name is a fence device parameter of the form
 // pcmk_ACTION_SUFFIX. The code parses these generically and never mentions them by name.
-func perAction(name string) bool {
+func isPerActionParam(name string) bool {
 	return strings.HasPrefix(name, "pcmk_") && strings.Count(name, "_") == 2 &&
 		(strings.HasSuffix(name, "_action") || strings.HasSuffix(name, "_timeout") || strings.HasSuffix(name, "_retries"))
 }

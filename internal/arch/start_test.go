@@ -13,7 +13,7 @@ import (
 
 func TestNoRegexpIsCompiledAtStartup(t *testing.T) {
 	for _, s := range tree(t) {
-		if s.isTest() || withinAny(s.dir, "test", "console", "internal/docsite") {
+		if s.isTest() || isWithinAny(s.dir, "test", "console", "internal/docsite") {
 			continue
 		}
 		ast.Inspect(s.ast, func(n ast.Node) bool {

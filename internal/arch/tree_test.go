@@ -95,14 +95,14 @@ func tree(t *testing.T) []*source {
 	return all
 }
 
-// within reports whether dir is prefix or one of its subdirectories.
-func within(dir, prefix string) bool {
+// isWithin reports whether dir is prefix or one of its subdirectories.
+func isWithin(dir, prefix string) bool {
 	return dir == prefix || strings.HasPrefix(dir, prefix+"/")
 }
 
-func withinAny(dir string, prefixes ...string) bool {
+func isWithinAny(dir string, prefixes ...string) bool {
 	for _, f := range prefixes {
-		if within(dir, f) {
+		if isWithin(dir, f) {
 			return true
 		}
 	}

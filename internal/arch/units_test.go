@@ -14,9 +14,9 @@ import (
 	"testing"
 )
 
-// units parses the shipped systemd units. The result maps a unit name and a setting name
+// parseUnits parses the shipped systemd units. The result maps a unit name and a setting name
 // to that setting's values, in file order.
-func units(t *testing.T) map[string]map[string][]string {
+func parseUnits(t *testing.T) map[string]map[string][]string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(root, "dist/systemd/*.*"))
 	if err != nil || len(paths) < 10 {
@@ -40,7 +40,7 @@ func units(t *testing.T) map[string]map[string][]string {
 }
 
 func TestClusterUnitsHonorNoclusterBootOption(t *testing.T) {
-	for name, u := range units(t) {
+	for name, u := range parseUnits(t) {
 		if server := name == "corosync-qnetd.service"; server == slices.Contains(u["ConditionKernelCommandLine"], "!nocluster") {
 			t.Errorf("%s: ConditionKernelCommandLine=%v", name, u["ConditionKernelCommandLine"])
 		}
@@ -51,7 +51,7 @@ func TestClusterUnitsHonorNoclusterBootOption(t *testing.T) {
 // only if some unit also wants that target.
 func TestNetworkOnlineDependenciesAreComplete(t *testing.T) {
 	waiting := 0
-	for name, u := range units(t) {
+	for name, u := range parseUnits(t) {
 		if !slices.Contains(u["After"], "network-online.target") {
 			continue
 		}
@@ -67,7 +67,7 @@ func TestNetworkOnlineDependenciesAreComplete(t *testing.T) {
 // According to systemd.kill(5), a unit with SendSIGKILL=no and the default kill mode
 // cannot be restarted while any of its processes remain.
 func TestUnitKillSettingsAllowRestart(t *testing.T) {
-	for name, u := range units(t) {
+	for name, u := range parseUnits(t) {
 		if slices.Contains(u["SendSIGKILL"], "no") && !slices.Contains(u["KillMode"], "process") {
 			t.Errorf("%s has SendSIGKILL=no and KillMode=%v", name, u["KillMode"])
 		}
@@ -78,16 +78,16 @@ func TestUnitKillSettingsAllowRestart(t *testing.T) {
 // RuntimeDirectory and of everything in it. No unit may therefore claim the socket
 // directory, which the daemons share.
 func TestNoUnitOwnsSocketDirectory(t *testing.T) {
-	for name, u := range units(t) {
+	for name, u := range parseUnits(t) {
 		if slices.Contains(u["RuntimeDirectory"], "quorate") {
 			t.Errorf("%s would take ownership of /run/quorate, which the other daemons share", name)
 		}
 	}
 }
 
-// generated returns the drop-ins that the systemd generator creates for messagingd, given
+// runGenerator returns the drop-ins that the systemd generator creates for messagingd, given
 // a corosync.conf and a capability bounding set.
-func generated(t *testing.T, conf, capabilities string) string {
+func runGenerator(t *testing.T, conf, capabilities string) string {
 	t.Helper()
 	dir := t.TempDir()
 	file, status := filepath.Join(dir, "corosync.conf"), filepath.Join(dir, "status")
@@ -141,18 +141,18 @@ func TestMessagingDaemonGetsMinimalPrivileges(t *testing.T) {
 		{"", "00000000fdecafff", asRoot}, // a container without CAP_NET_ADMIN
 		{"", "00000000fdecffff", ""},
 	} {
-		if got := generated(t, c.conf, c.capabilities); got != c.want {
+		if got := runGenerator(t, c.conf, c.capabilities); got != c.want {
 			t.Errorf("%s\n%s: %q, want %q", c.conf, c.capabilities, got, c.want)
 		}
 	}
 }
 
-// exposures holds the highest exposure level that "systemd-analyze security" may report
+// maxExposure holds the highest exposure level that "systemd-analyze security" may report
 // for each unit, in tenths (20 means 2.0). The limit for messagingd is higher because that
 // daemon needs more privileges. It reads root's files, tunes its sockets, has real-time
 // priority, inspects its clients' processes and writes to whichever log file corosync.conf
 // names.
-var exposures = map[string]int{
+var maxExposure = map[string]int{
 	"corosync-qnetd.service": 20, "quorate-cibd.service": 20, "quorate-crmd.service": 20, "quorate-pengined.service": 20,
 	"quorate-transitiond.service": 20, "quorate-messagingd.service": 25, "quorate-console.service": 20,
 }
@@ -164,13 +164,13 @@ func TestSystemdSecurityScoresStayWithinLimits(t *testing.T) {
 		t.Skip(err)
 	}
 	dir := t.TempDir()
-	for name, u := range units(t) {
+	for name, u := range parseUnits(t) {
 		if !slices.Contains(u["Type"], "notify") || name == "quorate-lrmd.service" || name == "pacemaker_remote.service" {
 			continue
 		}
-		most, ok := exposures[name]
+		most, ok := maxExposure[name]
 		if !ok {
-			t.Errorf("unit %s has no limit in the exposures table", name)
+			t.Errorf("unit %s has no limit in the maxExposure table", name)
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(root, "dist/systemd", name))

@@ -25,7 +25,7 @@ func WriteFile(path string, data []byte, perm fs.FileMode) error {
 		return fmt.Errorf("atomicfile: create a temporary file for %s: %w", path, err)
 	}
 	tmp := f.Name()
-	if err := fill(f, data, perm, path); err != nil {
+	if err := writeAndClose(f, data, perm, path); err != nil {
 		return errors.Join(fmt.Errorf("atomicfile: write %s: %w", path, err), os.Remove(tmp))
 	}
 	if err := os.Rename(tmp, path); err != nil {
@@ -34,8 +34,8 @@ func WriteFile(path string, data []byte, perm fs.FileMode) error {
 	return SyncDir(dir)
 }
 
-// fill writes and syncs f. It always closes f.
-func fill(f *os.File, data []byte, perm fs.FileMode, old string) error {
+// writeAndClose writes and syncs f. It always closes f.
+func writeAndClose(f *os.File, data []byte, perm fs.FileMode, old string) error {
 	_, err := f.Write(data)
 	if err == nil {
 		err = f.Chmod(perm)

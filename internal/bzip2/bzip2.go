@@ -13,10 +13,10 @@ func Compress(data []byte) []byte {
 	w := &bitWriter{out: append([]byte("BZh"), '0'+level)}
 	combined := uint32(0)
 	for len(data) > 0 {
-		block, used := runs(data)
+		block, used := encodeRuns(data)
 		sum := crc(data[:used])
 		combined = (combined<<1 | combined>>31) ^ sum
-		w.block(block, sum)
+		w.writeBlock(block, sum)
 		data = data[used:]
 	}
 	w.put(0x177245385090, 48)
@@ -24,9 +24,9 @@ func Compress(data []byte) []byte {
 	return w.bytes()
 }
 
-// runs applies run-length encoding to data until a block is full. It returns the block
+// encodeRuns applies run-length encoding to data until a block is full. It returns the block
 // and the number of input bytes consumed.
-func runs(data []byte) (block []byte, used int) {
+func encodeRuns(data []byte) (block []byte, used int) {
 	for used < len(data) && len(block) < blockSize-5 {
 		b, n := data[used], 1
 		for n < 255 && used+n < len(data) && data[used+n] == b {
@@ -43,9 +43,9 @@ func runs(data []byte) (block []byte, used int) {
 	return block, used
 }
 
-// block writes one block.
-func (w *bitWriter) block(block []byte, sum uint32) {
-	last, origin := transform(block)
+// writeBlock writes one block.
+func (w *bitWriter) writeBlock(block []byte, sum uint32) {
+	last, origin := burrowsWheeler(block)
 	w.put(0x314159265359, 48)
 	w.put(uint64(sum), 32)
 	w.put(0, 1)
@@ -69,9 +69,9 @@ func (w *bitWriter) block(block []byte, sum uint32) {
 		w.put(0, 1)
 	}
 	for range trees {
-		w.lengths(lengths)
+		w.writeLengths(lengths)
 	}
-	code := codes(lengths)
+	code := canonicalCodes(lengths)
 	for _, s := range symbols {
 		w.put(uint64(code[s]), uint(lengths[s]))
 	}
@@ -99,8 +99,8 @@ func bit(b bool) uint64 {
 	return 0
 }
 
-// lengths writes the code lengths in delta encoding.
-func (w *bitWriter) lengths(lengths []uint8) {
+// writeLengths writes the code lengths in delta encoding.
+func (w *bitWriter) writeLengths(lengths []uint8) {
 	at := lengths[0]
 	w.put(uint64(at), 5)
 	for _, l := range lengths {
@@ -148,10 +148,10 @@ func moveToFront(data []byte, used *[256]bool) (symbols []uint16, alphabet int) 
 	return append(symbols, uint16(len(list)+1)), len(list) + 2
 }
 
-// transform applies the Burrows-Wheeler transform, sorting the rotations by prefix
+// burrowsWheeler applies the Burrows-Wheeler transform, sorting the rotations by prefix
 // doubling. It returns the last column and the index of the original block among the
 // sorted rotations.
-func transform(block []byte) (last []byte, origin int) {
+func burrowsWheeler(block []byte) (last []byte, origin int) {
 	n := len(block)
 	order, rank := make([]int32, n), make([]int32, n)
 	tmp, next := make([]int32, n), make([]int32, n)

@@ -17,7 +17,7 @@ func codeLengths(freq []int) []uint8 {
 		weights[i] = max(f, 1)
 	}
 	for {
-		lengths, longest := tree(weights)
+		lengths, longest := huffmanDepths(weights)
 		if longest <= maxLength {
 			return lengths
 		}
@@ -27,8 +27,8 @@ func codeLengths(freq []int) []uint8 {
 	}
 }
 
-// tree builds a Huffman tree and returns the depth of each leaf.
-func tree(weights []int) (lengths []uint8, longest int) {
+// huffmanDepths builds a Huffman tree and returns the depth of each leaf.
+func huffmanDepths(weights []int) (lengths []uint8, longest int) {
 	n := len(weights)
 	lengths = make([]uint8, n)
 	if n == 1 {
@@ -69,8 +69,8 @@ func tree(weights []int) (lengths []uint8, longest int) {
 	return lengths, longest
 }
 
-// codes returns the canonical Huffman codes for the given lengths.
-func codes(lengths []uint8) []uint32 {
+// canonicalCodes returns the canonical Huffman codes for the given lengths.
+func canonicalCodes(lengths []uint8) []uint32 {
 	out := make([]uint32, len(lengths))
 	next := uint32(0)
 	for l := uint8(1); l <= maxLength; l++ {

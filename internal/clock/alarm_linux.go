@@ -22,10 +22,10 @@ import (
 // much as a millisecond after a timer is due, and the sysmon thread spins until then. That
 // spinning accounted for most of an idle daemon's CPU time.
 type alarms struct {
-	start   time.Time
-	file    syscall.RawConn
-	calls   chan func()  // passes callbacks to idle worker goroutines
-	callers atomic.Int32 // number of idle workers
+	start       time.Time
+	file        syscall.RawConn
+	calls       chan func()  // passes callbacks to idle worker goroutines
+	idleWorkers atomic.Int32 // number of idle workers
 
 	mu    sync.Mutex
 	queue alarmQueue // guarded by mu
@@ -41,7 +41,7 @@ type alarm struct {
 	index int           // index in the queue, or -1 if not queued
 }
 
-// The "never" constant is a time later than any alarm.
+// never is a deadline that is later than that of any alarm.
 const never = time.Duration(1<<63 - 1)
 
 // newAlarms creates the timerfd. It fails if the process has run out of file descriptors.
@@ -60,50 +60,50 @@ func newAlarms() (*alarms, error) {
 	return a, nil
 }
 
-// Method run dispatches expired alarms until the process exits. It holds a reference
+// run dispatches expired alarms until the process exits. It holds a reference
 // to f, so that the garbage collector does not close the file.
 func (a *alarms) run(f *os.File) {
-	for a.file.Read(a.expired) == nil {
-		for _, f := range a.due() {
+	for a.file.Read(a.hasExpired) == nil {
+		for _, f := range a.popExpired() {
 			select {
 			case a.calls <- f:
 			default:
-				go a.call(f)
+				go a.runWorker(f)
 			}
 		}
 	}
 	_ = f.Close()
 }
 
-// maxCallers limits the number of idle worker goroutines.
-const maxCallers = 4
+// maxIdleWorkers limits the number of idle worker goroutines.
+const maxIdleWorkers = 4
 
-// call is a worker goroutine that runs callbacks one after another. Reusing a goroutine
+// runWorker is a worker goroutine that runs callbacks one after another. Reusing a goroutine
 // avoids growing a new stack for each callback.
-func (a *alarms) call(f func()) {
+func (a *alarms) runWorker(f func()) {
 	for {
 		f()
-		if a.callers.Add(1) > maxCallers {
-			a.callers.Add(-1)
+		if a.idleWorkers.Add(1) > maxIdleWorkers {
+			a.idleWorkers.Add(-1)
 			return
 		}
 		f = <-a.calls
-		a.callers.Add(-1)
+		a.idleWorkers.Add(-1)
 	}
 }
 
-// expired reports whether the timerfd's deadline has passed. If it returns false, the
+// hasExpired reports whether the timerfd's deadline has passed. If it returns false, the
 // runtime waits for the descriptor to become readable. The timerfd itself is never read,
 // because its expiration count is not needed.
-func (a *alarms) expired(uintptr) bool {
+func (a *alarms) hasExpired(uintptr) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return time.Since(a.start) >= a.armed
 }
 
-// Method due removes the expired alarms, rearms the timerfd and returns the alarms'
+// popExpired removes the expired alarms, rearms the timerfd and returns the alarms'
 // callbacks.
-func (a *alarms) due() []func() {
+func (a *alarms) popExpired() []func() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.armed = never
@@ -128,8 +128,8 @@ func (a *alarms) armLocked() {
 	_, _, _ = unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, a.fd, 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0) //nolint:gosec // the system call takes a pointer
 }
 
-// Method after creates an alarm that calls f once d has passed.
-func (a *alarms) after(d time.Duration, f func()) *alarm {
+// afterFunc creates an alarm that calls f once d has passed.
+func (a *alarms) afterFunc(d time.Duration, f func()) *alarm {
 	t := &alarm{of: a, f: f, index: -1}
 	t.Reset(d)
 	return t

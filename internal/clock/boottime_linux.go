@@ -84,7 +84,7 @@ func (*boottime) Wall() time.Time { return time.Now() }
 
 func (b *boottime) AfterFunc(d time.Duration, f func()) Timer {
 	if a := b.alarms(); a != nil {
-		return a.after(d, f)
+		return a.afterFunc(d, f)
 	}
 	return time.AfterFunc(d, f)
 }

@@ -26,7 +26,7 @@ func newLogger(w io.Writer, name, level string, journal bool) (*slog.Logger, *sl
 	lowest := &slog.LevelVar{}
 	lowest.Set(lv)
 	if !journal {
-		h := slog.NewTextHandler(w, &slog.HandlerOptions{Level: lowest, ReplaceAttr: nameNotice})
+		h := slog.NewTextHandler(w, &slog.HandlerOptions{Level: lowest, ReplaceAttr: labelNoticeLevel})
 		return slog.New(h).With("daemon", name), lowest, nil
 	}
 	return slog.New(newJournalHandler(w, lowest)), lowest, nil
@@ -75,7 +75,7 @@ func dropTime(groups []string, a slog.Attr) slog.Attr {
 // corresponds to syslog's notice level, between info and warning.
 const LevelNotice = slog.LevelInfo + 2
 
-func nameNotice(groups []string, a slog.Attr) slog.Attr {
+func labelNoticeLevel(groups []string, a slog.Attr) slog.Attr {
 	if l, ok := a.Value.Any().(slog.Level); ok && len(groups) == 0 && a.Key == slog.LevelKey && l == LevelNotice {
 		a.Value = slog.StringValue("NOTICE")
 	}

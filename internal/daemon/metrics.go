@@ -41,7 +41,10 @@ func serveMetrics(ctx context.Context, addr, config string, reg *prometheus.Regi
 		return
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(reg, promhttp.HandlerOpts{MaxRequestsInFlight: metricsInFlight, Timeout: metricsTimeout}))
+	mux.Handle("GET /metrics", promhttp.HandlerFor(reg, promhttp.HandlerOpts{
+		MaxRequestsInFlight: metricsInFlight,
+		Timeout:             metricsTimeout,
+	}))
 	for ctx.Err() == nil {
 		err := listenAndServeMetrics(ctx, addr, config, mux, log)
 		if ctx.Err() != nil {

@@ -33,10 +33,10 @@ func notifyWaiting(waitsFor string) {
 	_, _ = daemon.SdNotify(false, fmt.Sprintf("STATUS=%s\nEXTEND_TIMEOUT_USEC=%d", text, StopExtension.Microseconds()))
 }
 
-// watchdog pings systemd three times per watchdog interval while the daemon is healthy.
+// pingWatchdog pings systemd three times per watchdog interval while the daemon is healthy.
 // If the health check hangs or fails, the pings stop, and systemd kills and restarts the
 // daemon.
-func watchdog(ctx context.Context, healthy func(context.Context) error, log *slog.Logger) {
+func pingWatchdog(ctx context.Context, healthy func(context.Context) error, log *slog.Logger) {
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil || interval == 0 {
 		return

@@ -58,7 +58,8 @@ func (s *Syslog) Write(line []byte) (int, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	text := fmt.Appendf(nil, "<%d>%s %s[%d]: %s", s.facility<<3|int(line[1]-'0'), time.Now().Format(time.Stamp), s.tag, os.Getpid(), line[prioLen:])
+	text := fmt.Appendf(nil, "<%d>%s %s[%d]: %s",
+		s.facility<<3|int(line[1]-'0'), time.Now().Format(time.Stamp), s.tag, os.Getpid(), line[prioLen:])
 	for range 2 { // retry once in case syslog was restarted
 		if s.conn == nil {
 			conn, err := net.Dial("unixgram", s.socket)

@@ -13,21 +13,22 @@ import (
 )
 
 var (
-	roffEscapes = strings.NewReplacer(`\-`, "-", `\&`, "", `\e`, `\`, `\\`, `\`, `\ `, " ", `\(aq`, "'", `\(dq`, `"`, `\(em`, "—", `\(bu`, "•")
-	roffWord    = regexp.MustCompile(`"[^"]*"|\S+`)
-	roffFont    = regexp.MustCompile(`\\f[BIRP]`)
-	manLink     = regexp.MustCompile(`<b>([\w.-]+)</b>\((\d)\)`)
+	roffEscapes = strings.NewReplacer(`\-`, "-", `\&`, "", `\e`, `\`, `\\`, `\`, `\ `, " ",
+		`\(aq`, "'", `\(dq`, `"`, `\(em`, "—", `\(bu`, "•")
+	roffWord = regexp.MustCompile(`"[^"]*"|\S+`)
+	roffFont = regexp.MustCompile(`\\f[BIRP]`)
+	manLink  = regexp.MustCompile(`<b>([\w.-]+)</b>\((\d)\)`)
 )
 
-// blocks maps the roff requests that take no text to HTML.
-var blocks = map[string]template.HTML{
+// roffBlocks maps the roff requests that take no text to HTML.
+var roffBlocks = map[string]template.HTML{
 	".PP": "<p>", ".IP": `<p class="item">`, ".TP": `<p class="term">`, ".TQ": `<p class="term">`, ".br": "<br>",
 	".RS": `<div class="item">`, ".RE": "</div>", ".EX": "<pre>", ".EE": "</pre>", ".nf": "<pre>", ".fi": "</pre>",
 }
 
-// manPage renders the subset of man(7) that the project's pages use. Any other request is
+// renderManPage renders the subset of man(7) that the project's pages use. Any other request is
 // an error.
-func (s *site) manPage(name string, source []byte) (*page, error) {
+func (s *site) renderManPage(name string, source []byte) (*page, error) {
 	section := path.Ext(name)
 	p := &page{Title: fmt.Sprintf("%s(%s)", strings.TrimSuffix(path.Base(name), section), section[1:]), anchors: map[string]bool{}}
 	body := markup("<h1>%s</h1>\n", p.Title)
@@ -40,9 +41,9 @@ func (s *site) manPage(name string, source []byte) (*page, error) {
 		case ".SH", ".SS":
 			body += markup(`<h2 id="%s">%s</h2><p>`, p.newAnchor(rest), roffEscapes.Replace(strings.Trim(rest, `"`)))
 		case ".B", ".I", ".BR", ".RB", ".BI", ".IB", ".IR", ".RI":
-			body += inline(inFonts(request[1:], rest))
+			body += inline(applyFonts(request[1:], rest))
 		default:
-			if block, ok := blocks[request]; ok {
+			if block, ok := roffBlocks[request]; ok {
 				body += block
 			} else if strings.HasPrefix(line, ".") {
 				return nil, fmt.Errorf("line %d: the request %s is not supported", i+1, request)
@@ -51,7 +52,7 @@ func (s *site) manPage(name string, source []byte) (*page, error) {
 			}
 		}
 		if term {
-			body += blocks[".IP"]
+			body += roffBlocks[".IP"]
 		}
 		body, term = body+"\n", request == ".TP" || request == ".TQ"
 	}
@@ -65,9 +66,9 @@ func (s *site) manPage(name string, source []byte) (*page, error) {
 	return p, nil
 }
 
-// inFonts converts the arguments of a font request to inline font escapes. With two
+// applyFonts converts the arguments of a font request to inline font escapes. With two
 // fonts, the arguments alternate between them.
-func inFonts(fonts, arguments string) string {
+func applyFonts(fonts, arguments string) string {
 	list := roffWord.FindAllString(arguments, -1)
 	for i, word := range list {
 		list[i] = `\f` + string(fonts[i%len(fonts)]) + strings.Trim(word, `"`)

@@ -16,7 +16,7 @@ import (
 	"github.com/yuin/goldmark/text"
 )
 
-func (s *site) markdown(name string, source []byte) (*page, error) {
+func (s *site) renderMarkdown(name string, source []byte) (*page, error) {
 	md := goldmark.New(goldmark.WithExtensions(extension.Table))
 	doc := md.Parser().Parse(text.NewReader(source))
 	p := &page{anchors: map[string]bool{}}

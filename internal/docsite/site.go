@@ -23,8 +23,8 @@ var layout string
 //go:embed site.css
 var style []byte
 
-// contents is the page whose headings and links form the navigation menu.
-const contents = "docs/README.md"
+// contentsPage is the page whose headings and links form the navigation menu.
+const contentsPage = "docs/README.md"
 
 // A page is one file of the site. All paths are relative to the root of the source tree.
 type page struct {
@@ -51,8 +51,8 @@ func build(tree fs.FS) (map[string][]byte, error) {
 	if err := fs.WalkDir(tree, ".", s.read); err != nil {
 		return nil, err
 	}
-	if s.pages[contents] == nil {
-		return nil, fmt.Errorf("%s is missing: pass the root of the source tree", contents)
+	if s.pages[contentsPage] == nil {
+		return nil, fmt.Errorf("%s is missing: pass the root of the source tree", contentsPage)
 	}
 	s.addIndexPages()
 	files := map[string][]byte{"site.css": style}
@@ -60,10 +60,10 @@ func build(tree fs.FS) (map[string][]byte, error) {
 	var broken []error
 	for _, name := range slices.Sorted(maps.Keys(s.pages)) {
 		var b bytes.Buffer
-		if err := frame.Execute(&b, map[string]any{"Name": name, "Page": s.pages[name], "Menu": s.pages[contents].links}); err != nil {
+		if err := frame.Execute(&b, map[string]any{"Name": name, "Page": s.pages[name], "Menu": s.pages[contentsPage].links}); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		files[published(name)] = b.Bytes()
+		files[outputPath(name)] = b.Bytes()
 		for _, l := range s.pages[name].links {
 			if err := s.checkLink(l, files); err != nil {
 				broken = append(broken, fmt.Errorf("%s: link %q: %w", name, l.Text, err))
@@ -79,16 +79,16 @@ func (s *site) read(name string, d fs.DirEntry, err error) error {
 		return err
 	case d.IsDir() && (!strings.HasPrefix(name+"/", "docs/") || name == "docs/man/src"):
 		return fs.SkipDir
-	case published(name) == name:
+	case outputPath(name) == name:
 		return nil
 	}
 	text, err := fs.ReadFile(s.tree, name)
 	if err != nil {
 		return err
 	}
-	render := s.markdown
+	render := s.renderMarkdown
 	if isManPage(name) {
-		render = s.manPage
+		render = s.renderManPage
 	}
 	if s.pages[name], err = render(name, text); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
@@ -116,7 +116,7 @@ func (s *site) addIndexPages() {
 // page, checkLink adds that file to the site.
 func (s *site) checkLink(l link, files map[string][]byte) (err error) {
 	switch p := s.pages[l.Target]; {
-	case p == nil && published(l.Target) != l.Target:
+	case p == nil && outputPath(l.Target) != l.Target:
 		return fmt.Errorf("there is no page %s", l.Target)
 	case p == nil:
 		files[l.Target], err = fs.ReadFile(s.tree, l.Target)
@@ -149,8 +149,8 @@ func isManPage(name string) bool {
 	return ok
 }
 
-// published returns the path of a source file in the generated site.
-func published(name string) string {
+// outputPath returns the path of a source file in the generated site.
+func outputPath(name string) string {
 	switch {
 	case path.Base(name) == "README.md":
 		return path.Join(path.Dir(name), "index.html")
@@ -163,7 +163,7 @@ func published(name string) string {
 // href returns a relative link, so that the site works from a local disk and under any
 // URL prefix.
 func href(from, to string) string {
-	return strings.Repeat("../", strings.Count(from, "/")) + published(to)
+	return strings.Repeat("../", strings.Count(from, "/")) + outputPath(to)
 }
 
 func markup(format string, texts ...string) template.HTML {

@@ -32,13 +32,13 @@ func TestValidPagesAreRenderedAndBrokenOnesRejected(t *testing.T) {
 		{name: man, source: ".TS", refusal: "line 1: the request .TS"},
 	} {
 		files, err := build(fstest.MapFS{
-			contents: {Data: []byte("# `crm_mon`, again\n# `crm_mon`, again\n")}, "LICENSE": {}, "docs/man/b.8": {},
+			contentsPage: {Data: []byte("# `crm_mon`, again\n# `crm_mon`, again\n")}, "LICENSE": {}, "docs/man/b.8": {},
 			row.name: {Data: []byte(row.source)},
 		})
 		if (err == nil) != (row.refusal == "") || err != nil && !strings.Contains(err.Error(), row.refusal) {
 			t.Errorf("%q: got %v, want %q", row.source, err, row.refusal)
 		}
-		if got := string(files[published(row.name)]); !strings.Contains(got, row.html) {
+		if got := string(files[outputPath(row.name)]); !strings.Contains(got, row.html) {
 			t.Errorf("%q: no %q in\n%s", row.source, row.html, got)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// ParseInterval parses an interval of the form START/END, where either START or END may be
-// a duration. If s is only a duration, the "now" argument is the start. Times without a
+// ParseInterval parses an interval of the form START/END, where either START or END may be a
+// duration. If s is only a duration, the interval starts at the time now. Times without a
 // zone are in loc. Both ends must be in the years 1 to 9999.
 func ParseInterval(s string, loc *time.Location, now time.Time) (start, end time.Time, err error) {
 	first, second, two := strings.Cut(s, "/")
@@ -37,11 +37,11 @@ func ParseInterval(s string, loc *time.Location, now time.Time) (start, end time
 		start, err1 = ParseTime(first, loc, now)
 		end, err2 = ParseTime(second, loc, now)
 	}
-	if err = cmp.Or(err1, err2); err == nil && !(writable(start) && writable(end)) {
+	if err = cmp.Or(err1, err2); err == nil && !(hasFourDigitYear(start) && hasFourDigitYear(end)) {
 		err = badf(s, "an interval must be between the years 1 and 9999")
 	}
 	return start, end, err
 }
 
-// writable reports whether t's year fits in four digits.
-func writable(t time.Time) bool { return t.Year() >= 1 && t.Year() <= 9999 }
+// hasFourDigitYear reports whether t's year fits in four digits.
+func hasFourDigitYear(t time.Time) bool { return t.Year() >= 1 && t.Year() <= 9999 }

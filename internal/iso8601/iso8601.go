@@ -170,12 +170,12 @@ func parseDate(s string) (int, time.Month, int, error) {
 	if err != nil || year < 1 {
 		return fail()
 	}
-	return dayOf(s, int(year), strings.ReplaceAll(strings.TrimSuffix(s[4:], "Z"), "-", ""))
+	return parseAfterYear(s, int(year), strings.ReplaceAll(strings.TrimSuffix(s[4:], "Z"), "-", ""))
 }
 
-// dayOf parses the part of a date after the year, which is empty, MM, DDD, MMDD, Www or
+// parseAfterYear parses the part of a date after the year, which is empty, MM, DDD, MMDD, Www or
 // WwwD.
-func dayOf(s string, year int, rest string) (int, time.Month, int, error) {
+func parseAfterYear(s string, year int, rest string) (int, time.Month, int, error) {
 	fail := func() (int, time.Month, int, error) { return 0, 0, 0, badf(s, "invalid date") }
 	if strings.HasPrefix(rest, "W") {
 		return weekDate(s, year, rest[1:])

@@ -24,7 +24,7 @@ const maxDepth = 32
 // Decode decodes the value at the start of b into v, which must be a pointer. v does not
 // retain any part of b.
 func Decode(b []byte, v any) (err error) {
-	if !complete(b) {
+	if !isComplete(b) {
 		return fmt.Errorf("%w: the message of %d bytes is truncated or has an invalid length field", ErrMalformed, len(b))
 	}
 	defer func() { // the codec panics on some malformed input
@@ -68,25 +68,26 @@ func handleFor(size int) *codec.MsgpackHandle {
 	return h
 }
 
-// complete reports whether b starts with a complete value.
-func complete(b []byte) bool {
+// isComplete reports whether b starts with a complete value.
+func isComplete(b []byte) bool {
 	for due := uint64(1); due > 0; due-- {
-		head, size, values := shape(b)
+		head, size, values := parseHeader(b)
 		if head == 0 || head+size > uint64(len(b)) {
 			return false
 		}
 		b = b[head+size:]
-		if due += values; due-1 > uint64(len(b)) { // each value takes at least one byte
+		due += values
+		if due-1 > uint64(len(b)) { // each value takes at least one byte
 			return false
 		}
 	}
 	return true
 }
 
-// shape parses the header of the value at the start of b. It returns the length of the
+// parseHeader parses the header of the value at the start of b. It returns the length of the
 // header, the length of the payload and the number of nested values that follow. The
 // header length is 0 if b does not start with a valid header.
-func shape(b []byte) (head, size, values uint64) {
+func parseHeader(b []byte) (head, size, values uint64) {
 	if len(b) == 0 {
 		return 0, 0, 0
 	}

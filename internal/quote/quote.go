@@ -22,7 +22,7 @@ func Line(s string) string {
 		switch {
 		case r == utf8.RuneError && n == 1:
 			fmt.Fprintf(&b, `\x%02x`, s[0])
-		case !hidden(r):
+		case !needsEscape(r):
 			b.WriteString(s[:n])
 		case r == '\n':
 			b.WriteString(`\n`)
@@ -40,12 +40,13 @@ func Line(s string) string {
 
 // Plain reports whether s is a single line that needs no escaping.
 func Plain(s string) bool {
-	return strings.IndexFunc(s, hidden) < 0 && utf8.ValidString(s)
+	return strings.IndexFunc(s, needsEscape) < 0 && utf8.ValidString(s)
 }
 
-// hidden reports whether r is a control or formatting character that must be escaped.
-func hidden(r rune) bool {
-	return r != '\t' && unicode.IsControl(r) || r == 0x2028 || r == 0x2029 || r == 0xFFFE || r == 0xFFFF || unicode.Is(unicode.Bidi_Control, r)
+// needsEscape reports whether r is a control or formatting character that must be escaped.
+func needsEscape(r rune) bool {
+	return r != '\t' && unicode.IsControl(r) || r == 0x2028 || r == 0x2029 || r == 0xFFFE || r == 0xFFFF ||
+		unicode.Is(unicode.Bidi_Control, r)
 }
 
 // Shell quotes s as a single word for a POSIX shell.

@@ -18,12 +18,12 @@ type Host struct {
 	incarnation int // incremented by each crash
 	up          bool
 	paused      bool
-	waiting     []waiting
+	waiting     []queuedEvent
 	clock       Clock
 }
 
-// The waiting type is an event that is queued for a paused host.
-type waiting struct {
+// queuedEvent is an event that is queued for a paused host.
+type queuedEvent struct {
 	timer bool
 	run   func()
 }
@@ -35,19 +35,19 @@ type Clock struct {
 	Drift int64
 }
 
-// read converts the simulation's global time to the time that this clock shows.
-func (c Clock) read(now time.Duration) time.Duration {
+// localTime converts the simulation's global time to the time that this clock shows.
+func (c Clock) localTime(now time.Duration) time.Duration {
 	return c.Origin + now + now/1e6*time.Duration(c.Drift)
 }
 
-// wait converts a duration on this clock to a duration in the simulation's global time.
-func (c Clock) wait(d time.Duration) time.Duration { return d - d/1e6*time.Duration(c.Drift) }
+// globalDuration converts a duration on this clock to a duration in the simulation's global time.
+func (c Clock) globalDuration(d time.Duration) time.Duration { return d - d/1e6*time.Duration(c.Drift) }
 
 // SetClock sets the host's clock. The zero Clock shows the simulation's global time.
 func (h *Host) SetClock(c Clock) { h.clock = c }
 
 // Now returns the time on the host's clock.
-func (h *Host) Now() time.Duration { return h.clock.read(h.world.Now()) }
+func (h *Host) Now() time.Duration { return h.clock.localTime(h.world.Now()) }
 
 // NewHost returns a host that is down.
 func NewHost(w *World) *Host { return &Host{world: w} }
@@ -85,7 +85,7 @@ func (h *Host) resume(timersFirst bool) {
 	incarnation, todo := h.incarnation, h.waiting
 	h.waiting = nil
 	if timersFirst {
-		slices.SortStableFunc(todo, func(a, b waiting) int {
+		slices.SortStableFunc(todo, func(a, b queuedEvent) int {
 			switch {
 			case a.timer == b.timer:
 				return 0
@@ -107,7 +107,7 @@ func (h *Host) resume(timersFirst bool) {
 // first.
 func (h *Host) After(d time.Duration, f func()) {
 	incarnation := h.incarnation
-	h.world.After(h.clock.wait(d), func() {
+	h.world.After(h.clock.globalDuration(d), func() {
 		if h.incarnation == incarnation {
 			h.do(f, true)
 		}
@@ -124,6 +124,6 @@ func (h *Host) do(f func(), timer bool) {
 	case !h.paused:
 		f()
 	case len(h.waiting) < maxPaused:
-		h.waiting = append(h.waiting, waiting{timer, f})
+		h.waiting = append(h.waiting, queuedEvent{timer, f})
 	}
 }

@@ -57,20 +57,21 @@ func (n *Network) SetFaults(f Faults) { n.faults = f }
 // Send sends a packet from one host to another.
 func (n *Network) Send(from, to int, packet []byte) {
 	n.Sent++
-	if n.cut[from][to] || (n.faults.MaxSize > 0 && len(packet) > n.faults.MaxSize) || n.world.Chance(n.faults.Loss) || (n.Drop != nil && n.Drop(from, to, packet)) {
+	if n.cut[from][to] || (n.faults.MaxSize > 0 && len(packet) > n.faults.MaxSize) ||
+		n.world.Chance(n.faults.Loss) || (n.Drop != nil && n.Drop(from, to, packet)) {
 		n.Lost++
 		return
 	}
 	if n.world.Chance(n.faults.Corrupt) {
 		packet = n.corrupt(packet)
 	}
-	n.carry(from, to, packet)
+	n.scheduleDelivery(from, to, packet)
 	if n.world.Chance(n.faults.Duplicate) {
-		n.carry(from, to, packet)
+		n.scheduleDelivery(from, to, packet)
 	}
 }
 
-func (n *Network) carry(from, to int, packet []byte) {
+func (n *Network) scheduleDelivery(from, to int, packet []byte) {
 	d := n.world.Between(n.faults.MinDelay, n.faults.MaxDelay)
 	if n.world.Chance(n.faults.Late) {
 		d += n.world.Between(0, n.faults.LateBy)

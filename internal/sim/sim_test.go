@@ -45,8 +45,8 @@ func TestRunStopsWhenAsked(t *testing.T) {
 	}
 }
 
-// play simulates some traffic and returns the hash of the run.
-func play(seed uint64) uint64 {
+// simulateTraffic simulates some traffic and returns the hash of the run.
+func simulateTraffic(seed uint64) uint64 {
 	w := New(seed)
 	hosts := []*Host{NewHost(w), NewHost(w), NewHost(w)}
 	n := NewNetwork(w, hosts)
@@ -63,7 +63,7 @@ func play(seed uint64) uint64 {
 }
 
 func TestSameSeedGivesSameRun(t *testing.T) {
-	first, again, other := play(1), play(1), play(2)
+	first, again, other := simulateTraffic(1), simulateTraffic(1), simulateTraffic(2)
 	if first != again || first == other {
 		t.Error("the seed does not determine the run")
 	}

@@ -10,14 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The Worked function returns the user CPU time consumed by this process so far. Unlike
+// Worked returns the user CPU time consumed by this process so far. Unlike
 // elapsed time, CPU time hardly depends on the machine's load.
 func Worked(tb testing.TB) time.Duration {
 	tb.Helper()
 	return time.Duration(usage(tb).Utime.Nano())
 }
 
-// The Used function is like [Worked], but includes system CPU time.
+// Used is like [Worked], but includes system CPU time.
 func Used(tb testing.TB) time.Duration {
 	tb.Helper()
 	u := usage(tb)

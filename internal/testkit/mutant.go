@@ -38,7 +38,8 @@ func Plant(tb testing.TB, pkg, file, old, replacement string) string {
 		tb.Fatal(err)
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{file: changed}})
-	if err = errors.Join(err, os.WriteFile(list, overlay, 0o600), os.WriteFile(changed, []byte(Changed(tb, file, old, replacement)), 0o600)); err != nil {
+	if err = errors.Join(err, os.WriteFile(list, overlay, 0o600),
+		os.WriteFile(changed, []byte(Changed(tb, file, old, replacement)), 0o600)); err != nil {
 		tb.Fatal(err)
 	}
 	build := exec.CommandContext(tb.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-s", "-overlay", list, "-o", bin, pkg)

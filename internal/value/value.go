@@ -40,27 +40,27 @@ func True(s string) bool {
 // its prefix, ignoring case. Fractional digits are ignored, so 1.5s is one second.
 // Negative numbers are rejected.
 func Duration(s string) (d time.Duration, ok bool) {
-	s = strings.Trim(s, space)
+	s = strings.Trim(s, whiteSpace)
 	if strings.HasPrefix(s, "P") {
 		p, err := iso8601.ParseDuration(s)
 		if err != nil || p.Milliseconds() < 0 {
 			return 0, false
 		}
-		return clip(p.Milliseconds(), time.Millisecond), true
+		return clampDuration(p.Milliseconds(), time.Millisecond), true
 	}
-	n, rest, ok := leading(s)
+	n, rest, ok := parseLeadingInt(s)
 	if !ok || n < 0 {
 		return 0, false
 	}
-	unit, ok := unitOf(strings.TrimLeft(strings.TrimLeft(rest, "0123456789."), space))
+	unit, ok := unitOf(strings.TrimLeft(strings.TrimLeft(rest, "0123456789."), whiteSpace))
 	if !ok {
 		return 0, false
 	}
-	return clip(n, unit), true
+	return clampDuration(n, unit), true
 }
 
-// space lists the white space characters that may surround a number.
-const space = " \t\n\v\f\r"
+// whiteSpace lists the white space characters that may surround a number.
+const whiteSpace = " \t\n\v\f\r"
 
 // unitOf returns the duration of the time unit named at the start of s.
 func unitOf(s string) (time.Duration, bool) {
@@ -76,8 +76,8 @@ func unitOf(s string) (time.Duration, bool) {
 	return time.Second, s == ""
 }
 
-// clip returns n times unit, truncated to whole milliseconds and limited to MaxDuration.
-func clip(n int64, unit time.Duration) time.Duration {
+// clampDuration returns n times unit, truncated to whole milliseconds and limited to MaxDuration.
+func clampDuration(n int64, unit time.Duration) time.Duration {
 	if n > int64(MaxDuration/unit) {
 		return MaxDuration
 	}
@@ -86,7 +86,7 @@ func clip(n int64, unit time.Duration) time.Duration {
 
 // Int parses the integer at the start of s and ignores the rest, so "80%" is 80.
 func Int(s string) (n int64, ok bool) {
-	n, _, ok = leading(strings.TrimLeft(s, space))
+	n, _, ok = parseLeadingInt(strings.TrimLeft(s, whiteSpace))
 	return n, ok
 }
 
@@ -102,9 +102,9 @@ func Score(s string) (n int, ok bool) {
 	return int(min(max(v, -Infinity), Infinity)), ok
 }
 
-// leading parses the integer at the start of s and returns the rest of s. A number that
+// parseLeadingInt parses the integer at the start of s and returns the rest of s. A number that
 // is out of range is clamped.
-func leading(s string) (n int64, rest string, ok bool) {
+func parseLeadingInt(s string) (n int64, rest string, ok bool) {
 	digits, negative := s, false
 	if s != "" && (s[0] == '-' || s[0] == '+') {
 		digits, negative = s[1:], s[0] == '-'
