@@ -65,8 +65,8 @@ type Op struct {
 	// UserData is returned with each result. The controller stores the transition key in
 	// it.
 	UserData string
-	// If the Every field is set, each result of a recurring operation is reported, not
-	// only the results that differ from the previous one.
+	// If Every is set, each result of a recurring operation is reported, not only the
+	// results that differ from the previous one.
 	Every bool
 }
 

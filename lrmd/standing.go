@@ -6,8 +6,8 @@ package lrmd
 // A Standing is the controller's report on the health of its node. It is sent to the
 // node's SBD disk watcher.
 type Standing struct {
-	// The Sound field is set if the node currently has quorum and is not being fenced.
+	// Sound is set if the node currently has quorum and is not being fenced.
 	Sound bool
-	// The Left field is set if the node has left the cluster cleanly.
+	// Left is set if the node has left the cluster cleanly.
 	Left bool
 }

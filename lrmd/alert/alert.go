@@ -31,30 +31,38 @@ const maxWaiting = 4096
 
 // A Runner runs alert agents.
 type Runner struct {
-	env  []string
-	log  *slog.Logger
-	exec exec.Runner
-	free *semaphore.Weighted
-	room *semaphore.Weighted                 // counts running and queued alerts
-	user func() (*syscall.Credential, error) // returns the user that agents run as
+	env        []string
+	log        *slog.Logger
+	exec       exec.Runner
+	runSlots   *semaphore.Weighted
+	queueSlots *semaphore.Weighted                 // counts running and queued alerts
+	user       func() (*syscall.Credential, error) // returns the user that agents run as
 }
 
 // New returns a Runner that adds env to the environment of every agent.
 func New(env []string, clk clock.Clock, log *slog.Logger) *Runner {
-	return &Runner{env: env, log: log, exec: exec.Runner{Clock: clk}, free: semaphore.NewWeighted(maxRunning), room: semaphore.NewWeighted(maxRunning + maxWaiting), user: credential}
+	return &Runner{
+		env:        env,
+		log:        log,
+		exec:       exec.Runner{Clock: clk},
+		runSlots:   semaphore.NewWeighted(maxRunning),
+		queueSlots: semaphore.NewWeighted(maxRunning + maxWaiting),
+		user:       credential,
+	}
 }
 
 // Start runs an alert agent in the background. It queues the alert if too many agents are
 // running.
 func (r *Runner) Start(a lrmd.Alert) error {
 	if !filepath.IsAbs(a.Path) || a.Timeout <= 0 {
-		return fmt.Errorf("%w: alert %s needs an absolute agent path and a positive timeout, got %q and %v", lrmd.ErrInvalid, a.ID, a.Path, a.Timeout)
+		return fmt.Errorf("%w: alert %s needs an absolute agent path and a positive timeout, got %q and %v",
+			lrmd.ErrInvalid, a.ID, a.Path, a.Timeout)
 	}
 	as, err := r.user()
 	if err != nil {
 		return err
 	}
-	if !r.room.TryAcquire(1) {
+	if !r.queueSlots.TryAcquire(1) {
 		return fmt.Errorf("%w: %d alerts are waiting to run", lrmd.ErrBusy, maxWaiting)
 	}
 	env := slices.Clone(r.env)
@@ -62,12 +70,13 @@ func (r *Runner) Start(a lrmd.Alert) error {
 		env = append(env, k+"="+v)
 	}
 	go func() {
-		defer r.room.Release(1)
-		_ = r.free.Acquire(context.Background(), 1) // cannot fail with a background context
-		defer r.free.Release(1)
+		defer r.queueSlots.Release(1)
+		_ = r.runSlots.Acquire(context.Background(), 1) // cannot fail with a background context
+		defer r.runSlots.Release(1)
 		out := r.exec.Run(context.Background(), exec.Command{Path: a.Path, Env: env, Timeout: a.Timeout, User: as})
 		if out.Err != nil || out.TimedOut || out.Code != 0 || out.Signal != 0 {
-			r.log.Warn("alert agent failed", "alert", a.ID, "agent", a.Path, "exit_code", out.Code, "timed_out", out.TimedOut, "error", out.Err)
+			r.log.Warn("alert agent failed", "alert", a.ID, "agent", a.Path,
+				"exit_code", out.Code, "timed_out", out.TimedOut, "error", out.Err)
 		}
 	}()
 	return nil

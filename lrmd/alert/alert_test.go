@@ -21,11 +21,11 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// lines is a log writer that sends each line to a channel, so that a test can wait for
+// lineWriter is a log writer that sends each line to a channel, so that a test can wait for
 // it.
-type lines chan string
+type lineWriter chan string
 
-func (l lines) Write(p []byte) (int, error) {
+func (l lineWriter) Write(p []byte) (int, error) {
 	l <- string(bytes.TrimSpace(p))
 	return len(p), nil
 }
@@ -39,8 +39,8 @@ func script(t *testing.T, text string) string {
 	return path
 }
 
-func TestAlertDeliveryAndFailureLogging(t *testing.T) {
-	log := make(lines, 10)
+func TestAlertAgentRunsAndItsFailureIsLogged(t *testing.T) {
+	log := make(lineWriter, 10)
 	r := New([]string{"PATH=/bin:/usr/bin"}, clock.Runtime(), slog.New(slog.NewTextHandler(log, nil)))
 	r.user = func() (*syscall.Credential, error) { return nil, nil }
 	out := filepath.Join(t.TempDir(), "out")
@@ -62,11 +62,11 @@ func TestAlertDeliveryAndFailureLogging(t *testing.T) {
 }
 
 func TestAlertQueueIsBounded(t *testing.T) {
-	log := make(lines, 2*maxRunning)
+	log := make(lineWriter, 2*maxRunning)
 	r := New(nil, clock.Runtime(), slog.New(slog.NewTextHandler(log, nil)))
 	r.user = func() (*syscall.Credential, error) { return nil, nil }
 	const taken = maxRunning + 3
-	r.room = semaphore.NewWeighted(taken)
+	r.queueSlots = semaphore.NewWeighted(taken)
 	gate := filepath.Join(t.TempDir(), "gate")
 	if err := syscall.Mkfifo(gate, 0o600); err != nil {
 		t.Fatal(err)

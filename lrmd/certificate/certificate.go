@@ -71,7 +71,7 @@ func (c Certificate) String() string {
 	return strings.Join(words, " ")
 }
 
-// The Of function returns an operation's certificate, or the zero value if there is none.
+// Of returns an operation's certificate, or the zero value if there is none.
 func Of(op lrmd.Op) Certificate {
 	resource, rest, _ := strings.Cut(op.Params[Param], " ")
 	c := Certificate{Resource: resource}
@@ -105,7 +105,7 @@ func Check(op lrmd.Op) error {
 		return fmt.Errorf("%s refused: no certificate shows that %s is stopped on all other nodes", op.Action, op.Resource)
 	}
 	grounds := []Kind{Stopped, Probed, Fenced, NeverRan, LeaseExpired, Waived}
-	others, state := 0, "run" // on how many other nodes the resource may run (or, below, be promoted)
+	others, state := 0, "run" // others counts the other nodes on which the resource may be active
 	if op.Action == "promote" {
 		limit, _ := strconv.Atoi(op.Params["CRM_meta_promoted_max"])
 		grounds, others, state = append(grounds, Unpromoted), max(limit-1, 0), "be promoted"

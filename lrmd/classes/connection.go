@@ -22,17 +22,17 @@ import (
 // fenced.
 const releaseTimeout = time.Second
 
-// The connections type implements the ocf:pacemaker:remote agent. Only one cluster node at
+// remoteAgent implements the ocf:pacemaker:remote agent. Only one cluster node at
 // a time, called the holder, may control a remote node. The start action makes the local
 // node the holder, after which the local controller opens a session to the remote node.
 // The monitor action checks the connection.
-type connections struct {
+type remoteAgent struct {
 	dialer link.Dialer
 	dir    string // contains one file for each connection that is started on this node
 	guests *awaitedGuests
 }
 
-func (c connections) run(ctx context.Context, req agents.Request) agents.Result {
+func (c remoteAgent) run(ctx context.Context, req agents.Request) agents.Result {
 	if req.Timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, req.Timeout)
@@ -57,7 +57,7 @@ func (c connections) run(ctx context.Context, req agents.Request) agents.Result 
 	}
 	switch req.Action {
 	case "start", "migrate_from":
-		ctx, done := c.guests.await(ctx, req.Params["CRM_meta_container"])
+		ctx, done := c.guests.cancelIfGuestStops(ctx, req.Params["CRM_meta_container"])
 		defer done()
 		if err = link.WriteHold(file, target.Hold); err == nil {
 			err = c.dialer.Ask(ctx, target, link.Claim)

@@ -18,10 +18,10 @@ type awaitedGuests struct {
 	waits sync.Map // maps a guest's resource ID to a context.CancelCauseFunc
 }
 
-// Method await returns a context that is canceled with errGuestDown if the guest
+// cancelIfGuestStops returns a context that is canceled with errGuestDown if the guest
 // stops. The container argument names the resource that runs the guest, and is empty for
 // an ordinary remote node.
-func (g *awaitedGuests) await(ctx context.Context, container string) (_ context.Context, done func()) {
+func (g *awaitedGuests) cancelIfGuestStops(ctx context.Context, container string) (_ context.Context, done func()) {
 	if container == "" {
 		return ctx, func() {}
 	}
@@ -33,7 +33,7 @@ func (g *awaitedGuests) await(ctx context.Context, container string) (_ context.
 	}
 }
 
-func (g *awaitedGuests) down(container string) {
+func (g *awaitedGuests) onGuestStopped(container string) {
 	wait, _ := g.waits.Load(container)
 	if end, ok := wait.(context.CancelCauseFunc); ok {
 		end(errGuestDown)

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/agents"
 )
 
-// guestHost returns the OCF class of a node that has one agent, and the path of the
+// newGuestHost returns the OCF class of a node that has one agent, and the path of the
 // node's shared key.
-func guestHost(t *testing.T, agent, script string) (class ocfClass, key string) {
+func newGuestHost(t *testing.T, agent, script string) (class ocfClass, key string) {
 	t.Helper()
 	root := t.TempDir()
 	program(t, filepath.Join(root, "usr/lib/ocf/resource.d/mine", agent), "#!/bin/sh\n"+script+"\n")
@@ -27,7 +27,7 @@ func guestHost(t *testing.T, agent, script string) (class ocfClass, key string) 
 }
 
 func TestConnectionAttemptFailsWhenGuestStops(t *testing.T) {
-	class, key := guestHost(t, "vm", "exit 7")
+	class, key := newGuestHost(t, "vm", "exit 7")
 	program(t, key, strings.Repeat("k", 32))
 	monitors := []string{"other", "vm1"} // one monitor runs during each connection attempt
 	class.connections.dialer.Connect = func(context.Context, string) (net.Conn, error) {
@@ -48,7 +48,7 @@ func TestConnectionAttemptFailsWhenGuestStops(t *testing.T) {
 
 func TestBundleContainerMountsAuthkeyAndPrograms(t *testing.T) {
 	const options = " -e PCMK_remote_port=3121 -v /etc/pacemaker/authkey:/etc/pacemaker/authkey -v /own:/b"
-	class, key := guestHost(t, "docker", `[ "$OCF_RESKEY_run_opts" = "`+options+` -v /lent:/a:ro" ]`)
+	class, key := newGuestHost(t, "docker", `[ "$OCF_RESKEY_run_opts" = "`+options+` -v /lent:/a:ro" ]`)
 	class.bundleMounts = func() [][2]string { return [][2]string{{"/lent", "/a"}, {"/lent", "/b"}} }
 	start := agents.Request{Provider: "mine", Type: "docker", Instance: "box", Action: "start", Timeout: time.Minute, Params: map[string]string{"run_opts": options}}
 	if res := class.Run(t.Context(), start); res.Exit != agents.NotInstalled {

@@ -25,7 +25,7 @@ var connectionMetadata string
 // ocfClass extends the OCF class with support for remote and guest nodes.
 type ocfClass struct {
 	*ocf.Class
-	connections connections
+	connections remoteAgent
 	bundleKey   string // key file that is mounted into bundle containers
 	// bundleMounts returns the files to mount into a bundle's container, as pairs of host
 	// path and container path.
@@ -51,7 +51,7 @@ func (c ocfClass) Run(ctx context.Context, req agents.Request) agents.Result {
 	}
 	res := c.Class.Run(ctx, req)
 	if req.Action == "monitor" && req.Interval > 0 && res.Exit == agents.NotRunning && req.Params["CRM_meta_role"] != "Stopped" {
-		c.connections.guests.down(req.Instance)
+		c.connections.guests.onGuestStopped(req.Instance)
 	}
 	return res
 }
@@ -78,15 +78,29 @@ func isBundleGuestStart(req agents.Request) bool {
 }
 
 // bundleTools are the tools that agents may call from inside a bundle.
-var bundleTools = []string{"quorate", "attrd_updater", "cibadmin", "crm_attribute", "crm_failcount", "crm_master", "crm_mon", "crm_node", "crm_resource", "crmadmin"}
+var bundleTools = []string{
+	"quorate",
+	"attrd_updater",
+	"cibadmin",
+	"crm_attribute",
+	"crm_failcount",
+	"crm_master",
+	"crm_mon",
+	"crm_node",
+	"crm_resource",
+	"crmadmin",
+}
 
-// installedPrograms returns the mounts that make this installation's remote daemon, tools
+// installedProgramMounts returns the mounts that make this installation's remote daemon, tools
 // and agents available in a container. The programs are statically linked, so they run in
 // any image. They replace any Pacemaker programs in the image, because those cannot talk
 // to this cluster.
-func installedPrograms() [][2]string {
+func installedProgramMounts() [][2]string {
 	self, _ := os.Executable()
-	list := [][2]string{{filepath.Join(filepath.Dir(self), "remoted"), "/usr/sbin/pacemaker-remoted"}, {"/usr/lib/quorate/ocf", "/usr/lib/quorate/ocf"}}
+	list := [][2]string{
+		{filepath.Join(filepath.Dir(self), "remoted"), "/usr/sbin/pacemaker-remoted"},
+		{"/usr/lib/quorate/ocf", "/usr/lib/quorate/ocf"},
+	}
 	if tools, err := exec.LookPath("quorate"); err == nil {
 		for _, name := range bundleTools {
 			list = append(list, [2]string{tools, "/usr/sbin/" + name})

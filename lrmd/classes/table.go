@@ -28,7 +28,7 @@ type Row struct {
 // A Table holds the classes that a node supports, in display order.
 type Table struct{ rows []Row }
 
-// The Of function returns a table with the given rows.
+// Of returns a table with the given rows.
 func Of(rows ...Row) *Table { return &Table{rows} }
 
 // Gated returns a copy of the table that calls the given function before each agent run.

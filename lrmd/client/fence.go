@@ -45,7 +45,7 @@ type Devices struct {
 	Client *Client
 	Clock  clock.Clock
 	Log    *slog.Logger
-	// The Own field runs fence agents in this process if the executor does not respond or
+	// Own runs fence agents in this process if the executor does not respond or
 	// is too old to run them. (After an upgrade, the old executor keeps running until the
 	// node is restarted.) Without this fallback, the cluster could neither fence nor
 	// recover.
@@ -59,12 +59,12 @@ type Devices struct {
 	lastFailure  time.Duration // when it last failed to respond, or 0 after a response; guarded by mu
 }
 
-// errOld means that the executor is too old to run fence agents.
-var errOld = errors.New("client: lrmd is from an older release; restart quorate-lrmd.service")
+// errExecutorTooOld means that the executor is too old to run fence agents.
+var errExecutorTooOld = errors.New("client: lrmd is from an older release; restart quorate-lrmd.service")
 
 // Info returns a summary of a fence agent's metadata.
 func (d *Devices) Info(ctx context.Context, agent string) (fence.Info, error) {
-	if err := d.await(ctx); err != nil {
+	if err := d.waitForExecutor(ctx); err != nil {
 		if d.useFallback(ctx, agent, err) {
 			return d.Own.Info(ctx, agent)
 		}
@@ -96,15 +96,17 @@ func (d *Devices) Hosts(ctx context.Context, call fence.Call) ([]string, agents.
 	return hosts, r
 }
 
-// Method run runs a fence agent through the executor. If the executor dies, the agent
+// run runs a fence agent through the executor. If the executor dies, the agent
 // dies too, and the call is retried. Retries stop at the action's timeout, because a later
 // attempt could fence a node that has already rejoined.
 func (d *Devices) run(ctx context.Context, call fence.Call) (r agents.Result, hosts []string) {
 	end := d.Clock.Now() + call.Timeout
 	for tried := 1; ; tried++ {
-		err := d.await(ctx)
-		if call.Timeout = end - d.Clock.Now(); call.Timeout <= 0 {
-			return agents.Failed(agents.GenericError, agents.StatusTimeout, "timed out waiting for the local executor to run the fence agent"), nil
+		err := d.waitForExecutor(ctx)
+		call.Timeout = end - d.Clock.Now()
+		if call.Timeout <= 0 {
+			return agents.Failed(agents.GenericError, agents.StatusTimeout,
+				"timed out waiting for the local executor to run the fence agent"), nil
 		}
 		if err != nil {
 			return d.runLocally(ctx, call, err)
@@ -164,19 +166,19 @@ func (d *Devices) useFallback(ctx context.Context, agent string, why error) bool
 	return true
 }
 
-// await waits until the executor responds. It returns an error if the executor is too old
+// waitForExecutor waits until the executor responds. It returns an error if the executor is too old
 // or has been unresponsive for executorTimeout.
-func (d *Devices) await(ctx context.Context) error {
+func (d *Devices) waitForExecutor(ctx context.Context) error {
 	for {
 		ask, cancel := context.WithTimeout(ctx, pingTimeout)
 		_, err := d.Client.api.Fence(ask, &lrmdv1.FenceRequest{})
 		cancel()
-		silence := d.silence(err == nil)
+		silence := d.trackDowntime(err == nil)
 		switch {
 		case err == nil:
 			return nil
 		case status.Code(err) == codes.Unimplemented, status.Code(err) == codes.PermissionDenied:
-			return errOld // an old executor denies methods that it does not know
+			return errExecutorTooOld // an old executor denies methods that it does not know
 		case silence >= executorTimeout:
 			return d.Client.errs.FromStatus(err)
 		}
@@ -190,10 +192,10 @@ func (d *Devices) await(ctx context.Context) error {
 	}
 }
 
-// Method silence returns how long the executor has been unresponsive. The time carries
-// over from recent calls, so that a fencing operation with several steps waits for the
-// executor only once.
-func (d *Devices) silence(answered bool) time.Duration {
+// trackDowntime records whether the executor answered, and returns how long it has been
+// unresponsive. The time carries over from recent calls, so that a fencing operation with
+// several steps waits for the executor only once.
+func (d *Devices) trackDowntime(answered bool) time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if answered {
@@ -210,7 +212,7 @@ func (d *Devices) silence(answered bool) time.Duration {
 
 // Reset asks the executor to reboot the machine. It returns only if that fails.
 func (d *Devices) Reset(ctx context.Context) error {
-	if err := d.await(ctx); err != nil {
+	if err := d.waitForExecutor(ctx); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)

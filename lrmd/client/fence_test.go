@@ -26,8 +26,8 @@ import (
 	"github.com/quorate/quorate/lrmd/server"
 )
 
-// recorder is a fence agent that saves its input and hangs if its parameters ask it to.
-const recorder = `#!/bin/sh
+// recordingAgent is a fence agent that saves its input and hangs if its parameters ask it to.
+const recordingAgent = `#!/bin/sh
 in=$(cat)
 case "$in" in
 *action=metadata*) echo '<resource-agent name="fence_pdu"><parameters><parameter name="plug"/></parameters><actions><action name="off"/><action name="list"/></actions></resource-agent>' ;;
@@ -50,12 +50,12 @@ func (d metadataExecutor) Metadata(ctx context.Context, a lrmd.Agent) (string, e
 	return d.class.Metadata(ctx, "", a.Type)
 }
 
-// fencing returns a client and a function that starts the server. Starting the server
+// setUpFencing returns a client and a function that starts the server. Starting the server
 // returns another function, which kills the server.
-func fencing(t *testing.T, reset func() error) (d *Devices, dir string, start func() (kill func())) {
+func setUpFencing(t *testing.T, reset func() error) (d *Devices, dir string, start func() (kill func())) {
 	t.Helper()
 	dir = t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "fence_pdu"), []byte(recorder), 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "fence_pdu"), []byte(recordingAgent), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	class := fence.New(fence.Config{Dirs: []string{dir}, Env: os.Environ(), Exec: exec.Runner{Clock: clock.Runtime()}})
@@ -83,7 +83,7 @@ func fencing(t *testing.T, reset func() error) (d *Devices, dir string, start fu
 }
 
 func TestExecutorRunsFenceAgents(t *testing.T) {
-	d, dir, start := fencing(t, nil)
+	d, dir, start := setUpFencing(t, nil)
 	start()
 	call := fence.Call{Device: "pdu", Agent: "fence_pdu", Params: map[string]string{"ip": "192.0.2.1"}, Target: "node2", NodeID: 2, Timeout: time.Minute}
 	info, err := d.Info(t.Context(), call.Agent)
@@ -116,7 +116,7 @@ func TestExecutorRunsFenceAgents(t *testing.T) {
 }
 
 func TestHungFenceAgentTimesOut(t *testing.T) {
-	d, _, start := fencing(t, nil)
+	d, _, start := setUpFencing(t, nil)
 	start()
 	r := d.Call(t.Context(), fence.Call{
 		Device: "pdu", Agent: "fence_pdu", Params: map[string]string{"hang": "yes"}, Action: "off", Target: "node2", Timeout: 100 * time.Millisecond,
@@ -127,7 +127,7 @@ func TestHungFenceAgentTimesOut(t *testing.T) {
 }
 
 func TestFencingWaitsForExecutorToStart(t *testing.T) {
-	d, _, start := fencing(t, nil)
+	d, _, start := setUpFencing(t, nil)
 	asked := make(chan agents.Result, 1)
 	go func() {
 		asked <- d.Call(t.Context(), fence.Call{Device: "pdu", Agent: "fence_pdu", Action: "off", Target: "node2", Timeout: time.Minute})
@@ -141,7 +141,7 @@ func TestFencingWaitsForExecutorToStart(t *testing.T) {
 // If the executor is killed while a fence agent is running, the restarted executor
 // completes the fencing.
 func TestFencingIsRetriedAfterExecutorRestart(t *testing.T) {
-	d, dir, start := fencing(t, nil)
+	d, dir, start := setUpFencing(t, nil)
 	kill := start()
 	asked := make(chan agents.Result, 1)
 	go func() {
@@ -162,7 +162,7 @@ func TestFencingIsRetriedAfterExecutorRestart(t *testing.T) {
 // If no executor is running, only the first call waits for one. After that wait, the
 // client runs the fence agents itself.
 func TestFencingWorksWithoutAnExecutor(t *testing.T) {
-	d, dir, _ := fencing(t, nil)
+	d, dir, _ := setUpFencing(t, nil)
 	ck := &fastClock{Clock: d.Clock}
 	d.Clock = ck
 	call := fence.Call{Device: "pdu", Agent: "fence_pdu", Action: "off", Target: "node2", Timeout: time.Hour}
@@ -197,7 +197,7 @@ func (h *fastClock) Now() time.Duration { h.now += time.Second / 2; return h.now
 // An executor from Quorate's first release rejects the fencing methods as unknown. The
 // client therefore runs the fence agents itself until the executor is restarted.
 func TestFencingWorksWithAnOlderExecutor(t *testing.T) {
-	d, dir, _ := fencing(t, nil)
+	d, dir, _ := setUpFencing(t, nil)
 	lis, err := ipc.Listen(filepath.Join(t.TempDir(), "lrmd.sock"))
 	if err != nil {
 		t.Fatal(err)
@@ -223,7 +223,7 @@ func TestFencingWorksWithAnOlderExecutor(t *testing.T) {
 
 func TestResetReturnsExecutorError(t *testing.T) {
 	refused := errors.New("the kernel refuses")
-	d, _, start := fencing(t, func() error { return refused })
+	d, _, start := setUpFencing(t, func() error { return refused })
 	start()
 	if err := d.Reset(t.Context()); err == nil || err.Error() != refused.Error() {
 		t.Errorf("got %v", err)

@@ -62,7 +62,7 @@ func (d *Double) Run(ctx context.Context, req agents.Request) agents.Result {
 // Metadata returns metadata for the agent type named "T", and an error for any other type.
 func (d *Double) Metadata(_ context.Context, _, typ string) (string, error) {
 	if typ != "T" {
-		return "", fmt.Errorf("double: no agent %q", typ)
+		return "", fmt.Errorf("the fake agent class has no agent of type %q", typ)
 	}
 	return "<resource-agent name=\"T\"/>", nil
 }

@@ -39,6 +39,6 @@ func Fill(v reflect.Value) {
 		v.Set(reflect.MakeMap(v.Type()))
 		v.SetMapIndex(key, value)
 	default:
-		panic(fmt.Sprintf("conformance: no value for a %s: add its kind to Fill", v.Type()))
+		panic(fmt.Sprintf("conformance: Fill does not support the type %s: add a case for its kind", v.Type()))
 	}
 }

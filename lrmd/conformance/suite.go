@@ -38,21 +38,21 @@ type Subject struct {
 // Test runs the suite. It calls the given function to create a new Subject for each test.
 func Test(t *testing.T, open func(t *testing.T) Subject) {
 	for name, f := range map[string]func(*testing.T, *session){
-		"WatchDeliversResult":                  resultThroughWatch,
-		"RecurringOperationReportsChanges":     recurringChanges,
-		"CanceledRunReportsResult":             cancelAwaits,
-		"ForgetEndsRecurringAndDropsHistory":   forget,
-		"SnapshotThenResults":                  snapshotFirst,
-		"SentinelErrorsArePreserved":           errorIdentity,
-		"ListsAndMetadata":                     lists,
-		"WatchEndsWhenClosedOrContextEnds":     watchEnds,
-		"OperationsOfOneResourceRunSerially":   oneByOne,
-		"AllWatchersGetSameResults":            twoWatchers,
-		"UnknownClassIsAResultNotAnError":      unknownClass,
-		"CancelOfUnknownOperationReturnsFalse": cancelUnknown,
-		"RepeatedRequestRunsOnce":              executeTwice,
-		"RepeatedCancelAndForgetDoNothing":     endTwice,
-		"EndedRecurringOperationIsReported":    recurringEnds,
+		"WatchDeliversResult":                  testWatchDeliversResult,
+		"RecurringOperationReportsChanges":     testRecurringReportsChanges,
+		"CanceledRunReportsResult":             testCanceledRunReportsResult,
+		"ForgetEndsRecurringAndDropsHistory":   testForget,
+		"SnapshotThenResults":                  testSnapshotThenResults,
+		"SentinelErrorsArePreserved":           testSentinelErrors,
+		"ListsAndMetadata":                     testListsAndMetadata,
+		"WatchEndsWhenClosedOrContextEnds":     testWatchEnds,
+		"OperationsOfOneResourceRunSerially":   testOperationsRunSerially,
+		"AllWatchersGetSameResults":            testTwoWatchers,
+		"UnknownClassIsAResultNotAnError":      testUnknownClass,
+		"CancelOfUnknownOperationReturnsFalse": testCancelUnknown,
+		"RepeatedRequestRunsOnce":              testRepeatedRequest,
+		"RepeatedCancelAndForgetDoNothing":     testRepeatedCancelAndForget,
+		"EndedRecurringOperationIsReported":    testEndedRecurringIsReported,
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
@@ -97,31 +97,32 @@ func (s *session) next(w lrmd.Watch) lrmd.Result {
 	return r
 }
 
-func (s *session) run() *Run {
+func (s *session) nextRun() *Run {
 	s.t.Helper()
 	select {
 	case r := <-s.Double.Runs:
 		return r
 	case <-s.ctx.Done():
-		s.t.Fatal("the agent was not run")
+		s.t.Fatal("timed out waiting for the executor to run the agent")
 		return nil
 	}
 }
 
-func done(code agents.ExitCode) agents.Result { return agents.Result{Exit: code} }
+func exitedWith(code agents.ExitCode) agents.Result { return agents.Result{Exit: code} }
 
-func resultThroughWatch(t *testing.T, s *session) {
+func testWatchDeliversResult(t *testing.T, s *session) {
 	w := s.watch()
 	op := Op("web", "start", 0)
 	if call := s.execute(op); call != 1 {
-		t.Errorf("the first call ID is %d", call)
+		t.Errorf("the first operation got call ID %d, want 1", call)
 	}
-	run := s.run()
+	run := s.nextRun()
 	if d := cmp.Diff(op.Params, run.Req.Params); d != "" {
-		t.Error(d)
+		t.Errorf("the agent got the wrong parameters (-want +got):\n%s", d)
 	}
-	if run.Req.Instance != "web" || run.Req.Action != "start" || run.Req.Timeout != time.Minute || run.Req.Type != "T" || run.Req.Provider != "test" {
-		t.Errorf("request %+v", run.Req)
+	if run.Req.Instance != "web" || run.Req.Action != "start" || run.Req.Timeout != time.Minute ||
+		run.Req.Type != "T" || run.Req.Provider != "test" {
+		t.Errorf("the agent got the request %+v, want one that matches the operation %+v", run.Req, op)
 	}
 	began := time.Unix(1000, 5000).UTC()
 	run.End(agents.Result{
@@ -130,65 +131,65 @@ func resultThroughWatch(t *testing.T, s *session) {
 	})
 	r := s.next(w)
 	if d := cmp.Diff(op, r.Op); d != "" {
-		t.Error(d)
+		t.Errorf("the result contains the wrong operation (-want +got):\n%s", d)
 	}
 	if r.CallID != 1 || r.ExitCode != 5 || r.Status != lrmd.StatusDone || r.ExitReason != "no such program" || r.Lost {
-		t.Errorf("result %+v", r)
+		t.Errorf("got the result %+v, want call ID 1 and the agent's exit code, status and reason", r)
 	}
 	if r.Output != "out\nbad \uFFFD [1m\n" {
-		t.Errorf("output %q", r.Output)
+		t.Errorf("got the output %q, want stdout and stderr with unprintable bytes replaced", r.Output)
 	}
 	if !r.Started.Equal(began) || !r.Ended.Equal(began.Add(time.Second)) {
-		t.Errorf("from %v to %v", r.Started, r.Ended)
+		t.Errorf("got the start time %v and end time %v, want the agent's times", r.Started, r.Ended)
 	}
 	if call := s.execute(Op("web", "stop", 0)); call != 2 {
-		t.Errorf("the second call ID is %d", call)
+		t.Errorf("the second operation got call ID %d, want 2", call)
 	}
 }
 
-func recurringChanges(t *testing.T, s *session) {
+func testRecurringReportsChanges(t *testing.T, s *session) {
 	w := s.watch()
 	s.execute(Op("web", "monitor", time.Millisecond))
 	for _, code := range []agents.ExitCode{0, 0, 0, 7, 7, 0} {
-		s.run().End(done(code))
+		s.nextRun().End(exitedWith(code))
 	}
 	var got []lrmd.ExitCode
 	for range 3 {
 		got = append(got, s.next(w).ExitCode)
 	}
 	if d := cmp.Diff([]lrmd.ExitCode{0, 7, 0}, got); d != "" {
-		t.Error(d)
+		t.Errorf("the monitor reported the wrong exit codes (-want +got):\n%s", d)
 	}
 }
 
-func cancelAwaits(t *testing.T, s *session) {
+func testCanceledRunReportsResult(t *testing.T, s *session) {
 	w := s.watch()
 	call := s.execute(Op("web", "monitor", time.Hour))
-	s.run()
+	s.nextRun()
 	known, err := s.Executor.Cancel(s.ctx, "web", "monitor", time.Hour)
 	if !known || err != nil {
-		t.Fatal(known, err)
+		t.Fatalf("canceling a running monitor returned %t, %v; want true, nil", known, err)
 	}
 	if r := s.next(w); r.CallID != call || r.Status != lrmd.StatusCancelled || r.Op.UserData != "3:1:0:web" {
-		t.Errorf("%+v", r)
+		t.Errorf("got the result %+v, want call %d to be reported as canceled", r, call)
 	}
 }
 
-// executeTwice repeats each request, as a controller does if its connection breaks before
+// testRepeatedRequest repeats each request, as a controller does if its connection breaks before
 // the reply arrives.
-func executeTwice(_ *testing.T, s *session) {
+func testRepeatedRequest(_ *testing.T, s *session) {
 	w := s.watch()
 	start, stop, monitor := Op("web", "start", 0), Op("web", "stop", 0), Op("web", "monitor", time.Hour)
 	var runs []string
 	for i, op := range []lrmd.Op{start, monitor, stop} {
 		for range 2 {
 			if call := s.execute(op); call != i+1 {
-				s.t.Errorf("%s has call ID %d, want %d", op.Action, call, i+1)
+				s.t.Errorf("the %s operation got call ID %d, want %d", op.Action, call, i+1)
 			}
 		}
-		run := s.run()
+		run := s.nextRun()
 		runs = append(runs, run.Req.Action)
-		run.End(done(agents.ExitCode(i)))
+		run.End(exitedWith(agents.ExitCode(i)))
 		s.next(w)
 		// If a finished request is repeated, the executor must report its result again,
 		// because the caller may have missed the first report.
@@ -196,29 +197,29 @@ func executeTwice(_ *testing.T, s *session) {
 			s.t.Errorf("retrying %s after it finished returned call ID %d, want %d", op.Action, call, i+1)
 		}
 		if r := s.next(w); r.CallID != i+1 || int(r.ExitCode) != i {
-			s.t.Errorf("the result that was reported again is %+v", r)
+			s.t.Errorf("the retry reported %+v, want call ID %d with exit code %d", r, i+1, i)
 		}
 	}
 	if d := cmp.Diff([]string{"start", "monitor", "stop"}, runs); d != "" {
-		s.t.Error(d)
+		s.t.Errorf("the agent ran the wrong actions (-want +got):\n%s", d)
 	}
 	start.UserData = "4:1:0:web"
 	if call := s.execute(start); call != 4 {
-		s.t.Errorf("a different request got call ID %d", call)
+		s.t.Errorf("a request with a new transition key got call ID %d, want 4", call)
 	}
-	if run := s.run(); run.Req.Action != "start" {
-		s.t.Errorf("%s was run twice", run.Req.Action)
+	if run := s.nextRun(); run.Req.Action != "start" {
+		s.t.Errorf("the agent ran the %s action again, want the new start action", run.Req.Action)
 	}
 }
 
-func endTwice(t *testing.T, s *session) {
-	s.Double.Answer("monitor", done(0))
+func testRepeatedCancelAndForget(t *testing.T, s *session) {
+	s.Double.Answer("monitor", exitedWith(0))
 	w := s.watch()
 	s.execute(Op("web", "monitor", time.Hour))
 	s.next(w)
 	for i := range 2 {
 		if known, err := s.Executor.Cancel(s.ctx, "web", "monitor", time.Hour); known != (i == 0) || err != nil {
-			t.Errorf("cancel %d: %v, %v", i, known, err)
+			t.Errorf("call %d of Cancel returned %t, %v; want %t, nil", i+1, known, err, i == 0)
 		}
 	}
 	s.next(w)
@@ -229,12 +230,13 @@ func endTwice(t *testing.T, s *session) {
 	}
 	s.execute(Op("db", "monitor", 0))
 	if r := s.next(w); r.Op.Resource != "db" {
-		t.Errorf("repeating Cancel or Forget reported %+v", r)
+		t.Errorf("repeating Cancel or Forget reported the result %+v, want none", r)
 	}
 }
 
-// recurringEnds checks every way to end a recurring operation before its first result.
-func recurringEnds(t *testing.T, s *session) {
+// testEndedRecurringIsReported checks that a recurring operation is reported as canceled if
+// it is canceled, forgotten or replaced before its first result.
+func testEndedRecurringIsReported(t *testing.T, s *session) {
 	w := s.watch()
 	op := func(key string, delay time.Duration) lrmd.Op {
 		o := Op("web", "monitor", time.Hour)
@@ -261,26 +263,26 @@ func recurringEnds(t *testing.T, s *session) {
 	} {
 		call := s.execute(op(c.how, c.delay))
 		if c.delay == 0 {
-			s.run()
+			s.nextRun()
 		}
 		if err := c.end(); err != nil {
 			t.Fatal(err)
 		}
 		if r := s.next(w); r.CallID != call || r.Status != lrmd.StatusCancelled || r.Op.UserData != c.how {
-			t.Errorf("%s: %+v", c.how, r)
+			t.Errorf("monitor %s: got the result %+v, want call %d to be reported as canceled", c.how, r, call)
 		}
 	}
 }
 
-func cancelUnknown(t *testing.T, s *session) {
+func testCancelUnknown(t *testing.T, s *session) {
 	if known, err := s.Executor.Cancel(s.ctx, "web", "monitor", time.Hour); known || err != nil {
-		t.Error(known, err)
+		t.Errorf("canceling an unknown operation returned %t, %v; want false, nil", known, err)
 	}
 }
 
-func forget(t *testing.T, s *session) {
-	s.Double.Answer("start", done(0))
-	s.Double.Answer("monitor", done(0))
+func testForget(t *testing.T, s *session) {
+	s.Double.Answer("start", exitedWith(0))
+	s.Double.Answer("monitor", exitedWith(0))
 	w := s.watch()
 	s.execute(Op("web", "start", 0))
 	s.next(w)
@@ -292,11 +294,11 @@ func forget(t *testing.T, s *session) {
 		t.Fatal(err)
 	}
 	if r := s.next(w); r.Status != lrmd.StatusCancelled {
-		t.Errorf("%+v", r)
+		t.Errorf("got the result %+v after Forget, want the monitor to be reported as canceled", r)
 	}
 	snap := s.watch().Snapshot()
 	if len(snap.Recurring) != 0 || len(snap.Results) != 1 || snap.Results[0].Op.Resource != "db" {
-		t.Errorf("%+v", snap)
+		t.Errorf("got the snapshot %+v after forgetting web, want only the result for db", snap)
 	}
 	if err := s.Executor.Forget(s.ctx, ""); err != nil {
 		t.Fatal(err)
@@ -306,43 +308,44 @@ func forget(t *testing.T, s *session) {
 	}
 }
 
-func snapshotFirst(t *testing.T, s *session) {
-	s.Double.Answer("monitor", done(8))
+func testSnapshotThenResults(t *testing.T, s *session) {
+	s.Double.Answer("monitor", exitedWith(8))
 	w := s.watch()
 	s.execute(Op("web", "monitor", time.Hour))
 	s.next(w)
 	s.execute(Op("web", "promote", 0))
-	run := s.run()
+	run := s.nextRun()
 	late := s.watch()
 	snap := late.Snapshot()
 	if snap.Boot == "" || snap.Boot != w.Snapshot().Boot {
 		t.Errorf("the executor's boot ID changed from %q to %q", w.Snapshot().Boot, snap.Boot)
 	}
-	if len(snap.Results) != 1 || snap.Results[0].ExitCode != 8 || len(snap.Recurring) != 1 || len(snap.InFlight) != 1 || snap.InFlight[0].Action != "promote" {
-		t.Errorf("%+v", snap)
+	if len(snap.Results) != 1 || snap.Results[0].ExitCode != 8 || len(snap.Recurring) != 1 ||
+		len(snap.InFlight) != 1 || snap.InFlight[0].Action != "promote" {
+		t.Errorf("got the snapshot %+v, want the recurring monitor, its result and the running promote", snap)
 	}
-	run.End(done(0))
+	run.End(exitedWith(0))
 	if r := s.next(late); r.Op.Action != "promote" || r.ExitCode != 0 {
-		t.Errorf("%+v", r)
+		t.Errorf("got the result %+v after the snapshot, want a successful promote", r)
 	}
 }
 
-func errorIdentity(t *testing.T, s *session) {
+func testSentinelErrors(t *testing.T, s *session) {
 	if _, err := s.Executor.Execute(s.ctx, lrmd.Op{}); !errors.Is(err, lrmd.ErrInvalid) {
-		t.Errorf("executing an empty operation returned %v", err)
+		t.Errorf("executing an empty operation returned %v, want ErrInvalid", err)
 	}
 	if _, err := s.Executor.Metadata(s.ctx, lrmd.Agent{Class: "ocf", Type: "none"}); !errors.Is(err, lrmd.ErrNoAgent) {
-		t.Errorf("getting the metadata of an unknown agent returned %v", err)
+		t.Errorf("getting the metadata of an unknown agent returned %v, want ErrNoAgent", err)
 	}
 	if _, err := s.Executor.Agents(s.ctx, "none", ""); !errors.Is(err, lrmd.ErrNoAgent) {
-		t.Errorf("listing the agents of an unknown class returned %v", err)
+		t.Errorf("listing the agents of an unknown class returned %v, want ErrNoAgent", err)
 	}
 }
 
-func lists(t *testing.T, s *session) {
+func testListsAndMetadata(t *testing.T, s *session) {
 	text, err := s.Executor.Metadata(s.ctx, lrmd.Agent{Class: "ocf", Provider: "test", Type: "T"})
 	if err != nil || text != "<resource-agent name=\"T\"/>" {
-		t.Error(text, err)
+		t.Errorf("Metadata returned %q, %v; want the fake agent's metadata", text, err)
 	}
 	for what, f := range map[string]func() ([]string, error){
 		"[ocf]":               func() ([]string, error) { return s.Executor.Classes(s.ctx) },
@@ -351,32 +354,32 @@ func lists(t *testing.T, s *session) {
 	} {
 		names, err := f()
 		if got := "[" + strings.Join(names, " ") + "]"; err != nil || got != what {
-			t.Errorf("%s, not %s: %v", got, what, err)
+			t.Errorf("got the list %s and the error %v, want %s and no error", got, err, what)
 		}
 	}
 }
 
-func watchEnds(t *testing.T, s *session) {
+func testWatchEnds(t *testing.T, s *session) {
 	w := s.watch()
 	ctx, cancel := context.WithCancel(s.ctx)
 	cancel()
 	if _, err := w.Next(ctx); !errors.Is(err, context.Canceled) {
-		t.Errorf("a call with a canceled context returned %v", err)
+		t.Errorf("reading from a watch with a canceled context returned %v, want context.Canceled", err)
 	}
 	if err := w.Close(); err != nil {
 		t.Error(err)
 	}
 	if _, err := w.Next(s.ctx); !errors.Is(err, lrmd.ErrClosed) {
-		t.Errorf("reading from a closed watch returned %v", err)
+		t.Errorf("reading from a closed watch returned %v, want ErrClosed", err)
 	}
 }
 
-func oneByOne(t *testing.T, s *session) {
+func testOperationsRunSerially(t *testing.T, s *session) {
 	w := s.watch()
 	s.execute(Op("web", "stop", 0))
 	s.execute(Op("web", "start", 0))
 	s.execute(Op("db", "start", 0))
-	first, second := s.run(), s.run()
+	first, second := s.nextRun(), s.nextRun()
 	if first.Req.Instance == second.Req.Instance {
 		t.Fatal("two operations of one resource ran at once")
 	}
@@ -384,40 +387,40 @@ func oneByOne(t *testing.T, s *session) {
 		first, second = second, first
 	}
 	if first.Req.Action != "stop" {
-		t.Errorf("%s before stop", first.Req.Action)
+		t.Errorf("the %s action ran first, want the stop that was submitted before it", first.Req.Action)
 	}
-	first.End(done(0))
-	if third := s.run(); third.Req.Instance != "web" || third.Req.Action != "start" {
-		t.Errorf("%+v", third.Req)
+	first.End(exitedWith(0))
+	if third := s.nextRun(); third.Req.Instance != "web" || third.Req.Action != "start" {
+		t.Errorf("the third request to the agent was %+v, want the start of web", third.Req)
 	} else {
-		third.End(done(0))
+		third.End(exitedWith(0))
 	}
-	second.End(done(0))
+	second.End(exitedWith(0))
 	for range 3 {
 		s.next(w)
 	}
 }
 
-func twoWatchers(t *testing.T, s *session) {
-	s.Double.Answer("start", done(0))
+func testTwoWatchers(t *testing.T, s *session) {
+	s.Double.Answer("start", exitedWith(0))
 	a, b := s.watch(), s.watch()
 	s.execute(Op("web", "start", 0))
 	if d := cmp.Diff(s.next(a), s.next(b)); d != "" {
-		t.Error(d)
+		t.Errorf("two watchers got different results (-first +second):\n%s", d)
 	}
 }
 
-func unknownClass(t *testing.T, s *session) {
+func testUnknownClass(t *testing.T, s *session) {
 	w := s.watch()
 	op := Op("web", "start", 0)
 	op.Agent.Class = "nagios"
 	s.execute(op)
 	if r := s.next(w); r.ExitCode != 5 || r.Status != lrmd.StatusNotInstalled || r.ExitReason == "" {
-		t.Errorf("%+v", r)
+		t.Errorf("a start with an unknown agent class returned %+v, want \"not installed\" with a reason", r)
 	}
 	op.Action = "stop" // a failed stop would get the node fenced
 	s.execute(op)
 	if r := s.next(w); r.ExitCode != 0 || r.Status != lrmd.StatusDone {
-		t.Errorf("a stop with an unknown agent class returned %+v", r)
+		t.Errorf("a stop with an unknown agent class returned %+v, want success", r)
 	}
 }

@@ -27,10 +27,10 @@ const (
 
 // A Journal appends records to a File. It is not safe for concurrent use.
 type Journal struct {
-	file  File
-	gap   bool  // a write failed, and the file has not been rewritten since
-	grown int64 // bytes appended since the last rewrite
-	base  int64 // size of the file after the last rewrite
+	file     File
+	gap      bool  // a write failed, and the file has not been rewritten since
+	appended int64 // bytes appended since the last rewrite
+	base     int64 // size of the file after the last rewrite
 }
 
 // The versions of the file format. A version 1 file has no version field, and it does not
@@ -54,7 +54,7 @@ type State struct {
 	// is still running.
 	Kernel string
 	queue.Saved
-	// The Running field lists the agent processes that may still be running. Rewriting the
+	// Running lists the agent processes that may still be running. Rewriting the
 	// file loses the link between a process and its operation. A process from before a
 	// rewrite therefore stays listed until the next rewrite, even if its operation has
 	// ended.
@@ -114,7 +114,7 @@ func Read(r io.Reader) (State, error) {
 			// Treat the unreadable line as a missing record. A last line without a newline
 			// is exempt: the executor died while writing that record, so it never acted on
 			// it.
-			st.skip()
+			st.skipUnreadableLine()
 		}
 		if errors.Is(err, io.EOF) {
 			return st.state(), nil
@@ -152,7 +152,7 @@ func (j *Journal) Rewrite(s State) error {
 	}
 	j.gap = err != nil
 	if err == nil {
-		j.grown, j.base = 0, int64(len(b))
+		j.appended, j.base = 0, int64(len(b))
 		return nil
 	}
 	err = errors.Join(err, j.file.Clear())
@@ -183,7 +183,7 @@ func (j *Journal) End(s State) error { return errors.Join(j.Rewrite(s), j.Close(
 
 // Grown reports whether the file should be rewritten, either because it is large or
 // because a write has failed.
-func (j *Journal) Grown() bool { return j.gap || j.grown > rewriteAfter && j.grown > 4*j.base }
+func (j *Journal) Grown() bool { return j.gap || j.appended > rewriteAfter && j.appended > 4*j.base }
 
 // Save records a change to the queue.
 func (j *Journal) Save(c queue.Change) error {
@@ -211,7 +211,7 @@ func (j *Journal) append(rec record) error {
 	if j.gap {
 		return errGap
 	}
-	j.grown += int64(len(b)) + 1
+	j.appended += int64(len(b)) + 1
 	if err := j.file.Append(append(b, '\n')); err != nil {
 		j.gap = true
 		return fmt.Errorf("journal: %w", errors.Join(err, j.file.Clear()))

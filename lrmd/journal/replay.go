@@ -44,7 +44,12 @@ type replay struct {
 }
 
 func newReplay() *replay {
-	return &replay{version: firstVersion, pending: map[int]lrmd.Op{}, results: map[queue.Key]lrmd.Result{}, running: map[queue.Run][]agents.Process{}}
+	return &replay{
+		version: firstVersion,
+		pending: map[int]lrmd.Op{},
+		results: map[queue.Key]lrmd.Result{},
+		running: map[queue.Run][]agents.Process{},
+	}
 }
 
 func (r *replay) apply(rec record) {
@@ -76,17 +81,17 @@ func (r *replay) apply(rec record) {
 	}
 }
 
-// skip handles an unreadable line. The line may have assigned a call ID, so the counter is
-// advanced by one to keep that ID from being reused.
-func (r *replay) skip() {
+// skipUnreadableLine handles an unreadable line. The line may have assigned a call ID, so
+// the counter is advanced by one to keep that ID from being reused.
+func (r *replay) skipUnreadableLine() {
 	r.gap = true
 	if r.lastCall < math.MaxInt {
 		r.lastCall++
 	}
 }
 
-// resources returns the names of all resources in the journal.
-func (r *replay) resources() []string {
+// resourceNames returns the names of all resources in the journal.
+func (r *replay) resourceNames() []string {
 	names := slices.Clone(r.strays)
 	for key := range r.results {
 		names = append(names, key.Resource)
@@ -113,7 +118,7 @@ func (r *replay) state() State {
 	s := State{Version: r.version, Boot: r.boot, Kernel: r.kernel}
 	s.LastCall, s.Strays = r.lastCall, r.strays
 	if r.gap {
-		s.Gap, s.Strays = true, r.resources()
+		s.Gap, s.Strays = true, r.resourceNames()
 	}
 	for _, res := range r.results {
 		s.Results = append(s.Results, res)

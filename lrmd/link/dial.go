@@ -87,20 +87,21 @@ func (d Dialer) Attach(ctx context.Context, t Target) (*Session, error) {
 }
 
 func (d Dialer) askWithRetry(ctx context.Context, t Target, v Verb) (*tls.Conn, error) {
-	cfg, err := d.Files.client(t.Pins)
+	cfg, err := d.Files.clientConfig(t.Pins)
 	if err != nil {
 		return nil, err
 	}
 	var refused time.Duration
 	for why := errNoResponse; ; {
-		conn, err := d.once(ctx, cfg, t, v)
+		conn, err := d.askOnce(ctx, cfg, t, v)
 		if err == nil {
 			return conn, nil
 		}
 		if ctx.Err() == nil {
-			why = explain(err)
+			why = explainNetworkError(err)
 		}
-		if refused += retryPause; !errors.Is(why, errNoDaemon) || v == Claim {
+		refused += retryPause
+		if !errors.Is(why, errNoDaemon) || v == Claim {
 			refused = 0
 		}
 		if !isAnswer(why) && refused <= RestartGrace {
@@ -123,9 +124,9 @@ func isAnswer(err error) bool {
 	return slices.ContainsFunc([]error{ErrTaken, ErrForgotten, ErrRefused, ErrStranger}, func(e error) bool { return errors.Is(err, e) })
 }
 
-// explain replaces a network error with a message that tells an administrator what to
+// explainNetworkError replaces a network error with a message that tells an administrator what to
 // check.
-func explain(err error) error {
+func explainNetworkError(err error) error {
 	op, ok := errors.AsType[*net.OpError](err)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
@@ -140,7 +141,7 @@ func explain(err error) error {
 	return err
 }
 
-func (d Dialer) once(ctx context.Context, cfg *tls.Config, t Target, v Verb) (*tls.Conn, error) {
+func (d Dialer) askOnce(ctx context.Context, cfg *tls.Config, t Target, v Verb) (*tls.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	raw, err := d.connect(ctx, t.Address)

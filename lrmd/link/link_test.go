@@ -142,10 +142,10 @@ func TestUntrustedClientsCannotDisruptSession(t *testing.T) {
 		"no certificate": func(c *tls.Config) { c.Certificates = nil },
 		"TLS 1.2":        func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS12, tls.VersionTLS12 },
 	} {
-		cfg, _ := other.Files.client(nil)
+		cfg, _ := other.Files.clientConfig(nil)
 		cfg.VerifyConnection = nil // this client does not verify the server
 		tamper(cfg)
-		if _, err := other.once(t.Context(), cfg, m.from("two"), Claim); err == nil {
+		if _, err := other.askOnce(t.Context(), cfg, m.from("two"), Claim); err == nil {
 			t.Errorf("%s was accepted", name)
 		}
 	}

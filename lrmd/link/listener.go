@@ -40,7 +40,7 @@ type DoorConfig struct {
 	HoldFile string
 	// Take is called for each stream that the connected cluster node opens.
 	Take func(Service, net.Conn)
-	// The Released callback runs when the cluster gives up control of this remote node,
+	// Released is called when the cluster gives up control of this remote node,
 	// just before the reply is sent.
 	Released func()
 	Log      *slog.Logger
@@ -51,7 +51,7 @@ type DoorConfig struct {
 type Door struct {
 	cfg      DoorConfig
 	logLimit rate.Sometimes
-	// Field published is a copy of the state, so that the State method need not lock
+	// published is a copy of the state, so that the State method need not lock
 	// mu. Locking could deadlock: the Released callback runs with mu held and may wait for
 	// a goroutine that is calling State.
 	published atomic.Pointer[state]
@@ -72,7 +72,7 @@ type state struct {
 // NewDoor returns the server for a remote node. It reads from HoldFile which cluster node
 // held the connection before the daemon restarted.
 func NewDoor(cfg DoorConfig) *Door {
-	if _, err := cfg.Files.server(); err != nil {
+	if _, err := cfg.Files.serverConfig(); err != nil {
 		cfg.Log.Warn("no cluster node can connect until this node has a usable key", "error", err)
 	}
 	d := &Door{cfg: cfg, hold: ReadHold(cfg.HoldFile), logLimit: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
@@ -107,7 +107,7 @@ func (d *Door) State() (Hold, *Session, <-chan struct{}) {
 	return s.hold, s.session, s.changed
 }
 
-// The Closing method records that the daemon is shutting down. Once the cluster has
+// Closing records that the daemon is shutting down. Once the cluster has
 // released this remote node, the server refuses all further [Claim] requests and the
 // daemon exits.
 func (d *Door) Closing() {
@@ -172,7 +172,9 @@ func hostOf(c net.Conn) string {
 // handle answers one request. For an attach request, it also serves the session until the
 // session ends.
 func (d *Door) handle(raw net.Conn) error {
-	conn := tls.Server(raw, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return d.cfg.Files.server() }})
+	conn := tls.Server(raw, &tls.Config{
+		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return d.cfg.Files.serverConfig() },
+	})
 	var req request
 	err := conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	if err == nil {

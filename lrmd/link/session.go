@@ -78,7 +78,10 @@ func newSession(conn net.Conn, side func(io.ReadWriteCloser, *yamux.Config) (*ya
 	activity := &activityConn{Conn: conn}
 	activity.at.Store(new(time.Now()))
 	cfg := yamux.DefaultConfig()
-	cfg.KeepAliveInterval, cfg.ConnectionWriteTimeout, cfg.StreamCloseTimeout, cfg.LogOutput = keepAliveInterval, keepAliveTimeout, keepAliveTimeout, io.Discard
+	cfg.KeepAliveInterval = keepAliveInterval
+	cfg.ConnectionWriteTimeout = keepAliveTimeout
+	cfg.StreamCloseTimeout = keepAliveTimeout
+	cfg.LogOutput = io.Discard
 	mux, err := side(activity, cfg)
 	if err != nil {
 		return nil, err

@@ -29,8 +29,8 @@ import (
 // The authentication methods, as TLS application protocol (ALPN) names. The number is the
 // version of the protocol that follows the handshake.
 const (
-	bySharedKey = "quorate-remote/1 authkey"
-	byPins      = "quorate-remote/1 pinned"
+	authSharedKey  = "quorate-remote/1 authkey"
+	authPinnedKeys = "quorate-remote/1 pinned"
 )
 
 // minAuthkey is the minimum length of a shared key in bytes. Anyone who can reach the port
@@ -68,7 +68,7 @@ func FilesOf(p paths.Tree, getenv func(string) string) Files {
 // Fingerprint returns the fingerprint of this machine's key. It creates the key if there
 // is none.
 func (f Files) Fingerprint() (string, error) {
-	key, err := f.own()
+	key, err := f.loadOwnKey()
 	if errors.Is(err, fs.ErrNotExist) {
 		key, err = f.makeKey()
 	}
@@ -93,7 +93,7 @@ func (f Files) makeKey() (crypto.Signer, error) {
 	return key, atomicfile.WriteFile(f.Key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o400)
 }
 
-func (f Files) own() (crypto.Signer, error) {
+func (f Files) loadOwnKey() (crypto.Signer, error) {
 	text, err := os.ReadFile(f.Key)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w; run 'quorate remote fingerprint' to create a key", ErrKey, err)
@@ -109,13 +109,13 @@ func (f Files) own() (crypto.Signer, error) {
 
 // CheckShared returns an error if the shared key is missing or unusable.
 func (f Files) CheckShared() error {
-	_, _, err := f.shared()
+	_, _, err := f.deriveSharedKeys()
 	return err
 }
 
-// Method shared derives two keys from the shared secret: one for the cluster node and
+// deriveSharedKeys derives two keys from the shared secret: one for the cluster node and
 // one for the remote node.
-func (f Files) shared() (cluster, remote crypto.Signer, err error) {
+func (f Files) deriveSharedKeys() (cluster, remote crypto.Signer, err error) {
 	secret, err := os.ReadFile(f.Authkey)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: %w; all machines need the same key file, readable by hacluster", ErrKey, err)
@@ -123,44 +123,44 @@ func (f Files) shared() (cluster, remote crypto.Signer, err error) {
 	if len(secret) < minAuthkey {
 		return nil, nil, fmt.Errorf("%w: %s is %d bytes long, but at least %d are required", ErrKey, f.Authkey, len(secret), minAuthkey)
 	}
-	seeds, err := hkdf.Key(sha256.New, secret, nil, bySharedKey, 2*ed25519.SeedSize)
+	seeds, err := hkdf.Key(sha256.New, secret, nil, authSharedKey, 2*ed25519.SeedSize)
 	if err != nil {
 		return nil, nil, err
 	}
 	return ed25519.NewKeyFromSeed(seeds[:ed25519.SeedSize]), ed25519.NewKeyFromSeed(seeds[ed25519.SeedSize:]), nil
 }
 
-// Method client returns the TLS configuration for a cluster node. The remote node's
+// clientConfig returns the TLS configuration for a cluster node. The remote node's
 // key must match one of the given fingerprints. If none are given, the shared key is used.
-func (f Files) client(pins []string) (*tls.Config, error) {
+func (f Files) clientConfig(pins []string) (*tls.Config, error) {
 	if len(pins) > 0 {
-		key, err := f.own()
+		key, err := f.loadOwnKey()
 		if err != nil {
 			return nil, err
 		}
-		return tlsConfig(byPins, key, pins)
+		return tlsConfig(authPinnedKeys, key, pins)
 	}
-	cluster, remote, err := f.shared()
+	cluster, remote, err := f.deriveSharedKeys()
 	if err != nil {
 		return nil, err
 	}
-	return tlsConfig(bySharedKey, cluster, []string{fingerprint(remote.Public())})
+	return tlsConfig(authSharedKey, cluster, []string{fingerprint(remote.Public())})
 }
 
-// server returns the TLS configuration for a remote node.
-func (f Files) server() (*tls.Config, error) {
+// serverConfig returns the TLS configuration for a remote node.
+func (f Files) serverConfig() (*tls.Config, error) {
 	text, err := os.ReadFile(f.Trusted)
 	if errors.Is(err, fs.ErrNotExist) {
-		cluster, remote, err := f.shared()
+		cluster, remote, err := f.deriveSharedKeys()
 		if err != nil {
 			return nil, err
 		}
-		return tlsConfig(bySharedKey, remote, []string{fingerprint(cluster.Public())})
+		return tlsConfig(authSharedKey, remote, []string{fingerprint(cluster.Public())})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrKey, err)
 	}
-	key, err := f.own()
+	key, err := f.loadOwnKey()
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +169,7 @@ func (f Files) server() (*tls.Config, error) {
 		line, _, _ = strings.Cut(line, "#")
 		pins = append(pins, strings.Fields(line)...)
 	}
-	return tlsConfig(byPins, key, pins)
+	return tlsConfig(authPinnedKeys, key, pins)
 }
 
 // tlsConfig returns a configuration that checks only the public key of the peer's
@@ -193,7 +193,7 @@ func tlsConfig(way string, key crypto.Signer, pins []string) (*tls.Config, error
 			switch theirs := fingerprint(s.PeerCertificates[0].PublicKey); {
 			case theirs != "" && slices.Contains(pins, theirs):
 				return nil
-			case way == byPins:
+			case way == authPinnedKeys:
 				return fmt.Errorf("%w: the peer has the fingerprint %s", ErrStranger, theirs)
 			}
 			return fmt.Errorf("%w: the peer has a different authkey", ErrStranger)

@@ -41,8 +41,8 @@ type request struct {
 }
 
 type answer struct {
-	// The Hold field says which cluster node controlled the remote node when the request
-	// was checked. The request was granted if this field equals the Hold in the request.
+	// Hold says which cluster node controlled the remote node when the request was checked.
+	// The request was granted if this field equals the Hold in the request.
 	Hold Hold
 	// Fault explains why the remote node could not execute the request.
 	Fault string

@@ -95,7 +95,7 @@ func (m *model) submit(t *rapid.T) {
 		op.StartDelay = time.Second
 	}
 	if first, ok := m.asked[requestOf(op)]; ok {
-		m.repeat(op, first)
+		m.resubmit(op, first)
 		return
 	}
 	if op.Interval == 0 {
@@ -117,15 +117,15 @@ func (m *model) submit(t *rapid.T) {
 	m.take(out)
 }
 
-// repeat resubmits an earlier request, which is given by its call ID. The operation must
+// resubmit resubmits an earlier request, which is given by its call ID. The operation must
 // not run again. If it has finished, its result must be reported again.
-func (m *model) repeat(op lrmd.Op, first int) {
+func (m *model) resubmit(op lrmd.Op, first int) {
 	call, out, err := m.core.Submit(m.now, op)
 	if call != first || err != nil {
 		m.t.Fatalf("the retried request got call ID %d, want %d: %v", call, first, err)
 	}
 	_, open := m.open[first]
-	if !open && len(out) != 1 && !m.core.superseded(op.Resource, first) {
+	if !open && len(out) != 1 && !m.core.isSuperseded(op.Resource, first) {
 		m.t.Fatalf("retrying a finished request produced %v", out)
 	}
 	for _, o := range out {
@@ -198,16 +198,16 @@ func (m *model) actions() map[string]func(*rapid.T) {
 }
 
 func TestOldestFinishedRequestsAreForgottenFirst(t *testing.T) {
-	r := newRequests(2)
+	r := newRequestTracker(2)
 	op := func(key string) lrmd.Op { return lrmd.Op{Resource: "a", Action: "start", UserData: key} }
 	for i, k := range []string{"1", "2", "3", "4"} {
 		r.accept(op(k), i+1)
 		if k != "1" {
-			r.end(op(k))
+			r.markFinished(op(k))
 		}
 	}
 	for k, want := range map[string]int{"1": 1, "2": 0, "3": 3, "4": 4} {
-		if call, ok := r.call(op(k)); call != want || ok != (want > 0) {
+		if call, ok := r.callID(op(k)); call != want || ok != (want > 0) {
 			t.Errorf("request %s is call %d, %v", k, call, ok)
 		}
 	}

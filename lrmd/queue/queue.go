@@ -26,13 +26,13 @@ type Core struct {
 	timers    timers
 	once      lane
 	recurring lane
-	// Field connecting is a separate concurrency limit for operations that connect to
+	// connecting is a separate concurrency limit for operations that connect to
 	// remote nodes. These operations only wait, and can wait a long time for a dead node,
 	// so they must not count against the limit for agents.
 	connecting lane
 	known      int
 	history    map[Key]lrmd.Result
-	requests   requests
+	requests   requestTracker
 	strays     []string
 	blocked    map[string]int // number of unkillable processes, by resource
 	out        []Output
@@ -59,10 +59,10 @@ type entry struct {
 	heapAt   int           // index in the timer heap, or -1 if there is no timer
 	queuedAt time.Duration
 	waited   time.Duration
-	// The "cancelled" field is set if a recurring operation was canceled during a run. The
-	// "again" field is set if a running operation was replaced by a new one with the same
-	// key. The new operation runs next.
-	cancelled, again bool
+	// cancelled is set if a recurring operation was canceled during a run. replaced is set
+	// if a new operation with the same key arrived during a run; the new operation runs
+	// next.
+	cancelled, replaced bool
 	// If forgotten is set, the result of the current run is not added to the history.
 	forgotten bool
 	// reported is set once the latest result has been sent to the watchers.
@@ -98,7 +98,7 @@ func New(cfg Config) *Core {
 		cfg: cfg, byKey: map[Key]*entry{}, running: map[Run]*entry{},
 		resources: map[string]*resource{}, history: map[Key]lrmd.Result{},
 		blocked:  map[string]int{},
-		requests: newRequests(maxEnded),
+		requests: newRequestTracker(maxEnded),
 		once:     lane{max: cfg.MaxOnce}, recurring: lane{max: cfg.MaxRecurring}, connecting: lane{max: cfg.MaxOps},
 	}
 }
@@ -110,9 +110,9 @@ func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 	if err := check(op); err != nil {
 		return 0, nil, err
 	}
-	if call, ok := c.requests.call(op); ok {
-		c.repeat(op, call)
-		return call, c.take(), nil
+	if call, ok := c.requests.callID(op); ok {
+		c.handleRetry(op, call)
+		return call, c.takeOutputs(), nil
 	}
 	if op.Timeout == 0 {
 		op.Timeout = DefaultTimeout
@@ -134,16 +134,16 @@ func (c *Core) Submit(now time.Duration, op lrmd.Op) (int, []Output, error) {
 		c.add(now, op)
 	}
 	c.dispatch(now)
-	return c.lastCall, c.take(), nil
+	return c.lastCall, c.takeOutputs(), nil
 }
 
-// repeat handles a retried request. If the operation has finished, repeat reports its
+// handleRetry handles a retried request. If the operation has finished, it reports its
 // result again, because the caller may have missed the first report. It does not do so if
 // later operations have superseded the result. For example, if a start request is retried
 // after a promote has run, reporting the start again would hide the result of the promote.
-func (c *Core) repeat(op lrmd.Op, call int) {
+func (c *Core) handleRetry(op lrmd.Op, call int) {
 	if last, ok := c.history[KeyOf(op)]; ok && last.CallID == call {
-		if op.Interval > 0 || !c.superseded(op.Resource, call) {
+		if op.Interval > 0 || !c.isSuperseded(op.Resource, call) {
 			c.emit(Report{last})
 		}
 		return
@@ -153,12 +153,12 @@ func (c *Core) repeat(op lrmd.Op, call int) {
 			return // the operation has not finished yet
 		}
 	}
-	c.emit(Report{cancelled(op, call, lrmd.Result{})})
+	c.emit(Report{canceledResult(op, call, lrmd.Result{})})
 }
 
-// superseded reports whether a one-shot operation on the resource was accepted after the
+// isSuperseded reports whether a one-shot operation on the resource was accepted after the
 // given call.
-func (c *Core) superseded(resource string, call int) bool {
+func (c *Core) isSuperseded(resource string, call int) bool {
 	for k, r := range c.history {
 		if k.Resource == resource && k.Interval == 0 && r.CallID > call {
 			return true
@@ -207,13 +207,13 @@ func (c *Core) track(e *entry) {
 // replace replaces the operation in e with op, which has the same key.
 func (c *Core) replace(now time.Duration, e *entry, op lrmd.Op) {
 	c.emit(Save{Change{Dropped: true, CallID: e.call}})
-	c.emit(Report{cancelled(e.op, e.call, lrmd.Result{})})
-	c.requests.end(e.op)
+	c.emit(Report{canceledResult(e.op, e.call, lrmd.Result{})})
+	c.requests.markFinished(e.op)
 	delete(c.history, KeyOf(op))
 	e.call, e.op, e.reported, e.cancelled = c.lastCall, op, false, false
 	switch e.phase {
 	case running:
-		e.again = true
+		e.replaced = true
 	case queued:
 	case delayed, waiting:
 		c.disarm(e)
@@ -239,7 +239,7 @@ func (c *Core) Cancel(now time.Duration, k Key) (bool, []Output) {
 	}
 	c.cancel(now, e)
 	c.dispatch(now)
-	return true, c.take()
+	return true, c.takeOutputs()
 }
 
 func (c *Core) find(k Key) *entry {
@@ -271,7 +271,7 @@ func (c *Core) cancel(now time.Duration, e *entry) {
 		delete(c.history, KeyOf(e.op))
 	}
 	if e.phase == running {
-		e.cancelled, e.again = true, false
+		e.cancelled, e.replaced = true, false
 		c.emit(Kill{e.run})
 		return
 	}
@@ -287,23 +287,23 @@ func (c *Core) cancel(now time.Duration, e *entry) {
 		c.disarm(e)
 		r.delay = remove(r.delay, e)
 	}
-	c.emit(Report{e.cancellation(res)})
+	c.emit(Report{e.finalCanceledResult(res)})
 	c.drop(e)
 }
 
-// The "cancelled" function returns a copy of r, turned into the final result of a canceled
+// canceledResult returns a copy of r, turned into the final result of a canceled
 // call.
-func cancelled(op lrmd.Op, call int, r lrmd.Result) lrmd.Result {
+func canceledResult(op lrmd.Op, call int, r lrmd.Result) lrmd.Result {
 	r.Op, r.CallID = op, call
 	r.Status, r.ExitCode = lrmd.StatusCancelled, 0
 	return r
 }
 
-// Method cancellation returns the final result for a canceled entry. The result keeps
+// finalCanceledResult returns the final result for a canceled entry. The result keeps
 // the last reported exit code, so that a failed monitor does not appear successful when it
 // is canceled.
-func (e *entry) cancellation(r lrmd.Result) lrmd.Result {
-	r = cancelled(e.op, e.call, r)
+func (e *entry) finalCanceledResult(r lrmd.Result) lrmd.Result {
+	r = canceledResult(e.op, e.call, r)
 	r.ExitCode = e.last.exit
 	return r
 }
@@ -314,17 +314,17 @@ func (e *entry) cancellation(r lrmd.Result) lrmd.Result {
 func (c *Core) Forget(now time.Duration, name string) []Output {
 	names := []string{name}
 	if name == "" {
-		names = c.names()
+		names = c.resourceNames()
 	}
 	for _, n := range names {
 		c.forget(now, n)
 	}
 	c.dispatch(now)
-	return c.take()
+	return c.takeOutputs()
 }
 
-// names returns the sorted names of all resources that have operations or history.
-func (c *Core) names() []string {
+// resourceNames returns the sorted names of all resources that have operations or history.
+func (c *Core) resourceNames() []string {
 	names := slices.Collect(maps.Keys(c.resources))
 	for k := range c.history {
 		names = append(names, k.Resource)
@@ -379,7 +379,7 @@ func (c *Core) Tick(now time.Duration) []Output {
 		c.enqueue(now, e)
 	}
 	c.dispatch(now)
-	return c.take()
+	return c.takeOutputs()
 }
 
 // Next returns the time at which the caller should call [Core.Tick] again.
@@ -402,20 +402,20 @@ func (c *Core) Finished(now time.Duration, run Run, res lrmd.Result) []Output {
 	r := c.resources[e.op.Resource]
 	r.busy = nil
 	res.Op, res.CallID, res.Queued = e.op, e.call, e.waited
-	c.conclude(now, e, res)
+	c.handleResult(now, e, res)
 	c.makeReady(r)
 	c.dispatch(now)
-	return c.take()
+	return c.takeOutputs()
 }
 
-// conclude handles the result of one run of an operation.
-func (c *Core) conclude(now time.Duration, e *entry, res lrmd.Result) {
+// handleResult handles the result of one run of an operation.
+func (c *Core) handleResult(now time.Duration, e *entry, res lrmd.Result) {
 	switch {
 	case e.cancelled:
-		c.emit(Report{e.cancellation(res)})
+		c.emit(Report{e.finalCanceledResult(res)})
 		c.drop(e)
-	case e.again:
-		e.again = false
+	case e.replaced:
+		e.replaced = false
 		c.enqueue(now, e)
 	case e.recurs():
 		c.reportIfChanged(e, res)
@@ -451,7 +451,7 @@ func (c *Core) remember(e *entry, res lrmd.Result) {
 }
 
 func (c *Core) drop(e *entry) {
-	c.requests.end(e.op)
+	c.requests.markFinished(e.op)
 	c.known--
 	invariant.Check(c.known >= 0, "unexpected number of known operations: %d", c.known)
 	if e.recurs() && c.byKey[KeyOf(e.op)] == e {
@@ -539,7 +539,7 @@ func (c *Core) disarm(e *entry) {
 
 func (c *Core) emit(o Output) { c.out = append(c.out, o) }
 
-func (c *Core) take() []Output {
+func (c *Core) takeOutputs() []Output {
 	out := c.out
 	c.out = nil
 	return out

@@ -16,35 +16,37 @@ type request struct {
 	userData string
 }
 
-// The requests type maps each request to its call ID, so that a request that is retried
+// requestTracker maps each request to its call ID, so that a request that is retried
 // after a broken connection runs only once. Requests without a transition key are not
 // tracked.
-type requests struct {
+type requestTracker struct {
 	calls map[request]int
 	ended []request // oldest first; at most max entries
 	max   int
 }
 
-func newRequests(limit int) requests { return requests{calls: map[request]int{}, max: limit} }
+func newRequestTracker(limit int) requestTracker {
+	return requestTracker{calls: map[request]int{}, max: limit}
+}
 
 func requestOf(op lrmd.Op) request { return request{key: KeyOf(op), userData: op.UserData} }
 
-// call returns the call ID that was assigned to a request.
-func (r *requests) call(op lrmd.Op) (int, bool) {
+// callID returns the call ID that was assigned to a request.
+func (r *requestTracker) callID(op lrmd.Op) (int, bool) {
 	call, ok := r.calls[requestOf(op)]
 	return call, ok
 }
 
 // accept records the call ID of a new operation.
-func (r *requests) accept(op lrmd.Op, call int) {
+func (r *requestTracker) accept(op lrmd.Op, call int) {
 	if op.UserData != "" {
 		r.calls[requestOf(op)] = call
 	}
 }
 
-// Method end marks a request as finished. The oldest finished requests are dropped
+// markFinished marks a request as finished. The oldest finished requests are dropped
 // when there are too many.
-func (r *requests) end(op lrmd.Op) {
+func (r *requestTracker) markFinished(op lrmd.Op) {
 	q := requestOf(op)
 	if _, ok := r.calls[q]; !ok {
 		return

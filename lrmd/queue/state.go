@@ -28,15 +28,15 @@ func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 		c.history[KeyOf(r.Op)] = r
 		if r.Op.Interval == 0 {
 			c.requests.accept(r.Op, r.CallID)
-			c.requests.end(r.Op)
+			c.requests.markFinished(r.Op)
 		}
 	}
 	for _, p := range s.Once {
 		c.lastCall = max(c.lastCall, p.CallID)
-		res := lost(p, wall)
+		res := lostResult(p, wall)
 		c.history[KeyOf(p.Op)] = res
 		c.requests.accept(p.Op, p.CallID)
-		c.requests.end(p.Op)
+		c.requests.markFinished(p.Op)
 		c.emit(Save{Change{Result: &res, CallID: p.CallID}})
 		c.emit(Report{res})
 	}
@@ -54,10 +54,10 @@ func (c *Core) Restore(now time.Duration, wall time.Time, s Saved) []Output {
 		c.enqueue(now, e)
 	}
 	c.dispatch(now)
-	return c.take()
+	return c.takeOutputs()
 }
 
-func lost(p Pending, wall time.Time) lrmd.Result {
+func lostResult(p Pending, wall time.Time) lrmd.Result {
 	return lrmd.Result{
 		Op: p.Op, CallID: p.CallID, ExitCode: 1, Status: lrmd.StatusError,
 		ExitReason: LostReason, Started: wall, Ended: wall, Lost: true,
@@ -70,12 +70,12 @@ func lost(p Pending, wall time.Time) lrmd.Result {
 func (c *Core) End(wall time.Time) []Output {
 	for _, e := range c.entries() {
 		if e.recurs() || e.cancelled {
-			c.emit(Report{cancelled(e.op, e.call, lrmd.Result{})})
+			c.emit(Report{canceledResult(e.op, e.call, lrmd.Result{})})
 		} else {
-			c.emit(Report{lost(Pending{CallID: e.call, Op: e.op}, wall)})
+			c.emit(Report{lostResult(Pending{CallID: e.call, Op: e.op}, wall)})
 		}
 	}
-	return c.take()
+	return c.takeOutputs()
 }
 
 // Snapshot returns the current results and operations, ordered by call ID.
@@ -120,7 +120,7 @@ func (c *Core) Saved() Saved {
 	return s
 }
 
-// The Left method returns the state to pass to the next executor after a clean shutdown.
+// Left returns the state to pass to the next executor after a clean shutdown.
 func (c *Core) Left() Saved { return c.Saved().WithoutResults() }
 
 // WithoutResults returns a state without any results, so that all resources are probed
@@ -186,7 +186,7 @@ func (c *Core) String() string {
 		if e.cancelled {
 			b.WriteString(" cancelled")
 		}
-		if e.again {
+		if e.replaced {
 			b.WriteString(" again")
 		}
 		b.WriteByte('\n')

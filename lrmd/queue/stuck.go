@@ -57,14 +57,14 @@ func (c *Core) Unblock(now time.Duration, name string) []Output {
 		c.makeReady(r)
 	}
 	c.dispatch(now)
-	return c.take()
+	return c.takeOutputs()
 }
 
 // expire fails an operation that timed out while its resource was blocked.
 func (c *Core) expire(now time.Duration, e *entry) {
 	r := c.resources[e.op.Resource]
 	r.queue = remove(r.queue, e)
-	c.conclude(now, e, lrmd.Result{
+	c.handleResult(now, e, lrmd.Result{
 		Op:         e.op,
 		CallID:     e.call,
 		ExitCode:   outcome.GenericError,

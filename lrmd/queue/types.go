@@ -64,8 +64,7 @@ type Save struct{ Change Change }
 
 // A Change is an update to the state that survives a crash of the executor.
 type Change struct {
-	// The Accepted field holds a newly accepted operation, and the CallID field holds that
-	// operation's call ID.
+	// Accepted is a newly accepted operation, and CallID is its call ID.
 	Accepted *lrmd.Op
 	CallID   int
 	// Result is a result to add to the history.
@@ -86,7 +85,7 @@ type Saved struct {
 	LastCall  int
 	Results   []lrmd.Result
 	Recurring []Pending
-	// The Once field lists the one-shot operations that were accepted but have no result
+	// Once lists the one-shot operations that were accepted but have no result
 	// yet.
 	Once []Pending
 	// Strays lists the resources whose state is unknown; see [lrmd.Snapshot].

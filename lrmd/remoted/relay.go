@@ -23,10 +23,10 @@ const (
 	maxTools = 100
 )
 
-// Method relay forwards connections from local tools to a service on the attached
+// relayTools forwards connections from local tools to a service on the attached
 // cluster node. The cluster node attributes all these connections to this remote node,
 // whichever local user made them.
-func (m *machine) relay(ctx context.Context, socket net.Listener, to link.Service) {
+func (m *machine) relayTools(ctx context.Context, socket net.Listener, to link.Service) {
 	var tools errgroup.Group
 	tools.SetLimit(maxTools)
 	defer context.AfterFunc(ctx, func() { socket.Close() })()
@@ -37,14 +37,14 @@ func (m *machine) relay(ctx context.Context, socket net.Listener, to link.Servic
 			continue
 		}
 		tools.Go(func() error {
-			m.pass(ctx, tool, to)
+			m.relayConn(ctx, tool, to)
 			return nil
 		})
 	}
 	_ = tools.Wait()
 }
 
-func (m *machine) pass(ctx context.Context, tool net.Conn, to link.Service) {
+func (m *machine) relayConn(ctx context.Context, tool net.Conn, to link.Service) {
 	defer tool.Close()
 	defer context.AfterFunc(ctx, func() { tool.Close() })()
 	if hold, _, _ := m.door.State(); hold == (link.Hold{}) {
@@ -52,7 +52,7 @@ func (m *machine) pass(ctx context.Context, tool net.Conn, to link.Service) {
 	}
 	soon, cancel := context.WithTimeout(ctx, reattachTimeout)
 	defer cancel()
-	s, err := m.session(soon)
+	s, err := m.waitForSession(soon)
 	if err != nil {
 		return
 	}

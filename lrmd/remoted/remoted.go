@@ -73,7 +73,11 @@ func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
 	defer end()
 	m := &machine{env: env}
 	m.door = link.NewDoor(link.DoorConfig{
-		Files: link.FilesOf(env.Paths, os.Getenv), HoldFile: env.Paths.RemoteHold(), Take: m.take, Released: func() { m.forget(life) }, Log: env.Log,
+		Files:    link.FilesOf(env.Paths, os.Getenv),
+		HoldFile: env.Paths.RemoteHold(),
+		Take:     m.onStream,
+		Released: func() { m.clearHistory(life) },
+		Log:      env.Log,
 	})
 	programs := classes.Config{Paths: env.Paths, Env: os.Environ(), Clock: env.Clock, Log: env.Log}
 	var err error
@@ -90,7 +94,7 @@ func Run(ctx context.Context, env *daemon.Env, lis net.Listener) error {
 	var wg sync.WaitGroup
 	wg.Go(func() { m.door.Serve(life, lis) })
 	for service, socket := range sockets {
-		wg.Go(func() { m.relay(life, socket, service) })
+		wg.Go(func() { m.relayTools(life, socket, service) })
 	}
 	env.SetHealth(m.executor.Healthy)
 	env.Log.Info("waiting for the cluster", "address", lis.Addr().String())
@@ -109,7 +113,7 @@ type machine struct {
 	tunnel   *ipc.Tunnel
 }
 
-func (m *machine) take(s link.Service, stream net.Conn) {
+func (m *machine) onStream(s link.Service, stream net.Conn) {
 	if s != link.Executor {
 		stream.Close()
 		return
@@ -117,13 +121,13 @@ func (m *machine) take(s link.Service, stream net.Conn) {
 	m.tunnel.Take(stream)
 }
 
-// Method forget deletes the operation history, so that all resources are probed when a
+// clearHistory deletes the operation history, so that all resources are probed when a
 // cluster node next attaches. The probes are needed because an administrator may start or
 // stop resources before then.
 //
 // The executor still remembers which resources may be running, so that a fenced node is
 // not unfenced too early.
-func (m *machine) forget(ctx context.Context) {
+func (m *machine) clearHistory(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, closeGrace)
 	defer cancel()
 	if err := m.executor.Release(ctx); err != nil {
@@ -138,12 +142,12 @@ func (m *machine) awaitCluster(ctx context.Context, req agents.Request) error {
 	if req.Interval == 0 {
 		return nil
 	}
-	_, err := m.session(ctx)
+	_, err := m.waitForSession(ctx)
 	return err
 }
 
-// session waits until a cluster node is attached and returns its session.
-func (m *machine) session(ctx context.Context) (*link.Session, error) {
+// waitForSession waits until a cluster node is attached and returns its session.
+func (m *machine) waitForSession(ctx context.Context) (*link.Session, error) {
 	for ctx.Err() == nil {
 		_, s, changed := m.door.State()
 		if s != nil {

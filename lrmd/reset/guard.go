@@ -64,15 +64,15 @@ type Guard struct {
 func (g *Guard) Feed(timeout time.Duration) (string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	was := g.claims[byQuorum]
-	err := g.feedLocked(byQuorum, timeout, g.Clock.Now())
+	was := g.claims[controllerUser]
+	err := g.feedLocked(controllerUser, timeout, g.Clock.Now())
 	if err != nil {
-		g.claims[byQuorum] = claim{} // drop the rejected timeout, so that SBD can still use the watchdog
+		g.claims[controllerUser] = claim{} // drop the rejected timeout, so that SBD can still use the watchdog
 	}
-	if errors.Is(err, syscall.EBUSY) && g.sbdRuns() {
+	if errors.Is(err, syscall.EBUSY) && g.isSBDRunning() {
 		err = errors.New("the sbd daemon is using the watchdog: unset stonith-watchdog-timeout, or move SBD_DEVICE to /etc/default/quorate")
 	}
-	if g.watcher != nil && g.claims[byQuorum].timeout != was.timeout {
+	if g.watcher != nil && g.claims[controllerUser].timeout != was.timeout {
 		err = errors.Join(err, g.saveLocked())
 	}
 	return g.name, err
@@ -80,7 +80,7 @@ func (g *Guard) Feed(timeout time.Duration) (string, error) {
 
 func (g *Guard) feedLocked(who int, timeout, now time.Duration) (err error) {
 	g.claims[who] = claim{timeout, now + timeout}
-	if timeout, ok := g.claims.feeding(now); ok {
+	if timeout, ok := g.claims.timeoutToFeed(now); ok {
 		g.name, err = g.Watchdog(timeout)
 	}
 	return err
@@ -92,7 +92,7 @@ func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	switch {
-	case g.watcher == nil && g.sbdRuns():
+	case g.watcher == nil && g.isSBDRunning():
 		return "sbd", nil
 	case g.watcher == nil:
 		return "", nil
@@ -104,14 +104,14 @@ func (g *Guard) Vouch(s lrmd.Standing) (watcher string, err error) {
 	return "lrmd", errors.Join(err, g.applyLocked(s.Sound))
 }
 
-func (g *Guard) sbdRuns() bool {
+func (g *Guard) isSBDRunning() bool {
 	pid, _ := os.ReadFile(g.Paths.Abs("/run/sbd.pid")) // if this fails, so does the next read
 	name, _ := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/comm")
 	return string(name) == "sbd\n"
 }
 
 func (g *Guard) saveLocked() error {
-	text, _ := json.Marshal(savedState{g.settings, g.watcher.Timeouts(), g.claims[byQuorum].timeout}) // cannot fail for strings and numbers
+	text, _ := json.Marshal(savedState{g.settings, g.watcher.Timeouts(), g.claims[controllerUser].timeout}) // cannot fail for strings and numbers
 	err := atomicfile.WriteFile(g.Paths.Abs(stateFile), text, 0o600)
 	g.reliedOn = g.reliedOn || err == nil
 	return err
@@ -123,7 +123,7 @@ func (g *Guard) saveLocked() error {
 // The returned function stops the monitoring. The watchdog then stays armed, unless the
 // controller has left the cluster.
 func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)) (stop func(), err error) {
-	s, err := g.prepare(v)
+	s, err := g.createWatcher(v)
 	if err != nil || len(s.Devices) == 0 {
 		return func() {}, err
 	}
@@ -138,7 +138,7 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 	}
 	for began, ready := g.Clock.Now(), false; !ready; {
 		if err = g.step(ctx, turns, tick); err == nil {
-			ready, err = g.ready(began, waiting)
+			ready, err = g.checkStartup(began, waiting)
 		}
 		if err != nil {
 			stop()
@@ -154,9 +154,9 @@ func (g *Guard) Watch(ctx context.Context, v sbd.Variables, waiting func(string)
 	return stop, nil
 }
 
-// Method prepare creates the SBD watcher. After an executor restart, it uses the saved
+// createWatcher creates the SBD watcher. After an executor restart, it uses the saved
 // settings instead of those in v if the cluster still relies on the previous watcher.
-func (g *Guard) prepare(v sbd.Variables) (sbd.Settings, error) {
+func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var d savedState
@@ -167,7 +167,7 @@ func (g *Guard) prepare(v sbd.Variables) (sbd.Settings, error) {
 	case !errors.Is(err, fs.ErrNotExist) && len(v.Devices()) > 0:
 	case len(v.Devices()) == 0:
 		return d.Settings, nil
-	case g.sbdRuns():
+	case g.isSBDRunning():
 		g.Log.Warn("sbd is still running and keeps monitoring the disks", "remedy", "systemctl restart corosync")
 		return d.Settings, nil
 	default:
@@ -185,17 +185,17 @@ func (g *Guard) prepare(v sbd.Variables) (sbd.Settings, error) {
 		g.watcher.Resume(d.Timeouts)
 		// Treat both watchdog deadlines (the controller's and the SBD watcher's) as
 		// expired, so that restarting the executor cannot postpone a reset.
-		g.claims = claims{byQuorum: {timeout: d.ByQuorum}, byDisks: {timeout: d.Timeouts.Watchdog}}
+		g.claims = claims{controllerUser: {timeout: d.ByQuorum}, sbdUser: {timeout: d.Timeouts.Watchdog}}
 	}
 	return d.Settings, nil
 }
 
-func (g *Guard) ready(began time.Duration, waiting func(string)) (bool, error) {
+func (g *Guard) checkStartup(began time.Duration, waiting func(string)) (bool, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	now, t := g.Clock.Now(), g.watcher.Timeouts()
 	switch faults := g.watcher.Faults(now); {
-	case g.claims[byDisks].timeout > 0:
+	case g.claims[sbdUser].timeout > 0:
 		waiting("watching the SBD disks")
 		return true, nil
 	case faults == nil:
@@ -242,7 +242,7 @@ func (g *Guard) applyLocked(healthy bool) error {
 		g.Log.Error("self-fencing this machine now", "how", o.End.String(), "why", o.Why)
 		return g.End(o.End)
 	case o.Feed > 0:
-		return g.feedLocked(byDisks, o.Feed, now)
+		return g.feedLocked(sbdUser, o.Feed, now)
 	}
 	return nil
 }
@@ -252,9 +252,10 @@ func (g *Guard) release() {
 	defer g.mu.Unlock()
 	g.watcher = nil
 	if g.reliedOn {
-		g.Log.Warn("the node has not left the cluster; the watchdog will reset it unless lrmd restarts", "within", g.claims[byDisks].timeout)
+		g.Log.Warn("the node has not left the cluster; the watchdog will reset it unless lrmd restarts",
+			"within", g.claims[sbdUser].timeout)
 	} else if g.name != "" {
-		if err := g.feedLocked(byDisks, 0, g.Clock.Now()); err != nil {
+		if err := g.feedLocked(sbdUser, 0, g.Clock.Now()); err != nil {
 			g.Log.Error("cannot disarm the watchdog", "error", err.Error())
 		}
 	}

@@ -72,10 +72,10 @@ func (m *machine) start() error {
 	return err
 }
 
-// Method after advances the fake clock by d. Twice per simulated second, it calls the
+// advance advances the fake clock by d. Twice per simulated second, it calls the
 // given functions, which play the controller. It then checks whether and how the machine
 // was reset.
-func (m *machine) after(d time.Duration, ended any, controller ...func()) {
+func (m *machine) advance(d time.Duration, ended any, controller ...func()) {
 	m.t.Helper()
 	for range d / (500 * time.Millisecond) {
 		for _, f := range controller {
@@ -97,7 +97,7 @@ func TestWatchdogStaysArmedUntilControllerLeavesCluster(t *testing.T) {
 			m.vouch()
 			m.Vouch(lrmd.Standing{Left: left})
 			m.stop()
-			m.after(5*time.Second, ended)
+			m.advance(5*time.Second, ended)
 		})
 	}
 }
@@ -110,31 +110,31 @@ func TestRestartedExecutorActsOnPendingPoisonPill(t *testing.T) {
 		go func() {
 			sent <- disks.Send(m.t.Context(), clock.Runtime(), sbd.Settings{Devices: []string{m.disk()}}, "one", sbd.Off)
 		}()
-		m.after(time.Second, nil)
+		m.advance(time.Second, nil)
 		m.must(m.start())
-		m.after(time.Second, "off")
+		m.advance(time.Second, "off")
 		m.must(<-sent)
 	})
 }
 
 func TestExecutorRestartDoesNotPostponeWatchdogReset(t *testing.T) {
 	onMachine(t, func(m *machine) {
-		m.after(20*time.Second, nil, m.feed)
+		m.advance(20*time.Second, nil, m.feed)
 		m.Feed(0)
-		m.after(20*time.Second, nil)
+		m.advance(20*time.Second, nil)
 		m.feed()
-		m.after(2*time.Second, nil)
+		m.advance(2*time.Second, nil)
 		m.stop()
 		m.must(m.start())
-		m.after(2*time.Second, "watchdog")
+		m.advance(2*time.Second, "watchdog")
 	})
 }
 
 func TestOnlyHealthyNodeSurvivesDiskLoss(t *testing.T) {
 	onMachine(t, func(m *machine) {
 		m.must(os.Remove(m.disk()))
-		m.after(20*time.Second, nil, m.feed, m.vouch)
-		m.after(5*time.Second, "reset", func() { m.Feed(time.Minute) })
+		m.advance(20*time.Second, nil, m.feed, m.vouch)
+		m.advance(5*time.Second, "reset", func() { m.Feed(time.Minute) })
 	})
 }
 
@@ -145,6 +145,6 @@ func TestWatchdogStaysDisarmedWhenDisksAreMissing(t *testing.T) {
 		if err := m.start(); err == nil || !strings.Contains(err.Error(), "/disk: no such file") {
 			t.Error(err)
 		}
-		m.after(10*time.Second, nil)
+		m.advance(10*time.Second, nil)
 	})
 }

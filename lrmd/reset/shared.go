@@ -10,8 +10,8 @@ import (
 
 // The two users of the watchdog: the controller and the SBD disk watcher.
 const (
-	byQuorum = iota
-	byDisks
+	controllerUser = iota
+	sbdUser
 )
 
 // A claim is the deadline of one of the watchdog's two users. The machine must be reset at
@@ -20,15 +20,15 @@ type claim struct{ timeout, deadline time.Duration }
 
 type claims [2]claim
 
-// Method feeding returns the timeout to set on the watchdog device, or 0 to disarm it.
+// timeoutToFeed returns the timeout to set on the watchdog device, or 0 to disarm it.
 // It also reports whether feeding is allowed now. Feeding is not allowed if it would delay
 // the reset past a deadline.
 //
 // If both the controller and the SBD watcher have a claim, the device gets one second less
 // than the shorter timeout. That margin is needed because the two renew their claims at
 // different times.
-func (c claims) feeding(now time.Duration) (time.Duration, bool) {
-	a, b := c[byQuorum].timeout, c[byDisks].timeout
+func (c claims) timeoutToFeed(now time.Duration) (time.Duration, bool) {
+	a, b := c[controllerUser].timeout, c[sbdUser].timeout
 	timeout := max(a, b)
 	if a > 0 && b > 0 {
 		timeout = max(min(a, b)-time.Second, time.Second)

@@ -86,7 +86,8 @@ func (w *Watchdog) feedTimerLocked(timeout time.Duration) error {
 		return nil
 	}
 	var caps [2]unix.CapUserData
-	if err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &caps[0]); err != nil || caps[0].Effective&(1<<unix.CAP_SYS_BOOT) == 0 {
+	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &caps[0])
+	if err != nil || caps[0].Effective&(1<<unix.CAP_SYS_BOOT) == 0 {
 		return errors.New("the software watchdog cannot reboot this machine: the executor lacks CAP_SYS_BOOT")
 	}
 	w.timer = w.Clock.AfterFunc(timeout, func() { _ = w.End(sbd.Reset) }) // there is no fallback if this fails

@@ -15,7 +15,7 @@ import (
 func (e *Executor) Execute(ctx context.Context, op lrmd.Op) (int, error) {
 	var call int
 	var err error
-	derr := e.do(ctx, func() {
+	derr := e.runInLoop(ctx, func() {
 		if e.closing {
 			err = lrmd.ErrClosed
 			return
@@ -33,7 +33,7 @@ func (e *Executor) Execute(ctx context.Context, op lrmd.Op) (int, error) {
 // Cancel implements [lrmd.Executor].
 func (e *Executor) Cancel(ctx context.Context, resource, action string, interval time.Duration) (bool, error) {
 	var known bool
-	err := e.do(ctx, func() {
+	err := e.runInLoop(ctx, func() {
 		var out []queue.Output
 		known, out = e.core.Cancel(e.cfg.Clock.Now(), queue.Key{Resource: resource, Action: action, Interval: interval})
 		e.apply(out)
@@ -43,13 +43,13 @@ func (e *Executor) Cancel(ctx context.Context, resource, action string, interval
 
 // Forget implements [lrmd.Executor].
 func (e *Executor) Forget(ctx context.Context, resource string) error {
-	return e.do(ctx, func() { e.apply(e.core.Forget(e.cfg.Clock.Now(), resource)) })
+	return e.runInLoop(ctx, func() { e.apply(e.core.Forget(e.cfg.Clock.Now(), resource)) })
 }
 
 // Watch implements [lrmd.Executor].
 func (e *Executor) Watch(ctx context.Context) (lrmd.Watch, error) {
 	w := &watch{e: e, results: make(chan lrmd.Result, maxResults)}
-	err := e.do(ctx, func() {
+	err := e.runInLoop(ctx, func() {
 		w.snap = e.core.Snapshot()
 		w.snap.Boot = e.boot
 		e.watches[w] = struct{}{}
@@ -81,7 +81,7 @@ func (e *Executor) Classes(ctx context.Context) ([]string, error) {
 }
 
 // Healthy returns an error if the event loop does not respond.
-func (e *Executor) Healthy(ctx context.Context) error { return e.do(ctx, func() {}) }
+func (e *Executor) Healthy(ctx context.Context) error { return e.runInLoop(ctx, func() {}) }
 
 // Close stops the executor. Running operations get the configured grace period and are
 // then killed and reported as lost. The next executor starts without any operation

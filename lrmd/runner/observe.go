@@ -53,18 +53,18 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	return m
 }
 
-// actions lists the allowed values of the action label. Any other action is counted as
+// knownActions lists the allowed values of the action label. Any other action is counted as
 // "other".
-var actions = map[string]bool{
+var knownActions = map[string]bool{
 	"start": true, "stop": true, "monitor": true, "promote": true, "demote": true, "notify": true,
 	"migrate_to": true, "migrate_from": true, "reload": true, "reload-agent": true, "validate-all": true,
 }
 
-// done records the metrics for a finished run. The class comes from the CIB and can be
+// observeRun records the metrics for a finished run. The class comes from the CIB and can be
 // any string, so an unknown class is counted as "other".
-func (m *metrics) done(table *classes.Table, op lrmd.Op, r agents.Result, took time.Duration) {
+func (m *metrics) observeRun(table *classes.Table, op lrmd.Op, r agents.Result, took time.Duration) {
 	class, action := op.Agent.Class, op.Action
-	if !actions[action] {
+	if !knownActions[action] {
 		action = "other"
 	}
 	if _, err := table.Class(class); err != nil {
@@ -98,8 +98,8 @@ func (e *Executor) logEnd(s queue.Start, r agents.Result, took time.Duration, ch
 	switch {
 	case r.Stuck:
 		e.cfg.Log.Error("agent cannot be killed", attrs...)
-	case changed && !good(s.Op, r):
-		e.cfg.Log.Warn("operation failed", append(attrs, "output", tail(output(r), maxLogged))...)
+	case changed && !looksHealthy(s.Op, r):
+		e.cfg.Log.Warn("operation failed", append(attrs, "output", tail(combinedOutput(r), maxLogged))...)
 	case s.Op.Interval == 0:
 		e.cfg.Log.Info("finished", attrs...)
 	default:
@@ -110,10 +110,10 @@ func (e *Executor) logEnd(s queue.Start, r agents.Result, took time.Duration, ch
 // maxLogged is the maximum number of bytes of agent output in a log message.
 const maxLogged = 1024
 
-// good reports whether a result looks healthy. For a probe, both "running" and "not
+// looksHealthy reports whether a result looks healthy. For a probe, both "running" and "not
 // running" count as healthy, because the executor does not know which state the cluster
 // expects.
-func good(op lrmd.Op, r agents.Result) bool {
+func looksHealthy(op lrmd.Op, r agents.Result) bool {
 	switch {
 	case r.Status == agents.StatusCancelled:
 		return true
@@ -134,13 +134,13 @@ func good(op lrmd.Op, r agents.Result) bool {
 // resultOf converts an agent's result to an operation result.
 func resultOf(r agents.Result) lrmd.Result {
 	return lrmd.Result{
-		ExitCode: r.Exit, Status: r.Status, ExitReason: r.Reason, Output: output(r), Started: r.Started, Ended: r.Ended,
+		ExitCode: r.Exit, Status: r.Status, ExitReason: r.Reason, Output: combinedOutput(r), Started: r.Started, Ended: r.Ended,
 	}
 }
 
-// output returns an agent's standard output followed by its standard error, truncated to
+// combinedOutput returns an agent's standard output followed by its standard error, truncated to
 // the last MaxOutput bytes.
-func output(r agents.Result) string {
+func combinedOutput(r agents.Result) string {
 	b := r.Stdout
 	if len(b) > MaxOutput {
 		b = b[len(b)-MaxOutput:]

@@ -26,9 +26,9 @@ func kernelBoot() string {
 	return strings.TrimSpace(string(b))
 }
 
-// Method mark returns the environment entry that tags an executor's child processes.
+// envMark returns the environment entry that tags an executor's child processes.
 // The argument identifies the executor process (see Boot in [lrmd.Snapshot]).
-func (e *Executor) mark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
+func (e *Executor) envMark(boot string) string { return "QUORATE_EXECUTOR=" + boot }
 
 // killLeftOvers kills the agents that a crashed executor left running, including agents
 // that had been started but not yet recorded in the journal. It does not kill services
@@ -37,7 +37,7 @@ func (e *Executor) killLeftOvers(old journal.State) {
 	if old.Boot == "" {
 		return
 	}
-	left := slices.Concat(old.Running, exec.FindMarked(e.mark(old.Boot), func(args, env []string) bool {
+	left := slices.Concat(old.Running, exec.FindMarked(e.envMark(old.Boot), func(args, env []string) bool {
 		return isFencing(args, env) || isAgentOfAny(slices.Concat(old.Once, old.Recurring), args, env)
 	}))
 	slices.SortFunc(left, func(a, b agents.Process) int { return cmp.Compare(a.PID, b.PID) })

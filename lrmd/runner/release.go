@@ -9,7 +9,7 @@ import "context"
 // may still be running. Snapshots list each such resource in the Strays field until the
 // resource has a new result or the machine reboots.
 func (e *Executor) Release(ctx context.Context) error {
-	return e.do(ctx, func() {
+	return e.runInLoop(ctx, func() {
 		out := e.core.Release(e.cfg.Clock.Now())
 		e.rewrite()
 		e.apply(out)

@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/lrmd/conformance"
 )
 
-func TestReleasedExecutorRemembersWhichResourcesMayBeRunning(t *testing.T) {
+func TestReleaseRemembersPossiblyRunningResources(t *testing.T) {
 	d := conformance.NewDouble()
 	d.Answer("start", agents.Result{})
 	d.Answer("stop", agents.Result{})

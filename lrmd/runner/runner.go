@@ -134,13 +134,13 @@ func (e *Executor) loop() {
 			break
 		}
 	}
-	e.end()
+	e.shutDown()
 }
 
-// end sends the final report for every remaining operation and removes all results from
+// shutDown sends the final report for every remaining operation and removes all results from
 // the journal. An administrator may start or stop resources before the next executor
 // starts, so the resources must be probed again.
-func (e *Executor) end() {
+func (e *Executor) shutDown() {
 	for _, o := range e.core.End(e.cfg.Clock.Wall()) {
 		if r, ok := o.(queue.Report); ok {
 			e.report(r.Result)
@@ -170,8 +170,8 @@ func (e *Executor) arm(t clock.ChanTimer) {
 	t.Reset(d)
 }
 
-// do runs f on the event loop and waits for it to return.
-func (e *Executor) do(ctx context.Context, f func()) error {
+// runInLoop runs f on the event loop and waits for it to return.
+func (e *Executor) runInLoop(ctx context.Context, f func()) error {
 	ran := make(chan struct{})
 	select {
 	case e.events <- func() { f(); close(ran) }:
@@ -206,7 +206,7 @@ func (e *Executor) apply(out []queue.Output) {
 		}
 	}
 	if saves {
-		e.saved(failed)
+		e.afterJournalWrite(failed)
 	}
 	for _, o := range out {
 		switch o := o.(type) {
@@ -229,10 +229,10 @@ func (e *Executor) state() journal.State {
 	return journal.State{Boot: e.boot, Kernel: e.kernel, Saved: e.core.Saved(), Running: e.stuckProcesses()}
 }
 
-// Method saved is called after each write to the journal. It rewrites the journal if
+// afterJournalWrite is called after each write to the journal. It rewrites the journal if
 // the write failed or the file is large. The executor keeps working even if the journal
 // cannot be written, because an unrecorded operation is better than a refused one.
-func (e *Executor) saved(err error) {
+func (e *Executor) afterJournalWrite(err error) {
 	if err != nil || e.journal.Grown() {
 		e.rewrite()
 	}
@@ -266,7 +266,7 @@ func (e *Executor) start(s queue.Start) {
 	}
 	e.runs.Go(func() {
 		res, took := e.run(ctx, s)
-		e.post(func() { e.finished(s, res, took) })
+		e.post(func() { e.onRunFinished(s, res, took) })
 		cancel()
 	})
 }
@@ -280,7 +280,7 @@ func (e *Executor) run(ctx context.Context, s queue.Start) (agents.Result, time.
 	} else if err := certificate.Check(s.Op); err != nil {
 		res = agents.Failed(agents.GenericError, agents.StatusError, "%v", err)
 	} else {
-		res = c.Run(ctx, e.request(s))
+		res = c.Run(ctx, e.buildRequest(s))
 	}
 	took := e.cfg.Clock.Now() - began
 	if res.Started.IsZero() {
@@ -292,31 +292,31 @@ func (e *Executor) run(ctx context.Context, s queue.Start) (agents.Result, time.
 	return res, took
 }
 
-// request builds the request that is passed to the agent class for a run.
-func (e *Executor) request(s queue.Start) agents.Request {
+// buildRequest builds the request that is passed to the agent class for a run.
+func (e *Executor) buildRequest(s queue.Start) agents.Request {
 	return agents.Request{
 		Provider: s.Op.Agent.Provider, Type: s.Op.Agent.Type, Instance: s.Op.Resource,
 		Action: s.Op.Action, Interval: s.Op.Interval, Timeout: s.Op.Timeout,
-		Params: s.Op.Params, Env: []string{e.mark(e.boot)},
+		Params: s.Op.Params, Env: []string{e.envMark(e.boot)},
 		Started: func(p agents.Process) {
 			e.post(func() {
 				e.procs[s.Run] = p
-				e.saved(e.journal.Started(s.Run, p))
+				e.afterJournalWrite(e.journal.Started(s.Run, p))
 			})
 		},
 	}
 }
 
-func (e *Executor) finished(s queue.Start, r agents.Result, took time.Duration) {
+func (e *Executor) onRunFinished(s queue.Start, r agents.Result, took time.Duration) {
 	delete(e.cancels, s.Run)
 	p, started := e.procs[s.Run]
 	delete(e.procs, s.Run)
 	if r.Stuck {
 		e.stuck = append(e.stuck, stuckAgent{process: p})
 	} else if started {
-		e.saved(e.journal.Ended(s.Run))
+		e.afterJournalWrite(e.journal.Ended(s.Run))
 	}
-	e.metrics.done(e.cfg.Classes, s.Op, r, took)
+	e.metrics.observeRun(e.cfg.Classes, s.Op, r, took)
 	if e.closing && r.Status == agents.StatusCancelled {
 		e.logEnd(s, r, took, true)
 		return // Close killed the agent; the operation will be reported as lost

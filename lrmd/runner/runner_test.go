@@ -186,10 +186,10 @@ func TestCleanShutdownEndsOperationsAndClearsHistory(t *testing.T) {
 	})
 }
 
-// The "hanging" constant is the script of a test agent that hangs in every action except
-// monitor. Before it hangs, it writes three PIDs to a FIFO: its own, its child's, and that
-// of a service that it starts in a separate session.
-const hanging = `#!/bin/sh
+// hangingAgent is the script of a test agent that hangs in every action except monitor. Before it
+// hangs, it writes three PIDs to a FIFO: its own, its child's, and that of a service that it
+// starts in a separate session.
+const hangingAgent = `#!/bin/sh
 [ "$1" = monitor ] && exit 0
 trap '' TERM
 sleep 1000 & child=$!
@@ -252,7 +252,7 @@ func TestAgentsOfCrashedExecutorAreKilled(t *testing.T) {
 			if err := os.MkdirAll(filepath.Join(agentDir, "test"), 0o700); err != nil {
 				t.Fatal(err)
 			}
-			if err := os.WriteFile(filepath.Join(agentDir, "test", "Hang"), []byte(hanging), 0o700); err != nil {
+			if err := os.WriteFile(filepath.Join(agentDir, "test", "Hang"), []byte(hangingAgent), 0o700); err != nil {
 				t.Fatal(err)
 			}
 			cfg := config(t, ocf.New(ocf.Config{Dirs: []string{agentDir}, Env: os.Environ()}))

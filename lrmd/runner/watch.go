@@ -37,7 +37,7 @@ func (w *watch) Next(ctx context.Context) (lrmd.Result, error) {
 
 // Close implements [lrmd.Watch].
 func (w *watch) Close() error {
-	err := w.e.do(context.Background(), func() {
+	err := w.e.runInLoop(context.Background(), func() {
 		delete(w.e.watches, w)
 		w.end(lrmd.ErrClosed)
 	})

@@ -46,7 +46,13 @@ func New(e lrmd.Executor, p Power, log *slog.Logger) *ipc.Server {
 // fence agents nor alert agents.
 func NewRemote(e lrmd.Executor, log *slog.Logger) *ipc.Server {
 	methods := Methods()
-	for _, m := range []string{lrmdv1.Executor_Fence_FullMethodName, lrmdv1.Executor_Reset_FullMethodName, lrmdv1.Executor_Alert_FullMethodName, lrmdv1.Executor_Feed_FullMethodName, lrmdv1.Executor_Vouch_FullMethodName} {
+	for _, m := range []string{
+		lrmdv1.Executor_Fence_FullMethodName,
+		lrmdv1.Executor_Reset_FullMethodName,
+		lrmdv1.Executor_Alert_FullMethodName,
+		lrmdv1.Executor_Feed_FullMethodName,
+		lrmdv1.Executor_Vouch_FullMethodName,
+	} {
 		delete(methods, m)
 	}
 	s := ipc.NewServer(methods, wire.Errors(), log)

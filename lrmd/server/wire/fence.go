@@ -25,7 +25,12 @@ func FromFenceCall(c fence.Call) *lrmdv1.FenceRequest {
 // ToFenceCall is the inverse of [FromFenceCall].
 func ToFenceCall(r *lrmdv1.FenceRequest) fence.Call {
 	return fence.Call{
-		Device: r.GetDevice(), Agent: r.GetAgent(), Params: r.GetParams(), Action: r.GetAction(), Target: r.GetTarget(), NodeID: r.GetNodeId(),
+		Device:  r.GetDevice(),
+		Agent:   r.GetAgent(),
+		Params:  r.GetParams(),
+		Action:  r.GetAction(),
+		Target:  r.GetTarget(),
+		NodeID:  r.GetNodeId(),
 		Timeout: r.GetTimeout().AsDuration(),
 	}
 }
@@ -39,5 +44,9 @@ func FromFencing(r agents.Result, hosts []string) *lrmdv1.FenceResponse {
 
 // ToFencing is the inverse of [FromFencing].
 func ToFencing(r *lrmdv1.FenceResponse) (agents.Result, []string) {
-	return agents.Result{Exit: agents.ExitCode(r.GetExitCode()), Status: agents.Status(r.GetStatus()), Reason: r.GetExitReason()}, r.GetHosts()
+	return agents.Result{
+		Exit:   agents.ExitCode(r.GetExitCode()),
+		Status: agents.Status(r.GetStatus()),
+		Reason: r.GetExitReason(),
+	}, r.GetHosts()
 }
