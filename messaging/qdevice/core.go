@@ -36,13 +36,13 @@ type Core struct {
 	beat    time.Duration            // when the next heartbeat is due
 	reply   time.Duration            // when the last heartbeat reply arrived
 
-	ring    qnet.RingID
-	members []uint32
-	known   bool // the node has a ring
-	told    bool // the ring has been reported to the server
-	cast    bool
-	decided bool // a Vote has been emitted for this ring
-	quorum  Quorum
+	ring         qnet.RingID
+	members      []uint32
+	known        bool // the node has a ring
+	ringReported bool // the ring has been reported to the server
+	cast         bool
+	decided      bool // a Vote has been emitted for this ring
+	quorum       Quorum
 
 	run     uint64 // number of the latest heuristics run
 	running bool
@@ -64,9 +64,9 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 	c.now, c.out = now, nil
 	switch ev := ev.(type) {
 	case *Ring:
-		c.newRing(ev)
+		c.onRing(ev)
 	case *Quorum:
-		c.newQuorum(ev)
+		c.onQuorum(ev)
 	case *Connected:
 		if c.phase == dialing {
 			c.enter(waitPreinit)
@@ -80,9 +80,9 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 	case *Received:
 		c.receive(ev)
 	case *Disconnected:
-		c.lost(ev.Reason)
+		c.onDisconnected(ev.Reason)
 	case *Checked:
-		c.checked(ev)
+		c.onHeuristicsResult(ev)
 	}
 	c.tick()
 	return c.out
@@ -92,7 +92,7 @@ func (c *Core) emit(a Action) { c.out = append(c.out, a) }
 
 func (c *Core) enter(p phase) { c.phase, c.since = p, c.now }
 
-func (c *Core) lease() time.Duration {
+func (c *Core) leaseExpiry() time.Duration {
 	return c.leased + time.Duration(LeaseFactor*float64(c.cfg.Heartbeat))
 }
 
@@ -103,7 +103,7 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 	case idle:
 		return c.since + Reconnect, true
 	case connected:
-		at = min(c.lease(), c.beat)
+		at = min(c.leaseExpiry(), c.beat)
 		if c.cfg.Checks == On && !c.running {
 			at = min(at, c.next)
 		}
@@ -125,7 +125,7 @@ func (c *Core) tick() {
 		if c.now >= c.since+c.cfg.Connect {
 			c.hangUp("timed out waiting for the server to accept this node")
 		}
-	case c.now >= c.lease():
+	case c.now >= c.leaseExpiry():
 		c.hangUp("the server did not answer in time")
 	default:
 		if c.now >= c.beat {
@@ -136,7 +136,7 @@ func (c *Core) tick() {
 			}
 		}
 		if c.cfg.Checks == On && !c.running && c.now >= c.next {
-			c.check(false)
+			c.startHeuristics(false)
 		}
 	}
 }
@@ -149,19 +149,19 @@ func (c *Core) send(m *qnet.Message) {
 }
 
 func (c *Core) hangUp(why string) {
-	c.lost(why)
+	c.onDisconnected(why)
 	c.emit(&HangUp{why})
 }
 
-// lost handles the end of the connection.
-func (c *Core) lost(why string) {
+// onDisconnected handles the end of the connection.
+func (c *Core) onDisconnected(why string) {
 	if c.phase == idle {
 		return
 	}
 	was := c.phase
 	c.enter(idle)
 	clear(c.echoes)
-	c.told, c.syncing = false, false
+	c.ringReported, c.syncing = false, false
 	text := "cannot reach the server"
 	if was == connected {
 		text = "lost the connection to the server"
@@ -169,13 +169,13 @@ func (c *Core) lost(why string) {
 	c.emit(&Notice{Warn: true, Text: text, Args: []any{"reason", why}})
 	keep := c.cast && c.cfg.Algorithm == qnet.LMS && c.quorum.Quorate && c.quorum.WaitForAll
 	if !keep {
-		c.vote(false)
+		c.setVote(false)
 	}
 }
 
-// vote emits a [Vote] action for the current ring, unless the same vote has already been
+// setVote emits a [Vote] action for the current ring, unless the same vote has already been
 // emitted.
-func (c *Core) vote(cast bool) {
+func (c *Core) setVote(cast bool) {
 	if !c.known || c.decided && c.cast == cast {
 		return
 	}
@@ -183,59 +183,68 @@ func (c *Core) vote(cast bool) {
 	c.emit(&Vote{c.ring, cast})
 }
 
-func (c *Core) newRing(ev *Ring) {
+func (c *Core) onRing(ev *Ring) {
 	if c.known && ev.ID == c.ring {
 		return
 	}
-	c.ring, c.members, c.known, c.told = ev.ID, ev.Members, true, false
+	c.ring, c.members, c.known, c.ringReported = ev.ID, ev.Members, true, false
 	c.cast, c.decided, c.syncing = false, false, false
 	if c.phase != connected {
-		c.vote(false) // the server cannot be asked
+		c.setVote(false) // without a connection to the server, the new ring gets no vote
 		return
 	}
-	c.tellRing()
+	c.reportMembership()
 }
 
-// tellRing reports the membership to the server. If heuristics are enabled, it runs
+// reportMembership reports the membership to the server. If heuristics are enabled, it runs
 // them first.
-func (c *Core) tellRing() {
+func (c *Core) reportMembership() {
 	if !c.known {
 		return
 	}
 	if c.cfg.Checks != Off && !c.syncing {
 		c.syncing = true
-		c.check(true)
+		c.startHeuristics(true)
 		return
 	}
-	c.syncing, c.told = false, true
+	c.syncing, c.ringReported = false, true
 	c.send(&qnet.Message{
-		Type: qnet.NodeList, ListType: qnet.Some(qnet.Membership), Ring: qnet.Some(c.ring), Nodes: list(c.members, 0), Heuristics: c.result.membership,
+		Type:       qnet.NodeList,
+		ListType:   qnet.Some(qnet.Membership),
+		Ring:       qnet.Some(c.ring),
+		Nodes:      nodeList(c.members, 0),
+		Heuristics: c.result.membership,
 	})
 }
 
-func list(ids []uint32, state qnet.NodeState) (out []qnet.Node) {
+func nodeList(ids []uint32, state qnet.NodeState) (out []qnet.Node) {
 	for _, id := range ids {
 		out = append(out, qnet.Node{ID: id, State: state})
 	}
 	return out
 }
 
-func (c *Core) newQuorum(ev *Quorum) {
+func (c *Core) onQuorum(ev *Quorum) {
 	c.quorum = *ev
-	if c.phase == connected && c.told {
-		c.send(&qnet.Message{Type: qnet.NodeList, ListType: qnet.Some(qnet.Quorum), Quorate: qnet.Some(ev.Quorate), Nodes: list(ev.Members, qnet.Member)})
+	if c.phase == connected && c.ringReported {
+		c.send(&qnet.Message{
+			Type:     qnet.NodeList,
+			ListType: qnet.Some(qnet.Quorum),
+			Quorate:  qnet.Some(ev.Quorate),
+			Nodes:    nodeList(ev.Members, qnet.Member),
+		})
 	}
 }
 
-// check starts a heuristics run. The result of any earlier run in progress is ignored.
-func (c *Core) check(sync bool) {
+// startHeuristics starts a heuristics run. The result of any earlier run in progress is ignored.
+func (c *Core) startHeuristics(sync bool) {
 	c.run++
 	c.running = true
 	c.next = c.now + c.cfg.Interval
 	c.emit(&Check{Run: c.run, Sync: sync})
 }
 
-func (c *Core) checked(ev *Checked) {
+func (c *Core) onHeuristicsResult(ev *Checked) {
 	if !c.running || ev.Run != c.run {
 		return
 	}
@@ -249,10 +258,10 @@ func (c *Core) checked(ev *Checked) {
 	switch {
 	case c.syncing:
 		c.result.membership = res
-		c.tellRing()
+		c.reportMembership()
 	case c.phase == connected:
 		c.result.regular = res
-		if res != before && c.told {
+		if res != before && c.ringReported {
 			c.send(&qnet.Message{Type: qnet.HeuristicsChange, Heuristics: res})
 		}
 	}

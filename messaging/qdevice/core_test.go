@@ -41,10 +41,10 @@ func show(s *strings.Builder, as []Action) {
 	}
 }
 
-// TestArbitrationClientBehavesAsScripted runs the scripts in testdata/scripts. "node [lms]
-// [tls=off|required] [checks=on|sync]" creates a client, and each step is an event. "wait
-// MS" advances time, and "let in" simulates a successful handshake with a server without
-// TLS.
+// TestArbitrationClientBehavesAsScripted runs the scripts in testdata/scripts. "node
+// [lms] [tls=off|required] [checks=on|sync]" creates a client, and each step is an event.
+// "wait MS" advances time, and the step "let in" simulates a successful handshake with a
+// server without TLS.
 func TestArbitrationClientBehavesAsScripted(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
 		var c *Core

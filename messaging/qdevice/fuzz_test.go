@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// Function hears feeds arbitrary server messages to a client. The first byte of the
+// checkMessages feeds arbitrary server messages to a client. The first byte of the
 // input selects the client's configuration. Each message after that consists of the
 // elapsed time, the message type, a two-byte length and the encoded options.
-func hears(t testing.TB, data []byte) {
+func checkMessages(t testing.TB, data []byte) {
 	t.Helper()
 	if len(data) == 0 {
 		return
@@ -79,5 +79,5 @@ func FuzzReceive(f *testing.F) {
 	for _, options := range []byte{0, 0x10, 0x25} {
 		f.Add(append([]byte{options}, in...))
 	}
-	f.Fuzz(func(t *testing.T, data []byte) { hears(t, data) })
+	f.Fuzz(func(t *testing.T, data []byte) { checkMessages(t, data) })
 }

@@ -21,9 +21,9 @@ func (c *Core) receive(ev *Received) {
 	case m.Type == qnet.ServerError:
 		c.hangUp("the server refuses: " + m.Error.Value.String())
 	case m.Type == qnet.PreinitReply && c.phase == waitPreinit:
-		c.preinitReply(m)
+		c.onPreinitReply(m)
 	case m.Type == qnet.InitReply && c.phase == waitInit:
-		c.initReply(m)
+		c.onInitReply(m)
 	case c.phase != connected:
 		c.hangUp("the server sent a " + m.Type.String() + " too early")
 	default:
@@ -40,31 +40,31 @@ func (c *Core) receiveConnected(m *qnet.Message) {
 		}
 	case qnet.VoteInfo:
 		// The node must give up the vote before it tells the server that it has done so.
-		c.ballot(m)
+		c.applyServerVote(m)
 		c.emit(&Send{&qnet.Message{Type: qnet.VoteInfoReply, Seq: m.Seq}})
 	case qnet.NodeListReply, qnet.AskForVoteReply, qnet.HeuristicsChangeReply:
-		c.ballot(m)
+		c.applyServerVote(m)
 	case qnet.SetOptionReply:
 	default:
 		c.hangUp("the server sent an unexpected " + m.Type.String())
 	}
 }
 
-// ballot applies the vote in a message from the server, if the vote is for the current
+// applyServerVote applies the vote in a message from the server, if the vote is for the current
 // ring.
-func (c *Core) ballot(m *qnet.Message) {
-	if !c.told || !m.Ring.Set || m.Ring.Value != c.ring {
+func (c *Core) applyServerVote(m *qnet.Message) {
+	if !c.ringReported || !m.Ring.Set || m.Ring.Value != c.ring {
 		return
 	}
 	switch m.Vote {
 	case qnet.Ack:
-		c.vote(true)
+		c.setVote(true)
 	case qnet.Nack:
-		c.vote(false)
+		c.setVote(false)
 	}
 }
 
-func (c *Core) preinitReply(m *qnet.Message) {
+func (c *Core) onPreinitReply(m *qnet.Message) {
 	if !m.TLS.Set {
 		c.hangUp("the server did not say whether it supports TLS")
 		return
@@ -88,12 +88,16 @@ func (c *Core) sendInit() {
 	c.phase = waitInit
 	c.leased = c.now
 	c.send(&qnet.Message{
-		Type: qnet.Init, Messages: qnet.SupportedMessages(), Options: qnet.SupportedOptions(), NodeID: c.cfg.Node, Algorithm: qnet.Some(c.cfg.Algorithm),
+		Type:        qnet.Init,
+		Messages:    qnet.SupportedMessages(),
+		Options:     qnet.SupportedOptions(),
+		NodeID:      c.cfg.Node,
+		Algorithm:   qnet.Some(c.cfg.Algorithm),
 		HeartbeatMs: uint32(c.cfg.Heartbeat.Milliseconds()), TieBreaker: c.cfg.TieBreaker, Ring: qnet.Some(c.ring),
 	})
 }
 
-func (c *Core) initReply(m *qnet.Message) {
+func (c *Core) onInitReply(m *qnet.Message) {
 	switch {
 	case !m.Error.Set:
 		c.hangUp("the server's reply has no error code")
@@ -115,6 +119,11 @@ func (c *Core) initReply(m *qnet.Message) {
 	if c.cfg.Algorithm == qnet.FFSplit && slices.Contains(m.Options, qnet.OptionKeepActive) {
 		c.send(&qnet.Message{Type: qnet.SetOption, KeepActive: qnet.Some(c.cfg.KeepActive)})
 	}
-	c.send(&qnet.Message{Type: qnet.NodeList, ListType: qnet.Some(qnet.InitialConfig), ConfVersion: c.cfg.Version, Nodes: list(c.cfg.Nodes, 0)})
-	c.tellRing()
+	c.send(&qnet.Message{
+		Type:        qnet.NodeList,
+		ListType:    qnet.Some(qnet.InitialConfig),
+		ConfVersion: c.cfg.Version,
+		Nodes:       nodeList(c.cfg.Nodes, 0),
+	})
+	c.reportMembership()
 }

@@ -99,8 +99,8 @@ type Message struct {
 	KeepActive   Opt[bool]
 }
 
-// all returns the numbers 0 to n-1.
-func all(n uint16) []uint16 {
+// numbersBelow returns the numbers 0 to n-1.
+func numbersBelow(n uint16) []uint16 {
 	out := make([]uint16, n)
 	for i := range out {
 		out[i] = uint16(i)
@@ -109,10 +109,10 @@ func all(n uint16) []uint16 {
 }
 
 // SupportedMessages lists the message types that this package supports.
-func SupportedMessages() []uint16 { return all(uint16(endOfTypes)) }
+func SupportedMessages() []uint16 { return numbersBelow(uint16(endOfTypes)) }
 
 // SupportedOptions lists the options that this package supports.
-func SupportedOptions() []uint16 { return all(endOfOptions) }
+func SupportedOptions() []uint16 { return numbersBelow(endOfOptions) }
 
 // Encode returns the encoded message, including its header.
 func (m *Message) Encode() ([]byte, error) {
@@ -242,11 +242,11 @@ func Read(r io.Reader) (*Message, error) {
 // Decode decodes the options of a message. The returned message is never nil.
 func Decode(t Type, body []byte) (*Message, error) {
 	m := &Message{Type: t}
-	return m, options(body, m.take)
+	return m, forEachOption(body, m.setOption)
 }
 
-// Function options calls the given function for each option that is encoded in b.
-func options(b []byte, take func(opt uint16, v []byte) bool) error {
+// forEachOption calls the given function for each option that is encoded in b.
+func forEachOption(b []byte, take func(opt uint16, v []byte) bool) error {
 	for len(b) > 0 {
 		if len(b) < optionHead {
 			return fmt.Errorf("%w: %d bytes after the last option", ErrMalformed, len(b))
@@ -264,8 +264,8 @@ func options(b []byte, take func(opt uint16, v []byte) bool) error {
 	return nil
 }
 
-// take stores one option. ok is false if its value is invalid.
-func (m *Message) take(opt uint16, v []byte) (ok bool) {
+// setOption stores one option. ok is false if its value is invalid.
+func (m *Message) setOption(opt uint16, v []byte) (ok bool) {
 	switch opt {
 	case optSeq:
 		return num32(v, &m.Seq.Value, &m.Seq.Set)
@@ -295,11 +295,11 @@ func (m *Message) take(opt uint16, v []byte) (ok bool) {
 	case optHeartbeat:
 		return num32(v, &m.HeartbeatMs, nil)
 	}
-	return m.takeState(opt, v)
+	return m.setStateOption(opt, v)
 }
 
-// takeState stores an option related to node lists and votes.
-func (m *Message) takeState(opt uint16, v []byte) (ok bool) {
+// setStateOption stores an option related to node lists and votes.
+func (m *Message) setStateOption(opt uint16, v []byte) (ok bool) {
 	switch opt {
 	case optRing:
 		if len(v) != 12 {
@@ -338,7 +338,7 @@ func (m *Message) takeState(opt uint16, v []byte) (ok bool) {
 }
 
 func nodeInfo(b []byte) (n Node, ok bool) {
-	err := options(b, func(opt uint16, v []byte) bool {
+	err := forEachOption(b, func(opt uint16, v []byte) bool {
 		switch opt {
 		case optNodeID:
 			return num32(v, &n.ID, nil)

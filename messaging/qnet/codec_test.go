@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// full returns a message with every option set.
-func full() *Message {
+// fullMessage returns a message with every option set.
+func fullMessage() *Message {
 	return &Message{
 		Type: NodeList, Seq: Some(uint32(7)), Cluster: "c", TLS: Some(TLSRequired), CertRequired: Some(true), Messages: SupportedMessages(),
 		Options: SupportedOptions(), Algorithms: []uint16{0, 1}, Error: Some(DuplicateNodeID), MaxRequest: 1, MaxReply: 2, NodeID: 1<<32 - 1,
@@ -25,7 +25,7 @@ func full() *Message {
 }
 
 func TestMessageRoundTrip(t *testing.T) {
-	for _, m := range []*Message{full(), {Type: EchoRequest}, {Type: Preinit, Seq: Some(uint32(0)), Cluster: "x"}, {Type: 99}} {
+	for _, m := range []*Message{fullMessage(), {Type: EchoRequest}, {Type: Preinit, Seq: Some(uint32(0)), Cluster: "x"}, {Type: 99}} {
 		b, err := m.Encode()
 		if err != nil {
 			t.Fatal(err)
@@ -83,7 +83,7 @@ func TestMalformedMessagesAreRejected(t *testing.T) {
 
 // FuzzDecode checks that every decoded message survives a round trip.
 func FuzzDecode(f *testing.F) {
-	b, err := full().Encode()
+	b, err := fullMessage().Encode()
 	if err != nil {
 		f.Fatal(err)
 	}

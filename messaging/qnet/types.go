@@ -38,8 +38,10 @@ const (
 )
 
 var typeNames = [endOfTypes]string{
-	"preinit", "preinit reply", "starttls", "init", "init reply", "server error", "set option", "set option reply", "echo request", "echo reply",
-	"node list", "node list reply", "ask for vote", "ask for vote reply", "vote info", "vote info reply", "heuristics change", "heuristics change reply",
+	"preinit", "preinit reply", "starttls", "init", "init reply", "server error", "set option",
+	"set option reply", "echo request", "echo reply",
+	"node list", "node list reply", "ask for vote", "ask for vote reply", "vote info",
+	"vote info reply", "heuristics change", "heuristics change reply",
 }
 
 // String returns the name of the message type.
@@ -93,9 +95,12 @@ const (
 )
 
 var errorTexts = []string{
-	"no error", "a needed message is not supported", "a needed option is not supported", "TLS is required", "the message is not supported",
-	"the message is too long", "preinit is required", "the message lacks a required option", "the message is unexpected", "the message cannot be decoded",
-	"internal error", "init is required", "the algorithm is not supported", "the heartbeat interval is invalid", "the algorithm does not support the message",
+	"no error", "a needed message is not supported", "a needed option is not supported",
+	"TLS is required", "the message is not supported",
+	"the message is too long", "preinit is required", "the message lacks a required option",
+	"the message is unexpected", "the message cannot be decoded",
+	"internal error", "init is required", "the algorithm is not supported",
+	"the heartbeat interval is invalid", "the algorithm does not support the message",
 	"the tie-breaker differs from that of the cluster's other nodes", "the algorithm differs from that of the cluster's other nodes",
 	"another node of the cluster has the same node id", "the configured node list is invalid", "the membership node list is invalid",
 }

@@ -40,13 +40,13 @@ type client struct {
 	tie       qnet.TieBreaker
 	algorithm qnet.Algorithm
 	keep      bool
-	lists     lists
-	told      told
+	reports   clientReports
+	sent      sentVote
 	lastVote  qnet.Vote // for status output
 }
 
-// The lists type holds a client's latest reports about its cluster.
-type lists struct {
+// clientReports holds a client's latest reports about its cluster.
+type clientReports struct {
 	config      []qnet.Node
 	confVersion qnet.Opt[uint64]
 	ring        qnet.RingID
@@ -57,8 +57,8 @@ type lists struct {
 	regular     qnet.Heuristics // the latest periodic result
 }
 
-// The told type describes the last vote that the server sent to a client.
-type told struct {
+// sentVote describes the last vote that the server sent to a client.
+type sentVote struct {
 	vote    qnet.Vote
 	ring    qnet.RingID
 	seq     uint32
@@ -92,7 +92,7 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 		}
 	case *Closed:
 		if cl := c.clients[ev.Client]; cl != nil {
-			c.drop(cl, ev.Orderly)
+			c.dropClient(cl, ev.Orderly)
 		}
 	}
 	c.expire()
@@ -145,15 +145,15 @@ func (cl *client) host() string {
 	return cl.addr
 }
 
-// limit returns the time at which a client times out.
-func (cl *client) limit() time.Duration {
+// deadline returns the time at which a silent client times out.
+func (cl *client) deadline() time.Duration {
 	if cl.cluster == nil {
 		return cl.opened + InitPatience
 	}
-	return cl.heard + cl.silence()
+	return cl.heard + cl.maxSilence()
 }
 
-func (cl *client) silence() time.Duration {
+func (cl *client) maxSilence() time.Duration {
 	return time.Duration(SilentFactor * float64(cl.heartbeat))
 }
 
@@ -166,10 +166,10 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 		}
 	}
 	for _, cl := range c.clients {
-		take(cl.limit())
+		take(cl.deadline())
 	}
 	for _, k := range c.clusters {
-		if t := k.embargo(c); t > c.now {
+		if t := k.earliestGrant(c); t > c.now {
 			take(t)
 		}
 	}
@@ -180,7 +180,7 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 // ended.
 func (c *Core) expire() {
 	for _, id := range slices.Sorted(maps.Keys(c.clients)) {
-		if cl := c.clients[id]; c.now >= cl.limit() {
+		if cl := c.clients[id]; c.now >= cl.deadline() {
 			c.notice(cl, true, "client silent", fmt.Sprintf("%s since %s", cl.addr, (c.now-cl.heard).Round(time.Millisecond)))
 			c.close(cl, "silent")
 		}
@@ -188,7 +188,7 @@ func (c *Core) expire() {
 	for _, name := range slices.Sorted(maps.Keys(c.clusters)) {
 		k := c.clusters[name]
 		c.grant(k)
-		if len(k.clients) == 0 && k.embargo(c) <= c.now {
+		if len(k.clients) == 0 && k.earliestGrant(c) <= c.now {
 			delete(c.clusters, name)
 		}
 	}
@@ -198,11 +198,11 @@ func (c *Core) expire() {
 // immediately.
 func (c *Core) close(cl *client, reason string) {
 	c.emit(&Close{cl.id, reason})
-	c.drop(cl, false)
+	c.dropClient(cl, false)
 }
 
-// drop removes a client, and decides again which partition of its cluster gets the vote.
-func (c *Core) drop(cl *client, orderly bool) {
+// dropClient removes a client, and decides again which partition of its cluster gets the vote.
+func (c *Core) dropClient(cl *client, orderly bool) {
 	delete(c.clients, cl.id)
 	k := cl.cluster
 	if k == nil {
@@ -210,11 +210,11 @@ func (c *Core) drop(cl *client, orderly bool) {
 	}
 	c.notice(cl, false, "client left", cl.addr)
 	k.clients = slices.DeleteFunc(k.clients, func(x *client) bool { return x == cl })
-	if !orderly && cl.told.holds {
-		if k.ghosts == nil {
-			k.ghosts = map[uint32]time.Duration{}
+	if !orderly && cl.sent.holds {
+		if k.staleHolders == nil {
+			k.staleHolders = map[uint32]time.Duration{}
 		}
-		k.ghosts[cl.node] = max(k.ghosts[cl.node], cl.heard+cl.silence())
+		k.staleHolders[cl.node] = max(k.staleHolders[cl.node], cl.heard+cl.maxSilence())
 	}
 	cl.cluster = nil
 	c.decide(k) // if k is now empty, Core.expire removes it later
@@ -231,15 +231,15 @@ func (c *Core) refuse(cl *client, req *qnet.Message, code qnet.ErrorCode) {
 	c.reply(cl, req, &qnet.Message{Type: qnet.ServerError, Error: qnet.Some(code)})
 }
 
-// clusterOf adds an initialized client to its cluster, creating the cluster if needed.
-func (c *Core) clusterOf(cl *client) *cluster {
+// joinCluster adds an initialized client to its cluster, creating the cluster if needed.
+func (c *Core) joinCluster(cl *client) *cluster {
 	k := c.clusters[cl.name]
 	if k == nil {
 		k = &cluster{name: cl.name, since: c.now}
 		c.clusters[cl.name] = k
 	}
-	delete(k.ghosts, cl.node) // a client that reconnects has dropped its old vote
-	k.decided = false         // the last decision did not include this client
+	delete(k.staleHolders, cl.node) // a client that reconnects has dropped its old vote
+	k.decided = false               // the last decision did not include this client
 	k.clients = append(k.clients, cl)
 	slices.SortFunc(k.clients, func(a, b *client) int { return cmp.Compare(a.node, b.node) })
 	return k

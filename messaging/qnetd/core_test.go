@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// A bench drives a server. Each node of the cluster has one connection at a time.
-type bench struct {
+// A testServer drives a server. Each node of the cluster has one connection at a time.
+type testServer struct {
 	core *Core
 	now  time.Duration
 	conn map[uint32]Client
@@ -28,11 +28,11 @@ type bench struct {
 	auto bool // nodes acknowledge vote info messages automatically
 }
 
-func newBench(cfg Config) *bench {
-	return &bench{core: New(cfg, 0), conn: map[uint32]Client{}, beat: 2000, auto: true}
+func newTestServer(cfg Config) *testServer {
+	return &testServer{core: New(cfg, 0), conn: map[uint32]Client{}, beat: 2000, auto: true}
 }
 
-func (b *bench) node(c Client) uint32 {
+func (b *testServer) node(c Client) uint32 {
 	for n, x := range b.conn {
 		if x == c {
 			return n
@@ -42,7 +42,7 @@ func (b *bench) node(c Client) uint32 {
 }
 
 // step delivers an event and then the nodes' acknowledgments of any votes.
-func (b *bench) step(s *strings.Builder, ev Event) {
+func (b *testServer) step(s *strings.Builder, ev Event) {
 	for _, a := range b.core.Step(b.now, ev) {
 		switch a := a.(type) {
 		case *Send:
@@ -89,14 +89,14 @@ func text(m *qnet.Message) string {
 	return s
 }
 
-func (b *bench) send(s *strings.Builder, node uint32, m *qnet.Message) {
+func (b *testServer) send(s *strings.Builder, node uint32, m *qnet.Message) {
 	b.seq++
 	m.Seq = qnet.Some(b.seq)
 	b.step(s, &Received{Client: b.conn[node], Message: m})
 }
 
 // join connects a node, logging only the init exchange.
-func (b *bench) join(s *strings.Builder, node uint32) {
+func (b *testServer) join(s *strings.Builder, node uint32) {
 	b.last++
 	b.conn[node] = b.last
 	b.step(nil, &Opened{Client: b.last, Addr: fmt.Sprintf("192.0.2.%d:40000", node)})
@@ -104,7 +104,7 @@ func (b *bench) join(s *strings.Builder, node uint32) {
 	b.send(s, node, b.initOf(node))
 }
 
-func (b *bench) initOf(node uint32) *qnet.Message {
+func (b *testServer) initOf(node uint32) *qnet.Message {
 	return &qnet.Message{Type: qnet.Init, NodeID: node, Ring: qnet.Some(qnet.RingID{}), HeartbeatMs: b.beat, TieBreaker: b.tie, Algorithm: qnet.Some(b.alg)}
 }
 
@@ -133,16 +133,16 @@ func pickNodes(ids []uint32) (out []qnet.Node) {
 //   - "silent" stops automatic acknowledgments, and "answer N SEQ" sends one.
 //   - "status" and "list" print the state.
 //
-// The raw method handles the remaining steps.
+// runRawStep handles the remaining steps.
 func TestArbitrationScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, path string) {
-		b := newBench(Config{TLS: qnet.TLSSupported})
+		b := newTestServer(Config{TLS: qnet.TLSSupported})
 		b.now = time.Minute
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			var s strings.Builder
 			switch d.Cmd {
 			case "server":
-				b = benchOf(d)
+				b = testServerFor(d)
 			case "cluster":
 				b.cluster(d)
 			case "run":
@@ -161,13 +161,13 @@ func TestArbitrationScripts(t *testing.T) {
 	})
 }
 
-func benchOf(d *datadriven.TestData) *bench {
+func testServerFor(d *datadriven.TestData) *testServer {
 	cfg := Config{TLS: qnet.TLSSupported}
 	if d.HasArg("required") {
 		cfg.TLS = qnet.TLSRequired
 	}
 	cfg.CertRequired = d.HasArg("cert")
-	b := newBench(cfg)
+	b := newTestServer(cfg)
 	b.now = time.Minute
 	if d.HasArg("young") {
 		b.now = 0
@@ -175,7 +175,7 @@ func benchOf(d *datadriven.TestData) *bench {
 	return b
 }
 
-func (b *bench) cluster(d *datadriven.TestData) {
+func (b *testServer) cluster(d *datadriven.TestData) {
 	b.alg = map[string]qnet.Algorithm{"ffsplit": qnet.FFSplit, "lms": qnet.LMS, "2nodelms": qnet.TwoNodeLMS, "test": qnet.Test}[d.CmdArgs[0].Key]
 	b.tie = qnet.TieBreaker{Mode: qnet.Lowest}
 	b.keep = d.HasArg("keep")
@@ -209,7 +209,7 @@ func result(word string) qnet.Heuristics {
 	return map[string]qnet.Heuristics{"pass": qnet.Pass, "fail": qnet.Fail}[word]
 }
 
-func (b *bench) run(t *testing.T, s *strings.Builder, f []string) {
+func (b *testServer) run(t *testing.T, s *strings.Builder, f []string) {
 	nums := numbers(f[1:])
 	switch f[0] {
 	case "join":
@@ -263,13 +263,13 @@ func (b *bench) run(t *testing.T, s *strings.Builder, f []string) {
 	case "list":
 		s.WriteString(b.core.List("", len(f) > 1))
 	default:
-		b.raw(t, s, f, nums)
+		b.runRawStep(t, s, f, nums)
 	}
 }
 
-// raw runs the low-level script steps, for sessions that were not set up with the "join"
+// runRawStep runs the low-level script steps, for sessions that were not set up with the "join"
 // step.
-func (b *bench) raw(t *testing.T, s *strings.Builder, f []string, nums []uint32) {
+func (b *testServer) runRawStep(t *testing.T, s *strings.Builder, f []string, nums []uint32) {
 	switch f[0] {
 	case "open":
 		b.last++

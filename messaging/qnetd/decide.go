@@ -15,15 +15,15 @@ type cluster struct {
 	name    string
 	since   time.Duration
 	clients []*client // sorted by node
-	// Field winners lists the nodes that were last chosen to get the vote. The decided
-	// field is true while that choice is still current.
+	// winners lists the nodes that were last chosen to get the vote. The decided field is
+	// true while that choice is still current.
 	winners []uint32
 	decided bool
-	// Field granted lists the nodes that were most recently given the vote.
+	// granted lists the nodes that were most recently given the vote.
 	granted []uint32
-	// Field ghosts tracks nodes that held the vote when their connection broke. Each
+	// staleHolders tracks nodes that held the vote when their connection broke. Each
 	// such node may still use the vote until the recorded time.
-	ghosts map[uint32]time.Duration
+	staleHolders map[uint32]time.Duration
 }
 
 func (k *cluster) byNode(id uint32) *client {
@@ -34,15 +34,15 @@ func (k *cluster) byNode(id uint32) *client {
 	return k.clients[i]
 }
 
-// embargo returns the earliest time at which the vote may be granted. Until then, a node
+// earliestGrant returns the earliest time at which the vote may be granted. Until then, a node
 // may still be using a vote that it got earlier, possibly before the server restarted.
-func (k *cluster) embargo(c *Core) (until time.Duration) {
+func (k *cluster) earliestGrant(c *Core) (until time.Duration) {
 	for _, cl := range k.clients {
-		until = max(until, c.start+cl.silence())
+		until = max(until, c.start+cl.maxSilence())
 	}
-	for node, t := range k.ghosts {
+	for node, t := range k.staleHolders {
 		if c.now >= t {
-			delete(k.ghosts, node)
+			delete(k.staleHolders, node)
 		} else {
 			until = max(until, t)
 		}
@@ -58,64 +58,64 @@ func (c *Core) decide(k *cluster) (decided bool) {
 		return false
 	}
 	k.decided = false
-	if !stable(k) {
+	if !reportsAgree(k) {
 		return false
 	}
-	winners := pick(k)
+	winners := pickWinners(k)
 	k.decided = true
 	k.winners = winners
 	for _, cl := range k.clients {
 		if !slices.Contains(winners, cl.node) {
-			c.tell(cl, qnet.Nack)
+			c.sendVote(cl, qnet.Nack)
 		}
 	}
 	c.grant(k)
 	return true
 }
 
-// Method grant sends the vote to the winning nodes. It does so only after every losing
+// grant sends the vote to the winning nodes. It does so only after every losing
 // node has certainly given up the vote.
 func (c *Core) grant(k *cluster) {
-	if k == nil || !k.decided || c.now < k.embargo(c) {
+	if k == nil || !k.decided || c.now < k.earliestGrant(c) {
 		return
 	}
 	for _, cl := range k.clients {
-		if cl.told.holds && !slices.Contains(k.winners, cl.node) {
+		if cl.sent.holds && !slices.Contains(k.winners, cl.node) {
 			return
 		}
 	}
 	k.granted = k.winners
 	for _, cl := range k.clients {
 		if slices.Contains(k.winners, cl.node) {
-			c.tell(cl, qnet.Ack)
+			c.sendVote(cl, qnet.Ack)
 		}
 	}
 }
 
-// tell sends a vote (such as ACK or NACK) to a client, unless the same vote has already
+// sendVote sends a vote (such as ACK or NACK) to a client, unless the same vote has already
 // been sent for the client's current ring.
-func (c *Core) tell(cl *client, v qnet.Vote) {
-	t := &cl.told
-	if t.vote == v && t.ring == cl.lists.ring && t.seq > 0 {
+func (c *Core) sendVote(cl *client, v qnet.Vote) {
+	t := &cl.sent
+	if t.vote == v && t.ring == cl.reports.ring && t.seq > 0 {
 		return
 	}
-	*t = told{vote: v, ring: cl.lists.ring, seq: t.seq + 1, pending: true, holds: t.holds || v == qnet.Ack, ever: t.ever}
+	*t = sentVote{vote: v, ring: cl.reports.ring, seq: t.seq + 1, pending: true, holds: t.holds || v == qnet.Ack, ever: t.ever}
 	cl.lastVote = v
 	c.notice(cl, false, "vote given", v.String()+" for ring "+t.ring.String())
 	c.emit(&Send{cl.id, &qnet.Message{Type: qnet.VoteInfo, Seq: qnet.Some(t.seq), Ring: qnet.Some(t.ring), Vote: v}})
 }
 
-// stable reports whether the clients' reports are complete and consistent. All clients
+// reportsAgree reports whether the clients' reports are complete and consistent. All clients
 // must have sent their node lists and must agree on the configured nodes. The clients
 // within each partition must also agree on its ring and members.
-func stable(k *cluster) bool {
+func reportsAgree(k *cluster) bool {
 	for _, a := range k.clients {
-		if !a.ready() || !sameNodes(a.lists.config, k.clients[0].lists.config) {
+		if !a.hasReported() || !sameNodes(a.reports.config, k.clients[0].reports.config) {
 			return false
 		}
-		for _, m := range a.lists.members {
+		for _, m := range a.reports.members {
 			b := k.byNode(m.ID)
-			if b != nil && (a.lists.ring != b.lists.ring || !sameNodes(a.lists.members, b.lists.members)) {
+			if b != nil && (a.reports.ring != b.reports.ring || !sameNodes(a.reports.members, b.reports.members)) {
 				return false
 			}
 		}
@@ -144,15 +144,15 @@ type partition struct {
 
 func partitions(k *cluster) (out []*partition) {
 	for _, cl := range k.clients {
-		i := slices.IndexFunc(out, func(p *partition) bool { return p.ring == cl.lists.ring && has(p.members, cl.node) })
+		i := slices.IndexFunc(out, func(p *partition) bool { return p.ring == cl.reports.ring && has(p.members, cl.node) })
 		if i < 0 {
 			i = len(out)
-			out = append(out, &partition{ring: cl.lists.ring, members: cl.lists.members})
+			out = append(out, &partition{ring: cl.reports.ring, members: cl.reports.members})
 		}
 		p := out[i]
 		p.clients = append(p.clients, cl)
 		p.score++
-		switch cl.lists.heuristics {
+		switch cl.reports.heuristics {
 		case qnet.Pass:
 			p.score++
 		case qnet.Fail:
@@ -169,9 +169,9 @@ func (p *partition) nodes() (out []uint32) {
 	return out
 }
 
-// pick returns the winning nodes according to the cluster's algorithm, or nil if none
+// pickWinners returns the winning nodes according to the cluster's algorithm, or nil if none
 // win.
-func pick(k *cluster) []uint32 {
+func pickWinners(k *cluster) []uint32 {
 	parts := partitions(k)
 	var best *partition
 	switch k.clients[0].algorithm {
@@ -184,7 +184,7 @@ func pick(k *cluster) []uint32 {
 	case qnet.FFSplit:
 		best = ffsplit(k, parts)
 	case qnet.LMS, qnet.TwoNodeLMS:
-		best = lastMan(k, parts)
+		best = lastManStanding(k, parts)
 	}
 	if best == nil {
 		return nil
@@ -196,7 +196,7 @@ func pick(k *cluster) []uint32 {
 // the nodes always wins, and a partition with fewer than half never wins. Of two equal
 // halves, the better one wins.
 func ffsplit(k *cluster, parts []*partition) *partition {
-	configured := len(k.clients[0].lists.config)
+	configured := len(k.clients[0].reports.config)
 	var halves []*partition
 	for _, p := range parts {
 		switch n := 2 * len(p.members); {
@@ -206,36 +206,36 @@ func ffsplit(k *cluster, parts []*partition) *partition {
 			halves = append(halves, p)
 		}
 	}
-	halves = most(halves, func(p *partition) int { return p.score })
-	halves = most(halves, func(p *partition) int { return len(p.clients) })
+	halves = highestBy(halves, func(p *partition) int { return p.score })
+	halves = highestBy(halves, func(p *partition) int { return len(p.clients) })
 	if !slices.ContainsFunc(k.clients, func(cl *client) bool { return !cl.keep }) {
-		halves = most(halves, func(p *partition) int { return truth(p.overlaps(k.granted)) })
+		halves = highestBy(halves, func(p *partition) int { return boolToInt(p.overlaps(k.granted)) })
 	}
-	return first(halves, tieNode(k.clients[0].tie, k.clients[0].lists.config))
+	return breakTie(halves, tieNode(k.clients[0].tie, k.clients[0].reports.config))
 }
 
-// lastMan implements the last-man-standing algorithm. It chooses the partition with the
+// lastManStanding implements the last-man-standing algorithm. It chooses the partition with the
 // best score, even if that is a single node. A partition of newly connected nodes never
 // takes the vote from a partition that already has it.
-func lastMan(k *cluster, parts []*partition) *partition {
-	if slices.ContainsFunc(parts, (*partition).active) {
-		parts = slices.DeleteFunc(parts, func(p *partition) bool { return !p.active() && p.newcomers() })
+func lastManStanding(k *cluster, parts []*partition) *partition {
+	if slices.ContainsFunc(parts, (*partition).hasVote) {
+		parts = slices.DeleteFunc(parts, func(p *partition) bool { return !p.hasVote() && p.isAllNew() })
 	}
 	for _, p := range parts {
 		for _, cl := range p.clients {
-			cl.told.ever = true
+			cl.sent.ever = true
 		}
 	}
-	parts = most(parts, func(p *partition) int { return p.score })
-	parts = most(parts, func(p *partition) int { return len(p.clients) })
+	parts = highestBy(parts, func(p *partition) int { return p.score })
+	parts = highestBy(parts, func(p *partition) int { return len(p.clients) })
 	var connected []qnet.Node
 	for _, cl := range k.clients {
 		connected = append(connected, qnet.Node{ID: cl.node})
 	}
-	return first(parts, tieNode(k.clients[0].tie, connected))
+	return breakTie(parts, tieNode(k.clients[0].tie, connected))
 }
 
-func truth(b bool) int {
+func boolToInt(b bool) int {
 	if b {
 		return 1
 	}
@@ -247,20 +247,20 @@ func (p *partition) overlaps(nodes []uint32) bool {
 	return slices.ContainsFunc(p.clients, func(cl *client) bool { return slices.Contains(nodes, cl.node) })
 }
 
-// active reports whether a client of the partition has the vote.
-func (p *partition) active() bool {
-	return slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.told.vote == qnet.Ack })
+// hasVote reports whether a client of the partition has the vote.
+func (p *partition) hasVote() bool {
+	return slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.sent.vote == qnet.Ack })
 }
 
-// newcomers reports whether none of the partition's clients has taken part in a
+// isAllNew reports whether none of the partition's clients has taken part in a
 // decision.
-func (p *partition) newcomers() bool {
-	return !slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.told.ever })
+func (p *partition) isAllNew() bool {
+	return !slices.ContainsFunc(p.clients, func(cl *client) bool { return cl.sent.ever })
 }
 
-// Function most returns the partitions with the highest value, as computed by the
+// highestBy returns the partitions with the highest value, as computed by the
 // callback.
-func most(parts []*partition, value func(*partition) int) (out []*partition) {
+func highestBy(parts []*partition, value func(*partition) int) (out []*partition) {
 	for _, p := range parts {
 		switch {
 		case len(out) == 0 || value(p) > value(out[0]):
@@ -272,9 +272,9 @@ func most(parts []*partition, value func(*partition) int) (out []*partition) {
 	return out
 }
 
-// Function first returns the partition that contains the tie breaker node. If no
+// breakTie returns the partition that contains the tie breaker node. If no
 // partition does, it returns the one that contains the connected node with the lowest ID.
-func first(parts []*partition, tie uint32) *partition {
+func breakTie(parts []*partition, tie uint32) *partition {
 	for _, p := range parts {
 		if has(p.members, tie) {
 			return p

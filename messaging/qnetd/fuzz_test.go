@@ -12,10 +12,10 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// Function hears feeds arbitrary messages from three connections to a server. Each
+// checkMessages feeds arbitrary messages from three connections to a server. Each
 // message in the input starts with a byte that encodes both the client and the elapsed
 // time. The message type, a two-byte length and the options follow.
-func hears(t testing.TB, data []byte) {
+func checkMessages(t testing.TB, data []byte) {
 	t.Helper()
 	c, now := New(Config{TLS: qnet.TLSSupported}, 0), time.Minute
 	for id := Client(1); id <= 3; id++ {
@@ -50,8 +50,8 @@ func hears(t testing.TB, data []byte) {
 	}
 }
 
-// heardSeeds returns inputs in which two nodes connect and get a vote.
-func heardSeeds(t testing.TB) [][]byte {
+// messageSeeds returns inputs in which two nodes connect and get a vote.
+func messageSeeds(t testing.TB) [][]byte {
 	t.Helper()
 	var out []byte
 	for i := range uint32(2) {
@@ -81,8 +81,8 @@ func heardSeeds(t testing.TB) [][]byte {
 // FuzzReceive checks that a client cannot crash the server, make it send without limit,
 // or keep it busy.
 func FuzzReceive(f *testing.F) {
-	for _, s := range heardSeeds(f) {
+	for _, s := range messageSeeds(f) {
 		f.Add(s)
 	}
-	f.Fuzz(func(t *testing.T, data []byte) { hears(t, data) })
+	f.Fuzz(func(t *testing.T, data []byte) { checkMessages(t, data) })
 }

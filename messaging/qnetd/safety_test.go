@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// A voter is a model of a correct client. It drops the vote when its ring changes, when
+// A modelClient is a model of a correct client. It drops the vote when its ring changes, when
 // the server withdraws it, when its connection ends, and when its last answered request
 // is older than 1.25 heartbeat intervals.
-type voter struct {
+type modelClient struct {
 	id      uint32
 	conn    Client
 	open    bool // the client considers the connection open
@@ -37,19 +37,19 @@ type upward struct {
 
 const voterBeat = 2 * time.Second
 
-// A world is a server, its clients and the messages in flight.
-type world struct {
+// A simulation is a server, its clients and the messages in flight.
+type simulation struct {
 	t      *rapid.T
 	core   *Core
 	now    time.Duration
 	last   Client
-	voters []*voter
+	voters []*modelClient
 	alg    qnet.Algorithm
 	ring   uint64
 	sides  []int // the partition of each node
 }
 
-func (w *world) act(as []Action) {
+func (w *simulation) act(as []Action) {
 	for _, a := range as {
 		switch a := a.(type) {
 		case *Send:
@@ -64,42 +64,42 @@ func (w *world) act(as []Action) {
 	}
 }
 
-func (w *world) of(c Client) *voter {
-	i := slices.IndexFunc(w.voters, func(v *voter) bool { return v.conn == c && v.open })
+func (w *simulation) of(c Client) *modelClient {
+	i := slices.IndexFunc(w.voters, func(v *modelClient) bool { return v.conn == c && v.open })
 	if i < 0 {
 		return nil
 	}
 	return w.voters[i]
 }
 
-func (v *voter) hangUp() { v.open, v.vote, v.up, v.down = false, false, nil, nil }
+func (v *modelClient) hangUp() { v.open, v.vote, v.up, v.down = false, false, nil, nil }
 
-func (v *voter) say(w *world, m *qnet.Message) {
+func (v *modelClient) send(w *simulation, m *qnet.Message) {
 	if v.open {
 		m.Seq = qnet.Some(uint32(w.now / time.Millisecond))
 		v.up = append(v.up, upward{w.now, &Received{Client: v.conn, Message: m}})
 	}
 }
 
-func (v *voter) connect(w *world) {
+func (v *modelClient) connect(w *simulation) {
 	w.last++
 	v.conn, v.open, v.cut, v.leased = w.last, true, false, w.now
 	v.up = append(v.up, upward{w.now, &Opened{Client: v.conn}})
-	v.say(w, &qnet.Message{Type: qnet.Preinit, Cluster: "c"})
-	v.say(w, &qnet.Message{
+	v.send(w, &qnet.Message{Type: qnet.Preinit, Cluster: "c"})
+	v.send(w, &qnet.Message{
 		Type: qnet.Init, NodeID: v.id, Ring: qnet.Some(v.ring), HeartbeatMs: uint32(voterBeat / time.Millisecond),
 		TieBreaker: qnet.TieBreaker{Mode: qnet.Lowest}, Algorithm: qnet.Some(w.alg),
 	})
-	v.say(w, &qnet.Message{Type: qnet.NodeList, ListType: qnet.Some(qnet.InitialConfig), Nodes: nodes(uint32(len(w.voters)))})
+	v.send(w, &qnet.Message{Type: qnet.NodeList, ListType: qnet.Some(qnet.InitialConfig), Nodes: nodes(uint32(len(w.voters)))})
 	v.tellMembers(w)
 }
 
-func (v *voter) tellMembers(w *world) {
-	v.say(w, &qnet.Message{Type: qnet.NodeList, ListType: qnet.Some(qnet.Membership), Ring: qnet.Some(v.ring), Nodes: pickNodes(v.members)})
+func (v *modelClient) tellMembers(w *simulation) {
+	v.send(w, &qnet.Message{Type: qnet.NodeList, ListType: qnet.Some(qnet.Membership), Ring: qnet.Some(v.ring), Nodes: pickNodes(v.members)})
 }
 
-// hear handles the oldest message from the server.
-func (v *voter) hear(w *world) {
+// receiveNext handles the oldest message from the server.
+func (v *modelClient) receiveNext(w *simulation) {
 	m := v.down[0]
 	v.down = v.down[1:]
 	switch m.Type {
@@ -118,15 +118,15 @@ func (v *voter) hear(w *world) {
 }
 
 // newRing repartitions the nodes. Each node learns of its new ring separately.
-func (w *world) newRing() {
+func (w *simulation) newRing() {
 	for i := range w.sides {
 		w.sides[i] = rapid.IntRange(0, 2).Draw(w.t, "side")
 	}
 	w.ring += 4
 }
 
-// takeUp tells a node which ring it is currently in.
-func (w *world) takeUp(v *voter) {
+// announceRing tells a node which ring it is currently in.
+func (w *simulation) announceRing(v *modelClient) {
 	var members []uint32
 	for i, s := range w.sides {
 		if s == w.sides[v.id-1] {
@@ -139,7 +139,7 @@ func (w *world) takeUp(v *voter) {
 	}
 }
 
-func (w *world) check() {
+func (w *simulation) check() {
 	rings := map[qnet.RingID]uint32{}
 	for _, v := range w.voters {
 		if v.open && w.now-v.leased > voterBeat*5/4 {
@@ -158,15 +158,15 @@ func (w *world) check() {
 // connections close or silently break, clients reconnect, and the server restarts.
 func TestAtMostOnePartitionHasTheVote(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := &world{t: t, alg: rapid.SampledFrom([]qnet.Algorithm{qnet.FFSplit, qnet.LMS}).Draw(t, "algorithm"), now: time.Minute}
+		w := &simulation{t: t, alg: rapid.SampledFrom([]qnet.Algorithm{qnet.FFSplit, qnet.LMS}).Draw(t, "algorithm"), now: time.Minute}
 		w.core = New(Config{TLS: qnet.TLSSupported}, 0)
 		n := rapid.IntRange(2, 4).Draw(t, "nodes")
 		w.sides, w.ring = make([]int, n), 4
 		for id := 1; id <= n; id++ {
-			w.voters = append(w.voters, &voter{id: uint32(id)})
+			w.voters = append(w.voters, &modelClient{id: uint32(id)})
 		}
 		for _, v := range w.voters {
-			w.takeUp(v)
+			w.announceRing(v)
 			v.connect(w)
 		}
 		for range rapid.IntRange(10, 150).Draw(t, "steps") {
@@ -176,7 +176,7 @@ func TestAtMostOnePartitionHasTheVote(t *testing.T) {
 	})
 }
 
-func (w *world) move(v *voter) {
+func (w *simulation) move(v *modelClient) {
 	switch rapid.IntRange(0, 13).Draw(w.t, "what") {
 	case 0, 1, 2, 3, 4:
 		for range len(v.up) {
@@ -189,7 +189,7 @@ func (w *world) move(v *voter) {
 		}
 	case 5, 6, 7:
 		for range len(v.down) {
-			v.hear(w)
+			v.receiveNext(w)
 			if !v.open {
 				break
 			}
@@ -197,26 +197,26 @@ func (w *world) move(v *voter) {
 	case 8:
 		w.newRing()
 	case 9:
-		w.takeUp(v)
+		w.announceRing(v)
 	case 10:
-		v.say(w, &qnet.Message{Type: qnet.EchoRequest})
+		v.send(w, &qnet.Message{Type: qnet.EchoRequest})
 		w.now += time.Duration(rapid.IntRange(0, 800).Draw(w.t, "ms")) * time.Millisecond
 		w.act(w.core.Step(w.now, &Ticked{}))
 	case 11:
-		w.disturb(v)
+		w.injectFault(v)
 	case 12:
 		if !v.open {
 			v.connect(w)
 		}
 	case 13:
 		for _, x := range w.voters {
-			x.say(w, &qnet.Message{Type: qnet.EchoRequest})
+			x.send(w, &qnet.Message{Type: qnet.EchoRequest})
 		}
 	}
 }
 
-// disturb breaks a connection or restarts the server.
-func (w *world) disturb(v *voter) {
+// injectFault breaks a connection or restarts the server.
+func (w *simulation) injectFault(v *modelClient) {
 	switch {
 	case !v.open:
 	case v.cut: // the client or the server closes the broken connection

@@ -31,7 +31,7 @@ func (c *Core) receive(cl *client, ev *Received) {
 		c.refuse(cl, m, qnet.UnsupportedMessage)
 		return
 	}
-	if !c.trusted(cl, m) {
+	if !c.checkTLS(cl, m) {
 		return
 	}
 	if m.Type == qnet.Init {
@@ -84,9 +84,9 @@ func (c *Core) startTLS(cl *client, m *qnet.Message) {
 	}
 }
 
-// trusted enforces the TLS requirements. The client's certificate must carry the name
+// checkTLS enforces the TLS requirements. The client's certificate must carry the name
 // of its cluster, so that one cluster cannot impersonate another.
-func (c *Core) trusted(cl *client, m *qnet.Message) bool {
+func (c *Core) checkTLS(cl *client, m *qnet.Message) bool {
 	if c.cfg.TLS == qnet.TLSRequired && !cl.secured {
 		c.refuse(cl, m, qnet.TLSIsRequired)
 		return false
@@ -113,8 +113,8 @@ func joinNames(names []string) (out string) {
 }
 
 func (c *Core) init(cl *client, m *qnet.Message) {
-	c.replaceStranger(cl, m)
-	code := c.introduce(cl, m)
+	c.replaceUnauthenticated(cl, m)
+	code := c.applyInit(cl, m)
 	answer := &qnet.Message{
 		Type: qnet.InitReply, Error: qnet.Some(code), MaxRequest: qnet.MaxMessage, MaxReply: qnet.MaxMessage,
 		Algorithms: []uint16{uint16(qnet.Test), uint16(qnet.FFSplit), uint16(qnet.TwoNodeLMS), uint16(qnet.LMS)},
@@ -126,7 +126,7 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 		answer.Options = qnet.SupportedOptions()
 	}
 	if code == qnet.NoError {
-		cl.cluster = c.clusterOf(cl)
+		cl.cluster = c.joinCluster(cl)
 		c.notice(cl, false, "client joined", cl.addr)
 		if c.cfg.CertRequired && !cl.secured {
 			c.notice(cl, true, "client without a certificate", "anyone who can reach this port can vote on behalf of cluster "+cl.name+
@@ -138,26 +138,26 @@ func (c *Core) init(cl *client, m *qnet.Message) {
 	c.reply(cl, m, answer)
 }
 
-// replaceStranger disconnects any unauthenticated client that uses the same node ID as cl,
+// replaceUnauthenticated disconnects any unauthenticated client that uses the same node ID as cl,
 // provided that cl has a valid certificate.
-func (c *Core) replaceStranger(cl *client, m *qnet.Message) {
+func (c *Core) replaceUnauthenticated(cl *client, m *qnet.Message) {
 	k := c.clusters[cl.name]
-	if k == nil || !cl.proven() || cl.cluster != nil {
+	if k == nil || !cl.isAuthenticated() || cl.cluster != nil {
 		return
 	}
 	for _, other := range slices.Clone(k.clients) {
-		if other.node == m.NodeID && !other.proven() {
+		if other.node == m.NodeID && !other.isAuthenticated() {
 			c.notice(other, true, "client replaced", other.addr+" has no certificate, "+cl.addr+" has")
 			c.close(other, "another client has the certificate of this cluster")
 		}
 	}
 }
 
-// proven reports whether the client has presented its cluster's certificate.
-func (cl *client) proven() bool { return cl.secured && slices.Contains(cl.names, cl.name) }
+// isAuthenticated reports whether the client has presented its cluster's certificate.
+func (cl *client) isAuthenticated() bool { return cl.secured && slices.Contains(cl.names, cl.name) }
 
-// introduce validates and stores the contents of a client's init message.
-func (c *Core) introduce(cl *client, m *qnet.Message) qnet.ErrorCode {
+// applyInit validates and stores the contents of a client's init message.
+func (c *Core) applyInit(cl *client, m *qnet.Message) qnet.ErrorCode {
 	switch {
 	case !cl.preinit:
 		return qnet.PreinitRequired
@@ -185,7 +185,7 @@ func (c *Core) introduce(cl *client, m *qnet.Message) qnet.ErrorCode {
 		}
 	}
 	cl.node, cl.heartbeat, cl.tie, cl.algorithm, cl.keep = m.NodeID, beat, m.TieBreaker, m.Algorithm.Value, c.cfg.KeepActive
-	cl.lists.ring = m.Ring.Value
+	cl.reports.ring = m.Ring.Value
 	return qnet.NoError
 }
 
@@ -211,7 +211,8 @@ func (c *Core) setOption(cl *client, m *qnet.Message) {
 }
 
 func (c *Core) nodeList(cl *client, m *qnet.Message) {
-	if !m.Seq.Set || !m.ListType.Set || m.ListType.Value == qnet.Membership && !m.Ring.Set || m.ListType.Value == qnet.Quorum && !m.Quorate.Set {
+	if !m.Seq.Set || !m.ListType.Set || m.ListType.Value == qnet.Membership && !m.Ring.Set ||
+		m.ListType.Value == qnet.Quorum && !m.Quorate.Set {
 		c.refuse(cl, m, qnet.MissingOption)
 		return
 	}
@@ -227,21 +228,21 @@ func (c *Core) nodeList(cl *client, m *qnet.Message) {
 			c.refuse(cl, m, qnet.UnsupportedAlgorithm)
 			return
 		}
-		cl.lists.config, cl.lists.confVersion = m.Nodes, m.ConfVersion
+		cl.reports.config, cl.reports.confVersion = m.Nodes, m.ConfVersion
 		vote = c.reconsider(cl)
 	case qnet.Membership:
 		if !own {
 			c.refuse(cl, m, qnet.InvalidMembershipNodeList)
 			return
 		}
-		l := &cl.lists
+		l := &cl.reports
 		l.ring, l.members, l.heuristics, l.atMember = m.Ring.Value, m.Nodes, m.Heuristics, m.Heuristics
 		vote = c.reconsider(cl)
 	case qnet.Quorum:
-		cl.lists.quorum = m.Nodes
+		cl.reports.quorum = m.Nodes
 	}
 	cl.lastVote = vote
-	c.reply(cl, m, &qnet.Message{Type: qnet.NodeListReply, ListType: m.ListType, Ring: qnet.Some(cl.lists.ring), Vote: vote})
+	c.reply(cl, m, &qnet.Message{Type: qnet.NodeListReply, ListType: m.ListType, Ring: qnet.Some(cl.reports.ring), Vote: vote})
 }
 
 // reconsider decides again which partition gets the vote, after a client has sent a
@@ -249,7 +250,7 @@ func (c *Core) nodeList(cl *client, m *qnet.Message) {
 // sent in a separate "vote info" message.
 func (c *Core) reconsider(cl *client) qnet.Vote {
 	switch {
-	case !cl.ready():
+	case !cl.hasReported():
 		return qnet.AskLater
 	case !c.decide(cl.cluster):
 		return qnet.WaitForReply
@@ -257,8 +258,10 @@ func (c *Core) reconsider(cl *client) qnet.Vote {
 	return qnet.NoChange
 }
 
-// ready reports whether a client has sent both its configuration and its membership.
-func (cl *client) ready() bool { return len(cl.lists.config) > 0 && len(cl.lists.members) > 0 }
+// hasReported reports whether a client has sent both its configuration and its membership.
+func (cl *client) hasReported() bool {
+	return len(cl.reports.config) > 0 && len(cl.reports.members) > 0
+}
 
 func (c *Core) askForVote(cl *client, m *qnet.Message) {
 	if !m.Seq.Set {
@@ -266,11 +269,11 @@ func (c *Core) askForVote(cl *client, m *qnet.Message) {
 		return
 	}
 	vote := qnet.WaitForReply
-	if cl.told.ring == cl.lists.ring && cl.told.vote != 0 {
-		vote = cl.told.vote
+	if cl.sent.ring == cl.reports.ring && cl.sent.vote != 0 {
+		vote = cl.sent.vote
 	}
 	cl.lastVote = vote
-	c.reply(cl, m, &qnet.Message{Type: qnet.AskForVoteReply, Ring: qnet.Some(cl.lists.ring), Vote: vote})
+	c.reply(cl, m, &qnet.Message{Type: qnet.AskForVoteReply, Ring: qnet.Some(cl.reports.ring), Vote: vote})
 }
 
 func (c *Core) heuristicsChange(cl *client, m *qnet.Message) {
@@ -278,10 +281,15 @@ func (c *Core) heuristicsChange(cl *client, m *qnet.Message) {
 		c.refuse(cl, m, qnet.MissingOption)
 		return
 	}
-	cl.lists.heuristics, cl.lists.regular = m.Heuristics, m.Heuristics
+	cl.reports.heuristics, cl.reports.regular = m.Heuristics, m.Heuristics
 	vote := c.reconsider(cl)
 	cl.lastVote = vote
-	c.reply(cl, m, &qnet.Message{Type: qnet.HeuristicsChangeReply, Ring: qnet.Some(cl.lists.ring), Heuristics: m.Heuristics, Vote: vote})
+	c.reply(cl, m, &qnet.Message{
+		Type:       qnet.HeuristicsChangeReply,
+		Ring:       qnet.Some(cl.reports.ring),
+		Heuristics: m.Heuristics,
+		Vote:       vote,
+	})
 }
 
 func (c *Core) voteInfoReply(cl *client, m *qnet.Message) {
@@ -289,9 +297,9 @@ func (c *Core) voteInfoReply(cl *client, m *qnet.Message) {
 		c.refuse(cl, m, qnet.MissingOption)
 		return
 	}
-	if cl.told.pending && m.Seq.Value == cl.told.seq {
-		cl.told.pending = false
-		cl.told.holds = cl.told.vote == qnet.Ack
+	if cl.sent.pending && m.Seq.Value == cl.sent.seq {
+		cl.sent.pending = false
+		cl.sent.holds = cl.sent.vote == qnet.Ack
 		c.grant(cl.cluster)
 	}
 }

@@ -60,7 +60,7 @@ func (c *Core) List(name string, verbose bool) string {
 }
 
 func (cl *client) describe(b *strings.Builder, verbose bool) {
-	l := &cl.lists
+	l := &cl.reports
 	line := func(on bool, format string, args ...any) {
 		if on {
 			fmt.Fprintf(b, format+"\n", args...)
@@ -87,8 +87,8 @@ func (cl *client) describe(b *strings.Builder, verbose bool) {
 	}
 	line(verbose, "        TLS active:\t\t%s", tls)
 	vote := cl.lastVote.String()
-	if cl.told.vote != 0 {
-		vote += " (" + cl.told.vote.String() + ")"
+	if cl.sent.vote != 0 {
+		vote += " (" + cl.sent.vote.String() + ")"
 	}
 	line(cl.lastVote != 0, "        Vote:\t\t\t%s", vote)
 }

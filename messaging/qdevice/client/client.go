@@ -131,13 +131,13 @@ func (c *Client) Run(ctx context.Context, poll engine.Poll) error {
 		case <-ctx.Done():
 			return nil
 		case <-c.wake:
-			c.observed(ctx)
+			c.onViewChange(ctx)
 		case <-due.C():
 			c.step(ctx, &qdevice.Ticked{})
 		case <-again.C():
 			again.Reset(c.cfg.Timeout / 2)
 			if c.vote != nil {
-				c.give(ctx, c.vote)
+				c.submitVote(ctx, c.vote)
 			}
 		case ev := <-c.events:
 			c.handle(ctx, ev)
@@ -145,12 +145,12 @@ func (c *Client) Run(ctx context.Context, poll engine.Poll) error {
 		if at, ok := c.core.Deadline(); ok {
 			due.Reset(max(at-c.cfg.Clock.Now(), 0))
 		}
-		c.note()
+		c.publishStatus()
 	}
 }
 
-// observed passes changes of the ring and of quorum to the client's state machine.
-func (c *Client) observed(ctx context.Context) {
+// onViewChange passes changes of the ring and of quorum to the client's state machine.
+func (c *Client) onViewChange(ctx context.Context) {
 	c.mu.Lock()
 	v := c.view
 	c.mu.Unlock()
@@ -199,7 +199,7 @@ func (c *Client) handle(ctx context.Context, ev any) {
 			c.step(ctx, &qdevice.Disconnected{Reason: ev.err.Error()})
 		default:
 			c.conn = ev.conn
-			c.listen(ctx)
+			c.startReader(ctx)
 			c.step(ctx, &qdevice.Connected{})
 		}
 	case secured:
@@ -210,15 +210,15 @@ func (c *Client) handle(ctx context.Context, ev any) {
 			c.step(ctx, &qdevice.Disconnected{Reason: ev.err.Error()})
 		default:
 			c.conn = ev.conn
-			c.listen(ctx)
+			c.startReader(ctx)
 			c.step(ctx, &qdevice.Secured{})
 		}
 	case read:
-		c.received(ctx, ev)
+		c.onMessage(ctx, ev)
 	}
 }
 
-func (c *Client) received(ctx context.Context, ev read) {
+func (c *Client) onMessage(ctx context.Context, ev read) {
 	switch {
 	case ev.gen != c.gen || c.conn == nil:
 	case ev.err != nil:
@@ -230,7 +230,7 @@ func (c *Client) received(ctx context.Context, ev read) {
 		// The reading goroutine stops after a PREINIT reply, because a TLS handshake may
 		// follow. Restart the goroutine if no handshake follows.
 		if ev.message.Type == qnet.PreinitReply && !c.tls && c.conn != nil {
-			c.listen(ctx)
+			c.startReader(ctx)
 		}
 	}
 }
@@ -240,7 +240,7 @@ func (c *Client) step(ctx context.Context, ev qdevice.Event) {
 		switch a := a.(type) {
 		case *qdevice.Vote:
 			c.vote = a
-			c.give(ctx, a)
+			c.submitVote(ctx, a)
 		case *qdevice.Dial:
 			c.dial(ctx)
 		case *qdevice.StartTLS:
@@ -251,7 +251,7 @@ func (c *Client) step(ctx context.Context, ev qdevice.Event) {
 		case *qdevice.HangUp:
 			c.hangUp()
 		case *qdevice.Check:
-			c.check(ctx, a)
+			c.startHeuristics(ctx, a)
 		case *qdevice.Notice:
 			level := slog.LevelInfo
 			if a.Warn {
@@ -262,8 +262,8 @@ func (c *Client) step(ctx context.Context, ev qdevice.Event) {
 	}
 }
 
-// give passes a vote to the engine and waits until it has been applied.
-func (c *Client) give(ctx context.Context, v *qdevice.Vote) {
+// submitVote passes a vote to the engine and waits until it has been applied.
+func (c *Client) submitVote(ctx context.Context, v *qdevice.Vote) {
 	ctx, cancel := context.WithTimeout(ctx, pollLimit)
 	defer cancel()
 	ring := messaging.RingID{Rep: messaging.NodeID(v.Ring.Node), Seq: v.Ring.Seq}
@@ -293,12 +293,12 @@ func (c *Client) handshake(ctx context.Context) {
 		return
 	}
 	c.wg.Go(func() {
-		conn, err := c.secure(ctx, raw)
+		conn, err := c.clientHandshake(ctx, raw)
 		c.post(ctx, secured{gen, conn, err})
 	})
 }
 
-func (c *Client) secure(ctx context.Context, raw net.Conn) (net.Conn, error) {
+func (c *Client) clientHandshake(ctx context.Context, raw net.Conn) (net.Conn, error) {
 	cfg, err := c.cfg.TLS()
 	if err != nil {
 		return nil, err
@@ -312,8 +312,8 @@ func (c *Client) secure(ctx context.Context, raw net.Conn) (net.Conn, error) {
 	return t, nil
 }
 
-// listen starts a goroutine that reads messages from the connection.
-func (c *Client) listen(ctx context.Context) {
+// startReader starts a goroutine that reads messages from the connection.
+func (c *Client) startReader(ctx context.Context) {
 	gen, conn := c.gen, c.conn
 	c.wg.Go(func() {
 		for {
@@ -353,7 +353,7 @@ func (c *Client) hangUp() {
 	}
 }
 
-func (c *Client) check(ctx context.Context, a *qdevice.Check) {
+func (c *Client) startHeuristics(ctx context.Context, a *qdevice.Check) {
 	if c.stop != nil {
 		c.stop()
 	}

@@ -29,8 +29,8 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// A site is an arbitration server and its certificates.
-type site struct {
+// A testServer is an arbitration server and its certificates.
+type testServer struct {
 	t      *testing.T
 	dir    string // directory of the server's keys
 	node   string // directory of the cluster's keys
@@ -40,10 +40,10 @@ type site struct {
 	socket string
 }
 
-func newSite(t *testing.T) *site {
+func newTestServer(t *testing.T) *testServer {
 	t.Helper()
 	d := t.TempDir()
-	s := &site{t: t, dir: filepath.Join(d, "server"), node: filepath.Join(d, "node"), socket: filepath.Join(d, "s")}
+	s := &testServer{t: t, dir: filepath.Join(d, "server"), node: filepath.Join(d, "node"), socket: filepath.Join(d, "s")}
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -70,7 +70,7 @@ func newSite(t *testing.T) *site {
 }
 
 // start runs the server at an address.
-func (s *site) start(addr string) {
+func (s *testServer) start(addr string) {
 	s.t.Helper()
 	cfg, err := cert.LoadServer(s.dir, true)
 	if err != nil {
@@ -96,7 +96,7 @@ func (s *site) start(addr string) {
 	go func() { s.ended <- srv.Run(ctx, lis, status) }()
 }
 
-func (s *site) stop() {
+func (s *testServer) stop() {
 	if s.cancel == nil {
 		return
 	}
@@ -107,8 +107,8 @@ func (s *site) stop() {
 	}
 }
 
-// lab starts engines that use the site as their arbitration server.
-func (s *site) lab(nodes int, alg qnet.Algorithm, votes uint32, wfa bool) *conformance.Lab {
+// startCluster starts engines that use this server as their arbitration server.
+func (s *testServer) startCluster(nodes int, alg qnet.Algorithm, votes uint32, wfa bool) *conformance.Lab {
 	l := conformance.NewLab(s.t, nodes)
 	l.Tune = func(c *engine.Config) {
 		c.Quorum.Device = quorum.Device{Name: "Qdevice", Votes: votes}
@@ -158,13 +158,13 @@ func awaitVotes(t *testing.T, l *conformance.Lab, total uint32) {
 	}
 }
 
-// cut partitions all nodes from each other. They can still reach the server.
-func cut(l *conformance.Lab) {
+// partitionAll partitions all nodes from each other. They can still reach the server.
+func partitionAll(l *conformance.Lab) {
 	l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src != dst })
 }
 
-// awaitSome waits until a node is quorate.
-func awaitSome(t *testing.T, l *conformance.Lab) {
+// awaitAnyQuorate waits until at least one node is quorate.
+func awaitAnyQuorate(t *testing.T, l *conformance.Lab) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -186,8 +186,8 @@ func awaitSome(t *testing.T, l *conformance.Lab) {
 	}
 }
 
-// watch returns a function that reports whether a node is quorate.
-func watch(t *testing.T, l *conformance.Lab) (quorate func(id messaging.NodeID) bool) {
+// quorumChecker returns a function that reports whether a node is quorate.
+func quorumChecker(t *testing.T, l *conformance.Lab) (quorate func(id messaging.NodeID) bool) {
 	return func(id messaging.NodeID) bool {
 		s, err := l.Nodes[id].Bus.Status(t.Context())
 		if err != nil {
@@ -199,10 +199,10 @@ func watch(t *testing.T, l *conformance.Lab) (quorate func(id messaging.NodeID) 
 
 func TestOneNodeKeepsQuorumAfterSplit(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	l := s.lab(2, qnet.FFSplit, 1, false)
+	s := newTestServer(t)
+	l := s.startCluster(2, qnet.FFSplit, 1, false)
 	awaitVotes(t, l, 3)
-	quorate := watch(t, l)
+	quorate := quorumChecker(t, l)
 
 	// After a split, the lower node wins the tie and must never lose quorum.
 	lost := make(chan bool, 1)
@@ -219,7 +219,7 @@ func TestOneNodeKeepsQuorumAfterSplit(t *testing.T) {
 			some = some || !v.Quorate
 		}
 	}()
-	cut(l)
+	partitionAll(l)
 	l.Await(2, false, 2)
 	l.Await(1, true, 1)
 	if quorate(2) || !quorate(1) {
@@ -241,14 +241,14 @@ func TestOneNodeKeepsQuorumAfterSplit(t *testing.T) {
 	}
 
 	// Without the server, neither node is quorate after a split.
-	cut(l)
+	partitionAll(l)
 	l.Await(1, false, 1)
 	l.Await(2, false, 2)
 
 	// When the server returns, it gives the vote either to the first node that connects or
 	// to the tie breaker node.
 	s.start(s.addr)
-	awaitSome(t, l)
+	awaitAnyQuorate(t, l)
 	if quorate(1) == quorate(2) {
 		t.Error("want exactly one node to be quorate")
 	}
@@ -256,8 +256,8 @@ func TestOneNodeKeepsQuorumAfterSplit(t *testing.T) {
 
 func TestSurvivingNodeKeepsQuorum(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	l := s.lab(2, qnet.FFSplit, 1, false)
+	s := newTestServer(t)
+	l := s.startCluster(2, qnet.FFSplit, 1, false)
 	awaitVotes(t, l, 3)
 	// Node 1 would win the tie, but it is dead.
 	l.Kill(1)
@@ -266,8 +266,8 @@ func TestSurvivingNodeKeepsQuorum(t *testing.T) {
 
 func TestLastManStandingKeepsQuorum(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	l := s.lab(3, qnet.LMS, 2, false)
+	s := newTestServer(t)
+	l := s.startCluster(3, qnet.LMS, 2, false)
 	awaitVotes(t, l, 5)
 	l.Stop(1)
 	l.Await(3, true, 2, 3)
@@ -278,8 +278,8 @@ func TestLastManStandingKeepsQuorum(t *testing.T) {
 
 func TestServerStatusListsClients(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	l := s.lab(2, qnet.FFSplit, 1, false)
+	s := newTestServer(t)
+	l := s.startCluster(2, qnet.FFSplit, 1, false)
 	awaitVotes(t, l, 3)
 	text, err := serve.Ask(t.Context(), s.socket, "list", true, "lab")
 	if err != nil {

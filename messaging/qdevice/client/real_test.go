@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/messaging/qnet/cert"
 )
 
-// corosyncSite runs corosync-qnetd with NSS certificates. It skips the test if the
+// startCorosyncQnetd runs corosync-qnetd with NSS certificates. It skips the test if the
 // programs are not installed.
-func corosyncSite(t *testing.T) *site {
+func startCorosyncQnetd(t *testing.T) *testServer {
 	t.Helper()
 	for _, p := range []string{"corosync-qnetd", "certutil"} {
 		if _, err := exec.LookPath(p); err != nil {
@@ -27,7 +27,7 @@ func corosyncSite(t *testing.T) *site {
 	}
 	d := t.TempDir()
 	db, ca := filepath.Join(d, "db"), filepath.Join(d, "ca.crt")
-	s := &site{t: t, node: filepath.Join(d, "node")}
+	s := &testServer{t: t, node: filepath.Join(d, "node")}
 	script := `set -e; mkdir db; echo > pw; head -c 100 /dev/urandom > noise
 certutil -N -d db -f pw
 printf 'y\n0\ny\n' | certutil -S -n 'QNet CA' -s 'CN=QNet CA' -x -t CT,, -m 101 -v 1200 -d db -z noise -f pw -2 >/dev/null 2>&1
@@ -89,10 +89,10 @@ certutil -L -d db -n 'QNet CA' > ca.crt; certutil -L -d db -n 'QNet CA' -a >> ca
 // The client must work with corosync-qnetd, because many clusters already run that server
 // at their third site.
 func TestFFSplitWithCorosyncQnetd(t *testing.T) {
-	s := corosyncSite(t)
-	l := s.lab(2, qnet.FFSplit, 1, false)
+	s := startCorosyncQnetd(t)
+	l := s.startCluster(2, qnet.FFSplit, 1, false)
 	awaitVotes(t, l, 3)
-	cut(l)
+	partitionAll(l)
 	l.Await(2, false, 2)
 	l.Await(1, true, 1)
 	l.Hub.SetDrop(nil)
@@ -105,8 +105,8 @@ func TestFFSplitWithCorosyncQnetd(t *testing.T) {
 }
 
 func TestLMSWithCorosyncQnetd(t *testing.T) {
-	s := corosyncSite(t)
-	l := s.lab(3, qnet.LMS, 2, false)
+	s := startCorosyncQnetd(t)
+	l := s.startCluster(3, qnet.LMS, 2, false)
 	awaitVotes(t, l, 5)
 	l.Stop(1)
 	l.Await(3, true, 2, 3)

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// note makes the status of the client's state machine available to other goroutines.
-func (c *Client) note() {
+// publishStatus makes the status of the client's state machine available to other goroutines.
+func (c *Client) publishStatus() {
 	s := c.core.Status()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -24,7 +24,7 @@ func (c *Client) note() {
 	c.status = s
 }
 
-const stamp = "2006-01-02T15:04:05"
+const timeLayout = "2006-01-02T15:04:05"
 
 // Entries returns the client's cmap entries under runtime.qdevice, for the status tool.
 func (c *Client) Entries() []messaging.CmapEntry {
@@ -34,7 +34,7 @@ func (c *Client) Entries() []messaging.CmapEntry {
 	k := &c.cfg.Core
 	reply := ""
 	if s.Reply > 0 {
-		reply = c.cfg.Clock.Wall().Add(s.Reply - c.cfg.Clock.Now()).Format(stamp)
+		reply = c.cfg.Clock.Wall().Add(s.Reply - c.cfg.Clock.Now()).Format(timeLayout)
 	}
 	keep := map[bool]string{true: "Enabled", false: "Disabled"}[k.KeepActive]
 	if k.Algorithm != qnet.FFSplit {
@@ -42,7 +42,7 @@ func (c *Client) Entries() []messaging.CmapEntry {
 	}
 	last := "Never"
 	if !polled.IsZero() {
-		last = polled.Format(stamp)
+		last = polled.Format(timeLayout)
 		if s.Vote == "ACK" {
 			last += " (cast vote)"
 		}
@@ -52,7 +52,7 @@ func (c *Client) Entries() []messaging.CmapEntry {
 	ms := func(key string, d time.Duration) { str(key, fmt.Sprintf("%dms", d.Milliseconds())) }
 	str("model", "Net")
 	str("last_poll", last)
-	str("members", joined(v.Members))
+	str("members", joinIDs(v.Members))
 	str("heuristics", k.Checks.String())
 	ms("hb_interval", c.cfg.Timeout)
 	str("net.cluster_name", k.Cluster)
@@ -67,13 +67,13 @@ func (c *Client) Entries() []messaging.CmapEntry {
 	str("net.vote", s.Vote)
 	str("net.state", s.State)
 	str("net.tls_active", map[bool]string{true: "Yes", false: "No"}[s.TLS])
-	str("net.connected_since", since.Format(stamp))
+	str("net.connected_since", since.Format(timeLayout))
 	str("net.echo_received", reply)
 	str("net.heuristics_result", fmt.Sprintf("%s (regular: %s, membership: %s)", s.Latest, s.Regular, s.Membership))
 	return out
 }
 
-func joined(ids []messaging.NodeID) string {
+func joinIDs(ids []messaging.NodeID) string {
 	var words []string
 	for _, id := range ids {
 		words = append(words, fmt.Sprint(uint32(id)))

@@ -17,8 +17,8 @@ const (
 	// MinMisses is the smallest value of Config.Misses that leaves enough time to elect a
 	// leader.
 	MinMisses = 4
-	// rateShare sets the margin for clock drift to 1/64 of a period.
-	rateShare = 64
+	// driftDivisor sets the margin for clock drift: a waiting time is extended by 1/64.
+	driftDivisor = 64
 )
 
 // Config configures a node's use of the quorum disk.
@@ -33,21 +33,24 @@ type Config struct {
 	Misses   int
 }
 
-// Method lease returns the length of a leader's lease, and the limit method returns
-// the longest time that a write may take. The package comment calls these T and D.
-func (c *Config) lease() time.Duration { return c.Interval * time.Duration(c.Misses) }
-func (c *Config) limit() time.Duration { return c.lease() / 4 }
+// leaseDuration returns the length of a leader's lease on the quorum disk. The package comment
+// calls this T.
+func (c *Config) leaseDuration() time.Duration { return c.Interval * time.Duration(c.Misses) }
+
+// maxIOTime returns the longest time that a disk write may take. The package comment calls
+// this D.
+func (c *Config) maxIOTime() time.Duration { return c.leaseDuration() / 4 }
 
 // takeoverDelay returns how long a node must see the leader block unchanged before taking
 // over. By then, the old leader's lease has certainly expired.
 func (c *Config) takeoverDelay() time.Duration {
-	t := c.lease() + c.limit()
-	return t + t/rateShare
+	t := c.leaseDuration() + c.maxIOTime()
+	return t + t/driftDivisor
 }
 
 // Failover returns the maximum time from a leader's failure until the next leader takes
 // over, on a disk that responds quickly.
-func (c *Config) Failover() time.Duration { return c.takeoverDelay() + 2*c.limit() + 6*c.Interval }
+func (c *Config) Failover() time.Duration { return c.takeoverDelay() + 2*c.maxIOTime() + 6*c.Interval }
 
 // An Event is one input: *Ring, *Checked, *Read, *Wrote, *Ticked.
 type Event interface{ event() }
@@ -136,8 +139,8 @@ type Core struct {
 	lastRead time.Duration // start of the previous read
 	term     uint64        // the highest term seen
 	reads    int
-	leader   seen
-	slots    []seen
+	leader   blockState
+	slots    []blockState
 
 	// The state of this node's leadership.
 	leading bool
@@ -147,9 +150,9 @@ type Core struct {
 	verify  time.Duration // earliest time to verify the claim; 0 while it is being written
 }
 
-// The seen type holds the last known content of a block.
-type seen struct {
-	raw     stamp // fingerprint of the block's bytes
+// blockState holds the last known content of a block.
+type blockState struct {
+	raw     fingerprint // fingerprint of the block's bytes
 	rec     record
 	ok      bool
 	since   time.Duration // end of the read that first showed this value
@@ -168,7 +171,7 @@ func New(cfg Config) *Core {
 	c := &Core{cfg: cfg, ids: slices.Sorted(slices.Values(cfg.Nodes)), pass: true}
 	c.ids = c.ids[:min(len(c.ids), MaxNodes)]
 	c.index = slices.Index(c.ids, cfg.Node)
-	c.slots = make([]seen, len(c.ids))
+	c.slots = make([]blockState, len(c.ids))
 	h := fnv.New64a()
 	for _, id := range c.ids {
 		_, _ = h.Write(binary.BigEndian.AppendUint32(nil, id))
@@ -189,9 +192,9 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 	case *Checked:
 		c.pass = ev.Pass
 	case *Read:
-		c.read(ev)
+		c.onRead(ev)
 	case *Wrote:
-		c.wrote(ev)
+		c.onWriteDone(ev)
 	}
 	c.expire()
 	return c.out
@@ -208,26 +211,30 @@ func (c *Core) Deadline() (at time.Duration, ok bool) {
 	waits := c.known && !c.decided && c.reads > 0
 	switch {
 	case c.cast, waits && c.leading:
-		return c.trust(), true
+		return c.trustedUntil(), true
 	case waits:
-		return c.lastRead + 2*c.cfg.limit(), true
+		return c.lastRead + 2*c.cfg.maxIOTime(), true
 	}
 	return 0, false
 }
 
-// trust returns the time until which this node trusts the current leader.
-func (c *Core) trust() time.Duration {
+// trustedUntil returns the time until which this node trusts the current leader.
+func (c *Core) trustedUntil() time.Duration {
 	if c.leading {
 		return c.until
 	}
-	return c.leader.trusted + c.cfg.lease()
+	return c.leader.trusted + c.cfg.leaseDuration()
 }
 
 // expire withdraws the vote once the leader can no longer be trusted.
 func (c *Core) expire() {
 	if c.leading && c.now >= c.until {
 		c.leading = false
-		c.emit(&Notice{Warn: true, Text: "this node lost the leadership of the quorum disk", Args: []any{"reason", "the lease was not renewed in time"}})
+		c.emit(&Notice{
+			Warn: true,
+			Text: "this node lost the leadership of the quorum disk",
+			Args: []any{"reason", "the lease was not renewed in time"},
+		})
 	}
 	if at, ok := c.Deadline(); ok && c.now >= at {
 		c.vote(false)
@@ -242,8 +249,8 @@ func (c *Core) vote(cast bool) {
 	c.emit(&Vote{c.ring.Rep, c.ring.Seq, cast})
 }
 
-// bits converts node IDs to a bitmap.
-func (c *Core) bits(ids []uint32) (b bitmap) {
+// toBitmap converts node IDs to a bitmap.
+func (c *Core) toBitmap(ids []uint32) (b bitmap) {
 	for _, id := range ids {
 		if i := slices.Index(c.ids, id); i >= 0 {
 			b.set(i)
@@ -252,31 +259,38 @@ func (c *Core) bits(ids []uint32) (b bitmap) {
 	return b
 }
 
-// record creates the next record for this node to write.
-func (c *Core) record(kind uint8) *record {
+// nextRecord creates the next record for this node to write.
+func (c *Core) nextRecord(kind uint8) *record {
 	c.seq++
 	return &record{
-		Kind: kind, Pass: c.pass, Node: c.cfg.Node, Boot: c.cfg.Boot, Seq: c.seq, List: c.list, RingRep: c.ring.Rep, RingSeq: c.ring.Seq,
-		Members: c.bits(c.ring.Members),
+		Kind:    kind,
+		Pass:    c.pass,
+		Node:    c.cfg.Node,
+		Boot:    c.cfg.Boot,
+		Seq:     c.seq,
+		List:    c.list,
+		RingRep: c.ring.Rep,
+		RingSeq: c.ring.Seq,
+		Members: c.toBitmap(c.ring.Members),
 	}
 }
 
-// read processes the blocks that were read and emits this node's writes.
-func (c *Core) read(ev *Read) {
+// onRead processes the blocks that were read and emits this node's writes.
+func (c *Core) onRead(ev *Read) {
 	if ev.Err != nil || len(ev.Blocks) < (firstSlot+len(c.ids))*BlockSize {
-		c.trouble("the disk cannot be read", ev.Err)
+		c.reportFailure("the disk cannot be read", ev.Err)
 		c.claimed = 0
 		return
 	}
-	if c.now-ev.Start > c.cfg.limit() {
-		c.trouble("the disk is slow", nil)
+	if c.now-ev.Start > c.cfg.maxIOTime() {
+		c.reportFailure("the disk is slow", nil)
 		c.claimed = 0
 	} else {
-		c.healed()
+		c.reportRecovery()
 	}
-	c.take(&c.leader, ev, leaderBlock, kindLeader)
+	c.updateBlock(&c.leader, ev, leaderBlock, kindLeader)
 	for i := range c.slots {
-		c.take(&c.slots[i], ev, firstSlot+i, kindSlot)
+		c.updateBlock(&c.slots[i], ev, firstSlot+i, kindSlot)
 	}
 	c.lastRead = ev.Start
 	c.reads++
@@ -284,38 +298,38 @@ func (c *Core) read(ev *Read) {
 	if !c.known || c.index < 0 {
 		return
 	}
-	slot := c.record(kindSlot)
+	slot := c.nextRecord(kindSlot)
 	c.emit(&Write{Block: firstSlot + c.index, Data: slot.encode(c.cfg.Cluster)})
-	c.contend(ev.Start)
-	c.judge()
+	c.updateLeadership(ev.Start)
+	c.decideVote()
 }
 
-// take records a block's value and when it changed.
-func (c *Core) take(s *seen, ev *Read, block int, kind uint8) {
+// updateBlock records the content of a disk block and the time at which it changed.
+func (c *Core) updateBlock(s *blockState, ev *Read, block int, kind uint8) {
 	data := ev.Blocks[block*BlockSize : (block+1)*BlockSize]
-	raw := stampOf(data)
+	raw := fingerprintOf(data)
 	if raw == s.raw && c.reads > 0 {
 		return
 	}
 	rec, ok, _ := decode(data, kind, c.cfg.Cluster)
-	*s = seen{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
+	*s = blockState{raw: raw, rec: rec, ok: ok, since: c.now, trusted: c.lastRead, changed: c.reads > 0}
 	// After a long gap between reads, this node may have missed a value. The current value
 	// could then be an old write that reached the disk late.
-	if c.reads == 0 || c.now-c.lastRead >= 2*c.cfg.limit() {
+	if c.reads == 0 || c.now-c.lastRead >= 2*c.cfg.maxIOTime() {
 		s.changed = false
 	}
 }
 
-// mine reports whether this node wrote the leader block since its daemon last started.
-func (c *Core) mine() bool {
+// ownsLeaderBlock reports whether this node wrote the leader block since its daemon last started.
+func (c *Core) ownsLeaderBlock() bool {
 	return c.leader.ok && c.leader.rec.Node == c.cfg.Node && c.leader.rec.Boot == c.cfg.Boot
 }
 
-// contend claims, confirms, renews or gives up the leadership.
-func (c *Core) contend(started time.Duration) {
+// updateLeadership claims, confirms, renews or gives up the leadership.
+func (c *Core) updateLeadership(started time.Duration) {
 	switch {
 	case c.claimed != 0:
-		if !c.mine() || c.leader.rec.Seq != c.claimed {
+		if !c.ownsLeaderBlock() || c.leader.rec.Seq != c.claimed {
 			c.claimed = 0 // another node overwrote the claim
 			return
 		}
@@ -323,21 +337,25 @@ func (c *Core) contend(started time.Duration) {
 			return
 		}
 		c.claimed = 0
-		c.leading, c.until = true, c.claimAt+c.cfg.lease()
+		c.leading, c.until = true, c.claimAt+c.cfg.leaseDuration()
 		c.emit(&Notice{Text: "became the leader of the disk"})
 		c.renew()
 	case c.leading:
 		switch {
-		case !c.mine():
+		case !c.ownsLeaderBlock():
 			c.leading = false
-			c.emit(&Notice{Warn: true, Text: "this node lost the leadership of the quorum disk", Args: []any{"reason", "another node has written the leader block", "node", c.leader.rec.Node}})
-		case !c.pass || c.outnumbered():
+			c.emit(&Notice{
+				Warn: true,
+				Text: "this node lost the leadership of the quorum disk",
+				Args: []any{"reason", "another node has written the leader block", "node", c.leader.rec.Node},
+			})
+		case !c.pass || c.isOutnumbered():
 			c.resign()
 		default:
 			c.renew()
 		}
-	case started-c.leader.since >= c.cfg.takeoverDelay() && c.candidate():
-		r := c.record(kindLeader)
+	case started-c.leader.since >= c.cfg.takeoverDelay() && c.shouldLead():
+		r := c.nextRecord(kindLeader)
 		r.Term = c.term + 1
 		c.claimed, c.verify = r.Seq, 0
 		c.emit(&Write{Block: leaderBlock, Data: r.encode(c.cfg.Cluster), claim: true})
@@ -346,10 +364,10 @@ func (c *Core) contend(started time.Duration) {
 
 // renew rewrites the leader block to extend the lease.
 func (c *Core) renew() {
-	r := c.record(kindLeader)
+	r := c.nextRecord(kindLeader)
 	r.Term, r.Lead = c.term, true
 	for i := range c.slots {
-		if i != c.index && !c.fresh(i) {
+		if i != c.index && !c.isSlotFresh(i) {
 			r.Evicted.set(i)
 		}
 	}
@@ -360,53 +378,53 @@ func (c *Core) renew() {
 func (c *Core) resign() {
 	c.leading = false
 	c.vote(false)
-	r := c.record(kindLeader)
+	r := c.nextRecord(kindLeader)
 	r.Node, r.Term = 0, c.term
 	c.emit(&Notice{Warn: true, Text: "this node gave up the leadership of the quorum disk", Args: []any{"heuristics", c.pass}})
 	c.emit(&Write{Block: leaderBlock, Data: r.encode(c.cfg.Cluster)})
 }
 
-// fresh reports whether the node with index i has recently written its slot, and uses the
+// isSlotFresh reports whether the node with index i has recently written its slot, and uses the
 // same node list as the local node.
-func (c *Core) fresh(i int) bool {
+func (c *Core) isSlotFresh(i int) bool {
 	s := &c.slots[i]
-	return s.ok && s.changed && s.rec.List == c.list && s.rec.Node == c.ids[i] && c.now-s.since < c.cfg.lease()
+	return s.ok && s.changed && s.rec.List == c.list && s.rec.Node == c.ids[i] && c.now-s.since < c.cfg.leaseDuration()
 }
 
-// outnumbered reports whether a larger partition with passing heuristics is writing to
+// isOutnumbered reports whether a larger partition with passing heuristics is writing to
 // the disk.
-func (c *Core) outnumbered() bool {
-	own := c.bits(c.ring.Members)
+func (c *Core) isOutnumbered() bool {
+	own := c.toBitmap(c.ring.Members)
 	for i := range c.slots {
 		r := &c.slots[i].rec
-		if !own.has(i) && c.fresh(i) && r.Pass && !r.Members.has(c.index) && r.Members.count() > own.count() {
+		if !own.has(i) && c.isSlotFresh(i) && r.Pass && !r.Members.has(c.index) && r.Members.count() > own.count() {
 			return true
 		}
 	}
 	return false
 }
 
-// Method candidate reports whether this node should be the leader. The leader should
+// shouldLead reports whether this node should be the leader. The leader should
 // be in the largest partition. Within that partition, it should be the lowest-numbered
 // node whose heuristics pass.
-func (c *Core) candidate() bool {
-	own := c.bits(c.ring.Members)
-	if !c.pass || !own.has(c.index) || c.outnumbered() {
+func (c *Core) shouldLead() bool {
+	own := c.toBitmap(c.ring.Members)
+	if !c.pass || !own.has(c.index) || c.isOutnumbered() {
 		return false
 	}
 	for i := range c.index {
-		if own.has(i) && c.fresh(i) && c.slots[i].rec.Pass {
+		if own.has(i) && c.isSlotFresh(i) && c.slots[i].rec.Pass {
 			return false
 		}
 	}
 	return true
 }
 
-// wrote handles the completion of a write.
-func (c *Core) wrote(ev *Wrote) {
-	late := c.now-ev.Start > c.cfg.limit()
+// onWriteDone handles the completion of a write.
+func (c *Core) onWriteDone(ev *Wrote) {
+	late := c.now-ev.Start > c.cfg.maxIOTime()
 	if ev.Err != nil || late {
-		c.trouble("the disk cannot be written", ev.Err)
+		c.reportFailure("the disk cannot be written", ev.Err)
 		if ev.Write.claim {
 			c.claimed = 0
 		}
@@ -416,19 +434,19 @@ func (c *Core) wrote(ev *Wrote) {
 	case ev.Write.claim && c.claimed != 0:
 		// A claim must be written soon after the read that found the leader block free.
 		// The other nodes assume that the read and the write together take at most
-		// Config.limit.
-		if c.now-c.lastRead > c.cfg.limit() {
+		// Config.maxIOTime.
+		if c.now-c.lastRead > c.cfg.maxIOTime() {
 			c.claimed = 0
 			return
 		}
-		c.claimAt, c.verify = ev.Start, c.now+2*c.cfg.limit()
+		c.claimAt, c.verify = ev.Start, c.now+2*c.cfg.maxIOTime()
 	case ev.Write.lead && c.leading && ev.Start < c.until:
-		c.until = ev.Start + c.cfg.lease()
+		c.until = ev.Start + c.cfg.leaseDuration()
 	}
 }
 
-// judge grants this node the disk's vote if the leader is in the same ring as this node.
-func (c *Core) judge() {
+// decideVote grants this node the disk's vote if the leader is in the same ring as this node.
+func (c *Core) decideVote() {
 	if c.leading {
 		if c.now < c.until {
 			c.vote(true)
@@ -436,7 +454,8 @@ func (c *Core) judge() {
 		return
 	}
 	l := &c.leader
-	if !l.ok || !l.changed || !l.rec.Lead || l.rec.Term < c.term || l.rec.Node == 0 || l.rec.List != c.list || c.now >= c.trust() {
+	if !l.ok || !l.changed || !l.rec.Lead || l.rec.Term < c.term || l.rec.Node == 0 ||
+		l.rec.List != c.list || c.now >= c.trustedUntil() {
 		if c.cast {
 			c.vote(false)
 		}
@@ -458,7 +477,7 @@ func (c *Core) judge() {
 	// Otherwise, wait until the leader has written its current ring.
 }
 
-func (c *Core) trouble(text string, err error) {
+func (c *Core) reportFailure(text string, err error) {
 	if c.failing {
 		return
 	}
@@ -470,7 +489,7 @@ func (c *Core) trouble(text string, err error) {
 	c.emit(&Notice{Warn: true, Text: text, Args: args})
 }
 
-func (c *Core) healed() {
+func (c *Core) reportRecovery() {
 	if c.failing {
 		c.failing = false
 		c.emit(&Notice{Text: "the disk is working again"})
@@ -488,7 +507,7 @@ type Status struct {
 // Status returns the current state.
 func (c *Core) Status(now time.Duration) Status {
 	s := Status{Cast: c.cast, Evicted: c.evicted, Failing: c.failing}
-	if now < c.trust() && c.leader.rec.Lead {
+	if now < c.trustedUntil() && c.leader.rec.Lead {
 		s.Leader = c.leader.rec.Node
 	}
 	return s

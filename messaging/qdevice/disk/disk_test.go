@@ -51,8 +51,8 @@ func TestRecordsRoundTripAndInvalidBlocksAreRejected(t *testing.T) {
 	}
 }
 
-// A station is a simulated node with a drifting clock.
-type station struct {
+// A simNode is a simulated node with a drifting clock.
+type simNode struct {
 	core  *Core
 	id    uint32
 	rate  float64
@@ -67,24 +67,24 @@ type station struct {
 	dead  bool
 }
 
-// A world is a simulated disk, its nodes and their partitions.
-type world struct {
+// A simulation is a simulated disk, its nodes and their partitions.
+type simulation struct {
 	t     *testing.T
 	rand  *rand.Rand
 	seed  uint64
 	now   time.Duration
 	disk  []byte
-	nodes []*station
+	nodes []*simNode
 	sides []int
 	seq   uint64
 	calm  bool
-	odds  int // each kind of fault has a chance of about 1 in world.odds
-	late  []landing
+	odds  int // each kind of fault has a probability of about 1 divided by this number
+	late  []pendingWrite
 }
 
-// A landing is a write that reaches the disk at a given time, even if its writer has
+// A pendingWrite is a write that reaches the disk at a given time, even if its writer has
 // stopped waiting.
-type landing struct {
+type pendingWrite struct {
 	at time.Duration
 	w  *Write
 	n  int // bytes written; less than a block for a torn write
@@ -95,12 +95,12 @@ const (
 	interval = 100 * time.Millisecond
 )
 
-// between returns a random number in [least, most].
-func (w *world) between(least, most int) int { return least + w.rand.IntN(most-least+1) }
+// randomBetween returns a random number in [least, most].
+func (w *simulation) randomBetween(least, most int) int { return least + w.rand.IntN(most-least+1) }
 
-// Function worlds runs a simulation with many seeds. QUORATE_SEED selects one seed,
+// runSeeds runs a simulation with many seeds. QUORATE_SEED selects one seed,
 // and QUORATE_SEEDS sets the number of seeds.
-func worlds(t *testing.T, count uint64, f func(w *world)) {
+func runSeeds(t *testing.T, count uint64, f func(w *simulation)) {
 	first := uint64(0)
 	if s := os.Getenv("QUORATE_SEED"); s != "" {
 		_, _ = fmt.Sscan(s, &first)
@@ -110,13 +110,13 @@ func worlds(t *testing.T, count uint64, f func(w *world)) {
 		_, _ = fmt.Sscan(s, &count)
 	}
 	for seed := first; seed < first+count && !t.Failed(); seed++ {
-		w := &world{t: t, rand: rand.New(rand.NewPCG(seed, 7)), seed: seed}
-		w.odds = []int{50, 100, 200}[w.between(0, 2)]
+		w := &simulation{t: t, rand: rand.New(rand.NewPCG(seed, 7)), seed: seed}
+		w.odds = []int{50, 100, 200}[w.randomBetween(0, 2)]
 		f(w)
 	}
 }
 
-func (w *world) populate(n int) {
+func (w *simulation) populate(n int) {
 	w.disk, w.sides, w.seq = make([]byte, (firstSlot+n)*BlockSize), make([]int, n), 4
 	copy(w.disk, Header("c"))
 	var ids []uint32
@@ -124,18 +124,18 @@ func (w *world) populate(n int) {
 		ids = append(ids, uint32(10*(i+1)))
 	}
 	for i, id := range ids {
-		s := &station{id: id, rate: 1 + float64(w.between(-5, 5))/1000}
+		s := &simNode{id: id, rate: 1 + float64(w.randomBetween(-5, 5))/1000}
 		s.core = New(Config{Node: id, Nodes: ids, Cluster: "c", Boot: uint64(i + 1), Interval: interval, Misses: 8})
-		s.next = time.Duration(w.between(0, 100)) * time.Millisecond
+		s.next = time.Duration(w.randomBetween(0, 100)) * time.Millisecond
 		w.nodes = append(w.nodes, s)
-		w.takeUp(i)
+		w.announceRing(i)
 	}
 }
 
-func (w *world) clock(s *station) time.Duration { return time.Duration(float64(w.now) * s.rate) }
+func (w *simulation) clock(s *simNode) time.Duration { return time.Duration(float64(w.now) * s.rate) }
 
-// takeUp tells a node which ring it is currently in.
-func (w *world) takeUp(i int) {
+// announceRing tells a node which ring it is currently in.
+func (w *simulation) announceRing(i int) {
 	s := w.nodes[i]
 	ev := &Ring{Seq: w.seq*8 + uint64(w.sides[i])}
 	for j := range w.sides {
@@ -153,7 +153,7 @@ func (w *world) takeUp(i int) {
 	w.act(s, s.core.Step(w.clock(s), ev))
 }
 
-func (w *world) act(s *station, as []Action) {
+func (w *simulation) act(s *simNode, as []Action) {
 	for _, a := range as {
 		switch a := a.(type) {
 		case *Write:
@@ -167,13 +167,13 @@ func (w *world) act(s *station, as []Action) {
 }
 
 // delay returns a random duration for a disk operation.
-func (w *world) delay(what string) time.Duration {
+func (w *simulation) delay(what string) time.Duration {
 	if w.calm {
 		return tick
 	}
 	// Most operations must be fast. Otherwise no leader would ever be elected, and the
 	// faults would test nothing.
-	switch k := w.between(0, w.odds-1); k {
+	switch k := w.randomBetween(0, w.odds-1); k {
 	case 1, 2, 3:
 		return time.Duration(k) * 80 * time.Millisecond
 	case 4, 5, 6:
@@ -182,8 +182,8 @@ func (w *world) delay(what string) time.Duration {
 	return tick
 }
 
-// turn performs a node's next action if it is due.
-func (w *world) turn(s *station) {
+// stepNode performs a node's next action if it is due.
+func (w *simulation) stepNode(s *simNode) {
 	if s.dead {
 		return
 	}
@@ -203,12 +203,12 @@ func (w *world) turn(s *station) {
 		done := s.doing
 		s.doing = nil
 		w.act(s, s.core.Step(now, &Wrote{Write: done, Start: s.start, Err: err}))
-		w.then(s, now)
+		w.startNextWrite(s, now)
 	case s.image != nil:
 		b := s.image
 		s.image = nil
 		w.act(s, s.core.Step(now, &Read{Start: s.start, Blocks: b}))
-		w.then(s, now)
+		w.startNextWrite(s, now)
 	default:
 		s.start = now
 		s.image = slices.Clone(w.disk)
@@ -216,8 +216,8 @@ func (w *world) turn(s *station) {
 	}
 }
 
-// This method starts the node's next write, or makes the node wait for the next cycle.
-func (w *world) then(s *station, now time.Duration) {
+// startNextWrite starts the node's next write, or makes the node wait for the next cycle.
+func (w *simulation) startNextWrite(s *simNode, now time.Duration) {
 	if len(s.queue) == 0 {
 		s.next = now + interval
 		return
@@ -226,23 +226,23 @@ func (w *world) then(s *station, now time.Duration) {
 	s.start = now
 	d := w.delay("write")
 	s.next = now + d
-	s.fail = !w.calm && w.between(0, w.odds*3/4) == 1
-	l := landing{at: w.now + time.Duration(w.between(0, int(d/time.Millisecond)))*time.Millisecond, w: s.doing, n: BlockSize}
-	if !w.calm && w.between(0, w.odds*3/4) == 1 {
+	s.fail = !w.calm && w.randomBetween(0, w.odds*3/4) == 1
+	l := pendingWrite{at: w.now + time.Duration(w.randomBetween(0, int(d/time.Millisecond)))*time.Millisecond, w: s.doing, n: BlockSize}
+	if !w.calm && w.randomBetween(0, w.odds*3/4) == 1 {
 		l.n = 512
 	}
 	if s.fail {
-		if w.between(0, 1) == 1 {
+		if w.randomBetween(0, 1) == 1 {
 			return
 		}
-		l.at = w.now + time.Duration(w.between(0, 3000))*time.Millisecond
+		l.at = w.now + time.Duration(w.randomBetween(0, 3000))*time.Millisecond
 	}
 	w.late = append(w.late, l)
 }
 
-// put applies the writes that are due to the disk.
-func (w *world) put() {
-	w.late = slices.DeleteFunc(w.late, func(l landing) bool {
+// applyDueWrites applies the writes that are due to the disk.
+func (w *simulation) applyDueWrites() {
+	w.late = slices.DeleteFunc(w.late, func(l pendingWrite) bool {
 		if w.now < l.at {
 			return false
 		}
@@ -253,7 +253,7 @@ func (w *world) put() {
 
 // check verifies that at most one partition has the vote. It ignores nodes that have not
 // learned of their current ring yet.
-func (w *world) check() {
+func (w *simulation) check() {
 	side := -1
 	for i, s := range w.nodes {
 		if !s.cast || s.dead || s.ring[1]/8 != w.seq {
@@ -266,46 +266,46 @@ func (w *world) check() {
 	}
 }
 
-func (w *world) describe() (out []string) {
+func (w *simulation) describe() (out []string) {
 	for i, s := range w.nodes {
 		out = append(out, fmt.Sprintf("node %d side %d ring %v cast %v leading %v evicted %v leader %d of ring %d seen %v ago until %v", s.id, w.sides[i], s.ring, s.cast, s.core.leading,
-			s.core.evicted, s.core.leader.rec.Node, s.core.leader.rec.RingSeq, w.clock(s)-s.core.leader.since, s.core.trust()-w.clock(s)))
+			s.core.evicted, s.core.leader.rec.Node, s.core.leader.rec.RingSeq, w.clock(s)-s.core.leader.since, s.core.trustedUntil()-w.clock(s)))
 	}
 	return out
 }
 
-// disturb changes the partitions, changes a node's heuristics, or pauses a node.
-func (w *world) disturb() {
-	i := w.between(0, len(w.nodes)-1)
-	switch w.between(0, 5) {
+// injectFault changes the partitions, changes a node's heuristics, or pauses a node.
+func (w *simulation) injectFault() {
+	i := w.randomBetween(0, len(w.nodes)-1)
+	switch w.randomBetween(0, 5) {
 	case 0:
 		for j := range w.sides {
-			w.sides[j] = w.between(0, 1)
+			w.sides[j] = w.randomBetween(0, 1)
 		}
 		w.seq++
-		if w.between(0, 1) == 0 {
+		if w.randomBetween(0, 1) == 0 {
 			for j := range w.nodes {
-				w.takeUp(j)
+				w.announceRing(j)
 			}
 		}
 	case 1, 2, 3:
-		w.takeUp(i)
+		w.announceRing(i)
 	case 4:
 		s := w.nodes[i]
-		w.act(s, s.core.Step(w.clock(s), &Checked{Pass: (w.between(0, 1) == 1)}))
+		w.act(s, s.core.Step(w.clock(s), &Checked{Pass: (w.randomBetween(0, 1) == 1)}))
 	case 5:
 		w.pause(w.nodes[i])
 	}
 }
 
 // pause stops a node's process for a while. Writes in progress still reach the disk.
-func (w *world) pause(s *station) {
-	for range w.between(1, 200) {
+func (w *simulation) pause(s *simNode) {
+	for range w.randomBetween(1, 200) {
 		w.now += tick
-		w.put()
+		w.applyDueWrites()
 		for _, o := range w.nodes {
 			if o != s {
-				w.turn(o)
+				w.stepNode(o)
 			}
 		}
 		was := s.cast
@@ -318,11 +318,11 @@ func (w *world) pause(s *station) {
 	}
 }
 
-func (w *world) run(d time.Duration) {
+func (w *simulation) run(d time.Duration) {
 	for end := w.now + d; w.now < end; w.now += tick {
-		w.put()
+		w.applyDueWrites()
 		for _, s := range w.nodes {
-			w.turn(s)
+			w.stepNode(s)
 		}
 		w.check()
 	}
@@ -331,12 +331,12 @@ func (w *world) run(d time.Duration) {
 // At most one partition may have the vote, even if the disk is slow and tears, fails or
 // delays writes, and nodes are partitioned, paused or fail their heuristics.
 func TestAtMostOnePartitionGetsDiskVote(t *testing.T) {
-	worlds(t, 300, func(w *world) {
-		w.populate(w.between(2, 4))
-		for range w.between(1, 40) {
-			w.run(time.Duration(w.between(0, 3000)) * time.Millisecond)
-			for range w.between(1, 4) {
-				w.disturb()
+	runSeeds(t, 300, func(w *simulation) {
+		w.populate(w.randomBetween(2, 4))
+		for range w.randomBetween(1, 40) {
+			w.run(time.Duration(w.randomBetween(0, 3000)) * time.Millisecond)
+			for range w.randomBetween(1, 4) {
+				w.injectFault()
 				w.check()
 			}
 		}
@@ -346,15 +346,15 @@ func TestAtMostOnePartitionGetsDiskVote(t *testing.T) {
 // Once the faults stop, all nodes of exactly one partition must get the vote within a
 // time based on Failover.
 func TestHealthyDiskElectsALeader(t *testing.T) {
-	worlds(t, 100, func(w *world) {
-		w.populate(w.between(2, 4))
-		for range w.between(0, 10) {
-			w.run(time.Duration(w.between(0, 1500)) * time.Millisecond)
-			w.disturb()
+	runSeeds(t, 100, func(w *simulation) {
+		w.populate(w.randomBetween(2, 4))
+		for range w.randomBetween(0, 10) {
+			w.run(time.Duration(w.randomBetween(0, 1500)) * time.Millisecond)
+			w.injectFault()
 		}
 		w.calm = true
 		for i, s := range w.nodes {
-			w.takeUp(i)
+			w.announceRing(i)
 			w.act(s, s.core.Step(w.clock(s), &Checked{Pass: true}))
 		}
 		// Allow time for three things: hung operations must end, an outnumbered leader
@@ -377,7 +377,7 @@ func TestHealthyDiskElectsALeader(t *testing.T) {
 // When the leader dies, the other node must get the vote within Failover, but not
 // before the leader's lease has expired.
 func TestSurvivorGetsTheVoteAfterTheLeaseExpires(t *testing.T) {
-	worlds(t, 50, func(w *world) {
+	runSeeds(t, 50, func(w *simulation) {
 		w.populate(2)
 		w.calm = true
 		cfg := &w.nodes[0].core.cfg
@@ -387,13 +387,13 @@ func TestSurvivorGetsTheVoteAfterTheLeaseExpires(t *testing.T) {
 		}
 		w.nodes[0].dead = true
 		w.sides[1], w.seq = 1, w.seq+1
-		w.takeUp(1)
+		w.announceRing(1)
 		died := w.now
-		w.run(cfg.lease() - 2*interval)
+		w.run(cfg.leaseDuration() - 2*interval)
 		if w.nodes[1].cast {
-			t.Fatalf("node 2 has the vote %v after the death of the leader, whose lease is %v", w.now-died, cfg.lease())
+			t.Fatalf("node 2 has the vote %v after the death of the leader, whose lease is %v", w.now-died, cfg.leaseDuration())
 		}
-		w.run(cfg.Failover() - cfg.lease() + 3*interval)
+		w.run(cfg.Failover() - cfg.leaseDuration() + 3*interval)
 		if !w.nodes[1].cast {
 			t.Fatalf("node 2 has no vote after %v", w.now-died)
 		}
@@ -405,14 +405,14 @@ func TestSurvivorGetsTheVoteAfterTheLeaseExpires(t *testing.T) {
 // delayed write then arrives, and the follower reads the disk again. The follower now sees
 // a new value from the old leader, but must not get the vote.
 func TestDelayedWriteDoesNotRenewLease(t *testing.T) {
-	worlds(t, 50, func(w *world) {
+	runSeeds(t, 50, func(w *simulation) {
 		w.populate(4)
 		w.calm = true
 		cfg := &w.nodes[0].core.cfg
 		w.run(2 * cfg.Failover())
 		w.sides, w.seq = []int{0, 0, 1, 1}, w.seq+1
 		for i := range w.nodes {
-			w.takeUp(i)
+			w.announceRing(i)
 		}
 		w.run(time.Second)
 		dead, reader, next := w.nodes[0], w.nodes[1], w.nodes[2]
@@ -420,7 +420,7 @@ func TestDelayedWriteDoesNotRenewLease(t *testing.T) {
 			w.run(tick)
 		}
 		late := dead.doing
-		w.late = slices.DeleteFunc(w.late, func(l landing) bool { return l.w == late })
+		w.late = slices.DeleteFunc(w.late, func(l pendingWrite) bool { return l.w == late })
 		dead.dead = true
 		for !next.core.leading {
 			if reader.image == nil && reader.doing == nil && w.clock(reader)+interval+3*tick-reader.core.leader.since >= cfg.takeoverDelay() {
@@ -432,7 +432,7 @@ func TestDelayedWriteDoesNotRenewLease(t *testing.T) {
 			}
 		}
 		w.run(4 * tick) // the new leader writes the leader block
-		w.late = append(w.late, landing{at: w.now, w: late, n: BlockSize})
+		w.late = append(w.late, pendingWrite{at: w.now, w: late, n: BlockSize})
 		reader.next = w.clock(reader)
 		w.run(time.Second)
 	})

@@ -19,15 +19,15 @@ func sealedBlock(b []byte) []byte {
 	return out
 }
 
-// Function start encodes a record as a block, and strips the padding and the checksum.
-func start(r *record, cluster string) []byte {
+// encodeTrimmed encodes a record as a block, and strips the padding and the checksum.
+func encodeTrimmed(r *record, cluster string) []byte {
 	return bytes.TrimRight(r.encode(cluster)[:BlockSize-sumSize], "\x00")
 }
 
 // FuzzDecode checks that every accepted block encodes back to the same bytes.
 func FuzzDecode(f *testing.F) {
-	f.Add(start(&record{Kind: kindLeader, Node: 1, Lead: true, Members: bitmap{3}}, "c"))
-	f.Add(start(&record{Kind: kindSlot, Node: 1 << 20}, "d"))
+	f.Add(encodeTrimmed(&record{Kind: kindLeader, Node: 1, Lead: true, Members: bitmap{3}}, "c"))
+	f.Add(encodeTrimmed(&record{Kind: kindSlot, Node: 1 << 20}, "d"))
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		b = sealedBlock(b)
@@ -42,7 +42,7 @@ func FuzzDecode(f *testing.F) {
 // input consists of the time since the last read, a block number, a length and a record.
 func FuzzRead(f *testing.F) {
 	put := func(b []byte, block byte, r *record) []byte {
-		says := start(r, "c")[recordAt:]
+		says := encodeTrimmed(r, "c")[recordAt:]
 		return append(append(b, 50, block, byte(len(says))), says...)
 	}
 	lead := put(nil, leaderBlock, &record{Kind: kindLeader, Node: 2, Boot: 7, Seq: 1, Term: 1, Lead: true, RingRep: 1, RingSeq: 4, Members: bitmap{3}})

@@ -79,7 +79,7 @@ type record struct {
 	Evicted bitmap // leader block only
 }
 
-// Method content returns the first part of a record's block. On disk, that part is
+// content returns the first part of a record's block. On disk, that part is
 // followed by zeros and a checksum.
 func (r *record) content(cluster string) []byte {
 	var b bytes.Buffer
@@ -128,24 +128,25 @@ func decode(b []byte, kind uint8, cluster string) (r record, ok bool, err error)
 	if r.Kind != kind {
 		return record{}, false, fmt.Errorf("%w: the block has the wrong type for its position", ErrTorn)
 	}
-	if c := r.content(cluster); !bytes.HasPrefix(b, c) || bytes.Count(b[len(c):BlockSize-sumSize], []byte{0}) != BlockSize-sumSize-len(c) {
+	if c := r.content(cluster); !bytes.HasPrefix(b, c) ||
+		bytes.Count(b[len(c):BlockSize-sumSize], []byte{0}) != BlockSize-sumSize-len(c) {
 		return record{}, false, fmt.Errorf("%w: it has unexpected extra data", ErrTorn)
 	}
 	return r, true, nil
 }
 
-// A stamp is a fingerprint of a block. It combines the checksum stored in the block with a
+// A fingerprint is a fingerprint of a block. It combines the checksum stored in the block with a
 // CRC of all the block's bytes. The CRC makes a partly written block differ from an intact
 // one.
-type stamp struct {
+type fingerprint struct {
 	sum [sumSize]byte
 	crc uint32
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-func stampOf(block []byte) stamp {
-	return stamp{sum: [sumSize]byte(block[BlockSize-sumSize:]), crc: crc32.Checksum(block, castagnoli)}
+func fingerprintOf(block []byte) fingerprint {
+	return fingerprint{sum: [sumSize]byte(block[BlockSize-sumSize:]), crc: crc32.Checksum(block, castagnoli)}
 }
 
 // CheckHeader examines the first block to check that this cluster may use the disk. If the

@@ -24,9 +24,9 @@ const echoEvery = 500 * time.Millisecond
 
 // Echo sends echo requests to an address until it answers or ctx is done.
 func Echo(ctx context.Context, addr netip.Addr) error {
-	conn, datagram, err := open(addr)
+	conn, datagram, err := openICMP(addr)
 	if errors.Is(err, fs.ErrPermission) {
-		return program(ctx, addr)
+		return runPingProgram(ctx, addr)
 	}
 	if err != nil {
 		return fmt.Errorf("heuristics: open a socket for echo requests: %w", err)
@@ -40,19 +40,19 @@ func Echo(ctx context.Context, addr netip.Addr) error {
 	}
 	id := os.Getpid() & 0xffff
 	for seq := 1; ctx.Err() == nil; seq++ {
-		if err := request(conn, to, addr, id, seq); err != nil {
+		if err := sendEcho(conn, to, addr, id, seq); err != nil {
 			return err
 		}
 		_ = conn.SetReadDeadline(time.Now().Add(echoEvery))
-		if answered(conn, addr, id, datagram) {
+		if awaitReply(conn, addr, id, datagram) {
 			return nil
 		}
 	}
 	return fmt.Errorf("heuristics: %s does not answer: %w", addr, ctx.Err())
 }
 
-// open opens an ICMP socket, preferring an unprivileged datagram socket.
-func open(addr netip.Addr) (conn *icmp.PacketConn, datagram bool, err error) {
+// openICMP opens an ICMP socket, preferring an unprivileged datagram socket.
+func openICMP(addr netip.Addr) (conn *icmp.PacketConn, datagram bool, err error) {
 	names := [2]string{"udp4", "ip4:icmp"}
 	any := "0.0.0.0"
 	if addr.Is6() {
@@ -65,7 +65,7 @@ func open(addr netip.Addr) (conn *icmp.PacketConn, datagram bool, err error) {
 	return conn, false, err
 }
 
-func request(conn *icmp.PacketConn, to net.Addr, addr netip.Addr, id, seq int) error {
+func sendEcho(conn *icmp.PacketConn, to net.Addr, addr netip.Addr, id, seq int) error {
 	var typ icmp.Type = ipv4.ICMPTypeEcho
 	if addr.Is6() {
 		typ = ipv6.ICMPTypeEchoRequest
@@ -81,8 +81,9 @@ func request(conn *icmp.PacketConn, to net.Addr, addr netip.Addr, id, seq int) e
 	return nil
 }
 
-// answered reports whether addr replied before the read deadline.
-func answered(conn *icmp.PacketConn, addr netip.Addr, id int, datagram bool) bool {
+// awaitReply waits for an echo reply and reports whether the address sent one before the
+// read deadline.
+func awaitReply(conn *icmp.PacketConn, addr netip.Addr, id int, datagram bool) bool {
 	// For an unprivileged socket, the kernel chooses the ID and filters the replies.
 	if datagram {
 		id = anyID
@@ -128,8 +129,8 @@ func sourceOf(a net.Addr) netip.Addr {
 	return out.Unmap()
 }
 
-// program runs the ping program, which may have privileges that this process lacks.
-func program(ctx context.Context, addr netip.Addr) error {
+// runPingProgram runs the ping program, which may have privileges that this process lacks.
+func runPingProgram(ctx context.Context, addr netip.Addr) error {
 	wait := 1
 	if at, ok := ctx.Deadline(); ok {
 		wait = max(int(time.Until(at)/time.Second), 1)

@@ -31,7 +31,7 @@ type Check struct {
 // Exec creates a check from a command line. Words are separated by blanks, and quotes
 // and backslashes work as in a shell. No other shell syntax is supported.
 func Exec(name, line string) (Check, error) {
-	argv, err := words(line)
+	argv, err := splitWords(line)
 	if err == nil && (len(argv) == 0 || !strings.HasPrefix(argv[0], "/")) {
 		err = errors.New("the command must start with the full path of a program")
 	}
@@ -57,8 +57,8 @@ func Ping(name, addrs string) (Check, error) {
 	return c, nil
 }
 
-// words splits a command line.
-func words(line string) (out []string, err error) {
+// splitWords splits a command line.
+func splitWords(line string) (out []string, err error) {
 	var word strings.Builder
 	in, quote := false, rune(0)
 	escaped := false
@@ -112,7 +112,7 @@ func (r *Runner) Run(ctx context.Context, limit time.Duration) bool {
 	results := make(chan error, len(r.Checks))
 	for _, c := range r.Checks {
 		go func() {
-			err := r.one(ctx, c)
+			err := r.runCheck(ctx, c)
 			if err != nil && ctx.Err() == nil {
 				r.Log.Warn("heuristic failed", "name", c.Name, "error", err)
 			}
@@ -129,7 +129,7 @@ func (r *Runner) Run(ctx context.Context, limit time.Duration) bool {
 	return pass
 }
 
-func (r *Runner) one(ctx context.Context, c Check) error {
+func (r *Runner) runCheck(ctx context.Context, c Check) error {
 	if len(c.Argv) > 0 {
 		return execute(ctx, c.Argv)
 	}

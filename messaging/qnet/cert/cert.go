@@ -77,7 +77,10 @@ func InitServer(dir string, now time.Time) error {
 		return err
 	}
 	root := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "QNet CA"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+		Subject:               pkix.Name{CommonName: "QNet CA"},
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}
 	rootDER, err := sign(root, root, &ca.PublicKey, ca, now)
 	if err != nil {
@@ -92,7 +95,9 @@ func InitServer(dir string, now time.Time) error {
 		return err
 	}
 	der, err := sign(&x509.Certificate{
-		Subject: pkix.Name{CommonName: qnet.ServerName}, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		Subject:     pkix.Name{CommonName: qnet.ServerName},
+		KeyUsage:    x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}, root, &key.PublicKey, ca, now)
 	if err != nil {
 		return err
@@ -124,7 +129,9 @@ func Sign(dir, cluster string, request []byte, now time.Time) (path string, err 
 		return "", err
 	}
 	out, err := sign(&x509.Certificate{
-		Subject: pkix.Name{CommonName: cluster}, KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		Subject:     pkix.Name{CommonName: cluster},
+		KeyUsage:    x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}, root, req.PublicKey, key, now)
 	if err != nil {
 		return "", err
@@ -287,9 +294,9 @@ func readKey(dir, name string) (*ecdsa.PrivateKey, error) {
 	return parseKey(b)
 }
 
-// der returns the content of the first PEM block of the given type, skipping any other
-// text. If b has no such block, der assumes that b is already in DER format.
-func der(b []byte, typ string) []byte {
+// decodePEM returns the content of the first PEM block of the given type, skipping any other
+// text. If b has no such block, decodePEM assumes that b is already in DER format.
+func decodePEM(b []byte, typ string) []byte {
 	if len(b) > maxFile {
 		return nil
 	}
@@ -306,7 +313,7 @@ func der(b []byte, typ string) []byte {
 }
 
 func parseCert(b []byte) (*x509.Certificate, error) {
-	c, err := x509.ParseCertificate(der(b, typeCert))
+	c, err := x509.ParseCertificate(decodePEM(b, typeCert))
 	if err != nil {
 		return nil, fmt.Errorf("%w: certificate: %w", ErrUnusable, err)
 	}
@@ -316,7 +323,7 @@ func parseCert(b []byte) (*x509.Certificate, error) {
 // parseRequest parses a certificate request and checks that it is for the given
 // cluster.
 func parseRequest(b []byte, cluster string) (*x509.CertificateRequest, error) {
-	req, err := x509.ParseCertificateRequest(der(b, typeRequest))
+	req, err := x509.ParseCertificateRequest(decodePEM(b, typeRequest))
 	if err == nil {
 		err = req.CheckSignature()
 	}
@@ -333,7 +340,7 @@ func parseRequest(b []byte, cluster string) (*x509.CertificateRequest, error) {
 }
 
 func parseKey(b []byte) (*ecdsa.PrivateKey, error) {
-	k, err := x509.ParseECPrivateKey(der(b, typeKey))
+	k, err := x509.ParseECPrivateKey(decodePEM(b, typeKey))
 	if err != nil {
 		return nil, fmt.Errorf("%w: key: %w", ErrUnusable, err)
 	}

@@ -23,9 +23,9 @@ func file(t *testing.T, elem ...string) []byte {
 	return b
 }
 
-// set runs all certificate setup steps on three simulated machines: a server, a node that
-// requests the certificate, and a node that imports the bundle.
-func set(t *testing.T) (server, first, second string) {
+// setUpCertificates runs all certificate setup steps on three simulated machines: a
+// server, a node that requests the certificate, and a node that imports the bundle.
+func setUpCertificates(t *testing.T) (server, first, second string) {
 	t.Helper()
 	dir := t.TempDir()
 	server, first, second = filepath.Join(dir, "server"), filepath.Join(dir, "one"), filepath.Join(dir, "two")
@@ -49,8 +49,8 @@ func set(t *testing.T) (server, first, second string) {
 	return server, first, second
 }
 
-// shake performs a TLS handshake and returns the errors of both sides.
-func shake(t *testing.T, server, client *tls.Config) (names []string, atServer, atClient error) {
+// handshake performs a TLS handshake and returns the errors of both sides.
+func handshake(t *testing.T, server, client *tls.Config) (names []string, atServer, atClient error) {
 	t.Helper()
 	lis, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -87,7 +87,7 @@ func shake(t *testing.T, server, client *tls.Config) (names []string, atServer, 
 }
 
 func TestNodesAuthenticateWithClusterCertificate(t *testing.T) {
-	server, first, second := set(t)
+	server, first, second := setUpCertificates(t)
 	s, err := LoadServer(server, true)
 	if err != nil {
 		t.Fatal(err)
@@ -97,7 +97,7 @@ func TestNodesAuthenticateWithClusterCertificate(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		names, atServer, atClient := shake(t, s, c)
+		names, atServer, atClient := handshake(t, s, c)
 		if atServer != nil || atClient != nil || len(names) != 1 || names[0] != "debian" {
 			t.Errorf("%v, %v, %v", names, atServer, atClient)
 		}
@@ -105,8 +105,8 @@ func TestNodesAuthenticateWithClusterCertificate(t *testing.T) {
 }
 
 func TestUntrustedCertificatesAreRejected(t *testing.T) {
-	server, first, _ := set(t)
-	otherServer, otherNode, _ := set(t)
+	server, first, _ := setUpCertificates(t)
+	otherServer, otherNode, _ := setUpCertificates(t)
 	s, _ := LoadServer(server, true)
 	c, _ := LoadNode(first)
 	foreign, _ := LoadNode(otherNode)
@@ -121,14 +121,14 @@ func TestUntrustedCertificatesAreRejected(t *testing.T) {
 		"client without certificate":  {s, bare},
 		"node posing as server":       {posing, c},
 	} {
-		if _, atServer, atClient := shake(t, x.s, x.c); atServer == nil || atClient == nil {
+		if _, atServer, atClient := handshake(t, x.s, x.c); atServer == nil || atClient == nil {
 			t.Errorf("%s: accepted: %v, %v", name, atServer, atClient)
 		}
 	}
 }
 
 func TestSetupStepsFailWhenRunOutOfOrder(t *testing.T) {
-	server, first, _ := set(t)
+	server, first, _ := setUpCertificates(t)
 	empty := t.TempDir()
 	junk := []byte("junk")
 	_, noCA := NewRequest(empty, "c")

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/messaging/qnet"
 )
 
-// LoadServer returns the TLS configuration of a server. If required is set, every
-// client must present a certificate. The caller must check which cluster the
+// LoadServer returns the TLS configuration of a server. If the required flag is set,
+// every client must present a certificate. The caller must check which cluster the
 // certificate belongs to; see [Names].
 func LoadServer(dir string, required bool) (*tls.Config, error) {
 	pair, root, err := load(dir, serverCert, serverKey)
@@ -33,7 +33,7 @@ func LoadServer(dir string, required bool) (*tls.Config, error) {
 		if err := verify(s, root); err != nil {
 			return err
 		}
-		return checkRefused(dir, s.PeerCertificates[0])
+		return checkRevoked(dir, s.PeerCertificates[0])
 	}
 	return cfg, nil
 }

@@ -23,13 +23,13 @@ func readAll(r io.Reader) ([]byte, error) { return io.ReadAll(io.LimitReader(r, 
 
 // A conn is one client's connection.
 type conn struct {
-	s       *Server
-	id      qnetd.Client
-	raw     net.Conn
-	out     chan *qnet.Message
-	verdict chan bool // reports whether a STARTTLS request was granted
-	gone    chan struct{}
-	once    sync.Once
+	s          *Server
+	id         qnetd.Client
+	raw        net.Conn
+	out        chan *qnet.Message
+	tlsGranted chan bool // reports whether a STARTTLS request was granted
+	gone       chan struct{}
+	once       sync.Once
 
 	mu     sync.Mutex
 	stream net.Conn // guarded by mu: raw, or TLS over it
@@ -38,7 +38,7 @@ type conn struct {
 func newConn(s *Server, id qnetd.Client, raw net.Conn) *conn {
 	return &conn{
 		s: s, id: id, raw: raw, stream: raw, out: make(chan *qnet.Message, sendQueue),
-		verdict: make(chan bool, 1), gone: make(chan struct{}),
+		tlsGranted: make(chan bool, 1), gone: make(chan struct{}),
 	}
 }
 
@@ -104,17 +104,17 @@ func (c *conn) readMessages() error {
 		if m.Type != qnet.StartTLS {
 			continue
 		}
-		if err := c.maybeSecure(); err != nil {
+		if err := c.maybeStartTLS(); err != nil {
 			return err
 		}
 	}
 }
 
-// maybeSecure performs the TLS handshake if the server's state machine grants the client's
+// maybeStartTLS performs the TLS handshake if the server's state machine grants the client's
 // STARTTLS request.
-func (c *conn) maybeSecure() error {
+func (c *conn) maybeStartTLS() error {
 	select {
-	case granted := <-c.verdict:
+	case granted := <-c.tlsGranted:
 		if !granted {
 			return nil
 		}

@@ -184,7 +184,7 @@ func (s *Server) step(ev qnetd.Event) {
 			}
 		case *qnetd.StartTLS:
 			started = true
-			s.conns[a.Client].verdict <- true
+			s.conns[a.Client].tlsGranted <- true
 		case *qnetd.Close:
 			if c := s.conns[a.Client]; c != nil {
 				c.close()
@@ -196,7 +196,7 @@ func (s *Server) step(ev qnetd.Event) {
 	}
 	if r, ok := ev.(*qnetd.Received); ok && r.Message.Type == qnet.StartTLS && !started {
 		if c := s.conns[r.Client]; c != nil {
-			c.verdict <- false
+			c.tlsGranted <- false
 		}
 	}
 }
@@ -206,7 +206,8 @@ func (s *Server) notice(n *qnetd.Notice) {
 	if n.Warn {
 		level = slog.LevelWarn
 	}
-	s.cfg.Log.Log(context.Background(), level, "arbitration", "event", n.Text, "cluster", n.Cluster, "node", n.Node, "detail", n.Detail)
+	s.cfg.Log.Log(context.Background(), level, "arbitration", "event", n.Text, "cluster", n.Cluster,
+		"node", n.Node, "detail", n.Detail)
 }
 
 // acceptStatus serves the status tool, which sends a one-line request and gets text in

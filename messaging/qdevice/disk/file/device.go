@@ -67,19 +67,25 @@ func New(cfg Config) (*Device, error) {
 		return nil, errors.New("file: clock, log, checks or timeout is missing")
 	}
 	if len(cfg.Core.Nodes) > disk.MaxNodes {
-		return nil, fmt.Errorf("file: a quorum disk has room for at most %d nodes, but the cluster has %d", disk.MaxNodes, len(cfg.Core.Nodes))
+		return nil, fmt.Errorf("file: a quorum disk has room for at most %d nodes, but the cluster has %d",
+			disk.MaxNodes, len(cfg.Core.Nodes))
 	}
 	if cfg.Open == nil {
 		cfg.Open = func() (Store, error) {
 			s, direct, err := Open(cfg.Path)
 			if err == nil && !direct {
-				cfg.Log.Warn("the quorum disk does not support direct I/O, so reads may be cached: if it is on NFS, use the mount option noac", "path", cfg.Path)
+				cfg.Log.Warn("the quorum disk does not support direct I/O, so reads may be cached: if it is on NFS, use the mount option noac",
+					"path", cfg.Path)
 			}
 			return s, err
 		}
 	}
 	return &Device{
-		cfg: cfg, events: make(chan disk.Event, 4), orders: make(chan []*disk.Write, 1), wake: make(chan struct{}, 1), core: disk.New(cfg.Core),
+		cfg:    cfg,
+		events: make(chan disk.Event, 4),
+		orders: make(chan []*disk.Write, 1),
+		wake:   make(chan struct{}, 1),
+		core:   disk.New(cfg.Core),
 	}, nil
 }
 
@@ -100,8 +106,8 @@ func (d *Device) Run(ctx context.Context, poll engine.Poll) error {
 	defer cancel()
 	d.poll = poll
 	// The disk may hang forever, so Run does not wait for this goroutine.
-	go d.work(ctx)
-	d.wg.Go(func() { d.check(ctx) })
+	go d.runIO(ctx)
+	d.wg.Go(func() { d.checkPeriodically(ctx) })
 	defer d.wg.Wait()
 	due := d.cfg.Clock.NewTimer(time.Hour)
 	defer due.Stop()
@@ -112,13 +118,13 @@ func (d *Device) Run(ctx context.Context, poll engine.Poll) error {
 		case <-ctx.Done():
 			return nil
 		case <-d.wake:
-			d.observed(ctx)
+			d.onViewChange(ctx)
 		case <-due.C():
 			d.step(ctx, &disk.Ticked{})
 		case <-again.C():
 			again.Reset(d.cfg.Timeout / 2)
 			if d.vote != nil {
-				d.give(ctx, d.vote)
+				d.submitVote(ctx, d.vote)
 			}
 		case ev := <-d.events:
 			d.step(ctx, ev)
@@ -132,7 +138,7 @@ func (d *Device) Run(ctx context.Context, poll engine.Poll) error {
 	}
 }
 
-func (d *Device) observed(ctx context.Context) {
+func (d *Device) onViewChange(ctx context.Context) {
 	d.mu.Lock()
 	v := d.view
 	d.mu.Unlock()
@@ -155,7 +161,7 @@ func (d *Device) step(ctx context.Context, ev disk.Event) {
 			writes = append(writes, a)
 		case *disk.Vote:
 			d.vote = a
-			d.give(ctx, a)
+			d.submitVote(ctx, a)
 		case *disk.Notice:
 			level := slog.LevelInfo
 			if a.Warn {
@@ -170,11 +176,12 @@ func (d *Device) step(ctx context.Context, ev disk.Event) {
 	}
 }
 
-// give passes a vote to the engine and waits until it has been applied.
-func (d *Device) give(ctx context.Context, v *disk.Vote) {
+// submitVote passes a vote to the engine and waits until it has been applied.
+func (d *Device) submitVote(ctx context.Context, v *disk.Vote) {
 	ctx, cancel := context.WithTimeout(ctx, pollLimit)
 	defer cancel()
-	if err := d.poll(ctx, messaging.RingID{Rep: messaging.NodeID(v.Rep), Seq: v.Seq}, v.Cast); err != nil && !errors.Is(err, messaging.ErrClosed) {
+	if err := d.poll(ctx, messaging.RingID{Rep: messaging.NodeID(v.Rep), Seq: v.Seq}, v.Cast); err != nil &&
+		!errors.Is(err, messaging.ErrClosed) {
 		d.cfg.Log.Error("failed to apply the quorum device's vote", "error", err)
 	}
 	d.mu.Lock()
@@ -182,10 +189,10 @@ func (d *Device) give(ctx context.Context, v *disk.Vote) {
 	d.mu.Unlock()
 }
 
-// work is the I/O goroutine. It reopens the disk after each failure.
-func (d *Device) work(ctx context.Context) {
+// runIO is the I/O goroutine. It reopens the disk after each failure.
+func (d *Device) runIO(ctx context.Context) {
 	for ctx.Err() == nil {
-		err := d.session(ctx)
+		err := d.useDisk(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -195,7 +202,7 @@ func (d *Device) work(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		d.pause(ctx, d.cfg.Timeout/4)
+		d.sleep(ctx, d.cfg.Timeout/4)
 	}
 }
 
@@ -206,7 +213,7 @@ func (d *Device) post(ctx context.Context, ev disk.Event) {
 	}
 }
 
-func (d *Device) pause(ctx context.Context, t time.Duration) {
+func (d *Device) sleep(ctx context.Context, t time.Duration) {
 	timer := d.cfg.Clock.NewTimer(t)
 	defer timer.Stop()
 	select {
@@ -215,9 +222,9 @@ func (d *Device) pause(ctx context.Context, t time.Duration) {
 	}
 }
 
-// session opens the disk and alternates between reading and writing until an error
+// useDisk opens the disk and alternates between reading and writing until an error
 // occurs.
-func (d *Device) session(ctx context.Context) error {
+func (d *Device) useDisk(ctx context.Context) error {
 	s, err := d.cfg.Open()
 	if err != nil {
 		return err
@@ -257,20 +264,20 @@ func (d *Device) session(ctx context.Context) error {
 				return err
 			}
 		}
-		d.pause(ctx, d.cfg.Core.Interval)
+		d.sleep(ctx, d.cfg.Core.Interval)
 	}
 	return nil
 }
 
-// check runs the heuristics periodically.
-func (d *Device) check(ctx context.Context) {
+// checkPeriodically runs the heuristics periodically.
+func (d *Device) checkPeriodically(ctx context.Context) {
 	if len(d.cfg.Checks.Checks) == 0 {
 		return
 	}
 	for ctx.Err() == nil {
 		pass := d.cfg.Checks.Run(ctx, d.cfg.CheckLimit)
 		d.post(ctx, &disk.Checked{Pass: pass})
-		d.pause(ctx, d.cfg.CheckEvery)
+		d.sleep(ctx, d.cfg.CheckEvery)
 	}
 }
 

@@ -24,8 +24,8 @@ type Store interface {
 	Close() error
 }
 
-// The shared type is a [Store] on a shared file or block device.
-type shared struct {
+// fileStore is a [Store] on a shared file or block device.
+type fileStore struct {
 	f      *os.File
 	direct bool
 }
@@ -40,10 +40,12 @@ func Open(path string) (s Store, direct bool, err error) {
 		f, err = os.OpenFile(path, os.O_RDWR|unix.O_DSYNC, 0)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, false, fmt.Errorf("file: quorum disk: %w (make a file with: truncate -s 2M %s, on a file system that all nodes share)", err, path)
+		return nil, false, fmt.Errorf("file: quorum disk: %w (make a file with: truncate -s 2M %s, on a file system that all nodes share)",
+			err, path)
 	}
 	if errors.Is(err, unix.EPERM) {
-		return nil, false, fmt.Errorf("file: open the quorum disk: %w (the systemd unit may lack access to the device: run systemctl daemon-reload, then start messagingd again)", err)
+		return nil, false, fmt.Errorf("file: open the quorum disk: %w (the systemd unit may lack access to the device: run systemctl daemon-reload, then start messagingd again)",
+			err)
 	}
 	if err != nil {
 		return nil, false, fmt.Errorf("file: open the quorum disk: %w", err)
@@ -55,15 +57,15 @@ func Open(path string) (s Store, direct bool, err error) {
 	if err != nil {
 		return nil, false, errors.Join(fmt.Errorf("file: quorum disk: %w", err), f.Close())
 	}
-	return &shared{f, direct}, direct, nil
+	return &fileStore{f, direct}, direct, nil
 }
 
-func (s *shared) Close() error { return s.f.Close() }
+func (s *fileStore) Close() error { return s.f.Close() }
 
-func (s *shared) Read(b []byte) error {
+func (s *fileStore) Read(b []byte) error {
 	buf := b
 	if s.direct {
-		buf = aligned(len(b))
+		buf = alignedBuffer(len(b))
 	}
 	if _, err := s.f.ReadAt(buf, 0); err != nil {
 		return fmt.Errorf("file: read the quorum disk: %w", err)
@@ -72,10 +74,10 @@ func (s *shared) Read(b []byte) error {
 	return nil
 }
 
-func (s *shared) Write(block int, data []byte) error {
+func (s *fileStore) Write(block int, data []byte) error {
 	buf := data
 	if s.direct {
-		buf = aligned(len(data))
+		buf = alignedBuffer(len(data))
 		copy(buf, data)
 	}
 	if _, err := s.f.WriteAt(buf, int64(block)*disk.BlockSize); err != nil {
@@ -84,8 +86,8 @@ func (s *shared) Write(block int, data []byte) error {
 	return nil
 }
 
-// aligned allocates a buffer that is aligned for O_DIRECT.
-func aligned(n int) []byte {
+// alignedBuffer allocates a buffer that is aligned for O_DIRECT.
+func alignedBuffer(n int) []byte {
 	b := make([]byte, n+disk.BlockSize)
 	off := disk.BlockSize - int(uintptr(unsafe.Pointer(&b[0]))%disk.BlockSize)
 	return b[off%disk.BlockSize : off%disk.BlockSize+n : off%disk.BlockSize+n]

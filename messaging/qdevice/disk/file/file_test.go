@@ -23,8 +23,8 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// blank creates an empty disk.
-func blank(t *testing.T) string {
+// newBlankDisk creates an empty disk.
+func newBlankDisk(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "qdisk")
 	if err := os.WriteFile(path, make([]byte, disk.Blocks*disk.BlockSize), 0o600); err != nil {
@@ -33,14 +33,14 @@ func blank(t *testing.T) string {
 	return path
 }
 
-// The faulty type is a Store that fails or hangs on demand.
-type faulty struct {
+// faultyStore is a Store that fails or hangs on demand.
+type faultyStore struct {
 	Store
 	fails, hangs *atomic.Bool
 	ended        <-chan struct{}
 }
 
-func (f *faulty) trouble() error {
+func (f *faultyStore) injectedError() error {
 	for f.hangs.Load() {
 		select {
 		case <-f.ended:
@@ -54,33 +54,33 @@ func (f *faulty) trouble() error {
 	return nil
 }
 
-func (f *faulty) Read(b []byte) error {
-	if err := f.trouble(); err != nil {
+func (f *faultyStore) Read(b []byte) error {
+	if err := f.injectedError(); err != nil {
 		return err
 	}
 	return f.Store.Read(b)
 }
 
-func (f *faulty) Write(block int, data []byte) error {
-	if err := f.trouble(); err != nil {
+func (f *faultyStore) Write(block int, data []byte) error {
+	if err := f.injectedError(); err != nil {
 		return err
 	}
 	return f.Store.Write(block, data)
 }
 
-// A bench is a cluster that shares one disk. Each node's access to it can fail
+// A testCluster is a cluster that shares one disk. Each node's access to it can fail
 // separately.
-type bench struct {
+type testCluster struct {
 	*conformance.Lab
 	fails, hangs map[messaging.NodeID]*atomic.Bool
 }
 
 const interval = 50 * time.Millisecond
 
-func newBench(t *testing.T, nodes int, votes uint32) *bench {
+func newTestCluster(t *testing.T, nodes int, votes uint32) *testCluster {
 	t.Helper()
-	path := blank(t)
-	b := &bench{Lab: conformance.NewLab(t, nodes), fails: map[messaging.NodeID]*atomic.Bool{}, hangs: map[messaging.NodeID]*atomic.Bool{}}
+	path := newBlankDisk(t)
+	b := &testCluster{Lab: conformance.NewLab(t, nodes), fails: map[messaging.NodeID]*atomic.Bool{}, hangs: map[messaging.NodeID]*atomic.Bool{}}
 	b.Tune = func(c *engine.Config) {
 		id := c.Self
 		b.fails[id], b.hangs[id] = &atomic.Bool{}, &atomic.Bool{}
@@ -95,7 +95,7 @@ func newBench(t *testing.T, nodes int, votes uint32) *bench {
 			Core: core, Path: path, Timeout: 3 * time.Second, Checks: &heuristics.Runner{}, Clock: c.Clock, Log: c.Log,
 			Open: func() (Store, error) {
 				s, _, err := Open(path)
-				return &faulty{s, fails, hangs, t.Context().Done()}, err
+				return &faultyStore{s, fails, hangs, t.Context().Done()}, err
 			},
 		})
 		if err != nil {
@@ -108,8 +108,8 @@ func newBench(t *testing.T, nodes int, votes uint32) *bench {
 	return b
 }
 
-// Method votes waits until a node reports the given total number of votes.
-func (b *bench) votes(t *testing.T, id messaging.NodeID, total uint32) {
+// awaitVotes waits until a node reports the given total number of votes.
+func (b *testCluster) awaitVotes(t *testing.T, id messaging.NodeID, total uint32) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 	defer cancel()
@@ -129,9 +129,9 @@ func (b *bench) votes(t *testing.T, id messaging.NodeID, total uint32) {
 	}
 }
 
-func (b *bench) cut() { b.Hub.SetDrop(func(src, dst netip.Addr) bool { return src != dst }) }
+func (b *testCluster) cut() { b.Hub.SetDrop(func(src, dst netip.Addr) bool { return src != dst }) }
 
-func (b *bench) entry(t *testing.T, id messaging.NodeID, key string) string {
+func (b *testCluster) entry(t *testing.T, id messaging.NodeID, key string) string {
 	t.Helper()
 	list, err := b.Nodes[id].Bus.Cmap(t.Context(), key)
 	if err != nil || len(list) != 1 {
@@ -141,9 +141,9 @@ func (b *bench) entry(t *testing.T, id messaging.NodeID, key string) string {
 }
 
 func TestOnlyTheLeadersPartitionGetsTheDiskVote(t *testing.T) {
-	b := newBench(t, 2, 1)
-	b.votes(t, 1, 3)
-	b.votes(t, 2, 3)
+	b := newTestCluster(t, 2, 1)
+	b.awaitVotes(t, 1, 3)
+	b.awaitVotes(t, 2, 3)
 	leader, other := messaging.NodeID(1), messaging.NodeID(2)
 	if b.entry(t, 1, "runtime.qdevice.disk.leader") == "2" {
 		leader, other = other, leader
@@ -162,9 +162,9 @@ func TestOnlyTheLeadersPartitionGetsTheDiskVote(t *testing.T) {
 }
 
 func TestSurvivingNodeGetsTheDiskVote(t *testing.T) {
-	b := newBench(t, 2, 1)
-	b.votes(t, 1, 3)
-	b.votes(t, 2, 3)
+	b := newTestCluster(t, 2, 1)
+	b.awaitVotes(t, 1, 3)
+	b.awaitVotes(t, 2, 3)
 	leader, other := messaging.NodeID(1), messaging.NodeID(2)
 	if b.entry(t, 1, "runtime.qdevice.disk.leader") == "2" {
 		leader, other = other, leader
@@ -174,20 +174,20 @@ func TestSurvivingNodeGetsTheDiskVote(t *testing.T) {
 }
 
 func TestHungDiskGivesNoVote(t *testing.T) {
-	b := newBench(t, 2, 1)
-	b.votes(t, 1, 3)
-	b.votes(t, 2, 3)
+	b := newTestCluster(t, 2, 1)
+	b.awaitVotes(t, 1, 3)
+	b.awaitVotes(t, 2, 3)
 	for _, h := range b.hangs {
 		h.Store(true)
 	}
-	b.votes(t, 1, 2)
-	b.votes(t, 2, 2)
+	b.awaitVotes(t, 1, 2)
+	b.awaitVotes(t, 2, 2)
 	b.Await(1, true, 1, 2) // two nodes are quorate without the disk
 	for _, h := range b.hangs {
 		h.Store(false)
 	}
-	b.votes(t, 1, 3)
-	b.votes(t, 2, 3)
+	b.awaitVotes(t, 1, 3)
+	b.awaitVotes(t, 2, 3)
 }
 
 func TestOpenRejectsMissingOrSmallDisk(t *testing.T) {
@@ -201,7 +201,7 @@ func TestOpenRejectsMissingOrSmallDisk(t *testing.T) {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
-	s, _, err := Open(blank(t))
+	s, _, err := Open(newBlankDisk(t))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 
 // connect connects a node of cluster c from addr, with or without the cluster's
 // certificate.
-func (b *bench) connect(s *strings.Builder, addr string, node uint32, certified bool) Client {
+func (b *testServer) connect(s *strings.Builder, addr string, node uint32, certified bool) Client {
 	b.last++
 	id := b.last
 	b.conn[node] = id
@@ -28,7 +28,7 @@ func (b *bench) connect(s *strings.Builder, addr string, node uint32, certified 
 }
 
 func TestAuthenticatedClientReplacesUnauthenticatedClient(t *testing.T) {
-	b := newBench(Config{TLS: qnet.TLSSupported, CertRequired: true})
+	b := newTestServer(Config{TLS: qnet.TLSSupported, CertRequired: true})
 	b.now, b.tie = time.Minute, qnet.TieBreaker{Mode: qnet.Lowest}
 	var s strings.Builder
 	b.connect(&s, "192.0.2.66:1", 1, false)
@@ -49,7 +49,7 @@ func TestAuthenticatedClientReplacesUnauthenticatedClient(t *testing.T) {
 }
 
 func TestIdleConnectionsCannotLockOutClients(t *testing.T) {
-	b := newBench(Config{TLS: qnet.TLSSupported, MaxClients: 40})
+	b := newTestServer(Config{TLS: qnet.TLSSupported, MaxClients: 40})
 	b.now, b.tie = time.Minute, qnet.TieBreaker{Mode: qnet.Lowest}
 	member := b.connect(nil, "192.0.2.1:1", 1, false)
 	slow := Client(1000)

@@ -14,7 +14,7 @@ import (
 )
 
 func TestRevokedCertificateIsRejected(t *testing.T) {
-	server, first, _ := set(t)
+	server, first, _ := setUpCertificates(t)
 	s, err := LoadServer(server, true) // loaded before the revocation, like a running server
 	if err != nil {
 		t.Fatal(err)
@@ -28,20 +28,20 @@ func TestRevokedCertificateIsRejected(t *testing.T) {
 			t.Fatal(name, err)
 		}
 	}
-	if lines := strings.Count(string(file(t, server, refusedFile)), "\n"); lines != 1 {
+	if lines := strings.Count(string(file(t, server, revokedFile)), "\n"); lines != 1 {
 		t.Errorf("%d lines", lines)
 	}
-	if _, atServer, _ := shake(t, s, c); atServer == nil || !strings.Contains(atServer.Error(), "has been revoked") {
+	if _, atServer, _ := handshake(t, s, c); atServer == nil || !strings.Contains(atServer.Error(), "has been revoked") {
 		t.Errorf("the server says %v", atServer)
 	}
-	otherServer, _, _ := set(t)
+	otherServer, _, _ := setUpCertificates(t)
 	if _, err := Refuse(server, file(t, otherServer, "cluster-debian.crt"), time.Now()); !errors.Is(err, ErrUnusable) {
 		t.Errorf("a certificate of another server: %v", err)
 	}
 }
 
 func TestExpiringCertificateIsReported(t *testing.T) {
-	server, first, _ := set(t)
+	server, first, _ := setUpCertificates(t)
 	s, err := LoadServer(server, true)
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func TestExpiringCertificateIsReported(t *testing.T) {
 }
 
 func TestClusterCannotGetACertificateInTheServersName(t *testing.T) {
-	server, first, _ := set(t)
+	server, first, _ := setUpCertificates(t)
 	req, err := NewRequest(first, qnet.ServerName)
 	if err == nil {
 		_, err = Sign(server, qnet.ServerName, file(t, filepath.Dir(req), Request), time.Now())

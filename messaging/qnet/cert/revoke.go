@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/internal/atomicfile"
 )
 
-// refusedFile lists the revoked certificates, one per line: the serial number, the
+// revokedFile lists the revoked certificates, one per line: the serial number, the
 // cluster and the time of revocation.
-const refusedFile = "refused"
+const revokedFile = "refused"
 
 // Refuse revokes a certificate on the server whose files are in dir. The revocation
 // affects only new connections.
@@ -38,11 +38,11 @@ func Refuse(dir string, certificate []byte, now time.Time) (cluster string, err 
 	if err := c.CheckSignatureFrom(root); err != nil {
 		return "", fmt.Errorf("%w: the certificate was not signed by this server: %w", ErrUnusable, err)
 	}
-	list, err := refused(dir)
+	list, err := readRevoked(dir)
 	if err != nil || list[c.SerialNumber.Text(16)] {
 		return c.Subject.CommonName, err
 	}
-	path := filepath.Join(dir, refusedFile)
+	path := filepath.Join(dir, revokedFile)
 	old, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", fmt.Errorf("cert: read: %w", err)
@@ -51,9 +51,9 @@ func Refuse(dir string, certificate []byte, now time.Time) (cluster string, err 
 	return c.Subject.CommonName, atomicfile.WriteFile(path, append(old, line...), certMode)
 }
 
-// refused reads the serial numbers of the revoked certificates.
-func refused(dir string) (map[string]bool, error) {
-	b, err := read(dir, refusedFile)
+// readRevoked reads the serial numbers of the revoked certificates.
+func readRevoked(dir string) (map[string]bool, error) {
+	b, err := read(dir, revokedFile)
 	if errors.Is(err, ErrMissing) {
 		return nil, nil
 	}
@@ -66,10 +66,11 @@ func refused(dir string) (map[string]bool, error) {
 	return list, err
 }
 
-func checkRefused(dir string, c *x509.Certificate) error {
-	list, err := refused(dir)
+func checkRevoked(dir string, c *x509.Certificate) error {
+	list, err := readRevoked(dir)
 	if err == nil && list[c.SerialNumber.Text(16)] {
-		err = fmt.Errorf("cert: the certificate %s of cluster %q has been revoked on this server", c.SerialNumber.Text(16), c.Subject.CommonName)
+		err = fmt.Errorf("cert: the certificate %s of cluster %q has been revoked on this server",
+			c.SerialNumber.Text(16), c.Subject.CommonName)
 	}
 	return err
 }
