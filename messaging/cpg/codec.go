@@ -61,8 +61,8 @@ const (
 	kindPacked  = 6 // a multicast with a compressed body
 )
 
-// The local type is an entry in a node's sync message. It describes one group member on
-// that node.
+// Each entry of type local in a node's sync message describes one group member on that
+// node.
 type local struct {
 	client uint64
 	pid    uint32

@@ -89,7 +89,7 @@ type Core struct {
 	trans   map[messaging.NodeID]bool
 	known   map[messaging.NodeID]bool // nodes whose clients are recorded in Core.groups
 	syncing bool
-	got     map[messaging.NodeID]message // sync messages of the round
+	got     map[messaging.NodeID]message // sync messages received in the current synchronization round
 	refused map[messaging.NodeID]bool    // nodes refused in this round
 	groups  map[string]*group
 	where   map[messaging.MemberID]string
@@ -122,8 +122,8 @@ func (c *Core) Leave(client uint64, reason messaging.Reason) []byte {
 	return encodeLeave(client, reason)
 }
 
-// Multicast returns the message that carries body to a client's group. If packed is
-// set, body is compressed, and members receive it as [Packed].
+// Multicast returns the message that carries body to a client's group. The packed flag
+// says that the body is already compressed. Members then receive it as a [Packed] event.
 func (c *Core) Multicast(client uint64, body []byte, packed bool) ([]byte, error) {
 	if len(body) > messaging.MaxMessage {
 		return nil, fmt.Errorf("%w: %d bytes", messaging.ErrTooBig, len(body))
@@ -157,13 +157,13 @@ func (c *Core) ServiceMessage(body []byte) []byte {
 func (c *Core) Transitional(members []messaging.NodeID) {
 	c.trans = setOf(members)
 	if !c.syncing {
-		c.part()
+		c.removeDeparted()
 	}
 }
 
-// Method part removes the group members on nodes that are not in the next ring. Each
+// removeDeparted removes the group members on nodes that are not in the next ring. Each
 // departure is reported with the group's next membership change.
-func (c *Core) part() {
+func (c *Core) removeDeparted() {
 	maps.DeleteFunc(c.known, func(id messaging.NodeID, _ bool) bool { return !c.trans[id] })
 	c.dropUnknown()
 }
@@ -179,7 +179,7 @@ func setOf(ids []messaging.NodeID) map[messaging.NodeID]bool {
 // Regular starts a synchronization round for a new ring. The extra argument is opaque data
 // to include in this node's sync message.
 func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra []byte) []Action {
-	c.part()
+	c.removeDeparted()
 	now := setOf(members)
 	maps.DeleteFunc(c.known, func(id messaging.NodeID, _ bool) bool { return !now[id] })
 	c.dropUnknown()
@@ -189,8 +189,9 @@ func (c *Core) Regular(ring messaging.RingID, members []messaging.NodeID, extra 
 	return []Action{c.Word(extra)}
 }
 
-// Word rebuilds this node's sync message for the current round, with new opaque data. It
-// is for callers that have delayed sending the message from [Core.Regular].
+// Word returns this node's sync message for the current synchronization round, with new
+// opaque data. It is for callers that have delayed sending the message that
+// [Core.Regular] returned.
 func (c *Core) Word(extra []byte) *Submit {
 	return &Submit{Body: encodeSync(c.ring, extra, c.locals(c.self)), Sync: true}
 }
@@ -198,7 +199,7 @@ func (c *Core) Word(extra []byte) *Submit {
 // dropUnknown removes the group members whose nodes are not in the set c.known.
 func (c *Core) dropUnknown() {
 	for _, name := range slices.Sorted(maps.Keys(c.groups)) {
-		for _, id := range c.sorted(name) {
+		for _, id := range c.sortedMembers(name) {
 			if !c.known[id.Node] {
 				c.remove(id, name)
 				c.left[name] = append(c.left[name], messaging.MemberChange{Member: id, Reason: messaging.ReasonNodeDown})
@@ -253,7 +254,7 @@ func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []
 	default:
 		c.got[from] = m
 		if len(c.got) == len(c.nodes) {
-			return c.finish()
+			return c.finishSync()
 		}
 		return nil
 	}
@@ -262,8 +263,8 @@ func (c *Core) deliverDuringSync(from messaging.NodeID, m message, err error) []
 	return []Action{&Refused{Node: from, Why: why}}
 }
 
-// finish ends the synchronization round.
-func (c *Core) finish() []Action {
+// finishSync ends the synchronization round.
+func (c *Core) finishSync() []Action {
 	s := &Synced{Ring: c.ring, Members: slices.Clone(c.nodes), Extras: map[messaging.NodeID][]byte{}}
 	out := []Action{s}
 	joined := map[string][]messaging.MemberChange{}
@@ -271,7 +272,7 @@ func (c *Core) finish() []Action {
 		m := c.got[node]
 		s.Extras[node] = m.body
 		if c.known[node] {
-			out = c.compare(out, node, m.locals)
+			out = c.reconcileMembers(out, node, m.locals)
 			continue
 		}
 		for _, l := range m.locals {
@@ -287,7 +288,7 @@ func (c *Core) finish() []Action {
 	c.known = setOf(c.nodes)
 	names := setOfNames(c.left, joined)
 	for _, name := range names {
-		out = c.change(out, name, joined[name], nil)
+		out = c.notifyChange(out, name, joined[name], nil)
 	}
 	c.syncing, c.got, c.refused = false, nil, nil
 	return append(out, &SyncDone{})
@@ -299,10 +300,10 @@ func setOfNames(a, b map[string][]messaging.MemberChange) []string {
 	return slices.Compact(names)
 }
 
-// Method compare checks the group members listed in another node's sync message
+// reconcileMembers checks the group members listed in another node's sync message
 // against the local records. The two lists should be equal. If they differ, the sync
 // message wins and a [Protest] action is emitted.
-func (c *Core) compare(out []Action, node messaging.NodeID, says []local) []Action {
+func (c *Core) reconcileMembers(out []Action, node messaging.NodeID, says []local) []Action {
 	if slices.Equal(c.locals(node), says) {
 		return out
 	}
@@ -318,7 +319,7 @@ func (c *Core) compare(out []Action, node messaging.NodeID, says []local) []Acti
 		id := messaging.MemberID{Node: node, Client: l.client}
 		if _, ok := c.where[id]; !ok {
 			c.add(id, l.pid, l.group)
-			out = c.change(out, l.group, []messaging.MemberChange{{Member: id, Reason: messaging.ReasonNodeUp}}, nil)
+			out = c.notifyChange(out, l.group, []messaging.MemberChange{{Member: id, Reason: messaging.ReasonNodeUp}}, nil)
 		}
 	}
 	return out
@@ -333,19 +334,19 @@ func (c *Core) process(out []Action, from messaging.NodeID, m message) []Action 
 		return append(out, &Service{From: from, Body: m.body})
 	case m.kind == kindJoin && !member:
 		c.add(id, m.pid, m.group)
-		return c.change(out, m.group, []messaging.MemberChange{{Member: id, Reason: messaging.ReasonJoin}}, nil)
+		return c.notifyChange(out, m.group, []messaging.MemberChange{{Member: id, Reason: messaging.ReasonJoin}}, nil)
 	case !member || m.kind == kindJoin:
 		return append(out, &Protest{From: from, What: fmt.Sprintf("unexpected message of kind %d from client %d", m.kind, m.client)})
 	case m.kind == kindLeave:
 		c.remove(id, name)
-		return c.change(out, name, nil, []messaging.MemberChange{{Member: id, Reason: m.reason}})
+		return c.notifyChange(out, name, nil, []messaging.MemberChange{{Member: id, Reason: m.reason}})
 	}
 	plain := &messaging.Message{From: id, Body: m.body, Transitional: len(c.left[name]) > 0}
 	var msg messaging.Event = plain
 	if m.kind == kindPacked {
 		msg = &Packed{plain}
 	}
-	for _, to := range c.sorted(name) {
+	for _, to := range c.sortedMembers(name) {
 		if to.Node == c.self {
 			out = append(out, &Deliver{Client: to.Client, Event: msg})
 		}
@@ -373,10 +374,10 @@ func (c *Core) remove(id messaging.MemberID, name string) {
 	}
 }
 
-// sorted returns a group's members in order. The slice is never modified afterward. It is
+// sortedMembers returns a group's members in order. The slice is never modified afterward. It is
 // cached, because thousands of members can join or leave at once when a node joins or
 // leaves.
-func (c *Core) sorted(name string) []messaging.MemberID {
+func (c *Core) sortedMembers(name string) []messaging.MemberID {
 	g := c.groups[name]
 	if g == nil {
 		return nil
@@ -391,14 +392,14 @@ func compareMembers(a, b messaging.MemberID) int {
 	return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Client, b.Client))
 }
 
-// change notifies a group's local members of a change, including any earlier departures
+// notifyChange notifies a group's local members of a change, including any earlier departures
 // that have not been reported yet.
-func (c *Core) change(out []Action, name string, joined, left []messaging.MemberChange) []Action {
+func (c *Core) notifyChange(out []Action, name string, joined, left []messaging.MemberChange) []Action {
 	if gone := c.left[name]; len(gone) > 0 {
 		left = append(gone, left...)
 		delete(c.left, name)
 	}
-	ids := c.sorted(name)
+	ids := c.sortedMembers(name)
 	var ev *messaging.ConfigChange
 	for _, id := range ids {
 		if id.Node != c.self {
@@ -416,7 +417,7 @@ func (c *Core) change(out []Action, name string, joined, left []messaging.Member
 func (c *Core) Groups() map[string][]Member {
 	out := make(map[string][]Member, len(c.groups))
 	for name, g := range c.groups {
-		for _, id := range c.sorted(name) {
+		for _, id := range c.sortedMembers(name) {
 			out[name] = append(out[name], Member{ID: id, PID: g.pids[id]})
 		}
 	}

@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A world is a model of the ring layer: a set of partitions, each with a total order.
+// A ringModel is a model of the ring layer: a set of partitions, each with a total order.
 // It provides exactly the guarantees of extended virtual synchrony.
-type world struct {
+type ringModel struct {
 	nodes   map[messaging.NodeID]*wnode
 	nextSeq uint64
 }
@@ -48,15 +48,15 @@ type wmsg struct {
 	body []byte
 }
 
-func newWorld(n int, fail func(string, ...any)) *world {
-	w := &world{nodes: map[messaging.NodeID]*wnode{}}
+func newRingModel(n int, fail func(string, ...any)) *ringModel {
+	w := &ringModel{nodes: map[messaging.NodeID]*wnode{}}
 	for id := messaging.NodeID(1); id <= messaging.NodeID(n); id++ {
-		w.nodes[id] = w.fresh(id, fail)
+		w.nodes[id] = w.newNode(id, fail)
 	}
 	return w
 }
 
-func (w *world) fresh(id messaging.NodeID, fail func(string, ...any)) *wnode {
+func (w *ringModel) newNode(id messaging.NodeID, fail func(string, ...any)) *wnode {
 	// Client IDs are higher after a restart, as in the engine.
 	next := uint64(0)
 	if old := w.nodes[id]; old != nil {
@@ -117,7 +117,7 @@ func eventText(ev messaging.Event) string {
 	return "?"
 }
 
-func (w *world) deliver(n *wnode, upTo int) {
+func (w *ringModel) deliver(n *wnode, upTo int) {
 	for n.ring != nil && n.pos < upTo && n.pos < len(n.ring.log) {
 		m := n.ring.log[n.pos]
 		n.pos++
@@ -125,9 +125,9 @@ func (w *world) deliver(n *wnode, upTo int) {
 	}
 }
 
-// change installs one new ring for each of the given partitions. Nodes that move from the
+// changeRings installs one new ring for each of the given partitions. Nodes that move from the
 // same old ring to the same new ring first deliver the same messages.
-func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
+func (w *ringModel) changeRings(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 	type move struct {
 		n    *wnode
 		ring *wring
@@ -183,9 +183,9 @@ func (w *world) change(parts [][]messaging.NodeID, cut func(lo, hi int) int) {
 	}
 }
 
-// Function wholly can be passed to the change method to simulate a ring change that
-// loses no message.
-func wholly(_, _ int) int { return 0 }
+// loseNothing can be passed to changeRings to simulate a ring change that loses no
+// message.
+func loseNothing(_, _ int) int { return 0 }
 
 func (n *wnode) join(group string) {
 	n.next++
@@ -203,11 +203,11 @@ func (n *wnode) join(group string) {
 func TestVirtualSynchrony(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		count := rapid.IntRange(1, 4).Draw(t, "nodes")
-		w := newWorld(count, t.Fatalf)
+		w := newRingModel(count, t.Fatalf)
 		ids := make([]messaging.NodeID, count)
 		for i := range ids {
 			ids[i] = messaging.NodeID(i + 1)
-			w.change([][]messaging.NodeID{{ids[i]}}, nil)
+			w.changeRings([][]messaging.NodeID{{ids[i]}}, nil)
 		}
 		var past []*wnode // nodes as they were before a restart
 		cut := func(lo, hi int) int { return rapid.IntRange(lo, hi).Draw(t, "cut") }
@@ -233,14 +233,14 @@ func TestVirtualSynchrony(t *testing.T) {
 			case 6, 7, 8, 9:
 				w.deliver(n, n.pos+rapid.IntRange(1, 10).Draw(t, "deliver"))
 			case 10:
-				w.change(split(t, ids), cut)
+				w.changeRings(split(t, ids), cut)
 			case 11:
 				past = append(past, n)
-				w.nodes[n.id] = w.fresh(n.id, t.Fatalf)
-				w.change(split(t, ids), cut)
+				w.nodes[n.id] = w.newNode(n.id, t.Fatalf)
+				w.changeRings(split(t, ids), cut)
 			}
 		}
-		w.change([][]messaging.NodeID{ids}, cut)
+		w.changeRings([][]messaging.NodeID{ids}, cut)
 		for range 3 { // deliveries may add to the log
 			for _, id := range ids {
 				w.deliver(w.nodes[id], 1<<30)
@@ -309,15 +309,15 @@ func compareIntervals(t *rapid.T, nodes []*wnode) {
 }
 
 func TestJoinTakesEffectOnDelivery(t *testing.T) {
-	w := newWorld(2, t.Fatalf)
+	w := newRingModel(2, t.Fatalf)
 	ids := []messaging.NodeID{1, 2}
-	w.change([][]messaging.NodeID{{1}}, nil)
-	w.change([][]messaging.NodeID{{2}}, nil)
+	w.changeRings([][]messaging.NodeID{{1}}, nil)
+	w.changeRings([][]messaging.NodeID{{2}}, nil)
 	w.nodes[1].join("g")
 	w.deliver(w.nodes[1], 9)
 	w.nodes[2].join("g")
 	w.deliver(w.nodes[2], 9)
-	w.change([][]messaging.NodeID{ids}, wholly)
+	w.changeRings([][]messaging.NodeID{ids}, loseNothing)
 	w.deliver(w.nodes[1], 9)
 	b, _ := w.nodes[1].core.Multicast(1, []byte("early"), false) // sent before node 2 has seen the round end
 	w.nodes[1].ring.log = append(w.nodes[1].ring.log, wmsg{1, b})
@@ -331,7 +331,7 @@ func TestJoinTakesEffectOnDelivery(t *testing.T) {
 	if d := gocmp.Diff(want, w.nodes[2].seen[1]); d != "" {
 		t.Error(d)
 	}
-	w.change([][]messaging.NodeID{{2}}, wholly)
+	w.changeRings([][]messaging.NodeID{{2}}, loseNothing)
 	w.deliver(w.nodes[2], 9)
 	want = append(want, "view [{2 1}] +[] -[{{1 1} 3}]")
 	if d := gocmp.Diff(want, w.nodes[2].seen[1]); d != "" {
@@ -431,10 +431,10 @@ func FuzzDecode(f *testing.F) {
 	for _, b := range seeds() {
 		f.Add(b)
 	}
-	f.Fuzz(func(t *testing.T, b []byte) { decodes(t, b) })
+	f.Fuzz(func(t *testing.T, b []byte) { checkDecode(t, b) })
 }
 
-func decodes(t testing.TB, b []byte) {
+func checkDecode(t testing.TB, b []byte) {
 	t.Helper()
 	m, err := decode(b)
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// Function hears delivers arbitrary messages from nodes 2 and 3 to node 1. The input
+// checkDeliveries delivers arbitrary messages from nodes 2 and 3 to node 1. The input
 // is a sequence of (sender, length, message) records.
-func hears(t testing.TB, data []byte) {
+func checkDeliveries(t testing.TB, data []byte) {
 	t.Helper()
 	c := New(1)
 	ring, all := messaging.RingID{Rep: 1, Seq: 4}, []messaging.NodeID{1, 2, 3}
@@ -39,7 +39,7 @@ func hears(t testing.TB, data []byte) {
 		}
 		c.Deliver(from, data[2:2+n])
 		data = data[2+n:]
-		consistent(t, c)
+		checkConsistent(t, c)
 	}
 }
 
@@ -47,9 +47,9 @@ func hears(t testing.TB, data []byte) {
 // change in which node 3 rejoins as a new node.
 const changeRing = 0xff
 
-// consistent checks that each member is in exactly one group and that both indexes
+// checkConsistent checks that each member is in exactly one group and that both indexes
 // agree.
-func consistent(t testing.TB, c *Core) {
+func checkConsistent(t testing.TB, c *Core) {
 	t.Helper()
 	members := 0
 	for name, g := range c.groups {
@@ -68,9 +68,9 @@ func consistent(t testing.TB, c *Core) {
 	}
 }
 
-// heardSeeds returns seed inputs that cover a synchronization round, a ring change, and a
+// deliverySeeds returns seed inputs that cover a synchronization round, a ring change, and a
 // member that joins, sends a message and leaves.
-func heardSeeds() (out [][]byte) {
+func deliverySeeds() (out [][]byte) {
 	ring := messaging.RingID{Rep: 1, Seq: 4}
 	put := func(b []byte, from byte, m []byte) []byte { return append(append(b, from, byte(len(m))), m...) }
 	round := put(nil, 0, encodeSync(ring, nil, []local{{1, 2, "a"}, {3, 4, "g"}}))
@@ -85,8 +85,8 @@ func heardSeeds() (out [][]byte) {
 
 // FuzzDeliver fuzzes the ordered messages that faulty nodes could send.
 func FuzzDeliver(f *testing.F) {
-	for _, s := range heardSeeds() {
+	for _, s := range deliverySeeds() {
 		f.Add(s)
 	}
-	f.Fuzz(func(t *testing.T, data []byte) { hears(t, data) })
+	f.Fuzz(func(t *testing.T, data []byte) { checkDeliveries(t, data) })
 }

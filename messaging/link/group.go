@@ -37,14 +37,14 @@ type GroupChange struct {
 func (*SendGroup) action()   {}
 func (*GroupChange) action() {}
 
-// A reach is the multicast state between this node and a peer on one link.
+// reach holds the multicast state between this node and a peer on one link.
 type reach struct {
 	heard   bool          // the peer's multicast is being received
 	silence time.Duration // time since the peer's last multicast packet
 	hearsUs bool          // the peer reports that it receives our multicast
-	told    bool          // the value of reach.heard that was sent in our last heartbeat
+	told    bool          // whether our last heartbeat said that we receive the peer's multicast
 	barred  bool          // a multicast failure has been reported
-	news    time.Duration // how long reach.barred has been out of date
+	news    time.Duration // how long multicast reachability has differed from the last reported state
 }
 
 const (
@@ -88,7 +88,8 @@ func (c *Core) Reached(peer messaging.NodeID) bool {
 
 // tickGroups requests the multicast heartbeats that are due.
 func (c *Core) tickGroups(step time.Duration, out []Action) []Action {
-	if c.silent += step; c.silent+c.cfg.Tick()/2 < c.cfg.Interval {
+	c.silent += step
+	if c.silent+c.cfg.Tick()/2 < c.cfg.Interval {
 		return out
 	}
 	c.silent = 0
@@ -100,22 +101,24 @@ func (c *Core) tickGroups(step time.Duration, out []Action) []Action {
 	return out
 }
 
-// tickReach advances the multicast state of one link to a peer by the given amount of
+// tickMulticast advances the multicast state of one link to a peer by the given amount of
 // time.
-func (c *Core) tickReach(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
+func (c *Core) tickMulticast(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
 	g := &p.group
 	if !c.cfg.Group[p.link] {
 		*g = reach{}
 		return out
 	}
-	if g.silence += step; g.silence > groupIntervals*c.cfg.Interval+2*c.cfg.Tick() {
+	g.silence += step
+	if g.silence > groupIntervals*c.cfg.Interval+2*c.cfg.Tick() {
 		g.heard = false
 	}
 	if !p.up || !p.hearsUs || g.hearsUs != g.barred {
 		g.news = 0
 		return out
 	}
-	if g.news += step; g.news < changeIntervals*c.cfg.Interval {
+	g.news += step
+	if g.news < changeIntervals*c.cfg.Interval {
 		return out
 	}
 	g.barred, g.news = !g.barred, 0

@@ -62,32 +62,34 @@ const (
 	RestartGrace = 1100 * time.Millisecond
 	// MinIntervals is the minimum ratio of Limit to Interval.
 	MinIntervals = 3
-	// limitShare gives the default Config.Limit. nodeShare gives the default time for
-	// which a peer may be silent on all links. Both are percentages of the token timeout.
-	limitShare = 60
-	nodeShare  = 90
-	// intervalShare is the default Interval in percent of the token timeout. The result
-	// is clamped between leastInterval and DefaultInterval.
-	intervalShare = 12
-	leastInterval = 10 * time.Millisecond
-	// loneShare is the default heartbeat interval for nodes with a single link, as a
-	// percentage of the token timeout. The interval is capped at maxLone. Lengthening the
-	// interval lengthens NodeLimit by the same amount, because a peer may already have
-	// been idle for one interval when an outage begins.
-	loneShare = 10
-	maxLone   = 250 * time.Millisecond
+	// linkLimitPercent determines the default Config.Limit. nodeLimitPercent determines
+	// the default time for which a peer may be silent on all links. Both are percentages
+	// of the token timeout.
+	linkLimitPercent = 60
+	nodeLimitPercent = 90
+	// intervalPercent is the default Interval in percent of the token timeout. The result
+	// is clamped between minInterval and DefaultInterval.
+	intervalPercent = 12
+	minInterval     = 10 * time.Millisecond
+	// singleLinkPercent is the default heartbeat interval for nodes with a single link,
+	// as a percentage of the token timeout. The interval is capped at
+	// maxSingleLinkInterval. Lengthening the interval lengthens NodeLimit by the same
+	// amount, because a peer may already have been idle for one interval when an outage
+	// begins.
+	singleLinkPercent     = 10
+	maxSingleLinkInterval = 250 * time.Millisecond
 )
 
 // LoneInterval returns the default heartbeat interval for a single link. With multiple
 // links, heartbeats are also used to choose a link and are sent more often.
 func LoneInterval(token time.Duration) time.Duration {
-	return max(min(token*loneShare/100, maxLone), leastInterval)
+	return max(min(token*singleLinkPercent/100, maxSingleLinkInterval), minInterval)
 }
 
 // DefaultConfig returns the default configuration for a token timeout.
 func DefaultConfig(token time.Duration) Config {
-	c := Config{Interval: min(DefaultInterval, max(token*intervalShare/100, leastInterval)), Refusals: DefaultRefusals}
-	c.Limit = max(token*limitShare/100, MinIntervals*c.Interval)
+	c := Config{Interval: min(DefaultInterval, max(token*intervalPercent/100, minInterval)), Refusals: DefaultRefusals}
+	c.Limit = max(token*linkLimitPercent/100, MinIntervals*c.Interval)
 	c.NodeLimit = NodeLimit(token, c)
 	c.RefusedSilence = RestartGrace
 	c.ProbeEvery = DefaultProbeEvery
@@ -103,7 +105,7 @@ func DefaultConfig(token time.Duration) Config {
 // outage, the peer is heard again only when it sends its next packet. Finally, silence is
 // measured in whole ticks.
 func NodeLimit(token time.Duration, c Config) time.Duration {
-	return max(token*nodeShare/100+c.longest()+2*c.Tick(), c.Limit)
+	return max(token*nodeLimitPercent/100+c.longestInterval()+2*c.Tick(), c.Limit)
 }
 
 func (c *Config) validate() error {
@@ -111,13 +113,15 @@ func (c *Config) validate() error {
 		return fmt.Errorf("link: the node timeout (%s) must not be less than the link timeout (%s)", c.NodeLimit, c.Limit)
 	}
 	if c.Interval <= 0 || c.Limit < MinIntervals*c.Interval || c.Refusals < 1 || c.RefusedSilence < 0 {
-		return fmt.Errorf("link: invalid heartbeat settings (interval %s, timeout %s, refusals %d): the timeout must be at least %d intervals", c.Interval, c.Limit, c.Refusals, MinIntervals)
+		return fmt.Errorf("link: invalid heartbeat settings (interval %s, timeout %s, refusals %d): the timeout must be at least %d intervals",
+			c.Interval, c.Limit, c.Refusals, MinIntervals)
 	}
 	if err := c.validateTuned(); err != nil {
 		return err
 	}
 	if c.MTU != 0 && (c.MTU < FloorMTU || c.MTU > MaxMTU || c.ProbeEvery <= 0) {
-		return fmt.Errorf("link: MTU %d, probe interval %s: the MTU must be between %d and %d and the interval must be positive", c.MTU, c.ProbeEvery, FloorMTU, MaxMTU)
+		return fmt.Errorf("link: MTU %d, probe interval %s: the MTU must be between %d and %d and the interval must be positive",
+			c.MTU, c.ProbeEvery, FloorMTU, MaxMTU)
 	}
 	return nil
 }
@@ -174,7 +178,7 @@ type path struct {
 	up       bool
 	hearsUs  bool
 	wellUs   bool          // the peer reports that it loses almost none of our heartbeats
-	told     bool          // the value of Hears in our last heartbeat
+	told     bool          // whether our last heartbeat said that we hear the peer
 	silence  time.Duration // time since the last packet received
 	idle     time.Duration // time since the last packet sent
 	refusals int
@@ -193,7 +197,7 @@ type peerState struct {
 	// peer is heard.
 	route, alive []int
 	sure         bool // no link shows any problem
-	single       bool // each packet uses only one link of route
+	single       bool // each packet is sent on only one of the selected links
 	turn         int  `image:"-"` // round-robin counter; not recorded
 }
 
@@ -206,10 +210,9 @@ type Core struct {
 	now   time.Duration // time of the last tick
 	begun bool
 	late  time.Duration
-	// Field returned holds the time left in a grace period, during which no peer is
-	// declared dead. The period starts when a peer is heard again after a silence almost
-	// as long as NodeLimit. The remaining silent peers may then be about to be heard again
-	// too.
+	// This is the time left in a grace period, during which no peer is declared dead. The
+	// period starts when a peer is heard again after a silence almost as long as
+	// NodeLimit. The remaining silent peers may then be about to be heard again too.
 	returned time.Duration
 	// silent is the time since the last multicast heartbeat was sent.
 	silent time.Duration
@@ -220,7 +223,7 @@ func New(cfg Config) (*Core, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	return &Core{cfg: cfg, sizes: sizes(cfg.MTU), peers: map[messaging.NodeID]*peerState{}}, nil
+	return &Core{cfg: cfg, sizes: probeSizesUpTo(cfg.MTU), peers: map[messaging.NodeID]*peerState{}}, nil
 }
 
 // Add registers a link to a peer. The link number must be less than MaxLinks.
@@ -259,9 +262,9 @@ func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 	if p == nil {
 		return nil
 	}
-	stale := p.silence != 0 && !c.fresh(p)
-	if stale && ps.up && p.silence >= c.cfg.NodeLimit-c.window() && c.silence(peer) == p.silence {
-		c.returned = c.window()
+	stale := p.silence != 0 && !c.isRecentlyHeard(p)
+	if stale && ps.up && p.silence >= c.cfg.NodeLimit-c.maxNormalSilence() && c.peerSilence(peer) == p.silence {
+		c.returned = c.maxNormalSilence()
 	}
 	p.silence, p.refusals = 0, 0
 	if p.up && ps.up && !stale {
@@ -270,7 +273,7 @@ func (c *Core) Heard(peer messaging.NodeID, link int) []Action {
 	var out []Action
 	if !p.up {
 		p.up, p.in = true, quality{}
-		p.mtu.begin()
+		p.mtu.startSearch()
 		out = append(out, &LinkChange{peer, link, true})
 	}
 	if !ps.up {
@@ -289,48 +292,49 @@ func (c *Core) Beat(now time.Duration, peer messaging.NodeID, link int, b Beat) 
 	}
 	p.hearsUs, p.wellUs, p.group.hearsUs = b.Hears, b.Well, b.Group
 	if b.Seq != 0 {
-		p.in.note(b.Seq, cmp.Or(c.cfg.Tuned[link].Beats, minBeats))
+		p.in.recordHeartbeat(b.Seq, cmp.Or(c.cfg.Tuned[link].Beats, minBeats))
 	}
 	if b.Ack != 0 {
-		c.answered(p, int(b.Ack))
-		p.latency.note(time.Duration(stamp(now)-b.Echo)*time.Microsecond, cmp.Or(c.cfg.Tuned[link].Samples, aveShare))
+		c.onProbeReply(p, int(b.Ack))
+		p.latency.addSample(time.Duration(timestamp(now)-b.Echo)*time.Microsecond,
+			cmp.Or(c.cfg.Tuned[link].Samples, defaultLatencySamples))
 	}
 	c.reroute(c.peers[peer])
 	if !b.Probe || b.Size == 0 {
 		return nil
 	}
 	p.idle = 0
-	answer := c.beat(peer, p, 0)
+	answer := c.newHeartbeat(peer, p, 0)
 	answer.Ack, answer.Echo = b.Size, b.Stamp
 	return []Action{answer}
 }
 
-// stamp converts a time to a heartbeat timestamp.
-func stamp(now time.Duration) uint32 { return uint32(now / time.Microsecond) }
+// timestamp converts a time to a heartbeat timestamp.
+func timestamp(now time.Duration) uint32 { return uint32(now / time.Microsecond) }
 
-// beat creates a heartbeat. A nonzero size makes it a probe.
-func (c *Core) beat(id messaging.NodeID, p *path, size int) *SendBeat {
-	b := Beat{Hears: c.hears(id, p), Well: p.in.good}
+// newHeartbeat creates a heartbeat. A nonzero size makes it a probe.
+func (c *Core) newHeartbeat(id messaging.NodeID, p *path, size int) *SendBeat {
+	b := Beat{Hears: c.hearsPeer(id, p), Well: p.in.good}
 	if size <= p.mtu.size { // losing a larger probe says nothing about link quality
 		p.seq++
 		b.Seq = p.seq
 	}
 	if size > 0 {
-		b.Probe, b.Size, b.Stamp = true, uint16(size), stamp(c.now)
+		b.Probe, b.Size, b.Stamp = true, uint16(size), timestamp(c.now)
 	}
 	b.Group = p.group.heard
 	p.told, p.group.told = b.Hears, b.Group
 	return &SendBeat{Peer: id, Link: p.link, Beat: b}
 }
 
-// Method hears computes [Beat.Hears] for a heartbeat on one link. If the peer has
+// hearsPeer computes [Beat.Hears] for a heartbeat on one link. If the peer has
 // several links, the result turns false before the link is declared down. This lets the
 // peer switch links early.
-func (c *Core) hears(id messaging.NodeID, p *path) bool {
+func (c *Core) hearsPeer(id messaging.NodeID, p *path) bool {
 	if len(c.peers[id].links) == 1 {
 		return p.up
 	}
-	return c.fresh(p)
+	return c.isRecentlyHeard(p)
 }
 
 // Sent records that a packet was sent to a peer on a link. This postpones the next
@@ -361,7 +365,7 @@ func (c *Core) Refused(peer messaging.NodeID, link int) []Action {
 		return nil
 	}
 	p.refusals++
-	return c.judge(peer, nil)
+	return c.checkTimeouts(peer, nil)
 }
 
 // Tick advances time. Call it every cfg.Tick(), after passing in all packets that have
@@ -385,7 +389,7 @@ func (c *Core) Tick(now time.Duration) []Action {
 		}
 	}
 	for _, id := range c.order {
-		out = c.judge(id, out)
+		out = c.checkTimeouts(id, out)
 	}
 	return out
 }
@@ -393,20 +397,21 @@ func (c *Core) Tick(now time.Duration) []Action {
 func (c *Core) tickPath(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
 	p.silence += step
 	p.idle += step
-	out = c.tickReach(id, p, step, out)
-	news := p.told != c.hears(id, p) && len(c.peers[id].links) > 1 || p.group.told != p.group.heard
-	size := c.confirm(p, step)
+	out = c.tickMulticast(id, p, step, out)
+	news := p.told != c.hearsPeer(id, p) && len(c.peers[id].links) > 1 || p.group.told != p.group.heard
+	size := c.dueConfirmationSize(p, step)
 	if p.idle+c.cfg.Tick()/2 >= c.cfg.interval(p.link) || p.refusals > 0 || news || size > 0 {
 		p.idle = 0
-		out = append(out, c.beat(id, p, size))
+		out = append(out, c.newHeartbeat(id, p, size))
 	}
-	return c.search(id, p, step, out)
+	return c.sendSearchProbes(id, p, step, out)
 }
 
-// window returns the longest time that a live peer can be silent while the network works.
-func (c *Core) window() time.Duration { return c.cfg.longest() + 2*c.cfg.Tick() }
+// maxNormalSilence returns the longest time that a live peer can be silent while the
+// network works.
+func (c *Core) maxNormalSilence() time.Duration { return c.cfg.longestInterval() + 2*c.cfg.Tick() }
 
-// waitsFor reports whether to postpone declaring a silent peer dead, because another
+// shouldDelayPeerDown reports whether to postpone declaring a silent peer dead, because another
 // peer is also unusually silent or has only just been heard again. It prevents this
 // failure:
 //
@@ -419,11 +424,11 @@ func (c *Core) window() time.Duration { return c.cfg.longest() + 2*c.cfg.Tick() 
 //     alone.
 //
 // If node 2 reports both peers at once, they can tell that node 2 is at fault. A live
-// peer is heard within one window, so two windows of silence are unusual, and a dead
+// peer is heard within maxNormalSilence, so twice that silence is unusual, and a dead
 // peer will soon reach the limit. The same problem arises when node 2 starts receiving
 // again and hears one peer before the other.
-func (c *Core) waitsFor(id messaging.NodeID, silence time.Duration) bool {
-	odd := min(2*c.window(), c.cfg.NodeLimit)
+func (c *Core) shouldDelayPeerDown(id messaging.NodeID, silence time.Duration) bool {
+	odd := min(2*c.maxNormalSilence(), c.cfg.NodeLimit)
 	if silence >= 2*c.cfg.NodeLimit-odd {
 		return false
 	}
@@ -431,15 +436,15 @@ func (c *Core) waitsFor(id messaging.NodeID, silence time.Duration) bool {
 		return true
 	}
 	for _, other := range c.order {
-		if s := c.silence(other); other != id && c.peers[other].up && s < c.cfg.NodeLimit && s >= odd {
+		if s := c.peerSilence(other); other != id && c.peers[other].up && s < c.cfg.NodeLimit && s >= odd {
 			return true
 		}
 	}
 	return false
 }
 
-// silence returns the time since a peer was last heard on any link that is up.
-func (c *Core) silence(id messaging.NodeID) time.Duration {
+// peerSilence returns the time since a peer was last heard on any link that is up.
+func (c *Core) peerSilence(id messaging.NodeID) time.Duration {
 	least := time.Duration(math.MaxInt64)
 	for _, l := range c.peers[id].links {
 		if p := c.peers[id].paths[l]; p.up {
@@ -449,12 +454,12 @@ func (c *Core) silence(id messaging.NodeID) time.Duration {
 	return least
 }
 
-// judge marks a peer's links down if they have been silent for too long, and marks the
+// checkTimeouts marks a peer's links down if they have been silent for too long, and marks the
 // peer down if no link remains.
-func (c *Core) judge(id messaging.NodeID, out []Action) []Action {
+func (c *Core) checkTimeouts(id messaging.NodeID, out []Action) []Action {
 	ps := c.peers[id]
 	any, why := false, ""
-	heard := c.silence(id) < c.cfg.Limit
+	heard := c.peerSilence(id) < c.cfg.Limit
 	for _, l := range ps.links {
 		p := ps.paths[l]
 		if !p.up {
@@ -462,7 +467,7 @@ func (c *Core) judge(id messaging.NodeID, out []Action) []Action {
 		}
 		refused := p.refusals >= c.cfg.Refusals
 		switch {
-		case heard && p.silence >= c.cfg.limit(l), !refused && p.silence >= c.cfg.NodeLimit && !c.waitsFor(id, p.silence):
+		case heard && p.silence >= c.cfg.limit(l), !refused && p.silence >= c.cfg.NodeLimit && !c.shouldDelayPeerDown(id, p.silence):
 			why = fmt.Sprintf("silent for %d ms", p.silence.Milliseconds())
 		case refused && p.silence >= c.cfg.RefusedSilence:
 			why = "its kernel refuses packets: the daemon is gone"
@@ -527,11 +532,12 @@ type Latency struct {
 	Samples       uint64
 }
 
-// aveShare is the default number of samples in the moving average of the latency.
-const aveShare = 8
+// defaultLatencySamples is the default number of samples in the moving average of the latency.
+const defaultLatencySamples = 8
 
-func (l *Latency) note(d time.Duration, share int) {
-	if l.Samples++; l.Samples == 1 {
+func (l *Latency) addSample(d time.Duration, share int) {
+	l.Samples++
+	if l.Samples == 1 {
 		l.Min, l.Max, l.Ave = d, d, d
 		return
 	}

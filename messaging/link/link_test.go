@@ -91,9 +91,9 @@ func runLine(t *testing.T, b *strings.Builder, c *Core, now *time.Duration, f []
 			}
 		}
 	case "both":
-		beats(b, c, now, peer, n[1], n[2])
+		deliverHeartbeats(b, c, now, peer, n[1], n[2])
 	case "ack":
-		show(b, *now, c.Beat(*now, peer, n[1], Beat{Seq: nextSeq(c, peer, n[1]), Hears: true, Ack: uint16(n[2]), Echo: stamp(*now) - 300}))
+		show(b, *now, c.Beat(*now, peer, n[1], Beat{Seq: nextSeq(c, peer, n[1]), Hears: true, Ack: uint16(n[2]), Echo: timestamp(*now) - 300}))
 	case "probe":
 		show(b, *now, c.Beat(*now, peer, n[1], Beat{Seq: nextSeq(c, peer, n[1]), Hears: true, Probe: true, Size: uint16(n[2]), Stamp: 77}))
 	case "toobig":
@@ -172,10 +172,10 @@ func nextSeq(c *Core, peer messaging.NodeID, link int) uint32 {
 	return 1
 }
 
-// Function beats delivers a number of heartbeats on both links of a peer, one every
+// deliverHeartbeats delivers a number of heartbeats on both links of a peer, one every
 // three ticks. On link 1, one in every lostEvery heartbeats is lost. The function prints
 // all actions except outgoing heartbeats.
-func beats(b *strings.Builder, c *Core, now *time.Duration, peer messaging.NodeID, count, lostEvery int) {
+func deliverHeartbeats(b *strings.Builder, c *Core, now *time.Duration, peer messaging.NodeID, count, lostEvery int) {
 	first := [2]uint32{nextSeq(c, peer, 0), nextSeq(c, peer, 1)}
 	for i := range count {
 		for link, seq := range first {
@@ -262,11 +262,11 @@ func TestPausedProcessDoesNotDeclarePeersDead(t *testing.T) {
 // silence is shorter.
 func TestCrashedPeerGetsTimeToRestart(t *testing.T) {
 	for _, token := range []time.Duration{500 * time.Millisecond, 5 * time.Second} {
-		t.Run(token.String(), func(t *testing.T) { refusedPeer(t, DefaultConfig(token)) })
+		t.Run(token.String(), func(t *testing.T) { checkRestartGrace(t, DefaultConfig(token)) })
 	}
 }
 
-func refusedPeer(t *testing.T, cfg Config) {
+func checkRestartGrace(t *testing.T, cfg Config) {
 	t.Helper()
 	c, err := New(cfg)
 	if err != nil {

@@ -37,8 +37,8 @@ const (
 	DefaultProbeEvery = 30 * time.Second
 )
 
-// sizes returns the packet sizes to probe, up to and including largest.
-func sizes(largest int) []int {
+// probeSizesUpTo returns the packet sizes to probe, up to and including the given maximum.
+func probeSizesUpTo(largest int) []int {
 	if largest == 0 {
 		return nil
 	}
@@ -57,11 +57,11 @@ type pmtu struct {
 	missing int           // unanswered probes of the current size
 }
 
-// begin starts a search for the path MTU.
-func (m *pmtu) begin() { m.rounds, m.wait, m.search, m.settled = searchRounds, 0, 0, false }
+// startSearch starts a search for the path MTU.
+func (m *pmtu) startSearch() { m.rounds, m.wait, m.search, m.settled = searchRounds, 0, 0, false }
 
-// search sends the probes that are due in the search for the path MTU.
-func (c *Core) search(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
+// sendSearchProbes sends the probes that are due in the search for the path MTU.
+func (c *Core) sendSearchProbes(id messaging.NodeID, p *path, step time.Duration, out []Action) []Action {
 	m := &p.mtu
 	if c.cfg.MTU == 0 || !p.up {
 		return out
@@ -80,16 +80,16 @@ func (c *Core) search(id messaging.NodeID, p *path, step time.Duration, out []Ac
 		m.wait = c.cfg.interval(p.link)
 		for _, size := range c.sizes {
 			if size > m.size {
-				out = append(out, c.beat(id, p, size))
+				out = append(out, c.newHeartbeat(id, p, size))
 			}
 		}
 	}
 	return out
 }
 
-// confirm returns the size of the probe that is due to confirm the current path MTU, or
-// 0 if none is due.
-func (c *Core) confirm(p *path, step time.Duration) int {
+// dueConfirmationSize returns the size of the probe that is due to confirm the current
+// path MTU, or 0 if none is due.
+func (c *Core) dueConfirmationSize(p *path, step time.Duration) int {
 	m := &p.mtu
 	if c.cfg.MTU == 0 || !p.up {
 		return 0
@@ -105,15 +105,15 @@ func (c *Core) confirm(p *path, step time.Duration) int {
 	m.confirm = 0
 	if m.missing >= maxUnanswered && m.size > c.sizes[0] {
 		m.size, m.missing = c.sizes[0], 0
-		m.begin()
+		m.startSearch()
 		return 0
 	}
 	m.missing++
 	return m.size
 }
 
-// answered handles the reply to a probe.
-func (c *Core) answered(p *path, size int) {
+// onProbeReply handles the reply to a probe.
+func (c *Core) onProbeReply(p *path, size int) {
 	m := &p.mtu
 	if c.cfg.MTU == 0 || size < m.size || size > c.cfg.MTU {
 		return
@@ -134,7 +134,7 @@ func (c *Core) TooBig(peer messaging.NodeID, link, size int) {
 	}
 	i, _ := slices.BinarySearch(c.sizes, size+1)
 	p.mtu.size, p.mtu.missing = c.sizes[max(i-1, 0)], 0
-	p.mtu.begin()
+	p.mtu.startSearch()
 	p.mtu.wait = c.cfg.interval(link)
 }
 

@@ -125,7 +125,7 @@ func (p *pair) checkUse(t *rapid.T, cfg Config, links int) {
 			}
 		}
 		got := map[int]bool{}
-		for range links * turnLen {
+		for range links * roundRobinBurst {
 			for _, l := range c.Route(peer) {
 				got[l] = true
 			}

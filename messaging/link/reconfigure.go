@@ -16,12 +16,12 @@ func (c *Core) Reconfigure(cfg Config) error {
 		return err
 	}
 	resized := cfg.MTU != c.cfg.MTU
-	c.cfg, c.sizes = cfg, sizes(cfg.MTU)
+	c.cfg, c.sizes = cfg, probeSizesUpTo(cfg.MTU)
 	for _, ps := range c.peers {
 		for _, l := range ps.links {
 			if p := ps.paths[l]; resized {
 				p.mtu = pmtu{size: min(baseMTU, cfg.MTU)}
-				p.mtu.begin()
+				p.mtu.startSearch()
 			}
 		}
 		c.reroute(ps)
@@ -41,7 +41,7 @@ func (c *Core) Remove(peer messaging.NodeID, link int) []Action {
 	ps.links = slices.DeleteFunc(ps.links, func(l int) bool { return l == link })
 	if len(ps.links) > 0 {
 		c.reroute(ps)
-		return c.judge(peer, nil)
+		return c.checkTimeouts(peer, nil)
 	}
 	delete(c.peers, peer)
 	c.order = slices.DeleteFunc(c.order, func(id messaging.NodeID) bool { return id == peer })

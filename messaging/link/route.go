@@ -31,9 +31,9 @@ const MaxLinks = 8
 // DefaultPriority is the priority of a link unless one is configured.
 const DefaultPriority = 1
 
-// turnLen is the number of packets that round-robin mode sends on one link before it moves
-// to the next. It is more than 1 because sending in batches is cheaper.
-const turnLen = 16
+// roundRobinBurst is the number of packets that round-robin mode sends on one link before
+// it moves to the next. It is more than 1 because sending in batches is cheaper.
+const roundRobinBurst = 16
 
 // A rank orders the links to a peer by their suitability for sending.
 type rank uint8
@@ -61,14 +61,14 @@ const MaxBeats = qualityBeats
 type quality struct {
 	last  uint32 // highest sequence number received
 	seen  uint32 // bit n is set if heartbeat last-n arrived
-	known int    // number of valid bits in seen
+	known int    // number of valid bits in the bitmap of received heartbeats
 	good  bool
 }
 
-// Method note records the sequence number of a received heartbeat. The least parameter
-// is how many heartbeats, received or lost, must be observed before the link can count as
-// good.
-func (q *quality) note(seq uint32, least int) {
+// recordHeartbeat records the sequence number of a received heartbeat. The argument least
+// says how many heartbeats, received or lost, must be observed before the link can count
+// as good.
+func (q *quality) recordHeartbeat(seq uint32, least int) {
 	step := int32(seq - q.last)
 	switch {
 	case q.known == 0 || step >= qualityBeats:
@@ -88,28 +88,28 @@ func (q *quality) note(seq uint32, least int) {
 	}
 }
 
-// fresh reports whether a link has been heard recently. The threshold is much shorter than
-// Config.Limit, because traffic should move to another link long before this link is
-// declared down.
-func (c *Core) fresh(p *path) bool {
+// isRecentlyHeard reports whether a link has been heard recently. The threshold is much
+// shorter than Config.Limit, because traffic should move to another link long before this
+// link is declared down.
+func (c *Core) isRecentlyHeard(p *path) bool {
 	return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()
 }
 
-// lateBeats is a bit mask for the last eight heartbeats. A link counts as trouble-free
-// only if all eight have arrived; see Core.sure.
-const lateBeats = 1<<8 - 1
+// recentBeatsMask is a bit mask for the last eight heartbeats. A link counts as trouble-free
+// only if all eight have arrived; see Core.isTroubleFree.
+const recentBeatsMask = 1<<8 - 1
 
-// sure reports whether a link is good and shows no sign of trouble: no heartbeat is
+// isTroubleFree reports whether a link is good and shows no sign of trouble: no heartbeat is
 // overdue, and none of the recent ones was lost.
-func (c *Core) sure(p *path) bool {
-	return c.rank(p) == good && p.silence < c.cfg.interval(p.link)+2*c.cfg.Tick() && p.in.seen&lateBeats == lateBeats
+func (c *Core) isTroubleFree(p *path) bool {
+	return c.rank(p) == good && p.silence < c.cfg.interval(p.link)+2*c.cfg.Tick() && p.in.seen&recentBeatsMask == recentBeatsMask
 }
 
 func (c *Core) rank(p *path) rank {
 	switch {
 	case !p.up:
 		return silent
-	case !p.hearsUs || !c.fresh(p):
+	case !p.hearsUs || !c.isRecentlyHeard(p):
 		return oneWay
 	case !p.in.good || !p.wellUs:
 		return lossy
@@ -130,7 +130,7 @@ func (c *Core) reroute(ps *peerState) {
 	for _, l := range ps.links {
 		p := ps.paths[l]
 		best = max(best, c.rank(p))
-		ps.sure = ps.sure && c.sure(p)
+		ps.sure = ps.sure && c.isTroubleFree(p)
 		if p.up {
 			ps.alive = append(ps.alive, l)
 		}
@@ -176,7 +176,7 @@ func (c *Core) Route(peer messaging.NodeID) []int {
 	if c.cfg.Mode != RoundRobin || len(ps.route) < 2 || !ps.single {
 		return ps.route
 	}
-	i := ps.turn / turnLen % len(ps.route)
+	i := ps.turn / roundRobinBurst % len(ps.route)
 	ps.turn++
 	return ps.route[i : i+1]
 }
@@ -190,9 +190,9 @@ func (c *Core) Alive(peer messaging.NodeID) []int {
 	return nil
 }
 
-// Choose returns the links on which to send a packet to a peer. A vital packet is sent
-// on all links that are heard. So is a token while any link shows trouble, which
-// prevents this failure:
+// Choose returns the links on which to send a packet to a peer. If the vital flag is set,
+// it returns all links on which the peer is heard. It does the same for a token while any
+// link shows signs of loss, which prevents this failure:
 //
 //  1. One network starts losing packets for all nodes. After a quarter of the token
 //     timeout, node 1 finds that its token was lost and retransmits it on all links.

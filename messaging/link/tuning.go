@@ -23,8 +23,8 @@ type Tuning struct {
 func (c *Config) interval(l int) time.Duration { return cmp.Or(c.Tuned[l].Interval, c.Interval) }
 func (c *Config) limit(l int) time.Duration    { return cmp.Or(c.Tuned[l].Limit, c.Limit) }
 
-// longest returns the longest heartbeat interval of any link.
-func (c *Config) longest() time.Duration {
+// longestInterval returns the longest heartbeat interval of any link.
+func (c *Config) longestInterval() time.Duration {
 	out := c.Interval
 	for l := range c.Tuned {
 		out = max(out, c.interval(l))

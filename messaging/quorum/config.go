@@ -100,7 +100,8 @@ func (c Config) Normalize() (Config, []string) {
 
 func (c *Config) validate() error {
 	if c.Self == 0 || c.Votes > MaxVotes || c.ExpectedVotes > MaxVotes || c.Device.Votes > MaxVotes || c.Tracked > maxSum {
-		return fmt.Errorf("quorum: invalid configuration (node ID %d, votes %d, device votes %d, expected votes %d): the node ID must not be 0, and no number of votes may exceed %d", c.Self, c.Votes, c.Device.Votes, c.ExpectedVotes, MaxVotes)
+		return fmt.Errorf("quorum: invalid configuration (node ID %d, votes %d, device votes %d, expected votes %d): the node ID must not be 0, and no number of votes may exceed %d",
+			c.Self, c.Votes, c.Device.Votes, c.ExpectedVotes, MaxVotes)
 	}
 	return nil
 }

@@ -18,9 +18,9 @@ func (c *Core) nodeVotes() (votes, nodes uint32) {
 	return votes, nodes
 }
 
-// total returns the votes and voters of this partition, including the device if this
+// totalVotes returns the votes and voters of this partition, including the device if this
 // node has its vote.
-func (c *Core) total() (votes, nodes uint32) {
+func (c *Core) totalVotes() (votes, nodes uint32) {
 	votes, nodes = c.nodeVotes()
 	if c.device&FlagDeviceCast != 0 {
 		votes += c.cfg.Device.Votes
@@ -31,7 +31,7 @@ func (c *Core) total() (votes, nodes uint32) {
 
 // orderedTotal returns the votes of this partition, using only information that all
 // members share. It includes the device's votes if any member has announced having them.
-// The total method, in contrast, looks only at this node's device.
+// totalVotes, in contrast, looks only at this node's device.
 func (c *Core) orderedTotal() uint32 {
 	votes, _ := c.nodeVotes()
 	for _, n := range c.nodes {
@@ -42,7 +42,7 @@ func (c *Core) orderedTotal() uint32 {
 	return votes
 }
 
-func (c *Core) highest() (high uint32) {
+func (c *Core) highestExpected() (high uint32) {
 	for _, n := range c.nodes {
 		if n.member {
 			high = max(high, n.info.Expected)
@@ -51,17 +51,17 @@ func (c *Core) highest() (high uint32) {
 	return high
 }
 
-func (c *Core) twoNodeNow() bool {
-	_, nodes := c.total()
+func (c *Core) isTwoNodeActive() bool {
+	_, nodes := c.totalVotes()
 	return c.cfg.TwoNode && nodes <= 2
 }
 
 // isPair reports whether two_node is in effect and no third vote is configured. Either
 // node alone then has quorum, even if the cluster was larger before a reload.
-func (c *Core) isPair() bool { return c.twoNodeNow() && c.full == 2 }
+func (c *Core) isPair() bool { return c.isTwoNodeActive() && c.full == 2 }
 
-// expect sets the expected votes of all members to v.
-func (c *Core) expect(v uint32) {
+// setAllExpected sets the expected votes of all members to v.
+func (c *Core) setAllExpected(v uint32) {
 	for _, n := range c.nodes {
 		if n.member {
 			n.info.Expected = v
@@ -70,8 +70,8 @@ func (c *Core) expect(v uint32) {
 }
 
 // recalculate updates the expected votes, the number of votes needed for quorum, and
-// whether the partition is quorate. If byNodes is true, the expected votes are set to the
-// number of members. Otherwise this method never lowers them.
+// whether the partition is quorate. If the byNodes flag is set, the expected votes are
+// set to the number of members. Otherwise this method never lowers them.
 func (c *Core) recalculate(out []Action, byNodes bool) []Action {
 	if c.cfg.Off {
 		c.quorate = true
@@ -89,13 +89,13 @@ func (c *Core) recalculate(out []Action, byNodes bool) []Action {
 			high = max(high, c.barrier)
 		}
 	}
-	c.expect(high)
-	self.info.Expected = high // even if this node is leaving
+	c.setAllExpected(high)
+	self.info.Expected = high // update this node too, even if it is leaving
 	if c.cfg.Tracking && high > c.tracked {
 		c.tracked = high
 		out = append(out, &Track{c.tracked})
 	}
-	total, nodes := c.total()
+	total, nodes := c.totalVotes()
 	c.quorum = max((high+2)/2, (total+2)/2)
 	if c.cfg.TwoNode && nodes <= 2 {
 		c.quorum = 1
@@ -118,7 +118,7 @@ func (c *Core) decide(out []Action, total uint32) []Action {
 		}
 		c.wfa = false
 	}
-	ok := (c.quorum <= total || c.tieWon(total)) && (c.inside.carries(c.tieHere()) || c.isPair()) || c.masterWins()
+	ok := (c.quorum <= total || c.winsTie(total)) && (c.inside.hasMajority(c.hasTieBreaker()) || c.isPair()) || c.hasMasterVote()
 	if c.cfg.WaitForAll {
 		c.wfa = !ok
 	}
@@ -126,13 +126,13 @@ func (c *Core) decide(out []Action, total uint32) []Action {
 	if ok {
 		c.tieNode = c.tieBreaker()
 		c.tie, c.epoch = c.tieNode, max(c.ring, 1)
-		c.admit()
+		c.admitAllMembers()
 	}
 	return out
 }
 
-// masterWins reports whether a member has the vote of a device with master_wins.
-func (c *Core) masterWins() bool {
+// hasMasterVote reports whether a member has the vote of a device with master_wins.
+func (c *Core) hasMasterVote() bool {
 	const both = FlagDeviceMasterWins | FlagDeviceCast
 	if !c.cfg.Device.MasterWins {
 		return false
@@ -151,10 +151,13 @@ func (c *Core) masterWins() bool {
 
 // Result returns the current decision.
 func (c *Core) Result() Result {
-	total, _ := c.total()
+	total, _ := c.totalVotes()
 	r := Result{
-		Quorate: c.quorate, ExpectedVotes: c.nodes[c.cfg.Self].info.Expected, Highest: c.highest(), TotalVotes: total,
-		Quorum: c.quorum, WaitForAll: c.wfa && c.cfg.WaitForAll, Nodes: map[messaging.NodeID]uint32{}, Devices: map[messaging.NodeID]Flags{},
+		Quorate: c.quorate, ExpectedVotes: c.nodes[c.cfg.Self].info.Expected, Highest: c.highestExpected(), TotalVotes: total,
+		Quorum:     c.quorum,
+		WaitForAll: c.wfa && c.cfg.WaitForAll,
+		Nodes:      map[messaging.NodeID]uint32{},
+		Devices:    map[messaging.NodeID]Flags{},
 		DeviceCast: c.device&FlagDeviceCast != 0,
 	}
 	registered := c.device&FlagDeviceRegistered != 0

@@ -10,16 +10,16 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// told decodes an [Info] from fuzz input. The fields Votes and Expected take four bytes
+// decodeInfo decodes an [Info] from fuzz input. The fields Votes and Expected take four bytes
 // each, and the other fields take one byte each.
-func told(b []byte) Info {
+func decodeInfo(b []byte) Info {
 	return Info{
 		Votes: binary.LittleEndian.Uint32(b), Expected: binary.LittleEndian.Uint32(b[4:]), Flags: Flags(b[8]),
 		Tie: messaging.NodeID(b[9]), Epoch: uint64(b[10]), Base: uint64(b[11]),
 	}
 }
 
-const toldLen = 12
+const infoLen = 12
 
 // FuzzSynced feeds arbitrary Info to a node with arbitrary options. The votes must stay
 // within their limits, and the quorum must not be zero.
@@ -45,9 +45,9 @@ func FuzzSynced(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for seq := uint64(1); len(data) > toldLen; seq++ {
-			what, in := data[0], told(data[1:])
-			data = data[1+toldLen:]
+		for seq := uint64(1); len(data) > infoLen; seq++ {
+			what, in := data[0], decodeInfo(data[1:])
+			data = data[1+infoLen:]
 			members, infos := []messaging.NodeID{1}, map[messaging.NodeID]Info{1: c.Info()}
 			for id := messaging.NodeID(2); id <= 4; id++ {
 				if what>>(id-1)&1 != 0 {

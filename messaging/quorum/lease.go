@@ -19,25 +19,25 @@ type Lease struct {
 	length time.Duration
 	// These fields hold the arrival times of the current ring's last two tokens.
 	before, last time.Duration
-	// Field parted is set once the node has left the ring that its current quorum view
-	// describes. For that ring, the started field then holds the start of the lease, and
-	// the ended field holds the time of the last token.
+	// The parted flag is set once the node has left the ring that its current quorum view
+	// describes. The next two fields then hold that ring's lease start and the time of
+	// its last token.
 	parted          bool
 	started, ended  time.Duration
 	alone, wasAlone bool // whether the current ring, and the ring that was left, have a single member
-	// Field gone is set once the node has also left the most recently installed ring.
-	// The late field then holds that ring's lease start, in case the ring's quorum view is
-	// delivered afterwards.
+	// The gone flag is set once the node has also left the most recently installed ring.
+	// That ring's lease start is then kept in the field named late, in case the ring's
+	// quorum view is delivered afterwards.
 	gone, lateAlone bool
 	late            time.Duration
-	// Field act is the earliest time at which the node may act on quorum. Before then,
-	// a lost member may still be active.
+	// This is the earliest time at which the node may act on quorum. Before then, a lost
+	// member may still be active.
 	act time.Duration
 }
 
-// marginShare sets the allowance for clock drift to 1/64 of the lease length, which is
+// driftDivisor sets the allowance for clock drift to 1/64 of the lease length, which is
 // far more than real clocks drift.
-const marginShare = 64
+const driftDivisor = 64
 
 // NewLease creates the lease of a node that starts at time now. A length of 0 disables
 // the lease.
@@ -52,19 +52,19 @@ const marginShare = 64
 // A starting node therefore waits as if it had just lost a member.
 func NewLease(length, now time.Duration) Lease {
 	l := Lease{length: length, alone: true}
-	l.act = l.end(now)
+	l.act = l.allExpiredBy(now)
 	return l
 }
 
-// Method end returns the time by which all members' leases will have expired. Its
+// allExpiredBy returns the time by which all members' leases will have expired. Its
 // argument is the time of this node's last token.
-func (l *Lease) end(last time.Duration) time.Duration { return last + l.length + l.Margin() }
+func (l *Lease) allExpiredBy(last time.Duration) time.Duration { return last + l.length + l.Margin() }
 
 // On reports whether the lease is enabled.
 func (l *Lease) On() bool { return l.length > 0 }
 
 // Margin returns the extra time that a node waits to allow for clock drift.
-func (l *Lease) Margin() time.Duration { return l.length / marginShare }
+func (l *Lease) Margin() time.Duration { return l.length / driftDivisor }
 
 // Token records that this node accepted a token of the current ring or of the ring that is
 // being formed.
@@ -104,7 +104,7 @@ func (l *Lease) Install(now time.Duration, lost, alone bool) (actFrom time.Durat
 		l.before, l.last = now, now
 	}
 	if lost {
-		l.act = max(l.act, l.end(l.ended))
+		l.act = max(l.act, l.allExpiredBy(l.ended))
 	}
 	if !l.On() {
 		return 0

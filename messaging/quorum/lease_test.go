@@ -154,7 +154,7 @@ func TestRingChangesDoNotShortenLeaseWait(t *testing.T) {
 
 // A ring's quorum view can be delivered late, with the ring's last messages, when the
 // token of the next ring is already circulating.
-func TestLateQuorumViewExpiresWithTheLeaseOfItsOwnRing(t *testing.T) {
+func TestLateQuorumViewExpiresWithItsOwnRing(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()
@@ -182,7 +182,7 @@ func TestLateQuorumViewExpiresWithTheLeaseOfItsOwnRing(t *testing.T) {
 // A ring loses a member before this node has received the ring's quorum view. The lost
 // member may have received the view, and so may hold a newer lease than this node knows
 // of. This node must wait for that newer lease to expire.
-func TestNodeWaitsForTheLeaseOnAViewThatItNeverReceived(t *testing.T) {
+func TestNodeWaitsOutLeaseOfMissedView(t *testing.T) {
 	l := NewLease(time.Second, -time.Hour)
 	l.Install(0, false, false)
 	l.View()

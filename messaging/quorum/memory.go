@@ -20,25 +20,25 @@ type electorate struct {
 	outside  uint32 // votes of the other members of this partition
 }
 
-// Method carries reports whether this partition has enough of the electorate's votes:
-// a majority, or exactly half plus the tie breaker.
+// hasMajority reports whether this partition has enough of the votes that still count after
+// the expected votes were lowered: a majority, or exactly half plus the tie breaker.
 //
 // Counting the votes of all members instead could cause a split brain. For example, in a
 // four-node cluster, nodes 1, 2 and 3 lower the expected votes to three
 // (last_man_standing). Then node 3 is separated from nodes 1 and 2, and joins node 4. Each
 // side would have two of three votes.
-func (e electorate) carries(tieHere bool) bool {
+func (e electorate) hasMajority(tieHere bool) bool {
 	return e.base == 0 || e.full || 2*e.votes > e.expected || 2*e.votes == e.expected && tieHere
 }
 
-// Method learn finds the most recent quorate view among all members. From that view it
+// adoptLatestView finds the most recent quorate view among all members. From that view it
 // copies the tie breaker, the expected votes, and whether wait_for_all has been satisfied.
 // All members reach the same result.
 //
 // Older views are not trusted, because a node that was paused still considers itself
 // quorate after the others have moved on.
-func (c *Core) learn() {
-	latest := c.latest()
+func (c *Core) adoptLatestView() {
+	latest := c.latestQuorateInfo()
 	c.tie = latest.Tie
 	c.inside = electorate{base: latest.Base, expected: latest.Expected}
 	waits, expected := true, latest.Expected
@@ -62,13 +62,13 @@ func (c *Core) learn() {
 	// Only members of the most recent quorate view can show that wait_for_all has been
 	// satisfied.
 	c.wfa = c.cfg.WaitForAll && waits
-	c.expect(expected)
+	c.setAllExpected(expected)
 }
 
-// latest returns the Info of the member that was quorate most recently. If several members
-// qualify, it prefers a member that is still quorate, and then the member with the highest
-// expected votes.
-func (c *Core) latest() (out Info) {
+// latestQuorateInfo returns the Info of the member that was quorate most recently. If
+// several members qualify, it prefers a member that is still quorate, and then the member
+// with the highest expected votes.
+func (c *Core) latestQuorateInfo() (out Info) {
 	for _, id := range c.members {
 		in := c.nodes[id].info
 		now, best := in.Flags&FlagQuorate, out.Flags&FlagQuorate
@@ -81,9 +81,9 @@ func (c *Core) latest() (out Info) {
 	return out
 }
 
-// admit makes the votes of all current members count toward a lowered quorum. It is called
-// when the view is quorate.
-func (c *Core) admit() {
+// admitAllMembers makes the votes of all current members count again after the expected
+// votes have been lowered. It is called when the partition is quorate.
+func (c *Core) admitAllMembers() {
 	c.base = c.inside.base
 	if c.base == 0 || c.inside.outside == 0 {
 		return
@@ -91,7 +91,7 @@ func (c *Core) admit() {
 	total, _ := c.nodeVotes()
 	// Use only values that all members share, not this node's own expected votes.
 	grown := max(min(c.inside.expected+c.inside.outside, max(c.full, c.inside.expected)), total)
-	c.expect(max(c.nodes[c.cfg.Self].info.Expected, grown))
+	c.setAllExpected(max(c.nodes[c.cfg.Self].info.Expected, grown))
 	c.inside.votes += c.inside.outside
 	c.inside.expected, c.inside.outside = grown, 0
 	if !c.isPair() {
@@ -99,10 +99,10 @@ func (c *Core) admit() {
 	}
 }
 
-// Method rebased checks whether a quorate partition has lowered its expected votes.
+// rebaseIfLowered checks whether a quorate partition has lowered its expected votes.
 // The first argument is their previous value. If they are lower now, only the current
 // members' votes count from here on. The method returns the given actions unchanged.
-func (c *Core) rebased(before uint32, out []Action) []Action {
+func (c *Core) rebaseIfLowered(before uint32, out []Action) []Action {
 	now := c.nodes[c.cfg.Self].info.Expected
 	if !c.quorate || c.cfg.Off || now >= before {
 		return out
@@ -113,7 +113,7 @@ func (c *Core) rebased(before uint32, out []Action) []Action {
 	return out
 }
 
-// tieHere reports whether the tie breaker node is a member of this partition. The tie
+// hasTieBreaker reports whether the tie breaker node is a member of this partition. The tie
 // breaker is taken from the most recent quorate view that any member remembers.
 //
 // At most one half of a split cluster can win a tie. If both halves contain a member of
@@ -126,14 +126,14 @@ func (c *Core) rebased(before uint32, out []Action) []Action {
 // and 4 of four continue without node 1, so node 2 becomes the tie breaker. Then node 4
 // is separated from 2 and 3 and joins node 1, which still considers itself the tie
 // breaker.
-func (c *Core) tieHere() bool {
+func (c *Core) hasTieBreaker() bool {
 	return c.cfg.AutoTieBreaker && c.tie != 0 && slices.Contains(c.members, c.tie)
 }
 
-// tieWon reports whether this partition has exactly half of the votes and the tie
+// winsTie reports whether this partition has exactly half of the votes and the tie
 // breaker.
-func (c *Core) tieWon(total uint32) bool {
-	return c.tieHere() && 2*total == c.nodes[c.cfg.Self].info.Expected
+func (c *Core) winsTie(total uint32) bool {
+	return c.hasTieBreaker() && 2*total == c.nodes[c.cfg.Self].info.Expected
 }
 
 // tieBreaker chooses the tie breaker among the members: the first listed node that is

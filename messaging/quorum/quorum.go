@@ -24,8 +24,8 @@ type Core struct {
 	members []messaging.NodeID
 	quorate bool
 	quorum  uint32
-	// Field expected holds the expected votes that carry over to the next membership.
-	// The value in effect now is stored in Core.nodes.
+	// These are the expected votes that carry over to the next membership. The value in
+	// effect now is stored in Core.nodes.
 	expected uint32
 	barrier  uint32 // lower limit for allow_downscale
 	tracked  uint32 // highest expected votes ever
@@ -68,13 +68,13 @@ func New(cfg Config) (*Core, error) {
 	c.expected = expected
 	c.nodes[cfg.Self] = &node{info: Info{Votes: cfg.Votes, Expected: expected}, member: true}
 	c.members = []messaging.NodeID{cfg.Self}
-	c.device = registered(cfg.Device)
+	c.device = initialDeviceFlags(cfg.Device)
 	return c, nil
 }
 
-// registered returns the flags of a quorum device that is registered but has not reported
+// initialDeviceFlags returns the flags of a quorum device that is registered but has not reported
 // a vote yet.
-func registered(d Device) (f Flags) {
+func initialDeviceFlags(d Device) (f Flags) {
 	if d.Name == "" {
 		return 0
 	}
@@ -123,10 +123,10 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 				in = c.nodes[id].info // keep this node's own Info for its next announcement
 			}
 		}
-		c.take(id, in)
+		c.storeInfo(id, in)
 	}
 	c.ring, c.between = seq, false
-	c.learn()
+	c.adoptLatestView()
 	out = c.recalculate(out, false)
 	switch {
 	case c.cfg.LastManStanding && (lost || c.window) && c.quorate:
@@ -139,8 +139,8 @@ func (c *Core) Synced(seq uint64, members []messaging.NodeID, infos map[messagin
 	return out
 }
 
-// take stores the Info of one member.
-func (c *Core) take(id messaging.NodeID, in Info) {
+// storeInfo stores the Info of one member.
+func (c *Core) storeInfo(id messaging.NodeID, in Info) {
 	in.Votes, in.Expected = min(in.Votes, MaxVotes), min(in.Expected, maxSum)
 	n := c.nodes[id]
 	if n == nil {
@@ -161,17 +161,17 @@ func (c *Core) Update(from messaging.NodeID, in Info) []Action {
 		return nil
 	}
 	n.info.Flags, n.info.Votes = in.Flags, min(in.Votes, MaxVotes)
-	if c.settling && c.configuredAgain() {
+	if c.settling && c.shouldRestoreExpected() {
 		c.settling = false
 		return c.SetExpected(c.cfg.ExpectedVotes)
 	}
 	return c.recalculate(nil, false)
 }
 
-// configuredAgain reports whether the expected votes should drop back to the configured
+// shouldRestoreExpected reports whether the expected votes should drop back to the configured
 // value. They should if they were raised only by extra votes, and a reload has removed
 // those votes.
-func (c *Core) configuredAgain() bool {
+func (c *Core) shouldRestoreExpected() bool {
 	votes, _ := c.nodeVotes()
 	if c.device&FlagDeviceRegistered != 0 {
 		votes += c.cfg.Device.Votes
@@ -190,7 +190,7 @@ func (c *Core) Left(ids []messaging.NodeID) []Action {
 		}
 	}
 	before := c.nodes[c.cfg.Self].info.Expected
-	return c.rebased(before, c.recalculate(nil, true))
+	return c.rebaseIfLowered(before, c.recalculate(nil, true))
 }
 
 // WindowExpired ends the last_man_standing window and lowers the expected votes to the
@@ -202,7 +202,7 @@ func (c *Core) WindowExpired() []Action {
 		return nil
 	}
 	before := c.nodes[c.cfg.Self].info.Expected
-	return c.rebased(before, c.recalculate(nil, true))
+	return c.rebaseIfLowered(before, c.recalculate(nil, true))
 }
 
 // CancelWaitForAll stops wait_for_all from withholding quorum.
@@ -316,7 +316,7 @@ func (c *Core) CheckExpected(v uint32) error {
 	if v > MaxVotes {
 		return fmt.Errorf("%w: the maximum is %d", ErrVotes, MaxVotes)
 	}
-	if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.twoNodeNow() {
+	if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.isTwoNodeActive() {
 		return fmt.Errorf("%w: with %d expected votes, this partition of %d votes would lose quorum", ErrVotes, v, total)
 	}
 	return nil
@@ -333,14 +333,14 @@ func (c *Core) SetExpected(v uint32) []Action {
 	if c.cfg.Tracking {
 		v = max(v, c.tracked)
 	}
-	c.expect(v)
+	c.setAllExpected(v)
 	if v < before {
-		c.base, c.inside = 0, electorate{} // the administrator takes responsibility
+		c.base, c.inside = 0, electorate{} // an administrator lowered the votes explicitly, so all members count again
 	}
-	return c.rebased(before, c.recalculate(nil, false))
+	return c.rebaseIfLowered(before, c.recalculate(nil, false))
 }
 
-// CheckVotes returns an error if the votes of node id cannot be set to votes.
+// CheckVotes returns an error if a node cannot be given the requested number of votes.
 func (c *Core) CheckVotes(id messaging.NodeID, votes uint32) error {
 	n := c.nodes[id]
 	switch {
@@ -353,8 +353,9 @@ func (c *Core) CheckVotes(id messaging.NodeID, votes uint32) error {
 	if n.member {
 		total = total - n.info.Votes + votes
 	}
-	if need := max((c.highest()+2)/2, (total+2)/2); need > total && !c.twoNodeNow() {
-		return fmt.Errorf("%w: with %d votes for node %d, the %d votes present would not reach the quorum of %d", ErrVotes, votes, id, total, need)
+	if need := max((c.highestExpected()+2)/2, (total+2)/2); need > total && !c.isTwoNodeActive() {
+		return fmt.Errorf("%w: with %d votes for node %d, the %d votes present would not reach the quorum of %d",
+			ErrVotes, votes, id, total, need)
 	}
 	return nil
 }
@@ -396,7 +397,7 @@ func (c *Core) Reconfigure(cfg Config) []Action {
 	}
 	if c.cfg.Device != cfg.Device {
 		c.cfg.Device = cfg.Device
-		c.device = registered(cfg.Device)
+		c.device = initialDeviceFlags(cfg.Device)
 	}
 	c.full = cfg.ExpectedVotes
 	self := c.nodes[c.cfg.Self]

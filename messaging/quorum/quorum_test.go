@@ -16,19 +16,19 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A bench holds the quorum state machines of all nodes. Its method view installs a
-// membership on every node of a partition, using the members' current Info.
-type bench struct {
+// A testCluster holds the quorum state machines of all nodes. installView installs a membership
+// on every node of a partition, using the members' current Info.
+type testCluster struct {
 	cores map[messaging.NodeID]*Core
 	views map[messaging.NodeID][]messaging.NodeID // the partition of each node
 	rings map[messaging.NodeID]uint64             // each node's last ring number, which survives restarts
 }
 
-func newBench() *bench {
-	return &bench{cores: map[messaging.NodeID]*Core{}, views: map[messaging.NodeID][]messaging.NodeID{}, rings: map[messaging.NodeID]uint64{}}
+func newTestCluster() *testCluster {
+	return &testCluster{cores: map[messaging.NodeID]*Core{}, views: map[messaging.NodeID][]messaging.NodeID{}, rings: map[messaging.NodeID]uint64{}}
 }
 
-func (b *bench) view(ids []messaging.NodeID) map[messaging.NodeID][]Action {
+func (b *testCluster) installView(ids []messaging.NodeID) map[messaging.NodeID][]Action {
 	infos, seq := map[messaging.NodeID]Info{}, uint64(0)
 	for _, id := range ids {
 		infos[id] = b.cores[id].Info()
@@ -42,9 +42,9 @@ func (b *bench) view(ids []messaging.NodeID) map[messaging.NodeID][]Action {
 	return out
 }
 
-// told executes Tell actions by passing the node's Info to all members of its
+// deliverTells executes Tell actions by passing the node's Info to all members of its
 // partition.
-func (b *bench) told(id messaging.NodeID, as []Action) []Action {
+func (b *testCluster) deliverTells(id messaging.NodeID, as []Action) []Action {
 	for _, a := range as {
 		if _, ok := a.(*Tell); ok {
 			in := b.cores[id].Info()
@@ -68,7 +68,7 @@ func (b *bench) told(id messaging.NodeID, as []Action) []Action {
 //   - "poll N yes|no", "lost N" and "unregister N" are device events.
 func TestVotequorum(t *testing.T) {
 	datadriven.Walk(t, "testdata/votequorum", func(t *testing.T, file string) {
-		b := newBench()
+		b := newTestCluster()
 		var cfg Config
 		mk := func(id messaging.NodeID) {
 			c := cfg
@@ -160,7 +160,7 @@ func ids(words []string) (out []messaging.NodeID) {
 	return out
 }
 
-func show(s *strings.Builder, b *bench, nodes []messaging.NodeID, acts map[messaging.NodeID][]Action) {
+func show(s *strings.Builder, b *testCluster, nodes []messaging.NodeID, acts map[messaging.NodeID][]Action) {
 	for _, id := range nodes {
 		r := b.cores[id].Result()
 		fmt.Fprintf(s, "%d: quorate=%v expected=%d highest=%d total=%d quorum=%d flags=%v", id, r.Quorate, r.ExpectedVotes, r.Highest, r.TotalVotes, r.Quorum, r.Flags)
@@ -178,7 +178,7 @@ func show(s *strings.Builder, b *bench, nodes []messaging.NodeID, acts map[messa
 	}
 }
 
-func runStep(t *testing.T, s *strings.Builder, b *bench, cfg Config, f []string) {
+func runStep(t *testing.T, s *strings.Builder, b *testCluster, cfg Config, f []string) {
 	nums := ids(f[1:])
 	each := func(nodes []messaging.NodeID, step func(*Core) []Action) {
 		acts := map[messaging.NodeID][]Action{}
@@ -196,7 +196,7 @@ func runStep(t *testing.T, s *strings.Builder, b *bench, cfg Config, f []string)
 	}
 	switch f[0] {
 	case "view":
-		show(s, b, nums, b.view(nums))
+		show(s, b, nums, b.installView(nums))
 	case "expired":
 		each(nums, (*Core).WindowExpired)
 	case "left":
@@ -217,17 +217,17 @@ func runStep(t *testing.T, s *strings.Builder, b *bench, cfg Config, f []string)
 			out[id] = b.cores[id].Reconfigure(c)
 		}
 		for _, id := range nums {
-			b.told(id, out[id])
+			b.deliverTells(id, out[id])
 		}
 		show(s, b, nums, nil)
 	case "poll":
-		b.told(nums[0], b.cores[nums[0]].Poll(f[2] == "yes"))
+		b.deliverTells(nums[0], b.cores[nums[0]].Poll(f[2] == "yes"))
 		show(s, b, b.views[nums[0]], nil)
 	case "lost":
-		b.told(nums[0], b.cores[nums[0]].DeviceLost())
+		b.deliverTells(nums[0], b.cores[nums[0]].DeviceLost())
 		show(s, b, b.views[nums[0]], nil)
 	case "unregister":
-		b.told(nums[0], b.cores[nums[0]].Unregister())
+		b.deliverTells(nums[0], b.cores[nums[0]].Unregister())
 		show(s, b, b.views[nums[0]], nil)
 	case "decides":
 		fmt.Fprintf(s, "%v\n", b.cores[nums[0]].DeviceDecides(nums[1:]))
@@ -236,9 +236,9 @@ func runStep(t *testing.T, s *strings.Builder, b *bench, cfg Config, f []string)
 	}
 }
 
-// drawPromise returns a random configuration that guarantees at most one quorate
+// drawSafeConfig returns a random configuration that guarantees at most one quorate
 // partition.
-func drawPromise(t *rapid.T) (cfg Config, nodes int) {
+func drawSafeConfig(t *rapid.T) (cfg Config, nodes int) {
 	n := rapid.IntRange(1, 7).Draw(t, "nodes")
 	cfg = Config{Votes: 1, ExpectedVotes: uint32(n), WaitForAll: rapid.Bool().Draw(t, "wait_for_all")}
 	switch rapid.SampledFrom([]string{"majority", "tie", "last man", "device", "tracking"}).Draw(t, "kind") {
@@ -266,8 +266,8 @@ func drawPromise(t *rapid.T) (cfg Config, nodes int) {
 // device withdraws its vote from all partitions before it gives the vote to one of them.
 func TestNoTwoDisjointPartitionsAreQuorate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		cfg, n := drawPromise(t)
-		b := newBench()
+		cfg, n := drawSafeConfig(t)
+		b := newTestCluster()
 		start := func(id messaging.NodeID) {
 			c := cfg
 			c.Self = id
@@ -292,14 +292,14 @@ func TestNoTwoDisjointPartitionsAreQuorate(t *testing.T) {
 			}
 			parts = slices.DeleteFunc(parts, func(p []messaging.NodeID) bool { return len(p) == 0 })
 			for _, ids := range parts {
-				b.view(ids)
+				b.installView(ids)
 			}
 			if len(parts) == 1 && !raised && cfg.Device.Name == "" && !b.cores[1].Result().Quorate {
 				t.Fatalf("all nodes are together and have no quorum")
 			}
 			arbitrate(t, b, cfg, parts)
 			checkPartitions(t, b, cfg, parts)
-			raised = change(t, b, cfg, parts) || raised
+			raised = applyRandomChange(t, b, cfg, parts) || raised
 			checkPartitions(t, b, cfg, parts)
 		}
 	})
@@ -307,14 +307,14 @@ func TestNoTwoDisjointPartitionsAreQuorate(t *testing.T) {
 
 // arbitrate withdraws the device's vote from all nodes and gives it to some nodes of at
 // most one partition.
-func arbitrate(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeID) {
+func arbitrate(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging.NodeID) {
 	if cfg.Device.Name == "" {
 		return
 	}
 	winner := rapid.IntRange(-1, len(parts)-1).Draw(t, "winner")
 	for _, p := range parts {
 		for _, id := range p {
-			b.told(id, b.cores[id].DeviceLost())
+			b.deliverTells(id, b.cores[id].DeviceLost())
 		}
 	}
 	if winner < 0 {
@@ -322,14 +322,14 @@ func arbitrate(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeID) {
 	}
 	for _, id := range parts[winner] {
 		if rapid.IntRange(0, 3).Draw(t, "reaches the arbiter") > 0 {
-			b.told(id, b.cores[id].Poll(true))
+			b.deliverTells(id, b.cores[id].Poll(true))
 		}
 	}
 }
 
-// change applies an ordered event in one partition: the end of the last_man_standing
+// applyRandomChange applies an ordered event in one partition: the end of the last_man_standing
 // window, or a valid request to change the expected votes.
-func change(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeID) (raised bool) {
+func applyRandomChange(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging.NodeID) (raised bool) {
 	p := parts[rapid.IntRange(0, len(parts)-1).Draw(t, "where")]
 	first := b.cores[p[0]]
 	switch {
@@ -353,7 +353,7 @@ func change(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeID) (raise
 	return false
 }
 
-func checkPartitions(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeID) {
+func checkPartitions(t *rapid.T, b *testCluster, cfg Config, parts [][]messaging.NodeID) {
 	quorate := 0
 	for _, ids := range parts {
 		some := false
@@ -375,7 +375,7 @@ func checkPartitions(t *rapid.T, b *bench, cfg Config, parts [][]messaging.NodeI
 
 // Node 2 was alone and has joined a ring whose other members have not announced their
 // state yet.
-func TestDeviceVoteForNextRingDoesNotMakeOldRingQuorate(t *testing.T) {
+func TestOldRingIgnoresDeviceVoteForNewRing(t *testing.T) {
 	core, err := New(Config{Self: 2, Votes: 1, ExpectedVotes: 7, Device: Device{Name: "Qdevice", Votes: 3}})
 	if err != nil {
 		t.Fatal(err)

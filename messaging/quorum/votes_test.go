@@ -36,7 +36,7 @@ func TestMemberThatAnnouncedNothingHasNoVotes(t *testing.T) {
 // configured expected votes. If the expected votes were capped at MaxVotes, each node
 // would be quorate on its own.
 func TestLargeVoteCountsCannotCauseSplitBrain(t *testing.T) {
-	b := newBench()
+	b := newTestCluster()
 	for id := messaging.NodeID(1); id <= 2; id++ {
 		c, err := New(Config{Self: id, Votes: MaxVotes, ExpectedVotes: MaxVotes})
 		if err != nil {
@@ -45,10 +45,10 @@ func TestLargeVoteCountsCannotCauseSplitBrain(t *testing.T) {
 		b.cores[id], b.views[id] = c, []messaging.NodeID{id}
 	}
 	both := []messaging.NodeID{1, 2}
-	b.view(both)
-	b.view(both) // announce the raised expected votes
-	b.view(both[:1])
-	b.view(both[1:])
+	b.installView(both)
+	b.installView(both) // announce the raised expected votes
+	b.installView(both[:1])
+	b.installView(both[1:])
 	if one, two := b.cores[1].Result(), b.cores[2].Result(); one.Quorate || two.Quorate || one.ExpectedVotes != 2*MaxVotes {
 		t.Errorf("half of the votes are enough: %+v, %+v", one, two)
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// span returns n consecutive node IDs, starting at first.
-func span(first messaging.NodeID, n int) (out nodeSet) {
+// consecutiveIDs returns n consecutive node IDs, starting at first.
+func consecutiveIDs(first messaging.NodeID, n int) (out nodeSet) {
 	for i := range n {
 		out = append(out, first+messaging.NodeID(i))
 	}
@@ -32,8 +32,8 @@ func TestFaultyMemberCannotMakeJoinPacketsTooLarge(t *testing.T) {
 	for i := range 10 {
 		first := messaging.NodeID(1000 * (i + 1))
 		for _, j := range []*wire.Join{
-			{RingSeq: seq, Proc: span(first, MaxNodes), Failed: span(first+500, MaxNodes)},
-			{RingSeq: seq, Proc: span(1, 3), Failed: span(first, MaxNodes)},
+			{RingSeq: seq, Proc: consecutiveIDs(first, MaxNodes), Failed: consecutiveIDs(first+500, MaxNodes)},
+			{RingSeq: seq, Proc: consecutiveIDs(1, 3), Failed: consecutiveIDs(first, MaxNodes)},
 		} {
 			for _, a := range c.Step(s.w.Now(), &Recv{From: 3, Packet: j.Append(nil)}) {
 				if send, ok := a.(*Send); ok {
@@ -76,17 +76,17 @@ func TestChoosingTheBestRingIsFastInALargeCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := span(1, MaxNodes)
+	all := consecutiveIDs(1, MaxNodes)
 	low, high := all[:MaxNodes/2], all[MaxNodes/2:]
 	for _, n := range low {
-		c.reports.note(n, high)
+		c.reports.update(n, high)
 	}
 	for _, n := range high {
-		c.reports.note(n, low)
+		c.reports.update(n, low)
 	}
 	c.suspects = high
 	start := testkit.Worked(t)
-	got := c.clique(all)
+	got := c.connectedSubset(all)
 	if !got.equal(low) {
 		t.Errorf("%v stay", got)
 	}
@@ -100,7 +100,7 @@ func TestConnectivityReportsStaySortedWithLargeNodeIDs(t *testing.T) {
 	var c Core
 	ids := nodeSet{1, 2, 1<<31 - 1, 1 << 31, 1<<32 - 1}
 	for i := range ids {
-		c.reports.note(ids[len(ids)-1-i], nodeSet{7})
+		c.reports.update(ids[len(ids)-1-i], nodeSet{7})
 	}
 	for i, n := range ids {
 		if c.reports[i].node != n || !c.reports[i].deaf.has(7) {
@@ -108,17 +108,17 @@ func TestConnectivityReportsStaySortedWithLargeNodeIDs(t *testing.T) {
 		}
 	}
 	for _, n := range ids {
-		c.reports.note(n, nil)
+		c.reports.update(n, nil)
 	}
 	if len(c.reports) != 0 {
 		t.Errorf("%d reports remain, want 0", len(c.reports))
 	}
 }
 
-// Compare the clique method with a direct implementation of its rule. The rule removes the
-// node with the most broken connections, or the one with the highest ID on a tie, until no
-// broken connection is left.
-func TestLeastConnectedNodeIsDroppedFromTheRingFirst(t *testing.T) {
+// Compare connectedSubset with a direct implementation of its rule. The rule removes the
+// node with the most broken connections, or the one with the highest ID on a tie, until
+// no broken connection is left.
+func TestLeastConnectedNodeIsExcludedFirst(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := Core{self: 1}
 		some := rapid.SliceOfNDistinct(rapid.Custom(func(t *rapid.T) messaging.NodeID {
@@ -127,7 +127,7 @@ func TestLeastConnectedNodeIsDroppedFromTheRingFirst(t *testing.T) {
 		deaf := map[messaging.NodeID]nodeSet{}
 		for n := range messaging.NodeID(9) {
 			deaf[n+1] = nodeSet(nil).union(some.Draw(t, "deaf"))
-			c.reports.note(n+1, deaf[n+1])
+			c.reports.update(n+1, deaf[n+1])
 		}
 		c.suspects, deaf[1] = deaf[2], deaf[2]
 		set := nodeSet(nil).union(some.Draw(t, "set")).union(nodeSet{1, 3, 5, 7})
@@ -145,7 +145,7 @@ func TestLeastConnectedNodeIsDroppedFromTheRingFirst(t *testing.T) {
 			}
 			want = want.minus(nodeSet{worst})
 		}
-		if got := c.clique(set); !got.equal(want) {
+		if got := c.connectedSubset(set); !got.equal(want) {
 			t.Fatalf("clique = %v for %v, want %v", got, set, want)
 		}
 	})

@@ -43,16 +43,17 @@ type report struct {
 	deaf nodeSet
 }
 
-// A doubt tracks a newcomer that lacks two-way connectivity with some member.
+// Each doubt records for how long a joining node has lacked two-way connectivity with
+// some member.
 type doubt struct {
 	node        messaging.NodeID
 	since, last time.Duration
 }
 
-// Method doubted records that the joining node n cannot communicate with some members.
+// trackUnreachable records that the joining node n cannot communicate with some members.
 // It returns true once the problem has lasted long enough to justify evicting a member in
 // favor of n.
-func (c *Core) doubted(n messaging.NodeID) bool {
+func (c *Core) trackUnreachable(n messaging.NodeID) bool {
 	for i := range c.doubts {
 		d := &c.doubts[i]
 		if d.node != n {
@@ -70,8 +71,8 @@ func (c *Core) doubted(n messaging.NodeID) bool {
 	return false
 }
 
-// refused returns the newcomers that are currently denied admission.
-func (c *Core) refused() (set nodeSet) {
+// deniedNodes returns the newcomers that are currently denied admission.
+func (c *Core) deniedNodes() (set nodeSet) {
 	for i := range c.doubts {
 		if d := &c.doubts[i]; c.now-d.last <= c.cfg.Token && !c.memb.has(d.node) {
 			set = set.with(d.node)
@@ -80,29 +81,29 @@ func (c *Core) refused() (set nodeSet) {
 	return set
 }
 
-// ask requests fresh connectivity reports from all nodes. This is needed because the
+// requestReports requests fresh connectivity reports from all nodes. This is needed because the
 // network fault that keeps a newcomer out may have been repaired, and the report of the
 // repair may have been lost.
-func (c *Core) ask() {
+func (c *Core) requestReports() {
 	if c.now-c.asked < c.cfg.Token && c.asked > 0 {
 		return
 	}
 	c.asked = c.now
-	c.callForMerge(true)
+	c.broadcastMergeDetect(true)
 }
 
-// answer sends a connectivity report to a node that has requested one.
-func (c *Core) answer() {
+// sendReport sends a connectivity report to a node that has requested one.
+func (c *Core) sendReport() {
 	if c.state == Operational && c.now-c.answered >= c.cfg.Token/4 {
 		c.answered = c.now
-		c.callForMerge(false)
+		c.broadcastMergeDetect(false)
 	}
 }
 
-// The reports type is a list of connectivity reports, sorted by node.
+// reports lists the latest connectivity report of each node, sorted by node.
 type reports []report
 
-func (r *reports) note(n messaging.NodeID, deaf nodeSet) {
+func (r *reports) update(n messaging.NodeID, deaf nodeSet) {
 	i, found := slices.BinarySearchFunc(*r, n, func(e report, n messaging.NodeID) int { return cmp.Compare(e.node, n) })
 	switch {
 	case found && len(deaf) == 0:
@@ -125,9 +126,9 @@ func (r *reports) archive(a *archive) {
 	}
 }
 
-// Method apart finds the pairs of nodes that lack two-way connectivity. It also counts
+// brokenPairs finds the pairs of nodes that lack two-way connectivity. It also counts
 // these broken connections for each node. Both results are indexed by position in the set.
-func (c *Core) apart(set nodeSet) (pairs [][]bool, lacks []int) {
+func (c *Core) brokenPairs(set nodeSet) (pairs [][]bool, lacks []int) {
 	pairs, lacks = make([][]bool, len(set)), make([]int, len(set))
 	for i := range pairs {
 		pairs[i] = make([]bool, len(set))
@@ -154,11 +155,11 @@ func (c *Core) apart(set nodeSet) (pairs [][]bool, lacks []int) {
 	return pairs, lacks
 }
 
-// clique removes nodes from set until all remaining nodes can hear each other. Each
+// connectedSubset removes nodes from a set until all remaining nodes can hear each other. Each
 // step removes the node with the most broken connections; ties remove the highest node
 // ID.
-func (c *Core) clique(set nodeSet) nodeSet {
-	pairs, lacks := c.apart(set)
+func (c *Core) connectedSubset(set nodeSet) nodeSet {
+	pairs, lacks := c.brokenPairs(set)
 	var gone nodeSet
 	for {
 		worst := -1
@@ -180,10 +181,10 @@ func (c *Core) clique(set nodeSet) nodeSet {
 	}
 }
 
-// Method admits reports whether a joining node and its ring mates would make the ring
-// better (larger, or of equal size with lower IDs). If so, it marks as failed any current
-// members that do not fit into the better ring.
-func (c *Core) admits(from messaging.NodeID, others nodeSet) bool {
+// tryAdmit reports whether a joining node and the other members of its ring would make this
+// ring better (larger, or of equal size with lower IDs). If so, it marks as failed any
+// current members that do not fit into the better ring.
+func (c *Core) tryAdmit(from messaging.NodeID, others nodeSet) bool {
 	if len(c.reports) == 0 && len(c.suspects) == 0 {
 		return true
 	}
@@ -191,16 +192,16 @@ func (c *Core) admits(from messaging.NodeID, others nodeSet) bool {
 	if len(all) > MaxNodes {
 		return false
 	}
-	best := c.clique(all)
+	best := c.connectedSubset(all)
 	if len(best) == len(all) {
 		return true
 	}
-	settled := c.doubted(from)
+	settled := c.trackUnreachable(from)
 	for _, n := range all.minus(best).minus(c.memb) {
-		c.doubted(n)
+		c.trackUnreachable(n)
 	}
-	if !best.has(c.self) || !best.better(c.memb) || !settled {
-		c.ask()
+	if !best.has(c.self) || !best.isBetterThan(c.memb) || !settled {
+		c.requestReports()
 		return false
 	}
 	c.proc = c.proc.union(best)
@@ -208,27 +209,27 @@ func (c *Core) admits(from messaging.NodeID, others nodeSet) bool {
 	return true
 }
 
-// agreesToPart reports whether to drop the members that a joining node lists as failed. It
+// shouldDropMembers reports whether to drop the members that a joining node lists as failed. It
 // computes the best ring from the current members and the joining nodes. The result is
 // true if that ring includes the local node, omits the listed members, and is better than
 // the current ring.
-func (c *Core) agreesToPart(from messaging.NodeID, proc, failed nodeSet) bool {
+func (c *Core) shouldDropMembers(from messaging.NodeID, proc, failed nodeSet) bool {
 	all := c.memb.union(proc.minus(failed)).with(from)
 	if len(all) > MaxNodes {
 		return false
 	}
-	best := c.clique(all)
+	best := c.connectedSubset(all)
 	for _, n := range failed {
 		if c.memb.has(n) && best.has(n) {
 			return false
 		}
 	}
-	return best.has(c.self) && best.better(c.memb)
+	return best.has(c.self) && best.isBetterThan(c.memb)
 }
 
-// better reports whether s is a better ring than o: larger, or of equal size with lower
-// node IDs.
-func (s nodeSet) better(o nodeSet) bool {
+// isBetterThan reports whether one set of nodes makes a better ring than another: larger, or of
+// equal size with lower node IDs.
+func (s nodeSet) isBetterThan(o nodeSet) bool {
 	if len(s) != len(o) {
 		return len(s) > len(o)
 	}

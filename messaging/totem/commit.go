@@ -30,7 +30,8 @@ func (c *Core) createRing(members nodeSet) {
 func (c *Core) onCommit(ct *wire.Commit) {
 	members := commitNodes(ct)
 	if c.state == Gather {
-		if c.heardOf(ct.Ring.Seq); c.waitsForDisk(ct.Ring.Seq) {
+		c.observeRingSeq(ct.Ring.Seq)
+		if c.waitsForDisk(ct.Ring.Seq) {
 			return // the token will be retransmitted; the number may be durable by then
 		}
 	}
@@ -65,16 +66,17 @@ func commitNodes(ct *wire.Commit) nodeSet {
 // enterCommit agrees to the ring, records this node's progress on its old ring in the
 // commit token, and forwards the token.
 func (c *Core) enterCommit(ct *wire.Commit) {
-	if ct.Speaks = ct.Speaks.And(c.cfg.Speaks); !ct.Speaks.Valid() {
+	ct.Speaks = ct.Speaks.And(c.cfg.Speaks)
+	if !ct.Speaks.Valid() {
 		// Two members have no protocol version in common and have not reported it yet.
 		c.notice("no_common_protocol", "", "", "the members of ring "+ct.Ring.String()+" have no protocol version in common")
 		return
 	}
 	c.stats.CommitEntered++
 	c.newMemb = commitNodes(ct)
-	c.bury(c.ring)
+	c.markRingDead(c.ring)
 	c.ring = ct.Ring
-	c.heardOf(c.ring.Seq)
+	c.observeRingSeq(c.ring.Seq)
 	e := &ct.Members[ct.Filled]
 	e.OldRing, e.Aru, e.High = c.oldRing, c.cur.aru, c.cur.high
 	ct.Filled++
@@ -83,12 +85,12 @@ func (c *Core) enterCommit(ct *wire.Commit) {
 	c.stopTimer(TimerConsensus)
 	c.flow = flow{}
 	c.setState(Commit, "consensus")
-	c.passCommit(ct)
+	c.forwardCommit(ct)
 }
 
-// Method bury remembers the ID of a ring that was agreed on and then abandoned, so
+// markRingDead remembers the ID of a ring that was agreed on and then abandoned, so
 // that its packets are recognized as stale.
-func (c *Core) bury(ring messaging.RingID) {
+func (c *Core) markRingDead(ring messaging.RingID) {
 	if ring == c.oldRing {
 		return // the installed ring stays in use until the next one is installed
 	}
@@ -96,18 +98,18 @@ func (c *Core) bury(ring messaging.RingID) {
 	c.deadNext++
 }
 
-// passCommit forwards the commit token to the next member and stores it for
+// forwardCommit forwards the commit token to the next member and stores it for
 // retransmission.
-func (c *Core) passCommit(ct *wire.Commit) {
+func (c *Core) forwardCommit(ct *wire.Commit) {
 	ct.TokenSeq++
 	c.lastCommitSeq = ct.TokenSeq
 	c.stored = ct.Append(make([]byte, 0, ct.Size()))
-	c.storedTo = c.newMemb.after(c.self)
+	c.storedTo = c.newMemb.successor(c.self)
 	c.storedSeq = 0
 	c.arrived = false
 	c.sendStored()
 	c.setTimer(TimerToken, c.cfg.Token)
-	c.awaitSign()
+	c.awaitTokenArrival()
 }
 
 // originateToken sends the first regular token, after the commit token has completed

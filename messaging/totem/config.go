@@ -176,7 +176,8 @@ func (c *Config) validate() error {
 	bad(c.FailToReceive < 1, "fail_recv_const must be at least 1")
 	bad(c.SeqnoUnchanged < 1, "seqno_unchanged_const must be at least 1")
 	bad(c.Window < 1 || c.Window > maxUnreleased/4, "window_size is %d, but must be between 1 and %d", c.Window, maxUnreleased/4)
-	bad(c.MaxMessages < 1 || c.MaxMessages > maxUnreleased/4, "max_messages is %d, but must be between 1 and %d", c.MaxMessages, maxUnreleased/4)
+	bad(c.MaxMessages < 1 || c.MaxMessages > maxUnreleased/4, "max_messages is %d, but must be between 1 and %d",
+		c.MaxMessages, maxUnreleased/4)
 	bad(c.MissCount < 0, "miss_count_const must not be negative")
 	bad(c.MTU < minMTU || c.MTU > wire.MaxPacket, "mtu is %d, but must be between %d and %d", c.MTU, minMTU, wire.MaxPacket)
 	bad(c.SendQueue < 1, "the send queue size must be positive")

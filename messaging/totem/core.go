@@ -33,8 +33,8 @@ type Core struct {
 	timers        [numTimers]timer
 	lastStep      time.Duration // time of the last step, for detecting pauses
 	flushUntil    time.Duration // until this time, JOINs are dropped because of a pause
-	forgiven      time.Duration // token timer extension since the last token
-	graceUsed     bool          // the post-pause grace period has been used
+	forgiven      time.Duration // time added to the token timeout for pauses since the last token
+	graceUsed     bool          // the token timeout was already extended once after a process pause
 	patient       bool          // the token timer was extended by Patience
 
 	// These fields describe the membership. The ring field is the newest ring that this
@@ -43,9 +43,9 @@ type Core struct {
 	ring, oldRing messaging.RingID
 	deadRings     [4]messaging.RingID // abandoned rings, whose packets are stale
 	deadNext      int
-	memb          nodeSet // members of oldRing
-	newMemb       nodeSet // members of ring, in commit and recovery
-	transMemb     nodeSet // members of oldRing that move on to ring
+	memb          nodeSet // members of the installed ring
+	newMemb       nodeSet // members of the ring being formed, in the commit and recovery states
+	transMemb     nodeSet // members of the installed ring that move on to the new ring
 	proc, failed  nodeSet
 	consensus     nodeSet       // nodes whose JOIN matches ours
 	announced     nodeSet       // nodes that announced that they are leaving
@@ -63,16 +63,16 @@ type Core struct {
 	lastCommitSeq uint64
 	originated    bool
 	penalties     penalties
-	version       protocol.Version // protocol version of ring, once negotiated
+	version       protocol.Version // protocol version of the newest ring, once negotiated
 
 	// These fields implement message ordering.
-	cur, next *msgSet // messages of Core.oldRing and, during recovery, of Core.ring
+	cur, next *msgSet // messages of the installed ring and, during recovery, of the new ring
 	token     wire.Token
 	tokenSeq  uint64 // TokenSeq of the last accepted token
 	lastSeq   uint64 // token.Seq of the last accepted token
 	unchanged int    // consecutive tokens with the same Seq
 	lastAru   uint64
-	aruCount  int           // consecutive tokens whose Aru field this node has held down
+	aruCount  int           // consecutive tokens whose Aru (all received up to) was stuck at this node's value
 	aruSince  time.Duration // when aruCount started counting
 	lastMine  uint64        // sequence number of this node's last message
 	spoke     time.Duration // when this node last sent a message
@@ -84,11 +84,11 @@ type Core struct {
 	storedSeq uint64        // Seq of the stored token
 	passedAt  time.Duration // when the stored token was first sent
 	arrived   bool          // the stored token is known to have arrived
-	lossy     int           // remaining visits with fast token retransmission
+	lossy     int           // remaining token visits during which the token is retransmitted faster
 	loop      []byte        // a token that this node sends to itself
 	flow      flow
 
-	resent      int // packets retransmitted for other members; see Core.blame
+	resent      int // packets retransmitted for other members; see Core.trackLossyMember
 	resentSince time.Duration
 
 	// These fields are used during recovery.
@@ -144,22 +144,22 @@ func (c *Core) Step(now time.Duration, ev Event) []Action {
 		}
 		return c.out.acts
 	}
-	c.notePause()
+	c.detectPause()
 	switch ev := ev.(type) {
 	case *Recv:
 		c.receive(ev.From, ev.Packet)
 	case *Timer:
-		c.expire(ev.ID)
+		c.onTimer(ev.ID)
 	case *Submit:
 		c.submit(ev)
 	case *SuspectDown:
-		c.suspect(ev.Nodes)
+		c.onSuspectDown(ev.Nodes)
 	case *SuspectCleared:
-		c.heard(ev.Node)
+		c.onNodeReachable(ev.Node)
 	case *SyncDone:
 		c.syncDone()
 	case *Persisted:
-		c.persisted(ev.Seq)
+		c.onPersisted(ev.Seq)
 	case *Reconfigure:
 		c.reconfigure(ev.Config)
 	case *ForceGather:
@@ -208,7 +208,7 @@ func (c *Core) start(ev *Start) {
 	c.maxRingSeq = c.ring.Seq
 	c.durable = max(ev.SavedRingSeq, ev.Durable)
 	c.reserved = c.durable
-	c.reserve()
+	c.reserveRingSeqs()
 	c.setTimer(TimerPause, c.cfg.Token/5)
 	c.enterGather("start")
 }
@@ -220,14 +220,14 @@ const (
 	reserveLow   = 1024
 )
 
-func (c *Core) reserve() {
+func (c *Core) reserveRingSeqs() {
 	if c.maxRingSeq+reserveLow > c.reserved {
 		c.reserved = c.maxRingSeq + reserveAhead
 		c.out.add(&PersistRingSeq{Seq: c.reserved})
 	}
 }
 
-func (c *Core) persisted(seq uint64) {
+func (c *Core) onPersisted(seq uint64) {
 	c.durable = max(c.durable, seq)
 	waited := c.diskWait > 0
 	c.diskWait = 0
@@ -246,24 +246,25 @@ func (c *Core) waitsForDisk(seq uint64) bool {
 	if seq <= c.durable {
 		return false
 	}
-	if c.diskWait++; c.diskWait == diskWaitsBeforeNotice {
+	c.diskWait++
+	if c.diskWait == diskWaitsBeforeNotice {
 		c.notice("waiting_for_disk", "", "", "the number of the next ring is not durable yet")
 	}
 	return true
 }
 
-// heardOf records a ring sequence number from another node, and reserves more numbers on
+// observeRingSeq records a ring sequence number from another node, and reserves more numbers on
 // disk if needed.
-func (c *Core) heardOf(seq uint64) {
+func (c *Core) observeRingSeq(seq uint64) {
 	c.maxRingSeq = max(c.maxRingSeq, seq)
-	c.reserve()
+	c.reserveRingSeqs()
 }
 
 // receive handles a packet from another node, or a token from this node.
 func (c *Core) receive(from messaging.NodeID, packet []byte) {
 	t, err := wire.TypeOf(packet)
 	if err != nil {
-		c.reject(from, err)
+		c.countMalformed(from, err)
 		return
 	}
 	if from == 0 || (from == c.self && t != wire.TypeToken && t != wire.TypeCommit) {
@@ -272,7 +273,7 @@ func (c *Core) receive(from messaging.NodeID, packet []byte) {
 		return
 	}
 	if c.suspects.has(from) {
-		c.heard(from)
+		c.onNodeReachable(from)
 	}
 	switch t {
 	case wire.TypeToken:
@@ -306,12 +307,12 @@ func (c *Core) receive(from messaging.NodeID, packet []byte) {
 		}
 	}
 	if err != nil {
-		c.reject(from, err)
+		c.countMalformed(from, err)
 	}
 }
 
-// reject counts a malformed packet.
-func (c *Core) reject(from messaging.NodeID, err error) {
+// countMalformed counts a malformed packet.
+func (c *Core) countMalformed(from messaging.NodeID, err error) {
 	c.stats.Malformed++
 	if c.stats.Malformed == 1 || c.stats.Malformed%1000 == 0 {
 		c.notice("packet_rejected", nodeName(from), "", err.Error())
@@ -367,8 +368,8 @@ func (c *Core) members() nodeSet {
 	return c.memb
 }
 
-// active returns the message set of the ring whose token currently circulates.
-func (c *Core) active() *msgSet {
+// activeMessages returns the message set of the ring whose token currently circulates.
+func (c *Core) activeMessages() *msgSet {
 	if c.state == Recovery {
 		return c.next
 	}

@@ -169,7 +169,7 @@ func TestSmallMessagesDoNotStarveTheRegularQueue(t *testing.T) {
 		if packets > 2*maxQuickRun {
 			t.Fatal("quick messages starve the regular queue")
 		}
-		c.fill(nil)
+		c.fillPacket(nil)
 	}
 	if packets < maxQuickRun {
 		t.Errorf("the queued message was sent after only %d packets", packets)
@@ -317,7 +317,7 @@ func TestMessageSetBehavesLikeAMap(t *testing.T) {
 				t.Fatalf("has %d: not %v", seq, model[seq])
 			}
 		}
-		if s.has(s.aru+1) || s.room(s.released+maxUnreleased+1) != nil {
+		if s.has(s.aru+1) || s.ensureSlot(s.released+maxUnreleased+1) != nil {
 			t.Fatal("aru is wrong, or the size limit is not enforced")
 		}
 	})
@@ -335,11 +335,11 @@ func TestFlowControlRespectsWindowSize(t *testing.T) {
 		var k wire.Token
 		for range 10 {
 			for i := range flows {
-				flows[i].arrived()
+				flows[i].startVisit()
 				last[i] = 0
 				for range rapid.IntRange(1, 3).Draw(t, "times") {
 					backlog := rapid.IntRange(0, 300).Draw(t, "backlog")
-					sent := min(flows[i].allowed(&k, backlog, &cfg), backlog)
+					sent := min(flows[i].sendAllowance(&k, backlog, &cfg), backlog)
 					flows[i].update(&k, sent)
 					last[i] += sent
 				}
@@ -364,17 +364,17 @@ func TestEvictionPenaltiesExpire(t *testing.T) {
 		now := time.Duration(0)
 		for range rapid.IntRange(0, 40).Draw(t, "evictions") {
 			now += time.Duration(rapid.Int64Range(0, int64(20*time.Second)).Draw(t, "gap"))
-			p.evicted(messaging.NodeID(rapid.IntRange(1, 3).Draw(t, "node")), now, 2*time.Second)
+			p.recordEviction(messaging.NodeID(rapid.IntRange(1, 3).Draw(t, "node")), now, 2*time.Second)
 		}
-		if p.closed(now+penaltyMax) || len(p) > 3 {
+		if p.isAnyBlocked(now+penaltyMax) || len(p) > 3 {
 			t.Fatalf("a penalty has not expired: %+v", p)
 		}
 	})
 }
 
-// bench runs a ring without a network. Packets are delivered immediately, with tokens
+// benchmarkRing runs a ring without a network. Packets are delivered immediately, with tokens
 // after data.
-func bench(b *testing.B, nodes, size, senders int) {
+func benchmarkRing(b *testing.B, nodes, size, senders int) {
 	s := formedScript(b, nodes, func(c *Config) { c.MTU = 8900 })
 	var tokens, data []benchPacket
 	now := s.w.Now()
@@ -440,7 +440,7 @@ type benchPacket struct {
 	packet   []byte
 }
 
-func BenchmarkRing3Senders1Body64(b *testing.B)   { bench(b, 3, 64, 1) }
-func BenchmarkRing3Senders3Body64(b *testing.B)   { bench(b, 3, 64, 3) }
-func BenchmarkRing3Senders3Body1024(b *testing.B) { bench(b, 3, 1024, 3) }
-func BenchmarkRing3Senders3Body8192(b *testing.B) { bench(b, 3, 8192, 3) }
+func BenchmarkRing3Senders1Body64(b *testing.B)   { benchmarkRing(b, 3, 64, 1) }
+func BenchmarkRing3Senders3Body64(b *testing.B)   { benchmarkRing(b, 3, 64, 3) }
+func BenchmarkRing3Senders3Body1024(b *testing.B) { benchmarkRing(b, 3, 1024, 3) }
+func BenchmarkRing3Senders3Body8192(b *testing.B) { benchmarkRing(b, 3, 8192, 3) }

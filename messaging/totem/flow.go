@@ -5,9 +5,9 @@ package totem
 
 import "github.com/quorate/quorate/messaging/totem/wire"
 
-// The flow type holds a node's flow control state. The token carries the totals of all
-// nodes for one rotation. At each token visit, a node replaces its previous contribution
-// to those totals with its current one.
+// flow holds a node's flow control state. The token carries the totals of all nodes for
+// one rotation. At each token visit, a node replaces its previous contribution to those
+// totals with its current one.
 type flow struct {
 	sent     int  // packets sent in the last visit, or so far in this one
 	again    bool // packets were already sent in this visit
@@ -15,12 +15,12 @@ type flow struct {
 	backlogN int  // packets queued at this visit
 }
 
-// arrived starts a new token visit.
-func (f *flow) arrived() { f.again = false }
+// startVisit starts a new token visit.
+func (f *flow) startVisit() { f.again = false }
 
-// allowed returns how many packets may be sent now. It may be called several times in
+// sendAllowance returns how many packets may be sent now. It may be called several times in
 // one visit.
-func (f *flow) allowed(t *wire.Token, backlog int, cfg *Config) int {
+func (f *flow) sendAllowance(t *wire.Token, backlog int, cfg *Config) int {
 	most := cfg.MaxMessages
 	if f.again {
 		most -= f.sent

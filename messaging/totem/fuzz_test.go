@@ -12,21 +12,21 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// A moment is a snapshot of a node that was taken just after its protocol state changed.
+// A snapshot is a snapshot of a node that was taken just after its protocol state changed.
 // It includes the packets that the node received next, encoded as fuzz input.
-type moment struct {
+type snapshot struct {
 	state []byte
 	at    time.Duration
 	next  []byte
 }
 
-// maxNext limits the size of moment.next, in bytes.
+// maxNext limits the size of snapshot.next, in bytes.
 const maxNext = 400
 
-// Function moments runs a three-node ring and takes snapshots of one node. The run
+// takeSnapshots runs a three-node ring and takes snapshots of one node. The run
 // includes the formation of the ring, lost messages, and a member that crashes and
 // restarts.
-func moments(t testing.TB) (out []moment) {
+func takeSnapshots(t testing.TB) (out []snapshot) {
 	t.Helper()
 	s := newScript(3, func(c *Config) { c.MTU = minMTU })
 	s.show = nil
@@ -36,7 +36,7 @@ func moments(t testing.TB) (out []moment) {
 		if to == 1 {
 			if now := s.cores[1].State(); now != last {
 				last = now
-				out = append(out, moment{state: s.cores[1].AppendState(nil), at: s.w.Now()})
+				out = append(out, snapshot{state: s.cores[1].AppendState(nil), at: s.w.Now()})
 			}
 			if m := &out[len(out)-1]; len(packet) < 256 && len(m.next) < maxNext {
 				m.next = append(append(m.next, playPacket, byte(from+1), byte(len(packet))), packet...)
@@ -82,8 +82,8 @@ const (
 	numPlays
 )
 
-// event decodes one event of a fuzz input.
-func event(c *Core, what, who byte, text []byte) Event {
+// decodeFuzzEvent decodes one event of a fuzz input.
+func decodeFuzzEvent(c *Core, what, who byte, text []byte) Event {
 	switch what & 0x0f % numPlays {
 	case playTimer:
 		return &Timer{ID: TimerID(who)}
@@ -104,19 +104,19 @@ func event(c *Core, what, who byte, text []byte) Event {
 			copy(text[4:], own[4:])
 		}
 	}
-	return &Recv{From: messaging.NodeID(who), Packet: near(text)}
+	return &Recv{From: messaging.NodeID(who), Packet: limitSeq(text)}
 }
 
-// Function near reduces the sequence number in a message or token to less than 256. A
+// limitSeq reduces the sequence number in a message or token to less than 256. A
 // larger number would make the receiver allocate thousands of slots, which would make the
 // fuzz target a hundred times slower.
-func near(packet []byte) []byte {
+func limitSeq(packet []byte) []byte {
 	at := 0
 	if len(packet) > 2 {
 		switch wire.Type(packet[1]) {
 		case wire.TypeMcast:
 			at = 16
-			near(packet[min(wire.McastOverhead, len(packet)):]) // a wrapped old-ring packet
+			limitSeq(packet[min(wire.McastOverhead, len(packet)):]) // a wrapped old-ring packet
 		case wire.TypeToken:
 			at = 24
 		}
@@ -130,9 +130,9 @@ func near(packet []byte) []byte {
 // maxPlayed is the maximum number of events in one fuzz input.
 const maxPlayed = 32
 
-// Function plays restores a snapshot and feeds it arbitrary events. The state machine
+// checkEvents restores a snapshot and feeds it arbitrary events. The state machine
 // must not panic, loop or grow without limit, and its final state must be serializable.
-func plays(t testing.TB, from []moment, data []byte) {
+func checkEvents(t testing.TB, from []snapshot, data []byte) {
 	t.Helper()
 	if len(data) == 0 {
 		return
@@ -149,12 +149,12 @@ func plays(t testing.TB, from []moment, data []byte) {
 		}
 		what, who, n := data[0], data[1], min(int(data[2]), len(data)-3)
 		now += time.Duration(what>>4) * 10 * time.Millisecond
-		bounded(t, c, c.Step(now, event(c, what, who, data[3:3+n:3+n])))
+		checkBounded(t, c, c.Step(now, decodeFuzzEvent(c, what, who, data[3:3+n:3+n])))
 		data = data[3+n:]
 	}
 	for id := range numTimers {
 		now += 5 * time.Second
-		bounded(t, c, c.Step(now, &Timer{ID: id}))
+		checkBounded(t, c, c.Step(now, &Timer{ID: id}))
 	}
 	state := c.AppendState(nil)
 	again, err := Restore(state)
@@ -166,7 +166,7 @@ func plays(t testing.TB, from []moment, data []byte) {
 	}
 }
 
-func bounded(t testing.TB, c *Core, acts []Action) {
+func checkBounded(t testing.TB, c *Core, acts []Action) {
 	if len(acts) > 4*maxUnreleased {
 		t.Fatalf("%d actions", len(acts))
 	}
@@ -178,9 +178,9 @@ func bounded(t testing.TB, c *Core, acts []Action) {
 	}
 }
 
-// playSeeds returns one seed input per snapshot, containing the packets that followed
+// snapshotSeeds returns one seed input per snapshot, containing the packets that followed
 // it.
-func playSeeds(from []moment) (out [][]byte) {
+func snapshotSeeds(from []snapshot) (out [][]byte) {
 	for i, m := range from {
 		out = append(out, append([]byte{byte(i)}, m.next...))
 	}
@@ -190,9 +190,9 @@ func playSeeds(from []moment) (out [][]byte) {
 // FuzzCore feeds genuine, mutated and random events to a node that is on a ring or is
 // joining one.
 func FuzzCore(f *testing.F) {
-	from := moments(f)
-	for _, s := range playSeeds(from) {
+	from := takeSnapshots(f)
+	for _, s := range snapshotSeeds(from) {
 		f.Add(s)
 	}
-	f.Fuzz(func(t *testing.T, data []byte) { plays(t, from, data) })
+	f.Fuzz(func(t *testing.T, data []byte) { checkEvents(t, from, data) })
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// freshJoins is how many join intervals a node waits before it forms a ring alone. The
+// joinsBeforeAlone is how many join intervals a node waits before it forms a ring alone. The
 // first JOIN packet may be sent before the links are up, so the wait must allow for an
 // answer to the second one.
-const freshJoins = 2
+const joinsBeforeAlone = 2
 
 // enterGather starts or restarts the negotiation of the next membership.
 func (c *Core) enterGather(why string) {
@@ -61,7 +61,7 @@ func (c *Core) sendJoin() {
 	c.out.send(0, j.Append(make([]byte, 0, j.Size())), false)
 }
 
-func (c *Core) joinExpired() {
+func (c *Core) onJoinTimer() {
 	if c.state != Gather {
 		return
 	}
@@ -77,8 +77,8 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 		c.stats.Foreign++ // the JOIN is stale: it was queued while this process was paused
 		return
 	}
-	c.heardOf(j.RingSeq)
-	c.reports.note(from, j.Deaf)
+	c.observeRingSeq(j.RingSeq)
+	c.reports.update(from, j.Deaf)
 	switch c.state {
 	case Operational:
 		// Ignore a JOIN that rejects this node or that predates the current ring.
@@ -88,7 +88,7 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 		// A node that has restarted has a higher ring number. Persist that number before
 		// interrupting the ring to admit the node. Nothing is lost by waiting, because the
 		// node keeps sending JOIN packets.
-		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.ignored(from, c.now) || !c.admits(from, nodeSet(j.Proc).minus(j.Failed))) {
+		if !c.memb.has(from) && (j.Leave || c.waitsForDisk(j.RingSeq+4) || c.penalties.isBlocked(from, c.now) || !c.tryAdmit(from, nodeSet(j.Proc).minus(j.Failed))) {
 			return
 		}
 	case Commit, Recovery:
@@ -102,7 +102,7 @@ func (c *Core) onJoin(from messaging.NodeID, j *wire.Join) {
 // processJoin merges another node's proposal into this node's proposal.
 func (c *Core) processJoin(from messaging.NodeID, j *wire.Join) {
 	if j.Leave {
-		c.departed(from)
+		c.onLeave(from)
 		return
 	}
 	proc, failed := nodeSet(j.Proc), nodeSet(j.Failed)
@@ -124,8 +124,8 @@ func (c *Core) processJoin(from messaging.NodeID, j *wire.Join) {
 	}
 }
 
-// departed handles a node's announcement that it is leaving.
-func (c *Core) departed(n messaging.NodeID) {
+// onLeave handles a node's announcement that it is leaving.
+func (c *Core) onLeave(n messaging.NodeID) {
 	if c.announced.has(n) && c.failed.has(n) {
 		return // duplicate announcement
 	}
@@ -149,7 +149,7 @@ func (c *Core) mergeJoin(from messaging.NodeID, theirProc, theirFailed nodeSet) 
 		failed = failed.with(from)
 	case c.memb.has(from):
 		failed = failed.union(theirs)
-	case len(theirs.minus(c.memb)) < len(theirs) && !c.agreesToPart(from, theirProc, theirs):
+	case len(theirs.minus(c.memb)) < len(theirs) && !c.shouldDropMembers(from, theirProc, theirs):
 		// Only a member of this node's last ring may declare that its fellow members have
 		// failed. A newcomer with wrong information must not be able to evict them. Such a
 		// newcomer would keep repeating its claim, so leave the newcomer out of the ring
@@ -185,17 +185,17 @@ func (c *Core) checkConsensus() {
 	if cand[0] != c.self {
 		return
 	}
-	if len(cand) == 1 && len(c.failed) == 0 && c.joins < freshJoins {
+	if len(cand) == 1 && len(c.failed) == 0 && c.joins < joinsBeforeAlone {
 		return
 	}
 	c.createRing(cand)
 }
 
-// consensusExpired handles the consensus timeout. It marks the nodes that have not agreed
+// onConsensusTimeout handles the consensus timeout. It marks the nodes that have not agreed
 // as failed, and restarts the membership negotiation. If all nodes have agreed, it first
 // waits one token timeout for the commit token. The again argument is true if that wait
 // has expired too.
-func (c *Core) consensusExpired(why string, again bool) {
+func (c *Core) onConsensusTimeout(why string, again bool) {
 	if c.state != Gather {
 		return
 	}
@@ -216,15 +216,15 @@ func (c *Core) consensusExpired(why string, again bool) {
 
 // onMergeDetect handles the announcement of another ring.
 func (c *Core) onMergeDetect(from messaging.NodeID, m *wire.MergeDetect) {
-	c.reports.note(from, m.Deaf)
+	c.reports.update(from, m.Deaf)
 	if m.Ask {
-		c.answer()
+		c.sendReport()
 	}
 	ring := m.Ring
 	if ring.Seq > wire.MaxRingSeq {
 		return
 	}
-	c.heardOf(ring.Seq)
+	c.observeRingSeq(ring.Seq)
 	if ring == c.ring || ring == c.oldRing {
 		return
 	}
@@ -242,7 +242,7 @@ func (c *Core) onMergeDetect(from messaging.NodeID, m *wire.MergeDetect) {
 		if c.memb.has(from) && ring.Seq < c.ring.Seq {
 			return // stale
 		}
-		if !c.memb.has(from) && (c.waitsForDisk(ring.Seq+4) || c.penalties.ignored(from, c.now) || !c.admits(from, m.Members)) {
+		if !c.memb.has(from) && (c.waitsForDisk(ring.Seq+4) || c.penalties.isBlocked(from, c.now) || !c.tryAdmit(from, m.Members)) {
 			return
 		}
 	case Gather:
@@ -259,17 +259,17 @@ func (c *Core) onMergeDetect(from messaging.NodeID, m *wire.MergeDetect) {
 	c.enterGather("merge detect from " + nodeName(from))
 }
 
-// suspect handles the link layer's report that nodes are dead, so that the protocol
+// onSuspectDown handles the link layer's report that nodes are dead, so that the protocol
 // does not wait for them.
-func (c *Core) suspect(dead []messaging.NodeID) {
+func (c *Core) onSuspectDown(dead []messaging.NodeID) {
 	var concerned nodeSet
 	for _, n := range dead {
 		if n == c.self || n == 0 {
 			continue
 		}
 		c.suspects = c.suspects.with(n)
-		c.penalties.dead(n, c.now, c.cfg.Token)
-		if c.countsOn(n) {
+		c.penalties.cancelEviction(n, c.now, c.cfg.Token)
+		if c.isParticipant(n) {
 			concerned = concerned.with(n)
 		}
 	}
@@ -291,8 +291,8 @@ func (c *Core) exclude(unfit []messaging.NodeID) {
 	}
 }
 
-// countsOn reports whether node n takes part in the current ring or negotiation.
-func (c *Core) countsOn(n messaging.NodeID) bool {
+// isParticipant reports whether node n takes part in the current ring or negotiation.
+func (c *Core) isParticipant(n messaging.NodeID) bool {
 	switch c.state {
 	case Operational:
 		return c.memb.has(n)
@@ -304,25 +304,25 @@ func (c *Core) countsOn(n messaging.NodeID) bool {
 	return false
 }
 
-// heard handles the link layer's report that a node has become reachable. It contacts
+// onNodeReachable handles the link layer's report that a node has become reachable. It contacts
 // the node immediately instead of waiting for the next JOIN or merge detect.
-func (c *Core) heard(n messaging.NodeID) {
+func (c *Core) onNodeReachable(n messaging.NodeID) {
 	c.unsuspect(n)
 	switch {
 	case c.state == Gather:
 		c.sendJoin()
 	case c.state == Operational && !c.memb.has(n) && c.memb[0] == c.self:
 		c.sendMergeDetect()
-	case c.state == Operational && !c.memb.has(n) && !c.penalties.closed(c.now):
+	case c.state == Operational && !c.memb.has(n) && !c.penalties.isAnyBlocked(c.now):
 		// Normally only the ring's representative sends merge detect packets. This node
 		// sends one too, to withdraw its earlier report that it cannot hear node n.
-		c.callForMerge(false)
+		c.broadcastMergeDetect(false)
 	}
 }
 
-// callForMerge broadcasts a merge detect packet that announces this ring.
-func (c *Core) callForMerge(ask bool) {
-	m := wire.MergeDetect{Ring: c.ring, Members: c.memb, Deaf: c.suspects, Refused: c.refused(), Ask: ask}
+// broadcastMergeDetect broadcasts a merge detect packet that announces this ring.
+func (c *Core) broadcastMergeDetect(ask bool) {
+	m := wire.MergeDetect{Ring: c.ring, Members: c.memb, Deaf: c.suspects, Refused: c.deniedNodes(), Ask: ask}
 	c.out.send(0, m.Append(make([]byte, 0, m.Size())), false)
 }
 
@@ -337,8 +337,8 @@ func (c *Core) sendMergeDetect() {
 		return
 	}
 	c.setTimer(TimerMerge, c.cfg.Merge)
-	if c.penalties.closed(c.now) {
+	if c.penalties.isAnyBlocked(c.now) {
 		return // do not invite a node that would be refused
 	}
-	c.callForMerge(false)
+	c.broadcastMergeDetect(false)
 }

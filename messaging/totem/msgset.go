@@ -44,9 +44,9 @@ func (s *msgSet) at(seq uint64) *slot {
 	return &s.slots[seq&uint64(len(s.slots)-1)]
 }
 
-// room returns the slot for seq, growing the buffer up to maxUnreleased. It returns nil
+// ensureSlot returns the slot for seq, growing the buffer up to maxUnreleased. It returns nil
 // if seq has been released or is too far ahead.
-func (s *msgSet) room(seq uint64) *slot {
+func (s *msgSet) ensureSlot(seq uint64) *slot {
 	if seq <= s.released || seq > s.released+maxUnreleased {
 		return nil
 	}
@@ -63,8 +63,7 @@ func (s *msgSet) room(seq uint64) *slot {
 	return s.at(seq)
 }
 
-// The method has reports whether the set contains the message with the sequence number
-// seq.
+// has reports whether the set contains the message with the given sequence number.
 func (s *msgSet) has(seq uint64) bool {
 	m := s.at(seq)
 	return m != nil && m.packet != nil
@@ -72,7 +71,7 @@ func (s *msgSet) has(seq uint64) bool {
 
 // put stores a message and reports whether it was new. It keeps a reference to the packet.
 func (s *msgSet) put(seq uint64, packet []byte, origin messaging.NodeID, recovery bool) bool {
-	m := s.room(seq)
+	m := s.ensureSlot(seq)
 	if m == nil || m.packet != nil {
 		return false
 	}

@@ -58,8 +58,8 @@ func (s nodeSet) subsetOf(o nodeSet) bool {
 
 func (s nodeSet) equal(o nodeSet) bool { return slices.Equal(s, o) }
 
-// Method after returns the member that follows node n in the ring.
-func (s nodeSet) after(n messaging.NodeID) messaging.NodeID {
+// successor returns the member that follows node n in the ring.
+func (s nodeSet) successor(n messaging.NodeID) messaging.NodeID {
 	i, found := slices.BinarySearch(s, n)
 	if found {
 		i++

@@ -30,13 +30,13 @@ type penalty struct {
 	until time.Duration
 }
 
-// The penalties type tracks the evictions of other nodes. It has at most one entry per
-// node, in insertion order.
+// penalties tracks the evictions of other nodes. It has at most one entry per node, in
+// insertion order.
 type penalties []penalty
 
-// evicted records that a node was dropped from a ring without having announced its
+// recordEviction records that a node was dropped from a ring without having announced its
 // departure.
-func (p *penalties) evicted(n messaging.NodeID, now, unit time.Duration) {
+func (p *penalties) recordEviction(n messaging.NodeID, now, unit time.Duration) {
 	i := 0
 	for i < len(*p) && (*p)[i].node != n {
 		i++
@@ -55,9 +55,10 @@ func (p *penalties) evicted(n messaging.NodeID, now, unit time.Duration) {
 	}
 }
 
-// dead removes a recent eviction of node n from the count, because the link layer reports
-// that the node was really down. A node that crashes and restarts does not need backoff.
-func (p penalties) dead(n messaging.NodeID, now, moment time.Duration) {
+// cancelEviction removes a recent eviction of node n from the count, because the link
+// layer reports that the node was really down. A node that crashes and restarts does not
+// need backoff.
+func (p penalties) cancelEviction(n messaging.NodeID, now, moment time.Duration) {
 	for i := range p {
 		if e := &p[i]; e.node == n && e.last != 0 && now-e.last <= moment {
 			e.count--
@@ -66,8 +67,8 @@ func (p penalties) dead(n messaging.NodeID, now, moment time.Duration) {
 	}
 }
 
-// ignored reports whether node n must still wait before it may rejoin.
-func (p penalties) ignored(n messaging.NodeID, now time.Duration) bool {
+// isBlocked reports whether node n must still wait before it may rejoin.
+func (p penalties) isBlocked(n messaging.NodeID, now time.Duration) bool {
 	for i := range p {
 		if p[i].node == n {
 			return now < p[i].until
@@ -76,8 +77,8 @@ func (p penalties) ignored(n messaging.NodeID, now time.Duration) bool {
 	return false
 }
 
-// closed reports whether any node is currently refused admission because of backoff.
-func (p penalties) closed(now time.Duration) bool {
+// isAnyBlocked reports whether any node is currently refused admission because of backoff.
+func (p penalties) isAnyBlocked(now time.Duration) bool {
 	for i := range p {
 		if now < p[i].until {
 			return true

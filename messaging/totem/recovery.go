@@ -27,7 +27,7 @@ func (c *Core) enterRecovery(ct *wire.Commit) {
 	})
 	c.planRetrans(ct)
 	c.setState(Recovery, "commit token came back")
-	c.passCommit(ct)
+	c.forwardCommit(ct)
 }
 
 // planRetrans lists the messages of the old ring that this node must retransmit. These are
@@ -78,13 +78,13 @@ func (c *Core) nextRetrans() *slot {
 func (c *Core) recoverCopy(packet []byte) {
 	m, err := wire.DecodeMcast(packet)
 	if err != nil {
-		c.reject(c.ring.Rep, err)
+		c.countMalformed(c.ring.Rep, err)
 		return
 	}
 	if m.Ring != c.cur.ring {
 		return
 	}
-	if s := c.cur.room(m.Seq); s != nil {
+	if s := c.cur.ensureSlot(m.Seq); s != nil {
 		s.copied = true
 		c.cur.put(m.Seq, packet, m.Origin, m.Recovery)
 	}
@@ -151,12 +151,12 @@ func (c *Core) install() {
 	joined := c.newMemb.minus(c.transMemb)
 	for _, n := range left.union(c.failed) {
 		if !c.announced.has(n) && !c.newMemb.has(n) && !c.suspects.has(n) {
-			c.penalties.evicted(n, c.now, c.cfg.Token+c.cfg.Consensus)
+			c.penalties.recordEviction(n, c.now, c.cfg.Token+c.cfg.Consensus)
 		}
 	}
 	old := c.oldRing
 	c.memb, c.oldRing = c.newMemb, c.ring
-	c.bury(old)
+	c.markRingDead(old)
 	c.out.add(&ConfChange{Kind: Regular, Ring: c.ring, Members: c.memb, Joined: joined, Version: c.version})
 
 	c.cur, c.next = c.next, nil

@@ -35,7 +35,7 @@ func Restore(state []byte) (*Core, error) {
 	}
 	a.b = state
 	c.archive(&a)
-	if a.err == nil && (len(a.b) > 0 || !c.plausible()) {
+	if a.err == nil && (len(a.b) > 0 || !c.isValidState()) {
 		a.fail()
 	}
 	return c, a.err
@@ -55,11 +55,13 @@ func (c *Core) archive(a *archive) {
 	num(a, &c.now)
 	c.stats.archive(a)
 	if rng, err := c.rng.MarshalBinary(); err == nil {
-		if a.bytes(&rng); a.load && (a.err != nil || c.rng.UnmarshalBinary(rng) != nil) {
+		a.bytes(&rng)
+		if a.load && (a.err != nil || c.rng.UnmarshalBinary(rng) != nil) {
 			a.fail()
 		}
 	}
-	a.flags(&c.started, &c.left, &c.graceUsed, &c.failedToRecv, &c.originated, &c.held, &c.wanted, &c.arrived, &c.setRetrans, &c.waitSync, &c.flow.again, &c.patient)
+	a.flags(&c.started, &c.left, &c.graceUsed, &c.failedToRecv, &c.originated, &c.held, &c.wanted,
+		&c.arrived, &c.setRetrans, &c.waitSync, &c.flow.again, &c.patient)
 	num(a, &c.state)
 	for i := range c.timers {
 		t := &c.timers[i]
@@ -164,7 +166,8 @@ func (c *Core) archiveQueues(a *archive) {
 // archiveSet encodes or decodes a message set, which may be nil.
 func archiveSet(a *archive, s *msgSet) *msgSet {
 	there := s != nil
-	if a.flags(&there); !there {
+	a.flags(&there)
+	if !there {
 		return nil
 	}
 	if a.load {
@@ -184,7 +187,7 @@ func archiveSet(a *archive, s *msgSet) *msgSet {
 	}
 	n := a.count(int(last), maxUnreleased)
 	for i := range uint64(n) {
-		m := s.room(s.released + 1 + i)
+		m := s.ensureSlot(s.released + 1 + i)
 		if m == nil {
 			a.fail()
 			break
@@ -210,16 +213,17 @@ func (s *Stats) archive(a *archive) {
 func (c *Config) archive(a *archive) {
 	num(a, &c.Self)
 	nums(a, &c.Token, &c.Patience, &c.TokenRetransmit, &c.Hold, &c.Join, &c.SendJoin, &c.Consensus, &c.Merge, &c.MissTime)
-	nums(a, &c.TokenRetransmitsBeforeLoss, &c.FailToReceive, &c.SeqnoUnchanged, &c.Window, &c.MaxMessages, &c.MissCount, &c.MTU, &c.SendQueue)
+	nums(a, &c.TokenRetransmitsBeforeLoss, &c.FailToReceive, &c.SeqnoUnchanged, &c.Window, &c.MaxMessages,
+		&c.MissCount, &c.MTU, &c.SendQueue)
 	a.flags(&c.NoHoldOnRetransmit, &c.HoldForSync)
 	a.u64(&c.Seed)
 	nums(a, &c.Speaks.Oldest, &c.Speaks.Newest)
 }
 
-// plausible reports whether a restored state satisfies the invariants that the protocol
+// isValidState reports whether a restored state satisfies the invariants that the protocol
 // code relies on. The check is needed because the state comes from a file and cannot be
 // trusted.
-func (c *Core) plausible() bool {
+func (c *Core) isValidState() bool {
 	ringed := c.state == Operational || c.state == Commit || c.state == Recovery || c.state == Gather
 	return ringed && c.cur != nil &&
 		(c.state != Operational || c.memb.has(c.self)) &&

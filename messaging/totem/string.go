@@ -116,7 +116,8 @@ func PacketString(b []byte) string {
 	case wire.TypeToken:
 		var k wire.Token
 		err = wire.DecodeToken(b, &k)
-		s = fmt.Sprintf("%v %v token_seq=%d seq=%d aru=%d/%d fcc=%d backlog=%d", t, k.Ring, k.TokenSeq, k.Seq, k.Aru, k.AruAddr, k.Fcc, k.Backlog)
+		s = fmt.Sprintf("%v %v token_seq=%d seq=%d aru=%d/%d fcc=%d backlog=%d",
+			t, k.Ring, k.TokenSeq, k.Seq, k.Aru, k.AruAddr, k.Fcc, k.Backlog)
 		if k.Retransmit {
 			s += " retransmit"
 		}

@@ -68,19 +68,19 @@ func (c *Core) submit(ev *Submit) {
 func (c *Core) syncDone() {
 	if c.waitSync {
 		c.waitSync = false
-		if c.waits() {
+		if c.hasQueued() {
 			c.cancelHold()
 		}
 	}
 }
 
-// sendable reports whether any application message can be sent now.
-func (c *Core) sendable() bool {
-	return c.syncQueue.Len() > 0 || !c.waitSync && c.waits()
+// canSend reports whether any application message can be sent now.
+func (c *Core) canSend() bool {
+	return c.syncQueue.Len() > 0 || !c.waitSync && c.hasQueued()
 }
 
-// Method waits reports whether any messages other than sync messages are queued.
-func (c *Core) waits() bool { return c.queue.Len() > 0 || c.quick.Len() > 0 }
+// hasQueued reports whether any messages other than sync messages are queued.
+func (c *Core) hasQueued() bool { return c.queue.Len() > 0 || c.quick.Len() > 0 }
 
 // backlog returns the approximate number of packets queued.
 func (c *Core) backlog() int {
@@ -95,8 +95,8 @@ func (c *Core) backlog() int {
 	return (n + size - 1) / size
 }
 
-// fill appends the next queued messages to packet.
-func (c *Core) fill(packet []byte) []byte {
+// fillPacket appends the next queued messages to packet.
+func (c *Core) fillPacket(packet []byte) []byte {
 	room := c.payloadSize()
 	if c.syncQueue.Len() > 0 {
 		return c.syncQueue.Next(packet, room)
@@ -106,7 +106,8 @@ func (c *Core) fill(packet []byte) []byte {
 	}
 	head, waits := len(packet), c.queue.Bytes()
 	packet = c.quick.NextWhole(packet, room)
-	if room -= len(packet) - head; room >= pack.MinCapacity && c.quick.Len() == 0 {
+	room -= len(packet) - head
+	if room >= pack.MinCapacity && c.quick.Len() == 0 {
 		packet = c.queue.Next(packet, room)
 	}
 	c.quickRun++
@@ -135,7 +136,7 @@ func (c *Core) nextPacket(s *msgSet, seq uint64) []byte {
 			waits = c.queue.Bytes() + c.quick.Bytes()
 		}
 		size := min(c.payloadSize(), waits+pack.CutExtra)
-		packet = c.fill(m.Append(make([]byte, 0, wire.McastOverhead+size)))
+		packet = c.fillPacket(m.Append(make([]byte, 0, wire.McastOverhead+size)))
 		if len(packet) == wire.McastOverhead {
 			return nil
 		}
@@ -163,7 +164,7 @@ func (c *Core) onMcast(m *wire.Mcast, packet []byte) {
 	if m.Seq > c.storedSeq && m.Ring == c.ring {
 		c.arrived = true
 	}
-	if s.room(m.Seq) == nil || s.has(m.Seq) {
+	if s.ensureSlot(m.Seq) == nil || s.has(m.Seq) {
 		c.stats.McastDuplicate++
 		return
 	}
@@ -202,7 +203,7 @@ func (c *Core) deliver(ring messaging.RingID, m *slot) {
 	a := c.assemblies[m.origin]
 	if a == nil {
 		if !c.memb.has(m.origin) {
-			c.reject(m.origin, errOrigin)
+			c.countMalformed(m.origin, errOrigin)
 			return
 		}
 		a = &pack.Assembly{}
@@ -212,7 +213,7 @@ func (c *Core) deliver(ring messaging.RingID, m *slot) {
 	for {
 		body, ok, err := r.Next(a)
 		if err != nil {
-			c.reject(m.origin, err)
+			c.countMalformed(m.origin, err)
 		}
 		if !ok {
 			return

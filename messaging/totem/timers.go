@@ -29,8 +29,8 @@ const flushTime = 10 * time.Millisecond
 type timer struct {
 	armed   bool
 	at      time.Duration // deadline
-	shell   bool          // the shell's timer is running
-	shellAt time.Duration // when the shell's timer expires
+	shell   bool          // the caller's real timer is running
+	shellAt time.Duration // when the caller's real timer expires
 }
 
 func (c *Core) setTimer(id TimerID, after time.Duration) {
@@ -44,8 +44,8 @@ func (c *Core) setTimer(id TimerID, after time.Duration) {
 
 func (c *Core) stopTimer(id TimerID) { c.timers[id].armed = false }
 
-// expire handles a [Timer] event.
-func (c *Core) expire(id TimerID) {
+// onTimer handles a [Timer] event.
+func (c *Core) onTimer(id TimerID) {
 	if id >= numTimers {
 		return
 	}
@@ -61,33 +61,34 @@ func (c *Core) expire(id TimerID) {
 	t.armed = false
 	switch id {
 	case TimerToken:
-		c.tokenLost()
+		c.onTokenTimeout()
 	case TimerRetransmit:
 		c.retransmitToken()
 	case TimerHold:
 		c.releaseHold(false)
 	case TimerJoin:
-		c.joinExpired()
+		c.onJoinTimer()
 	case TimerSendJoin:
 		c.sendJoin()
 	case TimerConsensus:
-		c.consensusExpired("consensus timeout expired", false)
+		c.onConsensusTimeout("consensus timeout expired", false)
 	case TimerMerge:
 		c.sendMergeDetect()
 	case TimerPause:
 		c.setTimer(TimerPause, c.cfg.Token/5)
 	case TimerSelf:
-		// The loop at the end of Step does the work.
+		// Nothing needs to be done here, because Step passes on the pending token before
+		// it returns.
 	}
 }
 
-// notePause detects that this process was paused, in which case the packets in its sockets
+// detectPause detects that this process was paused, in which case the packets in its sockets
 // are older than they appear. A long gap between two steps indicates a pause, because
 // TimerPause otherwise causes a step at least five times per token timeout.
-func (c *Core) notePause() {
+func (c *Core) detectPause() {
 	gap := c.now - c.lastStep
 	c.lastStep = c.now
-	c.forgive(gap - 2*c.cfg.Token/5)
+	c.extendTokenTimeout(gap - 2*c.cfg.Token/5)
 	if gap <= c.cfg.Token/2 {
 		return
 	}
@@ -96,22 +97,23 @@ func (c *Core) notePause() {
 	c.notice("process_paused", "", "", gap.Round(time.Millisecond).String())
 }
 
-// When this process is paused, the token timeout is extended, up to a cap. This constant
-// is the minimum value of that cap. It is generous because suspending or migrating a
-// virtual machine stops it for seconds, possibly together with all nodes on the same host.
-// If the peers did keep running, their packets will show that.
-const forgivable = 4 * time.Second
+// minPauseAllowance is the least amount by which the token timeout may be extended when this
+// process is paused. The limit is one token timeout if that is longer. The allowance is
+// generous because suspending or migrating a virtual machine stops it for seconds,
+// possibly together with all nodes on the same host. If the peers did keep running, their
+// packets will show that.
+const minPauseAllowance = 4 * time.Second
 
-// forgive extends the token timeout by the time for which this process was paused,
+// extendTokenTimeout extends the token timeout by the time for which this process was paused,
 // since the token could not have been received then. It prevents this failure:
 //
 //  1. An overloaded machine stalls all of its processes for 0.9 s.
 //  2. They resume one at a time. Node 1 had already waited 0.5 s for the token, so it
 //     declares the token lost, while node 2, which has the token, is still waiting to
 //     be scheduled.
-func (c *Core) forgive(d time.Duration) {
+func (c *Core) extendTokenTimeout(d time.Duration) {
 	t := &c.timers[TimerToken]
-	d = min(d, max(c.cfg.Token, forgivable)-c.forgiven)
+	d = min(d, max(c.cfg.Token, minPauseAllowance)-c.forgiven)
 	if d <= 0 || !t.armed {
 		return
 	}
@@ -119,8 +121,8 @@ func (c *Core) forgive(d time.Duration) {
 	t.at += d
 }
 
-// tokenLost handles the expiry of the token timer.
-func (c *Core) tokenLost() {
+// onTokenTimeout handles the expiry of the token timer.
+func (c *Core) onTokenTimeout() {
 	// After this process was paused, the token may already be waiting in the socket. Wait
 	// for another fifth of the timeout before declaring the token lost.
 	if c.flushUntil > c.now && !c.graceUsed && c.state != Gather {
@@ -145,6 +147,6 @@ func (c *Core) tokenLost() {
 	case Recovery:
 		c.enterGather("token lost in recovery")
 	case Gather:
-		c.consensusExpired("commit token lost", true)
+		c.onConsensusTimeout("commit token lost", true)
 	}
 }

@@ -24,7 +24,7 @@ func (c *Core) onToken(t *wire.Token) {
 		return
 	}
 	c.acceptToken(t)
-	s := c.active()
+	s := c.activeMessages()
 	rep := c.members()[0] == c.self
 	if c.state == Operational {
 		// Free only the messages that both of the last two tokens report as received by
@@ -36,16 +36,16 @@ func (c *Core) onToken(t *wire.Token) {
 	lastAru := c.lastAru
 	c.lastAru = t.Aru
 
-	lone := c.lone(t)
+	lone := c.isSoleSender(t)
 	resent, sent := c.send(t, s)
 	if sent > 0 {
 		c.unchanged = 0
 	}
 	c.lastSeq = t.Seq
 
-	c.markAru(t, s)
-	hold := c.holds(t, rep, lone, resent > 0 || len(t.Missing) > 0)
-	if c.failsToReceive(t, lastAru) {
+	c.updateAru(t, s)
+	hold := c.shouldHold(t, rep, lone, resent > 0 || len(t.Missing) > 0)
+	if c.checkFailToReceive(t, lastAru) {
 		return
 	}
 	c.tokenSeq = t.TokenSeq
@@ -59,10 +59,10 @@ func (c *Core) onToken(t *wire.Token) {
 	}
 }
 
-// markAru updates the token's Aru field, the sequence number up to which all messages have
+// updateAru updates the token's Aru field, the sequence number up to which all messages have
 // been received. It overwrites the field with this node's value in three cases: this
 // node's value is lower, this node was the last to set the field, or no node has set it.
-func (c *Core) markAru(t *wire.Token, s *msgSet) {
+func (c *Core) updateAru(t *wire.Token, s *msgSet) {
 	if s.aru < t.Aru || t.AruAddr == c.self || t.AruAddr == 0 {
 		t.Aru, t.AruAddr = s.aru, c.self
 		if t.Aru == t.Seq {
@@ -75,8 +75,8 @@ func (c *Core) markAru(t *wire.Token, s *msgSet) {
 func (c *Core) acceptToken(t *wire.Token) {
 	c.stats.TokensReceived++
 	c.graceUsed, c.patient, c.forgiven = false, false, 0
-	c.flow.arrived()
-	c.stayEnd = c.now + min(maxStay, c.cfg.Hold/2)
+	c.flow.startVisit()
+	c.stayEnd = c.now + min(maxTokenStay, c.cfg.Hold/2)
 	c.lossy = max(c.lossy-1, 0)
 	c.stopTimer(TimerHold)
 	if t.Seq == c.lastSeq {
@@ -85,28 +85,28 @@ func (c *Core) acceptToken(t *wire.Token) {
 		c.unchanged = 0
 	}
 	if c.unchanged == 0 || c.state == Recovery {
-		c.stats.rotated(c.now)
+		c.stats.recordRotation(c.now)
 	} else {
 		c.stats.lastToken = 0
 	}
 }
 
-// Method holds reports whether this node should keep the token for a while instead of
+// shouldHold reports whether this node should keep the token for a while instead of
 // forwarding it. Once all members have all messages, the most recent sender keeps the
 // token, so that it can send again without waiting. Before the first message, the member
 // with the lowest ID keeps the token.
 //
 // The other nodes only note that the token may be held, so that they can ask for it when
-// they want to send. A node that is the only sender (see Core.lone) keeps the token
-// immediately.
-func (c *Core) holds(t *wire.Token, rep, lone, missing bool) bool {
+// they want to send. A node that is the only sender (see Core.isSoleSender) keeps the
+// token immediately.
+func (c *Core) shouldHold(t *wire.Token, rep, lone, missing bool) bool {
 	wanted := c.wanted
 	c.wanted, c.held = false, false
 	if c.state == Operational && len(c.memb) == 1 {
-		c.held = !c.sendable() // no other node needs the token
+		c.held = !c.canSend() // no other node needs the token
 		return c.held
 	}
-	if c.state == Operational && c.sendable() || c.state == Recovery && t.Aru == t.Seq {
+	if c.state == Operational && c.canSend() || c.state == Recovery && t.Aru == t.Seq {
 		return false
 	}
 	if c.lastMine != t.Seq || t.Seq == 0 && !rep {
@@ -118,7 +118,7 @@ func (c *Core) holds(t *wire.Token, rep, lone, missing bool) bool {
 	}
 	quiet := c.cfg.SeqnoUnchanged
 	if t.Aru != t.Seq {
-		quiet = max(quiet, lossyUnchanged)
+		quiet = max(quiet, lossyIdleRotations)
 	}
 	c.held = (lone || c.unchanged >= quiet) && !wanted
 	return c.held
@@ -127,30 +127,31 @@ func (c *Core) holds(t *wire.Token, rep, lone, missing bool) bool {
 // If only one node is sending, one message at a time, it keeps the token between
 // messages. Each message then costs one packet instead of a full rotation.
 const (
-	// maxStay limits how long one node keeps the token to send its messages. The limit is
+	// maxTokenStay limits how long one node keeps the token to send its messages. The limit is
 	// needed because a member that missed the last message notices the loss only when it
 	// gets the token.
-	maxStay = 20 * time.Millisecond
+	maxTokenStay = 20 * time.Millisecond
 	// Messages that are submitted less than streamGap apart count as a stream. The token
 	// keeps circulating during a stream, so that the messages submitted during one
 	// rotation can share packets.
 	streamGap = 30 * time.Microsecond
 )
 
-// lone reports whether this node is the only sender and is sending one message at a time.
+// isSoleSender reports whether this node is the only sender and is sending one message at a time.
 // That is the case if exactly one message is queued, no other node has sent since this
 // node's last message, and all members have received all messages. This node must have the
 // token.
-func (c *Core) lone(t *wire.Token) bool {
-	return c.state == Operational && len(c.memb) > 1 && !c.waitSync && c.queue.Len() == 1 && c.quick.Len() == 0 && c.syncQueue.Len() == 0 &&
+func (c *Core) isSoleSender(t *wire.Token) bool {
+	return c.state == Operational && len(c.memb) > 1 && !c.waitSync &&
+		c.queue.Len() == 1 && c.quick.Len() == 0 && c.syncQueue.Len() == 0 &&
 		t.Seq == c.lastMine && t.Aru == t.Seq && len(t.Missing) == 0
 }
 
-// lossyUnchanged is how many idle rotations must pass before the token may be held, if a
+// lossyIdleRotations is how many idle rotations must pass before the token may be held, if a
 // member is missing messages. A member requests a missing message only after a minimum
 // delay, which takes many rotations on a fast network. The token must keep moving until
 // then.
-const lossyUnchanged = 30
+const lossyIdleRotations = 30
 
 // firstHold is the time for which the token is held at first. The time doubles with each
 // idle rotation, up to Config.Hold. It starts short because another node may want the
@@ -175,11 +176,11 @@ func (c *Core) holdTime(t *wire.Token) time.Duration {
 // requests to the token, and sends queued messages. It sends only as many packets as flow
 // control allows.
 func (c *Core) send(t *wire.Token, s *msgSet) (resent, sent int) {
-	allowed := c.flow.allowed(t, c.backlog(), &c.cfg)
-	resent = c.serve(t, s, allowed)
-	c.blame(t.AruAddr, resent)
+	allowed := c.flow.sendAllowance(t, c.backlog(), &c.cfg)
+	resent = c.retransmitRequested(t, s, allowed)
+	c.trackLossyMember(t.AruAddr, resent)
 	allowed -= resent
-	c.request(t, s)
+	c.requestMissing(t, s)
 	if s.released+maxUnreleased < t.Seq+uint64(allowed+c.cfg.Window) {
 		allowed = 0 // a member is far behind; wait for it instead of dropping it
 	}
@@ -199,8 +200,8 @@ func (c *Core) send(t *wire.Token, s *msgSet) (resent, sent int) {
 	return resent, sent
 }
 
-// serve retransmits requested messages and removes them from the token's list.
-func (c *Core) serve(t *wire.Token, s *msgSet, allowed int) int {
+// retransmitRequested retransmits requested messages and removes them from the token's list.
+func (c *Core) retransmitRequested(t *wire.Token, s *msgSet, allowed int) int {
 	sent := 0
 	kept := t.Missing[:0]
 	for _, seq := range t.Missing {
@@ -221,39 +222,41 @@ func (c *Core) serve(t *wire.Token, s *msgSet, allowed int) int {
 }
 
 // A member is reported as lossy once the number of packets retransmitted for it within
-// blameTime reaches blameWorth. The report names the member, which is more useful to an
-// administrator than a list of lost sequence numbers.
+// lossReportWindow reaches lossReportThreshold. The report names the member, which is
+// more useful to an administrator than a list of lost sequence numbers.
 const (
-	blameTime  = 10 * time.Second
-	blameWorth = 100
+	lossReportWindow    = 10 * time.Second
+	lossReportThreshold = 100
 )
 
-// Method blame attributes retransmitted packets to member n, which is furthest behind
+// trackLossyMember attributes retransmitted packets to member n, which is furthest behind
 // in receiving messages.
-func (c *Core) blame(n messaging.NodeID, resent int) {
+func (c *Core) trackLossyMember(n messaging.NodeID, resent int) {
 	if n == 0 || n == c.self || resent == 0 {
 		return
 	}
-	if c.resent == 0 || c.now-c.resentSince >= blameTime {
+	if c.resent == 0 || c.now-c.resentSince >= lossReportWindow {
 		c.resent, c.resentSince = 0, c.now
 	}
 	before := c.resent
-	if c.resent += resent; before < blameWorth && c.resent >= blameWorth {
-		c.notice("member_lacks_messages", nodeName(n), "", itoa(uint64(c.resent))+" packets sent again within "+(c.now-c.resentSince).Round(time.Millisecond).String())
+	c.resent += resent
+	if before < lossReportThreshold && c.resent >= lossReportThreshold {
+		c.notice("member_lacks_messages", nodeName(n), "",
+			itoa(uint64(c.resent))+" packets sent again within "+(c.now-c.resentSince).Round(time.Millisecond).String())
 	}
 }
 
-// request adds the messages that this node is missing to the token's retransmission list,
+// requestMissing adds the messages that this node is missing to the token's retransmission list,
 // oldest first. A message may only appear to be missing, because the token can overtake
 // data. It is therefore requested only after Config.MissCount token visits and the time
 // Config.MissTime. The request is repeated after another MissTime.
-func (c *Core) request(t *wire.Token, s *msgSet) {
+func (c *Core) requestMissing(t *wire.Token, s *msgSet) {
 	if s.aru >= t.Seq {
 		return
 	}
 	share := max(wire.MaxRetransmit/len(c.members()), 1)
 	for seq := s.aru + 1; seq <= t.Seq; seq++ {
-		m := s.room(seq)
+		m := s.ensureSlot(seq)
 		if m == nil {
 			return
 		}
@@ -275,10 +278,10 @@ func (c *Core) request(t *wire.Token, s *msgSet) {
 	}
 }
 
-// failsToReceive reports whether this node has been missing messages for too long. The
+// checkFailToReceive reports whether this node has been missing messages for too long. The
 // limit is Config.FailToReceive rotations, and at least one token timeout. If the limit is
 // reached, the node declares itself failed.
-func (c *Core) failsToReceive(t *wire.Token, lastAru uint64) bool {
+func (c *Core) checkFailToReceive(t *wire.Token, lastAru uint64) bool {
 	if t.AruAddr != c.self || t.Aru != lastAru {
 		c.aruCount = 0
 		return false
@@ -302,7 +305,7 @@ func (c *Core) failsToReceive(t *wire.Token, lastAru uint64) bool {
 // hold argument is true.
 func (c *Core) storeToken(t *wire.Token, hold bool) {
 	c.stored = t.Append(make([]byte, 0, t.Size()))
-	c.storedTo = c.members().after(c.self)
+	c.storedTo = c.members().successor(c.self)
 	c.storedSeq = t.Seq
 	c.arrived = false
 	if hold {
@@ -311,7 +314,7 @@ func (c *Core) storeToken(t *wire.Token, hold bool) {
 		c.sendStored()
 	}
 	c.setTimer(TimerToken, c.cfg.Token)
-	c.awaitSign()
+	c.awaitTokenArrival()
 }
 
 // sendStored sends the stored token to the next member.
@@ -323,7 +326,7 @@ func (c *Core) sendStored() {
 	c.out.send(c.storedTo, c.stored, true)
 }
 
-// The token counts as lost if there is no sign of its arrival within
+// The token is retransmitted if there is no sign of its arrival within
 // Config.TokenRetransmit. A node that was holding the token would have released it by
 // then.
 //
@@ -331,16 +334,16 @@ func (c *Core) sendStored() {
 // waits. At the normal retransmission rate, three nodes with 30% packet loss would re-form
 // the ring six times a minute. With 50% loss they would hardly ever have a ring.
 //
-// After a loss, the token is therefore retransmitted lossyShare times as often, for the
-// next lossyVisits visits. Each further retransmission restarts that period, unless the
-// token is being held. A ring without packet loss is unaffected.
+// After a loss, the token is therefore retransmitted lossyRetransmitFactor times as
+// often, for the next lossyVisits visits. Each further retransmission restarts that
+// period, unless the token is being held. A ring without packet loss is unaffected.
 const (
-	lossyShare  = 8
-	lossyVisits = 32
+	lossyRetransmitFactor = 8
+	lossyVisits           = 32
 )
 
-// awaitSign starts waiting for evidence that the token just sent has arrived.
-func (c *Core) awaitSign() {
+// awaitTokenArrival starts waiting for evidence that the token just sent has arrived.
+func (c *Core) awaitTokenArrival() {
 	c.passedAt = c.now
 	c.setTimer(TimerRetransmit, c.retransmitDelay())
 }
@@ -348,7 +351,7 @@ func (c *Core) awaitSign() {
 // retransmitDelay returns how long to wait before retransmitting the token.
 func (c *Core) retransmitDelay() time.Duration {
 	if c.lossy > 0 {
-		return c.cfg.TokenRetransmit / lossyShare
+		return c.cfg.TokenRetransmit / lossyRetransmitFactor
 	}
 	return c.cfg.TokenRetransmit
 }
@@ -377,23 +380,23 @@ func (c *Core) releaseHold(stay bool) {
 	if c.stored == nil || (c.state != Operational && c.state != Recovery) {
 		return
 	}
-	if c.state == Operational && c.sendable() && wire.DecodeToken(c.stored, &c.token) == nil {
+	if c.state == Operational && c.canSend() && wire.DecodeToken(c.stored, &c.token) == nil {
 		// The visit lasts until the token is forwarded, so messages submitted during
 		// the hold can be sent now.
 		if c.flow.sent == 0 {
-			c.stayEnd = c.now + min(maxStay, c.cfg.Hold/2)
+			c.stayEnd = c.now + min(maxTokenStay, c.cfg.Hold/2)
 		}
-		stay = stay && c.lone(&c.token) && c.now-c.spoke >= streamGap && c.now < c.stayEnd
+		stay = stay && c.isSoleSender(&c.token) && c.now-c.spoke >= streamGap && c.now < c.stayEnd
 		c.send(&c.token, c.cur)
-		c.held, c.unchanged, c.lastSeq = stay && !c.sendable(), 0, c.token.Seq
-		c.markAru(&c.token, c.cur)
+		c.held, c.unchanged, c.lastSeq = stay && !c.canSend(), 0, c.token.Seq
+		c.updateAru(&c.token, c.cur)
 		c.storeToken(&c.token, c.held)
 		c.deliverContiguous()
 		return
 	}
 	c.held = c.storedSeq == 0 // once a message has been sent, only the last sender holds the token
 	c.sendStored()
-	c.awaitSign()
+	c.awaitTokenArrival()
 }
 
 // cancelHold asks the node that is holding the token to release it, because this node has
@@ -428,8 +431,8 @@ func (c *Core) onHoldCancel(h wire.HoldCancel) {
 	c.wanted = true // the token may be on its way to this node
 }
 
-// rotated updates the smoothed rotation time of a busy ring.
-func (s *Stats) rotated(now time.Duration) {
+// recordRotation updates the smoothed rotation time of a busy ring.
+func (s *Stats) recordRotation(now time.Duration) {
 	if s.lastToken != 0 {
 		d := int64(now - s.lastToken)
 		if s.RotationNanos == 0 {

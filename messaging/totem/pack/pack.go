@@ -128,20 +128,20 @@ func (q *Queue) NextWhole(b []byte, capacity int) []byte {
 			break
 		}
 		capacity -= wordSize + len(msg)
-		b = q.whole(b, msg)
+		b = q.packWhole(b, msg)
 	}
 	return b
 }
 
-// whole packs the first message without fragmenting it.
-func (q *Queue) whole(b, msg []byte) []byte {
+// packWhole packs the first message without fragmenting it.
+func (q *Queue) packWhole(b, msg []byte) []byte {
 	b = le.AppendUint32(b, flagFirst|flagLast|uint32(len(msg)))
 	b = append(b, msg...)
 	q.pop(len(msg))
 	return b
 }
 
-// Next appends a payload of at most capacity bytes to b and removes the packed data
+// Next appends a payload that fits the given capacity to b, and removes the packed data
 // from the queue. It appends nothing if the queue is empty.
 func (q *Queue) Next(b []byte, capacity int) []byte {
 	room := capacity
@@ -149,7 +149,7 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 		msg := q.msgs[q.head].Body
 		if q.offset == 0 && Whole(len(msg), room) {
 			room -= wordSize + len(msg)
-			b = q.whole(b, msg)
+			b = q.packWhole(b, msg)
 			continue
 		}
 		// Start to fragment a message only if the packet has enough room left to make a
@@ -185,8 +185,8 @@ func (q *Queue) Next(b []byte, capacity int) []byte {
 	return b
 }
 
-// Method pop removes the first message. The rest parameter is how many of the
-// message's bytes are still counted in q.bytes.
+// pop removes the first message. Its argument says how many of the message's bytes are
+// still counted in q.bytes.
 func (q *Queue) pop(rest int) {
 	q.msgs[q.head] = Item{}
 	q.head++
@@ -197,8 +197,8 @@ func (q *Queue) pop(rest int) {
 	}
 }
 
-// maxAhead limits the memory allocated for a message before its data has arrived.
-const maxAhead = 1 << 20
+// maxPrealloc limits the memory allocated for a message before its data has arrived.
+const maxPrealloc = 1 << 20
 
 // An Assembly reassembles the fragments from one sender. The zero value is empty. An
 // Assembly must not be copied.
@@ -287,14 +287,14 @@ func (r *Reader) Next(a *Assembly) (msg []byte, ok bool, err error) {
 func (a *Assembly) add(data []byte, total, offset int) []byte {
 	if offset == 0 {
 		a.Reset()
-		a.buf.Grow(min(total, maxAhead))
+		a.buf.Grow(min(total, maxPrealloc))
 		a.total, a.open = total, true
 	}
 	if !a.open || a.total != total || a.buf.Len() != offset {
 		a.Reset() // an earlier fragment is missing; drop the whole message
 		return nil
 	}
-	a.buf.Write(data) // beyond maxAhead, the buffer grows as data arrives
+	a.buf.Write(data) // beyond maxPrealloc, the buffer grows as data arrives
 	if a.buf.Len() < total {
 		return nil
 	}

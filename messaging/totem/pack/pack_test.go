@@ -216,10 +216,10 @@ func FuzzReader(f *testing.F) {
 	for _, p := range seeds() {
 		f.Add(p)
 	}
-	f.Fuzz(func(t *testing.T, payload []byte) { reads(t, payload) })
+	f.Fuzz(func(t *testing.T, payload []byte) { checkReader(t, payload) })
 }
 
-func reads(t testing.TB, payload []byte) {
+func checkReader(t testing.TB, payload []byte) {
 	t.Helper()
 	var a Assembly
 	total := 0

@@ -36,7 +36,7 @@ func (m *MergeDetect) Size() int {
 
 // DecodeMergeDetect reads a MergeDetect packet.
 func DecodeMergeDetect(b []byte) (MergeDetect, error) {
-	flags, err := open(b, TypeMergeDetect, mergeDetectFixed, flagAsk)
+	flags, err := parseHeader(b, TypeMergeDetect, mergeDetectFixed, flagAsk)
 	if err != nil {
 		return MergeDetect{}, err
 	}
@@ -75,7 +75,7 @@ func (j *Join) Size() int {
 
 // DecodeJoin reads a Join packet.
 func DecodeJoin(b []byte) (Join, error) {
-	flags, err := open(b, TypeJoin, joinFixed, flagLeave)
+	flags, err := parseHeader(b, TypeJoin, joinFixed, flagLeave)
 	if err != nil {
 		return Join{}, err
 	}
@@ -145,7 +145,7 @@ func (c *Commit) Size() int { return commitFixed + commitEntry*len(c.Members) }
 // DecodeCommit decodes a commit token. The member list must be non-empty and strictly
 // ascending, and must start with the ring's representative.
 func DecodeCommit(b []byte) (*Commit, error) {
-	if _, err := open(b, TypeCommit, commitFixed, 0); err != nil {
+	if _, err := parseHeader(b, TypeCommit, commitFixed, 0); err != nil {
 		return nil, err
 	}
 	filled, n := int(le.Uint16(b[24:])), int(le.Uint16(b[26:]))

@@ -45,7 +45,7 @@ func (t *Token) Size() int { return tokenFixed + 8*len(t.Missing) }
 
 // DecodeToken reads a token into t and reuses t.Missing.
 func DecodeToken(b []byte, t *Token) error {
-	flags, err := open(b, TypeToken, tokenFixed, flagRetransmit)
+	flags, err := parseHeader(b, TypeToken, tokenFixed, flagRetransmit)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (m *Mcast) Size() int { return McastOverhead + len(m.Payload) }
 
 // DecodeMcast reads a Mcast packet. The payload is not copied.
 func DecodeMcast(b []byte) (Mcast, error) {
-	flags, err := open(b, TypeMcast, McastOverhead, flagRecovery)
+	flags, err := parseHeader(b, TypeMcast, McastOverhead, flagRecovery)
 	if err != nil {
 		return Mcast{}, err
 	}
@@ -132,7 +132,7 @@ func (h HoldCancel) Append(b []byte) []byte { return putRing(putHeader(b, TypeHo
 
 // DecodeHoldCancel reads a HoldCancel packet.
 func DecodeHoldCancel(b []byte) (HoldCancel, error) {
-	if _, err := open(b, TypeHoldCancel, holdCancelSize, 0); err != nil {
+	if _, err := parseHeader(b, TypeHoldCancel, holdCancelSize, 0); err != nil {
 		return HoldCancel{}, err
 	}
 	if len(b) != holdCancelSize {

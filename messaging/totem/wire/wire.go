@@ -126,8 +126,8 @@ func TypeOf(b []byte) (Type, error) {
 	return t, nil
 }
 
-// open validates the header of a packet of type t and returns its flags.
-func open(b []byte, t Type, fixed int, allowed uint16) (uint16, error) {
+// parseHeader validates the header of a packet of type t and returns its flags.
+func parseHeader(b []byte, t Type, fixed int, allowed uint16) (uint16, error) {
 	got, err := TypeOf(b)
 	if err != nil {
 		return 0, err

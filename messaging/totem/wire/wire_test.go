@@ -288,16 +288,16 @@ func seeds() (out [][]byte) {
 	return out
 }
 
-// This helper checks that a decoded packet encodes to the original bytes.
-func again(t testing.TB, packet, encoded []byte) {
+// checkSameBytes checks that a decoded packet encodes to the original bytes.
+func checkSameBytes(t testing.TB, packet, encoded []byte) {
 	if !bytes.Equal(packet, encoded) {
 		t.Errorf("%x decodes and encodes to %x", packet, encoded)
 	}
 }
 
-// This helper checks that a decoded packet encodes to the original bytes, ignoring any
+// checkSamePrefix checks that a decoded packet encodes to the original bytes, ignoring any
 // trailing data in the original.
-func starts(t testing.TB, packet, encoded []byte) {
+func checkSamePrefix(t testing.TB, packet, encoded []byte) {
 	if !bytes.HasPrefix(packet, encoded) {
 		t.Errorf("%x decodes and encodes to %x", packet, encoded)
 	}
@@ -307,10 +307,10 @@ func FuzzDecode(f *testing.F) {
 	for _, p := range seeds() {
 		f.Add(p)
 	}
-	f.Fuzz(func(t *testing.T, packet []byte) { decodes(t, packet) })
+	f.Fuzz(func(t *testing.T, packet []byte) { checkDecode(t, packet) })
 }
 
-func decodes(t testing.TB, packet []byte) {
+func checkDecode(t testing.TB, packet []byte) {
 	t.Helper()
 	typ, err := TypeOf(packet)
 	if err != nil {
@@ -320,27 +320,27 @@ func decodes(t testing.TB, packet []byte) {
 	case TypeToken:
 		var k Token
 		if DecodeToken(packet, &k) == nil {
-			again(t, packet, k.Append(nil))
+			checkSameBytes(t, packet, k.Append(nil))
 		}
 	case TypeMcast:
 		if m, err := DecodeMcast(packet); err == nil {
-			again(t, packet, m.Append(nil))
+			checkSameBytes(t, packet, m.Append(nil))
 		}
 	case TypeMergeDetect:
 		if m, err := DecodeMergeDetect(packet); err == nil {
-			starts(t, packet, m.Append(nil))
+			checkSamePrefix(t, packet, m.Append(nil))
 		}
 	case TypeJoin:
 		if j, err := DecodeJoin(packet); err == nil {
-			starts(t, packet, j.Append(nil))
+			checkSamePrefix(t, packet, j.Append(nil))
 		}
 	case TypeCommit:
 		if c, err := DecodeCommit(packet); err == nil {
-			starts(t, packet, c.Append(nil))
+			checkSamePrefix(t, packet, c.Append(nil))
 		}
 	case TypeHoldCancel:
 		if h, err := DecodeHoldCancel(packet); err == nil {
-			again(t, packet, h.Append(nil))
+			checkSameBytes(t, packet, h.Append(nil))
 		}
 	}
 }
