@@ -61,9 +61,9 @@ func wantReason(t testing.TB, err error, want Reason) {
 	}
 }
 
-// shake runs the handshake between a and b to completion and returns the number of
+// runHandshake runs the handshake between a and b to completion and returns the number of
 // hellos sent.
-func shake(t testing.TB, a, b *Guard) int {
+func runHandshake(t testing.TB, a, b *Guard) int {
 	t.Helper()
 	n := 0
 	queue := []*Guard{a}
@@ -91,7 +91,7 @@ func shake(t testing.TB, a, b *Guard) int {
 func TestHandshakeTakesFourHellos(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
 	wantReason(t, func() error { _, err := open(b, seal(t, a, 0, "early")); return err }(), UnknownBoot)
-	if n := shake(t, a, b); n != 4 {
+	if n := runHandshake(t, a, b); n != 4 {
 		t.Errorf("%d hellos, want 4", n)
 	}
 	if !a.Proven(2) || !b.Proven(1) {
@@ -163,7 +163,7 @@ func TestPeerRestartInvalidatesOldBootID(t *testing.T) {
 	}
 
 	b2 := newGuard(t, 2, 7, "c")
-	shake(t, b2, a)
+	runHandshake(t, b2, a)
 	if o, err := open(a, seal(t, b2, 0, "new")); err != nil || string(o.Plain) != "new" {
 		t.Fatalf("new boot: %v", err)
 	}
@@ -189,7 +189,7 @@ func TestPeerRestartInvalidatesOldBootID(t *testing.T) {
 
 func TestGuardRejectsInvalidPackets(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
-	shake(t, a, b)
+	runHandshake(t, a, b)
 	good := seal(t, a, 2, "x")
 	change := func(at int, v byte) []byte { p := bytes.Clone(good); p[at] ^= v; return p }
 	forOther := seal(t, a, 3, "x")
@@ -229,7 +229,7 @@ func TestGuardRejectsInvalidPackets(t *testing.T) {
 
 func TestUnlistedAddressIsRefused(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
-	shake(t, a, b)
+	runHandshake(t, a, b)
 	b.cfg.Known = func(id messaging.NodeID, src netip.Addr) bool { return id == 1 && src == loop }
 	_, err := b.Open(nil, 0, netip.MustParseAddr("127.0.0.9"), seal(t, a, 0, "x"))
 	wantReason(t, err, UnknownNode)
@@ -237,7 +237,7 @@ func TestUnlistedAddressIsRefused(t *testing.T) {
 
 func TestKeyChangesWhenPacketCounterReachesNextEpoch(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
-	shake(t, a, b)
+	runHandshake(t, a, b)
 	a.counter = 1<<32 - 2
 	for range 4 {
 		p := seal(t, a, 0, "x")
@@ -262,7 +262,7 @@ func TestReplayWindowAgreesWithASimpleModel(t *testing.T) {
 			}
 			n := rapid.Uint64Range(base, top+3*windowBits).Draw(t, "counter")
 			want := !seen[n] && (n > top || top-n < windowBits)
-			if got := w.fresh(n); got != want {
+			if got := w.isFresh(n); got != want {
 				t.Fatalf("fresh(%d) = %v with top %d, want %v", n, got, top, want)
 			}
 			if want {
@@ -310,7 +310,7 @@ func TestLoadKeyRejectsUnsafeOrInvalidFiles(t *testing.T) {
 
 func BenchmarkSealOpen1400(bm *testing.B) {
 	a, b := newGuard(bm, 1, 7, "c"), newGuard(bm, 2, 7, "c")
-	shake(bm, a, b)
+	runHandshake(bm, a, b)
 	body := make([]byte, 1400)
 	buf, plain := make([]byte, 0, 2000), make([]byte, 0, 2000)
 	bm.SetBytes(1400)
@@ -329,13 +329,13 @@ func BenchmarkSealOpen1400(bm *testing.B) {
 // sent before that restart, even though node 2's boot ID and key have not changed.
 func TestRestartedReceiverRejectsEarlierPackets(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
-	shake(t, a, b)
+	runHandshake(t, a, b)
 	var recorded [][]byte
 	for range 20 {
 		recorded = append(recorded, seal(t, b, 0, "before"))
 	}
 	a2 := newGuard(t, 1, 7, "c")
-	shake(t, a2, b)
+	runHandshake(t, a2, b)
 	for i, p := range recorded {
 		_, err := open(a2, p)
 		if err == nil {

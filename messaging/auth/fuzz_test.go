@@ -12,11 +12,11 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// A drawer is a deterministic replacement for the random source. It makes a fuzz input
+// A countingReader is a deterministic replacement for the random source. It makes a fuzz input
 // behave the same in every fuzzing process.
-type drawer byte
+type countingReader byte
 
-func (d *drawer) Read(b []byte) (int, error) {
+func (d *countingReader) Read(b []byte) (int, error) {
 	for i := range b {
 		*d++
 		b[i] = byte(*d)
@@ -28,7 +28,7 @@ func (d *drawer) Read(b []byte) (int, error) {
 // before each input.
 type pair struct {
 	a, b    *Guard
-	draws   drawer
+	draws   countingReader
 	peer    peer
 	proven  session
 	counter uint64
@@ -42,24 +42,24 @@ func newPair(t testing.TB) *pair {
 	}
 	p := &pair{}
 	for id, g := range map[messaging.NodeID]**Guard{1: &p.a, 2: &p.b} {
-		draws := drawer(100 * id)
+		draws := countingReader(100 * id)
 		if *g, err = NewGuard(Config{Self: id, Key: k, Rand: &draws}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	shake(t, p.a, p.b)
+	runHandshake(t, p.a, p.b)
 	p.b.cfg.Rand = &p.draws
-	p.keep()
+	p.saveState()
 	return p
 }
 
-// Method keep saves the state of guard b, so that the back method can restore it.
-func (p *pair) keep() {
+// saveState saves the state of guard b, so that restoreState can restore it.
+func (p *pair) saveState() {
 	p.peer, p.counter = *p.b.peers[1], p.a.counter
 	p.proven = *p.peer.proven
 }
 
-func (p *pair) back() {
+func (p *pair) restoreState() {
 	known, proven := p.peer, p.proven
 	known.proven = &proven
 	p.b.peers = map[messaging.NodeID]*peer{1: &known}
@@ -67,17 +67,17 @@ func (p *pair) back() {
 	clear(p.b.refused)
 }
 
-// untouched reports whether b's sessions are unchanged.
-func (p *pair) untouched() bool {
+// isUnchanged reports whether b's sessions are unchanged.
+func (p *pair) isUnchanged() bool {
 	known := p.b.peers[1]
 	return len(p.b.peers) <= 2 && known.proven.boot == p.proven.boot && known.proven.win == p.proven.win && known.unproven == nil
 }
 
-// Method forges passes a forged packet to guard b. It checks that b rejects the
+// checkForgedPacket passes a forged packet to guard b. It checks that b rejects the
 // packet, counts the rejection, and changes nothing else.
-func (p *pair) forges(t testing.TB, packet []byte) {
+func (p *pair) checkForgedPacket(t testing.TB, packet []byte) {
 	t.Helper()
-	p.back()
+	p.restoreState()
 	o, err := open(p.b, packet)
 	if err == nil {
 		t.Fatalf("taken: %+v", o)
@@ -86,14 +86,14 @@ func (p *pair) forges(t testing.TB, packet []byte) {
 	if !errors.As(err, &r) || p.b.refused[r.Reason] != 1 {
 		t.Fatalf("not counted: %v", err)
 	}
-	if !p.untouched() {
+	if !p.isUnchanged() {
 		t.Fatal("a forged packet changed the session state")
 	}
 }
 
-// genuine returns packets that guard b has already accepted. Passing them to b again is a
+// acceptedPackets returns packets that guard b has already accepted. Passing them to b again is a
 // replay.
-func (p *pair) genuine(t testing.TB) [][]byte {
+func (p *pair) acceptedPackets(t testing.TB) [][]byte {
 	t.Helper()
 	out := [][]byte{seal(t, p.a, 0, "body"), helloOf(t, p.a, 2)}
 	for _, packet := range out {
@@ -101,24 +101,24 @@ func (p *pair) genuine(t testing.TB) [][]byte {
 			t.Fatal(err)
 		}
 	}
-	p.keep()
+	p.saveState()
 	return out
 }
 
 // FuzzOpen checks that only packets from the other guard are accepted.
 func FuzzOpen(f *testing.F) {
 	p := newPair(f)
-	for _, packet := range p.genuine(f) {
+	for _, packet := range p.acceptedPackets(f) {
 		f.Add(packet)
 	}
-	f.Fuzz(func(t *testing.T, packet []byte) { p.forges(t, packet) })
+	f.Fuzz(func(t *testing.T, packet []byte) { p.checkForgedPacket(t, packet) })
 }
 
-// Method says sends arbitrary packets from a node that has the key. Each packet must
+// checkSealedPackets sends arbitrary packets from a node that has the key. Each packet must
 // either be rejected or decrypt to its original content. No packet may be accepted twice.
-func (p *pair) says(t testing.TB, data []byte) {
+func (p *pair) checkSealedPackets(t testing.TB, data []byte) {
 	t.Helper()
-	p.back()
+	p.restoreState()
 	for range 8 {
 		if len(data) < 4 {
 			return
@@ -144,7 +144,7 @@ func (p *pair) says(t testing.TB, data []byte) {
 	}
 }
 
-func saidSeeds(p *pair) [][]byte {
+func sealedSeeds(p *pair) [][]byte {
 	hello := append([]byte{byte(Hello), 2, 0, helloLen}, p.peer.echo[:]...)
 	hello = append(append(hello, p.peer.challenge[:]...), p.b.boot[:]...)
 	return [][]byte{hello, {byte(Data), 0, 0, 1, 'x', byte(Token), 2, 200, 0}, append(bytes.Clone(hello), hello...)}
@@ -153,10 +153,10 @@ func saidSeeds(p *pair) [][]byte {
 // FuzzSealed fuzzes the kinds, counters and hellos of correctly sealed packets.
 func FuzzSealed(f *testing.F) {
 	p := newPair(f)
-	for _, s := range saidSeeds(p) {
+	for _, s := range sealedSeeds(p) {
 		f.Add(s)
 	}
-	f.Fuzz(func(t *testing.T, data []byte) { p.says(t, data) })
+	f.Fuzz(func(t *testing.T, data []byte) { p.checkSealedPackets(t, data) })
 }
 
 // FuzzKey derives keys from arbitrary file contents. Whether a key file is valid must

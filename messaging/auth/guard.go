@@ -80,7 +80,7 @@ type Guard struct {
 	sealMu  sync.Mutex
 	counter uint64      // guarded by sealMu
 	sealer  cipher.AEAD // guarded by sealMu
-	sends   Key         // guarded by sealMu; the key that sealer is derived from
+	sendKey Key         // guarded by sealMu; the key that sealer is derived from
 
 	mu      sync.Mutex
 	keys    []Key                      // guarded by mu; the keys accepted from peers (see rotate.go)
@@ -94,8 +94,8 @@ type peer struct {
 	unproven  *session // the session of the latest hello with an unverified boot ID
 	challenge [challengeLen]byte
 	echo      [challengeLen]byte // the latest challenge received from the peer
-	derived   int                // keys derived in this second
-	second    time.Duration      // when this second began
+	derived   int                // number of keys derived in the current one-second window
+	second    time.Duration      // start of the current one-second window
 }
 
 // A session is the receiver's state for one run (boot) of one sender's daemon.
@@ -104,10 +104,10 @@ type session struct {
 	win   window
 	slots [maxKeys]slot
 	epoch uint32
-	// Field speaks holds the protocol versions listed in the session's latest hello.
-	// The foreign field is set if this node supports none of them.
-	speaks  protocol.Range
-	foreign bool
+	// versions holds the protocol versions listed in the session's latest hello. The
+	// incompatible flag is set if this node supports none of them.
+	versions     protocol.Range
+	incompatible bool
 }
 
 // A slot holds the ciphers derived from one cluster key for one session.
@@ -116,9 +116,9 @@ type slot struct {
 	aeads   [2]cipher.AEAD // for the current and the next epoch
 }
 
-// Method slot returns the session's ciphers for a cluster key. A new key reuses the
+// slotFor returns the session's ciphers for a cluster key. A new key reuses the
 // slot of a key that is no longer accepted.
-func (s *session) slot(cluster uint64, keys []Key) *slot {
+func (s *session) slotFor(cluster uint64, keys []Key) *slot {
 	var free *slot
 	for i := range s.slots {
 		t := &s.slots[i]
@@ -168,7 +168,10 @@ const (
 )
 
 // Reasons lists all reasons, for metrics.
-var Reasons = []Reason{Malformed, BadVersion, OtherCluster, NotForUs, OwnPacket, OwnID, UnknownNode, WrongLink, Replay, BadSeal, UnknownBoot, NoProtocol, RateLimited}
+var Reasons = []Reason{
+	Malformed, BadVersion, OtherCluster, NotForUs, OwnPacket, OwnID, UnknownNode, WrongLink, Replay,
+	BadSeal, UnknownBoot, NoProtocol, RateLimited,
+}
 
 // NewGuard creates a Guard with a random boot ID.
 func NewGuard(cfg Config) (*Guard, error) {
@@ -180,7 +183,7 @@ func NewGuard(cfg Config) (*Guard, error) {
 	}
 	sends, accepts := cfg.Key.clone(), cfg.Key.clone()
 	cfg.Key = Key{} // keep only the clones, which are wiped when no longer used
-	g := &Guard{cfg: cfg, sends: sends, keys: []Key{accepts}, peers: map[messaging.NodeID]*peer{}, refused: map[Reason]uint64{}}
+	g := &Guard{cfg: cfg, sendKey: sends, keys: []Key{accepts}, peers: map[messaging.NodeID]*peer{}, refused: map[Reason]uint64{}}
 	if _, err := io.ReadFull(cfg.Rand, g.boot[:]); err != nil {
 		return nil, fmt.Errorf("auth: generate a boot ID: %w", err)
 	}
@@ -191,12 +194,12 @@ func NewGuard(cfg Config) (*Guard, error) {
 func (g *Guard) Boot() BootID { return g.boot }
 
 func (g *Guard) nextEpochLocked(epoch uint32) (err error) {
-	g.sealer, err = newAEAD(g.sends, g.cfg.Self, g.boot, epoch)
+	g.sealer, err = newAEAD(g.sendKey, g.cfg.Self, g.boot, epoch)
 	return err
 }
 
 func newAEAD(k Key, from messaging.NodeID, boot BootID, epoch uint32) (cipher.AEAD, error) {
-	key, err := k.session(from, boot, epoch)
+	key, err := k.deriveSessionKey(from, boot, epoch)
 	if err != nil {
 		return nil, fmt.Errorf("auth: derive a key: %w", err)
 	}
@@ -222,7 +225,7 @@ func (g *Guard) Seal(dst []byte, kind Kind, to messaging.NodeID, plain []byte) (
 	at := len(dst)
 	dst = binary.LittleEndian.AppendUint16(dst, magic)
 	dst = append(dst, version, byte(kind))
-	dst = binary.LittleEndian.AppendUint64(dst, g.sends.cluster)
+	dst = binary.LittleEndian.AppendUint64(dst, g.sendKey.cluster)
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(g.cfg.Self))
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(to))
 	dst = binary.LittleEndian.AppendUint64(dst, g.counter)
@@ -286,7 +289,7 @@ func (g *Guard) Open(dst []byte, now time.Duration, src netip.Addr, packet []byt
 	if reason != "" {
 		return Opened{Reply: reason == UnknownBoot}, g.refuseLocked(reason, h.from)
 	}
-	if !s.win.fresh(h.counter) {
+	if !s.win.isFresh(h.counter) {
 		return Opened{}, g.refuseLocked(Replay, h.from)
 	}
 	plain, reason := g.unseal(dst, p, s, h, packet, now)
@@ -300,11 +303,11 @@ func (g *Guard) Open(dst []byte, now time.Duration, src netip.Addr, packet []byt
 			return Opened{}, g.refuseLocked(Malformed, h.from)
 		}
 		hi := parseHello(plain)
-		out.Believed = hi.believes == g.boot
-		out.NewBoot, out.Reply = g.helloLocked(p, s, hi)
+		out.Believed = hi.verifiedBoot == g.boot
+		out.NewBoot, out.Reply = g.handleHelloLocked(p, s, hi)
 	}
 	out.Proven = s == p.proven
-	if out.Proven && s.foreign {
+	if out.Proven && s.incompatible {
 		return Opened{Reply: out.Reply}, g.refuseLocked(NoProtocol, h.from)
 	}
 	return out, nil
@@ -378,7 +381,7 @@ func (g *Guard) sessionLocked(p *peer, h header) (*session, Reason) {
 }
 
 func (g *Guard) unseal(dst []byte, p *peer, s *session, h header, packet []byte, now time.Duration) ([]byte, Reason) {
-	aead, reason := g.aead(p, s, h, now)
+	aead, reason := g.cipherFor(p, s, h, now)
 	if reason != "" {
 		return nil, reason
 	}
@@ -396,11 +399,11 @@ func (g *Guard) unseal(dst []byte, p *peer, s *session, h header, packet []byte,
 	return plain[len(dst):], ""
 }
 
-// aead returns the cipher for the packet's key epoch, which is the upper half of the
+// cipherFor returns the cipher for the packet's key epoch, which is the upper half of the
 // packet counter. In a new session, any epoch is allowed. Afterwards, only the current
 // epoch and the next one are. Key derivation is rate limited, because forged packets can
 // trigger it.
-func (g *Guard) aead(p *peer, s *session, h header, now time.Duration) (cipher.AEAD, Reason) {
+func (g *Guard) cipherFor(p *peer, s *session, h header, now time.Duration) (cipher.AEAD, Reason) {
 	epoch := uint32(h.counter >> 32)
 	if s.win.top == 0 { // no packet of this session has been opened yet
 		s.epoch = epoch
@@ -409,7 +412,7 @@ func (g *Guard) aead(p *peer, s *session, h header, now time.Duration) (cipher.A
 	if i > 1 {
 		return nil, Replay
 	}
-	t := s.slot(h.cluster, g.keys)
+	t := s.slotFor(h.cluster, g.keys)
 	if t == nil {
 		return nil, OtherCluster
 	}

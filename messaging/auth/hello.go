@@ -14,13 +14,13 @@ import (
 
 // Layout of a hello's plaintext:
 //
-//	0 challenge [16] · 16 answer [16] · 32 believes [16] · 48 oldest u8 · 49 newest u8
+//	0 challenge [16] · 16 answer [16] · 32 verified boot [16] · 48 oldest u8 · 49 newest u8
 //
 // A newer node may append fields, which are ignored.
 const (
-	challengeLen = 16
-	speaksAt     = 2*challengeLen + BootLen
-	helloLen     = speaksAt + 2
+	challengeLen   = 16
+	versionsOffset = 2*challengeLen + BootLen
+	helloLen       = versionsOffset + 2
 )
 
 // A hello is a handshake message. It always carries the sender's challenge and supported
@@ -30,15 +30,15 @@ const (
 // latest challenge, and the receiver's verified boot ID.
 type hello struct {
 	challenge, answer [challengeLen]byte
-	believes          BootID
+	verifiedBoot      BootID
 	speaks            protocol.Range
 }
 
 func parseHello(b []byte) (h hello) {
 	copy(h.challenge[:], b)
 	copy(h.answer[:], b[challengeLen:])
-	copy(h.believes[:], b[2*challengeLen:])
-	h.speaks = protocol.Range{Oldest: protocol.Version(b[speaksAt]), Newest: protocol.Version(b[speaksAt+1])}
+	copy(h.verifiedBoot[:], b[2*challengeLen:])
+	h.speaks = protocol.Range{Oldest: protocol.Version(b[versionsOffset]), Newest: protocol.Version(b[versionsOffset+1])}
 	return h
 }
 
@@ -47,7 +47,7 @@ func parseHello(b []byte) (h hello) {
 // not known yet.
 func (g *Guard) Hello(dst []byte, to messaging.NodeID) ([]byte, error) {
 	var plain [helloLen]byte
-	plain[speaksAt], plain[speaksAt+1] = byte(g.cfg.Speaks.Oldest), byte(g.cfg.Speaks.Newest)
+	plain[versionsOffset], plain[versionsOffset+1] = byte(g.cfg.Speaks.Oldest), byte(g.cfg.Speaks.Newest)
 	if to != 0 {
 		g.mu.Lock()
 		p, reason := g.peerLocked(to)
@@ -83,22 +83,22 @@ func (g *Guard) Speaks(id messaging.NodeID) protocol.Range {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if p := g.peers[id]; p != nil && p.proven != nil {
-		return p.proven.speaks
+		return p.proven.versions
 	}
 	return protocol.Range{}
 }
 
-// helloLocked processes an authenticated hello. If the hello has the correct answer to our
+// handleHelloLocked processes an authenticated hello. If the hello has the correct answer to our
 // challenge, the sender's boot ID is verified, and its previous boot ID is permanently
 // rejected. A new challenge is then generated, so that a replay of the answer is useless.
 //
 // This node must reply as long as the sender has not verified our boot ID. It must reply
 // once more to confirm that it has verified the sender's boot ID. The whole handshake
 // takes four hellos.
-func (g *Guard) helloLocked(p *peer, s *session, h hello) (newBoot, reply bool) {
+func (g *Guard) handleHelloLocked(p *peer, s *session, h hello) (newBoot, reply bool) {
 	p.echo = h.challenge
-	s.speaks, s.foreign = h.speaks, !h.speaks.And(g.cfg.Speaks).Valid()
-	reply = h.believes != g.boot
+	s.versions, s.incompatible = h.speaks, !h.speaks.And(g.cfg.Speaks).Valid()
+	reply = h.verifiedBoot != g.boot
 	if subtle.ConstantTimeCompare(h.answer[:], p.challenge[:]) != 1 {
 		if s != p.proven {
 			p.unproven = s
@@ -109,10 +109,12 @@ func (g *Guard) helloLocked(p *peer, s *session, h hello) (newBoot, reply bool) 
 	if _, err := io.ReadFull(g.cfg.Rand, p.challenge[:]); err != nil {
 		return false, reply
 	}
-	if newBoot = s != p.proven; newBoot {
-		// Reject all packets that the peer sent before it answered the challenge. They may
-		// have been captured before this node started, and replayed now.
-		s.win.close()
+	newBoot = s != p.proven
+	if newBoot {
+		// Reject all packets that the peer sent before it answered the challenge. An
+		// attacker may have captured them before this node started, and could replay them
+		// now.
+		s.win.rejectEarlier()
 	}
 	p.proven, p.unproven = s, nil
 	return newBoot, reply || newBoot

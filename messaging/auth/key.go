@@ -55,7 +55,8 @@ func LoadKey(path, clusterName string) (Key, error) {
 		return Key{}, fmt.Errorf("%w: %s is not a regular file", ErrKey, path)
 	}
 	if m := st.Mode().Perm(); m != 0o400 && m != 0o600 {
-		return Key{}, fmt.Errorf("%w: %s has mode %04o: others must not read it; run chmod 0400 %s", ErrKey, path, m, path)
+		return Key{}, fmt.Errorf("%w: %s has mode %04o, but other users must not be able to read it; run chmod 0400 %s",
+			ErrKey, path, m, path)
 	}
 	if sys, ok := st.Sys().(*syscall.Stat_t); ok && sys.Uid != 0 && int(sys.Uid) != os.Geteuid() {
 		return Key{}, fmt.Errorf("%w: %s belongs to uid %d: it must belong to root; run chown root %s", ErrKey, path, sys.Uid, path)
@@ -76,7 +77,8 @@ func LoadKey(path, clusterName string) (Key, error) {
 // two clusters that accidentally share a key file still reject each other's packets.
 func NewKey(secret []byte, clusterName string) (Key, error) {
 	if len(secret) < MinKey || len(secret) > MaxKey {
-		return Key{}, fmt.Errorf("%w: it has %d bytes, %d to %d are needed; create a key with corosync-keygen", ErrKey, len(secret), MinKey, MaxKey)
+		return Key{}, fmt.Errorf("%w: the key has %d bytes, but must have %d to %d; create a key with corosync-keygen",
+			ErrKey, len(secret), MinKey, MaxKey)
 	}
 	root, err := hkdf.Extract(sha256.New, secret, []byte("quorate ring 1|"+clusterName))
 	if err != nil {
@@ -95,9 +97,9 @@ func (k Key) ID() uint64 { return k.cluster }
 
 func (k Key) clone() Key { return Key{root: bytes.Clone(k.root), cluster: k.cluster} }
 
-// session derives the AES key for one sender, one boot ID and one epoch of the packet
+// deriveSessionKey derives the AES key for one sender, one boot ID and one epoch of the packet
 // counter.
-func (k Key) session(from messaging.NodeID, boot BootID, epoch uint32) ([]byte, error) {
+func (k Key) deriveSessionKey(from messaging.NodeID, boot BootID, epoch uint32) ([]byte, error) {
 	info := make([]byte, 0, 32+BootLen)
 	info = append(info, "packet"...)
 	info = binary.LittleEndian.AppendUint32(info, uint32(from))

@@ -17,7 +17,7 @@ const maxKeys = 2
 // [Guard.Switch].
 func (g *Guard) Stage(k Key) {
 	g.sealMu.Lock()
-	present := g.sends.cluster
+	present := g.sendKey.cluster
 	g.sealMu.Unlock()
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -32,7 +32,7 @@ func (g *Guard) Stage(k Key) {
 func (g *Guard) Switch(k Key) error {
 	g.sealMu.Lock()
 	defer g.sealMu.Unlock()
-	if g.sends.cluster == k.cluster {
+	if g.sendKey.cluster == k.cluster {
 		return nil
 	}
 	// The counter is not reset, so the receivers' replay windows cover both keys.
@@ -41,8 +41,8 @@ func (g *Guard) Switch(k Key) error {
 	if err != nil {
 		return err
 	}
-	clear(g.sends.root)
-	g.sealer, g.sends = sealer, k
+	clear(g.sendKey.root)
+	g.sealer, g.sendKey = sealer, k
 	return nil
 }
 
@@ -50,7 +50,7 @@ func (g *Guard) Switch(k Key) error {
 // from memory.
 func (g *Guard) Retire() {
 	g.sealMu.Lock()
-	present := g.sends.cluster
+	present := g.sendKey.cluster
 	g.sealMu.Unlock()
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -22,7 +22,7 @@ func keyOf(t testing.TB, fill byte) Key {
 
 func TestKeyRotationRejectsNoPackets(t *testing.T) {
 	a, b := newGuard(t, 1, 1, "c"), newGuard(t, 2, 1, "c")
-	shake(t, a, b)
+	runHandshake(t, a, b)
 	next := keyOf(t, 2)
 	both := func(when string) {
 		t.Helper()
@@ -71,7 +71,7 @@ func TestKeyRotationRejectsNoPackets(t *testing.T) {
 
 func TestRetireDiscardsAnUnusedStagedKey(t *testing.T) {
 	a, b := newGuard(t, 1, 1, "c"), newGuard(t, 2, 1, "c")
-	shake(t, a, b)
+	runHandshake(t, a, b)
 	b.Stage(keyOf(t, 2))
 	b.Stage(keyOf(t, 3)) // another attempt
 	if b.Accepts() != 2 {

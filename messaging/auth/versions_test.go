@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// speaking creates a guard that supports the given protocol versions.
-func speaking(t testing.TB, id messaging.NodeID, oldest, newest protocol.Version) *Guard {
+// newGuardWithVersions creates a guard that supports the given protocol versions.
+func newGuardWithVersions(t testing.TB, id messaging.NodeID, oldest, newest protocol.Version) *Guard {
 	t.Helper()
 	g, err := NewGuard(Config{Self: id, Key: keyOf(t, 7), Rand: rand.Reader, Speaks: protocol.Range{Oldest: oldest, Newest: newest}})
 	if err != nil {
@@ -21,10 +21,10 @@ func speaking(t testing.TB, id messaging.NodeID, oldest, newest protocol.Version
 	return g
 }
 
-// meet runs the handshake between two nodes, and appends the given extra bytes to each
-// hello. It returns how many hellos were sent. It also returns the errors, if any, from
-// opening the last two hellos.
-func meet(t testing.TB, a, b *Guard, more string) (hellos int, last [2]error) {
+// runHandshakeWithExtra runs the handshake between two nodes, and appends the given extra
+// bytes to each hello. It returns how many hellos were sent. It also returns the errors,
+// if any, from opening the last two hellos.
+func runHandshakeWithExtra(t testing.TB, a, b *Guard, more string) (hellos int, last [2]error) {
 	t.Helper()
 	for from, to := a, b; ; from, to = to, from {
 		if hellos++; hellos > 20 {
@@ -54,7 +54,7 @@ func meet(t testing.TB, a, b *Guard, more string) (hellos int, last [2]error) {
 
 func TestHelloAllowsTrailingFields(t *testing.T) {
 	a, b := newGuard(t, 1, 7, "c"), newGuard(t, 2, 7, "c")
-	if n, last := meet(t, a, b, "fields of a later release"); n != 4 || last != [2]error{} {
+	if n, last := runHandshakeWithExtra(t, a, b, "fields of a later release"); n != 4 || last != [2]error{} {
 		t.Errorf("%d hellos, the last: %v", n, last)
 	}
 	for _, pair := range [][2]*Guard{{a, b}, {b, a}} {
@@ -74,8 +74,8 @@ func TestHelloAllowsTrailingFields(t *testing.T) {
 // nodes then know why they are incompatible, and reject each other's packets until one of
 // them is upgraded.
 func TestNodesWithoutCommonVersionRejectEachOther(t *testing.T) {
-	a, b := speaking(t, 1, 1, 2), speaking(t, 2, 3, 4)
-	_, last := meet(t, a, b, "")
+	a, b := newGuardWithVersions(t, 1, 1, 2), newGuardWithVersions(t, 2, 3, 4)
+	_, last := runHandshakeWithExtra(t, a, b, "")
 	for _, err := range last {
 		wantReason(t, err, NoProtocol)
 	}
@@ -86,8 +86,8 @@ func TestNodesWithoutCommonVersionRejectEachOther(t *testing.T) {
 		_, err := open(pair[1], seal(t, pair[0], 0, "text"))
 		wantReason(t, err, NoProtocol)
 	}
-	upgraded := speaking(t, 1, 2, 3)
-	if n := shake(t, upgraded, b); n != 4 {
+	upgraded := newGuardWithVersions(t, 1, 2, 3)
+	if n := runHandshake(t, upgraded, b); n != 4 {
 		t.Errorf("%d hellos after the upgrade", n)
 	}
 	if o, err := open(b, seal(t, upgraded, 0, "text")); err != nil || !o.Proven {

@@ -13,15 +13,15 @@ const windowWords = windowBits/64 + 1
 // Counters start at 1.
 type window struct {
 	top   uint64
-	floor uint64 // counters up to here are rejected
+	floor uint64 // packets with this counter or a lower one are rejected
 	bits  [windowWords]uint64
 }
 
-// close rejects all counters up to the highest one seen so far.
-func (w *window) close() { w.floor = w.top }
+// rejectEarlier rejects all counters up to the highest one seen so far.
+func (w *window) rejectEarlier() { w.floor = w.top }
 
-// fresh reports whether counter n was not seen and is not too old.
-func (w *window) fresh(n uint64) bool {
+// isFresh reports whether packet counter n is new and recent enough for the replay window.
+func (w *window) isFresh(n uint64) bool {
 	switch {
 	case n == 0 || n <= w.floor:
 		return false
@@ -33,7 +33,7 @@ func (w *window) fresh(n uint64) bool {
 	return w.bits[n/64%windowWords]&(1<<(n%64)) == 0
 }
 
-// mark records n as seen. n must be fresh.
+// mark records packet counter n as seen. The caller must have checked n with isFresh.
 func (w *window) mark(n uint64) {
 	if n > w.top {
 		from, to := w.top/64, n/64

@@ -165,7 +165,7 @@ func (w *cmapWatch) run(ctx context.Context, b *Bus, stream grpc.ServerStreaming
 	for {
 		r, err := stream.Recv()
 		if err != nil {
-			w.err = closedBy(b.err(err))
+			w.err = closeError(b.err(err))
 			return
 		}
 		var out []messaging.CmapChange
@@ -232,7 +232,7 @@ func (w *watch) run(b *Bus, stream grpc.ServerStreamingClient[pb.WatchQuorumResp
 	for {
 		r, err := stream.Recv()
 		if err != nil {
-			w.err = closedBy(b.err(err))
+			w.err = closeError(b.err(err))
 			return
 		}
 		select {

@@ -63,18 +63,18 @@ func dial(t testing.TB, path string) *client.Bus {
 	return b
 }
 
-func TestBusConformanceOverDirectStreams(t *testing.T) { conform(t, dial) }
+func TestBusConformanceOverDirectStreams(t *testing.T) { runConformance(t, dial) }
 
 func TestBusConformanceWithMemoryReuse(t *testing.T) {
-	conform(t, func(t testing.TB, path string) *client.Bus {
+	runConformance(t, func(t testing.TB, path string) *client.Bus {
 		b := dial(t, path)
 		b.ReuseMemory()
 		return b
 	})
 }
 
-// A message of any size must stay intact until the next call to Next, however far the
-// client has read ahead.
+// A message of any size must stay intact until the next call to Next, no matter how many
+// later messages the client has already received.
 func TestBufferReuseDoesNotCorruptMessages(t *testing.T) {
 	_, path := serveOne(t)
 	b := dial(t, path)
@@ -110,7 +110,7 @@ func TestBufferReuseDoesNotCorruptMessages(t *testing.T) {
 }
 
 func TestBusConformanceOverGRPC(t *testing.T) {
-	conform(t, func(t testing.TB, path string) *client.Bus {
+	runConformance(t, func(t testing.TB, path string) *client.Bus {
 		conn, err := ipc.Dial(path)
 		if err != nil {
 			t.Fatal(err)
@@ -121,7 +121,7 @@ func TestBusConformanceOverGRPC(t *testing.T) {
 	})
 }
 
-func conform(t *testing.T, dial func(testing.TB, string) *client.Bus) {
+func runConformance(t *testing.T, dial func(testing.TB, string) *client.Bus) {
 	l := conformance.NewLab(t, 2)
 	l.StartAll()
 	t.Cleanup(l.StopAll)

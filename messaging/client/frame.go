@@ -15,27 +15,27 @@ import (
 // freed when all references are released.
 type frame struct {
 	ipc.Memory
-	users atomic.Int32
+	refs atomic.Int32
 }
 
-// The lent type is a batch of events whose bodies are stored in a frame's buffer.
-type lent struct {
+// borrowedEvents is a batch of events whose bodies are stored in a reference-counted buffer.
+type borrowedEvents struct {
 	*wire.Deliveries
 	*frame
 }
 
-var _ ipc.Lender = lent{}
+var _ ipc.Lender = borrowedEvents{}
 
 // newFrame returns a frame with a reference count of 1.
 func newFrame() *frame {
 	f := &frame{}
-	f.users.Store(1)
+	f.refs.Store(1)
 	return f
 }
 
-// done releases one reference. It does nothing if f is nil.
-func (f *frame) done() {
-	if f != nil && f.users.Add(-1) == 0 {
+// release releases one reference. It does nothing if f is nil.
+func (f *frame) release() {
+	if f != nil && f.refs.Add(-1) == 0 {
 		f.Free()
 	}
 }

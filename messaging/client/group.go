@@ -18,9 +18,9 @@ import (
 	pb "github.com/quorate/quorate/proto/messaging/v1"
 )
 
-// eventsAhead limits how many events are read ahead of the caller. Further events wait
+// maxReadAhead limits how many events are read ahead of the caller. Further events wait
 // in the daemon, which disconnects a reader that falls too far behind.
-const eventsAhead = 256
+const maxReadAhead = 256
 
 type joinStream = grpc.BidiStreamingClient[pb.JoinRequest, pb.JoinResponse]
 
@@ -60,12 +60,20 @@ type request struct {
 func (b *Bus) Join(ctx context.Context, name string) (messaging.Group, error) {
 	sctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, cancel) // ctx applies only until the first response
-	g := &group{bus: b, cancel: cancel, out: make(chan request), sending: make(chan struct{}, 1), events: make(chan event, eventsAhead), ended: make(chan struct{}), reuse: b.reuse}
+	g := &group{
+		bus:     b,
+		cancel:  cancel,
+		out:     make(chan request),
+		sending: make(chan struct{}, 1),
+		events:  make(chan event, maxReadAhead),
+		ended:   make(chan struct{}),
+		reuse:   b.reuse,
+	}
 	err := g.open(sctx, name)
 	if err == nil && !stop() {
 		err = ctx.Err()
 	}
-	if err == nil && !b.remember(g) {
+	if err == nil && !b.addGroup(g) {
 		err = messaging.ErrClosed
 	}
 	if err != nil {
@@ -100,7 +108,7 @@ func (g *group) open(ctx context.Context, name string) (err error) {
 	return nil
 }
 
-func (b *Bus) remember(g *group) bool {
+func (b *Bus) addGroup(g *group) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.closed {
@@ -109,7 +117,7 @@ func (b *Bus) remember(g *group) bool {
 	return !b.closed
 }
 
-func (b *Bus) forget(g *group) {
+func (b *Bus) removeGroup(g *group) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.groups, g)
@@ -118,18 +126,19 @@ func (b *Bus) forget(g *group) {
 // receive queues events for the caller and reassembles large messages.
 func (g *group) receive() {
 	defer g.cancel()
-	defer g.bus.forget(g)
+	defer g.bus.removeGroup(g)
 	defer close(g.ended)
 	var parts []byte
 	var ds wire.Deliveries
 	var f *frame // nil unless buffers are reused
 	for {
-		if f.done(); g.reuse {
+		f.release()
+		if g.reuse {
 			f = newFrame()
 		}
 		var err error
-		if ds, err = g.deliveries(ds, f); err != nil {
-			g.err = closedBy(g.bus.err(err))
+		if ds, err = g.receiveBatch(ds, f); err != nil {
+			g.err = closeError(g.bus.err(err))
 			return
 		}
 		for i := range ds {
@@ -151,7 +160,7 @@ func (g *group) receive() {
 				parts = nil
 				out.Event = &messaging.Message{From: d.From, Body: d.Body, Transitional: d.Transitional}
 				if whole && f != nil {
-					f.users.Add(1)
+					f.refs.Add(1)
 					out.frame = f
 				}
 			}
@@ -166,24 +175,25 @@ func (g *group) receive() {
 	}
 }
 
-// Method deliveries receives a batch of events. The caller passes the previous batch,
+// receiveBatch receives a batch of events. The caller passes the previous batch,
 // so that its storage can be reused. If f is not nil, the message bodies are stored in f's
 // buffer.
-func (g *group) deliveries(last wire.Deliveries, f *frame) (wire.Deliveries, error) {
+func (g *group) receiveBatch(last wire.Deliveries, f *frame) (wire.Deliveries, error) {
 	if g.direct == nil {
 		r, err := g.stream.Recv()
 		return wire.FromProto(r), err
 	}
 	var into ipc.Framed = &last
 	if f != nil {
-		into = lent{&last, f}
+		into = borrowedEvents{&last, f}
 	}
 	err := g.direct.RecvMsg(into)
 	return last, err
 }
 
-// closedBy returns the error for a group or watch that ended because of err.
-func closedBy(err error) error {
+// closeError converts the stream error that ended a group or watch into the error for the
+// caller.
+func closeError(err error) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return messaging.ErrClosed
 	}
@@ -209,7 +219,8 @@ func (g *group) send() {
 				if err := g.stream.Send(&pb.JoinRequest{Step: &pb.JoinRequest_Multicast{Multicast: &pb.Multicast{Body: req.Body, More: req.More}}}); err != nil {
 					return // the receiving goroutine reports the error
 				}
-				if body = rest; len(body) == 0 {
+				body = rest
+				if len(body) == 0 {
 					break
 				}
 			}
@@ -240,7 +251,8 @@ func (g *group) sendDirect(ctx context.Context, body []byte) error {
 			<-g.ended // the receiving goroutine sets the error
 			return g.err
 		}
-		if body = rest; err != nil || len(body) == 0 {
+		body = rest
+		if err != nil || len(body) == 0 {
 			return err
 		}
 		ctx = g.direct.Context()
@@ -256,17 +268,17 @@ func (g *group) Multicast(ctx context.Context, body []byte) error {
 		return fmt.Errorf("%w: %d bytes", messaging.ErrTooBig, len(body))
 	}
 	if g.direct == nil {
-		return g.hand(ctx, request{body: bytes.Clone(body)})
+		return g.enqueue(ctx, request{body: bytes.Clone(body)})
 	}
-	if err := g.over(); err != nil {
+	if err := g.endError(); err != nil {
 		return err
 	}
 	return g.sendDirect(ctx, body)
 }
 
-// Method over returns nil while the caller is a member of the group. Afterwards, it
+// endError returns nil while the caller is a member of the group. Afterwards, it
 // returns the reason why the membership ended.
-func (g *group) over() error {
+func (g *group) endError() error {
 	select {
 	case <-g.ended:
 		return g.err
@@ -275,8 +287,8 @@ func (g *group) over() error {
 	}
 }
 
-func (g *group) hand(ctx context.Context, r request) error {
-	if err := g.over(); err != nil { // the sending goroutine may not have noticed the end yet
+func (g *group) enqueue(ctx context.Context, r request) error {
+	if err := g.endError(); err != nil { // the sending goroutine may not have noticed the end yet
 		return err
 	}
 	select {
@@ -291,22 +303,22 @@ func (g *group) hand(ctx context.Context, r request) error {
 
 // Next waits for the next event.
 func (g *group) Next(ctx context.Context) (messaging.Event, error) {
-	g.read.done()
+	g.read.release()
 	g.read = nil
 	select {
 	case ev := <-g.events:
-		return g.give(ev), nil
+		return g.takeEvent(ev), nil
 	default:
 	}
 	select {
 	case ev := <-g.events:
-		return g.give(ev), nil
+		return g.takeEvent(ev), nil
 	case <-g.ended:
 		// The membership has ended. Return any events that are still queued before
 		// reporting that.
 		select {
 		case ev := <-g.events:
-			return g.give(ev), nil
+			return g.takeEvent(ev), nil
 		default:
 			return nil, g.err
 		}
@@ -315,9 +327,9 @@ func (g *group) Next(ctx context.Context) (messaging.Event, error) {
 	}
 }
 
-// give returns an event to the caller, and keeps the event's buffer valid until the next
-// call to Next.
-func (g *group) give(ev event) messaging.Event {
+// takeEvent unwraps a queued event for the caller, and keeps the event's buffer valid until
+// the next call to Next.
+func (g *group) takeEvent(ev event) messaging.Event {
 	g.read = ev.frame
 	return ev.Event
 }
@@ -345,7 +357,7 @@ func (g *group) Leave(ctx context.Context) error {
 // requestLeave tells the daemon that this member is leaving.
 func (g *group) requestLeave(ctx context.Context) error {
 	if g.direct == nil {
-		return g.hand(ctx, request{leave: true})
+		return g.enqueue(ctx, request{leave: true})
 	}
 	err := g.direct.SendContext(ctx, &wire.Request{Leave: true})
 	if errors.Is(err, io.EOF) {

@@ -77,14 +77,14 @@ func (m *Map) setLocked(e messaging.CmapEntry) error {
 	if there {
 		ev = messaging.CmapModified
 	}
-	m.tellLocked(ev, e)
+	m.notifyLocked(ev, e)
 	return nil
 }
 
 func (m *Map) deleteLocked(key string) {
 	if e, ok := m.entries[key]; ok {
 		delete(m.entries, key)
-		m.tellLocked(messaging.CmapDeleted, e)
+		m.notifyLocked(messaging.CmapDeleted, e)
 	}
 }
 

@@ -48,9 +48,9 @@ func (m *Map) Watch(prefix string) (*Watch, error) {
 	return w, nil
 }
 
-// tellLocked queues a change for the watches that match its key. The caller holds m.mu,
+// notifyLocked queues a change for the watches that match its key. The caller holds m.mu,
 // so that all watches see changes in the same order.
-func (m *Map) tellLocked(ev messaging.CmapEvent, e messaging.CmapEntry) {
+func (m *Map) notifyLocked(ev messaging.CmapEvent, e messaging.CmapEntry) {
 	for _, w := range m.watches {
 		if strings.HasPrefix(e.Key, w.prefix) {
 			w.push(messaging.CmapChange{Event: ev, Entry: e})

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func texts(cs []messaging.CmapChange) string {
+func formatChanges(cs []messaging.CmapChange) string {
 	var out []string
 	for _, c := range cs {
 		out = append(out, fmt.Sprintf("%d %s=%s", c.Event, c.Entry.Key, c.Entry.Value))
@@ -43,8 +43,8 @@ func TestWatchReturnsExistingKeysThenChanges(t *testing.T) {
 		}
 		next := func(want string) {
 			t.Helper()
-			if cs, err := w.Next(t.Context()); err != nil || texts(cs) != want {
-				t.Errorf("%s, %v; want %s", texts(cs), err, want)
+			if cs, err := w.Next(t.Context()); err != nil || formatChanges(cs) != want {
+				t.Errorf("%s, %v; want %s", formatChanges(cs), err, want)
 			}
 		}
 		next("1 a.one=1")

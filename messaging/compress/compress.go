@@ -75,7 +75,10 @@ func New(model string, level, threshold int) (*Packer, error) {
 }
 
 // levelsLZ4 lists the compression levels of lz4hc. The first level is the default.
-var levelsLZ4 = []lz4.CompressionLevel{lz4.Level9, lz4.Level1, lz4.Level2, lz4.Level3, lz4.Level4, lz4.Level5, lz4.Level6, lz4.Level7, lz4.Level8, lz4.Level9}
+var levelsLZ4 = []lz4.CompressionLevel{
+	lz4.Level9, lz4.Level1, lz4.Level2, lz4.Level3, lz4.Level4, lz4.Level5, lz4.Level6, lz4.Level7,
+	lz4.Level8, lz4.Level9,
+}
 
 type lz4Blocks interface {
 	CompressBlock(src, dst []byte) (int, error)
@@ -148,9 +151,10 @@ func split(packed []byte) (format byte, size int, data []byte) {
 	return packed[0], int(n), packed[1+used:]
 }
 
-// unzstd returns a decoder that never writes beyond the capacity of its output buffer.
-var unzstd = sync.OnceValues(func() (*zstd.Decoder, error) {
-	return zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxWindow(messaging.MaxMessage), zstd.WithDecoderLowmem(true))
+// zstdDecoder returns a decoder that never writes beyond the capacity of its output buffer.
+var zstdDecoder = sync.OnceValues(func() (*zstd.Decoder, error) {
+	return zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true),
+		zstd.WithDecoderMaxWindow(messaging.MaxMessage), zstd.WithDecoderLowmem(true))
 })
 
 // Unpack decompresses a body.
@@ -163,12 +167,12 @@ func Unpack(packed []byte) ([]byte, error) {
 	var err error
 	switch format {
 	case formatZlib:
-		n, err = unzlib(out, data)
+		n, err = decompressZlib(out, data)
 	case formatLZ4:
 		n, err = lz4.UncompressBlock(data, out)
 	case formatZstd:
 		var d *zstd.Decoder
-		if d, err = unzstd(); err == nil {
+		if d, err = zstdDecoder(); err == nil {
 			var all []byte
 			all, err = d.DecodeAll(data, out[:0])
 			n = len(all)
@@ -185,9 +189,9 @@ func Unpack(packed []byte) ([]byte, error) {
 	return out, nil
 }
 
-// unzlib decompresses zlib data into the buffer out. The result must fill the buffer
+// decompressZlib decompresses zlib data into the buffer out. The result must fill the buffer
 // exactly and have a valid checksum.
-func unzlib(out, data []byte) (int, error) {
+func decompressZlib(out, data []byte) (int, error) {
 	r, err := zlib.NewReader(bytes.NewReader(data))
 	if err != nil {
 		return 0, err

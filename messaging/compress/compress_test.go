@@ -25,7 +25,7 @@ func packer(t testing.TB, model string, level, threshold int) *Packer {
 	return p
 }
 
-func noise(n int) []byte {
+func randomBytes(n int) []byte {
 	r := rand.New(rand.NewPCG(1, 2))
 	b := make([]byte, n)
 	for i := range b {
@@ -55,7 +55,7 @@ func TestCompressionRoundTrip(t *testing.T) {
 func TestIncompressibleBodiesAreLeftUncompressed(t *testing.T) {
 	for _, model := range models {
 		p := packer(t, model, 0, 0)
-		for name, body := range map[string][]byte{"empty": nil, "short": make([]byte, DefaultThreshold-1), "noise": noise(10000)} {
+		for name, body := range map[string][]byte{"empty": nil, "short": make([]byte, DefaultThreshold-1), "noise": randomBytes(10000)} {
 			if got := p.Pack(body); got != nil {
 				t.Errorf("%s: %s: %d bytes became %d", model, name, len(body), len(got))
 			}
@@ -110,10 +110,10 @@ func FuzzUnpack(f *testing.F) {
 	for _, b := range seeds(f) {
 		f.Add(b)
 	}
-	f.Fuzz(func(t *testing.T, b []byte) { unpacks(t, b) })
+	f.Fuzz(func(t *testing.T, b []byte) { checkUnpack(t, b) })
 }
 
-func unpacks(t testing.TB, b []byte) {
+func checkUnpack(t testing.TB, b []byte) {
 	t.Helper()
 	if Size(b) > 1<<20 {
 		return // slow, and covered by the test above

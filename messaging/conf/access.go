@@ -41,7 +41,7 @@ func readAccess(dir string) ([]Principal, error) {
 		if err != nil {
 			return nil, fmt.Errorf("conf: read uidgid sections: %w", err)
 		}
-		more, err := accessOf(path, text)
+		more, err := parseAccess(path, text)
 		if err != nil {
 			return nil, err
 		}
@@ -50,22 +50,22 @@ func readAccess(dir string) ([]Principal, error) {
 	return out, nil
 }
 
-// accessOf parses a file that may contain only uidgid sections.
-func accessOf(file string, text []byte) ([]Principal, error) {
+// parseAccess parses a file that may contain only uidgid sections.
+func parseAccess(file string, text []byte) ([]Principal, error) {
 	root, err := Parse(file, text)
 	if err != nil {
 		return nil, err
 	}
 	b := builder{lines: map[string]int{}, cfg: &Config{File: file}}
 	for _, k := range root.Keys {
-		b.fault(k.Line, "%s: only uidgid sections are allowed in this file", k.Name)
+		b.addError(k.Line, "%s: only uidgid sections are allowed in this file", k.Name)
 	}
 	for _, s := range root.Subs {
 		if s.Name != "uidgid" {
-			b.fault(s.Line, "%s: only uidgid sections are allowed in this file", s.Name)
+			b.addError(s.Line, "%s: only uidgid sections are allowed in this file", s.Name)
 			continue
 		}
-		b.section(s, s.Name, s.Name)
+		b.parseSection(s, s.Name, s.Name)
 	}
 	var all []error
 	for _, e := range b.errs {
@@ -74,13 +74,13 @@ func accessOf(file string, text []byte) ([]Principal, error) {
 	return b.cfg.Access, errors.Join(all...)
 }
 
-// subsystem handles a logger_subsys section.
-func (b *builder) subsystem(s *Section) {
+// parseSubsystem handles a logger_subsys section.
+func (b *builder) parseSubsystem(s *Section) {
 	state := func(name string) Switch {
 		switch v := value(s, name); {
 		case v == "":
 			return Unset
-		case yes(v) || v == "trace":
+		case isYes(v) || v == "trace":
 			return On
 		}
 		return Off

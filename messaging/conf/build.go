@@ -47,7 +47,10 @@ func Read(file string, text []byte) (*Config, error) {
 	}
 	c, err := Build(file, root)
 	if err == nil && form != "" {
-		c.Warnings = append(c.Warnings, Warning{file, 1, "the file was saved " + form + ", which other programs cannot read: save it as UTF-8 with line feeds"})
+		c.Warnings = append(c.Warnings, Warning{
+			file, 1,
+			"the file was saved " + form + ", which other programs cannot read: save it as UTF-8 with line feeds",
+		})
 	}
 	return c, err
 }
@@ -57,13 +60,19 @@ func Build(file string, root *Section) (*Config, error) {
 	b := builder{
 		lines: map[string]int{},
 		cfg: &Config{
-			root: root, File: file, Transport: Knet, LinkMode: "passive", BlockUnlisted: true, NetMTU: DefaultMTU, Compression: Compression{Model: "none"},
-			Interfaces: map[int]Interface{}, SchedRR: true,
+			root:          root,
+			File:          file,
+			Transport:     Knet,
+			LinkMode:      "passive",
+			BlockUnlisted: true,
+			NetMTU:        DefaultMTU,
+			Compression:   Compression{Model: "none"},
+			Interfaces:    map[int]Interface{}, SchedRR: true,
 			Logging: Logging{ToStderr: true, SyslogFacility: FacilityDaemon, Timestamp: "hires", Blackbox: true},
 		},
 	}
-	b.section(root, "", "")
-	b.checkWhole()
+	b.parseSection(root, "", "")
+	b.checkConsistency()
 	if len(b.errs) > 0 {
 		slices.SortStableFunc(b.errs, func(x, y *SyntaxError) int { return cmp.Compare(x.Line, y.Line) })
 		var all []error
@@ -84,9 +93,9 @@ type builder struct {
 	lines   map[string]int // line numbers of keys and sections, by schema path
 }
 
-// Method at returns the line number of a key or section. It tries the given paths in
+// lineOf returns the line number of a key or section. It tries the given paths in
 // order, and returns 1 if the file has none of them.
-func (b *builder) at(paths ...string) int {
+func (b *builder) lineOf(paths ...string) int {
 	for _, p := range paths {
 		if l, ok := b.lines[p]; ok {
 			return l
@@ -95,7 +104,7 @@ func (b *builder) at(paths ...string) int {
 	return 1
 }
 
-func (b *builder) fault(line int, format string, args ...any) {
+func (b *builder) addError(line int, format string, args ...any) {
 	b.errs = append(b.errs, &SyntaxError{b.cfg.File, line, fmt.Sprintf(format, args...)})
 }
 
@@ -103,44 +112,44 @@ func (b *builder) warn(line int, format string, args ...any) {
 	b.cfg.Warnings = append(b.cfg.Warnings, Warning{b.cfg.File, line, fmt.Sprintf(format, args...)})
 }
 
-// Method section interprets one section of the file. The path argument names the
+// parseSection interprets one section of the file. The path argument names the
 // section in the schema, and the prefix argument names it in cmap. The two differ for
 // repeated sections, such as nodes, because cmap numbers them.
-func (b *builder) section(s *Section, path, prefix string) {
+func (b *builder) parseSection(s *Section, path, prefix string) {
 	seen := map[string]string{}
 	for _, k := range s.Keys {
-		b.key(k, path, prefix)
+		b.parseKey(k, path, prefix)
 		seen[k.Name] = k.Value
 	}
 	switch path {
 	case "totem.interface":
-		b.iface(s)
+		b.parseInterface(s)
 	case "nodelist.node":
-		b.node(s)
+		b.parseNode(s)
 	case "logging.logger_subsys":
-		b.subsystem(s)
+		b.parseSubsystem(s)
 	}
 	for _, sub := range s.Subs {
 		subPath := join(path, sub.Name)
 		switch path {
 		case "uidgid", "totem.interface.member":
-			b.fault(sub.Line, "%s: Subsections are not allowed within %s section", subPath, s.Name)
+			b.addError(sub.Line, "%s: Subsections are not allowed within %s section", subPath, s.Name)
 			continue
 		}
-		if miscased(subPath) {
-			b.fault(sub.Line, "unknown section %q%s", subPath, meant(sub.Name, subsections(path)))
-			subPath = strings.ToLower(subPath) // so that it is not reported as missing too
+		if isMiscapitalized(subPath) {
+			b.addError(sub.Line, "unknown section %q%s", subPath, didYouMean(sub.Name, subsections(path)))
+			subPath = strings.ToLower(subPath) // avoid a second error that says the section is missing
 		}
 		if _, ok := b.lines[subPath]; !ok {
 			b.lines[subPath] = sub.Line
 		}
 		if _, ok := schema()[subPath]; !ok && !strings.HasPrefix(subPath, "resources.") {
-			b.warn(sub.Line, "unknown section %q%s is stored and otherwise ignored", subPath, meant(sub.Name, subsections(path)))
+			b.warn(sub.Line, "unknown section %q%s is stored and otherwise ignored", subPath, didYouMean(sub.Name, subsections(path)))
 		}
-		if why := idleSections[subPath]; why != "" {
+		if why := ignoredSections[subPath]; why != "" {
 			b.warn(sub.Line, "section %s has no effect: %s", subPath, why)
 		}
-		b.section(sub, subPath, b.cmapPrefix(sub, subPath, prefix))
+		b.parseSection(sub, subPath, b.cmapPrefix(sub, subPath, prefix))
 	}
 }
 
@@ -194,31 +203,31 @@ func value(s *Section, key string) string {
 	return ""
 }
 
-func (b *builder) key(k Key, path, prefix string) {
+func (b *builder) parseKey(k Key, path, prefix string) {
 	r, known := lookup(path, k.Name)
 	b.lines[join(path, k.Name)] = k.Line
 	typ := "str"
 	switch {
 	case path == "uidgid" && !known:
-		b.fault(k.Line, "uidgid: Only uid and gid are allowed items")
+		b.addError(k.Line, "uidgid: Only uid and gid are allowed items")
 		return
 	case path == "uidgid" && k.Value == "":
-		b.fault(k.Line, "uidgid: %s has no value", k.Name)
+		b.addError(k.Line, "uidgid: %s has no value", k.Name)
 		return
 	case path == "totem.interface.member" && !known:
-		b.fault(k.Line, "Only memberaddr is allowed in member section")
+		b.addError(k.Line, "Only memberaddr is allowed in member section")
 		return
 	case !known:
-		b.warn(k.Line, "unknown key %q%s is stored and otherwise ignored", join(path, k.Name), meant(k.Name, keysOf(path)))
+		b.warn(k.Line, "unknown key %q%s is stored and otherwise ignored", join(path, k.Name), didYouMean(k.Name, keysOf(path)))
 	default:
 		if fault := r.check(join(path, k.Name), k.Value); fault != "" {
-			b.fault(k.Line, "%s", because(fault, slip(k.Value)))
+			b.addError(k.Line, "%s", withHint(fault, typoHint(k.Value)))
 			return
 		}
 		typ = r.typ
-		b.warnOfSlip(k, path)
+		b.warnAboutTypo(k, path)
 	}
-	if why := idleKeys[join(path, k.Name)]; why != "" && !slices.Contains([]string{"", "off", "no", "auto"}, k.Value) {
+	if why := ignoredKeys[join(path, k.Name)]; why != "" && !slices.Contains([]string{"", "off", "no", "auto"}, k.Value) {
 		b.warn(k.Line, "%s has no effect: %s", join(path, k.Name), why)
 	}
 	if path == "uidgid" {
@@ -255,7 +264,7 @@ func (b *builder) assign(k Key, path string) {
 	case "system.state_dir":
 		c.StateDir = k.Value
 	case "system.sched_rr":
-		c.SchedRR = yes(k.Value)
+		c.SchedRR = isYes(k.Value)
 	case "system.priority":
 		c.Priority = k.Value
 	}
@@ -270,7 +279,7 @@ func (b *builder) assignTotem(k Key) {
 	switch k.Name {
 	case "version":
 		if k.Value != "2" {
-			b.fault(k.Line, "This totem parser can only parse version 2 configurations.")
+			b.addError(k.Line, "This totem parser can only parse version 2 configurations.")
 		}
 	case "cluster_name":
 		c.ClusterName = k.Value
@@ -279,7 +288,7 @@ func (b *builder) assignTotem(k Key) {
 	case "transport":
 		c.Transport = Transport(k.Value)
 		if k.Value == "iba" {
-			b.fault(k.Line, "transport iba is not supported: use knet, udpu or udp")
+			b.addError(k.Line, "transport iba is not supported: use knet, udpu or udp")
 		}
 	case "link_mode":
 		c.LinkMode = k.Value
@@ -292,26 +301,26 @@ func (b *builder) assignTotem(k Key) {
 	case "nodeid":
 		c.NodeID = messaging.NodeID(num(k.Value).Value)
 	case "block_unlisted_ips":
-		c.BlockUnlisted = yes(k.Value)
+		c.BlockUnlisted = isYes(k.Value)
 	case "cancel_token_hold_on_retransmit":
 		c.Timers.CancelHoldOnRetransmit = Number{Set: true}
-		if yes(k.Value) {
+		if isYes(k.Value) {
 			c.Timers.CancelHoldOnRetransmit.Value = 1
 		}
 	case "clear_node_high_bit":
-		c.ClearHighBit = yes(k.Value)
+		c.ClearHighBit = isYes(k.Value)
 	case "netmtu":
 		c.NetMTU = int(num(k.Value).Value)
 	case "knet_mtu":
 		c.KnetMTU = int(num(k.Value).Value)
 		if c.KnetMTU != 0 && (c.KnetMTU < MinMTU || c.KnetMTU > MaxMTU) {
-			b.fault(k.Line, "knet_mtu is %d: use 0 for automatic discovery, or a value from %d to %d", c.KnetMTU, MinMTU, MaxMTU)
+			b.addError(k.Line, "knet_mtu is %d: use 0 for automatic discovery, or a value from %d to %d", c.KnetMTU, MinMTU, MaxMTU)
 		}
 	case "knet_pmtud_interval":
 		c.ProbeEvery = num(k.Value)
 	case "knet_compression_model":
 		c.Compression.Model = k.Value
-		if other := instead[k.Value]; other != "" {
+		if other := compressionSubstitutes[k.Value]; other != "" {
 			b.warn(k.Line, "knet_compression_model %s is not supported: %s is used instead", k.Value, other)
 			c.Compression.Model = other
 		}
@@ -324,7 +333,7 @@ func (b *builder) assignTotem(k Key) {
 	case "ip_dscp":
 		c.DSCP = dscpValue(k.Value)
 	case "secauth":
-		if !yes(k.Value) {
+		if !isYes(k.Value) {
 			b.warn(k.Line, "secauth: %s has no effect: packets are always encrypted", k.Value)
 		}
 	case "crypto_cipher", "crypto_hash":
@@ -334,9 +343,9 @@ func (b *builder) assignTotem(k Key) {
 	}
 }
 
-// This table maps knet's compression models that Quorate does not support to substitutes
-// with a similar compression ratio or speed.
-var instead = map[string]string{"bzip2": "zstd", "lzma": "zstd", "lzo2": "lz4"}
+// compressionSubstitutes maps knet's compression models that Quorate does not support to
+// substitutes with a similar compression ratio or speed.
+var compressionSubstitutes = map[string]string{"bzip2": "zstd", "lzma": "zstd", "lzo2": "lz4"}
 
 // timerField returns the field for a numeric key of the totem section, or nil.
 func timerField(t *Timers, name string) *Number {
@@ -356,13 +365,13 @@ func num(s string) Number {
 	return Number{Value: n, Set: err == nil}
 }
 
-func yes(s string) bool { return s == "yes" || s == "on" || s == "1" }
+func isYes(s string) bool { return s == "yes" || s == "on" || s == "1" }
 
-func (b *builder) iface(s *Section) {
+func (b *builder) parseInterface(s *Section) {
 	f := Interface{Link: b.linkNumber(s), TTL: 1}
 	b.ifaces++
 	if f.Link >= MaxLinks {
-		b.fault(s.Line, "interface section %d exceeds the maximum of %d links", f.Link, MaxLinks)
+		b.addError(s.Line, "interface section %d exceeds the maximum of %d links", f.Link, MaxLinks)
 		return
 	}
 	for _, k := range s.Keys {
@@ -372,11 +381,11 @@ func (b *builder) iface(s *Section) {
 		case "mcastaddr":
 			a, err := netip.ParseAddr(k.Value)
 			if err != nil || !a.IsMulticast() {
-				b.fault(k.Line, "mcastaddr %q is not a multicast address", k.Value)
+				b.addError(k.Line, "mcastaddr %q is not a multicast address", k.Value)
 			}
 			f.McastAddr = a
 		case "broadcast":
-			f.Broadcast = yes(k.Value)
+			f.Broadcast = isYes(k.Value)
 		case "mcastport":
 			f.Port = int(num(k.Value).Value)
 		case "ttl":
@@ -393,7 +402,7 @@ func (b *builder) iface(s *Section) {
 			f.PongCount = num(k.Value)
 		case "knet_transport":
 			if k.Value != "udp" {
-				b.fault(k.Line, "knet_transport %s is not supported: use udp", k.Value)
+				b.addError(k.Line, "knet_transport %s is not supported: use udp", k.Value)
 			}
 		}
 	}
@@ -405,7 +414,7 @@ func (b *builder) iface(s *Section) {
 	b.cfg.Interfaces[f.Link] = f
 }
 
-func (b *builder) node(s *Section) {
+func (b *builder) parseNode(s *Section) {
 	n := NodeConf{Pos: len(b.cfg.Nodes), Addrs: map[int]string{}, Votes: 1, Line: s.Line}
 	for _, k := range s.Keys {
 		switch {

@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-// fixed reports whether a key takes effect only at startup. A reload does not change such
+// isStartupOnly reports whether a key takes effect only at startup. A reload does not change such
 // a key. The path argument identifies the key's section.
-func fixed(path, name string) bool {
+func isStartupOnly(path, name string) bool {
 	switch path {
 	case "totem":
 		return slices.Contains([]string{
@@ -37,7 +37,7 @@ func fixed(path, name string) bool {
 }
 
 // Reloadable reports whether a reload applies a change to the key.
-func Reloadable(section, name string) bool { return !fixed(section, name) }
+func Reloadable(section, name string) bool { return !isStartupOnly(section, name) }
 
 // A Change is one key that differs between two files. Old or New is "" if the key is
 // absent.
@@ -78,12 +78,13 @@ func changes(from, to []messaging.CmapEntry) []Change {
 	return out
 }
 
-// Amend computes the result of a reload, where c is the running configuration and fresh is
-// the newly read one. The result equals fresh, except that startup-only keys keep their
-// values from c. Amend also returns the ignored changes to those keys.
+// Amend computes the configuration after a reload. The receiver is the running
+// configuration, and the argument is the newly read one. The result has the new values,
+// except that startup-only keys keep their running values. Amend also returns the ignored
+// changes to those keys.
 func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error) {
 	root := fresh.root.clone()
-	keepFixed(root, c.root, "")
+	keepStartupSettings(root, c.root, "")
 	for n := range c.Interfaces {
 		if old := findInterface(c.root, n); old != nil {
 			now := findInterface(root, n)
@@ -101,9 +102,9 @@ func (c *Config) Amend(fresh *Config) (merged *Config, kept []Change, err error)
 	return merged, changes(merged.Entries, fresh.Entries), nil
 }
 
-// keepFixed recursively copies the startup-only keys from the old section into s. It does
-// not handle sections that can be repeated.
-func keepFixed(s, old *Section, path string) {
+// keepStartupSettings recursively copies the startup-only keys from the old section into
+// s. It does not handle sections that can be repeated.
+func keepStartupSettings(s, old *Section, path string) {
 	keepKeys(s, old, path)
 	for _, name := range []string{"totem", "quorum", "logging", "system"} {
 		sub := join(path, name)
@@ -121,15 +122,15 @@ func keepFixed(s, old *Section, path string) {
 			n = &Section{Name: name, Line: o.Line}
 			s.Subs = append(s.Subs, n)
 		}
-		keepFixed(n, o, sub)
+		keepStartupSettings(n, o, sub)
 	}
 }
 
 // keepKeys resets the startup-only keys in s to their values in the old section.
 func keepKeys(s, old *Section, path string) {
-	s.Keys = slices.DeleteFunc(s.Keys, func(k Key) bool { return fixed(path, k.Name) })
+	s.Keys = slices.DeleteFunc(s.Keys, func(k Key) bool { return isStartupOnly(path, k.Name) })
 	for _, k := range old.Keys {
-		if fixed(path, k.Name) {
+		if isStartupOnly(path, k.Name) {
 			s.Keys = append(s.Keys, k)
 		}
 	}
@@ -232,8 +233,8 @@ func ParseText(text []byte) []messaging.CmapEntry {
 	return out
 }
 
-// Disagreements describes up to limit differences between this node's settings and
-// another node's.
+// Disagreements describes the differences between this node's settings and another
+// node's. The limit argument caps the number of differences listed.
 func Disagreements(own, theirs []messaging.CmapEntry, node messaging.NodeID, limit int) []string {
 	var out []string
 	for _, c := range changes(theirs, own) {

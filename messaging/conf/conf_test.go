@@ -102,8 +102,8 @@ func TestOverlongLineErrorIncludesLineNumber(t *testing.T) {
 	}
 }
 
-// located matches an error message that starts with a file and line.
-var located = regexp.MustCompile(`^parser error: f:\d+: .`)
+// errorWithLine matches an error message that starts with a file and line.
+var errorWithLine = regexp.MustCompile(`^parser error: f:\d+: .`)
 
 // seeds returns two valid files and an invalid one.
 func seeds() [][]byte {
@@ -121,15 +121,15 @@ func FuzzRead(f *testing.F) {
 	for _, b := range seeds() {
 		f.Add(b)
 	}
-	f.Fuzz(func(t *testing.T, text []byte) { reads(t, text) })
+	f.Fuzz(func(t *testing.T, text []byte) { checkRead(t, text) })
 }
 
-func reads(t testing.TB, text []byte) {
+func checkRead(t testing.TB, text []byte) {
 	t.Helper()
 	lines := 1 + bytes.Count(text, []byte("\n"))
 	cfg, err := Read("f", text)
 	if err != nil {
-		faultsHaveLines(t, err, lines)
+		checkErrorsHaveLines(t, err, lines)
 		return
 	}
 	for _, w := range cfg.Warnings {
@@ -144,7 +144,7 @@ func reads(t testing.TB, text []byte) {
 		t.Fatalf("token %s, %d nodes", cfg.Token(), len(cfg.Nodes))
 	}
 	var b strings.Builder
-	write(&b, cfg.root)
+	writeSection(&b, cfg.root)
 	again, err := Read("f", []byte(b.String()))
 	if err != nil {
 		t.Fatalf("%v of\n%s", err, b.String())
@@ -157,11 +157,11 @@ func reads(t testing.TB, text []byte) {
 	}
 }
 
-func faultsHaveLines(t testing.TB, err error, lines int) {
+func checkErrorsHaveLines(t testing.TB, err error, lines int) {
 	t.Helper()
 	for fault := range strings.SplitSeq(err.Error(), "\n") {
 		var line int
-		if !located.MatchString(fault) {
+		if !errorWithLine.MatchString(fault) {
 			t.Fatalf("error without a line number: %q", fault)
 		}
 		if _, err := fmt.Sscanf(fault, "parser error: f:%d:", &line); err != nil || line < 1 || line > lines {
@@ -176,9 +176,9 @@ func FuzzAccess(f *testing.F) {
 	f.Add([]byte("uidgid {\n uid: 1000\n gid: users\n}\n"))
 	f.Add([]byte("totem {\n}\nuidgid {\n uid:\n}\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		who, err := accessOf("f", text)
+		who, err := parseAccess("f", text)
 		if err != nil {
-			faultsHaveLines(t, err, 1+bytes.Count(text, []byte("\n")))
+			checkErrorsHaveLines(t, err, 1+bytes.Count(text, []byte("\n")))
 			return
 		}
 		for _, p := range who {
@@ -189,14 +189,14 @@ func FuzzAccess(f *testing.F) {
 	})
 }
 
-// write formats the content of a section.
-func write(b *strings.Builder, s *Section) {
+// writeSection formats the content of a section.
+func writeSection(b *strings.Builder, s *Section) {
 	for _, k := range s.Keys {
 		fmt.Fprintf(b, "%s: %s\n", k.Name, k.Value)
 	}
 	for _, sub := range s.Subs {
 		fmt.Fprintf(b, "%s {\n", sub.Name)
-		write(b, sub)
+		writeSection(b, sub)
 		b.WriteString("}\n")
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"testing"
 )
 
-// row matches a table row of the reference page, and captures the row's key and last
+// tableRow matches a table row of the reference page, and captures the row's key and last
 // column.
-var row = regexp.MustCompile("^\\| `([A-Za-z0-9_.]+)`.* \\| (yes|no) \\|$")
+var tableRow = regexp.MustCompile("^\\| `([A-Za-z0-9_.]+)`.* \\| (yes|no) \\|$")
 
 // The reference page must list every known key and say correctly whether a reload
 // changes it.
@@ -34,7 +34,7 @@ func TestReferencePageMatchesSchema(t *testing.T) {
 		if head, ok := strings.CutPrefix(line, "## "); ok {
 			section = strings.TrimSuffix(head, ".device")
 		}
-		if m := row.FindStringSubmatch(line); m != nil {
+		if m := tableRow.FindStringSubmatch(line); m != nil {
 			listed[section+"."+m[1]] = m[2]
 		}
 	}

@@ -13,7 +13,8 @@ const FacilityDaemon = 3
 
 // facilities maps the names of syslog facilities to their numbers.
 var facilities = map[string]int{
-	"kern": 0, "user": 1, "mail": 2, "daemon": FacilityDaemon, "auth": 4, "syslog": 5, "lpr": 6, "news": 7, "uucp": 8, "cron": 9, "authpriv": 10, "ftp": 11,
+	"kern": 0, "user": 1, "mail": 2, "daemon": FacilityDaemon, "auth": 4, "syslog": 5, "lpr": 6,
+	"news": 7, "uucp": 8, "cron": 9, "authpriv": 10, "ftp": 11,
 	"local0": 16, "local1": 17, "local2": 18, "local3": 19, "local4": 20, "local5": 21, "local6": 22, "local7": 23,
 }
 
@@ -21,10 +22,10 @@ var facilities = map[string]int{
 func Facilities() []string { return slices.Sorted(maps.Keys(facilities)) }
 
 var (
-	facility = rule{typ: "str", enum: Facilities(), bad: "Unknown syslog facility"}
+	facility = rule{typ: "str", enum: Facilities(), enumError: "Unknown syslog facility"}
 	severity = rule{
 		typ: "str", enum: []string{"alert", "crit", "debug", "emerg", "err", "error", "info", "notice", "warning"},
-		bad: "Unknown priority. Should be emerg, alert, crit, err, warning, notice, info or debug",
+		enumError: "Unknown priority. Should be emerg, alert, crit, err, warning, notice, info or debug",
 	}
 )
 
@@ -32,14 +33,14 @@ var (
 func (l *Logging) assign(k Key) {
 	switch k.Name {
 	case "to_stderr":
-		l.ToStderr = yes(k.Value)
+		l.ToStderr = isYes(k.Value)
 	case "to_syslog":
 		l.ToSyslog = Off
-		if yes(k.Value) {
+		if isYes(k.Value) {
 			l.ToSyslog = On
 		}
 	case "to_logfile", "to_file":
-		l.ToLogfile = yes(k.Value)
+		l.ToLogfile = isYes(k.Value)
 	case "logfile":
 		l.Logfile = k.Value
 	case "logfile_priority":
@@ -49,14 +50,14 @@ func (l *Logging) assign(k Key) {
 	case "syslog_facility":
 		l.SyslogFacility = facilities[k.Value]
 	case "debug":
-		l.Debug = yes(k.Value) || k.Value == "trace"
+		l.Debug = isYes(k.Value) || k.Value == "trace"
 	case "timestamp":
 		l.Timestamp = k.Value
 	case "blackbox":
-		l.Blackbox = yes(k.Value)
+		l.Blackbox = isYes(k.Value)
 	case "fileline":
-		l.FileLine = yes(k.Value)
+		l.FileLine = isYes(k.Value)
 	case "function_name":
-		l.FunctionName = yes(k.Value)
+		l.FunctionName = isYes(k.Value)
 	}
 }

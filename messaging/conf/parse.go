@@ -68,7 +68,7 @@ func Parse(file string, text []byte) (*Section, error) {
 	}
 	if len(p.stack) != 1 {
 		top := p.stack[len(p.stack)-1]
-		return nil, p.fault(fmt.Sprintf("Missing closing brace (of section %q, line %d)", top.Name, top.Line))
+		return nil, p.syntaxError(fmt.Sprintf("Missing closing brace (of section %q, line %d)", top.Name, top.Line))
 	}
 	return p.stack[0], nil
 }
@@ -90,7 +90,7 @@ type parser struct {
 	path  []string
 }
 
-func (p *parser) fault(text string) error { return &SyntaxError{p.file, p.line, text} }
+func (p *parser) syntaxError(text string) error { return &SyntaxError{p.file, p.line, text} }
 
 // trim removes leading and trailing whitespace as corosync does. That includes the
 // no-break space in Latin-1 and UTF-8, which often appears in text copied from
@@ -98,14 +98,14 @@ func (p *parser) fault(text string) error { return &SyntaxError{p.file, p.line, 
 func trim(b []byte) string {
 	for len(b) > 0 {
 		r, n := utf8.DecodeRune(b)
-		if !blank(r, n, b[0]) {
+		if !isBlank(r, n, b[0]) {
 			break
 		}
 		b = b[n:]
 	}
 	for len(b) > 0 {
 		r, n := utf8.DecodeLastRune(b)
-		if !blank(r, n, b[len(b)-1]) {
+		if !isBlank(r, n, b[len(b)-1]) {
 			break
 		}
 		b = b[:len(b)-n]
@@ -113,13 +113,13 @@ func trim(b []byte) string {
 	return string(b)
 }
 
-func blank(r rune, size int, b byte) bool {
+func isBlank(r rune, size int, b byte) bool {
 	return r == ' ' || r == '\t' || r == '\r' || r == 0xa0 || r == utf8.RuneError && size == 1 && b == 0xa0
 }
 
 func (p *parser) parseLine(raw []byte) error {
 	if len(raw) > maxLine {
-		return p.fault("Line too long")
+		return p.syntaxError("Line too long")
 	}
 	line := trim(raw)
 	if line == "" || line[0] == '#' {
@@ -133,7 +133,7 @@ func (p *parser) parseLine(raw []byte) error {
 	case strings.Contains(line, "}"):
 		return p.close(line)
 	}
-	return p.fault(because("Line is not opening or closing section or key value", lineSlip(line)))
+	return p.syntaxError(withHint("Line is not opening or closing section or key value", lineTypoHint(line)))
 }
 
 func (p *parser) open(line string) error {
@@ -141,11 +141,11 @@ func (p *parser) open(line string) error {
 	name := trim([]byte(before))
 	switch {
 	case name == "":
-		return p.fault("Missing section name before opening bracket '{'")
+		return p.syntaxError("Missing section name before opening bracket '{'")
 	case trim([]byte(after)) != "":
-		return p.fault(because("Extra characters after opening bracket '{'", lineSlip(line)))
+		return p.syntaxError(withHint("Extra characters after opening bracket '{'", lineTypoHint(line)))
 	case len(p.stack) > maxDepth || len(strings.Join(p.path, "."))+1+len(name) > maxKeyPath:
-		return p.fault("Start of section makes total cmap path too long")
+		return p.syntaxError("Start of section makes total cmap path too long")
 	}
 	s := &Section{Name: name, Line: p.line}
 	top := p.stack[len(p.stack)-1]
@@ -160,9 +160,9 @@ func (p *parser) key(line string) error {
 	name := trim([]byte(before))
 	switch {
 	case name == "":
-		return p.fault("Key name can't be empty")
+		return p.syntaxError("Key name can't be empty")
 	case len(strings.Join(p.path, "."))+1+len(name) > maxKeyPath:
-		return p.fault("New key makes total cmap path too long")
+		return p.syntaxError("New key makes total cmap path too long")
 	}
 	top := p.stack[len(p.stack)-1]
 	top.Keys = append(top.Keys, Key{Name: name, Value: trim([]byte(after)), Line: p.line})
@@ -172,9 +172,9 @@ func (p *parser) key(line string) error {
 func (p *parser) close(line string) error {
 	switch {
 	case line != "}":
-		return p.fault(because("Extra characters before or after closing bracket '}'", lineSlip(line)))
+		return p.syntaxError(withHint("Extra characters before or after closing bracket '}'", lineTypoHint(line)))
 	case len(p.stack) == 1:
-		return p.fault("Unexpected closing brace")
+		return p.syntaxError("Unexpected closing brace")
 	}
 	p.stack = p.stack[:len(p.stack)-1]
 	p.path = p.path[:len(p.path)-1]

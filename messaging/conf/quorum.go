@@ -142,9 +142,14 @@ func (b *builder) assignQuorum(k Key, path string) {
 // assignDevice stores a key of the device section. ok is false for other keys.
 func assignDevice(d *Device, name, value string) (ok bool) {
 	texts := map[string]*string{
-		"device.model": &d.Model, "device.net.host": &d.Net.Host, "device.net.tls": &d.Net.TLS, "device.net.algorithm": &d.Net.Algorithm,
+		"device.model":           &d.Model,
+		"device.net.host":        &d.Net.Host,
+		"device.net.tls":         &d.Net.TLS,
+		"device.net.algorithm":   &d.Net.Algorithm,
 		"device.net.tie_breaker": &d.Net.TieBreaker, "device.net.force_ip_version": &d.Net.ForceIP,
-		"device.net.keep_active_partition_tie_breaker": &d.Net.KeepActive, "device.disk.path": &d.Disk.Path, "device.heuristics.mode": &d.Heuristics.Mode,
+		"device.net.keep_active_partition_tie_breaker": &d.Net.KeepActive,
+		"device.disk.path":       &d.Disk.Path,
+		"device.heuristics.mode": &d.Heuristics.Mode,
 	}
 	numbers := map[string]*Number{
 		"device.votes": &d.Votes, "device.timeout": &d.Timeout, "device.sync_timeout": &d.SyncTimeout, "device.net.port": &d.Net.Port,
@@ -182,24 +187,24 @@ func (b *builder) assignHeuristic(k Key, path string) (ok bool) {
 		}
 		for w := range strings.FieldsSeq(k.Value) {
 			if _, err := netip.ParseAddr(w); err != nil {
-				b.fault(k.Line, "%s: %q is not an IP address: list the addresses of the ping nodes, separated by spaces", k.Name, w)
+				b.addError(k.Line, "%s: %q is not an IP address: list the addresses of the ping nodes, separated by spaces", k.Name, w)
 			}
 		}
 	}
 	if strings.TrimSpace(k.Value) == "" || name == "" {
-		b.fault(k.Line, "%s: a check needs a name and a value", k.Name)
+		b.addError(k.Line, "%s: a check needs a name and a value", k.Name)
 		return true
 	}
 	if len(h.Execs)+len(h.Pings) >= MaxHeuristics {
-		b.fault(k.Line, "%s: at most %d heuristics are allowed", k.Name, MaxHeuristics)
+		b.addError(k.Line, "%s: at most %d heuristics are allowed", k.Name, MaxHeuristics)
 		return true
 	}
 	*list = append(*list, Heuristic{Name: name, Value: k.Value})
 	return true
 }
 
-// votes returns the number of nodes in the nodelist and the sum of their votes.
-func (c *Config) votes() (nodes, sum uint32) {
+// countVotes returns the number of nodes in the nodelist and the sum of their votes.
+func (c *Config) countVotes() (nodes, sum uint32) {
 	for _, n := range c.Nodes {
 		sum += n.Votes
 	}
@@ -210,7 +215,7 @@ func (c *Config) votes() (nodes, sum uint32) {
 // of nodes, so that one node and the device are quorate.
 func (c *Config) DeviceVotes() uint32 {
 	d := c.Quorum.Device
-	nodes, _ := c.votes()
+	nodes, _ := c.countVotes()
 	switch {
 	case d.Model == "":
 		return 0
@@ -228,13 +233,13 @@ func (c *Config) ExpectedVotes() uint32 {
 	if c.Quorum.ExpectedVotes.Set && c.Quorum.ExpectedVotes.Value > 0 {
 		return uint32(c.Quorum.ExpectedVotes.Value)
 	}
-	_, sum := c.votes()
+	_, sum := c.countVotes()
 	return sum + c.DeviceVotes()
 }
 
-// quorumFault reports an error in the quorum section. For the line number, it tries the
+// addQuorumError reports an error in the quorum section. For the line number, it tries the
 // given keys in order and uses the first one that the file sets.
-func (b *builder) quorumFault(format string, keys ...string) {
+func (b *builder) addQuorumError(format string, keys ...string) {
 	line := 1
 	for _, k := range keys {
 		if l, ok := b.cfg.Quorum.lines[k]; ok {
@@ -242,7 +247,7 @@ func (b *builder) quorumFault(format string, keys ...string) {
 			break
 		}
 	}
-	b.fault(line, "%s", format)
+	b.addError(line, "%s", format)
 }
 
 func (b *builder) checkQuorum() {
@@ -251,17 +256,17 @@ func (b *builder) checkQuorum() {
 	switch q.Provider {
 	case "":
 		if len(c.Nodes) == 0 {
-			b.warn(b.at("quorum", "totem"), "no quorum provider and no nodelist: every partition counts as quorate and may run all resources; "+
+			b.warn(b.lineOf("quorum", "totem"), "no quorum provider and no nodelist: every partition counts as quorate and may run all resources; "+
 				"add a quorum section with provider: corosync_votequorum and expected_votes")
 		}
 		return
 	case "corosync_votequorum":
 	default:
-		b.quorumFault(fmt.Sprintf("quorum.provider %q is unknown: use corosync_votequorum", q.Provider), "provider")
+		b.addQuorumError(fmt.Sprintf("quorum.provider %q is unknown: use corosync_votequorum", q.Provider), "provider")
 		return
 	}
 	if len(c.Nodes) == 0 && c.ExpectedVotes() == 0 {
-		b.fault(b.at("quorum.provider"), "configuration error: nodelist or quorum.expected_votes must be configured!")
+		b.addError(b.lineOf("quorum.provider"), "configuration error: nodelist or quorum.expected_votes must be configured!")
 		return
 	}
 	b.checkVotes()
@@ -274,7 +279,7 @@ func (b *builder) checkQuorum() {
 // checkVotes reports conflicting vote options.
 func (b *builder) checkVotes() {
 	c, q := b.cfg, &b.cfg.Quorum
-	nodes, sum := c.votes()
+	nodes, sum := c.countVotes()
 	if q.LastManStanding && sum != nodes {
 		b.warn(cmp.Or(q.lines["last_man_standing"], 1), "last_man_standing is disabled because it requires all nodes to have one vote")
 	}
@@ -282,7 +287,8 @@ func (b *builder) checkVotes() {
 		b.warn(cmp.Or(q.lines["two_node"], 1), "two_node has no effect with more than two nodes, and the nodelist has %d", nodes)
 	}
 	if q.TwoNode && q.AutoTieBreaker {
-		b.warn(cmp.Or(q.lines["two_node"], 1), "two_node and auto_tie_breaker are both specified but are not compatible: two_node is off")
+		b.warn(cmp.Or(q.lines["two_node"], 1),
+			"two_node and auto_tie_breaker are both specified but are not compatible: two_node is off")
 	}
 	if q.TieBreakerNodes != "" && !q.AutoTieBreaker {
 		b.warn(cmp.Or(q.lines["auto_tie_breaker_node"], 1), "auto_tie_breaker_node is meaningless if auto_tie_breaker is set to 0")
@@ -292,7 +298,8 @@ func (b *builder) checkVotes() {
 	}
 	waits := q.WaitForAll.Or(0) == 1 || !q.WaitForAll.Set && q.TwoNode
 	if q.AutoTieBreaker && c.ExpectedVotes()%2 == 1 && !waits && q.LastManStanding {
-		b.quorumFault("configuration error: auto_tie_breaker & last_man_standing not available in odd sized cluster (add wait_for_all: 1, or take last_man_standing out)", "last_man_standing")
+		b.addQuorumError("configuration error: auto_tie_breaker & last_man_standing not available in odd sized cluster (add wait_for_all: 1, or take last_man_standing out)",
+			"last_man_standing")
 	}
 }
 
@@ -309,11 +316,12 @@ func (b *builder) checkTieBreaker() {
 	for w := range strings.FieldsSeq(q.TieBreakerNodes) {
 		id, err := strconv.ParseUint(w, 10, 32)
 		if err != nil || id == 0 {
-			b.quorumFault(fmt.Sprintf("auto_tie_breaker_node is not valid: %q is not a node ID. It must be 'lowest', 'highest' or a space-separated list of node IDs", w), "auto_tie_breaker_node")
+			b.addQuorumError(fmt.Sprintf("auto_tie_breaker_node is not valid: %q is not a node ID. It must be 'lowest', 'highest' or a space-separated list of node IDs",
+				w), "auto_tie_breaker_node")
 			return
 		}
 		if len(b.cfg.Nodes) > 0 && !slices.ContainsFunc(b.cfg.Nodes, func(n NodeConf) bool { return n.ID == messaging.NodeID(id) }) {
-			b.quorumFault(fmt.Sprintf("auto_tie_breaker_node: node %d is not in the nodelist", id), "auto_tie_breaker_node")
+			b.addQuorumError(fmt.Sprintf("auto_tie_breaker_node: node %d is not in the nodelist", id), "auto_tie_breaker_node")
 		}
 	}
 }
@@ -321,7 +329,7 @@ func (b *builder) checkTieBreaker() {
 // checkDevice reports options that conflict with a quorum device.
 func (b *builder) checkDevice() {
 	c, q := b.cfg, &b.cfg.Quorum
-	nodes, sum := c.votes()
+	nodes, sum := c.countVotes()
 	d := &q.Device
 	for _, x := range []struct {
 		on   bool
@@ -332,12 +340,22 @@ func (b *builder) checkDevice() {
 		{q.LastManStanding, "last_man_standing", "configuration error: quorum.device is not compatible with last_man_standing"},
 		{q.AutoTieBreaker, "auto_tie_breaker", "configuration error: quorum.device is not compatible with auto_tie_breaker"},
 		{q.AllowDownscale, "allow_downscale", "configuration error: quorum.device is not compatible with allow_downscale"},
-		{q.ExpectedVotes.Value > 0 && !d.Votes.Set, "expected_votes", "configuration error: quorum.device.votes must be specified when quorum.expected_votes is set"},
-		{nodes != sum && !d.Votes.Set, "device.model", "configuration error: quorum.device.votes must be specified when not all nodes votes 1"},
-		{d.Votes.Value > 0 && q.ExpectedVotes.Value > 0 && q.ExpectedVotes.Value < d.Votes.Value+2, "device.votes", "configuration error: quorum.device.votes is too high or expected_votes is too low"},
+		{
+			q.ExpectedVotes.Value > 0 && !d.Votes.Set, "expected_votes",
+			"configuration error: quorum.device.votes must be specified when quorum.expected_votes is set",
+		},
+		{
+			nodes != sum && !d.Votes.Set, "device.model",
+			"configuration error: quorum.device.votes must be specified when not all nodes votes 1",
+		},
+		{
+			d.Votes.Value > 0 && q.ExpectedVotes.Value > 0 && q.ExpectedVotes.Value < d.Votes.Value+2,
+			"device.votes",
+			"configuration error: quorum.device.votes is too high or expected_votes is too low",
+		},
 	} {
 		if x.on {
-			b.quorumFault(x.text, x.key)
+			b.addQuorumError(x.text, x.key)
 		}
 	}
 	switch d.Model {
@@ -345,10 +363,10 @@ func (b *builder) checkDevice() {
 		b.checkNet()
 	case ModelDisk:
 		if d.Disk.Path == "" {
-			b.quorumFault("quorum.device.disk.path is missing: name the shared file or block device", "device.model")
+			b.addQuorumError("quorum.device.disk.path is missing: name the shared file or block device", "device.model")
 		}
 	default:
-		b.quorumFault(fmt.Sprintf("quorum.device.model %q is unknown: use net or disk", d.Model), "device.model")
+		b.addQuorumError(fmt.Sprintf("quorum.device.model %q is unknown: use net or disk", d.Model), "device.model")
 	}
 	b.checkHeuristics()
 }
@@ -356,47 +374,50 @@ func (b *builder) checkDevice() {
 func (b *builder) checkNet() {
 	c, d := b.cfg, &b.cfg.Quorum.Device
 	if d.Net.Host == "" {
-		b.quorumFault("quorum.device.net.host is missing: set it to the host of the arbitration server", "device.model")
+		b.addQuorumError("quorum.device.net.host is missing: set it to the host of the arbitration server", "device.model")
 	}
 	if c.ClusterName == "" {
-		b.quorumFault("totem.cluster_name is missing: the arbitration server identifies clusters by name", "device.model")
+		b.addQuorumError("totem.cluster_name is missing: the arbitration server identifies clusters by name", "device.model")
 	}
-	b.word("device.net.tls", d.Net.TLS, "on", "off", "required")
-	b.word("device.net.algorithm", d.Net.Algorithm, "ffsplit", "lms", "2nodelms", "test")
-	b.word("device.net.force_ip_version", d.Net.ForceIP, "0", "4", "6")
-	b.word("device.net.keep_active_partition_tie_breaker", d.Net.KeepActive, "on", "off", "yes", "no", "1", "0")
+	b.checkOneOf("device.net.tls", d.Net.TLS, "on", "off", "required")
+	b.checkOneOf("device.net.algorithm", d.Net.Algorithm, "ffsplit", "lms", "2nodelms", "test")
+	b.checkOneOf("device.net.force_ip_version", d.Net.ForceIP, "0", "4", "6")
+	b.checkOneOf("device.net.keep_active_partition_tie_breaker", d.Net.KeepActive, "on", "off", "yes", "no", "1", "0")
 	if t := d.Net.TieBreaker; t != "" && t != "lowest" && t != "highest" {
 		if id, err := strconv.ParseUint(t, 10, 32); err != nil || id == 0 {
-			b.quorumFault(fmt.Sprintf("device.net.tie_breaker is %q: use lowest, highest or a node id", t), "device.net.tie_breaker")
+			b.addQuorumError(fmt.Sprintf("device.net.tie_breaker is %q: use lowest, highest or a node id", t), "device.net.tie_breaker")
 		}
 	}
 	if alg := d.Net.Algorithm; alg == "" || alg == "ffsplit" {
-		nodes, sum := c.votes()
+		nodes, sum := c.countVotes()
 		if c.DeviceVotes() != 1 {
-			b.quorumFault(fmt.Sprintf("device.net.algorithm ffsplit works only if quorum.device.votes is 1, but it is %d", c.DeviceVotes()), "device.votes", "device.model")
+			b.addQuorumError(fmt.Sprintf("device.net.algorithm ffsplit works only if quorum.device.votes is 1, but it is %d",
+				c.DeviceVotes()), "device.votes", "device.model")
 		}
 		if nodes != sum {
-			b.quorumFault("device.net.algorithm ffsplit works only if all nodes have exactly 1 vote", "device.net.algorithm", "device.model")
+			b.addQuorumError("device.net.algorithm ffsplit works only if all nodes have exactly 1 vote",
+				"device.net.algorithm", "device.model")
 		}
 	}
 	if d.Net.Algorithm == "2nodelms" && len(c.Nodes) != 2 {
-		b.quorumFault(fmt.Sprintf("device.net.algorithm 2nodelms works only with two nodes, but the nodelist has %d", len(c.Nodes)), "device.net.algorithm")
+		b.addQuorumError(fmt.Sprintf("device.net.algorithm 2nodelms works only with two nodes, but the nodelist has %d",
+			len(c.Nodes)), "device.net.algorithm")
 	}
 }
 
-// Method word checks that a value is either unset or one of the allowed words.
-func (b *builder) word(key, value string, allowed ...string) {
+// checkOneOf checks that a value is either unset or one of the allowed words.
+func (b *builder) checkOneOf(key, value string, allowed ...string) {
 	if value != "" && !slices.Contains(allowed, value) {
-		b.quorumFault(fmt.Sprintf("quorum.%s is %q: use one of %s", key, value, strings.Join(allowed, ", ")), key)
+		b.addQuorumError(fmt.Sprintf("quorum.%s is %q: use one of %s", key, value, strings.Join(allowed, ", ")), key)
 	}
 }
 
-// leastTimer is the minimum value of the device's timers, in milliseconds.
-const leastTimer = 1000
+// minDeviceTimer is the minimum value of the device's timers, in milliseconds.
+const minDeviceTimer = 1000
 
 func (b *builder) checkHeuristics() {
 	d := &b.cfg.Quorum.Device
-	b.word("device.heuristics.mode", d.Heuristics.Mode, "on", "off", "sync", "yes", "no", "1", "0")
+	b.checkOneOf("device.heuristics.mode", d.Heuristics.Mode, "on", "off", "sync", "yes", "no", "1", "0")
 	for _, t := range []struct {
 		key string
 		n   Number
@@ -409,11 +430,11 @@ func (b *builder) checkHeuristics() {
 		{"device.heuristics.sync_timeout", d.Heuristics.SyncTimeout},
 		{"device.heuristics.interval", d.Heuristics.Interval},
 	} {
-		if t.n.Set && t.n.Value < leastTimer {
-			b.quorumFault(fmt.Sprintf("quorum.%s is %d ms: at least %d ms are needed", t.key, t.n.Value, leastTimer), t.key)
+		if t.n.Set && t.n.Value < minDeviceTimer {
+			b.addQuorumError(fmt.Sprintf("quorum.%s is %d ms: at least %d ms are needed", t.key, t.n.Value, minDeviceTimer), t.key)
 		}
 	}
 	if m := d.Heuristics.Mode; (m == "on" || m == "sync") && len(d.Heuristics.Execs)+len(d.Heuristics.Pings) == 0 {
-		b.quorumFault("heuristics are on but there is no exec_NAME or ping_NAME", "device.heuristics.mode")
+		b.addQuorumError("heuristics are on but there is no exec_NAME or ping_NAME", "device.heuristics.mode")
 	}
 }

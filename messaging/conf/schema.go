@@ -15,13 +15,13 @@ import (
 )
 
 // A rule describes the valid values of a key and its type in cmap. If max is 0, the value
-// is text. If enum is set, it lists the allowed values, and the bad field holds corosync's
+// is text. If enum is set, it lists the allowed values, and enumError holds corosync's
 // error message for any other value.
 type rule struct {
-	typ      string
-	min, max uint64
-	enum     []string
-	bad      string
+	typ       string
+	min, max  uint64
+	enum      []string
+	enumError string
 }
 
 func number(typ string, min, max uint64) rule { return rule{typ: typ, min: min, max: max} }
@@ -31,7 +31,7 @@ var (
 	u32    = number("u32", 0, 1<<32-1)
 	u8     = number("u8", 0, 255)
 	flag   = number("u8", 0, 1)
-	yesno  = rule{typ: "str", enum: []string{"yes", "no", "on", "off", "1", "0"}, bad: "Should be yes or no"}
+	yesno  = rule{typ: "str", enum: []string{"yes", "no", "on", "off", "1", "0"}, enumError: "Should be yes or no"}
 	millis = number("u32", 0, 1<<31-1)
 )
 
@@ -46,18 +46,26 @@ var schema = sync.OnceValue(func() map[string]map[string]rule {
 			"cluster_name":   text,
 			"cluster_uuid":   text,
 			"config_version": number("u64", 0, 1<<63-1),
-			"transport":      {typ: "str", enum: []string{"knet", "udpu", "udp", "iba"}, bad: "Invalid transport type. Should be udpu, knet or udp"},
-			"crypto_model":   {typ: "str", enum: []string{"nss", "openssl", "gcrypt"}, bad: "Invalid crypto model. Should be nss, openssl or gcrypt"},
-			"crypto_cipher":  {typ: "str", enum: []string{"none", "aes256", "aes192", "aes128", "3des"}, bad: "Invalid cipher type. Should be none, aes256, aes192 or aes128"},
-			"crypto_hash":    {typ: "str", enum: []string{"none", "md5", "sha1", "sha256", "sha384", "sha512"}, bad: "Invalid hash type. Should be none, md5, sha1, sha256, sha384 or sha512"},
+			"transport":      {typ: "str", enum: []string{"knet", "udpu", "udp", "iba"}, enumError: "Invalid transport type. Should be udpu, knet or udp"},
+			"crypto_model":   {typ: "str", enum: []string{"nss", "openssl", "gcrypt"}, enumError: "Invalid crypto model. Should be nss, openssl or gcrypt"},
+			"crypto_cipher":  {typ: "str", enum: []string{"none", "aes256", "aes192", "aes128", "3des"}, enumError: "Invalid cipher type. Should be none, aes256, aes192 or aes128"},
+			"crypto_hash":    {typ: "str", enum: []string{"none", "md5", "sha1", "sha256", "sha384", "sha512"}, enumError: "Invalid hash type. Should be none, md5, sha1, sha256, sha384 or sha512"},
 			"crypto_type":    text, "secauth": yesno, "keyfile": text, "key": text,
-			"ip_version": {typ: "str", enum: []string{"ipv4", "ipv6", "ipv4-6", "ipv6-4"}, bad: "Invalid ip_version type"},
-			"link_mode":  {typ: "str", enum: []string{"passive", "active", "rr"}, bad: "Invalid link_mode. Should be passive, active or rr"},
-			"rrp_mode":   {typ: "str", enum: []string{"none", "passive", "active"}, bad: "Invalid rrp_mode. Should be none, passive or active"},
+			"ip_version": {typ: "str", enum: []string{"ipv4", "ipv6", "ipv4-6", "ipv6-4"}, enumError: "Invalid ip_version type"},
+			"link_mode":  {typ: "str", enum: []string{"passive", "active", "rr"}, enumError: "Invalid link_mode. Should be passive, active or rr"},
+			"rrp_mode":   {typ: "str", enum: []string{"none", "passive", "active"}, enumError: "Invalid rrp_mode. Should be none, passive or active"},
 			"netmtu":     number("u32", MinMTU, MaxMTU), "knet_mtu": u32, "knet_pmtud_interval": number("u32", 1, 86400),
-			"knet_compression_model": {typ: "str", enum: []string{"none", "zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"}, bad: "Invalid compression model. Should be none, zlib, lz4, lz4hc, lzo2, lzma, bzip2 or zstd"}, "knet_compression_threshold": u32, "knet_compression_level": number("i32", 0, 1<<31-1),
-			"ip_dscp": {typ: "str", enum: dscp(), bad: "Invalid ip_dscp. Should be 0 to 63, cs0 to cs7, af11 to af43 or ef"}, "block_unlisted_ips": yesno, "cancel_token_hold_on_retransmit": yesno,
-			"clear_node_high_bit": yesno, "nodeid": number("u32", 1, 1<<32-1), "threads": u32, "vsftype": text,
+			"knet_compression_model": {
+				typ:       "str",
+				enum:      []string{"none", "zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"},
+				enumError: "Invalid compression model. Should be none, zlib, lz4, lz4hc, lzo2, lzma, bzip2 or zstd",
+			},
+			"knet_compression_threshold":      u32,
+			"knet_compression_level":          number("i32", 0, 1<<31-1),
+			"ip_dscp":                         {typ: "str", enum: dscpNames(), enumError: "Invalid ip_dscp. Should be 0 to 63, cs0 to cs7, af11 to af43 or ef"},
+			"block_unlisted_ips":              yesno,
+			"cancel_token_hold_on_retransmit": yesno,
+			"clear_node_high_bit":             yesno, "nodeid": number("u32", 1, 1<<32-1), "threads": u32, "vsftype": text,
 			"token": millis, "token_coefficient": millis, "token_warning": number("u32", 0, 100), "token_retransmit": millis,
 			"token_retransmits_before_loss_const": number("u32", 1, 1000), "hold": millis, "join": millis, "send_join": millis,
 			"consensus": millis, "merge": millis, "downcheck": millis, "fail_recv_const": u32, "seqno_unchanged_const": u32,
@@ -71,7 +79,9 @@ var schema = sync.OnceValue(func() map[string]map[string]rule {
 			"linknumber": number("u8", 0, MaxLinks-1), "ringnumber": number("u8", 0, MaxLinks-1),
 			"bindnetaddr": text, "mcastaddr": text, "broadcast": yesno, "mcastport": number("u16", 1, 65535), "ttl": u8,
 			"knet_link_priority": u8, "knet_ping_interval": millis, "knet_ping_timeout": millis, "knet_ping_precision": u32,
-			"knet_pong_count": u32, "knet_transport": {typ: "str", enum: []string{"udp", "sctp"}, bad: "Invalid knet_transport. Should be udp"}, "addr": text,
+			"knet_pong_count": u32,
+			"knet_transport":  {typ: "str", enum: []string{"udp", "sctp"}, enumError: "Invalid knet_transport. Should be udp"},
+			"addr":            text,
 		},
 		"totem.interface.member": {"memberaddr": text},
 		"nodelist":               {},
@@ -87,19 +97,30 @@ var schema = sync.OnceValue(func() map[string]map[string]rule {
 		"quorum.device.disk":       {"path": text, "interval": number("u32", 10, 1<<31-1), "misses": number("u32", 4, 1000)},
 		"quorum.device.heuristics": {"mode": text, "timeout": millis, "sync_timeout": millis, "interval": millis},
 		"logging": {
-			"timestamp": {typ: "str", enum: []string{"on", "off", "hires"}, bad: "Invalid timestamp. Should be on, off or hires"}, "fileline": yesno, "function_name": yesno, "blackbox": yesno, "to_stderr": yesno, "to_syslog": yesno,
-			"to_logfile": yesno, "logfile": text, "logfile_priority": severity, "syslog_facility": facility, "syslog_priority": severity,
-			"debug": {typ: "str", enum: []string{"yes", "no", "on", "off", "trace"}, bad: "Should be on, off or trace"}, "to_file": yesno, "to_systemd": yesno,
+			"timestamp":        {typ: "str", enum: []string{"on", "off", "hires"}, enumError: "Invalid timestamp. Should be on, off or hires"},
+			"fileline":         yesno,
+			"function_name":    yesno,
+			"blackbox":         yesno,
+			"to_stderr":        yesno,
+			"to_syslog":        yesno,
+			"to_logfile":       yesno,
+			"logfile":          text,
+			"logfile_priority": severity,
+			"syslog_facility":  facility,
+			"syslog_priority":  severity,
+			"debug":            {typ: "str", enum: []string{"yes", "no", "on", "off", "trace"}, enumError: "Should be on, off or trace"},
+			"to_file":          yesno,
+			"to_systemd":       yesno,
 		},
 		"logging.logger_subsys": {
 			"subsys": text, "debug": text, "to_logfile": yesno, "to_syslog": yesno, "to_stderr": yesno, "logfile": text,
 			"logfile_priority": severity, "syslog_facility": facility, "syslog_priority": severity,
 		},
 		"system": {
-			"qb_ipc_type":                {typ: "str", enum: []string{"native", "shm", "socket"}, bad: "Invalid system.qb_ipc_type"},
-			"sched_rr":                   {typ: "str", enum: []string{"yes", "no"}, bad: "Invalid system.sched_rr value"},
-			"move_to_root_cgroup":        {typ: "str", enum: []string{"yes", "no", "auto"}, bad: "Invalid system.move_to_root_cgroup"},
-			"allow_knet_handle_fallback": {typ: "str", enum: []string{"yes", "no"}, bad: "Invalid system.allow_knet_handle_fallback"},
+			"qb_ipc_type":                {typ: "str", enum: []string{"native", "shm", "socket"}, enumError: "Invalid system.qb_ipc_type"},
+			"sched_rr":                   {typ: "str", enum: []string{"yes", "no"}, enumError: "Invalid system.sched_rr value"},
+			"move_to_root_cgroup":        {typ: "str", enum: []string{"yes", "no", "auto"}, enumError: "Invalid system.move_to_root_cgroup"},
+			"allow_knet_handle_fallback": {typ: "str", enum: []string{"yes", "no"}, enumError: "Invalid system.allow_knet_handle_fallback"},
 			"priority":                   text, "state_dir": text,
 		},
 		"resources": {"watchdog_device": text, "watchdog_timeout": u32},
@@ -113,8 +134,8 @@ var schema = sync.OnceValue(func() map[string]map[string]rule {
 	}
 })
 
-// dscp lists the values of ip_dscp.
-func dscp() []string {
+// dscpNames lists the values of ip_dscp.
+func dscpNames() []string {
 	out := []string{"ef"}
 	for n := range 64 {
 		out = append(out, strconv.Itoa(n))
@@ -147,7 +168,8 @@ func lookup(section, key string) (r rule, ok bool) {
 	if section == "nodelist.node" && isRingAddr(key) {
 		return text, true
 	}
-	if strings.HasPrefix(section, "resources.") || section == "quorum.device.heuristics" && (strings.HasPrefix(key, "exec_") || strings.HasPrefix(key, "ping_")) {
+	if strings.HasPrefix(section, "resources.") ||
+		section == "quorum.device.heuristics" && (strings.HasPrefix(key, "exec_") || strings.HasPrefix(key, "ping_")) {
 		return text, true
 	}
 	r, ok = schema()[section][key]
@@ -169,14 +191,15 @@ func (r rule) check(key, value string) (fault string) {
 		if slices.Contains(r.enum, value) {
 			return ""
 		}
-		return fmt.Sprintf("%s, but %q was given for key %q%s", r.bad, value, key, meant(value, r.enum))
+		return fmt.Sprintf("%s, but %q was given for key %q%s", r.enumError, value, key, didYouMean(value, r.enum))
 	}
 	if r.max == 0 {
 		return ""
 	}
 	n, err := strconv.ParseUint(value, 10, 64)
 	if err != nil || n < r.min || n > r.max {
-		return fmt.Sprintf("Value of key \"%s\" is expected to be integer in range (%d..%d), but \"%s\" was given", key, r.min, r.max, value)
+		return fmt.Sprintf("Value of key \"%s\" is expected to be integer in range (%d..%d), but \"%s\" was given",
+			key, r.min, r.max, value)
 	}
 	return ""
 }
@@ -201,9 +224,9 @@ func subsections(section string) []string {
 	return out
 }
 
-// meant returns a "did you mean" hint that suggests the candidate closest to name. It
+// didYouMean returns a "did you mean" hint that suggests the candidate closest to name. It
 // returns "" if no candidate is close.
-func meant(name string, candidates []string) string {
+func didYouMean(name string, candidates []string) string {
 	best := nearest.Word(strings.ToLower(name), candidates)
 	if best == "" {
 		return ""

@@ -15,7 +15,11 @@ import (
 func (c *Config) Voting(self messaging.NodeID) quorum.Config {
 	q := c.Quorum
 	out := quorum.Config{
-		Self: self, Votes: uint32(q.Votes.Or(1)), ExpectedVotes: c.ExpectedVotes(), TwoNode: q.TwoNode, AutoTieBreaker: q.AutoTieBreaker,
+		Self:            self,
+		Votes:           uint32(q.Votes.Or(1)),
+		ExpectedVotes:   c.ExpectedVotes(),
+		TwoNode:         q.TwoNode,
+		AutoTieBreaker:  q.AutoTieBreaker,
 		LastManStanding: q.LastManStanding, Window: q.LastManWindow.Millis(quorum.DefaultWindow), AllowDownscale: q.AllowDownscale,
 		WaitForAll: q.TwoNode, Tracking: q.ExpectedTracking,
 	}

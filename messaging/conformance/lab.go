@@ -76,7 +76,14 @@ func (l *Lab) TwoLinks(addr func(messaging.NodeID) netip.Addr) { l.second = addr
 
 // NewLab creates a lab of count nodes without starting them.
 func NewLab(t testing.TB, count int) *Lab {
-	return &Lab{t: t, Hub: memnet.NewHub(), rings: map[messaging.NodeID]*memRing{}, Nodes: map[messaging.NodeID]*Node{}, Count: count, Log: slog.New(slog.DiscardHandler)}
+	return &Lab{
+		t:     t,
+		Hub:   memnet.NewHub(),
+		rings: map[messaging.NodeID]*memRing{},
+		Nodes: map[messaging.NodeID]*Node{},
+		Count: count,
+		Log:   slog.New(slog.DiscardHandler),
+	}
 }
 
 // AddrOf returns the address of a node in a lab.
@@ -114,7 +121,12 @@ func (l *Lab) Config(id messaging.NodeID) engine.Config {
 	}
 	cfg.Ring = l.rings[id]
 	for n := messaging.NodeID(1); n <= messaging.NodeID(l.Count); n++ {
-		cfg.Nodes = append(cfg.Nodes, engine.Node{ID: n, Name: fmt.Sprintf("node%d", n), Votes: 1, Addrs: map[int]netip.Addr{0: AddrOf(n)}})
+		cfg.Nodes = append(cfg.Nodes, engine.Node{
+			ID:    n,
+			Name:  fmt.Sprintf("node%d", n),
+			Votes: 1,
+			Addrs: map[int]netip.Addr{0: AddrOf(n)},
+		})
 	}
 	if l.Tune != nil {
 		l.Tune(&cfg)

@@ -21,22 +21,22 @@ type Bus interface {
 	messaging.Admin
 }
 
-// Run tests an implementation of the bus. open must return a new client of node 1 or 2
-// of a quorate two-node cluster.
+// Run tests an implementation of the bus. The open function must return a new client of
+// node 1 or 2 of a quorate two-node cluster.
 func Run(t *testing.T, open func(t *testing.T, node messaging.NodeID) Bus) {
 	for _, c := range []struct {
 		name string
 		run  func(*testing.T, func(*testing.T, messaging.NodeID) Bus)
 	}{
-		{"first event is the change that contains the caller", firstEvent},
-		{"all members see messages and changes in the same order", oneOrder},
-		{"a message of the largest size is delivered", largest},
-		{"leave and close report their reasons", reasons},
-		{"bad arguments are refused", badArguments},
-		{"quorum watch returns the current view first", watchQuorum},
-		{"expected votes change on all nodes", expectedVotes},
-		{"status and map describe the node", status},
-		{"calls return when their context is canceled", contexts},
+		{"first event is the change that contains the caller", testFirstEvent},
+		{"all members see messages and changes in the same order", testTotalOrder},
+		{"a message of the largest size is delivered", testLargestMessage},
+		{"leave and close report their reasons", testLeaveReasons},
+		{"bad arguments are refused", testBadArguments},
+		{"quorum watch returns the current view first", testWatchQuorum},
+		{"expected votes change on all nodes", testExpectedVotes},
+		{"status and map describe the node", testStatus},
+		{"calls return when their context is canceled", testContextCancellation},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.run(t, open) })
 	}
@@ -51,14 +51,15 @@ func join(t *testing.T, b Bus, group string) messaging.Group {
 	return g
 }
 
-func firstEvent(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
+func testFirstEvent(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	g := join(t, open(t, 1), "first")
 	ev, err := g.Next(t.Context())
 	cc, ok := ev.(*messaging.ConfigChange)
 	if err != nil || !ok {
 		t.Fatalf("first event %v, %v", ev, err)
 	}
-	if len(cc.Members) != 1 || cc.Members[0] != g.Self() || len(cc.Joined) != 1 || cc.Joined[0] != (messaging.MemberChange{Member: g.Self(), Reason: messaging.ReasonJoin}) {
+	if len(cc.Members) != 1 || cc.Members[0] != g.Self() || len(cc.Joined) != 1 ||
+		cc.Joined[0] != (messaging.MemberChange{Member: g.Self(), Reason: messaging.ReasonJoin}) {
 		t.Errorf("first change %+v of %v", cc, g.Self())
 	}
 	if cc.Ring.Rep != 1 || cc.Ring.Seq == 0 {
@@ -66,7 +67,7 @@ func firstEvent(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	}
 }
 
-func oneOrder(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
+func testTotalOrder(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	const each = 300
 	gs := []messaging.Group{join(t, open(t, 1), "order"), join(t, open(t, 1), "order"), join(t, open(t, 2), "order")}
 	for _, g := range gs {
@@ -112,7 +113,7 @@ func oneOrder(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	}
 }
 
-func largest(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
+func testLargestMessage(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	a, b := join(t, open(t, 1), "large"), join(t, open(t, 2), "large")
 	Read(t, a, func(ev messaging.Event) bool { return Members(ev) == 2 })
 	Read(t, b, func(ev messaging.Event) bool { return Members(ev) == 2 })
@@ -138,7 +139,7 @@ func largest(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	}
 }
 
-func reasons(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
+func testLeaveReasons(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	seer := join(t, open(t, 1), "reasons")
 	leaver := join(t, open(t, 2), "reasons")
 	closing := open(t, 2)
@@ -182,7 +183,7 @@ func wantLeft(t *testing.T, g messaging.Group, who messaging.MemberID, why messa
 	})
 }
 
-func badArguments(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
+func testBadArguments(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	b := open(t, 1)
 	for _, name := range []string{"", strings.Repeat("x", 129)} {
 		if _, err := b.Join(t.Context(), name); !errors.Is(err, messaging.ErrInvalid) {
@@ -197,7 +198,7 @@ func badArguments(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	}
 }
 
-func watchQuorum(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
+func testWatchQuorum(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	w, err := open(t, 2).WatchQuorum(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -206,7 +207,8 @@ func watchQuorum(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !v.Quorate || v.Self != 2 || v.TotalVotes != 2 || v.Quorum != 2 || len(v.Nodes) != 2 || v.Nodes[0].Name != "node1" || !v.Nodes[1].Member {
+	if !v.Quorate || v.Self != 2 || v.TotalVotes != 2 || v.Quorum != 2 ||
+		len(v.Nodes) != 2 || v.Nodes[0].Name != "node1" || !v.Nodes[1].Member {
 		t.Errorf("view %+v", v)
 	}
 	if err := w.Close(); err != nil {
@@ -214,7 +216,7 @@ func watchQuorum(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	}
 }
 
-func expectedVotes(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
+func testExpectedVotes(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	a, b := open(t, 1), open(t, 2)
 	w, err := b.WatchQuorum(t.Context())
 	if err != nil {
@@ -237,13 +239,14 @@ func expectedVotes(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	}
 }
 
-func status(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
+func testStatus(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	b := open(t, 1)
 	s, err := b.Status(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Self != 1 || s.Name != "node1" || s.State != "operational" || len(s.Links) != 1 || s.Links[0].Peer != 2 || !s.Links[0].Connected {
+	if s.Self != 1 || s.Name != "node1" || s.State != "operational" ||
+		len(s.Links) != 1 || s.Links[0].Peer != 2 || !s.Links[0].Connected {
 		t.Errorf("status %+v", s)
 	}
 	es, err := b.Cmap(t.Context(), "runtime.members.2.status")
@@ -268,7 +271,7 @@ func status(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	}
 }
 
-func contexts(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
+func testContextCancellation(t *testing.T, open func(*testing.T, messaging.NodeID) Bus) {
 	b := open(t, 1)
 	g := join(t, b, "contexts")
 	Read(t, g, func(ev messaging.Event) bool { return Members(ev) == 1 })

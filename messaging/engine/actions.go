@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// act executes one action of the Totem state machine.
-func (e *Engine) act(a totem.Action) {
+// handleTotemAction executes one action of the Totem state machine.
+func (e *Engine) handleTotemAction(a totem.Action) {
 	switch a := a.(type) {
 	case *totem.Send:
 		count(&e.traffic.tx, a.Packet)
@@ -35,15 +35,15 @@ func (e *Engine) act(a totem.Action) {
 			t.Stop()
 		}
 	case *totem.PersistRingSeq:
-		e.persist(a.Seq)
+		e.persistRingNumber(a.Seq)
 	case *totem.Deliver:
 		e.stats.delivered++
-		e.orderedGroup(a.From, a.Body)
-		e.actGroups(e.groups.Deliver(a.From, a.Body))
+		e.countGroupMessage(a.From, a.Body)
+		e.handleGroupActions(e.groups.Deliver(a.From, a.Body))
 	case *totem.ConfChange:
-		e.confChange(a)
+		e.onConfChange(a)
 	case *totem.Notice:
-		e.notice(a)
+		e.logNotice(a)
 	}
 }
 
@@ -55,8 +55,8 @@ func (e *Engine) setTimer(id totem.TimerID, after time.Duration) {
 	e.timers[id] = e.cfg.Clock.AfterFunc(after, func() { e.post(timerFired{id}) })
 }
 
-// actGroups executes actions of the process group state machine.
-func (e *Engine) actGroups(as []cpg.Action) {
+// handleGroupActions executes actions of the process group state machine.
+func (e *Engine) handleGroupActions(as []cpg.Action) {
 	for _, a := range as {
 		switch a := a.(type) {
 		case *cpg.Submit:
@@ -64,14 +64,14 @@ func (e *Engine) actGroups(as []cpg.Action) {
 		case *cpg.Deliver:
 			e.deliver(a)
 		case *cpg.Synced:
-			e.synced(a)
+			e.onSynced(a)
 		case *cpg.Service:
-			e.service(a)
+			e.handleOperation(a)
 		case *cpg.SyncDone:
 			e.announce("notice", "MAIN", "Completed service synchronization, ready to provide service.")
 			e.todo = append(e.todo, &totem.SyncDone{})
 		case *cpg.Refused:
-			e.refuse(a.Node, a.Why)
+			e.rejectMember(a.Node, a.Why)
 		case *cpg.Protest:
 			e.stats.protests++
 			e.cfg.Log.Error("a node violated the group protocol", "node", uint32(a.From), "reason", a.What)
@@ -89,7 +89,7 @@ func (e *Engine) deliver(a *cpg.Deliver) {
 	if m.queue.push(a.Event) {
 		if !m.queue.fresh {
 			m.queue.fresh = true
-			e.fresh = append(e.fresh, m.queue)
+			e.pendingWakeups = append(e.pendingWakeups, m.queue)
 		}
 		return
 	}
@@ -98,26 +98,27 @@ func (e *Engine) deliver(a *cpg.Deliver) {
 	e.dropMember(m, messaging.ReasonProcDown)
 }
 
-// confChange passes a membership change to the state machines for process groups and
+// onConfChange passes a membership change to the state machines for process groups and
 // quorum.
-func (e *Engine) confChange(c *totem.ConfChange) {
+func (e *Engine) onConfChange(c *totem.ConfChange) {
 	if c.Kind == totem.Transitional {
 		e.traffic.gaps.Formed(e.now, len(c.Left) == 0)
 		e.groups.Transitional(c.Members)
-		e.actQuorum(e.votes.Left(c.LeftClean))
-		e.arbitration.lost = e.arbitration.lost || slices.ContainsFunc(c.Left, func(id messaging.NodeID) bool { return !slices.Contains(c.LeftClean, id) })
+		e.handleQuorumActions(e.votes.Left(c.LeftClean))
+		e.arbitration.lost = e.arbitration.lost || slices.ContainsFunc(c.Left,
+			func(id messaging.NodeID) bool { return !slices.Contains(c.LeftClean, id) })
 		e.announceLost(c)
 		return
 	}
 	e.stats.membershipChanges++
-	e.formed()
+	e.onRingFormed()
 	e.announceMembership(c)
 	e.ring, e.ringSet, e.protocol = c.Ring, slices.Clone(c.Members), c.Version
-	e.todo = slices.DeleteFunc(e.todo, ofRound)
+	e.todo = slices.DeleteFunc(e.todo, isSyncEvent)
 	e.publishMembers(c)
-	e.actReload(e.reload.core.Changing(c.Ring))
+	e.handleReloadActions(e.reload.core.Changing(c.Ring))
 	round := e.groups.Regular(c.Ring, c.Members)
-	e.actGroups(round[:len(round)-1]) // omit this node's sync message, which holdSync sends
+	e.handleGroupActions(round[:len(round)-1]) // omit this node's sync message, which holdSync sends
 	e.holdSync(c)
 }
 
@@ -132,7 +133,7 @@ func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 	}
 	o := outgoing{kind: kind, to: to, plain: packet, sealed: sealed}
 	if to != 0 {
-		e.one = e.targets(e.one[:0], to, kind == auth.Token)
+		e.one = e.appendTargets(e.one[:0], to, kind == auth.Token)
 		e.sendEach(e.one, &o)
 		return
 	}
@@ -141,7 +142,7 @@ func (e *Engine) send(kind auth.Kind, to messaging.NodeID, packet []byte) {
 		e.fan, e.fanVital = e.fan[:0], e.vital
 		for id := range e.peers {
 			if e.links.Up(id) && (!grouped || !e.links.Reached(id)) {
-				e.fan = e.targets(e.fan, id, false)
+				e.fan = e.appendTargets(e.fan, id, false)
 			}
 		}
 	}
@@ -166,8 +167,8 @@ func (e *Engine) multicast(o *outgoing) (sent bool) {
 		}
 		sent = true
 		size := len(o.sealed)
-		if limit := e.groupLimit(l.Number); limit != 0 && size > limit {
-			for _, part := range e.partsOf(o) {
+		if limit := e.multicastLimit(l.Number); limit != 0 && size > limit {
+			for _, part := range e.fragment(o) {
 				e.out = append(e.out, transport.Datagram{Link: l.Number, Data: part})
 			}
 		} else {
@@ -180,9 +181,9 @@ func (e *Engine) multicast(o *outgoing) (sent bool) {
 	return sent
 }
 
-// groupLimit returns the largest payload that reaches all nodes on link l, or 0 if there
+// multicastLimit returns the largest payload that reaches all nodes on link l, or 0 if there
 // is no limit.
-func (e *Engine) groupLimit(l int) int {
+func (e *Engine) multicastLimit(l int) int {
 	least := 0
 	for id, p := range e.peers {
 		if n := p.limit[l]; n != 0 && (least == 0 || n < least) && e.links.Up(id) {
@@ -192,9 +193,9 @@ func (e *Engine) groupLimit(l int) int {
 	return least
 }
 
-// targets appends to dst the network paths on which to send a packet to the given node. It
+// appendTargets appends to dst the network paths on which to send a packet to the given node. It
 // also tells the link monitor that those paths are being used.
-func (e *Engine) targets(dst []target, id messaging.NodeID, token bool) []target {
+func (e *Engine) appendTargets(dst []target, id messaging.NodeID, token bool) []target {
 	p := e.peers[id]
 	if p == nil {
 		return dst
@@ -213,7 +214,7 @@ func (e *Engine) sendEach(to []target, o *outgoing) {
 			e.out = append(e.out, transport.Datagram{Link: t.link, To: t.to, Data: o.sealed})
 			continue
 		}
-		for _, part := range e.partsOf(o) {
+		for _, part := range e.fragment(o) {
 			e.out = append(e.out, transport.Datagram{Link: t.link, To: t.to, Data: part})
 		}
 	}
@@ -225,7 +226,7 @@ const maxArena = 8 << 20
 
 func (e *Engine) seal(kind auth.Kind, to messaging.NodeID, plain []byte) []byte {
 	at := len(e.arena)
-	timed, began := e.sealing.begin(), time.Duration(0)
+	timed, began := e.sealing.shouldSample(), time.Duration(0)
 	if timed {
 		began = e.cfg.Clock.Now()
 	}
@@ -244,12 +245,12 @@ func (e *Engine) seal(kind auth.Kind, to messaging.NodeID, plain []byte) []byte 
 // wakeReaders wakes the group readers that have new events. It is called once at the end
 // of each engine step, so that a reader gets all events of that step in one batch.
 func (e *Engine) wakeReaders() {
-	for _, q := range e.fresh {
+	for _, q := range e.pendingWakeups {
 		q.fresh = false
 		q.wake()
 	}
-	clear(e.fresh)
-	e.fresh = e.fresh[:0]
+	clear(e.pendingWakeups)
+	e.pendingWakeups = e.pendingWakeups[:0]
 }
 
 // flush sends the queued packets in order.
@@ -271,31 +272,31 @@ func (e *Engine) tick() {
 	acts := e.links.Tick(e.cfg.Clock.Now())
 	e.stats.late = max(e.stats.late, e.links.Late())
 	if late := e.links.Late(); late > e.cfg.Totem.Token*8/10 {
-		e.noteMissed(late)
+		e.recordSchedMiss(late)
 		e.announce("warning", "MAIN", "Corosync main process was not scheduled (@%d) for %d ms (threshold is %d ms). Consider token timeout increase.",
 			e.cfg.Clock.Wall().UnixMilli(), late.Milliseconds(), (e.cfg.Totem.Token * 8 / 10).Milliseconds())
 	}
-	e.actLinks(acts)
-	e.adaptSizes()
-	e.warnOfToken()
-	e.adviseToken()
-	e.seekAddress()
+	e.handleLinkActions(acts)
+	e.applyPathMTUs()
+	e.warnIfTokenOverdue()
+	e.suggestTokenTimeout()
+	e.reloadIfAddressChanged()
 	if len(e.peers) == 0 || len(e.cfg.Nodes) == 0 {
-		e.greetAll()
+		e.multicastHello()
 	}
 	e.step(nil)
 	e.cfg.Clock.AfterFunc(e.cfg.Link.Tick(), func() { e.post(ticked{}) })
 }
 
-// greetAll multicasts a hello, so that nodes can find each other without a nodelist.
-func (e *Engine) greetAll() {
+// multicastHello multicasts a hello, so that nodes can find each other without a nodelist.
+func (e *Engine) multicastHello() {
 	hello, err := e.guard.Hello(nil, 0)
 	if err == nil {
 		e.multicast(&outgoing{sealed: hello})
 	}
 }
 
-func (e *Engine) actLinks(as []link.Action) {
+func (e *Engine) handleLinkActions(as []link.Action) {
 	var down []messaging.NodeID
 	if len(as) > 0 {
 		e.fan = e.fan[:0]
@@ -303,13 +304,13 @@ func (e *Engine) actLinks(as []link.Action) {
 	for _, a := range as {
 		switch a := a.(type) {
 		case *link.SendBeat:
-			e.beat(a)
+			e.sendHeartbeat(a)
 		case *link.SendGroup:
 			if sealed := e.seal(auth.Beat, 0, nil); sealed != nil {
 				e.out = append(e.out, transport.Datagram{Link: a.Link, Data: sealed})
 			}
 		case *link.GroupChange:
-			e.tellGroup(a)
+			e.logMulticastChange(a)
 		case *link.PeerDown:
 			e.cfg.Log.Warn("peer silent", "node", uint32(a.Peer), "reason", a.Why)
 			down = append(down, a.Peer)
@@ -324,7 +325,7 @@ func (e *Engine) actLinks(as []link.Action) {
 				e.stats.linkDown++
 			}
 			if p := e.peers[a.Peer]; p != nil {
-				p.counts[a.Link].changed(a.Up)
+				p.counts[a.Link].countTransition(a.Up)
 			}
 			e.cfg.Log.Info("link changed", "node", uint32(a.Peer), "link", a.Link, "to", state)
 			e.announce("notice", "KNET", "link: host: %d link: %d is %s", a.Peer, a.Link, state)
@@ -335,15 +336,15 @@ func (e *Engine) actLinks(as []link.Action) {
 	}
 }
 
-// beat sends a heartbeat, or a hello if the handshake with the peer is not complete.
-func (e *Engine) beat(b *link.SendBeat) {
+// sendHeartbeat sends a heartbeat, or a hello if the handshake with the peer is not complete.
+func (e *Engine) sendHeartbeat(b *link.SendBeat) {
 	p := e.peers[b.Peer]
 	if p == nil {
 		return
 	}
 	to := p.addrs[b.Link]
 	if !e.guard.Proven(b.Peer) {
-		e.hello(b.Peer, b.Link, to)
+		e.sendHello(b.Peer, b.Link, to)
 		return
 	}
 	plain := b.Append(e.beatBuf[:0])
@@ -354,7 +355,7 @@ func (e *Engine) beat(b *link.SendBeat) {
 	}
 	e.beatBuf = plain
 	if sealed := e.seal(auth.Beat, b.Peer, plain); sealed != nil {
-		p.counts[b.Link].of(&b.Beat).sent(len(sealed))
+		p.counts[b.Link].countersFor(&b.Beat).sent(len(sealed))
 		e.out = append(e.out, transport.Datagram{Link: b.Link, To: to, Data: sealed})
 	}
 }
@@ -365,9 +366,9 @@ const (
 	helloPeriod = 100 * time.Millisecond
 )
 
-// hello sends a handshake packet. It sends at most maxHellos per helloPeriod, so that
+// sendHello sends a handshake packet. It sends at most maxHellos per helloPeriod, so that
 // forged packets cannot make this node flood another one.
-func (e *Engine) hello(id messaging.NodeID, l int, to netip.AddrPort) {
+func (e *Engine) sendHello(id messaging.NodeID, l int, to netip.AddrPort) {
 	p := e.peers[id]
 	if p == nil {
 		if len(e.cfg.Nodes) > 0 || len(e.peers) >= maxPeers {
@@ -379,7 +380,8 @@ func (e *Engine) hello(id messaging.NodeID, l int, to netip.AddrPort) {
 	if now-p.since >= helloPeriod {
 		p.since, p.hellos = now, 0
 	}
-	if p.hellos++; p.hellos > maxHellos {
+	p.hellos++
+	if p.hellos > maxHellos {
 		return
 	}
 	sealed, err := e.guard.Hello(nil, id)
@@ -389,22 +391,22 @@ func (e *Engine) hello(id messaging.NodeID, l int, to netip.AddrPort) {
 	e.out = append(e.out, transport.Datagram{Link: l, To: to, Data: sealed})
 }
 
-func (e *Engine) peerRefused(r refused) {
+func (e *Engine) onPeerRefused(r refused) {
 	for id, p := range e.peers {
 		if ap, ok := p.addrs[r.link]; ok && ap.Addr() == r.dst {
-			e.actLinks(e.links.Refused(id, r.link))
+			e.handleLinkActions(e.links.Refused(id, r.link))
 		}
 	}
 	e.step(nil)
 }
 
-func (e *Engine) peerTooBig(t tooBig) {
+func (e *Engine) onPacketTooBig(t tooBig) {
 	for id, p := range e.peers {
 		if ap, ok := p.addrs[t.link]; ok && ap.Addr() == t.dst {
 			e.links.TooBig(id, t.link, t.size)
 		}
 	}
-	e.adaptSizes()
+	e.applyPathMTUs()
 }
 
 // announceLost logs the nodes that dropped out of the ring without sending a leave
@@ -441,7 +443,8 @@ func (e *Engine) announceMembership(c *totem.ConfChange) {
 		text += " left:" + idList(left)
 	}
 	e.announce("notice", "TOTEM", "%s", text)
-	e.cfg.Log.Info("membership formed", "ring", c.Ring.String(), "members", numbers(c.Members), "joined", numbers(joined), "left", numbers(left), "protocol", uint8(c.Version))
+	e.cfg.Log.Info("membership formed", "ring", c.Ring.String(), "members", plainIDs(c.Members),
+		"joined", plainIDs(joined), "left", plainIDs(left), "protocol", uint8(c.Version))
 	e.announce("notice", "QUORUM", "Sync members[%d]:%s", len(c.Members), idList(c.Members))
 	if len(joined) > 0 {
 		e.announce("notice", "QUORUM", "Sync joined[%d]:%s", len(joined), idList(joined))
@@ -459,8 +462,8 @@ func idList(ids []messaging.NodeID) string {
 	return b.String()
 }
 
-// numbers converts node IDs to plain integers for logging.
-func numbers(ids []messaging.NodeID) []uint32 {
+// plainIDs converts node IDs to plain integers for logging.
+func plainIDs(ids []messaging.NodeID) []uint32 {
 	out := make([]uint32, len(ids))
 	for i, id := range ids {
 		out[i] = uint32(id)
@@ -468,8 +471,8 @@ func numbers(ids []messaging.NodeID) []uint32 {
 	return out
 }
 
-// notice logs a notice from the Totem state machine.
-func (e *Engine) notice(n *totem.Notice) {
+// logNotice logs a notice from the Totem state machine.
+func (e *Engine) logNotice(n *totem.Notice) {
 	switch n.Name {
 	case "state_changed":
 		e.cfg.Log.Debug("ring state changed", "from", n.From, "to", n.To, "cause", n.Why)
@@ -477,7 +480,7 @@ func (e *Engine) notice(n *totem.Notice) {
 			e.arbitration.lease.Part()
 		}
 		if strings.HasPrefix(n.Why, "consensus timeout") {
-			e.unable()
+			e.warnIfNoConsensus()
 		}
 		if n.From == "operational" && n.To == "gather" && strings.Contains(n.Why, "token") {
 			e.stats.tokenLost++
@@ -488,7 +491,8 @@ func (e *Engine) notice(n *totem.Notice) {
 		e.cfg.Log.Warn("process was paused", "for", n.Why)
 		e.announce("warning", "TOTEM", "Process pause detected for %s, flushing membership messages.", n.Why)
 	case "member_lacks_messages":
-		e.cfg.Log.Warn("a member keeps losing messages; check its load, its receive errors and the path to it", "node", n.From, "reason", n.Why)
+		e.cfg.Log.Warn("a member keeps losing messages; check its load, its receive errors and the path to it",
+			"node", n.From, "reason", n.Why)
 	case "duplicate_node_id", "failed_to_receive", "submit_refused":
 		e.cfg.Log.Error("ring error", "name", n.Name, "node", n.From, "reason", n.Why)
 	default:

@@ -34,11 +34,11 @@ func (b *Bus) KillNode(ctx context.Context, node messaging.NodeID) error {
 	if !known {
 		return fmt.Errorf("%w: node %d is not a member", messaging.ErrNoNode, node)
 	}
-	return b.ask(ctx, operation{Op: opKill, Node: node})
+	return b.runOperation(ctx, operation{Op: opKill, Node: node})
 }
 
-// killed handles a kill request, and stops the engine if this node is its target.
-func (e *Engine) killed(s *cpg.Service, op *operation) {
+// handleKill handles a kill request, and stops the engine if this node is its target.
+func (e *Engine) handleKill(s *cpg.Service, op *operation) {
 	e.cfg.Log.Warn("node killed", "node", uint32(op.Node), "by", uint32(s.From))
 	if op.Node == e.cfg.Self {
 		e.announce("error", "CFG", "Killed by node %d: killed by cfgtool", s.From)

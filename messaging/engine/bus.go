@@ -22,11 +22,11 @@ import (
 
 // These constants limit what local clients can queue.
 const (
-	// maxAhead limits the total size of the messages that one member has submitted and
+	// maxMemberBacklog limits the total size of the messages that one member has submitted and
 	// that the ring has not accepted yet. A single message that is larger than the limit
 	// is accepted, but uses the whole allowance. Queued messages delay later ones, so the
 	// limit is only as much as a few token visits can send.
-	maxAhead = 1 << 20
+	maxMemberBacklog = 1 << 20
 	// maxWaiting limits the total size of the messages from all members that the ring has
 	// not accepted yet. The limit matters while the ring is synchronizing or has lost the
 	// token, because all messages must then wait in the engine. It leaves room for two
@@ -36,10 +36,10 @@ const (
 	// be followed by a leave request.
 	maxJoins = cpg.MaxLocal
 	// sendOverhead is added to the size of each message when the message is counted
-	// against maxAhead and maxWaiting.
+	// against maxMemberBacklog and maxWaiting.
 	sendOverhead = 1024
-	// maxAsked limits the administrative operations in progress.
-	maxAsked = 64
+	// maxPendingOps limits the administrative operations in progress.
+	maxPendingOps = 64
 )
 
 var (
@@ -63,44 +63,52 @@ func (e *Engine) Bus(pid uint32) *Bus {
 
 // A member represents a local client in one process group.
 type member struct {
-	e     *Engine
-	bus   *Bus
-	id    uint64
-	pid   uint32
-	group string
-	queue *eventQueue
-	ahead *semaphore.Weighted
-	// The next two fields are guarded by the engine's lock (see the turn type).
+	e       *Engine
+	bus     *Bus
+	id      uint64
+	pid     uint32
+	group   string
+	queue   *eventQueue
+	backlog *semaphore.Weighted
+	// The next two fields are guarded by the engine's lock (see engineLock).
 	left    bool
 	waiting int // number of this member's messages in Engine.waiting
 
 	// The remaining fields are used for statistics.
 	procname        string
-	dispatched      uint64 // number of events delivered; guarded by the engine's turn
+	dispatched      uint64 // number of events delivered; guarded by the engine's lock
 	requests, waits atomic.Uint64
 }
 
 // Join makes the caller a member of a group.
 func (b *Bus) Join(ctx context.Context, group string) (messaging.Group, error) {
-	m := &member{e: b.e, bus: b, pid: b.pid, group: group, queue: newEventQueue(), ahead: semaphore.NewWeighted(maxAhead), procname: procname(b.pid)}
+	m := &member{
+		e:        b.e,
+		bus:      b,
+		pid:      b.pid,
+		group:    group,
+		queue:    newEventQueue(),
+		backlog:  semaphore.NewWeighted(maxMemberBacklog),
+		procname: procname(b.pid),
+	}
 	var failed error
 	err := b.e.call(ctx, func() { failed = b.e.addMember(m) })
 	if err == nil {
 		err = failed
 	}
-	if err == nil && !b.remember(m) {
+	if err == nil && !b.addMember(m) {
 		err = messaging.ErrClosed
 	}
 	if err != nil {
 		// The engine may still perform the join after ctx is canceled. Nobody would then
 		// read the new member's events, so remove the member.
-		b.e.abandon(m)
+		b.e.abandonJoin(m)
 		return nil, fmt.Errorf("join group %q: %w", group, err)
 	}
 	return m, nil
 }
 
-func (b *Bus) remember(m *member) bool {
+func (b *Bus) addMember(m *member) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.closed {
@@ -109,7 +117,7 @@ func (b *Bus) remember(m *member) bool {
 	return !b.closed
 }
 
-func (b *Bus) forget(m *member) {
+func (b *Bus) removeMember(m *member) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.groups, m)
@@ -134,8 +142,8 @@ func (e *Engine) addMember(m *member) error {
 	return nil
 }
 
-// abandon undoes a join whose caller has given up.
-func (e *Engine) abandon(m *member) {
+// abandonJoin undoes a join whose caller has given up.
+func (e *Engine) abandonJoin(m *member) {
 	go e.post(func() {
 		if m.id != 0 {
 			e.dropMember(m, messaging.ReasonProcDown)
@@ -150,7 +158,7 @@ func (e *Engine) dropMember(m *member, why messaging.Reason) {
 	}
 	m.left = true
 	m.queue.end(messaging.ErrClosed)
-	m.bus.forget(m)
+	m.bus.removeMember(m)
 	delete(e.members, m.id)
 	e.stats.closed++
 	e.submit(submission{body: e.groups.Leave(m.id, why), from: m})
@@ -162,9 +170,9 @@ func (e *Engine) endMembers() {
 	for _, m := range e.members {
 		m.queue.end(messaging.ErrClosed)
 	}
-	for id, ask := range e.asked {
+	for id, ask := range e.pendingOps {
 		ask <- messaging.ErrClosed
-		delete(e.asked, id)
+		delete(e.pendingOps, id)
 	}
 }
 
@@ -179,8 +187,8 @@ func (m *member) Multicast(ctx context.Context, body []byte) error {
 	if len(body) > messaging.MaxMessage {
 		return fmt.Errorf("%w: %d bytes", messaging.ErrTooBig, len(body))
 	}
-	if m.queue.crowded() {
-		if err := m.letRead(ctx); err != nil {
+	if m.queue.isBacklogged() {
+		if err := m.waitForReader(ctx); err != nil {
 			return err
 		}
 	}
@@ -201,7 +209,7 @@ func (m *member) Multicast(ctx context.Context, body []byte) error {
 		}
 		m.e.submit(submission{body: msg, from: m, release: func() { m.release(weight) }})
 	}
-	if m.e.handleHere(f) {
+	if m.e.tryHandleInline(f) {
 		return nil
 	}
 	if err := m.e.enqueue(ctx, f); err != nil {
@@ -211,14 +219,14 @@ func (m *member) Multicast(ctx context.Context, body []byte) error {
 	return nil
 }
 
-// letRead slows down a member that sends faster than it reads. It waits, for at most
-// crowdTimeout, while the member has too many unread events.
-func (m *member) letRead(ctx context.Context) error {
-	timeout := m.e.cfg.Clock.NewTimer(crowdTimeout)
+// waitForReader slows down a member that sends faster than it reads. It waits, for at most
+// throttleTimeout, while the member has too many unread events.
+func (m *member) waitForReader(ctx context.Context) error {
+	timeout := m.e.cfg.Clock.NewTimer(throttleTimeout)
 	defer timeout.Stop()
-	for m.queue.crowded() {
+	for m.queue.isBacklogged() {
 		select {
-		case <-m.queue.thin: // the signal may be stale, so check again
+		case <-m.queue.drained: // the signal may be stale, so check again
 		case <-timeout.C():
 			return nil
 		case <-m.e.done:
@@ -233,26 +241,26 @@ func (m *member) letRead(ctx context.Context) error {
 // acquire reserves queue space for a message, and waits if there is not enough. It fails
 // if ctx is canceled or the engine stops.
 func (m *member) acquire(ctx context.Context, weight int64) error {
-	if err := m.queue.ended(); err != nil {
+	if err := m.queue.closeReason(); err != nil {
 		return err
 	}
 	m.requests.Add(1)
-	own := min(weight, maxAhead)
-	if m.ahead.TryAcquire(own) {
-		if m.e.room.TryAcquire(weight) {
+	own := min(weight, maxMemberBacklog)
+	if m.backlog.TryAcquire(own) {
+		if m.e.sendBudget.TryAcquire(weight) {
 			return nil
 		}
-		m.ahead.Release(own)
+		m.backlog.Release(own)
 	}
 	m.waits.Add(1)
 	wait, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(m.e.ended(), cancel)
+	stop := context.AfterFunc(m.e.lifetimeContext(), cancel)
 	defer stop()
-	err := m.ahead.Acquire(wait, own)
+	err := m.backlog.Acquire(wait, own)
 	if err == nil {
-		if err = m.e.room.Acquire(wait, weight); err != nil {
-			m.ahead.Release(own)
+		if err = m.e.sendBudget.Acquire(wait, weight); err != nil {
+			m.backlog.Release(own)
 		}
 	}
 	switch {
@@ -261,7 +269,7 @@ func (m *member) acquire(ctx context.Context, weight int64) error {
 	case err != nil:
 		return messaging.ErrClosed
 	}
-	if err = m.queue.ended(); err != nil {
+	if err = m.queue.closeReason(); err != nil {
 		m.release(weight)
 	}
 	return err
@@ -269,8 +277,8 @@ func (m *member) acquire(ctx context.Context, weight int64) error {
 
 // release frees the queue space that the acquire method reserved.
 func (m *member) release(weight int64) {
-	m.ahead.Release(min(weight, maxAhead))
-	m.e.room.Release(weight)
+	m.backlog.Release(min(weight, maxMemberBacklog))
+	m.e.sendBudget.Release(weight)
 }
 
 // Leave removes the member from its group.
@@ -308,7 +316,7 @@ type watch struct {
 // Next returns the current view on the first call, and waits for a change on later calls.
 func (w *watch) Next(ctx context.Context) (messaging.QuorumView, error) {
 	for {
-		v, version, changed := w.e.current()
+		v, version, changed := w.e.currentView()
 		if version != w.version {
 			w.version = version
 			return v, nil
@@ -331,12 +339,13 @@ func (w *watch) Close() error {
 	return nil
 }
 
-// ask multicasts an operation to all nodes and waits until the local node has executed it.
-func (b *Bus) ask(ctx context.Context, op operation) error {
+// runOperation multicasts an operation to all nodes and waits until the local node has
+// executed it.
+func (b *Bus) runOperation(ctx context.Context, op operation) error {
 	answer := make(chan error, 1)
 	var failed error
 	err := b.e.call(ctx, func() {
-		if len(b.e.asked) >= maxAsked {
+		if len(b.e.pendingOps) >= maxPendingOps {
 			failed = fmt.Errorf("%w: too many operations are in progress", messaging.ErrInvalid)
 			return
 		}
@@ -347,7 +356,7 @@ func (b *Bus) ask(ctx context.Context, op operation) error {
 			failed = err
 			return
 		}
-		b.e.asked[op.Ask] = answer
+		b.e.pendingOps[op.Ask] = answer
 		b.e.waiting = append(b.e.waiting, submission{body: b.e.groups.ServiceMessage(body)})
 	})
 	if err == nil {
@@ -368,18 +377,18 @@ func (b *Bus) ask(ctx context.Context, op operation) error {
 
 // SetExpectedVotes changes the expected votes on all nodes.
 func (b *Bus) SetExpectedVotes(ctx context.Context, votes uint32) error {
-	return b.ask(ctx, operation{Op: opExpected, Value: votes})
+	return b.runOperation(ctx, operation{Op: opExpected, Value: votes})
 }
 
 // SetVotes changes the votes of one node on all nodes.
 func (b *Bus) SetVotes(ctx context.Context, node messaging.NodeID, votes uint32) error {
-	return b.ask(ctx, operation{Op: opVotes, Node: node, Value: votes})
+	return b.runOperation(ctx, operation{Op: opVotes, Node: node, Value: votes})
 }
 
 // SetCmap sets a key. Setting quorum.cancel_wait_for_all affects all nodes.
 func (b *Bus) SetCmap(ctx context.Context, entry messaging.CmapEntry) error {
 	if entry.Key == "quorum.cancel_wait_for_all" && entry.Value == "1" {
-		return b.ask(ctx, operation{Op: opCancelWFA})
+		return b.runOperation(ctx, operation{Op: opCancelWFA})
 	}
 	if entry.Key == "quorum.unregister_device" && entry.Value == "1" {
 		return b.UnregisterDevice(ctx)
@@ -402,7 +411,7 @@ func (b *Bus) SetCmap(ctx context.Context, entry messaging.CmapEntry) error {
 	if err := cmap.CheckKey(entry.Key); err != nil {
 		return err
 	}
-	if readOnly(entry.Key) {
+	if isReadOnlyKey(entry.Key) {
 		return fmt.Errorf("%w: %s comes from corosync.conf: change the file and reload", messaging.ErrReadOnly, entry.Key)
 	}
 	if entry.Type == "" {
@@ -418,11 +427,12 @@ func (b *Bus) SetCmap(ctx context.Context, entry messaging.CmapEntry) error {
 // "yes".
 const gatherKey = "runtime.force_gather"
 
-// readOnly reports whether clients are forbidden to set a cmap key. Such keys only reflect
+// isReadOnlyKey reports whether clients are forbidden to set a cmap key. Such keys only reflect
 // the configuration or the cluster's state, so setting them would have no effect.
-func readOnly(key string) bool {
+func isReadOnlyKey(key string) bool {
 	for _, p := range []string{
-		"totem.", "nodelist.", "quorum.", "logging.", "system.", "config.", "internal_configuration.", "runtime.config.", "runtime.members.",
+		"totem.", "nodelist.", "quorum.", "logging.", "system.", "config.",
+		"internal_configuration.", "runtime.config.", "runtime.members.",
 		"runtime.services.", "runtime.votequorum.", "runtime.totem.", protocolPrefix, "uidgid.config.", statsPrefix,
 	} {
 		if strings.HasPrefix(key, p) {

@@ -141,7 +141,8 @@ func (c *Config) validate() error {
 		}
 	}
 	need(c.Self != 0, "node id is missing")
-	need(c.Clock != nil && c.Ring != nil && c.Wire != nil && c.Log != nil && c.Rand != nil, "clock, ring store, wire, log or randomness is missing")
+	need(c.Clock != nil && c.Ring != nil && c.Wire != nil && c.Log != nil && c.Rand != nil,
+		"the configuration must have a clock, a ring store, a transport, a logger and a source of randomness")
 	need(len(c.Links) > 0, "no link is configured")
 	found := len(c.Nodes) == 0
 	for _, n := range c.Nodes {

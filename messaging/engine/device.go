@@ -68,21 +68,21 @@ type Tracker interface {
 
 // An arbitration holds the engine's state for the quorum lease and the quorum device.
 type arbitration struct {
-	lease     *tape.Lease
-	lapse     clock.Timer  // fires when the lease expires
-	lapsed    bool         // the lease is known to have expired
-	limit     atomic.Int64 // expiry time of the lease, for readers without the engine's lock
-	tokens    uint64       // number of tokens accepted at the last check
-	device    clock.Timer  // fires if the device stops polling
-	start     func()       // starts the configured device
-	stop      context.CancelFunc
-	denied    bool // quorum is withheld: the device refused its vote, or our sync message was rejected
-	holding   bool // this node's sync message is being delayed
-	lost      bool // a member has dropped out without sending a leave message
-	needs     bool // the sync message is waiting for the device
-	after     time.Duration
-	release   clock.Timer
-	syncTimer clock.Timer
+	lease       *tape.Lease
+	expiryTimer clock.Timer  // fires when the lease expires
+	expired     bool         // the lease is known to have expired
+	expiry      atomic.Int64 // expiry time of the lease, for readers without the engine's lock
+	tokens      uint64       // number of tokens accepted at the last check
+	device      clock.Timer  // fires if the device stops polling
+	start       func()       // starts the configured device
+	stop        context.CancelFunc
+	denied      bool // quorum is withheld because the device refused its vote or our sync message was rejected
+	holding     bool // this node's sync message is being delayed
+	lost        bool // a member has dropped out without sending a leave message
+	needsDevice bool // the sync message is waiting for the device
+	after       time.Duration
+	release     clock.Timer
+	syncTimer   clock.Timer
 }
 
 // holdSync delays this node's sync message for a new membership if necessary. It waits for
@@ -93,7 +93,7 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	a := &e.arbitration
 	a.after = a.lease.Install(now, a.lost, len(c.Members) == 1)
 	a.lost = false
-	if e.votes.Hopeless(c.Members) || e.complete(c.Members) {
+	if e.votes.Hopeless(c.Members) || e.hasAllNodes(c.Members) {
 		a.after = 0 // no need to wait if the ring cannot be quorate or contains all nodes
 	}
 	alive := e.votes.DeviceAlive()
@@ -101,19 +101,20 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	// If the device refused its vote for the previous ring, that refusal stays in effect.
 	// The published quorum view still describes an older ring, and the device may have
 	// given its vote to another partition since then.
-	a.needs = alive && e.votes.DeviceDecides(c.Members)
+	a.needsDevice = alive && e.votes.DeviceDecides(c.Members)
 	a.holding = true
-	e.observe()
-	if a.needs {
+	e.notifyArbiter()
+	if a.needsDevice {
 		if a.syncTimer != nil {
 			a.syncTimer.Stop()
 		}
 		ring := c.Ring
 		a.syncTimer = e.cfg.Clock.AfterFunc(e.cfg.Device.SyncTimeout, func() {
 			e.post(func() {
-				if a.needs && e.ring == ring {
-					e.cfg.Log.Warn("the quorum device did not answer in time; its vote is ignored", "patience", e.cfg.Device.SyncTimeout)
-					a.needs = false
+				if a.needsDevice && e.ring == ring {
+					e.cfg.Log.Warn("the quorum device did not answer in time; its vote is ignored",
+						"patience", e.cfg.Device.SyncTimeout)
+					a.needsDevice = false
 					e.releaseSync()
 				}
 			})
@@ -122,9 +123,9 @@ func (e *Engine) holdSync(c *totem.ConfChange) {
 	e.releaseSync()
 }
 
-// complete reports whether all configured nodes are members. It returns false if there is
+// hasAllNodes reports whether all configured nodes are members. It returns false if there is
 // no nodelist.
-func (e *Engine) complete(members []messaging.NodeID) bool {
+func (e *Engine) hasAllNodes(members []messaging.NodeID) bool {
 	outside := func(n Node) bool { return !slices.Contains(members, n.ID) }
 	return len(e.cfg.Nodes) > 0 && !slices.ContainsFunc(e.cfg.Nodes, outside)
 }
@@ -132,7 +133,7 @@ func (e *Engine) complete(members []messaging.NodeID) bool {
 // releaseSync sends this node's sync message unless it still has to wait.
 func (e *Engine) releaseSync() {
 	a := &e.arbitration
-	if !a.holding || a.needs {
+	if !a.holding || a.needsDevice {
 		return
 	}
 	if wait := a.after - e.cfg.Clock.Now(); wait > 0 {
@@ -144,19 +145,24 @@ func (e *Engine) releaseSync() {
 	}
 	a.holding = false
 	info := e.votes.Info()
-	if a.lapsed || !a.lease.Valid(e.cfg.Clock.Now()) {
+	if a.expired || !a.lease.Valid(e.cfg.Clock.Now()) {
 		info.Flags &^= quorum.FlagQuorate
 	}
-	extra, err := encodeExtra(extra{Info: info, ConfVersion: e.cfg.ConfVersion, Name: e.cfg.Name, Stamp: e.reload.core.Stamp()})
+	extra, err := encodeSyncPayload(syncPayload{
+		Info:        info,
+		ConfVersion: e.cfg.ConfVersion,
+		Name:        e.cfg.Name,
+		Stamp:       e.reload.core.Stamp(),
+	})
 	if err != nil {
 		e.fail(err)
 		return
 	}
-	e.actGroups([]cpg.Action{e.groups.Word(extra)})
+	e.handleGroupActions([]cpg.Action{e.groups.Word(extra)})
 }
 
-// tokenSeen renews the quorum lease if the Totem state machine has accepted a new token.
-func (e *Engine) tokenSeen() {
+// renewLease renews the quorum lease if the Totem state machine has accepted a new token.
+func (e *Engine) renewLease() {
 	a := &e.arbitration
 	if !a.lease.On() {
 		return
@@ -164,55 +170,55 @@ func (e *Engine) tokenSeen() {
 	if n := e.core.Stats().TokensReceived; n != a.tokens {
 		a.tokens = n
 		a.lease.Token(e.cfg.Clock.Now())
-		e.noteLimit()
-		if a.lapsed {
-			e.publish()
+		e.publishLeaseExpiry()
+		if a.expired {
+			e.publishView()
 		}
 	}
 }
 
-// valid reports whether the quorum lease is still valid, and sets a timer for its expiry.
-func (e *Engine) valid() bool {
+// checkLease reports whether the quorum lease is still valid, and sets a timer for its expiry.
+func (e *Engine) checkLease() bool {
 	a := &e.arbitration
-	e.noteLimit()
+	e.publishLeaseExpiry()
 	at, bounded := a.lease.Until()
 	now := e.cfg.Clock.Now()
-	a.lapsed = bounded && now >= at
-	if bounded && !a.lapsed {
-		if a.lapse == nil {
-			a.lapse = e.cfg.Clock.AfterFunc(at-now, func() { e.post(e.leaseEnds) })
+	a.expired = bounded && now >= at
+	if bounded && !a.expired {
+		if a.expiryTimer == nil {
+			a.expiryTimer = e.cfg.Clock.AfterFunc(at-now, func() { e.post(e.onLeaseTimer) })
 		} else {
-			a.lapse.Reset(at - now)
+			a.expiryTimer.Reset(at - now)
 		}
 	}
-	return !a.lapsed
+	return !a.expired
 }
 
-// noteLimit publishes the lease's expiry time for readers of the view.
-func (e *Engine) noteLimit() {
+// publishLeaseExpiry publishes the lease's expiry time for readers of the view.
+func (e *Engine) publishLeaseExpiry() {
 	at, bounded := e.arbitration.lease.Until()
 	if !bounded {
 		at = 1<<63 - 1
 	}
-	e.arbitration.limit.Store(int64(at))
+	e.arbitration.expiry.Store(int64(at))
 }
 
-// current returns the quorum view, and clears its quorum flag if the lease has expired. It
+// currentView returns the quorum view, and clears its quorum flag if the lease has expired. It
 // checks the lease itself because, after this process has been paused, the lease's timer
 // may not have fired yet.
-func (e *Engine) current() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
+func (e *Engine) currentView() (v messaging.QuorumView, version uint64, changed <-chan struct{}) {
 	v, version, changed = e.views.get()
-	if v.Quorate && e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.limit.Load() {
+	if v.Quorate && e.cfg.Lease > 0 && int64(e.cfg.Clock.Now()) >= e.arbitration.expiry.Load() {
 		v.Quorate = false
 		v.Flags = slices.DeleteFunc(v.Flags, func(f string) bool { return f == "Quorate" })
 	}
 	return v, version, changed
 }
 
-func (e *Engine) leaseEnds() {
-	was := e.arbitration.lapsed
-	e.publish()
-	if e.arbitration.lapsed && !was {
+func (e *Engine) onLeaseTimer() {
+	was := e.arbitration.expired
+	e.publishView()
+	if e.arbitration.expired && !was {
 		e.cfg.Log.Warn("no token arrived before the quorum lease expired; this node has suspended its quorum", "lease", e.cfg.Lease)
 	}
 }
@@ -226,7 +232,7 @@ func (e *Engine) runArbiter(ctx context.Context) {
 		}
 		run, cancel := context.WithCancel(ctx)
 		e.arbitration.stop = cancel
-		e.observe()
+		e.notifyArbiter()
 		e.wg.Go(func() {
 			defer cancel()
 			if err := arbiter.Run(run, e.poll); err != nil && run.Err() == nil {
@@ -255,10 +261,10 @@ func (e *Engine) switchDevice(d DeviceConfig) {
 
 // poll applies the device's vote. It implements [Poll].
 func (e *Engine) poll(ctx context.Context, ring messaging.RingID, cast bool) error {
-	return e.call(ctx, func() { e.polled(ring, cast) })
+	return e.call(ctx, func() { e.onDeviceVote(ring, cast) })
 }
 
-func (e *Engine) polled(ring messaging.RingID, cast bool) {
+func (e *Engine) onDeviceVote(ring messaging.RingID, cast bool) {
 	if ring != e.ring {
 		return
 	}
@@ -266,31 +272,31 @@ func (e *Engine) polled(ring messaging.RingID, cast bool) {
 	if a.device != nil {
 		a.device.Stop()
 	}
-	a.device = e.cfg.Clock.AfterFunc(e.cfg.Device.Timeout, func() { e.post(e.deviceSilent) })
+	a.device = e.cfg.Clock.AfterFunc(e.cfg.Device.Timeout, func() { e.post(e.onDeviceTimeout) })
 	if a.holding {
 		// Votes are not counted until all sync messages have arrived. However, if the
 		// device refuses its vote, this node must give up the quorum of the previous view
 		// immediately.
 		e.votes.DeviceAnswered(cast)
-		a.denied = a.denied || a.needs && !cast
-		a.needs = false
-		e.publish()
+		a.denied = a.denied || a.needsDevice && !cast
+		a.needsDevice = false
+		e.publishView()
 		e.releaseSync()
 		return
 	}
-	e.actQuorum(e.votes.Poll(cast))
+	e.handleQuorumActions(e.votes.Poll(cast))
 }
 
-func (e *Engine) deviceSilent() {
+func (e *Engine) onDeviceTimeout() {
 	if !e.votes.DeviceAlive() {
 		return
 	}
 	e.cfg.Log.Warn("the quorum device is not responding; its vote is ignored", "for", e.cfg.Device.Timeout)
-	e.actQuorum(e.votes.DeviceLost())
+	e.handleQuorumActions(e.votes.DeviceLost())
 }
 
-// observe sends the current ring and quorum state to the device.
-func (e *Engine) observe() {
+// notifyArbiter sends the current ring and quorum state to the device.
+func (e *Engine) notifyArbiter() {
 	if e.cfg.Device.Arbiter == nil {
 		return
 	}
@@ -305,16 +311,16 @@ func (e *Engine) observe() {
 	e.cfg.Device.Arbiter.Observe(v)
 }
 
-// tell multicasts the state of this node's quorum device.
-func (e *Engine) tell() {
+// multicastDeviceState multicasts the state of this node's quorum device.
+func (e *Engine) multicastDeviceState() {
 	info := e.votes.Info()
-	e.orderOwn(operation{Op: opInfo, Info: &info})
+	e.queueOwnOperation(operation{Op: opInfo, Info: &info})
 }
 
-// orderOwn multicasts an operation on the engine's own behalf, and does not wait for its
+// queueOwnOperation multicasts an operation on the engine's own behalf, and does not wait for its
 // delivery. During a synchronization, the operation stays queued until the synchronization
 // ends.
-func (e *Engine) orderOwn(op operation) {
+func (e *Engine) queueOwnOperation(op operation) {
 	body, err := encodeMsgpack(&op)
 	if err != nil {
 		e.fail(err)
@@ -323,8 +329,8 @@ func (e *Engine) orderOwn(op operation) {
 	e.waiting = append(e.waiting, submission{body: e.groups.ServiceMessage(body)})
 }
 
-// track persists the highest expected votes.
-func (e *Engine) track(votes uint32) {
+// saveExpectedVotes persists the highest expected votes.
+func (e *Engine) saveExpectedVotes(votes uint32) {
 	if e.cfg.Tracker == nil {
 		return
 	}
@@ -338,21 +344,21 @@ func (b *Bus) UnregisterDevice(ctx context.Context) error {
 	if b.e.cfg.Device.Arbiter == nil {
 		return fmt.Errorf("%w: there is no quorum device", messaging.ErrInvalid)
 	}
-	return b.e.call(ctx, func() { b.e.actQuorum(b.e.votes.Unregister()) })
+	return b.e.call(ctx, func() { b.e.handleQuorumActions(b.e.votes.Unregister()) })
 }
 
-// withDevice adds the quorum device's cmap keys to a list. It adds only keys that start
+// appendDeviceEntries adds the quorum device's cmap keys to a list. It adds only keys that start
 // with the given prefix.
-func (e *Engine) withDevice(out []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
+func (e *Engine) appendDeviceEntries(out []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
 	if e.cfg.Device.Arbiter == nil {
 		return out
 	}
-	return merge(out, e.cfg.Device.Arbiter.Entries(), prefix)
+	return mergeEntries(out, e.cfg.Device.Arbiter.Entries(), prefix)
 }
 
-// Function merge adds cmap entries to a list and sorts the result. It adds only
+// mergeEntries adds cmap entries to a list and sorts the result. It adds only
 // entries whose keys start with the given prefix.
-func merge(out, entries []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
+func mergeEntries(out, entries []messaging.CmapEntry, prefix string) []messaging.CmapEntry {
 	for _, k := range entries {
 		if strings.HasPrefix(k.Key, prefix) {
 			out = append(out, k)

@@ -44,14 +44,14 @@ type Draft struct {
 	Apply func()
 }
 
-// The sources type lists the addresses from which each node may send.
-type sources struct {
+// allowedSources lists the addresses from which each node may send.
+type allowedSources struct {
 	known  map[messaging.NodeID]map[netip.Addr]uint8 // bit mask of links; a nil map allows any node and address
 	strict bool
 }
 
-func sourcesOf(c *Config) *sources {
-	s := &sources{strict: c.StrictSource}
+func sourcesOf(c *Config) *allowedSources {
+	s := &allowedSources{strict: c.StrictSource}
 	if len(c.Nodes) == 0 {
 		return s
 	}
@@ -65,7 +65,7 @@ func sourcesOf(c *Config) *sources {
 	return s
 }
 
-func (s *sources) allow(id messaging.NodeID, src netip.Addr) bool {
+func (s *allowedSources) allow(id messaging.NodeID, src netip.Addr) bool {
 	if s.known == nil {
 		return true
 	}
@@ -75,15 +75,17 @@ func (s *sources) allow(id messaging.NodeID, src netip.Addr) bool {
 
 // allowOn reports whether a node may send from an address on the given link. A packet that
 // arrives on one link must not count as a heartbeat on another.
-func (s *sources) allowOn(id messaging.NodeID, src netip.Addr, link int) bool {
+func (s *allowedSources) allowOn(id messaging.NodeID, src netip.Addr, link int) bool {
 	return s.known == nil || !s.strict || s.known[id][src.Unmap()]&(1<<link) != 0
 }
 
-// A knownSource checks whether a node may send from an address. It allows the addresses in
+// A sourceFilter checks whether a node may send from an address. It allows the addresses in
 // the running configuration, and those in a configuration that is about to be applied.
-type knownSource struct{ present, staged atomic.Pointer[sources] }
+type sourceFilter struct {
+	present, staged atomic.Pointer[allowedSources]
+}
 
-func (k *knownSource) allow(id messaging.NodeID, src netip.Addr) bool {
+func (k *sourceFilter) allow(id messaging.NodeID, src netip.Addr) bool {
 	if k.present.Load().allow(id, src) {
 		return true
 	}
@@ -91,7 +93,7 @@ func (k *knownSource) allow(id messaging.NodeID, src netip.Addr) bool {
 	return s != nil && s.allow(id, src)
 }
 
-func (k *knownSource) allowOn(id messaging.NodeID, src netip.Addr, link int) bool {
+func (k *sourceFilter) allowOn(id messaging.NodeID, src netip.Addr, link int) bool {
 	if k.present.Load().allowOn(id, src, link) {
 		return true
 	}
@@ -103,24 +105,25 @@ func (k *knownSource) allowOn(id messaging.NodeID, src netip.Addr, link int) boo
 // reload.
 const maxFaultText = reload.MaxFault * reload.MaxFaults
 
-// Function faults splits an error into lines, to be sent in this node's vote on a
+// errorLines splits an error into lines, to be sent in this node's vote on a
 // reload.
-func faults(err error) []string {
+func errorLines(err error) []string {
 	text := err.Error()
 	return slices.DeleteFunc(strings.Split(text[:min(len(text), maxFaultText)], "\n"), func(s string) bool { return s == "" })
 }
 
-// check returns the reasons why this node cannot apply a new configuration.
-func (e *Engine) check(d *Draft) (out []string) {
+// validateDraft returns the reasons why this node cannot apply a new configuration.
+func (e *Engine) validateDraft(d *Draft) (out []string) {
 	c := &d.Config
 	if c.Self != e.cfg.Self {
-		out = append(out, fmt.Sprintf("this node's id would change from %d to %d, which requires a restart of the daemon", e.cfg.Self, c.Self))
+		out = append(out,
+			fmt.Sprintf("this node's id would change from %d to %d, which requires a restart of the daemon", e.cfg.Self, c.Self))
 	}
 	_, badTotem := totem.New(c.Totem)
 	_, badLink := link.New(c.Link)
 	_, badQuorum := quorum.New(c.Quorum)
 	if err := errors.Join(badTotem, badLink, badQuorum, c.validate()); err != nil {
-		out = append(out, faults(err)...)
+		out = append(out, errorLines(err)...)
 	}
 	for _, id := range e.ringSet {
 		if len(c.Nodes) > 0 && !slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.ID == id }) {
@@ -139,9 +142,9 @@ func (e *Engine) check(d *Draft) (out []string) {
 	return out
 }
 
-// stage makes this node accept packets from nodes that have already applied the new
+// stageDraft makes this node accept packets from nodes that have already applied the new
 // configuration. The running configuration stays in effect.
-func (e *Engine) stage(d *Draft) error {
+func (e *Engine) stageDraft(d *Draft) error {
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		if err := r.Stage(d.Wire); err != nil {
 			return err
@@ -154,8 +157,8 @@ func (e *Engine) stage(d *Draft) error {
 	return nil
 }
 
-// retire stops accepting the previous key and addresses after a reload.
-func (e *Engine) retire() {
+// retireOldConfig stops accepting the previous key and addresses after a reload.
+func (e *Engine) retireOldConfig() {
 	e.reload.overlap = nil
 	e.known.staged.Store(nil)
 	e.guard.Retire()
@@ -166,8 +169,8 @@ func (e *Engine) retire() {
 	}
 }
 
-// apply switches to a new configuration after all nodes have staged it.
-func (e *Engine) apply(d *Draft) error {
+// applyDraft switches to a new configuration after all nodes have staged it.
+func (e *Engine) applyDraft(d *Draft) error {
 	old, c := e.cfg, &d.Config
 	if err := e.guard.Switch(c.Key); err != nil {
 		return err
@@ -180,7 +183,7 @@ func (e *Engine) apply(d *Draft) error {
 	if r, ok := e.wire.(transport.Rewirer); ok {
 		r.Switch(d.Wire)
 	}
-	// Both the old and the new addresses are accepted until retire is called.
+	// Both the old and the new addresses are accepted until retireOldConfig is called.
 	e.known.staged.Store(sourcesOf(&old))
 	e.known.present.Store(sourcesOf(c))
 	if err := e.links.Reconfigure(c.linkConfig()); err != nil {
@@ -189,16 +192,16 @@ func (e *Engine) apply(d *Draft) error {
 	for _, p := range e.peers {
 		p.limit = [maxLinks]int{} // the next tick sets the limits again
 	}
-	e.movePeers()
+	e.updatePeers()
 	e.ringMTU = c.Totem.MTU
 	e.reconfigureRing(c.Totem)
 	e.switchDevice(c.Device)
-	e.actQuorum(e.votes.Reconfigure(c.Quorum))
+	e.handleQuorumActions(e.votes.Reconfigure(c.Quorum))
 	return nil
 }
 
-// movePeers updates the peers and their addresses to match the nodelist.
-func (e *Engine) movePeers() {
+// updatePeers updates the peers and their addresses to match the nodelist.
+func (e *Engine) updatePeers() {
 	if len(e.cfg.Nodes) == 0 {
 		return
 	}
@@ -217,17 +220,17 @@ func (e *Engine) movePeers() {
 		for _, l := range slices.Sorted(maps.Keys(p.addrs)) {
 			if !e.hasLink(l) || !n.Addrs[l].IsValid() {
 				delete(p.addrs, l)
-				e.actLinks(e.links.Remove(n.ID, l))
+				e.handleLinkActions(e.links.Remove(n.ID, l))
 			}
 		}
-		e.address(n.ID, p, n.Addrs)
+		e.setPeerAddresses(n.ID, p, n.Addrs)
 	}
 	for _, id := range slices.Sorted(maps.Keys(e.peers)) {
 		if listed[id] {
 			continue
 		}
 		for _, l := range slices.Sorted(maps.Keys(e.peers[id].addrs)) {
-			e.actLinks(e.links.Remove(id, l))
+			e.handleLinkActions(e.links.Remove(id, l))
 		}
 		delete(e.peers, id)
 	}

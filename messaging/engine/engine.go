@@ -34,67 +34,67 @@ const clientBits = 12
 
 // An Engine runs the messaging layer of one node.
 type Engine struct {
-	cfg   Config
-	guard *auth.Guard
-	known knownSource
-	turn  turn
-	done  chan struct{} // closed when Run returns
-	stop  context.CancelFunc
-	wg    sync.WaitGroup
-	views viewBox
-	room  *semaphore.Weighted // limits the total size of the messages in Engine.waiting
-	seen  refusalLog
+	cfg        Config
+	guard      *auth.Guard
+	known      sourceFilter
+	lock       engineLock
+	done       chan struct{} // closed when Run returns
+	stop       context.CancelFunc
+	wg         sync.WaitGroup
+	views      viewBox
+	sendBudget *semaphore.Weighted // limits the total size of the messages in Engine.waiting
+	seen       refusalLog
 	// These fields measure the time spent encrypting and decrypting packets.
 	sealing, opening timing
-	packing          packing
+	packing          compression
 
-	// The remaining fields are guarded by the engine's lock (see the turn type).
-	wire     transport.Wire
-	core     *totem.Core
-	tape     *tape.Tape
-	groups   *tape.Groups
-	votes    *tape.Votes
-	links    *tape.Links
-	timers   map[totem.TimerID]clock.Timer
-	window   clock.Timer // timer for last_man_standing_window
-	peers    map[messaging.NodeID]*peer
-	members  map[uint64]*member
-	names    map[messaging.NodeID]string // the names that nodes report for themselves
-	nextID   uint64                      // the last client ID that was assigned
-	waiting  []submission
-	joins    int // number of group joins in Engine.waiting
-	todo     []totem.Event
-	stepping bool
-	now      time.Duration // when the engine began to process the current event
-	fresh    []*eventQueue // queues whose readers have not been woken yet
-	fan      []target      // recipients of broadcasts in the current step
-	fanVital bool          // Engine.fan was computed for packets that go out on all links
-	one      []target      // reusable buffer for the paths to one node
-	out      []transport.Datagram
-	arena    []byte // backing memory for the encrypted packets in out
-	vital    bool   // the current event's packets are sent on all links to avoid loss
-	beatBuf  []byte
-	ringMTU  int    // the current size limit of ring packets
-	partID   uint32 // ID of the last packet that was split into parts
-	ringSave ringSave
-	ring     messaging.RingID
-	ringSet  []messaging.NodeID
-	protocol protocol.Version // the protocol version of the current ring
-	// Field counted identifies the last ring for which quorum was calculated. The
-	// countedSet field lists the members of that ring.
-	counted    messaging.RingID
-	countedSet []messaging.NodeID
-	asked      map[uint64]chan error // operations whose callers are waiting for the result
-	nextAsk    uint64
-	reload     reloading
-	stats      counters
-	traffic    traffic
-	cleared    map[string]uint64 // the counters' values at the time they were last cleared
-	missed     []missed          // scheduling delays of this process, newest first
-	trouble    error             // a fatal error, which makes Run return
+	// The remaining fields are guarded by the engine's lock (see engineLock).
+	wire           transport.Wire
+	core           *totem.Core
+	tape           *tape.Tape
+	groups         *tape.Groups
+	votes          *tape.Votes
+	links          *tape.Links
+	timers         map[totem.TimerID]clock.Timer
+	window         clock.Timer // timer for last_man_standing_window
+	peers          map[messaging.NodeID]*peer
+	members        map[uint64]*member
+	names          map[messaging.NodeID]string // the names that nodes report for themselves
+	nextID         uint64                      // the last client ID that was assigned
+	waiting        []submission
+	joins          int // number of group joins in Engine.waiting
+	todo           []totem.Event
+	stepping       bool
+	now            time.Duration // when the engine began to process the current event
+	pendingWakeups []*eventQueue // queues whose readers have not been woken yet
+	fan            []target      // cached recipients of the packets that the current step sends to all nodes
+	fanVital       bool          // the cached recipients were chosen for sending on all links
+	one            []target      // reusable buffer for the paths to one node
+	out            []transport.Datagram
+	arena          []byte // backing memory for the encrypted packets in out
+	vital          bool   // the current event's packets are sent on all links to avoid loss
+	beatBuf        []byte
+	ringMTU        int    // the current size limit of ring packets
+	partID         uint32 // ID of the last packet that was split into parts
+	ringSave       ringSave
+	ring           messaging.RingID
+	ringSet        []messaging.NodeID
+	protocol       protocol.Version // the protocol version of the current ring
+	// countedRing identifies the last ring for which quorum was calculated, and countedSet
+	// lists the members of that ring.
+	countedRing messaging.RingID
+	countedSet  []messaging.NodeID
+	pendingOps  map[uint64]chan error // operations whose callers are waiting for the result
+	nextAsk     uint64
+	reload      reloadState
+	stats       engineCounters
+	traffic     trafficStats
+	cleared     map[string]uint64 // the counters' values at the time they were last cleared
+	schedMisses []schedMiss       // scheduling delays of this process, newest first
+	fatalErr    error             // a fatal error, which makes Run return
 
 	arbitration arbitration
-	unfit       unfitness
+	rejections  syncRejections
 }
 
 // A peer is another node, either from the nodelist or discovered by multicast.
@@ -114,8 +114,8 @@ type target struct {
 	to   netip.AddrPort
 }
 
-// The counters type holds the engine's own statistics.
-type counters struct {
+// engineCounters holds the engine's own statistics.
+type engineCounters struct {
 	delivered, cutOff, protests, linkDown uint64
 	refused                               uint64 // rejected sync messages
 	tokenLost, membershipChanges          uint64
@@ -132,10 +132,13 @@ func New(cfg Config) (*Engine, error) {
 		cfg.Cmap = cmap.New()
 	}
 	e := &Engine{
-		cfg: cfg, turn: newTurn(), done: make(chan struct{}), room: semaphore.NewWeighted(maxWaiting),
+		cfg: cfg, lock: newEngineLock(), done: make(chan struct{}), sendBudget: semaphore.NewWeighted(maxWaiting),
 		timers: map[totem.TimerID]clock.Timer{}, peers: map[messaging.NodeID]*peer{},
-		members: map[uint64]*member{}, names: map[messaging.NodeID]string{cfg.Self: cfg.Name}, asked: map[uint64]chan error{}, cleared: map[string]uint64{},
-		unfit: unfitness{known: map[messaging.NodeID]bool{}},
+		members:    map[uint64]*member{},
+		names:      map[messaging.NodeID]string{cfg.Self: cfg.Name},
+		pendingOps: map[uint64]chan error{},
+		cleared:    map[string]uint64{},
+		rejections: syncRejections{known: map[messaging.NodeID]bool{}},
 	}
 	e.views.init()
 	e.traffic.gaps.Clear(cfg.Clock.Now())
@@ -154,11 +157,11 @@ func New(cfg Config) (*Engine, error) {
 			e.addPeer(n.ID, n.Addrs)
 		}
 	}
-	e.publish()
+	e.publishView()
 	e.setCmapUint("config.reload_in_progress", 8, 0)
 	e.setCmapUint("config.totemconfig_reload_in_progress", 8, 0)
-	e.listServices()
-	e.listTriggers()
+	e.publishServices()
+	e.publishTriggers()
 	return e, nil
 }
 
@@ -188,7 +191,7 @@ func (e *Engine) makeCores() error {
 	t := tape.New(rec, func() time.Duration { return e.now }, ring)
 	e.core, e.tape, e.groups, e.votes, e.links = ring, t, t.Groups(cpg.New(cfg.Self)), t.Votes(votes), t.Links(links)
 	e.arbitration.lease = t.Lease(quorum.NewLease(cfg.Lease, cfg.Clock.Now()))
-	e.reload = reloading{core: t.Reload(reload.New(cfg.Self, cfg.Digest)), apply: make(chan struct{}, 1)}
+	e.reload = reloadState{core: t.Reload(reload.New(cfg.Self, cfg.Digest)), apply: make(chan struct{}, 1)}
 	return nil
 }
 
@@ -198,13 +201,13 @@ const maxPeers = 384
 func (e *Engine) addPeer(id messaging.NodeID, addrs map[int]netip.Addr) *peer {
 	p := &peer{addrs: map[int]netip.AddrPort{}}
 	e.fan = e.fan[:0]
-	e.address(id, p, addrs)
+	e.setPeerAddresses(id, p, addrs)
 	e.peers[id] = p
 	return p
 }
 
-// address records a peer's addresses on the links that this node has.
-func (e *Engine) address(id messaging.NodeID, p *peer, addrs map[int]netip.Addr) {
+// setPeerAddresses records a peer's addresses on the links that this node has.
+func (e *Engine) setPeerAddresses(id messaging.NodeID, p *peer, addrs map[int]netip.Addr) {
 	for _, l := range e.cfg.Links {
 		if a, ok := addrs[l.Number]; ok {
 			p.addrs[l.Number] = netip.AddrPortFrom(a, l.Port)
@@ -221,7 +224,7 @@ func (e *Engine) Run(ctx context.Context) error {
 	defer e.stop()
 	defer close(e.done)
 	defer e.endMembers()
-	defer e.dumpTrouble()
+	defer e.dumpOnFailure()
 	saved, err := e.cfg.Ring.Load()
 	if err != nil {
 		return err
@@ -235,16 +238,16 @@ func (e *Engine) Run(ctx context.Context) error {
 	defer e.closeWire()
 	e.announce("notice", "MAIN", "Corosync Cluster Engine ('%s'): started and ready to provide service.", e.cfg.Version)
 	e.wg.Add(1)
-	go e.reserve(saved)
+	go e.reserveRingNumbers(saved)
 	e.runArbiter(ctx)
 	e.tick()
 	e.serve(ctx)
-	if e.trouble == nil {
+	if e.fatalErr == nil {
 		e.announce("notice", "MAIN", "Node was shut down by a signal")
 		e.now = e.cfg.Clock.Now()
 		e.step(&totem.Leave{})
 	}
-	return e.trouble
+	return e.fatalErr
 }
 
 // closeWire closes the sockets. It drains the event channel meanwhile, because the
@@ -256,7 +259,7 @@ func (e *Engine) closeWire() {
 			select {
 			case <-gone:
 				return
-			case <-e.turn.in:
+			case <-e.lock.in:
 			}
 		}
 	}()
@@ -276,7 +279,7 @@ func (e *Engine) Done() <-chan struct{} { return e.done }
 type (
 	rxBatch struct {
 		packets []rxPacket
-		wants   []wanted // hellos to answer
+		wants   []helloRequest // peers whose hello packets must be answered
 	}
 	rxPacket struct {
 		recv totem.Recv
@@ -288,7 +291,7 @@ type (
 		// newBoot is true if the sender has restarted since its previous packet.
 		newBoot bool
 	}
-	wanted struct {
+	helloRequest struct {
 		peer messaging.NodeID
 		link int
 		src  netip.AddrPort
@@ -314,19 +317,19 @@ func (e *Engine) handle(ev any) {
 	e.now = e.cfg.Clock.Now()
 	switch ev := ev.(type) {
 	case *rxBatch:
-		e.received(ev)
+		e.handleBatch(ev)
 	case timerFired:
 		e.step(&totem.Timer{ID: ev.id})
 	case ticked:
 		e.tick()
 	case refused:
-		e.peerRefused(ev)
+		e.onPeerRefused(ev)
 	case tooBig:
-		e.peerTooBig(ev)
+		e.onPacketTooBig(ev)
 	case otherKey:
-		e.missedKey(ev.id)
+		e.onUnknownKey(ev.id)
 	case noProtocol:
-		e.keepApart(ev.node)
+		e.excludeIncompatible(ev.node)
 	case func():
 		ev()
 		e.step(nil)
@@ -353,14 +356,14 @@ func (e *Engine) step(ev totem.Event) {
 			actions := e.stepCore(next)
 			e.vital = e.core.Vital(next)
 			for _, a := range actions {
-				e.act(a)
+				e.handleTotemAction(a)
 			}
 		}
 		if cap(e.todo) > maxTodo {
 			e.todo = nil
 		}
 		e.todo = e.todo[:0]
-		if !e.feed() {
+		if !e.submitNextWaiting() {
 			break
 		}
 	}
@@ -369,9 +372,9 @@ func (e *Engine) step(ev totem.Event) {
 	e.stepping = false
 }
 
-// feed passes the oldest waiting message to the ring if the ring's queue has room, and
-// reports whether it passed a message.
-func (e *Engine) feed() bool {
+// submitNextWaiting passes the oldest waiting message to the ring if the ring's queue has
+// room, and reports whether it passed a message.
+func (e *Engine) submitNextWaiting() bool {
 	if len(e.waiting) == 0 || e.groups.Syncing() || !e.core.Room(len(e.waiting[0].body)) {
 		return false
 	}
@@ -384,21 +387,21 @@ func (e *Engine) feed() bool {
 	if s.from != nil {
 		s.from.waiting--
 	}
-	e.hand(&s)
+	e.submitToRing(&s)
 	return true
 }
 
 // submit passes a member's message to the ring, or queues it until there is room.
 func (e *Engine) submit(s submission) {
 	if len(e.waiting) > 0 && s.from.waiting == 0 && !e.groups.Syncing() && e.core.Quick(s.from.id, len(s.body)) {
-		e.hand(&s)
+		e.submitToRing(&s)
 		return
 	}
 	s.from.waiting++
 	e.waiting = append(e.waiting, s)
 }
 
-func (e *Engine) hand(s *submission) {
+func (e *Engine) submitToRing(s *submission) {
 	if s.release != nil {
 		s.release()
 	}
@@ -418,7 +421,7 @@ type submission struct {
 
 // fail records a fatal error, which stops the engine.
 func (e *Engine) fail(err error) {
-	e.trouble = errors.Join(e.trouble, err)
+	e.fatalErr = errors.Join(e.fatalErr, err)
 }
 
 func (e *Engine) announce(level, subsys, format string, args ...any) {

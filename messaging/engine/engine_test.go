@@ -84,7 +84,7 @@ func TestThreeNodeRingSurvivesNodeFailure(t *testing.T) {
 	})
 }
 
-func TestCleanLeaveIsSeenAtOnce(t *testing.T) {
+func TestCleanLeaveIsDetectedImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()
@@ -216,12 +216,12 @@ func TestRingSurvivesSingleLinkFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 2)
 		l.Tune = func(c *engine.Config) {
-			c.Links = append(c.Links, engine.Link{Number: 1, Local: second(c.Self), Port: 5406})
+			c.Links = append(c.Links, engine.Link{Number: 1, Local: secondAddr(c.Self), Port: 5406})
 			for i := range c.Nodes {
-				c.Nodes[i].Addrs[1] = second(c.Nodes[i].ID)
+				c.Nodes[i].Addrs[1] = secondAddr(c.Nodes[i].ID)
 			}
 		}
-		l.TwoLinks(second)
+		l.TwoLinks(secondAddr)
 		l.StartAll()
 		defer l.StopAll()
 		l.Await(1, true, 1, 2)
@@ -252,7 +252,9 @@ func TestRingSurvivesSingleLinkFailure(t *testing.T) {
 	})
 }
 
-func second(id messaging.NodeID) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 10, byte(id)}) }
+func secondAddr(id messaging.NodeID) netip.Addr {
+	return netip.AddrFrom4([4]byte{127, 0, 10, byte(id)})
+}
 
 func TestNodeRestartCreatesNewRing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 // adviceEvery is the minimum interval between log messages that suggest a token timeout.
 const adviceEvery = time.Hour
 
-// adviseToken logs the suggestion to use a longer token timeout if a token arrived later
+// suggestTokenTimeout logs the suggestion to use a longer token timeout if a token arrived later
 // than Config.TokenWarning. Such a delay means that the token nearly timed out.
-func (e *Engine) adviseToken() {
+func (e *Engine) suggestTokenTimeout() {
 	t := &e.traffic
 	gap := t.gaps.Take()
 	if e.cfg.TokenWarning <= 0 || gap < e.cfg.TokenWarning || t.advised != 0 && e.now-t.advised < adviceEvery {

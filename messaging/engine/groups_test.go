@@ -32,8 +32,8 @@ func joinMany(t testing.TB, l *conformance.Lab, id messaging.NodeID) []messaging
 	return out
 }
 
-// Function one expects exactly one event from each group, and checks the event with f.
-func one(t testing.TB, groups []messaging.Group, f func(messaging.Event) bool) {
+// expectOneEvent expects exactly one event from each group, and checks the event with f.
+func expectOneEvent(t testing.TB, groups []messaging.Group, f func(messaging.Event) bool) {
 	t.Helper()
 	for i, g := range groups {
 		ev, err := g.Next(t.Context())
@@ -43,9 +43,9 @@ func one(t testing.TB, groups []messaging.Group, f func(messaging.Event) bool) {
 	}
 }
 
-// changed reports whether ev is a membership change with the given number of members, in
+// isChange reports whether ev is a membership change with the given number of members, in
 // which one member joins or leaves for the given reason.
-func changed(ev messaging.Event, members int, joined, left messaging.Reason) bool {
+func isChange(ev messaging.Event, members int, joined, left messaging.Reason) bool {
 	cc, ok := ev.(*messaging.ConfigChange)
 	if !ok || len(cc.Members) != members {
 		return false
@@ -61,7 +61,7 @@ func changed(ev messaging.Event, members int, joined, left messaging.Reason) boo
 
 // With 5,000 groups of three members, each group must see exactly one change when a member
 // joins, when a node fails, and when the node returns.
-func TestEachOfFiveThousandGroupsSeesEveryMembershipChangeOnce(t *testing.T) {
+func TestManyGroupsEachSeeMembershipChangesOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
 		l.StartAll()
@@ -71,7 +71,7 @@ func TestEachOfFiveThousandGroupsSeesEveryMembershipChangeOnce(t *testing.T) {
 		for id := messaging.NodeID(1); id <= 3; id++ {
 			groups[id] = joinMany(t, l, id)
 			for before := messaging.NodeID(1); before <= id; before++ {
-				one(t, groups[before], func(ev messaging.Event) bool { return changed(ev, int(id), messaging.ReasonJoin, 0) })
+				expectOneEvent(t, groups[before], func(ev messaging.Event) bool { return isChange(ev, int(id), messaging.ReasonJoin, 0) })
 			}
 		}
 		for i, g := range groups[2] {
@@ -81,7 +81,7 @@ func TestEachOfFiveThousandGroupsSeesEveryMembershipChangeOnce(t *testing.T) {
 		}
 		for id := messaging.NodeID(1); id <= 3; id++ {
 			n := 0
-			one(t, groups[id], func(ev messaging.Event) bool {
+			expectOneEvent(t, groups[id], func(ev messaging.Event) bool {
 				m, ok := ev.(*messaging.Message)
 				n++
 				return ok && m.From.Node == 2 && string(m.Body) == fmt.Sprint(n-1)
@@ -90,7 +90,7 @@ func TestEachOfFiveThousandGroupsSeesEveryMembershipChangeOnce(t *testing.T) {
 		begin := time.Now()
 		l.Kill(3)
 		for id := messaging.NodeID(1); id <= 2; id++ {
-			one(t, groups[id], func(ev messaging.Event) bool { return changed(ev, 2, 0, messaging.ReasonNodeDown) })
+			expectOneEvent(t, groups[id], func(ev messaging.Event) bool { return isChange(ev, 2, 0, messaging.ReasonNodeDown) })
 		}
 		if took := time.Since(begin); took > 2*time.Second {
 			t.Errorf("the death is known to all groups after %s", took)
@@ -100,23 +100,23 @@ func TestEachOfFiveThousandGroupsSeesEveryMembershipChangeOnce(t *testing.T) {
 		l.Await(3, true, 1, 2, 3)
 		back := joinMany(t, l, 3)
 		for id := messaging.NodeID(1); id <= 2; id++ {
-			one(t, groups[id], func(ev messaging.Event) bool { return changed(ev, 3, messaging.ReasonJoin, 0) })
+			expectOneEvent(t, groups[id], func(ev messaging.Event) bool { return isChange(ev, 3, messaging.ReasonJoin, 0) })
 		}
-		one(t, back, func(ev messaging.Event) bool { return changed(ev, 3, messaging.ReasonJoin, 0) })
+		expectOneEvent(t, back, func(ev messaging.Event) bool { return isChange(ev, 3, messaging.ReasonJoin, 0) })
 		// After a partition and a merge, the member leaves and joins with the reasons
 		// NodeDown and NodeUp.
 		cut := conformance.AddrOf(3)
 		l.Hub.SetDrop(func(src, dst netip.Addr) bool { return (src == cut) != (dst == cut) })
 		l.Await(3, false, 3)
 		l.Await(1, true, 1, 2)
-		one(t, back, func(ev messaging.Event) bool {
+		expectOneEvent(t, back, func(ev messaging.Event) bool {
 			cc, ok := ev.(*messaging.ConfigChange)
 			return ok && len(cc.Members) == 1 && len(cc.Left) == 2 && cc.Left[0].Reason == messaging.ReasonNodeDown
 		})
 		l.Hub.SetDrop(nil)
 		l.Await(1, true, 1, 2, 3)
-		one(t, groups[1], func(ev messaging.Event) bool { return changed(ev, 2, 0, messaging.ReasonNodeDown) })
-		one(t, groups[1], func(ev messaging.Event) bool { return changed(ev, 3, messaging.ReasonNodeUp, 0) })
+		expectOneEvent(t, groups[1], func(ev messaging.Event) bool { return isChange(ev, 2, 0, messaging.ReasonNodeDown) })
+		expectOneEvent(t, groups[1], func(ev messaging.Event) bool { return isChange(ev, 3, messaging.ReasonNodeUp, 0) })
 	})
 }
 
@@ -166,7 +166,7 @@ func TestSlowReaderIsDisconnectedWithoutDelayingOthers(t *testing.T) {
 					}
 					next++
 				case *messaging.ConfigChange:
-					gone = changed(ev, 2, 0, messaging.ReasonProcDown) && ev.Left[0].Member == sleeper.Self()
+					gone = isChange(ev, 2, 0, messaging.ReasonProcDown) && ev.Left[0].Member == sleeper.Self()
 					if !gone || next == 0 || next == count {
 						t.Errorf("%s: after %d messages %+v", who, next, ev)
 					}
@@ -185,7 +185,7 @@ func TestSlowReaderIsDisconnectedWithoutDelayingOthers(t *testing.T) {
 			t.Errorf("Multicast of the disconnected member returned: %v", err)
 		}
 		join(2) // join again
-		conformance.Read(t, sender, func(ev messaging.Event) bool { return changed(ev, 3, messaging.ReasonJoin, 0) })
+		conformance.Read(t, sender, func(ev messaging.Event) bool { return isChange(ev, 3, messaging.ReasonJoin, 0) })
 	})
 }
 
@@ -198,7 +198,7 @@ func BenchmarkManyGroups(b *testing.B) {
 	l.Await(1, true, 1)
 	begin := time.Now()
 	groups := joinMany(b, l, 1)
-	one(b, groups, func(ev messaging.Event) bool { return conformance.Members(ev) == 1 })
+	expectOneEvent(b, groups, func(ev messaging.Event) bool { return conformance.Members(ev) == 1 })
 	joins := manyGroups / time.Since(begin).Seconds()
 	body := make([]byte, 100)
 	b.ResetTimer()
@@ -209,7 +209,7 @@ func BenchmarkManyGroups(b *testing.B) {
 				b.Fatal(err)
 			}
 		}
-		one(b, part, func(ev messaging.Event) bool { _, ok := ev.(*messaging.Message); return ok })
+		expectOneEvent(b, part, func(ev messaging.Event) bool { _, ok := ev.(*messaging.Message); return ok })
 	}
 	b.ReportMetric(joins, "joins/s")
 }

@@ -18,20 +18,20 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// The moments type records the times at which a node's quorum view changed.
-type moments struct {
+// viewLog records the times at which a node's quorum view changed.
+type viewLog struct {
 	mu  sync.Mutex
-	all []moment // guarded by mu
+	all []viewChange // guarded by mu
 }
 
-type moment struct {
+type viewChange struct {
 	at      time.Time
 	quorate bool
 	members int
 }
 
-func watchViews(ctx context.Context, n *conformance.Node) *moments {
-	m := &moments{}
+func watchViews(ctx context.Context, n *conformance.Node) *viewLog {
+	m := &viewLog{}
 	w, err := n.Bus.WatchQuorum(ctx)
 	if err != nil {
 		return m
@@ -49,27 +49,27 @@ func watchViews(ctx context.Context, n *conformance.Node) *moments {
 				}
 			}
 			m.mu.Lock()
-			m.all = append(m.all, moment{time.Now(), v.Quorate, count})
+			m.all = append(m.all, viewChange{time.Now(), v.Quorate, count})
 			m.mu.Unlock()
 		}
 	}()
 	return m
 }
 
-// Method first returns the earliest matching change at or after the given time.
-func (m *moments) first(from time.Time, so func(moment) bool) (moment, bool) {
+// findFirst returns the earliest matching change at or after the given time.
+func (m *viewLog) findFirst(from time.Time, so func(viewChange) bool) (viewChange, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	i := slices.IndexFunc(m.all, func(x moment) bool { return !x.at.Before(from) && so(x) })
+	i := slices.IndexFunc(m.all, func(x viewChange) bool { return !x.at.Before(from) && so(x) })
 	if i < 0 {
-		return moment{}, false
+		return viewChange{}, false
 	}
 	return m.all[i], true
 }
 
-// cutOff partitions node 3 from the other two nodes. It returns two times: when node 3
+// measurePartition partitions node 3 from the other two nodes. It returns two times: when node 3
 // lost quorum, and when the other nodes had a view without node 3.
-func cutOff(t *testing.T, lease time.Duration) (lost, acted time.Duration) {
+func measurePartition(t *testing.T, lease time.Duration) (lost, acted time.Duration) {
 	t.Helper()
 	l := conformance.NewLab(t, 3)
 	l.Tune = func(c *engine.Config) { c.Lease = lease }
@@ -87,8 +87,8 @@ func cutOff(t *testing.T, lease time.Duration) (lost, acted time.Duration) {
 	l.Await(3, false, 3)
 	l.Await(1, true, 1, 2)
 	synctest.Wait()
-	x, ok := three.first(cut.Add(1), func(m moment) bool { return !m.quorate })
-	y, there := one.first(cut.Add(1), func(m moment) bool { return m.quorate && m.members == 2 })
+	x, ok := three.findFirst(cut.Add(1), func(m viewChange) bool { return !m.quorate })
+	y, there := one.findFirst(cut.Add(1), func(m viewChange) bool { return m.quorate && m.members == 2 })
 	if !ok || !there {
 		t.Fatalf("node 3: %+v, node 1: %+v", three.all, one.all)
 	}
@@ -99,7 +99,7 @@ func cutOff(t *testing.T, lease time.Duration) (lost, acted time.Duration) {
 func TestLeaseExpiresBeforeTheOtherNodesAct(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, lease := range []time.Duration{700 * time.Millisecond, 1200 * time.Millisecond, 3 * time.Second} {
-			lost, acted := cutOff(t, lease)
+			lost, acted := measurePartition(t, lease)
 			t.Logf("lease %v: node 3 lost quorum after %v, the others acted after %v", lease, lost, acted)
 			if lost > acted {
 				t.Errorf("lease %v: node 3 was quorate until %v after the cut, the others acted from %v on", lease, lost, acted)
@@ -120,7 +120,7 @@ func TestLeaseDoesNotDelayAHealthyRing(t *testing.T) {
 		defer cancel()
 		m := watchViews(ctx, l.Nodes[1])
 		time.Sleep(time.Minute) // simulated time
-		if x, bad := m.first(time.Time{}, func(m moment) bool { return !m.quorate }); bad {
+		if x, bad := m.findFirst(time.Time{}, func(m viewChange) bool { return !m.quorate }); bad {
 			t.Errorf("an idle ring lost its lease: %+v", x)
 		}
 		l.Stop(3)
@@ -130,16 +130,16 @@ func TestLeaseDoesNotDelayAHealthyRing(t *testing.T) {
 	})
 }
 
-// The asked type is a fake quorum device. It records the views that the engine passes to
-// it, and votes only when the test tells it to.
-type asked struct {
+// manualArbiter is a fake quorum device. It records the views that the engine passes to it, and
+// votes only when the test tells it to.
+type manualArbiter struct {
 	views chan engine.ArbiterView
 	poll  chan engine.Poll
 }
 
-func (a *asked) Observe(v engine.ArbiterView)   { a.views <- v }
-func (a *asked) Entries() []messaging.CmapEntry { return nil }
-func (a *asked) Run(ctx context.Context, poll engine.Poll) error {
+func (a *manualArbiter) Observe(v engine.ArbiterView)   { a.views <- v }
+func (a *manualArbiter) Entries() []messaging.CmapEntry { return nil }
+func (a *manualArbiter) Run(ctx context.Context, poll engine.Poll) error {
 	a.poll <- poll
 	<-ctx.Done()
 	return nil
@@ -156,10 +156,10 @@ func TestMembershipChangeWaitsForQuorumDevice(t *testing.T) {
 	}{{"yes", true, true, true}, {"no", true, false, false}, {"silence", false, false, false}} {
 		t.Run(tc.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				devices := map[messaging.NodeID]*asked{}
+				devices := map[messaging.NodeID]*manualArbiter{}
 				l := conformance.NewLab(t, 2)
 				l.Tune = func(c *engine.Config) {
-					d := &asked{make(chan engine.ArbiterView, 1000), make(chan engine.Poll, 1)}
+					d := &manualArbiter{make(chan engine.ArbiterView, 1000), make(chan engine.Poll, 1)}
 					devices[c.Self] = d
 					c.Quorum.Device = quorum.Device{Name: "Qdevice", Votes: 1}
 					c.Quorum.ExpectedVotes = 3
@@ -182,7 +182,7 @@ func TestMembershipChangeWaitsForQuorumDevice(t *testing.T) {
 				cut := time.Now()
 				l.Hub.SetDrop(func(src, dst netip.Addr) bool { return src != dst })
 				time.Sleep(10 * time.Second) // simulated time; the ring has changed long before this
-				if x, ok := m.first(cut.Add(1), func(moment) bool { return true }); ok {
+				if x, ok := m.findFirst(cut.Add(1), func(viewChange) bool { return true }); ok {
 					t.Fatalf("the change is visible before the device has answered: %+v", x)
 				}
 				var ring messaging.RingID
@@ -203,13 +203,12 @@ func TestMembershipChangeWaitsForQuorumDevice(t *testing.T) {
 	}
 }
 
-// The stuck type is a fake quorum device that blocks the engine, to imitate a paused
-// process.
-type stuck struct{ hold chan chan struct{} }
+// blockingArbiter is a fake quorum device that blocks the engine, to imitate a paused process.
+type blockingArbiter struct{ hold chan chan struct{} }
 
-func (s *stuck) Entries() []messaging.CmapEntry               { return nil }
-func (s *stuck) Run(ctx context.Context, _ engine.Poll) error { <-ctx.Done(); return nil }
-func (s *stuck) Observe(engine.ArbiterView) {
+func (s *blockingArbiter) Entries() []messaging.CmapEntry               { return nil }
+func (s *blockingArbiter) Run(ctx context.Context, _ engine.Poll) error { <-ctx.Done(); return nil }
+func (s *blockingArbiter) Observe(engine.ArbiterView) {
 	select {
 	case until := <-s.hold:
 		<-until
@@ -221,7 +220,7 @@ func (s *stuck) Observe(engine.ArbiterView) {
 // have fired.
 func TestDaemonLosesQuorumAfterLongPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &stuck{make(chan chan struct{}, 1)}
+		s := &blockingArbiter{make(chan chan struct{}, 1)}
 		l := conformance.NewLab(t, 2)
 		l.Tune = func(c *engine.Config) {
 			c.Lease = 900 * time.Millisecond

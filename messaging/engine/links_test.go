@@ -22,18 +22,18 @@ import (
 // withTwoLinks gives each node of a lab a second link.
 func withTwoLinks(l *conformance.Lab, mode link.Mode) {
 	l.Tune = func(c *engine.Config) {
-		c.Links = append(c.Links, engine.Link{Number: 1, Local: second(c.Self), Port: 5406})
+		c.Links = append(c.Links, engine.Link{Number: 1, Local: secondAddr(c.Self), Port: 5406})
 		c.Link.Mode = mode
 		c.Link.MTU = 1500
 		for i := range c.Nodes {
-			c.Nodes[i].Addrs[1] = second(c.Nodes[i].ID)
+			c.Nodes[i].Addrs[1] = secondAddr(c.Nodes[i].ID)
 		}
 	}
-	l.TwoLinks(second)
+	l.TwoLinks(secondAddr)
 }
 
-// A talk is a group in which all nodes of a lab send messages, one at a time.
-type talk struct {
+// A testGroup is a group in which all nodes of a lab send messages, one at a time.
+type testGroup struct {
 	t      *testing.T
 	l      *conformance.Lab
 	groups map[messaging.NodeID]messaging.Group
@@ -41,8 +41,8 @@ type talk struct {
 	worst  time.Duration
 }
 
-func newTalk(t *testing.T, l *conformance.Lab) *talk {
-	k := &talk{t: t, l: l, groups: map[messaging.NodeID]messaging.Group{}}
+func newTestGroup(t *testing.T, l *conformance.Lab) *testGroup {
+	k := &testGroup{t: t, l: l, groups: map[messaging.NodeID]messaging.Group{}}
 	for id := range l.Nodes {
 		g, err := l.Nodes[id].Bus.Join(t.Context(), "talk")
 		if err != nil {
@@ -56,10 +56,10 @@ func newTalk(t *testing.T, l *conformance.Lab) *talk {
 	return k
 }
 
-// talkFor makes the nodes take turns sending messages of the given size for the duration
+// sendFor makes the nodes take turns sending messages of the given size for the duration
 // d. After each message, it waits until all nodes have received the message, and then
 // pauses.
-func (k *talk) talkFor(d, pause time.Duration, size int) {
+func (k *testGroup) sendFor(d, pause time.Duration, size int) {
 	k.t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		k.count++
@@ -97,23 +97,23 @@ func ringOf(t *testing.T, l *conformance.Lab) messaging.RingID {
 func TestRingSurvivesAlternatingLinkFailures(t *testing.T) {
 	for name, mode := range map[string]link.Mode{"passive": link.Passive, "active": link.Active, "rr": link.RoundRobin} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { loseLinks(t, mode) })
+			synctest.Test(t, func(t *testing.T) { runLinkFaults(t, mode) })
 		})
 	}
 }
 
-func loseLinks(t *testing.T, mode link.Mode) {
+func runLinkFaults(t *testing.T, mode link.Mode) {
 	l := conformance.NewLab(t, 3)
 	withTwoLinks(l, mode)
 	l.Hub.Delay = 20 * time.Microsecond
 	l.StartAll()
 	defer l.StopAll()
 	l.AwaitWhole()
-	k := newTalk(t, l)
-	k.talkFor(3*time.Second, 40*time.Millisecond, 3000)
+	k := newTestGroup(t, l)
+	k.sendFor(3*time.Second, 40*time.Millisecond, 3000)
 	ring := ringOf(t, l)
 	onLink := func(a netip.Addr, n int) bool {
-		return slices.Contains([]netip.Addr{second(1), second(2), second(3)}, a) == (n == 1)
+		return slices.Contains([]netip.Addr{secondAddr(1), secondAddr(2), secondAddr(3)}, a) == (n == 1)
 	}
 	rng := rand.New(rand.NewPCG(7, 7))
 	for _, fault := range []struct {
@@ -129,13 +129,13 @@ func loseLinks(t *testing.T, mode link.Mode) {
 		{"link 1 loses a third instead", func(src, _ netip.Addr) bool { return onLink(src, 1) && rng.IntN(3) == 0 }},
 		{"all is well", nil},
 		{"link 0 from 1 to 2 and link 1 from 2 to 3", func(src, dst netip.Addr) bool {
-			return src == conformance.AddrOf(1) && dst == conformance.AddrOf(2) || src == second(2) && dst == second(3)
+			return src == conformance.AddrOf(1) && dst == conformance.AddrOf(2) || src == secondAddr(2) && dst == secondAddr(3)
 		}},
-		{"node 1 has link 0 only, node 2 both", func(src, dst netip.Addr) bool { return src == second(1) || dst == second(1) }},
+		{"node 1 has link 0 only, node 2 both", func(src, dst netip.Addr) bool { return src == secondAddr(1) || dst == secondAddr(1) }},
 	} {
 		k.worst = 0
 		l.Hub.SetDrop(fault.drop)
-		k.talkFor(5*time.Second, 40*time.Millisecond, 3000)
+		k.sendFor(5*time.Second, 40*time.Millisecond, 3000)
 		t.Logf("%s: %d messages, the slowest took %v", fault.name, k.count, k.worst)
 		if now := ringOf(t, l); now != ring {
 			t.Fatalf("%s: the ring went from %v to %v", fault.name, ring, now)
@@ -159,8 +159,8 @@ func TestLargeMessagesSurvivePathMTUChanges(t *testing.T) {
 		l.StartAll()
 		defer l.StopAll()
 		l.AwaitWhole()
-		k := newTalk(t, l)
-		k.talkFor(2*time.Second, 40*time.Millisecond, 20000)
+		k := newTestGroup(t, l)
+		k.sendFor(2*time.Second, 40*time.Millisecond, 20000)
 		ring := ringOf(t, l)
 		for _, step := range []struct{ mtu, ring int }{{1500, 1412}, {1280, 1192}, {576, 488}, {577, 488}, {1499, 1404}, {9000, 8000}, {8999, 8000}, {1459, 1352}} {
 			k.worst = 0
@@ -170,7 +170,7 @@ func TestLargeMessagesSurvivePathMTUChanges(t *testing.T) {
 				}
 				return 9000
 			})
-			k.talkFor(3*time.Second, 40*time.Millisecond, 10000)
+			k.sendFor(3*time.Second, 40*time.Millisecond, 10000)
 			t.Logf("mtu %d: %d messages, the slowest took %v", step.mtu, k.count, k.worst)
 			if now := ringOf(t, l); now != ring {
 				t.Fatalf("mtu %d: the ring went from %v to %v", step.mtu, ring, now)

@@ -88,7 +88,7 @@ func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 type snapshot struct {
 	core            totem.Stats
 	state           totem.State
-	counters        counters
+	counters        engineCounters
 	wire            transport.Stats
 	links           []link.State
 	addrs           []string
@@ -117,7 +117,7 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 		}
 		s.groups, s.members = e.groups.Count()
 		s.ring, s.rep, s.size = e.ring.Seq, uint32(e.ring.Rep), len(e.ringSet)
-		s.recorded, s.events = e.recorded()
+		s.recorded, s.events = e.recordedSpan()
 		e.stats.late = 0
 	})
 	if err != nil {

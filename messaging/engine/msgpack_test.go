@@ -13,8 +13,8 @@ import (
 // seeds returns one valid message of each type.
 func seeds(t testing.TB) (out [][]byte) {
 	for _, v := range []any{
-		&extra{Info: quorum.Info{Votes: 1, Expected: 3, Flags: 1, Tie: 2}, ConfVersion: 7, Name: "node1"},
-		&extra{Stamp: reload.Stamp{Number: 3, Digest: []byte("digest")}},
+		&syncPayload{Info: quorum.Info{Votes: 1, Expected: 3, Flags: 1, Tie: 2}, ConfVersion: 7, Name: "node1"},
+		&syncPayload{Stamp: reload.Stamp{Number: 3, Digest: []byte("digest")}},
 		&operation{Op: opVotes, Node: 3, Value: 2, Ask: 9},
 		&operation{Op: opInfo, Info: &quorum.Info{Votes: 1, Epoch: 8, Base: 4}},
 		&operation{Op: opReload, Reload: &reload.Message{
@@ -35,12 +35,12 @@ func FuzzMsgpack(f *testing.F) {
 	for _, b := range seeds(f) {
 		f.Add(b)
 	}
-	f.Fuzz(func(t *testing.T, b []byte) { decodes(t, b) })
+	f.Fuzz(func(t *testing.T, b []byte) { checkDecode(t, b) })
 }
 
-func decodes(t testing.TB, b []byte) {
+func checkDecode(t testing.TB, b []byte) {
 	t.Helper()
-	var x extra
+	var x syncPayload
 	if decodeMsgpack(b, &x) == nil {
 		if _, err := encodeMsgpack(&x); err != nil {
 			t.Errorf("what was decoded cannot be encoded: %v", err)

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// tellGroup logs when multicast to a node stops working or starts working again.
-func (e *Engine) tellGroup(c *link.GroupChange) {
+// logMulticastChange logs when multicast to a node stops working or starts working again.
+func (e *Engine) logMulticastChange(c *link.GroupChange) {
 	group := e.groupOf(c.Link)
 	if c.Reaches {
 		e.announce("notice", "TOTEM", "%s receives multicast from this node on link %d (%s) again.", e.nameOf(c.Peer), c.Link, group)
@@ -25,7 +25,7 @@ func (e *Engine) tellGroup(c *link.GroupChange) {
 	if !group.Addr().IsMulticast() {
 		why = "Check for a firewall that drops broadcasts."
 	}
-	e.announce("warning", "TOTEM", "%s hears no multicast of this node on link %d (%s), so it gets a unicast copy of each packet. %s Transport knet or udpu needs no multicast.",
+	e.announce("warning", "TOTEM", "%s does not receive multicast from this node on link %d (%s), so it gets a unicast copy of each packet. %s Transport knet or udpu needs no multicast.",
 		e.nameOf(c.Peer), c.Link, group, why)
 }
 

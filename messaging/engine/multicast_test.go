@@ -19,13 +19,13 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// A snooper imitates a switch that does not forward multicast packets to one node.
-type snooper struct {
+// A multicastFilter imitates a switch that does not forward multicast packets to one node.
+type multicastFilter struct {
 	transport.Handler
 	drops *atomic.Bool
 }
 
-func (s snooper) Receive(batch []transport.Packet) {
+func (s multicastFilter) Receive(batch []transport.Packet) {
 	if s.drops.Load() {
 		batch = slices.DeleteFunc(slices.Clone(batch), func(p transport.Packet) bool { return p.Group })
 	}
@@ -46,7 +46,7 @@ func TestRingSurvivesMulticastLoss(t *testing.T) {
 		l.Tune = func(c *engine.Config) {
 			c.Links[0].Group = netip.MustParseAddrPort("239.192.0.1:5405")
 			if open := c.Wire; c.Self == 3 {
-				c.Wire = func(h transport.Handler) (transport.Wire, error) { return open(snooper{h, &drops}) }
+				c.Wire = func(h transport.Handler) (transport.Wire, error) { return open(multicastFilter{h, &drops}) }
 			}
 			if c.Self == 1 {
 				c.Announce = func(a engine.Announcement) {
@@ -65,7 +65,7 @@ func TestRingSurvivesMulticastLoss(t *testing.T) {
 				t.Errorf("node %d was in the ring after %v", id, took)
 			}
 		}
-		k := newTalk(t, l)
+		k := newTestGroup(t, l)
 		ring := ringOf(t, l)
 		for _, step := range []struct {
 			drops bool
@@ -73,7 +73,7 @@ func TestRingSurvivesMulticastLoss(t *testing.T) {
 		}{{true, "node3 (link 0, 239.192.0.1:5405)"}, {false, ""}, {true, "node3 (link 0, 239.192.0.1:5405)"}} {
 			drops.Store(step.drops)
 			k.worst = 0
-			k.talkFor(10*time.Second, 40*time.Millisecond, 3000)
+			k.sendFor(10*time.Second, 40*time.Millisecond, 3000)
 			if now := ringOf(t, l); now != ring {
 				t.Fatalf("drops %t: the ring went from %v to %v", step.drops, ring, now)
 			}
@@ -88,7 +88,7 @@ func TestRingSurvivesMulticastLoss(t *testing.T) {
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		lost := "warning node3 hears no multicast of this node on link 0 (239.192.0.1:5405), so it gets a unicast copy "
+		lost := "warning node3 does not receive multicast from this node on link 0 (239.192.0.1:5405), so it gets a unicast copy "
 		back := "notice node3 receives multicast from this node on link 0 (239.192.0.1:5405) again."
 		if len(told) != 3 || !strings.HasPrefix(told[0], lost) || told[1] != back || told[2] != told[0] {
 			t.Errorf("logged: %q", told)

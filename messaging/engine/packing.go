@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/messaging/cpg"
 )
 
-// A packing holds the state for message compression. Senders compress and readers
+// compression holds the state for message compression. Senders compress and readers
 // decompress in their own goroutines, so the ring is not delayed.
-type packing struct {
+type compression struct {
 	packer           atomic.Pointer[compress.Packer] // nil disables compression
 	sent, read       packedCounters
 	packs, unpacking timing
@@ -52,7 +52,8 @@ func (m *member) unpack(evs []messaging.Event) []messaging.Event {
 	out := evs[:0]
 	for _, ev := range evs {
 		if p, ok := ev.(*cpg.Packed); ok {
-			if ev = m.e.unpack(p); ev == nil {
+			ev = m.e.unpack(p)
+			if ev == nil {
 				continue
 			}
 		}
@@ -93,11 +94,12 @@ func (m *member) Next(ctx context.Context) (messaging.Event, error) {
 // may exceed the size limit.
 func (m *member) NextBatch(ctx context.Context, count, size int) ([]messaging.Event, error) {
 	for {
-		evs, err := m.queue.batch(ctx, count, size)
+		evs, err := m.queue.nextBatch(ctx, count, size)
 		if err != nil {
 			return nil, err
 		}
-		if evs = m.unpack(evs); len(evs) > 0 {
+		evs = m.unpack(evs)
+		if len(evs) > 0 {
 			return evs, nil
 		}
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/quorate/quorate/messaging/auth"
 )
 
-// Function joins reassembles packets from the length-prefixed parts in data. It checks
+// checkReassembly reassembles packets from the length-prefixed parts in data. It checks
 // that each resulting packet uses every input byte at most once.
-func joins(t testing.TB, data []byte) {
+func checkReassembly(t testing.TB, data []byte) {
 	t.Helper()
 	var a assembly
 	in, out := 0, 0
@@ -51,5 +51,5 @@ func FuzzParts(f *testing.F) {
 	for _, s := range partSeeds() {
 		f.Add(s)
 	}
-	f.Fuzz(func(t *testing.T, data []byte) { joins(t, data) })
+	f.Fuzz(func(t *testing.T, data []byte) { checkReassembly(t, data) })
 }

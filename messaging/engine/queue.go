@@ -24,35 +24,35 @@ const (
 
 // The body of an unfragmented message points into the buffer of the packet batch in which
 // it arrived. A slow reader would keep all those buffers in memory. To prevent that, small
-// bodies (up to loneBody bytes) are copied once the queue holds longQueue events.
+// bodies (up to maxCopiedBody bytes) are copied once the queue holds longQueue events.
 const (
-	longQueue = 1024
-	loneBody  = 8 << 10
+	longQueue     = 1024
+	maxCopiedBody = 8 << 10
 )
 
-// A member is throttled while its unread events exceed crowdedEvents in number or
-// crowdedBytes in size. Each send then waits for the member's reader to catch up, for at
-// most crowdTimeout. Because of this timeout, a member that never reads is eventually
+// A member is throttled while its unread events exceed throttleEvents in number or
+// throttleBytes in size. Each send then waits for the member's reader to catch up, for at
+// most throttleTimeout. Because of this timeout, a member that never reads is eventually
 // disconnected instead of blocking forever.
 const (
-	crowdedEvents = 2048
-	crowdedBytes  = 8 << 20
-	crowdTimeout  = 100 * time.Millisecond
+	throttleEvents  = 2048
+	throttleBytes   = 8 << 20
+	throttleTimeout = 100 * time.Millisecond
 )
 
 // An eventQueue carries events from the engine to one reader.
 type eventQueue struct {
-	fresh  bool // the reader was not woken since the last push; guarded by the engine's lock
-	mu     sync.Mutex
-	events []messaging.Event // guarded by mu
-	bytes  int               // guarded by mu
-	err    error             // guarded by mu; the reason why the queue was closed
-	signal chan struct{}     // wakes the reader; capacity 1
-	thin   chan struct{}     // signals that the queue is no longer crowded; capacity 1
+	fresh   bool // the reader was not woken since the last push; guarded by the engine's lock
+	mu      sync.Mutex
+	events  []messaging.Event // guarded by mu
+	bytes   int               // guarded by mu
+	err     error             // guarded by mu; the reason why the queue was closed
+	signal  chan struct{}     // wakes the reader; capacity 1
+	drained chan struct{}     // signals that the queue is back below the throttling limits; capacity 1
 }
 
 func newEventQueue() *eventQueue {
-	return &eventQueue{signal: make(chan struct{}, 1), thin: make(chan struct{}, 1)}
+	return &eventQueue{signal: make(chan struct{}, 1), drained: make(chan struct{}, 1)}
 }
 
 func sizeOf(ev messaging.Event) int {
@@ -81,23 +81,23 @@ func (q *eventQueue) push(ev messaging.Event) bool {
 		return false
 	}
 	if len(q.events) >= longQueue {
-		ev = alone(ev)
+		ev = detachBody(ev)
 	}
 	q.events = append(q.events, ev)
 	q.bytes += size
 	return true
 }
 
-// Function alone copies a small message, so that its body no longer keeps a larger
+// detachBody copies a small message, so that its body no longer keeps a larger
 // buffer in memory.
-func alone(ev messaging.Event) messaging.Event {
+func detachBody(ev messaging.Event) messaging.Event {
 	switch m := ev.(type) {
 	case *messaging.Message:
-		if len(m.Body) <= loneBody {
+		if len(m.Body) <= maxCopiedBody {
 			return cloneMessage(m)
 		}
 	case *cpg.Packed:
-		if len(m.Body) <= loneBody {
+		if len(m.Body) <= maxCopiedBody {
 			return &cpg.Packed{Message: cloneMessage(m.Message)}
 		}
 	}
@@ -127,7 +127,7 @@ func (q *eventQueue) endLocked(err error) {
 	if q.err == nil {
 		q.err, q.events, q.bytes = err, nil, 0
 		q.wakeLocked()
-		q.thinLocked()
+		q.signalDrainedLocked()
 	}
 }
 
@@ -138,10 +138,10 @@ func (q *eventQueue) wakeLocked() {
 	}
 }
 
-// batch waits until the queue has an event, and then returns the oldest events. The
+// nextBatch waits until the queue has an event, and then returns the oldest events. The
 // arguments limit the number of events and their total size in bytes. The last event may
 // exceed the size limit.
-func (q *eventQueue) batch(ctx context.Context, count, size int) ([]messaging.Event, error) {
+func (q *eventQueue) nextBatch(ctx context.Context, count, size int) ([]messaging.Event, error) {
 	for {
 		q.mu.Lock()
 		if q.err != nil {
@@ -172,11 +172,11 @@ func (q *eventQueue) takeLocked(count, size int) []messaging.Event {
 	}
 	out := slices.Clone(q.events[:n])
 	clear(q.events[:n])
-	crowded := q.crowdedLocked()
+	crowded := q.isBackloggedLocked()
 	q.events = q.events[n:]
 	q.bytes -= bytes
-	if crowded && !q.crowdedLocked() {
-		q.thinLocked()
+	if crowded && !q.isBackloggedLocked() {
+		q.signalDrainedLocked()
 	}
 	if len(q.events) == 0 {
 		q.events = nil
@@ -186,21 +186,21 @@ func (q *eventQueue) takeLocked(count, size int) []messaging.Event {
 	return out
 }
 
-func (q *eventQueue) crowdedLocked() bool {
-	return len(q.events) > crowdedEvents || q.bytes > crowdedBytes
+func (q *eventQueue) isBackloggedLocked() bool {
+	return len(q.events) > throttleEvents || q.bytes > throttleBytes
 }
 
-func (q *eventQueue) thinLocked() {
+func (q *eventQueue) signalDrainedLocked() {
 	select {
-	case q.thin <- struct{}{}:
+	case q.drained <- struct{}{}:
 	default:
 	}
 }
 
-func (q *eventQueue) crowded() bool {
+func (q *eventQueue) isBacklogged() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.crowdedLocked()
+	return q.isBackloggedLocked()
 }
 
 // len returns the number of queued events.
@@ -210,8 +210,8 @@ func (q *eventQueue) len() int {
 	return len(q.events)
 }
 
-// ended returns the reason why the queue was closed, or nil if it is open.
-func (q *eventQueue) ended() error {
+// closeReason returns the reason why the queue was closed, or nil if it is open.
+func (q *eventQueue) closeReason() error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.err

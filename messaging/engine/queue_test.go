@@ -28,7 +28,7 @@ func TestQueuedMessagesDoNotPinPacketBuffers(t *testing.T) {
 		clear(b) // this would corrupt a body that still points into b
 	}
 	kept := 0
-	evs, err := q.batch(t.Context(), len(batches), 1<<30)
+	evs, err := q.nextBatch(t.Context(), len(batches), 1<<30)
 	for _, ev := range evs {
 		if m, ok := ev.(*messaging.Message); !ok || m.Body[0] == 0 {
 			kept++
@@ -47,7 +47,7 @@ func TestReaderIsWokenOncePerStep(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() {
 			for {
-				evs, err := q.batch(ctx, 100, 1<<20)
+				evs, err := q.nextBatch(ctx, 100, 1<<20)
 				if err != nil {
 					return
 				}

@@ -29,7 +29,7 @@ func (e *Engine) Receive(batch []transport.Packet) {
 		size += max(len(p.Data)-auth.Overhead, 0)
 	}
 	slab := make([]byte, 0, size)
-	timed := e.opening.begin()
+	timed := e.opening.shouldSample()
 	for _, p := range batch {
 		o, err := e.guard.Open(slab[len(slab):], now, p.Src.Addr(), p.Data)
 		if timed { // time only the first packet of the batch
@@ -38,19 +38,19 @@ func (e *Engine) Receive(batch []transport.Packet) {
 		}
 		if err != nil {
 			if r, ok := errors.AsType[*auth.Refusal](err); ok {
-				e.refusal(now, p, r)
+				e.handleRefusal(now, p, r)
 				if o.Reply {
-					b.wants = append(b.wants, wanted{r.From, p.Link, p.Src})
+					b.wants = append(b.wants, helloRequest{r.From, p.Link, p.Src})
 				}
 			}
 			continue
 		}
 		if !e.known.allowOn(o.From, p.Src.Addr(), p.Link) {
-			e.refusal(now, p, e.guard.Refuse(auth.WrongLink, o.From))
+			e.handleRefusal(now, p, e.guard.Refuse(auth.WrongLink, o.From))
 			continue
 		}
 		if o.Reply {
-			b.wants = append(b.wants, wanted{o.From, p.Link, p.Src})
+			b.wants = append(b.wants, helloRequest{o.From, p.Link, p.Src})
 		}
 		if o.NewBoot {
 			e.cfg.Log.Info("peer started", "node", uint32(o.From), "addr", p.Src.Addr().String())
@@ -62,7 +62,12 @@ func (e *Engine) Receive(batch []transport.Packet) {
 		}
 		slab = slab[:len(slab)+len(o.Plain)]
 		b.packets = append(b.packets, rxPacket{
-			recv: totem.Recv{From: o.From, Packet: slices.Clip(o.Plain)}, link: p.Link, src: p.Src, kind: o.Kind, group: p.Group, newBoot: o.NewBoot,
+			recv:    totem.Recv{From: o.From, Packet: slices.Clip(o.Plain)},
+			link:    p.Link,
+			src:     p.Src,
+			kind:    o.Kind,
+			group:   p.Group,
+			newBoot: o.NewBoot,
 		})
 	}
 	if len(b.packets)+len(b.wants) > 0 {
@@ -76,21 +81,22 @@ func (e *Engine) TooBig(link int, dst netip.Addr, size int) { e.post(tooBig{link
 // Refused tells the engine that a peer's kernel answered "port unreachable".
 func (e *Engine) Refused(link int, dst netip.Addr) { e.post(refused{link, dst}) }
 
-// received processes a batch of packets. It handles hellos and heartbeats first. It
+// handleBatch processes a batch of packets. It handles hellos and heartbeats first. It
 // handles tokens last, because a token may have overtaken data packets that were sent
 // before it.
-func (e *Engine) received(b *rxBatch) {
-	for _, w := range b.wants { // the peer needs these before it accepts our other packets
-		e.hello(w.peer, w.link, w.src)
+func (e *Engine) handleBatch(b *rxBatch) {
+	for _, w := range b.wants { // a peer accepts our other packets only after the handshake
+		e.sendHello(w.peer, w.link, w.src)
 	}
 	var from *peer
 	for i := range b.packets {
 		p := &b.packets[i]
 		// Consecutive packets usually come from the same peer, so look it up only once.
 		if i == 0 || p.recv.From != b.packets[i-1].recv.From || p.link != b.packets[i-1].link {
-			if from = e.heard(p); from != nil {
-				e.actLinks(e.links.Heard(p.recv.From, p.link))
-				if p.group { // this is the same for all packets of a batch
+			from = e.senderOf(p)
+			if from != nil {
+				e.handleLinkActions(e.links.Heard(p.recv.From, p.link))
+				if p.group { // a batch is either all multicast or all unicast
 					e.links.HeardGroup(p.recv.From, p.link)
 				}
 			}
@@ -102,7 +108,7 @@ func (e *Engine) received(b *rxBatch) {
 			from.parts.clear()
 		}
 		if p.kind == auth.Beat {
-			e.heardBeat(from, p)
+			e.handleHeartbeat(from, p)
 			continue
 		}
 		from.counts[p.link].data.received(len(p.recv.Packet) + auth.Overhead)
@@ -121,17 +127,17 @@ func (e *Engine) received(b *rxBatch) {
 	e.step(nil)
 }
 
-// heardBeat processes a heartbeat and sends a reply if it asks for one.
-func (e *Engine) heardBeat(from *peer, p *rxPacket) {
+// handleHeartbeat processes a heartbeat and sends a reply if it asks for one.
+func (e *Engine) handleHeartbeat(from *peer, p *rxPacket) {
 	if b, ok := link.ParseBeat(p.recv.Packet); ok {
-		from.counts[p.link].of(&b).received(len(p.recv.Packet) + auth.Overhead)
-		e.actLinks(e.links.Beat(e.cfg.Clock.Now(), p.recv.From, p.link, b))
+		from.counts[p.link].countersFor(&b).received(len(p.recv.Packet) + auth.Overhead)
+		e.handleLinkActions(e.links.Beat(e.cfg.Clock.Now(), p.recv.From, p.link, b))
 	}
 }
 
-// heard returns the peer that sent a packet, or nil if it is unknown. Without a nodelist,
+// senderOf returns the peer that sent a packet, or nil if it is unknown. Without a nodelist,
 // any node that has the key is added as a peer.
-func (e *Engine) heard(p *rxPacket) *peer {
+func (e *Engine) senderOf(p *rxPacket) *peer {
 	if known := e.peers[p.recv.From]; known != nil || len(e.cfg.Nodes) > 0 || len(e.peers) >= maxPeers {
 		return known
 	}
@@ -168,9 +174,9 @@ func (l *refusalLog) due(now time.Duration, k refusalKey) bool {
 	return true
 }
 
-// This table maps packet rejection reasons to advice for the administrator. It covers only
+// refusalAdvice maps packet rejection reasons to advice for the administrator. It covers only
 // reasons that suggest a configuration error.
-var explain = map[auth.Reason]string{
+var refusalAdvice = map[auth.Reason]string{
 	auth.OtherCluster: "its authkey or totem.cluster_name differs from ours",
 	auth.BadVersion:   "it uses another version of the protocol",
 	auth.OwnID:        "another machine uses this node's id",
@@ -180,18 +186,19 @@ var explain = map[auth.Reason]string{
 	auth.Malformed:    "not a packet of this protocol",
 }
 
-func (e *Engine) refusal(now time.Duration, p transport.Packet, r *auth.Refusal) {
+func (e *Engine) handleRefusal(now time.Duration, p transport.Packet, r *auth.Refusal) {
 	if r.Reason == auth.OtherCluster && e.seen.due(now, refusalKey{reason: r.Reason}) {
 		e.post(otherKey{r.Cluster})
 	}
 	if r.Reason == auth.NoProtocol && e.seen.due(now, refusalKey{r.Reason, p.Src.Addr()}) {
 		e.post(noProtocol{r.From})
 	}
-	why, worth := explain[r.Reason]
+	why, worth := refusalAdvice[r.Reason]
 	if !worth || !e.seen.due(now, refusalKey{r.Reason, p.Src.Addr()}) {
 		return
 	}
-	e.cfg.Log.Warn("packet refused", "src", p.Src.String(), "node", uint32(r.From), "link", p.Link, "reason", string(r.Reason), "explanation", why)
+	e.cfg.Log.Warn("packet refused", "src", p.Src.String(), "node", uint32(r.From), "link", p.Link,
+		"reason", string(r.Reason), "explanation", why)
 }
 
 // ringAddrs formats a node's addresses as corosync does in cmap.

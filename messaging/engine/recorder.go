@@ -39,20 +39,20 @@ func (e *Engine) stepCore(ev totem.Event) []totem.Action {
 		lost = e.core.Stats().TokenLost
 	}
 	actions := e.tape.Step(e.now, ev)
-	e.traffic.stepped(e.now, before, lost, ev, e.core)
-	e.tokenSeen()
+	e.traffic.afterStep(e.now, before, lost, ev, e.core)
+	e.renewLease()
 	return actions
 }
 
-// Method recording serializes the flight recorder. If final is true, the result also
+// serializeRecording serializes the flight recorder. If final is true, the result also
 // includes the current state of the state machines. Pass true only if that state is
 // consistent.
-func (e *Engine) recording(why string, final bool) []byte {
-	return e.tape.Dump(recorder.Header{Node: uint32(e.cfg.Self), Program: program(), Wall: e.cfg.Clock.Wall(), Why: why}, final)
+func (e *Engine) serializeRecording(why string, final bool) []byte {
+	return e.tape.Dump(recorder.Header{Node: uint32(e.cfg.Self), Program: buildVersion(), Wall: e.cfg.Clock.Wall(), Why: why}, final)
 }
 
-// program returns the version of this build.
-func program() string {
+// buildVersion returns the version of this build.
+func buildVersion() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return "unknown"
@@ -71,7 +71,7 @@ func (b *Bus) Recording(ctx context.Context) (file []byte, err error) {
 	if b.e.tape.Recorder() == nil {
 		return nil, errNoRecorder
 	}
-	err = b.e.call(ctx, func() { file = b.e.recording("asked for", true) })
+	err = b.e.call(ctx, func() { file = b.e.serializeRecording("asked for", true) })
 	return file, err
 }
 
@@ -132,16 +132,16 @@ func dropDumps(dir string) error {
 	return nil
 }
 
-// dumpTrouble writes a flight recording if the engine stops with an error or a panic. If
+// dumpOnFailure writes a flight recording if the engine stops with an error or a panic. If
 // it recovers a panic, it raises that panic again after writing the recording.
-func (e *Engine) dumpTrouble() {
+func (e *Engine) dumpOnFailure() {
 	p := recover()
 	why, final := "", false
 	switch {
 	case p != nil:
 		why = fmt.Sprintf("panic: %v", p)
-	case e.trouble != nil:
-		why, final = e.trouble.Error(), true
+	case e.fatalErr != nil:
+		why, final = e.fatalErr.Error(), true
 	}
 	if why != "" {
 		e.dump(why, final)
@@ -156,13 +156,13 @@ func (e *Engine) dump(why string, final bool) {
 	if e.cfg.DumpDir == "" || e.tape.Recorder() == nil {
 		return
 	}
-	if _, err := e.writeDump(e.recording(why, final)); err != nil {
+	if _, err := e.writeDump(e.serializeRecording(why, final)); err != nil {
 		e.cfg.Log.Error("cannot write the recording", "error", err)
 	}
 }
 
-// recorded returns the time span and the number of events in the flight recorder.
-func (e *Engine) recorded() (time.Duration, uint64) {
+// recordedSpan returns the time span and the number of events in the flight recorder.
+func (e *Engine) recordedSpan() (time.Duration, uint64) {
 	from, events := e.tape.Recorder().Span()
 	if events == 0 {
 		return 0, 0

@@ -33,15 +33,15 @@ const (
 // are compared only by their digests.
 const maxReloadText = cpg.MaxExtra - 16<<10
 
-// A reloading holds the engine's state for configuration reloads.
-type reloading struct {
-	core    *tape.Reload
-	draft   *Draft // the staged configuration
-	answer  chan reloadAnswer
-	overlap clock.Timer
-	looked  time.Duration // when missedKey last read the file
-	sought  time.Duration // when seekAddress last read the file
-	apply   chan struct{} // a semaphore that serializes calls of Draft.Apply
+// reloadState holds the engine's state for configuration reloads.
+type reloadState struct {
+	core             *tape.Reload
+	draft            *Draft // the staged configuration
+	answer           chan reloadAnswer
+	overlap          clock.Timer
+	lastKeyCheck     time.Duration // when the file was last reread to look for a new key
+	lastAddressCheck time.Duration // when the file was last reread to look for a new address
+	apply            chan struct{} // a semaphore that serializes calls of Draft.Apply
 }
 
 type reloadAnswer struct {
@@ -63,7 +63,7 @@ func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 		default:
 			b.e.reload.answer = answer
 			b.e.announce("notice", "CFG", "Config reload requested by node %d", b.e.cfg.Self)
-			b.e.actReload(b.e.reload.core.Ask())
+			b.e.handleReloadActions(b.e.reload.core.Ask())
 		}
 	})
 	if err == nil {
@@ -82,20 +82,21 @@ func (b *Bus) Reload(ctx context.Context) (messaging.ReloadReport, error) {
 	}
 }
 
-// actReload executes actions of the reload state machine.
-func (e *Engine) actReload(as []reload.Action) {
+// handleReloadActions executes actions of the reload state machine.
+func (e *Engine) handleReloadActions(as []reload.Action) {
 	for _, a := range as {
 		switch a := a.(type) {
 		case *reload.Read:
-			e.showReload(true, nil)
-			e.read(func(d *Draft, err error) { e.vote(a, d, err) })
+			e.publishReloadStatus(true, nil)
+			e.readConfigAsync(func(d *Draft, err error) { e.voteOnReload(a, d, err) })
 		case *reload.Behind:
-			e.cfg.Log.Warn("the other nodes run a different configuration; rereading the file", "node", uint32(a.Node), "digest", fmt.Sprintf("%x", a.Stamp.Digest))
-			e.read(func(d *Draft, err error) { e.follow(a, d, err) })
+			e.cfg.Log.Warn("the other nodes run a different configuration; rereading the file",
+				"node", uint32(a.Node), "digest", fmt.Sprintf("%x", a.Stamp.Digest))
+			e.readConfigAsync(func(d *Draft, err error) { e.applyMissedReload(a, d, err) })
 		case *reload.Submit:
-			e.order(operation{Op: opReload, Reload: &a.Message})
+			e.queueOperation(operation{Op: opReload, Reload: &a.Message})
 		case *reload.Commit:
-			e.commit(a.Number)
+			e.commitDraft(a.Number)
 		case *reload.Drop:
 			e.dropDraft(a.Reasons)
 		case *reload.Answer:
@@ -105,17 +106,18 @@ func (e *Engine) actReload(as []reload.Action) {
 			}
 		case *reload.Patience:
 			e.cfg.Clock.AfterFunc(roundTimeout, func() {
-				e.post(func() { e.actReload(e.reload.core.Expired(a.Round)) })
+				e.post(func() { e.handleReloadActions(e.reload.core.Expired(a.Round)) })
 			})
 		case *reload.Differs:
-			e.cfg.Log.Error("this node's configuration differs from that of the other nodes: make the files equal and reload", "node", uint32(a.Node))
+			e.cfg.Log.Error("this node's configuration differs from that of the other nodes: make the files equal and reload",
+				"node", uint32(a.Node))
 			e.announce("error", "CFG", "The configuration of this node differs from that of node %d", a.Node)
 		}
 	}
 }
 
-// order multicasts an operation without waiting for its delivery.
-func (e *Engine) order(op operation) {
+// queueOperation multicasts an operation without waiting for its delivery.
+func (e *Engine) queueOperation(op operation) {
 	body, err := encodeMsgpack(&op)
 	if err != nil {
 		e.fail(err)
@@ -124,33 +126,33 @@ func (e *Engine) order(op operation) {
 	e.waiting = append(e.waiting, submission{body: e.groups.ServiceMessage(body)})
 }
 
-// read reads the configuration in the background, and then calls the given function while
-// holding the engine's lock.
-func (e *Engine) read(then func(*Draft, error)) {
+// readConfigAsync reads the configuration in the background, and then calls the given
+// function while holding the engine's lock.
+func (e *Engine) readConfigAsync(then func(*Draft, error)) {
 	if e.cfg.Read == nil {
 		then(nil, fmt.Errorf("%w: this daemon cannot reload", messaging.ErrInvalid))
 		return
 	}
 	e.wg.Go(func() {
-		ctx, cancel := context.WithTimeout(e.ended(), readTimeout)
+		ctx, cancel := context.WithTimeout(e.lifetimeContext(), readTimeout)
 		defer cancel()
 		d, err := e.cfg.Read(ctx)
 		e.post(func() { then(d, err) })
 	})
 }
 
-// result validates a newly read configuration, and stages it if it is acceptable.
-func (e *Engine) result(d *Draft, err error) reload.Result {
+// prepareDraft validates a newly read configuration, and stages it if it is acceptable.
+func (e *Engine) prepareDraft(d *Draft, err error) reload.Result {
 	if err != nil {
-		return reload.Result{Faults: faults(err)}
+		return reload.Result{Faults: errorLines(err)}
 	}
-	res := reload.Result{Digest: d.Digest, Faults: e.check(d)}
+	res := reload.Result{Digest: d.Digest, Faults: e.validateDraft(d)}
 	if len(d.Text) <= maxReloadText {
 		res.Text = d.Text
 	}
 	if len(res.Faults) == 0 {
-		if err := e.stage(d); err != nil {
-			res.Faults = faults(err)
+		if err := e.stageDraft(d); err != nil {
+			res.Faults = errorLines(err)
 		} else {
 			e.reload.draft = d
 			e.endOverlap()
@@ -159,41 +161,43 @@ func (e *Engine) result(d *Draft, err error) reload.Result {
 	return res
 }
 
-// vote casts this node's vote in a reload, based on the file that it has read.
-func (e *Engine) vote(a *reload.Read, d *Draft, err error) {
+// voteOnReload casts this node's vote in a reload, based on the file that it has read.
+func (e *Engine) voteOnReload(a *reload.Read, d *Draft, err error) {
 	if !e.reload.core.Wants(a.Round) {
 		return
 	}
-	res := e.result(d, err)
+	res := e.prepareDraft(d, err)
 	if err == nil && len(a.Digest) > 0 && len(a.Theirs) > 0 && string(a.Digest) != string(d.Digest[:]) {
 		res.Faults = append(res.Faults, d.Compare(a.Round.Origin, a.Theirs)...)
 	}
-	e.actReload(e.reload.core.Read(a.Round, res))
+	e.handleReloadActions(e.reload.core.Read(a.Round, res))
 }
 
-// Method follow applies a reload that this node missed.
-func (e *Engine) follow(a *reload.Behind, d *Draft, err error) {
+// applyMissedReload applies a configuration reload that the other nodes completed without
+// this node.
+func (e *Engine) applyMissedReload(a *reload.Behind, d *Draft, err error) {
 	if e.reload.core.Catching(*a) {
-		e.actReload(e.reload.core.Follow(*a, e.result(d, err)))
+		e.handleReloadActions(e.reload.core.Follow(*a, e.prepareDraft(d, err)))
 	}
 }
 
-// keyEvery limits how often the configuration is reread to look for a new key. The limit
+// rereadInterval limits how often the configuration is reread to look for a new key. The limit
 // is needed because anyone can trigger a reread by sending a packet with an unknown key
 // ID.
-const keyEvery = 5 * time.Second
+const rereadInterval = 5 * time.Second
 
-// missedKey handles a packet that is encrypted with an unknown key. The other nodes may
+// onUnknownKey handles a packet that is encrypted with an unknown key. The other nodes may
 // have changed the key while this node was away for longer than [Overlap]. If this node is
 // alone in its ring and its key file contains the new key, it switches to that key. A node
 // that shares a ring with other nodes keeps its current key.
-func (e *Engine) missedKey(id uint64) {
+func (e *Engine) onUnknownKey(id uint64) {
 	now := e.cfg.Clock.Now()
-	if e.cfg.Read == nil || len(e.ringSet) > 1 || e.reload.core.Open() || e.reload.looked != 0 && now-e.reload.looked < keyEvery {
+	if e.cfg.Read == nil || len(e.ringSet) > 1 || e.reload.core.Open() ||
+		e.reload.lastKeyCheck != 0 && now-e.reload.lastKeyCheck < rereadInterval {
 		return
 	}
-	e.reload.looked = now
-	e.read(func(d *Draft, err error) {
+	e.reload.lastKeyCheck = now
+	e.readConfigAsync(func(d *Draft, err error) {
 		if err != nil || d.Config.Key.ID() != id || len(e.ringSet) > 1 || e.reload.core.Open() {
 			return
 		}
@@ -207,19 +211,19 @@ func (e *Engine) missedKey(id uint64) {
 	})
 }
 
-// seekAddress reloads the local configuration after this node's address has changed. Three
-// conditions must hold: the node is alone in its ring, the machine no longer has the
-// addresses in use, and corosync.conf has been corrected. The node must reload by itself,
-// because its peers can no longer reach it.
-func (e *Engine) seekAddress() {
+// reloadIfAddressChanged reloads the local configuration after this node's address has
+// changed. Three conditions must hold: the node is alone in its ring, the machine no
+// longer has the addresses in use, and corosync.conf has been corrected. The node must
+// reload by itself, because its peers can no longer reach it.
+func (e *Engine) reloadIfAddressChanged() {
 	now := e.cfg.Clock.Now()
 	alone := func() bool { return len(e.ringSet) == 1 && len(e.cfg.Nodes) > 1 && !e.reload.core.Open() }
-	if e.cfg.Stranded == nil || !alone() || e.reload.sought != 0 && now-e.reload.sought < keyEvery {
+	if e.cfg.Stranded == nil || !alone() || e.reload.lastAddressCheck != 0 && now-e.reload.lastAddressCheck < rereadInterval {
 		return
 	}
-	e.reload.sought = now
+	e.reload.lastAddressCheck = now
 	e.wg.Go(func() {
-		ctx, cancel := context.WithTimeout(e.ended(), readTimeout)
+		ctx, cancel := context.WithTimeout(e.lifetimeContext(), readTimeout)
 		defer cancel()
 		if !e.cfg.Stranded(ctx) {
 			return
@@ -227,34 +231,35 @@ func (e *Engine) seekAddress() {
 		e.post(func() {
 			if alone() {
 				e.cfg.Log.Warn("this machine does not have the node's address; switching to the address in the file")
-				e.actReload(e.reload.core.Ask())
+				e.handleReloadActions(e.reload.core.Ask())
 			}
 		})
 	})
 }
 
-// commit applies the staged configuration.
-func (e *Engine) commit(number uint64) {
+// commitDraft applies the staged configuration.
+func (e *Engine) commitDraft(number uint64) {
 	d := e.reload.draft
 	e.reload.draft = nil
 	if d == nil {
 		e.fail(fmt.Errorf("engine: configuration %d was committed but is not staged on this node", number))
 		return
 	}
-	if err := e.apply(d); err != nil {
+	if err := e.applyDraft(d); err != nil {
 		e.fail(fmt.Errorf("engine: configuration %d was committed but cannot be applied: %w", number, err))
 		return
 	}
 	if err := d.Publish(); err != nil {
 		e.cfg.Log.Error("cannot update cmap", "error", err)
 	}
-	e.publish()
-	e.cfg.Log.Info("configuration reloaded", "number", number, "digest", d.Digest.String(), "changed", d.Report.Changed, "kept", d.Report.Kept)
+	e.publishView()
+	e.cfg.Log.Info("configuration reloaded", "number", number, "digest", d.Digest.String(),
+		"changed", d.Report.Changed, "kept", d.Report.Kept)
 	for _, k := range d.Report.Kept {
 		key, _, _ := strings.Cut(k, ":")
 		e.announce("notice", "CFG", "Modified entry '%s' in corosync.conf cannot be changed at run-time", key)
 	}
-	e.showReload(false, nil)
+	e.publishReloadStatus(false, nil)
 	e.startOverlap()
 	if e.reload.answer != nil {
 		e.reload.answer <- reloadAnswer{report: d.Report}
@@ -280,7 +285,7 @@ func (e *Engine) dropDraft(reasons []string) {
 			e.announce("error", "CFG", "Configuration reload failed: %s", r)
 		}
 	}
-	e.showReload(false, reasons)
+	e.publishReloadStatus(false, reasons)
 	e.startOverlap()
 }
 
@@ -289,7 +294,7 @@ func (e *Engine) startOverlap() {
 	e.reload.overlap = e.cfg.Clock.AfterFunc(Overlap, func() {
 		e.post(func() {
 			if e.reload.draft == nil {
-				e.retire()
+				e.retireOldConfig()
 			}
 		})
 	})
@@ -308,8 +313,8 @@ const (
 	statusError = "2"
 )
 
-// showReload updates the cmap keys that report the state of a reload.
-func (e *Engine) showReload(running bool, reasons []string) {
+// publishReloadStatus updates the cmap keys that report the state of a reload.
+func (e *Engine) publishReloadStatus(running bool, reasons []string) {
 	on := uint64(0)
 	if running {
 		on = 1

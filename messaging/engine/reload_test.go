@@ -28,8 +28,8 @@ import (
 	"github.com/quorate/quorate/messaging/transport"
 )
 
-// A file represents a node's corosync.conf and authkey in these tests.
-type file struct {
+// A configFile represents a node's corosync.conf and authkey in these tests.
+type configFile struct {
 	nodes []messaging.NodeID
 	token time.Duration
 	net   byte // the nodes' addresses are 127.0.net.id
@@ -38,18 +38,20 @@ type file struct {
 	fault string // if set, reading the file fails with this error
 }
 
-// The runs constant is a cmap key. Its value identifies the file that the last reload
-// applied.
-const runs = "totem.text"
+// appliedConfigKey is the cmap key whose value identifies the configuration file that the
+// last reload applied.
+const appliedConfigKey = "totem.text"
 
-func (f file) text() []byte { return fmt.Appendf(nil, "%v %v %v %v", f.nodes, f.token, f.net, f.key) }
+func (f configFile) text() []byte {
+	return fmt.Appendf(nil, "%v %v %v %v", f.nodes, f.token, f.net, f.key)
+}
 
-func (f file) addr(id messaging.NodeID) netip.Addr {
+func (f configFile) addr(id messaging.NodeID) netip.Addr {
 	return netip.AddrFrom4([4]byte{127, 0, f.net, byte(id)})
 }
 
-// put copies the file's values into a configuration.
-func (f file) put(t testing.TB, c *engine.Config) {
+// applyTo copies the file's values into a configuration.
+func (f configFile) applyTo(t testing.TB, c *engine.Config) {
 	c.Nodes = nil
 	for _, id := range f.nodes {
 		c.Nodes = append(c.Nodes, engine.Node{ID: id, Name: fmt.Sprintf("node%d", id), Votes: 1, Addrs: map[int]netip.Addr{0: f.addr(id)}})
@@ -68,20 +70,20 @@ type fileLab struct {
 	*conformance.Lab
 	t     testing.TB
 	mu    sync.Mutex
-	files map[messaging.NodeID]file          // guarded by mu
+	files map[messaging.NodeID]configFile    // guarded by mu
 	gates map[messaging.NodeID]chan any      // guarded by mu; a node waits on its channel when it reads its file
 	bases map[messaging.NodeID]engine.Config // guarded by mu; the configurations that the nodes started with
 }
 
-func newFileLab(t testing.TB, f file, start ...messaging.NodeID) *fileLab {
-	l := &fileLab{Lab: conformance.NewLab(t, 4), t: t, files: map[messaging.NodeID]file{}, gates: map[messaging.NodeID]chan any{}, bases: map[messaging.NodeID]engine.Config{}}
+func newFileLab(t testing.TB, f configFile, start ...messaging.NodeID) *fileLab {
+	l := &fileLab{Lab: conformance.NewLab(t, 4), t: t, files: map[messaging.NodeID]configFile{}, gates: map[messaging.NodeID]chan any{}, bases: map[messaging.NodeID]engine.Config{}}
 	l.write(f, 1, 2, 3, 4)
 	l.Tune = func(c *engine.Config) {
 		self := c.Self
 		l.mu.Lock()
 		f := l.files[self]
 		l.mu.Unlock()
-		f.put(t, c)
+		f.applyTo(t, c)
 		c.Cmap = cmap.New()
 		c.Wire = func(h transport.Handler) (transport.Wire, error) { return l.Hub.Attach(h, f.addr(self)), nil }
 		c.Read = func(ctx context.Context) (*engine.Draft, error) { return l.read(ctx, self) }
@@ -95,7 +97,7 @@ func newFileLab(t testing.TB, f file, start ...messaging.NodeID) *fileLab {
 	return l
 }
 
-func (l *fileLab) write(f file, ids ...messaging.NodeID) {
+func (l *fileLab) write(f configFile, ids ...messaging.NodeID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, id := range ids {
@@ -124,8 +126,8 @@ func (l *fileLab) read(ctx context.Context, id messaging.NodeID) (*engine.Draft,
 	if f.fault != "" {
 		return nil, errors.New(f.fault)
 	}
-	d := &engine.Draft{Config: base, Text: f.text(), Publish: func() error { return base.Cmap.Set(cmap.Str(runs, string(f.text()))) }}
-	f.put(l.t, &d.Config)
+	d := &engine.Draft{Config: base, Text: f.text(), Publish: func() error { return base.Cmap.Set(cmap.Str(appliedConfigKey, string(f.text()))) }}
+	f.applyTo(l.t, &d.Config)
 	d.Digest = d.Config.Digest
 	d.Wire = []transport.LinkConfig{{Link: 0, Bind: netip.AddrPortFrom(f.addr(id), 5405)}}
 	d.Compare = func(node messaging.NodeID, theirs []byte) []string {
@@ -144,8 +146,8 @@ func (l *fileLab) get(id messaging.NodeID, key string) string {
 	return es[0].Value
 }
 
-// expected waits until the given nodes report the given expected votes.
-func (l *fileLab) expected(votes uint32, ids ...messaging.NodeID) {
+// awaitExpectedVotes waits until the given nodes report the given expected votes.
+func (l *fileLab) awaitExpectedVotes(votes uint32, ids ...messaging.NodeID) {
 	l.t.Helper()
 	for _, id := range ids {
 		w, err := l.Nodes[id].Bus.WatchQuorum(l.t.Context())
@@ -179,8 +181,8 @@ func (l *fileLab) reload(id messaging.NodeID) error {
 	}
 }
 
-func three() file {
-	return file{nodes: []messaging.NodeID{1, 2, 3}, token: time.Second, net: 9, key: 1}
+func threeNodeConfig() configFile {
+	return configFile{nodes: []messaging.NodeID{1, 2, 3}, token: time.Second, net: 9, key: 1}
 }
 
 func awaitAll(l *fileLab, ids ...messaging.NodeID) {
@@ -192,10 +194,10 @@ func awaitAll(l *fileLab, ids ...messaging.NodeID) {
 
 func TestReloadAddsANode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newFileLab(t, three(), 1, 2, 3)
+		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()
 		awaitAll(l, 1, 2, 3)
-		f := three()
+		f := threeNodeConfig()
 		f.nodes = append(f.nodes, 4)
 		l.write(f, 1, 2, 3, 4)
 		l.Start(4)
@@ -206,7 +208,7 @@ func TestReloadAddsANode(t *testing.T) {
 			t.Fatalf("%v, %v", report, err)
 		}
 		awaitAll(l, 1, 2, 3, 4)
-		l.expected(4, 1, 2, 3, 4)
+		l.awaitExpectedVotes(4, 1, 2, 3, 4)
 		if s := l.get(1, "config.reload_status") + l.get(3, "config.reload_in_progress"); s != "10" {
 			t.Errorf("status and progress are %q", s)
 		}
@@ -215,7 +217,7 @@ func TestReloadAddsANode(t *testing.T) {
 
 func TestReloadAddsASecondNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := three()
+		f := threeNodeConfig()
 		f.nodes = f.nodes[:1]
 		l := newFileLab(t, f, 1)
 		defer l.StopAll()
@@ -230,7 +232,7 @@ func TestReloadAddsASecondNode(t *testing.T) {
 		if err := l.reload(1); err != nil {
 			t.Fatal(err)
 		}
-		l.expected(2, 1)
+		l.awaitExpectedVotes(2, 1)
 		l.Start(2)
 		awaitAll(l, 1, 2)
 	})
@@ -238,16 +240,16 @@ func TestReloadAddsASecondNode(t *testing.T) {
 
 func TestReloadShrinksClusterToTwoNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newFileLab(t, three(), 1, 2)
+		l := newFileLab(t, threeNodeConfig(), 1, 2)
 		defer l.StopAll()
 		awaitAll(l, 1, 2)
-		f := three()
+		f := threeNodeConfig()
 		f.nodes, f.pair = f.nodes[:2], true
 		l.write(f, 1, 2)
 		if err := l.reload(1); err != nil {
 			t.Fatal(err)
 		}
-		l.expected(2, 1, 2)
+		l.awaitExpectedVotes(2, 1, 2)
 		l.Stop(2)
 		awaitAll(l, 1)
 	})
@@ -255,29 +257,29 @@ func TestReloadShrinksClusterToTwoNodes(t *testing.T) {
 
 func TestReloadRemovesOfflineNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newFileLab(t, three(), 1, 2, 3)
+		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()
 		awaitAll(l, 1, 2, 3)
-		f := three()
+		f := threeNodeConfig()
 		f.nodes = f.nodes[:2]
 		l.write(f, 1, 2, 3)
 		err := l.reload(1)
 		if !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), "node 3 is a member of the ring and not in the new nodelist: stop it first") {
 			t.Fatalf("a member is removed: %v", err)
 		}
-		l.expected(3, 1, 2, 3)
+		l.awaitExpectedVotes(3, 1, 2, 3)
 		l.Stop(3)
 		awaitAll(l, 1, 2)
 		if err := l.reload(1); err != nil {
 			t.Fatal(err)
 		}
-		l.expected(2, 1, 2)
+		l.awaitExpectedVotes(2, 1, 2)
 		s, err := l.Nodes[2].Bus.Status(t.Context())
 		if err != nil || len(s.View.Nodes) != 2 || len(s.Links) != 1 {
 			t.Errorf("node 2 still knows %v, %v, %v", s.View.Nodes, s.Links, err)
 		}
 		// The node returns with its old file and must never be admitted.
-		l.write(three(), 3)
+		l.write(threeNodeConfig(), 3)
 		l.Start(3)
 		l.Await(3, false, 3)
 		<-time.After(2 * engine.Overlap) // simulated time
@@ -287,11 +289,11 @@ func TestReloadRemovesOfflineNode(t *testing.T) {
 
 func TestReloadCanChangeTimersWhileMessagesAreSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newFileLab(t, three(), 1, 2, 3)
+		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()
 		awaitAll(l, 1, 2, 3)
 		fl := startFlow(t, l, 1, 2, 3)
-		f := three()
+		f := threeNodeConfig()
 		f.token = 4 * time.Second
 		l.write(f, 1, 2, 3)
 		if err := l.reload(3); err != nil {
@@ -316,10 +318,10 @@ func TestReloadCanChangeTimersWhileMessagesAreSent(t *testing.T) {
 
 func TestInvalidFileAbortsReloadOnAllNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newFileLab(t, three(), 1, 2, 3)
+		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()
 		awaitAll(l, 1, 2, 3)
-		f := three()
+		f := threeNodeConfig()
 		f.token = 4 * time.Second
 		l.write(f, 1, 2)
 		bad := f
@@ -335,7 +337,7 @@ func TestInvalidFileAbortsReloadOnAllNodes(t *testing.T) {
 			}
 		}
 		// The third node's file differs, and the error names the keys that differ.
-		l.write(three(), 3)
+		l.write(threeNodeConfig(), 3)
 		if err := l.reload(2); !errors.Is(err, messaging.ErrRefused) || !strings.Contains(err.Error(), `node 3: "[1 2 3] 1s 9 1" here, "[1 2 3] 4s 9 1" on node 2`) {
 			t.Error(err)
 		}
@@ -345,7 +347,7 @@ func TestInvalidFileAbortsReloadOnAllNodes(t *testing.T) {
 			}
 		}
 		for id := messaging.NodeID(1); id <= 3; id++ {
-			if now := l.get(id, runs); now != "" {
+			if now := l.get(id, appliedConfigKey); now != "" {
 				t.Errorf("node %d has changed: %q", id, now)
 			}
 		}
@@ -358,10 +360,10 @@ func TestInvalidFileAbortsReloadOnAllNodes(t *testing.T) {
 
 func TestReloadIsAbortedIfItsInitiatorCrashes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newFileLab(t, three(), 1, 2, 3)
+		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()
 		awaitAll(l, 1, 2, 3)
-		f := three()
+		f := threeNodeConfig()
 		f.token = 4 * time.Second
 		l.write(f, 1, 2, 3)
 		gate := l.gate(2)
@@ -382,13 +384,13 @@ func TestReloadIsAbortedIfItsInitiatorCrashes(t *testing.T) {
 		awaitAll(l, 2, 3)
 		close(gate)
 		<-time.After(30 * time.Second) // simulated time
-		if two, three := l.get(2, runs), l.get(3, runs); two+three != "" {
+		if two, three := l.get(2, appliedConfigKey), l.get(3, appliedConfigKey); two+three != "" {
 			t.Errorf("nodes 2 and 3 have changed: %q, %q", two, three)
 		}
 		if err := l.reload(2); err != nil { // reading no longer blocks, and node 1 is down
 			t.Fatal(err)
 		}
-		if two, three := l.get(2, runs), l.get(3, runs); two != string(f.text()) || three != two {
+		if two, three := l.get(2, appliedConfigKey), l.get(3, appliedConfigKey); two != string(f.text()) || three != two {
 			t.Errorf("nodes 2 and 3 run %q, %q", two, three)
 		}
 	})
@@ -396,7 +398,7 @@ func TestReloadIsAbortedIfItsInitiatorCrashes(t *testing.T) {
 
 func TestReloadTimesOutOnSlowNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newFileLab(t, three(), 1, 2, 3)
+		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()
 		awaitAll(l, 1, 2, 3)
 		l.gate(2)
@@ -415,7 +417,7 @@ func TestReloadChangesTheKeyWithoutMessageLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var text bytes.Buffer
-		l := newFileLab(t, three())
+		l := newFileLab(t, threeNodeConfig())
 		l.Log = slog.New(slog.NewTextHandler(&lockedWriter{mu: &mu, w: &text}, nil))
 		for id := messaging.NodeID(1); id <= 3; id++ {
 			l.Start(id)
@@ -424,7 +426,7 @@ func TestReloadChangesTheKeyWithoutMessageLoss(t *testing.T) {
 		awaitAll(l, 1, 2, 3)
 		ring := viewOf(t, l, 1).Ring
 		fl := startFlow(t, l, 1, 2, 3)
-		f := three()
+		f := threeNodeConfig()
 		f.key = 2
 		l.write(f, 1, 2, 3)
 		if err := l.reload(2); err != nil {
@@ -439,7 +441,7 @@ func TestReloadChangesTheKeyWithoutMessageLoss(t *testing.T) {
 		}
 		// A node with the old key is not admitted, and the log says why.
 		l.Stop(3)
-		l.write(three(), 3)
+		l.write(threeNodeConfig(), 3)
 		l.Start(3)
 		l.Await(3, false, 3)
 		l.Await(1, true, 1, 2)
@@ -467,12 +469,12 @@ func viewOf(t testing.TB, l *fileLab, id messaging.NodeID) messaging.QuorumView 
 
 func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newFileLab(t, three(), 1, 2, 3)
+		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()
 		awaitAll(l, 1, 2, 3)
 		ring := viewOf(t, l, 1).Ring
 		fl := startFlow(t, l, 1, 2, 3)
-		f := three()
+		f := threeNodeConfig()
 		f.net = 10
 		l.write(f, 1, 2, 3)
 		if err := l.reload(1); err != nil {
@@ -498,13 +500,13 @@ func TestReloadChangesAddressesWithoutMessageLoss(t *testing.T) {
 // A reload changes the addresses, and one node misses the deciding vote. That node is
 // still at its old address after the others have moved, and they must retransmit the vote
 // to it.
-func TestReloadChangesAddressesEvenIfANodeGetsTheLastVoteLate(t *testing.T) {
+func TestAddressReloadSurvivesDelayedFinalVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newFileLab(t, three(), 1, 2, 3)
+		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()
 		awaitAll(l, 1, 2, 3)
 		ring := viewOf(t, l, 1).Ring
-		f := three()
+		f := threeNodeConfig()
 		f.net, f.key = 10, 2
 		l.write(f, 1, 2, 3)
 		gate := l.gate(2)
@@ -513,7 +515,8 @@ func TestReloadChangesAddressesEvenIfANodeGetsTheLastVoteLate(t *testing.T) {
 		<-time.After(500 * time.Millisecond) // by now, all nodes but node 2 have voted
 		var lost atomic.Int32
 		l.Hub.SetDrop(func(src, dst netip.Addr) bool {
-			// Drop the vote and the following token, from either address.
+			// Drop node 2's vote and the following token on their way to node 3, whether
+			// node 2 uses its old or its new address.
 			return src.As4()[3] == 2 && dst.As4()[3] == 3 && lost.Add(1) <= 2
 		})
 		close(gate)
@@ -522,7 +525,7 @@ func TestReloadChangesAddressesEvenIfANodeGetsTheLastVoteLate(t *testing.T) {
 		}
 		<-time.After(2 * engine.Overlap) // simulated time
 		for id := messaging.NodeID(1); id <= 3; id++ {
-			if now := l.get(id, runs); now != string(f.text()) {
+			if now := l.get(id, appliedConfigKey); now != string(f.text()) {
 				t.Errorf("node %d runs %q", id, now)
 			}
 			if now := viewOf(t, l, id).Ring; now != ring {

@@ -18,10 +18,10 @@ type ringSave struct {
 	wanted  uint64 // the number to write after the current write
 }
 
-// reserve persists a range of ring numbers and then starts the ring. Persisting can take a
-// while on a slow disk, so the engine answers hellos in the meantime. The other nodes
-// therefore see at once that a restarted daemon is alive.
-func (e *Engine) reserve(saved uint64) {
+// reserveRingNumbers persists a range of ring numbers and then starts the ring.
+// Persisting can take a while on a slow disk, so the engine answers hellos in the
+// meantime. The other nodes therefore see at once that a restarted daemon is alive.
+func (e *Engine) reserveRingNumbers(saved uint64) {
 	defer e.wg.Done()
 	err := e.cfg.Ring.Save(saved + ringsAhead)
 	e.post(func() {
@@ -34,9 +34,9 @@ func (e *Engine) reserve(saved uint64) {
 	})
 }
 
-// persist writes a ring number in the background, and notifies the Totem state machine
+// persistRingNumber writes a ring number in the background, and notifies the Totem state machine
 // when the number is durable.
-func (e *Engine) persist(seq uint64) {
+func (e *Engine) persistRingNumber(seq uint64) {
 	s := &e.ringSave
 	if seq <= s.durable {
 		e.todo = append(e.todo, &totem.Persisted{Seq: s.durable})
@@ -59,7 +59,7 @@ func (e *Engine) persist(seq uint64) {
 			s.durable = seq
 			e.step(&totem.Persisted{Seq: seq})
 			if s.wanted > seq {
-				e.persist(s.wanted)
+				e.persistRingNumber(s.wanted)
 			}
 		})
 	})

@@ -21,20 +21,19 @@ import (
 
 const statsPrefix = "stats."
 
-// maxMissed is the number of scheduling delays that stats.schedmiss lists.
-const maxMissed = 10
+// maxSchedMisses is the number of scheduling delays that stats.schedmiss lists.
+const maxSchedMisses = 10
 
-// The missed type describes a scheduling delay of this process that was long enough for a
-// warning.
-type missed struct {
+// schedMiss describes a scheduling delay of this process that was long enough for a warning.
+type schedMiss struct {
 	at    time.Time
 	delay time.Duration
 }
 
-// noteMissed adds a scheduling delay to the front of the list of recent delays.
-func (e *Engine) noteMissed(delay time.Duration) {
-	e.missed = slices.Insert(e.missed, 0, missed{e.cfg.Clock.Wall(), delay})
-	e.missed = e.missed[:min(len(e.missed), maxMissed)]
+// recordSchedMiss adds a scheduling delay to the front of the list of recent delays.
+func (e *Engine) recordSchedMiss(delay time.Duration) {
+	e.schedMisses = slices.Insert(e.schedMisses, 0, schedMiss{e.cfg.Clock.Wall(), delay})
+	e.schedMisses = e.schedMisses[:min(len(e.schedMisses), maxSchedMisses)]
 }
 
 // A statistic is one value with its name in corosync. If counter is true, clearing the
@@ -56,7 +55,7 @@ func (e *Engine) statEntries() []messaging.CmapEntry {
 		}
 		out = append(out, cmap.Uint(s.key, s.bits, v))
 	}
-	for i, m := range e.missed {
+	for i, m := range e.schedMisses {
 		out = append(out, delayEntries(fmt.Sprintf("stats.schedmiss.%d.", i), m.at, m.delay)...)
 	}
 	out = append(out, e.gapEntries()...)
@@ -77,7 +76,10 @@ func (e *Engine) statistics() []statistic {
 	s := e.core.Stats()
 	var out []statistic
 	for key, v := range map[string]uint64{
-		"srp.orf_token_rx": s.TokensReceived, "srp.mcast_tx": s.McastSent, "srp.mcast_rx": s.McastReceived, "srp.mcast_retx": s.McastRetransmits,
+		"srp.orf_token_rx": s.TokensReceived,
+		"srp.mcast_tx":     s.McastSent,
+		"srp.mcast_rx":     s.McastReceived,
+		"srp.mcast_retx":   s.McastRetransmits,
 		"srp.memb_join_tx": s.JoinsSent, "srp.memb_join_rx": s.JoinsReceived, "srp.token_hold_cancel_tx": s.HoldCancels,
 		"srp.operational_entered": s.RingsInstalled, "srp.gather_entered": s.GatherEntered,
 		"srp.commit_entered": s.CommitEntered, "srp.recovery_entered": s.RecoveryEntered, "srp.consensus_timeouts": s.ConsensusLost,
@@ -109,9 +111,10 @@ func (e *Engine) statistics() []statistic {
 		var c linkCounters
 		if p := e.peers[l.Peer]; p != nil {
 			c = p.counts[l.Link]
-			c.fail(failed[transport.Path{Link: l.Link, To: p.addrs[l.Link]}])
+			c.recordFailures(failed[transport.Path{Link: l.Link, To: p.addrs[l.Link]}])
 		}
-		out = append(out, linkStatistics(fmt.Sprintf("%sknet.node%d.link%d.", statsPrefix, l.Peer, l.Link), up, uint64(e.sizeTo(l.Peer, l.Link)), l.Latency, &c)...)
+		out = append(out,
+			linkStatistics(fmt.Sprintf("%sknet.node%d.link%d.", statsPrefix, l.Peer, l.Link), up, uint64(e.maxPacketSizeTo(l.Peer, l.Link)), l.Latency, &c)...)
 	}
 	return out
 }
@@ -119,8 +122,8 @@ func (e *Engine) statistics() []statistic {
 // knetName is the transport for which corosync keeps detailed statistics.
 const knetName = "knet"
 
-// noneYet is the value that corosync shows as the minimum time while there are no samples.
-const noneYet = 1<<64 - 1
+// noSamples is the value that corosync shows as the minimum time while there are no samples.
+const noSamples = 1<<64 - 1
 
 // handleStatistics returns the knet statistics that are not specific to a link. Every
 // packet is encrypted. The compression counters count messages rather than packets.
@@ -137,12 +140,17 @@ func (e *Engine) handleStatistics() []statistic {
 	sent, read := &e.packing.sent, &e.packing.read
 	values := map[string]uint64{
 		"tx_uncompressed_packets": tx, "tx_crypt_packets": tx, "rx_crypt_packets": rx, "tx_crypt_byte_overhead": tx * auth.Overhead,
-		"tx_compressed_packets": sent.messages.Load(), "tx_compressed_original_bytes": sent.original.Load(), "tx_compressed_size_bytes": sent.packed.Load(),
-		"rx_compressed_packets": read.messages.Load(), "rx_compressed_original_bytes": read.original.Load(), "rx_compressed_size_bytes": read.packed.Load(),
+		"tx_compressed_packets":        sent.messages.Load(),
+		"tx_compressed_original_bytes": sent.original.Load(),
+		"tx_compressed_size_bytes":     sent.packed.Load(),
+		"rx_compressed_packets":        read.messages.Load(),
+		"rx_compressed_original_bytes": read.original.Load(),
+		"rx_compressed_size_bytes":     read.packed.Load(),
 	}
 	var out []statistic
 	for _, key := range []string{
-		"tx_uncompressed_packets", "tx_compressed_packets", "rx_compressed_packets", "tx_compressed_original_bytes", "rx_compressed_original_bytes",
+		"tx_uncompressed_packets", "tx_compressed_packets", "rx_compressed_packets",
+		"tx_compressed_original_bytes", "rx_compressed_original_bytes",
 		"tx_compressed_size_bytes", "rx_compressed_size_bytes", "tx_crypt_packets", "rx_crypt_packets", "tx_crypt_byte_overhead",
 	} {
 		out = append(out, statistic{statsPrefix + "knet.handle." + key, 64, values[key], true})
@@ -155,7 +163,12 @@ func (e *Engine) handleStatistics() []statistic {
 
 // timings returns the timed operations, keyed by corosync's names for them.
 func (e *Engine) timings() map[string]*timing {
-	return map[string]*timing{"tx_crypt": &e.sealing, "rx_crypt": &e.opening, "tx_compress": &e.packing.packs, "rx_compress": &e.packing.unpacking}
+	return map[string]*timing{
+		"tx_crypt":    &e.sealing,
+		"rx_crypt":    &e.opening,
+		"tx_compress": &e.packing.packs,
+		"rx_compress": &e.packing.unpacking,
+	}
 }
 
 // linkStatistics returns the statistics of one link to a peer. Heartbeats are reported as
@@ -164,7 +177,7 @@ func linkStatistics(key string, up, mtu uint64, lat link.Latency, c *linkCounter
 	gauge := func(name string, bits int, v uint64) statistic {
 		return statistic{key: key + name, bits: bits, value: v}
 	}
-	least := uint64(noneYet & (1<<32 - 1))
+	least := uint64(noSamples & (1<<32 - 1))
 	if lat.Samples > 0 {
 		least = uint64(lat.Min.Microseconds())
 	}
@@ -204,8 +217,8 @@ type linkCounters struct {
 	data, ping, pong, pmtu packetCounters
 }
 
-// This method selects the counters for the given kind of heartbeat.
-func (c *linkCounters) of(b *link.Beat) *packetCounters {
+// countersFor selects the counters for the given kind of heartbeat.
+func (c *linkCounters) countersFor(b *link.Beat) *packetCounters {
 	switch {
 	case b.Ack != 0:
 		return &c.pong
@@ -215,10 +228,10 @@ func (c *linkCounters) of(b *link.Beat) *packetCounters {
 	return &c.ping
 }
 
-// fail counts the packets that the kernel refused to send. A packet that was too large is
-// counted as a path MTU probe, because all other packets are split to fit before they are
-// sent.
-func (c *linkCounters) fail(f transport.Failures) {
+// recordFailures counts the packets that the kernel refused to send. A packet that was
+// too large is counted as a path MTU probe, because all other packets are split to fit
+// before they are sent.
+func (c *linkCounters) recordFailures(f transport.Failures) {
 	c.pmtu.txErrors, c.data.txErrors, c.data.txRetries = f.TooBig, f.Lost, f.Retried
 }
 
@@ -250,7 +263,7 @@ func (c *packetCounters) received(size int) {
 	c.rxBytes += uint64(size)
 }
 
-func (c *linkCounters) changed(up bool) {
+func (c *linkCounters) countTransition(up bool) {
 	if up {
 		c.ups++
 	} else {
@@ -260,14 +273,19 @@ func (c *linkCounters) changed(up bool) {
 
 // statParts maps each group of statistics that can be cleared to its key prefixes.
 var statParts = map[string][]string{
-	"totem": {"stats.srp.", "stats.pg."}, "knet": {"stats.knet."}, "ipc": {"stats.ipcs."}, "schedmiss": {"stats.schedmiss."}, "all": {statsPrefix},
+	"totem":     {"stats.srp.", "stats.pg."},
+	"knet":      {"stats.knet."},
+	"ipc":       {"stats.ipcs."},
+	"schedmiss": {"stats.schedmiss."},
+	"all":       {statsPrefix},
 }
 
 // ClearStats resets a group of counters.
 func (b *Bus) ClearStats(ctx context.Context, part string) error {
 	prefixes, ok := statParts[part]
 	if !ok {
-		return fmt.Errorf("%w: %q is not a group of statistics: use %s", messaging.ErrInvalid, part, strings.Join(slices.Sorted(maps.Keys(statParts)), ", "))
+		return fmt.Errorf("%w: %q is not a group of statistics: use %s",
+			messaging.ErrInvalid, part, strings.Join(slices.Sorted(maps.Keys(statParts)), ", "))
 	}
 	return b.e.call(ctx, func() {
 		for _, s := range b.e.statistics() {
@@ -281,7 +299,7 @@ func (b *Bus) ClearStats(ctx context.Context, part string) error {
 			}
 		}
 		if part == "schedmiss" || part == "all" {
-			b.e.missed = nil
+			b.e.schedMisses = nil
 		}
 		if part == "totem" || part == "all" {
 			b.e.traffic.gaps.Clear(b.e.cfg.Clock.Now())

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/cmap"
 )
 
-// ended returns a context that is canceled when the engine stops.
-func (e *Engine) ended() context.Context { return doneContext{e.done} }
+// lifetimeContext returns a context that is canceled when the engine stops.
+func (e *Engine) lifetimeContext() context.Context { return doneContext{e.done} }
 
 // doneContext is a context that is canceled when a channel is closed.
 type doneContext struct{ done <-chan struct{} }
@@ -35,14 +35,25 @@ func (c doneContext) Err() error {
 // Status returns the node's current state.
 func (b *Bus) Status(ctx context.Context) (messaging.Status, error) {
 	e := b.e
-	s := messaging.Status{Self: e.cfg.Self, Name: e.cfg.Name, ClusterName: e.cfg.ClusterName, Transport: e.cfg.Transport, Version: e.cfg.Version}
+	s := messaging.Status{
+		Self:        e.cfg.Self,
+		Name:        e.cfg.Name,
+		ClusterName: e.cfg.ClusterName,
+		Transport:   e.cfg.Transport,
+		Version:     e.cfg.Version,
+	}
 	err := e.call(ctx, func() {
-		s.View, _, _ = e.current()
+		s.View, _, _ = e.currentView()
 		s.State = e.core.State().String()
 		s.Rotation = time.Duration(e.core.Stats().RotationNanos)
 		for _, l := range e.links.States() {
 			s.Links = append(s.Links, messaging.Link{
-				Number: l.Link, LocalAddr: e.localAddr(l.Link), Peer: l.Peer, PeerAddr: e.peerAddr(l.Peer, l.Link), Connected: l.Up, Enabled: true,
+				Number:    l.Link,
+				LocalAddr: e.localAddr(l.Link),
+				Peer:      l.Peer,
+				PeerAddr:  e.peerAddr(l.Peer, l.Link),
+				Connected: l.Up,
+				Enabled:   true,
 			})
 		}
 	})
@@ -70,16 +81,19 @@ func (b *Bus) Cmap(ctx context.Context, prefix string) ([]messaging.CmapEntry, e
 	if !strings.HasPrefix(prefix, statsPrefix[:5]) {
 		out := b.e.cfg.Cmap.Prefix(prefix)
 		for made, entries := range map[string]func() []messaging.CmapEntry{
-			servicesPrefix: b.e.serviceEntries, waitingKey: b.e.waitingEntries, unreachedKey: b.e.unreachedEntries, protocolPrefix: b.e.protocolEntries,
+			servicesPrefix: b.e.serviceEntries,
+			waitingKey:     b.e.waitingEntries,
+			unreachedKey:   b.e.unreachedEntries,
+			protocolPrefix: b.e.protocolEntries,
 		} {
 			if !strings.HasPrefix(prefix, made) && !strings.HasPrefix(made, prefix) {
 				continue
 			}
-			if err := b.e.call(ctx, func() { out = merge(out, entries(), prefix) }); err != nil {
+			if err := b.e.call(ctx, func() { out = mergeEntries(out, entries(), prefix) }); err != nil {
 				return nil, err
 			}
 		}
-		return b.e.withDevice(out, prefix), nil
+		return b.e.appendDeviceEntries(out, prefix), nil
 	}
 	var stats []messaging.CmapEntry
 	if err := b.e.call(ctx, func() { stats = b.e.statEntries() }); err != nil {

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// timedEvery is the sampling interval for timing: only one in this many calls is timed.
+// sampleInterval is the sampling interval for timing: only one in this many calls is timed.
 // Timing every call would be too expensive, because reading the clock costs about as much
 // as encrypting a small packet.
-const timedEvery = 64
+const sampleInterval = 64
 
 // A timing accumulates the durations of calls. It is safe for concurrent use.
 type timing struct {
@@ -23,8 +23,8 @@ type timing struct {
 	sum, least, max time.Duration // guarded by mu
 }
 
-// begin counts a call and reports whether to time it. The first call is always timed.
-func (t *timing) begin() bool { return t.calls.Add(1)%timedEvery == 1 }
+// shouldSample counts a call and reports whether to time it. The first call is always timed.
+func (t *timing) shouldSample() bool { return t.calls.Add(1)%sampleInterval == 1 }
 
 func (t *timing) note(d time.Duration) {
 	t.mu.Lock()
@@ -48,11 +48,13 @@ func (t *timing) clear() {
 func (t *timing) statistics(key string) []statistic {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	ave, least := uint64(0), uint64(noneYet)
+	ave, least := uint64(0), uint64(noSamples)
 	if t.count > 0 {
 		ave, least = uint64(t.sum)/t.count, uint64(t.least)
 	}
 	return []statistic{
-		{key: key + "ave", bits: 64, value: ave}, {key: key + "max", bits: 64, value: uint64(t.max)}, {key: key + "min", bits: 64, value: least},
+		{key: key + "ave", bits: 64, value: ave},
+		{key: key + "max", bits: 64, value: uint64(t.max)},
+		{key: key + "min", bits: 64, value: least},
 	}
 }

@@ -18,13 +18,13 @@ func TestTimingStatisticsAreSampledAndCanBeCleared(t *testing.T) {
 		}
 		return fmt.Sprint(out) // average, maximum, minimum
 	}
-	none := fmt.Sprint([]uint64{0, 0, noneYet})
+	none := fmt.Sprint([]uint64{0, 0, noSamples})
 	if got := show(); got != none {
 		t.Errorf("before the first: %s", got)
 	}
 	timed := 0
-	for i := range 2 * timedEvery {
-		if x.begin() {
+	for i := range 2 * sampleInterval {
+		if x.shouldSample() {
 			timed++
 			x.note(time.Duration(100 + i))
 		}

@@ -21,9 +21,9 @@ import (
 // packetTypes is one more than the highest ring packet type.
 const packetTypes = int(wire.TypeHoldCancel) + 1
 
-// The traffic type counts ring packets and lost tokens. It observes the Totem state
-// machine from outside, so that the state machine needs no code for these statistics.
-type traffic struct {
+// trafficStats counts ring packets and lost tokens. It observes the Totem state machine from
+// outside, so that the state machine needs no code for these statistics.
+type trafficStats struct {
 	rx, tx  [packetTypes]uint64
 	lost    [totem.Recovery + 1]uint64 // lost tokens, by protocol state
 	tokenAt time.Duration              // when the last token arrived
@@ -34,9 +34,9 @@ type traffic struct {
 	// These fields hold the totals of consensus timeouts and of send errors at the time
 	// when the current ring was formed.
 	consensus, errors uint64
-	// Field services counts all delivered messages by kind. The own field counts only
-	// the messages that this node sent.
-	services, own [serviceKinds]uint64
+	// services counts all delivered messages by kind. ownServices counts only the
+	// messages that this node sent.
+	services, ownServices [serviceKinds]uint64
 }
 
 // typeAt is the offset of the type in a ring packet.
@@ -48,17 +48,17 @@ func count(counts *[packetTypes]uint64, packet []byte) {
 	}
 }
 
-// stepped updates the counters after the Totem state machine has processed an event. Its
-// last two arguments are the protocol state and the number of lost tokens before that
-// event.
-func (t *traffic) stepped(now time.Duration, before totem.State, lost uint64, ev totem.Event, core *totem.Core) {
+// afterStep updates the counters after the Totem state machine has processed an event. The
+// arguments before and lost give the protocol state and the number of lost tokens as they
+// were before the event.
+func (t *trafficStats) afterStep(now time.Duration, before totem.State, lost uint64, ev totem.Event, core *totem.Core) {
 	late := false
 	switch ev := ev.(type) {
 	case *totem.Recv:
 		count(&t.rx, ev.Packet)
 		if len(ev.Packet) > typeAt && wire.Type(ev.Packet[typeAt]) == wire.TypeToken {
 			t.tokenAt = now
-			t.tookToken(now, before, core.Stats().TokensReceived)
+			t.recordTokenGap(now, before, core.Stats().TokensReceived)
 		}
 	case *totem.Timer:
 		if ev.ID == totem.TimerToken {
@@ -72,26 +72,26 @@ func (t *traffic) stepped(now time.Duration, before totem.State, lost uint64, ev
 	}
 }
 
-// tookToken records the time since the previous token, if the Totem state machine accepted
+// recordTokenGap records the time since the previous token, if the Totem state machine accepted
 // the new token. It ignores duplicates of earlier tokens, because they do not show that
 // the ring is working.
-func (t *traffic) tookToken(now time.Duration, before totem.State, taken uint64) {
+func (t *trafficStats) recordTokenGap(now time.Duration, before totem.State, taken uint64) {
 	if taken != t.taken && before == totem.Operational {
 		t.gaps.Token(now)
 	}
 	t.taken = taken
 }
 
-// formed saves the error counters when a new ring is formed.
-func (e *Engine) formed() {
+// onRingFormed saves the error counters when a new ring is formed.
+func (e *Engine) onRingFormed() {
 	e.traffic.consensus = e.core.Stats().ConsensusLost
 	if e.wire != nil {
 		e.traffic.errors = e.wire.Stats().TxErrors
 	}
 }
 
-// warnOfToken logs a warning while the token is overdue.
-func (e *Engine) warnOfToken() {
+// warnIfTokenOverdue logs a warning while the token is overdue.
+func (e *Engine) warnIfTokenOverdue() {
 	t, every := &e.traffic, e.cfg.TokenWarning
 	if every <= 0 || len(e.ringSet) < 2 || e.core.State() != totem.Operational {
 		return
@@ -115,8 +115,12 @@ func (e *Engine) trafficStatistics() []statistic {
 	t, s := &e.traffic, e.core.Stats()
 	var out []statistic
 	for key, v := range map[string]uint64{
-		"orf_token_tx": t.tx[wire.TypeToken], "memb_merge_detect_tx": t.tx[wire.TypeMergeDetect], "memb_merge_detect_rx": t.rx[wire.TypeMergeDetect],
-		"memb_commit_token_tx": t.tx[wire.TypeCommit], "memb_commit_token_rx": t.rx[wire.TypeCommit], "token_hold_cancel_rx": t.rx[wire.TypeHoldCancel],
+		"orf_token_tx":           t.tx[wire.TypeToken],
+		"memb_merge_detect_tx":   t.tx[wire.TypeMergeDetect],
+		"memb_merge_detect_rx":   t.rx[wire.TypeMergeDetect],
+		"memb_commit_token_tx":   t.tx[wire.TypeCommit],
+		"memb_commit_token_rx":   t.rx[wire.TypeCommit],
+		"token_hold_cancel_rx":   t.rx[wire.TypeHoldCancel],
 		"operational_token_lost": t.lost[totem.Operational], "gather_token_lost": t.lost[totem.Gather],
 		"commit_token_lost": t.lost[totem.Commit], "recovery_token_lost": t.lost[totem.Recovery],
 	} {
@@ -157,25 +161,25 @@ const (
 	serviceKinds
 )
 
-// ordered counts a delivered message.
-func (e *Engine) ordered(from messaging.NodeID, kind serviceKind) {
+// countDelivered counts a delivered message.
+func (e *Engine) countDelivered(from messaging.NodeID, kind serviceKind) {
 	e.traffic.services[kind]++
 	if from == e.cfg.Self {
-		e.traffic.own[kind]++
+		e.traffic.ownServices[kind]++
 	}
 }
 
-// orderedGroup counts a delivered message of the process group layer.
-func (e *Engine) orderedGroup(from messaging.NodeID, body []byte) {
+// countGroupMessage counts a delivered message of the process group layer.
+func (e *Engine) countGroupMessage(from messaging.NodeID, body []byte) {
 	switch cpg.KindOf(body) {
 	case cpg.KindMcast:
-		e.ordered(from, cpgMessage)
+		e.countDelivered(from, cpgMessage)
 	case cpg.KindJoin:
-		e.ordered(from, cpgJoin)
+		e.countDelivered(from, cpgJoin)
 	case cpg.KindLeave:
-		e.ordered(from, cpgLeave)
+		e.countDelivered(from, cpgLeave)
 	case cpg.KindSync:
-		e.ordered(from, syncMessage)
+		e.countDelivered(from, syncMessage)
 	}
 }
 
@@ -214,7 +218,7 @@ func (e *Engine) serviceEntries() []messaging.CmapEntry {
 		for i, kinds := range s.messages {
 			var all, own uint64
 			for _, k := range kinds {
-				all, own = all+e.traffic.services[k], own+e.traffic.own[k]
+				all, own = all+e.traffic.services[k], own+e.traffic.ownServices[k]
 			}
 			out = append(out, cmap.Uint(fmt.Sprintf("%s%d.rx", key, i), 64, all), cmap.Uint(fmt.Sprintf("%s%d.tx", key, i), 64, own))
 		}
@@ -222,8 +226,8 @@ func (e *Engine) serviceEntries() []messaging.CmapEntry {
 	return out
 }
 
-// listServices stores the list of services in cmap.
-func (e *Engine) listServices() {
+// publishServices stores the list of services in cmap.
+func (e *Engine) publishServices() {
 	for _, s := range services {
 		key := fmt.Sprintf("internal_configuration.service.%d.", s.id)
 		e.setCmapStr(key+"name", "corosync_"+s.name)
@@ -231,8 +235,8 @@ func (e *Engine) listServices() {
 	}
 }
 
-// listTriggers creates the cmap keys that trigger an action when they are set.
-func (e *Engine) listTriggers() {
+// publishTriggers creates the cmap keys that trigger an action when they are set.
+func (e *Engine) publishTriggers() {
 	for _, key := range []string{dumpKey, "runtime.blackbox.dump_state", gatherKey} {
 		e.setCmapStr(key, "no")
 	}
@@ -254,7 +258,8 @@ func (e *Engine) clientEntries() []messaging.CmapEntry {
 		given := m.dispatched - min(uint64(queued), m.dispatched)
 		requests := m.requests.Load()
 		out = append(out, cmap.Str(key+"procname", m.procname), cmap.Uint(key+"requests", 64, requests), cmap.Uint(key+"responses", 64, requests),
-			cmap.Uint(key+"dispatched", 64, given), cmap.Uint(key+"sent", 32, given&(1<<32-1)), cmap.Uint(key+"queued", 32, uint64(queued)),
+			cmap.Uint(key+"dispatched", 64, given), cmap.Uint(key+"sent", 32, given&(1<<32-1)),
+			cmap.Uint(key+"queued", 32, uint64(queued)),
 			messaging.CmapEntry{Key: key + "queueing", Type: "i32", Value: strconv.FormatUint(busy, 10)},
 			cmap.Uint(key+"flow_control", 32, 0), cmap.Uint(key+"flow_control_count", 64, m.waits.Load()),
 			cmap.Uint(key+"invalid_request", 64, 0), cmap.Uint(key+"overload", 64, 0),

@@ -27,17 +27,17 @@ func (e *Engine) protocolEntries() []messaging.CmapEntry {
 		if r := e.guard.Speaks(id); r.Valid() {
 			out = append(out, cmap.Str(fmt.Sprintf("%snode.%d", protocolPrefix, id), r.String()))
 		}
-		if why := e.tooOld(id); why != "" {
+		if why := e.versionMismatch(id); why != "" {
 			out = append(out, cmap.Str(fmt.Sprintf("%srefused.%d", protocolPrefix, id), e.nameOf(id)+" "+why))
 		}
 	}
 	return out
 }
 
-// tooOld returns a message for a node that has no protocol version in common with the
+// versionMismatch returns a message for a node that has no protocol version in common with the
 // local node. The message says which of the two nodes needs an upgrade. It is empty if the
 // nodes are compatible or if the other node's versions are unknown.
-func (e *Engine) tooOld(id messaging.NodeID) string {
+func (e *Engine) versionMismatch(id messaging.NodeID) string {
 	theirs := e.guard.Speaks(id)
 	if !theirs.Valid() {
 		return ""
@@ -54,11 +54,11 @@ func (e *Engine) nameOf(id messaging.NodeID) string {
 	return cmp.Or(name, fmt.Sprintf("node %d", id))
 }
 
-// keepApart logs that a peer's protocol version is too old or too new, and tells the ring
-// that the peer is down. As a result, a third node that is compatible with both this node
-// and the peer forms a ring with only one of them.
-func (e *Engine) keepApart(id messaging.NodeID) {
-	why := e.tooOld(id)
+// excludeIncompatible logs that a peer's protocol version is too old or too new, and
+// tells the ring that the peer is down. As a result, a third node that is compatible with
+// both this node and the peer forms a ring with only one of them.
+func (e *Engine) excludeIncompatible(id messaging.NodeID) {
+	why := e.versionMismatch(id)
 	if why == "" {
 		return // the node has been upgraded meanwhile
 	}

@@ -16,9 +16,9 @@ import (
 	"github.com/quorate/quorate/messaging/protocol"
 )
 
-// Function releases gives each node of a lab its own range of supported protocol
-// versions.
-func releases(l *conformance.Lab) map[messaging.NodeID]protocol.Range {
+// withProtocolRanges sets a separate range of supported protocol versions for each node
+// of a lab.
+func withProtocolRanges(l *conformance.Lab) map[messaging.NodeID]protocol.Range {
 	speak := map[messaging.NodeID]protocol.Range{}
 	l.Tune = func(c *engine.Config) {
 		if r, ok := speak[c.Self]; ok {
@@ -49,7 +49,7 @@ func wantKeys(t *testing.T, l *conformance.Lab, id messaging.NodeID, prefix stri
 func TestARingIsUpgradedNodeByNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
-		speak := releases(l)
+		speak := withProtocolRanges(l)
 		defer l.StopAll()
 		together := func(version string, nodes ...string) {
 			t.Helper()
@@ -87,7 +87,7 @@ func TestARingIsUpgradedNodeByNode(t *testing.T) {
 func TestOutdatedNodeIsRejectedWithExplanation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 3)
-		speak := releases(l)
+		speak := withProtocolRanges(l)
 		speak[1], speak[2], speak[3] = protocol.Range{Oldest: 2, Newest: 3}, protocol.Range{Oldest: 2, Newest: 3}, protocol.Range{Oldest: 1, Newest: 1}
 		l.StartAll()
 		defer l.StopAll()
@@ -117,7 +117,7 @@ func TestIncompatibleNodesNeverShareARing(t *testing.T) {
 	for _, middle := range []messaging.NodeID{1, 2, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			l := conformance.NewLab(t, 3)
-			speak := releases(l)
+			speak := withProtocolRanges(l)
 			version := protocol.Version(1)
 			for id := messaging.NodeID(1); id <= 3; id++ {
 				speak[id] = protocol.Range{Oldest: version, Newest: version}

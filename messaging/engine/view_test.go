@@ -28,7 +28,7 @@ func (noRings) Save(uint64) error     { return nil }
 // If a ring ends before its votes are counted, the engine must not publish that ring's ID
 // together with the members of the previous ring. Otherwise two nodes could each report
 // that they are the only member of the same ring.
-func TestQuorumViewNeverPairsANewRingIDWithOldMembers(t *testing.T) {
+func TestQuorumViewRingIDMatchesItsMembers(t *testing.T) {
 	key, err := auth.NewKey(make([]byte, 128), "view")
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func TestQuorumViewNeverPairsANewRingIDWithOldMembers(t *testing.T) {
 	words := func(members ...messaging.NodeID) map[messaging.NodeID][]byte {
 		out := map[messaging.NodeID][]byte{}
 		for _, id := range members {
-			if out[id], err = encodeExtra(extra{Info: quorum.Info{Votes: 1, Expected: 3}}); err != nil {
+			if out[id], err = encodeSyncPayload(syncPayload{Info: quorum.Info{Votes: 1, Expected: 3}}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -70,11 +70,11 @@ func TestQuorumViewNeverPairsANewRingIDWithOldMembers(t *testing.T) {
 	}
 	four, eight := messaging.RingID{Rep: 1, Seq: 4}, messaging.RingID{Rep: 1, Seq: 8}
 	e.ring, e.ringSet = four, []messaging.NodeID{1}
-	e.synced(&cpg.Synced{Ring: four, Members: e.ringSet, Extras: words(1)})
+	e.onSynced(&cpg.Synced{Ring: four, Members: e.ringSet, Extras: words(1)})
 	view("alone", 4, 1)
 	e.ring, e.ringSet = eight, []messaging.NodeID{1, 3}
-	e.confChange(&totem.ConfChange{Kind: totem.Transitional, Ring: eight, Members: []messaging.NodeID{1, 3}})
+	e.onConfChange(&totem.ConfChange{Kind: totem.Transitional, Ring: eight, Members: []messaging.NodeID{1, 3}})
 	view("a ring whose votes were never counted ends", 4, 1)
-	e.synced(&cpg.Synced{Ring: eight, Members: e.ringSet, Extras: words(1, 3)})
+	e.onSynced(&cpg.Synced{Ring: eight, Members: e.ringSet, Extras: words(1, 3)})
 	view("its votes are counted", 8, 1, 3)
 }

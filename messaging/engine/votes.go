@@ -20,9 +20,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// The extra type is the engine's part of a sync message. It holds the node's votes and the
+// syncPayload is the engine's part of a sync message. It holds the node's votes and the
 // settings that nodes compare with each other.
-type extra struct {
+type syncPayload struct {
 	Info        quorum.Info
 	ConfVersion uint64
 	// Name is the node's own name, which is used if the nodelist has no names.
@@ -70,7 +70,7 @@ func encodeMsgpack(v any) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-func encodeExtra(x extra) ([]byte, error) { return encodeMsgpack(&x) }
+func encodeSyncPayload(x syncPayload) ([]byte, error) { return encodeMsgpack(&x) }
 
 // decodeMsgpack decodes a message of at most cpg.MaxExtra bytes.
 func decodeMsgpack(b []byte, v any) error {
@@ -83,37 +83,38 @@ func decodeMsgpack(b []byte, v any) error {
 	return nil
 }
 
-// synced processes the sync messages of all members.
-func (e *Engine) synced(s *cpg.Synced) {
+// onSynced processes the sync messages of all members after a membership change.
+func (e *Engine) onSynced(s *cpg.Synced) {
 	infos, stamps := map[messaging.NodeID]quorum.Info{}, map[messaging.NodeID]reload.Stamp{}
 	e.arbitration.denied = false
 	for id, b := range s.Extras {
-		var x extra
+		var x syncPayload
 		if err := decodeMsgpack(b, &x); err != nil {
-			e.refuse(id, err.Error())
+			e.rejectMember(id, err.Error())
 			continue
 		}
-		e.fit(id)
+		e.onSyncAccepted(id)
 		infos[id], stamps[id] = x.Info, x.Stamp
 		if len(x.Name) <= maxName {
 			e.names[id] = x.Name
 		}
 		e.setCmapUint(fmt.Sprintf("runtime.members.%d.config_version", id), 64, x.ConfVersion)
 		if id != e.cfg.Self && x.ConfVersion != e.cfg.ConfVersion {
-			e.announce("error", "CMAP", "Received config version (%d) is different than my config version (%d)!", x.ConfVersion, e.cfg.ConfVersion)
+			e.announce("error", "CMAP", "Received config version (%d) is different than my config version (%d)!",
+				x.ConfVersion, e.cfg.ConfVersion)
 		}
 	}
 	e.arbitration.lease.View()
-	e.counted, e.countedSet = s.Ring, slices.Clone(s.Members)
-	e.actQuorum(e.votes.Synced(s.Ring.Seq, s.Members, infos))
+	e.countedRing, e.countedSet = s.Ring, slices.Clone(s.Members)
+	e.handleQuorumActions(e.votes.Synced(s.Ring.Seq, s.Members, infos))
 	e.announce("notice", "QUORUM", "Members[%d]:%s", len(s.Members), idList(s.Members))
-	if who := e.waitingFor(); who != "" {
-		e.cfg.Log.Info("no quorum", "members", numbers(s.Members), "waiting_for", who)
+	if who := e.describeMissingNodes(); who != "" {
+		e.cfg.Log.Info("no quorum", "members", plainIDs(s.Members), "waiting_for", who)
 	}
-	e.actReload(e.reload.core.Synced(s.Ring, s.Members, stamps))
+	e.handleReloadActions(e.reload.core.Synced(s.Ring, s.Members, stamps))
 }
 
-func (e *Engine) actQuorum(as []quorum.Action) {
+func (e *Engine) handleQuorumActions(as []quorum.Action) {
 	for _, a := range as {
 		switch a := a.(type) {
 		case *quorum.StartWindow:
@@ -121,25 +122,25 @@ func (e *Engine) actQuorum(as []quorum.Action) {
 				e.window.Stop()
 			}
 			e.window = e.cfg.Clock.AfterFunc(a.After, func() {
-				e.post(func() { e.orderOwn(operation{Op: opWindow, Ring: e.ring.Seq}) })
+				e.post(func() { e.queueOwnOperation(operation{Op: opWindow, Ring: e.ring.Seq}) })
 			})
 		case *quorum.StopWindow:
 			if e.window != nil {
 				e.window.Stop()
 			}
 		case *quorum.Tell:
-			e.tell()
+			e.multicastDeviceState()
 		case *quorum.Track:
-			e.track(a.Votes)
+			e.saveExpectedVotes(a.Votes)
 		case *quorum.Waiting:
 			e.announce("notice", "VOTEQ", "Waiting for all cluster members. Current votes: %d expected_votes: %d", a.Total, a.Expected)
 		}
 	}
-	e.publish()
+	e.publishView()
 }
 
-// service executes an operation that the ring has delivered.
-func (e *Engine) service(s *cpg.Service) {
+// handleOperation executes an operation that the ring has delivered.
+func (e *Engine) handleOperation(s *cpg.Service) {
 	var op operation
 	if err := decodeMsgpack(s.Body, &op); err != nil {
 		e.stats.protests++
@@ -147,57 +148,57 @@ func (e *Engine) service(s *cpg.Service) {
 		return
 	}
 	if kind, ok := opKinds[op.Op]; ok {
-		e.ordered(s.From, kind)
+		e.countDelivered(s.From, kind)
 	}
 	var err error
 	switch op.Op {
 	case opExpected:
 		if err = e.votes.CheckExpected(op.Value); err == nil {
-			e.actQuorum(e.votes.SetExpected(op.Value))
+			e.handleQuorumActions(e.votes.SetExpected(op.Value))
 			e.cfg.Log.Info("expected votes changed", "to", op.Value, "node", uint32(s.From))
 		}
 	case opVotes:
 		if err = e.votes.CheckVotes(op.Node, op.Value); err == nil {
-			e.actQuorum(e.votes.SetVotes(op.Node, op.Value))
+			e.handleQuorumActions(e.votes.SetVotes(op.Node, op.Value))
 			e.cfg.Log.Info("votes changed", "node", uint32(op.Node), "to", op.Value)
 		}
 	case opInfo:
 		if op.Info != nil {
-			e.actQuorum(e.votes.Update(s.From, *op.Info))
+			e.handleQuorumActions(e.votes.Update(s.From, *op.Info))
 		}
 	case opWindow:
 		if op.Ring == e.ring.Seq {
-			e.actQuorum(e.votes.WindowExpired())
+			e.handleQuorumActions(e.votes.WindowExpired())
 		}
 	case opCancelWFA:
-		e.actQuorum(e.votes.CancelWaitForAll())
+		e.handleQuorumActions(e.votes.CancelWaitForAll())
 		e.cfg.Log.Info("wait_for_all cancelled", "node", uint32(s.From))
 	case opKill:
-		e.killed(s, &op)
+		e.handleKill(s, &op)
 	case opReload:
 		if op.Reload != nil {
-			e.actReload(e.reload.core.Deliver(s.From, *op.Reload))
+			e.handleReloadActions(e.reload.core.Deliver(s.From, *op.Reload))
 		}
 	}
 	if s.From == e.cfg.Self {
-		if ask := e.asked[op.Ask]; ask != nil {
+		if ask := e.pendingOps[op.Ask]; ask != nil {
 			ask <- err
-			delete(e.asked, op.Ask)
+			delete(e.pendingOps, op.Ask)
 		}
 	}
 }
 
-// publish sends the current view to the watchers and to cmap. The view describes the last
+// publishView sends the current view to the watchers and to cmap. The view describes the last
 // ring whose votes were counted. A ring whose synchronization is in progress, or was
 // interrupted, is never published.
-func (e *Engine) publish() {
+func (e *Engine) publishView() {
 	r := e.votes.Result()
-	r.Quorate = e.valid() && r.Quorate && !e.arbitration.denied
+	r.Quorate = e.checkLease() && r.Quorate && !e.arbitration.denied
 	if !r.Quorate {
 		r.Flags = slices.DeleteFunc(r.Flags, func(f string) bool { return f == "Quorate" })
 	}
 	v := messaging.QuorumView{
-		Ring: e.counted, Quorate: r.Quorate, ExpectedVotes: r.ExpectedVotes, TotalVotes: r.TotalVotes, Quorum: r.Quorum,
+		Ring: e.countedRing, Quorate: r.Quorate, ExpectedVotes: r.ExpectedVotes, TotalVotes: r.TotalVotes, Quorum: r.Quorum,
 		Self: e.cfg.Self, WaitForAll: r.WaitForAll, Flags: r.Flags,
 	}
 	for _, n := range e.cfg.Nodes {
@@ -205,11 +206,23 @@ func (e *Engine) publish() {
 		if !member {
 			votes = n.Votes
 		}
-		v.Nodes = append(v.Nodes, messaging.Node{ID: n.ID, Name: cmp.Or(n.Name, e.names[n.ID]), Addr: e.addrOf(n.ID), Votes: votes, Member: member && slices.Contains(e.countedSet, n.ID)})
+		v.Nodes = append(v.Nodes, messaging.Node{
+			ID:     n.ID,
+			Name:   cmp.Or(n.Name, e.names[n.ID]),
+			Addr:   e.addrOf(n.ID),
+			Votes:  votes,
+			Member: member && slices.Contains(e.countedSet, n.ID),
+		})
 	}
 	for id, votes := range r.Nodes {
 		if !slices.ContainsFunc(v.Nodes, func(n messaging.Node) bool { return n.ID == id }) {
-			v.Nodes = append(v.Nodes, messaging.Node{ID: id, Name: e.names[id], Addr: e.addrOf(id), Votes: votes, Member: slices.Contains(e.countedSet, id)})
+			v.Nodes = append(v.Nodes, messaging.Node{
+				ID:     id,
+				Name:   e.names[id],
+				Addr:   e.addrOf(id),
+				Votes:  votes,
+				Member: slices.Contains(e.countedSet, id),
+			})
 		}
 	}
 	slices.SortFunc(v.Nodes, func(a, b messaging.Node) int { return cmp.Compare(a.ID, b.ID) })
@@ -224,7 +237,7 @@ func (e *Engine) publish() {
 	if was := e.views.set(v); was.Quorate != v.Quorate {
 		e.announceQuorum(v)
 	}
-	e.observe()
+	e.notifyArbiter()
 }
 
 // publishVotes updates the cmap keys below runtime.votequorum. The key wait_for_all_status
@@ -276,7 +289,8 @@ func (e *Engine) publishMembers(c *totem.ConfChange) {
 	}
 	for _, entry := range e.cfg.Cmap.Prefix("runtime.members.") {
 		var id messaging.NodeID
-		if n, _ := fmt.Sscanf(entry.Key, "runtime.members.%d.status", &id); n == 1 && !slices.Contains(c.Members, id) && entry.Type == "str" && entry.Value == "joined" {
+		if n, _ := fmt.Sscanf(entry.Key, "runtime.members.%d.status", &id); n == 1 &&
+			!slices.Contains(c.Members, id) && entry.Type == "str" && entry.Value == "joined" {
 			e.setCmapStr(entry.Key, "left")
 		}
 	}

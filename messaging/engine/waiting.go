@@ -19,31 +19,31 @@ import (
 const waitingKey = "runtime.votequorum.waiting_for"
 
 func (e *Engine) waitingEntries() []messaging.CmapEntry {
-	if who := e.waitingFor(); who != "" {
+	if who := e.describeMissingNodes(); who != "" {
 		return []messaging.CmapEntry{cmap.Str(waitingKey, who)}
 	}
 	return nil
 }
 
-// waitingFor lists the configured nodes that are missing from the ring, each with the
+// describeMissingNodes lists the configured nodes that are missing from the ring, each with the
 // likely reason. It returns "" if the ring has quorum.
-func (e *Engine) waitingFor() string {
-	v, _, _ := e.current()
+func (e *Engine) describeMissingNodes() string {
+	v, _, _ := e.currentView()
 	if v.Quorate {
 		return ""
 	}
 	var out []string
 	for _, n := range v.Nodes {
 		if !n.Member && n.ID != e.cfg.Self {
-			out = append(out, fmt.Sprintf("%s (%s)", cmp.Or(n.Name, fmt.Sprintf("node %d", n.ID)), e.absence(n.ID)))
+			out = append(out, fmt.Sprintf("%s (%s)", cmp.Or(n.Name, fmt.Sprintf("node %d", n.ID)), e.absenceReason(n.ID)))
 		}
 	}
 	return strings.Join(out, ", ")
 }
 
-// absence describes why a node is not in the ring.
-func (e *Engine) absence(id messaging.NodeID) string {
-	if why := e.tooOld(id); why != "" {
+// absenceReason describes why a node is not in the ring.
+func (e *Engine) absenceReason(id messaging.NodeID) string {
+	if why := e.versionMismatch(id); why != "" {
 		return why
 	}
 	silence, met := time.Duration(math.MaxInt64), false
@@ -63,9 +63,9 @@ func (e *Engine) absence(id messaging.NodeID) string {
 	return "no link since " + e.cfg.Clock.Wall().Add(-silence).Format(time.DateTime)
 }
 
-// Method unable logs a warning if the nodes have repeatedly failed to agree on a
+// warnIfNoConsensus logs a warning if the nodes have repeatedly failed to agree on a
 // membership. After a warning, it stays silent until a new ring has been formed.
-func (e *Engine) unable() {
+func (e *Engine) warnIfNoConsensus() {
 	if e.core.Stats().ConsensusLost-e.traffic.consensus == maxGathers+1 {
 		e.announce("warning", "TOTEM", "Totem is unable to form a cluster because of an operating system or network fault (reason: totem is continuously in gather state). "+
 			"The most common cause of this message is that the local firewall is configured improperly.")

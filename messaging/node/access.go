@@ -37,7 +37,11 @@ func accessKeys(c *conf.Config) ([]messaging.CmapEntry, error) {
 		}
 		if _, bad := strconv.ParseUint(p.Name, 10, 32); bad != nil {
 			if id, err = lookup(p); err != nil {
-				return nil, &conf.SyntaxError{File: p.File, Line: p.Line, Text: fmt.Sprintf("%s: %s is not known on this machine", kind, p.Name)}
+				return nil, &conf.SyntaxError{
+					File: p.File,
+					Line: p.Line,
+					Text: fmt.Sprintf("%s: %s is not known on this machine", kind, p.Name),
+				}
 			}
 		}
 		out = append(out, cmap.Uint(accessConfig+kind+"."+id, 8, 1))
@@ -104,7 +108,7 @@ func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 			return fmt.Errorf("node: watch the uidgid keys: %w", err)
 		}
 		if now := len(m.Prefix(accessPrefix)) > 0; now != open {
-			if err := reach(path, now); err != nil {
+			if err := setSocketAccess(path, now); err != nil {
 				return err
 			}
 			open = now
@@ -112,10 +116,10 @@ func KeepSocket(ctx context.Context, m *cmap.Map, path string) error {
 	}
 }
 
-// Function reach opens the socket to all users, or restricts access again. Opening it
+// setSocketAccess opens the socket to all users, or restricts access again. Opening it
 // also makes the directory searchable by all users, and this is never undone. That is
 // safe, because each socket in the directory has its own permissions.
-func reach(path string, all bool) error {
+func setSocketAccess(path string, all bool) error {
 	mode := os.FileMode(closedSocket)
 	if all {
 		mode = openSocket

@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/messaging/conf"
 )
 
-// access writes a corosync.conf and files in uidgid.d, and loads them.
-func access(t *testing.T, main string, files map[string]string) (*conf.Config, error) {
+// loadAccessConfig writes a corosync.conf and files in uidgid.d, and loads them.
+func loadAccessConfig(t *testing.T, main string, files map[string]string) (*conf.Config, error) {
 	t.Helper()
 	dir := t.TempDir()
 	write := func(path, text string) {
@@ -38,7 +38,7 @@ func access(t *testing.T, main string, files map[string]string) (*conf.Config, e
 }
 
 func TestAllowedUsersComeFromConfigurationFiles(t *testing.T) {
-	c, err := access(t, "uidgid {\n\tuid: 1001\n\tgid: root\n}\n", map[string]string{
+	c, err := loadAccessConfig(t, "uidgid {\n\tuid: 1001\n\tgid: root\n}\n", map[string]string{
 		"b": "uidgid {\n\tgid: 4242\n}\n", "a": "# of a package\nuidgid {\n\tuid: root\n}\nuidgid {\n\tuid: 7\n}\n",
 	})
 	if err != nil {
@@ -89,7 +89,7 @@ func TestAccessErrorsHaveLineNumbers(t *testing.T) {
 		if tc.file != "" {
 			files["x"] = tc.file
 		}
-		c, err := access(t, tc.main, files)
+		c, err := loadAccessConfig(t, tc.main, files)
 		if err == nil {
 			_, err = accessKeys(c)
 		}

@@ -34,14 +34,14 @@ func BenchmarkOrder(b *testing.B) {
 func BenchmarkClients(b *testing.B) {
 	for _, senders := range []int{1, 3} {
 		for _, size := range []int{64, 1024, 8192, 65536, 1 << 20} {
-			b.Run(fmt.Sprintf("senders=%d/size=%d", senders, size), func(b *testing.B) { benchOrder(b, senders, size, atSocket) })
+			b.Run(fmt.Sprintf("senders=%d/size=%d", senders, size), func(b *testing.B) { benchOrder(b, senders, size, viaSocket) })
 		}
 	}
 }
 
 func inProcess(_ *testing.B, n *realNode) messaging.Bus { return n.Bus(1) }
 
-func atSocket(b *testing.B, n *realNode) messaging.Bus {
+func viaSocket(b *testing.B, n *realNode) messaging.Bus {
 	path := filepath.Join(b.TempDir(), "m.sock")
 	lis, err := ipc.Listen(path)
 	if err != nil {
@@ -88,7 +88,7 @@ func benchOrder(b *testing.B, senders, size int, bus func(*testing.B, *realNode)
 	body := make([]byte, size)
 	b.SetBytes(int64(size))
 	b.ResetTimer()
-	before := cpu(b)
+	before := cpuSeconds(b)
 	var wg sync.WaitGroup
 	each := (b.N + senders - 1) / senders
 	for _, g := range groups[:senders] {
@@ -117,13 +117,13 @@ func benchOrder(b *testing.B, senders, size int, bus func(*testing.B, *realNode)
 	}
 	wg.Wait()
 	b.ReportMetric(float64(each*senders)/b.Elapsed().Seconds(), "msg/s")
-	b.ReportMetric((cpu(b)-before)*1e6/float64(each*senders), "cpu-µs/msg")
+	b.ReportMetric((cpuSeconds(b)-before)*1e6/float64(each*senders), "cpu-µs/msg")
 }
 
-// cpu returns the CPU time in seconds that this process has used. The process contains all
+// cpuSeconds returns the CPU time in seconds that this process has used. The process contains all
 // three daemons and their clients. On a busy machine, CPU time is more meaningful than
 // elapsed time.
-func cpu(b *testing.B) float64 {
+func cpuSeconds(b *testing.B) float64 {
 	var u unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
 		b.Fatal(err)
@@ -135,7 +135,7 @@ func cpu(b *testing.B) float64 {
 // sender, for an in-process member and for a socket client.
 func BenchmarkLatency(b *testing.B) {
 	b.Run("inside", func(b *testing.B) { benchLatency(b, inProcess) })
-	b.Run("client", func(b *testing.B) { benchLatency(b, atSocket) })
+	b.Run("client", func(b *testing.B) { benchLatency(b, viaSocket) })
 }
 
 func benchLatency(b *testing.B, bus func(*testing.B, *realNode) messaging.Bus) {

@@ -41,8 +41,8 @@ type ClassicLog struct {
 	conf   conf.Logging   // guarded by mu
 }
 
-// stamps maps the values of logging.timestamp to time layouts.
-var stamps = map[string]string{"on": "Jan 02 15:04:05 ", "hires": "Jan 02 15:04:05.000 ", "off": ""}
+// timestampLayouts maps the values of logging.timestamp to time layouts.
+var timestampLayouts = map[string]string{"on": "Jan 02 15:04:05 ", "hires": "Jan 02 15:04:05.000 ", "off": ""}
 
 // severities orders the levels of syslog, the most severe last.
 var severities = []string{"debug", "info", "notice", "warning", "err", "crit", "alert", "emerg"}
@@ -57,7 +57,7 @@ func severity(level string) int {
 // Configure applies the logging section.
 func (c *ClassicLog) Configure(l conf.Logging, abs func(string) string) error {
 	c.mu.Lock()
-	c.stamp = stamps[cmp.Or(l.Timestamp, "on")]
+	c.stamp = timestampLayouts[cmp.Or(l.Timestamp, "on")]
 	c.lowest = severity(cmp.Or(l.LogfilePriority, "info"))
 	if l.Debug {
 		c.lowest = 0
@@ -83,7 +83,7 @@ func (c *ClassicLog) Reopen() error {
 
 // NewClassicLog creates a log without a file. Use OpenFile to add one.
 func NewClassicLog(log *slog.Logger, wall func() time.Time, host string) *ClassicLog {
-	return &ClassicLog{log: log, wall: wall, host: host, stamp: stamps["on"], lowest: severity("info")}
+	return &ClassicLog{log: log, wall: wall, host: host, stamp: timestampLayouts["on"], lowest: severity("info")}
 }
 
 // OpenFile starts appending to the file at path.
@@ -109,7 +109,7 @@ func (c *ClassicLog) Write(a engine.Announcement) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	text := fmt.Sprintf("[%-6s] %s%s", a.Subsys, c.sourceLocked(), a.Text)
-	logged, filed := c.wantedLocked(a)
+	logged, filed := c.destinationsLocked(a)
 	if logged {
 		c.log.Log(context.Background(), levelOf(a.Level), "corosync", "text", text)
 	}
@@ -144,10 +144,10 @@ func (c *ClassicLog) sourceLocked() string {
 	return fmt.Sprintf("%s:%s:%d ", file, function, f.Line)
 }
 
-// wantedLocked reports whether a message should be written to the structured log, and
+// destinationsLocked reports whether a message should be written to the structured log, and
 // whether it should be written to the log file. The settings for the message's subsystem
 // override the general settings.
-func (c *ClassicLog) wantedLocked(a engine.Announcement) (logged, filed bool) {
+func (c *ClassicLog) destinationsLocked(a engine.Announcement) (logged, filed bool) {
 	logged, filed = true, severity(a.Level) >= c.lowest
 	for _, s := range c.conf.Subsys {
 		if s.Name != a.Subsys {

@@ -32,19 +32,20 @@ import (
 // DeviceName is the name of the quorum device, as in corosync.
 const DeviceName = "Qdevice"
 
-// The default heartbeat interval is quorum.device.timeout divided by heartbeatShare. With
+// The default heartbeat interval is quorum.device.timeout divided by heartbeatDivisor. With
 // the default timeout of 10 s, the interval is 2 s. The client then sends a heartbeat
 // every second, and the server detects a dead node after 3 s. For comparison, corosync
 // sends a heartbeat every 8 s and detects a dead node after 12 s.
-const heartbeatShare = 5
+const heartbeatDivisor = 5
 
-// arbitration configures the quorum lease, the tracking of expected votes, and the quorum
-// device. The dir argument is the state directory.
-func arbitration(s Source, c *conf.Config, cfg *engine.Config, dir string) error {
+// configureArbitration configures the quorum lease, the tracking of expected votes, and
+// the quorum device. The dir argument is the state directory.
+func configureArbitration(s Source, c *conf.Config, cfg *engine.Config, dir string) error {
 	q := &c.Quorum
 	cfg.Lease = q.Lease.Millis(0)
-	if least := 3 * hold(cfg); cfg.Lease > 0 && cfg.Lease < least {
-		return fmt.Errorf("conf: %s: quorum.lease is %s, but must be at least %s (three times the hold time), or it would expire on an idle ring", c.File, cfg.Lease, least.Round(time.Millisecond))
+	if least := 3 * tokenHoldTime(cfg); cfg.Lease > 0 && cfg.Lease < least {
+		return fmt.Errorf("conf: %s: quorum.lease is %s, but must be at least %s (three times the hold time), or it would expire on an idle ring",
+			c.File, cfg.Lease, least.Round(time.Millisecond))
 	}
 	if cfg.Quorum.Tracking || cfg.Quorum.AllowDownscale {
 		t := &trackFile{path: filepath.Join(dir, "ev_tracking")}
@@ -62,21 +63,21 @@ func arbitration(s Source, c *conf.Config, cfg *engine.Config, dir string) error
 	cfg.Device.Timeout = d.Timeout.Millis(conf.DefaultDeviceTimeout)
 	cfg.Device.SyncTimeout = d.SyncTimeout.Millis(conf.DefaultDeviceSyncTimeout)
 	cfg.Device.Key = fmt.Sprintf("%+v %v", *d, c.Nodes)
-	checks, err := runner(s, &d.Heuristics)
+	checks, err := newHeuristicsRunner(s, &d.Heuristics)
 	if err != nil {
 		return err
 	}
 	switch d.Model {
 	case conf.ModelNet:
-		cfg.Device.Arbiter, err = netClient(s, c, cfg, checks)
+		cfg.Device.Arbiter, err = newNetClient(s, c, cfg, checks)
 	case conf.ModelDisk:
-		cfg.Device.Arbiter, err = quorumDisk(s, c, cfg, checks)
+		cfg.Device.Arbiter, err = newQuorumDisk(s, c, cfg, checks)
 	}
 	return err
 }
 
-// quorumDisk creates the quorum device for the model "disk".
-func quorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics.Runner) (*file.Device, error) {
+// newQuorumDisk creates the quorum device for the model "disk".
+func newQuorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics.Runner) (*file.Device, error) {
 	d := &c.Quorum.Device
 	var boot [8]byte
 	if _, err := io.ReadFull(cfg.Rand, boot[:]); err != nil {
@@ -90,7 +91,8 @@ func quorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics
 		core.Nodes = append(core.Nodes, uint32(n.ID))
 	}
 	if core.Failover() > cfg.Device.SyncTimeout {
-		s.Log.Warn("the quorum disk's failover time exceeds the membership change timeout: raise quorum.device.sync_timeout", "failover", core.Failover(), "sync_timeout", cfg.Device.SyncTimeout)
+		s.Log.Warn("the quorum disk's failover time exceeds the membership change timeout: raise quorum.device.sync_timeout",
+			"failover", core.Failover(), "sync_timeout", cfg.Device.SyncTimeout)
 	}
 	if d.Heuristics.Mode == "" || d.Heuristics.Mode == "off" || d.Heuristics.Mode == "no" || d.Heuristics.Mode == "0" {
 		checks = &heuristics.Runner{Log: s.Log}
@@ -102,8 +104,8 @@ func quorumDisk(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics
 	})
 }
 
-// hold returns how long an idle ring holds the token.
-func hold(cfg *engine.Config) time.Duration {
+// tokenHoldTime returns how long an idle ring holds the token.
+func tokenHoldTime(cfg *engine.Config) time.Duration {
 	if cfg.Totem.Hold > 0 {
 		return cfg.Totem.Hold
 	}
@@ -111,7 +113,7 @@ func hold(cfg *engine.Config) time.Duration {
 	return time.Duration(share*0.8) - 10*time.Millisecond
 }
 
-func runner(s Source, h *conf.Heuristics) (*heuristics.Runner, error) {
+func newHeuristicsRunner(s Source, h *conf.Heuristics) (*heuristics.Runner, error) {
 	r := &heuristics.Runner{Log: s.Log}
 	for _, x := range h.Execs {
 		c, err := heuristics.Exec(x.Name, x.Value)
@@ -130,7 +132,7 @@ func runner(s Source, h *conf.Heuristics) (*heuristics.Runner, error) {
 	return r, nil
 }
 
-func netClient(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics.Runner) (*client.Client, error) {
+func newNetClient(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics.Runner) (*client.Client, error) {
 	d := &c.Quorum.Device
 	core := qdevice.Config{
 		Node: uint32(cfg.Self), Cluster: c.ClusterName, Version: qnet.Opt[uint64]{Set: c.ConfigVersion > 0, Value: c.ConfigVersion},
@@ -139,11 +141,23 @@ func netClient(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics.
 		}[d.Net.Algorithm],
 		TieBreaker: tieBreaker(d.Net.TieBreaker),
 		KeepActive: d.Net.KeepActive != "off" && d.Net.KeepActive != "no" && d.Net.KeepActive != "0",
-		TLS:        map[string]qnet.TLS{"": qnet.TLSSupported, "on": qnet.TLSSupported, "off": qnet.TLSUnsupported, "required": qnet.TLSRequired}[d.Net.TLS],
-		Connect:    d.Net.ConnectTimeout.Millis(cfg.Device.Timeout * 8 / 10),
-		Heartbeat:  d.Net.Heartbeat.Millis(max(cfg.Device.Timeout/heartbeatShare, qdevice.MinHeartbeat)),
+		TLS: map[string]qnet.TLS{
+			"":         qnet.TLSSupported,
+			"on":       qnet.TLSSupported,
+			"off":      qnet.TLSUnsupported,
+			"required": qnet.TLSRequired,
+		}[d.Net.TLS],
+		Connect:   d.Net.ConnectTimeout.Millis(cfg.Device.Timeout * 8 / 10),
+		Heartbeat: d.Net.Heartbeat.Millis(max(cfg.Device.Timeout/heartbeatDivisor, qdevice.MinHeartbeat)),
 		Checks: map[string]qdevice.Mode{
-			"": qdevice.Off, "off": qdevice.Off, "no": qdevice.Off, "0": qdevice.Off, "sync": qdevice.Sync, "on": qdevice.On, "yes": qdevice.On, "1": qdevice.On,
+			"":     qdevice.Off,
+			"off":  qdevice.Off,
+			"no":   qdevice.Off,
+			"0":    qdevice.Off,
+			"sync": qdevice.Sync,
+			"on":   qdevice.On,
+			"yes":  qdevice.On,
+			"1":    qdevice.On,
 		}[d.Heuristics.Mode],
 		Interval: d.Heuristics.Interval.Millis(3 * cfg.Device.Timeout),
 	}
@@ -157,10 +171,12 @@ func netClient(s Source, c *conf.Config, cfg *engine.Config, checks *heuristics.
 		TLS: func() (*tls.Config, error) {
 			t, err := cert.LoadNode(dir)
 			if err != nil {
-				return nil, fmt.Errorf("%w (create them with corosync-qdevice-net-certutil, or set quorum.device.net.tls: off if the network is trusted)", err)
+				return nil, fmt.Errorf("%w (create them with corosync-qdevice-net-certutil, or set quorum.device.net.tls: off if the network is trusted)",
+					err)
 			}
 			if soon := cert.Expires(t, s.Clock.Wall()); soon != "" {
-				s.Log.Warn("a certificate expires soon, and the arbitration server will then refuse this node; create a new one with corosync-qdevice-net-certutil", "certificate", soon, "dir", dir)
+				s.Log.Warn("a certificate expires soon, and the arbitration server will then refuse this node; create a new one with corosync-qdevice-net-certutil",
+					"certificate", soon, "dir", dir)
 			}
 			return t, nil
 		},
@@ -191,7 +207,8 @@ func (t *trackFile) load() (uint32, error) {
 	case err != nil:
 		return 0, fmt.Errorf("node: read the tracked expected votes: %w", err)
 	case len(b) != 4:
-		return 0, fmt.Errorf("node: %s has %d bytes instead of 4: check that expected_votes in corosync.conf is correct, then delete this file", t.path, len(b))
+		return 0, fmt.Errorf("node: %s has %d bytes instead of 4: check that expected_votes in corosync.conf is correct, then delete this file",
+			t.path, len(b))
 	}
 	return binary.LittleEndian.Uint32(b), nil
 }

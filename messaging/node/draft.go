@@ -42,7 +42,7 @@ func NewReader(s Source, c *conf.Config, cfg *engine.Config) *Reader {
 // Read reads the files and returns the configuration that a reload would apply. Keys
 // that are read only at startup keep their values.
 func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
-	s, err := r.refreshed(ctx)
+	s, err := r.refreshSource(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
 	if err := checkAddresses(s.Machine, merged, links, &cfg); err != nil {
 		return nil, err
 	}
-	own := shared(fresh, cfg.Key)
+	own := sharedSettings(fresh, cfg.Key)
 	d := &engine.Draft{
 		Config: cfg, Wire: wireLinks(merged, &cfg), Digest: conf.Digest(own), Text: conf.Text(own),
 		Compare: func(node messaging.NodeID, theirs []byte) []string {
@@ -96,9 +96,9 @@ func (r *Reader) Read(ctx context.Context) (*engine.Draft, error) {
 	return d, nil
 }
 
-// refreshed returns the configuration source with the machine's current addresses and host
+// refreshSource returns the configuration source with the machine's current addresses and host
 // name.
-func (r *Reader) refreshed(ctx context.Context) (Source, error) {
+func (r *Reader) refreshSource(ctx context.Context) (Source, error) {
 	s := r.source
 	if s.Refresh == nil {
 		return s, nil
@@ -113,7 +113,7 @@ func (r *Reader) refreshed(ctx context.Context) (Source, error) {
 // because the interface may be down only temporarily.
 func checkAddresses(m conf.Machine, c *conf.Config, running []engine.Link, cfg *engine.Config) error {
 	for _, l := range cfg.Links {
-		if isOf(m, l.Local) || slices.ContainsFunc(running, func(r engine.Link) bool { return r.Number == l.Number && r.Local == l.Local }) {
+		if hasAddress(m, l.Local) || slices.ContainsFunc(running, func(r engine.Link) bool { return r.Number == l.Number && r.Local == l.Local }) {
 			continue
 		}
 		line := 1
@@ -122,32 +122,36 @@ func checkAddresses(m conf.Machine, c *conf.Config, running []engine.Link, cfg *
 				line = n.Line
 			}
 		}
-		return &conf.SyntaxError{File: c.File, Line: line, Text: fmt.Sprintf("ring%d_addr of this node is %s, but none of its interfaces has that address", l.Number, l.Local)}
+		return &conf.SyntaxError{
+			File: c.File,
+			Line: line,
+			Text: fmt.Sprintf("ring%d_addr of this node is %s, but none of its interfaces has that address", l.Number, l.Local),
+		}
 	}
 	return nil
 }
 
-func isOf(m conf.Machine, a netip.Addr) bool {
+func hasAddress(m conf.Machine, a netip.Addr) bool {
 	return len(m.Prefixes) == 0 || a.IsLoopback() || m.Has(a)
 }
 
 // Stranded reports whether this node has moved to new addresses: the machine has none of
 // the addresses in use, but does have those that corosync.conf now lists.
 func (r *Reader) Stranded(ctx context.Context) bool {
-	s, err := r.refreshed(ctx)
+	s, err := r.refreshSource(ctx)
 	r.mu.Lock()
 	links := r.links
 	r.mu.Unlock()
-	if err != nil || slices.ContainsFunc(links, func(l engine.Link) bool { return isOf(s.Machine, l.Local) }) {
+	if err != nil || slices.ContainsFunc(links, func(l engine.Link) bool { return hasAddress(s.Machine, l.Local) }) {
 		return false
 	}
 	d, err := r.Read(ctx)
 	return err == nil && !slices.Equal(d.Config.Links, links)
 }
 
-// shared returns the settings that all nodes must agree on: the cluster-wide settings
+// sharedSettings returns the settings that all nodes must agree on: the cluster-wide settings
 // and the key's public ID.
-func shared(c *conf.Config, key auth.Key) []messaging.CmapEntry {
+func sharedSettings(c *conf.Config, key auth.Key) []messaging.CmapEntry {
 	es := append(c.Shared(), messaging.CmapEntry{Key: keyEntry, Type: "str", Value: fmt.Sprintf("%016x", key.ID())})
 	slices.SortFunc(es, func(a, b messaging.CmapEntry) int { return strings.Compare(a.Key, b.Key) })
 	return es

@@ -38,7 +38,7 @@ func TestNamesResolveToOneIPVersion(t *testing.T) {
 			text += " ip_version: " + tc.version + "\n"
 		}
 		text += fmt.Sprintf("}\nnodelist {\n node {\n ring0_addr: %s\n nodeid: 1\n name: node1\n }\n node {\n ring0_addr: %s\n nodeid: 2\n name: node2\n }\n}\n", tc.first, tc.second)
-		s := source(t, t.TempDir(), "node1", text, 1)
+		s := newTestSource(t, t.TempDir(), "node1", text, 1)
 		s.Machine.Resolve = func(name string) (out []netip.Addr, err error) {
 			for a := range strings.FieldsSeq(hosts[name]) {
 				out = append(out, netip.MustParseAddr(a))
@@ -65,7 +65,7 @@ func TestNamesResolveToOneIPVersion(t *testing.T) {
 
 func TestBuildAppliesLinkSettings(t *testing.T) {
 	text := confText(9, 2, " link_mode: active\n netmtu: 9000\n knet_pmtud_interval: 7\n ip_dscp: ef\n interface {\n linknumber: 0\n knet_link_priority: 0\n }\n interface {\n linknumber: 3\n knet_link_priority: 200\n }\n")
-	s := source(t, t.TempDir(), "node1", text, 1)
+	s := newTestSource(t, t.TempDir(), "node1", text, 1)
 	c, err := Load(s)
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestBuildAppliesLinkSettings(t *testing.T) {
 		t.Errorf("sockets %+v", w)
 	}
 	// A fixed MTU disables discovery.
-	s = source(t, t.TempDir(), "node1", confText(9, 2, " knet_mtu: 1400\n"), 1)
+	s = newTestSource(t, t.TempDir(), "node1", confText(9, 2, " knet_mtu: 1400\n"), 1)
 	if c, err = Load(s); err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestBuildAppliesLinkSettings(t *testing.T) {
 
 func TestMulticastGroupMustMatchIPVersion(t *testing.T) {
 	text := "totem {\n version: 2\n transport: udp\n interface {\n bindnetaddr: 192.0.2.0\n mcastaddr: ff15::7\n }\n}\n"
-	s := source(t, t.TempDir(), "node1", text, 1)
+	s := newTestSource(t, t.TempDir(), "node1", text, 1)
 	s.Machine.Prefixes = []netip.Prefix{netip.MustParsePrefix("192.0.2.9/24")}
 	c, err := Load(s)
 	if err != nil {

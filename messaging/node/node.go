@@ -70,17 +70,17 @@ func Build(s Source, c *conf.Config) (engine.Config, error) {
 	if c.Transport == conf.Knet {
 		s.Log.Info("transport knet is implemented as unicast UDP with built-in encryption and link monitoring")
 	}
-	if err := place(s, c, &cfg); err != nil {
+	if err := configureNodes(s, c, &cfg); err != nil {
 		return cfg, err
 	}
 	cfg.Totem = totemConfig(c, cfg.Self)
 	cfg.TokenWarning = c.Token() * time.Duration(c.Timers.TokenWarning.Or(defaultTokenWarning)) / 100
-	if fault := hurryToken(c, &cfg.Totem); fault != "" {
+	if fault := shortenTokenTimeout(c, &cfg.Totem); fault != "" {
 		s.Log.Warn("heartbeat_failures_allowed has no effect", "reason", fault)
 	}
 	cfg.Link = linkConfig(c, cfg.Totem)
 	cfg.Quorum = quorumConfig(s, c, cfg.Self)
-	if err := key(s, c, &cfg); err != nil {
+	if err := loadKey(s, c, &cfg); err != nil {
 		return cfg, err
 	}
 	if m := c.Compression; m.Model != "none" {
@@ -93,7 +93,7 @@ func Build(s Source, c *conf.Config) (engine.Config, error) {
 	if c.StateDir != "" {
 		dir = s.Abs(c.StateDir)
 	}
-	if err := arbitration(s, c, &cfg, dir); err != nil {
+	if err := configureArbitration(s, c, &cfg, dir); err != nil {
 		return cfg, err
 	}
 	cfg.DumpDir = dir
@@ -104,13 +104,13 @@ func Build(s Source, c *conf.Config) (engine.Config, error) {
 	if err := Publish(c, &cfg, cfg.Cmap); err != nil {
 		return cfg, err
 	}
-	cfg.Digest = conf.Digest(shared(c, cfg.Key))
+	cfg.Digest = conf.Digest(sharedSettings(c, cfg.Key))
 	links := wireLinks(c, &cfg)
 	cfg.Wire = func(h transport.Handler) (transport.Wire, error) { return transport.Open(links, h, s.Log) }
 	return cfg, nil
 }
 
-func key(s Source, c *conf.Config, cfg *engine.Config) (err error) {
+func loadKey(s Source, c *conf.Config, cfg *engine.Config) (err error) {
 	if c.Key != "" {
 		cfg.Key, err = auth.NewKey([]byte(c.Key), c.ClusterName)
 		return err
@@ -123,16 +123,16 @@ func key(s Source, c *conf.Config, cfg *engine.Config) (err error) {
 	return err
 }
 
-// place determines the local node, its links and the other nodes.
-func place(s Source, c *conf.Config, cfg *engine.Config) error {
+// configureNodes determines the local node, its links and the other nodes.
+func configureNodes(s Source, c *conf.Config, cfg *engine.Config) error {
 	if len(c.Nodes) == 0 {
-		return placeByNet(s, c, cfg)
+		return configureFromBindNet(s, c, cfg)
 	}
 	local, err := c.FindLocal(s.Machine)
 	if err != nil {
 		return err
 	}
-	addrs, err := resolve(s, c, local)
+	addrs, err := resolveNodelist(s, c, local)
 	if err != nil {
 		return err
 	}
@@ -178,15 +178,17 @@ func checkGroups(c *conf.Config, links []engine.Link) error {
 	for _, l := range links {
 		if g := l.Group.Addr(); g.IsValid() && g.Is6() != l.Local.Is6() {
 			if c.Interfaces[l.Number].Broadcast {
-				return fmt.Errorf("conf: link %d: broadcast is not possible with this node's IPv6 address %s (remove broadcast to use a multicast group)", l.Number, l.Local)
+				return fmt.Errorf("conf: link %d: broadcast is not possible with this node's IPv6 address %s (remove broadcast to use a multicast group)",
+					l.Number, l.Local)
 			}
-			return fmt.Errorf("conf: mcastaddr %s of link %d and the address %s of this node are of different IP versions", g, l.Number, l.Local)
+			return fmt.Errorf("conf: mcastaddr %s of link %d and the address %s of this node are of different IP versions",
+				g, l.Number, l.Local)
 		}
 	}
 	return nil
 }
 
-func placeByNet(s Source, c *conf.Config, cfg *engine.Config) error {
+func configureFromBindNet(s Source, c *conf.Config, cfg *engine.Config) error {
 	for _, l := range c.Links() {
 		a, err := conf.BindAddr(c.Interfaces[l].BindNet, s.Machine.Prefixes)
 		if err != nil {
@@ -207,8 +209,8 @@ func placeByNet(s Source, c *conf.Config, cfg *engine.Config) error {
 	return nil
 }
 
-// resolve resolves the nodelist's addresses, using one address family per link.
-func resolve(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]netip.Addr, error) {
+// resolveNodelist resolves the nodelist's addresses, using one address family per link.
+func resolveNodelist(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]netip.Addr, error) {
 	out := make([]map[int]netip.Addr, len(c.Nodes))
 	for i := range out {
 		out[i] = map[int]netip.Addr{}
@@ -221,7 +223,8 @@ func resolve(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]netip.Ad
 			}
 			as, err := s.Machine.Addresses(n.Addrs[l])
 			if err != nil || len(as) == 0 {
-				return nil, fmt.Errorf("conf: ring%d_addr %q of node %d: %w (use an IP address, or fix /etc/hosts)", l, n.Addrs[l], n.ID, err)
+				return nil, fmt.Errorf("conf: ring%d_addr %q of node %d: %w (use an IP address, or fix /etc/hosts)",
+					l, n.Addrs[l], n.ID, err)
 			}
 			all[i] = as
 		}
@@ -231,14 +234,15 @@ func resolve(s Source, c *conf.Config, local *conf.NodeConf) ([]map[int]netip.Ad
 		}
 		loops := 0
 		for i, as := range all {
-			a, _ := pick(as, family)
+			a, _ := firstAddrOfFamily(as, family)
 			out[i][l] = a
 			if a.IsLoopback() {
 				loops++
 			}
 		}
 		if a := out[local.Pos][l]; a.IsLoopback() && loops < len(all) {
-			return nil, fmt.Errorf("conf: ring%d_addr %q of this node resolves to %s, which the other nodes cannot reach: use an IP address, or remove the name from that line of /etc/hosts", l, local.Addrs[l], a)
+			return nil, fmt.Errorf("conf: ring%d_addr %q of this node resolves to %s, which the other nodes cannot reach: use an IP address, or remove the name from that line of /etc/hosts",
+				l, local.Addrs[l], a)
 		}
 	}
 	return out, nil
@@ -251,7 +255,7 @@ func commonFamily(c *conf.Config, l int, all map[int][]netip.Addr) (int, error) 
 	for _, family := range c.Families() {
 		without := ""
 		for _, i := range slices.Sorted(maps.Keys(all)) {
-			if _, ok := pick(all[i], family); !ok {
+			if _, ok := firstAddrOfFamily(all[i], family); !ok {
 				without = c.Nodes[i].Addrs[l]
 				break
 			}
@@ -261,13 +265,15 @@ func commonFamily(c *conf.Config, l int, all map[int][]netip.Addr) (int, error) 
 		}
 		lacks = append(lacks, fmt.Sprintf("%q has no IPv%d address", without, family))
 	}
-	return 0, fmt.Errorf("conf: ring%d_addr of the nodes: %s (all addresses of a link must have the same IP version, which totem.ip_version must allow)", l, strings.Join(lacks, ", "))
+	return 0, fmt.Errorf("conf: ring%d_addr of the nodes: %s (all addresses of a link must have the same IP version, which totem.ip_version must allow)",
+		l, strings.Join(lacks, ", "))
 }
 
-// pick returns the first usable address of the given IP version.
-func pick(as []netip.Addr, family int) (netip.Addr, bool) {
+// firstAddrOfFamily returns the first usable address of the given IP version.
+func firstAddrOfFamily(as []netip.Addr, family int) (netip.Addr, bool) {
 	for _, a := range as {
-		if a = a.Unmap(); a.Is6() == (family == 6) && !a.IsLinkLocalUnicast() {
+		a = a.Unmap()
+		if a.Is6() == (family == 6) && !a.IsLinkLocalUnicast() {
 			return a, true
 		}
 	}
@@ -278,7 +284,11 @@ func wireLinks(c *conf.Config, cfg *engine.Config) []transport.LinkConfig {
 	var out []transport.LinkConfig
 	for _, l := range cfg.Links {
 		out = append(out, transport.LinkConfig{
-			Link: l.Number, Bind: netip.AddrPortFrom(l.Local, l.Port), Group: l.Group, TTL: max(c.Interfaces[l.Number].TTL, 1), DSCP: c.DSCP,
+			Link:  l.Number,
+			Bind:  netip.AddrPortFrom(l.Local, l.Port),
+			Group: l.Group,
+			TTL:   max(c.Interfaces[l.Number].TTL, 1),
+			DSCP:  c.DSCP,
 		})
 	}
 	return out

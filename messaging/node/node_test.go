@@ -22,8 +22,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// source creates a node's configuration files under dir.
-func source(t testing.TB, dir, name, text string, key byte) Source {
+// newTestSource creates a node's configuration files under dir.
+func newTestSource(t testing.TB, dir, name, text string, key byte) Source {
 	t.Helper()
 	s := Source{
 		ConfPath: filepath.Join(dir, "corosync.conf"), KeyPath: filepath.Join(dir, "authkey"), StateDir: filepath.Join(dir, "state"),
@@ -64,7 +64,7 @@ func startReal(t testing.TB, net, count, id int, key byte, log *slog.Logger) *re
 
 func startText(t testing.TB, text string, id int, key byte, log *slog.Logger) *realNode {
 	t.Helper()
-	s := source(t, t.TempDir(), fmt.Sprintf("node%d", id), text, key)
+	s := newTestSource(t, t.TempDir(), fmt.Sprintf("node%d", id), text, key)
 	if log != nil {
 		s.Log = log
 	}
@@ -190,7 +190,7 @@ func TestKnetFlowControlSettingsAreScaled(t *testing.T) {
 		{"knet", " window_size: 4\n max_messages: 2\n", 4 * 65536 / usual.MTU, 2 * 65536 / usual.MTU},
 		{"udpu", " window_size: 50\n max_messages: 20\n", 50, 20},
 	} {
-		s := source(t, t.TempDir(), "node2", strings.Replace(confText(37, 3, tc.lines), "udpu", tc.transport, 1), 1)
+		s := newTestSource(t, t.TempDir(), "node2", strings.Replace(confText(37, 3, tc.lines), "udpu", tc.transport, 1), 1)
 		c, err := Load(s)
 		if err != nil {
 			t.Fatal(err)
@@ -202,7 +202,7 @@ func TestKnetFlowControlSettingsAreScaled(t *testing.T) {
 }
 
 func TestBuildAppliesConfiguredTimers(t *testing.T) {
-	s := source(t, t.TempDir(), "node2", confText(32, 4, " token: 5000\n consensus: 7000\n join: 60\n window_size: 80\n max_messages: 20\n netmtu: 9000\n token_coefficient: 0\n"), 1)
+	s := newTestSource(t, t.TempDir(), "node2", confText(32, 4, " token: 5000\n consensus: 7000\n join: 60\n window_size: 80\n max_messages: 20\n netmtu: 9000\n token_coefficient: 0\n"), 1)
 	c, err := Load(s)
 	if err != nil {
 		t.Fatal(err)
@@ -244,7 +244,7 @@ func TestBuildRejectsInvalidConfigurations(t *testing.T) {
 		},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			s := source(t, t.TempDir(), tc.node, tc.text, 1)
+			s := newTestSource(t, t.TempDir(), tc.node, tc.text, 1)
 			s.Machine.Resolve = func(name string) ([]netip.Addr, error) {
 				if a, ok := tc.resolve[name]; ok {
 					return []netip.Addr{netip.MustParseAddr(a)}, nil

@@ -15,9 +15,10 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// published lists the prefixes of the cmap keys that come from corosync.conf.
-var published = []string{
-	"totem.", "nodelist.", "quorum.", "logging.", "system.", "resources.", "uidgid.config.", "service.", "aisexec.", "nozzle.", "pload.",
+// configPrefixes lists the prefixes of the cmap keys that come from corosync.conf.
+var configPrefixes = []string{
+	"totem.", "nodelist.", "quorum.", "logging.", "system.", "resources.", "uidgid.config.",
+	"service.", "aisexec.", "nozzle.", "pload.",
 	"runtime.config.",
 }
 
@@ -35,17 +36,17 @@ func Publish(c *conf.Config, cfg *engine.Config, m *cmap.Map) error {
 		return err
 	}
 	es = append(es, who...)
-	es = append(es, applied(c, cfg)...)
-	es = append(es, addresses(c, cfg)...)
+	es = append(es, effectiveTimerEntries(c, cfg)...)
+	es = append(es, bindAddrEntries(c, cfg)...)
 	if cfg.Transport == string(conf.Knet) {
-		es = append(es, packets(c)...)
+		es = append(es, knetEntries(c)...)
 	}
-	return m.Replace(published, es)
+	return m.Replace(configPrefixes, es)
 }
 
-// applied returns cmap entries for the timers and counts that are in effect, whether they
-// were configured or are defaults.
-func applied(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
+// effectiveTimerEntries returns cmap entries for the timers and counts that are in
+// effect, whether they were configured or are defaults.
+func effectiveTimerEntries(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	t := cfg.Totem
 	t.Derive()
 	var out []messaging.CmapEntry
@@ -91,9 +92,9 @@ func applied(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	return out
 }
 
-// addresses returns bindnetaddr entries for the links whose addresses come from the
+// bindAddrEntries returns bindnetaddr entries for the links whose addresses come from the
 // nodelist. Some programs need these entries because they expect an interface section.
-func addresses(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
+func bindAddrEntries(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	if len(c.Nodes) == 0 {
 		return nil
 	}
@@ -106,20 +107,21 @@ func addresses(c *conf.Config, cfg *engine.Config) []messaging.CmapEntry {
 	return out
 }
 
-// packets returns knet's compression and MTU entries.
-func packets(c *conf.Config) []messaging.CmapEntry {
+// knetEntries returns knet's compression and MTU entries.
+func knetEntries(c *conf.Config) []messaging.CmapEntry {
 	const prefix = "runtime.config.totem.knet_"
 	return []messaging.CmapEntry{
 		cmap.Str(prefix+"compression_model", c.Compression.Model),
 		{Key: prefix + "compression_level", Type: "i32", Value: strconv.Itoa(c.Compression.Level)},
-		cmap.Uint(prefix+"compression_threshold", 32, uint64(c.Compression.Threshold)), cmap.Uint(prefix+"mtu", 32, uint64(said(c, "knet_mtu", 0))),
-		cmap.Uint(prefix+"pmtud_interval", 32, uint64(said(c, "knet_pmtud_interval", 30))),
+		cmap.Uint(prefix+"compression_threshold", 32, uint64(c.Compression.Threshold)),
+		cmap.Uint(prefix+"mtu", 32, uint64(totemNumber(c, "knet_mtu", 0))),
+		cmap.Uint(prefix+"pmtud_interval", 32, uint64(totemNumber(c, "knet_pmtud_interval", 30))),
 	}
 }
 
-// Function said returns the configured number for a key in the totem section, or def
-// if the key is not set.
-func said(c *conf.Config, key string, def int64) int64 {
+// totemNumber returns the configured number for a key in the totem section, or the
+// given default if the key is not set.
+func totemNumber(c *conf.Config, key string, def int64) int64 {
 	for _, e := range c.Entries {
 		if e.Key == "totem."+key {
 			if n, err := strconv.ParseInt(e.Value, 10, 64); err == nil {

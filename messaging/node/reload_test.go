@@ -19,23 +19,23 @@ import (
 	"github.com/quorate/quorate/messaging/engine"
 )
 
-// The filed type is a test node with real sockets and with configuration files that can be
+// reloadableNode is a test node with real sockets and with configuration files that can be
 // reloaded.
-type filed struct {
+type reloadableNode struct {
 	*realNode
 	source  Source
 	logging chan conf.Logging
 }
 
-func startFiled(t *testing.T, id int, text string, key byte) *filed {
+func startReloadable(t *testing.T, id int, text string, key byte) *reloadableNode {
 	t.Helper()
 	return startWithEdit(t, id, text, text, key)
 }
 
 // startWithEdit starts a node whose file is replaced right after it has been read.
-func startWithEdit(t *testing.T, id int, text, edited string, key byte) *filed {
+func startWithEdit(t *testing.T, id int, text, edited string, key byte) *reloadableNode {
 	t.Helper()
-	f := &filed{source: source(t, t.TempDir(), fmt.Sprintf("node%d", id), text, key), logging: make(chan conf.Logging, 8)}
+	f := &reloadableNode{source: newTestSource(t, t.TempDir(), fmt.Sprintf("node%d", id), text, key), logging: make(chan conf.Logging, 8)}
 	f.source.Machine.Prefixes = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/8")}
 	f.source.Logging = func(l conf.Logging) { f.logging <- l }
 	c, err := Load(f.source)
@@ -66,14 +66,14 @@ func startWithEdit(t *testing.T, id int, text, edited string, key byte) *filed {
 	return f
 }
 
-func (f *filed) write(t *testing.T, text string) {
+func (f *reloadableNode) write(t *testing.T, text string) {
 	t.Helper()
 	if err := os.WriteFile(f.source.ConfPath, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (f *filed) key(t *testing.T, key string) string {
+func (f *reloadableNode) key(t *testing.T, key string) string {
 	t.Helper()
 	es, err := f.Bus(1).Cmap(t.Context(), key)
 	if err != nil || len(es) == 0 || es[0].Key != key {
@@ -84,7 +84,7 @@ func (f *filed) key(t *testing.T, key string) string {
 
 func TestReloadSucceedsOnlyIfAllFilesAreValidAndEqual(t *testing.T) {
 	old := confText(36, 2, "")
-	a, b := startFiled(t, 1, old, 1), startFiled(t, 2, old, 1)
+	a, b := startReloadable(t, 1, old, 1), startReloadable(t, 2, old, 1)
 	await(t, a.realNode, 2)
 	await(t, b.realNode, 2)
 	next := confText(36, 3, " token: 2500\n netmtu: 1300\n")
@@ -148,14 +148,14 @@ func TestReloadSucceedsOnlyIfAllFilesAreValidAndEqual(t *testing.T) {
 	if l := <-a.logging; l.Timestamp != "hires" {
 		t.Errorf("logging %+v", l)
 	}
-	c := startFiled(t, 3, next, 7)
+	c := startReloadable(t, 3, next, 7)
 	await(t, c.realNode, 3)
 	await(t, a.realNode, 3)
 }
 
 func TestReloadRejectsNonLocalAddress(t *testing.T) {
 	old := confText(38, 2, "")
-	a, b := startFiled(t, 1, old, 1), startFiled(t, 2, old, 1)
+	a, b := startReloadable(t, 1, old, 1), startReloadable(t, 2, old, 1)
 	await(t, a.realNode, 2)
 	await(t, b.realNode, 2)
 	wrong := strings.Replace(old, "127.0.38.2", "192.0.2.2", 1)
@@ -175,14 +175,14 @@ func TestReloadRejectsNonLocalAddress(t *testing.T) {
 
 func TestNodeSwitchesToCorrectedAddressByItself(t *testing.T) {
 	good := confText(39, 2, "")
-	a := startFiled(t, 1, good, 1)
+	a := startReloadable(t, 1, good, 1)
 	b := startWithEdit(t, 2, strings.Replace(good, "127.0.39.2", "192.0.2.2", 1), good, 1)
 	await(t, a.realNode, 2)
 	await(t, b.realNode, 2)
 }
 
 func TestReloadEnablesCompression(t *testing.T) {
-	a := startFiled(t, 1, confText(37, 1, " transport: knet\n"), 1)
+	a := startReloadable(t, 1, confText(37, 1, " transport: knet\n"), 1)
 	await(t, a.realNode, 1)
 	g, err := a.Bus(1).Join(t.Context(), "g")
 	if err != nil {

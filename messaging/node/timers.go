@@ -23,7 +23,7 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 	l.Mode = map[string]link.Mode{"passive": link.Passive, "active": link.Active, "rr": link.RoundRobin}[c.LinkMode]
 	for n, f := range c.Interfaces {
 		l.Priority[n] = uint8(f.Priority.Or(link.DefaultPriority))
-		l.Tuned[n] = tuning(f, &l)
+		l.Tuned[n] = linkTuning(f, &l)
 	}
 	l.NodeLimit = max(c.Timers.NodeDown.Millis(link.NodeLimit(t.Token, l)), l.Limit)
 	if c.KnetMTU == 0 {
@@ -33,9 +33,9 @@ func linkConfig(c *conf.Config, t totem.Config) link.Config {
 	return l
 }
 
-// tuning converts an interface section to link monitoring settings. Heartbeats serve as
+// linkTuning converts an interface section to link monitoring settings. Heartbeats serve as
 // both knet's pings and its pongs.
-func tuning(f conf.Interface, l *link.Config) link.Tuning {
+func linkTuning(f conf.Interface, l *link.Config) link.Tuning {
 	t := link.Tuning{
 		Interval: f.PingInterval.Millis(0), Limit: f.PingTimeout.Millis(0),
 		Beats: int(min(f.PongCount.Or(0), link.MaxBeats)), Samples: int(f.PingPrecision.Or(0)),
@@ -54,11 +54,11 @@ const defaultTokenWarning = 75
 // only with heartbeat_failures_allowed.
 const defaultNetworkDelay = 50
 
-// hurryToken shortens the token timeout if heartbeat_failures_allowed is set. The new
+// shortenTokenTimeout shortens the token timeout if heartbeat_failures_allowed is set. The new
 // timeout is that number of retransmit intervals, plus max_network_delay. The other timers
 // keep the values derived from the configured token timeout. If the new timeout would not
-// be shorter, hurryToken changes nothing and returns an explanation.
-func hurryToken(c *conf.Config, t *totem.Config) (fault string) {
+// be shorter, shortenTokenTimeout changes nothing and returns an explanation.
+func shortenTokenTimeout(c *conf.Config, t *totem.Config) (fault string) {
 	allowed := c.Timers.HeartbeatFailures.Or(0)
 	if allowed == 0 {
 		return ""

@@ -16,12 +16,12 @@ import (
 	"github.com/quorate/quorate/messaging/link"
 )
 
-// built builds the configuration of one of two nodes, with the given lines in the totem
+// buildTestConfig builds the configuration of one of two nodes, with the given lines in the totem
 // section. It also returns the log output.
-func built(t *testing.T, totem string) (cfg engine.Config, log string) {
+func buildTestConfig(t *testing.T, totem string) (cfg engine.Config, log string) {
 	t.Helper()
 	var b strings.Builder
-	s := source(t, t.TempDir(), "node1", confText(9, 2, totem), 1)
+	s := newTestSource(t, t.TempDir(), "node1", confText(9, 2, totem), 1)
 	s.Log = slog.New(slog.NewTextHandler(&b, nil))
 	c, err := Load(s)
 	if err == nil {
@@ -51,7 +51,7 @@ func TestKnetPingSettingsConfigureHeartbeats(t *testing.T) {
 		{"interval alone", "knet_ping_interval: 500\n", link.Tuning{Interval: 500 * time.Millisecond, Limit: 1500 * time.Millisecond}},
 		{"more pongs than are kept", "knet_pong_count: 99\n", link.Tuning{Beats: link.MaxBeats}},
 	} {
-		cfg, _ := built(t, iface(tc.lines))
+		cfg, _ := buildTestConfig(t, iface(tc.lines))
 		if d := cmp.Diff(tc.want, cfg.Link.Tuned[0]); d != "" {
 			t.Errorf("%s:\n%s", tc.name, d)
 		}
@@ -60,12 +60,12 @@ func TestKnetPingSettingsConfigureHeartbeats(t *testing.T) {
 		}
 	}
 	// A longer heartbeat interval must extend the node timeout.
-	usual, _ := built(t, "")
-	slow, _ := built(t, iface("knet_ping_interval: 500\n"))
+	usual, _ := buildTestConfig(t, "")
+	slow, _ := buildTestConfig(t, iface("knet_ping_interval: 500\n"))
 	if d, want := slow.Link.NodeLimit-usual.Link.NodeLimit, 500*time.Millisecond-usual.Link.Interval; d != want {
 		t.Errorf("the longer interval extends the node timeout by %s, want %s", d, want)
 	}
-	cfg, _ := built(t, " transport: knet\n"+iface("knet_ping_interval: 60\nknet_ping_timeout: 200\n"))
+	cfg, _ := buildTestConfig(t, " transport: knet\n"+iface("knet_ping_interval: 60\nknet_ping_timeout: 200\n"))
 	for key, want := range map[string]string{"knet_ping_interval": "60", "knet_ping_timeout": "200"} {
 		if e, ok := cfg.Cmap.Get("runtime.config.totem.interface.0." + key); !ok || e.Value != want {
 			t.Errorf("%s: %v, want %s", key, e, want)
@@ -74,15 +74,15 @@ func TestKnetPingSettingsConfigureHeartbeats(t *testing.T) {
 }
 
 func TestHeartbeatFailuresOptionShortensTokenTimeout(t *testing.T) {
-	cfg, _ := built(t, " heartbeat_failures_allowed: 2\n")
-	usual, _ := built(t, "")
+	cfg, _ := buildTestConfig(t, " heartbeat_failures_allowed: 2\n")
+	usual, _ := buildTestConfig(t, "")
 	usual.Totem.Derive()
 	// The retransmit interval is 800 ms / 4.2 = 190 ms. The timeout is two such intervals
 	// plus 50 ms of network delay.
 	if cfg.Totem.Token != 430*time.Millisecond || cfg.Totem.TokenRetransmit != usual.Totem.TokenRetransmit || cfg.Totem.Consensus != usual.Totem.Consensus {
 		t.Errorf("token %s, sent again after %s, consensus %s", cfg.Totem.Token, cfg.Totem.TokenRetransmit, cfg.Totem.Consensus)
 	}
-	cfg, log := built(t, " heartbeat_failures_allowed: 4\n max_network_delay: 70\n")
+	cfg, log := buildTestConfig(t, " heartbeat_failures_allowed: 4\n max_network_delay: 70\n")
 	if cfg.Totem.Token != conf.DefaultToken || !strings.Contains(log, "must be less than the token timeout") {
 		t.Errorf("token %s, log %s", cfg.Totem.Token, log)
 	}
@@ -90,7 +90,7 @@ func TestHeartbeatFailuresOptionShortensTokenTimeout(t *testing.T) {
 
 func TestTokenWarningIsAPercentageOfTheTokenTimeout(t *testing.T) {
 	for lines, want := range map[string]time.Duration{"": 600 * time.Millisecond, " token: 3000\n token_warning: 50\n": 1500 * time.Millisecond, " token_warning: 0\n": 0} {
-		if cfg, _ := built(t, lines); cfg.TokenWarning != want {
+		if cfg, _ := buildTestConfig(t, lines); cfg.TokenWarning != want {
 			t.Errorf("%q: %s, want %s", lines, cfg.TokenWarning, want)
 		}
 	}
@@ -102,7 +102,7 @@ func TestCompressionFollowsConfiguration(t *testing.T) {
 		{" knet_compression_model: lz4hc\n knet_compression_level: 9\n knet_compression_threshold: 500\n", "lz4hc", ""},
 		{" knet_compression_model: lzma\n", "zstd", "lzma is not supported: zstd is used instead"},
 	} {
-		cfg, log := built(t, " transport: knet\n"+tc.lines)
+		cfg, log := buildTestConfig(t, " transport: knet\n"+tc.lines)
 		if e, ok := cfg.Cmap.Get("runtime.config.totem.knet_compression_model"); !ok || e.Value != tc.model || (cfg.Packer != nil) != (tc.model != "none") || !strings.Contains(log, tc.log) {
 			t.Errorf("%q: %v, packer %t, log %s", tc.lines, e, cfg.Packer != nil, log)
 		}

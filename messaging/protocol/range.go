@@ -23,8 +23,8 @@ func Spoken() Range { return Range{Oldest, Newest} }
 // Valid reports whether the range contains any version.
 func (r Range) Valid() bool { return r.Oldest > 0 && r.Oldest <= r.Newest }
 
-// The And method returns the intersection of the ranges r and o. If they do not overlap,
-// the result is an invalid range (see [Range.Valid]).
+// And returns the intersection of two version ranges. If they do not overlap, the result
+// is an invalid range (see [Range.Valid]).
 func (r Range) And(o Range) Range { return Range{max(r.Oldest, o.Oldest), min(r.Newest, o.Newest)} }
 
 // String formats the range, for example as "1..2".

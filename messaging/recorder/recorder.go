@@ -45,22 +45,22 @@ type segment struct {
 	last    time.Duration
 	state   []byte
 	records []byte
-	bodies  []kept
+	bodies  []bodyRef
 	size    int // bytes of records and bodies
 	count   uint64
 }
 
-// The kept type is a large event body that a segment refers to instead of copying it.
-type kept struct {
+// bodyRef is a large event body that a segment refers to instead of copying it.
+type bodyRef struct {
 	at   int // offset in records where the body belongs
 	body []byte
 }
 
-// leastKept is the minimum size of an event body that is referenced instead of copied.
-const leastKept = 256
+// minReferencedBody is the minimum size of an event body that is referenced instead of copied.
+const minReferencedBody = 256
 
-// New creates a recorder whose segments hold size bytes, but at least MinSegment. A
-// size of 0 selects DefaultSegment.
+// New creates a recorder whose segments hold the given number of bytes, but at least
+// MinSegment. A size of 0 selects DefaultSegment.
 func New(size int) *Recorder {
 	if size == 0 {
 		size = DefaultSegment
@@ -68,18 +68,18 @@ func New(size int) *Recorder {
 	return &Recorder{size: max(size, MinSegment)}
 }
 
-// A segment may grow beyond the configured size, to stateShare times the size of its
+// A segment may grow beyond the configured size, to snapshotFactor times the size of its
 // snapshot. This keeps a large state, such as one with full queues, from being copied
 // constantly. The growth stops at maxGrowth times the configured size, so that a burst of
 // large messages does not stay in memory for hours.
 const (
-	stateShare = 4
-	maxGrowth  = 2
+	snapshotFactor = 4
+	maxGrowth      = 2
 )
 
 // Due reports whether the caller must call Begin before the next event.
 func (r *Recorder) Due() bool {
-	return r != nil && (!r.began || r.new.size >= min(max(r.size, stateShare*len(r.new.state)), maxGrowth*r.size))
+	return r != nil && (!r.began || r.new.size >= min(max(r.size, snapshotFactor*len(r.new.state)), maxGrowth*r.size))
 }
 
 // Begin starts a new segment. The appendState function must append the state machine's
@@ -126,11 +126,11 @@ func (r *Recorder) Event(now time.Duration, appendEvent func([]byte) (head, body
 	b = binary.AppendUvarint(b, uint64(len(head)+len(body)))
 	b = append(b, head...)
 	r.head = r.reuse(head)
-	if len(body) < leastKept {
+	if len(body) < minReferencedBody {
 		b = append(b, body...)
 		body = nil
 	} else {
-		s.bodies = append(s.bodies, kept{at: len(b), body: body})
+		s.bodies = append(s.bodies, bodyRef{at: len(b), body: body})
 	}
 	s.records, s.last = b, now
 	s.size += len(b) - before + len(body)

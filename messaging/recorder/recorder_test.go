@@ -43,7 +43,7 @@ func TestARecordingHoldsTheNewestEvents(t *testing.T) {
 				r.Begin(now, state(fmt.Sprint(len(all))))
 			}
 			head := strings.Repeat("x", rapid.IntRange(0, 100).Draw(t, "size"))
-			body := strings.Repeat("y", rapid.SampledFrom([]int{0, 1, leastKept - 1, leastKept, 2 * leastKept}).Draw(t, "body"))
+			body := strings.Repeat("y", rapid.SampledFrom([]int{0, 1, minReferencedBody - 1, minReferencedBody, 2 * minReferencedBody}).Draw(t, "body"))
 			all = append(all, past{now, head + body})
 			r.Event(now, event(head, body), uint32(i))
 		}

@@ -29,5 +29,5 @@
 // behind rereads its file ([Behind]). It applies the file if that is the change it
 // missed, and logs a warning otherwise ([Differs]).
 //
-// The package does not read files or keep time. Its shell does both.
+// The package does not read files or keep time. Its caller does both.
 package reload

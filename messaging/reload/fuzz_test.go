@@ -32,7 +32,7 @@ func FuzzDeliver(f *testing.F) {
 				m.Digest = []byte{digest}
 			}
 			open := c.open
-			if m.Kind == Vote && open != nil && m.Round == *open && !c.voted(from) {
+			if m.Kind == Vote && open != nil && m.Round == *open && !c.hasVoted(from) {
 				votes[from] = digest
 			}
 			for _, a := range c.Deliver(from, m) {

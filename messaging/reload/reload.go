@@ -25,7 +25,7 @@ var (
 	// ErrBusy indicates that another reload is in progress.
 	ErrBusy = fmt.Errorf("%w: another reload is under way", messaging.ErrAgain)
 	// ErrRing indicates that the membership changed or is changing.
-	ErrRing = fmt.Errorf("%w: the membership changed meanwhile, nothing was changed", messaging.ErrAgain)
+	ErrRing = fmt.Errorf("%w: the membership changed during the reload, so nothing was reloaded", messaging.ErrAgain)
 	// ErrTime indicates that a node did not answer in time.
 	ErrTime = fmt.Errorf("%w: timed out", messaging.ErrRefused)
 )
@@ -171,7 +171,7 @@ func (c *Core) Ask() []Action {
 // Wants reports whether the given reload attempt is still waiting for this node to read
 // its file. If not, the caller must neither stage the configuration nor call [Core.Read].
 func (c *Core) Wants(r Round) bool {
-	return c.open != nil && *c.open == r && !c.voted(c.self) || c.open == nil && c.asked != nil && *c.asked == r
+	return c.open != nil && *c.open == r && !c.hasVoted(c.self) || c.open == nil && c.asked != nil && *c.asked == r
 }
 
 // Read handles the result of reading this node's file.
@@ -180,7 +180,7 @@ func (c *Core) Read(r Round, res Result) []Action {
 	case !c.Wants(r):
 		return nil
 	case c.open != nil:
-		return []Action{&Submit{vote(r, res)}}
+		return []Action{&Submit{voteMessage(r, res)}}
 	}
 	c.own = res
 	m := Message{Kind: Prepare, Round: r, Text: res.Text}
@@ -190,7 +190,7 @@ func (c *Core) Read(r Round, res Result) []Action {
 	return []Action{&Submit{m}, &Patience{r}}
 }
 
-func vote(r Round, res Result) Message {
+func voteMessage(r Round, res Result) Message {
 	m := Message{Kind: Vote, Round: r}
 	for _, f := range res.Faults[:min(len(res.Faults), MaxFaults)] {
 		m.Faults = append(m.Faults, strings.ToValidUTF8(f[:min(len(f), MaxFault)], ""))
@@ -208,9 +208,9 @@ func (c *Core) Deliver(from messaging.NodeID, m Message) []Action {
 	}
 	switch m.Kind {
 	case Prepare:
-		return c.prepare(from, m)
+		return c.onPrepare(from, m)
 	case Vote:
-		if c.open == nil || m.Round != *c.open || c.voted(from) {
+		if c.open == nil || m.Round != *c.open || c.hasVoted(from) {
 			return nil
 		}
 		m.Faults = m.Faults[:min(len(m.Faults), MaxFaults)]
@@ -220,15 +220,15 @@ func (c *Core) Deliver(from messaging.NodeID, m Message) []Action {
 		}
 	case Cancel:
 		if c.open != nil && m.Round == *c.open && from == m.Round.Origin {
-			return c.end(fmt.Errorf("%w: %s did not answer", ErrTime, c.silent()), nil)
+			return c.abort(fmt.Errorf("%w: %s did not answer", ErrTime, c.missingVoters()), nil)
 		}
 	}
 	return nil
 }
 
-// prepare starts a reload attempt. All members do so at the same point in the message
+// onPrepare starts a reload attempt. All members do so at the same point in the message
 // order.
-func (c *Core) prepare(from messaging.NodeID, m Message) []Action {
+func (c *Core) onPrepare(from messaging.NodeID, m Message) []Action {
 	if from != m.Round.Origin {
 		return nil
 	}
@@ -243,7 +243,7 @@ func (c *Core) prepare(from messaging.NodeID, m Message) []Action {
 	c.catch = nil // this reload makes catching up unnecessary
 	c.open, c.votes = &m.Round, map[messaging.NodeID]Message{}
 	if mine {
-		return []Action{&Submit{vote(m.Round, c.own)}}
+		return []Action{&Submit{voteMessage(m.Round, c.own)}}
 	}
 	out := []Action{&Read{Round: m.Round, Theirs: m.Text, Digest: m.Digest}}
 	if c.asked != nil { // another node's reload was delivered before ours
@@ -253,15 +253,15 @@ func (c *Core) prepare(from messaging.NodeID, m Message) []Action {
 	return out
 }
 
-func (c *Core) voted(id messaging.NodeID) bool {
+func (c *Core) hasVoted(id messaging.NodeID) bool {
 	_, ok := c.votes[id]
 	return ok
 }
 
-func (c *Core) silent() string {
+func (c *Core) missingVoters() string {
 	var out []string
 	for _, id := range c.members {
-		if !c.voted(id) {
+		if !c.hasVoted(id) {
 			out = append(out, fmt.Sprintf("node %d", id))
 		}
 	}
@@ -282,7 +282,7 @@ func (c *Core) decide() []Action {
 		}
 	}
 	if len(reasons) > 0 {
-		return c.end(fmt.Errorf("%w:\n%s", messaging.ErrRefused, strings.Join(reasons, "\n")), reasons)
+		return c.abort(fmt.Errorf("%w:\n%s", messaging.ErrRefused, strings.Join(reasons, "\n")), reasons)
 	}
 	c.high++
 	c.stamp = Stamp{Number: c.high, Digest: slices.Clone(first.Digest)}
@@ -295,8 +295,8 @@ func (c *Core) decide() []Action {
 	return out
 }
 
-// end aborts a reload attempt.
-func (c *Core) end(err error, reasons []string) []Action {
+// abort aborts a reload attempt.
+func (c *Core) abort(err error, reasons []string) []Action {
 	if reasons == nil {
 		reasons = []string{err.Error()}
 	}
@@ -321,7 +321,10 @@ func (c *Core) Expired(r Round) []Action {
 		// The Prepare message may still be in flight. If so, the Cancel message that
 		// follows it will end the reload.
 		c.asked = nil
-		return []Action{&Submit{Message{Kind: Cancel, Round: r}}, &Drop{}, &Answer{fmt.Errorf("%w: the ring did not deliver the request", ErrTime)}}
+		return []Action{
+			&Submit{Message{Kind: Cancel, Round: r}}, &Drop{},
+			&Answer{fmt.Errorf("%w: the ring did not deliver the request", ErrTime)},
+		}
 	}
 	return nil
 }
@@ -330,7 +333,7 @@ func (c *Core) Expired(r Round) []Action {
 // Any reload in progress is aborted.
 func (c *Core) Changing(ring messaging.RingID) []Action {
 	c.ring, c.members = ring, nil
-	return c.end(ErrRing, nil)
+	return c.abort(ErrRing, nil)
 }
 
 // Synced records that the ring is synchronized, and which configuration

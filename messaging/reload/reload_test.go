@@ -55,8 +55,8 @@ func name(d Digest) string { return word(d[:]) }
 
 func word(d []byte) string { return strings.TrimRight(string(d), "\x00") }
 
-// act executes and logs the actions of one node's state machine.
-func (c *cluster) act(id messaging.NodeID, as []Action) {
+// runActions executes and logs the actions of one node's state machine.
+func (c *cluster) runActions(id messaging.NodeID, as []Action) {
 	p := func(format string, args ...any) {
 		fmt.Fprintf(&c.out, "%d: "+format+"\n", append([]any{id}, args...)...)
 	}
@@ -90,7 +90,7 @@ func (c *cluster) act(id messaging.NodeID, as []Action) {
 func (c *cluster) install(ring messaging.RingID, members []messaging.NodeID) {
 	for _, id := range members {
 		c.ring[id] = ring
-		c.act(id, c.cores[id].Changing(ring))
+		c.runActions(id, c.cores[id].Changing(ring))
 	}
 	c.queue = slices.DeleteFunc(c.queue, func(s sent) bool { return !slices.Contains(members, s.from) })
 	stamps := map[messaging.NodeID]Stamp{}
@@ -98,7 +98,7 @@ func (c *cluster) install(ring messaging.RingID, members []messaging.NodeID) {
 		stamps[id] = c.cores[id].Stamp()
 	}
 	for _, id := range members {
-		c.act(id, c.cores[id].Synced(ring, members, stamps))
+		c.runActions(id, c.cores[id].Synced(ring, members, stamps))
 	}
 }
 
@@ -109,11 +109,11 @@ func (c *cluster) read(id messaging.NodeID, res Result) {
 		if c.cores[id].Wants(r.Round) {
 			c.last[id] = res
 		}
-		c.act(id, c.cores[id].Read(r.Round, res))
+		c.runActions(id, c.cores[id].Read(r.Round, res))
 	} else if b := c.behind[id]; b != nil {
 		delete(c.behind, id)
 		c.last[id] = res
-		c.act(id, c.cores[id].Follow(*b, res))
+		c.runActions(id, c.cores[id].Follow(*b, res))
 	} else {
 		fmt.Fprintf(&c.out, "%d: nothing to read\n", id)
 	}
@@ -130,7 +130,7 @@ func (c *cluster) deliver(only []messaging.NodeID) {
 	c.queue = c.queue[1:]
 	for _, id := range slices.Sorted(maps.Keys(c.cores)) {
 		if c.ring[id] == c.ring[s.from] && (only == nil || slices.Contains(only, id)) {
-			c.act(id, c.cores[id].Deliver(s.from, s.m))
+			c.runActions(id, c.cores[id].Deliver(s.from, s.m))
 		}
 	}
 }
@@ -175,7 +175,7 @@ func TestReloadScripts(t *testing.T) {
 				c.install(messaging.RingID{Rep: members[0], Seq: seq}, members)
 			case "ask":
 				for _, id := range nodes {
-					c.act(id, c.cores[id].Ask())
+					c.runActions(id, c.cores[id].Ask())
 				}
 			case "read":
 				var digest string
@@ -201,7 +201,7 @@ func TestReloadScripts(t *testing.T) {
 				}
 			case "expire":
 				for _, id := range nodes {
-					c.act(id, c.cores[id].Expired(c.waiting[id].Round))
+					c.runActions(id, c.cores[id].Expired(c.waiting[id].Round))
 				}
 			default:
 				t.Fatalf("unknown command %q", d.Cmd)
@@ -232,7 +232,7 @@ func TestReloadIsAppliedOnAllMembersOrNone(t *testing.T) {
 			id := all[rapid.IntRange(0, n-1).Draw(t, "node")]
 			switch rapid.IntRange(0, 8).Draw(t, "step") {
 			case 0:
-				c.act(id, c.cores[id].Ask())
+				c.runActions(id, c.cores[id].Ask())
 			case 1, 2, 3:
 				res := Result{Digest: digestOf(file.Draw(t, "file"))}
 				if rapid.IntRange(0, 5).Draw(t, "bad") == 0 {
@@ -249,7 +249,7 @@ func TestReloadIsAppliedOnAllMembersOrNone(t *testing.T) {
 			case 7:
 				if w := c.waiting[id]; w != nil {
 					delete(c.waiting, id)
-					c.act(id, c.cores[id].Expired(w.Round))
+					c.runActions(id, c.cores[id].Expired(w.Round))
 				}
 			case 8: // a new ring with the same members aborts an open round
 				seq++
@@ -273,7 +273,7 @@ func TestReloadIsAppliedOnAllMembersOrNone(t *testing.T) {
 				}
 				if w := c.waiting[id]; w != nil {
 					delete(c.waiting, id)
-					c.act(id, c.cores[id].Expired(w.Round))
+					c.runActions(id, c.cores[id].Expired(w.Round))
 				}
 			}
 		}

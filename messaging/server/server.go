@@ -63,7 +63,7 @@ func Methods() ipc.MethodTable {
 // for each connecting process.
 func New(open func(pid uint32) Bus, log *slog.Logger, options ...ipc.Option) *ipc.Server {
 	s := ipc.NewServer(Methods(), wire.Errors(), log, options...)
-	pb.RegisterBusServer(s, &service{open: open, shared: open(0), administers: s.Administers})
+	pb.RegisterBusServer(s, &service{open: open, shared: open(0), isAdmin: s.Administers})
 	return s
 }
 
@@ -71,8 +71,8 @@ type service struct {
 	pb.UnimplementedBusServer
 	open   func(pid uint32) Bus
 	shared Bus // for calls that do not join a group
-	// administers reports whether the caller is root or the daemons' user.
-	administers func(ctx context.Context) bool
+	// isAdmin reports whether the caller is root or the daemons' user.
+	isAdmin func(ctx context.Context) bool
 }
 
 // Join serves one member of a process group for as long as its stream is open.
@@ -85,8 +85,9 @@ func (s *service) Join(stream grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinRe
 	if join == nil {
 		return fmt.Errorf("%w: the first request on the stream must be a request to join a group", messaging.ErrInvalid)
 	}
-	if name := join.GetGroup(); (name == messaging.GroupCIB || name == messaging.GroupController || name == messaging.GroupRecords) && !s.administers(stream.Context()) {
-		return status.Errorf(codes.PermissionDenied, "messaging: group %q is reserved for the cluster; only root and user %s may join it", name, ipc.UserName)
+	if name := join.GetGroup(); (name == messaging.GroupCIB || name == messaging.GroupController || name == messaging.GroupRecords) && !s.isAdmin(stream.Context()) {
+		return status.Errorf(codes.PermissionDenied, "messaging: group %q is reserved for the cluster; only root and user %s may join it",
+			name, ipc.UserName)
 	}
 	var pid uint32
 	if cred, ok := ipc.PeerCred(stream.Context()); ok && cred.PID > 0 {
@@ -140,7 +141,12 @@ func (s memberStream) receive(r *request) error {
 	}
 	req, err := s.Recv()
 	m := req.GetMulticast()
-	r.Request = wire.Request{Leave: req.GetLeave() != nil, Other: m == nil && req.GetLeave() == nil, Body: m.GetBody(), More: m.GetMore()}
+	r.Request = wire.Request{
+		Leave: req.GetLeave() != nil,
+		Other: m == nil && req.GetLeave() == nil,
+		Body:  m.GetBody(),
+		More:  m.GetMore(),
+	}
 	return err
 }
 
@@ -200,7 +206,7 @@ func serveEvents(ctx context.Context, stream memberStream, g messaging.Group) er
 		}
 		out := wire.FromEvents(evs)
 		for len(out) > 0 {
-			n := fit(out)
+			n := countThatFit(out)
 			if err := stream.deliver(out[:n]); err != nil {
 				return err
 			}
@@ -217,8 +223,8 @@ func nextEvents(ctx context.Context, g messaging.Group) ([]messaging.Event, erro
 	return []messaging.Event{ev}, err
 }
 
-// fit returns the number of events that fit in one response.
-func fit(ds wire.Deliveries) int {
+// countThatFit returns the number of events that fit in one response.
+func countThatFit(ds wire.Deliveries) int {
 	size := 0
 	for i, d := range ds {
 		size += len(d.Body)

@@ -24,15 +24,15 @@ type bus struct{ Bus }
 func (bus) Join(context.Context, string) (messaging.Group, error) { return nil, errJoined }
 func (bus) Close() error                                          { return nil }
 
-type joining struct {
+type joinStream struct {
 	grpc.BidiStreamingServer[pb.JoinRequest, pb.JoinResponse]
 	ctx   context.Context
 	group string
 }
 
-func (j joining) Context() context.Context { return j.ctx }
+func (j joinStream) Context() context.Context { return j.ctx }
 
-func (j joining) Recv() (*pb.JoinRequest, error) {
+func (j joinStream) Recv() (*pb.JoinRequest, error) {
 	return &pb.JoinRequest{Step: &pb.JoinRequest_Join{Join: &pb.Join{Group: j.group}}}, nil
 }
 
@@ -41,9 +41,9 @@ func (j joining) Recv() (*pb.JoinRequest, error) {
 // members.
 func TestReservedGroupsRequireAdministrator(t *testing.T) {
 	for _, administers := range []bool{true, false} {
-		s := &service{open: func(uint32) Bus { return bus{} }, administers: func(context.Context) bool { return administers }}
+		s := &service{open: func(uint32) Bus { return bus{} }, isAdmin: func(context.Context) bool { return administers }}
 		for group, own := range map[string]bool{messaging.GroupCIB: true, messaging.GroupController: true, "shop": false, "cib2": false} {
-			err := s.Join(joining{ctx: t.Context(), group: group})
+			err := s.Join(joinStream{ctx: t.Context(), group: group})
 			if denied := status.Code(err) == codes.PermissionDenied; denied != (own && !administers) || !denied && !errors.Is(err, errJoined) {
 				t.Errorf("join %s, administrator %v: %v", group, administers, err)
 			}

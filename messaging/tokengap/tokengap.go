@@ -14,19 +14,19 @@ type Gap struct{ Length, End time.Duration }
 
 // A Record tracks the longest token gaps of a node. The zero value is ready to use.
 type Record struct {
-	since   time.Duration // start of the recording period
-	worst   Gap
-	hours   [Hours]Gap // indexed by the hour in which the gap ended, modulo Hours
-	last    time.Duration
-	waiting bool          // the node has been waiting for a token since Record.last
-	broken  time.Duration // the gap that caused the ring to be abandoned
-	fresh   time.Duration // the longest gap since the last Take
+	since            time.Duration // start of the recording period
+	worst            Gap
+	hours            [Hours]Gap // indexed by the hour in which the gap ended, modulo Hours
+	last             time.Duration
+	waiting          bool          // the node has been waiting for a token since Record.last
+	abandonedGap     time.Duration // the gap that caused the ring to be abandoned
+	longestSinceTake time.Duration // the longest gap since the last Take
 }
 
 // Token records that a token was accepted.
 func (r *Record) Token(now time.Duration) {
 	if r.waiting {
-		r.note(now, now-r.last)
+		r.addGap(now, now-r.last)
 	}
 	r.last, r.waiting = now, true
 }
@@ -35,7 +35,7 @@ func (r *Record) Token(now time.Duration) {
 // because of a token timeout.
 func (r *Record) Break(now time.Duration, late bool) {
 	if r.waiting && late {
-		r.broken = now - r.last
+		r.abandonedGap = now - r.last
 	}
 	r.waiting = false
 }
@@ -44,14 +44,14 @@ func (r *Record) Break(now time.Duration, late bool) {
 // old ring is also in the new one. Then the token was merely late, so the wait that ended
 // the old ring counts as a gap.
 func (r *Record) Formed(now time.Duration, all bool) {
-	if r.broken > 0 && all {
-		r.note(now, r.broken)
+	if r.abandonedGap > 0 && all {
+		r.addGap(now, r.abandonedGap)
 	}
-	r.broken = 0
+	r.abandonedGap = 0
 }
 
-func (r *Record) note(now, gap time.Duration) {
-	r.fresh = max(r.fresh, gap)
+func (r *Record) addGap(now, gap time.Duration) {
+	r.longestSinceTake = max(r.longestSinceTake, gap)
 	if gap > r.worst.Length {
 		r.worst = Gap{gap, now}
 	}
@@ -67,8 +67,8 @@ func (r *Record) Worst() Gap { return r.worst }
 
 // Take returns the longest gap since the previous call.
 func (r *Record) Take() time.Duration {
-	gap := r.fresh
-	r.fresh = 0
+	gap := r.longestSinceTake
+	r.longestSinceTake = 0
 	return gap
 }
 
@@ -92,12 +92,12 @@ func (r *Record) Clear(now time.Duration) {
 	*r = Record{since: now, last: r.last, waiting: r.waiting}
 }
 
-// The recommended token timeout is rounded up to a multiple of step.
-const step = 50 * time.Millisecond
+// The recommended token timeout is rounded up to a multiple of roundingStep.
+const roundingStep = 50 * time.Millisecond
 
 // Least returns the recommended minimum token timeout for the given longest gap.
 func Least(worst time.Duration) time.Duration {
-	return (2*worst + step - 1) / step * step
+	return (2*worst + roundingStep - 1) / roundingStep * roundingStep
 }
 
 // Short reports whether a token timeout is too close to the longest gap.

@@ -8,13 +8,13 @@ import (
 	"sync"
 )
 
-// The failures type counts send errors for each path, for up to maxAddrs paths.
-type failures struct {
+// failureCounts counts send errors for each path, for up to maxAddrs paths.
+type failureCounts struct {
 	mu sync.Mutex
 	by map[Path]Failures // guarded by mu
 }
 
-func (f *failures) count(link int, to *name, add func(*Failures)) {
+func (f *failureCounts) count(link int, to *sockaddr, add func(*Failures)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	p := Path{link, to.addrPort()}
@@ -29,7 +29,7 @@ func (f *failures) count(link int, to *name, add func(*Failures)) {
 	f.by[p] = n
 }
 
-func (f *failures) get() map[Path]Failures {
+func (f *failureCounts) get() map[Path]Failures {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return maps.Clone(f.by)

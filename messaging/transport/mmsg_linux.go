@@ -20,11 +20,11 @@ import (
 // more than the packet itself. Calls that are expected to be long go through the
 // scheduler, so that other goroutines can run meanwhile.
 
-// A send call counts as long if it has more than shortTrain packets. A receive call counts
-// as long if the previous call returned more than shortBytes bytes.
+// A send call counts as long if it has more than maxShortSendPackets packets. A receive
+// call counts as long if the previous call returned more than maxShortReceiveBytes bytes.
 const (
-	shortTrain = 8
-	shortBytes = 16 << 10
+	maxShortSendPackets  = 8
+	maxShortReceiveBytes = 16 << 10
 )
 
 // mmsg calls sendmmsg or recvmmsg.
@@ -51,13 +51,13 @@ type mmsghdr struct {
 	n   uint32 // bytes sent or received
 }
 
-// A name is a socket address in the kernel's format.
-type name [unix.SizeofSockaddrInet6]byte
+// sockaddr is a socket address in the kernel's format.
+type sockaddr [unix.SizeofSockaddrInet6]byte
 
 // A message is one entry of a sendmmsg call: a run of packets to one destination, each
 // in its own buffer.
 type message struct {
-	to    *name
+	to    *sockaddr
 	size  uint32 // length of the destination address
 	parts [][]byte
 	// segment is the size of the packets into which the kernel should split the
@@ -85,7 +85,7 @@ func newSender(raw syscall.RawConn) *sender {
 }
 
 func (s *sender) try(fd uintptr) bool {
-	s.n, s.errno = mmsg(unix.SYS_SENDMMSG, fd, s.hdrs, len(s.iovs) > shortTrain)
+	s.n, s.errno = mmsg(unix.SYS_SENDMMSG, fd, s.hdrs, len(s.iovs) > maxShortSendPackets)
 	return !s.wait || s.errno != unix.EAGAIN
 }
 
@@ -98,8 +98,8 @@ func (s *sender) send(ms []message, wait bool) (int, error) {
 		parts += len(ms[i].parts)
 	}
 	// Size these slices first, because the loop below takes pointers into them.
-	s.hdrs, s.iovs = grown(s.hdrs, len(ms)), grown(s.iovs, parts)
-	s.ctl = grown(s.ctl, len(ms)*segmentSpace)
+	s.hdrs, s.iovs = resize(s.hdrs, len(ms)), resize(s.iovs, parts)
+	s.ctl = resize(s.ctl, len(ms)*segmentSpace)
 	iovs, ctl := s.iovs, s.ctl
 	for i := range ms {
 		m, h := &ms[i], &s.hdrs[i]
@@ -126,7 +126,7 @@ func (s *sender) send(ms []message, wait bool) (int, error) {
 	return s.n, err
 }
 
-func grown[T any](s []T, n int) []T {
+func resize[T any](s []T, n int) []T {
 	if n <= cap(s) {
 		return s[:n]
 	}
@@ -139,12 +139,12 @@ type receiver struct {
 	raw   syscall.RawConn
 	hdrs  []mmsghdr
 	iovs  []unix.Iovec
-	names []name
+	names []sockaddr
 	ctl   []byte
 	data  [][]byte
 	n     int
 	errno unix.Errno
-	long  bool                  // the last call returned more than shortBytes
+	long  bool                  // the last call returned more than maxShortReceiveBytes
 	call  func(fd uintptr) bool // r.try, stored to avoid an allocation per call
 	zones map[uint32]string
 }
@@ -152,7 +152,7 @@ type receiver struct {
 // newReceiver allocates buffers for count messages of up to size bytes.
 func newReceiver(raw syscall.RawConn, count, size int) *receiver {
 	r := &receiver{
-		raw: raw, hdrs: make([]mmsghdr, count), iovs: make([]unix.Iovec, count), names: make([]name, count),
+		raw: raw, hdrs: make([]mmsghdr, count), iovs: make([]unix.Iovec, count), names: make([]sockaddr, count),
 		ctl: make([]byte, count*controlSize), data: make([][]byte, count), zones: map[uint32]string{},
 	}
 	for i := range r.hdrs {
@@ -188,7 +188,7 @@ func (r *receiver) receive() (int, error) {
 	for _, h := range r.hdrs[:r.n] {
 		sum += int(h.n)
 	}
-	r.long = sum > shortBytes
+	r.long = sum > maxShortReceiveBytes
 	return r.n, nil
 }
 
@@ -199,7 +199,7 @@ func (r *receiver) message(i int) (data, control []byte, src netip.AddrPort) {
 	return r.data[i][:h.n], r.ctl[i*controlSize:][:h.hdr.Controllen], r.source(&r.names[i])
 }
 
-func (r *receiver) source(n *name) netip.AddrPort {
+func (r *receiver) source(n *sockaddr) netip.AddrPort {
 	a := n.addrPort()
 	if scope := binary.NativeEndian.Uint32(n[24:]); a.Addr().Is6() && scope != 0 && a.Addr().IsLinkLocalUnicast() {
 		return netip.AddrPortFrom(a.Addr().WithZone(r.zone(scope)), a.Port())
@@ -209,7 +209,7 @@ func (r *receiver) source(n *name) netip.AddrPort {
 
 // addrPort returns the address without its zone. A socket address starts with the
 // family in host byte order, followed by the port and address in network byte order.
-func (n *name) addrPort() netip.AddrPort {
+func (n *sockaddr) addrPort() netip.AddrPort {
 	port := binary.BigEndian.Uint16(n[2:])
 	switch binary.NativeEndian.Uint16(n[:]) {
 	case unix.AF_INET:
@@ -233,9 +233,9 @@ func (r *receiver) zone(index uint32) string {
 	return z
 }
 
-// nameOf returns the socket address of a destination and its size.
-func nameOf(to netip.AddrPort) (*name, uint32) {
-	n := &name{}
+// sockaddrOf returns the socket address of a destination and its size.
+func sockaddrOf(to netip.AddrPort) (*sockaddr, uint32) {
+	n := &sockaddr{}
 	binary.BigEndian.PutUint16(n[2:], to.Port())
 	if to.Addr().Is4() {
 		binary.NativeEndian.PutUint16(n[:], unix.AF_INET)

@@ -12,7 +12,7 @@ var _ Rewirer = (*UDP)(nil)
 
 // Stage opens the links that are not open yet.
 func (u *UDP) Stage(links []LinkConfig) error {
-	stale := func(s *socket) bool { return !u.inUse(s) && !slices.Contains(links, s.cfg) }
+	stale := func(s *socket) bool { return !u.isInUse(s) && !slices.Contains(links, s.cfg) }
 	errs := []error{u.closeSockets(stale)}
 	var opened []*socket
 	for _, l := range links {
@@ -40,8 +40,8 @@ func (u *UDP) Stage(links []LinkConfig) error {
 	return errors.Join(errs...)
 }
 
-// inUse reports whether the socket belongs to a link that is used for sending.
-func (u *UDP) inUse(s *socket) bool {
+// isInUse reports whether the socket belongs to a link that is used for sending.
+func (u *UDP) isInUse(s *socket) bool {
 	used := u.byLink[s.cfg.Link]
 	return used != nil && used.cfg == s.cfg
 }
@@ -59,7 +59,7 @@ func (u *UDP) Switch(links []LinkConfig) {
 
 // Retire closes all sockets that are not in use.
 func (u *UDP) Retire() error {
-	return u.closeSockets(func(s *socket) bool { return !u.inUse(s) })
+	return u.closeSockets(func(s *socket) bool { return !u.isInUse(s) })
 }
 
 func (u *UDP) closeSockets(which func(*socket) bool) error {

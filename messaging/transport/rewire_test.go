@@ -8,13 +8,12 @@ import (
 	"testing"
 )
 
-// The sourced type is a packet handler that also records the source address of each
-// packet.
-type sourced struct {
+// sourceRecorder is a packet handler that also records the source address of each packet.
+type sourceRecorder struct {
 	*sink
 }
 
-func (s sourced) Receive(batch []Packet) {
+func (s sourceRecorder) Receive(batch []Packet) {
 	for _, p := range batch {
 		s.got <- string(p.Data) + " from " + p.Src.String()
 	}
@@ -24,14 +23,14 @@ func TestLinkAddressesCanChangeAtRunTime(t *testing.T) {
 	at := func(host byte) netip.AddrPort {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 28, host}), 5405)
 	}
-	mine, peer := sourced{newSink()}, sourced{newSink()}
+	mine, peer := sourceRecorder{newSink()}, sourceRecorder{newSink()}
 	old, fresh := LinkConfig{Link: 0, Bind: at(1)}, LinkConfig{Link: 0, Bind: at(2)}
 	u := openAt(t, mine, old)
 	p := openAt(t, peer, LinkConfig{Link: 0, Bind: at(9)})
 	send := func(from *UDP, to netip.AddrPort, text string) {
 		from.Send([]Datagram{{Link: 0, To: to, Data: []byte(text)}})
 	}
-	expect := func(s sourced, text string, src netip.AddrPort) {
+	expect := func(s sourceRecorder, text string, src netip.AddrPort) {
 		t.Helper()
 		if got, want := recv(t, s.got), text+" from "+src.String(); got != want {
 			t.Errorf("%q, want %q", got, want)

@@ -63,9 +63,9 @@ func segmentSize(oob []byte, whole int) int {
 	return max(whole, 1)
 }
 
-// refusesTrains reports whether an error means that the route does not support
+// isSegmentationError reports whether an error means that the route does not support
 // segmentation offload, for example because the device lacks checksum offload or the
 // packets exceed its MTU.
-func refusesTrains(err error) bool {
+func isSegmentationError(err error) bool {
 	return errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EIO) || errors.Is(err, unix.EMSGSIZE) || errors.Is(err, unix.EOPNOTSUPP)
 }

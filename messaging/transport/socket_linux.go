@@ -16,10 +16,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Function bind creates and binds a socket. It avoids the net package, which would
+// bindUDP creates and binds a socket. It avoids the net package, which would
 // bind a multicast socket to the wildcard address. The socket would then collide with the
 // unicast socket on the same port.
-func bind(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
+func bindUDP(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 	family, sa := unix.AF_INET, unix.Sockaddr(&unix.SockaddrInet4{Port: int(at.Port()), Addr: v4of(at.Addr())})
 	if at.Addr().Is6() {
 		family, sa = unix.AF_INET6, &unix.SockaddrInet6{Port: int(at.Port()), Addr: at.Addr().As16()}
@@ -34,7 +34,7 @@ func bind(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 		return nil, err
 	}
 	if dscp != 0 {
-		if err := mark(fd, at.Addr().Is4(), dscp); err != nil {
+		if err := setDSCP(fd, at.Addr().Is4(), dscp); err != nil {
 			return nil, err
 		}
 	}
@@ -44,9 +44,9 @@ func bind(at netip.AddrPort, group bool, dscp int) (net.PacketConn, error) {
 	return net.FilePacketConn(f)
 }
 
-// mark sets the DSCP of outgoing packets, which is the upper six bits of the traffic
+// setDSCP sets the DSCP of outgoing packets, which is the upper six bits of the traffic
 // class byte.
-func mark(fd int, v4 bool, dscp int) error {
+func setDSCP(fd int, v4 bool, dscp int) error {
 	if v4 {
 		return unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_TOS, dscp<<2)
 	}
@@ -82,9 +82,9 @@ func setOptions(fd int, v4, group bool) error {
 	return errors.Join(errs...)
 }
 
-// enlarge requests large socket buffers, exceeding the system limit if the process is
+// enlargeBuffers requests large socket buffers, exceeding the system limit if the process is
 // allowed to.
-func enlarge(c *net.UDPConn) {
+func enlargeBuffers(c *net.UDPConn) {
 	_ = c.SetReadBuffer(socketBytes)
 	_ = c.SetWriteBuffer(socketBytes)
 	rc, err := c.SyscallConn()
@@ -109,7 +109,8 @@ func interfaceOf(a netip.Addr) (*net.Interface, error) {
 			continue
 		}
 		for _, x := range addrs {
-			if p, err := netip.ParsePrefix(x.String()); err == nil && (p.Addr().Unmap() == a || a.IsLoopback() && p.Addr().IsLoopback()) {
+			if p, err := netip.ParsePrefix(x.String()); err == nil &&
+				(p.Addr().Unmap() == a || a.IsLoopback() && p.Addr().IsLoopback()) {
 				return &ifs[i], nil
 			}
 		}
@@ -145,9 +146,9 @@ func setBroadcastSender(s *socket) error {
 	return errors.Join(err, failed)
 }
 
-// joiner returns a function that joins the socket to its multicast group. Joining again
+// groupJoinFunc returns a function that joins the socket to its multicast group. Joining again
 // is not an error.
-func joiner(s *socket) func() error {
+func groupJoinFunc(s *socket) func() error {
 	group := &net.UDPAddr{IP: s.cfg.Group.Addr().AsSlice()}
 	return func() error {
 		ifi, err := interfaceOf(s.cfg.Bind.Addr())
@@ -166,9 +167,9 @@ func joiner(s *socket) func() error {
 	}
 }
 
-// isPending reports whether an error may be caused by an ICMP error for an earlier
+// isPendingICMPError reports whether an error may be caused by an ICMP error for an earlier
 // packet.
-func isPending(err error) bool {
+func isPendingICMPError(err error) bool {
 	return errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.EHOSTUNREACH) || errors.Is(err, unix.ENETUNREACH) ||
 		errors.Is(err, unix.EMSGSIZE) || errors.Is(err, unix.EPROTO) || errors.Is(err, unix.ENOPROTOOPT) || errors.Is(err, unix.EACCES)
 }
@@ -176,9 +177,9 @@ func isPending(err error) bool {
 // maxErrors limits how many queued errors are read at once.
 const maxErrors = 64
 
-// An answer is an ICMP or local error for a packet sent to dst. A size of 0 means "port
-// unreachable". Otherwise the packet was too large, and the size is the MTU.
-type answer struct {
+// icmpError is an ICMP or local error for a packet that this node sent. A size of 0 means
+// "port unreachable". Otherwise the packet was too large, and the size is the MTU.
+type icmpError struct {
 	dst  netip.Addr
 	size int
 }
@@ -186,7 +187,7 @@ type answer struct {
 // drainErrors reads up to maxErrors entries from a socket's error queue, and reports
 // whether there may be more. It skips all errors other than "port unreachable" and
 // "message too long".
-func drainErrors(c *net.UDPConn) (out []answer, more bool) {
+func drainErrors(c *net.UDPConn) (out []icmpError, more bool) {
 	rc, err := c.SyscallConn()
 	if err != nil {
 		return nil, false
@@ -200,7 +201,7 @@ func drainErrors(c *net.UDPConn) (out []answer, more bool) {
 			}
 			dst, ok := sockAddr(to)
 			if size, told := parseError(oob[:n]); ok && told {
-				out = append(out, answer{dst, size})
+				out = append(out, icmpError{dst, size})
 			}
 		}
 		more = true

@@ -56,28 +56,28 @@ type UDP struct {
 	closed  chan struct{}
 	wg      sync.WaitGroup
 	stats   struct{ txPackets, txBytes, txErrors, rxPackets, rxBytes, rxErrors atomic.Uint64 }
-	failed  failures
+	failed  failureCounts
 }
 
 type socket struct {
-	cfg     LinkConfig
-	group   bool // the socket receives multicast or broadcast
-	conn    *net.UDPConn
-	raw     syscall.RawConn
-	sender  *sender
-	out     []message
-	trains  []train
-	trainOf map[netip.AddrPort]int
-	// lastTrain is the index of the [train] that received the previous datagram.
-	lastTrain int
-	segment   bool // use segmentation offload
-	addrs     map[netip.AddrPort]socketName
-	rejoin    func() error
-	closed    chan struct{}
-	// This mutex is held while the socket's error queue is drained, and senders must wait
+	cfg      LinkConfig
+	group    bool // the socket receives multicast or broadcast
+	conn     *net.UDPConn
+	raw      syscall.RawConn
+	sender   *sender
+	out      []message
+	runs     []packetRun
+	runIndex map[netip.AddrPort]int
+	// lastRun is the index of the packet run to which the previous datagram was added.
+	lastRun int
+	segment bool // use segmentation offload
+	addrs   map[netip.AddrPort]socketName
+	rejoin  func() error
+	closed  chan struct{}
+	// drainMu is held while the socket's error queue is drained, and senders must wait
 	// for it. Reading one error makes the next queued error pending, and a pending error
 	// fails the next send to any destination.
-	reading sync.Mutex
+	drainMu sync.Mutex
 }
 
 func (s *socket) close() error {
@@ -118,7 +118,7 @@ func (u *UDP) openLink(l LinkConfig) ([]*socket, error) {
 	if !l.Group.Addr().IsMulticast() {
 		return []*socket{s, g}, nil
 	}
-	g.rejoin = joiner(g)
+	g.rejoin = groupJoinFunc(g)
 	if err := g.rejoin(); err != nil {
 		u.log.Warn("multicast group not joined yet", "link", l.Link, "group", l.Group.Addr().String(), "error", err)
 	}
@@ -126,7 +126,7 @@ func (u *UDP) openLink(l LinkConfig) ([]*socket, error) {
 }
 
 func listen(l LinkConfig, at netip.AddrPort, group bool) (*socket, error) {
-	pc, err := bind(at, group, l.DSCP)
+	pc, err := bindUDP(at, group, l.DSCP)
 	if err != nil {
 		return nil, err
 	}
@@ -138,20 +138,19 @@ func listen(l LinkConfig, at netip.AddrPort, group bool) (*socket, error) {
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	enlarge(conn)
+	enlargeBuffers(conn)
 	s := &socket{
 		cfg: l, group: group, conn: conn, raw: raw, sender: newSender(raw), segment: !group && canSegment(conn),
-		addrs: map[netip.AddrPort]socketName{}, trainOf: map[netip.AddrPort]int{}, closed: make(chan struct{}),
+		addrs: map[netip.AddrPort]socketName{}, runIndex: map[netip.AddrPort]int{}, closed: make(chan struct{}),
 	}
 	return s, nil
 }
 
-// A train holds all packets for one destination in one call to Send. The packets are
-// listed in the cars field.
-type train struct {
-	to   netip.AddrPort
-	cars [][]byte
-	last int // index of its last datagram in the batch
+// packetRun holds all packets for one destination in one call to Send.
+type packetRun struct {
+	to      netip.AddrPort
+	packets [][]byte
+	last    int // index of its last datagram in the batch
 }
 
 // Send transmits datagrams on a best-effort basis. Datagrams to the same destination stay
@@ -164,85 +163,85 @@ func (u *UDP) Send(batch []Datagram) {
 		if s == nil {
 			continue
 		}
-		t := s.train(d.To)
-		t.cars = append(t.cars, d.Data)
+		t := s.runFor(d.To)
+		t.packets = append(t.packets, d.Data)
 		t.last = i
 	}
 	for _, s := range u.byLink {
-		if len(s.trains) > 0 {
+		if len(s.runs) > 0 {
 			s.buildMessages()
 			u.flush(s)
 		}
 	}
 }
 
-// Method train returns the [train] (packet list) for a destination, and creates it if
-// needed.
-func (s *socket) train(to netip.AddrPort) *train {
+// runFor returns the list of packets for a destination, and creates it if needed.
+func (s *socket) runFor(to netip.AddrPort) *packetRun {
 	// Packets for all nodes visit the same destinations in the same order. So start by
 	// trying the destination after the one used last.
-	if s.lastTrain++; s.lastTrain >= len(s.trains) {
-		s.lastTrain = 0
+	s.lastRun++
+	if s.lastRun >= len(s.runs) {
+		s.lastRun = 0
 	}
-	if s.lastTrain < len(s.trains) && s.trains[s.lastTrain].to == to {
-		return &s.trains[s.lastTrain]
+	if s.lastRun < len(s.runs) && s.runs[s.lastRun].to == to {
+		return &s.runs[s.lastRun]
 	}
-	n, ok := s.trainOf[to]
+	n, ok := s.runIndex[to]
 	if !ok {
-		n = len(s.trains)
-		s.trainOf[to] = n
-		if n < cap(s.trains) {
-			s.trains = s.trains[:n+1]
-			s.trains[n].to, s.trains[n].cars = to, s.trains[n].cars[:0]
+		n = len(s.runs)
+		s.runIndex[to] = n
+		if n < cap(s.runs) {
+			s.runs = s.runs[:n+1]
+			s.runs[n].to, s.runs[n].packets = to, s.runs[n].packets[:0]
 		} else {
-			s.trains = append(s.trains, train{to: to})
+			s.runs = append(s.runs, packetRun{to: to})
 		}
 	}
-	s.lastTrain = n
-	return &s.trains[n]
+	s.lastRun = n
+	return &s.runs[n]
 }
 
 // buildMessages converts the runs of packets into messages for sendmmsg.
 func (s *socket) buildMessages() {
-	slices.SortFunc(s.trains, func(a, b train) int { return a.last - b.last })
-	for _, t := range s.trains {
+	slices.SortFunc(s.runs, func(a, b packetRun) int { return a.last - b.last })
+	for _, t := range s.runs {
 		addr := s.addr(t.to)
-		for cars := t.cars; len(cars) > 0; {
+		for packets := t.packets; len(packets) > 0; {
 			n := 1
 			if s.segment {
-				n = trainLen(cars)
+				n = segmentCount(packets)
 			}
-			m := message{to: addr.name, size: addr.size, parts: cars[:n:n]}
+			m := message{to: addr.name, size: addr.size, parts: packets[:n:n]}
 			if n > 1 {
-				m.segment = len(cars[0])
+				m.segment = len(packets[0])
 			}
 			s.out = append(s.out, m)
-			cars = cars[n:]
+			packets = packets[n:]
 		}
 	}
-	clear(s.trainOf)
+	clear(s.runIndex)
 }
 
-// The kernel's limits for one segmented message.
+// These are the kernel's limits for one message that uses UDP segmentation offload.
 const (
-	maxTrain      = 60
-	maxTrainBytes = 60000
+	maxSegments       = 60
+	maxSegmentedBytes = 60000
 )
 
-// trainLen returns how many leading packets can be sent as one segmented message. They
+// segmentCount returns how many leading packets can be sent as one segmented message. They
 // must have the same length, except that the last may be shorter.
-func trainLen(cars [][]byte) int {
-	size, sum := len(cars[0]), 0
-	for i, c := range cars {
+func segmentCount(packets [][]byte) int {
+	size, sum := len(packets[0]), 0
+	for i, c := range packets {
 		sum += len(c)
-		if i == maxTrain || sum > maxTrainBytes || len(c) > size {
+		if i == maxSegments || sum > maxSegmentedBytes || len(c) > size {
 			return max(i, 1)
 		}
 		if len(c) < size {
 			return i + 1
 		}
 	}
-	return len(cars)
+	return len(packets)
 }
 
 // maxAddrs limits the size of a socket's address cache.
@@ -250,7 +249,7 @@ const maxAddrs = 1024
 
 // A socketName is an address in the kernel's format, with its length.
 type socketName struct {
-	name *name
+	name *sockaddr
 	size uint32
 }
 
@@ -263,7 +262,7 @@ func (s *socket) addr(to netip.AddrPort) socketName {
 		if len(s.addrs) >= maxAddrs {
 			clear(s.addrs)
 		}
-		a.name, a.size = nameOf(to)
+		a.name, a.size = sockaddrOf(to)
 		s.addrs[to] = a
 	}
 	return a
@@ -288,7 +287,7 @@ func (u *UDP) flush(s *socket) {
 			continue
 		}
 		u.stats.txErrors.Add(1)
-		if len(rest[0].parts) > 1 && refusesTrains(err) {
+		if len(rest[0].parts) > 1 && isSegmentationError(err) {
 			u.log.Debug("segmentation offload failed; sending packets one by one", "link", s.cfg.Link, "error", err)
 			wasSplit = true
 			rest = splitMessages(rest)
@@ -298,7 +297,8 @@ func (u *UDP) flush(s *socket) {
 		tooBig = tooBig || large
 		// The error may be a pending ICMP error for an earlier packet, so retry this
 		// packet a limited number of times.
-		if retries++; retries > sendRetries || large && retries > 1 || !isPending(err) {
+		retries++
+		if retries > sendRetries || large && retries > 1 || !isPendingICMPError(err) {
 			u.failed.count(s.cfg.Link, rest[0].to, func(f *Failures) {
 				if large {
 					f.TooBig++
@@ -310,7 +310,7 @@ func (u *UDP) flush(s *socket) {
 			rest = rest[1:]
 		} else {
 			u.failed.count(s.cfg.Link, rest[0].to, func(f *Failures) { f.Retried++ })
-			s.awaitRead()
+			s.awaitErrorDrain()
 		}
 	}
 	if full {
@@ -327,10 +327,10 @@ func (u *UDP) flush(s *socket) {
 	}
 	clear(s.out)
 	s.out = s.out[:0]
-	for i := range s.trains {
-		clear(s.trains[i].cars)
+	for i := range s.runs {
+		clear(s.runs[i].packets)
 	}
-	s.trains = s.trains[:0]
+	s.runs = s.runs[:0]
 }
 
 func (u *UDP) countSent(ms []message) {
@@ -401,7 +401,7 @@ func (u *UDP) receiveFailed(s *socket, err error) bool {
 	} else {
 		u.stats.rxErrors.Add(1)
 	}
-	if !u.answers(s) && !woken && !isPending(err) {
+	if !u.reportErrors(s) && !woken && !isPendingICMPError(err) {
 		u.log.Warn("receive error", "link", s.cfg.Link, "error", err)
 		select { // avoid spinning on a persistent error
 		case <-s.closed:
@@ -415,10 +415,10 @@ func (u *UDP) receiveFailed(s *socket, err error) bool {
 // longAgo is a deadline in the past.
 var longAgo = time.Unix(1, 0)
 
-// Method answers passes each distinct error in the socket's error queue to the
+// reportErrors passes each distinct error in the socket's error queue to the
 // handler, and reports whether there were any errors.
-func (u *UDP) answers(s *socket) (found bool) {
-	said := s.read()
+func (u *UDP) reportErrors(s *socket) (found bool) {
+	said := s.drainDistinctErrors()
 	for _, a := range said {
 		if a.size != 0 {
 			u.handler.TooBig(s.cfg.Link, a.dst, a.size)
@@ -429,17 +429,17 @@ func (u *UDP) answers(s *socket) (found bool) {
 	return len(said) > 0
 }
 
-// awaitRead waits until no goroutine is draining the socket's error queue.
-func (s *socket) awaitRead() {
-	s.reading.Lock()
-	defer s.reading.Unlock()
+// awaitErrorDrain waits until no goroutine is draining the socket's error queue.
+func (s *socket) awaitErrorDrain() {
+	s.drainMu.Lock()
+	defer s.drainMu.Unlock()
 }
 
-// read drains the error queue and returns the distinct errors.
-func (s *socket) read() (said []answer) {
-	s.reading.Lock()
-	defer s.reading.Unlock()
-	known := map[answer]bool{}
+// drainDistinctErrors drains the error queue and returns the distinct errors.
+func (s *socket) drainDistinctErrors() (said []icmpError) {
+	s.drainMu.Lock()
+	defer s.drainMu.Unlock()
+	known := map[icmpError]bool{}
 	for range maxDrains {
 		as, more := drainErrors(s.conn)
 		for _, a := range as {

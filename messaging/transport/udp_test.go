@@ -131,25 +131,25 @@ func TestSocketOpensBeforeAddressExists(t *testing.T) {
 }
 
 func TestOnlyTheLastPacketOfASegmentedSendMayBeShorter(t *testing.T) {
-	cars := func(sizes ...int) (out [][]byte) {
+	packets := func(sizes ...int) (out [][]byte) {
 		for _, n := range sizes {
 			out = append(out, make([]byte, n))
 		}
 		return out
 	}
 	for _, tc := range []struct {
-		cars [][]byte
-		want int
+		packets [][]byte
+		want    int
 	}{
-		{cars(10), 1},
-		{cars(10, 10, 10), 3},
-		{cars(10, 10, 4, 10), 3},
-		{cars(10, 20), 1},
-		{cars(40000, 40000), 1},
-		{cars(make([]int, 70)...), maxTrain},
+		{packets(10), 1},
+		{packets(10, 10, 10), 3},
+		{packets(10, 10, 4, 10), 3},
+		{packets(10, 20), 1},
+		{packets(40000, 40000), 1},
+		{packets(make([]int, 70)...), maxSegments},
 	} {
-		if got := trainLen(tc.cars); got != tc.want {
-			t.Errorf("%d packets: trainLen = %d, want %d", len(tc.cars), got, tc.want)
+		if got := segmentCount(tc.packets); got != tc.want {
+			t.Errorf("%d packets: trainLen = %d, want %d", len(tc.packets), got, tc.want)
 		}
 	}
 }

@@ -38,7 +38,8 @@ func appendValue(b []byte, v reflect.Value) []byte {
 	case reflect.Array:
 		return appendElems(b, v)
 	case reflect.Slice:
-		if b = appendLen(b, v); v.Type().Elem().Kind() == reflect.Uint8 {
+		b = appendLen(b, v)
+		if v.Type().Elem().Kind() == reflect.Uint8 {
 			return append(b, v.Bytes()...)
 		}
 		return appendElems(b, v)
@@ -64,13 +65,13 @@ func appendValue(b []byte, v reflect.Value) []byte {
 	return append(b, v.Type().String()...) // unsupported kinds cannot be read back
 }
 
-// This map caches each type's field indexes, because computing them would dominate the run
+// fieldCache caches each type's field indexes, because computing them would dominate the run
 // time.
-var known sync.Map
+var fieldCache sync.Map
 
 // fields returns the indexes of the struct fields that are part of the image.
 func fields(t reflect.Type) []int {
-	if v, ok := known.Load(t); ok {
+	if v, ok := fieldCache.Load(t); ok {
 		return v.([]int)
 	}
 	var out []int
@@ -79,7 +80,7 @@ func fields(t reflect.Type) []int {
 			out = append(out, i)
 		}
 	}
-	known.Store(t, out)
+	fieldCache.Store(t, out)
 	return out
 }
 
@@ -122,7 +123,7 @@ func appendMap(b []byte, v reflect.Value) []byte {
 // the rest of b.
 func Load(b []byte, to any) (rest []byte, err error) {
 	r := reader{b: b}
-	r.value(reflect.ValueOf(to).Elem())
+	r.readValue(reflect.ValueOf(to).Elem())
 	if r.bad {
 		return nil, ErrImage
 	}
@@ -177,8 +178,8 @@ func (r *reader) bytes(n int) []byte {
 	return out
 }
 
-// value decodes a value into v, which must be settable.
-func (r *reader) value(v reflect.Value) {
+// readValue decodes a value into v, which must be settable.
+func (r *reader) readValue(v reflect.Value) {
 	if r.bad {
 		return
 	}
@@ -207,7 +208,7 @@ func (r *reader) value(v reflect.Value) {
 		}
 	case reflect.Array:
 		for i := range v.Len() {
-			r.value(v.Index(i))
+			r.readValue(v.Index(i))
 		}
 	case reflect.Slice:
 		r.slice(v)
@@ -217,12 +218,12 @@ func (r *reader) value(v reflect.Value) {
 		for _, i := range fields(v.Type()) {
 			f := v.Field(i)
 			// NewAt makes unexported fields settable.
-			r.value(reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem())
+			r.readValue(reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem())
 		}
 	case reflect.Pointer:
 		if r.uvarint() != 0 && !r.bad {
 			v.Set(reflect.New(v.Type().Elem()))
-			r.value(v.Elem())
+			r.readValue(v.Elem())
 		}
 	default:
 		r.fail()
@@ -241,7 +242,7 @@ func (r *reader) slice(v reflect.Value) {
 	s := reflect.MakeSlice(v.Type(), 0, 0) // do not preallocate, because n is untrusted
 	for i := 0; i < n && !r.bad; i++ {
 		e := reflect.New(v.Type().Elem()).Elem()
-		r.value(e)
+		r.readValue(e)
 		s = reflect.Append(s, e)
 	}
 	v.Set(s)
@@ -255,8 +256,8 @@ func (r *reader) mapping(v reflect.Value) {
 	m := reflect.MakeMap(v.Type())
 	for i := 0; i < n && !r.bad; i++ {
 		key, e := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
-		r.value(key)
-		r.value(e)
+		r.readValue(key)
+		r.readValue(e)
 		m.SetMapIndex(key, e)
 	}
 	v.Set(m)

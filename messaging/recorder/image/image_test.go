@@ -33,7 +33,7 @@ type sample struct {
 	any     inner
 }
 
-func full() sample {
+func fullSample() sample {
 	return sample{
 		on: true, small: -128, Big: 1<<64 - 1, fixed: [3]uint16{1, 0, 65535}, raw: []byte("raw"), none: nil, empty: []string{}, nothing: nil,
 		byName: map[string]*inner{"a": {name: "x", list: []int16{-1, 300}}, "b": nil, "": {next: &leaf{"deep"}}},
@@ -42,12 +42,12 @@ func full() sample {
 }
 
 func TestSerializedValuesCanBeLoadedAgain(t *testing.T) {
-	want := full()
+	want := fullSample()
 	from := want
 	from.skipped = 7
 	b := Append([]byte("before"), &from)
 	for range 20 { // map iteration order must not affect the image
-		if again := Append(nil, full()); !bytes.Equal(again, b[len("before")+1:]) {
+		if again := Append(nil, fullSample()); !bytes.Equal(again, b[len("before")+1:]) {
 			t.Fatalf("equal values have the images %x and %x", b, again)
 		}
 	}
@@ -92,9 +92,9 @@ func TestDifferentTypesHaveDifferentLayouts(t *testing.T) {
 	}
 }
 
-// Function loads decodes arbitrary data. Decoding must not panic, and any decoded
+// checkLoad decodes arbitrary data. Decoding must not panic, and any decoded
 // value must survive a round trip.
-func loads(t testing.TB, b []byte) {
+func checkLoad(t testing.TB, b []byte) {
 	t.Helper()
 	var s sample
 	if _, err := Load(b, &s); err != nil {
@@ -108,8 +108,8 @@ func loads(t testing.TB, b []byte) {
 
 // FuzzLoad decodes mutated images.
 func FuzzLoad(f *testing.F) {
-	f.Add(Append(nil, full()))
-	f.Fuzz(func(t *testing.T, b []byte) { loads(t, b) })
+	f.Add(Append(nil, fullSample()))
+	f.Fuzz(func(t *testing.T, b []byte) { checkLoad(t, b) })
 }
 
 // A bogus length must not cause a large allocation.

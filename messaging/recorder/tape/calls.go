@@ -67,7 +67,7 @@ var methods = [...]method{
 // state machine.
 const ringEvent = 0
 
-var places = func() map[string]byte {
+var methodIndex = func() map[string]byte {
 	out := map[string]byte{}
 	for i, m := range methods {
 		out[m.name] = byte(i)
@@ -75,15 +75,15 @@ var places = func() map[string]byte {
 	return out
 }()
 
-// Function do calls a method of a state machine and records the call, even if the call
+// recordCall calls a method of a state machine and records the call, even if the call
 // panics.
-func do[R any](t *Tape, now time.Duration, name string, f func() R, args ...any) (answer R) {
+func recordCall[R any](t *Tape, now time.Duration, name string, f func() R, args ...any) (answer R) {
 	if t.rec == nil {
 		return f()
 	}
 	defer func() {
 		t.rec.Event(now, func(b []byte) ([]byte, []byte) {
-			b = append(b, places[name])
+			b = append(b, methodIndex[name])
 			for _, a := range args {
 				b = image.Append(b, a)
 			}
@@ -93,10 +93,9 @@ func do[R any](t *Tape, now time.Duration, name string, f func() R, args ...any)
 	return f()
 }
 
-// Function note records a call as the do function does, but for a method without a
-// result.
-func note(t *Tape, now time.Duration, name string, f func(), args ...any) {
-	do(t, now, name, func() any { f(); return nil }, args...)
+// recordVoidCall is like recordCall, but for a method without a result.
+func recordVoidCall(t *Tape, now time.Duration, name string, f func(), args ...any) {
+	recordCall(t, now, name, func() any { f(); return nil }, args...)
 }
 
 // Votes wraps a [quorum.Core] and records the calls that change it.
@@ -113,67 +112,68 @@ func (t *Tape) Votes(c *quorum.Core) *Votes {
 
 // Synced calls [quorum.Core.Synced] and records the call.
 func (v *Votes) Synced(seq uint64, members []messaging.NodeID, infos map[messaging.NodeID]quorum.Info) []quorum.Action {
-	return do(v.t, v.t.now(), "votes.Synced", func() []quorum.Action { return v.Core.Synced(seq, members, infos) }, seq, members, infos)
+	return recordCall(v.t, v.t.now(), "votes.Synced",
+		func() []quorum.Action { return v.Core.Synced(seq, members, infos) }, seq, members, infos)
 }
 
 // Left calls [quorum.Core.Left] and records the call.
 func (v *Votes) Left(ids []messaging.NodeID) []quorum.Action {
-	return do(v.t, v.t.now(), "votes.Left", func() []quorum.Action { return v.Core.Left(ids) }, ids)
+	return recordCall(v.t, v.t.now(), "votes.Left", func() []quorum.Action { return v.Core.Left(ids) }, ids)
 }
 
 // Update calls [quorum.Core.Update] and records the call.
 func (v *Votes) Update(from messaging.NodeID, in quorum.Info) []quorum.Action {
-	return do(v.t, v.t.now(), "votes.Update", func() []quorum.Action { return v.Core.Update(from, in) }, from, in)
+	return recordCall(v.t, v.t.now(), "votes.Update", func() []quorum.Action { return v.Core.Update(from, in) }, from, in)
 }
 
 // WindowExpired calls [quorum.Core.WindowExpired] and records the call.
 func (v *Votes) WindowExpired() []quorum.Action {
-	return do(v.t, v.t.now(), "votes.WindowExpired", v.Core.WindowExpired)
+	return recordCall(v.t, v.t.now(), "votes.WindowExpired", v.Core.WindowExpired)
 }
 
 // CancelWaitForAll calls [quorum.Core.CancelWaitForAll] and records the call.
 func (v *Votes) CancelWaitForAll() []quorum.Action {
-	return do(v.t, v.t.now(), "votes.CancelWaitForAll", v.Core.CancelWaitForAll)
+	return recordCall(v.t, v.t.now(), "votes.CancelWaitForAll", v.Core.CancelWaitForAll)
 }
 
 // SetExpected calls [quorum.Core.SetExpected] and records the call.
 func (v *Votes) SetExpected(votes uint32) []quorum.Action {
-	return do(v.t, v.t.now(), "votes.SetExpected", func() []quorum.Action { return v.Core.SetExpected(votes) }, votes)
+	return recordCall(v.t, v.t.now(), "votes.SetExpected", func() []quorum.Action { return v.Core.SetExpected(votes) }, votes)
 }
 
 // SetVotes calls [quorum.Core.SetVotes] and records the call.
 func (v *Votes) SetVotes(id messaging.NodeID, votes uint32) []quorum.Action {
-	return do(v.t, v.t.now(), "votes.SetVotes", func() []quorum.Action { return v.Core.SetVotes(id, votes) }, id, votes)
+	return recordCall(v.t, v.t.now(), "votes.SetVotes", func() []quorum.Action { return v.Core.SetVotes(id, votes) }, id, votes)
 }
 
 // Poll calls [quorum.Core.Poll] and records the call.
 func (v *Votes) Poll(cast bool) []quorum.Action {
-	return do(v.t, v.t.now(), "votes.Poll", func() []quorum.Action { return v.Core.Poll(cast) }, cast)
+	return recordCall(v.t, v.t.now(), "votes.Poll", func() []quorum.Action { return v.Core.Poll(cast) }, cast)
 }
 
 // DeviceStale calls [quorum.Core.DeviceStale] and records the call.
 func (v *Votes) DeviceStale() {
-	note(v.t, v.t.now(), "votes.DeviceStale", v.Core.DeviceStale)
+	recordVoidCall(v.t, v.t.now(), "votes.DeviceStale", v.Core.DeviceStale)
 }
 
 // DeviceAnswered calls [quorum.Core.DeviceAnswered] and records the call.
 func (v *Votes) DeviceAnswered(cast bool) {
-	note(v.t, v.t.now(), "votes.DeviceAnswered", func() { v.Core.DeviceAnswered(cast) }, cast)
+	recordVoidCall(v.t, v.t.now(), "votes.DeviceAnswered", func() { v.Core.DeviceAnswered(cast) }, cast)
 }
 
 // DeviceLost calls [quorum.Core.DeviceLost] and records the call.
 func (v *Votes) DeviceLost() []quorum.Action {
-	return do(v.t, v.t.now(), "votes.DeviceLost", v.Core.DeviceLost)
+	return recordCall(v.t, v.t.now(), "votes.DeviceLost", v.Core.DeviceLost)
 }
 
 // Unregister calls [quorum.Core.Unregister] and records the call.
 func (v *Votes) Unregister() []quorum.Action {
-	return do(v.t, v.t.now(), "votes.Unregister", v.Core.Unregister)
+	return recordCall(v.t, v.t.now(), "votes.Unregister", v.Core.Unregister)
 }
 
 // Reconfigure calls [quorum.Core.Reconfigure] and records the call.
 func (v *Votes) Reconfigure(cfg quorum.Config) []quorum.Action {
-	return do(v.t, v.t.now(), "votes.Reconfigure", func() []quorum.Action { return v.Core.Reconfigure(cfg) }, cfg)
+	return recordCall(v.t, v.t.now(), "votes.Reconfigure", func() []quorum.Action { return v.Core.Reconfigure(cfg) }, cfg)
 }
 
 // Lease wraps a [quorum.Lease] and records the calls that change it.
@@ -190,22 +190,22 @@ func (t *Tape) Lease(l quorum.Lease) *Lease {
 
 // Token calls [quorum.Lease.Token] and records the call.
 func (l *Lease) Token(now time.Duration) {
-	note(l.t, now, "lease.Token", func() { l.Lease.Token(now) })
+	recordVoidCall(l.t, now, "lease.Token", func() { l.Lease.Token(now) })
 }
 
 // Part calls [quorum.Lease.Part] and records the call.
 func (l *Lease) Part() {
-	note(l.t, l.t.now(), "lease.Part", l.Lease.Part)
+	recordVoidCall(l.t, l.t.now(), "lease.Part", l.Lease.Part)
 }
 
 // Install calls [quorum.Lease.Install] and records the call.
 func (l *Lease) Install(now time.Duration, lost, alone bool) time.Duration {
-	return do(l.t, now, "lease.Install", func() time.Duration { return l.Lease.Install(now, lost, alone) }, lost, alone)
+	return recordCall(l.t, now, "lease.Install", func() time.Duration { return l.Lease.Install(now, lost, alone) }, lost, alone)
 }
 
 // View calls [quorum.Lease.View] and records the call.
 func (l *Lease) View() {
-	note(l.t, l.t.now(), "lease.View", l.Lease.View)
+	recordVoidCall(l.t, l.t.now(), "lease.View", l.Lease.View)
 }
 
 // Links wraps a [link.Core] and records the calls that change it.
@@ -222,22 +222,22 @@ func (t *Tape) Links(c *link.Core) *Links {
 
 // Add calls [link.Core.Add] and records the call.
 func (l *Links) Add(peer messaging.NodeID, n int) {
-	note(l.t, l.t.now(), "links.Add", func() { l.Core.Add(peer, n) }, peer, n)
+	recordVoidCall(l.t, l.t.now(), "links.Add", func() { l.Core.Add(peer, n) }, peer, n)
 }
 
 // Remove calls [link.Core.Remove] and records the call.
 func (l *Links) Remove(peer messaging.NodeID, n int) []link.Action {
-	return do(l.t, l.t.now(), "links.Remove", func() []link.Action { return l.Core.Remove(peer, n) }, peer, n)
+	return recordCall(l.t, l.t.now(), "links.Remove", func() []link.Action { return l.Core.Remove(peer, n) }, peer, n)
 }
 
 // Reconfigure calls [link.Core.Reconfigure] and records the call.
 func (l *Links) Reconfigure(cfg link.Config) error {
-	return do(l.t, l.t.now(), "links.Reconfigure", func() error { return l.Core.Reconfigure(cfg) }, cfg)
+	return recordCall(l.t, l.t.now(), "links.Reconfigure", func() error { return l.Core.Reconfigure(cfg) }, cfg)
 }
 
 // Tick calls [link.Core.Tick] and records the call.
 func (l *Links) Tick(now time.Duration) []link.Action {
-	return do(l.t, now, "links.Tick", func() []link.Action { return l.Core.Tick(now) })
+	return recordCall(l.t, now, "links.Tick", func() []link.Action { return l.Core.Tick(now) })
 }
 
 // Heard calls [link.Core.Heard] and records the call. It runs for every batch of
@@ -246,14 +246,14 @@ func (l *Links) Heard(peer messaging.NodeID, n int) []link.Action {
 	if heard, _ := l.Settled(peer, n); heard {
 		return nil
 	}
-	return do(l.t, l.t.now(), "links.Heard", func() []link.Action { return l.Core.Heard(peer, n) }, peer, n)
+	return recordCall(l.t, l.t.now(), "links.Heard", func() []link.Action { return l.Core.Heard(peer, n) }, peer, n)
 }
 
 // HeardGroup calls [link.Core.HeardGroup] and records the call. It skips calls that
 // would change nothing.
 func (l *Links) HeardGroup(peer messaging.NodeID, n int) {
 	if !l.GroupSettled(peer, n) {
-		note(l.t, l.t.now(), "links.HeardGroup", func() { l.Core.HeardGroup(peer, n) }, peer, n)
+		recordVoidCall(l.t, l.t.now(), "links.HeardGroup", func() { l.Core.HeardGroup(peer, n) }, peer, n)
 	}
 }
 
@@ -263,22 +263,22 @@ func (l *Links) Sent(peer messaging.NodeID, n int) {
 	if _, sent := l.Settled(peer, n); sent {
 		return
 	}
-	note(l.t, l.t.now(), "links.Sent", func() { l.Core.Sent(peer, n) }, peer, n)
+	recordVoidCall(l.t, l.t.now(), "links.Sent", func() { l.Core.Sent(peer, n) }, peer, n)
 }
 
 // Beat calls [link.Core.Beat] and records the call.
 func (l *Links) Beat(now time.Duration, peer messaging.NodeID, n int, b link.Beat) []link.Action {
-	return do(l.t, now, "links.Beat", func() []link.Action { return l.Core.Beat(now, peer, n, b) }, peer, n, b)
+	return recordCall(l.t, now, "links.Beat", func() []link.Action { return l.Core.Beat(now, peer, n, b) }, peer, n, b)
 }
 
 // Refused calls [link.Core.Refused] and records the call.
 func (l *Links) Refused(peer messaging.NodeID, n int) []link.Action {
-	return do(l.t, l.t.now(), "links.Refused", func() []link.Action { return l.Core.Refused(peer, n) }, peer, n)
+	return recordCall(l.t, l.t.now(), "links.Refused", func() []link.Action { return l.Core.Refused(peer, n) }, peer, n)
 }
 
 // TooBig calls [link.Core.TooBig] and records the call.
 func (l *Links) TooBig(peer messaging.NodeID, n, size int) {
-	note(l.t, l.t.now(), "links.TooBig", func() { l.Core.TooBig(peer, n, size) }, peer, n, size)
+	recordVoidCall(l.t, l.t.now(), "links.TooBig", func() { l.Core.TooBig(peer, n, size) }, peer, n, size)
 }
 
 // Reload wraps a [reload.Core] and records the calls that change it.
@@ -295,35 +295,36 @@ func (t *Tape) Reload(c *reload.Core) *Reload {
 
 // Ask calls [reload.Core.Ask] and records the call.
 func (r *Reload) Ask() []reload.Action {
-	return do(r.t, r.t.now(), "reload.Ask", r.Core.Ask)
+	return recordCall(r.t, r.t.now(), "reload.Ask", r.Core.Ask)
 }
 
 // Read calls [reload.Core.Read] and records the call.
 func (r *Reload) Read(round reload.Round, res reload.Result) []reload.Action {
-	return do(r.t, r.t.now(), "reload.Read", func() []reload.Action { return r.Core.Read(round, res) }, round, res)
+	return recordCall(r.t, r.t.now(), "reload.Read", func() []reload.Action { return r.Core.Read(round, res) }, round, res)
 }
 
 // Deliver calls [reload.Core.Deliver] and records the call.
 func (r *Reload) Deliver(from messaging.NodeID, m reload.Message) []reload.Action {
-	return do(r.t, r.t.now(), "reload.Deliver", func() []reload.Action { return r.Core.Deliver(from, m) }, from, m)
+	return recordCall(r.t, r.t.now(), "reload.Deliver", func() []reload.Action { return r.Core.Deliver(from, m) }, from, m)
 }
 
 // Expired calls [reload.Core.Expired] and records the call.
 func (r *Reload) Expired(round reload.Round) []reload.Action {
-	return do(r.t, r.t.now(), "reload.Expired", func() []reload.Action { return r.Core.Expired(round) }, round)
+	return recordCall(r.t, r.t.now(), "reload.Expired", func() []reload.Action { return r.Core.Expired(round) }, round)
 }
 
 // Changing calls [reload.Core.Changing] and records the call.
 func (r *Reload) Changing(ring messaging.RingID) []reload.Action {
-	return do(r.t, r.t.now(), "reload.Changing", func() []reload.Action { return r.Core.Changing(ring) }, ring)
+	return recordCall(r.t, r.t.now(), "reload.Changing", func() []reload.Action { return r.Core.Changing(ring) }, ring)
 }
 
 // Synced calls [reload.Core.Synced] and records the call.
 func (r *Reload) Synced(ring messaging.RingID, members []messaging.NodeID, stamps map[messaging.NodeID]reload.Stamp) []reload.Action {
-	return do(r.t, r.t.now(), "reload.Synced", func() []reload.Action { return r.Core.Synced(ring, members, stamps) }, ring, members, stamps)
+	return recordCall(r.t, r.t.now(), "reload.Synced",
+		func() []reload.Action { return r.Core.Synced(ring, members, stamps) }, ring, members, stamps)
 }
 
 // Follow calls [reload.Core.Follow] and records the call.
 func (r *Reload) Follow(b reload.Behind, res reload.Result) []reload.Action {
-	return do(r.t, r.t.now(), "reload.Follow", func() []reload.Action { return r.Core.Follow(b, res) }, b, res)
+	return recordCall(r.t, r.t.now(), "reload.Follow", func() []reload.Action { return r.Core.Follow(b, res) }, b, res)
 }

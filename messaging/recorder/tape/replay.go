@@ -89,7 +89,8 @@ func (p *Player) Replay(rec *recorder.Recording) (rep Report, err error) {
 	for i := range rec.Segments {
 		s := &rec.Segments[i]
 		if i > 0 && !bytes.Equal(rep.Cores.state(), s.State) {
-			return rep, fmt.Errorf("%w: the state at the end of segment %d differs from the state at the start of the next segment", ErrDiffers, i)
+			return rep, fmt.Errorf("%w: the state at the end of segment %d differs from the state at the start of the next segment",
+				ErrDiffers, i)
 		}
 		if rep.Cores, err = restore(s.State); err != nil {
 			return rep, fmt.Errorf("tape: segment %d: %w", i+1, err)
@@ -125,13 +126,13 @@ func (p *Player) play(c *Cores, r *recorder.Record, heard uint32) (_ uint32, err
 			return 0, err
 		}
 		played.Actions = c.Ring.Step(r.At, played.Event)
-		sum, heard = totem.Sum(played.Actions)^heard, p.follow(c, played.Actions)
+		sum, heard = totem.Sum(played.Actions)^heard, p.forwardToGroups(c, played.Actions)
 	} else {
 		f, args, err := decodeCall(r)
 		if err != nil {
 			return 0, err
 		}
-		if out := f.Call(append([]reflect.Value{c.of(f.Type().In(0))}, args...)); len(out) > 0 {
+		if out := f.Call(append([]reflect.Value{c.byType(f.Type().In(0))}, args...)); len(out) > 0 {
 			sum = sumOf(out[0].Interface())
 		}
 	}
@@ -144,8 +145,9 @@ func (p *Player) play(c *Cores, r *recorder.Record, heard uint32) (_ uint32, err
 	return heard, nil
 }
 
-// follow forwards the messages that the ring delivers to the process group state machine.
-func (p *Player) follow(c *Cores, as []totem.Action) (heard uint32) {
+// forwardToGroups forwards the messages that the ring delivers to the process group state
+// machine.
+func (p *Player) forwardToGroups(c *Cores, as []totem.Action) (heard uint32) {
 	if c.Groups == nil {
 		return 0
 	}
@@ -164,8 +166,8 @@ func (p *Player) follow(c *Cores, as []totem.Action) (heard uint32) {
 	return heard
 }
 
-// This method returns the state machine of type t.
-func (c *Cores) of(t reflect.Type) reflect.Value {
+// byType returns the state machine that has the given type.
+func (c *Cores) byType(t reflect.Type) reflect.Value {
 	for _, v := range reflect.ValueOf(*c).Fields() {
 		if v.Type() == t {
 			return v

@@ -60,10 +60,10 @@ func restore(b []byte) (c Cores, err error) {
 // A Tape records the inputs of one node's state machines. It belongs to the goroutine that
 // owns those state machines.
 type Tape struct {
-	rec   *recorder.Recorder
-	now   func() time.Duration
-	cores Cores
-	heard uint32 // checksum of the group core's output since the last ring event
+	rec      *recorder.Recorder
+	now      func() time.Duration
+	cores    Cores
+	groupSum uint32 // checksum of the group core's output since the last ring event
 	// groups caches the serialized state of the process groups, and is nil after that
 	// state has changed. The cache matters because there may be thousands of groups, and a
 	// busy node starts new segments often.
@@ -104,12 +104,12 @@ func (t *Tape) Step(now time.Duration, ev totem.Event) (actions []totem.Action) 
 	}
 	if t.rec.Due() {
 		t.rec.Begin(now, t.appendState)
-		t.heard = 0
+		t.groupSum = 0
 	}
 	defer func() {
 		head := func(b []byte) ([]byte, []byte) { return totem.AppendEventHead(append(b, ringEvent), ev) }
-		t.rec.Event(now, head, totem.Sum(actions)^t.heard)
-		t.heard = 0
+		t.rec.Event(now, head, totem.Sum(actions)^t.groupSum)
+		t.groupSum = 0
 	}()
 	return t.cores.Ring.Step(now, ev)
 }
@@ -133,7 +133,7 @@ func (g *Groups) Deliver(from messaging.NodeID, body []byte) []cpg.Action {
 	if cpg.KindOf(body) != cpg.KindMcast || g.Syncing() {
 		g.t.groups = nil
 	}
-	return g.answered(g.Core.Deliver(from, body))
+	return g.addToChecksum(g.Core.Deliver(from, body))
 }
 
 // Transitional calls [cpg.Core.Transitional].
@@ -145,12 +145,12 @@ func (g *Groups) Transitional(members []messaging.NodeID) {
 // Regular calls [cpg.Core.Regular] without opaque data.
 func (g *Groups) Regular(ring messaging.RingID, members []messaging.NodeID) []cpg.Action {
 	g.t.groups = nil
-	return g.answered(g.Core.Regular(ring, members, nil))
+	return g.addToChecksum(g.Core.Regular(ring, members, nil))
 }
 
-func (g *Groups) answered(as []cpg.Action) []cpg.Action {
+func (g *Groups) addToChecksum(as []cpg.Action) []cpg.Action {
 	if g.t.rec != nil {
-		g.t.heard = sumGroups(g.t.heard, as)
+		g.t.groupSum = sumGroups(g.t.groupSum, as)
 	}
 	return as
 }

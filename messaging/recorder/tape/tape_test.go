@@ -23,9 +23,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem/wire"
 )
 
-// The lone type is a single node whose state machines the test drives in the same way as
-// the engine does.
-type lone struct {
+// testNode is a single node whose state machines the test drives in the same way as the
+// engine does.
+type testNode struct {
 	*Tape
 	ring   *totem.Core
 	groups *Groups
@@ -36,7 +36,7 @@ type lone struct {
 	now    time.Duration
 }
 
-func newLone(t testing.TB, rec *recorder.Recorder) *lone {
+func newTestNode(t testing.TB, rec *recorder.Recorder) *testNode {
 	t.Helper()
 	ring, errRing := totem.New(totem.DefaultConfig(1, 1))
 	votes, errVotes := quorum.New(quorum.Config{Self: 1, Votes: 1, ExpectedVotes: 1, Device: quorum.Device{Name: "net", Votes: 1}})
@@ -44,7 +44,7 @@ func newLone(t testing.TB, rec *recorder.Recorder) *lone {
 	if err := errors.Join(errRing, errVotes, errLinks); err != nil {
 		t.Fatal(err)
 	}
-	l := &lone{now: time.Second, ring: ring}
+	l := &testNode{now: time.Second, ring: ring}
 	l.Tape = New(rec, func() time.Duration { return l.now }, ring)
 	l.groups, l.votes, l.lease, l.links = l.Groups(cpg.New(1)), l.Votes(votes), l.Lease(quorum.NewLease(time.Second, l.now)), l.Links(links)
 	l.reload = l.Reload(reload.New(1, reload.Digest{1}))
@@ -58,7 +58,7 @@ func newLone(t testing.TB, rec *recorder.Recorder) *lone {
 	return l
 }
 
-func (l *lone) step(ev totem.Event) {
+func (l *testNode) step(ev totem.Event) {
 	l.now += 7 * time.Millisecond
 	var next []totem.Event
 	for _, a := range l.Step(l.now, ev) {
@@ -87,11 +87,11 @@ func (l *lone) step(ev totem.Event) {
 	}
 }
 
-// record returns a recording of a single-node ring that sends some messages and makes
+// makeRecording returns a recording of a single-node ring that sends some messages and makes
 // every kind of recorded call.
-func record(t testing.TB, size, messages int) *lone {
+func makeRecording(t testing.TB, size, messages int) *testNode {
 	t.Helper()
-	l := newLone(t, recorder.New(size))
+	l := newTestNode(t, recorder.New(size))
 	join, err := l.groups.Join(5, 50, "g")
 	if err != nil {
 		t.Fatal(err)
@@ -104,7 +104,7 @@ func record(t testing.TB, size, messages int) *lone {
 		}
 		l.step(&totem.Submit{Body: body})
 	}
-	l.call()
+	l.makeAllCalls()
 	l.step(&totem.Recv{From: 2, Packet: (&wire.Join{RingSeq: 3, Proc: []messaging.NodeID{2}}).Append(nil)})
 	l.step(&totem.SuspectDown{Nodes: []messaging.NodeID{2, 3}})
 	l.step(&totem.SuspectCleared{Node: 3})
@@ -117,8 +117,8 @@ func record(t testing.TB, size, messages int) *lone {
 	return l
 }
 
-// call makes each recorded call at least once, with arguments that have an effect.
-func (l *lone) call() {
+// makeAllCalls makes each recorded call at least once, with arguments that have an effect.
+func (l *testNode) makeAllCalls() {
 	v, ring, members := l.votes, l.ring.Ring(), []messaging.NodeID{1, 2}
 	v.Synced(ring.Seq, members, map[messaging.NodeID]quorum.Info{1: v.Info(), 2: {Votes: 1, Expected: 2}})
 	v.Left(members[1:])
@@ -166,7 +166,7 @@ func (l *lone) call() {
 	l.reload.Changing(ring)
 }
 
-func dump(l *lone) []byte {
+func dump(l *testNode) []byte {
 	return l.Dump(recorder.Header{Node: 1, Program: "test", Wall: time.Unix(1, 0), Why: "test"}, true)
 }
 
@@ -185,7 +185,7 @@ func replay(r *recorder.Recording, show func(Played)) (Report, error) {
 
 func TestAReplayEndsInTheSameState(t *testing.T) {
 	for _, size := range []int{0, recorder.MinSegment} {
-		l := record(t, size, 300)
+		l := makeRecording(t, size, 300)
 		r := parse(t, dump(l))
 		var last totem.Event
 		rep, err := replay(r, func(p Played) { last = p.Event })
@@ -205,7 +205,7 @@ func TestAReplayEndsInTheSameState(t *testing.T) {
 }
 
 func TestOnlyNewestSegmentsAreKept(t *testing.T) {
-	l := record(t, recorder.MinSegment, 3000)
+	l := makeRecording(t, recorder.MinSegment, 3000)
 	if b := dump(l); len(b) > 8*recorder.MinSegment {
 		t.Errorf("%d bytes of segments of %d", len(b), recorder.MinSegment)
 	}
@@ -218,7 +218,7 @@ func TestOnlyNewestSegmentsAreKept(t *testing.T) {
 // method of a state machine must be listed in this test as read-only.
 func TestAllMutatingCallsAreRecorded(t *testing.T) {
 	texts := map[string]bool{}
-	for _, r := range parse(t, dump(record(t, 0, 1))).Segments[0].Records {
+	for _, r := range parse(t, dump(makeRecording(t, 0, 1))).Segments[0].Records {
 		name, _, _ := strings.Cut(Text(r), "(")
 		texts[name] = true
 	}
@@ -252,7 +252,7 @@ func TestAllMutatingCallsAreRecorded(t *testing.T) {
 }
 
 func TestReplayReportsDivergence(t *testing.T) {
-	l := record(t, 0, 10)
+	l := makeRecording(t, 0, 10)
 	r := parse(t, dump(l))
 	r.Segments[0].Records[5].Sum++
 	if _, err := replay(r, nil); !errors.Is(err, ErrDiffers) || !strings.Contains(err.Error(), "segment 1, event 6 at ") {
@@ -273,14 +273,14 @@ func TestReplayReportsDivergence(t *testing.T) {
 
 // A replay must detect a difference in any of the state machines.
 func TestReplayChecksEveryStateMachine(t *testing.T) {
-	for name, change := range map[string]func(*lone){
-		"groups": func(l *lone) { l.groups.Core.Transitional(nil); l.groups.Deliver(1, nil) },
-		"votes":  func(l *lone) { l.votes.Core.SetExpected(7) },
-		"lease":  func(l *lone) { l.lease.Lease.Token(l.now) },
-		"links":  func(l *lone) { l.links.Core.Add(9, 1) },
-		"reload": func(l *lone) { l.reload.Core.Changing(messaging.RingID{Rep: 9, Seq: 9}) },
+	for name, change := range map[string]func(*testNode){
+		"groups": func(l *testNode) { l.groups.Core.Transitional(nil); l.groups.Deliver(1, nil) },
+		"votes":  func(l *testNode) { l.votes.Core.SetExpected(7) },
+		"lease":  func(l *testNode) { l.lease.Lease.Token(l.now) },
+		"links":  func(l *testNode) { l.links.Core.Add(9, 1) },
+		"reload": func(l *testNode) { l.reload.Core.Changing(messaging.RingID{Rep: 9, Seq: 9}) },
 	} {
-		l := record(t, 0, 1)
+		l := makeRecording(t, 0, 1)
 		change(l) // bypassing the recorder
 		if _, err := replay(parse(t, dump(l)), nil); !errors.Is(err, ErrDiffers) {
 			t.Errorf("%s: %v", name, err)
@@ -292,7 +292,7 @@ func TestReplayChecksEveryStateMachine(t *testing.T) {
 // compare that checksum. This test removes a group member during the replay, so a message
 // is no longer delivered and the checksum differs.
 func TestReplayDetectsDifferentProcessGroupOutput(t *testing.T) {
-	l := record(t, 0, 3)
+	l := makeRecording(t, 0, 3)
 	r := parse(t, dump(l))
 	_, err := replay(r, func(p Played) {
 		if s, ok := p.Event.(*totem.Submit); ok && cpg.KindOf(s.Body) == cpg.KindJoin {
@@ -305,7 +305,7 @@ func TestReplayDetectsDifferentProcessGroupOutput(t *testing.T) {
 }
 
 func TestIncompatibleRecordingIsRejected(t *testing.T) {
-	r := parse(t, dump(record(t, 0, 1)))
+	r := parse(t, dump(makeRecording(t, 0, 1)))
 	r.Header.Layout++
 	if _, err := replay(r, nil); !errors.Is(err, ErrLayout) || !strings.Contains(err.Error(), r.Header.Program) {
 		t.Errorf("another layout: %v", err)
@@ -318,7 +318,7 @@ func TestIncompatibleRecordingIsRejected(t *testing.T) {
 
 func TestEachRecordedEventHasATextDescription(t *testing.T) {
 	var lines []string
-	for _, r := range parse(t, dump(record(t, 0, 1))).Segments[0].Records {
+	for _, r := range parse(t, dump(makeRecording(t, 0, 1))).Segments[0].Records {
 		lines = append(lines, Text(r))
 	}
 	all := strings.Join(lines, "\n")
@@ -340,11 +340,11 @@ func TestEachRecordedEventHasATextDescription(t *testing.T) {
 // The event that caused a panic must be the last one recorded, whichever state machine
 // panicked.
 func TestEventIsRecordedDespitePanic(t *testing.T) {
-	for want, die := range map[string]func(*lone){
-		"submit sync \"\"": func(l *lone) { l.cores.Ring = nil; l.Step(time.Hour, &totem.Submit{Sync: true}) },
-		"votes.Poll(true)": func(l *lone) { l.now = time.Hour; l.votes.Core = nil; l.votes.Poll(true) },
+	for want, die := range map[string]func(*testNode){
+		"submit sync \"\"": func(l *testNode) { l.cores.Ring = nil; l.Step(time.Hour, &totem.Submit{Sync: true}) },
+		"votes.Poll(true)": func(l *testNode) { l.now = time.Hour; l.votes.Core = nil; l.votes.Poll(true) },
 	} {
-		l := record(t, 0, 1)
+		l := makeRecording(t, 0, 1)
 		func() {
 			defer func() {
 				if recover() == nil {
@@ -362,7 +362,7 @@ func TestEventIsRecordedDespitePanic(t *testing.T) {
 
 // FuzzReplay replays recordings with mutated states and events.
 func FuzzReplay(f *testing.F) {
-	r := parse(f, dump(record(f, 0, 3)))
+	r := parse(f, dump(makeRecording(f, 0, 3)))
 	records := r.Segments[0].Records
 	f.Add(r.Segments[0].State, []byte{0, 3, 3})
 	f.Add(r.Final, []byte{0, 3, 0})
@@ -371,10 +371,10 @@ func FuzzReplay(f *testing.F) {
 			f.Add(r.Final, records[i].Event)
 		}
 	}
-	f.Fuzz(func(t *testing.T, state, event []byte) { replays(t, state, event) })
+	f.Fuzz(func(t *testing.T, state, event []byte) { checkReplay(t, state, event) })
 }
 
-func replays(t testing.TB, state, event []byte) {
+func checkReplay(t testing.TB, state, event []byte) {
 	t.Helper()
 	rec := &recorder.Recording{Header: recorder.Header{Cores: coresName, Layout: layout()}}
 	s := recorder.Segment{State: state}
@@ -394,13 +394,13 @@ func replays(t testing.TB, state, event []byte) {
 
 // FuzzEvent decodes events.
 func FuzzEvent(f *testing.F) {
-	for _, r := range parse(f, dump(record(f, 0, 1))).Segments[0].Records {
+	for _, r := range parse(f, dump(makeRecording(f, 0, 1))).Segments[0].Records {
 		f.Add(r.Event)
 	}
-	f.Fuzz(func(t *testing.T, b []byte) { decodesEvent(t, b) })
+	f.Fuzz(func(t *testing.T, b []byte) { checkDecodeEvent(t, b) })
 }
 
-func decodesEvent(t testing.TB, b []byte) {
+func checkDecodeEvent(t testing.TB, b []byte) {
 	t.Helper()
 	if text := Text(recorder.Record{Event: b}); text == "" {
 		t.Error("an event without a text")
@@ -431,10 +431,10 @@ func FuzzParse(f *testing.F) {
 		b := r.Dump(recorder.Header{Cores: coresName, Node: 1, Why: "x", Wall: time.Unix(1, 0)}, []byte("end"))
 		f.Add(b[:len(b)-4])
 	}
-	f.Fuzz(func(t *testing.T, b []byte) { parses(t, b) })
+	f.Fuzz(func(t *testing.T, b []byte) { checkParse(t, b) })
 }
 
-func parses(t testing.TB, b []byte) {
+func checkParse(t testing.TB, b []byte) {
 	t.Helper()
 	b = binary.LittleEndian.AppendUint32(bytes.Clone(b), crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)))
 	r, err := recorder.Parse(b)
@@ -450,9 +450,9 @@ func parses(t testing.TB, b []byte) {
 	}
 }
 
-// bench sends 1 KiB messages to a group through a single-node ring.
-func bench(b *testing.B, rec *recorder.Recorder) {
-	l := newLone(b, rec)
+// benchmarkRing sends 1 KiB messages to a group through a single-node ring.
+func benchmarkRing(b *testing.B, rec *recorder.Recorder) {
+	l := newTestNode(b, rec)
 	join, err := l.groups.Join(5, 50, "g")
 	if err != nil {
 		b.Fatal(err)
@@ -469,5 +469,5 @@ func bench(b *testing.B, rec *recorder.Recorder) {
 	}
 }
 
-func BenchmarkStep(b *testing.B)         { bench(b, nil) }
-func BenchmarkStepRecorded(b *testing.B) { bench(b, recorder.New(0)) }
+func BenchmarkStep(b *testing.B)         { benchmarkRing(b, nil) }
+func BenchmarkStepRecorded(b *testing.B) { benchmarkRing(b, recorder.New(0)) }

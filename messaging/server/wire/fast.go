@@ -48,11 +48,11 @@ func (r *Request) AppendFrame(b []byte) ([]byte, error) {
 // ParseFrame decodes a request. Its body aliases b.
 func (r *Request) ParseFrame(b []byte) error {
 	*r = Request{Other: true}
-	return fields(b, func(num protowire.Number, v []byte, _ uint64) error {
+	return forEachField(b, func(num protowire.Number, v []byte, _ uint64) error {
 		switch num {
 		case 2:
 			*r = Request{}
-			return fields(v, func(num protowire.Number, v []byte, n uint64) error {
+			return forEachField(v, func(num protowire.Number, v []byte, n uint64) error {
 				switch num {
 				case 1:
 					r.Body = v
@@ -167,11 +167,11 @@ func (ds *Deliveries) AppendFrame(b []byte) ([]byte, error) {
 // ParseFrame decodes events. Their bodies alias b.
 func (ds *Deliveries) ParseFrame(b []byte) error {
 	*ds = (*ds)[:0]
-	return fields(b, func(num protowire.Number, ev []byte, _ uint64) error {
+	return forEachField(b, func(num protowire.Number, ev []byte, _ uint64) error {
 		if num != 2 {
 			return nil
 		}
-		return fields(ev, func(num protowire.Number, v []byte, _ uint64) error {
+		return forEachField(ev, func(num protowire.Number, v []byte, _ uint64) error {
 			switch num {
 			case 1:
 				d, err := parseMessage(v)
@@ -189,10 +189,10 @@ func (ds *Deliveries) ParseFrame(b []byte) error {
 }
 
 func parseMessage(b []byte) (d Delivery, err error) {
-	err = fields(b, func(num protowire.Number, v []byte, n uint64) error {
+	err = forEachField(b, func(num protowire.Number, v []byte, n uint64) error {
 		switch num {
 		case 1:
-			return fields(v, func(num protowire.Number, _ []byte, n uint64) error {
+			return forEachField(v, func(num protowire.Number, _ []byte, n uint64) error {
 				switch num {
 				case 1:
 					d.From.Node = messaging.NodeID(n)
@@ -213,9 +213,9 @@ func parseMessage(b []byte) (d Delivery, err error) {
 	return d, err
 }
 
-// Function fields calls f for each field of a protobuf message, and passes it the
+// forEachField calls f for each field of a protobuf message, and passes it the
 // field's bytes or varint value.
-func fields(b []byte, f func(num protowire.Number, v []byte, n uint64) error) error {
+func forEachField(b []byte, f func(num protowire.Number, v []byte, n uint64) error) error {
 	for len(b) > 0 {
 		num, typ, n := protowire.ConsumeTag(b)
 		if n < 0 {
@@ -249,7 +249,7 @@ func fields(b []byte, f func(num protowire.Number, v []byte, n uint64) error) er
 // tagSize is the size of the tag of a field up to number 15.
 const tagSize = 1
 
-// As in protobuf, fields with their zero value are omitted.
+// The size and append helpers omit a field that has its zero value, as protobuf does.
 
 func sizeVarint(v uint64) int {
 	if v == 0 {

@@ -33,7 +33,12 @@ func Errors() ipc.ErrorTable {
 }
 
 func fromConfigChange(c *messaging.ConfigChange) *pb.ConfigChange {
-	return &pb.ConfigChange{Ring: fromRing(c.Ring), Members: fromMembers(c.Members), Joined: fromChanges(c.Joined), Left: fromChanges(c.Left)}
+	return &pb.ConfigChange{
+		Ring:    fromRing(c.Ring),
+		Members: fromMembers(c.Members),
+		Joined:  fromChanges(c.Joined),
+		Left:    fromChanges(c.Left),
+	}
 }
 
 func toConfigChange(c *pb.ConfigChange) *messaging.ConfigChange {
@@ -103,7 +108,13 @@ func ToView(v *pb.QuorumView) messaging.QuorumView {
 		Quorum: v.GetQuorum(), Self: messaging.NodeID(v.GetSelf()), WaitForAll: v.GetWaitForAll(), Flags: v.GetFlags(),
 	}
 	for _, n := range v.GetNodes() {
-		out.Nodes = append(out.Nodes, messaging.Node{ID: messaging.NodeID(n.GetId()), Name: n.GetName(), Addr: n.GetAddr(), Votes: n.GetVotes(), Member: n.GetMember()})
+		out.Nodes = append(out.Nodes, messaging.Node{
+			ID:     messaging.NodeID(n.GetId()),
+			Name:   n.GetName(),
+			Addr:   n.GetAddr(),
+			Votes:  n.GetVotes(),
+			Member: n.GetMember(),
+		})
 	}
 	return out
 }
@@ -116,7 +127,12 @@ func FromStatus(s messaging.Status) *pb.StatusResponse {
 	}
 	for _, l := range s.Links {
 		out.Links = append(out.Links, &pb.Link{
-			Number: uint32(l.Number), LocalAddr: l.LocalAddr, Peer: uint32(l.Peer), PeerAddr: l.PeerAddr, Connected: l.Connected, Enabled: l.Enabled,
+			Number:    uint32(l.Number),
+			LocalAddr: l.LocalAddr,
+			Peer:      uint32(l.Peer),
+			PeerAddr:  l.PeerAddr,
+			Connected: l.Connected,
+			Enabled:   l.Enabled,
 		})
 	}
 	return out

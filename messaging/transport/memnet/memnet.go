@@ -27,19 +27,19 @@ type Hub struct {
 	Delay time.Duration
 
 	mu    sync.Mutex
-	nodes map[netip.Addr]end             // guarded by mu
+	nodes map[netip.Addr]endpoint        // guarded by mu
 	drop  func(src, dst netip.Addr) bool // guarded by mu
 	mtu   func(src, dst netip.Addr) int  // guarded by mu
 }
 
-// An end identifies the Wire and the link that an address belongs to.
-type end struct {
+// endpoint identifies the Wire and the link that an address belongs to.
+type endpoint struct {
 	wire *Wire
 	link int
 }
 
 // NewHub creates a network without nodes.
-func NewHub() *Hub { return &Hub{nodes: map[netip.Addr]end{}} }
+func NewHub() *Hub { return &Hub{nodes: map[netip.Addr]endpoint{}} }
 
 // SetDrop installs a filter that selects the packets to drop. Nil drops none.
 func (h *Hub) SetDrop(f func(src, dst netip.Addr) bool) {
@@ -65,11 +65,11 @@ func (h *Hub) Attach(handler transport.Handler, addrs ...netip.Addr) *Wire {
 	h.mu.Lock()
 	for l, a := range addrs {
 		w.addrs[l] = a
-		h.nodes[a] = end{w, l}
+		h.nodes[a] = endpoint{w, l}
 	}
 	h.mu.Unlock()
 	w.wg.Add(1)
-	go w.pump(handler)
+	go w.deliverLoop(handler)
 	return w
 }
 
@@ -83,7 +83,7 @@ type Wire struct {
 	wg    sync.WaitGroup
 }
 
-func (w *Wire) pump(handler transport.Handler) {
+func (w *Wire) deliverLoop(handler transport.Handler) {
 	defer w.wg.Done()
 	for {
 		select {
@@ -118,7 +118,12 @@ func (w *Wire) Send(batch []transport.Datagram) {
 			if w.hub.mtu != nil && len(d.Data)+headers > w.hub.mtu(src, addr) {
 				continue
 			}
-			p := transport.Packet{Link: d.Link, Group: !d.To.IsValid(), Src: netip.AddrPortFrom(src, 5405), Data: append([]byte(nil), d.Data...)}
+			p := transport.Packet{
+				Link:  d.Link,
+				Group: !d.To.IsValid(),
+				Src:   netip.AddrPortFrom(src, 5405),
+				Data:  append([]byte(nil), d.Data...),
+			}
 			select {
 			case n.wire.in <- p:
 			default:
@@ -142,7 +147,7 @@ func (w *Wire) Stage(links []transport.LinkConfig) error {
 	}
 	w.retireLocked()
 	for _, l := range links {
-		w.hub.nodes[l.Bind.Addr()] = end{w, l.Link}
+		w.hub.nodes[l.Bind.Addr()] = endpoint{w, l.Link}
 	}
 	return nil
 }

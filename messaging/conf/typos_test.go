@@ -11,15 +11,15 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-const tidy = "totem {\ncluster_name: mail\ntoken: 900\n}\nnodelist {\nnode {\nname: mx1\nring0_addr: 192.0.2.1\n}\n}\n"
+const validConfig = "totem {\ncluster_name: mail\ntoken: 900\n}\nnodelist {\nnode {\nname: mx1\nring0_addr: 192.0.2.1\n}\n}\n"
 
 func TestEncodingAndLineEndingsDoNotChangeMeaning(t *testing.T) {
-	want, err := Read("f", []byte(tidy))
+	want, err := Read("f", []byte(validConfig))
 	if err != nil {
 		t.Fatal(err)
 	}
-	wide := "\xff\xfe" + strings.Join(strings.Split(tidy, ""), "\x00") + "\x00"
-	for text, warnings := range map[string]int{"\uFEFF" + tidy: 0, wide: 1, strings.ReplaceAll(tidy, "\n", "\r"): 1} {
+	wide := "\xff\xfe" + strings.Join(strings.Split(validConfig, ""), "\x00") + "\x00"
+	for text, warnings := range map[string]int{"\uFEFF" + validConfig: 0, wide: 1, strings.ReplaceAll(validConfig, "\n", "\r"): 1} {
 		got, err := Read("f", []byte(text))
 		if err != nil {
 			t.Fatalf("%q: %v", text, err)
@@ -47,9 +47,9 @@ func TestTyposAreReportedWithLineAndCause(t *testing.T) {
 		{"token:", "token =", `(write "key: value")`},
 		{"node {", "node { # first", "(" + ownLine + ")"},
 		{"token: 900", "cluster_uuid: 5e1f", "[]"},
-		{tidy, "totem {\ninterface {\nbindnetaddr: 192.0.2.0\n}\n}\n", "every partition counts as quorate"},
+		{validConfig, "totem {\ninterface {\nbindnetaddr: 192.0.2.0\n}\n}\n", "every partition counts as quorate"},
 	} {
-		cfg, err := Read("f", []byte(strings.Replace(tidy, c.old, c.typed, 1)))
+		cfg, err := Read("f", []byte(strings.Replace(validConfig, c.old, c.typed, 1)))
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = fmt.Sprint(cfg.Warnings)

@@ -7,12 +7,12 @@ package conf
 // might rely on them. Some keys that are not listed here are ignored too, but silently,
 // because that makes no visible difference.
 var (
-	idleSections = map[string]string{
+	ignoredSections = map[string]string{
 		"nozzle":            "Quorate does not provide a network device on top of the ring",
 		"resources.system":  "the machine's memory and load are not monitored",
 		"resources.process": "processes are not monitored",
 	}
-	idleKeys = map[string]string{
+	ignoredKeys = map[string]string{
 		"resources.watchdog_device":  "this daemon does not use a watchdog device; systemd restarts the daemon if it hangs, and uses the device itself if RuntimeWatchdogSec= is set",
 		"system.move_to_root_cgroup": "the daemon stays in the cgroup of its systemd unit",
 	}

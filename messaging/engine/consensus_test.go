@@ -34,7 +34,7 @@ func TestRepeatedConsensusTimeoutsLogAWarning(t *testing.T) {
 		if lost := core.Stats().ConsensusLost; lost != uint64(i+1) {
 			t.Fatalf("%d consensus timeouts after %d nodes that fell silent", lost, i+1)
 		}
-		e.unable()
+		e.warnIfNoConsensus()
 		if want := min(i/maxGathers, 1); len(said) != want {
 			t.Fatalf("%d warnings after %d timeouts", len(said), i+1)
 		}

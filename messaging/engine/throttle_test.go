@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/messaging/conformance"
 )
 
-// A member that sends faster than it reads is throttled. A member that does not read at
-// all is not waited for.
+// A member that sends faster than it reads is throttled. If a member does not read at
+// all, its sends are delayed but do not block forever.
 func TestFastSenderIsThrottledInsteadOfDisconnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := conformance.NewLab(t, 1)

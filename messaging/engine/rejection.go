@@ -17,20 +17,20 @@ const (
 	lastRetry  = time.Minute
 )
 
-// unfitness tracks the members whose sync messages were rejected.
-type unfitness struct {
+// syncRejections tracks the members whose sync messages were rejected.
+type syncRejections struct {
 	known map[messaging.NodeID]bool // members whose latest sync message was rejected
 	retry time.Duration             // this node's last retry delay, or 0 if its message was accepted
 }
 
-// refuse excludes a member that has sent an invalid sync message. All members have
+// rejectMember excludes a member that has sent an invalid sync message. All members have
 // received the same message, so they make the same decision. They treat the sender like a
 // lost node: they remove its votes and its clients, and readmit it with backoff. The
 // sender itself loses quorum, regardless of its votes, and forms a ring of its own.
-func (e *Engine) refuse(id messaging.NodeID, why string) {
+func (e *Engine) rejectMember(id messaging.NodeID, why string) {
 	e.stats.refused++
-	if !e.unfit.known[id] {
-		e.unfit.known[id] = true
+	if !e.rejections.known[id] {
+		e.rejections.known[id] = true
 		e.cfg.Log.Error("rejected a member's sync message; the ring continues without that member", "node", uint32(id), "reason", why)
 	}
 	if id != e.cfg.Self {
@@ -38,11 +38,11 @@ func (e *Engine) refuse(id messaging.NodeID, why string) {
 		return
 	}
 	e.arbitration.denied = true
-	e.publish()
+	e.publishView()
 	e.todo = append(e.todo, &totem.Exclude{Nodes: e.ringSet})
-	e.unfit.retry = min(max(2*e.unfit.retry, firstRetry), lastRetry)
+	e.rejections.retry = min(max(2*e.rejections.retry, firstRetry), lastRetry)
 	ring := e.ring
-	e.cfg.Clock.AfterFunc(e.unfit.retry, func() {
+	e.cfg.Clock.AfterFunc(e.rejections.retry, func() {
 		e.post(func() {
 			if e.ring == ring { // no other ring has been formed meanwhile
 				e.step(&totem.ForceGather{})
@@ -51,18 +51,18 @@ func (e *Engine) refuse(id messaging.NodeID, why string) {
 	})
 }
 
-// fit records that a member's sync message was accepted.
-func (e *Engine) fit(id messaging.NodeID) {
-	delete(e.unfit.known, id)
+// onSyncAccepted clears a member's rejection state after its sync message has been accepted.
+func (e *Engine) onSyncAccepted(id messaging.NodeID) {
+	delete(e.rejections.known, id)
 	if id == e.cfg.Self {
-		e.unfit.retry = 0
+		e.rejections.retry = 0
 	}
 }
 
-// ofRound reports whether an event is part of a ring's synchronization. Such an event must
+// isSyncEvent reports whether an event is part of a ring's synchronization. Such an event must
 // not be applied to the next ring. The check is needed because a single step can both
 // deliver the last sync message and install the next ring.
-func ofRound(ev totem.Event) bool {
+func isSyncEvent(ev totem.Event) bool {
 	switch ev := ev.(type) {
 	case *totem.Submit:
 		return ev.Sync

@@ -19,14 +19,14 @@ import (
 // its key and address were valid until recently.
 func TestRemovedNodeCannotRejoinAfterPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newFileLab(t, three(), 1, 2, 3)
+		l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 		defer l.StopAll()
 		awaitAll(l, 1, 2, 3)
 		cut := conformance.AddrOf(3)
 		l.Hub.SetDrop(func(src, dst netip.Addr) bool { return (src == cut) != (dst == cut) })
 		l.Await(1, true, 1, 2)
 		l.Await(2, true, 1, 2)
-		f := three()
+		f := threeNodeConfig()
 		f.nodes = f.nodes[:2]
 		l.write(f, 1, 2)
 		if err := l.reload(1); err != nil {
@@ -52,10 +52,10 @@ func TestPartitionedNodeAppliesTheReloadThatItMissed(t *testing.T) {
 }
 
 func missTheDecision(t *testing.T, away time.Duration) {
-	l := newFileLab(t, three(), 1, 2, 3)
+	l := newFileLab(t, threeNodeConfig(), 1, 2, 3)
 	defer l.StopAll()
 	awaitAll(l, 1, 2, 3)
-	f := three()
+	f := threeNodeConfig()
 	f.token, f.key = 3*time.Second, 2
 	l.write(f, 1, 2, 3)
 	gate := l.gate(2)
@@ -76,14 +76,14 @@ func missTheDecision(t *testing.T, away time.Duration) {
 			t.Fatal(err)
 		}
 	}
-	if now := l.get(3, runs); now != "" {
+	if now := l.get(3, appliedConfigKey); now != "" {
 		t.Errorf("node 3 has changed alone: %q", now)
 	}
 	<-time.After(away) // simulated time
 	l.Hub.SetDrop(nil)
 	awaitAll(l, 1, 2, 3)
 	<-time.After(2 * engine.Overlap) // simulated time
-	if now := l.get(3, runs); now != string(f.text()) {
+	if now := l.get(3, appliedConfigKey); now != string(f.text()) {
 		t.Errorf("node 3 runs %q", now)
 	}
 	awaitAll(l, 1, 2, 3)

@@ -14,35 +14,35 @@ import (
 // queueLen limits the number of events that are waiting for the engine's lock.
 const queueLen = 4096
 
-// A turn is the lock on the engine's state. If the lock is free and no event is waiting, a
-// goroutine that has an event takes the lock and handles the event itself. This avoids
-// waking another goroutine for each packet on an idle ring. Otherwise the event is sent
-// through a channel to the goroutine that called Run. In both cases, events from one
-// source keep their order, and each event is handled completely before the next.
-type turn struct {
-	free    chan struct{} // holds a value while the turn is free
+// An engineLock is the lock on the engine's state. If the lock is free and no event is
+// waiting, a goroutine that has an event takes the lock and handles the event itself.
+// This avoids waking another goroutine for each packet on an idle ring. Otherwise the
+// event is sent through a channel to the goroutine that called Run. In both cases, events
+// from one source keep their order, and each event is handled completely before the next.
+type engineLock struct {
+	free    chan struct{} // holds a value while the lock is free
 	waiting atomic.Int64  // number of events that were enqueued and are not fully handled
 	in      chan any
-	upset   chan struct{} // tells Run that an event handled in another goroutine stopped the engine
-	open    bool          // Run is accepting events; guarded by the turn
+	failed  chan struct{} // tells Run that an event handled in another goroutine stopped the engine
+	open    bool          // Run is accepting events; guarded by the engine's lock
 }
 
-func newTurn() turn {
-	return turn{free: make(chan struct{}, 1), in: make(chan any, queueLen), upset: make(chan struct{}, 1)}
+func newEngineLock() engineLock {
+	return engineLock{free: make(chan struct{}, 1), in: make(chan any, queueLen), failed: make(chan struct{}, 1)}
 }
 
 // post handles an event now, or enqueues it. It blocks while the channel is full, so the
 // caller must not hold a lock that the engine needs.
 func (e *Engine) post(ev any) {
-	if !e.handleHere(ev) {
+	if !e.tryHandleInline(ev) {
 		_ = e.enqueue(context.Background(), ev)
 	}
 }
 
-// handleHere handles an event in the caller's goroutine if the engine's lock is free, and
+// tryHandleInline handles an event in the caller's goroutine if the engine's lock is free, and
 // reports whether it handled the event.
-func (e *Engine) handleHere(ev any) bool {
-	t := &e.turn
+func (e *Engine) tryHandleInline(ev any) bool {
+	t := &e.lock
 	if t.waiting.Load() > 0 {
 		return false
 	}
@@ -51,34 +51,34 @@ func (e *Engine) handleHere(ev any) bool {
 	default:
 		return false
 	}
-	defer t.pass()
+	defer t.release()
 	if !t.open {
 		return false
 	}
-	defer e.dumpPanic()
+	defer e.dumpOnPanic()
 	e.handle(ev)
-	if e.trouble != nil {
+	if e.fatalErr != nil {
 		t.open = false
-		t.upset <- struct{}{} // does not block, because it is sent only once
+		t.failed <- struct{}{} // does not block, because it is sent only once
 	}
 	return true
 }
 
-// Method take acquires the engine's lock, and the pass method releases it.
-func (t *turn) take() { <-t.free }
-func (t *turn) pass() { t.free <- struct{}{} }
+// acquire acquires the engine's lock.
+func (t *engineLock) acquire() { <-t.free }
+func (t *engineLock) release() { t.free <- struct{}{} }
 
 // enqueue passes an event to Run's goroutine.
 func (e *Engine) enqueue(ctx context.Context, ev any) error {
-	e.turn.waiting.Add(1)
+	e.lock.waiting.Add(1)
 	select {
-	case e.turn.in <- ev:
+	case e.lock.in <- ev:
 		return nil
 	case <-e.done:
-		e.turn.waiting.Add(-1)
+		e.lock.waiting.Add(-1)
 		return messaging.ErrClosed
 	case <-ctx.Done():
-		e.turn.waiting.Add(-1)
+		e.lock.waiting.Add(-1)
 		return ctx.Err()
 	}
 }
@@ -87,34 +87,34 @@ func (e *Engine) enqueue(ctx context.Context, ev any) error {
 // engine's lock before and after the call, so that it can start and stop the engine
 // without interference.
 func (e *Engine) serve(ctx context.Context) {
-	t := &e.turn
+	t := &e.lock
 	t.open = true
-	t.pass()
+	t.release()
 	for {
 		select {
 		case <-ctx.Done():
-			t.take()
+			t.acquire()
 			t.open = false
 			return
-		case <-t.upset:
-			t.take()
+		case <-t.failed:
+			t.acquire()
 			return
 		case ev := <-t.in:
-			t.take()
+			t.acquire()
 			e.handle(ev)
 			t.waiting.Add(-1)
-			if e.trouble != nil {
+			if e.fatalErr != nil {
 				t.open = false
 				return
 			}
-			t.pass()
+			t.release()
 		}
 	}
 }
 
 // call runs f while holding the engine's lock, and waits for f to finish.
 func (e *Engine) call(ctx context.Context, f func()) error {
-	if e.handleHere(f) {
+	if e.tryHandleInline(f) {
 		return nil
 	}
 	ran := make(chan struct{})
@@ -136,9 +136,9 @@ func (e *Engine) Healthy(ctx context.Context) error {
 	return e.call(ctx, func() {})
 }
 
-// dumpPanic writes a flight recording if handling an event panics outside the goroutine
+// dumpOnPanic writes a flight recording if handling an event panics outside the goroutine
 // that called Run. It then panics again with the same value.
-func (e *Engine) dumpPanic() {
+func (e *Engine) dumpOnPanic() {
 	if p := recover(); p != nil {
 		e.dump(fmt.Sprintf("panic: %v", p), false)
 		panic(p)

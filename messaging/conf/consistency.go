@@ -15,27 +15,30 @@ import (
 // minTimer is the minimum value of most timers, in milliseconds.
 const minTimer = 30
 
-// checkWhole reports errors that involve more than one line.
-func (b *builder) checkWhole() {
+// checkConsistency reports errors that involve more than one line.
+func (b *builder) checkConsistency() {
 	b.membersToNodes()
 	b.checkNodes()
 	b.checkTimers()
 	b.checkQuorum()
 	c := b.cfg
 	if _, err := ReadUrgency(c.SchedRR, c.Priority); err != nil {
-		b.fault(b.at("system.priority"), "%s", err)
+		b.addError(b.lineOf("system.priority"), "%s", err)
 	}
 	if c.Transport == UDP && len(c.Nodes) == 0 && c.Interfaces[0].BindNet == "" {
-		b.fault(b.at("totem.transport", "totem"), "transport udp needs totem.interface.bindnetaddr or a nodelist")
+		b.addError(b.lineOf("totem.transport", "totem"), "transport udp needs totem.interface.bindnetaddr or a nodelist")
 	}
 	if c.Transport != UDP && len(c.Nodes) == 0 {
 		// Old tutorials have an interface section and no transport setting. In corosync
 		// releases of that time, this selected multicast.
 		if c.Interfaces[0].BindNet != "" {
 			c.Transport = UDP
-			c.Warnings = append(c.Warnings, Warning{c.File, b.at("totem.interface"), "no nodelist: transport udp (multicast) is used, as corosync 1 and 2 did"})
+			c.Warnings = append(c.Warnings, Warning{
+				c.File, b.lineOf("totem.interface"),
+				"no nodelist: transport udp (multicast) is used, as corosync 1 and 2 did",
+			})
 		} else {
-			b.fault(b.at("nodelist", "totem"), "nodelist is missing: list each node with ring0_addr and nodeid")
+			b.addError(b.lineOf("nodelist", "totem"), "nodelist is missing: list each node with ring0_addr and nodeid")
 		}
 	}
 	b.checkBroadcast()
@@ -47,9 +50,10 @@ func (b *builder) checkBroadcast() {
 		switch f := b.cfg.Interfaces[l]; {
 		case !f.Broadcast:
 		case b.cfg.Transport != UDP:
-			b.warn(b.at("totem.interface.broadcast"), "broadcast has no effect with transport %s: packets go to each node", b.cfg.Transport)
+			b.warn(b.lineOf("totem.interface.broadcast"), "broadcast has no effect with transport %s: packets go to each node",
+				b.cfg.Transport)
 		case f.McastAddr.IsValid():
-			b.warn(b.at("totem.interface.mcastaddr"), "mcastaddr has no effect: broadcast is set")
+			b.warn(b.lineOf("totem.interface.mcastaddr"), "mcastaddr has no effect: broadcast is set")
 		}
 	}
 }
@@ -73,7 +77,7 @@ func (b *builder) membersToNodes() {
 func (b *builder) checkNodes() {
 	c := b.cfg
 	if len(c.Nodes) > MaxNodes {
-		b.fault(c.Nodes[MaxNodes].Line, "nodelist has %d nodes, but the maximum is %d", len(c.Nodes), MaxNodes)
+		b.addError(c.Nodes[MaxNodes].Line, "nodelist has %d nodes, but the maximum is %d", len(c.Nodes), MaxNodes)
 		return
 	}
 	ids, names := map[messaging.NodeID]int{}, map[string]int{}
@@ -81,38 +85,38 @@ func (b *builder) checkNodes() {
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
 		if len(n.Addrs) == 0 {
-			b.fault(n.Line, "node has no ring0_addr")
+			b.addError(n.Line, "node has no ring0_addr")
 			continue
 		}
 		if n.ID == 0 {
 			n.ID = AutoID(n.Addrs[0], c.ClearHighBit)
 		}
 		if n.ID == 0 {
-			b.fault(n.Line, "node has no nodeid, which is required if ring0_addr is not an IPv4 address")
+			b.addError(n.Line, "node has no nodeid, which is required if ring0_addr is not an IPv4 address")
 		}
 		if at, ok := ids[n.ID]; ok && n.ID != 0 {
-			b.fault(n.Line, "nodeid %d is used by the node at line %d too", n.ID, at)
+			b.addError(n.Line, "nodeid %d is used by the node at line %d too", n.ID, at)
 		}
 		ids[n.ID] = n.Line
 		if at, ok := names[n.Name]; ok && n.Name != "" {
-			b.fault(n.Line, "name %q is used by the node at line %d too", n.Name, at)
+			b.addError(n.Line, "name %q is used by the node at line %d too", n.Name, at)
 		}
 		names[n.Name] = n.Line
 		for _, a := range n.Addrs {
-			if fault := c.addressFault(a); fault != "" {
-				b.fault(n.Line, "address %s of the node %s", a, fault)
+			if fault := c.addressProblem(a); fault != "" {
+				b.addError(n.Line, "address %s of the node %s", a, fault)
 			}
 			if at, ok := addrs[a]; ok {
-				b.fault(n.Line, "address %s is used by the node at line %d too", a, at)
+				b.addError(n.Line, "address %s is used by the node at line %d too", a, at)
 			}
 			addrs[a] = n.Line
 		}
 	}
 }
 
-// addressFault returns the reason why addr cannot be a node's address, or "". Host
+// addressProblem returns the reason why addr cannot be a node's address, or "". Host
 // names are not checked.
-func (c *Config) addressFault(addr string) string {
+func (c *Config) addressProblem(addr string) string {
 	a, err := netip.ParseAddr(addr)
 	if err != nil {
 		return ""
@@ -168,10 +172,12 @@ func (b *builder) checkTimers() {
 		{"heartbeat_interval", t.HeartbeatInterval, 10},
 	} {
 		if f.n.Set && f.n.Value < f.min {
-			b.fault(b.at("totem."+f.name), "The %s timeout parameter (%d ms) may not be less than (%d ms)", f.name, f.n.Value, f.min)
+			b.addError(b.lineOf("totem."+f.name), "The %s timeout parameter (%d ms) may not be less than (%d ms)",
+				f.name, f.n.Value, f.min)
 		}
 	}
 	if t.Consensus.Set && t.Join.Set && t.Consensus.Value < t.Join.Value {
-		b.fault(b.at("totem.consensus"), "The consensus timeout parameter (%d ms) may not be less than join (%d ms)", t.Consensus.Value, t.Join.Value)
+		b.addError(b.lineOf("totem.consensus"), "The consensus timeout parameter (%d ms) may not be less than join (%d ms)",
+			t.Consensus.Value, t.Join.Value)
 	}
 }

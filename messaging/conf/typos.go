@@ -10,11 +10,11 @@ import (
 
 const ownLine = "a comment needs a line of its own"
 
-// Function slip returns a hint if a value contains likely typos, such as characters
+// typoHint returns a hint if a value contains likely typos, such as characters
 // inserted by an editor or syntax from another file format. It does not correct the value.
 // Quorate must read the value as corosync does, or a node's name could change during an
 // upgrade.
-func slip(value string) string {
+func typoHint(value string) string {
 	for i := 1; i < len(value); i++ {
 		if value[i] == '#' && (value[i-1] == ' ' || value[i-1] == '\t') {
 			return "\"" + value[i:] + "\" is part of the value: " + ownLine
@@ -35,8 +35,8 @@ func slip(value string) string {
 	return ""
 }
 
-// lineSlip returns the likely reason why a line does not parse, or "" if it has no guess.
-func lineSlip(line string) string {
+// lineTypoHint returns the likely reason why a line does not parse, or "" if it has no guess.
+func lineTypoHint(line string) string {
 	switch {
 	case strings.ContainsRune(line, 0):
 		return "this is not text: save the file as UTF-8"
@@ -50,26 +50,27 @@ func lineSlip(line string) string {
 	return ""
 }
 
-// Function because appends a cause, if there is one, to corosync's error message.
-func because(fault, cause string) string {
+// withHint appends a hint about the likely cause, if there is one, to corosync's error
+// message.
+func withHint(fault, cause string) string {
 	if cause == "" {
 		return fault
 	}
 	return fault + " (" + cause + ")"
 }
 
-// warnOfSlip warns about a value that is accepted but probably unintended. It skips
+// warnAboutTypo warns about a value that is accepted but probably unintended. It skips
 // secrets and command lines, which may contain anything.
-func (b *builder) warnOfSlip(k Key, path string) {
-	if cause := slip(k.Value); cause != "" && k.Name != "key" && !strings.HasPrefix(k.Name, "exec_") {
+func (b *builder) warnAboutTypo(k Key, path string) {
+	if cause := typoHint(k.Value); cause != "" && k.Name != "key" && !strings.HasPrefix(k.Name, "exec_") {
 		b.warn(k.Line, "%s: %s", join(path, k.Name), cause)
 	}
 }
 
-// miscased reports whether an unknown section is really a membership-related section with
+// isMiscapitalized reports whether an unknown section is really a membership-related section with
 // the wrong capitalization. Ignoring such a section would make the node start a different
 // cluster than the file describes.
-func miscased(path string) bool {
+func isMiscapitalized(path string) bool {
 	lower := strings.ToLower(path)
 	top, _, _ := strings.Cut(lower, ".")
 	_, known := schema()[lower]

@@ -27,10 +27,10 @@ func headersOf(a netip.Addr) int {
 	return headers6
 }
 
-// adaptSizes applies the path MTUs that the link monitor has found. From then on, the
+// applyPathMTUs applies the path MTUs that the link monitor has found. From then on, the
 // engine splits packets that exceed a path's MTU. Once MTU discovery is complete, the ring
 // is also told to create smaller packets, which is cheaper than splitting large ones.
-func (e *Engine) adaptSizes() {
+func (e *Engine) applyPathMTUs() {
 	if e.cfg.Link.MTU == 0 {
 		return
 	}
@@ -67,8 +67,8 @@ const (
 	maxPartial = 64
 )
 
-// partsOf splits a packet into parts that fit the smallest path MTU.
-func (e *Engine) partsOf(o *outgoing) [][]byte {
+// fragment splits a packet into parts that fit the smallest path MTU.
+func (e *Engine) fragment(o *outgoing) [][]byte {
 	if o.parts != nil {
 		return o.parts
 	}
@@ -135,13 +135,15 @@ func (a *assembly) add(part []byte) (kind auth.Kind, packet []byte) {
 	if p.have[index] {
 		return 0, nil
 	}
-	if p.size += len(part) - partHeader; p.size > wire.MaxPacket {
+	p.size += len(part) - partHeader
+	if p.size > wire.MaxPacket {
 		*slot = nil // only a faulty peer sends a packet this large
 		return 0, nil
 	}
 	p.have[index] = true
 	p.parts[index] = slices.Clone(part[partHeader:])
-	if p.missing--; p.missing > 0 {
+	p.missing--
+	if p.missing > 0 {
 		return 0, nil
 	}
 	*slot = nil
@@ -151,9 +153,9 @@ func (a *assembly) add(part []byte) (kind auth.Kind, packet []byte) {
 	return p.kind, packet
 }
 
-// sizeTo returns the size of the largest ring packet that can be sent to a peer on a link
-// without being split.
-func (e *Engine) sizeTo(id messaging.NodeID, l int) int {
+// maxPacketSizeTo returns the size of the largest ring packet that can be sent to a peer
+// on a link without being split.
+func (e *Engine) maxPacketSizeTo(id messaging.NodeID, l int) int {
 	if p := e.peers[id]; p != nil && p.limit[l] != 0 {
 		return max(p.limit[l]-auth.Overhead, 0)
 	}
