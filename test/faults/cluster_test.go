@@ -21,28 +21,27 @@ import (
 )
 
 const (
-	// This constant is an upper bound on the token timeout, which defaults to 900 ms for
-	// three nodes. The tests express the duration of a fault as a multiple of this
-	// constant.
-	token = 1125 * time.Millisecond
+	// tokenTimeout is an upper bound on the token timeout, which defaults to 900 ms for three
+	// nodes. The tests express the duration of a fault as a multiple of this constant.
+	tokenTimeout = 1125 * time.Millisecond
 	// formLimit is the time that connected nodes may take to form a ring on a busy
 	// machine.
 	formLimit = 10 * time.Second
 	// healLimit is the time that the nodes may take to merge into one ring after a
 	// partition heals.
 	healLimit = time.Second + slack
-	// pace is the interval at which each node sends a message.
-	pace = 20 * time.Millisecond
+	// sendInterval is the interval at which each node sends a message.
+	sendInterval = 20 * time.Millisecond
 )
 
 // options describes a test cluster.
 type options struct {
-	nodes int
-	links int      // defaults to 1
-	totem []string // lines of the totem section
-	quota []string // lines of the quorum section
-	all   bool     // run all daemons, not only messagingd
-	quiet bool     // the test clients send no messages
+	nodes  int
+	links  int      // defaults to 1
+	totem  []string // lines of the totem section
+	quorum []string // lines of the quorum section
+	all    bool     // run all daemons, not only messagingd
+	quiet  bool     // the test clients send no messages
 }
 
 // A cluster is the set of nodes of one test, connected by a switch that injects faults.
@@ -72,7 +71,7 @@ func makeCluster(t *testing.T, o options) *cluster {
 	if testing.Short() {
 		t.Skip("skipping a test with real nodes in short mode")
 	}
-	if why := missing(); why != "" {
+	if why := missingPrerequisite(); why != "" {
 		t.Skip(why)
 	}
 	bin, err := programs()
@@ -84,7 +83,7 @@ func makeCluster(t *testing.T, o options) *cluster {
 	o.links = max(o.links, 1)
 	c := &cluster{options: o, t: t, dir: dir, bin: bin}
 	t.Cleanup(func() {
-		c.down()
+		c.tearDown()
 		must(t, guard.Close())
 	})
 	c.hub, err = hub.New(seed(t))
@@ -92,23 +91,23 @@ func makeCluster(t *testing.T, o options) *cluster {
 	key := make([]byte, 128)
 	_, _ = rand.Read(key) // never fails
 	for i := 1; i <= o.nodes; i++ {
-		n := c.add(i, "node"+strconv.Itoa(i))
+		n := c.addNode(i, "node"+strconv.Itoa(i))
 		must(t, n.write(c.conf(), key))
 	}
 	return c
 }
 
-// Method add creates a node, and a client that records the node's deliveries. If the
+// addNode creates a node, and a client that records the node's deliveries. If the
 // "quiet" option is set, that client sends no messages.
-func (c *cluster) add(id int, name string) *node {
+func (c *cluster) addNode(id int, name string) *node {
 	c.t.Helper()
 	n := &node{id: id, name: name, c: c, root: filepath.Join(c.dir, name)}
 	var err error
 	n.ns, err = lab.NewNamespace()
 	must(c.t, err)
-	must(c.t, n.plug(c.links, c.options.nodes))
+	must(c.t, n.createDevices(c.links, c.options.nodes))
 	must(c.t, os.MkdirAll(n.root, 0o755))
-	p := pace
+	p := sendInterval
 	if c.quiet {
 		p = 0
 	}
@@ -132,20 +131,20 @@ func (c *cluster) conf() string {
 		b.WriteString("\t}\n")
 	}
 	b.WriteString("}\nquorum {\n\tprovider: corosync_votequorum\n")
-	for _, l := range c.quota {
+	for _, l := range c.quorum {
 		b.WriteString("\t" + l + "\n")
 	}
 	b.WriteString("}\nlogging {\n\tto_syslog: no\n}\n")
 	return b.String()
 }
 
-func (c *cluster) down() {
+func (c *cluster) tearDown() {
 	for _, n := range c.nodes {
 		n.rec.Stop()
 		n.powerOff()
 	}
 	if c.t.Failed() {
-		c.save()
+		c.saveLogs()
 	}
 	if c.hub != nil {
 		must(c.t, c.hub.Close())
@@ -153,14 +152,14 @@ func (c *cluster) down() {
 	for _, n := range c.nodes {
 		_ = n.ns.Close()
 		for _, kind := range []string{freezer, cpu, memory} {
-			_ = os.Remove(n.group(kind))
-			_ = os.Remove(filepath.Dir(n.group(kind)))
+			_ = os.Remove(n.cgroupPath(kind))
+			_ = os.Remove(filepath.Dir(n.cgroupPath(kind)))
 		}
 	}
 }
 
-// save writes the logs, views and frames of a failed test to the log directory.
-func (c *cluster) save() {
+// saveLogs writes the logs, views and frames of a failed test to the log directory.
+func (c *cluster) saveLogs() {
 	dir := filepath.Join(logDir(), strings.ReplaceAll(c.t.Name(), "/", "_"))
 	_ = os.MkdirAll(dir, 0o755)
 	for _, n := range c.nodes {
@@ -202,19 +201,19 @@ func (c *cluster) others(not ...*node) []*node {
 	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return slices.Contains(not, n) })
 }
 
-// change modifies the faults that affect frames sent from node a to node b, on all links.
-func (c *cluster) change(a, b *node, change func(*hub.Faults)) {
+// changeFaults modifies the faults that affect frames sent from node a to node b, on all links.
+func (c *cluster) changeFaults(a, b *node, change func(*hub.Faults)) {
 	for l := range a.ports {
 		c.hub.Change(hub.Pair{From: a.ports[l], To: b.ports[l]}, change)
 	}
 }
 
-// Method everywhere sets the same faults between all pairs of nodes, in both
+// setAllFaults sets the same faults between all pairs of nodes, in both
 // directions.
-func (c *cluster) everywhere(f hub.Faults) {
+func (c *cluster) setAllFaults(f hub.Faults) {
 	for _, a := range c.nodes {
 		for _, b := range c.others(a) {
-			c.change(a, b, func(old *hub.Faults) { *old = f })
+			c.changeFaults(a, b, func(old *hub.Faults) { *old = f })
 		}
 	}
 }
@@ -227,15 +226,15 @@ func (c *cluster) split(sides ...[]*node) {
 	for i, side := range sides {
 		for _, other := range slices.Concat(sides[i+1:]...) {
 			for _, n := range side {
-				c.change(n, other, cut)
-				c.change(other, n, cut)
+				c.changeFaults(n, other, cut)
+				c.changeFaults(other, n, cut)
 			}
 		}
 	}
 }
 
 // heal removes all network faults.
-func (c *cluster) heal() { c.everywhere(hub.Faults{}) }
+func (c *cluster) heal() { c.setAllFaults(hub.Faults{}) }
 
 // checkRing returns an error unless the given nodes, and no others, form one ring. The
 // ring must be quorate if and only if the nodes are a majority.
@@ -265,16 +264,16 @@ func (c *cluster) awaitRing(limit time.Duration, nodes ...*node) time.Duration {
 	return lab.Until(c.t, limit, fmt.Sprintf("one ring of %v", ids(nodes)), func() error { return c.checkRing(nodes...) })
 }
 
-// This helper checks that the nodes remain on their current ring for the given period.
-func (c *cluster) stays(period time.Duration, nodes ...*node) {
+// checkRingStays checks that the nodes remain on their current ring for the given period.
+func (c *cluster) checkRingStays(period time.Duration, nodes ...*node) {
 	c.t.Helper()
 	began := time.Now()
 	lab.For(c.t, period, "the ring does not change", func() error { return c.checkRing(nodes...) })
-	c.unchanged(began, nodes...)
+	c.checkRingUnchanged(began, nodes...)
 }
 
-// Method unchanged checks that the nodes have stayed on one ring since the given time.
-func (c *cluster) unchanged(since time.Time, nodes ...*node) {
+// checkRingUnchanged checks that the nodes have stayed on one ring since the given time.
+func (c *cluster) checkRingUnchanged(since time.Time, nodes ...*node) {
 	c.t.Helper()
 	for _, n := range nodes {
 		if r := n.rec.Recording().Rings(since); len(r) != 1 {
@@ -283,10 +282,10 @@ func (c *cluster) unchanged(since time.Time, nodes ...*node) {
 	}
 }
 
-// nobodyLeft checks that every membership view since the given time contained all the
+// checkNobodyLeft checks that every membership view since the given time contained all the
 // nodes. The ring ID may still have changed, because a lost token leads to a new ring with
 // the same members.
-func (c *cluster) nobodyLeft(since time.Time, nodes ...*node) {
+func (c *cluster) checkNobodyLeft(since time.Time, nodes ...*node) {
 	c.t.Helper()
 	want := ids(nodes)
 	for _, n := range nodes {
@@ -301,9 +300,9 @@ func (c *cluster) nobodyLeft(since time.Time, nodes ...*node) {
 	}
 }
 
-// progress waits until every node has delivered a new message from every node, and
+// awaitProgress waits until every node has delivered a new message from every node, and
 // returns how long that took.
-func (c *cluster) progress(limit time.Duration, nodes ...*node) time.Duration {
+func (c *cluster) awaitProgress(limit time.Duration, nodes ...*node) time.Duration {
 	c.t.Helper()
 	before := map[[2]int]int{}
 	for _, to := range nodes {
@@ -323,10 +322,10 @@ func (c *cluster) progress(limit time.Duration, nodes ...*node) time.Duration {
 	})
 }
 
-// Method verdict runs the final checks of a test. It stops the senders, waits until
+// runFinalChecks runs the final checks of a test. It stops the senders, waits until
 // all accepted messages are delivered, and reports any violated messaging guarantee. It
 // also checks that the tools show the given nodes on one ring.
-func (c *cluster) verdict(nodes ...*node) {
+func (c *cluster) runFinalChecks(nodes ...*node) {
 	c.t.Helper()
 	for _, n := range c.nodes {
 		n.rec.Pace(0)
@@ -353,7 +352,7 @@ func (c *cluster) verdict(nodes ...*node) {
 		})
 	}
 	for _, n := range nodes {
-		must(c.t, c.toolsAgree(n, nodes))
+		must(c.t, c.checkTools(n, nodes))
 	}
 	var recs []judge.Recording
 	for _, n := range c.nodes {
@@ -364,19 +363,19 @@ func (c *cluster) verdict(nodes ...*node) {
 	}
 }
 
-// toolsAgree checks that the tools on n report the given nodes as the members.
-func (c *cluster) toolsAgree(n *node, nodes []*node) error {
-	out, code := n.tool("corosync-quorumtool", "-s")
+// checkTools checks that the tools on n report the given nodes as the members.
+func (c *cluster) checkTools(n *node, nodes []*node) error {
+	out, code := n.runTool("corosync-quorumtool", "-s")
 	quorate := 2*len(nodes) > c.options.nodes
 	wantCode := map[bool]int{true: 0, false: 2}[quorate]
 	if !strings.Contains(out, fmt.Sprintf("Nodes:            %d\n", len(nodes))) || code != wantCode {
 		return fmt.Errorf("%s: corosync-quorumtool -s: exit code %d, want %d nodes:\n%s", n, code, len(nodes), out)
 	}
-	if out, code := n.tool("corosync-cfgtool", "-s"); code != 0 || !strings.Contains(out, fmt.Sprintf("nodeid:          %d:", n.id)) && !strings.Contains(out, "Local node ID "+strconv.Itoa(n.id)) {
+	if out, code := n.runTool("corosync-cfgtool", "-s"); code != 0 || !strings.Contains(out, fmt.Sprintf("nodeid:          %d:", n.id)) && !strings.Contains(out, "Local node ID "+strconv.Itoa(n.id)) {
 		return fmt.Errorf("%s: corosync-cfgtool -s: exit code %d\n%s", n, code, out)
 	}
 	for _, other := range nodes {
-		if got := n.key(fmt.Sprintf("runtime.members.%d.status", other.id)); got != "joined" {
+		if got := n.cmapValue(fmt.Sprintf("runtime.members.%d.status", other.id)); got != "joined" {
 			return fmt.Errorf("%s: runtime.members.%d.status is %q", n, other.id, got)
 		}
 	}

@@ -23,18 +23,18 @@ import (
 // ringPort is the UDP port on which the daemons listen.
 const ringPort = 5405
 
-// intruder creates a machine that is on the same network but is not a node of the
+// addOutsider creates a machine that is on the same network but is not a node of the
 // cluster.
-func (c *cluster) intruder(name string) *node {
+func (c *cluster) addOutsider(name string) *node {
 	c.t.Helper()
-	n := c.add(200, name)
+	n := c.addNode(200, name)
 	c.nodes = c.nodes[:len(c.nodes)-1]
 	c.t.Cleanup(func() {
 		n.rec.Stop()
 		n.powerOff()
 		_ = n.ns.Close()
 		for _, kind := range []string{freezer, cpu, memory} {
-			_ = os.Remove(n.group(kind))
+			_ = os.Remove(n.cgroupPath(kind))
 		}
 	})
 	return n
@@ -42,12 +42,12 @@ func (c *cluster) intruder(name string) *node {
 
 // frameTo builds a frame that carries payload to the daemon of a node.
 func frameTo(to *node, from int, payload []byte) []byte {
-	return hub.UDP(hardware(from, 0), hardware(to.id, 0),
+	return hub.UDP(macAddress(from, 0), macAddress(to.id, 0),
 		netip.AddrPortFrom(address(from, 0), ringPort), netip.AddrPortFrom(address(to.id, 0), ringPort), payload)
 }
 
-// resident returns the resident set size of the node's daemon in bytes.
-func (n *node) resident() int {
+// residentBytes returns the resident set size of the node's daemon in bytes.
+func (n *node) residentBytes() int {
 	n.c.t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid))
 	must(n.c.t, err)
@@ -66,21 +66,21 @@ func (n *node) resident() int {
 // does not change and that messages still flow.
 func (c *cluster) checkUndisturbed(do func()) {
 	c.t.Helper()
-	c.progress(formLimit, c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
 	began := time.Now()
 	do()
 	must(c.t, c.checkRing(c.nodes...))
-	c.unchanged(began, c.nodes...)
-	c.progress(formLimit, c.nodes...)
+	c.checkRingUnchanged(began, c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
 }
 
 // An impostor joins the network. It either uses a node's ID, or has the node's address and
 // a copy of its disk. The cluster must keep working.
 func TestN12ClusterSurvivesImpostorNode(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	t.Run("same id, another address", func(t *testing.T) {
 		c := newCluster(t, options{nodes: 3})
-		x := c.intruder("clone")
+		x := c.addOutsider("clone")
 		key, err := os.ReadFile(filepath.Join(c.node(2).root, "etc/corosync/authkey"))
 		must(t, err)
 		conf := strings.Replace(c.conf(), "ring0_addr: "+address(2, 0).String(), "ring0_addr: "+address(200, 0).String(), 1)
@@ -89,18 +89,18 @@ func TestN12ClusterSurvivesImpostorNode(t *testing.T) {
 			x.start()
 			<-time.After(5 * time.Second)
 		})
-		c.verdict(c.nodes...)
+		c.runFinalChecks(c.nodes...)
 	})
 	for _, shared := range []bool{false, true} {
 		t.Run(fmt.Sprintf("copy of the disk, both receive frames %t", shared), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
 			n := c.node(2)
-			x := c.intruder("clone")
+			x := c.addOutsider("clone")
 			must(t, os.CopyFS(filepath.Join(x.root, "etc"), os.DirFS(filepath.Join(n.root, "etc"))))
 			must(t, os.CopyFS(filepath.Join(x.root, "var"), os.DirFS(filepath.Join(n.root, "var"))))
-			must(t, x.become(n))
+			must(t, x.takeAddressOf(n))
 			if shared {
-				c.hub.Alias(x.ports[0], hardware(n.id, 0))
+				c.hub.Alias(x.ports[0], macAddress(n.id, 0))
 			}
 			began := time.Now()
 			x.start()
@@ -108,23 +108,23 @@ func TestN12ClusterSurvivesImpostorNode(t *testing.T) {
 			// The node and its copy have the same identity and key, so their peers cannot
 			// tell them apart. Those peers must keep working, and the original node must
 			// recover when the copy stops.
-			c.quorateThroughout(began, c.others(n)...)
+			c.checkQuorateSince(began, c.others(n)...)
 			x.powerOff()
 			t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))
-			c.progress(formLimit, c.nodes...)
+			c.awaitProgress(formLimit, c.nodes...)
 			t.Log(len(c.node(1).rec.Recording().Rings(began)), " rings")
-			c.verdict(c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 }
 
 // A machine on the same network uses a different key or a different cluster name.
 func TestN14ForeignClusterIsIgnored(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, what := range []string{"key", "name"} {
 		t.Run(what, func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
-			x := c.intruder("stranger")
+			x := c.addOutsider("stranger")
 			key, err := os.ReadFile(filepath.Join(c.node(2).root, "etc/corosync/authkey"))
 			must(t, err)
 			conf := strings.Replace(c.conf(), "ring0_addr: "+address(2, 0).String(), "ring0_addr: "+address(200, 0).String(), 1)
@@ -138,7 +138,7 @@ func TestN14ForeignClusterIsIgnored(t *testing.T) {
 				x.start()
 				<-time.After(5 * time.Second)
 			})
-			c.verdict(c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 }
@@ -147,11 +147,11 @@ func TestN14ForeignClusterIsIgnored(t *testing.T) {
 // frame is also reflected back to its sender.
 func TestN15ReplayedPacketsAreIgnored(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
-	c.progress(formLimit, c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
 	c.node(2).killDaemon(syscall.SIGKILL)
 	c.node(2).start()
 	c.awaitRing(healLimit, c.nodes...)
-	c.progress(formLimit, c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
 	c.checkUndisturbed(func() {
 		frames := c.hub.Captured()
 		r := mrand.New(mrand.NewPCG(seed(t), 15))
@@ -161,7 +161,7 @@ func TestN15ReplayedPacketsAreIgnored(t *testing.T) {
 				if hub.Payload(f.Data) == nil {
 					continue
 				}
-				back := reflected(f.Data)
+				back := swapAddresses(f.Data)
 				c.hub.Inject(f.Pair.To, back)
 				if r.IntN(50) == 0 {
 					<-time.After(time.Millisecond)
@@ -170,12 +170,12 @@ func TestN15ReplayedPacketsAreIgnored(t *testing.T) {
 		}
 		t.Log(len(frames), " frames, four times each")
 	})
-	c.verdict(c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
-// Function reflected returns the frame with its source and destination addresses
+// swapAddresses returns the frame with its source and destination addresses
 // swapped.
-func reflected(f []byte) []byte {
+func swapAddresses(f []byte) []byte {
 	src, _ := netip.AddrFromSlice(f[26:30])
 	dst, _ := netip.AddrFromSlice(f[30:34])
 	return hub.UDP(net.HardwareAddr(f[:6]), net.HardwareAddr(f[6:12]), netip.AddrPortFrom(dst, ringPort), netip.AddrPortFrom(src, ringPort), hub.Payload(f))
@@ -185,7 +185,7 @@ func reflected(f []byte) []byte {
 // addresses.
 func TestN16RandomDatagramsAreIgnored(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
-	x := c.intruder("stranger")
+	x := c.addOutsider("stranger")
 	c.checkUndisturbed(func() {
 		r := mrand.New(mrand.NewPCG(seed(t), 16))
 		for k := range 3000 {
@@ -200,7 +200,7 @@ func TestN16RandomDatagramsAreIgnored(t *testing.T) {
 		}
 		// Send very large datagrams to the ring's port and to the adjacent port numbers.
 		// The sender's kernel fragments them.
-		must(t, x.inside(func() error {
+		must(t, x.runInNamespace(func() error {
 			for _, port := range []uint16{ringPort, ringPort - 1, ringPort + 1} {
 				conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(address(1, 0), port)))
 				if err != nil {
@@ -214,18 +214,18 @@ func TestN16RandomDatagramsAreIgnored(t *testing.T) {
 			return nil
 		}))
 	})
-	c.verdict(c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // The ring's UDP port is flooded with garbage.
 func TestN17RingSurvivesPacketFlood(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, size := range []int{20, 1400} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
 			c.checkUndisturbed(func() {
 				n := c.node(2)
-				before := n.resident()
+				before := n.residentBytes()
 				garbage := make([]byte, size)
 				_, _ = rand.Read(garbage)
 				f := frameTo(n, 1, garbage) // use a member's address as the source
@@ -236,11 +236,11 @@ func TestN17RingSurvivesPacketFlood(t *testing.T) {
 					}
 				}
 				t.Logf("%d packets per second", sent/10)
-				if grown := n.resident() - before; grown > 64<<20 {
+				if grown := n.residentBytes() - before; grown > 64<<20 {
 					t.Errorf("the daemon grew by %d MiB", grown>>20)
 				}
 			})
-			c.verdict(c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 }
@@ -249,7 +249,7 @@ func TestN17RingSurvivesPacketFlood(t *testing.T) {
 // port for both sending and listening. A node's first outgoing packet therefore opens its
 // firewall for packets from the peer.
 func TestN20RingWorksThroughStatefulFirewall(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := makeCluster(t, options{nodes: 3})
 	for _, n := range c.nodes {
 		rules := `table inet lab { chain in { type filter hook input priority 0; policy drop; iif lo accept; ct state established,related accept; }; chain out { type filter hook output priority 0; }; }`
@@ -259,11 +259,11 @@ func TestN20RingWorksThroughStatefulFirewall(t *testing.T) {
 		n.start()
 	}
 	c.awaitRing(formLimit, c.nodes...)
-	c.stays(5*time.Second, c.nodes...)
+	c.checkRingStays(5*time.Second, c.nodes...)
 	n := c.node(3)
 	n.killDaemon(syscall.SIGKILL)
 	n.start()
 	c.awaitRing(formLimit, c.nodes...)
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }

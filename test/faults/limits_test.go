@@ -34,17 +34,17 @@ func (c *cluster) join(n *node, group string) messaging.Group {
 	return g
 }
 
-// limit writes a cgroup setting. It skips the test if that fails.
-func (n *node) limit(kind, file, value string) {
+// setCgroupLimit writes a cgroup setting. It skips the test if that fails.
+func (n *node) setCgroupLimit(kind, file, value string) {
 	n.c.t.Helper()
-	if err := os.WriteFile(filepath.Join(n.group(kind), file), []byte(value), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(n.cgroupPath(kind), file), []byte(value), 0o644); err != nil {
 		n.c.t.Skipf("cannot set the cgroup limit on this machine: %v", err)
 	}
 }
 
 // The monotonic and boot clocks of the nodes differ by years.
 func TestT4RingToleratesDifferentMonotonicClocks(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := makeCluster(t, options{nodes: 3})
 	for i, n := range c.nodes {
 		off := strconv.Itoa(i * 100_000_000)
@@ -55,42 +55,42 @@ func TestT4RingToleratesDifferentMonotonicClocks(t *testing.T) {
 		n.start()
 	}
 	c.awaitRing(formLimit, c.nodes...)
-	c.progress(formLimit, c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
 	n := c.node(3)
 	n.powerOff()
 	t.Log("the others formed a ring after ", c.awaitRing(deathLimit+slack, c.others(n)...))
 	n.wrap = nil // reboot with a clock that is years behind
 	n.start()
 	t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // A daemon gets 5% of a CPU for 30 seconds. It may leave the ring, but the other nodes
 // must stay quorate.
 func TestT5QuorumSurvivesCPUStarvedDaemon(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
 	began := time.Now()
-	n.limit(cpu, "cpu.cfs_period_us", "100000")
-	n.limit(cpu, "cpu.cfs_quota_us", "5000")
-	lab.For(t, 30*time.Second, "the others are quorate", func() error { return quorate(c.others(n)) })
-	n.limit(cpu, "cpu.cfs_quota_us", "-1")
+	n.setCgroupLimit(cpu, "cpu.cfs_period_us", "100000")
+	n.setCgroupLimit(cpu, "cpu.cfs_quota_us", "5000")
+	lab.For(t, 30*time.Second, "the others are quorate", func() error { return checkQuorate(c.others(n)) })
+	n.setCgroupLimit(cpu, "cpu.cfs_quota_us", "-1")
 	t.Log(len(c.node(1).rec.Recording().Rings(began)), " rings")
 	t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))
-	c.quorateThroughout(began, c.others(n)...)
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.checkQuorateSince(began, c.others(n)...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // A daemon shares its CPU cgroup with 200 busy loops.
 func TestT5DaemonToleratesHighCPULoad(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
-	n.limit(cpu, "cpu.shares", "1024") // skip the test unless the cgroup can confine the busy loops to this node
-	loops := exec.Command("/bin/sh", "-c", `echo $$ >"$0"; i=0; while [ $((i+=1)) -le 200 ]; do while :; do :; done & done; wait`, filepath.Join(n.group(cpu), "cgroup.procs"))
+	n.setCgroupLimit(cpu, "cpu.shares", "1024") // skip the test unless the cgroup can confine the busy loops to this node
+	loops := exec.Command("/bin/sh", "-c", `echo $$ >"$0"; i=0; while [ $((i+=1)) -le 200 ]; do while :; do :; done & done; wait`, filepath.Join(n.cgroupPath(cpu), "cgroup.procs"))
 	loops.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	must(t, loops.Start())
 	end := sync.OnceFunc(func() {
@@ -99,17 +99,17 @@ func TestT5DaemonToleratesHighCPULoad(t *testing.T) {
 	})
 	t.Cleanup(end)
 	began := time.Now()
-	lab.For(t, 15*time.Second, "the others are quorate", func() error { return quorate(c.others(n)) })
+	lab.For(t, 15*time.Second, "the others are quorate", func() error { return checkQuorate(c.others(n)) })
 	t.Log(len(c.node(1).rec.Recording().Rings(began)), " rings")
 	end()
 	t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))
-	c.quorateThroughout(began, c.others(n)...)
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.checkQuorateSince(began, c.others(n)...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
-// quorate returns an error unless all the nodes are currently quorate.
-func quorate(nodes []*node) error {
+// checkQuorate returns an error unless all the nodes are currently quorate.
+func checkQuorate(nodes []*node) error {
 	for _, n := range nodes {
 		if v := n.rec.View(); v.Gone || !v.Quorate {
 			return fmt.Errorf("%s is not quorate (daemon gone: %t, quorate: %t)", n, v.Gone, v.Quorate)
@@ -120,11 +120,11 @@ func quorate(nodes []*node) error {
 
 // A daemon that runs out of memory is killed and rejoins after a restart.
 func TestT6DaemonRejoinsAfterOOMKill(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(2)
 	began := time.Now()
-	n.limit(memory, "memory.limit_in_bytes", strconv.Itoa(n.resident()/2&^4095))
+	n.setCgroupLimit(memory, "memory.limit_in_bytes", strconv.Itoa(n.residentBytes()/2&^4095))
 	slow := c.join(c.node(1), "oom") // sends large messages to use up the memory
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
@@ -135,22 +135,22 @@ func TestT6DaemonRejoinsAfterOOMKill(t *testing.T) {
 	}
 	lab.Until(t, formLimit, "the daemon is killed", func() error {
 		if n.running() {
-			return fmt.Errorf("the daemon is still running and uses %d bytes", n.resident())
+			return fmt.Errorf("the daemon is still running and uses %d bytes", n.residentBytes())
 		}
 		return nil
 	})
-	n.limit(memory, "memory.limit_in_bytes", "-1")
+	n.setCgroupLimit(memory, "memory.limit_in_bytes", "-1")
 	n.start()
 	t.Log("the ring merged after ", c.awaitRing(2*healLimit, c.nodes...))
-	c.quorateThroughout(began, c.node(3))
-	c.verdict(c.nodes...)
+	c.checkQuorateSince(began, c.node(3))
+	c.runFinalChecks(c.nodes...)
 }
 
 // A daemon runs out of file descriptors. The ring must not change, and existing clients
 // must still be served. New clients must be able to connect once descriptors are available
 // again.
 func TestT8DaemonSurvivesFileDescriptorExhaustion(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(1)
 	c.checkUndisturbed(func() {
@@ -166,7 +166,7 @@ func TestT8DaemonSurvivesFileDescriptorExhaustion(t *testing.T) {
 				waiting = append(waiting, conn)
 			}
 		}
-		c.progress(formLimit, c.nodes...)
+		c.awaitProgress(formLimit, c.nodes...)
 		before := cpuTime(t, pid)
 		<-time.After(2 * time.Second)
 		if used := cpuTime(t, pid) - before; used > time.Second {
@@ -178,7 +178,7 @@ func TestT8DaemonSurvivesFileDescriptorExhaustion(t *testing.T) {
 		}
 		c.join(n, "after")
 	})
-	c.verdict(c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // cpuTime returns the CPU time that a process has used.
@@ -193,7 +193,7 @@ func cpuTime(t *testing.T, pid int) time.Duration {
 // A thousand clients join groups and never read, while another node sends many messages to
 // one of the groups. These clients must not block any other client.
 func TestT10SlowClientsDoNotBlockOtherClients(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	c.checkUndisturbed(func() {
 		b, err := client.Dial(c.node(1).socket())
@@ -207,24 +207,24 @@ func TestT10SlowClientsDoNotBlockOtherClients(t *testing.T) {
 		for range 2000 { // ten members of this group, all on node1, never read these messages
 			must(t, sender.Multicast(t.Context(), make([]byte, 8<<10)))
 		}
-		c.progress(formLimit, c.nodes...)
-		if rss := c.node(1).resident(); rss > 1<<30 {
+		c.awaitProgress(formLimit, c.nodes...)
+		if rss := c.node(1).residentBytes(); rss > 1<<30 {
 			t.Errorf("the daemon uses %d MiB", rss>>20)
 		} else {
 			t.Logf("%d MiB", rss>>20)
 		}
 	})
-	c.verdict(c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // A tool must not hang if its daemon has been suspended with SIGSTOP.
 func TestP2ToolsDoNotHangOnStoppedDaemon(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	n := c.node(1)
 	must(t, n.cmd.Process.Signal(syscall.SIGSTOP))
 	began := time.Now()
-	if out, code := n.tool("corosync-quorumtool", "-s"); code == 0 {
+	if out, code := n.runTool("corosync-quorumtool", "-s"); code == 0 {
 		t.Errorf("the tool succeeded although the daemon is stopped:\n%s", out)
 	}
 	if took := time.Since(began); took > 15*time.Second {
@@ -232,5 +232,5 @@ func TestP2ToolsDoNotHangOnStoppedDaemon(t *testing.T) {
 	}
 	must(t, n.cmd.Process.Signal(syscall.SIGCONT))
 	c.awaitRing(2*healLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }

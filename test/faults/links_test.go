@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/test/faults/hub"
 )
 
-// onLink sets the faults of one link in all directions.
-func (c *cluster) onLink(l int, f hub.Faults) {
+// setLinkFaults sets the faults of one link in all directions.
+func (c *cluster) setLinkFaults(l int, f hub.Faults) {
 	for _, a := range c.nodes {
 		for _, b := range c.others(a) {
 			c.hub.Set(hub.Pair{From: a.ports[l], To: b.ports[l]}, f)
@@ -28,27 +28,27 @@ func (c *cluster) onLink(l int, f hub.Faults) {
 // The network starts to silently drop packets above a certain size. Messages of all sizes
 // must still be delivered, and no node may leave the ring.
 func TestN11RingSurvivesMTUReduction(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, mtu := range []int{1280, 576} {
 		t.Run(strconv.Itoa(mtu), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
-			c.progress(formLimit, c.nodes...)
+			c.awaitProgress(formLimit, c.nodes...)
 			began := time.Now()
-			c.everywhere(hub.Faults{MTU: mtu})
-			c.progress(20*time.Second, c.nodes...)
+			c.setAllFaults(hub.Faults{MTU: mtu})
+			c.awaitProgress(20*time.Second, c.nodes...)
 			c.awaitRing(formLimit, c.nodes...)
-			c.nobodyLeft(began, c.nodes...)
+			c.checkNobodyLeft(began, c.nodes...)
 			t.Log(c.hub.Stats())
 			c.heal()
-			c.progress(formLimit, c.nodes...)
-			c.verdict(c.nodes...)
+			c.awaitProgress(formLimit, c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 }
 
-// Method device looks up the node's network interface on a link, and passes it to the
+// withDevice looks up the node's network interface on a link, and passes it to the
 // given function.
-func (n *node) device(l int, do func(h *netlink.Handle, dev netlink.Link) error) {
+func (n *node) withDevice(l int, do func(h *netlink.Handle, dev netlink.Link) error) {
 	n.c.t.Helper()
 	h, err := netlink.NewHandleAt(n.ns)
 	must(n.c.t, err)
@@ -58,9 +58,9 @@ func (n *node) device(l int, do func(h *netlink.Handle, dev netlink.Link) error)
 	must(n.c.t, do(h, dev))
 }
 
-func (n *node) interfaceUp(l int, yes bool) {
+func (n *node) setInterfaceUp(l int, yes bool) {
 	n.c.t.Helper()
-	n.device(l, func(h *netlink.Handle, dev netlink.Link) error {
+	n.withDevice(l, func(h *netlink.Handle, dev netlink.Link) error {
 		if !yes {
 			return h.LinkSetDown(dev)
 		}
@@ -72,16 +72,16 @@ func (n *node) interfaceUp(l int, yes bool) {
 
 // An interface goes down and up again, or its address is removed and added again.
 func TestN13NodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, what := range []string{"interface", "address"} {
 		t.Run(what, func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
 			n := c.node(2)
 			for range 3 {
 				if what == "interface" {
-					n.interfaceUp(0, false)
+					n.setInterfaceUp(0, false)
 				} else {
-					n.device(0, func(h *netlink.Handle, dev netlink.Link) error {
+					n.withDevice(0, func(h *netlink.Handle, dev netlink.Link) error {
 						old, err := h.AddrList(dev, netlink.FAMILY_V4)
 						if err != nil || len(old) == 0 {
 							return errors.Join(err, errors.New("no address"))
@@ -91,11 +91,11 @@ func TestN13NodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
 				}
 				c.awaitRing(deathLimit+slack, c.others(n)...)
 				c.awaitRing(deathLimit+slack, n)
-				n.interfaceUp(0, true)
+				n.setInterfaceUp(0, true)
 				t.Log("the ring merged after ", c.awaitRing(2*healLimit, c.nodes...))
-				c.progress(formLimit, c.nodes...)
+				c.awaitProgress(formLimit, c.nodes...)
 			}
-			c.verdict(c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 }
@@ -103,47 +103,47 @@ func TestN13NodeRecoversFromInterfaceOrAddressLoss(t *testing.T) {
 // The cluster has two links. One link at a time is cut, lossy, slow or down. No node may
 // leave the ring until both links fail.
 func TestN18RingSurvivesLossOfOneLink(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3, links: 2})
-	c.progress(formLimit, c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
 	began := time.Now()
 	for _, step := range []struct {
 		name string
 		do   func()
 	}{
-		{"link 0 is lost", func() { c.onLink(0, hub.Faults{Cut: true}) }},
-		{"link 0 is back", func() { c.onLink(0, hub.Faults{}) }},
-		{"link 1 is lost", func() { c.onLink(1, hub.Faults{Cut: true}) }},
-		{"link 1 is back", func() { c.onLink(1, hub.Faults{}) }},
-		{"link 0 drops a third of the packets", func() { c.onLink(0, hub.Faults{Loss: 0.33}) }},
-		{"link 1 delays by 50 ms", func() { c.onLink(1, hub.Faults{Delay: 50 * time.Millisecond}) }},
-		{"link 0 is lost, link 1 is healthy", func() { c.onLink(0, hub.Faults{Cut: true}); c.onLink(1, hub.Faults{}) }},
-		{"an interface is down", func() { c.onLink(0, hub.Faults{}); c.node(3).interfaceUp(1, false) }},
-		{"the interface is up", func() { c.node(3).interfaceUp(1, true) }},
+		{"link 0 is lost", func() { c.setLinkFaults(0, hub.Faults{Cut: true}) }},
+		{"link 0 is back", func() { c.setLinkFaults(0, hub.Faults{}) }},
+		{"link 1 is lost", func() { c.setLinkFaults(1, hub.Faults{Cut: true}) }},
+		{"link 1 is back", func() { c.setLinkFaults(1, hub.Faults{}) }},
+		{"link 0 drops a third of the packets", func() { c.setLinkFaults(0, hub.Faults{Loss: 0.33}) }},
+		{"link 1 delays by 50 ms", func() { c.setLinkFaults(1, hub.Faults{Delay: 50 * time.Millisecond}) }},
+		{"link 0 is lost, link 1 is healthy", func() { c.setLinkFaults(0, hub.Faults{Cut: true}); c.setLinkFaults(1, hub.Faults{}) }},
+		{"an interface is down", func() { c.setLinkFaults(0, hub.Faults{}); c.node(3).setInterfaceUp(1, false) }},
+		{"the interface is up", func() { c.node(3).setInterfaceUp(1, true) }},
 	} {
 		step.do()
-		c.progress(formLimit, c.nodes...)
-		<-time.After(2 * token)
+		c.awaitProgress(formLimit, c.nodes...)
+		<-time.After(2 * tokenTimeout)
 		if err := c.checkRing(c.nodes...); err != nil {
 			t.Errorf("%s: %v", step.name, err)
 		}
 	}
-	c.nobodyLeft(began, c.nodes...)
+	c.checkNobodyLeft(began, c.nodes...)
 	c.heal()
 	c.split(c.pick(2), c.pick(1, 3)) // cut both links
 	t.Log("the others formed a ring after ", c.awaitRing(deathLimit+slack, c.pick(1, 3)...))
 	c.heal()
 	c.awaitRing(2*healLimit, c.nodes...)
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // The nodes transfer 2 MiB over a 1 Mbit/s network. No node may leave the ring.
 func TestN19RingSurvivesSlowNetwork(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3, quiet: true})
 	began := time.Now()
-	c.everywhere(hub.Faults{Rate: 1_000_000 / 8, Queue: 64 << 10})
+	c.setAllFaults(hub.Faults{Rate: 1_000_000 / 8, Queue: 64 << 10})
 	g := c.join(c.node(1), "bulk")
 	for range 2 {
 		must(t, g.Multicast(t.Context(), make([]byte, 1<<20)))
@@ -159,6 +159,6 @@ func TestN19RingSurvivesSlowNetwork(t *testing.T) {
 	t.Log("2 MiB were delivered after ", time.Since(began))
 	c.heal()
 	lab.Until(t, formLimit, "one ring", func() error { return c.checkRing(c.nodes...) })
-	c.nobodyLeft(began, c.nodes...)
-	c.verdict(c.nodes...)
+	c.checkNobodyLeft(began, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }

@@ -18,15 +18,15 @@ import (
 func TestMain(m *testing.M) {
 	lab.Reap()
 	code := m.Run()
-	if built != "" {
-		_ = os.RemoveAll(built)
+	if binDir != "" {
+		_ = os.RemoveAll(binDir)
 	}
 	os.Exit(code)
 }
 
-// The built variable is the directory of the compiled programs. It is empty until they
-// have been built.
-var built string
+// binDir is the directory of the compiled programs. It is empty until they have been
+// built.
+var binDir string
 
 // programs builds all programs once and returns their directory. If $QUORATE_FAULTS_BIN
 // is set, it returns that directory instead.
@@ -38,7 +38,7 @@ var programs = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	built = dir
+	binDir = dir
 	cmd := exec.Command("go", "build", "-o", dir, "./cmd/...")
 	cmd.Dir = "../.."
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
@@ -48,8 +48,8 @@ var programs = sync.OnceValues(func() (string, error) {
 	return dir, nil
 })
 
-// onRequest skips the test unless QUORATE_FAULTS is set.
-func onRequest(t *testing.T) {
+// skipUnlessRequested skips the test unless QUORATE_FAULTS is set.
+func skipUnlessRequested(t *testing.T) {
 	t.Helper()
 	if os.Getenv("QUORATE_FAULTS") == "" {
 		t.Skip("set QUORATE_FAULTS=1 to run this test")
@@ -77,8 +77,8 @@ func logDir() string {
 	return filepath.Join(os.TempDir(), "quorate-faults-logs")
 }
 
-// missing returns the reason why this machine cannot run the nodes, or "" if it can.
-func missing() string {
+// missingPrerequisite returns the reason why this machine cannot run the nodes, or "" if it can.
+func missingPrerequisite() string {
 	if os.Geteuid() != 0 {
 		return "the nodes need root (network namespaces, TAP devices)"
 	}

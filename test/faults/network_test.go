@@ -18,20 +18,20 @@ import (
 // and all nodes merge again when the network heals.
 func TestN1OnlyMajorityKeepsQuorumAfterSplit(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
-	c.progress(formLimit, c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
 	a, b := c.pick(1), c.pick(2, 3)
 	c.split(a, b)
 	t.Log("the majority formed a ring after ", c.awaitRing(deathLimit+slack, b...))
 	t.Log("the minority formed a ring after ", c.awaitRing(deathLimit+slack, a...))
-	c.progress(formLimit, b...)
+	c.awaitProgress(formLimit, b...)
 	c.heal()
 	t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 func TestN1ClusterRecoversFromEveryPartitionLayout(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, shape := range [][][]int{
 		{{1, 2}, {3}},
 		{{1, 3}, {2}},
@@ -68,16 +68,16 @@ func TestN1ClusterRecoversFromEveryPartitionLayout(t *testing.T) {
 			}
 			c.heal()
 			t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
-			c.progress(formLimit, c.nodes...)
-			c.verdict(c.nodes...)
+			c.awaitProgress(formLimit, c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 }
 
-// Method clique checks that each node is on a stable ring, and that all members of
-// each ring can reach each other. It returns an error otherwise. A ring is stable once it
-// has lasted for the duration [rest].
-func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Duration) error {
+// checkStableRings checks that each node is on a stable ring, and that all members of each
+// ring can reach each other. It returns an error otherwise. A ring is stable once it has
+// lasted for the given duration.
+func (c *cluster) checkStableRings(nodes []*node, hears func(a, b int) bool, rest time.Duration) error {
 	for _, n := range nodes {
 		v := n.rec.View()
 		members := judge.Members(v.QuorumView)
@@ -95,20 +95,20 @@ func (c *cluster) clique(nodes []*node, hears func(a, b int) bool, rest time.Dur
 	return nil
 }
 
-// A ring must last this long to count as stable. A joining node waits 3 s before it
-// displaces a member, so this duration has to be longer than that.
-const rest = 3*time.Second + 2*token
+// stablePeriod is how long a ring must last to count as stable. A joining node waits 3 s before
+// it displaces a member, so this duration has to be longer than that.
+const stablePeriod = 3*time.Second + 2*tokenTimeout
 
-// oneWay blocks the traffic between the given pairs of nodes, in one direction each. It
+// checkOneWayCuts blocks the traffic between the given pairs of nodes, in one direction each. It
 // checks that the rings become stable with at least the given number of quorate nodes.
-func (c *cluster) oneWay(deaf map[[2]int]bool, quorate int) {
+func (c *cluster) checkOneWayCuts(deaf map[[2]int]bool, quorate int) {
 	c.t.Helper()
 	for d := range deaf {
-		c.change(c.node(d[0]), c.node(d[1]), cut)
+		c.changeFaults(c.node(d[0]), c.node(d[1]), cut)
 	}
 	hears := func(a, b int) bool { return !deaf[[2]int{a, b}] && !deaf[[2]int{b, a}] }
 	took := lab.Until(c.t, 30*time.Second, "stable rings of nodes that can reach each other", func() error {
-		if err := c.clique(c.nodes, hears, rest); err != nil {
+		if err := c.checkStableRings(c.nodes, hears, stablePeriod); err != nil {
 			return err
 		}
 		n := 0
@@ -125,38 +125,39 @@ func (c *cluster) oneWay(deaf map[[2]int]bool, quorate int) {
 	for _, n := range c.nodes {
 		c.t.Log(n, judge.Members(n.rec.View().QuorumView), "after", len(n.rec.Recording().Views), "views")
 	}
-	c.t.Log("the rings were stable after ", took-rest)
+	c.t.Log("the rings were stable after ", took-stablePeriod)
 	c.heal()
 	c.t.Log("the ring merged after ", c.awaitRing(30*time.Second, c.nodes...))
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
-// A link works in one direction only. The longer TestN3RingsStabilizeWithAnyOneWayLinks covers every way to
-// block one or two directions among three nodes. It also covers a node that cannot send
-// and a node that cannot receive.
+// A link works in one direction only. The longer test
+// TestN3RingsStabilizeWithAnyOneWayLinks covers every way to block one or two directions
+// among three nodes. It also covers a node that cannot send and a node that cannot
+// receive.
 func TestN3RingsStabilizeWithOneWayLink(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
-	c.oneWay(map[[2]int]bool{{1, 3}: true}, 2)
+	c.checkOneWayCuts(map[[2]int]bool{{1, 3}: true}, 2)
 }
 
 func TestN3RingsStabilizeWithAnyOneWayLinks(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	pairs := [][2]int{{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}}
 	for i, a := range pairs {
 		for _, b := range pairs[i:] {
 			t.Run(fmt.Sprint(a, b), func(t *testing.T) {
 				// At most two of the three pairs are broken, so two nodes can still
 				// reach each other.
-				newCluster(t, options{nodes: 3}).oneWay(map[[2]int]bool{a: true, b: true}, 2)
+				newCluster(t, options{nodes: 3}).checkOneWayCuts(map[[2]int]bool{a: true, b: true}, 2)
 			})
 		}
 	}
 	t.Run("five nodes, one cannot send", func(t *testing.T) {
-		newCluster(t, options{nodes: 5}).oneWay(map[[2]int]bool{{2, 1}: true, {2, 3}: true, {2, 4}: true, {2, 5}: true}, 4)
+		newCluster(t, options{nodes: 5}).checkOneWayCuts(map[[2]int]bool{{2, 1}: true, {2, 3}: true, {2, 4}: true, {2, 5}: true}, 4)
 	})
 	t.Run("five nodes, one cannot receive", func(t *testing.T) {
-		newCluster(t, options{nodes: 5}).oneWay(map[[2]int]bool{{1, 2}: true, {3, 2}: true, {4, 2}: true, {5, 2}: true}, 4)
+		newCluster(t, options{nodes: 5}).checkOneWayCuts(map[[2]int]bool{{1, 2}: true, {3, 2}: true, {4, 2}: true, {5, 2}: true}, 4)
 	})
 }
 
@@ -172,34 +173,34 @@ func bothDirections(pairs ...[2]int) map[[2]int]bool {
 // Connectivity is not transitive: some nodes cannot reach each other, although they can
 // reach a common peer.
 func TestN4RingsStabilizeWithPartialConnectivity(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	t.Run("three nodes, the middle one reaches both", func(t *testing.T) {
-		newCluster(t, options{nodes: 3}).oneWay(bothDirections([2]int{1, 3}), 2)
+		newCluster(t, options{nodes: 3}).checkOneWayCuts(bothDirections([2]int{1, 3}), 2)
 	})
 	t.Run("four nodes in a circle", func(t *testing.T) {
-		newCluster(t, options{nodes: 4}).oneWay(bothDirections([2]int{1, 3}, [2]int{2, 4}), 0)
+		newCluster(t, options{nodes: 4}).checkOneWayCuts(bothDirections([2]int{1, 3}, [2]int{2, 4}), 0)
 	})
 	t.Run("five nodes, one between two sides", func(t *testing.T) {
-		newCluster(t, options{nodes: 5}).oneWay(bothDirections([2]int{1, 4}, [2]int{1, 5}, [2]int{2, 4}, [2]int{2, 5}), 3)
+		newCluster(t, options{nodes: 5}).checkOneWayCuts(bothDirections([2]int{1, 4}, [2]int{1, 5}, [2]int{2, 4}, [2]int{2, 5}), 3)
 	})
 	t.Run("five nodes, each reaches its neighbors", func(t *testing.T) {
-		newCluster(t, options{nodes: 5}).oneWay(bothDirections([2]int{1, 3}, [2]int{1, 4}, [2]int{2, 4}, [2]int{2, 5}, [2]int{3, 5}), 0)
+		newCluster(t, options{nodes: 5}).checkOneWayCuts(bothDirections([2]int{1, 3}, [2]int{1, 4}, [2]int{2, 4}, [2]int{2, 5}, [2]int{3, 5}), 0)
 	})
 }
 
 // A node's link goes down and up periodically. The ring may change at most twice per
 // period, and all nodes must merge once the link is stable.
 func TestN5FlappingLinkCausesFewRingChanges(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, f := range []struct{ down, up float64 }{{0.5, 0.5}, {1, 1}, {1.2, 0.3}, {2, 2}, {2, 0.5}} {
 		t.Run(fmt.Sprintf("%v down %v up", f.down, f.up), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
 			const lasts = 15 * time.Second
-			down, up := time.Duration(f.down*float64(token)), time.Duration(f.up*float64(token))
+			down, up := time.Duration(f.down*float64(tokenTimeout)), time.Duration(f.up*float64(tokenTimeout))
 			flap := func(h *hub.Faults) { h.Down, h.Up = down, up }
 			for _, n := range c.others(c.node(2)) {
-				c.change(n, c.node(2), flap)
-				c.change(c.node(2), n, flap)
+				c.changeFaults(n, c.node(2), flap)
+				c.changeFaults(c.node(2), n, flap)
 			}
 			began := time.Now()
 			lab.For(t, lasts, "the other two stay together", func() error {
@@ -216,81 +217,81 @@ func TestN5FlappingLinkCausesFewRingChanges(t *testing.T) {
 			}
 			c.heal()
 			t.Log("the ring merged after ", c.awaitRing(40*time.Second, c.nodes...))
-			c.progress(formLimit, c.nodes...)
-			c.verdict(c.nodes...)
+			c.awaitProgress(formLimit, c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 }
 
 // The nodes are disconnected one by one, and reconnected one by one in a different order.
 func TestN6NodesReconnectInDifferentOrder(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 5})
 	r := rand.New(rand.NewPCG(seed(t), 6))
 	for range 4 {
 		for _, i := range r.Perm(5) {
 			n := c.node(i + 1)
 			c.split([]*node{n}, c.others(n))
-			<-time.After(time.Duration(r.Int64N(int64(token))))
+			<-time.After(time.Duration(r.Int64N(int64(tokenTimeout))))
 		}
 		back := r.Perm(5)
 		for k, i := range back {
 			for _, j := range back[:k] {
-				c.change(c.node(i+1), c.node(j+1), heal)
-				c.change(c.node(j+1), c.node(i+1), heal)
+				c.changeFaults(c.node(i+1), c.node(j+1), heal)
+				c.changeFaults(c.node(j+1), c.node(i+1), heal)
 			}
-			<-time.After(time.Duration(r.Int64N(int64(token))))
+			<-time.After(time.Duration(r.Int64N(int64(tokenTimeout))))
 		}
 		t.Log("the ring merged after ", c.awaitRing(10*time.Second, c.nodes...))
 	}
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // The network loses packets. With up to 10% loss, no node may leave the ring. With 50%
 // loss, messages must still be delivered.
 func TestN7RingToleratesPacketLoss(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, percent := range []int{1, 5, 10, 20, 30, 50} {
 		t.Run(fmt.Sprint(percent), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
-			c.everywhere(hub.Faults{Loss: float64(percent) / 100})
+			c.setAllFaults(hub.Faults{Loss: float64(percent) / 100})
 			began, before := time.Now(), c.node(1).rec.Delivered(2)
 			<-time.After(10 * time.Second)
 			if percent <= 10 {
-				c.nobodyLeft(began, c.nodes...)
+				c.checkNobodyLeft(began, c.nodes...)
 			}
 			t.Logf("%d messages per second from node2; %d rings", (c.node(1).rec.Delivered(2)-before)/10, len(c.node(1).rec.Recording().Rings(began)))
-			t.Log("every node had delivered messages from every node after ", c.progress(30*time.Second, c.nodes...))
+			t.Log("every node had delivered messages from every node after ", c.awaitProgress(30*time.Second, c.nodes...))
 			c.heal()
 			c.awaitRing(formLimit, c.nodes...)
-			c.progress(formLimit, c.nodes...)
-			c.verdict(c.nodes...)
+			c.awaitProgress(formLimit, c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 }
 
 // All packets are lost during bursts that are shorter than the token timeout.
 func TestN8RingToleratesShortOutages(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, share := range []float64{0.2, 0.5, 0.7, 0.8, 0.9} {
 		for _, who := range []string{"all", "one"} {
 			t.Run(fmt.Sprint(share, who), func(t *testing.T) {
 				c := newCluster(t, options{nodes: 3})
 				began := time.Now()
-				burst := hub.Faults{Down: time.Duration(share * float64(token)), Up: token}
+				burst := hub.Faults{Down: time.Duration(share * float64(tokenTimeout)), Up: tokenTimeout}
 				for _, a := range c.nodes {
 					for _, b := range c.others(a) {
 						if who == "all" || a == c.node(2) || b == c.node(2) {
-							c.change(a, b, func(f *hub.Faults) { *f = burst })
+							c.changeFaults(a, b, func(f *hub.Faults) { *f = burst })
 						}
 					}
 				}
 				<-time.After(5 * (burst.Down + burst.Up))
 				c.heal()
 				c.awaitRing(formLimit, c.nodes...)
-				c.nobodyLeft(began, c.nodes...)
-				c.verdict(c.nodes...)
+				c.checkNobodyLeft(began, c.nodes...)
+				c.runFinalChecks(c.nodes...)
 			})
 		}
 	}
@@ -298,7 +299,7 @@ func TestN8RingToleratesShortOutages(t *testing.T) {
 
 // The network delays, reorders and duplicates packets.
 func TestN9RingToleratesDelayedAndDuplicatePackets(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	ms := time.Millisecond
 	for _, f := range []struct {
 		name   string
@@ -318,45 +319,45 @@ func TestN9RingToleratesDelayedAndDuplicatePackets(t *testing.T) {
 	} {
 		t.Run(f.name, func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
-			c.everywhere(f.faults)
+			c.setAllFaults(f.faults)
 			began, before := time.Now(), c.node(1).rec.Delivered(2)
 			if f.slow {
 				lab.For(t, 8*time.Second, "no two sides", func() error { return nil })
 			} else {
-				c.stays(8*time.Second, c.nodes...)
+				c.checkRingStays(8*time.Second, c.nodes...)
 			}
 			t.Logf("%d messages per second from node2; %d rings", (c.node(1).rec.Delivered(2)-before)/8, len(c.node(1).rec.Recording().Rings(began)))
 			c.heal()
 			c.awaitRing(formLimit, c.nodes...)
-			c.progress(formLimit, c.nodes...)
-			c.verdict(c.nodes...)
+			c.awaitProgress(formLimit, c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 	t.Run("500 ms with a longer token timeout", func(t *testing.T) {
 		c := makeCluster(t, options{nodes: 3, totem: []string{"token: 10000"}})
-		c.everywhere(hub.Faults{Delay: 500 * ms})
+		c.setAllFaults(hub.Faults{Delay: 500 * ms})
 		for _, n := range c.nodes {
 			n.start()
 		}
 		t.Log("the ring formed after ", c.awaitRing(60*time.Second, c.nodes...))
-		c.stays(8*time.Second, c.nodes...)
+		c.checkRingStays(8*time.Second, c.nodes...)
 		c.heal()
-		c.progress(60*time.Second, c.nodes...)
-		c.verdict(c.nodes...)
+		c.awaitProgress(60*time.Second, c.nodes...)
+		c.runFinalChecks(c.nodes...)
 	})
 }
 
 // Corrupted and truncated packets must be dropped and have no other effect.
 func TestN10DamagedPacketsAreDropped(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
-	c.everywhere(hub.Faults{Corrupt: 0.05, Truncate: 0.05})
-	c.stays(3*time.Second, c.nodes...)
+	c.setAllFaults(hub.Faults{Corrupt: 0.05, Truncate: 0.05})
+	c.checkRingStays(3*time.Second, c.nodes...)
 	c.heal()
 	stats := c.hub.Stats()
 	t.Log(stats)
 	if stats[hub.Corrupted] < 10 || stats[hub.Truncated] < 10 {
 		t.Errorf("too few frames were changed: %v", stats)
 	}
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }

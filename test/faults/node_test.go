@@ -54,13 +54,13 @@ func address(i, link int) netip.Addr {
 	return netip.AddrFrom4([4]byte{203, 0, 113, 10 + byte(i)})
 }
 
-func hardware(i, link int) net.HardwareAddr {
+func macAddress(i, link int) net.HardwareAddr {
 	return net.HardwareAddr{2, 0, 0, 0, byte(link), byte(i)}
 }
 
-// Method inside runs the given function on a new thread in the node's network
+// runInNamespace runs the given function on a new thread in the node's network
 // namespace. The thread exits afterwards.
-func (n *node) inside(do func() error) error {
+func (n *node) runInNamespace(do func() error) error {
 	done := make(chan error)
 	go func() {
 		runtime.LockOSThread()
@@ -73,9 +73,9 @@ func (n *node) inside(do func() error) error {
 	return <-done
 }
 
-// plug creates the node's devices and adds static neighbor entries for all nodes, so
+// createDevices creates the node's devices and adds static neighbor entries for all nodes, so
 // that network faults affect only the daemon's packets and not ARP.
-func (n *node) plug(links, nodes int) error {
+func (n *node) createDevices(links, nodes int) error {
 	h, err := netlink.NewHandleAt(n.ns)
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func (n *node) plug(links, nodes int) error {
 		return err
 	}
 	for l := range links {
-		p, err := n.c.hub.Plug(n.ns, device(l), l, hardware(n.id, l))
+		p, err := n.c.hub.Plug(n.ns, device(l), l, macAddress(n.id, l))
 		if err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (n *node) address(h *netlink.Handle, l, nodes int) error {
 		return err
 	}
 	addr := &netlink.Addr{IPNet: &net.IPNet{IP: address(n.id, l).AsSlice(), Mask: net.CIDRMask(24, 32)}}
-	if err := errors.Join(h.LinkSetHardwareAddr(dev, hardware(n.id, l)), h.AddrReplace(dev, addr), h.LinkSetUp(dev)); err != nil {
+	if err := errors.Join(h.LinkSetHardwareAddr(dev, macAddress(n.id, l)), h.AddrReplace(dev, addr), h.LinkSetUp(dev)); err != nil {
 		return err
 	}
 	for i := 1; i <= nodes; i++ {
@@ -118,7 +118,7 @@ func (n *node) address(h *netlink.Handle, l, nodes int) error {
 		}
 		err := h.NeighSet(&netlink.Neigh{
 			LinkIndex: dev.Attrs().Index, State: netlink.NUD_PERMANENT,
-			IP: address(i, l).AsSlice(), HardwareAddr: hardware(i, l),
+			IP: address(i, l).AsSlice(), HardwareAddr: macAddress(i, l),
 		})
 		if err != nil {
 			return err
@@ -153,8 +153,8 @@ func (n *node) environment() []string {
 	}
 }
 
-// Method start empties /run, as a boot does, and starts the node's messaging daemon. A
-// cluster option makes it start all daemons instead.
+// start empties /run, as a boot does, and starts the node's messaging daemon. A cluster
+// option makes it start all daemons instead.
 func (n *node) start() {
 	n.c.t.Helper()
 	if err := os.RemoveAll(filepath.Join(n.root, "run")); err != nil {
@@ -173,11 +173,11 @@ func (n *node) start() {
 	// The shell joins the cgroups before it runs the daemon, so that every process of
 	// the node is in them.
 	script := `for g; do [ "$g" = -- ] && break; echo $$ >"$g"; done; while [ "$1" != -- ]; do shift; done; shift; exec "$@"`
-	args := append([]string{"-c", script, "start"}, n.groups()...)
+	args := append([]string{"-c", script, "start"}, n.createCgroups()...)
 	n.cmd = exec.Command("/bin/sh", append(append(args, "--"), argv...)...)
 	n.cmd.Dir, n.cmd.Env, n.cmd.Stdout, n.cmd.Stderr = n.root, n.environment(), log, log
 	n.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := n.inside(n.cmd.Start); err != nil {
+	if err := n.runInNamespace(n.cmd.Start); err != nil {
 		n.c.t.Fatalf("%s: %v", n, err)
 	}
 	n.dead = make(chan struct{})
@@ -207,11 +207,11 @@ const (
 	memory  = "memory"
 )
 
-// Method group returns the path of the node's cgroup for a cgroup controller. The
+// cgroupPath returns the path of the node's cgroup for a cgroup controller. The
 // node's CPU and freezer cgroups are nested in those of the test process. That process
 // simulates the network, so the nodes must be throttled or frozen whenever the test
 // process is.
-func (n *node) group(kind string) string {
+func (n *node) cgroupPath(kind string) string {
 	within := ""
 	if kind != memory {
 		within = ownGroup(kind)
@@ -230,16 +230,16 @@ func ownGroup(kind string) string {
 	return ""
 }
 
-// groups creates a cgroup for the node in each available cgroup controller, and returns
+// createCgroups creates a cgroup for the node in each available cgroup controller, and returns
 // the paths of the cgroup.procs files.
-func (n *node) groups() []string {
+func (n *node) createCgroups() []string {
 	var out []string
 	for _, kind := range []string{freezer, cpu, memory} {
 		if _, err := os.Stat(filepath.Join("/sys/fs/cgroup", kind, "cgroup.procs")); err != nil {
 			continue
 		}
-		if err := os.MkdirAll(n.group(kind), 0o755); err == nil {
-			out = append(out, filepath.Join(n.group(kind), "cgroup.procs"))
+		if err := os.MkdirAll(n.cgroupPath(kind), 0o755); err == nil {
+			out = append(out, filepath.Join(n.cgroupPath(kind), "cgroup.procs"))
 		}
 	}
 	return out
@@ -278,11 +278,11 @@ func (n *node) freeze(yes bool) {
 	if yes {
 		state = "FROZEN"
 	}
-	_ = os.WriteFile(filepath.Join(n.group(freezer), "freezer.state"), []byte(state), 0o644)
+	_ = os.WriteFile(filepath.Join(n.cgroupPath(freezer), "freezer.state"), []byte(state), 0o644)
 }
 
-// tool runs a tool on the node and returns its output and exit code.
-func (n *node) tool(argv ...string) (string, int) {
+// runTool runs a tool on the node and returns its output and exit code.
+func (n *node) runTool(argv ...string) (string, int) {
 	n.c.t.Helper()
 	ctx, cancel := context.WithTimeout(n.c.t.Context(), 20*time.Second)
 	defer cancel()
@@ -290,7 +290,7 @@ func (n *node) tool(argv ...string) (string, int) {
 	cmd.Dir, cmd.Env = n.root, n.environment()
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
-	err := n.inside(cmd.Start)
+	err := n.runInNamespace(cmd.Start)
 	if err == nil {
 		_ = cmd.Wait()
 	}
@@ -305,15 +305,15 @@ func (n *node) command(argv ...string) (string, error) {
 	cmd := exec.CommandContext(n.c.t.Context(), argv[0], argv[1:]...)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := n.inside(cmd.Start); err != nil {
+	if err := n.runInNamespace(cmd.Start); err != nil {
 		return "", err
 	}
 	err := cmd.Wait()
 	return out.String(), err
 }
 
-// Method become gives this node the address of another node.
-func (n *node) become(other *node) error {
+// takeAddressOf assigns the address of another node to this node.
+func (n *node) takeAddressOf(other *node) error {
 	h, err := netlink.NewHandleAt(n.ns)
 	if err != nil {
 		return err
@@ -335,10 +335,10 @@ func (n *node) become(other *node) error {
 	return h.AddrAdd(dev, &netlink.Addr{IPNet: &net.IPNet{IP: address(other.id, 0).AsSlice(), Mask: net.CIDRMask(24, 32)}})
 }
 
-// key returns the value of a cmap key on the node, or "" if it cannot be read.
-func (n *node) key(name string) string {
+// cmapValue returns the value of a cmap key on the node, or "" if it cannot be read.
+func (n *node) cmapValue(name string) string {
 	n.c.t.Helper()
-	out, code := n.tool("corosync-cmapctl", "-g", name)
+	out, code := n.runTool("corosync-cmapctl", "-g", name)
 	_, value, ok := strings.Cut(strings.TrimSpace(out), " = ")
 	if code != 0 || !ok {
 		return ""

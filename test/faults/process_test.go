@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// respawn is how long the systemd unit waits before it restarts a daemon.
-	respawn = 100 * time.Millisecond
+	// restartDelay is how long the systemd unit waits before it restarts a daemon.
+	restartDelay = 100 * time.Millisecond
 	// deathLimit is the time within which a node that died silently must be removed
 	// from the ring.
 	deathLimit = 1600 * time.Millisecond
@@ -36,9 +36,9 @@ func (n *node) killDaemon(s syscall.Signal) {
 	})
 }
 
-// quorateThroughout checks that the nodes were quorate in every view since the given
+// checkQuorateSince checks that the nodes were quorate in every view since the given
 // time.
-func (c *cluster) quorateThroughout(since time.Time, nodes ...*node) {
+func (c *cluster) checkQuorateSince(since time.Time, nodes ...*node) {
 	c.t.Helper()
 	for _, n := range nodes {
 		for _, v := range n.rec.Recording().Views {
@@ -52,18 +52,18 @@ func (c *cluster) quorateThroughout(since time.Time, nodes ...*node) {
 // The daemon is killed and then restarted as its systemd unit would restart it.
 func TestP1KilledDaemonRejoins(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
-	c.progress(formLimit, c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
 	began := time.Now()
 	for _, i := range []int{2, 1} { // node 1 is the ring's representative
 		n := c.node(i)
 		n.killDaemon(syscall.SIGKILL)
-		<-time.After(respawn)
+		<-time.After(restartDelay)
 		n.start()
 		t.Log(n, " rejoined after ", c.awaitRing(healLimit, c.nodes...))
-		c.progress(formLimit, c.nodes...)
+		c.awaitProgress(formLimit, c.nodes...)
 	}
-	c.quorateThroughout(began, c.node(3))
-	c.verdict(c.nodes...)
+	c.checkQuorateSince(began, c.node(3))
+	c.runFinalChecks(c.nodes...)
 }
 
 // checkAfterPause checks the cluster after node n was paused. The "began" argument is the
@@ -73,21 +73,21 @@ func TestP1KilledDaemonRejoins(t *testing.T) {
 func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 	c.t.Helper()
 	c.t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
-	<-time.After(token)
+	<-time.After(tokenTimeout)
 	c.awaitRing(healLimit, c.nodes...)
 	if share < 1 {
-		c.nobodyLeft(began, c.nodes...)
+		c.checkNobodyLeft(began, c.nodes...)
 	}
-	c.quorateThroughout(began, c.others(n)...)
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.checkQuorateSince(began, c.others(n)...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // The daemon is stopped with SIGSTOP and later continued. A pause shorter than the token
 // timeout has no effect. After a longer pause, the node has been removed from the ring and
 // must rejoin without acting on stale state.
 func TestP2SuspendedDaemonResumesSafely(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, i := range []int{1, 2} {
 		for _, share := range []float64{0.5, 0.8, 2, 5} {
 			t.Run(fmt.Sprintf("node%d for %v token timeouts", i, share), func(t *testing.T) {
@@ -98,7 +98,7 @@ func TestP2SuspendedDaemonResumesSafely(t *testing.T) {
 				if share >= 2 {
 					t.Log("the others formed a ring after ", c.awaitRing(deathLimit+slack, c.others(n)...))
 				}
-				<-time.After(time.Until(began.Add(time.Duration(share * float64(token)))))
+				<-time.After(time.Until(began.Add(time.Duration(share * float64(tokenTimeout)))))
 				must(t, n.cmd.Process.Signal(syscall.SIGCONT))
 				c.checkAfterPause(n, began, share)
 			})
@@ -109,19 +109,19 @@ func TestP2SuspendedDaemonResumesSafely(t *testing.T) {
 		n := c.node(1)
 		must(t, n.cmd.Process.Signal(syscall.SIGSTOP))
 		c.awaitRing(deathLimit+slack, c.others(n)...)
-		c.stays(10*time.Second, c.others(n)...)
+		c.checkRingStays(10*time.Second, c.others(n)...)
 		must(t, n.cmd.Process.Kill())
 		<-n.dead
 		n.start()
 		c.awaitRing(formLimit, c.nodes...)
-		c.verdict(c.nodes...)
+		c.runFinalChecks(c.nodes...)
 	})
 }
 
 // A daemon crashes repeatedly. The other nodes keep quorum and message order, and readmit
 // the daemon whenever it is running.
 func TestP3QuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSEGV} {
 		t.Run(s.String(), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
@@ -131,7 +131,7 @@ func TestP3QuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
 			n := c.node(2)
 			for range times {
 				n.killDaemon(s)
-				<-time.After(respawn)
+				<-time.After(restartDelay)
 				n.start()
 				<-time.After(time.Duration(r.Int64N(int64(700 * time.Millisecond))))
 			}
@@ -139,9 +139,9 @@ func TestP3QuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
 			if rings := len(c.node(1).rec.Recording().Rings(began)); rings > 2*times+2 {
 				t.Errorf("%d rings were formed during %d crashes", rings, times)
 			}
-			c.quorateThroughout(began, c.others(n)...)
-			c.progress(formLimit, c.nodes...)
-			c.verdict(c.nodes...)
+			c.checkQuorateSince(began, c.others(n)...)
+			c.awaitProgress(formLimit, c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 }
@@ -149,24 +149,24 @@ func TestP3QuorumSurvivesRepeatedDaemonCrashes(t *testing.T) {
 // A node loses power. The other nodes must form a new ring within the time limit.
 func TestP5NewRingFormsAfterPowerLoss(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
-	c.progress(formLimit, c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
 	n := c.node(1)
 	c.split([]*node{n}, c.others(n)) // a machine without power sends no ICMP errors
 	n.powerOff()
 	took := c.awaitRing(deathLimit+slack, c.others(n)...)
 	t.Log("the others formed a ring after ", took)
-	c.progress(formLimit, c.others(n)...)
+	c.awaitProgress(formLimit, c.others(n)...)
 	c.heal()
 	n.start()
 	t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // Nodes lose power at random moments, including during the membership change that follows
 // the loss of another node.
 func TestP5RingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 5})
 	r := rand.New(rand.NewPCG(seed(t), 5))
 	for range 6 {
@@ -184,18 +184,18 @@ func TestP5RingSurvivesPowerLossDuringMembershipChange(t *testing.T) {
 		b.start()
 		c.awaitRing(2*healLimit, c.nodes...)
 	}
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // All nodes are powered off and then started one by one, in every possible order.
 func TestP6ClusterRestartsAfterTotalPowerLoss(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, wait := range []bool{false, true} {
 		t.Run(fmt.Sprintf("wait_for_all %t", wait), func(t *testing.T) {
 			o := options{nodes: 3}
 			if wait {
-				o.quota = []string{"wait_for_all: 1"}
+				o.quorum = []string{"wait_for_all: 1"}
 			}
 			c := newCluster(t, o)
 			for _, order := range [][]int{{1, 2, 3}, {1, 3, 2}, {2, 1, 3}, {2, 3, 1}, {3, 1, 2}, {3, 2, 1}} {
@@ -214,7 +214,7 @@ func TestP6ClusterRestartsAfterTotalPowerLoss(t *testing.T) {
 						}
 						return nil
 					})
-					lab.For(t, 2*token, "the two nodes keep waiting", func() error {
+					lab.For(t, 2*tokenTimeout, "the two nodes keep waiting", func() error {
 						if p[0].rec.View().Quorate || p[1].rec.View().Quorate {
 							return fmt.Errorf("quorate")
 						}
@@ -226,15 +226,15 @@ func TestP6ClusterRestartsAfterTotalPowerLoss(t *testing.T) {
 				p[2].start()
 				c.awaitRing(formLimit, c.nodes...)
 			}
-			c.progress(formLimit, c.nodes...)
-			c.verdict(c.nodes...)
+			c.awaitProgress(formLimit, c.nodes...)
+			c.runFinalChecks(c.nodes...)
 		})
 	}
 }
 
 // A node reboots before the other nodes notice that it is gone.
 func TestP7NodeRejoinsAfterFastReboot(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	began := time.Now()
 	for k := range 8 {
@@ -249,22 +249,22 @@ func TestP7NodeRejoinsAfterFastReboot(t *testing.T) {
 			}
 			return nil
 		})
-		c.progress(formLimit, c.nodes...)
+		c.awaitProgress(formLimit, c.nodes...)
 	}
 	t.Log(len(c.node(1).rec.Recording().Rings(began)), " rings")
-	c.verdict(c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }
 
 // All processes of a node are frozen and later thawed.
 func TestP8FrozenNodeResumesSafely(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	for _, share := range []float64{0.5, 0.8, 1, 5} {
 		t.Run(fmt.Sprint(share), func(t *testing.T) {
 			c := newCluster(t, options{nodes: 3})
 			n := c.node(1)
 			began := time.Now()
 			n.freeze(true)
-			<-time.After(time.Duration(share * float64(token)))
+			<-time.After(time.Duration(share * float64(tokenTimeout)))
 			n.freeze(false)
 			c.checkAfterPause(n, began, share)
 		})
@@ -273,22 +273,22 @@ func TestP8FrozenNodeResumesSafely(t *testing.T) {
 		c := newCluster(t, options{nodes: 3})
 		for _, n := range c.nodes {
 			n.freeze(true)
-			<-time.After(token / 4)
+			<-time.After(tokenTimeout / 4)
 		}
-		<-time.After(3 * token)
+		<-time.After(3 * tokenTimeout)
 		for _, n := range c.nodes {
 			n.freeze(false)
 		}
 		c.awaitRing(2*healLimit, c.nodes...)
-		c.progress(formLimit, c.nodes...)
-		c.verdict(c.nodes...)
+		c.awaitProgress(formLimit, c.nodes...)
+		c.runFinalChecks(c.nodes...)
 	})
 }
 
 // A daemon that is stopped at any point during startup must exit cleanly and must not
 // disturb the other nodes.
 func TestP9DaemonStopsCleanlyDuringStartup(t *testing.T) {
-	onRequest(t)
+	skipUnlessRequested(t)
 	c := newCluster(t, options{nodes: 3})
 	r := rand.New(rand.NewPCG(seed(t), 9))
 	n := c.node(3)
@@ -307,9 +307,9 @@ func TestP9DaemonStopsCleanlyDuringStartup(t *testing.T) {
 		}
 	}
 	c.awaitRing(healLimit, c.others(n)...)
-	c.quorateThroughout(began, c.others(n)...)
+	c.checkQuorateSince(began, c.others(n)...)
 	n.start()
 	c.awaitRing(healLimit, c.nodes...)
-	c.progress(formLimit, c.nodes...)
-	c.verdict(c.nodes...)
+	c.awaitProgress(formLimit, c.nodes...)
+	c.runFinalChecks(c.nodes...)
 }

@@ -21,22 +21,22 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// The bare type is a lightweight lab whose machines are only namespaces. The machines have
-// no systemd and no root overlay, and run little besides the daemon. They use few
-// resources, so 32 of them fit on a small host. They also boot in milliseconds, so the
-// measured startup time covers only the daemon.
-type bare struct {
-	stack kind
+// bareLab is a lightweight lab whose machines are only namespaces. The machines have no
+// systemd and no root overlay, and run little besides the daemon. They use few resources,
+// so 32 of them fit on a small host. They also boot in milliseconds, so the measured
+// startup time covers only the daemon.
+type bareLab struct {
+	stack stackKind
 	dir   string
-	hub   *box
+	hub   *namespaces
 	nodes []*bareNode
 	group string // cgroup for all machines, or "" for none
 	phase time.Duration
 }
 
-// The kind type describes how to run one cluster stack, such as Quorate or corosync, on a
+// stackKind describes how to run one cluster stack, such as Quorate or corosync, on a
 // lightweight machine.
-type kind struct {
+type stackKind struct {
 	name   string
 	argv   []string // command line of the daemon
 	cmap   []string // command that reads cmap keys
@@ -50,17 +50,17 @@ type kind struct {
 }
 
 type bareNode struct {
-	lab     *bare
+	lab     *bareLab
 	index   int
 	dir     string
-	box     *box
+	box     *namespaces
 	daemon  *exec.Cmd
 	watcher *watcher // nil if no client was started
 }
 
-// A box is a set of namespaces that exists as long as its first process does. That process
+// namespaces is a set of namespaces that exists as long as its first process does. That process
 // waits on a pipe from this program, so it exits when this program exits.
-type box struct {
+type namespaces struct {
 	cmd    *exec.Cmd
 	stdin  io.Closer
 	stderr *bytes.Buffer
@@ -85,8 +85,8 @@ ip link set lo up
 echo >"$1/ready"
 exec cat`
 
-// newBox starts a process in new namespaces and in the given cgroup.
-func newBox(group string, flags []string, argv ...string) (*box, error) {
+// newNamespaces starts a process in new namespaces and in the given cgroup.
+func newNamespaces(group string, flags []string, argv ...string) (*namespaces, error) {
 	join := `[ -z "$0" ] || echo $$ >"$0/cgroup.procs"; exec unshare "$@"`
 	args := append([]string{"-c", join, group}, flags...)
 	cmd := exec.Command("/bin/sh", append(args, argv...)...)
@@ -100,11 +100,11 @@ func newBox(group string, flags []string, argv ...string) (*box, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	return &box{cmd: cmd, stdin: stdin, stderr: stderr, pid: cmd.Process.Pid}, nil
+	return &namespaces{cmd: cmd, stdin: stdin, stderr: stderr, pid: cmd.Process.Pid}, nil
 }
 
-// kill kills all processes in the box at once.
-func (b *box) kill() {
+// kill kills all processes in the namespaces at once.
+func (b *namespaces) kill() {
 	_ = syscall.Kill(b.pid, syscall.SIGKILL)
 	_ = b.stdin.Close()
 	_ = b.cmd.Process.Kill()
@@ -112,12 +112,12 @@ func (b *box) kill() {
 }
 
 // startBare creates n machines on a new bridge. It does not start their daemons.
-func startBare(tb testing.TB, k kind, n int, group string) *bare {
+func startBare(tb testing.TB, k stackKind, n int, group string) *bareLab {
 	tb.Helper()
-	l := &bare{stack: k, dir: tb.TempDir(), group: group}
+	l := &bareLab{stack: k, dir: tb.TempDir(), group: group}
 	tb.Cleanup(l.down)
 	var err error
-	if l.hub, err = newBox("", []string{"--net"}, "cat"); err != nil {
+	if l.hub, err = newNamespaces("", []string{"--net"}, "cat"); err != nil {
 		tb.Fatal(err)
 	}
 	l.await(tb, "a namespace for the bridge", func() bool {
@@ -144,7 +144,7 @@ func startBare(tb testing.TB, k kind, n int, group string) *bare {
 }
 
 // await polls check until it succeeds. It is meant for events that take milliseconds.
-func (l *bare) await(tb testing.TB, what string, check func() bool) {
+func (l *bareLab) await(tb testing.TB, what string, check func() bool) {
 	tb.Helper()
 	for range 5000 {
 		if check() {
@@ -155,19 +155,19 @@ func (l *bare) await(tb testing.TB, what string, check func() bool) {
 	tb.Fatalf("%s: timed out waiting for %s", l.stack.name, what)
 }
 
-func (l *bare) ip(tb testing.TB, args ...string) {
+func (l *bareLab) ip(tb testing.TB, args ...string) {
 	tb.Helper()
 	must(tb, l.inHub(append([]string{"ip"}, args...)...))
 }
 
 // inHub returns a command that runs in the bridge's network namespace.
-func (l *bare) inHub(argv ...string) *exec.Cmd {
+func (l *bareLab) inHub(argv ...string) *exec.Cmd {
 	return exec.Command("nsenter", append([]string{"-t", strconv.Itoa(l.hub.pid), "-n"}, argv...)...)
 }
 
-func (l *bare) down() {
+func (l *bareLab) down() {
 	for _, m := range l.nodes {
-		m.power(false)
+		m.powerOff(false)
 	}
 	if l.hub != nil {
 		l.hub.kill()
@@ -179,7 +179,7 @@ func (m *bareNode) boot(tb testing.TB) {
 	tb.Helper()
 	ready := filepath.Join(m.dir, "ready")
 	_ = os.Remove(ready)
-	b, err := newBox(m.lab.group, []string{"-m", "-n", "-u", "-i", "-p", "--fork", "--kill-child", "--mount-proc"},
+	b, err := newNamespaces(m.lab.group, []string{"-m", "-n", "-u", "-i", "-p", "--fork", "--kill-child", "--mount-proc"},
 		"/bin/sh", "-c", bareInit, "init", m.dir, "node"+strconv.Itoa(m.index))
 	if err != nil {
 		tb.Fatal(err)
@@ -228,9 +228,9 @@ func (m *bareNode) start(tb testing.TB) {
 	}
 }
 
-// Method power turns the machine off. If the "silent" argument is true, the machine is
+// powerOff turns the machine off. If the "silent" argument is true, the machine is
 // disconnected first, so that the other nodes are not notified.
-func (m *bareNode) power(silent bool) {
+func (m *bareNode) powerOff(silent bool) {
 	if m.box == nil {
 		return
 	}
@@ -255,19 +255,19 @@ func (m *bareNode) log() string {
 	return string(own) + string(file)
 }
 
-// A count holds the membership statistics of a node's daemon.
-type count struct {
+// memberStats holds the membership statistics of a node's daemon.
+type memberStats struct {
 	rings, gathers, lost int64  // counters since the daemon started
 	ring                 string // ID of the current ring
 }
 
-// Method counted reads the membership statistics of a node.
-func (m *bareNode) counted(ctx context.Context) (count, error) {
+// readStats reads the membership statistics of a node.
+func (m *bareNode) readStats(ctx context.Context) (memberStats, error) {
 	out, err := m.command(ctx, append(append([]string{}, m.lab.stack.cmap...), "-m", "stats")...).Output()
 	if err != nil {
-		return count{}, fmt.Errorf("%s node%d: %w", m.lab.stack.name, m.index, err)
+		return memberStats{}, fmt.Errorf("%s node%d: %w", m.lab.stack.name, m.index, err)
 	}
-	c := count{rings: -1}
+	c := memberStats{rings: -1}
 	for line := range strings.Lines(string(out)) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), " = ")
 		key, _, _ = strings.Cut(key, " ")

@@ -34,14 +34,14 @@ func BenchmarkDuel(b *testing.B) {
 	}
 	for _, nodes := range []int{3, 2} {
 		b.Run(fmt.Sprintf("nodes=%d", nodes), func(b *testing.B) {
-			group := processorGroup(b, "ringbench", map[string]string{"cpu.shares": "200000"})
-			rings := []*bare{}
-			for _, k := range duellists(b) {
+			group := newCPUCgroup(b, "ringbench", map[string]string{"cpu.shares": "200000"})
+			rings := []*bareLab{}
+			for _, k := range stacksToCompare(b) {
 				l := startBare(b, k, nodes, group)
-				l.formation(b)
+				l.measureFormation(b)
 				rings = append(rings, l)
 			}
-			for _, mode := range []string{"one", "all", "lat", besides} {
+			for _, mode := range []string{"one", "all", "lat", modeUnderLoad} {
 				for _, size := range []int{100, 1000, 10_000, 64_000, 1_000_000} {
 					if mode == "lat" && size > 1000 {
 						continue
@@ -53,52 +53,52 @@ func BenchmarkDuel(b *testing.B) {
 	}
 }
 
-// duellists returns the stacks to compare. The list always includes Quorate. It includes
+// stacksToCompare returns the stacks to compare. The list always includes Quorate. It includes
 // corosync, with and without encryption, if corosync is available, and another Quorate
 // checkout if $BENCH_TREE names one.
-func duellists(tb testing.TB) []kind {
+func stacksToCompare(tb testing.TB) []stackKind {
 	tb.Helper()
-	all := kinds(tb)
+	all := availableStacks(tb)
 	if len(all) > 1 {
 		sealed := withTotem(withTotem(all[1], "crypto_hash", "sha256"), "crypto_cipher", "aes256")
 		sealed.name = "sealed"
 		all = append(all, sealed)
 	}
 	if tree := os.Getenv(TreeVariable); tree != "" {
-		all = append(all, oursFrom(tb, "tree", tree))
+		all = append(all, quorateStackFrom(tb, "tree", tree))
 	}
 	return all
 }
 
-func duel(b *testing.B, rings []*bare, mode string, size int) {
+func duel(b *testing.B, rings []*bareLab, mode string, size int) {
 	b.Helper()
-	figures := make([][]figure, len(rings))
+	figures := make([][]runResult, len(rings))
 	for range b.N {
 		for i, l := range rings {
-			before := l.used(b)
-			f, err := l.turn(b, mode, size)
+			before := l.cpuTime(b)
+			f, err := l.measureTurn(b, mode, size)
 			if err != nil {
 				b.Fatal(err)
 			}
-			f.cpu = l.used(b) - before
+			f.cpu = l.cpuTime(b) - before
 			figures[i] = append(figures[i], f)
 		}
 	}
 	b.ReportMetric(0, "ns/op")
 	metrics := []struct {
 		unit string
-		of   func(f figure) float64
+		of   func(f runResult) float64
 	}{
-		{"msg/s", func(f figure) float64 { return f.Msgs }},
-		{"p50-µs", func(f figure) float64 { return f.LatUS.P50 }},
-		{"p99-µs", func(f figure) float64 { return f.LatUS.P99 }},
-		{"cpu-µs", func(f figure) float64 { return float64(f.cpu.Microseconds()) / float64(max(f.Delivered, 1)) }},
+		{"msg/s", func(f runResult) float64 { return f.Msgs }},
+		{"p50-µs", func(f runResult) float64 { return f.LatUS.P50 }},
+		{"p99-µs", func(f runResult) float64 { return f.LatUS.P99 }},
+		{"cpu-µs", func(f runResult) float64 { return float64(f.cpu.Microseconds()) / float64(max(f.Delivered, 1)) }},
 	}
 	for _, m := range metrics {
 		b.ReportMetric(median(figures[0], m.of), m.unit)
 		for i, l := range rings[1:] {
 			turn := -1
-			b.ReportMetric(median(figures[0], func(f figure) float64 {
+			b.ReportMetric(median(figures[0], func(f runResult) float64 {
 				turn++
 				return m.of(f) / m.of(figures[i+1][turn])
 			}), m.unit+"/"+l.stack.name)
@@ -106,20 +106,21 @@ func duel(b *testing.B, rings []*bare, mode string, size int) {
 	}
 }
 
-// This benchmark mode measures latency under load. One client sends small messages one at
-// a time, while all nodes send messages of the given size to another group.
-const besides = "beside"
+// modeUnderLoad is the benchmark mode that measures latency under load. One client sends small
+// messages one at a time, while all nodes send messages of the given size to another
+// group.
+const modeUnderLoad = "beside"
 
-// Method turn measures one stack for the length of one turn ([turnLength]).
-func (l *bare) turn(b *testing.B, mode string, size int) (figure, error) {
+// measureTurn measures one stack for the duration turnLength.
+func (l *bareLab) measureTurn(b *testing.B, mode string, size int) (runResult, error) {
 	b.Helper()
-	if mode != besides {
-		return l.clients(b, mode, size, turnLength)
+	if mode != modeUnderLoad {
+		return l.runClients(b, mode, size, turnLength)
 	}
-	var f figure
+	var f runResult
 	var g errgroup.Group
 	g.Go(func() error {
-		_, err := l.clients(b, "all", size, 3*turnLength)
+		_, err := l.runClients(b, "all", size, 3*turnLength)
 		return err
 	})
 	g.Go(func() error {
@@ -135,7 +136,7 @@ func (l *bare) turn(b *testing.B, mode string, size int) (figure, error) {
 	return f, g.Wait()
 }
 
-func median(fs []figure, of func(figure) float64) float64 {
+func median(fs []runResult, of func(runResult) float64) float64 {
 	all := make([]float64, 0, len(fs))
 	for _, f := range fs {
 		all = append(all, of(f))

@@ -14,14 +14,14 @@ import (
 // for BenchmarkDuel to compare with.
 const TreeVariable = "BENCH_TREE"
 
-// oursBare builds Quorate's daemon and tools from this checkout.
-func oursBare(tb testing.TB) kind {
+// quorateStack builds Quorate's daemon and tools from this checkout.
+func quorateStack(tb testing.TB) stackKind {
 	tb.Helper()
-	return oursFrom(tb, "quorate", "../..")
+	return quorateStackFrom(tb, "quorate", "../..")
 }
 
-// oursFrom builds the daemon and tools from the given checkout.
-func oursFrom(tb testing.TB, name, tree string) kind {
+// quorateStackFrom builds the daemon and tools from the given checkout.
+func quorateStackFrom(tb testing.TB, name, tree string) stackKind {
 	tb.Helper()
 	bin := tb.TempDir()
 	for _, p := range []string{"./cmd/messagingd", "./cmd/quorate", "./test/ringbench/viewwatch", "./test/ringbench/cpgbench"} {
@@ -30,7 +30,7 @@ func oursFrom(tb testing.TB, name, tree string) kind {
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 		must(tb, cmd)
 	}
-	return kind{
+	return stackKind{
 		name: name, argv: []string{bin + "/messagingd"}, server: "messagingd",
 		cmap: []string{bin + "/quorate", "corosync-cmapctl"}, quorum: []string{bin + "/quorate", "corosync-quorumtool"},
 		watch: bin + "/viewwatch", bench: bin + "/cpgbench", lone: bin + "/cpgbench",
@@ -38,9 +38,9 @@ func oursFrom(tb testing.TB, name, tree string) kind {
 	}
 }
 
-// peerBare describes how to run the corosync in $BENCH_PEER. It returns nil if that
+// corosyncStack describes how to run the corosync in $BENCH_PEER. It returns nil if that
 // variable is not set.
-func peerBare(tb testing.TB) *kind {
+func corosyncStack(tb testing.TB) *stackKind {
 	tb.Helper()
 	image := os.Getenv("BENCH_PEER")
 	if image == "" {
@@ -51,7 +51,7 @@ func peerBare(tb testing.TB) *kind {
 	for name, source := range map[string]string{"viewwatch": "peer/viewwatch.c", "lonelat": "peer/lonelat.c", "cpgbench": "../../../shared/bench/cpgbench.c"} {
 		must(tb, exec.CommandContext(tb.Context(), "gcc", "-O2", "-o", filepath.Join(bin, name), source, "-lcpg", "-lquorum"))
 	}
-	return &kind{
+	return &stackKind{
 		name: "corosync", argv: []string{filepath.Join(image, "usr/sbin/corosync"), "-f"}, server: "corosync",
 		cmap: []string{filepath.Join(image, "usr/sbin/corosync-cmapctl")}, quorum: []string{filepath.Join(image, "usr/sbin/corosync-quorumtool")},
 		watch: bin + "/viewwatch", bench: bin + "/cpgbench", lone: bin + "/lonelat",

@@ -23,19 +23,19 @@ import (
 // duration, such as 1h.
 const LoadVariable = "QUORATE_LOAD"
 
-// loops is the number of busy loops that share one CPU with the rings.
-const loops = 4
+// busyLoops is the number of busy loops that share one CPU with the rings.
+const busyLoops = 4
 
-// sampling is the interval at which the daemons' counters are read.
-const sampling = time.Minute
+// sampleInterval is the interval at which the daemons' counters are read.
+const sampleInterval = time.Minute
 
-// The loaded type holds a ring that runs under CPU load, and the ring's counters.
-type loaded struct {
-	*bare
-	title   string
-	quiet   []count // each node's counters before the load began
-	last    []count
-	missing int // number of failed queries
+// loadedRing holds a ring that runs under CPU load, and the ring's counters.
+type loadedRing struct {
+	*bareLab
+	title    string
+	baseline []memberStats // each node's counters before the load began
+	last     []memberStats
+	missing  int // number of failed queries
 }
 
 // TestRingsUnderLoad checks that Quorate's ring changes no more often than corosync's when
@@ -58,26 +58,26 @@ func TestRingsUnderLoad(t *testing.T) {
 	if why := lab.Missing(); why != "" {
 		t.Skip(why)
 	}
-	group := processorGroup(t, "ringbench-load", map[string]string{"cpu.cfs_period_us": "100000", "cpu.cfs_quota_us": "100000", "cpu.shares": "200000"})
-	both := kinds(t)
-	var rings []*loaded
+	group := newCPUCgroup(t, "ringbench-load", map[string]string{"cpu.cfs_period_us": "100000", "cpu.cfs_quota_us": "100000", "cpu.shares": "200000"})
+	both := availableStacks(t)
+	var rings []*loadedRing
 	for _, k := range both {
 		rings = append(rings, formLoaded(t, k, group, "default settings"), formLoaded(t, withTotem(k, "token", "1000"), group, "token 1000"))
 	}
-	for range loops {
-		busy(t, group)
+	for range busyLoops {
+		startBusyLoop(t, group)
 	}
 	for began := time.Now(); time.Since(began) < period; {
-		<-time.After(min(sampling, period-time.Since(began)))
+		<-time.After(min(sampleInterval, period-time.Since(began)))
 		for _, r := range rings {
 			r.sample(t, time.Since(began))
 		}
 	}
-	judge(t, rings, group, len(both) > 1)
+	compareRingChanges(t, rings, group, len(both) > 1)
 }
 
-// processorGroup creates a cgroup for the v1 cpu controller.
-func processorGroup(tb testing.TB, name string, values map[string]string) string {
+// newCPUCgroup creates a cgroup for the v1 cpu controller.
+func newCPUCgroup(tb testing.TB, name string, values map[string]string) string {
 	tb.Helper()
 	dir := filepath.Join("/sys/fs/cgroup/cpu", name+"-"+strconv.Itoa(os.Getpid()))
 	if err := os.Mkdir(dir, 0o755); err != nil {
@@ -101,7 +101,7 @@ func processorGroup(tb testing.TB, name string, values map[string]string) string
 }
 
 // formLoaded forms a three-node ring whose daemons cannot raise their priority.
-func formLoaded(t *testing.T, k kind, group, title string) *loaded {
+func formLoaded(t *testing.T, k stackKind, group, title string) *loadedRing {
 	t.Helper()
 	k.argv = append([]string{"setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice", "--"}, k.argv...)
 	before := k.conf
@@ -109,36 +109,36 @@ func formLoaded(t *testing.T, k kind, group, title string) *loaded {
 		text = strings.Replace(before(text), "to_syslog: yes\n\tto_logfile: no\n", "to_syslog: no\n\tto_logfile: yes\n\tlogfile: /var/log/corosync.log\n\ttimestamp: hires\n", 1)
 		return text + "system {\n\tsched_rr: no\n}\n"
 	}
-	r := &loaded{bare: startBare(t, k, 3, group), title: title}
+	r := &loadedRing{bareLab: startBare(t, k, 3, group), title: title}
 	for _, m := range r.nodes {
 		m.start(t)
 	}
 	lab.Until(t, 30*time.Second, k.name+": a stable ring", func() error {
-		if err := r.joined(t.Context()); err != nil {
+		if err := r.checkJoined(t.Context()); err != nil {
 			return err
 		}
 		var errs []error
-		before := r.quiet
-		r.quiet = nil
+		before := r.baseline
+		r.baseline = nil
 		for _, m := range r.nodes {
-			c, err := m.counted(t.Context())
+			c, err := m.readStats(t.Context())
 			errs = append(errs, err)
-			r.quiet = append(r.quiet, c)
+			r.baseline = append(r.baseline, c)
 		}
-		if !slices.Equal(before, r.quiet) {
-			errs = append(errs, fmt.Errorf("%+v, was %+v", r.quiet, before))
+		if !slices.Equal(before, r.baseline) {
+			errs = append(errs, fmt.Errorf("%+v, was %+v", r.baseline, before))
 		}
 		return errors.Join(errs...)
 	})
-	r.last = append([]count{}, r.quiet...)
-	t.Logf("%s, %s: ring of three; counters %+v", k.name, title, r.quiet)
+	r.last = append([]memberStats{}, r.baseline...)
+	t.Logf("%s, %s: ring of three; counters %+v", k.name, title, r.baseline)
 	return r
 }
 
-// Method joined returns an error unless every node's cmap lists all nodes as joined.
-func (l *loaded) joined(ctx context.Context) error {
+// checkJoined returns an error unless every node's cmap lists all nodes as joined.
+func (l *loadedRing) checkJoined(ctx context.Context) error {
 	for _, m := range l.nodes {
-		out, err := m.command(ctx, m.lab.stack.runtime()...).Output()
+		out, err := m.command(ctx, m.lab.stack.membersCommand()...).Output()
 		if err != nil {
 			return err
 		}
@@ -149,13 +149,13 @@ func (l *loaded) joined(ctx context.Context) error {
 	return nil
 }
 
-// Method runtime returns the command that prints the cmap keys under runtime.members.
-func (k kind) runtime() []string {
+// membersCommand returns the command that prints the cmap keys under runtime.members.
+func (k stackKind) membersCommand() []string {
 	return append(append([]string{}, k.cmap...), "runtime.members.")
 }
 
-// busy starts an endless loop in the given cgroup.
-func busy(t *testing.T, group string) {
+// startBusyLoop starts an endless loop in the given cgroup.
+func startBusyLoop(t *testing.T, group string) {
 	t.Helper()
 	cmd := exec.Command("/bin/sh", "-c", `echo $$ >"$0/cgroup.procs"; (while :; do :; done) & loop=$!; cat; kill $loop`, group)
 	stdin, err := cmd.StdinPipe()
@@ -172,11 +172,11 @@ func busy(t *testing.T, group string) {
 }
 
 // sample reads each node's counters and logs those that changed since the last sample.
-func (l *loaded) sample(t *testing.T, at time.Duration) {
+func (l *loadedRing) sample(t *testing.T, at time.Duration) {
 	t.Helper()
 	for i, m := range l.nodes {
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-		c, err := m.counted(ctx)
+		c, err := m.readStats(ctx)
 		cancel()
 		if err != nil {
 			l.missing++
@@ -190,30 +190,30 @@ func (l *loaded) sample(t *testing.T, at time.Duration) {
 	}
 }
 
-// Method changes returns the number of new rings and the number of gather phases since
+// countChanges returns the number of new rings and the number of gather phases since
 // the load began. Each is the maximum over all nodes.
-func (l *loaded) changes() (rings, gathers int64) {
+func (l *loadedRing) countChanges() (rings, gathers int64) {
 	for i := range l.nodes {
-		rings = max(rings, l.last[i].rings-l.quiet[i].rings)
-		gathers = max(gathers, l.last[i].gathers-l.quiet[i].gathers)
+		rings = max(rings, l.last[i].rings-l.baseline[i].rings)
+		gathers = max(gathers, l.last[i].gathers-l.baseline[i].gathers)
 	}
 	return rings, gathers
 }
 
-func judge(t *testing.T, rings []*loaded, group string, beside bool) {
+func compareRingChanges(t *testing.T, rings []*loadedRing, group string, beside bool) {
 	t.Helper()
 	stat, _ := os.ReadFile(filepath.Join(group, "cpu.stat"))
 	t.Logf("control group: %s", strings.Join(strings.Fields(string(stat)), " "))
 	peer := map[string]int64{}
 	for _, r := range rings {
-		n, g := r.changes()
+		n, g := r.countChanges()
 		t.Logf("%s, %s: %d ring changes, %d gather phases, %d failed queries", r.stack.name, r.title, n, g, r.missing)
 		if r.stack.server == "corosync" {
 			peer[r.title] = n
 		}
 	}
 	for _, r := range rings {
-		if n, _ := r.changes(); r.stack.server != "corosync" && beside && n > peer[r.title] {
+		if n, _ := r.countChanges(); r.stack.server != "corosync" && beside && n > peer[r.title] {
 			t.Errorf("%s: %d ring changes under load, but corosync had %d", r.title, n, peer[r.title])
 			for _, m := range r.nodes {
 				t.Logf("%s node%d:\n%s", r.title, m.index, m.log())

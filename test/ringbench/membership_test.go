@@ -35,7 +35,7 @@ func BenchmarkMembership(b *testing.B) {
 			if token != "" {
 				title = "token=" + token
 			}
-			for _, k := range kinds(b) {
+			for _, k := range availableStacks(b) {
 				b.Run(fmt.Sprintf("nodes=%d/%s/%s", nodes, title, k.name), func(b *testing.B) {
 					benchMembership(b, withTotem(k, "token", token), nodes)
 				})
@@ -44,18 +44,18 @@ func BenchmarkMembership(b *testing.B) {
 	}
 }
 
-// kinds returns all cluster stacks that are available for the benchmark.
-func kinds(tb testing.TB) []kind {
+// availableStacks returns all cluster stacks that are available for the benchmark.
+func availableStacks(tb testing.TB) []stackKind {
 	tb.Helper()
-	all := []kind{oursBare(tb)}
-	if p := peerBare(tb); p != nil {
+	all := []stackKind{quorateStack(tb)}
+	if p := corosyncStack(tb); p != nil {
 		all = append(all, *p)
 	}
 	return all
 }
 
 // withTotem adds an option to the totem section.
-func withTotem(k kind, key, value string) kind {
+func withTotem(k stackKind, key, value string) stackKind {
 	if value == "" {
 		return k
 	}
@@ -66,37 +66,37 @@ func withTotem(k kind, key, value string) kind {
 	return k
 }
 
-func benchMembership(b *testing.B, k kind, nodes int) {
-	l := startBare(b, k, nodes, processorGroup(b, "ringbench", map[string]string{"cpu.shares": "200000"}))
+func benchMembership(b *testing.B, k stackKind, nodes int) {
+	l := startBare(b, k, nodes, newCPUCgroup(b, "ringbench", map[string]string{"cpu.shares": "200000"}))
 	b.Run("start", func(b *testing.B) {
 		var times []time.Duration
 		for range b.N {
-			times = append(times, l.formation(b))
+			times = append(times, l.measureFormation(b))
 		}
 		reportTimes(b, times)
 	})
 	b.Run("death", func(b *testing.B) {
 		var times []time.Duration
 		for i := range b.N {
-			times = append(times, l.death(b, l.nodes[i%nodes]))
+			times = append(times, l.measureDeath(b, l.nodes[i%nodes]))
 		}
 		reportTimes(b, times)
 	})
 	b.Run("heal", func(b *testing.B) {
 		var times []time.Duration
 		for i := range b.N {
-			times = append(times, l.heal(b, l.nodes[i%nodes]))
+			times = append(times, l.measureMerge(b, l.nodes[i%nodes]))
 		}
 		reportTimes(b, times)
 	})
-	bulk := sync.OnceValue(func() atRest { return l.bulk(b) })
+	bulk := sync.OnceValue(func() idleUsage { return l.measureBulkMemory(b) })
 	b.Run("bulk", func(b *testing.B) {
 		c := bulk()
 		b.ReportMetric(0, "ns/op")
 		b.ReportMetric(c.rss, "rss-MB")
 		b.ReportMetric(c.pss, "pss-MB")
 	})
-	cost := sync.OnceValue(func() atRest { return l.idle(b) }) // measured once, regardless of b.N
+	cost := sync.OnceValue(func() idleUsage { return l.measureIdle(b) }) // measured once, regardless of b.N
 	b.Run("idle", func(b *testing.B) {
 		c := cost()
 		b.ReportMetric(0, "ns/op")
@@ -106,49 +106,49 @@ func benchMembership(b *testing.B, k kind, nodes int) {
 	})
 }
 
-// formation reboots all machines, starts their daemons, and returns the time until all
+// measureFormation reboots all machines, starts their daemons, and returns the time until all
 // of them are on one quorate ring.
-func (l *bare) formation(tb testing.TB) time.Duration {
+func (l *bareLab) measureFormation(tb testing.TB) time.Duration {
 	tb.Helper()
 	for _, m := range l.nodes {
-		m.power(false)
+		m.powerOff(false)
 	}
 	for _, m := range l.nodes {
 		m.boot(tb)
 		m.watcher = m.watch(tb)
 	}
-	l.calm()
+	l.waitForQuiet()
 	began := time.Now()
 	for _, m := range l.nodes {
 		m.start(tb)
 	}
-	return l.logIfSlow(tb, "start", settled(tb, began, l.nodes).Sub(began))
+	return l.logIfSlow(tb, "start", awaitRing(tb, began, l.nodes).Sub(began))
 }
 
-// death powers a machine off and returns the time until the others have formed a ring
+// measureDeath powers a machine off and returns the time until the others have formed a ring
 // without it. It then starts the machine again.
-func (l *bare) death(tb testing.TB, victim *bareNode) time.Duration {
+func (l *bareLab) measureDeath(tb testing.TB, victim *bareNode) time.Duration {
 	tb.Helper()
 	l.awaitFullRing(tb)
-	l.calm()
+	l.waitForQuiet()
 	began := time.Now()
-	victim.power(true)
+	victim.powerOff(true)
 	var rest []*bareNode
 	for _, m := range l.nodes {
 		if m != victim {
 			rest = append(rest, m)
 		}
 	}
-	took := l.logIfSlow(tb, "death", settled(tb, began, rest).Sub(began))
+	took := l.logIfSlow(tb, "death", awaitRing(tb, began, rest).Sub(began))
 	victim.boot(tb)
 	victim.watcher = victim.watch(tb)
 	victim.start(tb)
 	return took
 }
 
-// heal disconnects a machine until both sides have formed their own rings, reconnects
+// measureMerge disconnects a machine until both sides have formed their own rings, reconnects
 // it, and returns the time until the rings have merged.
-func (l *bare) heal(tb testing.TB, victim *bareNode) time.Duration {
+func (l *bareLab) measureMerge(tb testing.TB, victim *bareNode) time.Duration {
 	tb.Helper()
 	l.awaitFullRing(tb)
 	began := time.Now()
@@ -159,17 +159,17 @@ func (l *bare) heal(tb testing.TB, victim *bareNode) time.Duration {
 			rest = append(rest, m)
 		}
 	}
-	settled(tb, began, rest)
-	settled(tb, began, []*bareNode{victim})
-	l.calm()
+	awaitRing(tb, began, rest)
+	awaitRing(tb, began, []*bareNode{victim})
+	l.waitForQuiet()
 	began = time.Now()
 	l.ip(tb, "link", "set", victim.port(), "master", "br0")
-	return l.logIfSlow(tb, "heal", settled(tb, began, l.nodes).Sub(began))
+	return l.logIfSlow(tb, "heal", awaitRing(tb, began, l.nodes).Sub(began))
 }
 
 // logIfSlow prints the nodes' logs if an event was slow. It returns the event's duration
 // unchanged.
-func (l *bare) logIfSlow(tb testing.TB, what string, took time.Duration) time.Duration {
+func (l *bareLab) logIfSlow(tb testing.TB, what string, took time.Duration) time.Duration {
 	tb.Helper()
 	if slow, err := time.ParseDuration(os.Getenv(SlowVariable)); err == nil && took > slow {
 		// Write to standard error, because the testing package truncates benchmark logs.
@@ -183,17 +183,17 @@ func (l *bare) logIfSlow(tb testing.TB, what string, took time.Duration) time.Du
 const SlowVariable = "QUORATE_SLOW"
 
 // awaitFullRing waits until all nodes are on one ring.
-func (l *bare) awaitFullRing(tb testing.TB) {
+func (l *bareLab) awaitFullRing(tb testing.TB) {
 	tb.Helper()
 	if l.nodes[0].watcher == nil {
-		l.formation(tb)
+		l.measureFormation(tb)
 	}
-	settled(tb, time.Time{}, l.nodes)
+	awaitRing(tb, time.Time{}, l.nodes)
 }
 
-// Method calm waits until the timers from the previous event have expired. The length
+// waitForQuiet waits until the timers from the previous event have expired. The length
 // of the wait varies, so that events do not line up with periodic timers.
-func (l *bare) calm() {
+func (l *bareLab) waitForQuiet() {
 	l.phase = (l.phase + calmStep) % calmSpread
 	<-time.After(calm + l.phase)
 }
@@ -204,40 +204,40 @@ const (
 	calmSpread = time.Second
 )
 
-// atRest holds the resource usage of the daemons while the ring is idle: the average CPU
+// idleUsage holds the resource usage of the daemons while the ring is idle: the average CPU
 // usage in percent, and the largest memory usage in MB.
-type atRest struct{ cpu, rss, pss float64 }
+type idleUsage struct{ cpu, rss, pss float64 }
 
 const idlePeriod = 30 * time.Second
 
-func (l *bare) idle(tb testing.TB) atRest {
+func (l *bareLab) measureIdle(tb testing.TB) idleUsage {
 	l.awaitFullRing(tb)
-	l.calm()
-	before := l.used(tb)
+	l.waitForQuiet()
+	before := l.cpuTime(tb)
 	<-time.After(idlePeriod)
-	c := atRest{cpu: float64(l.used(tb)-before) / float64(idlePeriod) / float64(len(l.nodes)) * 100}
+	c := idleUsage{cpu: float64(l.cpuTime(tb)-before) / float64(idlePeriod) / float64(len(l.nodes)) * 100}
 	c.rss, c.pss = l.memory(tb)
 	return c
 }
 
-// settling is how long to wait before measuring memory usage.
-const settling = 10 * time.Second
+// memorySettleTime is how long to wait before measuring memory usage.
+const memorySettleTime = 10 * time.Second
 
-// Method bulk makes a client send a stream of large messages, waits for a while, and
+// measureBulkMemory makes a client send a stream of large messages, waits for a while, and
 // returns the daemons' memory usage.
-func (l *bare) bulk(tb testing.TB) atRest {
+func (l *bareLab) measureBulkMemory(tb testing.TB) idleUsage {
 	l.awaitFullRing(tb)
-	if _, err := l.clients(tb, "one", 64_000, 4*time.Second); err != nil {
+	if _, err := l.runClients(tb, "one", 64_000, 4*time.Second); err != nil {
 		tb.Fatal(err)
 	}
-	<-time.After(settling)
-	var c atRest
+	<-time.After(memorySettleTime)
+	var c idleUsage
 	c.rss, c.pss = l.memory(tb)
 	return c
 }
 
 // daemons returns the /proc directories of the daemons.
-func (l *bare) daemons(tb testing.TB) []string {
+func (l *bareLab) daemons(tb testing.TB) []string {
 	tb.Helper()
 	var pids []string
 	for _, m := range l.nodes {
@@ -257,9 +257,9 @@ func (l *bare) daemons(tb testing.TB) []string {
 	return pids
 }
 
-// Method used returns the total CPU time of all daemons, with nanosecond resolution.
+// cpuTime returns the total CPU time of all daemons, with nanosecond resolution.
 // It includes all of their threads.
-func (l *bare) used(tb testing.TB) time.Duration {
+func (l *bareLab) cpuTime(tb testing.TB) time.Duration {
 	tb.Helper()
 	var sum time.Duration
 	for _, dir := range l.daemons(tb) {
@@ -278,7 +278,7 @@ func (l *bare) used(tb testing.TB) time.Duration {
 }
 
 // memory returns the largest resident and proportional set sizes among the daemons.
-func (l *bare) memory(tb testing.TB) (rss, pss float64) {
+func (l *bareLab) memory(tb testing.TB) (rss, pss float64) {
 	tb.Helper()
 	for _, dir := range l.daemons(tb) {
 		text, err := os.ReadFile(dir + "/smaps_rollup")

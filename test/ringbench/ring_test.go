@@ -36,7 +36,7 @@ type stack struct {
 	build  func(b *testing.B, to string)
 }
 
-func ours() stack {
+func quorateSystemStack() stack {
 	return stack{
 		name: "quorate", unit: "quorate-messagingd.service", conf: "transport: udpu", server: "messagingd",
 		build: func(b *testing.B, to string) {
@@ -47,9 +47,9 @@ func ours() stack {
 	}
 }
 
-// peers returns two corosync stacks, one with and one without encryption, if corosync is
-// available.
-func peers(b *testing.B) []stack {
+// corosyncSystemStacks returns two corosync stacks, one with and one without encryption,
+// if corosync is available.
+func corosyncSystemStacks(b *testing.B) []stack {
 	image := os.Getenv("BENCH_PEER")
 	if image == "" {
 		b.Log("measuring only Quorate because $BENCH_PEER is not set")
@@ -90,8 +90,8 @@ type ring struct {
 
 const program = "/usr/local/bin/cpgbench"
 
-// form boots nodes that run a stack and waits until they form a ring.
-func form(b *testing.B, s stack, nodes int) *ring {
+// formRing boots nodes that run a stack and waits until they form a ring.
+func formRing(b *testing.B, s stack, nodes int) *ring {
 	b.Helper()
 	l, err := lab.Start(b.Context(), lab.Options{Nodes: nodes, Image: s.image, Log: b.Logf})
 	if err != nil {
@@ -130,9 +130,9 @@ func form(b *testing.B, s stack, nodes int) *ring {
 	return r
 }
 
-// A figure is the result of one run of the clients. The rates are those of the slowest
+// A runResult is the result of one run of the clients. The rates are those of the slowest
 // node.
-type figure struct {
+type runResult struct {
 	Msgs, MB  float64
 	Delivered int
 	Order     string
@@ -154,12 +154,12 @@ func roleOf(mode string, node int) string {
 }
 
 // measure runs a client on each node in the role that roleOf assigns to it.
-func (r *ring) measure(b *testing.B, mode string, size int, secs float64) figure {
+func (r *ring) measure(b *testing.B, mode string, size int, secs float64) runResult {
 	b.Helper()
 	ctx, cancel := context.WithTimeout(b.Context(), 3*time.Minute)
 	defer cancel()
 	before := r.cpu(b)
-	out := make([]figure, len(r.nodes))
+	out := make([]runResult, len(r.nodes))
 	var g errgroup.Group
 	for i, n := range r.nodes {
 		g.Go(func() error {
@@ -219,16 +219,16 @@ func BenchmarkRing(b *testing.B) {
 		b.Skip(why)
 	}
 	for _, nodes := range []int{3, 2} {
-		for _, s := range append([]stack{ours()}, peers(b)...) {
+		for _, s := range append([]stack{quorateSystemStack()}, corosyncSystemStacks(b)...) {
 			b.Run(fmt.Sprintf("nodes=%d/%s", nodes, s.name), func(b *testing.B) {
-				r := form(b, s, nodes)
+				r := formRing(b, s, nodes)
 				for _, mode := range []string{"one", "all", "lat"} {
 					for _, size := range []int{100, 1000, 10_000, 64_000, 1_000_000} {
 						if mode == "lat" && size > 1000 {
 							continue
 						}
 						b.Run(fmt.Sprintf("%s/%dB", mode, size), func(b *testing.B) {
-							var f figure
+							var f runResult
 							for range b.N {
 								f = r.measure(b, mode, size, 2)
 							}
@@ -241,7 +241,7 @@ func BenchmarkRing(b *testing.B) {
 	}
 }
 
-func report(b *testing.B, mode string, f figure) {
+func report(b *testing.B, mode string, f runResult) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(f.LatUS.P50, "p50-µs")
 	b.ReportMetric(f.LatUS.P99, "p99-µs")

@@ -37,31 +37,31 @@ func BenchmarkScale(b *testing.B) {
 	if why := lab.Missing(); why != "" {
 		b.Skip(why)
 	}
-	for _, k := range kinds(b) {
+	for _, k := range availableStacks(b) {
 		for _, nodes := range sizes {
 			b.Run(fmt.Sprintf("%s/nodes=%d", k.name, nodes), func(b *testing.B) {
-				l := startBare(b, k, nodes, processorGroup(b, "ringbench", map[string]string{"cpu.shares": "200000"}))
+				l := startBare(b, k, nodes, newCPUCgroup(b, "ringbench", map[string]string{"cpu.shares": "200000"}))
 				var formed []time.Duration
 				for range b.N {
-					formed = append(formed, l.formation(b))
+					formed = append(formed, l.measureFormation(b))
 				}
 				reportTimes(b, formed)
-				l.calm()
-				sent, rotation := l.stream(b, 1000, 4*time.Second)
+				l.waitForQuiet()
+				sent, rotation := l.measureStream(b, 1000, 4*time.Second)
 				b.ReportMetric(sent.Msgs, "msg/s")
 				b.ReportMetric(float64(rotation.Nanoseconds())/1e3, "rotation-µs")
-				alone, _ := l.clients(b, "lat", 1000, 2*time.Second)
+				alone, _ := l.runClients(b, "lat", 1000, 2*time.Second)
 				b.ReportMetric(alone.LatUS.P50, "alone-p50-µs")
 				if nodes == sizes[len(sizes)-1] {
-					l.hold(b)
+					l.checkRingStays(b)
 				}
 			})
 		}
 	}
 }
 
-// hold checks that the ring does not change for the time that HoldVariable sets.
-func (l *bare) hold(tb testing.TB) {
+// checkRingStays checks that the ring does not change for the time that HoldVariable sets.
+func (l *bareLab) checkRingStays(tb testing.TB) {
 	tb.Helper()
 	period, err := time.ParseDuration(os.Getenv(HoldVariable))
 	if err != nil {
@@ -79,11 +79,11 @@ func (l *bare) hold(tb testing.TB) {
 	}
 }
 
-func (l *bare) counts(tb testing.TB) []count {
+func (l *bareLab) counts(tb testing.TB) []memberStats {
 	tb.Helper()
-	var all []count
+	var all []memberStats
 	for _, m := range l.nodes {
-		c, err := m.counted(tb.Context())
+		c, err := m.readStats(tb.Context())
 		if err != nil {
 			tb.Fatal(err)
 		}
@@ -92,10 +92,10 @@ func (l *bare) counts(tb testing.TB) []count {
 	return all
 }
 
-// Method stream sends messages from the first node for the given period. It returns
+// measureStream sends messages from the first node for the given period. It returns
 // the benchmark result and the token rotation time. The rotation time is the lowest
 // average of any sampling interval.
-func (l *bare) stream(tb testing.TB, size int, period time.Duration) (figure, time.Duration) {
+func (l *bareLab) measureStream(tb testing.TB, size int, period time.Duration) (runResult, time.Duration) {
 	tb.Helper()
 	var rotation time.Duration
 	var done atomic.Bool
@@ -116,7 +116,7 @@ func (l *bare) stream(tb testing.TB, size int, period time.Duration) (figure, ti
 		}
 		return err
 	})
-	f, err := l.clients(tb, "one", size, period)
+	f, err := l.runClients(tb, "one", size, period)
 	done.Store(true)
 	if err = errors.Join(err, g.Wait()); err != nil {
 		tb.Fatal(err)
@@ -140,13 +140,13 @@ func (m *bareNode) rotations(ctx context.Context) (int64, time.Time, error) {
 	return n, at, err
 }
 
-// clients runs a client on each node in the role that roleOf assigns to it. The message
+// runClients runs a client on each node in the role that roleOf assigns to it. The message
 // rate in the result is that of the slowest node.
-func (l *bare) clients(tb testing.TB, mode string, size int, period time.Duration) (figure, error) {
+func (l *bareLab) runClients(tb testing.TB, mode string, size int, period time.Duration) (runResult, error) {
 	tb.Helper()
 	ctx, cancel := context.WithTimeout(tb.Context(), 2*time.Minute)
 	defer cancel()
-	out := make([]figure, len(l.nodes))
+	out := make([]runResult, len(l.nodes))
 	var g errgroup.Group
 	for i, m := range l.nodes {
 		g.Go(func() error {

@@ -25,11 +25,11 @@ type view struct {
 
 // A watcher is a client on a node that records each view.
 type watcher struct {
-	mu    sync.Mutex
-	views []view        // guarded by mu
-	come  chan struct{} // closed and replaced for each view; guarded by mu
-	stop  context.CancelFunc
-	done  chan struct{}
+	mu      sync.Mutex
+	views   []view        // guarded by mu
+	changed chan struct{} // closed and replaced for each view; guarded by mu
+	stop    context.CancelFunc
+	done    chan struct{}
 }
 
 // watch starts a watcher on the machine. The watcher exits when the machine is powered
@@ -37,7 +37,7 @@ type watcher struct {
 func (m *bareNode) watch(tb testing.TB) *watcher {
 	tb.Helper()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(tb.Context()))
-	w := &watcher{come: make(chan struct{}), stop: cancel, done: make(chan struct{})}
+	w := &watcher{changed: make(chan struct{}), stop: cancel, done: make(chan struct{})}
 	cmd := m.command(ctx, m.lab.stack.watch)
 	out, err := cmd.StdoutPipe()
 	if err == nil {
@@ -68,8 +68,8 @@ func (w *watcher) note(line string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.views = append(w.views, view{time.Unix(0, ns), f[1] == "1", f[2], f[3]})
-	close(w.come)
-	w.come = make(chan struct{})
+	close(w.changed)
+	w.changed = make(chan struct{})
 }
 
 // last returns the latest view and a channel that is closed when a newer one arrives.
@@ -77,14 +77,14 @@ func (w *watcher) last() (view, <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.views) == 0 {
-		return view{}, w.come
+		return view{}, w.changed
 	}
-	return w.views[len(w.views)-1], w.come
+	return w.views[len(w.views)-1], w.changed
 }
 
-// Method since returns the time at which the client's view last changed to v. It
-// ignores views from before the given moment.
-func (w *watcher) since(moment time.Time, v view) time.Time {
+// changedAt returns the time at which the client's view last changed to the given one.
+// It ignores views from before the given moment.
+func (w *watcher) changedAt(moment time.Time, v view) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	at := v.at
@@ -97,9 +97,9 @@ func (w *watcher) since(moment time.Time, v view) time.Time {
 	return at
 }
 
-// Function settled waits until the nodes agree on one ring with exactly the given
+// awaitRing waits until the nodes agree on one ring with exactly the given
 // members. It returns the time at which the last client learned of that ring.
-func settled(tb testing.TB, moment time.Time, nodes []*bareNode) time.Time {
+func awaitRing(tb testing.TB, moment time.Time, nodes []*bareNode) time.Time {
 	tb.Helper()
 	var ids []string
 	for _, m := range nodes {
@@ -118,7 +118,7 @@ func settled(tb testing.TB, moment time.Time, nodes []*bareNode) time.Time {
 				wait = come
 				continue
 			}
-			if at := m.watcher.since(moment, v); at.After(latest) {
+			if at := m.watcher.changedAt(moment, v); at.After(latest) {
 				latest = at
 			}
 			if !slices.Contains(rings, v.ring) {

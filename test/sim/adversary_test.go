@@ -57,9 +57,9 @@ func (a adversary) String() string {
 	return fmt.Sprintf("%d nodes, %s, losing packets %v, late %v", a.disturb.nodes, a.disturb.what, a.lost, a.late)
 }
 
-// play runs the scenario. It returns the violations found and the number of packets
+// run runs the scenario. It returns the violations found and the number of packets
 // seen until the ring was stable.
-func (a adversary) play() ([]string, int) {
+func (a adversary) run() ([]string, int) {
 	n := a.disturb.nodes
 	cfg := totem.DefaultConfig(1, n)
 	cfg.Token, cfg.MTU, cfg.MaxMessages = 300*time.Millisecond, 300, 3
@@ -68,12 +68,12 @@ func (a adversary) play() ([]string, int) {
 	c.net.SetFaults(sim.Faults{MinDelay: 200 * time.Microsecond, MaxDelay: 200 * time.Microsecond})
 	var seen *int
 	if a.disturb.what == "form" {
-		seen = a.begin(c)
+		seen = a.startDropping(c)
 	}
 	for _, n := range c.nodes {
 		n.start(false)
 	}
-	if !c.w.Run(c.w.Now()+5*time.Second, func() bool { return c.failed() || c.whole() }) || c.failed() {
+	if !c.w.Run(c.w.Now()+5*time.Second, func() bool { return c.failed() || c.isOneRing() }) || c.failed() {
 		return []string{"the initial ring did not form"}, 0
 	}
 	if a.disturb.what == "merge" {
@@ -88,26 +88,26 @@ func (a adversary) play() ([]string, int) {
 		c.w.Run(c.w.Now()+300*time.Microsecond, c.failed)
 	}
 	if a.disturb.what != "form" {
-		seen = a.begin(c)
+		seen = a.startDropping(c)
 	}
 	for i, n := range c.nodes {
 		n.submit(150 + i) // so that packets are in flight during the disturbance
 	}
 	c.w.Run(c.w.Now()+2*time.Millisecond, c.failed)
 	a.inject(c)
-	settled := func() bool { return c.failed() || (c.whole() && c.drained()) }
+	settled := func() bool { return c.failed() || (c.isOneRing() && c.isDrained()) }
 	c.w.Run(c.w.Now()+time.Millisecond, c.failed)
 	ok := c.w.Run(c.w.Now()+10*time.Second, settled)
 	c.check.expect("one ring after the faults", ok, "%s", c.describe())
 	c.check.finish()
 	if ok {
-		c.check.everythingArrived()
+		c.check.checkAllDelivered()
 	}
 	return c.check.faults, *seen
 }
 
-// begin starts counting packets and dropping the chosen ones.
-func (a adversary) begin(c *cluster) *int {
+// startDropping starts counting packets and dropping the chosen ones.
+func (a adversary) startDropping(c *cluster) *int {
 	seen, next := 0, 0
 	c.net.Drop = func(from, to int, packet []byte) bool {
 		seen++
@@ -149,8 +149,8 @@ func (a adversary) inject(c *cluster) {
 	}
 }
 
-// drained reports whether no messages are queued or retained.
-func (c *cluster) drained() bool {
+// isDrained reports whether no messages are queued or retained.
+func (c *cluster) isDrained() bool {
 	for _, n := range c.nodes {
 		if !n.host.Up() {
 			continue
@@ -162,9 +162,9 @@ func (c *cluster) drained() bool {
 	return true
 }
 
-// depth returns the percentage of three-packet losses to test. Losses of one or two
+// tripleLossPercent returns the percentage of three-packet losses to test. Losses of one or two
 // packets are always tested in every combination.
-func depth(t *testing.T) int {
+func tripleLossPercent(t *testing.T) int {
 	percent := 5
 	if testing.Short() {
 		percent = 1
@@ -189,12 +189,12 @@ type lossSweep struct {
 	singles, pairs, triples, late, bad atomic.Int64
 }
 
-// lose runs the scenario with one combination of lost packets. It returns the number of
+// runWithLosses runs the scenario with one combination of lost packets. It returns the number of
 // packets that were sent until the ring was stable.
-func (s *lossSweep) lose(count *atomic.Int64, late time.Duration, lost ...int) int {
+func (s *lossSweep) runWithLosses(count *atomic.Int64, late time.Duration, lost ...int) int {
 	count.Add(1)
 	a := adversary{s.d, lost, late}
-	faults, packets := a.play()
+	faults, packets := a.run()
 	if len(faults) > 0 {
 		s.bad.Add(1)
 		s.t.Errorf("%v:\n  %.600s", a, faults[0])
@@ -202,32 +202,32 @@ func (s *lossSweep) lose(count *atomic.Int64, late time.Duration, lost ...int) i
 	return packets
 }
 
-// This method tests the combinations of up to three lost packets in which packet i is the
-// first loss. Losing a packet changes the traffic that follows. The candidates for the
-// next loss therefore come from a run with only the earlier losses. Packets that are sent
+// sweepFrom tests the combinations of up to three lost packets in which packet i is the first
+// loss. Losing a packet changes the traffic that follows. The candidates for the next
+// loss therefore come from a run with only the earlier losses. Packets that are sent
 // after the ring is stable are never dropped, because their loss makes no difference.
-func (s *lossSweep) from(i int) {
-	n := s.lose(&s.singles, 0, i)
+func (s *lossSweep) sweepFrom(i int) {
+	n := s.runWithLosses(&s.singles, 0, i)
 	for late := 500 * time.Microsecond; late < 20*time.Millisecond; late = late * 3 / 2 {
-		s.lose(&s.late, late, i)
+		s.runWithLosses(&s.late, late, i)
 	}
 	for j := i + 1; j < n && uint64(s.bad.Load()) < maxFailures(); j++ {
-		m := s.lose(&s.pairs, 0, i, j)
-		s.lose(&s.late, 3*time.Millisecond, i, j)
+		m := s.runWithLosses(&s.pairs, 0, i, j)
+		s.runWithLosses(&s.late, 3*time.Millisecond, i, j)
 		for k := j + 1; k < m && uint64(s.bad.Load()) < maxFailures(); k++ {
 			if (i*31+j*17+k*7)%100 < s.percent {
-				s.lose(&s.triples, 0, i, j, k)
+				s.runWithLosses(&s.triples, 0, i, j, k)
 			}
 		}
 	}
 }
 
-// TestRingRecoversFromEveryPacketLoss checks that a ring recovers no matter which packets are lost
-// between a disturbance and the return to a stable ring. It drops every single packet,
-// every pair and some triples. QUORATE_SIM_DEPTH=100 tests every triple. Single packets
-// and pairs are also tested with a delay instead of a loss.
+// TestRingRecoversFromEveryPacketLoss checks that a ring recovers no matter which packets
+// are lost between a disturbance and the return to a stable ring. It drops every single
+// packet, every pair and some triples. QUORATE_SIM_DEPTH=100 tests every triple. Single
+// packets and pairs are also tested with a delay instead of a loss.
 func TestRingRecoversFromEveryPacketLoss(t *testing.T) {
-	percent := depth(t)
+	percent := tripleLossPercent(t)
 	step := int64(1)
 	if testing.Short() {
 		step = 6
@@ -235,13 +235,13 @@ func TestRingRecoversFromEveryPacketLoss(t *testing.T) {
 	total := int64(0)
 	for _, d := range disturbances {
 		s := &lossSweep{t: t, d: d, percent: percent}
-		_, packets := adversary{d, nil, 0}.play()
+		_, packets := adversary{d, nil, 0}.run()
 		var next atomic.Int64
 		var wg sync.WaitGroup
 		for range runtime.GOMAXPROCS(0) {
 			wg.Go(func() {
 				for i := int(next.Add(step) - step); i < packets && uint64(s.bad.Load()) < maxFailures(); i = int(next.Add(step) - step) {
-					s.from(i)
+					s.sweepFrom(i)
 				}
 			})
 		}

@@ -38,7 +38,7 @@ type conn struct {
 	id          qnetd.Client
 	n           *node
 	incarnation int
-	// Field dead is set if the connection silently drops all messages.
+	// dead is set if the connection silently drops all messages.
 	dead           bool
 	client, server bool          // whether each side considers the connection open
 	up, down       time.Duration // arrival time of the last message in each direction
@@ -66,7 +66,7 @@ func (a *arbiter) step(ev qnetd.Event) {
 		switch x := x.(type) {
 		case *qnetd.Send:
 			if k := a.conns[x.Client]; k != nil {
-				k.toClient(a.c, recode(x.Message))
+				k.toClient(a.c, roundTrip(x.Message))
 			}
 		case *qnetd.Close:
 			if k := a.conns[x.Client]; k != nil {
@@ -86,8 +86,8 @@ func (a *arbiter) step(ev qnetd.Event) {
 	}
 }
 
-// recode passes a message through the encoder and decoder.
-func recode(m *qnet.Message) *qnet.Message {
+// roundTrip passes a message through the encoder and decoder.
+func roundTrip(m *qnet.Message) *qnet.Message {
 	b, err := m.Encode()
 	if err != nil {
 		panic(err)
@@ -198,9 +198,9 @@ func (a *arbiter) heal() {
 	}
 }
 
-// Method decides reports whether the quorum device's vote determines which of the
+// isDecisive reports whether the quorum device's vote determines which of the
 // given partitions is quorate.
-func (a *arbiter) decides(sides [][]*node) bool {
+func (a *arbiter) isDecisive(sides [][]*node) bool {
 	for _, side := range sides {
 		for _, n := range side {
 			if d := n.device(); d == nil || d.conn == nil || !d.conn.server || d.conn.dead {
@@ -231,7 +231,7 @@ func (n *node) device() *device {
 // messaging/qdevice, which is connected to the quorum state machine in the same way as in
 // the daemon.
 type device struct {
-	b     *ballots
+	b     *voteState
 	core  *qdevice.Core
 	conn  *conn
 	gen   int // incremented to invalidate an earlier connection attempt
@@ -239,14 +239,14 @@ type device struct {
 	ring  messaging.RingID // the last ring reported to the client's state machine
 	quora qdevice.Quorum
 	needs bool // the synchronization is waiting for the device's vote
-	// Field denied is set if the device refused to vote before the ring finished
+	// denied is set if the device refused to vote before the ring finished
 	// synchronizing.
 	denied                   bool
 	looking                  bool
 	alarm, patience, silence int // incremented to invalidate earlier timers
 }
 
-func (d *device) start(b *ballots) {
+func (d *device) start(b *voteState) {
 	o, n := b.n.c.options, b.n
 	cfg := qdevice.Config{
 		Node: uint32(n.id), Cluster: "sim", Algorithm: o.algorithm, TieBreaker: o.tie, KeepActive: true, TLS: qnet.TLSUnsupported,
@@ -257,16 +257,16 @@ func (d *device) start(b *ballots) {
 	}
 	d.b, d.core = b, qdevice.New(cfg)
 	n.host.After(0, func() { d.step(&qdevice.Ticked{}) })
-	d.again()
+	d.renewPeriodically()
 }
 
-// This method renews the device's vote periodically, at half the device timeout.
-func (d *device) again() {
+// renewPeriodically renews the device's vote periodically, at half the device timeout.
+func (d *device) renewPeriodically() {
 	d.b.n.host.After(deviceTimeout/2, func() {
 		if d.vote != nil {
-			d.polled(d.vote)
+			d.onVote(d.vote)
 		}
-		d.again()
+		d.renewPeriodically()
 	})
 }
 
@@ -279,12 +279,12 @@ func (d *device) step(ev qdevice.Event) {
 		switch x := x.(type) {
 		case *qdevice.Vote:
 			d.vote = x
-			d.polled(x)
+			d.onVote(x)
 		case *qdevice.Dial:
 			d.dial()
 		case *qdevice.Send:
 			if d.conn != nil {
-				d.conn.toServer(n.c, recode(x.Message), false)
+				d.conn.toServer(n.c, roundTrip(x.Message), false)
 			}
 		case *qdevice.HangUp:
 			d.gen++
@@ -341,8 +341,8 @@ func (d *device) crash() {
 	}
 }
 
-// observe reports the ring and the quorum state to the device after a short delay.
-func (d *device) observe() {
+// notifyLater reports the ring and the quorum state to the device after a short delay.
+func (d *device) notifyLater() {
 	if d.core == nil || d.looking || d.b.n.ring.Seq == 0 {
 		return
 	}
@@ -354,7 +354,7 @@ func (d *device) observe() {
 		for _, id := range n.membs {
 			members = append(members, uint32(id))
 		}
-		q := qdevice.Quorum{Quorate: d.b.quorate(), WaitForAll: d.b.n.c.options.cfg.WaitForAll, Members: members}
+		q := qdevice.Quorum{Quorate: d.b.isQuorate(), WaitForAll: d.b.n.c.options.cfg.WaitForAll, Members: members}
 		fresh := d.ring != n.ring
 		if fresh {
 			d.vote, d.ring = nil, n.ring
@@ -367,33 +367,33 @@ func (d *device) observe() {
 	})
 }
 
-// Method regular handles a new regular (not transitional) ring configuration. It
+// onRegularConfig handles a new regular (not transitional) ring configuration. It
 // withdraws the device's vote for the previous ring. If quorum depends on the device's
 // vote, it also delays the ring's synchronization.
-func (d *device) regular(b *ballots, a *totem.ConfChange) {
+func (d *device) onRegularConfig(b *voteState, a *totem.ConfChange) {
 	if d.core == nil {
 		return
 	}
 	alive := b.core.DeviceAlive()
 	b.core.DeviceStale()
 	d.needs = alive && b.core.DeviceDecides(a.Members)
-	d.observe()
+	d.notifyLater()
 	if !d.needs {
 		return
 	}
-	b.n.c.truth.waits(b, a.Members)
+	b.n.c.quorumCheck.checkDeviceWait(b, a.Members)
 	d.patience++
 	patience := d.patience
 	b.n.host.After(deviceSync, func() {
 		if d.needs && d.patience == patience {
 			d.needs = false
-			b.send(b.release())
+			b.runGroupActions(b.releaseSync())
 		}
 	})
 }
 
-// Method polled handles a vote from the quorum device.
-func (d *device) polled(v *qdevice.Vote) {
+// onVote handles a vote from the quorum device.
+func (d *device) onVote(v *qdevice.Vote) {
 	b := d.b
 	if b.n.c.trace != nil {
 		b.n.tracef("device says %+v on ring %v", *v, b.n.ring)
@@ -412,8 +412,8 @@ func (d *device) polled(v *qdevice.Vote) {
 		b.core.DeviceAnswered(v.Cast)
 		d.denied = d.denied || d.needs && !v.Cast
 		d.needs = false
-		b.n.c.truth.look(b)
-		b.send(b.release())
+		b.n.c.quorumCheck.checkQuorateViews(b)
+		b.runGroupActions(b.releaseSync())
 		return
 	}
 	b.act(b.core.Poll(v.Cast))

@@ -28,10 +28,10 @@ type stream struct {
 	flow uint64
 }
 
-// The stay type records what a node saw during one regular configuration. A transitional
-// configuration follows each regular one, and the messages delivered before and after that
-// point are stored separately.
-type stay struct {
+// configRecord records what a node saw during one regular configuration. A transitional
+// configuration follows each regular one, and the messages delivered before and after
+// that point are stored separately.
+type configRecord struct {
 	ring      messaging.RingID
 	number    int32
 	members   []messaging.NodeID
@@ -46,24 +46,24 @@ type stay struct {
 // A history is everything that a node saw between its start and its crash.
 type history struct {
 	id      incarnationID
-	stays   []*stay
+	configs []*configRecord
 	seen    []int32           // for each message, the number of the ring that delivered it plus 1; 0 if undelivered
 	last    map[stream]uint64 // highest message count delivered per stream
 	crashed bool
 }
 
-func (h *history) stay() *stay {
-	if len(h.stays) == 0 {
+func (h *history) currentConfig() *configRecord {
+	if len(h.configs) == 0 {
 		return nil
 	}
-	return h.stays[len(h.stays)-1]
+	return h.configs[len(h.configs)-1]
 }
 
 // A checker records what applications see and detects violations of the messaging
 // invariants, which are called rules. Violations found during the run and after the run go
 // into the same list.
 type checker struct {
-	sent         []sent
+	sent         []sentMessage
 	incarnations map[incarnationID]*history
 	order        []incarnationID
 	rings        map[messaging.RingID][]messaging.NodeID // regular configurations by id
@@ -73,16 +73,16 @@ type checker struct {
 	// versions holds the protocol version of each ring.
 	versions map[messaging.RingID]protocol.Version
 	// holdSync is true if ordinary messages must wait for the synchronization.
-	holdSync bool
-	faults   []string
-	spans    *spans
-	tables   map[messaging.RingID]uint64 // digest of the process groups after each synchronization
-	often    [numOften]uint64            // how often each per-delivery rule was checked
-	checks   map[string]uint64           // how often each rule was checked
+	holdSync       bool
+	faults         []string
+	spans          *groupSyncChecker
+	tables         map[messaging.RingID]uint64 // digest of the process groups after each synchronization
+	deliveryChecks [numDeliveryRules]uint64    // how often each per-delivery rule was checked
+	checks         map[string]uint64           // how often each rule was checked
 }
 
-// The sent type describes a submitted message.
-type sent struct {
+// sentMessage describes a submitted message.
+type sentMessage struct {
 	id   msgID
 	sync bool
 	flow uint64
@@ -90,11 +90,11 @@ type sent struct {
 	ring int32 // number of the ring that delivered the message, plus 1
 }
 
-// This type enumerates the rules that are checked on every delivery.
-type often int
+// deliveryRule enumerates the rules that are checked on every delivery.
+type deliveryRule int
 
 const (
-	noCreation often = iota
+	noCreation deliveryRule = iota
 	noDuplication
 	fifo
 	oneRing
@@ -102,10 +102,10 @@ const (
 	senderMember
 	syncFirst
 	transSender
-	numOften
+	numDeliveryRules
 )
 
-var oftenNames = [numOften]string{
+var deliveryRuleNames = [numDeliveryRules]string{
 	"no creation", "no duplication", "fifo", "one ring for a message", "message in its configuration",
 	"sender is a member", "synchronization first", "sender is a transitional member",
 }
@@ -114,7 +114,7 @@ const maxFaults = 10
 
 func newChecker() *checker {
 	return &checker{
-		numbers: map[messaging.RingID]int32{}, spans: newSpans(), tables: map[messaging.RingID]uint64{}, incarnations: map[incarnationID]*history{}, rings: map[messaging.RingID][]messaging.NodeID{},
+		numbers: map[messaging.RingID]int32{}, spans: newGroupSyncChecker(), tables: map[messaging.RingID]uint64{}, incarnations: map[incarnationID]*history{}, rings: map[messaging.RingID][]messaging.NodeID{},
 		ringSeq: map[messaging.NodeID]uint64{}, checks: map[string]uint64{},
 		versions: map[messaging.RingID]protocol.Version{},
 	}
@@ -140,20 +140,20 @@ func (k *checker) crashed(n messaging.NodeID, incarnation int) {
 }
 
 func (k *checker) submitted(id msgID, ev *totem.Submit) {
-	k.sent = append(k.sent, sent{id: id, sync: ev.Sync, flow: ev.Flow, sum: crc32.ChecksumIEEE(ev.Body)})
+	k.sent = append(k.sent, sentMessage{id: id, sync: ev.Sync, flow: ev.Flow, sum: crc32.ChecksumIEEE(ev.Body)})
 }
 
-// This method looks up the ring in which the node delivered message m, and returns that
-// ring's number plus 1. It returns 0 if the node did not deliver the message.
-func (h *history) saw(m int) int32 {
+// deliveredIn looks up the ring in which the node delivered message m, and returns that ring's
+// number plus 1. It returns 0 if the node did not deliver the message.
+func (h *history) deliveredIn(m int) int32 {
 	if m >= len(h.seen) {
 		return 0
 	}
 	return h.seen[m]
 }
 
-// number returns the number of a ring.
-func (k *checker) number(r messaging.RingID) int32 {
+// ringNumber returns the small integer that the checker uses to identify a ring.
+func (k *checker) ringNumber(r messaging.RingID) int32 {
 	n, ok := k.numbers[r]
 	if !ok {
 		n = int32(len(k.names))
@@ -163,21 +163,21 @@ func (k *checker) number(r messaging.RingID) int32 {
 	return n
 }
 
-// Method synced checks that all nodes have the same process groups at the end of a
+// checkGroupsAgree checks that all nodes have the same process groups at the end of a
 // synchronization.
-func (k *checker) synced(n messaging.NodeID, incarnation int, ring messaging.RingID, table uint64) {
+func (k *checker) checkGroupsAgree(n messaging.NodeID, incarnation int, ring messaging.RingID, table uint64) {
 	if other, ok := k.tables[ring]; ok {
 		k.expect("groups agree", other == table, "node %d incarnation %d: its groups differ from the other nodes' after the synchronization on ring %v", n, incarnation, ring)
 	}
 	k.tables[ring] = table
 }
 
-// Method delivered checks the rules that apply to each delivered message.
-func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync, ok bool) {
-	rule := func(r often, ok bool, format string, args ...any) {
-		if k.often[r]++; !ok {
+// checkDelivery checks the rules that apply to each delivered message.
+func (k *checker) checkDelivery(h *history, d *totem.Deliver, id msgID, m int, sync, ok bool) {
+	rule := func(r deliveryRule, ok bool, format string, args ...any) {
+		if k.deliveryChecks[r]++; !ok {
 			who := fmt.Sprintf("node %d incarnation %d message %v on ring %v: ", h.id.node, h.id.incarnation, id, d.Ring)
-			k.expect(oftenNames[r], false, "%s", who+fmt.Sprintf(format, args...))
+			k.expect(deliveryRuleNames[r], false, "%s", who+fmt.Sprintf(format, args...))
 		}
 	}
 	if !ok || m < 0 || m >= len(k.sent) {
@@ -189,15 +189,15 @@ func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync,
 		rule(noCreation, false, "body changed, or never sent (from %d)", d.From)
 		return
 	}
-	k.often[noCreation]++
+	k.deliveryChecks[noCreation]++
 	ring := int32(0)
-	s := h.stay()
+	s := h.currentConfig()
 	if s != nil && s.ring == d.Ring {
 		ring = s.number + 1
 	} else {
-		ring = k.number(d.Ring) + 1
+		ring = k.ringNumber(d.Ring) + 1
 	}
-	rule(noDuplication, h.saw(m) == 0, "delivered twice")
+	rule(noDuplication, h.deliveredIn(m) == 0, "delivered twice")
 	if m >= len(h.seen) {
 		h.seen = append(h.seen, make([]int32, max(m+1, len(k.sent))-len(h.seen))...)
 	}
@@ -206,12 +206,12 @@ func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync,
 	if last := h.last[origin]; last >= id.count {
 		rule(fifo, false, "after #%d of the same sender and flow", last)
 	}
-	k.often[fifo]++
+	k.deliveryChecks[fifo]++
 	h.last[origin] = id.count
 	if was.ring != 0 && was.ring != ring {
 		rule(oneRing, false, "elsewhere on ring %v", k.names[was.ring-1])
 	}
-	k.often[oneRing]++
+	k.deliveryChecks[oneRing]++
 	was.ring = ring
 	if s == nil {
 		rule(itsConfiguration, false, "before the first configuration")
@@ -220,11 +220,11 @@ func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync,
 	if s.ring != d.Ring {
 		rule(itsConfiguration, false, "delivered in configuration %v", s.ring)
 	}
-	k.often[itsConfiguration]++
+	k.deliveryChecks[itsConfiguration]++
 	if !slices.Contains(s.members, id.node) {
 		rule(senderMember, false, "members are %v", s.members)
 	}
-	k.often[senderMember]++
+	k.deliveryChecks[senderMember]++
 	if k.holdSync {
 		if sync {
 			s.synced = append(s.synced, id.node)
@@ -242,18 +242,18 @@ func (k *checker) delivered(h *history, d *totem.Deliver, id msgID, m int, sync,
 
 // counts returns how often each rule was checked.
 func (k *checker) counts() map[string]uint64 {
-	for r, n := range k.often {
-		k.checks[oftenNames[r]] += n
-		k.often[r] = 0
+	for r, n := range k.deliveryChecks {
+		k.checks[deliveryRuleNames[r]] += n
+		k.deliveryChecks[r] = 0
 	}
 	return k.checks
 }
 
-// Method configured checks that a configuration change is valid, and that it is
+// checkConfChange checks that a configuration change is valid, and that it is
 // consistent with the node's previous configuration.
-func (k *checker) configured(n messaging.NodeID, incarnation int, c *totem.ConfChange) {
+func (k *checker) checkConfChange(n messaging.NodeID, incarnation int, c *totem.ConfChange) {
 	h := k.incarnations[incarnationID{n, incarnation}]
-	s := h.stay()
+	s := h.currentConfig()
 	who := fmt.Sprintf("node %d incarnation %d %v", n, incarnation, c)
 	k.expect("member of my configuration", slices.Contains(c.Members, n), "%s", who)
 	if c.Kind == totem.Transitional {
@@ -280,7 +280,7 @@ func (k *checker) configured(n messaging.NodeID, incarnation int, c *totem.ConfC
 		k.expect("one member list for a ring id", slices.Equal(m, c.Members), "%s: elsewhere %v", who, m)
 	}
 	k.rings[c.Ring] = c.Members
-	h.stays = append(h.stays, &stay{ring: c.Ring, number: k.number(c.Ring), members: c.Members})
+	h.configs = append(h.configs, &configRecord{ring: c.Ring, number: k.ringNumber(c.Ring), members: c.Members})
 }
 
 // finish checks that the nodes agree with each other. These checks run at the end because
@@ -289,7 +289,7 @@ func (k *checker) finish() {
 	byRing := map[messaging.RingID][]incarnationID{}
 	var rings []messaging.RingID
 	for _, id := range k.order {
-		for _, s := range k.incarnations[id].stays {
+		for _, s := range k.incarnations[id].configs {
 			if byRing[s.ring] == nil {
 				rings = append(rings, s.ring)
 			}
@@ -299,34 +299,35 @@ func (k *checker) finish() {
 	for _, ring := range rings {
 		incarnations := byRing[ring]
 		for _, id := range incarnations {
-			k.comeAlong(ring, id, byRing)
+			k.checkTransitionalMembers(ring, id, byRing)
 		}
 		for i, a := range incarnations {
 			for _, b := range incarnations[i+1:] {
-				k.pair(ring, k.at(a, ring), k.at(b, ring), a, b)
+				k.compareNodes(ring, k.at(a, ring), k.at(b, ring), a, b)
 			}
 		}
 	}
-	k.selfDelivery()
+	k.checkSelfDelivery()
 }
 
-// comeAlong checks the members of a transitional configuration. They must be exactly the
-// nodes that moved from the given ring to the same next ring as the given node.
-func (k *checker) comeAlong(ring messaging.RingID, id incarnationID, byRing map[messaging.RingID][]incarnationID) {
+// checkTransitionalMembers checks the members of a transitional configuration. They must
+// be exactly the nodes that moved from the given ring to the same next ring as the given
+// node.
+func (k *checker) checkTransitionalMembers(ring messaging.RingID, id incarnationID, byRing map[messaging.RingID][]incarnationID) {
 	s := k.at(id, ring)
-	if !k.closed(id, s) {
+	if !k.hasSuccessor(id, s) {
 		return
 	}
 	for _, other := range byRing[s.next] {
-		from := k.before(other, s.next)
+		from := k.previousRing(other, s.next)
 		k.expect("transitional agreement", slices.Contains(s.transMemb, other.node) == (from == ring),
 			"%v from ring %v to %v: transitional %v, but %v came from %v", id, ring, s.next, s.transMemb, other, from)
 	}
 }
 
-// This method returns the ring that a node was on before it joined the given ring.
-func (k *checker) before(id incarnationID, ring messaging.RingID) (r messaging.RingID) {
-	for _, s := range k.incarnations[id].stays {
+// previousRing returns the ring that a node was on before it joined the given ring.
+func (k *checker) previousRing(id incarnationID, ring messaging.RingID) (r messaging.RingID) {
+	for _, s := range k.incarnations[id].configs {
 		if s.ring == ring {
 			return r
 		}
@@ -335,8 +336,8 @@ func (k *checker) before(id incarnationID, ring messaging.RingID) (r messaging.R
 	return r
 }
 
-func (k *checker) at(id incarnationID, ring messaging.RingID) *stay {
-	for _, s := range k.incarnations[id].stays {
+func (k *checker) at(id incarnationID, ring messaging.RingID) *configRecord {
+	for _, s := range k.incarnations[id].configs {
 		if s.ring == ring {
 			return s
 		}
@@ -344,14 +345,14 @@ func (k *checker) at(id incarnationID, ring messaging.RingID) *stay {
 	return nil
 }
 
-// pair compares what two nodes saw in one regular configuration.
-func (k *checker) pair(ring messaging.RingID, a, b *stay, x, y incarnationID) {
+// compareNodes compares what two nodes saw in one regular configuration.
+func (k *checker) compareNodes(ring messaging.RingID, a, b *configRecord, x, y incarnationID) {
 	who := fmt.Sprintf("ring %v nodes %v and %v", ring, x, y)
 	n := min(len(a.regular), len(b.regular))
 	k.expect("total order", slices.Equal(a.regular[:n], b.regular[:n]), "%s: %v and %v", who, a.regular, b.regular)
 	all, bll := slices.Concat(a.regular, a.trans), slices.Concat(b.regular, b.trans)
 	k.expect("total order", sameOrder(all, bll), "%s: %v and %v", who, all, bll)
-	if !k.closed(x, a) || !k.closed(y, b) {
+	if !k.hasSuccessor(x, a) || !k.hasSuccessor(y, b) {
 		return
 	}
 	if a.next != b.next {
@@ -364,15 +365,15 @@ func (k *checker) pair(ring messaging.RingID, a, b *stay, x, y incarnationID) {
 	k.expect("transitional agreement", slices.Contains(a.transMemb, y.node) && slices.Contains(b.transMemb, x.node), "%s to %v: not in each other's set %v", who, a.next, a.transMemb)
 }
 
-// Method closed reports whether the node installed another configuration after the
+// hasSuccessor reports whether the node installed another configuration after the
 // given one.
-func (k *checker) closed(id incarnationID, s *stay) bool {
+func (k *checker) hasSuccessor(id incarnationID, s *configRecord) bool {
 	return s.inTrans && k.at(id, s.next) != nil
 }
 
-// selfDelivery checks that a sender delivers its own messages. If any node delivered a
+// checkSelfDelivery checks that a sender delivers its own messages. If any node delivered a
 // message, the sender must have delivered it before moving to the next configuration.
-func (k *checker) selfDelivery() {
+func (k *checker) checkSelfDelivery() {
 	for m := range k.sent {
 		from := &k.sent[m]
 		sender := k.incarnations[incarnationID{from.id.node, from.id.incarnation}]
@@ -381,22 +382,22 @@ func (k *checker) selfDelivery() {
 		}
 		ring := k.names[from.ring-1]
 		s := k.at(sender.id, ring)
-		if s == nil || !k.closed(sender.id, s) {
+		if s == nil || !k.hasSuccessor(sender.id, s) {
 			continue
 		}
-		k.expect("self delivery", sender.saw(m) != 0, "message %v on ring %v was delivered, but not to its sender", from.id, ring)
+		k.expect("self delivery", sender.deliveredIn(m) != 0, "message %v on ring %v was delivered, but not to its sender", from.id, ring)
 	}
 }
 
-// everythingArrived checks that all messages of surviving nodes were delivered.
-func (k *checker) everythingArrived() {
+// checkAllDelivered checks that all messages of surviving nodes were delivered.
+func (k *checker) checkAllDelivered() {
 	for m := range k.sent {
 		from := &k.sent[m]
 		h := k.incarnations[incarnationID{from.id.node, from.id.incarnation}]
 		if h.crashed || from.sync {
 			continue
 		}
-		number := h.saw(m)
+		number := h.deliveredIn(m)
 		if k.expect("liveness", number != 0, "message %v was never delivered to its sender", from.id); number == 0 {
 			continue
 		}
@@ -406,13 +407,13 @@ func (k *checker) everythingArrived() {
 			if s := k.at(id, ring); s == nil || o.crashed || s.inTrans {
 				continue
 			}
-			k.expect("liveness", o.saw(m) != 0, "message %v on ring %v was never delivered at %v", from.id, ring, id)
+			k.expect("liveness", o.deliveredIn(m) != 0, "message %v on ring %v was never delivered at %v", from.id, ring, id)
 		}
 	}
 }
 
-// Method arrived returns the number of messages that at least one node delivered.
-func (k *checker) arrived() (n int) {
+// countDelivered returns the number of messages that at least one node delivered.
+func (k *checker) countDelivered() (n int) {
 	for m := range k.sent {
 		if k.sent[m].ring != 0 {
 			n++

@@ -14,13 +14,13 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// oneWay is a set of (sender, receiver) pairs of node indexes whose packets are dropped.
-type oneWay [][2]int
+// oneWayCuts is a set of (sender, receiver) pairs of node indexes whose packets are dropped.
+type oneWayCuts [][2]int
 
-// Method settle runs a ring with the real encryption and link layer, and blocks the
+// runUntilStable runs a ring with the real encryption and link layer, and blocks the
 // given one-way paths. It returns the resulting rings. It also counts the ring changes
 // from 60 s to 120 s after the fault.
-func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, changes int) {
+func (o oneWayCuts) runUntilStable(t *testing.T, seed uint64, nodes int) (rings string, changes int) {
 	t.Helper()
 	cfg := totem.DefaultConfig(1, nodes)
 	c := newCluster(seed, nodes, cfg)
@@ -30,7 +30,7 @@ func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, chan
 		c.w.After(c.w.Between(0, 50*time.Millisecond), func() { n.start(false) })
 	}
 	c.w.Run(100*time.Millisecond, nil)
-	if !c.w.Run(10*time.Second, c.whole) {
+	if !c.w.Run(10*time.Second, c.isOneRing) {
 		t.Fatalf("seed %d: no ring was formed: %s", seed, c.describe())
 	}
 	c.w.Run(c.w.Now()+c.w.Between(0, time.Second), nil)
@@ -40,7 +40,7 @@ func (o oneWay) settle(t *testing.T, seed uint64, nodes int) (rings string, chan
 	c.w.Run(c.w.Now()+60*time.Second, nil)
 	before := len(c.check.rings)
 	c.w.Run(c.w.Now()+60*time.Second, nil)
-	done(t, c)
+	finishChecks(t, c)
 	var all []string
 	for _, n := range c.nodes {
 		if n.state != totem.Operational {
@@ -70,7 +70,7 @@ func TestOneWayLinksProduceDeterministicRings(t *testing.T) {
 		step, seeds = 7, 2
 	}
 	for mask := 1; mask < 64; mask += step {
-		var o oneWay
+		var o oneWayCuts
 		for i, d := range directions {
 			if mask&(1<<i) != 0 {
 				o = append(o, d)
@@ -78,7 +78,7 @@ func TestOneWayLinksProduceDeterministicRings(t *testing.T) {
 		}
 		first := ""
 		for seed := range seeds {
-			rings, changes := o.settle(t, seed, 3)
+			rings, changes := o.runUntilStable(t, seed, 3)
 			if changes > 0 {
 				t.Errorf("cut %v: %d rings were formed in the second minute: %s", o, changes, rings)
 			}
@@ -91,10 +91,10 @@ func TestOneWayLinksProduceDeterministicRings(t *testing.T) {
 	}
 }
 
-// maxUnrest limits the number of new rings per minute when several links work in only one
+// maxRingChanges limits the number of new rings per minute when several links work in only one
 // direction. The rings do not always become stable in that situation, but backoff limits
 // how often they change.
-const maxUnrest = 12
+const maxRingChanges = 12
 
 // The test blocks up to three one-way paths in clusters of more than three nodes. All
 // members of a ring must be able to receive from each other. If the rings do not become
@@ -108,18 +108,18 @@ func TestRingsChangeRarelyWithOneWayLinks(t *testing.T) {
 	for seed := range uint64(count) {
 		w := newCluster(seed, 1, totem.DefaultConfig(1, 1)).w
 		nodes := 4 + int(seed%4)
-		var o oneWay
+		var o oneWayCuts
 		for range 1 + w.Rand().IntN(3) {
 			a, b := w.Rand().IntN(nodes), w.Rand().IntN(nodes)
 			if a != b {
 				o = append(o, [2]int{a, b})
 			}
 		}
-		rings, changes := o.settle(t, seed, nodes)
+		rings, changes := o.runUntilStable(t, seed, nodes)
 		if changes > 0 {
 			restless++
 		}
-		if changes > maxUnrest {
+		if changes > maxRingChanges {
 			t.Errorf("seed %d, %d nodes, cut %v: %d rings were formed in the second minute: %s", seed, nodes, o, changes, rings)
 		}
 	}
@@ -131,7 +131,7 @@ func TestRingsChangeRarelyWithOneWayLinks(t *testing.T) {
 func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
 	for _, timersFirst := range []bool{false, true} {
 		for seed := range uint64(30) {
-			c, _ := formedSealed(t, seed, 3)
+			c, _ := formEncryptedRing(t, seed, 3)
 			sleeper := c.nodes[seed%3]
 			pause := c.w.Between(c.cfg.Token/10, 5*c.cfg.Token)
 			c.w.Run(c.w.Now()+c.w.Between(0, time.Second), nil)
@@ -144,7 +144,7 @@ func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
 				sleeper.host.Resume()
 			}
 			c.w.Run(c.w.Now()+30*time.Second, nil)
-			if !c.whole() {
+			if !c.isOneRing() {
 				t.Errorf("seed %d: after a pause of %v: %s", seed, pause, c.describe())
 			}
 			// A pause that is shorter than the failure detector's timeout must not cause a
@@ -156,7 +156,7 @@ func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
 				if n == sleeper {
 					continue
 				}
-				for _, s := range c.check.incarnations[incarnationID{n.id, n.incarnation}].stays[1:] {
+				for _, s := range c.check.incarnations[incarnationID{n.id, n.incarnation}].configs[1:] {
 					for _, o := range c.nodes {
 						if o != sleeper && !slices.Contains(s.members, o.id) {
 							t.Errorf("seed %d: node %d was on ring %v with members %v, which lacks node %d, after a %v pause of node %d", seed, n.id, s.ring, s.members, o.id, pause, sleeper.id)
@@ -164,13 +164,13 @@ func TestPausedNodeDoesNotSplitOthers(t *testing.T) {
 					}
 				}
 			}
-			done(t, c)
+			finishChecks(t, c)
 		}
 	}
 }
 
-// formedSealed forms a ring that uses the real encryption and link layer.
-func formedSealed(t *testing.T, seed uint64, nodes int) (*cluster, time.Duration) {
+// formEncryptedRing forms a ring that uses the real encryption and link layer.
+func formEncryptedRing(t *testing.T, seed uint64, nodes int) (*cluster, time.Duration) {
 	t.Helper()
 	cfg := totem.DefaultConfig(1, nodes)
 	c := newCluster(seed, nodes, cfg)
@@ -179,7 +179,7 @@ func formedSealed(t *testing.T, seed uint64, nodes int) (*cluster, time.Duration
 	for _, n := range c.nodes {
 		n.start(false)
 	}
-	if !c.w.Run(10*time.Second, c.whole) {
+	if !c.w.Run(10*time.Second, c.isOneRing) {
 		t.Fatalf("seed %d: no ring was formed: %s", seed, c.describe())
 	}
 	return c, c.w.Now()
@@ -188,7 +188,7 @@ func formedSealed(t *testing.T, seed uint64, nodes int) (*cluster, time.Duration
 // After a machine is suspended, its clock has jumped ahead and all its timers fire at
 // once. The node must not declare its peers dead.
 func TestResumedNodeDoesNotDeclarePeersDead(t *testing.T) {
-	c, _ := formedSealed(t, 1, 3)
+	c, _ := formEncryptedRing(t, 1, 3)
 	c.w.Run(c.w.Now()+time.Second, nil)
 	n := c.nodes[1]
 	accused := 0
@@ -204,8 +204,8 @@ func TestResumedNodeDoesNotDeclarePeersDead(t *testing.T) {
 			accused++
 		}
 	}
-	if c.check.checks["links go down"] != before || accused > 0 || !c.whole() {
+	if c.check.checks["links go down"] != before || accused > 0 || !c.isOneRing() {
 		t.Errorf("%d links went down: %s", c.check.checks["links go down"]-before, c.describe())
 	}
-	done(t, c)
+	finishChecks(t, c)
 }

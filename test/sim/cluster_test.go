@@ -75,7 +75,7 @@ type node struct {
 	core        *totem.Core
 	incarnation int
 	disk        uint64 // persisted ring sequence
-	// Field tracked is the highest expected_votes value, as stored on disk.
+	// tracked is the highest expected_votes value, as stored on disk.
 	tracked  uint32
 	highest  uint32        // highest expected votes since the disk was last lost
 	resuming bool          // the node is processing events queued during a pause
@@ -106,16 +106,16 @@ type node struct {
 // A cluster is N nodes on one network.
 type cluster struct {
 	w     *sim.World
-	net   *wiring
+	net   *multiNetwork
 	nodes []*node
 	check *checker
 	cfg   totem.Config
 	trace func(format string, args ...any)
 	acts  uint64
-	// Field garble is the time until which the simulation may corrupt sync messages.
-	garble time.Duration
-	// Field settled is how long it took to form one ring after the faults ended.
-	settled time.Duration
+	// corruptUntil is the time until which the simulation may corrupt sync messages.
+	corruptUntil time.Duration
+	// settleTime is how long it took to form one ring after the faults ended.
+	settleTime time.Duration
 	// maxSteps limits the number of events in the simulation run.
 	maxSteps uint64
 	// diskDelay is the maximum duration of a disk write.
@@ -128,7 +128,7 @@ type cluster struct {
 	link                    link.Config // used only if encryption and the link layer are enabled
 	lateLinks               bool        // nodes bring up their last link after a delay
 	options                 *options    // quorum options; used only if process groups are enabled
-	truth                   *truth
+	quorumCheck             *quorumChecker
 	arbiter                 *arbiter // nil if the cluster has no quorum device
 	digests                 bool     // keep the digest of each step
 }
@@ -140,7 +140,7 @@ func newCluster(seed uint64, n int, cfg totem.Config) *cluster {
 	for i := range n {
 		c.nodes = append(c.nodes, &node{c: c, index: i, id: messaging.NodeID(i + 1), host: sim.NewHost(c.w), down: make([]bool, n), ports: 1})
 	}
-	c.lay(1)
+	c.createNetworks(1)
 	if os.Getenv("QUORATE_SIM_TRACE") != "" {
 		c.trace = func(format string, args ...any) {
 			fmt.Printf("%12v "+format+"\n", append([]any{c.w.Now()}, args...)...)
@@ -149,7 +149,7 @@ func newCluster(seed uint64, n int, cfg totem.Config) *cluster {
 	return c
 }
 
-// Method start boots a node. A node that has lost its disk derives its ring number
+// start boots a node. A node that has lost its disk derives its ring number
 // from the clock.
 func (n *node) start(lostDisk bool) {
 	n.incarnation++
@@ -159,7 +159,7 @@ func (n *node) start(lostDisk bool) {
 	n.ring, n.membs = messaging.RingID{}, nil
 	clear(n.down)
 	cfg := n.c.cfg
-	cfg.Self, cfg.Speaks = n.id, n.release()
+	cfg.Self, cfg.Speaks = n.id, n.supportedVersions()
 	core, err := totem.New(cfg)
 	if err != nil {
 		panic(err)
@@ -219,16 +219,16 @@ func (n *node) submit(size int) bool {
 		return false
 	}
 	count := n.count + 1
-	n.step(n.message(&totem.Submit{Flow: count % flows, Body: filler(msgID{n.id, n.incarnation, count}, size-bodyHead)}))
+	n.step(n.newMessage(&totem.Submit{Flow: count % flows, Body: filler(msgID{n.id, n.incarnation, count}, size-bodyHead)}))
 	return true
 }
 
 // flows is the number of flows that a node uses, including flow 0.
 const flows = 4
 
-// Method message adds a header for the next message to a Submit event, and registers
+// newMessage adds a header for the next message to a Submit event, and registers
 // the message with the checker.
-func (n *node) message(ev *totem.Submit) *totem.Submit {
+func (n *node) newMessage(ev *totem.Submit) *totem.Submit {
 	n.count++
 	id := msgID{n.id, n.incarnation, n.count}
 	ev.Body = makeBody(id, len(n.c.check.sent), ev.Sync, ev.Body)
@@ -251,7 +251,7 @@ func (n *node) step(ev totem.Event) {
 	actions := n.tape.Step(n.host.Now(), ev)
 	n.vital = n.core.Vital(ev)
 	if n.groups != nil {
-		n.groups.votes.tokenSeen()
+		n.groups.votes.renewLease()
 	}
 	if c.digests {
 		n.digests = append(n.digests, n.core.Digest())
@@ -285,14 +285,14 @@ func (n *node) step(ev totem.Event) {
 			later = append(later, n.deliver(a)...)
 		case *totem.ConfChange:
 			c.w.Mix(a.Ring.Seq<<8 | uint64(a.Kind))
-			c.check.configured(n.id, n.incarnation, a)
+			c.check.checkConfChange(n.id, n.incarnation, a)
 			c.check.expect("ring number durable", a.Ring.Seq <= n.disk, "node %d incarnation %d %v: durable is %x", n.id, n.incarnation, a, n.disk)
 			if n.groups != nil && a.Kind == totem.Transitional {
 				n.groups.transitional(a)
 			}
 			if a.Kind == totem.Regular {
-				c.check.versioned(n, a)
-				later = append(later[:0], n.configured(a)...)
+				c.check.checkVersion(n, a)
+				later = append(later[:0], n.onRegularConfig(a)...)
 			}
 		case *totem.Notice:
 			n.c.cover.notice(a)
@@ -331,9 +331,9 @@ func (n *node) transmit(a *totem.Send) {
 	}
 }
 
-// Method configured starts the application's synchronization after a configuration
+// onRegularConfig starts the application's synchronization after a configuration
 // change.
-func (n *node) configured(a *totem.ConfChange) []totem.Event {
+func (n *node) onRegularConfig(a *totem.ConfChange) []totem.Event {
 	n.since = n.c.w.Now()
 	n.ring, n.membs = a.Ring, a.Members
 	switch {
@@ -343,13 +343,13 @@ func (n *node) configured(a *totem.ConfChange) []totem.Event {
 		return nil
 	}
 	n.synced = map[messaging.NodeID]bool{}
-	return []totem.Event{n.message(&totem.Submit{Sync: true, Body: filler(msgID{}, 20)})}
+	return []totem.Event{n.newMessage(&totem.Submit{Sync: true, Body: filler(msgID{}, 20)})}
 }
 
 // deliver checks a delivered message. The last sync message ends the synchronization.
 func (n *node) deliver(a *totem.Deliver) []totem.Event {
 	id, number, sync, ok := readBody(a.Body)
-	n.c.check.delivered(n.history, a, id, number, sync, ok)
+	n.c.check.checkDelivery(n.history, a, id, number, sync, ok)
 	if n.groups != nil {
 		return n.groups.deliver(a)
 	}
@@ -364,8 +364,8 @@ func (n *node) deliver(a *totem.Deliver) []totem.Event {
 	return []totem.Event{&totem.SyncDone{}}
 }
 
-// This method reports whether one ring contains all running nodes and no others.
-func (c *cluster) whole() bool {
+// isOneRing reports whether one ring contains all running nodes and no others.
+func (c *cluster) isOneRing() bool {
 	var first *node
 	up := 0
 	for _, n := range c.nodes {

@@ -10,9 +10,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// The coverage type counts the situations that occurred in a run. It counts why nodes
-// entered Totem's gather state, and which events and faults occurred in each protocol
-// state.
+// coverage counts the situations that occurred in a run. It counts why nodes entered
+// Totem's gather state, and which events and faults occurred in each protocol state.
 type coverage struct {
 	counts  map[string]uint64
 	packets [5][8]uint64 // indexed by protocol state and packet type
@@ -35,9 +34,9 @@ func (c *coverage) add(o *coverage) {
 	}
 }
 
-// Function class removes the node IDs from a reason string, so that similar reasons
+// gatherCause removes the node IDs from a reason string, so that similar reasons
 // for entering the gather state are counted together.
-func class(why string) string {
+func gatherCause(why string) string {
 	for _, p := range []string{"join from", "leave of", "merge detect from", "links to"} {
 		if strings.HasPrefix(why, p) {
 			return p
@@ -49,7 +48,7 @@ func class(why string) string {
 func (c *coverage) notice(n *totem.Notice) {
 	switch {
 	case n.Name == "state_changed" && n.To == "gather":
-		c.counts[n.From+" to gather: "+class(n.Why)]++
+		c.counts[n.From+" to gather: "+gatherCause(n.Why)]++
 	case n.Name == "state_changed":
 		c.counts[n.From+" to "+n.To]++
 	default:
@@ -76,8 +75,8 @@ var packetNames = [8]string{"nothing", "token", "mcast", "merge detect", "join",
 
 func (c *coverage) fault(name string, s totem.State) { c.counts["fault "+name+" in "+s.String()]++ }
 
-// Function demanded lists the situations that a long run must have exercised.
-func demanded() []string {
+// requiredSituations lists the situations that a long run must have exercised.
+func requiredSituations() []string {
 	var out []string
 	states := []totem.State{totem.Operational, totem.Gather, totem.Commit, totem.Recovery}
 	for _, s := range states {

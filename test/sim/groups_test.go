@@ -17,13 +17,12 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// The groups type simulates a node's application in runs that use process groups. It
-// combines the real state machine from messaging/cpg with clients that join, leave and
-// send.
+// groups simulates a node's application in runs that use process groups. It combines the
+// real state machine from messaging/cpg with clients that join, leave and send.
 type groups struct {
 	n       *node
 	core    *tape.Groups
-	votes   *ballots
+	votes   *voteState
 	next    uint64                          // the most recent client ID
 	clients map[uint64][]messaging.MemberID // each client's last member list
 	left    map[uint64]bool                 // clients that have asked to leave
@@ -37,20 +36,20 @@ func newGroups(n *node) *groups {
 		n: n, core: n.tape.Groups(cpg.New(n.id)), next: uint64(n.incarnation) << 32,
 		clients: map[uint64][]messaging.MemberID{}, left: map[uint64]bool{}, table: map[messaging.MemberID]messaging.Reason{},
 	}
-	g.votes = newBallots(n, g)
+	g.votes = newVoteState(n, g)
 	return g
 }
 
-// work makes a client join a group, leave a group or send a message, provided that the
-// daemon would accept that request now.
-func (g *groups) work(size int) {
+// runRandomClientStep makes a client join a group, leave a group or send a message,
+// provided that the daemon would accept that request now.
+func (g *groups) runRandomClientStep(size int) {
 	n := g.n
 	if g.core.Syncing() || !n.core.Room(size+100) {
 		return
 	}
 	r := n.c.w.Rand()
 	if n.c.options.admin != "" && r.IntN(15) == 0 {
-		g.votes.ask()
+		g.votes.requestVoteChange()
 	}
 	clients := slices.DeleteFunc(slices.Sorted(maps.Keys(g.clients)), func(id uint64) bool { return g.left[id] })
 	what := r.IntN(10)
@@ -75,18 +74,18 @@ func (g *groups) work(size int) {
 		n.c.check.expect("groups", false, "%v", err)
 		return
 	}
-	n.step(n.message(&totem.Submit{Flow: client, Body: body}))
+	n.step(n.newMessage(&totem.Submit{Flow: client, Body: body}))
 }
 
 func (g *groups) transitional(a *totem.ConfChange) {
 	g.core.Transitional(a.Members)
-	g.votes.transitional(a)
+	g.votes.onTransitionalConfig(a)
 }
 
 func (g *groups) regular(a *totem.ConfChange) []totem.Event {
 	round := g.core.Regular(a.Ring, a.Members)
 	out := g.act(round[:len(round)-1]) // the last action is this node's sync message
-	return append(out, g.act(g.votes.regular(a))...)
+	return append(out, g.act(g.votes.onRegularConfig(a))...)
 }
 
 func (g *groups) deliver(a *totem.Deliver) []totem.Event {
@@ -98,16 +97,16 @@ func (g *groups) act(as []cpg.Action) (out []totem.Event) {
 	for _, a := range as {
 		switch a := a.(type) {
 		case *cpg.Submit:
-			out = append(out, n.message(&totem.Submit{Sync: a.Sync, Body: n.garbled(a)}))
+			out = append(out, n.newMessage(&totem.Submit{Sync: a.Sync, Body: n.maybeCorrupt(a)}))
 		case *cpg.Deliver:
-			g.event(a)
+			g.checkEvent(a)
 		case *cpg.Synced:
 			k.expect("synchronization completes", a.Ring == n.ring, "node %d: %v on %v", n.id, a.Ring, n.ring)
-			g.votes.synced(a)
+			g.votes.onSynced(a)
 		case *cpg.Service:
-			g.votes.service(a)
+			g.votes.onOperation(a)
 		case *cpg.SyncDone:
-			k.synced(n.id, n.incarnation, n.ring, g.digest())
+			k.checkGroupsAgree(n.id, n.incarnation, n.ring, g.digest())
 			out = append(out, &totem.SyncDone{})
 		case *cpg.Refused:
 			out = append(out, g.refuse(a))
@@ -118,34 +117,34 @@ func (g *groups) act(as []cpg.Action) (out []totem.Event) {
 	return out
 }
 
-// Method garble returns the time until which sync messages may be corrupted. It
+// corruptionEnd returns the time until which sync messages may be corrupted. It
 // returns 0 if this run never corrupts them.
-func (s *scenario) garble() time.Duration {
+func (s *scenario) corruptionEnd() time.Duration {
 	if s.seed%3 == 1 {
 		return s.chaos
 	}
 	return 0
 }
 
-// Method garbled returns the message body to submit. In some runs, it occasionally
+// maybeCorrupt returns the message body to submit. In some runs, it occasionally
 // corrupts a sync message during the fault phase.
-func (n *node) garbled(a *cpg.Submit) []byte {
-	if a.Sync && n.c.w.Now() < n.c.garble && garbles(n.ring, n.id) {
+func (n *node) maybeCorrupt(a *cpg.Submit) []byte {
+	if a.Sync && n.c.w.Now() < n.c.corruptUntil && mayCorrupt(n.ring, n.id) {
 		return a.Body[:len(a.Body)-1]
 	}
 	return a.Body
 }
 
-// Method garbles reports whether the simulation may corrupt a node's sync message for
+// mayCorrupt reports whether the simulation may corrupt a node's sync message for
 // a ring.
-func garbles(ring messaging.RingID, id messaging.NodeID) bool {
+func mayCorrupt(ring messaging.RingID, id messaging.NodeID) bool {
 	return (ring.Seq/4+uint64(id))%5 == 0
 }
 
 // refuse excludes a member whose sync message is invalid, as the daemon does.
 func (g *groups) refuse(a *cpg.Refused) totem.Event {
 	k, n := g.n.c.check, g.n
-	k.expect("only corrupt sync messages are refused", n.c.garble > 0 && garbles(n.ring, a.Node), "node %d ring %v: node %d: %s", n.id, n.ring, a.Node, a.Why)
+	k.expect("only corrupt sync messages are refused", n.c.corruptUntil > 0 && mayCorrupt(n.ring, a.Node), "node %d ring %v: node %d: %s", n.id, n.ring, a.Node, a.Why)
 	if a.Node != n.id {
 		return &totem.Exclude{Nodes: []messaging.NodeID{a.Node}}
 	}
@@ -169,8 +168,8 @@ func (g *groups) digest() uint64 {
 	return h.Sum64()
 }
 
-// event checks an event delivered to a client.
-func (g *groups) event(d *cpg.Deliver) {
+// checkEvent checks an event delivered to a client.
+func (g *groups) checkEvent(d *cpg.Deliver) {
 	k, n := g.n.c.check, g.n
 	have := g.clients[d.Client]
 	if n.c.trace != nil {
@@ -212,9 +211,9 @@ func compareMembers(a, b messaging.MemberID) int {
 	return int(int64(a.Client) - int64(b.Client))
 }
 
-// The spans type checks that clients of a group saw the same messages whenever they went
-// through the same two consecutive membership views.
-type spans struct {
+// groupSyncChecker checks that clients of a group saw the same messages whenever they
+// went through the same two consecutive membership views.
+type groupSyncChecker struct {
 	now  map[messaging.MemberID]*span
 	seen map[string]string // the messages seen between each pair of views
 }
@@ -224,16 +223,18 @@ type span struct {
 	msgs strings.Builder
 }
 
-func newSpans() *spans { return &spans{now: map[messaging.MemberID]*span{}, seen: map[string]string{}} }
+func newGroupSyncChecker() *groupSyncChecker {
+	return &groupSyncChecker{now: map[messaging.MemberID]*span{}, seen: map[string]string{}}
+}
 
-func (s *spans) add(n *node, client uint64, text string) {
+func (s *groupSyncChecker) add(n *node, client uint64, text string) {
 	if sp := s.now[messaging.MemberID{Node: n.id, Client: client}]; sp != nil {
 		sp.msgs.WriteString(text)
 		sp.msgs.WriteByte(0)
 	}
 }
 
-func (s *spans) view(k *checker, n *node, client uint64, ev *messaging.ConfigChange) {
+func (s *groupSyncChecker) view(k *checker, n *node, client uint64, ev *messaging.ConfigChange) {
 	id := messaging.MemberID{Node: n.id, Client: client}
 	// A view is identified by its ring and members. The same view can recur within one
 	// ring when a client joins and leaves again.

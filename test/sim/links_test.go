@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// The cabling type is the link configuration of a run in which nodes have several links.
-type cabling struct {
+// linkLayout is the link configuration of a run in which nodes have several links.
+type linkLayout struct {
 	ports    []int // number of links of each node, starting with link 0
 	mode     link.Mode
 	priority [link.MaxLinks]uint8
@@ -27,18 +27,18 @@ type cabling struct {
 // onlyLinks makes every seed use several links. It is set by QUORATE_SIM_LINKS.
 var onlyLinks = os.Getenv("QUORATE_SIM_LINKS") != ""
 
-// maxCabled limits the number of nodes in a run with several links. Such runs are slow,
+// maxMultiLinkNodes limits the number of nodes in a run with several links. Such runs are slow,
 // because every pair of nodes exchanges heartbeats on every link.
-const maxCabled = 6
+const maxMultiLinkNodes = 6
 
-// drawCabling picks the link configuration for a seed. It returns nil if the nodes have a
+// drawLinkLayout picks the link configuration for a seed. It returns nil if the nodes have a
 // single link, as they do for most seeds.
-func drawCabling(seed uint64, nodes int) *cabling {
+func drawLinkLayout(seed uint64, nodes int) *linkLayout {
 	r := sim.New(seed ^ 0x11_2c_ab_1e).Rand()
-	if r.IntN(8) != 0 && !onlyLinks || nodes == 1 || nodes > maxCabled {
+	if r.IntN(8) != 0 && !onlyLinks || nodes == 1 || nodes > maxMultiLinkNodes {
 		return nil
 	}
-	b := &cabling{mode: link.Mode(r.IntN(3)), late: r.IntN(3) == 0}
+	b := &linkLayout{mode: link.Mode(r.IntN(3)), late: r.IntN(3) == 0}
 	for l := range b.priority {
 		b.priority[l] = uint8(r.IntN(3))
 	}
@@ -53,15 +53,15 @@ func drawCabling(seed uint64, nodes int) *cabling {
 	return b
 }
 
-func (b *cabling) String() string {
+func (b *linkLayout) String() string {
 	if b == nil {
 		return "one link"
 	}
 	return fmt.Sprintf("links %v mode %d priorities %v late %v", b.ports, b.mode, b.priority[:slices.Max(b.ports)], b.late)
 }
 
-// config applies the cabling to the scenario's link configuration.
-func (b *cabling) config(s *scenario) {
+// config applies the link layout to the scenario's link configuration.
+func (b *linkLayout) config(s *scenario) {
 	s.link.Mode, s.link.Priority = b.mode, b.priority
 	s.link.NodeLimit = link.NodeLimit(s.cfg.Token, s.link)
 	// Use the default limit, so that a node does not leave the ring just because a failed
@@ -70,28 +70,28 @@ func (b *cabling) config(s *scenario) {
 }
 
 // connect creates the links of a cluster.
-func (b *cabling) connect(c *cluster) {
-	c.lay(slices.Max(b.ports))
+func (b *linkLayout) connect(c *cluster) {
+	c.createNetworks(slices.Max(b.ports))
 	for i, n := range c.nodes {
 		n.ports, c.lateLinks = b.ports[i], b.late
 	}
 }
 
-// A wiring holds one simulated network for each link. Its methods apply to all of these
+// multiNetwork holds one simulated network for each link. Its methods apply to all of these
 // networks. The embedded network is that of link 0.
-type wiring struct {
+type multiNetwork struct {
 	*sim.Network
 	c     *cluster
 	links []*sim.Network
-	ways  map[way]*state
+	ways  map[direction]*state
 	limit time.Duration // how long a link must be loss-free to count as good
 	spare bool          // inject only faults that leave each pair of nodes a working link
 }
 
-// The way type identifies one direction between two nodes on a link.
-type way struct{ link, from, to int }
+// direction identifies one direction between two nodes on a link.
+type direction struct{ link, from, to int }
 
-func (w way) back() way { return way{w.link, w.to, w.from} }
+func (w direction) back() direction { return direction{w.link, w.to, w.from} }
 
 // state records whether packets are being lost in one direction of a link.
 type state struct {
@@ -99,13 +99,13 @@ type state struct {
 	since time.Duration // when the loss ended
 }
 
-// lay creates the networks for the given number of links.
-func (c *cluster) lay(links int) {
+// createNetworks creates the networks for the given number of links.
+func (c *cluster) createNetworks(links int) {
 	hosts := make([]*sim.Host, len(c.nodes))
 	for i, n := range c.nodes {
 		hosts[i] = n.host
 	}
-	c.net = &wiring{c: c, ways: map[way]*state{}}
+	c.net = &multiNetwork{c: c, ways: map[direction]*state{}}
 	for l := range links {
 		n := sim.NewNetwork(c.w, hosts)
 		n.Recv = func(from, to int, packet []byte) {
@@ -117,7 +117,7 @@ func (c *cluster) lay(links int) {
 		}
 		if links > 1 {
 			n.Drop = func(from, to int, _ []byte) bool {
-				s := c.net.ways[way{l, from, to}]
+				s := c.net.ways[direction{l, from, to}]
 				return s != nil && c.w.Chance(s.loss)
 			}
 		}
@@ -127,43 +127,43 @@ func (c *cluster) lay(links int) {
 }
 
 // SetFaults sets the packet faults of all links.
-func (w *wiring) SetFaults(f sim.Faults) {
+func (w *multiNetwork) SetFaults(f sim.Faults) {
 	for _, n := range w.links {
 		n.SetFaults(f)
 	}
 }
 
 // Cut closes or opens one direction on all links.
-func (w *wiring) Cut(from, to int, closed bool) {
+func (w *multiNetwork) Cut(from, to int, closed bool) {
 	for _, n := range w.links {
 		n.Cut(from, to, closed)
 	}
 }
 
 // Partition splits all links, so that hosts can reach only hosts on the same side.
-func (w *wiring) Partition(side []int) {
+func (w *multiNetwork) Partition(side []int) {
 	for _, n := range w.links {
 		n.Partition(side)
 	}
 }
 
 // Heal opens all directions of all links.
-func (w *wiring) Heal() {
+func (w *multiNetwork) Heal() {
 	for _, n := range w.links {
 		n.Heal()
 	}
 }
 
 // clearLinkFaults ends all faults of individual links.
-func (w *wiring) clearLinkFaults() { clear(w.ways) }
+func (w *multiNetwork) clearLinkFaults() { clear(w.ways) }
 
-// common returns the number of links that two nodes share.
-func (w *wiring) common(a, b int) int { return min(w.c.nodes[a].ports, w.c.nodes[b].ports) }
+// sharedLinks returns the number of links that two nodes share.
+func (w *multiNetwork) sharedLinks(a, b int) int { return min(w.c.nodes[a].ports, w.c.nodes[b].ports) }
 
-// Method good reports whether a link has lost no packets in either direction for the
+// isLossFree reports whether a link has lost no packets in either direction for the
 // duration w.limit.
-func (w *wiring) good(y way) bool {
-	for _, d := range []way{y, y.back()} {
+func (w *multiNetwork) isLossFree(y direction) bool {
+	for _, d := range []direction{y, y.back()} {
 		if s := w.ways[d]; s != nil && (s.loss > 0 || w.c.w.Now()-s.since < w.limit) {
 			return false
 		}
@@ -171,22 +171,22 @@ func (w *wiring) good(y way) bool {
 	return true
 }
 
-// Method spared reports whether two nodes have another working link besides the given
+// hasSpareLink reports whether two nodes have another working link besides the given
 // one.
-func (w *wiring) spared(y way) bool {
-	for l := range w.common(y.from, y.to) {
-		if l != y.link && w.good(way{l, y.from, y.to}) {
+func (w *multiNetwork) hasSpareLink(y direction) bool {
+	for l := range w.sharedLinks(y.from, y.to) {
+		if l != y.link && w.isLossFree(direction{l, y.from, y.to}) {
 			return true
 		}
 	}
 	return false
 }
 
-// Method fail makes some directions of a link lose packets for the duration d. It does
+// injectLoss makes some directions of a link lose packets for the duration d. It does
 // nothing if one of those directions is already lossy. If w.spare is set, it also refuses
 // to break the last working link between two nodes.
-func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
-	if slices.ContainsFunc(ways, func(y way) bool { s := w.ways[y]; return s != nil && s.loss > 0 || w.spare && !w.spared(y) }) {
+func (w *multiNetwork) injectLoss(ways []direction, loss float64, d time.Duration) {
+	if slices.ContainsFunc(ways, func(y direction) bool { s := w.ways[y]; return s != nil && s.loss > 0 || w.spare && !w.hasSpareLink(y) }) {
 		return
 	}
 	if w.c.trace != nil {
@@ -205,14 +205,14 @@ func (w *wiring) fail(ways []way, loss float64, d time.Duration) {
 	})
 }
 
-// This method returns one-way paths on link l. If node is nil, it returns all of them. If
-// only peer is nil, it returns the paths to and from node. Otherwise it returns the two
-// paths between node and peer.
-func (w *wiring) of(l int, node, peer *node) (out []way) {
+// directionsOn returns one-way paths on a link. Given no nodes, it returns all paths. Given one
+// node, it returns the paths to and from that node. Given two nodes, it returns the two
+// paths between them.
+func (w *multiNetwork) directionsOn(l int, node, peer *node) (out []direction) {
 	for _, a := range w.c.nodes {
 		for _, b := range w.c.nodes {
-			if a != b && l < w.common(a.index, b.index) && (node == nil || a == node && (peer == nil || b == peer) || b == node && (peer == nil || a == peer)) {
-				out = append(out, way{l, a.index, b.index})
+			if a != b && l < w.sharedLinks(a.index, b.index) && (node == nil || a == node && (peer == nil || b == peer) || b == node && (peer == nil || a == peer)) {
+				out = append(out, direction{l, a.index, b.index})
 			}
 		}
 	}
@@ -242,28 +242,28 @@ func (s *scenario) injectLinkFault(c *cluster, name string, n *node, until time.
 	r := c.w.Rand()
 	l, peer := r.IntN(n.ports), c.nodes[r.IntN(len(c.nodes))]
 	d := c.w.Between(s.cfg.Token/10, 3*s.cfg.Token)
-	ways := c.net.of(l, n, nil)
+	ways := c.net.directionsOn(l, n, nil)
 	switch r.IntN(3) {
 	case 0:
-		ways = c.net.of(l, nil, nil)
+		ways = c.net.directionsOn(l, nil, nil)
 	case 1:
-		ways = c.net.of(l, n, peer)
+		ways = c.net.directionsOn(l, n, peer)
 	}
 	switch name {
 	case "link_cut":
-		c.net.fail(ways, 1, d)
+		c.net.injectLoss(ways, 1, d)
 	case "link_one_way":
 		out := r.IntN(2) == 0
-		c.net.fail(slices.DeleteFunc(ways, func(y way) bool { return (y.from == n.index) != out }), 1, d)
+		c.net.injectLoss(slices.DeleteFunc(ways, func(y direction) bool { return (y.from == n.index) != out }), 1, d)
 	case "link_lossy":
-		c.net.fail(ways, r.Float64(), d)
+		c.net.injectLoss(ways, r.Float64(), d)
 	case "link_flap":
 		s.flapLink(c, ways, 6, until)
 	case "links_in_turn":
 		for i := range n.ports {
 			c.w.After(time.Duration(i)*(d+c.link.Limit+time.Millisecond), func() {
 				if c.w.Now() < until {
-					c.net.fail(c.net.of(i, n, nil), 1, d)
+					c.net.injectLoss(c.net.directionsOn(i, n, nil), 1, d)
 				}
 			})
 		}
@@ -272,18 +272,18 @@ func (s *scenario) injectLinkFault(c *cluster, name string, n *node, until time.
 
 // flapLink makes some directions of a link fail repeatedly, with periods close to the link
 // layer's timeouts.
-func (s *scenario) flapLink(c *cluster, ways []way, times int, until time.Duration) {
+func (s *scenario) flapLink(c *cluster, ways []direction, times int, until time.Duration) {
 	if times == 0 || c.w.Now() >= until {
 		return
 	}
 	d := c.w.Between(c.link.Tick(), 2*c.link.Limit)
-	c.net.fail(ways, 1, d)
+	c.net.injectLoss(ways, 1, d)
 	c.w.After(d+c.w.Between(c.link.Tick(), 2*c.link.Limit), func() { s.flapLink(c, ways, times-1, until) })
 }
 
-// Method wear injects link faults into a ring of all nodes. It always leaves one
+// checkLinkFailover injects link faults into a ring of all nodes. It always leaves one
 // stable link between every two nodes, so the ring must not change.
-func (s *scenario) wear(c *cluster) {
+func (s *scenario) checkLinkFailover(c *cluster) {
 	c.net.SetFaults(lan)
 	defer c.net.SetFaults(s.faults)
 	for _, n := range c.nodes { // restore the scenario's timeouts, which were chosen to suit the link timeouts
@@ -291,7 +291,7 @@ func (s *scenario) wear(c *cluster) {
 	}
 	c.net.clearLinkFaults()
 	c.w.Run(c.w.Now()+3*s.cfg.Token, c.failed)
-	if !c.w.Run(c.w.Now()+s.settleTimeout(), func() bool { return c.failed() || c.whole() }) || c.failed() {
+	if !c.w.Run(c.w.Now()+s.settleTimeout(), func() bool { return c.failed() || c.isOneRing() }) || c.failed() {
 		return
 	}
 	ring, until := c.nodes[0].ring, c.w.Now()+s.cfg.Token*time.Duration(5+c.w.Rand().IntN(20))
@@ -300,13 +300,13 @@ func (s *scenario) wear(c *cluster) {
 	for c.w.Now() < until && c.nodes[0].ring == ring && !c.failed() {
 		n := c.nodes[c.w.Rand().IntN(len(c.nodes))]
 		if n.groups != nil {
-			n.groups.work(s.maxBody)
+			n.groups.runRandomClientStep(s.maxBody)
 		} else {
 			n.submit(s.maxBody)
 		}
 		c.w.Run(c.w.Now()+c.w.Between(0, 2*s.load), c.failed)
 	}
 	c.w.Run(c.w.Now()+s.cfg.Token, c.failed)
-	c.check.expect("links keep the ring", c.whole() && c.nodes[0].ring == ring, "it was %v: %s", ring, c.describe())
+	c.check.expect("links keep the ring", c.isOneRing() && c.nodes[0].ring == ring, "it was %v: %s", ring, c.describe())
 	c.net.clearLinkFaults()
 }

@@ -18,9 +18,9 @@ type lossyRun struct {
 	whole                float64 // fraction of the time with all nodes on one ring
 }
 
-// underLoss runs rings of n nodes, with encryption and link monitoring, under packet
+// runUnderLoss runs rings of n nodes, with encryption and link monitoring, under packet
 // loss. Each node sends 50 small messages per second.
-func underLoss(t *testing.T, n int, loss float64) lossyRun {
+func runUnderLoss(t *testing.T, n int, loss float64) lossyRun {
 	t.Helper()
 	const seeds, lasts, pace = 3, 30 * time.Second, 20 * time.Millisecond
 	var run lossyRun
@@ -34,7 +34,7 @@ func underLoss(t *testing.T, n int, loss float64) lossyRun {
 		for _, n := range c.nodes {
 			n.start(false)
 		}
-		if !c.w.Run(10*time.Second, c.whole) {
+		if !c.w.Run(10*time.Second, c.isOneRing) {
 			t.Fatalf("seed %d: no ring was formed within 10 s: %s", seed, c.describe())
 		}
 		faults := lan
@@ -46,7 +46,7 @@ func underLoss(t *testing.T, n int, loss float64) lossyRun {
 				n.submit(100)
 			}
 			c.w.Run(c.w.Now()+pace, nil)
-			if looks++; c.whole() {
+			if looks++; c.isOneRing() {
 				whole++
 			}
 		}
@@ -54,7 +54,7 @@ func underLoss(t *testing.T, n int, loss float64) lossyRun {
 		run.delivered += float64(after.Delivered-before.Delivered) / (seeds * lasts.Seconds())
 		run.sentAgain += float64(after.TokenRetransmits-before.TokenRetransmits) / (seeds * lasts.Seconds())
 		run.rings += after.RingsInstalled - before.RingsInstalled
-		done(t, c)
+		finishChecks(t, c)
 	}
 	run.whole = whole / looks
 	return run
@@ -79,7 +79,7 @@ func TestRingSurvivesHeavyPacketLoss(t *testing.T) {
 		if testing.Short() && c.nodes > 3 {
 			continue
 		}
-		r := underLoss(t, c.nodes, float64(c.percent)/100)
+		r := runUnderLoss(t, c.nodes, float64(c.percent)/100)
 		t.Logf("%d nodes, %2d %%: %5.1f messages a second, %4.1f tokens retransmitted, %2d rings in 90 s, whole %5.1f %%", c.nodes, c.percent, r.delivered, r.sentAgain, r.rings, 100*r.whole)
 		if want := c.delivered * float64(c.nodes) * 50; r.delivered < want || r.rings > c.rings {
 			t.Errorf("%d nodes, %d %%: %d rings, want at most %d; %.1f messages a second, want %.1f", c.nodes, c.percent, r.rings, c.rings, r.delivered, want)

@@ -69,11 +69,11 @@ var plans = map[string]plan{
 	"half is a majority":                                  {kind: "plain"},
 }
 
-// This pattern selects the tests that run for a mutant by default.
-const usual = "^(TestRings|TestRingRecoversFromEveryPacketLoss)$"
+// defaultTests selects the tests that run for a mutant by default.
+const defaultTests = "^(TestRings|TestRingRecoversFromEveryPacketLoss)$"
 
-// oneDisk selects the simulation of nodes that share a quorum disk.
-const oneDisk = "^TestAtMostOnePartitionGetsDiskVote$"
+// diskVoteTest selects the simulation of nodes that share a quorum disk.
+const diskVoteTest = "^TestAtMostOnePartitionGetsDiskVote$"
 
 var mutants = []mutant{
 	{"a retransmitted token is accepted", "token.go", "if t.TokenSeq <= c.tokenSeq {", "if t.TokenSeq+100 <= c.tokenSeq {", "", ""},
@@ -101,7 +101,7 @@ var mutants = []mutant{
 	{"old messages wait for the transitional", "recovery.go", "c.deliverContiguous() // still", "// still", "", ""},
 	{"recovery does not wait for senders", "recovery.go", "if t.Retransmit {\n\t\tc.flagCount = 0", "if false {\n\t\tc.flagCount = 0", "", ""},
 	{"copies from other rings are stored", "recovery.go", "if m.Ring != c.cur.ring {", "if false {", "", ""},
-	{"a second attempt forgets the old ring", "commit.go", "c.bury(c.ring)\n", "c.bury(c.ring)\nif c.ring != c.oldRing {\nc.cur = newMsgSet(c.oldRing)\n}\n", "", ""},
+	{"a second attempt forgets the old ring", "commit.go", "c.markRingDead(c.ring)\n", "c.markRingDead(c.ring)\nif c.ring != c.oldRing {\nc.cur = newMsgSet(c.oldRing)\n}\n", "", ""},
 	{"every fragment has the data of the first", "pack/pack.go", "msg[q.offset:q.offset+n]...", "msg[:n]...", "no creation", ""},
 	{"a message is delivered when it is sent", "submit.go", "s.put(seq, packet, c.self, m.Recovery)", "if s.put(seq, packet, c.self, m.Recovery); c.state == Operational {\nc.deliver(s.ring, s.at(seq))\n}", "", ""},
 	// Bugs that corosync has or used to have.
@@ -122,19 +122,19 @@ var mutants = []mutant{
 	{"a suspicion is never cleared", "gather.go", "c.suspects = c.suspects.minus(nodeSet{n})", "_ = n", "", ""},
 	{"penalties never expire", "penalty.go", "e.until = now + min(unit<<min(over-1, 10), penaltyMax)", "e.until = now + time.Hour", "one ring after the faults", ""},
 	{"a ring admits nodes that it cannot hear", "clique.go", "	if len(best) == len(all) {", "	if true {", "", "^TestOneWayLinksProduceDeterministicRings$"},
-	{"a newcomer is not told that it is refused", "clique.go", "	return set\n}\n\n// ask requests", "	return nil\n}\n\n// ask requests", "", "^TestOneWayLinksProduceDeterministicRings$"},
+	{"a newcomer is not told that it is refused", "clique.go", "	return set\n}\n\n// requestReports requests", "	return nil\n}\n\n// requestReports requests", "", "^TestOneWayLinksProduceDeterministicRings$"},
 	{"a local pause counts as silence of the peers", "link/link.go", "step = min(elapsed, 2*step)", "step = elapsed", "", "^TestResumedNodeDoesNotDeclarePeersDead$"},
 	{"a lost token is resent on the same link only", "link/route.go", "vital || token &&", "token &&", "links keep the ring", ""},
 	{"tokens use only one link despite link trouble", "link/route.go", "vital || token && ps != nil && !ps.sure", "vital && ps != nil", "links keep the ring", ""},
 	{"a silent link is used until it is down", "link/route.go", "return p.up && p.silence < 2*c.cfg.interval(p.link)+2*c.cfg.Tick()", "return p.up", "links keep the ring", ""},
-	{"a packet is accepted twice", "auth/guard.go", "	if !s.win.fresh(h.counter) {", "	if false {", "", "^TestReplayedPacketsAreRejected$"},
-	{"packets from before the start are accepted", "auth/hello.go", "		s.win.close()\n", "", "", "^TestReplayedPacketsAreRejected$"},
+	{"a packet is accepted twice", "auth/guard.go", "	if !s.win.isFresh(h.counter) {", "	if false {", "", "^TestReplayedPacketsAreRejected$"},
+	{"packets from before the start are accepted", "auth/hello.go", "		s.win.rejectEarlier()\n", "", "", "^TestReplayedPacketsAreRejected$"},
 	{"partitioned members stay in their groups", "cpg/cpg.go", "	c.trans = setOf(members)\n	if !c.syncing {", "	c.trans = setOf(members)\n	if false {", "virtual synchrony of groups", ""},
 	{"a member that leaves stays in its group", "cpg/cpg.go", "	case m.kind == kindLeave:\n		c.remove(id, name)\n", "	case m.kind == kindLeave:\n", "group changes once", ""},
 	{"synchronization ends without the last node", "cpg/cpg.go", "if len(c.got) == len(c.nodes) {", "if len(c.got) >= max(len(c.nodes)-1, 1) {", "", ""},
 	{"the members of a new node are not added", "cpg/cpg.go", "			c.add(id, l.pid, l.group)\n			joined", "			joined", "", ""},
 	// Bugs in the quorum options.
-	{"a silent device stalls synchronization", "engine/device.go", "if a.needs && e.ring == ring {", "if a == nil && e.ring == ring {", "", "^TestMembershipChangeWaitsForQuorumDevice$"},
+	{"a silent device stalls synchronization", "engine/device.go", "if a.needsDevice && e.ring == ring {", "if a == nil && e.ring == ring {", "", "^TestMembershipChangeWaitsForQuorumDevice$"},
 	{"two_node has no effect", "quorum/count.go", "	if c.cfg.TwoNode && nodes <= 2 {", "	if false {", "two_node", ""},
 	{"wait_for_all has no effect", "quorum/memory.go", "c.wfa = c.cfg.WaitForAll && waits", "c.wfa = false", "wait for all", ""},
 	{"each half has the tie breaker", "quorum/memory.go", "c.tie != 0 && slices.Contains(c.members, c.tie)", "c.tie != 0", "one quorate side", ""},
@@ -150,13 +150,13 @@ var mutants = []mutant{
 	{"the device's vote outlives its ring", "quorum/quorum.go", "	c.device &^= FlagDeviceCast\n	c.between = true", "	c.between = true", "one side has the device's vote", ""},
 	{"a vote for the next ring counts in the previous one", "quorum/quorum.go", "	if c.between && gained {", "	if false && gained {", "one quorate side", ""},
 	{"a withdrawn vote is announced", "quorum/quorum.go", "(c.device | FlagDeviceAlive) &^ FlagDeviceCast", "c.device | FlagDeviceAlive", "one side has the device's vote", ""},
-	{"winners are told before losers have answered", "qnetd/decide.go", "if cl.told.holds && !slices.Contains(k.winners, cl.node) {", "if false {", "one side has the device's vote", ""},
-	{"a silent client is assumed to have dropped the vote", "qnetd/core.go", "if !orderly && cl.told.holds {", "if false {", "one side has the device's vote", ""},
+	{"winners are told before losers have answered", "qnetd/decide.go", "if cl.sent.holds && !slices.Contains(k.winners, cl.node) {", "if false {", "one side has the device's vote", ""},
+	{"a silent client is assumed to have dropped the vote", "qnetd/core.go", "if !orderly && cl.sent.holds {", "if false {", "one side has the device's vote", ""},
 	{"an even split has no winner", "qnetd/decide.go", "		case n == configured:\n", "		case false:\n", "the device decides", ""},
-	{"lms picks no winner", "qnetd/decide.go", "		best = lastMan(k, parts)\n", "		_ = lastMan(k, parts)\n", "the device decides", ""},
+	{"lms picks no winner", "qnetd/decide.go", "		best = lastManStanding(k, parts)\n", "		_ = lastManStanding(k, parts)\n", "the device decides", ""},
 	{"a vote lasts too long", "qdevice/api.go", "const LeaseFactor = 1.25", "const LeaseFactor = 4.25", "one side has the device's vote", ""},
 	{"all changes wait for the device", "quorum/quorum.go", "return votes < need && (c.cfg.Device.MasterWins || votes+c.cfg.Device.Votes >= need)", "return votes+need > 0", "only a decisive device is waited for", ""},
-	{"a request may cause a loss of quorum", "quorum/quorum.go", "if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.twoNodeNow() {", "if false {", "requests keep quorum", ""},
+	{"a request may cause a loss of quorum", "quorum/quorum.go", "if c.quorate && total < max((v+2)/2, (total+2)/2) && !c.isTwoNodeActive() {", "if false {", "requests keep quorum", ""},
 	{"a newcomer uses its own expected votes", "quorum/memory.go", "max(c.full, c.inside.expected)", "max(c.full, c.cfg.ExpectedVotes)", "members agree on quorum", ""},
 	{"leases of lost nodes are not waited for", "quorum/lease.go", "	return l.act\n", "	return 0\n", "lease", ""},
 	{"a lease runs from the last token", "quorum/lease.go", "	return l.before + l.length, true", "	return l.last + l.length, true", "lease", ""},
@@ -166,14 +166,14 @@ var mutants = []mutant{
 	{"half is a majority", "quorum/count.go", "c.quorum = max((high+2)/2, (total+2)/2)\n	if", "c.quorum = max((high+1)/2, (total+1)/2)\n	if", "one quorate side", ""},
 
 	// Bugs in the quorum disk.
-	{"late writes to the disk still count", "qdevice/disk/core.go", "if c.reads == 0 || c.now-c.lastRead >= 2*c.cfg.limit() {", "if c.reads == 0 {", "", "^TestDelayedWriteDoesNotRenewLease$"},
-	{"the next leader of the disk does not wait for the end of the lease", "qdevice/disk/core.go", "case started-c.leader.since >= c.cfg.takeoverDelay() && c.candidate():", "case started-c.leader.since >= c.cfg.limit() && c.candidate():", "", oneDisk},
-	{"a leader is trusted after one read", "qdevice/disk/core.go", "trusted: c.lastRead, changed: c.reads > 0}", "trusted: ev.Start, changed: true}\nreturn", "", oneDisk},
-	{"terms of the disk do not grow", "qdevice/disk/core.go", "r.Term = c.term + 1", "r.Term = c.term", "", oneDisk},
-	{"a node that lost the disk keeps its vote", "qdevice/disk/core.go", "	if at, ok := c.Deadline(); ok && c.now >= at {\n		c.vote(false)", "	if false {\n		c.vote(false)", "", oneDisk},
+	{"late writes to the disk still count", "qdevice/disk/core.go", "if c.reads == 0 || c.now-c.lastRead >= 2*c.cfg.maxIOTime() {", "if c.reads == 0 {", "", "^TestDelayedWriteDoesNotRenewLease$"},
+	{"the next leader of the disk does not wait for the end of the lease", "qdevice/disk/core.go", "case started-c.leader.since >= c.cfg.takeoverDelay() && c.shouldLead():", "case started-c.leader.since >= c.cfg.maxIOTime() && c.shouldLead():", "", diskVoteTest},
+	{"a leader is trusted after one read", "qdevice/disk/core.go", "trusted: c.lastRead, changed: c.reads > 0}", "trusted: ev.Start, changed: true}\nreturn", "", diskVoteTest},
+	{"terms of the disk do not grow", "qdevice/disk/core.go", "r.Term = c.term + 1", "r.Term = c.term", "", diskVoteTest},
+	{"a node that lost the disk keeps its vote", "qdevice/disk/core.go", "	if at, ok := c.Deadline(); ok && c.now >= at {\n		c.vote(false)", "	if false {\n		c.vote(false)", "", diskVoteTest},
 	{"a claim of the disk is verified too early", "qdevice/disk/core.go", "if c.verify == 0 || started < c.verify {", "if c.verify == 0 {", "", "^TestDelayedWriteDoesNotRenewLease$"},
 
-	{"a ring uses the newest version of its lowest member", "commit.go", "ct.Speaks = ct.Speaks.And(c.cfg.Speaks); ", "", "one version on a ring", ""},
+	{"a ring uses the newest version of its lowest member", "commit.go", "ct.Speaks = ct.Speaks.And(c.cfg.Speaks)\n", "", "one version on a ring", ""},
 	{"the transitional configuration lists the new members", "recovery.go", "Ring: c.ring, Members: c.transMemb, Left", "Ring: c.ring, Members: c.newMemb, Left", "", ""},
 }
 
@@ -203,7 +203,7 @@ func (m *mutant) test(t *testing.T) {
 		p.pkg = "../../messaging/qdevice/disk"
 	}
 	bin := testkit.Plant(t, cmp.Or(p.pkg, "."), filepath.Join("..", "..", "messaging", m.path()), m.old, m.new)
-	run := exec.CommandContext(t.Context(), bin, "-test.run", cmp.Or(m.run, usual), "-test.timeout", "20m")
+	run := exec.CommandContext(t.Context(), bin, "-test.run", cmp.Or(m.run, defaultTests), "-test.timeout", "20m")
 	run.Env = append(os.Environ(), "QUORATE_SIM_FIRST=0", "QUORATE_SIM_SEEDS="+mutantSeeds, "QUORATE_SIM_TRACE=", "QUORATE_SIM_FAILFAST=1", "QUORATE_SIM_DEPTH=5", "QUORATE_SIM_QUORUM="+p.kind, "QUORATE_SIM_LINKS="+p.links, "QUORATE_SEEDS="+mutantSeeds)
 	out, err := run.CombinedOutput()
 	switch {

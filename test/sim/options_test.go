@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// The options type holds the quorum configuration of a run, together with the guarantees
-// that are documented for that configuration.
+// options holds the quorum configuration of a run, together with the guarantees that are
+// documented for that configuration.
 type options struct {
 	name    string
 	cfg     quorum.Config // the same for all nodes; its Self field is not set
@@ -29,7 +29,7 @@ type options struct {
 	tie       qnet.TieBreaker
 	// admin is the kind of request that an administrator makes at run time, or "".
 	admin string
-	// Field static is set if quorum depends only on fixed vote counts. Any two quorate
+	// static is set if quorum depends only on fixed vote counts. Any two quorate
 	// memberships in the run must then share a node.
 	static bool
 	// mayBreak is set if the documentation allows two quorate partitions. This applies to
@@ -89,10 +89,10 @@ func (o *options) draw(kind string, intn func(int) int, n int, window time.Durat
 		o.lastManTie(intn, n, window)
 	case "allow_downscale":
 		o.name, o.cfg.AllowDownscale = kind, true
-		o.expectLess(n)
+		o.lowerExpectedVotes(n)
 	case "expected_votes_tracking":
 		o.name, o.cfg.Tracking = kind, true
-		o.expectLess(n)
+		o.lowerExpectedVotes(n)
 	case "device ffsplit":
 		o.device(intn, n, qnet.FFSplit)
 	case "device lms":
@@ -148,10 +148,10 @@ func (o *options) lastManTie(intn func(int) int, n int, window time.Duration) {
 	o.cfg.LastManStanding, o.cfg.Window, o.cfg.WaitForAll = true, window, true
 }
 
-// expectLess lowers the expected votes to n-1 for a cluster of n nodes, but only if n is
+// lowerExpectedVotes lowers the expected votes to n-1 for a cluster of n nodes, but only if n is
 // odd. That is safe, because a majority of n-1 is then also a majority of n. The expected
 // votes grow to n once all nodes are present.
-func (o *options) expectLess(n int) {
+func (o *options) lowerExpectedVotes(n int) {
 	if n%2 == 1 && n > 1 {
 		o.cfg.ExpectedVotes--
 	}
@@ -179,8 +179,8 @@ func (o *options) administrator(asks string) {
 	}
 }
 
-// Method of returns the quorum configuration of one node.
-func (o *options) of(id messaging.NodeID) quorum.Config {
+// configFor returns the quorum configuration of one node.
+func (o *options) configFor(id messaging.NodeID) quorum.Config {
 	cfg := o.cfg
 	cfg.Self = id
 	if o.weights != nil {
@@ -189,9 +189,9 @@ func (o *options) of(id messaging.NodeID) quorum.Config {
 	return cfg
 }
 
-// Method breaker returns the node that breaks a tie, given the members of the last
+// tieBreakerOf returns the node that breaks a tie, given the members of the last
 // quorate ring.
-func (o *options) breaker(members []messaging.NodeID) messaging.NodeID {
+func (o *options) tieBreakerOf(members []messaging.NodeID) messaging.NodeID {
 	for _, id := range o.cfg.TieBreakers {
 		if slices.Contains(members, id) {
 			return id

@@ -79,9 +79,9 @@ func mutate(r *rand.Rand, packet []byte) []byte {
 	}
 }
 
-// The refuses helper passes a packet to a node's authentication layer and checks that the
-// packet is rejected.
-func refuses(t *testing.T, n *node, packet []byte, why string) {
+// checkRejected passes a packet to a node's authentication layer and checks that the packet is
+// rejected.
+func checkRejected(t *testing.T, n *node, packet []byte, why string) {
 	t.Helper()
 	if o, err := n.wire.guard.Open(nil, n.host.Now(), netip.Addr{}, packet); err == nil {
 		t.Fatalf("%s was accepted: from %d, kind %v", why, o.From, o.Kind)
@@ -90,14 +90,14 @@ func refuses(t *testing.T, n *node, packet []byte, why string) {
 }
 
 func TestCorruptedPacketsAreRejected(t *testing.T) {
-	c, _ := formedSealed(t, 1, 3)
+	c, _ := formEncryptedRing(t, 1, 3)
 	came, lost := capture(t, c)
 	all := append(came, lost...)
 	n := c.nodes[0]
 	before, heard := n.core.Digest(), n.wire.links.States()
 	r := rand.New(rand.NewPCG(1, 2))
 	for range packetCount() {
-		refuses(t, n, mutate(r, all[r.IntN(len(all))]), "a mutated packet")
+		checkRejected(t, n, mutate(r, all[r.IntN(len(all))]), "a mutated packet")
 	}
 	if n.core.Digest() != before {
 		t.Error("the ring's state has changed")
@@ -120,13 +120,13 @@ func TestCorruptedPacketsAreRejected(t *testing.T) {
 }
 
 func TestReplayedPacketsAreRejected(t *testing.T) {
-	c, _ := formedSealed(t, 1, 3)
+	c, _ := formEncryptedRing(t, 1, 3)
 	came, _ := capture(t, c)
 	n := c.nodes[0]
 	replay := func(count int, why string) {
 		before := n.core.Digest()
 		for i := range count {
-			refuses(t, n, came[i%len(came)], why)
+			checkRejected(t, n, came[i%len(came)], why)
 		}
 		if n.core.Digest() != before {
 			t.Errorf("%s: the ring's state has changed", why)
@@ -137,7 +137,7 @@ func TestReplayedPacketsAreRejected(t *testing.T) {
 	c.nodes[1].crash()
 	c.nodes[1].start(false)
 	c.w.Run(c.w.Now()+5*time.Second, nil)
-	if !c.whole() {
+	if !c.isOneRing() {
 		t.Fatal(c.describe())
 	}
 	replay(packetCount()/4, "a replay after the sender's restart")
@@ -146,14 +146,14 @@ func TestReplayedPacketsAreRejected(t *testing.T) {
 	n.crash()
 	n.start(false)
 	for i := range packetCount() / 8 {
-		refuses(t, n, came[i%len(came)], "a replay to a node that has just started")
+		checkRejected(t, n, came[i%len(came)], "a replay to a node that has just started")
 	}
 	c.w.Run(c.w.Now()+5*time.Second, nil)
-	if !c.whole() {
+	if !c.isOneRing() {
 		t.Fatal(c.describe())
 	}
 	replay(packetCount()/8, "a replay after the receiver's restart")
-	done(t, c)
+	finishChecks(t, c)
 }
 
 // An authenticated packet may come from a faulty member. It may disrupt the ring, but

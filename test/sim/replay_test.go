@@ -38,9 +38,9 @@ func (n *node) replay() {
 	}
 }
 
-// The recorded helper runs the given number of scenarios, with all state machines enabled
-// on every node.
-func recorded(count int, f func(seed uint64, c *cluster)) {
+// runRecordedScenarios runs the given number of scenarios, with all state machines
+// enabled on every node.
+func runRecordedScenarios(count int, f func(seed uint64, c *cluster)) {
 	for seed := uint64(0); count > 0; seed++ {
 		if s := newScenario(seed); s.grouped && s.sealed {
 			s.record, s.digests = true, true
@@ -60,7 +60,7 @@ func TestReplayReproducesRecordedRun(t *testing.T) {
 	if testing.Short() {
 		count = 2
 	}
-	recorded(count, func(seed uint64, c *cluster) {
+	runRecordedScenarios(count, func(seed uint64, c *cluster) {
 		for _, n := range c.nodes {
 			rec := n.recording()
 			if rec == nil {
@@ -106,7 +106,7 @@ func TestReplayDetectsInjectedDifference(t *testing.T) {
 		"lease":  func(c *tape.Cores) { c.Lease.Install(1, true, true) },
 		"links":  func(c *tape.Cores) { c.Links.Remove(c.Links.States()[0].Peer, 0) },
 	}
-	recorded(2, func(seed uint64, c *cluster) {
+	runRecordedScenarios(2, func(seed uint64, c *cluster) {
 		for _, n := range c.nodes {
 			for name, inject := range injections {
 				rec := n.recording()

@@ -29,7 +29,7 @@ type scenario struct {
 	bigBody  bool
 	evidence time.Duration // how long a peer is silent before it is reported down; 0 means never
 	link     link.Config   // settings of the real link layer, if it is enabled
-	cabling  *cabling      // nil if the nodes have only one link
+	cabling  *linkLayout   // nil if the nodes have only one link
 	// If directed is set, the simulated link layer detects failures in each direction
 	// separately.
 	directed bool
@@ -115,7 +115,7 @@ func newScenario(seed uint64) *scenario {
 	if onlyOptions != "" {
 		s.grouped, s.cfg.HoldForSync = true, true
 	}
-	s.cabling = drawCabling(seed, s.nodes)
+	s.cabling = drawLinkLayout(seed, s.nodes)
 	s.sealed = r.IntN(6) == 0 || s.cabling != nil
 	s.record = r.IntN(8) == 0
 	if r.IntN(2) == 0 {
@@ -192,10 +192,10 @@ func (s *scenario) run() result {
 func (s *scenario) play() (*cluster, result) {
 	c := newCluster(s.seed, s.nodes, s.cfg)
 	c.grouped, c.sealed, c.record, c.link = s.grouped, s.sealed, s.record, s.link
-	c.diskDelay, c.digests, c.garble = s.diskDelay, s.digests, s.garble()
+	c.diskDelay, c.digests, c.corruptUntil = s.diskDelay, s.digests, s.corruptionEnd()
 	if c.grouped {
 		c.options = s.options
-		c.truth = newTruth(c, c.options)
+		c.quorumCheck = newQuorumChecker(c, c.options)
 		if c.options.cfg.Device.Name != "" {
 			c.arbiter = newArbiter(c)
 			c.arbiter.injectFaults(s.chaos)
@@ -215,22 +215,22 @@ func (s *scenario) play() (*cluster, result) {
 				n.start(true)
 			}
 		})
-		s.work(c, n)
+		s.generateLoad(c, n)
 	}
 	if s.evidence > 0 {
 		s.watchLinks(c)
 	}
 	s.injectFaults(c)
 	c.w.Run(s.chaos, c.failed)
-	s.recover(c)
+	s.healAndCheck(c)
 	c.check.finish()
 	for _, n := range c.nodes {
 		n.replay()
-		n.written()
+		n.checkFewDiskWrites()
 	}
 	res := result{
-		hash: c.w.Hash(), steps: c.w.Steps(), rings: len(c.check.rings), delivered: c.check.arrived(),
-		faults: c.check.faults, checks: c.check.counts(), cover: c.cover, settled: c.settled,
+		hash: c.w.Hash(), steps: c.w.Steps(), rings: len(c.check.rings), delivered: c.check.countDelivered(),
+		faults: c.check.faults, checks: c.check.counts(), cover: c.cover, settled: c.settleTime,
 	}
 	for _, n := range c.nodes {
 		if n.core == nil {
@@ -243,9 +243,9 @@ func (s *scenario) play() (*cluster, result) {
 	return c, res
 }
 
-// Method bounded checks the limits on retained packets, queued bytes and pending
+// checkBounded checks the limits on retained packets, queued bytes and pending
 // events.
-func (c *cluster) bounded() {
+func (c *cluster) checkBounded() {
 	for _, n := range c.nodes {
 		if n.core == nil {
 			continue
@@ -260,15 +260,15 @@ func (c *cluster) bounded() {
 const maxSteps = 1_000_000
 
 func (c *cluster) failed() bool {
-	if c.w.Steps() > c.maxSteps+c.heartbeats() {
+	if c.w.Steps() > c.maxSteps+c.heartbeatAllowance() {
 		c.check.expect("bounded work", false, "%d events at %v", c.w.Steps(), c.w.Now())
 	}
 	return len(c.check.faults) > 0
 }
 
-// heartbeats returns an upper bound on the number of events that the link layer has caused
-// so far. They need a separate allowance because that layer never goes idle.
-func (c *cluster) heartbeats() uint64 {
+// heartbeatAllowance returns an upper bound on the number of events that the link layer
+// has caused so far. They need a separate allowance because that layer never goes idle.
+func (c *cluster) heartbeatAllowance() uint64 {
 	if !c.sealed {
 		return 0
 	}
@@ -276,8 +276,8 @@ func (c *cluster) heartbeats() uint64 {
 	return uint64(len(c.net.links)) * n * (n + 1) * uint64(c.w.Now()/c.link.Tick()+1)
 }
 
-// work makes a node's application send messages during the fault phase.
-func (s *scenario) work(c *cluster, n *node) {
+// generateLoad makes a node's application send messages during the fault phase.
+func (s *scenario) generateLoad(c *cluster, n *node) {
 	c.w.After(c.w.Between(0, 2*s.load), func() {
 		if c.w.Now() > s.chaos {
 			return
@@ -292,12 +292,12 @@ func (s *scenario) work(c *cluster, n *node) {
 		}
 		for range burst {
 			if n.groups != nil && n.host.Up() && !n.host.Paused() {
-				n.groups.work(size)
+				n.groups.runRandomClientStep(size)
 			} else {
 				n.submit(size)
 			}
 		}
-		s.work(c, n)
+		s.generateLoad(c, n)
 	})
 }
 
@@ -307,7 +307,7 @@ func (s *scenario) injectFaults(c *cluster) {
 		if c.w.Now() >= s.chaos {
 			return
 		}
-		c.bounded()
+		c.checkBounded()
 		name := faultNames[c.w.Rand().IntN(len(faultNames))]
 		if s.on[name] {
 			s.inject(c, name, c.nodes[c.w.Rand().IntN(len(c.nodes))])
@@ -367,7 +367,7 @@ func (s *scenario) inject(c *cluster, name string, n *node) {
 			n.host.Do(func() { n.step(&totem.SuspectDown{Nodes: []messaging.NodeID{other.id}}) })
 		}
 	case "deaf":
-		s.deafen(c, n, some(s.cfg.Token))
+		s.dropDataTo(c, n, some(s.cfg.Token))
 	case "reconfigure":
 		s.reconfigure(c)
 	case "clock_jump":
@@ -405,8 +405,8 @@ func (s *scenario) resume(n *node) {
 	}
 }
 
-// deafen drops data packets to a node but lets tokens through, as a wrong MTU does.
-func (s *scenario) deafen(c *cluster, n *node, d time.Duration) {
+// dropDataTo drops data packets to a node but lets tokens through, as a wrong MTU does.
+func (s *scenario) dropDataTo(c *cluster, n *node, d time.Duration) {
 	until := c.w.Now() + d
 	before := c.net.Drop
 	c.net.Drop = func(from, to int, packet []byte) bool {
@@ -484,8 +484,8 @@ func (s *scenario) watchLink(c *cluster, n, o *node, silent map[[2]int]time.Dura
 	}
 }
 
-// recover heals all faults and requires the ring to make progress.
-func (s *scenario) recover(c *cluster) {
+// healAndCheck heals all faults and requires the ring to make progress.
+func (s *scenario) healAndCheck(c *cluster) {
 	if c.failed() {
 		return
 	}
@@ -514,49 +514,49 @@ func (s *scenario) recover(c *cluster) {
 	c.w.Run(c.w.Now()+quiet, c.failed)
 	c.net.Heal()
 	c.net.SetFaults(s.faults)
-	if c.truth != nil {
-		s.part(c)
+	if c.quorumCheck != nil {
+		s.runPartitions(c)
 	}
 	from := c.w.Now()
 	bound := from + s.settleTimeout()
-	ok := c.w.Run(bound, func() bool { return c.failed() || c.whole() })
-	c.settled = c.w.Now() - from
+	ok := c.w.Run(bound, func() bool { return c.failed() || c.isOneRing() })
+	c.settleTime = c.w.Now() - from
 	c.check.expect("one ring after the faults", ok, "after %v: %s", bound, c.describe())
 	if s.cabling != nil && !c.failed() {
-		s.wear(c)
+		s.checkLinkFailover(c)
 	}
 	if c.failed() {
 		return
 	}
-	c.upgraded()
+	c.checkHighestVersion()
 	for _, n := range c.nodes {
 		for range 3 {
 			if n.groups != nil {
-				n.groups.work(100)
+				n.groups.runRandomClientStep(100)
 			} else {
 				n.submit(100)
 			}
 		}
 	}
-	for before := -1; before < c.sent(); {
-		before = c.sent() // sending is slow with a small window, so keep waiting while there is progress
-		if c.w.Run(c.w.Now()+5*time.Second+2*s.cfg.Token, func() bool { return c.failed() || c.idle() }) {
+	for before := -1; before < c.packetsSent(); {
+		before = c.packetsSent() // sending is slow with a small window, so keep waiting while there is progress
+		if c.w.Run(c.w.Now()+5*time.Second+2*s.cfg.Token, func() bool { return c.failed() || c.isIdle() }) {
 			break
 		}
 	}
-	c.check.expect("everything is sent and released", c.idle(), "%s", c.describe())
+	c.check.expect("everything is sent and released", c.isIdle(), "%s", c.describe())
 	if c.failed() {
 		return
 	}
-	c.check.everythingArrived()
-	if c.truth != nil {
-		c.truth.together()
+	c.check.checkAllDelivered()
+	if c.quorumCheck != nil {
+		c.quorumCheck.checkAllQuorate()
 	}
 	f := s.faults
 	f.Loss = 0
 	c.net.SetFaults(f)
 	c.w.Run(c.w.Now()+s.cfg.Token, c.failed)
-	c.watch.calm = true
+	c.watch.lossFree = true
 	c.w.Run(c.w.Now()+2*s.cfg.Token, c.failed)
 }
 
@@ -567,18 +567,18 @@ func (s *scenario) settleTimeout() time.Duration {
 	return penalty + attempts*(s.cfg.Token+s.cfg.Consensus) + s.cfg.Merge
 }
 
-// idle reports whether all nodes are on one ring and have nothing left to send.
-func (c *cluster) idle() bool {
+// isIdle reports whether all nodes are on one ring and have nothing left to send.
+func (c *cluster) isIdle() bool {
 	for _, n := range c.nodes {
 		if st := n.core.Stats(); st.QueuedMessages > 0 || st.Unreleased > 0 || n.groups != nil && n.groups.core.Syncing() {
 			return false
 		}
 	}
-	return c.whole()
+	return c.isOneRing()
 }
 
-// sent returns the number of data packets sent, including retransmissions.
-func (c *cluster) sent() int {
+// packetsSent returns the number of data packets sent, including retransmissions.
+func (c *cluster) packetsSent() int {
 	total := uint64(0)
 	for _, n := range c.nodes {
 		st := n.core.Stats()

@@ -59,7 +59,7 @@ func newLinks(n *node) *tape.Links {
 
 func newSealedWire(n *node, links *tape.Links) *sealedWire {
 	seed := n.c.w.Rand().Uint64()
-	guard, err := auth.NewGuard(auth.Config{Self: n.id, Key: simKey, Speaks: n.release(), Rand: seededReader{rand.New(rand.NewPCG(seed, uint64(n.id)))}})
+	guard, err := auth.NewGuard(auth.Config{Self: n.id, Key: simKey, Speaks: n.supportedVersions(), Rand: seededReader{rand.New(rand.NewPCG(seed, uint64(n.id)))}})
 	if err != nil {
 		panic(err)
 	}
@@ -67,15 +67,15 @@ func newSealedWire(n *node, links *tape.Links) *sealedWire {
 	first := n.ports
 	if n.c.lateLinks && n.ports > 1 {
 		first--
-		n.host.After(n.c.w.Between(0, 2*n.c.cfg.Token), func() { w.takeUp(n.ports) })
+		n.host.After(n.c.w.Between(0, 2*n.c.cfg.Token), func() { w.bringUpLinks(n.ports) })
 	}
-	w.takeUp(first)
+	w.bringUpLinks(first)
 	w.tick()
 	return w
 }
 
-// takeUp brings up the given number of the node's links, starting with link 0.
-func (w *sealedWire) takeUp(count int) {
+// bringUpLinks brings up the given number of the node's links, starting with link 0.
+func (w *sealedWire) bringUpLinks(count int) {
 	for l := w.open; l < count; l++ {
 		for _, o := range w.n.c.nodes {
 			if o != w.n && l < o.ports {

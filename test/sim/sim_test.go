@@ -102,11 +102,11 @@ func TestRings(t *testing.T) {
 	t.Logf("%d seeds, %d events, %d messages, %d rings", count, steps.Load(), delivered.Load(), rings.Load())
 	t.Logf("%d seeds took more than a second to form one ring after the faults, at most %v (seed %d)", slowest.many, slowest.after, slowest.seed)
 	for _, rule := range rules {
-		if checks[rule] == 0 && onlyOptions == "" && (count >= defaultSeeds || count >= shortSeeds && !slices.Contains(rare, rule)) {
+		if checks[rule] == 0 && onlyOptions == "" && (count >= defaultSeeds || count >= shortSeeds && !slices.Contains(optionalRules, rule)) {
 			t.Errorf("rule %q was never checked", rule)
 		}
 	}
-	for _, what := range demanded() {
+	for _, what := range requiredSituations() {
 		if cover.counts[what] == 0 && count >= defaultSeeds {
 			t.Errorf("this situation was never exercised: %s", what)
 		}
@@ -127,7 +127,7 @@ var rules = []string{
 
 // These invariants apply only when a particular option is enabled, so a short run might
 // not check them at all.
-var rare = []string{
+var optionalRules = []string{
 	"only corrupt sync messages are refused",
 	"two_node", "auto_tie_breaker", "last_man_standing", "allow_downscale", "expected_votes_tracking", "requests keep quorum", "lease",
 	"one side has the device's vote", "the device decides", "only a decisive device is waited for",

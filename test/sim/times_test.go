@@ -15,9 +15,9 @@ import (
 // lan is a quiet local network.
 var lan = sim.Faults{MinDelay: 100 * time.Microsecond, MaxDelay: 300 * time.Microsecond}
 
-// The formed helper starts n nodes with the default configuration, spread over the given
-// period. It returns the time at which they formed one ring.
-func formed(t *testing.T, seed uint64, n int, within time.Duration) (*cluster, time.Duration) {
+// formRing starts n nodes with the default configuration, spread over the given period. It
+// returns the time at which they formed one ring.
+func formRing(t *testing.T, seed uint64, n int, within time.Duration) (*cluster, time.Duration) {
 	t.Helper()
 	c := newCluster(seed, n, totem.DefaultConfig(1, n))
 	c.net.SetFaults(lan)
@@ -31,13 +31,13 @@ func formed(t *testing.T, seed uint64, n int, within time.Duration) (*cluster, t
 		c.w.After(at, func() { n.start(false) })
 	}
 	c.w.Run(last, nil)
-	if !c.w.Run(10*time.Second, c.whole) {
+	if !c.w.Run(10*time.Second, c.isOneRing) {
 		t.Fatalf("seed %d: no ring was formed within 10 s: %s", seed, c.describe())
 	}
 	return c, c.w.Now()
 }
 
-func done(t *testing.T, c *cluster) {
+func finishChecks(t *testing.T, c *cluster) {
 	t.Helper()
 	c.check.finish()
 	for _, f := range c.check.faults {
@@ -48,19 +48,19 @@ func done(t *testing.T, c *cluster) {
 func TestFreshNodesFormOneRingWithinHalfASecond(t *testing.T) {
 	worst := time.Duration(0)
 	for seed := range uint64(50) {
-		c, took := formed(t, seed, 3, 300*time.Millisecond)
+		c, took := formRing(t, seed, 3, 300*time.Millisecond)
 		worst = max(worst, took)
 		if took > 500*time.Millisecond {
 			t.Errorf("seed %d: the ring formed %v after the first node started", seed, took)
 		}
-		done(t, c)
+		finishChecks(t, c)
 	}
 	t.Logf("three nodes that started within 300 ms formed one ring at most %v after the first node started", worst)
 }
 
-// Function survivors returns a check that the given node is gone and all other nodes
-// have formed a new ring.
-func survivors(c *cluster, but *node) func() bool {
+// survivorsHaveRing returns a function that reports whether all other nodes have formed a new
+// ring without the given node.
+func survivorsHaveRing(c *cluster, but *node) func() bool {
 	return func() bool {
 		for _, n := range c.nodes {
 			if n != but && (n.state != totem.Operational || len(n.membs) != len(c.nodes)-1) {
@@ -71,11 +71,11 @@ func survivors(c *cluster, but *node) func() bool {
 	}
 }
 
-func TestRingFormsBeforeConsensusTimeoutIfLinkIsReportedDown(t *testing.T) {
+func TestLinkDownReportAvoidsConsensusTimeout(t *testing.T) {
 	const silence = 800 * time.Millisecond // time until the link layer reports the failure
 	worst := time.Duration(0)
 	for seed := range uint64(50) {
-		c, _ := formed(t, seed, 3, 0)
+		c, _ := formRing(t, seed, 3, 0)
 		c.w.Run(c.w.Now()+c.w.Between(time.Second, 2*time.Second), nil)
 		victim := c.nodes[c.w.Rand().IntN(3)]
 		died := c.w.Now()
@@ -85,7 +85,7 @@ func TestRingFormsBeforeConsensusTimeoutIfLinkIsReportedDown(t *testing.T) {
 				n.host.After(silence+c.w.Between(0, 100*time.Millisecond), func() { n.step(&totem.SuspectDown{Nodes: []messaging.NodeID{victim.id}}) })
 			}
 		}
-		if !c.w.Run(died+10*time.Second, survivors(c, victim)) {
+		if !c.w.Run(died+10*time.Second, survivorsHaveRing(c, victim)) {
 			t.Fatalf("seed %d: %s", seed, c.describe())
 		}
 		took := c.w.Now() - died
@@ -93,14 +93,14 @@ func TestRingFormsBeforeConsensusTimeoutIfLinkIsReportedDown(t *testing.T) {
 		if took > silence+150*time.Millisecond {
 			t.Errorf("seed %d: the new ring formed %v after the node died", seed, took)
 		}
-		done(t, c)
+		finishChecks(t, c)
 	}
 	t.Logf("with a link timeout of 800 to 900 ms, the new ring formed at most %v after the node died", worst)
 }
 
 func TestRingFormsPromptlyAfterLateLinkDownReport(t *testing.T) {
 	for seed := range uint64(20) {
-		c, _ := formed(t, seed, 3, 0)
+		c, _ := formRing(t, seed, 3, 0)
 		c.w.Run(c.w.Now()+time.Second, nil)
 		victim := c.nodes[c.w.Rand().IntN(3)]
 		died := c.w.Now()
@@ -113,25 +113,25 @@ func TestRingFormsPromptlyAfterLateLinkDownReport(t *testing.T) {
 				n.host.After(cfg.Token+cfg.Token/5, func() { n.step(&totem.SuspectDown{Nodes: []messaging.NodeID{victim.id}}) })
 			}
 		}
-		if !c.w.Run(died+10*time.Second, survivors(c, victim)) {
+		if !c.w.Run(died+10*time.Second, survivorsHaveRing(c, victim)) {
 			t.Fatalf("seed %d: %s", seed, c.describe())
 		}
 		if took := c.w.Now() - died; took > cfg.Token+cfg.Token/5+50*time.Millisecond {
 			t.Errorf("seed %d: the new ring formed %v after the node died", seed, took)
 		}
-		done(t, c)
+		finishChecks(t, c)
 	}
 }
 
 func TestTimeoutsDetectCrashWithoutLinkDownReport(t *testing.T) {
 	worst := time.Duration(0)
 	for seed := range uint64(20) {
-		c, _ := formed(t, seed, 3, 0)
+		c, _ := formRing(t, seed, 3, 0)
 		c.w.Run(c.w.Now()+time.Second, nil)
 		victim := c.nodes[c.w.Rand().IntN(3)]
 		died := c.w.Now()
 		victim.crash()
-		if !c.w.Run(died+10*time.Second, survivors(c, victim)) {
+		if !c.w.Run(died+10*time.Second, survivorsHaveRing(c, victim)) {
 			t.Fatalf("seed %d: %s", seed, c.describe())
 		}
 		took := c.w.Now() - died
@@ -140,7 +140,7 @@ func TestTimeoutsDetectCrashWithoutLinkDownReport(t *testing.T) {
 		if took > bound {
 			t.Errorf("seed %d: the new ring formed %v after the node died, want at most %v", seed, took, bound)
 		}
-		done(t, c)
+		finishChecks(t, c)
 	}
 	t.Logf("without a link failure report, the new ring formed at most %v after the node died", worst)
 }
@@ -148,16 +148,16 @@ func TestTimeoutsDetectCrashWithoutLinkDownReport(t *testing.T) {
 func TestCleanLeaveTakesMilliseconds(t *testing.T) {
 	worst := time.Duration(0)
 	for seed := range uint64(50) {
-		c, _ := formed(t, seed, 3, 0)
+		c, _ := formRing(t, seed, 3, 0)
 		c.w.Run(c.w.Now()+c.w.Between(time.Second, 2*time.Second), nil)
 		leaver := c.nodes[c.w.Rand().IntN(3)]
 		left := c.w.Now()
 		leaver.leave()
-		if !c.w.Run(left+5*time.Second, survivors(c, leaver)) {
+		if !c.w.Run(left+5*time.Second, survivorsHaveRing(c, leaver)) {
 			t.Fatalf("seed %d: %s", seed, c.describe())
 		}
 		worst = max(worst, c.w.Now()-left)
-		done(t, c)
+		finishChecks(t, c)
 	}
 	if worst > 20*time.Millisecond {
 		t.Errorf("the new ring formed %v after a node left cleanly", worst)
@@ -167,26 +167,26 @@ func TestCleanLeaveTakesMilliseconds(t *testing.T) {
 
 func TestRejoinAndMergeTakeMilliseconds(t *testing.T) {
 	for seed := range uint64(30) {
-		c, _ := formed(t, seed, 3, 0)
+		c, _ := formRing(t, seed, 3, 0)
 		n := c.nodes[seed%3]
 		n.leave()
 		c.w.Run(c.w.Now()+time.Second, nil)
 		back := c.w.Now()
 		n.start(false)
-		if !c.w.Run(back+5*time.Second, c.whole) || c.w.Now()-back > 60*time.Millisecond {
+		if !c.w.Run(back+5*time.Second, c.isOneRing) || c.w.Now()-back > 60*time.Millisecond {
 			t.Errorf("seed %d: the node rejoined after %v", seed, c.w.Now()-back)
 		}
 		c.net.Partition([]int{0, 1, 1})
 		c.w.Run(c.w.Now()+10*time.Second, nil)
-		if c.whole() {
+		if c.isOneRing() {
 			t.Fatalf("seed %d: the nodes are still on one ring despite the partition", seed)
 		}
 		c.net.Heal()
 		healed := c.w.Now()
-		if !c.w.Run(healed+5*time.Second, c.whole) || c.w.Now()-healed > 300*time.Millisecond {
+		if !c.w.Run(healed+5*time.Second, c.isOneRing) || c.w.Now()-healed > 300*time.Millisecond {
 			t.Errorf("seed %d: the rings merged after %v", seed, c.w.Now()-healed)
 		}
-		done(t, c)
+		finishChecks(t, c)
 	}
 }
 
@@ -208,15 +208,15 @@ func TestNoSingleNodeRingFormsWhenLinksComeUpLate(t *testing.T) {
 			}
 		}
 	}
-	if !c.w.Run(time.Second, c.whole) || c.w.Now() > 30*time.Millisecond || len(c.check.rings) != 1 {
+	if !c.w.Run(time.Second, c.isOneRing) || c.w.Now() > 30*time.Millisecond || len(c.check.rings) != 1 {
 		t.Errorf("%v: %d rings: %s", c.w.Now(), len(c.check.rings), c.describe())
 	}
-	done(t, c)
+	finishChecks(t, c)
 }
 
 func TestIdleRingSendsFewPackets(t *testing.T) {
 	for n := 1; n <= 5; n++ {
-		c, _ := formed(t, 1, n, 0)
+		c, _ := formRing(t, 1, n, 0)
 		c.w.Run(c.w.Now()+3*time.Second, nil)
 		sent, steps := c.net.Sent, c.w.Steps()
 		c.w.Run(c.w.Now()+10*time.Second, nil)
@@ -237,7 +237,7 @@ func TestIdleRingSendsFewPackets(t *testing.T) {
 
 // Retransmitted or duplicated tokens must have no effect on an idle ring.
 func TestDuplicatesDoNotDisturbAnIdleRing(t *testing.T) {
-	c, _ := formed(t, 1, 3, 0)
+	c, _ := formRing(t, 1, 3, 0)
 	f := lan
 	f.Duplicate = 0.5
 	c.net.SetFaults(f)
@@ -254,7 +254,7 @@ func TestDuplicatesDoNotDisturbAnIdleRing(t *testing.T) {
 			t.Errorf("node %d: %d tokens in 20 s, want %d; %d duplicates, %d retransmitted", n.id, tokens, want, st.TokensDuplicate, st.TokenRetransmits-before[i].TokenRetransmits)
 		}
 	}
-	done(t, c)
+	finishChecks(t, c)
 }
 
 // The test forms large rings on a network that loses one packet in a thousand.
@@ -273,11 +273,11 @@ func TestManyNodesFormARing(t *testing.T) {
 		}
 		c.w.Run(500*time.Millisecond, nil)
 		bound := 3 * cfg.Token * 12 / 10
-		ok := c.w.Run(bound, c.whole)
+		ok := c.w.Run(bound, c.isOneRing)
 		t.Logf("%d nodes: %v, %d packets, %d rings", nodes, c.w.Now(), c.net.Sent, len(c.check.rings))
 		if !ok {
 			t.Errorf("%d nodes: no ring was formed within %v", nodes, bound)
 		}
-		done(t, c)
+		finishChecks(t, c)
 	}
 }

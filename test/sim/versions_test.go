@@ -8,30 +8,30 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// Method release returns the protocol versions that the node currently supports. The
+// supportedVersions returns the protocol versions that the node currently supports. The
 // versions can change at each start of the node, which simulates an upgrade or a
 // downgrade. All releases support version 2.
-func (n *node) release() protocol.Range {
+func (n *node) supportedVersions() protocol.Range {
 	at := int(n.id) + n.incarnation
 	return protocol.Range{Oldest: protocol.Version(1 + at%2), Newest: protocol.Version(2 + at/2%2)}
 }
 
-// Method versioned checks that all members of a ring use the same protocol version,
+// checkVersion checks that all members of a ring use the same protocol version,
 // and that this node supports that version.
-func (k *checker) versioned(n *node, a *totem.ConfChange) {
+func (k *checker) checkVersion(n *node, a *totem.ConfChange) {
 	was, known := k.versions[a.Ring]
 	k.expect("one version on a ring", !known || was == a.Version, "node %d incarnation %d %v: elsewhere %d", n.id, n.incarnation, a, was)
 	k.versions[a.Ring] = a.Version
-	r := n.release()
+	r := n.supportedVersions()
 	k.expect("one version on a ring", a.Version >= r.Oldest && a.Version <= r.Newest, "node %d incarnation %d %v: it speaks %v", n.id, n.incarnation, a, r)
 }
 
-// Method upgraded checks that the final ring uses the highest protocol version that
+// checkHighestVersion checks that the final ring uses the highest protocol version that
 // all nodes support.
-func (c *cluster) upgraded() {
-	all := c.nodes[0].release()
+func (c *cluster) checkHighestVersion() {
+	all := c.nodes[0].supportedVersions()
 	for _, n := range c.nodes {
-		all = all.And(n.release())
+		all = all.And(n.supportedVersions())
 	}
 	got := c.check.versions[c.nodes[0].ring]
 	c.check.expect("highest common version", got == all.Newest, "the ring uses %d: %s", got, c.describe())

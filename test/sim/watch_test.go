@@ -13,9 +13,9 @@ import (
 type watcher struct {
 	c      *cluster
 	window int // the largest window that any node was configured with
-	// Field calm is set while no packets are being lost and no messages are missing.
-	calm  bool
-	token wire.Token
+	// lossFree is set while no packets are being lost and no messages are missing.
+	lossFree bool
+	token    wire.Token
 }
 
 func (w *watcher) sent(n *node, a *totem.Send) {
@@ -27,14 +27,14 @@ func (w *watcher) sent(n *node, a *totem.Send) {
 	}
 	t, k := &w.token, w.c.check
 	k.expect("window", int(t.Fcc) <= w.window, "node %d: %d packets in a rotation of ring %v, the window is %d", n.id, t.Fcc, t.Ring, w.window)
-	if w.calm {
+	if w.lossFree {
 		k.expect("requests end", len(t.Missing) == 0, "node %d: messages %d of ring %v are requested although all members have them", n.id, t.Missing, t.Ring)
 	}
 }
 
-// This method checks that a node rarely writes its ring number to disk. A write is
+// checkFewDiskWrites checks that a node rarely writes its ring number to disk. A write is
 // expected when this node or another node starts, but not for every new ring.
-func (n *node) written() {
+func (n *node) checkFewDiskWrites() {
 	starts := 0
 	for _, o := range n.c.nodes {
 		starts += o.incarnation

@@ -50,7 +50,7 @@ func corrupt(f []byte, r *rand.Rand) []byte {
 	}
 	out := slices.Clone(f)
 	out[headers+r.IntN(n)] ^= 1 << r.IntN(8)
-	return seal(out)
+	return fixHeaders(out)
 }
 
 // truncate returns a copy of the frame with the payload cut at a random position and
@@ -60,11 +60,11 @@ func truncate(f []byte, r *rand.Rand) []byte {
 	if n == 0 {
 		return nil
 	}
-	return seal(slices.Clone(f[:headers+r.IntN(n)]))
+	return fixHeaders(slices.Clone(f[:headers+r.IntN(n)]))
 }
 
-// seal updates the lengths and checksums of a UDP frame.
-func seal(f []byte) []byte {
+// fixHeaders updates the lengths and checksums of a UDP frame.
+func fixHeaders(f []byte) []byte {
 	binary.BigEndian.PutUint16(f[16:], uint16(len(f)-etherHeader))
 	binary.BigEndian.PutUint16(f[38:], uint16(len(f)-etherHeader-ipHeader))
 	f[24], f[25], f[40], f[41] = 0, 0, 0, 0 // the UDP checksum is optional over IPv4
@@ -91,5 +91,5 @@ func UDP(srcMAC, dstMAC net.HardwareAddr, src, dst netip.AddrPort, payload []byt
 	copy(f[30:], d[:])
 	binary.BigEndian.PutUint16(f[34:], src.Port())
 	binary.BigEndian.PutUint16(f[36:], dst.Port())
-	return seal(append(f, payload...))
+	return fixHeaders(append(f, payload...))
 }

@@ -211,18 +211,18 @@ func (h *Hub) forward(from Port, frame []byte) {
 	now := h.Now()
 	for i, s := range h.sockets {
 		to := Port(i)
-		if to == from || s.group != h.sockets[from].group || !s.takes(frame) {
+		if to == from || s.group != h.sockets[from].group || !s.accepts(frame) {
 			continue
 		}
 		out, outcome := h.model.Step(now, Pair{from, to}, frame)
-		h.keep(Frame{At: now, Pair: Pair{from, to}, Fate: outcome, Data: frame})
+		h.capture(Frame{At: now, Pair: Pair{from, to}, Fate: outcome, Data: frame})
 		for _, d := range out {
 			h.pass(now, d)
 		}
 	}
 }
 
-func (s *socket) takes(frame []byte) bool {
+func (s *socket) accepts(frame []byte) bool {
 	if frame[0]&1 != 0 { // broadcast or multicast
 		return true
 	}

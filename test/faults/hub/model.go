@@ -106,12 +106,12 @@ func (m *Model) Step(now time.Duration, p Pair, frame []byte) ([]Delivery, Fate)
 		return nil, outcome
 	}
 	outcome := Carried
-	if d.hit(f.Corrupt) {
+	if d.chance(f.Corrupt) {
 		if changed := corrupt(frame, d.rand); changed != nil {
 			frame, outcome = changed, Corrupted
 		}
 	}
-	if d.hit(f.Truncate) {
+	if d.chance(f.Truncate) {
 		if changed := truncate(frame, d.rand); changed != nil {
 			frame, outcome = changed, Truncated
 		}
@@ -127,7 +127,7 @@ func (m *Model) Step(now time.Duration, p Pair, frame []byte) ([]Delivery, Fate)
 		at = d.free
 	}
 	out := []Delivery{{At: d.due(at), To: p.To, Frame: frame}}
-	if d.hit(f.Duplicate) {
+	if d.chance(f.Duplicate) {
 		out = append(out, Delivery{At: d.due(at), To: p.To, Frame: slices.Clone(frame)})
 		if outcome == Carried {
 			outcome = Doubled
@@ -141,7 +141,7 @@ func (d *direction) lost(now time.Duration, frame []byte) (bool, Fate) {
 	switch {
 	case f.Cut, f.Down > 0 && f.Up > 0 && now%(f.Down+f.Up) < f.Down:
 		return true, IsCut
-	case d.hit(f.Loss):
+	case d.chance(f.Loss):
 		return true, Lost
 	case f.MTU > 0 && len(frame)-etherHeader > f.MTU:
 		return true, TooLarge
@@ -149,10 +149,10 @@ func (d *direction) lost(now time.Duration, frame []byte) (bool, Fate) {
 	return false, ""
 }
 
-// Method hit returns true with the given probability. For a probability of zero, it
+// chance returns true with the given probability. For a probability of zero, it
 // draws no random number. A disabled fault therefore does not change the random sequence
 // of the other faults.
-func (d *direction) hit(share float64) bool { return share > 0 && d.rand.Float64() < share }
+func (d *direction) chance(share float64) bool { return share > 0 && d.rand.Float64() < share }
 
 func (d *direction) due(at time.Duration) time.Duration {
 	f := &d.faults
@@ -160,7 +160,7 @@ func (d *direction) due(at time.Duration) time.Duration {
 	if f.Jitter > 0 {
 		at += time.Duration(d.rand.Int64N(int64(f.Jitter)))
 	}
-	if d.hit(f.Reorder) {
+	if d.chance(f.Reorder) {
 		at += f.Late
 	}
 	if f.Ordered {

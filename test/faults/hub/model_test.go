@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var there = Pair{0, 1}
+var testPair = Pair{0, 1}
 
 func testFrame(payload int) []byte {
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
@@ -25,7 +25,7 @@ func testFrame(payload int) []byte {
 func run(m *Model, n int, frame []byte) (out []Delivery, outcomes map[Fate]int) {
 	outcomes = map[Fate]int{}
 	for i := range n {
-		d, outcome := m.Step(time.Duration(i)*time.Millisecond, there, frame)
+		d, outcome := m.Step(time.Duration(i)*time.Millisecond, testPair, frame)
 		out = append(out, d...)
 		outcomes[outcome]++
 	}
@@ -34,7 +34,7 @@ func run(m *Model, n int, frame []byte) (out []Delivery, outcomes map[Fate]int) 
 
 func TestFramesAreForwardedImmediatelyWithoutFaults(t *testing.T) {
 	frame := testFrame(100)
-	d, outcome := NewModel(1).Step(5, there, frame)
+	d, outcome := NewModel(1).Step(5, testPair, frame)
 	if diff := cmp.Diff([]Delivery{{At: 5, To: 1, Frame: frame}}, d); diff != "" || outcome != Carried {
 		t.Errorf("got outcome %s\n%s", outcome, diff)
 	}
@@ -45,7 +45,7 @@ func TestSeedDeterminesFaultSchedule(t *testing.T) {
 	var texts []string
 	for _, seed := range []uint64{7, 7, 8} {
 		m := NewModel(seed)
-		m.Set(there, f)
+		m.Set(testPair, f)
 		out, _ := run(m, 500, testFrame(100))
 		texts = append(texts, fmt.Sprint(out))
 	}
@@ -76,7 +76,7 @@ func TestFaultsOccurAtConfiguredRates(t *testing.T) {
 		{Faults{Rate: 71_000}, QueueFull, 0.5},
 	} {
 		m := NewModel(3)
-		m.Set(there, c.faults)
+		m.Set(testPair, c.faults)
 		_, outcomes := run(m, n, testFrame(100))
 		if got := float64(outcomes[c.outcome]) / n; got < c.share-0.03 || got > c.share+0.03 {
 			t.Errorf("%+v: %.3f of the frames %s, want %.2f", c.faults, got, c.outcome, c.share)
@@ -89,7 +89,7 @@ func TestFaultsOccurAtConfiguredRates(t *testing.T) {
 
 func TestJitterReordersFramesUnlessOrderedIsSet(t *testing.T) {
 	m := NewModel(1)
-	m.Set(there, Faults{Delay: 10 * time.Millisecond, Jitter: 20 * time.Millisecond})
+	m.Set(testPair, Faults{Delay: 10 * time.Millisecond, Jitter: 20 * time.Millisecond})
 	out, _ := run(m, 1000, testFrame(10))
 	overtaken := 0
 	for i, d := range out {
@@ -103,7 +103,7 @@ func TestJitterReordersFramesUnlessOrderedIsSet(t *testing.T) {
 	if overtaken < 100 {
 		t.Errorf("%d of 1000 frames overtook another", overtaken)
 	}
-	m.Set(there, Faults{Delay: 10 * time.Millisecond, Jitter: 20 * time.Millisecond, Ordered: true})
+	m.Set(testPair, Faults{Delay: 10 * time.Millisecond, Jitter: 20 * time.Millisecond, Ordered: true})
 	out, _ = run(m, 1000, testFrame(10))
 	for i := 1; i < len(out); i++ {
 		if out[i].At < out[i-1].At {
@@ -114,11 +114,11 @@ func TestJitterReordersFramesUnlessOrderedIsSet(t *testing.T) {
 
 func TestRateLimitQueuesFrames(t *testing.T) {
 	m := NewModel(1)
-	m.Set(there, Faults{Rate: 142_000, Queue: 1420}) // one 142-byte frame per ms, with a queue of ten
+	m.Set(testPair, Faults{Rate: 142_000, Queue: 1420}) // one 142-byte frame per ms, with a queue of ten
 	var at []time.Duration
 	full := 0
 	for range 15 {
-		d, outcome := m.Step(0, there, testFrame(100))
+		d, outcome := m.Step(0, testPair, testFrame(100))
 		for _, x := range d {
 			at = append(at, x.At)
 		}
@@ -135,10 +135,10 @@ func TestRateLimitQueuesFrames(t *testing.T) {
 func TestCorruptedFramesHaveValidHeaders(t *testing.T) {
 	m := NewModel(1)
 	for _, f := range []Faults{{Corrupt: 1}, {Truncate: 1}} {
-		m.Set(there, f)
+		m.Set(testPair, f)
 		for range 200 {
 			frame := testFrame(64)
-			d, _ := m.Step(0, there, frame)
+			d, _ := m.Step(0, testPair, frame)
 			got := d[0].Frame
 			if bytes.Equal(got, frame) || !bytes.Equal(frame, testFrame(64)) {
 				t.Fatalf("%+v: the frame was not changed, or the original was modified", f)
@@ -146,12 +146,12 @@ func TestCorruptedFramesHaveValidHeaders(t *testing.T) {
 			if p := Payload(got); p == nil || len(p) != len(got)-headers || f.Corrupt > 0 && len(p) != 64 {
 				t.Fatalf("%+v: payload of %d bytes in a frame of %d", f, len(p), len(got))
 			}
-			if !cmp.Equal(seal(bytes.Clone(got)), got) {
+			if !cmp.Equal(fixHeaders(bytes.Clone(got)), got) {
 				t.Fatalf("%+v: lengths or checksums are wrong", f)
 			}
 		}
 	}
-	if d, _ := m.Step(0, there, make([]byte, 60)); !bytes.Equal(d[0].Frame, make([]byte, 60)) {
+	if d, _ := m.Step(0, testPair, make([]byte, 60)); !bytes.Equal(d[0].Frame, make([]byte, 60)) {
 		t.Error("a frame that is not UDP was changed")
 	}
 }

@@ -19,13 +19,13 @@ const maxFindings = 20
 // Check returns a description of each violation in the recordings.
 func Check(recs []Recording) []string {
 	c := &checker{recs: recs}
-	c.eachMembership(c.whole)
-	c.eachMembership(c.members)
-	c.accepted()
-	c.totalOrder()
-	c.virtualSynchrony()
-	c.rings()
-	c.quorum()
+	c.eachMembership(c.checkIntegrity)
+	c.eachMembership(c.checkMembership)
+	c.checkAccepted()
+	c.checkTotalOrder()
+	c.checkVirtualSynchrony()
+	c.checkRings()
+	c.checkQuorum()
 	return c.findings
 }
 
@@ -34,7 +34,7 @@ type checker struct {
 	findings []string
 }
 
-func (c *checker) find(format string, args ...any) {
+func (c *checker) report(format string, args ...any) {
 	if len(c.findings) < maxFindings {
 		c.findings = append(c.findings, fmt.Sprintf(format, args...))
 	}
@@ -48,9 +48,9 @@ func (c *checker) eachMembership(check func(node messaging.NodeID, s *Membership
 	}
 }
 
-// This method checks that messages are delivered intact, exactly once and in their
-// sender's order. No message may be missing while its sender is a member.
-func (c *checker) whole(node messaging.NodeID, s *Membership) {
+// checkIntegrity checks that messages are delivered intact, exactly once and in their sender's
+// order. No message may be missing while its sender is a member.
+func (c *checker) checkIntegrity(node messaging.NodeID, s *Membership) {
 	last := map[messaging.MemberID]uint64{}
 	for _, e := range s.Events {
 		if e.Change != nil {
@@ -61,25 +61,25 @@ func (c *checker) whole(node messaging.NodeID, s *Membership) {
 		}
 		m := e.Message
 		if m.Broken != "" {
-			c.find("E9 node %d: message %d from %v is corrupt: %s", node, m.Seq, m.From, m.Broken)
+			c.report("E9 node %d: message %d from %v is corrupt: %s", node, m.Seq, m.From, m.Broken)
 		}
 		if before, seen := last[m.From]; seen && m.Seq != before+1 {
-			c.find("E1/E3 node %d: message %d from %v follows message %d", node, m.Seq, m.From, before)
+			c.report("E1/E3 node %d: message %d from %v follows message %d", node, m.Seq, m.From, before)
 		}
 		last[m.From] = m.Seq
 	}
 }
 
-// This method checks that each configuration change is consistent with the previous
-// change, and that every sender is a member.
-func (c *checker) members(node messaging.NodeID, s *Membership) {
+// checkMembership checks that each configuration change is consistent with the previous change,
+// and that every sender is a member.
+func (c *checker) checkMembership(node messaging.NodeID, s *Membership) {
 	var now map[messaging.MemberID]bool
 	for i, e := range s.Events {
 		if e.Change == nil {
 			if now == nil {
-				c.find("E8 node %d: a message was delivered before the first configuration change", node)
+				c.report("E8 node %d: a message was delivered before the first configuration change", node)
 			} else if !now[e.Message.From] {
-				c.find("E8 node %d: a message from %v, which is not a member", node, e.Message.From)
+				c.report("E8 node %d: a message from %v, which is not a member", node, e.Message.From)
 			}
 			continue
 		}
@@ -88,7 +88,7 @@ func (c *checker) members(node messaging.NodeID, s *Membership) {
 			next[m] = true
 		}
 		if !next[s.Self] {
-			c.find("E8 node %d: a configuration change does not include the local member", node)
+			c.report("E8 node %d: a configuration change does not include the local member", node)
 		}
 		if i > 0 && now != nil {
 			for _, l := range e.Change.Left {
@@ -98,17 +98,17 @@ func (c *checker) members(node messaging.NodeID, s *Membership) {
 				now[j.Member] = true
 			}
 			if !maps.Equal(now, next) {
-				c.find("E8 node %d: the change %v/%v does not lead to %v", node, e.Change.Left, e.Change.Joined, e.Change.Members)
+				c.report("E8 node %d: the change %v/%v does not lead to %v", node, e.Change.Left, e.Change.Joined, e.Change.Members)
 			}
 		}
 		now = next
 	}
 }
 
-// This method checks that every delivered message was really sent. It also checks
+// checkAccepted checks that every delivered message was really sent. It also checks
 // self-delivery: a sender that is still a member must have received all of its own
 // accepted messages.
-func (c *checker) accepted() {
+func (c *checker) checkAccepted() {
 	sent := map[messaging.MemberID]uint64{}
 	c.eachMembership(func(_ messaging.NodeID, s *Membership) { sent[s.Self] = s.Accepted })
 	c.eachMembership(func(node messaging.NodeID, s *Membership) {
@@ -120,14 +120,14 @@ func (c *checker) accepted() {
 			// The last Multicast call may not have returned yet, so one delivered message
 			// may be missing from the count of accepted messages.
 			if n, known := sent[e.Message.From]; !known || e.Message.Seq == 0 || e.Message.Seq > n+1 {
-				c.find("E1 node %d: message %d from %v was never sent (%d were sent)", node, e.Message.Seq, e.Message.From, n)
+				c.report("E1 node %d: message %d from %v was never sent (%d were sent)", node, e.Message.Seq, e.Message.From, n)
 			}
 			if e.Message.From == s.Self {
 				own = e.Message.Seq
 			}
 		}
 		if s.Ended == nil && own < s.Accepted {
-			c.find("E2 node %d: its own message %d was accepted, but the last one delivered is %d", node, s.Accepted, own)
+			c.report("E2 node %d: its own message %d was accepted, but the last one delivered is %d", node, s.Accepted, own)
 		}
 	})
 }
@@ -137,9 +137,9 @@ type messageKey struct {
 	seq  uint64
 }
 
-// totalOrder checks that any two members deliver their common messages in the same
+// checkTotalOrder checks that any two members deliver their common messages in the same
 // order.
-func (c *checker) totalOrder() {
+func (c *checker) checkTotalOrder() {
 	type history struct {
 		node  messaging.NodeID
 		order []messageKey
@@ -152,7 +152,7 @@ func (c *checker) totalOrder() {
 			if e.Change == nil {
 				k := messageKey{e.Message.From, e.Message.Seq}
 				if _, twice := h.at[k]; twice {
-					c.find("E1 node %d: message %d from %v was delivered twice", node, k.seq, k.from)
+					c.report("E1 node %d: message %d from %v was delivered twice", node, k.seq, k.from)
 				}
 				h.at[k] = len(h.order)
 				h.order = append(h.order, k)
@@ -166,7 +166,8 @@ func (c *checker) totalOrder() {
 			for _, k := range a.order {
 				at, both := b.at[k]
 				if both && at < last {
-					c.find("E4 nodes %d and %d: message %d from %v was delivered in a different order", a.node, b.node, k.seq, k.from)
+					c.report("E4 nodes %d and %d: message %d from %v was delivered in a different order",
+						a.node, b.node, k.seq, k.from)
 					break
 				}
 				if both {
@@ -177,9 +178,9 @@ func (c *checker) totalOrder() {
 	}
 }
 
-// virtualSynchrony checks that two members deliver the same messages between two
+// checkVirtualSynchrony checks that two members deliver the same messages between two
 // consecutive configuration changes, provided that both members see both changes.
-func (c *checker) virtualSynchrony() {
+func (c *checker) checkVirtualSynchrony() {
 	type period struct {
 		node     messaging.NodeID
 		messages []messageKey
@@ -199,7 +200,8 @@ func (c *checker) virtualSynchrony() {
 				if other, ok := seen[key]; !ok {
 					seen[key] = period{node, now}
 				} else if !slices.Equal(other.messages, now) {
-					c.find("E5 nodes %d and %d: in the interval %s they delivered different messages (%d and %d)", other.node, node, key, len(other.messages), len(now))
+					c.report("E5 nodes %d and %d: in the interval %s they delivered different messages (%d and %d)",
+						other.node, node, key, len(other.messages), len(now))
 				}
 			}
 			from, now = to, nil
@@ -207,9 +209,9 @@ func (c *checker) virtualSynchrony() {
 	})
 }
 
-// This method checks that a node's ring sequence number never decreases, even across
-// restarts. It also checks that all nodes agree on the members of each ring.
-func (c *checker) rings() {
+// checkRings checks that a node's ring sequence number never decreases, even across restarts.
+// It also checks that all nodes agree on the members of each ring.
+func (c *checker) checkRings() {
 	lists := map[messaging.RingID]string{}
 	for _, r := range c.recs {
 		last := uint64(0)
@@ -218,12 +220,12 @@ func (c *checker) rings() {
 				continue
 			}
 			if v.Ring.Seq < last {
-				c.find("E7 node %d: ring %v follows sequence number %x", r.Node, v.Ring, last)
+				c.report("E7 node %d: ring %v follows sequence number %x", r.Node, v.Ring, last)
 			}
 			last = v.Ring.Seq
 			list := fmt.Sprint(Members(v.QuorumView))
 			if before, ok := lists[v.Ring]; ok && before != list {
-				c.find("E7 ring %v has two member lists, %s and %s", v.Ring, before, list)
+				c.report("E7 ring %v has two member lists, %s and %s", v.Ring, before, list)
 			}
 			lists[v.Ring] = list
 		}
@@ -269,13 +271,14 @@ func Reigns(recs []Recording) []Reign {
 	return out
 }
 
-// quorum checks that two disjoint partitions are never quorate at the same time.
-func (c *checker) quorum() {
+// checkQuorum checks that two disjoint partitions are never quorate at the same time.
+func (c *checker) checkQuorum() {
 	all := Reigns(c.recs)
 	for i, a := range all {
 		for _, b := range all[i+1:] {
 			if b.From.Before(a.To) && disjoint(a.Members, b.Members) {
-				c.find("S4 %v (node %d) and %v (node %d) were both quorate for %v", a.Members, a.Node, b.Members, b.Node, minTime(a.To, b.To).Sub(b.From))
+				c.report("S4 %v (node %d) and %v (node %d) were both quorate for %v",
+					a.Members, a.Node, b.Members, b.Node, minTime(a.To, b.To).Sub(b.From))
 			}
 		}
 	}

@@ -54,7 +54,7 @@ type Membership struct {
 // A View is a quorum view and its arrival time.
 type View struct {
 	At time.Time
-	// The Gone field is set if the connection to the daemon ended. The node has no quorum
+	// Gone is set if the connection to the daemon ended. The node has no quorum
 	// view from that time on.
 	Gone bool
 	messaging.QuorumView
@@ -76,10 +76,10 @@ type Recorder struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
-	mu    sync.Mutex
-	stays []*Membership // guarded by mu
-	views []View        // guarded by mu
-	total int           // number of events in all memberships; guarded by mu
+	mu          sync.Mutex
+	memberships []*Membership // guarded by mu
+	views       []View        // guarded by mu
+	total       int           // number of events in all memberships; guarded by mu
 }
 
 // Record starts a recorder that sends one message per interval. If the interval is zero,
@@ -88,8 +88,8 @@ func Record(node messaging.NodeID, socket string, pace time.Duration) *Recorder 
 	ctx, cancel := context.WithCancel(context.Background())
 	r := &Recorder{node: node, socket: socket, cancel: cancel}
 	r.pace.Store(int64(pace))
-	r.done.Go(func() { r.again(ctx, r.stay) })
-	r.done.Go(func() { r.again(ctx, r.watch) })
+	r.done.Go(func() { r.keepReconnecting(ctx, r.runMember) })
+	r.done.Go(func() { r.keepReconnecting(ctx, r.watch) })
 	return r
 }
 
@@ -107,7 +107,7 @@ func (r *Recorder) Recording() Recording {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := Recording{Node: r.node, Views: slices.Clone(r.views)}
-	for _, s := range r.stays {
+	for _, s := range r.memberships {
 		c := *s
 		c.Events = slices.Clone(s.Events)
 		out.Memberships = append(out.Memberships, c)
@@ -131,10 +131,10 @@ func (r *Recorder) View() View {
 func (r *Recorder) Delivered(from messaging.NodeID) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.stays) == 0 {
+	if len(r.memberships) == 0 {
 		return 0
 	}
-	for _, e := range r.stays[len(r.stays)-1].Events {
+	for _, e := range r.memberships[len(r.memberships)-1].Events {
 		if e.Change == nil && e.Message.From.Node == from {
 			n++
 		}
@@ -142,7 +142,7 @@ func (r *Recorder) Delivered(from messaging.NodeID) (n int) {
 	return n
 }
 
-func (r *Recorder) again(ctx context.Context, do func(context.Context, *client.Bus)) {
+func (r *Recorder) keepReconnecting(ctx context.Context, do func(context.Context, *client.Bus)) {
 	for ctx.Err() == nil {
 		if b, err := client.Dial(r.socket); err == nil {
 			do(ctx, b)
@@ -177,7 +177,7 @@ func (r *Recorder) watch(ctx context.Context, b *client.Bus) {
 	}
 }
 
-func (r *Recorder) stay(ctx context.Context, b *client.Bus) {
+func (r *Recorder) runMember(ctx context.Context, b *client.Bus) {
 	jctx, cancel := context.WithTimeout(ctx, time.Minute)
 	g, err := b.Join(jctx, groupName)
 	cancel()
@@ -186,14 +186,14 @@ func (r *Recorder) stay(ctx context.Context, b *client.Bus) {
 	}
 	s := &Membership{Self: g.Self()}
 	r.mu.Lock()
-	r.stays = append(r.stays, s)
+	r.memberships = append(r.memberships, s)
 	r.mu.Unlock()
 	sctx, stop := context.WithCancel(ctx)
 	var sender sync.WaitGroup
 	sender.Go(func() { r.send(sctx, g, s) })
 	for {
 		ev, err := g.Next(ctx)
-		if err != nil || !r.note(s, ev) {
+		if err != nil || !r.recordEvent(s, ev) {
 			r.mu.Lock()
 			if ctx.Err() == nil {
 				s.Ended = err
@@ -206,7 +206,7 @@ func (r *Recorder) stay(ctx context.Context, b *client.Bus) {
 	sender.Wait()
 }
 
-func (r *Recorder) note(s *Membership, ev messaging.Event) bool {
+func (r *Recorder) recordEvent(s *Membership, ev messaging.Event) bool {
 	d := Delivery{At: time.Now()}
 	switch ev := ev.(type) {
 	case *messaging.ConfigChange:

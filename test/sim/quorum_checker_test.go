@@ -11,19 +11,19 @@ import (
 	"github.com/quorate/quorate/messaging/quorum"
 )
 
-// The truth type is a checker that observes the quorum decisions of all nodes. It compares
-// those decisions with the guarantees of the configured quorum options.
-type truth struct {
+// quorumChecker observes the quorum decisions of all nodes. It compares those decisions with the
+// guarantees of the configured quorum options.
+type quorumChecker struct {
 	c *cluster
 	o *options
-	// Field outcomes holds the vote counts of each ring. A count is added when the
+	// outcomes holds the vote counts of each ring. A count is added when the
 	// ring has synchronized, and after each later vote change.
 	outcomes map[messaging.RingID][]outcome
 	// quorate holds the rings that some node considered quorate.
 	quorate map[messaging.RingID][]messaging.NodeID
 	order   []messaging.RingID // the keys of the quorate map, in the order in which they were added
-	// Field asked is true once an administrator has requested a vote change.
-	asked bool
+	// votesChanged is true once an administrator has requested a vote change.
+	votesChanged bool
 }
 
 type outcome struct {
@@ -31,26 +31,26 @@ type outcome struct {
 	expected uint32
 }
 
-// The word type holds the content of a node's sync message, plus extra information for the
+// syncPayload holds the content of a node's sync message, plus extra information for the
 // checker.
-type word struct {
+type syncPayload struct {
 	Info quorum.Info
 	Ever messaging.RingID // the last quorate ring since the node started
 }
 
-func newTruth(c *cluster, o *options) *truth {
-	return &truth{c: c, o: o, outcomes: map[messaging.RingID][]outcome{}, quorate: map[messaging.RingID][]messaging.NodeID{}}
+func newQuorumChecker(c *cluster, o *options) *quorumChecker {
+	return &quorumChecker{c: c, o: o, outcomes: map[messaging.RingID][]outcome{}, quorate: map[messaging.RingID][]messaging.NodeID{}}
 }
 
-func apart(a, b []messaging.NodeID) bool {
+func areDisjoint(a, b []messaging.NodeID) bool {
 	return !slices.ContainsFunc(a, func(n messaging.NodeID) bool { return slices.Contains(b, n) })
 }
 
-// Method synced checks a node's first vote count on a ring.
-func (k *truth) synced(b *ballots, words map[messaging.NodeID]word) {
-	k.counted(b)
+// checkFirstCount checks a node's first vote count on a ring.
+func (k *quorumChecker) checkFirstCount(b *voteState, words map[messaging.NodeID]syncPayload) {
+	k.checkCountsAgree(b)
 	r, check, o := b.core.Result(), k.c.check, k.o
-	all := k.everybody(b.members)
+	all := k.hasAllVotes(b.members)
 	last, known := messaging.RingID{}, true
 	for _, id := range b.members {
 		ever := words[id].Ever
@@ -59,47 +59,47 @@ func (k *truth) synced(b *ballots, words map[messaging.NodeID]word) {
 			last = ever
 		}
 	}
-	if o.cfg.WaitForAll && r.Quorate && !k.asked {
+	if o.cfg.WaitForAll && r.Quorate && !k.votesChanged {
 		check.expect("wait for all", all || last.Seq > 0, "node %d: ring %v of %v is quorate although none of its members was quorate before", b.n.id, b.ring, b.members)
 	}
 	if o.cfg.TwoNode && len(b.members) == 1 && known {
 		check.expect("two_node", r.Quorate, "node %d lost quorum when it was left alone on ring %v", b.n.id, b.ring)
 	}
 	if o.cfg.AutoTieBreaker && !r.WaitForAll && !o.cfg.LastManStanding && known && 2*len(b.members) == len(k.c.nodes) {
-		tie := o.breaker(k.quorate[last])
+		tie := o.tieBreakerOf(k.quorate[last])
 		check.expect("auto_tie_breaker", r.Quorate == slices.Contains(b.members, tie), "node %d: quorate=%v on ring %v of %v, the tie breaker of ring %v of %v is %d",
 			b.n.id, r.Quorate, b.ring, b.members, last, k.quorate[last], tie)
 	}
-	if o.cfg.Tracking && !o.cfg.AllowDownscale && !k.asked {
+	if o.cfg.Tracking && !o.cfg.AllowDownscale && !k.votesChanged {
 		check.expect("expected_votes_tracking", r.ExpectedVotes >= b.tracked, "node %d expects %d votes, %d were tracked", b.n.id, r.ExpectedVotes, b.tracked)
 	}
 }
 
-// This method reports whether the given members have all the votes that wait_for_all
+// hasAllVotes reports whether the given members have all the votes that wait_for_all
 // requires.
-func (k *truth) everybody(members []messaging.NodeID) bool {
+func (k *quorumChecker) hasAllVotes(members []messaging.NodeID) bool {
 	votes := k.o.cfg.Device.Votes
 	for _, id := range members {
-		votes += k.o.of(id).Votes
+		votes += k.o.configFor(id).Votes
 	}
 	return votes >= k.o.cfg.ExpectedVotes
 }
 
-// This method checks that a ring waits for the quorum device only if quorum depends on the
+// checkDeviceWait checks that a ring waits for the quorum device only if quorum depends on the
 // device's vote.
-func (k *truth) waits(b *ballots, members []messaging.NodeID) {
+func (k *quorumChecker) checkDeviceWait(b *voteState, members []messaging.NodeID) {
 	need := (k.o.cfg.ExpectedVotes + 2) / 2
 	votes := uint32(len(members))
 	k.c.check.expect("only a decisive device is waited for", votes < need && (k.o.cfg.Device.MasterWins || votes+k.o.cfg.Device.Votes >= need),
 		"node %d waits for the device on a ring of %v, %d votes are expected", b.n.id, members, k.o.cfg.ExpectedVotes)
 }
 
-// Method counted checks that all nodes of a ring have the same vote count at the same
+// checkCountsAgree checks that all nodes of a ring have the same vote count at the same
 // point in the message order.
-func (k *truth) counted(b *ballots) {
+func (k *quorumChecker) checkCountsAgree(b *voteState) {
 	r := b.core.Result()
 	b.n.highest = max(b.n.highest, r.ExpectedVotes)
-	if !k.o.cfg.LastManStanding && !k.asked {
+	if !k.o.cfg.LastManStanding && !k.votesChanged {
 		k.c.check.expect("expected votes are kept", r.ExpectedVotes >= k.o.cfg.ExpectedVotes, "node %d expects %d votes on ring %v, %d are configured", b.n.id, r.ExpectedVotes, b.ring, k.o.cfg.ExpectedVotes)
 	}
 	if b.moving || k.o.cfg.Device.Name != "" {
@@ -114,10 +114,10 @@ func (k *truth) counted(b *ballots) {
 	k.outcomes[b.ring] = append(list, now)
 }
 
-// This method checks that allow_downscale lowers the expected votes after members have
-// left cleanly.
-func (k *truth) left(b *ballots, clean []messaging.NodeID, before quorum.Result) {
-	if !k.o.cfg.AllowDownscale || len(clean) == 0 || k.asked {
+// checkDownscale checks that allow_downscale lowers the expected votes after members have left
+// cleanly.
+func (k *quorumChecker) checkDownscale(b *voteState, clean []messaging.NodeID, before quorum.Result) {
+	if !k.o.cfg.AllowDownscale || len(clean) == 0 || k.votesChanged {
 		return
 	}
 	r := b.core.Result()
@@ -125,38 +125,38 @@ func (k *truth) left(b *ballots, clean []messaging.NodeID, before quorum.Result)
 	k.c.check.expect("allow_downscale", r.ExpectedVotes == want, "node %d expects %d votes after %v left, was %d: want %d", b.n.id, r.ExpectedVotes, clean, before.ExpectedVotes, want)
 }
 
-// Method expired checks the votes at the end of the last_man_standing window.
-func (k *truth) expired(b *ballots) {
+// checkWindowEnd checks the votes at the end of the last_man_standing window.
+func (k *quorumChecker) checkWindowEnd(b *voteState) {
 	r := b.core.Result()
-	if r.Quorate && !k.asked {
+	if r.Quorate && !k.votesChanged {
 		k.c.check.expect("last_man_standing", int(r.ExpectedVotes) == len(r.Nodes), "node %d expects %d votes on ring %v of %v after the window", b.n.id, r.ExpectedVotes, b.ring, b.members)
 	}
 }
 
-// This method checks that an accepted administrator's request did not make the node lose
-// quorum.
-func (k *truth) kept(b *ballots, before bool, format string, args ...any) {
+// checkQuorumKept checks that an administrator's accepted request did not make the node
+// lose quorum.
+func (k *quorumChecker) checkQuorumKept(b *voteState, before bool, format string, args ...any) {
 	k.c.check.expect("requests keep quorum", !before || b.core.Result().Quorate || b.moving, "node %d ring %v: "+format, append([]any{b.n.id, b.ring}, args...)...)
 }
 
-// Method look is called whenever a node may have become quorate. It checks that two
+// checkQuorateViews is called whenever a node may have become quorate. It checks that two
 // quorate nodes never have disjoint memberships. With a quorum lease, the rule is
 // stricter: every quorate node must be in this node's membership.
-func (k *truth) look(b *ballots) {
+func (k *quorumChecker) checkQuorateViews(b *voteState) {
 	if b.core.Result().Quorate {
 		b.ever = b.ring
 	}
-	k.oneVote(b)
-	if now := b.quorate() && b.ring.Seq > 0; now != b.standing || now && b.ring != b.stood {
-		b.standing, b.stood = now, b.ring
+	k.checkSingleDeviceVote(b)
+	if now := b.isQuorate() && b.ring.Seq > 0; now != b.wasQuorate || now && b.ring != b.quorateRing {
+		b.wasQuorate, b.quorateRing = now, b.ring
 	} else {
 		return
 	}
-	if !b.standing {
+	if !b.wasQuorate {
 		return
 	}
 	if _, known := k.quorate[b.ring]; !known {
-		k.first(b)
+		k.checkNewQuorateRing(b)
 		k.quorate[b.ring] = b.members
 		k.order = append(k.order, b.ring)
 	}
@@ -164,7 +164,7 @@ func (k *truth) look(b *ballots) {
 		return
 	}
 	for _, n := range k.c.nodes {
-		if n == b.n || !n.host.Up() || n.groups == nil || !n.groups.votes.quorate() {
+		if n == b.n || !n.host.Up() || n.groups == nil || !n.groups.votes.isQuorate() {
 			continue
 		}
 		v := n.groups.votes
@@ -176,41 +176,41 @@ func (k *truth) look(b *ballots) {
 				b.n.id, b.ring, b.members, n.id, v.ring, v.members)
 		}
 		if !n.host.Paused() {
-			k.c.check.expect("one quorate side", !apart(v.members, b.members) || k.superseded(v), "node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
+			k.c.check.expect("one quorate side", !areDisjoint(v.members, b.members) || k.isSuperseded(v), "node %d is quorate on ring %v of %v while node %d is on ring %v of %v",
 				b.n.id, b.ring, b.members, n.id, v.ring, v.members)
 		}
 	}
 }
 
-// This method runs when a node first considers a ring quorate, and checks that ring.
-func (k *truth) first(b *ballots) {
-	if k.o.cfg.WaitForAll && len(k.order) == 0 && !k.asked && k.o.lease == 0 {
-		k.c.check.expect("wait for all", k.everybody(b.members), "ring %v of %v is the first quorate one", b.ring, b.members)
+// checkNewQuorateRing checks a ring when some node first considers that ring quorate.
+func (k *quorumChecker) checkNewQuorateRing(b *voteState) {
+	if k.o.cfg.WaitForAll && len(k.order) == 0 && !k.votesChanged && k.o.lease == 0 {
+		k.c.check.expect("wait for all", k.hasAllVotes(b.members), "ring %v of %v is the first quorate one", b.ring, b.members)
 	}
 	if !k.o.static {
 		return
 	}
 	for _, ring := range k.order {
-		k.c.check.expect("one quorate side", !apart(k.quorate[ring], b.members), "rings %v of %v and %v of %v", ring, k.quorate[ring], b.ring, b.members)
+		k.c.check.expect("one quorate side", !areDisjoint(k.quorate[ring], b.members), "rings %v of %v and %v of %v", ring, k.quorate[ring], b.ring, b.members)
 	}
 }
 
-// Method superseded reports whether a node's membership view is out of date. That is
+// isSuperseded reports whether a node's membership view is out of date. That is
 // the case once a later quorate ring contains any member of the view.
-func (k *truth) superseded(v *ballots) bool {
+func (k *quorumChecker) isSuperseded(v *voteState) bool {
 	for _, ring := range k.order {
-		if ring.Seq > v.ring.Seq && !apart(k.quorate[ring], v.members) {
+		if ring.Seq > v.ring.Seq && !areDisjoint(k.quorate[ring], v.members) {
 			return true
 		}
 	}
 	return false
 }
 
-// oneVote checks that only one ring has the quorum device's vote. There is one exception:
-// with the lms algorithm and wait_for_all, two rings that share a node may both have the
-// vote. This is because a node that is disconnected from the server keeps the vote until
-// it learns of the next ring.
-func (k *truth) oneVote(b *ballots) {
+// checkSingleDeviceVote checks that only one ring has the quorum device's vote. There is
+// one exception: with the lms algorithm and wait_for_all, two rings that share a node may
+// both have the vote. This is because a node that is disconnected from the server keeps
+// the vote until it learns of the next ring.
+func (k *quorumChecker) checkSingleDeviceVote(b *voteState) {
 	if k.o.cfg.Device.Name == "" || !b.core.Result().DeviceCast || b.device.denied {
 		return
 	}
@@ -220,18 +220,18 @@ func (k *truth) oneVote(b *ballots) {
 			continue
 		}
 		v := n.groups.votes
-		k.c.check.expect("one side has the device's vote", !v.core.Result().DeviceCast || n.ring == b.n.ring || keeps && !apart(n.membs, b.n.membs), "node %d on ring %v has it and node %d on ring %v", b.n.id, b.n.ring, n.id, n.ring)
+		k.c.check.expect("one side has the device's vote", !v.core.Result().DeviceCast || n.ring == b.n.ring || keeps && !areDisjoint(n.membs, b.n.membs), "node %d on ring %v has it and node %d on ring %v", b.n.id, b.n.ring, n.id, n.ring)
 	}
 }
 
-// Method sides checks the steady state after a long partition, when each side has
+// checkPartitions checks the steady state after a long partition, when each side has
 // formed its own ring.
-func (k *truth) sides(sides [][]*node) {
+func (k *quorumChecker) checkPartitions(sides [][]*node) {
 	quorate := 0
 	for _, side := range sides {
 		some := false
 		for _, n := range side {
-			some = some || n.groups.votes.quorate()
+			some = some || n.groups.votes.isQuorate()
 		}
 		if some {
 			quorate++
@@ -240,14 +240,14 @@ func (k *truth) sides(sides [][]*node) {
 	if !k.o.mayBreak {
 		k.c.check.expect("one quorate side in a long partition", quorate <= 1, "%d of %d sides are quorate: %s", quorate, len(sides), k.c.describe())
 	}
-	if k.o.algorithm != 0 && k.c.arbiter.decides(sides) {
+	if k.o.algorithm != 0 && k.c.arbiter.isDecisive(sides) {
 		k.c.check.expect("the device decides", quorate >= 1, "none of %d sides is quorate: %s", len(sides), k.c.describe())
 	}
 }
 
-// Method together checks that a ring of all nodes is quorate.
-func (k *truth) together() {
-	if k.asked {
+// checkAllQuorate checks that a ring of all nodes is quorate.
+func (k *quorumChecker) checkAllQuorate() {
+	if k.votesChanged {
 		return
 	}
 	if k.o.algorithm != 0 {

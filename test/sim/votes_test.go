@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// The ballots type holds a node's quorum state. It uses the real state machine and lease
-// from messaging/quorum, and calls them as the daemon does.
-type ballots struct {
+// voteState holds a node's quorum state. It uses the real state machine and lease from
+// messaging/quorum, and calls them as the daemon does.
+type voteState struct {
 	n       *node
 	g       *groups
 	core    *tape.Votes
@@ -33,14 +33,14 @@ type ballots struct {
 	holding bool          // the sync message is being held back
 
 	// State used by the checker.
-	ring     messaging.RingID // ring of the last view
-	members  []messaging.NodeID
-	ops      int              // number of ordered vote operations since the last view
-	ever     messaging.RingID // the last quorate ring since the node started
-	tracked  uint32           // highest expected votes from before the node's latest start
-	moving   bool             // the transitional configuration has been delivered
-	standing bool             // whether the node was quorate at the last check; the stood field holds its ring
-	stood    messaging.RingID
+	ring        messaging.RingID // ring of the last view
+	members     []messaging.NodeID
+	ops         int              // number of ordered vote operations since the last view
+	ever        messaging.RingID // the last quorate ring since the node started
+	tracked     uint32           // highest expected votes from before the node's latest start
+	moving      bool             // the transitional configuration has been delivered
+	wasQuorate  bool             // whether the node was quorate at the last check
+	quorateRing messaging.RingID
 }
 
 // An operation is a change to the votes, which is multicast in total order.
@@ -52,22 +52,22 @@ type operation struct {
 	Info  *quorum.Info
 }
 
-func newBallots(n *node, g *groups) *ballots {
+func newVoteState(n *node, g *groups) *voteState {
 	o := n.c.options
-	cfg := o.of(n.id)
+	cfg := o.configFor(n.id)
 	cfg.Tracked = n.tracked
 	core, err := quorum.New(cfg)
 	if err != nil {
 		panic(err)
 	}
-	b := &ballots{n: n, g: g, core: n.tape.Votes(core), lease: n.tape.Lease(quorum.NewLease(o.lease, n.host.Now())), tracked: n.highest}
+	b := &voteState{n: n, g: g, core: n.tape.Votes(core), lease: n.tape.Lease(quorum.NewLease(o.lease, n.host.Now())), tracked: n.highest}
 	if cfg.Device.Name != "" {
 		b.device.start(b)
 	}
 	return b
 }
 
-func (b *ballots) act(as []quorum.Action) {
+func (b *voteState) act(as []quorum.Action) {
 	for _, a := range as {
 		switch a := a.(type) {
 		case *quorum.StartWindow:
@@ -75,29 +75,29 @@ func (b *ballots) act(as []quorum.Action) {
 			window := b.window
 			b.n.host.After(a.After, func() {
 				if b.window == window {
-					b.order(operation{Op: "window", Ring: b.n.ring.Seq})
+					b.queueOperation(operation{Op: "window", Ring: b.n.ring.Seq})
 				}
 			})
 		case *quorum.StopWindow:
 			b.window++
 		case *quorum.Tell:
 			info := b.core.Info()
-			b.order(operation{Op: "info", Info: &info})
+			b.queueOperation(operation{Op: "info", Info: &info})
 		case *quorum.Track:
 			b.n.tracked = a.Votes
 		}
 	}
-	b.n.c.truth.look(b)
-	b.device.observe()
+	b.n.c.quorumCheck.checkQuorateViews(b)
+	b.device.notifyLater()
 }
 
-// Method order queues a vote change, which is multicast once the send queue has room.
-func (b *ballots) order(op operation) {
+// queueOperation queues a vote change, which is multicast once the send queue has room.
+func (b *voteState) queueOperation(op operation) {
 	b.waiting = append(b.waiting, op)
 	b.pump()
 }
 
-func (b *ballots) pump() {
+func (b *voteState) pump() {
 	if b.pumped {
 		return
 	}
@@ -110,7 +110,7 @@ func (b *ballots) pump() {
 				panic(err)
 			}
 			b.waiting = b.waiting[1:]
-			b.n.step(b.n.message(&totem.Submit{Body: b.g.core.ServiceMessage(body)}))
+			b.n.step(b.n.newMessage(&totem.Submit{Body: b.g.core.ServiceMessage(body)}))
 		}
 		if len(b.waiting) > 0 {
 			b.pump()
@@ -118,8 +118,8 @@ func (b *ballots) pump() {
 	})
 }
 
-// tokenSeen renews the lease when the ring has accepted a token.
-func (b *ballots) tokenSeen() {
+// renewLease renews the lease when the ring has accepted a token.
+func (b *voteState) renewLease() {
 	if !b.lease.On() {
 		return
 	}
@@ -129,30 +129,30 @@ func (b *ballots) tokenSeen() {
 	}
 }
 
-func (b *ballots) transitional(a *totem.ConfChange) {
+func (b *voteState) onTransitionalConfig(a *totem.ConfChange) {
 	before := b.core.Result()
 	b.moving = true
 	b.act(b.core.Left(a.LeftClean))
-	b.n.c.truth.left(b, a.LeftClean, before)
+	b.n.c.quorumCheck.checkDownscale(b, a.LeftClean, before)
 	b.lost = b.lost || slices.ContainsFunc(a.Left, func(id messaging.NodeID) bool { return !slices.Contains(a.LeftClean, id) })
 }
 
-// Method regular handles a new regular (not transitional) ring configuration. It
+// onRegularConfig handles a new regular (not transitional) ring configuration. It
 // determines when this node may send its sync message.
-func (b *ballots) regular(a *totem.ConfChange) []cpg.Action {
+func (b *voteState) onRegularConfig(a *totem.ConfChange) []cpg.Action {
 	b.after = b.lease.Install(b.n.host.Now(), b.lost, len(a.Members) == 1)
 	b.lost = false
 	if b.core.Hopeless(a.Members) || len(a.Members) == len(b.n.c.nodes) {
 		b.after = 0
 	}
 	b.holding = true
-	b.device.regular(b, a)
-	return b.release()
+	b.device.onRegularConfig(b, a)
+	return b.releaseSync()
 }
 
-// release returns the node's sync message if the message may be sent now. Otherwise it
+// releaseSync returns the node's sync message if the message may be sent now. Otherwise it
 // schedules a retry.
-func (b *ballots) release() []cpg.Action {
+func (b *voteState) releaseSync() []cpg.Action {
 	if !b.holding || b.device.needs {
 		return nil
 	}
@@ -160,7 +160,7 @@ func (b *ballots) release() []cpg.Action {
 		ring := b.n.ring
 		b.n.host.After(wait, func() {
 			if b.n.ring == ring {
-				b.send(b.release())
+				b.runGroupActions(b.releaseSync())
 			}
 		})
 		return nil
@@ -170,26 +170,26 @@ func (b *ballots) release() []cpg.Action {
 	if !b.lease.Valid(b.n.host.Now()) {
 		info.Flags &^= quorum.FlagQuorate
 	}
-	extra, err := json.Marshal(word{info, b.ever})
+	extra, err := json.Marshal(syncPayload{info, b.ever})
 	if err != nil {
 		panic(err)
 	}
 	return []cpg.Action{b.g.core.Word(extra)}
 }
 
-// Method send executes actions of the process group layer. Use it only when no ring
+// runGroupActions executes actions of the process group layer. Use it only when no ring
 // event is being handled.
-func (b *ballots) send(as []cpg.Action) {
+func (b *voteState) runGroupActions(as []cpg.Action) {
 	for _, ev := range b.g.act(as) {
 		b.n.step(ev)
 	}
 }
 
-// Method synced counts the votes of a ring once its synchronization has ended.
-func (b *ballots) synced(a *cpg.Synced) {
-	infos, words := map[messaging.NodeID]quorum.Info{}, map[messaging.NodeID]word{}
+// onSynced counts the votes of a ring once its synchronization has ended.
+func (b *voteState) onSynced(a *cpg.Synced) {
+	infos, words := map[messaging.NodeID]quorum.Info{}, map[messaging.NodeID]syncPayload{}
 	for id, x := range a.Extras {
-		var in word
+		var in syncPayload
 		if err := json.Unmarshal(x, &in); err != nil {
 			panic(err)
 		}
@@ -202,29 +202,29 @@ func (b *ballots) synced(a *cpg.Synced) {
 	if b.n.c.trace != nil {
 		b.n.tracef("  votes on %v of %v: %+v from %+v", a.Ring, a.Members, b.core.Result(), infos)
 	}
-	b.n.c.truth.synced(b, words)
+	b.n.c.quorumCheck.checkFirstCount(b, words)
 	b.act(as)
 }
 
-// service applies a vote change that the ring has delivered.
-func (b *ballots) service(s *cpg.Service) {
+// onOperation applies a vote change that the ring has delivered.
+func (b *voteState) onOperation(s *cpg.Service) {
 	var op operation
 	if err := json.Unmarshal(s.Body, &op); err != nil {
 		panic(err)
 	}
-	k := b.n.c.truth
+	k := b.n.c.quorumCheck
 	before := b.core.Result().Quorate
 	var as []quorum.Action
 	switch op.Op {
 	case "expected":
 		if err := b.core.CheckExpected(op.Value); err == nil {
 			as = b.core.SetExpected(op.Value)
-			k.kept(b, before, "%d expected votes were asked for", op.Value)
+			k.checkQuorumKept(b, before, "%d expected votes were asked for", op.Value)
 		}
 	case "votes":
 		if err := b.core.CheckVotes(op.Node, op.Value); err == nil {
 			as = b.core.SetVotes(op.Node, op.Value)
-			k.kept(b, before, "%d votes for node %d were asked for", op.Value, op.Node)
+			k.checkQuorumKept(b, before, "%d votes for node %d were asked for", op.Value, op.Node)
 		}
 	case "cancel":
 		as = b.core.CancelWaitForAll()
@@ -233,41 +233,41 @@ func (b *ballots) service(s *cpg.Service) {
 	case "window":
 		if op.Ring == b.n.ring.Seq {
 			as = b.core.WindowExpired()
-			k.expired(b)
+			k.checkWindowEnd(b)
 		}
 	}
 	b.ops++
 	if b.n.c.trace != nil {
 		b.n.tracef("  votes after %+v of %d: %+v", op, s.From, b.core.Result())
 	}
-	k.counted(b)
+	k.checkCountsAgree(b)
 	b.act(as)
 }
 
-// Method quorate reports whether the node currently has quorum and may act on it.
-func (b *ballots) quorate() bool {
+// isQuorate reports whether the node currently has quorum and may act on it.
+func (b *voteState) isQuorate() bool {
 	return b.core.Result().Quorate && !b.device.denied && b.lease.Valid(b.n.host.Now())
 }
 
-// Method ask simulates an administrator's request to change the votes.
-func (b *ballots) ask() {
+// requestVoteChange simulates an administrator's request to change the votes.
+func (b *voteState) requestVoteChange() {
 	r := b.n.c.w.Rand()
 	n := len(b.n.c.nodes)
-	truth := b.n.c.truth
+	truth := b.n.c.quorumCheck
 	switch b.n.c.options.admin {
 	case "raise":
 		if b.core.Result().Quorate {
-			truth.asked = true
-			b.order(operation{Op: "expected", Value: uint32(n + r.IntN(n))})
+			truth.votesChanged = true
+			b.queueOperation(operation{Op: "expected", Value: uint32(n + r.IntN(n))})
 		}
 	case "lower":
-		truth.asked = true
-		b.order(operation{Op: "expected", Value: uint32(1 + r.IntN(2*n))})
+		truth.votesChanged = true
+		b.queueOperation(operation{Op: "expected", Value: uint32(1 + r.IntN(2*n))})
 	case "votes":
-		truth.asked = true
-		b.order(operation{Op: "votes", Node: messaging.NodeID(1 + r.IntN(n)), Value: uint32(r.IntN(4))})
+		truth.votesChanged = true
+		b.queueOperation(operation{Op: "votes", Node: messaging.NodeID(1 + r.IntN(n)), Value: uint32(r.IntN(4))})
 	case "cancel":
-		truth.asked = true
-		b.order(operation{Op: "cancel"})
+		truth.votesChanged = true
+		b.queueOperation(operation{Op: "cancel"})
 	}
 }

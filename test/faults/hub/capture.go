@@ -10,7 +10,7 @@ import (
 	"maps"
 )
 
-func (h *Hub) keep(f Frame) {
+func (h *Hub) capture(f Frame) {
 	h.stats[f.Fate]++
 	if len(h.kept) < maxKept {
 		h.kept = append(h.kept, f)

@@ -9,16 +9,17 @@ import (
 	"github.com/quorate/quorate/messaging/totem"
 )
 
-// If quorum depends on earlier memberships, a run partitions the network this many times.
-const partings = 3
+// partitionRounds is how many times a run partitions the network if quorum depends on earlier
+// memberships.
+const partitionRounds = 3
 
-// Method part partitions the network and waits until all rings are stable. If quorum
+// runPartitions partitions the network and waits until all rings are stable. If quorum
 // depends on earlier memberships, the method repeats this with different partitions.
-func (s *scenario) part(c *cluster) {
-	c.w.Run(c.w.Now()+2*time.Second, func() bool { return c.failed() || c.whole() })
+func (s *scenario) runPartitions(c *cluster) {
+	c.w.Run(c.w.Now()+2*time.Second, func() bool { return c.failed() || c.isOneRing() })
 	rounds := 1
 	if !c.options.static {
-		rounds = partings
+		rounds = partitionRounds
 	}
 	if s.options.lease > 0 && s.evidence > 0 {
 		// Isolate all nodes briefly. The next rings then form only by merging, and no ring
@@ -31,12 +32,12 @@ func (s *scenario) part(c *cluster) {
 		c.w.Run(c.w.Now()+c.w.Between(s.evidence, s.evidence+s.cfg.Token), c.failed)
 	}
 	for range rounds {
-		s.partOnce(c)
+		s.partitionOnce(c)
 	}
 	c.net.Heal()
 }
 
-func (s *scenario) partOnce(c *cluster) {
+func (s *scenario) partitionOnce(c *cluster) {
 	r := c.w.Rand()
 	sides := make([][]*node, 2)
 	places := make([]int, len(c.nodes))
@@ -48,7 +49,7 @@ func (s *scenario) partOnce(c *cluster) {
 		return
 	}
 	c.net.Partition(places)
-	settled := func() bool { return c.ringOf(sides[0]) && c.ringOf(sides[1]) }
+	settled := func() bool { return c.isSettledRing(sides[0]) && c.isSettledRing(sides[1]) }
 	long := 4 * s.cfg.Token
 	if c.arbiter != nil {
 		long += deviceSync + deviceTimeout
@@ -59,13 +60,13 @@ func (s *scenario) partOnce(c *cluster) {
 	if c.w.Run(c.w.Now()+5*time.Second, func() bool { return c.failed() || settled() }) && !c.failed() {
 		c.w.Run(c.w.Now()+long, c.failed)
 		if settled() && !c.failed() {
-			c.truth.sides(sides)
+			c.quorumCheck.checkPartitions(sides)
 		}
 	}
 }
 
-// ringOf reports whether these nodes form one ring and have counted its votes.
-func (c *cluster) ringOf(side []*node) bool {
+// isSettledRing reports whether these nodes form one ring and have counted its votes.
+func (c *cluster) isSettledRing(side []*node) bool {
 	for _, n := range side {
 		if n.state != totem.Operational || n.ring != side[0].ring || len(n.membs) != len(side) || n.groups.votes.ring != n.ring {
 			return false
