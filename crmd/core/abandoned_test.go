@@ -14,9 +14,9 @@ import (
 // later.
 func abandonFencing(t *testing.T) (c *cluster, target *simNode) {
 	t.Helper()
-	c = formed(t, 2, fencing3())
+	c = formedCluster(t, 2, fencedConfig())
 	target = c.dc()
-	c.fenceLate = 20 * time.Second
+	c.fenceAnswerDelay = 20 * time.Second
 	c.split(map[int]int{target.i: 1})
 	c.waitFor("the agent", time.Minute, func() bool { return len(c.fenceRuns) > 0 })
 	c.heal()
@@ -32,7 +32,7 @@ func TestDCAcceptsTheSuccessOfAnAbandonedFencing(t *testing.T) {
 	c.runFor(time.Minute)
 	c.awaitRecovery(time.Minute)
 	c.wantFencings(target.name, 1)
-	c.noPending()
+	c.checkNoPendingFencing()
 }
 
 func TestAbandonedFencingDoesNotApplyAfterTheNodeReboots(t *testing.T) {

@@ -10,17 +10,18 @@ import (
 	"time"
 )
 
-// midMigration returns a cluster in which r0 is migrating from node3 to the target. Like a virtual
-// machine, it already runs on the target, although its migrate_to takes another two seconds.
-func midMigration(t *testing.T, target string) *cluster {
+// clusterMidMigration returns a cluster in which r0 is migrating from node3 to the target. Like
+// a virtual machine, it already runs on the target, although its migrate_to takes another two
+// seconds.
+func clusterMidMigration(t *testing.T, target string) *cluster {
 	t.Helper()
 	const meta = `<meta_attributes id="r0a"><nvpair id="r0a1" name="allow-migrate" value="true"/></meta_attributes>`
-	config := strings.Replace(fencing3(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1)
+	config := strings.Replace(fencedConfig(), `<operations><op id="r0m"`, meta+`<operations><op id="r0m"`, 1)
 	c := newCluster(t, 1, 3, config).withRemotes("")
 	for i := range c.nodes {
 		c.boot(i)
 	}
-	c.waitFor("start", 5*time.Second, c.atHome)
+	c.waitFor("start", 5*time.Second, c.isPlacedOnRemotes)
 	c.placeR0("node3")
 	c.runFor(3 * time.Second)
 	c.slow["r0 migrate_to"] = 3 * time.Second
@@ -45,16 +46,16 @@ func (c *cluster) placeR0(node string) {
 // wantR0On checks that the cluster settles with r0 on the given node, and that the CIB agrees.
 func (c *cluster) wantR0On(node string) {
 	c.runFor(30 * time.Second)
-	if !c.idle() || c.runningOn("r0") != node {
+	if !c.isIdle() || c.runningOn("r0") != node {
 		c.fatalf("r0 runs on %q, want %s", c.runningOn("r0"), node)
 	}
-	c.cibIsTrue()
+	c.checkCIBMatchesReality()
 }
 
 func TestAbandonedMigrationIsStoppedOnItsTarget(t *testing.T) {
 	for _, target := range []string{"node2", "far", "inner"} {
 		t.Run(target, func(t *testing.T) {
-			c := midMigration(t, target)
+			c := clusterMidMigration(t, target)
 			c.placeR0("node1")
 			c.wantR0On("node1")
 		})
@@ -64,7 +65,7 @@ func TestAbandonedMigrationIsStoppedOnItsTarget(t *testing.T) {
 func TestMigrationIsRecoveredWhenItsSourceCrashes(t *testing.T) {
 	for _, target := range []string{"node2", "far", "inner"} {
 		t.Run(target, func(t *testing.T) {
-			c := midMigration(t, target)
+			c := clusterMidMigration(t, target)
 			c.crash(2)
 			c.wantR0On(target)
 		})

@@ -20,9 +20,9 @@ const head = `<configuration><crm_config><cluster_property_set id="o">
 <primitive id="r2" class="ocf" provider="pacemaker" type="Dummy"><operations><op id="r2m" name="monitor" interval="10s"/></operations></primitive>
 %s</resources><constraints/></configuration>`
 
-func plain() string { return fmt.Sprintf(head, "false", "") }
+func unfencedConfig() string { return fmt.Sprintf(head, "false", "") }
 
-func fencing3() string {
+func fencedConfig() string {
 	return fmt.Sprintf(head, "true", `<primitive id="fence" class="stonith" type="fence_sim"><instance_attributes id="fi">
 <nvpair id="fi1" name="pcmk_host_list" value="node1 node2 node3 node4 node5"/></instance_attributes></primitive>`)
 }
@@ -38,28 +38,28 @@ func (c *cluster) allRunning() bool {
 	return true
 }
 
-func formed(t *testing.T, seed uint64, config string) *cluster {
+func formedCluster(t *testing.T, seed uint64, config string) *cluster {
 	t.Helper()
 	c := newCluster(t, seed, 3, config)
 	for i := range c.nodes {
 		c.boot(i)
 	}
-	took := c.waitFor("form and start", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+	took := c.waitFor("form and start", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	if took > time.Second {
-		c.fatalf("three nodes that are all there took %v", took)
+		c.fatalf("a cluster with all three nodes present took %v to start", took)
 	}
 	return c
 }
 
 func TestResourcesStartAtOnceWhenAllNodesArePresent(t *testing.T) {
-	formed(t, 1, plain())
+	formedCluster(t, 1, unfencedConfig())
 }
 
 func TestResourcesOfALostNodeStartElsewhere(t *testing.T) {
 	for i := range 3 {
-		c := formed(t, uint64(10+i), plain())
+		c := formedCluster(t, uint64(10+i), unfencedConfig())
 		c.crash(i)
-		took := c.waitFor("failover", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+		took := c.waitFor("failover", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		t.Logf("node %d of 3: back after %v, 1 s of it detection", i+1, took)
 		if took > 1800*time.Millisecond {
 			c.fatalf("failover took %v", took)
@@ -69,31 +69,31 @@ func TestResourcesOfALostNodeStartElsewhere(t *testing.T) {
 
 func TestResourcesKeepRunningWhenOnlyTheControllerIsKilled(t *testing.T) {
 	for i := range 3 {
-		for _, config := range []string{plain(), fencing3()} {
-			c := formed(t, uint64(20+i), config)
+		for _, config := range []string{unfencedConfig(), fencedConfig()} {
+			c := formedCluster(t, uint64(20+i), config)
 			starts := c.check.starts
 			c.killCRM(i, 100*time.Millisecond)
 			c.runFor(50 * time.Millisecond)
-			c.waitFor("rejoin", 5*time.Second, c.idle)
+			c.waitFor("rejoin", 5*time.Second, c.isIdle)
 			c.runFor(30 * time.Second)
-			if !c.idle() || c.check.starts != starts {
-				c.fatalf("%d starts after a controller was restarted, idle=%v", c.check.starts-starts, c.idle())
+			if !c.isIdle() || c.check.starts != starts {
+				c.fatalf("%d starts after a controller was restarted, idle=%v", c.check.starts-starts, c.isIdle())
 			}
 		}
 	}
 }
 
 func TestFencingPrecedesRecoveryOnOtherNodes(t *testing.T) {
-	c := formed(t, 30, fencing3())
+	c := formedCluster(t, 30, fencedConfig())
 	c.crash(0)
-	c.waitFor("failover", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+	c.waitFor("failover", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	if c.fenced["node1"] != 1 {
 		c.fatalf("node1 fenced %d times", c.fenced["node1"])
 	}
 }
 
 func TestNothingStartsWhileFencingFails(t *testing.T) {
-	c := formed(t, 31, fencing3())
+	c := formedCluster(t, 31, fencedConfig())
 	works := false
 	c.fenceOK = func(string) bool { return works }
 	starts := c.check.starts
@@ -122,47 +122,47 @@ func TestNothingStartsWhileFencingFails(t *testing.T) {
 		c.fatalf("%d attempts in twenty minutes", n)
 	}
 	works = true
-	c.reasons[on] = c.now + 15*time.Minute // The original cause still justifies the fencing.
-	c.waitFor("fencing", 15*time.Minute, func() bool { return c.idle() && c.allRunning() })
+	c.fenceCauseAt[on] = c.now + 15*time.Minute // The crash still justifies the fencing.
+	c.waitFor("fencing", 15*time.Minute, func() bool { return c.isIdle() && c.allRunning() })
 }
 
 func TestFailedMonitorRestartsTheResource(t *testing.T) {
-	c := formed(t, 40, plain())
+	c := formedCluster(t, 40, unfencedConfig())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
 	c.tracef("r0 dies on %s", on)
 	delete(n.lrm.active, "r0")
 	c.check.stop("r0", on)
 	c.waitFor("recovery", 15*time.Second, func() bool { return len(c.check.where("r0")) == 1 })
-	c.waitFor("idle", 15*time.Second, c.idle)
+	c.waitFor("idle", 15*time.Second, c.isIdle)
 	if got := n.core.view.Seen.Attr(n.core.view.UUID(), "fail-count-r0#monitor_10000"); got != "1" {
 		c.fatalf("fail count is %q", got)
 	}
 }
 
 func TestFailedStartMovesTheResource(t *testing.T) {
-	c := newCluster(t, 41, 3, plain())
+	c := newCluster(t, 41, 3, unfencedConfig())
 	c.failures["r0 start node1"] = 1
 	for i := range c.nodes {
 		c.boot(i)
 	}
-	c.waitFor("start elsewhere", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+	c.waitFor("start elsewhere", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 }
 
 func TestNodeStopsItsResourcesBeforeItLeaves(t *testing.T) {
 	for i := range 3 {
-		c := formed(t, uint64(50+i), plain())
+		c := formedCluster(t, uint64(50+i), unfencedConfig())
 		n := c.nodes[i]
-		n.do(step.Shutdown{Token: 9999})
+		n.handleEvent(step.Shutdown{Token: 9999})
 		c.waitFor("drain", 5*time.Second, func() bool { _, ok := n.replies[9999]; return ok })
 		if len(n.lrm.active) > 0 {
 			c.fatalf("left with %v active", n.lrm.active)
 		}
-		c.waitFor("others idle", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("others idle", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.crash(i)
 		c.runFor(3 * time.Second)
 		c.boot(i)
-		c.waitFor("return", 5*time.Second, func() bool { return c.idle() && n.core.node.Joined() })
+		c.waitFor("return", 5*time.Second, func() bool { return c.isIdle() && n.core.node.Joined() })
 	}
 }
 
@@ -171,14 +171,14 @@ func TestNodeStopsItsResourcesBeforeItLeaves(t *testing.T) {
 func TestPowerOffAfterCleanShutdownCausesNoFencing(t *testing.T) {
 	for i := range 3 {
 		for _, off := range []time.Duration{0, 3 * time.Millisecond, 20 * time.Millisecond, time.Second} {
-			c := formed(t, uint64(80+i), fencing3())
+			c := formedCluster(t, uint64(80+i), fencedConfig())
 			n := c.nodes[i]
 			n.shutDown()
-			c.waitFor("drain", 5*time.Second, n.left)
+			c.waitFor("drain", 5*time.Second, n.hasLeft)
 			c.runFor(off)
 			c.crash(i)
 			c.runFor(5 * time.Second)
-			c.waitFor("others idle", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+			c.waitFor("others idle", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 			if c.fenced[n.name] != 0 {
 				c.fatalf("%s fenced %d times, off %s after it left", n.name, c.fenced[n.name], off)
 			}
@@ -187,13 +187,13 @@ func TestPowerOffAfterCleanShutdownCausesNoFencing(t *testing.T) {
 }
 
 func TestRebootedNodeJoinsAgain(t *testing.T) {
-	for _, config := range []string{plain(), fencing3()} {
-		c := formed(t, 60, config)
+	for _, config := range []string{unfencedConfig(), fencedConfig()} {
+		c := formedCluster(t, 60, config)
 		c.crash(1)
-		c.waitFor("failover", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("failover", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.boot(1)
 		c.runFor(50 * time.Millisecond)
-		c.waitFor("rejoin", 5*time.Second, func() bool { return c.idle() && c.nodes[1].core.node.Joined() })
+		c.waitFor("rejoin", 5*time.Second, func() bool { return c.isIdle() && c.nodes[1].core.node.Joined() })
 		c.runFor(time.Minute)
 		if !c.allRunning() {
 			c.fatalf("not all running")
@@ -202,9 +202,9 @@ func TestRebootedNodeJoinsAgain(t *testing.T) {
 }
 
 func TestAllNodesMayShutDownAtOnce(t *testing.T) {
-	c := formed(t, 71, plain())
+	c := formedCluster(t, 71, unfencedConfig())
 	for _, n := range c.nodes {
-		n.do(step.Shutdown{Token: 9999})
+		n.handleEvent(step.Shutdown{Token: 9999})
 	}
 	c.waitFor("shutdown", time.Minute, func() bool {
 		for _, n := range c.nodes {
@@ -222,12 +222,12 @@ func TestAllNodesMayShutDownAtOnce(t *testing.T) {
 }
 
 func TestANodeWithoutADCStopsItsOwnResources(t *testing.T) {
-	c := formed(t, 72, plain())
+	c := formedCluster(t, 72, unfencedConfig())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
 	n.inGroup, n.noBus = false, true
-	n.do(step.GroupLost{})
-	c.after(0, func() { n.do(step.Shutdown{Token: 9999}) })
+	n.handleEvent(step.GroupLost{})
+	c.after(0, func() { n.handleEvent(step.Shutdown{Token: 9999}) })
 	c.waitFor("shutdown", time.Minute, func() bool { _, ok := n.replies[9999]; return ok })
 	if len(n.lrm.active) > 0 {
 		c.fatalf("left with %v active", n.lrm.active)
@@ -238,16 +238,16 @@ func TestANodeWithoutADCStopsItsOwnResources(t *testing.T) {
 // majority gives it time to do so.
 func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
 	for seed := range uint64(30) {
-		c := formed(t, 100+seed, plain())
+		c := formedCluster(t, 100+seed, unfencedConfig())
 		cut := int(seed % 3)
 		c.split(map[int]int{cut: 1})
 		c.runFor(1500 * time.Millisecond)
-		c.waitFor("majority", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("majority", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.heal()
 		c.runFor(100 * time.Millisecond)
-		c.waitFor("whole", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("whole", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.runFor(20 * time.Second)
-		if !c.idle() || !c.allRunning() {
+		if !c.isIdle() || !c.allRunning() {
 			c.fatalf("not at rest after the heal")
 		}
 	}
@@ -258,15 +258,15 @@ func TestMajorityWaitsForAnIsolatedNodeToStopResources(t *testing.T) {
 // stop its resources.
 func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
 	for seed := range uint64(10) {
-		c := formed(t, 130+seed, plain())
+		c := formedCluster(t, 130+seed, unfencedConfig())
 		alone, next := c.dc().i, (c.dc().i+1)%3
 		c.split(map[int]int{alone: 1})
 		c.runFor(1500 * time.Millisecond)
-		c.waitFor("majority", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("majority", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.runFor(10 * time.Second)
 		c.split(map[int]int{next: 1})
 		c.runFor(1500 * time.Millisecond)
-		c.waitFor("the other majority", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("the other majority", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	}
 }
 
@@ -274,7 +274,7 @@ func TestNewMajorityWaitsForTheOldMajority(t *testing.T) {
 // the operation anyway.
 func TestRunningStartSurvivesAControllerCrash(t *testing.T) {
 	for seed := range uint64(10) {
-		c := newCluster(t, 200+seed, 3, plain())
+		c := newCluster(t, 200+seed, 3, unfencedConfig())
 		for i := range c.nodes {
 			c.boot(i)
 		}
@@ -290,7 +290,7 @@ func TestRunningStartSurvivesAControllerCrash(t *testing.T) {
 			return o.attr(cib.AttrUpdate{Node: on, Name: "standby", Value: "on"})
 		})
 		c.runFor(5 * time.Second)
-		c.waitFor("rest", 30*time.Second, func() bool { return c.idle() && c.allRunning() && c.runningOn("r0") != on })
+		c.waitFor("rest", 30*time.Second, func() bool { return c.isIdle() && c.allRunning() && c.runningOn("r0") != on })
 	}
 }
 
@@ -301,7 +301,7 @@ func TestAResultDuringAJoinIsNotLost(t *testing.T) {
 	for _, r := range all {
 		here += fmt.Sprintf(`<rsc_location id="l%s" rsc="%s" node="node3" score="1000"/>`, r, r)
 	}
-	config := strings.Replace(plain(), "<constraints/>", "<constraints>"+here+"</constraints>", 1)
+	config := strings.Replace(unfencedConfig(), "<constraints/>", "<constraints>"+here+"</constraints>", 1)
 	for at := range 60 {
 		c := newCluster(t, 300+uint64(at), 3, config)
 		c.slow["r0 start"], c.slow["r1 start"], c.slow["r2 start"] = time.Second, 1003*time.Millisecond, 1010*time.Millisecond
@@ -315,10 +315,10 @@ func TestAResultDuringAJoinIsNotLost(t *testing.T) {
 		c.runFor(980*time.Millisecond + time.Duration(at)*time.Millisecond/2)
 		c.killCRM(dc.i, 500*time.Millisecond)
 		c.runFor(8 * time.Second)
-		c.waitFor("rest", 30*time.Second, func() bool { return c.idle() && c.allRunning() && dc.crm && dc.core.node.Joined() })
+		c.waitFor("rest", 30*time.Second, func() bool { return c.isIdle() && c.allRunning() && dc.crm && dc.core.node.Joined() })
 		if c.check.starts != len(all) {
 			c.fatalf("%d starts of %d resources", c.check.starts, len(all))
 		}
-		c.historiesAreTrue()
+		c.checkHistoriesMatchCIB()
 	}
 }

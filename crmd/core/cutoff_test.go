@@ -16,17 +16,17 @@ func TestStorageFencingStateSurvivesControllerRestarts(t *testing.T) {
 	for _, wholeStack := range []bool{false, true} {
 		for _, pause := range []time.Duration{5 * time.Second, 0} {
 			t.Run(fmt.Sprint(wholeStack, pause), func(t *testing.T) {
-				c := newCluster(t, 1, 3, fabric("fence")).bootAndRest()
+				c := newCluster(t, 1, 3, fabricConfig("fence")).bootAndSettle()
 				n := c.nodes[c.runningOn("r0")[4]-'1']
 				c.killCRM(n.i, time.Hour)
-				c.waitFor("r0 elsewhere", time.Minute, func() bool { return c.fenced[n.name] > 0 && c.idle() && c.allRunning() })
+				c.waitFor("r0 elsewhere", time.Minute, func() bool { return c.fenced[n.name] > 0 && c.isIdle() && c.allRunning() })
 				for _, other := range c.nodes {
 					c.killCRM(other.i, 100*time.Millisecond)
 					c.runFor(pause)
 				}
 				c.runFor(time.Minute)
 				if wholeStack {
-					n.lrm.forgetAll()
+					n.lrm.restartCleanly()
 				}
 				n.startCRM()
 				c.runFor(time.Minute)

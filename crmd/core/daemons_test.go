@@ -16,14 +16,14 @@ import (
 
 func TestTransitionEngineOutageMovesOnlyTheDCRole(t *testing.T) {
 	for _, daemon := range []step.Daemon{step.SchedulerDaemon, step.TransitionDaemon} {
-		c := formed(t, 1, fencing3())
+		c := formedCluster(t, 1, fencedConfig())
 		old, starts := c.dc(), c.check.starts
-		old.do(step.DaemonLost{Daemon: daemon})
+		old.handleEvent(step.DaemonLost{Daemon: daemon})
 		c.runFor(time.Minute)
 		if c.dc() == old || c.attrOf(old.name, crmd.AttrUnusableDaemons) != string(daemon) {
 			c.fatalf("%s is the DC, and the status shows %q", c.dc().name, c.attrOf(old.name, crmd.AttrUnusableDaemons))
 		}
-		old.do(step.DaemonBack{Daemon: daemon})
+		old.handleEvent(step.DaemonBack{Daemon: daemon})
 		c.runFor(10 * time.Second)
 		if shown := c.attrOf(old.name, crmd.AttrUnusableDaemons); shown != "" || len(c.fenced) > 0 || c.check.starts != starts {
 			c.fatalf("the status shows %q; fenced: %v; %d new starts", shown, c.fenced, c.check.starts-starts)
@@ -31,12 +31,12 @@ func TestTransitionEngineOutageMovesOnlyTheDCRole(t *testing.T) {
 	}
 }
 
-func TestDCRoleMovesIfSchedulerRunsFailButNotIfTheyAreCanceled(t *testing.T) {
+func TestOnlyFailedSchedulerRunsMoveTheDCRole(t *testing.T) {
 	for err, wantMove := range map[error]bool{errors.New("connection refused"): true, context.Canceled: false} {
-		c := formed(t, 2, fencing3())
+		c := formedCluster(t, 2, fencedConfig())
 		old := c.dc()
 		for range 10 {
-			old.do(step.Computed{Token: -1, Err: err})
+			old.handleEvent(step.Computed{Token: -1, Err: err})
 			c.runFor(time.Second)
 		}
 		if moved := c.dc() != old; moved != wantMove {
@@ -47,19 +47,19 @@ func TestDCRoleMovesIfSchedulerRunsFailButNotIfTheyAreCanceled(t *testing.T) {
 
 func TestExecutorOrCIBOutageCausesPromptFencing(t *testing.T) {
 	for _, lost := range []step.Event{step.LRMLost{}, step.CIBLost{}, step.DaemonLost{Daemon: step.ExecutorDaemon}} {
-		c := formed(t, 3, fencing3())
+		c := formedCluster(t, 3, fencedConfig())
 		n := c.nodes[c.runningOn("r0")[4]-'1']
-		n.do(lost)
+		n.handleEvent(lost)
 		c.waitFor("recovery", 30*time.Second, func() bool { return c.fenced[n.name] == 1 && c.allRunning() })
 	}
 }
 
 func TestNodeIsFencedIfItsExecutorKeepsCrashing(t *testing.T) {
-	c := formed(t, 4, fencing3())
+	c := formedCluster(t, 4, fencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	for range 14 {
-		n.do(step.DaemonLost{Daemon: step.ExecutorDaemon})
-		n.do(step.DaemonBack{Daemon: step.ExecutorDaemon})
+		n.handleEvent(step.DaemonLost{Daemon: step.ExecutorDaemon})
+		n.handleEvent(step.DaemonBack{Daemon: step.ExecutorDaemon})
 		c.runFor(2 * time.Second)
 	}
 	if c.fenced[n.name] != 1 {
@@ -68,17 +68,17 @@ func TestNodeIsFencedIfItsExecutorKeepsCrashing(t *testing.T) {
 }
 
 func TestCIBOutageStopsResourcesWhenFencingIsDisabled(t *testing.T) {
-	c := formed(t, 5, plain())
+	c := formedCluster(t, 5, unfencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
-	n.do(step.DaemonLost{Daemon: step.CIBDaemon})
+	n.handleEvent(step.DaemonLost{Daemon: step.CIBDaemon})
 	c.waitFor("recovery", 30*time.Second, func() bool { return !n.crm && c.runningOn("r0") != n.name && c.allRunning() })
 }
 
-func TestNodeInMaintenanceModeStaysInTheClusterWithoutItsExecutor(t *testing.T) {
-	c := formed(t, 6, fencing3())
+func TestNodeInMaintenanceToleratesExecutorOutage(t *testing.T) {
+	c := formedCluster(t, 6, fencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
 	c.setAttr(n.name, "maintenance", "true")
-	n.do(step.DaemonLost{Daemon: step.ExecutorDaemon})
+	n.handleEvent(step.DaemonLost{Daemon: step.ExecutorDaemon})
 	c.runFor(time.Minute)
 	if !n.crm || len(c.fenced) > 0 || c.attrOf(n.name, crmd.AttrUnusableDaemons) != "lrmd" {
 		c.fatalf("the controller runs: %t; fenced: %v", n.crm, c.fenced)
@@ -87,7 +87,7 @@ func TestNodeInMaintenanceModeStaysInTheClusterWithoutItsExecutor(t *testing.T) 
 
 func TestUnformedRingDoesNotCountAsQuorumLoss(t *testing.T) {
 	for back, wantStop := range map[time.Duration]bool{300 * time.Millisecond: false, 3 * time.Second: true} {
-		c := formed(t, 7, plain())
+		c := formedCluster(t, 7, unfencedConfig())
 		n := c.nodes[c.runningOn("r0")[4]-'1']
 		empty := messaging.QuorumView{Self: n.id}
 		for _, o := range c.nodes {
@@ -96,7 +96,7 @@ func TestUnformedRingDoesNotCountAsQuorumLoss(t *testing.T) {
 		starts := c.check.starts
 		c.killMessaging(n.i, back)
 		c.runFor(100 * time.Millisecond)
-		n.do(step.Quorum{View: empty})
+		n.handleEvent(step.Quorum{View: empty})
 		c.runFor(10 * time.Second)
 		if stopped := c.check.starts != starts; stopped != wantStop || !c.allRunning() {
 			c.fatalf("the ring was back after %v; resources were restarted: %t", back, stopped)

@@ -8,17 +8,17 @@ import (
 	"time"
 )
 
-func TestNodeThatLeftResourcesRunningIsFencedWhenMaintenanceEnds(t *testing.T) {
+func TestNodeLeavingActiveResourcesIsFencedAfterMaintenance(t *testing.T) {
 	for _, reboots := range []bool{false, true} {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", "true")
 		n := c.nodes[2]
 		n.shutDown()
-		c.waitFor("shutdown", time.Minute, n.left)
+		c.waitFor("shutdown", time.Minute, n.hasLeft)
 		if reboots {
 			c.crash(n.i)
 			c.runFor(30 * time.Second)
-			c.bootWithout(n.i)
+			c.bootWithoutController(n.i)
 		}
 		c.runFor(time.Minute)
 		c.wantFencings(n.name, 0)

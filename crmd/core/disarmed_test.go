@@ -18,10 +18,10 @@ import (
 // version 1, arms no watchdog and records no watchdog state.
 func (c *cluster) imitateFirstRelease(n *simNode) {
 	n.noWatchdog = true
-	c.uncertain = func(by *simNode, req cib.Request) bool {
+	c.dropWrite = func(by *simNode, req cib.Request) bool {
 		return by == n && strings.Contains(string(req.Data), fencing.WatchdogNote)
 	}
-	c.lose = func(from, _ *simNode, m *wire.Message) bool {
+	c.dropMessage = func(from, _ *simNode, m *wire.Message) bool {
 		if from == n && m.JoinRequest != nil {
 			m.JoinRequest.Speaks = wire.Speaks{}
 		}
@@ -42,18 +42,18 @@ func TestCleanShutdownClearsWatchdog(t *testing.T) {
 	// Each node leaves in turn, so one run covers the DC. When the DC leaves, its
 	// successor must clear the old DC's watchdog record.
 	for i, uuid := range []string{"1", "2", "3"} {
-		c := formed(t, 1, byWatchdogs())
+		c := formedCluster(t, 1, watchdogConfig())
 		c.runFor(5 * time.Second)
 		c.wantWatchdog(uuid, 5*time.Second, "/dev/watchdog")
 		// The update that the node itself writes while leaving is lost.
-		c.uncertain = func(by *simNode, req cib.Request) bool {
+		c.dropWrite = func(by *simNode, req cib.Request) bool {
 			return by.i == i && strings.Contains(string(req.Data), fencing.WatchdogNote)
 		}
-		c.leaves(i)
+		c.requestShutdown(i)
 		c.runFor(5 * time.Second)
 		c.wantWatchdog(uuid, 0, "shut down")
-		c.uncertain = nil
-		c.stackRestarts(i)
+		c.dropWrite = nil
+		c.restartStack(i)
 		c.runFor(10 * time.Second)
 		c.wantWatchdog(uuid, 5*time.Second, "/dev/watchdog")
 	}
@@ -62,10 +62,10 @@ func TestCleanShutdownClearsWatchdog(t *testing.T) {
 func TestNodeDowngradedToFirstReleaseIsNotFencedByWatchdog(t *testing.T) {
 	downgrades := map[string]func(c *cluster){
 		"after a clean shutdown": func(c *cluster) {
-			c.leaves(2)
+			c.requestShutdown(2)
 			c.runFor(5 * time.Second)
 			c.imitateFirstRelease(c.nodes[2])
-			c.stackRestarts(2)
+			c.restartStack(2)
 		},
 		"after a crash": func(c *cluster) {
 			c.crash(2)
@@ -81,7 +81,7 @@ func TestNodeDowngradedToFirstReleaseIsNotFencedByWatchdog(t *testing.T) {
 	}
 	for name, downgrade := range downgrades {
 		t.Run(name, func(t *testing.T) {
-			c := formed(t, 1, byWatchdogs())
+			c := formedCluster(t, 1, watchdogConfig())
 			c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
 			c.runFor(5 * time.Second)
 			downgrade(c)

@@ -14,13 +14,13 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-func (n *simNode) shutDown() { n.do(step.Shutdown{Token: 9999}) }
+func (n *simNode) shutDown() { n.handleEvent(step.Shutdown{Token: 9999}) }
 
-func (n *simNode) left() bool { _, ok := n.replies[9999]; return ok }
+func (n *simNode) hasLeft() bool { _, ok := n.replies[9999]; return ok }
 
 func (c *cluster) allLeft() bool {
 	for _, n := range c.nodes {
-		if n.up && !n.left() {
+		if n.up && !n.hasLeft() {
 			return false
 		}
 	}
@@ -31,7 +31,7 @@ func (c *cluster) allLeft() bool {
 // leaving.
 func TestStaggeredShutdownsAllComplete(t *testing.T) {
 	for seed := range uint64(60) {
-		c := formed(t, 700+seed, plain())
+		c := formedCluster(t, 700+seed, unfencedConfig())
 		gap := time.Duration(seed) * 3 * time.Millisecond
 		for i := range c.nodes {
 			c.after(time.Duration(i)*gap, c.nodes[(i+int(seed))%3].shutDown)
@@ -48,7 +48,7 @@ func TestStaggeredShutdownsAllComplete(t *testing.T) {
 // A shutdown request stays in force when the DC role moves, even to the node that made it.
 func TestShutdownRequestSurvivesAChangeOfDC(t *testing.T) {
 	for i := range 2 {
-		c := formed(t, 760+uint64(i), plain())
+		c := formedCluster(t, 760+uint64(i), unfencedConfig())
 		for _, r := range all {
 			c.slow[r+" stop"] = 3 * time.Second
 		}
@@ -57,13 +57,13 @@ func TestShutdownRequestSurvivesAChangeOfDC(t *testing.T) {
 		n.shutDown()
 		c.runFor(20 * time.Millisecond)
 		c.crash(dc.i)
-		c.waitFor("shutdown", 20*time.Second, n.left)
+		c.waitFor("shutdown", 20*time.Second, n.hasLeft)
 	}
 }
 
 // The node sets its shutdown attribute again if it is lost, for example because the CIB was replaced.
 func TestALostShutdownRequestIsRepeated(t *testing.T) {
-	c := formed(t, 770, plain())
+	c := formedCluster(t, 770, unfencedConfig())
 	for _, r := range all {
 		c.slow[r+" stop"] = 2 * time.Second
 	}
@@ -73,26 +73,26 @@ func TestALostShutdownRequestIsRepeated(t *testing.T) {
 	n.write(0, func(o *simNode) (cib.Version, error) {
 		return o.attr(cib.AttrUpdate{Node: n.name, Name: "shutdown", Delete: true})
 	})
-	c.waitFor("shutdown", 20*time.Second, n.left)
+	c.waitFor("shutdown", 20*time.Second, n.hasLeft)
 }
 
 func TestLoneNodeShutsDownWithoutDelay(t *testing.T) {
-	c := newCluster(t, 780, 3, plain())
+	c := newCluster(t, 780, 3, unfencedConfig())
 	c.boot(0)
 	c.runFor(5 * time.Second)
 	n := c.nodes[0]
 	n.shutDown()
-	c.waitFor("shutdown", time.Second, n.left)
+	c.waitFor("shutdown", time.Second, n.hasLeft)
 	// The node must also shut down at once if it is asked to do so before it has become
 	// the DC.
-	c = newCluster(t, 781, 3, plain())
+	c = newCluster(t, 781, 3, unfencedConfig())
 	c.boot(0)
 	n = c.nodes[0]
 	n.shutDown()
-	c.waitFor("shutdown", 2*time.Second, n.left)
+	c.waitFor("shutdown", 2*time.Second, n.hasLeft)
 }
 
-func (c *cluster) logged(text string) int {
+func (c *cluster) countLogged(text string) int {
 	count := 0
 	for _, l := range c.log {
 		if strings.Contains(l, text) {
@@ -103,27 +103,27 @@ func (c *cluster) logged(text string) int {
 }
 
 func TestBlockedShutdownReportsTheReasonAndGivesUp(t *testing.T) {
-	c := newCluster(t, 790, 3, plain())
+	c := newCluster(t, 790, 3, unfencedConfig())
 	c.failures["r0 stop node1"], c.failures["r0 stop node2"], c.failures["r0 stop node3"] = 1, 1, 1
 	for i := range c.nodes {
 		c.boot(i)
 	}
-	c.waitFor("start", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+	c.waitFor("start", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
 	began := c.now
 	n.shutDown()
 	c.runFor(65 * time.Second)
-	if got := c.logged("the shutdown is still waiting"); got < 5 || got > 7 {
+	if got := c.countLogged("the shutdown is still waiting"); got < 5 || got > 7 {
 		c.fatalf("the shutdown logged what it waits for %d times in a minute", got)
 	}
-	if c.logged("r0: its stop failed") == 0 {
+	if c.countLogged("r0: its stop failed") == 0 {
 		c.fatalf("the log does not name the resource")
 	}
 	if want := "r0: its stop failed with 1 (no reason given) (for 1m5s, at most 20m0s)"; n.waits != want {
 		c.fatalf("the node waits for %q, want %q", n.waits, want)
 	}
-	c.waitFor("giving up", 20*time.Minute, n.left)
+	c.waitFor("giving up", 20*time.Minute, n.hasLeft)
 	if took := c.now - began; took < 20*time.Minute || !errors.Is(n.replies[9999], crmd.ErrNotDrained) || !errors.Is(n.exited, crmd.ErrNotDrained) {
 		c.fatalf("after %v: %v, exit %v", took, n.replies[9999], n.exited)
 	}
@@ -132,14 +132,14 @@ func TestBlockedShutdownReportsTheReasonAndGivesUp(t *testing.T) {
 // A node that fails to stop a resource on its own must not leave cleanly, or the other nodes would assume that the
 // resource has stopped.
 func TestFailedStopPreventsCleanExitOfAnIsolatedNode(t *testing.T) {
-	c := formed(t, 791, plain())
+	c := formedCluster(t, 791, unfencedConfig())
 	on := c.runningOn("r0")
 	c.failures["r0 stop "+on] = 1
 	n := c.nodes[on[4]-'1']
 	n.inGroup, n.noBus = false, true
-	n.do(step.GroupLost{})
+	n.handleEvent(step.GroupLost{})
 	c.after(0, n.shutDown)
-	c.waitFor("shutdown", time.Minute, n.left)
+	c.waitFor("shutdown", time.Minute, n.hasLeft)
 	if !errors.Is(n.replies[9999], crmd.ErrNotDrained) || !errors.Is(n.exited, crmd.ErrNotDrained) {
 		c.fatalf("answer %v, exit %v", n.replies[9999], n.exited)
 	}
@@ -153,16 +153,16 @@ const unmanagedR0 = `<primitive id="r0"><meta_attributes id="r0a"><nvpair id="r0
 // The other nodes recover the resources of a node that has lost its messaging daemon, even if that node was
 // shutting down.
 func TestShutdownWithoutMessagingStopsResourcesInTime(t *testing.T) {
-	for _, config := range []string{plain(), fencing3()} {
+	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		for i := range 3 {
 			for _, gap := range []time.Duration{0, 2 * time.Millisecond, 10 * time.Millisecond} {
-				c := formed(t, 1100+uint64(i), config)
+				c := formedCluster(t, 1100+uint64(i), config)
 				n := c.nodes[i]
 				n.shutDown()
 				c.after(gap, func() { c.killMessaging(i, 20*time.Second) })
-				c.waitFor("shutdown", 40*time.Second, func() bool { return n.left() || !n.up })
+				c.waitFor("shutdown", 40*time.Second, func() bool { return n.hasLeft() || !n.up })
 				c.runFor(25 * time.Second)
-				c.waitFor("the others", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+				c.waitFor("the others", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 			}
 		}
 	}
@@ -170,14 +170,14 @@ func TestShutdownWithoutMessagingStopsResourcesInTime(t *testing.T) {
 
 func TestIsolatedNodeStopsNothingInMaintenanceMode(t *testing.T) {
 	for i := range 3 {
-		c := formed(t, 1110+uint64(i), plain())
+		c := formedCluster(t, 1110+uint64(i), unfencedConfig())
 		c.configure("crm_config", `<crm_config><cluster_property_set id="o"><nvpair id="om" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>`)
 		n := c.nodes[i]
 		had := len(n.lrm.active)
 		n.inGroup, n.noBus = false, true
-		n.do(step.GroupLost{})
+		n.handleEvent(step.GroupLost{})
 		c.after(0, n.shutDown)
-		c.waitFor("shutdown", time.Minute, n.left)
+		c.waitFor("shutdown", time.Minute, n.hasLeft)
 		if len(n.lrm.active) != had || n.replies[9999] != nil {
 			c.fatalf("%d of %d are active; the answer is %v", len(n.lrm.active), had, n.replies[9999])
 		}
@@ -187,7 +187,7 @@ func TestIsolatedNodeStopsNothingInMaintenanceMode(t *testing.T) {
 // A node is partitioned while it shuts down. Its unmanaged resources keep running and do not block the shutdown.
 func TestIsolatedShutdownLeavesUnmanagedResourcesRunning(t *testing.T) {
 	for seed := range uint64(6) {
-		c := formed(t, 1120+seed, plain())
+		c := formedCluster(t, 1120+seed, unfencedConfig())
 		c.configure("resources", unmanagedR0)
 		for _, r := range all {
 			c.slow[r+" stop"] = 3 * time.Second
@@ -196,7 +196,7 @@ func TestIsolatedShutdownLeavesUnmanagedResourcesRunning(t *testing.T) {
 		n.shutDown()
 		c.runFor(time.Duration(seed) * 10 * time.Millisecond)
 		c.split(map[int]int{n.i: 1})
-		c.waitFor("shutdown", time.Minute, n.left)
+		c.waitFor("shutdown", time.Minute, n.hasLeft)
 		if !n.lrm.active["r0"] || n.replies[9999] != nil {
 			c.fatalf("active %v; the answer is %v", n.lrm.active, n.replies[9999])
 		}
@@ -206,14 +206,14 @@ func TestIsolatedShutdownLeavesUnmanagedResourcesRunning(t *testing.T) {
 // The DC shuts down while a scheduler run and a start are in progress and an attribute keeps changing.
 func TestBusyDCShutsDown(t *testing.T) {
 	for seed := range uint64(5) {
-		c := formed(t, 1130+seed, eachSecond(plain()))
+		c := formedCluster(t, 1130+seed, withFastMonitors(unfencedConfig()))
 		dc := c.dc()
-		c.slow["r1 start"], c.computing = 5*time.Second, 200*time.Millisecond
-		c.dies("r1")
+		c.slow["r1 start"], c.schedulerDelay = 5*time.Second, 200*time.Millisecond
+		c.crashResource("r1")
 		c.waitFor("the start", 10*time.Second, c.runsOnce("r1"))
 		dc.shutDown()
 		c.runFor(time.Duration(seed) * 200 * time.Millisecond)
 		c.setAttr("node1", "load", "7")
-		c.waitFor("shutdown", 30*time.Second, dc.left)
+		c.waitFor("shutdown", 30*time.Second, dc.hasLeft)
 	}
 }

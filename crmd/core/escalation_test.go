@@ -14,13 +14,13 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-func TestNoNodeLeavesTheClusterIfAllNodesLoseTheirCIB(t *testing.T) {
-	for _, config := range []string{plain(), fencing3()} {
-		c := formed(t, 42, config)
+func TestClusterWideCIBOutageRemovesNoNode(t *testing.T) {
+	for _, config := range []string{unfencedConfig(), fencedConfig()} {
+		c := formedCluster(t, 42, config)
 		for _, n := range c.nodes {
-			n.do(step.CIBLost{})
+			n.handleEvent(step.CIBLost{})
 		}
-		c.uncertain = func(*simNode, cib.Request) bool { return true }
+		c.dropWrite = func(*simNode, cib.Request) bool { return true }
 		c.runFor(time.Minute)
 		for _, n := range c.nodes {
 			if !n.crm || !c.allRunning() {
@@ -30,29 +30,29 @@ func TestNoNodeLeavesTheClusterIfAllNodesLoseTheirCIB(t *testing.T) {
 	}
 }
 
-func TestResourceThatNeedsNoQuorumDoesNotBlockRecoveryFromACIBOutage(t *testing.T) {
+func TestCIBOutageIsRecoveredDespiteUnstoppedResource(t *testing.T) {
 	for _, meta := range []string{`name="requires" value="nothing"`, `name="is-managed" value="false"`} {
 		location := `<constraints><rsc_location id="l0" rsc="r0" node="node2" score="100"/>` +
 			`<rsc_location id="l1" rsc="r1" node="node2" score="100"/></constraints>`
-		c := formed(t, 43, strings.Replace(plain(), "<constraints/>", location, 1))
+		c := formedCluster(t, 43, strings.Replace(unfencedConfig(), "<constraints/>", location, 1))
 		c.configure("resources", `<primitive id="r1"><meta_attributes id="m"><nvpair id="m1" `+meta+`/></meta_attributes></primitive>`)
 		n := c.nodeRunning("r0")
-		c.uncertain = func(o *simNode, _ cib.Request) bool { return o == n }
-		n.do(step.CIBLost{})
+		c.dropWrite = func(o *simNode, _ cib.Request) bool { return o == n }
+		n.handleEvent(step.CIBLost{})
 		c.waitFor("recovery", 40*time.Second, func() bool { return c.runningOn("r0") != n.name && c.allRunning() })
 	}
 }
 
-func TestNodeWithACrashingDaemonIsFencedDespiteAControllerRestart(t *testing.T) {
-	c := formed(t, 44, fencing3())
+func TestCrashingDaemonCausesFencingDespiteControllerRestart(t *testing.T) {
+	c := formedCluster(t, 44, fencedConfig())
 	n := c.nodeRunning("r0")
 	for i := range 150 {
 		if n.up && !n.crm {
 			n.startCRM()
 		}
 		if i%10 == 0 {
-			n.do(step.DaemonLost{Daemon: step.ExecutorDaemon})
-			n.do(step.DaemonBack{Daemon: step.ExecutorDaemon})
+			n.handleEvent(step.DaemonLost{Daemon: step.ExecutorDaemon})
+			n.handleEvent(step.DaemonBack{Daemon: step.ExecutorDaemon})
 		}
 		c.runFor(200 * time.Millisecond)
 	}
@@ -62,25 +62,25 @@ func TestNodeWithACrashingDaemonIsFencedDespiteAControllerRestart(t *testing.T) 
 }
 
 func TestRecoveredNodeCanBecomeDCAfterAnOutage(t *testing.T) {
-	c := formed(t, 45, fencing3())
+	c := formedCluster(t, 45, fencedConfig())
 	for _, n := range c.nodes {
-		n.do(step.DaemonLost{Daemon: step.SchedulerDaemon})
+		n.handleEvent(step.DaemonLost{Daemon: step.SchedulerDaemon})
 	}
 	c.runFor(10 * time.Second)
 	broken := c.dc()
 	for _, n := range c.nodes {
 		if n != broken {
-			n.do(step.DaemonBack{Daemon: step.SchedulerDaemon})
+			n.handleEvent(step.DaemonBack{Daemon: step.SchedulerDaemon})
 		}
 	}
 	c.waitFor("a working DC", 30*time.Second, func() bool { return c.dc() != nil && c.dc() != broken })
 }
 
 func TestSlowSchedulerFailuresMoveTheDCRole(t *testing.T) {
-	c := formed(t, 46, fencing3())
+	c := formedCluster(t, 46, fencedConfig())
 	old := c.dc()
 	for range 4 {
-		old.do(step.Computed{Token: -1, Err: errors.New("the scheduler ran out of memory")})
+		old.handleEvent(step.Computed{Token: -1, Err: errors.New("the scheduler ran out of memory")})
 		c.runFor(10 * time.Second)
 	}
 	if c.dc() == old {
@@ -89,8 +89,8 @@ func TestSlowSchedulerFailuresMoveTheDCRole(t *testing.T) {
 }
 
 func TestNodeAbandonsShutdownWithoutAnExecutor(t *testing.T) {
-	for _, config := range []string{plain(), fencing3()} {
-		c := formed(t, 8, config)
+	for _, config := range []string{unfencedConfig(), fencedConfig()} {
+		c := formedCluster(t, 8, config)
 		n := c.nodes[c.runningOn("r0")[4]-'1']
 		n.lrm.intercept = func(step.Execute) bool { return true }
 		for _, other := range c.nodes {
@@ -98,12 +98,12 @@ func TestNodeAbandonsShutdownWithoutAnExecutor(t *testing.T) {
 				c.crash(other.i)
 			}
 		}
-		n.do(step.LRMLost{})
-		n.do(step.CIBLost{})
+		n.handleEvent(step.LRMLost{})
+		n.handleEvent(step.CIBLost{})
 		c.killMessaging(n.i, time.Hour)
 		n.shutDown()
 		c.waitFor("the end of the controller", 25*time.Second, func() bool { return !n.crm })
-		if !errors.Is(n.exited, crmd.ErrNotDrained) || c.logged("resources may still be active") != 1 {
+		if !errors.Is(n.exited, crmd.ErrNotDrained) || c.countLogged("resources may still be active") != 1 {
 			c.fatalf("the controller ended with %v", n.exited)
 		}
 	}

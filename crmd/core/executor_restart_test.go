@@ -13,12 +13,12 @@ import (
 )
 
 func (n *simNode) restartExecutorInOrder() {
-	n.lrm.forgetAll()
-	n.later("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+	n.lrm.restartCleanly()
+	n.deliverLater("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
 }
 
 func TestStopAfterAgentChangeUsesOldAgent(t *testing.T) {
-	c := newCluster(t, 2, 3, preferNode(fencing3(), "node3", "r0")).bootAndRest()
+	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	c.slow["r0 stop"] = time.Second
 	c.modify("resources", `<primitive id="r0" class="ocf" provider="heartbeat" type="Other"/>`)
 	if op := c.awaitAgent(c.nodes[2], "r0", "stop", time.Minute); op.Agent.Type != "Dummy" {
@@ -28,22 +28,22 @@ func TestStopAfterAgentChangeUsesOldAgent(t *testing.T) {
 
 func slowR0(action string) string {
 	op := `<op id="r0s" name="` + action + `" interval="0" timeout="10min"/>`
-	return strings.Replace(preferNode(fencing3(), "node3", "r0"), `<op id="r0m"`, op+`<op id="r0m"`, 1)
+	return strings.Replace(preferNode(fencedConfig(), "node3", "r0"), `<op id="r0m"`, op+`<op id="r0m"`, 1)
 }
 
 func TestControllerRestartAndRefreshDuringAStartCauseNoFencing(t *testing.T) {
-	c := newCluster(t, 2, 3, slowR0("start")).bootAndRest()
+	c := newCluster(t, 2, 3, slowR0("start")).bootAndSettle()
 	c.slow["r0 start"] = 8 * time.Minute
-	c.dies("r0")
+	c.crashResource("r0")
 	c.awaitAgent(c.nodes[2], "r0", "start", time.Minute)
 	c.killCRM(2, 100*time.Millisecond)
 	c.runFor(20 * time.Second)
 	c.startRefresh("r0")
-	c.runUnfenced(9 * time.Minute)
+	c.runWithoutFencing(9 * time.Minute)
 }
 
 func TestControllerAndExecutorCrashesDuringAStopCauseNoFencing(t *testing.T) {
-	c := newCluster(t, 2, 3, slowR0("stop")).bootAndRest()
+	c := newCluster(t, 2, 3, slowR0("stop")).bootAndSettle()
 	c.slow["r0 stop"] = 2 * time.Minute
 	c.setAttr("node3", "standby", "on")
 	c.awaitAgent(c.nodes[2], "r0", "stop", time.Minute)
@@ -52,14 +52,14 @@ func TestControllerAndExecutorCrashesDuringAStopCauseNoFencing(t *testing.T) {
 	c.failures["r0 stop node3"] = 0 // the killed stop has had no effect
 	c.nodes[2].lrm.restart()
 	clear(c.failures)
-	c.runUnfenced(5 * time.Minute)
+	c.runWithoutFencing(5 * time.Minute)
 }
 
 func TestShutdownStopsAResourceWhoseHistoryWasErased(t *testing.T) {
 	for _, how := range []string{"refresh", "lrmd"} {
 		for i := range 3 {
 			t.Run(fmt.Sprint(how, i), func(t *testing.T) {
-				c := newCluster(t, 2, 3, preferNode(fencing3(), fmt.Sprint("node", i+1), "r0")).bootAndRest()
+				c := newCluster(t, 2, 3, preferNode(fencedConfig(), fmt.Sprint("node", i+1), "r0")).bootAndSettle()
 				n := c.nodes[i]
 				c.slow["r0 monitor"] = 5 * time.Second
 				if how == "refresh" {
@@ -69,7 +69,7 @@ func TestShutdownStopsAResourceWhoseHistoryWasErased(t *testing.T) {
 				}
 				c.runFor(time.Second)
 				n.shutDown()
-				c.runUnfenced(2 * time.Minute)
+				c.runWithoutFencing(2 * time.Minute)
 				if n.lrm.active["r0"] {
 					c.fatalf("r0 is left running")
 				}
@@ -79,31 +79,31 @@ func TestShutdownStopsAResourceWhoseHistoryWasErased(t *testing.T) {
 }
 
 func TestPromotedInstanceStaysAfterExecutorRestart(t *testing.T) {
-	c := newCluster(t, 8, 3, withPromotable(fencing3(), "")).bootAndRest()
+	c := newCluster(t, 8, 3, withPromotable(fencedConfig(), "")).bootAndSettle()
 	c.runFor(30 * time.Second)
 	n := c.nodeRunning(promotedOf(cloned))
 	c.slow["db monitor"] = 5 * time.Second
 	n.restartExecutorInOrder()
-	c.runUnfenced(2 * time.Minute)
+	c.runWithoutFencing(2 * time.Minute)
 	if c.nodeRunning(promotedOf(cloned)) != n {
 		c.fatalf("the promoted role has moved")
 	}
-	c.allIsWatched()
+	c.checkMonitors()
 }
 
 // orderedPromotion returns a cluster with "start r2, then promote dbs", and the promoted node.
 func orderedPromotion(t *testing.T) (*cluster, *simNode) {
-	config := strings.Replace(withPromotable(fencing3(), ""), `<constraints/>`,
+	config := strings.Replace(withPromotable(fencedConfig(), ""), `<constraints/>`,
 		`<constraints><rsc_order id="o9" first="r2" first-action="start" then="dbs" then-action="promote"/></constraints>`, 1)
-	c := newCluster(t, 8, 3, config).bootAndRest()
+	c := newCluster(t, 8, 3, config).bootAndSettle()
 	c.runFor(30 * time.Second)
 	return c, c.nodeRunning(promotedOf(cloned))
 }
 
-func TestInstanceIsStillMonitoredAfterAnOrderConstraintPromotesItAgain(t *testing.T) {
+func TestRepromotedInstanceIsStillMonitored(t *testing.T) {
 	c, _ := orderedPromotion(t)
-	c.dies("r2")
-	c.runUnfenced(2 * time.Minute)
+	c.crashResource("r2")
+	c.runWithoutFencing(2 * time.Minute)
 	c.nodeRunning(promotedOf(cloned)).lrm.end(cloned)
 	c.waitFor("recovery of the promoted instance", 10*time.Minute, c.runsOnce(promotedOf(cloned)))
 }
@@ -138,7 +138,7 @@ func TestDemotionPrecedesStopOfPrerequisite(t *testing.T) {
 func TestMonitorSurvivesAbortDuringReloadOrRestart(t *testing.T) {
 	for _, tc := range [][2]string{{"fake", "reload-agent"}, {"state", "stop"}, {"state", "start"}} {
 		t.Run(tc[1], func(t *testing.T) {
-			c := newCluster(t, 2, 3, preferNode(fencing3(), "node3", "r0")).bootAndRest()
+			c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 			c.slow["r0 "+tc[1]] = 2 * time.Second
 			set := func(v string) {
 				c.modify("resources", `<primitive id="r0"><instance_attributes id="p"><nvpair id="p1" name="`+tc[0]+`" value="`+v+`"/></instance_attributes></primitive>`)
@@ -146,9 +146,9 @@ func TestMonitorSurvivesAbortDuringReloadOrRestart(t *testing.T) {
 			set("new")
 			c.awaitAgent(c.nodes[2], "r0", tc[1], time.Minute)
 			c.modify("constraints", `<rsc_location id="unrelated" rsc="r1" node="node1" score="1"/>`)
-			c.runUnfenced(time.Minute)
-			c.allIsWatched()
-			if tc[1] == "reload-agent" && c.logged("node3 stopped r0") > 0 {
+			c.runWithoutFencing(time.Minute)
+			c.checkMonitors()
+			if tc[1] == "reload-agent" && c.countLogged("node3 stopped r0") > 0 {
 				c.fatalf("r0 was stopped")
 			}
 		})
@@ -156,20 +156,20 @@ func TestMonitorSurvivesAbortDuringReloadOrRestart(t *testing.T) {
 }
 
 func TestMonitorSurvivesOnFailDemote(t *testing.T) {
-	config := strings.Replace(withPromotable(fencing3(), ""), `role="Promoted"`, `role="Promoted" on-fail="demote"`, 1)
-	c := newCluster(t, 8, 3, config).bootAndRest()
+	config := strings.Replace(withPromotable(fencedConfig(), ""), `role="Promoted"`, `role="Promoted" on-fail="demote"`, 1)
+	c := newCluster(t, 8, 3, config).bootAndSettle()
 	c.runFor(30 * time.Second)
 	n := c.nodeRunning(promotedOf(cloned))
 	c.failures["db monitor "+n.name] = 9
 	c.awaitAgent(n, cloned, "demote", time.Minute)
 	clear(c.failures)
-	c.runUnfenced(2 * time.Minute)
+	c.runWithoutFencing(2 * time.Minute)
 	c.nodeRunning(promotedOf(cloned)).lrm.end(cloned)
 	c.waitFor("recovery of the promoted instance", 10*time.Minute, c.runsOnce(promotedOf(cloned)))
 }
 
 func TestRefreshDuringMetadataCallKeepsMonitor(t *testing.T) {
-	c := newCluster(t, 2, 3, preferNode(fencing3(), "node3", "r0")).bootAndRest()
+	c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
 	n := c.nodes[2]
 	c.killCRM(2, 100*time.Millisecond)
 	c.runFor(time.Minute)
@@ -177,15 +177,15 @@ func TestRefreshDuringMetadataCallKeepsMonitor(t *testing.T) {
 	c.modify("resources", `<primitive id="r0"><operations><op id="r0m" name="monitor" interval="5s"/></operations></primitive>`)
 	c.runFor(time.Second)
 	c.startRefresh("r0")
-	c.runUnfenced(time.Minute)
-	c.dies("r0")
+	c.runWithoutFencing(time.Minute)
+	c.crashResource("r0")
 	c.waitFor("recovery", time.Hour, c.runsOnce("r0"))
 }
 
 func TestSlowMonitorDoesNotFailAQueuedNotification(t *testing.T) {
-	config := withPromotable(fencing3(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
+	config := withPromotable(fencedConfig(), `<nvpair id="dbs-notify" name="notify" value="true"/>`)
 	config = strings.ReplaceAll(config, `interval="11s"`, `interval="11s" timeout="5min"`)
-	c := newCluster(t, 8, 3, config).bootAndRest()
+	c := newCluster(t, 8, 3, config).bootAndSettle()
 	c.runFor(30 * time.Second)
 	c.slow["db monitor"] = 4 * time.Minute
 	old := c.nodeRunning(promotedOf(cloned))
@@ -197,8 +197,8 @@ func TestSlowMonitorDoesNotFailAQueuedNotification(t *testing.T) {
 	}
 	clear(c.slow)
 	c.banPromoted()
-	c.runUnfenced(10 * time.Minute)
-	if c.logged("stopped db") > 0 || c.logged("Updating failcount") > 0 {
+	c.runWithoutFencing(10 * time.Minute)
+	if c.countLogged("stopped db") > 0 || c.countLogged("Updating failcount") > 0 {
 		c.fatalf("db was stopped or blamed")
 	}
 }

@@ -20,16 +20,16 @@ import (
 func (n *simNode) describeFence(e step.DescribeFence) {
 	info := fence.Info{Actions: []string{"on", "off"}, OnTarget: e.Agent == "fence_disk"}
 	info.OnAutomatic = info.OnTarget || e.Agent == "fence_port"
-	n.later("describe "+e.Agent, n.c.slow[e.Agent+" metadata"], step.FenceDescribed{Agent: e.Agent, Info: info})
+	n.deliverLater("describe "+e.Agent, n.c.slow[e.Agent+" metadata"], step.FenceDescribed{Agent: e.Agent, Info: info})
 }
 
-// fabric returns a configuration with two devices that cut nodes off. Only the first one declares
-// provides=unfencing.
-func fabric(level string) string {
+// fabricConfig returns a configuration with two devices that cut nodes off. Only the first one
+// declares provides=unfencing.
+func fabricConfig(level string) string {
 	return strings.NewReplacer("fence_sim", "fence_disk",
 		"</resources>", `<primitive id="port" class="stonith" type="fence_port"/></resources>`,
 		"<constraints/>", `<constraints/><fencing-topology><fencing-level id="l" target-pattern="node.*" index="1" devices="`+level+`"/></fencing-topology>`,
-	).Replace(cutsOff(fencing3()))
+	).Replace(withStorageFencing(fencedConfig()))
 }
 
 // isDevice reports whether a resource is a fence device. Such a resource may start
@@ -40,12 +40,12 @@ func deviceParameter(name, value string) string {
 	return `<resources><primitive id="fence"><instance_attributes id="fi"><nvpair id="` + name + `" name="` + name + `" value="` + value + `"/></instance_attributes></primitive></resources>`
 }
 
-func (c *cluster) bootAndRest() *cluster {
+func (c *cluster) bootAndSettle() *cluster {
 	c.t.Helper()
 	for i := range c.nodes {
 		c.boot(i)
 	}
-	c.waitFor("start", time.Minute, func() bool { return c.idle() && c.allRunning() })
+	c.waitFor("start", time.Minute, func() bool { return c.isIdle() && c.allRunning() })
 	return c
 }
 
@@ -69,21 +69,21 @@ func (c *cluster) wantRuns(n *simNode, want string) {
 }
 
 func TestAutomaticUnfencingCoversEveryNode(t *testing.T) {
-	c := newCluster(t, 2600, 3, fabric("fence"))
+	c := newCluster(t, 2600, 3, fabricConfig("fence"))
 	c.slow["fence_port metadata"] = 5 * time.Second
-	for _, n := range c.bootAndRest().nodes {
+	for _, n := range c.bootAndSettle().nodes {
 		c.wantRuns(n, "fence on by itself, port on")
 	}
-	if n := c.logged("port: fence_port has to unfence each node"); n != 1 {
+	if n := c.countLogged("port: fence_port has to unfence each node"); n != 1 {
 		c.fatalf("%d warnings", n)
 	}
 }
 
 func TestRebootDoesNotUnfenceARunningNode(t *testing.T) {
-	c := newCluster(t, 2601, 3, fabric("fence,port")).bootAndRest()
+	c := newCluster(t, 2601, 3, fabricConfig("fence,port")).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns = nil
-	c.dc().do(step.Fence{Token: 7777, Node: n.name, Action: "reboot", Tag: "drbd"})
+	c.dc().handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "reboot", Tag: "drbd"})
 	c.runFor(20 * time.Second)
 	c.wantRuns(n, "fence off, port off")
 	if e := c.dc().core.FenceHistory(n.name)[0]; e.Client != "stonith_admin.drbd" {
@@ -95,7 +95,7 @@ func TestRebootDoesNotUnfenceARunningNode(t *testing.T) {
 }
 
 func TestNodesAreUnfencedAgainAfterAParameterChange(t *testing.T) {
-	c := newCluster(t, 2602, 3, fabric("fence")).bootAndRest()
+	c := newCluster(t, 2602, 3, fabricConfig("fence")).bootAndSettle()
 	c.fenceRuns = nil
 	c.nodes[(c.dc().i+1)%3].last["cib"] = c.now + 3*time.Second // This node receives the change late.
 	c.configure("resources", deviceParameter("devices", "/new"))
@@ -106,53 +106,53 @@ func TestNodesAreUnfencedAgainAfterAParameterChange(t *testing.T) {
 }
 
 func TestPartlyFencedNodeIsUnfencedAgain(t *testing.T) {
-	c := newCluster(t, 2603, 3, fabric("fence,port")).bootAndRest()
+	c := newCluster(t, 2603, 3, fabricConfig("fence,port")).bootAndSettle()
 	n := c.nodes[(c.dc().i+1)%3]
 	c.fenceRuns, c.deadDevice = nil, "port"
-	c.dc().do(step.Fence{Token: 7777, Node: n.name, Action: "off", Timeout: 5 * time.Second})
+	c.dc().handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "off", Timeout: 5 * time.Second})
 	c.runFor(8 * time.Second)
 	c.deadDevice = ""
 	c.runFor(time.Minute)
 	c.wantRuns(n, "fence off, port off, port off, fence on by itself, port on")
 }
 
-// In these seeds, the device acts after the DC that ordered it has lost its role.
+// With these random seeds, the fence device acts after the DC that ordered it has lost its role.
 func TestNewDCUnfencesANodeAfterLateStorageFencing(t *testing.T) {
 	for _, seed := range []uint64{1047, 1054} {
-		c := newCluster(t, seed, 3+int(seed%3), fabric("fence,port"))
-		c.breakAtRandom(c.fault)
+		c := newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port"))
+		c.runRandomFaults(c.injectFault)
 	}
 }
 
-// In this seed, the executor dies during a start, and the node's daemons are restarted
+// With this random seed, the executor dies during a start, and the node's daemons are restarted
 // before any controller learns of the start.
 func TestProbeResolvesAnInterruptedStart(t *testing.T) {
-	newCluster(t, 1550, 5, fabric("fence,port")).breakFabricAtRandom()
+	newCluster(t, 1550, 5, fabricConfig("fence,port")).runRandomFabricFaults()
 }
 
 // If no DC ever learns that a member was cut off from its disks, only the periodic device
 // check reveals the problem. An administrator then has to unfence the node.
-func TestRandomFaultsWithFabricFencingNeverMakeAResourceActiveTwice(t *testing.T) {
-	eachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
-		newCluster(t, seed, 3+int(seed%3), fabric("fence,port")).breakFabricAtRandom()
+func TestRandomFaultsAreSafeWithFabricFencing(t *testing.T) {
+	forEachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
+		newCluster(t, seed, 3+int(seed%3), fabricConfig("fence,port")).runRandomFabricFaults()
 	})
 }
 
-func (c *cluster) breakFabricAtRandom() {
+func (c *cluster) runRandomFabricFaults() {
 	c.after(100*time.Second, func() {
 		for _, n := range c.nodes {
-			if c.idle() && c.allJoined() && !c.allRunning() {
-				n.do(step.Fence{Token: 7777, Node: n.name, Action: "on"})
+			if c.isIdle() && c.allJoined() && !c.allRunning() {
+				n.handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "on"})
 			}
 		}
 	})
-	c.breakAtRandom(c.fault)
+	c.runRandomFaults(c.injectFault)
 }
 
 // Both nodes of a split two-node cluster try to fence each other, and the delay decides which one survives.
 func TestFencingDelayDecidesATwoNodeFencingRace(t *testing.T) {
 	for seed := range uint64(8) {
-		c := newCluster(t, 2610+seed, 2, withOption(fencing3(), "no-quorum-policy", "ignore")).bootAndRest()
+		c := newCluster(t, 2610+seed, 2, withOption(fencedConfig(), "no-quorum-policy", "ignore")).bootAndSettle()
 		winner := c.nodes[seed%2].name
 		if seed < 4 {
 			c.configure("resources", deviceParameter("pcmk_delay_base", winner+":5s"))
@@ -169,7 +169,7 @@ func TestFencingDelayDecidesATwoNodeFencingRace(t *testing.T) {
 }
 
 func TestFencingDelaysAddUp(t *testing.T) {
-	c := formed(t, 2620, fencing3())
+	c := formedCluster(t, 2620, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
 	c.configure("resources", deviceParameter("pcmk_delay_base", "2s"))
 	c.configure("resources", deviceParameter("pcmk_delay_max", "4s"))
@@ -180,7 +180,7 @@ func TestFencingDelaysAddUp(t *testing.T) {
 		seen := map[time.Duration]bool{}
 		for range 20 {
 			c.fenceRuns = nil
-			c.dc().do(step.Fence{Token: 7777, Node: "node2", Action: "off", Delay: row.asked})
+			c.dc().handleEvent(step.Fence{Token: 7777, Node: "node2", Action: "off", Delay: row.asked})
 			took := c.waitFor("the device", time.Minute, func() bool { return len(c.fenceRuns) > 0 })
 			seen[took.Truncate(time.Second)] = true
 			c.runFor(20 * time.Second)

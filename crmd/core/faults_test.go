@@ -20,12 +20,12 @@ import (
 	"github.com/quorate/quorate/transition"
 )
 
-// fault injects one random fault into a node or into the whole cluster.
-func (c *cluster) fault(i int) {
+// injectFault injects one random fault into a node or into the whole cluster.
+func (c *cluster) injectFault(i int) {
 	kinds := []func(int){
-		c.crash, c.crash, c.powerOn, c.controllerDies, c.parts, func(int) { c.heal() }, c.resourceDies, c.startFails, c.executorDies,
-		c.executorDies, c.engineDies, c.leaves, c.agentHangs, c.messagingDies, c.operatorFences, c.stackRestarts, c.standsBy, c.bothDie,
-		c.bootsWithout, c.deviceLies,
+		c.crash, c.crash, c.powerOn, c.killController, c.partitionAtRandom, func(int) { c.heal() }, c.killResource, c.failStart, c.killExecutor,
+		c.killExecutor, c.killTransitionEngine, c.requestShutdown, c.hangAgent, c.killMessagingBriefly, c.fenceAsOperator, c.restartStack, c.standbyBriefly, c.killExecutorAndController,
+		c.bootWithoutControllerIfDown, c.fakeFencingSuccess,
 	}
 	kinds[c.rng.IntN(len(kinds))](i)
 }
@@ -36,34 +36,34 @@ func (c *cluster) powerOn(i int) {
 	}
 }
 
-// bootsWithout boots a machine whose controller never starts.
-func (c *cluster) bootsWithout(i int) {
+// bootWithoutControllerIfDown boots a machine whose controller never starts.
+func (c *cluster) bootWithoutControllerIfDown(i int) {
 	if !c.nodes[i].up {
-		c.bootWithout(i)
+		c.bootWithoutController(i)
 	}
 }
 
-// deviceLies makes all fence devices report success without acting, for a while. The
+// fakeFencingSuccess makes all fence devices report success without acting, for a while. The
 // devices still really fence a partitioned node, because the cluster could not detect a
 // false success for such a node.
-func (c *cluster) deviceLies(int) {
+func (c *cluster) fakeFencingSuccess(int) {
 	c.tracef("fence devices lie")
-	c.spares = true
-	c.after(c.jitter(20*time.Second), func() { c.spares = false })
+	c.devicesLie = true
+	c.after(c.jitter(20*time.Second), func() { c.devicesLie = false })
 }
 
-// liedJustNow reports whether a fence device has just reported a false success. A node
+// hasRecentFalseSuccess reports whether a fence device has just reported a false success. A node
 // that left the ring now would seem to have been fenced.
-func (c *cluster) liedJustNow() bool {
-	return c.lied > 0 && c.now < c.lied+c.fenceLate+minLossDetection
+func (c *cluster) hasRecentFalseSuccess() bool {
+	return c.falseSuccessAt > 0 && c.now < c.falseSuccessAt+c.fenceAnswerDelay+minLossDetection
 }
 
-func (c *cluster) controllerDies(i int) {
+func (c *cluster) killController(i int) {
 	c.killCRM(i, 50*time.Millisecond+c.jitter(5*time.Second))
 }
 
-func (c *cluster) parts(int) {
-	if c.liedJustNow() {
+func (c *cluster) partitionAtRandom(int) {
+	if c.hasRecentFalseSuccess() {
 		return
 	}
 	part := map[int]int{}
@@ -73,7 +73,7 @@ func (c *cluster) parts(int) {
 	c.split(part)
 }
 
-func (c *cluster) resourceDies(i int) {
+func (c *cluster) killResource(i int) {
 	n := c.nodes[i]
 	for _, r := range all {
 		if n.up && n.lrm.active[r] {
@@ -85,31 +85,31 @@ func (c *cluster) resourceDies(i int) {
 	}
 }
 
-func (c *cluster) startFails(i int) { c.failures[all[c.rng.IntN(3)]+" start "+c.nodes[i].name] = 1 }
+func (c *cluster) failStart(i int) { c.failures[all[c.rng.IntN(3)]+" start "+c.nodes[i].name] = 1 }
 
-func (c *cluster) agentHangs(i int) {
+func (c *cluster) hangAgent(i int) {
 	op := all[c.rng.IntN(3)] + " " + []string{"start", "monitor", "stop"}[c.rng.IntN(3)] + " " + c.nodes[i].name
 	c.tracef("%s hangs from now on", op)
 	c.hangs[op] = true
 	if strings.Contains(op, "stop") {
-		c.blame(c.nodes[i].name)
+		c.noteFencingCause(c.nodes[i].name)
 	}
 }
 
-func (c *cluster) executorDies(i int) {
+func (c *cluster) killExecutor(i int) {
 	if n := c.nodes[i]; n.up && n.crm {
 		n.lrm.restart()
 	}
 }
 
-// bothDie kills the executor and the controller of a node at the same time.
-func (c *cluster) bothDie(i int) {
-	c.executorDies(i)
-	c.controllerDies(i)
+// killExecutorAndController kills the executor and the controller of a node at the same time.
+func (c *cluster) killExecutorAndController(i int) {
+	c.killExecutor(i)
+	c.killController(i)
 }
 
-// standsBy puts a node in standby for a while.
-func (c *cluster) standsBy(i int) {
+// standbyBriefly puts a node in standby for a while.
+func (c *cluster) standbyBriefly(i int) {
 	set := func(value string) {
 		if d := c.dc(); d != nil {
 			d.write(0, func(o *simNode) (cib.Version, error) {
@@ -121,75 +121,75 @@ func (c *cluster) standsBy(i int) {
 	c.after(c.jitter(4*time.Second), func() { set("off") })
 }
 
-func (c *cluster) engineDies(int) {
+func (c *cluster) killTransitionEngine(int) {
 	if d := c.dc(); d != nil && d.m != nil && d.m.Over() == nil {
 		c.tracef("transition engine of %s dies", d.name)
 		d.m = nil
 		d.mGen++
-		d.later("te", 0, step.TransitionLost{Err: transition.ErrClosed})
+		d.deliverLater("te", 0, step.TransitionLost{Err: transition.ErrClosed})
 	}
 }
 
-func (c *cluster) leaves(i int) {
+func (c *cluster) requestShutdown(i int) {
 	if n := c.nodes[i]; n.up && n.crm {
 		c.tracef("%s is to shut down", n.name)
-		n.do(step.Shutdown{Token: step.Token(1<<40 + c.seq)})
+		n.handleEvent(step.Shutdown{Token: step.Token(1<<40 + c.seq)})
 	}
 }
 
-func (c *cluster) messagingDies(i int) {
-	if n := c.nodes[i]; n.up && n.crm && n.inGroup && len(c.part) == 0 && !c.liedJustNow() {
-		c.blame(n.name)
+func (c *cluster) killMessagingBriefly(i int) {
+	if n := c.nodes[i]; n.up && n.crm && n.inGroup && len(c.part) == 0 && !c.hasRecentFalseSuccess() {
+		c.noteFencingCause(n.name)
 		c.killMessaging(i, 100*time.Millisecond+c.jitter(3*time.Second))
 	}
 }
 
-func (c *cluster) operatorFences(i int) {
+func (c *cluster) fenceAsOperator(i int) {
 	if d := c.dc(); d != nil {
 		c.tracef("an operator has %s fenced", c.nodes[i].name)
-		c.blame(c.nodes[i].name)
-		c.named[c.nodes[i].name] = c.now // The log names the operation and its client.
-		d.do(step.Fence{Token: step.Token(1<<41 + c.seq), Node: c.nodes[i].name, Action: "reboot"})
+		c.noteFencingCause(c.nodes[i].name)
+		c.causeLoggedAt[c.nodes[i].name] = c.now // The log names the operation and its client.
+		d.handleEvent(step.Fence{Token: step.Token(1<<41 + c.seq), Node: c.nodes[i].name, Action: "reboot"})
 	}
 }
 
-// stackRestarts restarts all daemons of a node that has left, without a reboot. The new executor has no history,
-// even if resources are still running.
-func (c *cluster) stackRestarts(i int) {
+// restartStack restarts all daemons of a node that has left, without a reboot. The new executor
+// has no history, even if resources are still running.
+func (c *cluster) restartStack(i int) {
 	n := c.nodes[i]
 	if !n.up || n.crm || n.exited != nil {
 		return
 	}
 	c.tracef("the stack of %s starts again", n.name)
-	n.lrm.forgetAll()
+	n.lrm.restartCleanly()
 	n.startCRM()
 }
 
 // An administrator starts a resource by hand while the node's stack is down.
 func TestClusterFindsAManuallyStartedService(t *testing.T) {
 	for seed := range uint64(10) {
-		c := formed(t, 970+seed, plain())
+		c := formedCluster(t, 970+seed, unfencedConfig())
 		n := c.nodes[seed%3]
 		n.shutDown()
-		c.waitFor("drain", 5*time.Second, n.left)
-		c.waitFor("others idle", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("drain", 5*time.Second, n.hasLeft)
+		c.waitFor("others idle", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		on := c.nodes[c.runningOn("r0")[4]-'1']
 		c.tracef("an operator starts r0 on %s", n.name)
 		n.lrm.active["r0"] = true
-		n.lrm.forgetAll()
+		n.lrm.restartCleanly()
 		n.startCRM()
 		c.membership()
-		c.waitFor("it is found", 5*time.Second, func() bool { return c.idle() && n.core.node.Joined() })
+		c.waitFor("it is found", 5*time.Second, func() bool { return c.isIdle() && n.core.node.Joined() })
 		c.runFor(time.Second)
 		if n.lrm.active["r0"] && on.lrm.active["r0"] {
 			c.fatalf("r0 is active on %s and %s, and the CIB does not show it", on.name, n.name)
 		}
-		c.cibIsTrue()
+		c.checkCIBMatchesReality()
 	}
 }
 
-// cibIsTrue checks that the CIB shows the real state of each resource.
-func (c *cluster) cibIsTrue() {
+// checkCIBMatchesReality checks that the CIB shows the real state of each resource.
+func (c *cluster) checkCIBMatchesReality() {
 	root := c.dc().root
 	for _, n := range slices.Concat(c.nodes, c.remotes) {
 		said := map[string]bool{}
@@ -211,37 +211,37 @@ func (c *cluster) cibIsTrue() {
 }
 
 func TestFencedNodeWithUnprobedResourcesResetsItself(t *testing.T) {
-	c := formed(t, 980, fencing3())
+	c := formedCluster(t, 980, fencedConfig())
 	n := c.nodes[c.runningOn("r0")[4]-'1']
-	c.spares, c.fenceLate = true, 5*time.Second
+	c.devicesLie, c.fenceAnswerDelay = true, 5*time.Second
 	c.killCRM(n.i, time.Hour)
-	c.waitFor("a device that misses", time.Minute, func() bool { return c.lied > 0 })
+	c.waitFor("a device that misses", time.Minute, func() bool { return c.falseSuccessAt > 0 })
 	c.slow["r0 monitor"] = 8 * time.Second // The device answers before the probe does.
-	c.stackRestarts(n.i)
+	c.restartStack(n.i)
 	if c.runFor(30 * time.Second); c.resets != 1 || !c.allRunning() {
 		c.fatalf("%d resets", c.resets)
 	}
 }
 
 func TestIsolatedNodeStopsResourcesDuringTheirStart(t *testing.T) {
-	c := formed(t, 981, fencing3())
+	c := formedCluster(t, 981, fencedConfig())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
-	c.spares, c.slow["r1 start"] = true, 5*time.Second
-	c.dies("r1")
+	c.devicesLie, c.slow["r1 start"] = true, 5*time.Second
+	c.crashResource("r1")
 	c.waitFor("the start", time.Minute, c.runsOnce("r1"))
-	c.operatorFences(n.i)
+	c.fenceAsOperator(n.i)
 	if c.runFor(12 * time.Second); n.lrm.active["r1"] || !c.allRunning() {
 		c.fatalf("r1 runs on %q", c.runningOn("r1"))
 	}
 }
 
 func TestALostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
-	c := formed(t, 982, fencing3())
+	c := formedCluster(t, 982, fencedConfig())
 	n := c.nodes[c.runningOn("r1")[4]-'1']
 	c.checksInvariants, c.slow["r1 start"] = true, 15*time.Second
-	c.dies("r1")
+	c.crashResource("r1")
 	c.waitFor("the start", time.Minute, c.runsOnce("r1"))
-	c.look()
+	c.checkPeriodically()
 	c.crash((n.i + 1) % 3)
 	c.crash((n.i + 2) % 3)
 	c.runFor(5 * time.Second)
@@ -250,7 +250,7 @@ func TestALostStartIsNotRepeatedWithoutQuorum(t *testing.T) {
 }
 
 func TestCutOffNodeIsNotUnfencedBeforeItJoins(t *testing.T) {
-	c := newCluster(t, 983, 3, cutsOff(fencing3())).bootAndRest()
+	c := newCluster(t, 983, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 	c.killMessaging(2, 4*time.Second)
 	c.killCRM(2, 8*time.Second)
 	if c.runFor(20 * time.Second); c.fenced["node3"] != 1 || !c.allRunning() {
@@ -259,11 +259,11 @@ func TestCutOffNodeIsNotUnfencedBeforeItJoins(t *testing.T) {
 }
 
 func TestWatchdogWaitEndsWhenTheControllerReturns(t *testing.T) {
-	c := formed(t, 984, byWatchdogs())
+	c := formedCluster(t, 984, watchdogConfig())
 	c.runFor(2 * time.Second)
 	c.killCRM(2, 4*time.Second)
-	c.waitFor("fencing", 4*time.Second, c.fencing)
-	c.waitFor("rest", 5*time.Second, func() bool { return c.idle() && !c.fencing() })
+	c.waitFor("fencing", 4*time.Second, c.isFencing)
+	c.waitFor("rest", 5*time.Second, func() bool { return c.isIdle() && !c.isFencing() })
 }
 
 func TestRemoteStartIsRecordedBeforeExecution(t *testing.T) {
@@ -278,12 +278,12 @@ func TestRemoteStartIsRecordedBeforeExecution(t *testing.T) {
 
 func TestStackRestartDoesNotUnfenceRunningServices(t *testing.T) {
 	for _, parts := range []map[int]int{{}, {2: 1}} {
-		c := newCluster(t, 986, 3, cutsOff(fencing3())).bootAndRest()
+		c := newCluster(t, 986, 3, withStorageFencing(fencedConfig())).bootAndSettle()
 		c.killCRM(2, time.Hour)
 		c.split(parts)
 		c.runFor(10 * time.Second)
 		c.heal()
-		c.stackRestarts(2)
+		c.restartStack(2)
 		if c.runFor(10 * time.Second); c.resets != 1 || !c.allRunning() {
 			c.fatalf("%d resets", c.resets)
 		}
@@ -291,20 +291,20 @@ func TestStackRestartDoesNotUnfenceRunningServices(t *testing.T) {
 }
 
 func TestFencingDoesNotStayPendingAfterADCChange(t *testing.T) {
-	c := formed(t, 987, fencing3())
+	c := formedCluster(t, 987, fencedConfig())
 	c.send(c.nodes[(c.dc().i+1)%3], &wire.Message{FenceEvent: &wire.FenceEvent{ID: "late", Target: "node3", Action: "reboot", State: fencing.StatePending}})
-	if c.runFor(time.Minute); c.fencing() {
+	if c.runFor(time.Minute); c.isFencing() {
 		c.fatalf("it is pending")
 	}
 }
 
 func TestWatchdogFeedingNeedsQuorumAfterAStackRestart(t *testing.T) {
-	c := formed(t, 988, byWatchdogs())
+	c := formedCluster(t, 988, watchdogConfig())
 	c.runFor(2 * time.Second)
 	c.split(map[int]int{2: 1})
 	c.killCRM(2, time.Hour)
 	c.runFor(2 * time.Second)
-	c.stackRestarts(2)
+	c.restartStack(2)
 	if c.runFor(20 * time.Second); c.resets != 1 || !c.allRunning() {
 		c.fatalf("%d resets", c.resets)
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// noPending checks that no node has a pending fencing operation.
-func (c *cluster) noPending() {
+// checkNoPendingFencing checks that no node has a pending fencing operation.
+func (c *cluster) checkNoPendingFencing() {
 	c.t.Helper()
 	for _, n := range c.nodes {
 		if !n.up || !n.crm {
@@ -31,40 +31,40 @@ func (c *cluster) noPending() {
 	}
 }
 
-// fencing reports whether the DC has a fencing in progress. Even an idle
+// isFencing reports whether the DC has a fencing in progress. Even an idle
 // cluster can have one if a device answers late.
-func (c *cluster) fencing() bool {
+func (c *cluster) isFencing() bool {
 	return slices.ContainsFunc(c.dc().core.FenceHistory("*"), func(e crmd.FenceEvent) bool { return e.State == fencing.StatePending })
 }
 
 // The DC orders its own fencing and is killed before it receives the result.
 func TestDCIsFencedOnlyOnce(t *testing.T) {
 	for seed := range uint64(20) {
-		c := formed(t, 500+seed, fencing3())
+		c := formedCluster(t, 500+seed, fencedConfig())
 		dc := c.dc()
 		asks := c.nodes[(dc.i+1)%3]
 		const call = step.Token(7777)
-		c.blame(dc.name)
-		asks.do(step.Fence{Token: call, Node: dc.name, Action: "reboot", Timeout: 2 * time.Minute})
+		c.noteFencingCause(dc.name)
+		asks.handleEvent(step.Fence{Token: call, Node: dc.name, Action: "reboot", Timeout: 2 * time.Minute})
 		c.waitFor("answer", 10*time.Second, func() bool { _, ok := asks.replies[call]; return ok })
 		if err := asks.replies[call]; err != nil {
-			c.fatalf("the fencing that succeeded is said to have failed: %v", err)
+			c.fatalf("a successful fencing was reported as failed: %v", err)
 		}
 		c.runFor(2 * time.Second)
 		c.boot(dc.i)
-		c.waitFor("rest", 20*time.Second, func() bool { return c.idle() && c.allRunning() && dc.core.node.Joined() })
+		c.waitFor("rest", 20*time.Second, func() bool { return c.isIdle() && c.allRunning() && dc.core.node.Joined() })
 		c.runFor(time.Minute)
 		if n := c.fenced[dc.name]; n != 1 || !dc.up {
 			c.fatalf("%s fenced %d times", dc.name, n)
 		}
-		c.noPending()
+		c.checkNoPendingFencing()
 	}
 }
 
 // The DC is fenced because its own stop failed, and is killed before it receives the result.
 func TestDCIsFencedOnceAfterAFailedStop(t *testing.T) {
 	for seed := range uint64(20) {
-		c := formed(t, 530+seed, fencing3())
+		c := formedCluster(t, 530+seed, fencedConfig())
 		dc := c.dc()
 		rsc := ""
 		for _, r := range all {
@@ -77,46 +77,47 @@ func TestDCIsFencedOnceAfterAFailedStop(t *testing.T) {
 		}
 		c.failures[rsc+" stop "+dc.name] = 1
 		c.failures[rsc+" monitor "+dc.name] = 1
-		c.blame(dc.name)
+		c.noteFencingCause(dc.name)
 		c.waitFor("fencing", time.Minute, func() bool { return c.fenced[dc.name] > 0 })
 		clear(c.failures)
 		c.runFor(3 * time.Second)
 		c.boot(dc.i)
-		c.waitFor("rest", 20*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("rest", 20*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.runFor(time.Minute)
 		if n := c.fenced[dc.name]; n != 1 {
 			c.fatalf("%s fenced %d times", dc.name, n)
 		}
-		c.noPending()
+		c.checkNoPendingFencing()
 	}
 }
 
-// Both the DC and the node that runs the device may die during a fencing.
+// The DC's controller, which may also be running the fence device, dies during a fencing.
 func TestDCCrashLeavesNoFencingPending(t *testing.T) {
 	for seed := range uint64(30) {
-		c := formed(t, 560+seed, fencing3())
+		c := formedCluster(t, 560+seed, fencedConfig())
 		dc := c.dc()
 		lost := c.nodes[(dc.i+1)%3]
 		c.crash(lost.i)
 		c.runFor(time.Second + time.Duration(seed)*20*time.Millisecond)
 		c.killCRM(dc.i, 200*time.Millisecond)
-		c.waitFor("failover", 30*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("failover", 30*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.runFor(10 * time.Second)
 		if n := c.fenced[lost.name]; n > 2 || n == 0 { // The result of a run is lost if its controller dies.
 			c.fatalf("%s fenced %d times", lost.name, n)
 		}
-		c.noPending()
+		c.checkNoPendingFencing()
 	}
 }
 
-// The machine keeps running if the device only cuts off its storage or network, or reports a false success.
+// A fenced machine keeps running if the fence device only cuts off its storage or network, or
+// reports a false success.
 func TestFencedNodeStaysOutOfTheCluster(t *testing.T) {
 	for reaction, resets := range map[string]int{"stop": 0, "panic": 1} {
-		config := strings.Replace(fencing3(), `<nvpair id="o1"`, `<nvpair id="o9" name="fence-reaction" value="`+reaction+`"/><nvpair id="o1"`, 1)
-		c := formed(t, 600, config)
-		c.spares = true
+		config := strings.Replace(fencedConfig(), `<nvpair id="o1"`, `<nvpair id="o9" name="fence-reaction" value="`+reaction+`"/><nvpair id="o1"`, 1)
+		c := formedCluster(t, 600, config)
+		c.devicesLie = true
 		target := c.nodes[(c.dc().i+1)%3]
-		c.dc().do(step.Fence{Token: 7777, Node: target.name, Action: "off", Timeout: time.Minute})
+		c.dc().handleEvent(step.Fence{Token: 7777, Node: target.name, Action: "off", Timeout: time.Minute})
 		c.waitFor("reaction", 5*time.Second, func() bool { return !target.up || !target.crm })
 		if c.resets != resets {
 			c.fatalf("with fence-reaction=%s %d machines were reset", reaction, c.resets)
@@ -127,16 +128,17 @@ func TestFencedNodeStaysOutOfTheCluster(t *testing.T) {
 	}
 }
 
-// If the first level hangs, the second one is tried after one timeout, not after a timeout on every node.
+// If the first fencing level hangs, the second level is tried after one timeout. The first level
+// is not retried from every node first.
 func TestHungFirstFencingLevelIsTriedOnlyOnce(t *testing.T) {
-	config := strings.Replace(fencing3(), "<constraints/>", `<constraints/><fencing-topology>
+	config := strings.Replace(fencedConfig(), "<constraints/>", `<constraints/><fencing-topology>
 <fencing-level id="l1" target-pattern="node.*" index="1" devices="fence"/><fencing-level id="l2" target-pattern="node.*" index="2" devices="spare"/></fencing-topology>`, 1)
 	config = strings.Replace(config, "</resources>", `<primitive id="spare" class="stonith" type="fence_sim"/></resources>`, 1)
-	c := formed(t, 601, config)
+	c := formedCluster(t, 601, config)
 	c.deadDevice = "fence"
 	on := c.runningOn("r0")
 	c.crash(int(on[4] - '1'))
-	if took := c.waitFor("recovery", 3*time.Minute, func() bool { return c.idle() && c.allRunning() }); took > 65*time.Second {
+	if took := c.waitFor("recovery", 3*time.Minute, func() bool { return c.isIdle() && c.allRunning() }); took > 65*time.Second {
 		c.fatalf("recovered after %v", took)
 	}
 	if c.fenced[on] != 1 {
@@ -145,17 +147,17 @@ func TestHungFirstFencingLevelIsTriedOnlyOnce(t *testing.T) {
 }
 
 func TestFencingHistoryIsClearedOnAllNodes(t *testing.T) {
-	c := formed(t, 602, fencing3())
+	c := formedCluster(t, 602, fencedConfig())
 	c.fenceOK = func(string) bool { return false }
 	const call = step.Token(7777)
 	asks := c.nodes[0]
-	asks.do(step.Fence{Token: call, Node: "node2", Action: "reboot", Timeout: time.Minute})
+	asks.handleEvent(step.Fence{Token: call, Node: "node2", Action: "reboot", Timeout: time.Minute})
 	c.waitFor("failure", time.Minute, func() bool { return asks.replies[call] != nil })
 	for _, clear := range []struct {
 		node string
 		left int
 	}{{"node3", 1}, {"NODE2", 0}} {
-		asks.do(step.ClearFencing{Token: call + 1, Node: clear.node})
+		asks.handleEvent(step.ClearFencing{Token: call + 1, Node: clear.node})
 		c.runFor(100 * time.Millisecond)
 		for _, n := range c.nodes {
 			if got := len(n.core.FenceHistory("*")); got != clear.left {
@@ -173,13 +175,13 @@ func TestFencingHistoryIsClearedOnAllNodes(t *testing.T) {
 // it must be fenced again.
 func TestRebootedNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	for seed := range uint64(12) {
-		c := formed(t, 610+seed, fencing3())
-		c.fenceLate = 8 * time.Second
+		c := formedCluster(t, 610+seed, fencedConfig())
+		c.fenceAnswerDelay = 8 * time.Second
 		n := c.nodes[c.runningOn("r0")[4]-'1']
 		if seed%2 == 0 {
 			c.crash(n.i)
 		} else {
-			c.dc().do(step.Fence{Token: 7777, Node: n.name, Action: "reboot", Timeout: time.Minute})
+			c.dc().handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "reboot", Timeout: time.Minute})
 		}
 		c.waitFor("fencing", 20*time.Second, func() bool { return c.fenced[n.name] > 0 })
 		c.runFor(1200*time.Millisecond + time.Duration(seed)*300*time.Millisecond)
@@ -188,11 +190,11 @@ func TestRebootedNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 		if !n.up || !n.crm {
 			c.fatalf("%s is out: %v", n.name, n.exited)
 		}
-		c.waitFor("rest", 30*time.Second, func() bool { return c.idle() && c.allRunning() && c.allJoined() })
-		c.historiesAreTrue()
-		c.cibIsTrue()
+		c.waitFor("rest", 30*time.Second, func() bool { return c.isIdle() && c.allRunning() && c.allJoined() })
+		c.checkHistoriesMatchCIB()
+		c.checkCIBMatchesReality()
 		c.crash(n.i)
-		c.waitFor("failover", time.Minute, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("failover", time.Minute, func() bool { return c.isIdle() && c.allRunning() })
 		if c.fenced[n.name] != 2 {
 			c.fatalf("%s was fenced %d times", n.name, c.fenced[n.name])
 		}
@@ -203,15 +205,15 @@ func TestRebootedNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 // it.
 func TestUnseenNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 	for seed := range uint64(6) {
-		c := newCluster(t, 650+seed, 3, fencing3())
+		c := newCluster(t, 650+seed, 3, fencedConfig())
 		c.part[2] = 1
 		for i := range c.nodes {
 			c.boot(i)
 		}
-		c.waitFor("start", time.Minute, func() bool { return c.idle() && c.allRunning() })
-		c.fenceLate = 6 * time.Second
+		c.waitFor("start", time.Minute, func() bool { return c.isIdle() && c.allRunning() })
+		c.fenceAnswerDelay = 6 * time.Second
 		n := c.nodes[2]
-		c.dc().do(step.Fence{Token: 7777, Node: n.name, Action: "reboot", Timeout: time.Minute})
+		c.dc().handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "reboot", Timeout: time.Minute})
 		c.waitFor("fencing", time.Minute, func() bool { return c.fenced[n.name] > 0 })
 		c.part = map[int]int{}
 		c.runFor(1200*time.Millisecond + time.Duration(seed)*300*time.Millisecond)
@@ -220,16 +222,16 @@ func TestUnseenNodeStaysAMemberAfterLateFencingResult(t *testing.T) {
 		if !n.up || !n.crm || c.fenced[n.name] != 1 {
 			c.fatalf("%s was fenced %d times and is out: %v", n.name, c.fenced[n.name], n.exited)
 		}
-		c.waitFor("rest", 30*time.Second, func() bool { return c.idle() && c.allRunning() && c.allJoined() })
-		c.cibIsTrue()
+		c.waitFor("rest", 30*time.Second, func() bool { return c.isIdle() && c.allRunning() && c.allJoined() })
+		c.checkCIBMatchesReality()
 	}
 }
 
 // The DC shuts down cleanly while a slow device is running and the device's target reboots.
 func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
 	for seed := range uint64(16) {
-		c := formed(t, 630+seed, fencing3())
-		c.fenceLate = time.Duration(seed%4) * 700 * time.Millisecond
+		c := formedCluster(t, 630+seed, fencedConfig())
+		c.fenceAnswerDelay = time.Duration(seed%4) * 700 * time.Millisecond
 		dc := c.dc()
 		lost := c.nodes[(dc.i+1)%3]
 		c.crash(lost.i)
@@ -238,8 +240,8 @@ func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
 		c.waitFor("fencing", 10*time.Second, func() bool { return c.fenced[lost.name] > 0 })
 		c.runFor(1200 * time.Millisecond)
 		c.boot(lost.i)
-		c.waitFor("shutdown", 30*time.Second, dc.left)
-		c.waitFor("rest", 30*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("shutdown", 30*time.Second, dc.hasLeft)
+		c.waitFor("rest", 30*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.crash(dc.i)
 		c.runFor(10 * time.Second)
 		if c.fenced[dc.name] > 0 || c.fenced[lost.name] != 1 {
@@ -250,13 +252,13 @@ func TestFencingIsNotRepeatedAfterDCShutdown(t *testing.T) {
 
 // Mistakes in the configuration of a fence device are logged once, before the device is needed.
 func TestFaultsOfFenceDevicesAreLoggedOnce(t *testing.T) {
-	c := formed(t, 602, strings.Replace(fencing3(), "node4", "node7.example.com", 1))
+	c := formedCluster(t, 602, strings.Replace(fencedConfig(), "node4", "node7.example.com", 1))
 	const complaint = "fence: pcmk_host_list names node7.example.com, which is not a node"
-	if got := c.logged(complaint); got != 1 {
+	if got := c.countLogged(complaint); got != 1 {
 		c.fatalf("%d warnings", got)
 	}
 	c.configure("crm_config", `<crm_config><cluster_property_set id="o"><nvpair id="ob" name="batch-limit" value="20"/></cluster_property_set></crm_config>`)
-	if got := c.logged(complaint); got != 1 || c.logged("names node1") > 0 {
+	if got := c.countLogged(complaint); got != 1 || c.countLogged("names node1") > 0 {
 		c.fatalf("%d warnings", got)
 	}
 }

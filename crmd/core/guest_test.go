@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestGuestThatFailsWhileConnectingIsNotBannedFromItsHost(t *testing.T) {
+func TestGuestFailureWhileConnectingCausesNoBan(t *testing.T) {
 	for seed := range uint64(5) {
 		c, _ := formedWithRemotes(t, seed, "")
 		inner := c.remote("inner")
@@ -23,23 +23,23 @@ func TestGuestThatFailsWhileConnectingIsNotBannedFromItsHost(t *testing.T) {
 		clear(c.failures)
 		clear(c.slow)
 		delete(host.lrm.active, "vm")
-		c.waitFor("one monitor and a start", 15*time.Second, func() bool { return inner.gen == 2 && c.atHome() })
+		c.waitFor("one monitor and a start", 15*time.Second, func() bool { return inner.gen == 2 && c.isPlacedOnRemotes() })
 		if n := c.dc().core.view.Seen.Attr(host.name, "fail-count-inner#start_0"); n != "" || inner.far.host != host {
 			c.fatalf("the guest went from %s to %s, and its connection has the fail count %q", host.name, inner.far.host.name, n)
 		}
-		c.cibIsTrue()
+		c.checkCIBMatchesReality()
 	}
 }
 
 func TestManuallyStoppedReplicaRestartsImmediately(t *testing.T) {
-	c := newCluster(t, 1, 3, strings.Replace(fencing3(), "</resources>", `<bundle id="box"><podman image="i"/><network control-port="3122"/>
+	c := newCluster(t, 1, 3, strings.Replace(fencedConfig(), "</resources>", `<bundle id="box"><podman image="i"/><network control-port="3122"/>
 <primitive id="served" class="ocf" provider="pacemaker" type="Dummy"/></bundle></resources>`, 1))
 	c.addRemote("box-0", "box-podman-0")
 	for i := range c.nodes {
 		c.boot(i)
 	}
 	replica := c.remote("box-0")
-	serves := func() bool { return c.idle() && c.runningOn("served") == replica.name }
+	serves := func() bool { return c.isIdle() && c.runningOn("served") == replica.name }
 	c.waitFor("start", 5*time.Second, serves)
 	replica.far.leaves = true
 	c.waitFor("restart", 3*time.Second, func() bool { return replica.gen == 1 && serves() })

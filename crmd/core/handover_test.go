@@ -10,8 +10,8 @@ import (
 
 // The migration is abandoned, so r0 must stop on both nodes and start again on the remote
 // node "far". Meanwhile the connection to "far" must move off the node that shuts down.
-func TestMigratingResourceIsRecoveredWhenTheRemoteConnectionHostShutsDown(t *testing.T) {
-	c := midMigration(t, "far")
+func TestMigrationSurvivesShutdownOfRemoteConnectionHost(t *testing.T) {
+	c := clusterMidMigration(t, "far")
 	c.wantR0On("far")
 	holder := c.nodes[c.holderOf(c.remote("far"))]
 	c.slow["r0 migrate_to"] = 3 * time.Second
@@ -19,6 +19,6 @@ func TestMigratingResourceIsRecoveredWhenTheRemoteConnectionHostShutsDown(t *tes
 	c.awaitAgent(c.remote("far"), "r0", "migrate_to", time.Second)
 	c.placeR0("far")
 	holder.shutDown()
-	c.waitFor("shutdown", time.Minute, holder.left)
+	c.waitFor("shutdown", time.Minute, holder.hasLeft)
 	c.wantR0On("far")
 }

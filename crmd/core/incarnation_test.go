@@ -25,11 +25,11 @@ func (c *cluster) wantFencings(node string, want int) {
 // awaitRecovery waits until the cluster is idle and every resource runs on one node.
 func (c *cluster) awaitRecovery(limit time.Duration) time.Duration {
 	c.t.Helper()
-	return c.waitFor("recovery", limit, func() bool { return c.idle() && c.allRunning() })
+	return c.waitFor("recovery", limit, func() bool { return c.isIdle() && c.allRunning() })
 }
 
 func TestFencingRunsADeviceAfterTheHistoryWasCleared(t *testing.T) {
-	c := formed(t, 2700, fencing3())
+	c := formedCluster(t, 2700, fencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	for round := 1; round <= 3; round++ {
 		c.crash(n.i)
@@ -38,7 +38,7 @@ func TestFencingRunsADeviceAfterTheHistoryWasCleared(t *testing.T) {
 		c.wantFencings(n.name, round)
 		c.boot(n.i)
 		c.runFor(10 * time.Second)
-		c.dc().do(step.ClearFencing{Token: 7777, Node: "*"})
+		c.dc().handleEvent(step.ClearFencing{Token: 7777, Node: "*"})
 		c.runFor(time.Second)
 	}
 }
@@ -47,7 +47,7 @@ func TestFencingRunsADeviceAfterTheHistoryWasCleared(t *testing.T) {
 func formedOnNode3(t *testing.T, seed uint64) *cluster {
 	t.Helper()
 	location := `<constraints><rsc_location id="prefer" rsc="r0" node="node3" score="100"/></constraints>`
-	return formed(t, seed, strings.Replace(fencing3(), "<constraints/>", location, 1))
+	return formedCluster(t, seed, strings.Replace(fencedConfig(), "<constraints/>", location, 1))
 }
 
 func (c *cluster) setClusterOption(name, value string) {
@@ -62,14 +62,14 @@ func (c *cluster) loseStatusSection() {
 	document.Add(root, "status")
 	for _, n := range c.nodes {
 		n.root = root
-		n.later("cib", 0, step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
+		n.deliverLater("cib", 0, step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
 	}
 }
 
 // stopStack shuts a node's daemons down cleanly and leaves the machine running.
 func (c *cluster) stopStack(n *simNode) {
 	n.shutDown()
-	c.waitFor("shutdown", time.Minute, n.left)
+	c.waitFor("shutdown", time.Minute, n.hasLeft)
 	n.noBus, c.part = true, map[int]int{n.i: 9}
 	c.membership()
 	c.runFor(time.Minute)
@@ -88,7 +88,7 @@ func TestEarlierFencingDoesNotCountAfterTheNodeReboots(t *testing.T) {
 	c.wantFencings("node3", 2)
 }
 
-func TestStoppedNodeIsFencedAfterTheStatusSectionIsErasedOnlyIfItLeftResourcesActive(t *testing.T) {
+func TestStatusLossFencesOnlyNodesWithActiveResources(t *testing.T) {
 	for want, maintenance := range []string{"false", "true"} {
 		c := formedOnNode3(t, 2)
 		c.setClusterOption("maintenance-mode", maintenance)
@@ -104,26 +104,26 @@ func TestStoppedNodeIsFencedAfterTheStatusSectionIsErasedOnlyIfItLeftResourcesAc
 func TestLongTokenTimeoutDoesNotRepeatAFencing(t *testing.T) {
 	c := formedOnNode3(t, 10)
 	for _, n := range c.nodes {
-		n.do(step.RingTimeouts{Token: 11 * time.Second, Consensus: 13 * time.Second})
+		n.handleEvent(step.RingTimeouts{Token: 11 * time.Second, Consensus: 13 * time.Second})
 	}
 	c.failures["r0 stop node3"] = 1
 	c.setAttr("node3", "standby", "on")
 	c.waitFor("the device", time.Minute, func() bool { return c.fenced["node3"] > 0 })
 	c.ringWaits = true
 	c.runFor(24 * time.Second)
-	c.ringGoesOn()
+	c.resumeRing()
 	c.runFor(time.Minute)
 	c.wantFencings("node3", 1)
 }
 
 func TestFencingSucceedsAfterAVeryFastReboot(t *testing.T) {
 	c := formedOnNode3(t, 2)
-	c.nodes[0].do(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
+	c.nodes[0].handleEvent(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
 	c.waitFor("the device", time.Minute, func() bool { return c.fenced["node3"] > 0 })
 	c.ringWaits = true
 	c.runFor(15 * time.Second)
 	c.boot(2)
-	c.ringGoesOn()
+	c.resumeRing()
 	c.runFor(time.Minute)
 	c.awaitRecovery(time.Minute)
 	c.wantFencings("node3", 1)
@@ -139,7 +139,7 @@ func TestRebootRequestFailsUnlessAFenceDeviceConfirmsIt(t *testing.T) {
 		c.deadDevice = "fence"
 		c.split(map[int]int{2: 1})
 		c.runFor(1100 * time.Millisecond)
-		c.nodes[0].do(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
+		c.nodes[0].handleEvent(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
 		c.killCRM(2, 100*time.Millisecond)
 		c.runFor(5 * time.Second)
 		c.heal()
@@ -152,7 +152,7 @@ func TestRebootRequestFailsUnlessAFenceDeviceConfirmsIt(t *testing.T) {
 
 func TestLateFencingResultDoesNotApplyToTheNextBoot(t *testing.T) {
 	c := formedOnNode3(t, 2)
-	c.fenceLate = 20 * time.Second
+	c.fenceAnswerDelay = 20 * time.Second
 	c.crash(2)
 	c.waitFor("the device", time.Minute, func() bool { return c.fenced["node3"] > 0 })
 	c.boot(2)
@@ -171,17 +171,17 @@ func TestDelayedFencingIsCanceledWhenTheNodeReturns(t *testing.T) {
 	c.runFor(time.Minute)
 	c.awaitRecovery(time.Minute)
 	c.wantFencings("node3", 0)
-	c.noPending()
+	c.checkNoPendingFencing()
 }
 
 func TestFencingIsRecordedForAnUnconnectedRemoteNode(t *testing.T) {
-	c := newCluster(t, 1, 3, fencing3()).withRemotes(reconnects)
+	c := newCluster(t, 1, 3, fencedConfig()).withRemotes(reconnects)
 	c.crashRemote(c.remote("far"))
 	for i := range c.nodes {
 		c.boot(i)
 	}
 	c.runFor(5 * time.Second)
-	c.dc().do(step.Fence{Token: 7777, Node: "far", Action: "reboot"})
+	c.dc().handleEvent(step.Fence{Token: 7777, Node: "far", Action: "reboot"})
 	c.runFor(5 * time.Minute)
 	c.wantFencings("far", 1)
 	if state := c.dc().core.view.NodeState("far"); document.Get(state, "absent") != "true" {
@@ -191,7 +191,7 @@ func TestFencingIsRecordedForAnUnconnectedRemoteNode(t *testing.T) {
 
 func TestControllerCrashLoopDoesNotDelayRecovery(t *testing.T) {
 	for _, lifetime := range []time.Duration{time.Millisecond, time.Second} {
-		c := formed(t, 11, eachSecond(fencing3()))
+		c := formedCluster(t, 11, withFastMonitors(fencedConfig()))
 		victim := c.nodes[(int(c.runningOn("r0")[4]-'1')+1)%3]
 		var kill func()
 		kill = func() {
@@ -201,7 +201,7 @@ func TestControllerCrashLoopDoesNotDelayRecovery(t *testing.T) {
 			c.after(lifetime, kill)
 		}
 		kill()
-		c.dies("r0")
+		c.crashResource("r0")
 		c.waitFor("recovery", 10*time.Second, c.runsOnce("r0"))
 		c.waitFor("fencing", 20*time.Second, func() bool { return c.fenced[victim.name] > 0 })
 	}

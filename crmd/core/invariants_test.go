@@ -20,19 +20,19 @@ import (
 
 // These constants say how long a temporary violation of an invariant is tolerated.
 const (
-	newsTake  = time.Second      // long enough for all controllers of a ring to receive a change
-	twoDCsFor = 10 * time.Second // long enough for an election that restarts
+	propagationTime = time.Second      // long enough for all controllers of a ring to receive a change
+	maxTwoDCTime    = 10 * time.Second // long enough for an election that restarts
 )
 
-func (c *cluster) broken(format string, args ...any) {
+func (c *cluster) reportViolation(format string, args ...any) {
 	if c.checksInvariants {
 		c.check.violation = fmt.Sprintf(format, args...)
 	}
 }
 
-// lasts reports whether a condition has been continuously true for longer than
+// hasLasted reports whether a condition has been continuously true for longer than
 // limit.
-func (c *cluster) lasts(what string, is bool, limit time.Duration) bool {
+func (c *cluster) hasLasted(what string, is bool, limit time.Duration) bool {
 	since, known := c.since[what]
 	switch {
 	case !is:
@@ -43,61 +43,61 @@ func (c *cluster) lasts(what string, is bool, limit time.Duration) bool {
 	return is && known && c.now-since > limit
 }
 
-func (n *simNode) longWithoutQuorum() bool {
-	return n.c.lasts(n.name+" without quorum", n.up && n.crm && !n.core.View().Quorate, newsTake)
+func (n *simNode) hasLongLackedQuorum() bool {
+	return n.c.hasLasted(n.name+" without quorum", n.up && n.crm && !n.core.View().Quorate, propagationTime)
 }
 
-// mayAsk checks that a controller may request an operation from its executor.
-func (c *cluster) mayAsk(l *simLRM, op lrmd.Op) {
+// checkMayRequest checks that a controller may request an operation from its executor.
+func (c *cluster) checkMayRequest(l *simLRM, op lrmd.Op) {
 	n, takes := l.n, op.Action == "start" || op.Action == "promote"
 	switch {
 	case op.Resource == unmanaged && op.Action != "monitor":
-		c.broken("%s of %s on %s, which is not managed", op.Action, op.Resource, n.name)
+		c.reportViolation("%s of %s on %s, which is not managed", op.Action, op.Resource, n.name)
 	case !takes || op.Agent.Class == "stonith" || n.far != nil:
-	case n.longWithoutQuorum():
-		c.broken("%s of %s on %s, which has no quorum", op.Action, op.Resource, n.name)
+	case n.hasLongLackedQuorum():
+		c.reportViolation("%s of %s on %s, which has no quorum", op.Action, op.Resource, n.name)
 	case !n.inGroup:
-		c.broken("%s of %s on %s, which is not a member", op.Action, op.Resource, n.name)
+		c.reportViolation("%s of %s on %s, which is not a member", op.Action, op.Resource, n.name)
 	}
 }
 
-// mayRun checks that an executor may begin an operation.
-func (c *cluster) mayRun(l *simLRM, op lrmd.Op) {
+// checkMayRun checks that an executor may begin an operation.
+func (c *cluster) checkMayRun(l *simLRM, op lrmd.Op) {
 	what := op.Action + " of " + op.Resource + " on " + l.n.name
 	for _, other := range l.runs {
 		if other.Resource == op.Resource {
-			c.broken("%s during its %s", what, other.Action)
+			c.reportViolation("%s during its %s", what, other.Action)
 		}
 	}
 	guest := l.n.far != nil && l.n.far.container != "" // A guest boots empty and is not probed.
 	if op.Action == "start" && slices.Contains(all, op.Resource) && l.last[op.Resource] == "" && !guest {
-		c.broken("%s, where it was not probed since the boot", what)
+		c.reportViolation("%s, where it was not probed since the boot", what)
 	}
 	for _, o := range c.orders {
 		switch {
 		case op.Action == "start" && op.Resource == o.then && l.last[o.first] != o.do:
-			c.broken("%s, where the last of %s was a %s", what, o.first, l.last[o.first])
+			c.reportViolation("%s, where the last of %s was a %s", what, o.first, l.last[o.first])
 		case op.Action == o.undo && op.Resource == o.first && l.last[o.first] == o.do && l.active[o.then]:
-			c.broken("%s, under %s", what, o.then)
+			c.reportViolation("%s, under %s", what, o.then)
 		}
 	}
 }
 
-// oneDCInEachRing checks that no ring has two DCs for long. It is called periodically.
-func (c *cluster) oneDCInEachRing() {
+// checkOneDCPerRing checks that no ring has two DCs for long. It is called periodically.
+func (c *cluster) checkOneDCPerRing() {
 	for i, a := range c.nodes {
 		for _, b := range c.nodes[:i] {
 			both := a.inGroup && b.inGroup && c.part[a.i] == c.part[b.i] && a.core.dc != nil && b.core.dc != nil
-			if what := a.name + " and " + b.name + " are DCs of one ring"; c.lasts(what, both, twoDCsFor) {
-				c.broken("%s", what)
+			if what := a.name + " and " + b.name + " are DCs of one ring"; c.hasLasted(what, both, maxTwoDCTime) {
+				c.reportViolation("%s", what)
 			}
 		}
 	}
 }
 
-// nothingIsLeftToDo checks that the scheduler plans no actions for a settled cluster.
-func (c *cluster) nothingIsLeftToDo() {
-	g, _ := decide(document.Clone(c.dc().root), c.time().Wall)
+// checkNoActionsPlanned checks that the scheduler plans no actions for a settled cluster.
+func (c *cluster) checkNoActionsPlanned() {
+	g, _ := runScheduler(document.Clone(c.dc().root), c.time().Wall)
 	for _, s := range g.Synapses {
 		if a := s.Actions[0]; a.Kind != graph.PseudoEvent && a.Operation != "clear_failcount" { // An expired fail count may wait for the next recheck.
 			c.showCIB()
@@ -106,8 +106,9 @@ func (c *cluster) nothingIsLeftToDo() {
 	}
 }
 
-// allIsWatched checks that each resource has one recurring monitor where it runs, and none elsewhere.
-func (c *cluster) allIsWatched() {
+// checkMonitors checks that each resource has one recurring monitor where it runs, and none
+// elsewhere.
+func (c *cluster) checkMonitors() {
 	for _, n := range slices.Concat(c.nodes, c.remotes) {
 		monitors := map[string]int{}
 		for _, op := range n.lrm.snapshot().Recurring {
@@ -121,8 +122,8 @@ func (c *cluster) allIsWatched() {
 	}
 }
 
-// fencingsAreKnownToAll checks that all members have the same fencing history.
-func (c *cluster) fencingsAreKnownToAll() {
+// checkSameFencingHistory checks that all members have the same fencing history.
+func (c *cluster) checkSameFencingHistory() {
 	d := c.dc()
 	for _, n := range c.nodes {
 		if diff := cmp.Diff(d.core.FenceHistory(""), n.core.FenceHistory("")); diff != "" {

@@ -21,22 +21,22 @@ func TestLargeClusterRecoversFourNodesInOneTransition(t *testing.T) {
 	}
 	c := newCluster(t, 1, 16, strings.NewReplacer("</resources><constraints/>", more.String()+`</resources><constraints/>
 <rsc_defaults><meta_attributes id="d"><nvpair id="d1" name="resource-stickiness" value="100"/></meta_attributes></rsc_defaults>`,
-		"node1 node2 node3 node4 node5", "node13 node14 node15 node16").Replace(fencing3()))
+		"node1 node2 node3 node4 node5", "node13 node14 node15 node16").Replace(fencedConfig()))
 	for i := range c.nodes {
 		c.boot(i)
 	}
-	c.waitFor("all started", 10*time.Minute, func() bool { return c.check.starts >= *simResources && c.idle() })
+	c.waitFor("all started", 10*time.Minute, func() bool { return c.check.starts >= *simResources && c.isIdle() })
 	before, lost := c.dc().core.dc.Transition(), 0
 	for _, n := range c.nodes[12:] {
 		delete(n.lrm.active, "fence")
 		lost += len(n.lrm.active)
 		c.crash(n.i)
 	}
-	took := c.waitFor("recovery", 10*time.Minute, func() bool { return c.check.starts >= *simResources+lost && c.idle() })
+	took := c.waitFor("recovery", 10*time.Minute, func() bool { return c.check.starts >= *simResources+lost && c.isIdle() })
 	transitions := c.dc().core.dc.Transition() - before
 	t.Logf("%d of %d resources were back after %v; transitions: %d", lost, *simResources, took, transitions)
 	if lost < *simResources/5 || transitions != 1 || len(c.fenced) != 4 || c.check.starts != *simResources+lost {
 		c.fatalf("%d transitions, %d starts, fenced %v", transitions, c.check.starts, c.fenced)
 	}
-	c.cibIsTrue()
+	c.checkCIBMatchesReality()
 }

@@ -15,10 +15,10 @@ import (
 func rebootDuringFencing(t *testing.T, seed uint64, strays ...string) *cluster {
 	t.Helper()
 	c := formedOnNode3(t, seed)
-	c.fenceLate = 15 * time.Second
+	c.fenceAnswerDelay = 15 * time.Second
 	c.crash(2)
 	c.waitFor("the device", time.Minute, func() bool { return c.fenced["node3"] > 0 })
-	c.fenceLate = 0
+	c.fenceAnswerDelay = 0
 	c.runFor(2 * time.Second)
 	c.boot(2)
 	for _, rsc := range strays {
@@ -52,7 +52,7 @@ func TestLateFencingResultAppliesToALostIdleNode(t *testing.T) {
 	c.runFor(10 * time.Second)
 	c.awaitRecovery(time.Minute)
 	c.wantFencings("node3", 1)
-	c.noPending()
+	c.checkNoPendingFencing()
 }
 
 func TestLateFencingResultIsIgnoredForABusyNode(t *testing.T) {
@@ -65,10 +65,10 @@ func TestLateFencingResultIsIgnoredForABusyNode(t *testing.T) {
 
 func TestLateFencingResultIsIgnoredForAnUnprobedNode(t *testing.T) {
 	c := formedOnNode3(t, 2)
-	c.fenceLate = 15 * time.Second
+	c.fenceAnswerDelay = 15 * time.Second
 	c.crash(2)
 	c.waitFor("the device", time.Minute, func() bool { return c.fenced["node3"] > 0 })
-	c.fenceLate = 0
+	c.fenceAnswerDelay = 0
 	c.slow["r0 monitor"] = 15 * time.Second
 	c.runFor(2 * time.Second)
 	c.boot(2)
@@ -81,9 +81,9 @@ func TestLateFencingResultIsIgnoredForAnUnprobedNode(t *testing.T) {
 func TestManualConfirmationIsRefusedForAConnectedRemoteNode(t *testing.T) {
 	c, _ := formedWithRemotes(t, 1, reconnects)
 	starts := c.check.starts
-	c.dc().do(step.ConfirmFenced{Token: 7777, Node: "far"})
+	c.dc().handleEvent(step.ConfirmFenced{Token: 7777, Node: "far"})
 	c.runFor(10 * time.Second)
-	if c.dc().replies[7777] == nil || !c.atHome() || c.check.starts != starts {
+	if c.dc().replies[7777] == nil || !c.isPlacedOnRemotes() || c.check.starts != starts {
 		c.fatalf("reply: %v; %d new starts", c.dc().replies[7777], c.check.starts-starts)
 	}
 }
@@ -93,14 +93,14 @@ func TestManualConfirmationRecoversALostRemoteNode(t *testing.T) {
 	c.fenceOK = func(string) bool { return false }
 	c.crashRemote(far)
 	c.runFor(time.Minute)
-	c.dc().do(step.ConfirmFenced{Token: 7777, Node: "far"})
+	c.dc().handleEvent(step.ConfirmFenced{Token: 7777, Node: "far"})
 	c.waitFor("recovery", time.Minute, func() bool { return c.runningOn("r0") != "" })
 }
 
 func TestSchedulerTimeoutMovesTheDCRole(t *testing.T) {
-	c := formed(t, 2, fencing3())
+	c := formedCluster(t, 2, fencedConfig())
 	old := c.dc()
-	c.computing = time.Hour
+	c.schedulerDelay = time.Hour
 	c.setAttr("node3", "standby", "on")
 	c.runFor(2*time.Minute + 5*time.Second)
 	if c.dc() == old {

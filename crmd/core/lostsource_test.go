@@ -15,19 +15,20 @@ import (
 func TestMigrationTargetIsProbedAfterTheSourceLosesItsHistory(t *testing.T) {
 	for _, target := range []string{"node2", "far"} {
 		t.Run(target, func(t *testing.T) {
-			c := midMigration(t, target)
+			c := clusterMidMigration(t, target)
 			c.placeR0("node1")
 			c.killCRM(2, 500*time.Millisecond)
-			c.nodes[2].lrm.forgetAll()
+			c.nodes[2].lrm.restartCleanly()
 			c.wantR0On("node1")
 		})
 	}
 }
 
-// The source is the DC. It has stopped r0 on itself, and dies before its order reaches the target.
+// The migration's source node is the DC. It stops r0 locally, and dies before its order to stop
+// r0 reaches the migration's target.
 func TestMigrationTargetIsProbedAfterSourceStopsAndDies(t *testing.T) {
-	c := midMigration(t, "node2")
-	c.lose = func(_, _ *simNode, m *wire.Message) bool {
+	c := clusterMidMigration(t, "node2")
+	c.dropMessage = func(_, _ *simNode, m *wire.Message) bool {
 		return m.Invoke != nil && m.Invoke.Action.OnNode == "node2"
 	}
 	c.placeR0("node1")
@@ -35,8 +36,8 @@ func TestMigrationTargetIsProbedAfterSourceStopsAndDies(t *testing.T) {
 	if c.dc() != c.nodes[2] || c.nodes[2].lrm.last["r0"] != "stop" {
 		c.fatalf("node3 is not the DC, or has not stopped r0")
 	}
-	c.lose = nil
+	c.dropMessage = nil
 	c.killCRM(2, 500*time.Millisecond)
-	c.nodes[2].lrm.forgetAll()
+	c.nodes[2].lrm.restartCleanly()
 	c.wantR0On("node1")
 }

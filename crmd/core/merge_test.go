@@ -30,7 +30,7 @@ func (c *cluster) healLate(by time.Duration) {
 			n.root, n.table = document.Clone(best.root), best.table
 		}
 		root := n.root
-		n.later("cib", by, step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
+		n.deliverLater("cib", by, step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
 	}
 }
 
@@ -51,13 +51,13 @@ func (c *cluster) allJoined() bool {
 // the winner's offer yet.
 func TestAllNodesJoinAfterPartitionsMerge(t *testing.T) {
 	for seed := range uint64(40) {
-		c := formed(t, 500+seed, plain())
+		c := formedCluster(t, 500+seed, unfencedConfig())
 		c.split(map[int]int{int(seed % 3): 1})
 		c.runFor(1500 * time.Millisecond)
-		c.waitFor("majority", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("majority", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		c.healLate(time.Duration(seed/4) * time.Millisecond / 2)
 		c.waitFor("all joined", time.Second, c.allJoined)
-		c.waitFor("rest", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("rest", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	}
 }
 
@@ -71,13 +71,13 @@ func TestJoinIsRetriedAfterALostMessage(t *testing.T) {
 	}
 	for what, match := range lost {
 		t.Run(what, func(t *testing.T) {
-			c := formed(t, 600, plain())
+			c := formedCluster(t, 600, unfencedConfig())
 			i := 0
 			if c.dc().i == 0 {
 				i = 1
 			}
 			id, drops := c.nodes[i].id, 1
-			c.lose = func(from *simNode, to *simNode, m *wire.Message) bool {
+			c.dropMessage = func(from *simNode, to *simNode, m *wire.Message) bool {
 				if drops == 0 || !match(m) || (from.id != id && to.id != id) {
 					return false
 				}
@@ -94,43 +94,43 @@ func TestJoinIsRetriedAfterALostMessage(t *testing.T) {
 			if drops != 0 {
 				c.fatalf("nothing was lost")
 			}
-			c.waitFor("rest", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+			c.waitFor("rest", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		})
 	}
 }
 
 // A member that has lost its join state announces itself, and the DC invites it again.
 func TestUnjoinedMemberAnnouncesItself(t *testing.T) {
-	c := formed(t, 601, plain())
+	c := formedCluster(t, 601, unfencedConfig())
 	for _, n := range c.nodes {
 		if n.core.dc != nil {
 			continue
 		}
 		n.core.node.AwaitOffer()
-		n.do(step.TimerFired{Name: "announce"})
+		n.handleEvent(step.TimerFired{Name: "announce"})
 		c.runFor(5 * time.Millisecond)
-		c.waitFor("joined", time.Second, func() bool { return c.idle() && c.allJoined() })
+		c.waitFor("joined", time.Second, func() bool { return c.isIdle() && c.allJoined() })
 	}
 }
 
 // Votes arrive late because messaging is slow, and one controller hangs and never votes.
 func TestSilentMemberDoesNotBlockAnElection(t *testing.T) {
-	c := formed(t, 602, plain())
+	c := formedCluster(t, 602, unfencedConfig())
 	silent := (c.dc().i + 1) % 3
 	c.killCRM(silent, 100*time.Millisecond)
 	until := c.now + time.Second
-	c.lose = func(from, to *simNode, m *wire.Message) bool {
+	c.dropMessage = func(from, to *simNode, m *wire.Message) bool {
 		if m.Vote == nil || c.now > until {
 			return false
 		}
 		if member := from.member; from.i != silent {
-			c.after(130*time.Second, func() { to.do(step.Message{From: member, Msg: m}) })
+			c.after(130*time.Second, func() { to.handleEvent(step.Message{From: member, Msg: m}) })
 		}
 		return true
 	}
 	c.runFor(time.Second)
-	c.dies("r0")
-	c.waitFor("recovery", 10*time.Minute, func() bool { return c.idle() && c.allRunning() })
+	c.crashResource("r0")
+	c.waitFor("recovery", 10*time.Minute, func() bool { return c.isIdle() && c.allRunning() })
 }
 
 // A new member dies during its join, and the DC stops waiting for it.
@@ -139,17 +139,17 @@ func TestJoinEndsWhenTheMemberDies(t *testing.T) {
 		"request": func(m *wire.Message) bool { return m.JoinRequest != nil },
 		"confirm": func(m *wire.Message) bool { return m.JoinConfirm != nil },
 	} {
-		c := formed(t, 603, eachSecond(plain()))
+		c := formedCluster(t, 603, withFastMonitors(unfencedConfig()))
 		n := c.nodes[(c.dc().i+1)%3]
 		c.crash(n.i)
 		c.runFor(5 * time.Second)
-		c.lose = func(from, _ *simNode, m *wire.Message) bool { return from == n && match(m) }
+		c.dropMessage = func(from, _ *simNode, m *wire.Message) bool { return from == n && match(m) }
 		c.boot(n.i)
 		c.runFor(300 * time.Millisecond)
 		c.crash(n.i)
 		c.runFor(1300 * time.Millisecond)
-		c.dies("r0")
-		if took := c.waitFor("recovery", time.Minute, func() bool { return c.idle() && c.allRunning() }); took > 2*time.Second {
+		c.crashResource("r0")
+		if took := c.waitFor("recovery", time.Minute, func() bool { return c.isIdle() && c.allRunning() }); took > 2*time.Second {
 			c.fatalf("without the %s the recovery of something else took %v", what, took)
 		}
 	}

@@ -21,7 +21,7 @@ func TestMigrationTargetIsProbedAfterSourceIsFenced(t *testing.T) {
 		"source is the DC": {sourceIsDC: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := formed(t, 1, strings.Replace(fencing3(), `<operations><op id="r2m"`,
+			c := formedCluster(t, 1, strings.Replace(fencedConfig(), `<operations><op id="r2m"`,
 				`<meta_attributes id="r2a"><nvpair id="r2a1" name="allow-migrate" value="true"/></meta_attributes>
 				<operations><op id="r2m"`, 1))
 			source, target, third := c.nodes[(c.dc().i+1)%3], c.nodes[(c.dc().i+2)%3], c.dc()
@@ -34,7 +34,7 @@ func TestMigrationTargetIsProbedAfterSourceIsFenced(t *testing.T) {
 			prefer(source, "100")
 			c.runFor(10 * time.Second)
 			c.slow["r2 migrate_to"] = 10 * time.Second
-			c.uncertain = func(by *simNode, _ cib.Request) bool { return tc.recordLost && by == source }
+			c.dropWrite = func(by *simNode, _ cib.Request) bool { return tc.recordLost && by == source }
 			prefer(target, "1000")
 			c.runFor(time.Second)
 
@@ -55,7 +55,7 @@ func TestMigrationTargetIsProbedAfterSourceIsFenced(t *testing.T) {
 			prefer(third, "10000")
 			c.runFor(time.Second)
 			c.crash(source.i)
-			c.uncertain = nil
+			c.dropWrite = nil
 
 			c.runFor(2 * time.Minute)
 			if on := c.runningOn("r2"); on != third.name || attempts < 2 {

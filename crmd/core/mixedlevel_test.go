@@ -11,26 +11,26 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// powerAndDisk returns a configuration with one level that has a power switch and a device that cuts nodes off
-// from storage.
-func powerAndDisk(level string) string {
+// powerAndDiskConfig returns a configuration with one level that has a power switch and a device
+// that cuts nodes off from storage.
+func powerAndDiskConfig(level string) string {
 	return strings.NewReplacer(
 		"</resources>", `<primitive id="port" class="stonith" type="fence_port">
 <meta_attributes id="pm"><nvpair id="pm1" name="provides" value="unfencing"/></meta_attributes></primitive></resources>`,
 		"<constraints/>", `<constraints><rsc_location id="prefer" rsc="r0" node="node3" score="100"/></constraints>
 <fencing-topology><fencing-level id="l" target-pattern="node.*" index="1" devices="`+level+`"/></fencing-topology>`,
-	).Replace(fencing3())
+	).Replace(fencedConfig())
 }
 
-func TestLatePowerAndStorageFencingDoesNotAffectTheRebootedNode(t *testing.T) {
+func TestLateMixedFencingIgnoresRebootedNode(t *testing.T) {
 	for _, level := range []string{"fence,port", "port,fence"} {
-		c := newCluster(t, 2, 3, powerAndDisk(level)).bootAndRest()
+		c := newCluster(t, 2, 3, powerAndDiskConfig(level)).bootAndSettle()
 		c.fenceRuns = nil
-		c.nodes[0].do(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
+		c.nodes[0].handleEvent(step.Fence{Token: 7777, Node: "node3", Action: "reboot"})
 		c.waitFor("power on", time.Minute, func() bool { return len(c.fenceRuns) == 3 })
-		c.fenceLate = 40 * time.Second
+		c.fenceAnswerDelay = 40 * time.Second
 		c.runFor(600 * time.Millisecond)
-		c.fenceLate = 0
+		c.fenceAnswerDelay = 0
 		c.runFor(2 * time.Second)
 		c.boot(2)
 		c.runFor(2 * time.Minute)

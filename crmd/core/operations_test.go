@@ -22,7 +22,7 @@ func (c *cluster) withSlowStops(count int, takes time.Duration) *cluster {
 	return c
 }
 
-func (c *cluster) runUnfenced(d time.Duration) {
+func (c *cluster) runWithoutFencing(d time.Duration) {
 	c.runFor(d)
 	if len(c.fenced) > 0 {
 		c.fatalf("healthy nodes were fenced: %v", c.fenced)
@@ -30,19 +30,19 @@ func (c *cluster) runUnfenced(d time.Duration) {
 }
 
 func TestNewDCWaitsForALongRunningStart(t *testing.T) {
-	c := formed(t, 5, eachSecond(fencing3()))
+	c := formedCluster(t, 5, withFastMonitors(fencedConfig()))
 	c.slow["r1 start"] = 5 * time.Minute
-	c.dies("r1")
+	c.crashResource("r1")
 	c.waitFor("the start", time.Minute, c.runsOnce("r1"))
 	c.runFor(time.Second)
 	c.killCRM(c.dc().i, 100*time.Millisecond)
-	c.runUnfenced(6 * time.Minute)
+	c.runWithoutFencing(6 * time.Minute)
 }
 
 func TestOperationTimeoutExcludesQueueTime(t *testing.T) {
-	c := newCluster(t, 6, 3, fencing3()).withSlowStops(7, 150*time.Second).bootAndRest()
+	c := newCluster(t, 6, 3, fencedConfig()).withSlowStops(7, 150*time.Second).bootAndSettle()
 	c.setAttr("node3", "standby", "on")
-	c.runUnfenced(10 * time.Minute)
+	c.runWithoutFencing(10 * time.Minute)
 	if c.nodes[2].lrm.active["vm6"] {
 		c.fatalf("vm6 was never stopped")
 	}
@@ -52,23 +52,23 @@ func TestCanceledStopDoesNotSatisfyAnOrderConstraint(t *testing.T) {
 	c := newCluster(t, 1000, 3, "")
 	c.withServices()
 	c.config = preferNode(c.config, "node3", "dbs")
-	c.withSlowStops(4, 20*time.Second).bootAndRest().runFor(30 * time.Second)
+	c.withSlowStops(4, 20*time.Second).bootAndSettle().runFor(30 * time.Second)
 	c.checksInvariants = true // checks the order constraints
 	c.setAttr("node3", "standby", "on")
 	c.runFor(5 * time.Second)
 	c.startRefresh("r1")
-	c.runUnfenced(time.Minute)
+	c.runWithoutFencing(time.Minute)
 }
 
-func TestFencedNodeDemotesAndStopsItsResourcesInOrderAfterARefresh(t *testing.T) {
+func TestFencedNodeKeepsStopOrderAfterRefresh(t *testing.T) {
 	c := newCluster(t, 3, 3, "")
 	c.withServices()
-	c.config = cutsOff(c.config)
-	c.bootAndRest().runFor(30 * time.Second)
+	c.config = withStorageFencing(c.config)
+	c.bootAndSettle().runFor(30 * time.Second)
 	c.startRefresh("")
 	c.runFor(time.Minute)
 	n := c.nodes[c.runningOn("r0")[4]-'1']
-	c.operatorFences(n.i)
+	c.fenceAsOperator(n.i)
 	for _, next := range [][2]string{{"r1", "stop"}, {"r0", "stop"}, {"db", "demote"}, {"db", "notify"}, {"db", "stop"}} {
 		c.slow[next[0]+" "+next[1]] = time.Second
 	}

@@ -45,10 +45,10 @@ func (c *cluster) lastRecord(n *simNode, rsc, attribute string) string {
 }
 
 func TestNewDCDoesNotPromoteDuringDemotion(t *testing.T) {
-	config := withPromotable(fencing3(), "")
+	config := withPromotable(fencedConfig(), "")
 	for name, config := range map[string]string{"default": config, "record-pending=false": withoutPendingRecords(config)} {
 		t.Run(name, func(t *testing.T) {
-			c := newCluster(t, 8, 3, config).bootAndRest()
+			c := newCluster(t, 8, 3, config).bootAndSettle()
 			c.runFor(30 * time.Second)
 			c.startRefresh("") // The refresh leaves probe records that show the instances as unpromoted.
 			c.runFor(time.Minute)
@@ -62,7 +62,7 @@ func TestNewDCDoesNotPromoteDuringDemotion(t *testing.T) {
 				c.fatalf("the demotion is not recorded as pending: op-status=%s", got)
 			}
 			c.killCRM(c.dc().i, 100*time.Millisecond)
-			c.runUnfenced(time.Minute)
+			c.runWithoutFencing(time.Minute)
 			if c.nodeRunning(promotedOf(cloned)) == old {
 				c.fatalf("the promoted role has not moved")
 			}
@@ -71,8 +71,8 @@ func TestNewDCDoesNotPromoteDuringDemotion(t *testing.T) {
 }
 
 func TestInfinitePriorityDoesNotAllowPromotionBeforeFencing(t *testing.T) {
-	c := newCluster(t, 8, 3, withPromotable(fencing3(), `<nvpair id="dbs-priority" name="priority" value="INFINITY"/>`))
-	c.bootAndRest().runFor(30 * time.Second)
+	c := newCluster(t, 8, 3, withPromotable(fencedConfig(), `<nvpair id="dbs-priority" name="priority" value="INFINITY"/>`))
+	c.bootAndSettle().runFor(30 * time.Second)
 	old := c.nodeRunning(promotedOf(cloned))
 	c.fenceOK = func(string) bool { return false }
 	c.killCRM(old.i, time.Hour)
@@ -84,7 +84,7 @@ func TestInfinitePriorityDoesNotAllowPromotionBeforeFencing(t *testing.T) {
 }
 
 func TestParameterChangeSurvivesAbortAfterDemotion(t *testing.T) {
-	c := newCluster(t, 8, 3, withPromotable(fencing3(), "")).bootAndRest()
+	c := newCluster(t, 8, 3, withPromotable(fencedConfig(), "")).bootAndSettle()
 	c.runFor(30 * time.Second)
 	n := c.nodeRunning(promotedOf(cloned))
 	c.slow["db demote"], c.slow["db start"] = 2*time.Second, time.Second
@@ -97,9 +97,10 @@ func TestParameterChangeSurvivesAbortAfterDemotion(t *testing.T) {
 	}
 }
 
-// The start waits in the controller while the executor restarts, and then the DC changes.
+// A start is still queued in the controller when the executor restarts. Then another node
+// becomes the DC.
 func TestPendingStartStaysRecordedWhenTheExecutorRestarts(t *testing.T) {
-	c := formed(t, 5, eachSecond(fencing3()))
+	c := formedCluster(t, 5, withFastMonitors(fencedConfig()))
 	n := c.nodes[(c.dc().i+1)%3]
 	if n == c.nodeRunning("r1") {
 		n = c.nodes[(c.dc().i+2)%3]
@@ -114,17 +115,17 @@ func TestPendingStartStaysRecordedWhenTheExecutorRestarts(t *testing.T) {
 	}
 	c.modify("constraints", `<rsc_location id="to" rsc="r1" node="`+n.name+`" score="1000"/>`)
 	c.waitFor("the order to start", 5*time.Second, func() bool { return held != nil })
-	c.executorDies(n.i)
+	c.killExecutor(n.i)
 	c.runFor(time.Second)
 	n.lrm.intercept = nil
-	n.effectMore(*held)
+	n.executeOtherAction(*held)
 	c.runFor(time.Second)
 	if got := c.lastRecord(n, "r1", "operation"); got != "start" {
 		c.fatalf("the last record is a %q", got)
 	}
 	c.setAttr(n.name, "standby", "on")
 	c.killCRM(c.dc().i, 100*time.Millisecond)
-	c.runUnfenced(2 * time.Minute)
+	c.runWithoutFencing(2 * time.Minute)
 	if c.nodeRunning("r1") == n {
 		c.fatalf("r1 has not left the node in standby")
 	}
@@ -136,21 +137,21 @@ func TestBusyOrAbsentExecutorIsNotResourceFailure(t *testing.T) {
 		back func(c *cluster, n *simNode)
 	}{
 		"busy":      {lrmd.ErrBusy, func(*cluster, *simNode) {}},
-		"restarted": {lrmd.ErrClosed, func(c *cluster, n *simNode) { c.executorDies(n.i) }},
+		"restarted": {lrmd.ErrClosed, func(c *cluster, n *simNode) { c.killExecutor(n.i) }},
 		"reconnected": {lrmd.ErrClosed, func(_ *cluster, n *simNode) {
-			n.later("lrm", 0, step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+			n.deliverLater("lrm", 0, step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
 		}},
 	} {
 		for _, action := range []string{"stop", "start", "monitor"} {
 			t.Run(name+" "+action, func(t *testing.T) {
-				c := formed(t, 7, preferNode(eachSecond(fencing3()), "node3", "r0"))
+				c := formedCluster(t, 7, preferNode(withFastMonitors(fencedConfig()), "node3", "r0"))
 				n, refusals := c.nodes[2], 0
 				n.lrm.intercept = func(e step.Execute) bool {
 					if e.Op.Action != action || e.Op.Resource != "r0" {
 						return false
 					}
 					refusals++
-					n.later("lrm", 0, step.Accepted{Token: e.Token, Err: tc.err})
+					n.deliverLater("lrm", 0, step.Accepted{Token: e.Token, Err: tc.err})
 					return true
 				}
 				c.modify("resources", `<primitive id="r0"><instance_attributes id="p">
@@ -158,13 +159,13 @@ func TestBusyOrAbsentExecutorIsNotResourceFailure(t *testing.T) {
 				c.runFor(5 * time.Second)
 				n.lrm.intercept = nil
 				tc.back(c, n)
-				c.runUnfenced(30 * time.Second)
-				if refusals == 0 || refusals > 20 || c.logged("Updating failcount") > 0 || c.runningOn("r0") != n.name {
-					c.fatalf("%d refusals, %d failures; r0 runs on %q", refusals, c.logged("Updating failcount"), c.runningOn("r0"))
+				c.runWithoutFencing(30 * time.Second)
+				if refusals == 0 || refusals > 20 || c.countLogged("Updating failcount") > 0 || c.runningOn("r0") != n.name {
+					c.fatalf("%d refusals, %d failures; r0 runs on %q", refusals, c.countLogged("Updating failcount"), c.runningOn("r0"))
 				}
-				c.cibIsTrue()
-				c.allIsWatched()
-				c.nothingIsLeftToDo()
+				c.checkCIBMatchesReality()
+				c.checkMonitors()
+				c.checkNoActionsPlanned()
 			})
 		}
 	}
@@ -173,7 +174,7 @@ func TestBusyOrAbsentExecutorIsNotResourceFailure(t *testing.T) {
 func TestTimedOutProbeRunsOnceMore(t *testing.T) {
 	for name, hangsAgain := range map[string]bool{"second probe answers": false, "second probe hangs": true} {
 		t.Run(name, func(t *testing.T) {
-			c := formed(t, 7, preferNode(fencing3(), "node3", "r0"))
+			c := formedCluster(t, 7, preferNode(fencedConfig(), "node3", "r0"))
 			n, probes := c.nodes[0], 0
 			n.lrm.intercept = func(e step.Execute) bool {
 				if e.Op.Resource == "r0" && e.Op.Action == "monitor" && e.Op.Interval == 0 {
@@ -183,7 +184,7 @@ func TestTimedOutProbeRunsOnceMore(t *testing.T) {
 				return false
 			}
 			c.startRefresh("r0")
-			c.runUnfenced(2 * time.Minute)
+			c.runWithoutFencing(2 * time.Minute)
 			// A probe that never answers may be stuck on a hung resource, so the cluster
 			// stops the resource.
 			if stopped := n.lrm.last["r0"] == "stop"; probes != 2 || stopped != hangsAgain {
@@ -194,8 +195,8 @@ func TestTimedOutProbeRunsOnceMore(t *testing.T) {
 }
 
 func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
-	c := formed(t, 1, withOption(preferNode(fencing3(), "node3", "r0"), "shutdown-lock", "true"))
-	c.leaves(2)
+	c := formedCluster(t, 1, withOption(preferNode(fencedConfig(), "node3", "r0"), "shutdown-lock", "true"))
+	c.requestShutdown(2)
 	c.runFor(5 * time.Second)
 	c.crash(2)
 	c.runFor(30 * time.Second)
@@ -209,15 +210,15 @@ func TestFencingReleasesShutdownLockWithoutDelay(t *testing.T) {
 // A new controller rebuilds its history from the executor. The executor keeps fewer
 // records than the previous controller wrote to the CIB.
 func TestMonitorFailureIsCountedAfterAControllerRestart(t *testing.T) {
-	c := formed(t, 9, preferNode(fencing3(), "node3", "r0"))
+	c := formedCluster(t, 9, preferNode(fencedConfig(), "node3", "r0"))
 	c.runFor(time.Minute)
 	n := c.nodes[2]
 	c.killCRM(n.i, time.Hour)
 	c.runFor(100 * time.Millisecond)
 	n.startCRM()
 	// The executor's snapshot may arrive before the CIB.
-	n.do(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
-	c.runUnfenced(time.Minute)
-	c.dies("r0")
+	n.handleEvent(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+	c.runWithoutFencing(time.Minute)
+	c.crashResource("r0")
 	c.waitFor("recovery", time.Minute, c.runsOnce("r0"))
 }

@@ -14,11 +14,11 @@ func TestQueuedMonitorDoesNotCountAsFailed(t *testing.T) {
 	const primitive = `<primitive id="%[1]s" class="ocf" provider="pacemaker" type="Dummy">
 <operations><op id="%[1]s-m" name="monitor" interval="10s" timeout="5min"/></operations></primitive>`
 	mounts := []string{"nfs1", "nfs2", "nfs3", "nfs4"} // as many as the executor monitors at a time
-	config := fencing3()
+	config := fencedConfig()
 	for _, id := range mounts {
 		config = strings.Replace(config, "</resources>", fmt.Sprintf(primitive, id)+"</resources>", 1)
 	}
-	c := newCluster(t, 2, 3, preferNode(preferNode(config, "node1", mounts...), "node2", "r0")).bootAndRest()
+	c := newCluster(t, 2, 3, preferNode(preferNode(config, "node1", mounts...), "node2", "r0")).bootAndSettle()
 	for _, id := range mounts {
 		c.slow[id+" monitor"] = 4 * time.Minute
 	}
@@ -28,9 +28,9 @@ func TestQueuedMonitorDoesNotCountAsFailed(t *testing.T) {
 	c.runFor(3 * time.Minute)
 	clear(c.slow)
 	c.runFor(2 * time.Minute)
-	if n := c.logged("node1 stopped r0"); n > 0 {
+	if n := c.countLogged("node1 stopped r0"); n > 0 {
 		c.fatalf("r0 was healthy and was stopped %d times", n)
 	}
-	c.allIsWatched()
-	c.historiesAreTrue()
+	c.checkMonitors()
+	c.checkHistoriesMatchCIB()
 }

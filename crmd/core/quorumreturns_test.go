@@ -9,7 +9,7 @@ import (
 )
 
 func TestSelfFencingIsCanceledWhenQuorumReturns(t *testing.T) {
-	c := newCluster(t, 1, 3, withOption(fencing3(), "no-quorum-policy", "suicide")).bootAndRest()
+	c := newCluster(t, 1, 3, withOption(fencedConfig(), "no-quorum-policy", "suicide")).bootAndSettle()
 	survivor := c.dc()
 	c.deadDevice = "fence"
 	c.crash((survivor.i + 1) % 3)
@@ -22,5 +22,5 @@ func TestSelfFencingIsCanceledWhenQuorumReturns(t *testing.T) {
 	c.runFor(3 * time.Minute)
 	c.awaitRecovery(time.Minute)
 	c.wantFencings(survivor.name, 0)
-	c.noPending()
+	c.checkNoPendingFencing()
 }

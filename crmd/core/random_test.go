@@ -29,30 +29,30 @@ var (
 // This test injects random faults into clusters. An outside checker sees every start, stop and crash as it
 // happens. Once the faults end, each cluster must settle with all resources running.
 func TestRandomFaultsNeverMakeAResourceActiveTwice(t *testing.T) {
-	eachSeed(t, *simSeeds, randomCluster)
+	forEachSeed(t, *simSeeds, randomCluster)
 }
 
 // This test injects only the faults that a cluster can survive without fencing: one component at a time hangs or
 // is partitioned, and stops always finish.
-func TestRandomFaultsWithoutFencingNeverMakeAResourceActiveTwice(t *testing.T) {
-	eachSeed(t, *simSeeds/3, func(t *testing.T, seed uint64) {
-		c := newCluster(t, seed, 3+int(seed%3), plain())
-		c.breakAtRandom(func(i int) {
+func TestRandomFaultsAreSafeWithoutFencing(t *testing.T) {
+	forEachSeed(t, *simSeeds/3, func(t *testing.T, seed uint64) {
+		c := newCluster(t, seed, 3+int(seed%3), unfencedConfig())
+		c.runRandomFaults(func(i int) {
 			whole := !slices.ContainsFunc(c.nodes, func(n *simNode) bool { return n.noBus || n.up && !n.crm })
-			kinds := []func(int){c.crash, c.powerOn, c.bootsWithout, func(int) { c.heal() }, c.resourceDies, c.startFails, c.engineDies, c.leaves, c.stackRestarts}
+			kinds := []func(int){c.crash, c.powerOn, c.bootWithoutControllerIfDown, func(int) { c.heal() }, c.killResource, c.failStart, c.killTransitionEngine, c.requestShutdown, c.restartStack}
 			if whole {
-				kinds = append(kinds, c.parts, c.parts)
+				kinds = append(kinds, c.partitionAtRandom, c.partitionAtRandom)
 			}
 			if whole && len(c.part) == 0 {
-				kinds = append(kinds, c.messagingDies, func(i int) { c.killCRM(i, 50*time.Millisecond+c.jitter(2*time.Second)) })
+				kinds = append(kinds, c.killMessagingBriefly, func(i int) { c.killCRM(i, 50*time.Millisecond+c.jitter(2*time.Second)) })
 			}
 			kinds[c.rng.IntN(len(kinds))](i)
 		})
 	})
 }
 
-// eachSeed runs a test for a number of seeds, and continues after a failure.
-func eachSeed(t *testing.T, seeds int, test func(*testing.T, uint64)) {
+// forEachSeed runs a test for a number of seeds, and continues after a failure.
+func forEachSeed(t *testing.T, seeds int, test func(*testing.T, uint64)) {
 	t.Helper()
 	if *simSeed != 0 {
 		test(t, *simSeed)
@@ -72,7 +72,7 @@ func TestASeedAlwaysGivesTheSameRun(t *testing.T) {
 		for i := range runs {
 			c := newRandomCluster(t, 3000+seed)
 			c.record = true
-			c.breakAtRandom(c.fault)
+			c.runRandomFaults(c.injectFault)
 			runs[i] = c.log
 		}
 		for i := range min(len(runs[0]), len(runs[1])) {
@@ -83,45 +83,46 @@ func TestASeedAlwaysGivesTheSameRun(t *testing.T) {
 	}
 }
 
-// truths lists the accepted spellings of the boolean true.
-var truths = []string{"true", "True", "YES", "on", "1", "y", "TRUE"}
+// trueSpellings lists the accepted spellings of the boolean true.
+var trueSpellings = []string{"true", "True", "YES", "on", "1", "y", "TRUE"}
 
 func randomCluster(t *testing.T, seed uint64) {
 	t.Helper()
 	c := newRandomCluster(t, seed)
-	c.breakAtRandom(c.fault)
+	c.runRandomFaults(c.injectFault)
 }
 
 // newRandomCluster creates a cluster with fencing. The seed determines its size, settings and devices.
 func newRandomCluster(t *testing.T, seed uint64) *cluster {
 	t.Helper()
 	n := 3 + int(seed%3)
-	c := newCluster(t, seed, n, fencing3())
-	c.config = strings.Replace(c.config, `value="true"`, `value="`+truths[c.rng.IntN(len(truths))]+`"`, 1)
-	c.judged = true
+	c := newCluster(t, seed, n, fencedConfig())
+	c.config = strings.Replace(c.config, `value="true"`, `value="`+trueSpellings[c.rng.IntN(len(trueSpellings))]+`"`, 1)
+	c.checksFencingCauses = true
 	c.fenceOK = func(string) bool { return c.rng.IntN(5) > 0 }
 	if seed%6 == 3 {
-		c.config = cutsOff(c.config)
+		c.config = withStorageFencing(c.config)
 	}
 	if seed%4 == 0 {
-		c.after(time.Second, func() { c.beat(150 * time.Millisecond) })
+		c.after(time.Second, func() { c.churnAttribute(150 * time.Millisecond) })
 	}
 	if seed%5 < 2 { // Fenced machines reboot by themselves, and some devices wait for that.
-		c.reboots, c.fenceLate = true, c.jitter(6*time.Second)
+		c.reboots, c.fenceAnswerDelay = true, c.jitter(6*time.Second)
 	}
 	if seed%7 == 0 {
-		c.uncertain = func(*simNode, cib.Request) bool { return c.rng.IntN(60) == 0 }
-		c.unanswered = func() bool { return c.rng.IntN(60) == 0 }
+		c.dropWrite = func(*simNode, cib.Request) bool { return c.rng.IntN(60) == 0 }
+		c.dropReply = func() bool { return c.rng.IntN(60) == 0 }
 	}
 	return c
 }
 
-// breakAtRandom injects a dozen faults into a cluster, and checks that it recovers from all of them.
-func (c *cluster) breakAtRandom(fault func(node int)) {
+// runRandomFaults injects a dozen faults into a cluster, and checks that it recovers from all of
+// them.
+func (c *cluster) runRandomFaults(fault func(node int)) {
 	c.checksInvariants = true
-	c.after(lookEvery, c.look)
+	c.after(checkInterval, c.checkPeriodically)
 	if c.seed%6 == 1 {
-		c.after(time.Second, func() { c.reconfigure(50*time.Millisecond + c.jitter(200*time.Millisecond)) })
+		c.after(time.Second, func() { c.churnConfiguration(50*time.Millisecond + c.jitter(200*time.Millisecond)) })
 	}
 	for i := range c.nodes {
 		c.boot(i)
@@ -136,7 +137,7 @@ func (c *cluster) breakAtRandom(fault func(node int)) {
 	c.tracef("faults end")
 	clear(c.failures)
 	clear(c.hangs)
-	c.uncertain, c.unanswered, c.spares, c.settled = nil, nil, false, true
+	c.dropWrite, c.dropReply, c.devicesLie, c.settled = nil, nil, false, true
 	c.fenceOK = func(string) bool { return true }
 	c.heal()
 	for i, n := range c.nodes {
@@ -148,13 +149,13 @@ func (c *cluster) breakAtRandom(fault func(node int)) {
 	}
 	cleaned := time.Duration(0)
 	took := c.waitFor("rest", time.Duration(2+len(c.remotes))*time.Minute, func() bool {
-		c.startWhoIsOut()
-		if d := c.dc(); d != nil && c.idle() && c.now > cleaned+20*time.Second {
+		c.restartAbsentNodes()
+		if d := c.dc(); d != nil && c.isIdle() && c.now > cleaned+20*time.Second {
 			cleaned = c.now // An administrator clears the failures.
-			d.do(step.Cleanup{Token: step.Token(1<<41 + c.seq), Req: crmd.CleanupRequest{FailuresOnly: true}})
+			d.handleEvent(step.Cleanup{Token: step.Token(1<<41 + c.seq), Req: crmd.CleanupRequest{FailuresOnly: true}})
 			return false
 		}
-		return c.idle() && c.allRunning() && !c.fencing() && c.allConnected()
+		return c.isIdle() && c.allRunning() && !c.isFencing() && c.allConnected()
 	})
 	c.t.Logf("at rest %v after the last fault", took)
 	c.runFor(30 * time.Second)
@@ -163,19 +164,19 @@ func (c *cluster) breakAtRandom(fault func(node int)) {
 		c.fatalf("the cluster does not stay at rest")
 	}
 	c.waitFor("rest again", 20*time.Second, func() bool { // Any node that was shutting down has left by now.
-		c.startWhoIsOut()
-		return c.idle() && c.allRunning() && c.allJoined()
+		c.restartAbsentNodes()
+		return c.isIdle() && c.allRunning() && c.allJoined()
 	})
-	c.historiesAreTrue()
-	c.cibIsTrue()
-	c.membersAreWhole()
-	c.nothingIsLeftToDo()
-	c.allIsWatched()
-	c.fencingsAreKnownToAll()
+	c.checkHistoriesMatchCIB()
+	c.checkCIBMatchesReality()
+	c.checkMemberStates()
+	c.checkNoActionsPlanned()
+	c.checkMonitors()
+	c.checkSameFencingHistory()
 }
 
-// startWhoIsOut starts the nodes that were fenced or have left, as an administrator would.
-func (c *cluster) startWhoIsOut() {
+// restartAbsentNodes starts the nodes that were fenced or have left, as an administrator would.
+func (c *cluster) restartAbsentNodes() {
 	for _, r := range c.remotes {
 		r.far.cut = false
 		c.bootRemote(r)
@@ -190,9 +191,9 @@ func (c *cluster) startWhoIsOut() {
 	}
 }
 
-// historiesAreTrue checks that the CIB has the same history for each node as the node itself. Otherwise a lost
-// result would mislead the scheduler forever.
-func (c *cluster) historiesAreTrue() {
+// checkHistoriesMatchCIB checks that the CIB has the same history for each node as the node
+// itself. Otherwise a lost result would mislead the scheduler forever.
+func (c *cluster) checkHistoriesMatchCIB() {
 	c.runFor(5 * time.Millisecond) // Let all nodes catch up with the DC's CIB.
 	for _, n := range c.nodes {
 		own, state := history.Lines(n.core.node.History().LRM()), n.core.view.NodeState(n.core.view.UUID())

@@ -19,10 +19,10 @@ func withOption(config, name, value string) string {
 
 func TestShutdownLockPinsResourcesToANode(t *testing.T) {
 	for _, end := range []string{"return", "limit", "refresh"} {
-		c := formed(t, 5, withOption(withOption(fencing3(), "shutdown-lock", "true"), "shutdown-lock-limit", "2min"))
+		c := formedCluster(t, 5, withOption(withOption(fencedConfig(), "shutdown-lock", "true"), "shutdown-lock-limit", "2min"))
 		n := c.nodes[c.runningOn("r0")[4]-'1']
 		n.shutDown()
-		c.waitFor("drain", 5*time.Second, n.left)
+		c.waitFor("drain", 5*time.Second, n.hasLeft)
 		c.crash(n.i)
 		// Without the shutdown lock, the constraint below would keep r0 from returning to
 		// its node.
@@ -40,23 +40,23 @@ func TestShutdownLockPinsResourcesToANode(t *testing.T) {
 		case "limit":
 			c.runFor(time.Minute)
 		case "refresh":
-			c.dc().do(step.Cleanup{Token: 1 << 41, Req: crmd.CleanupRequest{Resource: "r0", Node: n.name}})
+			c.dc().handleEvent(step.Cleanup{Token: 1 << 41, Req: crmd.CleanupRequest{Resource: "r0", Node: n.name}})
 		}
-		c.waitFor("r0 elsewhere after "+end, 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("r0 elsewhere after "+end, 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	}
 }
 
 func TestExpiredFailureLeavesNoRecord(t *testing.T) {
-	c := formed(t, 6, strings.Replace(plain(), "<operations>", `<meta_attributes id="m"><nvpair id="m1" name="failure-timeout" value="30s"/></meta_attributes><operations>`, 1))
+	c := formedCluster(t, 6, strings.Replace(unfencedConfig(), "<operations>", `<meta_attributes id="m"><nvpair id="m1" name="failure-timeout" value="30s"/></meta_attributes><operations>`, 1))
 	recorded := func() bool { return document.ByID(c.dc().root, "lrm_rsc_op", "r0_last_failure_0") != nil }
-	c.resourceDies(int(c.runningOn("r0")[4] - '1'))
+	c.killResource(int(c.runningOn("r0")[4] - '1'))
 	c.waitFor("the failure", 11*time.Second, recorded)
-	c.waitFor("its end", 35*time.Second, func() bool { return c.idle() && !recorded() })
-	c.historiesAreTrue()
+	c.waitFor("its end", 35*time.Second, func() bool { return c.isIdle() && !recorded() })
+	c.checkHistoriesMatchCIB()
 }
 
 func TestUnfencingRepeatsOnlyAfterAParameterChange(t *testing.T) {
-	c := newCluster(t, 7, 3, cutsOff(fencing3()))
+	c := newCluster(t, 7, 3, withStorageFencing(fencedConfig()))
 	for i := range c.nodes {
 		c.boot(i)
 	}
@@ -75,13 +75,13 @@ func TestUnfencingRepeatsOnlyAfterAParameterChange(t *testing.T) {
 }
 
 func TestUnchangedExecutorSnapshotCausesNoSchedulerRun(t *testing.T) {
-	c := formed(t, 8, plain())
+	c := formedCluster(t, 8, unfencedConfig())
 	graphs := c.graphs
 	for _, n := range c.nodes {
-		n.do(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+		n.handleEvent(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
 	}
 	if c.runFor(time.Second); c.graphs != graphs {
 		c.fatalf("%d scheduler runs although nothing has changed", c.graphs-graphs)
 	}
-	c.cibIsTrue()
+	c.checkCIBMatchesReality()
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// dies makes a resource stop without the cluster's knowledge.
-func (c *cluster) dies(rsc string) {
+// crashResource makes a resource stop without the cluster's knowledge.
+func (c *cluster) crashResource(rsc string) {
 	on := c.runningOn(rsc)
 	c.tracef("%s dies on %s", rsc, on)
 	delete(c.nodes[on[4]-'1'].lrm.active, rsc)
@@ -26,16 +26,16 @@ func (c *cluster) runsOnce(rsc string) func() bool {
 	return func() bool { return len(c.check.where(rsc)) == 1 }
 }
 
-// eachSecond changes a configuration so that resources are monitored every second, a start of r1 may take ten
-// minutes, and a rule uses the node attribute "load".
-func eachSecond(config string) string {
+// withFastMonitors changes a configuration so that resources are monitored every second, a start
+// of r1 may take ten minutes, and a rule uses the node attribute "load".
+func withFastMonitors(config string) string {
 	return strings.NewReplacer(`interval="10s"`, `interval="1s"`,
 		`<op id="r1m"`, `<op id="r1s" name="start" interval="0" timeout="600s"/><op id="r1m"`,
 		`<constraints/>`, `<constraints><rsc_location id="l" rsc="r2"><rule id="lr" score="-1"><expression id="le" attribute="load" operation="lt" value="0"/></rule></rsc_location></constraints>`).Replace(config)
 }
 
-// beat changes a node attribute periodically.
-func (c *cluster) beat(every time.Duration) {
+// churnAttribute changes a node attribute periodically.
+func (c *cluster) churnAttribute(every time.Duration) {
 	i := 0
 	var next func()
 	next = func() {
@@ -50,8 +50,8 @@ func (c *cluster) beat(every time.Duration) {
 	next()
 }
 
-// reconfigure changes the configuration periodically until c.settled is set.
-func (c *cluster) reconfigure(every time.Duration) {
+// churnConfiguration changes the configuration periodically until c.settled is set.
+func (c *cluster) churnConfiguration(every time.Duration) {
 	i := 0
 	var next func()
 	next = func() {
@@ -75,21 +75,21 @@ func (c *cluster) reconfigure(every time.Duration) {
 func TestEverySpellingOfFalseDisablesFencingSafely(t *testing.T) {
 	for i, word := range []string{"False", "NO", "Off", "n", "0", "FALSE", "no", "oFF", "N", "false"} {
 		for seed := range uint64(3) {
-			c := formed(t, 100+10*uint64(i)+seed, fmt.Sprintf(head, word, ""))
+			c := formedCluster(t, 100+10*uint64(i)+seed, fmt.Sprintf(head, word, ""))
 			c.split(map[int]int{int(seed % 3): 1})
 			c.runFor(3 * time.Second)
-			c.waitFor("majority", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+			c.waitFor("majority", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		}
 	}
 }
 
 // A scheduler run takes 200 ms here, and an attribute changes every 100 ms.
 func TestRecoveryProceedsWhileAttributesChange(t *testing.T) {
-	c := formed(t, 40, eachSecond(plain()))
-	c.computing = 200 * time.Millisecond
-	c.beat(100 * time.Millisecond)
+	c := formedCluster(t, 40, withFastMonitors(unfencedConfig()))
+	c.schedulerDelay = 200 * time.Millisecond
+	c.churnAttribute(100 * time.Millisecond)
 	c.runFor(2 * time.Second)
-	c.dies("r0")
+	c.crashResource("r0")
 	took := c.waitFor("recovery", time.Minute, c.runsOnce("r0"))
 	if took > 2500*time.Millisecond { // This allows 1 s for the monitor, 400 ms for two scheduler runs, and time for the agents.
 		c.fatalf("recovery took %v", took)
@@ -99,13 +99,13 @@ func TestRecoveryProceedsWhileAttributesChange(t *testing.T) {
 // A start that takes minutes does not delay the recovery of unrelated resources.
 func TestSlowStartDoesNotDelayResourceRecovery(t *testing.T) {
 	for seed := range uint64(20) {
-		c := formed(t, 800+seed, eachSecond(plain()))
+		c := formedCluster(t, 800+seed, withFastMonitors(unfencedConfig()))
 		c.slow["r1 start"] = 3 * time.Minute
 		on := c.runningOn("r1")
-		c.dies("r1")
+		c.crashResource("r1")
 		c.waitFor("the long start", 10*time.Second, c.runsOnce("r1"))
 		c.runFor(time.Duration(seed) * 100 * time.Millisecond)
-		c.dies("r0")
+		c.crashResource("r0")
 		took := c.waitFor("recovery", 10*time.Second, c.runsOnce("r0"))
 		if took > 2*time.Second { // The monitor takes up to 1 s to notice the failure.
 			c.fatalf("recovery took %v", took)
@@ -114,20 +114,20 @@ func TestSlowStartDoesNotDelayResourceRecovery(t *testing.T) {
 			c.fatalf("r1 is being started on %s, and was on %s", got, on)
 		}
 		starts := c.check.starts
-		c.waitFor("rest", 4*time.Minute, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("rest", 4*time.Minute, func() bool { return c.isIdle() && c.allRunning() })
 		if c.check.starts != starts {
 			c.fatalf("%d more starts", c.check.starts-starts)
 		}
-		c.historiesAreTrue()
+		c.checkHistoriesMatchCIB()
 	}
 }
 
 // The resources of a lost node are recovered while other resources are still starting.
 func TestSlowStartDoesNotDelayNodeRecovery(t *testing.T) {
 	for seed := range uint64(20) {
-		c := formed(t, 830+seed, eachSecond(plain()))
+		c := formedCluster(t, 830+seed, withFastMonitors(unfencedConfig()))
 		c.slow["r1 start"] = 3 * time.Minute
-		c.dies("r1")
+		c.crashResource("r1")
 		c.waitFor("the long start", 10*time.Second, c.runsOnce("r1"))
 		lost := c.runningOn("r0")
 		if lost == c.runningOn("r1") {
@@ -143,11 +143,11 @@ func TestSlowStartDoesNotDelayNodeRecovery(t *testing.T) {
 
 // A failure causes one scheduler run, and at most one more after the recovery.
 func TestOneFailureCausesOneSchedulerRun(t *testing.T) {
-	c := formed(t, 860, eachSecond(plain()))
+	c := formedCluster(t, 860, withFastMonitors(unfencedConfig()))
 	c.runFor(5 * time.Second)
 	graphs := c.graphs
-	c.dies("r0")
-	c.waitFor("recovery", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+	c.crashResource("r0")
+	c.waitFor("recovery", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	c.runFor(5 * time.Second)
 	if got := c.graphs - graphs; got != 1 {
 		c.fatalf("%d computations", got)
@@ -157,7 +157,7 @@ func TestOneFailureCausesOneSchedulerRun(t *testing.T) {
 // Monitoring agents write attributes constantly. Only an attribute that the configuration uses may trigger a
 // scheduler run.
 func TestUnusedAttributeDoesNotTriggerTheScheduler(t *testing.T) {
-	c := formed(t, 865, eachSecond(plain()))
+	c := formedCluster(t, 865, withFastMonitors(unfencedConfig()))
 	graphs := c.graphs
 	c.setAttr("node1", "temperature", "31")
 	c.setAttr("node1", "temperature", "32")
@@ -181,60 +181,60 @@ func TestUnusedAttributeDoesNotTriggerTheScheduler(t *testing.T) {
 
 // A resource that fails right after each start is restarted with a growing backoff.
 func TestRecoveryDelayGrowsWithEachRepeatedFailure(t *testing.T) {
-	c := formed(t, 870, eachSecond(plain()))
+	c := formedCluster(t, 870, withFastMonitors(unfencedConfig()))
 	starts := c.check.starts
-	c.sick["r0"] = true
+	c.failingMonitors["r0"] = true
 	c.runFor(5 * time.Minute)
 	if got := c.check.starts - starts; got < 8 || got > 25 {
 		c.fatalf("%d restarts in five minutes", got)
 	}
-	c.dies("r1")
+	c.crashResource("r1")
 	if took := c.waitFor("recovery of another", 10*time.Second, c.runsOnce("r1")); took > 2*time.Second {
 		c.fatalf("the recovery of another resource took %v", took)
 	}
-	delete(c.sick, "r0")
-	c.waitFor("rest", time.Minute, func() bool { return c.idle() && c.allRunning() })
+	delete(c.failingMonitors, "r0")
+	c.waitFor("rest", time.Minute, func() bool { return c.isIdle() && c.allRunning() })
 }
 
 // A probe expects the resource to be stopped, but finding it running is not a failure.
 func TestRepeatedRefreshesDoNotDelayMonitors(t *testing.T) {
-	c := formed(t, 871, plain())
+	c := formedCluster(t, 871, unfencedConfig())
 	for i := range 10 {
-		c.dc().do(step.Cleanup{Token: step.Token(7000 + i), Req: crmd.CleanupRequest{Resource: "r0"}})
+		c.dc().handleEvent(step.Cleanup{Token: step.Token(7000 + i), Req: crmd.CleanupRequest{Resource: "r0"}})
 		c.runFor(time.Second)
-		if !c.idle() || c.logged("a failure repeats itself") > 0 {
+		if !c.isIdle() || c.countLogged("a failure keeps repeating") > 0 {
 			c.fatalf("refresh %d is delayed by a backoff", i+1)
 		}
-		c.allIsWatched()
+		c.checkMonitors()
 	}
 }
 
 // A monitor whose first run is hours away delays neither a recovery nor the shutdown of a node.
 func TestDelayedMonitorBlocksNothing(t *testing.T) {
-	config := strings.Replace(eachSecond(plain()), `<op id="r1m" name="monitor" interval="1s"/>`,
+	config := strings.Replace(withFastMonitors(unfencedConfig()), `<op id="r1m" name="monitor" interval="1s"/>`,
 		`<op id="r1m" name="monitor" interval="24h" start-delay="3h"/>`, 1)
-	c := formed(t, 880, config)
-	c.dies("r0")
+	c := formedCluster(t, 880, config)
+	c.crashResource("r0")
 	if took := c.waitFor("recovery", 10*time.Second, c.runsOnce("r0")); took > 2*time.Second {
 		c.fatalf("recovery took %v", took)
 	}
 	n := c.nodes[c.runningOn("r1")[4]-'1']
 	n.shutDown()
-	c.waitFor("shutdown", 10*time.Second, n.left)
+	c.waitFor("shutdown", 10*time.Second, n.hasLeft)
 }
 
 // The record of a canceled monitor may be deleted before or after the node's acknowledgment. Neither order may
 // abort the transition that canceled it.
-func TestACancelledMonitorAbortsNothing(t *testing.T) {
+func TestCanceledMonitorDoesNotAbortTransition(t *testing.T) {
 	for seed := range uint64(30) {
-		c := formed(t, 1000+seed, plain())
+		c := formedCluster(t, 1000+seed, unfencedConfig())
 		graphs := c.graphs
 		c.dc().write(0, func(o *simNode) (cib.Version, error) {
 			return o.apply(cib.Request{Op: cib.OpModify, Section: "resources", Data: []byte(`<op id="r0m" interval="11s"/>`)})
 		})
 		c.runFor(time.Second)
-		c.waitFor("rest", 5*time.Second, c.idle)
-		if c.graphs != graphs+1 || c.logged("operation removal") > 0 {
+		c.waitFor("rest", 5*time.Second, c.isIdle)
+		if c.graphs != graphs+1 || c.countLogged("operation removal") > 0 {
 			c.fatalf("%d computations", c.graphs-graphs)
 		}
 	}
@@ -242,31 +242,31 @@ func TestACancelledMonitorAbortsNothing(t *testing.T) {
 
 // A scheduler run that never finishes times out.
 func TestHungSchedulerRunTimesOut(t *testing.T) {
-	c := formed(t, 890, eachSecond(plain()))
-	c.computing = 24 * time.Hour
-	c.dies("r0")
+	c := formedCluster(t, 890, withFastMonitors(unfencedConfig()))
+	c.schedulerDelay = 24 * time.Hour
+	c.crashResource("r0")
 	c.runFor(5 * time.Second)
-	c.computing = 0
+	c.schedulerDelay = 0
 	c.waitFor("recovery", 3*time.Minute, c.runsOnce("r0"))
 }
 
 // Scripts load configurations in many small steps and write permanent attributes, which must not delay a recovery.
 func TestRecoveryProceedsWhileTheConfigurationChanges(t *testing.T) {
-	c := formed(t, 45, eachSecond(plain()))
-	c.computing = 200 * time.Millisecond
-	c.reconfigure(100 * time.Millisecond)
+	c := formedCluster(t, 45, withFastMonitors(unfencedConfig()))
+	c.schedulerDelay = 200 * time.Millisecond
+	c.churnConfiguration(100 * time.Millisecond)
 	c.runFor(2 * time.Second)
-	c.dies("r0")
+	c.crashResource("r0")
 	if took := c.waitFor("recovery", time.Minute, c.runsOnce("r0")); took > 2500*time.Millisecond { // This allows time for the monitor, the scheduler runs and the agents.
 		c.fatalf("recovery took %v", took)
 	}
 }
 
 func TestOccasionalFailuresAreRecoveredWithoutBackoff(t *testing.T) {
-	c := formed(t, 871, eachSecond(plain()))
+	c := formedCluster(t, 871, withFastMonitors(unfencedConfig()))
 	for range 10 {
 		c.runFor(2 * time.Second)
-		c.dies("r0")
+		c.crashResource("r0")
 		c.waitFor("recovery", 1300*time.Millisecond, c.runsOnce("r0"))
 	}
 }

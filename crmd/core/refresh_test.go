@@ -15,7 +15,7 @@ import (
 // The executor cancels a monitor when its resource is refreshed. The transition that started the monitor must not
 // wait for its result.
 func TestRefreshDoesNotWaitForAPendingMonitor(t *testing.T) {
-	c := newCluster(t, 800, 3, plain())
+	c := newCluster(t, 800, 3, unfencedConfig())
 	c.slow["r0 monitor"] = 2 * time.Second
 	for i := range c.nodes {
 		c.boot(i)
@@ -31,25 +31,26 @@ func TestRefreshDoesNotWaitForAPendingMonitor(t *testing.T) {
 		return false
 	}
 	c.waitFor("the first run of the monitor", 10*time.Second, first)
-	c.dc().do(step.Cleanup{Token: 77, Req: crmd.CleanupRequest{Resource: "r0"}})
-	c.waitFor("refresh", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+	c.dc().handleEvent(step.Cleanup{Token: 77, Req: crmd.CleanupRequest{Resource: "r0"}})
+	c.waitFor("refresh", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 }
 
-// The DC expects the deletion of a resource's history only once. If an administrator deletes the history again
-// soon afterwards, the resource must be probed again.
+// The DC deletes the history of a removed resource, and ignores the resulting CIB change. If an
+// administrator deletes the history again soon afterwards, the DC must notice that and probe the
+// resource.
 func TestRefreshSoonAfterADeletionTriggersAProbe(t *testing.T) {
-	c := formed(t, 810, plain())
+	c := formedCluster(t, 810, unfencedConfig())
 	d := c.dc()
 	d.write(0, func(o *simNode) (cib.Version, error) {
 		return o.apply(cib.Request{Op: cib.OpDelete, XPath: "//primitive[@id='r0']"})
 	})
-	c.waitFor("stop", 5*time.Second, func() bool { return c.idle() && len(c.check.where("r0")) == 0 })
+	c.waitFor("stop", 5*time.Second, func() bool { return c.isIdle() && len(c.check.where("r0")) == 0 })
 	c.runFor(time.Second)
 	c.configure("resources", `<resources><primitive id="r0" class="ocf" provider="pacemaker" type="Dummy"/></resources>`)
-	c.waitFor("start", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
-	d.do(step.Cleanup{Token: 77, Req: crmd.CleanupRequest{Resource: "r0"}})
+	c.waitFor("start", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
+	d.handleEvent(step.Cleanup{Token: 77, Req: crmd.CleanupRequest{Resource: "r0"}})
 	c.waitFor("the answer", 10*time.Second, func() bool { _, ok := d.replies[77]; return ok })
-	c.waitFor("rest", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
-	c.cibIsTrue()
-	c.historiesAreTrue()
+	c.waitFor("rest", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
+	c.checkCIBMatchesReality()
+	c.checkHistoriesMatchCIB()
 }

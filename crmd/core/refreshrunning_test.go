@@ -11,10 +11,10 @@ import (
 
 func TestNewDCWaitsForARunningStartAfterRefresh(t *testing.T) {
 	const start = `<op id="r0s" name="start" interval="0" timeout="10min"/>`
-	config := strings.Replace(preferNode(fencing3(), "node1", "r0"), `<op id="r0m"`, start+`<op id="r0m"`, 1)
-	c := newCluster(t, 2, 3, config).bootAndRest()
+	config := strings.Replace(preferNode(fencedConfig(), "node1", "r0"), `<op id="r0m"`, start+`<op id="r0m"`, 1)
+	c := newCluster(t, 2, 3, config).bootAndSettle()
 	c.slow["r0 start"] = 8 * time.Minute
-	c.dies("r0")
+	c.crashResource("r0")
 	c.awaitAgent(c.nodes[0], "r0", "start", time.Minute)
 	c.startRefresh("r0")
 	c.runFor(time.Second)
@@ -23,5 +23,5 @@ func TestNewDCWaitsForARunningStartAfterRefresh(t *testing.T) {
 	if len(c.fenced) > 0 || c.runningOn("r0") != "node1" {
 		c.fatalf("r0 runs on %q; fenced: %v", c.runningOn("r0"), c.fenced)
 	}
-	c.historiesAreTrue()
+	c.checkHistoriesMatchCIB()
 }

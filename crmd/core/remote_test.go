@@ -32,16 +32,16 @@ const reconnects = `<nvpair id="far-r" name="reconnect_interval" value="15s"/>`
 
 func formedWithRemotes(t *testing.T, seed uint64, params string) (c *cluster, far *simNode) {
 	t.Helper()
-	c = newCluster(t, seed, 3, fencing3()).withRemotes(params)
+	c = newCluster(t, seed, 3, fencedConfig()).withRemotes(params)
 	for i := range c.nodes {
 		c.boot(i)
 	}
-	c.waitFor("resources on the remote nodes", 5*time.Second, c.atHome)
+	c.waitFor("resources on the remote nodes", 5*time.Second, c.isPlacedOnRemotes)
 	return c, c.remote("far")
 }
 
-func (c *cluster) atHome() bool {
-	return c.idle() && c.allConnected() && c.runningOn("r0") == "far" && c.runningOn("r1") == "inner"
+func (c *cluster) isPlacedOnRemotes() bool {
+	return c.isIdle() && c.allConnected() && c.runningOn("r0") == "far" && c.runningOn("r1") == "inner"
 }
 
 func (c *cluster) holderOf(r *simNode) int { return int(r.far.holder[4] - '1') }
@@ -62,22 +62,22 @@ func TestRemoteResourcesKeepRunningWhenTheConnectionIsInterrupted(t *testing.T) 
 			c.waitFor("move", time.Second, func() bool { return far.far.holder != was })
 		},
 		"holder dies":       func(c *cluster, far *simNode) { c.crash(c.holderOf(far)) },
-		"holder shuts down": func(c *cluster, far *simNode) { c.leaves(c.holderOf(far)) },
+		"holder shuts down": func(c *cluster, far *simNode) { c.requestShutdown(c.holderOf(far)) },
 		"controller dies":   func(c *cluster, far *simNode) { c.killCRM(c.holderOf(far), 100*time.Millisecond) },
-		"executor dies":     func(c *cluster, far *simNode) { c.executorDies(c.holderOf(far)) },
+		"executor dies":     func(c *cluster, far *simNode) { c.killExecutor(c.holderOf(far)) },
 		"its daemon dies":   func(_ *cluster, far *simNode) { far.lrm.restart() },
 		"network pauses":    func(c *cluster, far *simNode) { c.cutRemote(far, 8*time.Second) },
-		"all is refreshed":  func(c *cluster, _ *simNode) { c.dc().do(step.Cleanup{Token: 1 << 41}) },
+		"all is refreshed":  func(c *cluster, _ *simNode) { c.dc().handleEvent(step.Cleanup{Token: 1 << 41}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, far := formedWithRemotes(t, 1, "")
 			from := len(c.log)
 			fault(c, far)
 			c.runFor(time.Minute)
-			if touched := strings.Contains(strings.Join(c.log[from:], ""), "stopped r0"); touched || !c.atHome() || c.fenced["far"] > 0 {
+			if touched := strings.Contains(strings.Join(c.log[from:], ""), "stopped r0"); touched || !c.isPlacedOnRemotes() || c.fenced["far"] > 0 {
 				c.fatalf("r0 was stopped: %t, runs on %q; fenced: %v", touched, c.runningOn("r0"), c.fenced)
 			}
-			c.cibIsTrue()
+			c.checkCIBMatchesReality()
 			delete(far.lrm.active, "r0")
 			c.waitFor("its monitor still counts", 11*time.Second, func() bool { return far.lrm.active["r0"] })
 			if n := c.dc().core.view.Seen.Attr("far", "fail-count-r0#monitor_10000"); n != "1" {
@@ -96,7 +96,7 @@ func TestLostRemoteNodeReconnectsAfterOneFencing(t *testing.T) {
 			c.runFor(10 * time.Minute) // This is longer than the first connection attempts of all nodes together.
 		}
 		c.bootRemote(far)
-		c.waitFor("back", time.Minute, c.atHome)
+		c.waitFor("back", time.Minute, c.isPlacedOnRemotes)
 		if c.fenced["far"] != 1 || len(c.fenced) != 1 {
 			c.fatalf("fenced: %v", c.fenced)
 		}
@@ -114,7 +114,7 @@ func TestRemoteNodeIsDrainedBeforeShutdown(t *testing.T) {
 		c.fatalf("r0 waits for a machine that is off")
 	}
 	c.bootRemote(far)
-	if c.waitFor("back", 5*time.Second, c.atHome); len(c.fenced) > 0 {
+	if c.waitFor("back", 5*time.Second, c.isPlacedOnRemotes); len(c.fenced) > 0 {
 		c.fatalf("fenced: %v", c.fenced)
 	}
 }
@@ -123,8 +123,8 @@ func TestGuestNodeIsRecoveredByRestartingItsContainer(t *testing.T) {
 	c, _ := formedWithRemotes(t, 4, "")
 	inner := c.remote("inner")
 	c.cutRemote(inner, time.Hour)
-	c.waitFor("restart", 35*time.Second, func() bool { return inner.gen == 1 && c.atHome() })
-	c.dc().do(step.Cleanup{Token: 1 << 41})
+	c.waitFor("restart", 35*time.Second, func() bool { return inner.gen == 1 && c.isPlacedOnRemotes() })
+	c.dc().handleEvent(step.Cleanup{Token: 1 << 41})
 	c.killCRM(c.holderOf(inner), 100*time.Millisecond)
 	if c.runFor(time.Minute); inner.gen != 1 || len(c.fenced) > 0 {
 		c.fatalf("the guest was restarted %d times; fenced: %v", inner.gen, c.fenced)
@@ -133,21 +133,21 @@ func TestGuestNodeIsRecoveredByRestartingItsContainer(t *testing.T) {
 		c.failures["vm start "+n.name] = 1
 	}
 	c.crash(inner.far.host.i)
-	c.waitFor("r1 elsewhere", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+	c.waitFor("r1 elsewhere", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	if c.dc().core.view.Runs("inner") {
-		c.fatalf("the CIB has something run in a guest that is gone")
+		c.fatalf("the CIB shows a running resource in a guest that is gone")
 	}
 }
 
-func TestRandomFaultsWithRemoteNodesNeverMakeAResourceActiveTwice(t *testing.T) {
-	eachSeed(t, *simSeeds/4, func(t *testing.T, seed uint64) {
+func TestRandomFaultsAreSafeWithRemoteNodes(t *testing.T) {
+	forEachSeed(t, *simSeeds/4, func(t *testing.T, seed uint64) {
 		c := newRandomCluster(t, seed)
-		c.config = fencing3() // A guest would keep running if its host were only cut off from its disks.
+		c.config = fencedConfig() // A guest would keep running if its host were only cut off from its disks.
 		c.withRemotes([]string{"", reconnects}[seed/3%2])
-		c.breakAtRandom(func(i int) {
+		c.runRandomFaults(func(i int) {
 			switch r, kind := c.remotes[i%2], c.rng.IntN(14); {
 			case kind > 6:
-				c.fault(i)
+				c.injectFault(i)
 			case !r.up:
 				c.bootRemote(r)
 			case kind == 0:
@@ -165,7 +165,7 @@ func TestRandomFaultsWithRemoteNodesNeverMakeAResourceActiveTwice(t *testing.T) 
 					r.lrm.end(all[i%2])
 				}
 			case c.dc() != nil:
-				c.dc().do(step.Fence{Token: step.Token(1<<41 + c.seq), Node: "far", Action: "reboot"})
+				c.dc().handleEvent(step.Fence{Token: step.Token(1<<41 + c.seq), Node: "far", Action: "reboot"})
 			}
 		})
 	})

@@ -16,12 +16,12 @@ import (
 // replacing text in that configuration.
 func withEditedRemotes(t *testing.T, edits ...string) *cluster {
 	t.Helper()
-	c := newCluster(t, 1, 3, fencing3()).withRemotes("")
+	c := newCluster(t, 1, 3, fencedConfig()).withRemotes("")
 	c.config = strings.NewReplacer(edits...).Replace(c.config)
 	for i := range c.nodes {
 		c.boot(i)
 	}
-	c.waitFor("resources on the remote nodes", time.Minute, c.atHome)
+	c.waitFor("resources on the remote nodes", time.Minute, c.isPlacedOnRemotes)
 	c.runFor(5 * time.Second)
 	return c
 }
@@ -30,14 +30,15 @@ const vmMonitor = `<op id="vm-o" name="monitor" interval="10s"`
 
 func (c *cluster) cleanUp(req crmd.CleanupRequest) {
 	c.tracef("cleanup %+v", req)
-	c.dc().do(step.Cleanup{Token: 1 << 41, Req: req})
+	c.dc().handleEvent(step.Cleanup{Token: 1 << 41, Req: req})
 }
 
 func (c *cluster) setMeta(rsc, name, value string) {
 	c.modify("resources", `<primitive id="`+rsc+`"><meta_attributes id="mm"><nvpair id="mm1" name="`+name+`" value="`+value+`"/></meta_attributes></primitive>`)
 }
 
-// The checker of the simulation fails these tests when r1 starts while it is active in the guest.
+// The simulation's checker fails this test if r1 starts elsewhere while it is still active in
+// the guest.
 func TestCleanupOfAContainerDoesNotFenceItsGuest(t *testing.T) {
 	// Only stickiness keeps r1 in the guest and keeps the resource "vm" on node2. The
 	// resource r2 depends on "vm" and takes 15 s to stop.
@@ -55,9 +56,9 @@ func TestCleanupOfAContainerDoesNotFenceItsGuest(t *testing.T) {
 	for name, cleans := range map[string]bool{"control without cleanup": false, "cleanup after a failed monitor": true} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := prepare(t)
-			c.sick["vm"] = true
-			c.waitFor("failure", time.Minute, func() bool { return c.logged("failcount for vm") > 0 })
-			c.sick["vm"] = false
+			c.failingMonitors["vm"] = true
+			c.waitFor("failure", time.Minute, func() bool { return c.countLogged("failcount for vm") > 0 })
+			c.failingMonitors["vm"] = false
 			if c.runFor(3 * time.Second); cleans {
 				c.cleanUp(crmd.CleanupRequest{Resource: "vm", FailuresOnly: true})
 			}
@@ -67,7 +68,7 @@ func TestCleanupOfAContainerDoesNotFenceItsGuest(t *testing.T) {
 	t.Run("refresh while the guest is unreachable", func(t *testing.T) {
 		c, inner := prepare(t)
 		c.cutRemote(inner, time.Hour)
-		c.waitFor("loss", time.Minute, func() bool { return c.logged("remote node lost") > 0 })
+		c.waitFor("loss", time.Minute, func() bool { return c.countLogged("remote node lost") > 0 })
 		c.runFor(3 * time.Second)
 		c.cleanUp(crmd.CleanupRequest{Resource: "vm", Node: "node2"})
 		c.runFor(5 * time.Minute)
@@ -84,7 +85,7 @@ func TestCleanupOfAContainerDoesNotFenceItsGuest(t *testing.T) {
 }
 
 func TestRemoteNodeIsNotUnfencedWhileItRunsResources(t *testing.T) {
-	fence := func(c *cluster) { c.dc().do(step.Fence{Token: 1 << 41, Node: "far", Action: "off"}) }
+	fence := func(c *cluster) { c.dc().handleEvent(step.Fence{Token: 1 << 41, Node: "far", Action: "off"}) }
 	for name, cause := range map[string]func(c *cluster){
 		"operator fences it": fence,
 		"a stop fails there": func(c *cluster) {
@@ -102,17 +103,17 @@ func TestRemoteNodeIsNotUnfencedWhileItRunsResources(t *testing.T) {
 			c := withEditedRemotes(t, "node5 far", "node5 far inner", `type="fence_sim">`,
 				`type="fence_port"><meta_attributes id="fm">
 <nvpair id="fm1" name="provides" value="unfencing"/></meta_attributes>`)
-			far, before := c.remote("far"), c.logged("disks of far on")
+			far, before := c.remote("far"), c.countLogged("disks of far on")
 			c.slow["r0 stop"] = 5 * time.Second
 			cause(c)
 			c.runFor(time.Minute)
-			if c.logged("disks of far on") > before {
+			if c.countLogged("disks of far on") > before {
 				c.fatalf("far was unfenced although it has neither rebooted nor stopped r0")
 			}
 			if other := c.runningOn("r0"); other == "" || other == "far" {
 				c.fatalf("r0 was not recovered; it runs on %q", other)
 			}
-			if c.logged("far was fenced but may still run r0; reboot it") == 0 {
+			if c.countLogged("far was fenced but may still run r0; reboot it") == 0 {
 				c.fatalf("the log does not say what the administrator has to do")
 			}
 
@@ -120,7 +121,7 @@ func TestRemoteNodeIsNotUnfencedWhileItRunsResources(t *testing.T) {
 			c.bootRemote(far)
 			c.cleanUp(crmd.CleanupRequest{Resource: "far", FailuresOnly: true})
 			c.waitFor("unfencing after the reboot", time.Minute, func() bool {
-				return c.logged("disks of far on") > before && c.allConnected()
+				return c.countLogged("disks of far on") > before && c.allConnected()
 			})
 		})
 	}
@@ -165,7 +166,7 @@ func TestBlockedGuestDoesNotStopResourcesOnAnotherRemoteNode(t *testing.T) {
 	})
 	t.Run("monitor with on-fail=block", func(t *testing.T) {
 		c := withEditedRemotes(t, vmMonitor, vmMonitor+` on-fail="block"`)
-		c.sick["vm"] = true
+		c.failingMonitors["vm"] = true
 		check(c)
 	})
 }
@@ -186,13 +187,13 @@ func TestGuestSurvivesADaemonRestartDuringMaintenance(t *testing.T) {
 			r := c.remote(name)
 			c.setClusterOption("maintenance-mode", "true")
 			s := r.far.session
-			s.by.later("remote", 0, step.RemoteLeaves{On: s.on}) // systemctl restart pacemaker_remote
+			s.by.deliverLater("remote", 0, step.RemoteLeaves{On: s.on}) // systemctl restart pacemaker_remote
 			c.runFor(10 * time.Second)
 			c.setClusterOption("maintenance-mode", "false")
 			if c.runFor(time.Minute); r.gen != 0 {
 				c.fatalf("the healthy machine %s was switched off when maintenance ended", name)
 			}
-			if !c.atHome() {
+			if !c.isPlacedOnRemotes() {
 				c.fatalf("%s is not connected again with its resource", name)
 			}
 		})
@@ -213,7 +214,7 @@ func TestUnreachableGuestIsStoppedAfterMaintenance(t *testing.T) {
 			inner := c.remote("inner")
 			c.setClusterOption("maintenance-mode", "true")
 			s := inner.far.session
-			s.by.later("remote", 0, step.RemoteLeaves{On: s.on})
+			s.by.deliverLater("remote", 0, step.RemoteLeaves{On: s.on})
 			c.runFor(10 * time.Second)
 			obstacle(c)
 			c.setClusterOption("maintenance-mode", "false")

@@ -22,7 +22,7 @@ func TestUnreachableRemoteNodeIsFencedAfterItsHistoryIsLost(t *testing.T) {
 				c.loseStatusSection()
 				c.runFor(5 * time.Minute)
 				works = true
-				c.dc().do(step.Cleanup{Token: 1 << 41})
+				c.dc().handleEvent(step.Cleanup{Token: 1 << 41})
 				c.waitFor("r0 elsewhere", 20*time.Minute, func() bool { return !far.up && c.allRunning() })
 			}
 		}

@@ -11,18 +11,19 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// The node's writes reach only its own copy of the CIB, which the DC's copy then replaces.
+// A node's writes reach only its own copy of the CIB. That copy is then replaced with the DC's
+// copy.
 func TestNodeRestoresHistoryAfterLocalCIBReplacement(t *testing.T) {
-	c := formed(t, 1, fencing3())
+	c := formedCluster(t, 1, fencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	c.part = map[int]int{n.i: 1}
-	n.lrm.forgetAll()
-	n.do(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+	n.lrm.restartCleanly()
+	n.handleEvent(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
 	c.runFor(10 * time.Millisecond)
 	c.part = map[int]int{}
 	n.root = c.dc().root
-	n.do(step.CIBSnapshot{Root: n.root, Version: operation.VersionOf(n.root)})
+	n.handleEvent(step.CIBSnapshot{Root: n.root, Version: operation.VersionOf(n.root)})
 	c.runFor(5 * time.Second)
-	c.historiesAreTrue()
-	c.allIsWatched()
+	c.checkHistoriesMatchCIB()
+	c.checkMonitors()
 }

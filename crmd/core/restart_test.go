@@ -12,7 +12,7 @@ import (
 // The running operation then has no result, and must not count as failed.
 func TestExecutorCrashDuringAnOperationCausesNoFencing(t *testing.T) {
 	for seed := range uint64(40) {
-		c := formed(t, 1300+seed, fencing3())
+		c := formedCluster(t, 1300+seed, fencedConfig())
 		on := c.runningOn("r0")
 		c.slow["r0 stop"], c.slow["r0 start"], c.slow["r0 monitor"] = time.Second, time.Second, 300*time.Millisecond
 		c.setAttr(on, "standby", "on")
@@ -27,12 +27,12 @@ func TestExecutorCrashDuringAnOperationCausesNoFencing(t *testing.T) {
 			c.killCRM(n.i, 50*time.Millisecond)
 		}
 		c.runFor(10 * time.Second)
-		c.waitFor("rest", 20*time.Second, func() bool { return c.idle() && c.allRunning() })
-		if len(c.fenced) > 0 || c.logged("Updating failcount") > 0 {
+		c.waitFor("rest", 20*time.Second, func() bool { return c.isIdle() && c.allRunning() })
+		if len(c.fenced) > 0 || c.countLogged("Updating failcount") > 0 {
 			c.fatalf("fenced %v", c.fenced)
 		}
-		c.historiesAreTrue()
-		c.cibIsTrue()
+		c.checkHistoriesMatchCIB()
+		c.checkCIBMatchesReality()
 	}
 }
 
@@ -40,14 +40,14 @@ func TestExecutorCrashDuringAnOperationCausesNoFencing(t *testing.T) {
 func TestControllerStoppedDuringStartupLeavesCleanly(t *testing.T) {
 	for i := range 3 {
 		for _, after := range []time.Duration{0, time.Millisecond, 4 * time.Millisecond, 7 * time.Millisecond} {
-			c := formed(t, 1350+uint64(i), fencing3())
+			c := formedCluster(t, 1350+uint64(i), fencedConfig())
 			n := c.nodes[i]
 			c.killCRM(i, 50*time.Millisecond)
 			c.runFor(50*time.Millisecond + after)
 			n.shutDown()
-			c.waitFor("shutdown", 10*time.Second, n.left)
+			c.waitFor("shutdown", 10*time.Second, n.hasLeft)
 			c.runFor(10 * time.Second)
-			c.waitFor("the others", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+			c.waitFor("the others", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 			if len(c.fenced) > 0 {
 				c.fatalf("fenced %v", c.fenced)
 			}

@@ -22,7 +22,7 @@ func (n *simNode) vouch(e step.Vouch) {
 	if e.Sound {
 		n.sbd.sound = n.c.now
 	}
-	n.later("vouch", 0, step.Vouched{Watcher: n.sbd.watcher})
+	n.deliverLater("vouch", 0, step.Vouched{Watcher: n.sbd.watcher})
 }
 
 func withSBD(t *testing.T, config, watcher string) *cluster {
@@ -36,7 +36,7 @@ func withSBD(t *testing.T, config, watcher string) *cluster {
 	return c
 }
 
-func (c *cluster) wantSound(want ...bool) {
+func (c *cluster) wantSafeFromFencing(want ...bool) {
 	c.t.Helper()
 	for i, n := range c.nodes {
 		if got := c.now-n.sbd.sound < time.Second; got != want[i] {
@@ -47,7 +47,7 @@ func (c *cluster) wantSound(want ...bool) {
 
 func TestPoisonPillRequiresADiskWatcherOnTheTarget(t *testing.T) {
 	for watcher, readiness := range map[string]string{"sbd": "last proven", "": "does not watch the SBD disks"} {
-		c := withSBD(t, fencing3(), watcher)
+		c := withSBD(t, fencedConfig(), watcher)
 		c.wantReadiness(readiness)
 		have := options.Read(c.dc().root, c.time().Wall).Bool("have-watchdog")
 		c.split(map[int]int{2: 1})
@@ -59,32 +59,32 @@ func TestPoisonPillRequiresADiskWatcherOnTheTarget(t *testing.T) {
 
 func TestNodeNeedsSBDDisksDuringAPartition(t *testing.T) {
 	for policy, majority := range map[string]bool{"freeze": true, "ignore": false} {
-		c := withSBD(t, withOption(fencing3(), "no-quorum-policy", policy), "lrmd")
-		c.wantSound(true, true, true)
+		c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", policy), "lrmd")
+		c.wantSafeFromFencing(true, true, true)
 		c.deadDevice = "fence"
 		c.split(map[int]int{2: 1})
 		c.runFor(3 * time.Second)
-		c.wantSound(majority, majority, false)
+		c.wantSafeFromFencing(majority, majority, false)
 	}
 }
 
-func TestNodeNeedsSBDDisksAfterPossiblyMissingAFencing(t *testing.T) {
-	c := withSBD(t, fencing3(), "lrmd")
+func TestSBDDisksAreRequiredAfterAPartitionHeals(t *testing.T) {
+	c := withSBD(t, fencedConfig(), "lrmd")
 	c.deadDevice = "fence"
 	c.split(map[int]int{2: 1})
 	c.runFor(3 * time.Second)
 	c.heal()
 	c.runFor(3 * time.Second)
-	c.wantSound(true, true, false)
+	c.wantSafeFromFencing(true, true, false)
 	c.runFor(5 * time.Minute)
-	c.wantSound(true, true, true)
+	c.wantSafeFromFencing(true, true, true)
 }
 
 func TestWatchdogFencingRespectsTheHostList(t *testing.T) {
 	config := withOption(fmt.Sprintf(head, "true", `<primitive id="watchdog" class="stonith" type="fence_watchdog"><instance_attributes id="w">
 <nvpair id="w1" name="pcmk_host_list" value="node1 node2"/></instance_attributes></primitive>`), "stonith-watchdog-timeout", "10s")
 	for lost, listed := range []bool{true, true, false} {
-		c := formed(t, 22, config)
+		c := formedCluster(t, 22, config)
 		c.runFor(5 * time.Second)
 		c.crash(lost)
 		if c.runFor(time.Minute); c.allRunning() != listed || listed != (c.nodes[lost].feeds > 0) {

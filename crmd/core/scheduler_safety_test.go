@@ -12,10 +12,10 @@ import (
 func (c *cluster) nodeRunning(rsc string) *simNode { return c.nodes[c.runningOn(rsc)[4]-'1'] }
 
 func TestResourceIsRecoveredWhenItsMigrationTargetShutsDown(t *testing.T) {
-	c := newCluster(t, 1, 3, strings.Replace(fencing3(), `<operations><op id="r2m"`,
+	c := newCluster(t, 1, 3, strings.Replace(fencedConfig(), `<operations><op id="r2m"`,
 		`<meta_attributes id="r2a"><nvpair id="r2a1" name="allow-migrate" value="true"/></meta_attributes>
 		<operations><op id="r2m"`, 1))
-	c.bootAndRest()
+	c.bootAndSettle()
 	c.modify("constraints", `<rsc_location id="from" rsc="r2" node="node3" score="100"/>`)
 	c.runFor(10 * time.Second)
 	c.slow["r2 migrate_to"] = 10 * time.Second
@@ -32,13 +32,13 @@ func TestResourceIsRecoveredWhenItsMigrationTargetShutsDown(t *testing.T) {
 	arrive()
 	c.modify("constraints", `<rsc_location id="to" rsc="r2" node="node2" score="1000"/>`)
 	c.runFor(3 * time.Second)
-	c.leaves(1)
+	c.requestShutdown(1)
 	c.waitFor("recovery", time.Minute, c.runsOnce("r2"))
 	c.runFor(time.Minute)
 }
 
 func TestResourceWithInfinitePriorityWaitsForFencing(t *testing.T) {
-	c := formed(t, 4, strings.Replace(fencing3(), `<operations><op id="r0m"`,
+	c := formedCluster(t, 4, strings.Replace(fencedConfig(), `<operations><op id="r0m"`,
 		`<meta_attributes id="p"><nvpair id="p1" name="priority" value="INFINITY"/></meta_attributes>
 		<operations><op id="r0m"`, 1))
 	c.fenceOK = func(string) bool { return false }
@@ -50,10 +50,10 @@ func TestResourceWithInfinitePriorityWaitsForFencing(t *testing.T) {
 
 func TestMonitorFailureIsCountedAfterTheClockJumps(t *testing.T) {
 	defer func(was time.Time) { epoch = was }(epoch)
-	c := formed(t, 9, fencing3())
+	c := formedCluster(t, 9, fencedConfig())
 	c.runFor(time.Minute)
 	epoch = epoch.Add(-time.Hour)
-	c.dies("r0")
+	c.crashResource("r0")
 	c.waitFor("recovery", 5*time.Minute, c.runsOnce("r0"))
 }
 
@@ -75,7 +75,7 @@ func TestRemoteNodeIsFencedOnlyWithCause(t *testing.T) {
 		}
 	}
 	t.Run("never connected", func(t *testing.T) {
-		c := newCluster(t, 1, 3, fencing3()).withRemotes(reconnects)
+		c := newCluster(t, 1, 3, fencedConfig()).withRemotes(reconnects)
 		c.crashRemote(c.remote("far"))
 		for i := range c.nodes {
 			c.boot(i)

@@ -32,7 +32,7 @@ func withAddress(config string) string {
 // startRefresh does what crm_resource --refresh does. An empty name means all resources.
 func (c *cluster) startRefresh(rsc string) {
 	c.tracef("refresh of %q", rsc)
-	c.dc().do(step.Cleanup{Token: step.Token(1<<41 + c.seq), Req: crmd.CleanupRequest{Resource: rsc}})
+	c.dc().handleEvent(step.Cleanup{Token: step.Token(1<<41 + c.seq), Req: crmd.CleanupRequest{Resource: rsc}})
 }
 
 // awaitAgent runs the cluster until a node runs an action of a resource, and returns that operation.
@@ -49,12 +49,12 @@ func (c *cluster) awaitAgent(n *simNode, rsc, action string, within time.Duratio
 	return found
 }
 
-func TestFencedNodePassesParametersToItsStopsAfterARefresh(t *testing.T) {
-	c := newCluster(t, 2, 3, withAddress(preferNode(cutsOff(fencing3()), "node3", "r0")))
-	c.bootAndRest().startRefresh("")
+func TestFencedNodeKeepsStopParametersAfterRefresh(t *testing.T) {
+	c := newCluster(t, 2, 3, withAddress(preferNode(withStorageFencing(fencedConfig()), "node3", "r0")))
+	c.bootAndSettle().startRefresh("")
 	c.runFor(time.Minute)
 	c.slow["r0 stop"] = 5 * time.Second
-	c.operatorFences(2)
+	c.fenceAsOperator(2)
 	if op := c.awaitAgent(c.nodes[2], "r0", "stop", 3*time.Second); op.Params["ip"] != "192.0.2.7" {
 		c.fatalf("r0 is stopped with the parameters %v", op.Params)
 	}
@@ -64,20 +64,20 @@ func TestFencedHostStopsGuestResourcesBeforeTheContainer(t *testing.T) {
 	for name, fails := range map[string]bool{"stop succeeds": false, "stop fails": true} {
 		t.Run(name, func(t *testing.T) {
 			c, _ := formedWithRemotes(t, 1, "")
-			c.spares = true // The host keeps running after its fencing.
+			c.devicesLie = true // The host keeps running after its fencing.
 			guest := c.remote("inner")
 			host := guest.far.host
 			c.slow["r1 stop"], c.slow["vm stop"] = 2*time.Second, time.Second
 			if fails {
 				c.failures["r1 stop inner"] = 1
 			}
-			c.operatorFences(host.i)
+			c.fenceAsOperator(host.i)
 			c.awaitAgent(guest, "r1", "stop", 5*time.Second)
 			c.awaitAgent(host, "vm", "stop", 5*time.Second)
 			if guest.lrm.active["r1"] != fails || len(guest.lrm.runs) > 0 {
 				c.fatalf("the container stops while r1 is active or stopping")
 			}
-			c.waitFor("recovery", time.Minute, c.atHome)
+			c.waitFor("recovery", time.Minute, c.isPlacedOnRemotes)
 			if c.resets > 0 {
 				c.fatalf("the host reset itself")
 			}

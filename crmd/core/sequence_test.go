@@ -9,10 +9,10 @@ import (
 )
 
 func TestMonitorFailureIsRecoveredAfterControllerRestart(t *testing.T) {
-	c := formed(t, 1, fencing3())
+	c := formedCluster(t, 1, fencedConfig())
 	c.killCRM(c.nodeRunning("r0").i, 100*time.Millisecond)
 	c.runFor(5 * time.Second)
-	c.dies("r0")
+	c.crashResource("r0")
 	c.waitFor("recovery", time.Minute, c.runsOnce("r0"))
 }
 

@@ -37,11 +37,11 @@ func (c *cluster) withServices() {
 </resources><constraints>
 <rsc_colocation id="with" rsc="g" with-rsc="dbs" with-rsc-role="Promoted" score="INFINITY"/>
 <rsc_order id="after" first="dbs" first-action="promote" then="g" then-action="start"/>
-</constraints>`).Replace(fencing3())
+</constraints>`).Replace(fencedConfig())
 }
 
 func TestRandomFaultsNeverViolateRolesOrOrderConstraints(t *testing.T) {
-	eachSeed(t, *simSeeds/6, randomServices)
+	forEachSeed(t, *simSeeds/6, randomServices)
 }
 
 func randomServices(t *testing.T, seed uint64) {
@@ -49,7 +49,7 @@ func randomServices(t *testing.T, seed uint64) {
 	c := newRandomCluster(t, seed)
 	c.withServices()
 	troubles := []string{"db start", "db promote", "db demote", "db notify", "db monitor", "r2 migrate_to", "r2 migrate_from"}
-	c.breakAtRandom(func(i int) {
+	c.runRandomFaults(func(i int) {
 		n := c.nodes[i]
 		op := troubles[c.rng.IntN(len(troubles))] + " " + n.name
 		switch c.rng.IntN(10) {
@@ -63,7 +63,7 @@ func randomServices(t *testing.T, seed uint64) {
 			c.tracef("%s dies on %s", cloned, n.name)
 			n.lrm.end(cloned)
 		default:
-			c.fault(i)
+			c.injectFault(i)
 		}
 	})
 	if on := c.runningOn(promotedOf(cloned)); on != c.runningOn("r0") || on != c.runningOn("r1") {
@@ -86,7 +86,7 @@ func TestACleanupForgetsAFailedMigration(t *testing.T) {
 	if c.setAttr(c.runningOn("r2"), "standby", "on"); !recorded() {
 		c.fatalf("no migration has failed")
 	}
-	if c.dc().do(step.Cleanup{Token: 1, Req: crmd.CleanupRequest{FailuresOnly: true}}); recorded() {
+	if c.dc().handleEvent(step.Cleanup{Token: 1, Req: crmd.CleanupRequest{FailuresOnly: true}}); recorded() {
 		c.fatalf("the failure is still listed")
 	}
 }

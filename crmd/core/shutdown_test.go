@@ -20,7 +20,7 @@ func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
 		}
 		c.runFor(100 * time.Millisecond)
 		for _, n := range nodes {
-			n.lrm.forgetAll()
+			n.lrm.restartCleanly()
 			n.startCRM()
 		}
 	}
@@ -31,7 +31,7 @@ func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
 		"started by hand": func(c *cluster) {
 			c.modify("constraints", `<rsc_location id="away" rsc="r0" node="node3" score="-INFINITY"/>`)
 			c.runFor(5 * time.Second)
-			c.dies("r0")
+			c.crashResource("r0")
 			c.nodes[2].lrm.active["r0"] = true
 			c.check.start("r0", "node3")
 			c.startRefresh("r0")
@@ -39,13 +39,13 @@ func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
 	} {
 		for _, after := range []time.Duration{0, 20 * time.Millisecond, time.Second} {
 			t.Run(fmt.Sprint(name, " ", after), func(t *testing.T) {
-				c := formed(t, 3, preferNode(fencing3(), "node3", "r0"))
+				c := formedCluster(t, 3, preferNode(fencedConfig(), "node3", "r0"))
 				c.slow["r0 monitor"] = 3 * time.Second
 				n := c.nodes[2]
 				forget(c)
 				c.runFor(after)
 				n.shutDown()
-				c.waitFor("the shutdown", time.Minute, n.left)
+				c.waitFor("the shutdown", time.Minute, n.hasLeft)
 				if n.lrm.active["r0"] {
 					c.fatalf("node3 has left r0 running")
 				}
@@ -58,7 +58,7 @@ func TestShutdownLeavesNoUnprobedResourceRunning(t *testing.T) {
 func TestLosingTheTicketStateStopsResourcesWithoutFencing(t *testing.T) {
 	for name, lost := range map[string]bool{"revoked": false, "lost": true} {
 		t.Run(name, func(t *testing.T) {
-			c := formed(t, 1, preferNode(fencing3(), "node3", "r0"))
+			c := formedCluster(t, 1, preferNode(fencedConfig(), "node3", "r0"))
 			c.modify("status", `<tickets><ticket_state id="site" granted="true"/></tickets>`)
 			c.modify("constraints", `<rsc_ticket id="needs" rsc="r0" ticket="site" loss-policy="fence"/>`)
 			c.runFor(5 * time.Second)
@@ -68,7 +68,7 @@ func TestLosingTheTicketStateStopsResourcesWithoutFencing(t *testing.T) {
 				document.Add(root, "status")
 				for _, n := range c.nodes {
 					n.root = root
-					n.later("cib", 0, step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
+					n.deliverLater("cib", 0, step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
 				}
 			} else {
 				c.modify("status", `<tickets><ticket_state id="site" granted="false"/></tickets>`)
@@ -104,11 +104,11 @@ func TestAbandonedMigrationIsStoppedOnRemoteTarget(t *testing.T) {
 				c.check.start("r2", name)
 			}
 			arrive()
-			c.runUnfenced(time.Minute)
+			c.runWithoutFencing(time.Minute)
 			if target.lrm.active["r2"] || !c.allRunning() {
 				c.fatalf("r2 runs on %q", c.runningOn("r2"))
 			}
-			c.nothingIsLeftToDo()
+			c.checkNoActionsPlanned()
 		})
 	}
 }

@@ -28,7 +28,7 @@ import (
 
 // This file executes the controllers' actions.
 
-func (n *simNode) effect(e step.Action) {
+func (n *simNode) executeAction(e step.Action) {
 	c := n.c
 	switch e := e.(type) {
 	case step.JoinGroup:
@@ -46,15 +46,15 @@ func (n *simNode) effect(e step.Action) {
 			c.send(n, e.Msg)
 		}
 	case step.Write:
-		if n.loses(e.Token, e.Req) {
+		if n.rejectWriteIfAsked(e.Token, e.Req) {
 			return
 		}
-		n.write(e.Token, c.answered(n, func(o *simNode) (cib.Version, error) { return o.apply(e.Req) }))
+		n.write(e.Token, c.withLostReplies(n, func(o *simNode) (cib.Version, error) { return o.apply(e.Req) }))
 	case step.Attr:
-		if n.loses(e.Token, cib.Request{Op: opAttr, XPath: e.Up.Name}) {
+		if n.rejectWriteIfAsked(e.Token, cib.Request{Op: opAttr, XPath: e.Up.Name}) {
 			return
 		}
-		n.write(e.Token, c.answered(n, func(o *simNode) (cib.Version, error) { return o.attr(e.Up) }))
+		n.write(e.Token, c.withLostReplies(n, func(o *simNode) (cib.Version, error) { return o.attr(e.Up) }))
 	case step.Compute:
 		root, err := document.Parse(e.Req.CIB)
 		if err != nil {
@@ -63,7 +63,7 @@ func (n *simNode) effect(e step.Action) {
 		g, reply := c.schedule(root, e.Req.Now)
 		c.graphs++
 		reply.InputFile = fmt.Sprintf("pe-input-%d.bz2", c.graphs)
-		n.later("pengine", c.computing+c.jitter(5*time.Millisecond), step.Computed{Token: e.Token, Graph: g, Reply: reply, Err: nil})
+		n.deliverLater("pengine", c.schedulerDelay+c.jitter(5*time.Millisecond), step.Computed{Token: e.Token, Graph: g, Reply: reply, Err: nil})
 	case step.Begin:
 		n.begin(e)
 	case step.Confirm:
@@ -84,7 +84,7 @@ func (n *simNode) effect(e step.Action) {
 		crm := n.crmGen
 		c.after(max(e.At-c.now, 0), func() {
 			if n.crmGen == crm && n.timers[e.Name] == set {
-				n.do(step.TimerFired{Name: e.Name})
+				n.handleEvent(step.TimerFired{Name: e.Name})
 			}
 		})
 	case step.StopCompute: // A canceled scheduler run still answers, but does not delay the next run.
@@ -92,13 +92,13 @@ func (n *simNode) effect(e step.Action) {
 	case step.StopTimer:
 		n.timers[e.Name]++
 	default:
-		if !n.remoteEffect(e) {
-			n.effectMore(e)
+		if !n.executeRemoteAction(e) {
+			n.executeOtherAction(e)
 		}
 	}
 }
 
-func (n *simNode) effectMore(e step.Action) {
+func (n *simNode) executeOtherAction(e step.Action) {
 	c := n.c
 	switch e := e.(type) {
 	case step.Execute:
@@ -106,15 +106,15 @@ func (n *simNode) effectMore(e step.Action) {
 			return
 		}
 		id := n.lrm.execute(e.Op)
-		n.later("lrm", 0, step.Accepted{Token: e.Token, CallID: id, Err: nil})
+		n.deliverLater("lrm", 0, step.Accepted{Token: e.Token, CallID: id, Err: nil})
 	case step.CancelOp:
 		known := n.lrm.cancel(e.Resource, e.Action, e.Interval)
-		n.later("lrm", 0, step.Cancelled{Token: e.Token, Known: known, Err: nil})
+		n.deliverLater("lrm", 0, step.Cancelled{Token: e.Token, Known: known, Err: nil})
 	case step.ForgetRsc:
 		n.lrm.forget(e.Resource)
-		n.later("lrm", 0, step.Cancelled{Token: e.Token, Known: true, Err: nil})
+		n.deliverLater("lrm", 0, step.Cancelled{Token: e.Token, Known: true, Err: nil})
 	case step.Metadata:
-		n.later("meta", c.jitter(30*time.Millisecond), step.GotMetadata{Agent: e.Agent, Text: dummyMetadata, Err: nil})
+		n.deliverLater("meta", c.jitter(30*time.Millisecond), step.GotMetadata{Agent: e.Agent, Text: dummyMetadata, Err: nil})
 	case step.RunFence:
 		c.runFence(n, e)
 	case step.DescribeFence:
@@ -127,11 +127,11 @@ func (n *simNode) effectMore(e step.Action) {
 		n.feed(e)
 	case step.Alert:
 		env := e.Call.Env
-		c.told = append(c.told, strings.Join([]string{n.name, env["CRM_alert_kind"], env["CRM_alert_node"], env["CRM_alert_rsc"], env["CRM_alert_task"], env["CRM_alert_attribute_name"]}, " "))
+		c.sentAlerts = append(c.sentAlerts, strings.Join([]string{n.name, env["CRM_alert_kind"], env["CRM_alert_node"], env["CRM_alert_rsc"], env["CRM_alert_task"], env["CRM_alert_attribute_name"]}, " "))
 	case step.Reply:
 		n.replies[e.Token] = e.Err
 	case step.Log:
-		c.reads(e)
+		c.scanLog(e)
 		if e.Level > step.Debug {
 			c.tracef("%s: %s %v", n.name, e.Msg, e.Attrs)
 		}
@@ -153,21 +153,21 @@ func (n *simNode) effectMore(e step.Action) {
 // opAttr is a pseudo operation for the update of a node attribute.
 const opAttr cib.Op = "attribute"
 
-// loses rejects a CIB write if the test has asked for that write to fail. It
+// rejectWriteIfAsked rejects a CIB write if the test has asked for that write to fail. It
 // reports whether the write was rejected.
-func (n *simNode) loses(t step.Token, req cib.Request) bool {
-	if n.c.uncertain == nil || !n.c.uncertain(n, req) {
+func (n *simNode) rejectWriteIfAsked(t step.Token, req cib.Request) bool {
+	if n.c.dropWrite == nil || !n.c.dropWrite(n, req) {
 		return false
 	}
 	n.c.tracef("%s: a write is lost: %s %s%s", n.name, req.Op, req.XPath, req.Data)
-	n.later("cibdone", 10*time.Millisecond, step.WriteDone{Token: t, Err: &cib.Error{Code: cib.CodeDisconnect, Op: req.Op}})
+	n.deliverLater("cibdone", 10*time.Millisecond, step.WriteDone{Token: t, Err: &cib.Error{Code: cib.CodeDisconnect, Op: req.Op}})
 	return true
 }
 
-// answered wraps a CIB write so that the write is applied but its reply is
+// withLostReplies wraps a CIB write so that the write is applied but its reply is
 // sometimes lost.
-func (c *cluster) answered(n *simNode, apply func(*simNode) (cib.Version, error)) func(*simNode) (cib.Version, error) {
-	if c.unanswered == nil || !c.unanswered() {
+func (c *cluster) withLostReplies(n *simNode, apply func(*simNode) (cib.Version, error)) func(*simNode) (cib.Version, error) {
+	if c.dropReply == nil || !c.dropReply() {
 		return apply
 	}
 	c.tracef("%s: the answer to a write is lost", n.name)
@@ -194,7 +194,7 @@ func (n *simNode) joinGroup(crm int) func() {
 		n.inGroup = true
 		n.setKnown(nil)
 		self := n.member
-		n.later("group", 0, step.GroupJoined{Self: self})
+		n.deliverLater("group", 0, step.GroupJoined{Self: self})
 		n.c.groupChange(nil, n.c.part[n.i])
 	}
 }
@@ -204,7 +204,7 @@ func (c *cluster) runFence(n *simNode, e step.RunFence) {
 	c.fenceRuns = append(c.fenceRuns, e)
 	if e.Device.ID == c.deadDevice {
 		err := &fencing.Failure{Cause: fencing.TimedOut, Err: errors.New("timed out")}
-		c.after(e.Run.Delay+e.Run.Timeout, func() { n.later("fence", 0, step.FenceRan{ID: e.Run.ID, Op: e.Run.Op, Err: err}) })
+		c.after(e.Run.Delay+e.Run.Timeout, func() { n.deliverLater("fence", 0, step.FenceRan{ID: e.Run.ID, Op: e.Run.Op, Err: err}) })
 		return
 	}
 	c.after(e.Run.Delay+200*time.Millisecond+c.jitter(300*time.Millisecond), func() {
@@ -214,16 +214,16 @@ func (c *cluster) runFence(n *simNode, e step.RunFence) {
 		var err error
 		if e.Device.Unfences {
 			c.tracef("%s has %s turn the disks of %s %s", n.name, e.Device.ID, e.Run.Target, e.Run.Action)
-			c.cutOff(e.Run.Target, e.Run.Action != "on")
-		} else if c.spares && c.inRingWith(n, e.Run.Target) {
+			c.setDiskCutOff(e.Run.Target, e.Run.Action != "on")
+		} else if c.devicesLie && c.inRingWith(n, e.Run.Target) {
 			c.tracef("%s ran %s against %s in vain", n.name, e.Device.ID, e.Run.Target)
-			c.lied = c.now
+			c.falseSuccessAt = c.now
 		} else if c.fenceOK(e.Run.Target) {
 			c.fenceRemote(e.Run.Target)
 			for i, o := range c.nodes {
 				if o.name == e.Run.Target {
 					c.fenced[o.name]++
-					c.judge(o.name)
+					c.checkFencingJustified(o.name)
 					c.crash(i)
 					if c.reboots {
 						c.after(1200*time.Millisecond+c.jitter(4*time.Second), func() { c.powerOn(i) })
@@ -234,19 +234,20 @@ func (c *cluster) runFence(n *simNode, e step.RunFence) {
 			err = fmt.Errorf("the power switch does not answer")
 		}
 		c.tracef("%s ran %s against %s: %v", n.name, e.Device.ID, e.Run.Target, err)
-		c.after(c.fenceLate, func() {
+		c.after(c.fenceAnswerDelay, func() {
 			if n.gen == gen {
-				n.later("fence", 0, step.FenceRan{ID: e.Run.ID, Op: e.Run.Op, Err: err})
+				n.deliverLater("fence", 0, step.FenceRan{ID: e.Run.ID, Op: e.Run.Op, Err: err})
 			}
 		})
 	})
 }
 
-// cutOff revokes or restores a node's access to its disks. Resources that run without their disks are harmless.
-func (c *cluster) cutOff(target string, off bool) {
+// setDiskCutOff revokes or restores a node's access to its disks. Resources that run without
+// their disks are harmless.
+func (c *cluster) setDiskCutOff(target string, off bool) {
 	if off {
 		c.fenced[target]++
-		c.blame(target)
+		c.noteFencingCause(target)
 		c.check.died(target)
 	}
 	for _, n := range c.nodes {
@@ -274,7 +275,7 @@ func (c *cluster) inRingWith(n *simNode, target string) bool {
 func (n *simNode) write(t step.Token, apply func(*simNode) (cib.Version, error)) {
 	c := n.c
 	gen, crm := n.gen, n.crmGen
-	c.after(max(time.Millisecond, c.writeTakes[n.name], c.stalls-c.now), func() {
+	c.after(max(time.Millisecond, c.writeTakes[n.name], c.writesBlockedUntil-c.now), func() {
 		if n.gen != gen {
 			return
 		}
@@ -289,7 +290,7 @@ func (n *simNode) write(t step.Token, apply func(*simNode) (cib.Version, error))
 			}
 			v, err := apply(o)
 			if o == n && n.crmGen == crm {
-				n.later("cibdone", c.jitter(2*time.Millisecond), step.WriteDone{Token: t, Version: v, Err: err})
+				n.deliverLater("cibdone", c.jitter(2*time.Millisecond), step.WriteDone{Token: t, Version: v, Err: err})
 			}
 		}
 	})
@@ -310,7 +311,7 @@ func (n *simNode) apply(req cib.Request) (cib.Version, error) {
 	if ch.out.Changed {
 		root := ch.out.Root
 		n.root = root
-		n.later("cib", n.c.jitter(2*time.Millisecond), step.CIBChanged{Root: root, Version: operation.VersionOf(root), Patch: ch.diff})
+		n.deliverLater("cib", n.c.jitter(2*time.Millisecond), step.CIBChanged{Root: root, Version: operation.VersionOf(root), Patch: ch.diff})
 	}
 	return ch.out.Result.Version, nil
 }
@@ -349,7 +350,7 @@ func (n *simNode) begin(e step.Begin) {
 func (n *simNode) steps(out machine.Output) {
 	run := n.mGen // Steps of an earlier transition are ignored.
 	tell := func(s transition.Step) {
-		n.laterIf("te", 0, func() bool { return n.mGen == run }, step.TransitionStep{Step: s})
+		n.deliverLaterIf("te", 0, func() bool { return n.mGen == run }, step.TransitionStep{Step: s})
 	}
 	for _, a := range out.Timeouts {
 		tell(&transition.Timeout{Action: a})

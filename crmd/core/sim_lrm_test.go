@@ -64,7 +64,7 @@ func (l *simLRM) snapshot() lrmd.Snapshot {
 }
 
 func (l *simLRM) execute(op lrmd.Op) int {
-	l.n.c.mayAsk(l, op)
+	l.n.c.checkMayRequest(l, op)
 	call, out, err := l.core.Submit(l.n.c.now, op)
 	if err != nil {
 		l.n.c.fatalf("%s: %v", l.n.name, err)
@@ -100,7 +100,7 @@ func (l *simLRM) apply(out []queue.Output) {
 		case queue.Kill:
 			c.after(c.jitter(5*time.Millisecond), l.whileAlive(func() { l.finish(o.Run, lrmd.Result{Status: lrmd.StatusCancelled}) }))
 		case queue.Report:
-			l.n.later("lrm", 0, step.LRMResult{Result: o.Result})
+			l.n.deliverLater("lrm", 0, step.LRMResult{Result: o.Result})
 		}
 	}
 	if at, ok := l.core.Next(); ok && at != l.tick {
@@ -117,11 +117,11 @@ func (l *simLRM) finish(run queue.Run, res lrmd.Result) {
 // run executes one action. A start takes effect when it begins, and a stop when it ends.
 func (l *simLRM) run(run queue.Run, op lrmd.Op) {
 	c, n := l.n.c, l.n
-	c.mayRun(l, op)
+	c.checkMayRun(l, op)
 	l.runs[run] = op
 	started := c.now
 	rc, forced := c.failures[op.Resource+" "+op.Action+" "+n.name]
-	if !c.certifies(op, n.name) {
+	if !c.acceptsCertificate(op, n.name) {
 		rc, forced = 1, true
 	}
 	switch {
@@ -141,17 +141,17 @@ func (l *simLRM) run(run queue.Run, op lrmd.Op) {
 	if c.hangs[op.Resource+" "+op.Action+" "+n.name] || takes > op.Timeout {
 		takes, status = op.Timeout, lrmd.StatusTimeout
 	}
-	l.afterAnswer(op, takes, l.whileAlive(func() {
+	l.finishAfter(op, takes, l.whileAlive(func() {
 		switch _, runs := l.runs[run]; {
 		case !runs: // The agent was killed.
 			return
 		case status == lrmd.StatusTimeout:
 			rc = 1
 			if op.Action != "stop" && c.rng.IntN(2) == 0 {
-				l.act(op) // The agent did its work before it hung.
+				l.simulateAgent(op) // The agent did its work before it hung.
 			}
 		case !forced:
-			rc = l.act(op)
+			rc = l.simulateAgent(op)
 		}
 		l.finish(run, lrmd.Result{
 			ExitCode: lrmd.ExitCode(rc), Status: status, Started: epoch.Add(started), Ended: epoch.Add(c.now), Ran: c.now - started,
@@ -162,12 +162,12 @@ func (l *simLRM) run(run queue.Run, op lrmd.Op) {
 // promotedOf returns the checker's name for the promoted role of a resource.
 func promotedOf(rsc string) string { return rsc + " promoted" }
 
-// act simulates the resource agent and returns its exit code.
-func (l *simLRM) act(op lrmd.Op) int {
+// simulateAgent simulates the resource agent and returns its exit code.
+func (l *simLRM) simulateAgent(op lrmd.Op) int {
 	if op.Agent.IsConnection() {
 		return l.connect(op)
 	}
-	l.launch(op)
+	l.powerGuest(op)
 	rsc := op.Resource
 	if op.Action != "notify" && (op.Action != "monitor" || l.last[rsc] == "") {
 		l.last[rsc] = op.Action
@@ -208,7 +208,7 @@ func (l *simLRM) monitor(op lrmd.Op) int {
 			l.n.c.check.stop(op.Resource, l.n.name)
 		}
 		return 7
-	case l.n.c.sick[op.Resource], l.diskless[op.Resource] && op.Interval > 0:
+	case l.n.c.failingMonitors[op.Resource], l.diskless[op.Resource] && op.Interval > 0:
 		return 1
 	}
 	if op.Params["CRM_meta_promoted_max"] != "" {
@@ -221,8 +221,8 @@ func (l *simLRM) monitor(op lrmd.Op) int {
 	return 0
 }
 
-// forgetAll simulates a clean restart of the executor, which loses its history.
-func (l *simLRM) forgetAll() { l.begin(l.core.Left()) }
+// restartCleanly simulates a clean restart of the executor, which loses its history.
+func (l *simLRM) restartCleanly() { l.begin(l.core.Left()) }
 
 // restart kills and restarts the executor. Running operations are lost, whether or not they took effect. Recurring
 // operations continue.
@@ -232,11 +232,11 @@ func (l *simLRM) restart() {
 	for _, run := range slices.Sorted(maps.Keys(l.runs)) {
 		op := l.runs[run]
 		if _, forced := c.failures[op.Resource+" "+op.Action+" "+l.n.name]; !forced && c.rng.IntN(2) == 0 {
-			l.act(op)
+			l.simulateAgent(op)
 		}
 	}
 	l.begin(l.core.Saved())
-	l.n.later("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: l.snapshot()})
+	l.n.deliverLater("lrm", 100*time.Millisecond, step.LRMSnapshot{Snapshot: l.snapshot()})
 }
 
 // The checker observes the cluster from outside. It knows which resources are really active and which machines are

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-// farSide holds the state of a remote node, apart from its executor.
-type farSide struct {
+// remoteState holds the state of a remote node, apart from its executor.
+type remoteState struct {
 	container string   // the container resource of a guest node
 	host      *simNode // the node that runs the container
 	holder    string
@@ -33,7 +33,7 @@ type session struct {
 }
 
 func (c *cluster) addRemote(name, container string) {
-	r := &simNode{c: c, name: name, far: &farSide{container: container}}
+	r := &simNode{c: c, name: name, far: &remoteState{container: container}}
 	c.remotes = append(c.remotes, r)
 	c.bootRemote(r)
 }
@@ -58,11 +58,11 @@ func (c *cluster) crashRemote(r *simNode) {
 		return
 	}
 	c.tracef("%s crashes", r.name)
-	c.blame(r.name)
+	c.noteFencingCause(r.name)
 	if h := r.far.host; h != nil {
 		h.lrm.end(r.far.container)
 	}
-	r.up, r.far = false, &farSide{container: r.far.container}
+	r.up, r.far = false, &remoteState{container: r.far.container}
 	r.gen++
 	c.check.died(r.name)
 }
@@ -77,7 +77,7 @@ func (c *cluster) fenceRemote(name string) {
 	}
 }
 
-func (c *cluster) guestsDie(host *simNode) {
+func (c *cluster) crashGuests(host *simNode) {
 	for _, r := range c.remotes {
 		if r.far.host == host {
 			c.crashRemote(r)
@@ -91,8 +91,8 @@ func (c *cluster) allConnected() bool {
 
 func (n *simNode) answers() bool { return n.up && !n.far.cut }
 
-// launch boots or powers off a guest when its container starts or stops.
-func (l *simLRM) launch(op lrmd.Op) {
+// powerGuest boots or powers off a guest when its container starts or stops.
+func (l *simLRM) powerGuest(op lrmd.Op) {
 	for _, r := range l.n.c.remotes {
 		switch {
 		case r.far.container != op.Resource:
@@ -105,9 +105,9 @@ func (l *simLRM) launch(op lrmd.Op) {
 	}
 }
 
-// afterAnswer finishes an operation after a delay. An operation of a connection resource also waits for the remote
-// node to answer.
-func (l *simLRM) afterAnswer(op lrmd.Op, takes time.Duration, end func()) {
+// finishAfter finishes an operation after a delay. An operation of a connection resource also
+// waits for the remote node to answer.
+func (l *simLRM) finishAfter(op lrmd.Op, takes time.Duration, end func()) {
 	c := l.n.c
 	until := c.now + op.Timeout
 	var look func()
@@ -137,7 +137,7 @@ func (l *simLRM) connect(op lrmd.Op) int {
 	case op.Action == "stop":
 		if delete(l.active, r.name); holds {
 			r.far.holder, r.far.session = "", nil
-			r.lrm.forgetAll()
+			r.lrm.restartCleanly()
 			if r.far.leaves {
 				r.c.crashRemote(r)
 			}
@@ -151,14 +151,14 @@ func (l *simLRM) connect(op lrmd.Op) int {
 	return 0
 }
 
-// remoteEffect executes an action if it is for a remote node, and reports whether it was.
-func (n *simNode) remoteEffect(a step.Action) bool {
+// executeRemoteAction executes an action if it is for a remote node, and reports whether it was.
+func (n *simNode) executeRemoteAction(a step.Action) bool {
 	var on step.Machine
 	switch a := a.(type) {
 	case step.Attach:
 		s := &session{by: n, to: n.c.remote(a.Node), on: a.On}
 		n.sessions[a.On] = s
-		n.c.after(n.c.jitter(20*time.Millisecond), s.beat)
+		n.c.after(n.c.jitter(20*time.Millisecond), s.poll)
 		return true
 	case step.Detach:
 		delete(n.sessions, a.On)
@@ -186,34 +186,34 @@ func (s *session) flush() {
 		return
 	}
 	for _, a := range s.calls {
-		s.to.effectMore(a)
+		s.to.executeOtherAction(a)
 	}
 	s.calls = nil
 }
 
-// beat detects that a session has ended, and starts the next session.
-func (s *session) beat() {
+// poll detects that a session has ended, and starts the next session.
+func (s *session) poll() {
 	c, far := s.by.c, s.to.far
 	switch {
 	case !s.wanted():
 		return
 	case far.session == s:
 		if s.heard = c.now; far.leaves {
-			s.by.later("remote", 0, step.RemoteLeaves{On: s.on})
+			s.by.deliverLater("remote", 0, step.RemoteLeaves{On: s.on})
 		}
 	case s.live && (s.to.answers() || c.now > s.heard+5*time.Second):
 		s.live = false
-		s.by.later("remote", 0, step.RemoteSilent{On: s.on, For: c.now - s.heard})
+		s.by.deliverLater("remote", 0, step.RemoteSilent{On: s.on, For: c.now - s.heard})
 	case !s.to.answers():
 	case far.holder != s.by.name:
-		s.by.later("remote", 0, step.RemoteLost{On: s.on, Err: fmt.Errorf("the holder is %q", far.holder), Taken: far.holder != ""})
+		s.by.deliverLater("remote", 0, step.RemoteLost{On: s.on, Err: fmt.Errorf("the holder is %q", far.holder), Taken: far.holder != ""})
 		return
 	default:
 		far.session, s.live, s.heard = s, true, c.now
 		s.to.forward(0, step.LRMSnapshot{Snapshot: s.to.lrm.snapshot()})
 		s.flush()
 	}
-	c.after(200*time.Millisecond, s.beat)
+	c.after(200*time.Millisecond, s.poll)
 }
 
 // forward sends an event from a remote node's executor to the attached controller.
@@ -233,7 +233,7 @@ func (n *simNode) forward(d time.Duration, ev step.Event) {
 		e.On = s.on
 		ev = e
 	}
-	s.by.later("remote", d, ev)
+	s.by.deliverLater("remote", d, ev)
 }
 
 func (c *cluster) cutRemote(r *simNode, lasts time.Duration) {

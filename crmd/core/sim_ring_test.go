@@ -40,7 +40,7 @@ func (c *cluster) membership() {
 			continue
 		}
 		v := c.view(n)
-		n.later("quorum", c.jitter(3*time.Millisecond), step.Quorum{View: v})
+		n.deliverLater("quorum", c.jitter(3*time.Millisecond), step.Quorum{View: v})
 	}
 	for _, p := range c.partitions() {
 		c.groupChange(nil, p)
@@ -93,7 +93,7 @@ func (c *cluster) groupChange(left []messaging.MemberChange, part int) {
 		}
 		n.setKnown(members)
 		if len(cc.Joined)+len(cc.Left) > 0 {
-			n.later("group", c.jitter(3*time.Millisecond), step.ConfigChange{Change: cc})
+			n.deliverLater("group", c.jitter(3*time.Millisecond), step.ConfigChange{Change: cc})
 		}
 	}
 }
@@ -114,10 +114,10 @@ func (c *cluster) send(n *simNode, m *wire.Message) {
 			if err != nil {
 				c.t.Fatal(err)
 			}
-			if c.lose != nil && c.lose(n, o, msg) {
+			if c.dropMessage != nil && c.dropMessage(n, o, msg) {
 				continue
 			}
-			o.later("group", c.jitter(2*time.Millisecond), step.Message{From: from, Msg: msg})
+			o.deliverLater("group", c.jitter(2*time.Millisecond), step.Message{From: from, Msg: msg})
 		}
 	}
 }
@@ -125,20 +125,20 @@ func (c *cluster) send(n *simNode, m *wire.Message) {
 // split assigns the nodes to partitions until heal is called.
 func (c *cluster) split(part map[int]int) {
 	c.tracef("partition %v", part)
-	c.notice()
+	c.reportMissedMessages()
 	for _, n := range c.nodes {
-		c.blame(n.name)
+		c.noteFencingCause(n.name)
 	}
 	c.part = part
 	if len(c.remotes) > 0 {
-		c.stalls = c.now + time.Second + 5*time.Millisecond
+		c.writesBlockedUntil = c.now + time.Second + 5*time.Millisecond
 	}
 	c.after(time.Second, c.membership)
 }
 
 func (c *cluster) heal() {
 	c.tracef("heal")
-	c.notice()
+	c.reportMissedMessages()
 	c.part = map[int]int{}
 	// The CIBs merge before or after the groups do, and the highest version wins.
 	var best *simNode
@@ -151,14 +151,14 @@ func (c *cluster) heal() {
 		if n.up && n != best {
 			n.root, n.table = best.root, best.table
 			root := n.root
-			n.later("cib", c.jitter(12*time.Millisecond), step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
+			n.deliverLater("cib", c.jitter(12*time.Millisecond), step.CIBSnapshot{Root: root, Version: operation.VersionOf(root)})
 		}
 	}
-	c.ringGoesOn()
+	c.resumeRing()
 	c.membership()
 }
 
-func (c *cluster) ringGoesOn() {
+func (c *cluster) resumeRing() {
 	postponed := c.postponed
 	c.ringWaits, c.postponed = false, nil
 	for _, f := range postponed {
@@ -166,10 +166,10 @@ func (c *cluster) ringGoesOn() {
 	}
 }
 
-// notice is called before a partition heals. If any member has missed a
-// message, it reports the partition to the members. A real ring never loses a message
-// without a membership change.
-func (c *cluster) notice() {
+// reportMissedMessages reports the current partitions to the members if any member has missed a
+// message. Call it before the partitions change. A real ring never loses a message without a
+// membership change.
+func (c *cluster) reportMissedMessages() {
 	if c.missed {
 		c.membership()
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// decide runs the real scheduler in process.
-func decide(root *etree.Element, now time.Time) (*graph.Graph, pengine.Reply) {
+// runScheduler runs the real scheduler in process.
+func runScheduler(root *etree.Element, now time.Time) (*graph.Graph, pengine.Reply) {
 	res, err := sched.Schedule(sched.Input{CIB: root, Now: now})
 	if err != nil {
 		panic(fmt.Sprintf("scheduler: %v", err))

@@ -39,11 +39,11 @@ type cluster struct {
 	seq     int
 	nodes   []*simNode
 	remotes []*simNode
-	// CIB writes are blocked until the time in the stalls field. This simulates a broken
+	// writesBlockedUntil is the time until which CIB writes are blocked. This simulates a broken
 	// ring whose members have not noticed the break yet.
-	stalls time.Duration
-	// If ringWaits is set and a member's messaging daemon dies, the next ring forms only
-	// after that member has returned or timed out.
+	writesBlockedUntil time.Duration
+	// While ringWaits is set, membership changes are postponed. This simulates a ring that waits
+	// for a dead messaging daemon to return or time out.
 	ringWaits bool
 	postponed []func()
 	missed    bool        // a member has missed a message from its group
@@ -58,51 +58,50 @@ type cluster struct {
 	fenced  map[string]int
 	// fenceRuns lists the actions that devices were asked to run.
 	fenceRuns []step.RunFence
-	// fenceLate is the delay between a fence device's action and its answer.
-	fenceLate time.Duration
-	reboots   bool // fenced machines reboot soon
-	bootIDs   bool // nodes report boot IDs, as they do unless they are of an older release or share a kernel
-	resets    int  // the number of machines that have reset themselves
-	// If the spares field is set, the fence devices report success without acting. The
-	// device named by deadDevice always times out.
-	spares     bool
-	deadDevice string
-	lied       time.Duration // when a device last reported a false success
-	settled    bool          // stops the periodic configuration changes
-	schedule   func(root *etree.Element, now time.Time) (*graph.Graph, pengine.Reply)
-	failures   map[string]int           // "RSC ACTION NODE" → exit code
-	slow       map[string]time.Duration // "RSC ACTION" → how long it takes
+	// fenceAnswerDelay is the delay between a fence device's action and its answer.
+	fenceAnswerDelay time.Duration
+	reboots          bool // fenced machines reboot soon
+	bootIDs          bool // nodes report boot IDs, as they do unless they are of an older release or share a kernel
+	resets           int  // the number of machines that have reset themselves
+	// If devicesLie is set, the fence devices report success without acting. The device named by
+	// deadDevice always times out.
+	devicesLie     bool
+	deadDevice     string
+	falseSuccessAt time.Duration // when a device last reported a false success
+	settled        bool          // stops the periodic configuration changes
+	schedule       func(root *etree.Element, now time.Time) (*graph.Graph, pengine.Reply)
+	failures       map[string]int           // "RSC ACTION NODE" → exit code
+	slow           map[string]time.Duration // "RSC ACTION" → how long it takes
 	// writeTakes is the duration of the CIB writes of each node that is slower than usual.
 	writeTakes map[string]time.Duration
-	// lose reports whether to drop a message on its way to a node.
-	lose func(from, to *simNode, m *wire.Message) bool
-	// The hook uncertain decides whether to lose a write and report its outcome as
-	// unknown.
-	uncertain func(n *simNode, req cib.Request) bool
-	// The hook unanswered decides whether to apply a write and lose its reply.
-	unanswered func() bool
-	graphs     int
-	misplans   bool               // plans are wrong on purpose, so executors may refuse starts
-	grounds    []certificate.Kind // the grounds in the certificate of the last start
-	told       []string           // the alerts that were sent, each with its sender
-	change     change             // the last CIB change, cached
-	series     operation.Series
-	// computing is the extra time that each scheduler run takes.
-	computing time.Duration
-	// The sick map holds the running resources whose monitors fail.
-	sick map[string]bool
+	// dropMessage reports whether to drop a message on its way to a node.
+	dropMessage func(from, to *simNode, m *wire.Message) bool
+	// dropWrite decides whether to drop a CIB write and report its outcome as unknown.
+	dropWrite func(n *simNode, req cib.Request) bool
+	// dropReply decides whether to apply a CIB write but drop its reply.
+	dropReply   func() bool
+	graphs      int
+	faultyPlans bool               // plans are wrong on purpose, so executors may refuse starts
+	grounds     []certificate.Kind // the kinds of evidence in the certificate of the last start
+	sentAlerts  []string           // the alerts that were sent, each with its sender
+	change      change             // the last CIB change, cached
+	series      operation.Series
+	// schedulerDelay is the extra time that each scheduler run takes.
+	schedulerDelay time.Duration
+	// failingMonitors holds the running resources whose monitors fail.
+	failingMonitors map[string]bool
 	// hangs holds the operations that never finish, as "RSC ACTION NODE".
 	hangs map[string]bool
-	// The following fields support the checks. The "reasons" map holds the time at which
-	// there was last a cause to fence each node.
-	judged           bool // a fencing without a cause fails the test
-	reasons          map[string]time.Duration
-	named            map[string]time.Duration // when a log last named a cause for fencing each node
-	since            map[string]time.Duration // when each temporary violation began
-	checksInvariants bool                     // the invariants are checked
-	orders           []order
-	verbose          bool
-	record           bool // every action of the controllers is logged
+	// The following fields support the checks. The fenceCauseAt map holds the last time at which
+	// there was a cause to fence each node.
+	checksFencingCauses bool // a fencing without a cause fails the test
+	fenceCauseAt        map[string]time.Duration
+	causeLoggedAt       map[string]time.Duration // when a log last named a cause for fencing each node
+	since               map[string]time.Duration // when each temporary violation began
+	checksInvariants    bool                     // the invariants are checked
+	orders              []order
+	verbose             bool
+	record              bool // every action of the controllers is logged
 }
 
 type simEvent struct {
@@ -132,14 +131,14 @@ type simNode struct {
 	id         messaging.NodeID
 	name       string
 	up         bool // the machine runs
-	crm        bool // its controller runs
+	crm        bool // the node's controller is running
 	gen        int  // counts the machine's boots
 	crmGen     int  // counts the controller's restarts
 	core       *Core
 	member     messaging.MemberID
 	knows      []messaging.MemberID // the group members that the controller has been told of
 	inGroup    bool
-	noBus      bool     // its messaging daemon is gone
+	noBus      bool     // the node's messaging daemon is down
 	held       []func() // writes that wait for the messaging daemon
 	root       *etree.Element
 	table      attrs.Table
@@ -152,8 +151,8 @@ type simNode struct {
 	exited     error
 	waits      string // what the node's shutdown last reported waiting for
 	replies    map[step.Token]error
-	far        *farSide // set for a remote node
-	feeds      int      // counts the feeds of the watchdog
+	far        *remoteState // set for a remote node
+	feeds      int          // counts the feeds of the watchdog
 	noWatchdog bool
 	sbd        simMailbox
 	sessions   map[step.Machine]*session
@@ -165,10 +164,10 @@ func newCluster(t *testing.T, seed uint64, n int, config string) *cluster {
 	c := &cluster{
 		t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 1)), part: map[int]int{}, config: config,
 		fenceOK: func(string) bool { return true }, fenced: map[string]int{}, failures: map[string]int{}, slow: map[string]time.Duration{}, writeTakes: map[string]time.Duration{},
-		check: newChecker(), sick: map[string]bool{}, hangs: map[string]bool{}, reasons: map[string]time.Duration{},
-		named: map[string]time.Duration{}, since: map[string]time.Duration{}, verbose: *simSeed != 0,
+		check: newChecker(), failingMonitors: map[string]bool{}, hangs: map[string]bool{}, fenceCauseAt: map[string]time.Duration{},
+		causeLoggedAt: map[string]time.Duration{}, since: map[string]time.Duration{}, verbose: *simSeed != 0,
 	}
-	c.schedule, c.bootIDs = decide, seed%7 != 3
+	c.schedule, c.bootIDs = runScheduler, seed%7 != 3
 	for i := range n {
 		c.nodes = append(c.nodes, &simNode{c: c, i: i, id: messaging.NodeID(i + 1), name: fmt.Sprintf("node%d", i+1)})
 	}
@@ -245,7 +244,7 @@ func (c *cluster) jitter(most time.Duration) time.Duration {
 	return time.Duration(c.rng.Int64N(int64(most) + 1))
 }
 
-// The simulated machines.
+// The following methods boot and crash the simulated machines.
 
 func (c *cluster) boot(i int) {
 	n := c.nodes[i]
@@ -288,28 +287,28 @@ func (n *simNode) startCRM() {
 		cfg.BootID = fmt.Sprintf("%s-boot-%d", n.name, n.gen)
 	}
 	n.core = New(cfg, n.c.time())
-	n.do(step.Quorum{View: n.c.view(n)})
-	n.do(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
-	n.do(step.CIBSnapshot{Root: n.root, Version: operation.VersionOf(n.root)})
+	n.handleEvent(step.Quorum{View: n.c.view(n)})
+	n.handleEvent(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+	n.handleEvent(step.CIBSnapshot{Root: n.root, Version: operation.VersionOf(n.root)})
 }
 
 func (c *cluster) time() step.Time { return step.Time{Mono: c.now, Wall: epoch.Add(c.now)} }
 
-// do passes one event to the controller and executes the resulting actions.
-func (n *simNode) do(ev step.Event) {
+// handleEvent passes one event to the controller and executes the resulting actions.
+func (n *simNode) handleEvent(ev step.Event) {
 	if !n.up || !n.crm {
 		return
 	}
 	for _, e := range n.core.Step(n.c.time(), ev) {
 		if n.c.record {
-			n.c.tracef("%s: %s", n.name, wordsOf(e))
+			n.c.tracef("%s: %s", n.name, describeAction(e))
 		}
-		n.effect(e)
+		n.executeAction(e)
 	}
 }
 
-// wordsOf returns a deterministic description of an action.
-func wordsOf(a step.Action) string {
+// describeAction returns a deterministic description of an action.
+func describeAction(a step.Action) string {
 	switch a := a.(type) {
 	case step.Write:
 		return fmt.Sprintf("%T %d %s %s %s", a, a.Token, a.Req.Op, a.Req.XPath, a.Req.Data)
@@ -324,17 +323,17 @@ func wordsOf(a step.Action) string {
 	return fmt.Sprintf("%T", a)
 }
 
-// later delivers an event to the controller after a delay. Events on the same
+// deliverLater delivers an event to the controller after a delay. Events on the same
 // channel stay in order.
-func (n *simNode) later(channel string, d time.Duration, ev step.Event) {
+func (n *simNode) deliverLater(channel string, d time.Duration, ev step.Event) {
 	if n.far != nil {
 		n.forward(d, ev)
 		return
 	}
-	n.laterIf(channel, d, func() bool { return true }, ev)
+	n.deliverLaterIf(channel, d, func() bool { return true }, ev)
 }
 
-func (n *simNode) laterIf(channel string, d time.Duration, still func() bool, ev step.Event) {
+func (n *simNode) deliverLaterIf(channel string, d time.Duration, still func() bool, ev step.Event) {
 	if !n.crm {
 		return
 	}
@@ -343,7 +342,7 @@ func (n *simNode) laterIf(channel string, d time.Duration, still func() bool, ev
 	n.last[channel] = at
 	n.c.after(at-n.c.now, func() {
 		if n.gen == gen && n.crmGen == crm && still() {
-			n.do(ev)
+			n.handleEvent(ev)
 		}
 	})
 }
@@ -355,11 +354,11 @@ func (c *cluster) crash(i int) {
 		return
 	}
 	c.tracef("%s crashes", n.name)
-	c.blame(n.name)
+	c.noteFencingCause(n.name)
 	n.up, n.crm, n.inGroup = false, false, false
 	n.gen++
 	c.check.died(n.name)
-	c.guestsDie(n)
+	c.crashGuests(n)
 	c.after(time.Second, c.membership)
 }
 
@@ -370,7 +369,7 @@ func (c *cluster) killCRM(i int, back time.Duration) {
 		return
 	}
 	c.tracef("controller of %s killed", n.name)
-	c.blame(n.name)
+	c.noteFencingCause(n.name)
 	was := n.member
 	n.crm, n.inGroup = false, false
 	n.crmGen++
@@ -383,14 +382,14 @@ func (c *cluster) killCRM(i int, back time.Duration) {
 	})
 }
 
-// reasonLasts is how long a cause for fencing remains valid. It allows for failed attempts
+// causeLifetime is how long a cause for fencing remains valid. It allows for failed attempts
 // and busy devices.
-const reasonLasts = 3 * time.Minute
+const causeLifetime = 3 * time.Minute
 
-// blame records a cause for fencing a node.
-func (c *cluster) blame(node string) { c.reasons[node] = c.now }
+// noteFencingCause records a cause for fencing a node.
+func (c *cluster) noteFencingCause(node string) { c.fenceCauseAt[node] = c.now }
 
-// Queries for the tests.
+// The following methods let tests query the cluster's state.
 
 func (c *cluster) dc() *simNode {
 	for _, n := range c.nodes {
@@ -401,8 +400,8 @@ func (c *cluster) dc() *simNode {
 	return nil
 }
 
-// idle reports whether every DC is idle.
-func (c *cluster) idle() bool {
+// isIdle reports whether every DC is idle.
+func (c *cluster) isIdle() bool {
 	for _, n := range c.nodes {
 		if !n.up || !n.crm {
 			continue

@@ -15,7 +15,7 @@ func formedWithServices(t *testing.T, seed uint64, edit func(string) string) *cl
 	c := newCluster(t, seed, 3, "")
 	c.withServices()
 	c.config = edit(c.config)
-	c.bootAndRest().runFor(30 * time.Second)
+	c.bootAndSettle().runFor(30 * time.Second)
 	c.checksInvariants = true
 	return c
 }
@@ -23,20 +23,20 @@ func formedWithServices(t *testing.T, seed uint64, edit func(string) string) *cl
 func unchanged(config string) string { return config }
 
 func TestStartDuringRefreshSurvivesControllerRestart(t *testing.T) {
-	c := formed(t, 5, eachSecond(preferNode(fencing3(), "node3", "r1")))
+	c := formedCluster(t, 5, withFastMonitors(preferNode(fencedConfig(), "node3", "r1")))
 	n := c.nodes[2]
 	c.slow["r1 start"] = 5 * time.Second
-	c.dies("r1")
+	c.crashResource("r1")
 	c.awaitAgent(n, "r1", "start", time.Minute)
 	c.startRefresh("r1")
 	c.runFor(20 * time.Second)
 	c.killCRM(n.i, 100*time.Millisecond)
-	c.runUnfenced(20 * time.Second)
+	c.runWithoutFencing(20 * time.Second)
 	if r := n.core.node.History().Resource("r1"); r == nil || !r.Active() {
 		c.fatalf("node3 does not know that it runs r1")
 	}
-	c.cibIsTrue()
-	c.allIsWatched()
+	c.checkCIBMatchesReality()
+	c.checkMonitors()
 }
 
 func TestDemotionWaitsForProbesOfDependents(t *testing.T) {
@@ -46,7 +46,7 @@ func TestDemotionWaitsForProbesOfDependents(t *testing.T) {
 	c.startRefresh("r1")
 	c.runFor(time.Second)
 	old := c.banPromoted()
-	c.runUnfenced(2 * time.Minute) // Demoting while r0 runs would break the order constraint.
+	c.runWithoutFencing(2 * time.Minute) // Demoting while r0 runs would break the order constraint.
 	if c.nodeRunning("r0") == old {
 		c.fatalf("r0 has not followed the promoted role")
 	}
@@ -57,7 +57,7 @@ func TestRefreshDoesNotRestartResourcesOrderedAfterPromotion(t *testing.T) {
 	c.slow["db monitor"] = 3 * time.Second
 	starts := c.check.starts
 	c.startRefresh("")
-	c.runUnfenced(2 * time.Minute)
+	c.runWithoutFencing(2 * time.Minute)
 	if c.check.starts != starts || !c.allRunning() {
 		c.fatalf("the refresh caused %d starts and promotions", c.check.starts-starts)
 	}
@@ -66,7 +66,7 @@ func TestRefreshDoesNotRestartResourcesOrderedAfterPromotion(t *testing.T) {
 // Operations take seconds while resources are moved and refreshed and daemons are killed.
 // None of that is a reason to fence a node.
 func TestRandomChangesDuringSlowOperationsCauseNoFencing(t *testing.T) {
-	eachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
+	forEachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
 		c := formedWithServices(t, seed, func(config string) string {
 			if seed%2 == 0 {
 				config = strings.Replace(config, `name="notify" value="true"`, `name="notify" value="false"`, 1)
@@ -85,7 +85,7 @@ func TestRandomChangesDuringSlowOperationsCauseNoFencing(t *testing.T) {
 			}
 		}
 		changes := []func(n *simNode){
-			func(n *simNode) { c.standsBy(n.i) },
+			func(n *simNode) { c.standbyBriefly(n.i) },
 			func(n *simNode) {
 				c.modify("constraints", `<rsc_location id="ban" rsc="dbs" role="Promoted" node="`+n.name+`" score="-INFINITY"/>`)
 			},
@@ -94,9 +94,9 @@ func TestRandomChangesDuringSlowOperationsCauseNoFencing(t *testing.T) {
 			},
 			func(*simNode) { c.startRefresh("") },
 			func(*simNode) { c.startRefresh(resources[c.rng.IntN(len(resources))]) },
-			func(n *simNode) { c.engineDies(n.i) },
+			func(n *simNode) { c.killTransitionEngine(n.i) },
 			func(n *simNode) { c.killCRM(n.i, 100*time.Millisecond) },
-			func(n *simNode) { c.executorDies(n.i) },
+			func(n *simNode) { c.killExecutor(n.i) },
 		}
 		for range 20 {
 			c.runFor(time.Second + c.jitter(4*time.Second))
@@ -104,14 +104,14 @@ func TestRandomChangesDuringSlowOperationsCauseNoFencing(t *testing.T) {
 				changes[c.rng.IntN(len(changes))](c.nodes[c.rng.IntN(len(c.nodes))])
 			}
 		}
-		c.runUnfenced(2 * time.Minute)
+		c.runWithoutFencing(2 * time.Minute)
 		for _, n := range c.nodes {
 			c.setAttr(n.name, "standby", "off")
 		}
-		c.waitFor("rest", 2*time.Minute, func() bool { return c.idle() && c.allRunning() && c.allJoined() })
-		c.runUnfenced(30 * time.Second)
-		c.cibIsTrue()
-		c.nothingIsLeftToDo()
-		c.allIsWatched()
+		c.waitFor("rest", 2*time.Minute, func() bool { return c.isIdle() && c.allRunning() && c.allJoined() })
+		c.runWithoutFencing(30 * time.Second)
+		c.checkCIBMatchesReality()
+		c.checkNoActionsPlanned()
+		c.checkMonitors()
 	})
 }

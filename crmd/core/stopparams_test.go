@@ -20,13 +20,13 @@ func TestStopAfterParameterChangeGetsTheOldParameters(t *testing.T) {
 		},
 		"start timed out": func(c *cluster) {
 			c.hangs["r0 start node3"] = true
-			c.dies("r0")
+			c.crashResource("r0")
 			c.awaitAgent(c.nodes[2], "r0", "start", time.Minute)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			config := strings.Replace(fencing3(), `<operations><op id="r0m"`, state("old")+`<operations><op id="r0m"`, 1)
-			c := newCluster(t, 2, 3, preferNode(config, "node3", "r0")).bootAndRest()
+			config := strings.Replace(fencedConfig(), `<operations><op id="r0m"`, state("old")+`<operations><op id="r0m"`, 1)
+			c := newCluster(t, 2, 3, preferNode(config, "node3", "r0")).bootAndSettle()
 			prepare(c)
 			c.slow["r0 stop"] = time.Second
 			c.modify("resources", `<primitive id="r0">`+state("new")+`</primitive>`)

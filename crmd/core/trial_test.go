@@ -26,8 +26,9 @@ func (n *simNode) patchFrom(diff *etree.Element, err error) {
 	})
 }
 
-// stopOnTrial stops r0 with a commit that must be confirmed within a minute. The author's clock is off by skew.
-func (n *simNode) stopOnTrial(skew time.Duration) {
+// stopWithUnconfirmedCommit stops r0 with a commit that must be confirmed within a minute. The
+// author's clock is off by skew.
+func (n *simNode) stopWithUnconfirmedCommit(skew time.Duration) {
 	after := document.Clone(n.root)
 	meta := document.Add(document.ByID(after, "primitive", "r0"), "meta_attributes", "id", "m")
 	document.Add(meta, "nvpair", "id", "m1", "name", "target-role", "value", "Stopped")
@@ -47,35 +48,35 @@ func (c *cluster) staysStopped(d time.Duration) {
 
 func TestUnconfirmedCommitIsRolledBackOnTime(t *testing.T) {
 	for name, trouble := range map[string]func(*cluster){
-		"the committer's clock is wrong": func(c *cluster) { c.dc().stopOnTrial(-time.Hour) },
+		"the committer's clock is wrong": func(c *cluster) { c.dc().stopWithUnconfirmedCommit(-time.Hour) },
 		"the committing DC dies": func(c *cluster) {
-			c.dc().stopOnTrial(0)
+			c.dc().stopWithUnconfirmedCommit(0)
 			c.crash(c.dc().i)
 		},
 		"all controllers restart": func(c *cluster) {
-			c.dc().stopOnTrial(0)
+			c.dc().stopWithUnconfirmedCommit(0)
 			for i := range c.nodes {
 				c.killCRM(i, time.Second)
 			}
 		},
-		"the DC knows no trials": func(c *cluster) {
-			c.dc().stopOnTrial(0)
+		"the DC does not support confirmed commits": func(c *cluster) {
+			c.dc().stopWithUnconfirmedCommit(0)
 			c.dc().core.trial = rollbackCountdown{}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := formed(t, 1500, plain())
+			c := formedCluster(t, 1500, unfencedConfig())
 			trouble(c)
 			c.staysStopped(55 * time.Second)
-			c.waitFor("the way back", 10*time.Second, c.allRunning)
+			c.waitFor("the rollback", 10*time.Second, c.allRunning)
 		})
 	}
 }
 
 func TestIsolatedNodeDoesNotRollBackAConfirmedCommit(t *testing.T) {
-	c := formed(t, 1501, plain())
+	c := formedCluster(t, 1501, unfencedConfig())
 	n := c.dc()
-	n.stopOnTrial(0)
+	n.stopWithUnconfirmedCommit(0)
 	c.split(map[int]int{(n.i + 1) % 3: 1})
 	n.patchFrom(trial.Confirm(n.root))
 	c.staysStopped(2 * time.Minute)
@@ -84,9 +85,9 @@ func TestIsolatedNodeDoesNotRollBackAConfirmedCommit(t *testing.T) {
 }
 
 func TestBackupWithAnUnconfirmedCommitIsRestoredUnchanged(t *testing.T) {
-	c := formed(t, 1502, plain())
+	c := formedCluster(t, 1502, unfencedConfig())
 	n := c.dc()
-	n.stopOnTrial(0)
+	n.stopWithUnconfirmedCommit(0)
 	restore := patch.Make(trial.Without(n.root), n.root)
 	n.patchFrom(trial.Confirm(n.root))
 	c.staysStopped(2 * time.Minute)

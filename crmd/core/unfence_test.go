@@ -55,7 +55,7 @@ func TestCutOffNodeDoesNotUnfenceItselfWithoutQuorum(t *testing.T) {
 			if _, err := n.apply(cib.Request{Op: cib.OpReplace, Section: "status", Data: []byte("<status/>")}); err != nil {
 				c.t.Fatal(err)
 			}
-			c.stackRestarts(2)
+			c.restartStack(2)
 		}},
 		{"control: partition only", "freeze", cut},
 		{"device is changed", "freeze", func(c *cluster) {
@@ -68,8 +68,8 @@ func TestCutOffNodeDoesNotUnfenceItselfWithoutQuorum(t *testing.T) {
 		}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			config := strings.Replace(cutsOff(fencing3()), "fence_sim", "fence_disk", 1) // unfences on the target, like fence_scsi
-			c := newCluster(t, 983, 3, withOption(config, "no-quorum-policy", tc.policy)).bootAndRest()
+			config := strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_disk", 1) // unfences on the target, like fence_scsi
+			c := newCluster(t, 983, 3, withOption(config, "no-quorum-policy", tc.policy)).bootAndSettle()
 			c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
 			c.runFor(5 * time.Second)
 			tc.steps(c)
@@ -82,7 +82,7 @@ func TestCutOffNodeDoesNotUnfenceItselfWithoutQuorum(t *testing.T) {
 // startedWithoutQuorum returns a cluster with an unfencing device in which only node1 runs.
 func startedWithoutQuorum(t *testing.T) *cluster {
 	t.Helper()
-	c := newCluster(t, 984, 3, cutsOff(fencing3()))
+	c := newCluster(t, 984, 3, withStorageFencing(fencedConfig()))
 	c.boot(0)
 	c.runFor(2 * time.Minute)
 	if len(c.fenceRuns) > 0 {
@@ -101,12 +101,12 @@ func TestUnfencingResumesWithQuorum(t *testing.T) {
 func TestPostponedUnfencingDoesNotBlockAShutdown(t *testing.T) {
 	c := startedWithoutQuorum(t)
 	c.nodes[0].shutDown()
-	c.waitFor("shutdown", time.Minute, c.nodes[0].left)
+	c.waitFor("shutdown", time.Minute, c.nodes[0].hasLeft)
 }
 
 func TestAdministratorMayUnfenceWithoutQuorum(t *testing.T) {
 	c := startedWithoutQuorum(t)
-	c.nodes[0].do(step.Fence{Token: 7777, Node: "node1", Action: "on"})
+	c.nodes[0].handleEvent(step.Fence{Token: 7777, Node: "node1", Action: "on"})
 	c.runFor(10 * time.Second)
 	if err := c.nodes[0].replies[7777]; err != nil || len(c.fenceRuns) != 1 {
 		c.fatalf("reply: %v; %d runs", err, len(c.fenceRuns))

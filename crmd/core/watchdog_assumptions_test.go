@@ -14,7 +14,7 @@ import (
 
 // A lost node is known to have no watchdog. Then the status section is replaced.
 func TestMissingWatchdogIsRememberedAfterTheStatusSectionIsErased(t *testing.T) {
-	c := newCluster(t, 11, 3, withOption(byWatchdogs(), "no-quorum-policy", "freeze"))
+	c := newCluster(t, 11, 3, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 	for i, n := range c.nodes {
 		n.noWatchdog = i == 2
 		c.boot(i)
@@ -41,26 +41,26 @@ func TestFrozenMinorityStartsNothingUnderWatchdogFencing(t *testing.T) {
 <nvpair id="m2" name="failure-timeout" value="15s"/></meta_attributes><operations><op id="r0m"`, 1)
 	config = strings.Replace(config, "<constraints/>", `<constraints><rsc_location id="a" rsc="r0" node="node4" score="100"/>
 <rsc_location id="b" rsc="r1" node="node1" score="100"/><rsc_location id="c" rsc="r2" node="node2" score="100"/></constraints>`, 1)
-	c := newCluster(t, 21, 5, config).bootAndRest()
+	c := newCluster(t, 21, 5, config).bootAndSettle()
 	c.runFor(5 * time.Second)
 	c.split(map[int]int{3: 1, 4: 1})
 	c.runFor(22 * time.Second)
-	c.dies("r0") // The monitor fails and r0 moves to node5. r0 moves back when the failure expires.
+	c.crashResource("r0") // If starts were allowed, r0 would move to node5 and back when the failure expires.
 	c.runFor(2 * time.Minute)
 }
 
 // All nodes stop their cluster stacks in maintenance mode, which disarms their watchdogs.
 // One node does not start its stack again.
 func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
-	c := armedCluster(t, byWatchdogs())
+	c := armedCluster(t, watchdogConfig())
 	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
 	c.runFor(5 * time.Second)
 	c.dc().changeOption("maintenance-mode", "true")
 	c.runFor(5 * time.Second)
-	c.leaves(2)
+	c.requestShutdown(2)
 	c.runFor(3 * time.Second)
-	c.leaves(1)
-	c.leaves(0)
+	c.requestShutdown(1)
+	c.requestShutdown(0)
 	c.runFor(20 * time.Second)
 	c.split(map[int]int{2: 1})
 	c.runFor(2 * time.Second)
@@ -68,8 +68,8 @@ func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
 		return o.apply(cib.Request{Op: cib.OpReplace, Section: "status", Data: []byte("<status/>")})
 	})
 	c.runFor(time.Second)
-	c.stackRestarts(0)
-	c.stackRestarts(1)
+	c.restartStack(0)
+	c.restartStack(1)
 	c.runFor(time.Minute)
 	if on := c.runningOn("r0"); on != "node3" || c.dc() == nil {
 		c.fatalf("setup: r0 on %q", on)
@@ -80,12 +80,12 @@ func TestDisarmedNodeIsRememberedAfterAColdStart(t *testing.T) {
 
 // A container that kept running through a restart of the stack counts as a resource of the node.
 func TestWatchdogCoversALeftoverBundleContainer(t *testing.T) {
-	config := strings.Replace(byWatchdogs(), "</resources>", `<bundle id="b"><podman image="web" replicas="1"/></bundle></resources>`, 1)
+	config := strings.Replace(watchdogConfig(), "</resources>", `<bundle id="b"><podman image="web" replicas="1"/></bundle></resources>`, 1)
 	constraints := `<rsc_location id="at" rsc="b" node="node3" score="INFINITY"/>`
 	for _, r := range all {
 		constraints += fmt.Sprintf(`<rsc_location id="not-%s" rsc="%[1]s" node="node3" score="-INFINITY"/>`, r)
 	}
-	c := formed(t, 988, strings.Replace(config, "<constraints/>", "<constraints>"+constraints+"</constraints>", 1))
+	c := formedCluster(t, 988, strings.Replace(config, "<constraints/>", "<constraints>"+constraints+"</constraints>", 1))
 	c.runFor(2 * time.Second)
 	if on := c.runningOn("b-podman-0"); on != "node3" {
 		c.fatalf("setup: the container runs on %q", on)
@@ -93,6 +93,6 @@ func TestWatchdogCoversALeftoverBundleContainer(t *testing.T) {
 	c.split(map[int]int{2: 1})
 	c.killCRM(2, time.Hour)
 	c.runFor(2 * time.Second)
-	c.stackRestarts(2)
+	c.restartStack(2)
 	c.runFor(20 * time.Second)
 }

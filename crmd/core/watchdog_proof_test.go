@@ -26,35 +26,35 @@ func (n *simNode) changeOption(name, value string) {
 // armedCluster returns three nodes whose watchdogs are armed.
 func armedCluster(t *testing.T, config string) *cluster {
 	t.Helper()
-	c := formed(t, 31, config)
+	c := formedCluster(t, 31, config)
 	c.runFor(5 * time.Second)
 	return c
 }
 
 // isolateSilently partitions a node without notifying it.
 func (c *cluster) isolateSilently(n *simNode, d time.Duration) {
-	n.deafen(d)
+	n.delayRingInput(d)
 	c.split(map[int]int{n.i: 1})
 }
 
 func TestWatchdogResetsAnIsolatedNodeDuringARefresh(t *testing.T) {
-	c := armedCluster(t, byWatchdogs())
+	c := armedCluster(t, watchdogConfig())
 	n := c.nodeRunning("r0")
 	c.isolateSilently(n, time.Hour)
-	n.do(step.Message{From: n.core.view.DC, Msg: &wire.Message{Forget: &wire.Forget{ID: "refresh", To: n.id, Resource: "r0"}}})
+	n.handleEvent(step.Message{From: n.core.view.DC, Msg: &wire.Message{Forget: &wire.Forget{ID: "refresh", To: n.id, Resource: "r0"}}})
 	c.waitFor("recovery", 30*time.Second, func() bool { return c.resets == 1 && c.allRunning() })
 }
 
 func TestDelayedStartDoesNotRunAfterWatchdogFencing(t *testing.T) {
-	c := armedCluster(t, byWatchdogs())
+	c := armedCluster(t, watchdogConfig())
 	idle := c.nodes[(c.dc().i+1)%3]
 	c.setAttr(idle.name, "standby", "on")
 	c.runFor(5 * time.Second)
 	cut := false
-	c.lose = func(_, to *simNode, m *wire.Message) bool {
+	c.dropMessage = func(_, to *simNode, m *wire.Message) bool {
 		if !cut && to == idle && m.Invoke != nil && m.Invoke.Action.Operation == "start" && m.Invoke.Action.OnNode == idle.name {
 			cut = true
-			idle.deafen(20 * time.Second)
+			idle.delayRingInput(20 * time.Second)
 			idle.last["quorum"] += time.Second
 			c.after(0, func() { c.split(map[int]int{idle.i: 1}) })
 		}
@@ -68,17 +68,17 @@ func TestDelayedStartDoesNotRunAfterWatchdogFencing(t *testing.T) {
 }
 
 func TestWatchdogFencingWaitsForTheLongerLease(t *testing.T) {
-	c := armedCluster(t, byWatchdogs())
+	c := armedCluster(t, watchdogConfig())
 	n := c.nodeRunning("r0")
-	n.do(step.RingTimeouts{Token: 30 * time.Second, Consensus: 36 * time.Second})
+	n.handleEvent(step.RingTimeouts{Token: 30 * time.Second, Consensus: 36 * time.Second})
 	c.runFor(5 * time.Second)
 	c.isolateSilently(n, time.Hour)
 	c.waitFor("recovery", 3*time.Minute, func() bool { return c.resets == 1 && c.allRunning() })
 }
 
-func TestNodeWithoutQuorumCannotDisarmItsWatchdogByChangingClusterOptions(t *testing.T) {
+func TestOptionChangeWithoutQuorumKeepsWatchdogArmed(t *testing.T) {
 	for _, option := range [][2]string{{"stonith-watchdog-timeout", "0"}, {"no-quorum-policy", "ignore"}} {
-		c := armedCluster(t, withOption(byWatchdogs(), "no-quorum-policy", "freeze"))
+		c := armedCluster(t, withOption(watchdogConfig(), "no-quorum-policy", "freeze"))
 		n := c.nodeRunning("r0")
 		c.split(map[int]int{n.i: 1})
 		c.runFor(2 * time.Second)
@@ -87,8 +87,8 @@ func TestNodeWithoutQuorumCannotDisarmItsWatchdogByChangingClusterOptions(t *tes
 	}
 }
 
-func TestSettingTheWatchdogTimeoutToZeroWithQuorumDisarmsTheWatchdog(t *testing.T) {
-	c := armedCluster(t, byWatchdogs())
+func TestZeroTimeoutDisarmsWatchdogWithQuorum(t *testing.T) {
+	c := armedCluster(t, watchdogConfig())
 	c.dc().changeOption("stonith-watchdog-timeout", "0")
 	c.runFor(time.Minute)
 	if armed := fencing.Armed(c.dc().core.view.NodeState("1")); armed != 0 || c.resets > 0 {
@@ -105,10 +105,10 @@ func TestWatchdogFencesAfterItsTimeoutWasLowered(t *testing.T) {
 }
 
 func TestWatchdogCountsAsDisarmedAfterRejectingATimeout(t *testing.T) {
-	c := armedCluster(t, byWatchdogs())
+	c := armedCluster(t, watchdogConfig())
 	n := c.nodes[0]
 	n.noWatchdog = true
-	n.do(step.Fed{Timeout: time.Hour, Err: errors.New("it does not take that timeout")})
+	n.handleEvent(step.Fed{Timeout: time.Hour, Err: errors.New("it does not take that timeout")})
 	c.runFor(time.Second)
 	if armed := fencing.Armed(c.dc().core.view.NodeState("1")); armed != 0 {
 		c.fatalf("the CIB shows a timeout of %v", armed)
@@ -116,12 +116,12 @@ func TestWatchdogCountsAsDisarmedAfterRejectingATimeout(t *testing.T) {
 }
 
 func TestNodeNeedsItsSBDDisksDuringAnUnnoticedPartition(t *testing.T) {
-	c := withSBD(t, fencing3(), "lrmd")
+	c := withSBD(t, fencedConfig(), "lrmd")
 	c.setRingTimeouts(30 * time.Second)
 	c.deadDevice = "fence"
 	c.runFor(5 * time.Second)
-	c.wantSound(true, true, true)
+	c.wantSafeFromFencing(true, true, true)
 	c.isolateSilently(c.nodes[2], time.Hour)
 	c.runFor(4 * time.Second)
-	c.wantSound(true, true, false)
+	c.wantSafeFromFencing(true, true, false)
 }

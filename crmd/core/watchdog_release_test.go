@@ -13,7 +13,8 @@ import (
 	"github.com/quorate/quorate/crmd/wire"
 )
 
-// The invariant checks of the simulation fail these tests if a resource runs on two nodes.
+// The tests in this file need few assertions, because the simulation fails any test in which a
+// resource runs on two nodes.
 
 func (c *cluster) pinToNode3() {
 	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="node3" score="INFINITY"/>`)
@@ -38,35 +39,36 @@ func TestShutdownWithoutAMessagingDaemonLeavesTheWatchdogArmed(t *testing.T) {
 	c.runFor(5 * time.Second)
 	c.killMessaging(2, time.Hour)
 	c.runFor(time.Second)
-	c.leaves(2)
+	c.requestShutdown(2)
 	c.runFor(2 * time.Minute)
 	c.dc().changeOption("maintenance-mode", "false")
 	c.runFor(2 * time.Minute)
 }
 
 // The network fails just as node3 is told that it may leave.
-func TestPartitionDuringMaintenanceShutdownDuplicatesNoResource(t *testing.T) {
-	c := armedCluster(t, byWatchdogs())
+func TestPartitionDuringMaintenanceShutdownIsSafe(t *testing.T) {
+	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.dc().changeOption("maintenance-mode", "true")
 	c.runFor(5 * time.Second)
 	cut := false
-	c.lose = func(_, to *simNode, m *wire.Message) bool {
+	c.dropMessage = func(_, to *simNode, m *wire.Message) bool {
 		if !cut && to.i == 2 && m.Shutdown != nil {
 			cut = true
 			c.after(0, func() { c.split(map[int]int{2: 1}) })
 		}
 		return false
 	}
-	c.leaves(2)
+	c.requestShutdown(2)
 	c.runFor(time.Minute)
 	c.dc().changeOption("maintenance-mode", "false")
 	c.runFor(2 * time.Minute)
 }
 
-// node1 is cut off while node3 stops in maintenance mode and stores watchdog-unarmed.
+// Node1 is partitioned while node3 shuts down in maintenance mode and sets its watchdog-unarmed
+// attribute. Node1 therefore still believes that node3's watchdog is armed.
 func TestWatchdogUnarmedAttributeOverridesAnOlderNodeState(t *testing.T) {
-	c := armedCluster(t, byWatchdogs())
+	c := armedCluster(t, watchdogConfig())
 	c.pinToNode3()
 	c.setAttr("node1", "standby", "on")
 	c.runFor(5 * time.Second)
@@ -74,14 +76,14 @@ func TestWatchdogUnarmedAttributeOverridesAnOlderNodeState(t *testing.T) {
 	c.runFor(time.Minute)
 	c.nodes[1].changeOption("maintenance-mode", "true")
 	c.runFor(5 * time.Second)
-	c.leaves(2)
+	c.requestShutdown(2)
 	c.runFor(3 * time.Second)
 	c.split(map[int]int{0: 1, 2: 2}) // node3's messaging daemon stops
 	c.runFor(2 * time.Second)
 	c.crash(1) // node2 reboots, and the status section is not stored
 	c.runFor(5 * time.Second)
 	stored := c.nodes[1].root
-	c.bootWithout(1)
+	c.bootWithoutController(1)
 	c.nodes[1].root = stored
 	c.nodes[1].startCRM()
 	c.nodes[1].eraseStatus()
@@ -96,9 +98,10 @@ func TestWatchdogUnarmedAttributeOverridesAnOlderNodeState(t *testing.T) {
 	c.runFor(2 * time.Minute)
 }
 
-// node3 has recorded sbd=none. The status section is lost while it is cut off.
+// Node3 has recorded that it does not watch the SBD disks. The status section is then lost while
+// node3 is partitioned.
 func TestMissingSBDIsRememberedAfterTheStatusSectionIsErased(t *testing.T) {
-	c := withSBD(t, withOption(fencing3(), "no-quorum-policy", "freeze"), "lrmd")
+	c := withSBD(t, withOption(fencedConfig(), "no-quorum-policy", "freeze"), "lrmd")
 	c.nodes[2].sbd.watcher = ""
 	c.pinToNode3()
 	c.split(map[int]int{2: 1})
@@ -111,14 +114,14 @@ func TestMissingSBDIsRememberedAfterTheStatusSectionIsErased(t *testing.T) {
 	}
 }
 
-func TestRefreshOnAFrozenNodeDuplicatesNoResource(t *testing.T) {
+func TestRefreshWithoutQuorumNeverRunsResourceTwice(t *testing.T) {
 	c := armedCluster(t, withOption(withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "60s"), "no-quorum-policy", "freeze"))
 	c.pinToNode3()
 	n := c.nodes[2]
 	c.split(map[int]int{2: 1})
 	c.runFor(10 * time.Second)
 	for _, r := range all {
-		n.do(step.Message{From: n.core.view.DC, Msg: &wire.Message{Forget: &wire.Forget{ID: "refresh" + r, To: n.id, Resource: r}}})
+		n.handleEvent(step.Message{From: n.core.view.DC, Msg: &wire.Message{Forget: &wire.Forget{ID: "refresh" + r, To: n.id, Resource: r}}})
 	}
 	c.runFor(3 * time.Minute)
 }

@@ -17,7 +17,7 @@ import (
 
 func (n *simNode) feed(e step.Feed) {
 	if n.noWatchdog {
-		n.later("feed", 0, step.Fed{Err: errors.New("no such device")})
+		n.deliverLater("feed", 0, step.Fed{Err: errors.New("no such device")})
 		return
 	}
 	if e.IfQuorate && (n.noBus || !n.core.View().Quorate) {
@@ -25,7 +25,7 @@ func (n *simNode) feed(e step.Feed) {
 	}
 	n.feeds++
 	gen, feeds := n.gen, n.feeds
-	n.later("feed", 0, step.Fed{Timeout: e.Timeout, Name: "/dev/watchdog"})
+	n.deliverLater("feed", 0, step.Fed{Timeout: e.Timeout, Name: "/dev/watchdog"})
 	n.c.after(e.Timeout, func() {
 		if e.Timeout > 0 && n.gen == gen && n.feeds == feeds {
 			n.c.resets++
@@ -39,10 +39,10 @@ func (n *simNode) checkFence(e step.CheckFence) {
 	if e.Device.ID == n.c.deadDevice {
 		err = errors.New("timed out")
 	}
-	n.later("check", 100*time.Millisecond, step.FenceChecked{Err: err})
+	n.deliverLater("check", 100*time.Millisecond, step.FenceChecked{Err: err})
 }
 
-func byWatchdogs() string {
+func watchdogConfig() string {
 	return withOption(fmt.Sprintf(head, "true", ""), "stonith-watchdog-timeout", "10s")
 }
 
@@ -59,7 +59,7 @@ func (c *cluster) wantReadiness(text string) {
 
 func TestWatchdogFencingRequiresAnArmedWatchdog(t *testing.T) {
 	for _, armed := range []bool{true, false} {
-		c := newCluster(t, 11, 3, byWatchdogs())
+		c := newCluster(t, 11, 3, watchdogConfig())
 		for i, n := range c.nodes {
 			n.noWatchdog = !armed
 			c.boot(i)
@@ -76,9 +76,9 @@ func TestWatchdogFencingRequiresAnArmedWatchdog(t *testing.T) {
 }
 
 func TestWatchdogDoesNotResetAHealthyNode(t *testing.T) {
-	c := formed(t, 12, byWatchdogs())
+	c := formedCluster(t, 12, watchdogConfig())
 	for _, event := range []func(){
-		func() { c.killCRM(0, time.Second) }, func() { c.split(map[int]int{0: 1}) }, c.heal, func() { c.leaves(1) },
+		func() { c.killCRM(0, time.Second) }, func() { c.split(map[int]int{0: 1}) }, c.heal, func() { c.requestShutdown(1) },
 	} {
 		c.runFor(20 * time.Second)
 		event()
@@ -88,15 +88,15 @@ func TestWatchdogDoesNotResetAHealthyNode(t *testing.T) {
 	}
 }
 
-func TestRandomFaultsWithWatchdogsNeverMakeAResourceActiveTwice(t *testing.T) {
-	eachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
-		c := newCluster(t, seed, 3+int(seed%3), byWatchdogs())
-		c.breakAtRandom(c.fault)
+func TestRandomFaultsAreSafeWithWatchdogs(t *testing.T) {
+	forEachSeed(t, *simSeeds/6, func(t *testing.T, seed uint64) {
+		c := newCluster(t, seed, 3+int(seed%3), watchdogConfig())
+		c.runRandomFaults(c.injectFault)
 	})
 }
 
 func TestPeriodicCheckDetectsABrokenFenceDevice(t *testing.T) {
-	c := formed(t, 13, fencing3())
+	c := formedCluster(t, 13, fencedConfig())
 	graphs := c.graphs
 	c.wantReadiness("is not proven")
 	c.runFor(2 * time.Minute)
@@ -112,23 +112,23 @@ func TestPeriodicCheckDetectsABrokenFenceDevice(t *testing.T) {
 // setRingTimeouts tells all controllers the ring's token timeout.
 func (c *cluster) setRingTimeouts(token time.Duration) {
 	for _, n := range c.nodes {
-		n.do(step.RingTimeouts{Token: token, Consensus: token * 6 / 5})
+		n.handleEvent(step.RingTimeouts{Token: token, Consensus: token * 6 / 5})
 	}
 }
 
-// deafen delays everything that a node receives from the ring.
-func (n *simNode) deafen(d time.Duration) {
+// delayRingInput delays everything that a node receives from the ring.
+func (n *simNode) delayRingInput(d time.Duration) {
 	n.last["quorum"] = n.c.now + d
 	n.last["group"] = n.c.now + d
 }
 
 func TestWatchdogResetsASilentlyPartitionedNode(t *testing.T) {
 	for _, token := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 30 * time.Second} {
-		c := formed(t, 14, byWatchdogs())
+		c := formedCluster(t, 14, watchdogConfig())
 		c.setRingTimeouts(token)
 		c.runFor(5 * time.Second)
 		n := c.nodes[c.runningOn("r0")[4]-'1']
-		n.deafen(time.Hour)
+		n.delayRingInput(time.Hour)
 		c.split(map[int]int{n.i: 1})
 		c.waitFor("recovery", 4*token+15*time.Second, func() bool { return c.resets == 1 && c.allRunning() })
 	}
@@ -136,11 +136,11 @@ func TestWatchdogResetsASilentlyPartitionedNode(t *testing.T) {
 
 func TestWatchdogIsFedWhileTheRingReforms(t *testing.T) {
 	const token = 10 * time.Second
-	c := formed(t, 15, byWatchdogs())
+	c := formedCluster(t, 15, watchdogConfig())
 	c.setRingTimeouts(token)
 	c.runFor(5 * time.Second)
 	for _, n := range c.nodes {
-		n.deafen(3 * token)
+		n.delayRingInput(3 * token)
 	}
 	if c.runFor(2 * time.Minute); c.resets > 0 {
 		c.fatalf("%d resets", c.resets)
@@ -149,7 +149,7 @@ func TestWatchdogIsFedWhileTheRingReforms(t *testing.T) {
 
 func TestWatchdogResetsANodeDuringAControllerCrashLoop(t *testing.T) {
 	for _, lifetime := range []time.Duration{time.Millisecond, time.Second, 4 * time.Second} {
-		c := formed(t, 16, byWatchdogs())
+		c := formedCluster(t, 16, watchdogConfig())
 		c.runFor(5 * time.Second)
 		victim := c.nodes[(c.dc().i+1)%3]
 		var kill func()

@@ -17,19 +17,19 @@ import (
 // The DC records a lost node with several CIB writes. Each run of this test makes one of
 // those writes fail.
 func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
-	for _, config := range []string{plain(), fencing3()} {
+	for _, config := range []string{unfencedConfig(), fencedConfig()} {
 		for nth := 1; nth <= 6; nth++ {
-			c := formed(t, 1200+uint64(nth), config)
+			c := formedCluster(t, 1200+uint64(nth), config)
 			lost := int(c.runningOn("r0")[4] - '1')
 			writes := 0
-			c.uncertain = func(n *simNode, _ cib.Request) bool {
+			c.dropWrite = func(n *simNode, _ cib.Request) bool {
 				if n.core.dc != nil && n.i != lost {
 					writes++
 				}
 				return writes == nth && n.core.dc != nil
 			}
 			c.crash(lost)
-			c.waitFor("failover", 30*time.Second, func() bool { return c.idle() && c.allRunning() })
+			c.waitFor("failover", 30*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		}
 	}
 }
@@ -37,19 +37,19 @@ func TestLostNodeIsRecoveredDespiteAnyRefusedCIBWrite(t *testing.T) {
 // A write can return a version of a CIB that has been replaced in the meantime, for
 // example because partitions merged. The new CIB may never reach that version.
 func TestDCDoesNotWaitForAReplacedCIBVersion(t *testing.T) {
-	c := formed(t, 1210, eachSecond(plain()))
-	c.dc().do(step.WriteDone{Token: 1 << 40, Version: cib.Version{Epoch: 1 << 30}})
-	c.dies("r0")
-	c.waitFor("recovery", 15*time.Second, func() bool { return c.idle() && c.allRunning() })
+	c := formedCluster(t, 1210, withFastMonitors(unfencedConfig()))
+	c.dc().handleEvent(step.WriteDone{Token: 1 << 40, Version: cib.Version{Epoch: 1 << 30}})
+	c.crashResource("r0")
+	c.waitFor("recovery", 15*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 }
 
 // A joining node that cannot write its history is asked again once a second, not in a busy loop.
 func TestFailedJoinIsRetriedOncePerSecond(t *testing.T) {
-	c := formed(t, 1220, plain())
+	c := formedCluster(t, 1220, unfencedConfig())
 	n := c.nodes[(c.dc().i+1)%3]
 	refuse, confirms := true, 0
-	c.uncertain = func(w *simNode, _ cib.Request) bool { return refuse && w == n }
-	c.lose = func(from, to *simNode, m *wire.Message) bool {
+	c.dropWrite = func(w *simNode, _ cib.Request) bool { return refuse && w == n }
+	c.dropMessage = func(from, to *simNode, m *wire.Message) bool {
 		if m.JoinConfirm != nil && from == to {
 			confirms++
 		}
@@ -63,32 +63,32 @@ func TestFailedJoinIsRetriedOncePerSecond(t *testing.T) {
 		c.fatalf("%d confirmations in 20 s", confirms)
 	}
 	refuse = false
-	c.waitFor("rest", 10*time.Second, func() bool { return c.idle() && c.allJoined() })
-	c.historiesAreTrue()
+	c.waitFor("rest", 10*time.Second, func() bool { return c.isIdle() && c.allJoined() })
+	c.checkHistoriesMatchCIB()
 }
 
 // A node rejoins after a shutdown with several CIB writes. Each run of this test makes one
 // of those writes fail.
 func TestNodeRejoinsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 16; nth++ {
-		c := formed(t, 1230+uint64(nth), plain())
+		c := formedCluster(t, 1230+uint64(nth), unfencedConfig())
 		n := c.nodes[(c.dc().i+1)%3]
 		n.shutDown()
-		c.waitFor("drain", 5*time.Second, n.left)
+		c.waitFor("drain", 5*time.Second, n.hasLeft)
 		c.runFor(time.Second)
 		writes := 0
-		c.uncertain = func(*simNode, cib.Request) bool {
+		c.dropWrite = func(*simNode, cib.Request) bool {
 			writes++
 			return writes == nth
 		}
 		c.crash(n.i)
 		c.runFor(2 * time.Second)
 		c.boot(n.i)
-		c.waitFor("rest", 30*time.Second, func() bool { return n.crm && c.idle() && c.allJoined() && c.allRunning() })
+		c.waitFor("rest", 30*time.Second, func() bool { return n.crm && c.isIdle() && c.allJoined() && c.allRunning() })
 		c.runFor(5 * time.Second)
-		c.waitFor("rest again", 5*time.Second, c.idle)
-		c.membersAreWhole()
-		c.historiesAreTrue()
+		c.waitFor("rest again", 5*time.Second, c.isIdle)
+		c.checkMemberStates()
+		c.checkHistoriesMatchCIB()
 	}
 }
 
@@ -97,21 +97,21 @@ func TestNodeRejoinsDespiteAnyRefusedCIBWrite(t *testing.T) {
 func TestTransientAttributesAreDeletedDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 12; nth++ {
 		for _, back := range []time.Duration{1200 * time.Millisecond, 6 * time.Second} {
-			c := formed(t, 1290+uint64(nth), plain())
+			c := formedCluster(t, 1290+uint64(nth), unfencedConfig())
 			n := c.nodes[(c.dc().i+1)%3]
 			c.dc().write(0, func(o *simNode) (cib.Version, error) {
 				return o.attr(cib.AttrUpdate{Node: n.name, Name: "standby", Value: "on"})
 			})
 			c.runFor(5 * time.Second)
 			writes := 0
-			c.uncertain = func(*simNode, cib.Request) bool {
+			c.dropWrite = func(*simNode, cib.Request) bool {
 				writes++
 				return writes == nth
 			}
 			c.crash(n.i)
 			c.runFor(back)
 			c.boot(n.i)
-			c.waitFor("rest", 30*time.Second, func() bool { return c.idle() && c.allJoined() && c.allRunning() })
+			c.waitFor("rest", 30*time.Second, func() bool { return c.isIdle() && c.allJoined() && c.allRunning() })
 			if is := c.dc().core.view.Seen.Attr(n.core.view.UUID(), "standby"); is != "" {
 				c.fatalf("%s has booted, and has standby=%s from its previous boot", n.name, is)
 			}
@@ -123,39 +123,39 @@ func TestTransientAttributesAreDeletedDespiteAnyRefusedCIBWrite(t *testing.T) {
 // fail.
 func TestClusterFormsDespiteAnyRefusedCIBWrite(t *testing.T) {
 	for nth := 1; nth <= 30; nth++ {
-		c := newCluster(t, 1250+uint64(nth), 3, plain())
+		c := newCluster(t, 1250+uint64(nth), 3, unfencedConfig())
 		writes := 0
-		c.uncertain = func(*simNode, cib.Request) bool {
+		c.dropWrite = func(*simNode, cib.Request) bool {
 			writes++
 			return writes == nth
 		}
 		for i := range c.nodes {
 			c.boot(i)
 		}
-		c.waitFor("rest", 30*time.Second, func() bool { return c.idle() && c.allJoined() && c.allRunning() })
+		c.waitFor("rest", 30*time.Second, func() bool { return c.isIdle() && c.allJoined() && c.allRunning() })
 		c.runFor(5 * time.Second)
-		c.waitFor("rest again", 5*time.Second, c.idle)
-		c.membersAreWhole()
-		c.historiesAreTrue()
+		c.waitFor("rest again", 5*time.Second, c.isIdle)
+		c.checkMemberStates()
+		c.checkHistoriesMatchCIB()
 	}
 }
 
 // A node that an administrator removes stays removed, even if the CIB refuses the removal at first.
 func TestNodeRemovalIsRetriedAfterAFailedWrite(t *testing.T) {
 	for _, entry := range []string{"//nodes/node", "//status/node_state"} {
-		c := formed(t, 2440, plain())
+		c := formedCluster(t, 2440, unfencedConfig())
 		n := c.nodes[(c.dc().i+1)%3]
 		c.crash(n.i)
-		c.waitFor("failover", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+		c.waitFor("failover", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 		refused := 0
-		c.uncertain = func(_ *simNode, req cib.Request) bool {
+		c.dropWrite = func(_ *simNode, req cib.Request) bool {
 			if !strings.HasPrefix(req.XPath, entry+"[@uname=") || refused == 3 {
 				return false
 			}
 			refused++
 			return true
 		}
-		c.dc().do(step.RemoveNode{Token: 7777, Node: n.name})
+		c.dc().handleEvent(step.RemoveNode{Token: 7777, Node: n.name})
 		c.runFor(20 * time.Second)
 		for _, tag := range []string{"node", "node_state"} {
 			if document.ByID(c.dc().root, tag, n.core.view.UUID()) != nil || refused != 3 {

@@ -30,7 +30,7 @@ func TestOrderOfCandidates(t *testing.T) {
 		{"the lower feature set wins, by numbers", vote("z", "3.9.0", 0, false)},
 		{"then the longer uptime", vote("z", "3.16.1", time.Hour, false)},
 		{"then the name, without regard to case", vote("A", "3.16.1", time.Minute, false)},
-		{"a dc in office beats all", vote("z", "3.19.0", 0, true)},
+		{"the current DC beats all other candidates", vote("z", "3.19.0", 0, true)},
 	} {
 		e := New()
 		e.Begin("r", []messaging.MemberID{member(1), member(2)})

@@ -39,13 +39,13 @@ func TestReadOnlyUserCannotChangeAnything(t *testing.T) {
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t)
+		l := newTestCluster(t)
 		defer l.close()
-		l.until("cluster", l.idle)
+		l.waitUntil("cluster", l.idle)
 		l.configure(`crm_config <crm_config><cluster_property_set id="acl"><nvpair id="acl-on" name="enable-acl" value="true"/></cluster_property_set></crm_config>`,
 			`acls <acls><acl_role id="look"><acl_permission id="w" kind="read" xpath="/cib"/></acl_role><acl_target id="watcher"><role id="look"/></acl_target></acls>`)
 		for _, n := range l.nodes {
-			l.until("lists", func() bool { // A controller can be idle before its CIB watch has delivered the ACLs.
+			l.waitUntil("lists", func() bool { // A controller can be idle before its CIB watch has delivered the ACLs.
 				seen, _ := queryLoop(t.Context(), n.eng, func() bool { return document.ByID(n.eng.core.Document(), "acl_target", "watcher") != nil })
 				return seen && l.idle()
 			})

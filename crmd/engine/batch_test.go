@@ -31,7 +31,7 @@ func TestQueuedRecordsAreBatched(t *testing.T) {
 		waiting.push(a)
 	}
 	if _, tokens := batchWrites(recordWrite(0, "a", true), waiting); !slices.Equal(tokens, []step.Token{1, 2}) {
-		t.Errorf("%v go along", tokens)
+		t.Errorf("batched the tokens %v, want 1 and 2", tokens)
 	}
 }
 

@@ -37,48 +37,48 @@ import (
 	"github.com/quorate/quorate/transition/runner"
 )
 
-// A lab runs three nodes in one process. It has real controllers, CIB replicas, schedulers and transition engines
-// on an in-memory ring, and fake executors.
-type lab struct {
+// A testCluster runs three nodes in one process. It has real controllers, CIB replicas,
+// schedulers and transition engines on an in-memory ring, and fake executors.
+type testCluster struct {
 	t     *testing.T
 	net   *cibtest.Net
-	world *world
-	nodes []*labNode
+	world *resourceTracker
+	nodes []*testNode
 }
 
-type labNode struct {
+type testNode struct {
 	id    messaging.NodeID
 	name  string
 	store *cibengine.Engine
-	exec  *flags
+	exec  *fakeExecutor
 	eng   *Engine
 	done  chan error
 	stop  context.CancelFunc
 }
 
-func newLab(t *testing.T) *lab {
-	l := &lab{t: t, net: cibtest.NewNet(), world: &world{active: map[string]map[string]bool{}}}
+func newTestCluster(t *testing.T) *testCluster {
+	l := &testCluster{t: t, net: cibtest.NewNet(), world: &resourceTracker{active: map[string]map[string]bool{}}}
 	for i := 1; i <= 3; i++ {
 		l.nodes = append(l.nodes, l.start(messaging.NodeID(i)))
 	}
 	return l
 }
 
-func (l *lab) start(id messaging.NodeID) *labNode {
-	n := &labNode{id: id, name: fmt.Sprintf("node%d", id), done: make(chan error, 1)}
+func (l *testCluster) start(id messaging.NodeID) *testNode {
+	n := &testNode{id: id, name: fmt.Sprintf("node%d", id), done: make(chan error, 1)}
 	log := slog.New(slog.DiscardHandler)
 	store, err := cibengine.Open(cibengine.Config{Bus: l.net.Bus(id, n.name), NodeName: n.name, Clock: clock.Runtime(), Log: log})
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	n.store, n.exec = store, &flags{world: l.world, node: n.name, results: map[string]lrmd.Result{}, recurring: map[string]lrmd.Op{}}
+	n.store, n.exec = store, &fakeExecutor{world: l.world, node: n.name, results: map[string]lrmd.Result{}, recurring: map[string]lrmd.Op{}}
 	ids := 0
 	cfg := view.DefaultConfig(id, n.name, func() string {
 		ids++
 		return fmt.Sprintf("%08d-0000-4000-8000-%012d", id, ids)
 	})
 	n.eng = New(Config{
-		Core: cfg, Bus: l.net.Bus(id, n.name), Store: store, Exec: n.exec, Policy: policy{},
+		Core: cfg, Bus: l.net.Bus(id, n.name), Store: store, Exec: n.exec, Policy: inProcessScheduler{},
 		Engine: runner.New(runner.Config{Clock: clock.Runtime(), Log: log}), Fencer: noFencer{},
 		Clock: clock.Runtime(), Log: log, Observer: NewMetrics(prometheus.NewRegistry()),
 	})
@@ -89,7 +89,7 @@ func (l *lab) start(id messaging.NodeID) *labNode {
 }
 
 // close stops all components that are still running.
-func (l *lab) close() {
+func (l *testCluster) close() {
 	for _, n := range l.nodes {
 		n.stop()
 		<-n.eng.done
@@ -99,7 +99,7 @@ func (l *lab) close() {
 	}
 }
 
-func (l *lab) configure(xml ...string) {
+func (l *testCluster) configure(xml ...string) {
 	l.t.Helper()
 	for _, x := range xml {
 		section, data, _ := strings.Cut(x, " ")
@@ -111,8 +111,8 @@ func (l *lab) configure(xml ...string) {
 	}
 }
 
-// until advances the fake clock until the condition holds.
-func (l *lab) until(what string, cond func() bool) time.Duration {
+// waitUntil advances the fake clock until the condition holds.
+func (l *testCluster) waitUntil(what string, cond func() bool) time.Duration {
 	l.t.Helper()
 	began := time.Now()
 	for !cond() {
@@ -128,7 +128,7 @@ func (l *lab) until(what string, cond func() bool) time.Duration {
 	return time.Since(began)
 }
 
-func (l *lab) idle() bool {
+func (l *testCluster) idle() bool {
 	for _, n := range l.nodes {
 		select {
 		case <-n.eng.done:
@@ -150,11 +150,11 @@ var simple = []string{
 
 func TestResourceFailsOverAfterNodeLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t)
+		l := newTestCluster(t)
 		defer l.close()
-		l.until("cluster", l.idle)
+		l.waitUntil("cluster", l.idle)
 		l.configure(simple...)
-		took := l.until("start", func() bool { return l.idle() && len(l.world.where("r")) == 1 })
+		took := l.waitUntil("start", func() bool { return l.idle() && len(l.world.where("r")) == 1 })
 		if took > time.Second {
 			t.Errorf("configured to started took %v", took)
 		}
@@ -164,7 +164,7 @@ func TestResourceFailsOverAfterNodeLoss(t *testing.T) {
 		<-n.eng.done
 		l.world.died(was)
 		l.net.Kill(n.id)
-		took = l.until("failover", func() bool { return l.idle() && len(l.world.where("r")) == 1 })
+		took = l.waitUntil("failover", func() bool { return l.idle() && len(l.world.where("r")) == 1 })
 		if took > time.Second {
 			t.Errorf("failover took %v", took)
 		}
@@ -176,11 +176,11 @@ func TestResourceFailsOverAfterNodeLoss(t *testing.T) {
 
 func TestShutdownStopsResourcesAndEndsTheEngine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t)
+		l := newTestCluster(t)
 		defer l.close()
-		l.until("cluster", l.idle)
+		l.waitUntil("cluster", l.idle)
 		l.configure(simple...)
-		l.until("start", func() bool { return l.idle() && len(l.world.where("r")) == 1 })
+		l.waitUntil("start", func() bool { return l.idle() && len(l.world.where("r")) == 1 })
 		was := l.world.where("r")[0]
 		n := l.nodes[was[4]-'1']
 		if err := n.eng.RequestShutdown(t.Context()); err != nil {
@@ -192,7 +192,7 @@ func TestShutdownStopsResourcesAndEndsTheEngine(t *testing.T) {
 		if slices.Contains(l.world.where("r"), was) {
 			t.Error("left with r active")
 		}
-		l.until("r elsewhere", func() bool { return l.idle() && len(l.world.where("r")) == 1 })
+		l.waitUntil("r elsewhere", func() bool { return l.idle() && len(l.world.where("r")) == 1 })
 		if _, err := n.eng.Status(t.Context()); !errors.Is(err, crmd.ErrClosed) {
 			t.Errorf("status of a controller that left: %v", err)
 		}
@@ -201,9 +201,9 @@ func TestShutdownStopsResourcesAndEndsTheEngine(t *testing.T) {
 
 func TestNodeStatusQueriesAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLab(t)
+		l := newTestCluster(t)
 		defer l.close()
-		l.until("cluster", l.idle)
+		l.waitUntil("cluster", l.idle)
 		st, err := l.nodes[0].eng.NodeStatus(t.Context(), "node3")
 		if err != nil || st.Node != "node3" || st.DC == "" {
 			t.Errorf("%+v %v", st, err)
@@ -219,7 +219,7 @@ func TestNodeStatusQueriesAnotherNode(t *testing.T) {
 			t.Errorf("fencing without a device: %v", err)
 		}
 		var list []crmd.FenceEvent
-		l.until("word of the fencing", func() bool {
+		l.waitUntil("word of the fencing", func() bool {
 			list, err = l.nodes[2].eng.FenceHistory(t.Context(), "*")
 			return err != nil || len(list) > 0 && list[0].State != fencing.StatePending
 		})
@@ -240,7 +240,7 @@ func TestStepsOfAnEarlierTransitionAreIgnored(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		e := New(Config{Core: view.DefaultConfig(1, "node1", func() string { return "id" }), Clock: clock.Runtime(), Log: slog.New(slog.DiscardHandler)})
 		e.ctx, e.cancel = ctx, cancel
-		engine := &scripted{}
+		engine := &stalledEngine{}
 		e.cfg.Engine = engine
 		e.beginTransition(step.Begin{Graph: &graph.Graph{}})
 		synctest.Wait()
@@ -254,27 +254,27 @@ func TestStepsOfAnEarlierTransitionAreIgnored(t *testing.T) {
 	})
 }
 
-// scripted is a transition engine whose transitions never make progress.
-type scripted struct{ begun []context.Context }
+// stalledEngine is a transition engine whose transitions never make progress.
+type stalledEngine struct{ begun []context.Context }
 
-func (s *scripted) Begin(ctx context.Context, _ *graph.Graph, _ transition.Options) (transition.Run, error) {
+func (s *stalledEngine) Begin(ctx context.Context, _ *graph.Graph, _ transition.Options) (transition.Run, error) {
 	s.begun = append(s.begun, ctx)
-	return silent{}, nil
+	return stalledRun{}, nil
 }
 
-func (s *scripted) Close() error { return nil }
+func (s *stalledEngine) Close() error { return nil }
 
-type silent struct{}
+type stalledRun struct{}
 
-func (silent) Next(ctx context.Context) (transition.Step, error) {
+func (stalledRun) Next(ctx context.Context) (transition.Step, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
 
-func (silent) Confirm(context.Context, transition.Confirm) error { return nil }
-func (silent) Abort(context.Context, transition.Abort) error     { return nil }
+func (stalledRun) Confirm(context.Context, transition.Confirm) error { return nil }
+func (stalledRun) Abort(context.Context, transition.Abort) error     { return nil }
 
-// The fakes that the nodes run on.
+// The following types are fakes of the nodes' dependencies.
 
 type noFencer struct{}
 
@@ -284,10 +284,10 @@ func (noFencer) Fence(context.Context, fencing.Device, string, string, time.Dura
 	return errors.New("no device")
 }
 
-// policy runs the real scheduler in process.
-type policy struct{}
+// inProcessScheduler runs the real scheduler in process.
+type inProcessScheduler struct{}
 
-func (policy) Compute(_ context.Context, req pengine.Request) (pengine.Reply, error) {
+func (inProcessScheduler) Compute(_ context.Context, req pengine.Request) (pengine.Reply, error) {
 	root, err := document.Parse(req.CIB)
 	if err != nil {
 		return pengine.Reply{}, err
@@ -299,16 +299,16 @@ func (policy) Compute(_ context.Context, req pengine.Request) (pengine.Reply, er
 	return pengine.Reply{Graph: graph.Marshal(res.Graph), RecheckBy: res.RecheckBy}, nil
 }
 
-func (policy) Close() error { return nil }
+func (inProcessScheduler) Close() error { return nil }
 
-// world records which resources are really active on which nodes.
-type world struct {
+// resourceTracker records which resources are really active on which nodes.
+type resourceTracker struct {
 	mu        sync.Mutex
 	active    map[string]map[string]bool
 	violation string
 }
 
-func (w *world) set(rsc, node string, on bool) {
+func (w *resourceTracker) set(rsc, node string, on bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	m := w.active[rsc]
@@ -325,19 +325,19 @@ func (w *world) set(rsc, node string, on bool) {
 	}
 }
 
-func (w *world) where(rsc string) []string {
+func (w *resourceTracker) where(rsc string) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Sorted(maps.Keys(w.active[rsc]))
 }
 
-func (w *world) violated() string {
+func (w *resourceTracker) violated() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.violation
 }
 
-func (w *world) died(node string) {
+func (w *resourceTracker) died(node string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, m := range w.active {
@@ -345,19 +345,19 @@ func (w *world) died(node string) {
 	}
 }
 
-// The flags type is a fake executor. It records the state of its resources in the shared
-// [world].
-type flags struct {
-	world     *world
+// fakeExecutor is an executor that records the state of its resources in the shared
+// [resourceTracker].
+type fakeExecutor struct {
+	world     *resourceTracker
 	node      string
 	mu        sync.Mutex
 	calls     int
 	results   map[string]lrmd.Result
 	recurring map[string]lrmd.Op
-	watches   []*flagWatch
+	watches   []*fakeWatch
 }
 
-func (f *flags) Execute(_ context.Context, op lrmd.Op) (int, error) {
+func (f *fakeExecutor) Execute(_ context.Context, op lrmd.Op) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.calls++
@@ -369,7 +369,7 @@ func (f *flags) Execute(_ context.Context, op lrmd.Op) (int, error) {
 	return call, nil
 }
 
-func (f *flags) finish(op lrmd.Op, call int) {
+func (f *fakeExecutor) finish(op lrmd.Op, call int) {
 	res := lrmd.Result{Op: op, CallID: call, Started: time.Now(), Ended: time.Now()}
 	switch op.Action {
 	case "stop":
@@ -391,7 +391,7 @@ func (f *flags) finish(op lrmd.Op, call int) {
 	}
 }
 
-func (f *flags) Cancel(_ context.Context, rsc, action string, every time.Duration) (bool, error) {
+func (f *fakeExecutor) Cancel(_ context.Context, rsc, action string, every time.Duration) (bool, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	key := fmt.Sprint(rsc, action, every)
@@ -400,7 +400,7 @@ func (f *flags) Cancel(_ context.Context, rsc, action string, every time.Duratio
 	return known, nil
 }
 
-func (f *flags) Forget(_ context.Context, rsc string) error {
+func (f *fakeExecutor) Forget(_ context.Context, rsc string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	maps.DeleteFunc(f.results, func(_ string, r lrmd.Result) bool { return r.Op.Resource == rsc })
@@ -408,10 +408,10 @@ func (f *flags) Forget(_ context.Context, rsc string) error {
 	return nil
 }
 
-func (f *flags) Watch(context.Context) (lrmd.Watch, error) {
+func (f *fakeExecutor) Watch(context.Context) (lrmd.Watch, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	w := &flagWatch{snap: lrmd.Snapshot{Boot: "1"}, ch: make(chan lrmd.Result, 100)}
+	w := &fakeWatch{snap: lrmd.Snapshot{Boot: "1"}, ch: make(chan lrmd.Result, 100)}
 	for _, k := range slices.Sorted(maps.Keys(f.results)) {
 		w.snap.Results = append(w.snap.Results, f.results[k])
 	}
@@ -422,21 +422,23 @@ func (f *flags) Watch(context.Context) (lrmd.Watch, error) {
 	return w, nil
 }
 
-func (f *flags) Metadata(context.Context, lrmd.Agent) (string, error) { return "", lrmd.ErrNoAgent }
+func (f *fakeExecutor) Metadata(context.Context, lrmd.Agent) (string, error) {
+	return "", lrmd.ErrNoAgent
+}
 
-func (f *flags) Agents(context.Context, string, string) ([]string, error) { return nil, nil }
-func (f *flags) Providers(context.Context, string) ([]string, error)      { return nil, nil }
-func (f *flags) Classes(context.Context) ([]string, error)                { return nil, nil }
-func (f *flags) Close() error                                             { return nil }
+func (f *fakeExecutor) Agents(context.Context, string, string) ([]string, error) { return nil, nil }
+func (f *fakeExecutor) Providers(context.Context, string) ([]string, error)      { return nil, nil }
+func (f *fakeExecutor) Classes(context.Context) ([]string, error)                { return nil, nil }
+func (f *fakeExecutor) Close() error                                             { return nil }
 
-type flagWatch struct {
+type fakeWatch struct {
 	snap lrmd.Snapshot
 	ch   chan lrmd.Result
 }
 
-func (w *flagWatch) Snapshot() lrmd.Snapshot { return w.snap }
+func (w *fakeWatch) Snapshot() lrmd.Snapshot { return w.snap }
 
-func (w *flagWatch) Next(ctx context.Context) (lrmd.Result, error) {
+func (w *fakeWatch) Next(ctx context.Context) (lrmd.Result, error) {
 	select {
 	case r := <-w.ch:
 		return r, nil
@@ -445,4 +447,4 @@ func (w *flagWatch) Next(ctx context.Context) (lrmd.Result, error) {
 	}
 }
 
-func (w *flagWatch) Close() error { return nil }
+func (w *fakeWatch) Close() error { return nil }

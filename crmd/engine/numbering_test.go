@@ -17,13 +17,13 @@ import (
 	"github.com/quorate/quorate/internal/clock"
 )
 
-// A deaf store applies each update but loses the first replies to it.
-type deaf struct {
+// A replyLosingStore applies each update but loses the first replies to it.
+type replyLosingStore struct {
 	cib.Store
 	lost []error
 }
 
-func (d *deaf) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
+func (d *replyLosingStore) SetAttr(ctx context.Context, up cib.AttrUpdate) error {
 	err := d.Store.SetAttr(ctx, up)
 	if err == nil && len(d.lost) > 0 {
 		err, d.lost = d.lost[0], d.lost[1:]
@@ -40,7 +40,7 @@ func TestRetriedWriteIncrementsFailCountOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer store.Close()
-		d := &deaf{Store: store, lost: []error{cib.ErrClosed, &cib.Error{Code: cib.CodeDisconnect, What: cib.OutcomeOpen}}}
+		d := &replyLosingStore{Store: store, lost: []error{cib.ErrClosed, &cib.Error{Code: cib.CodeDisconnect, What: cib.OutcomeOpen}}}
 		ctx, cancel := context.WithCancel(t.Context())
 		e := &Engine{
 			cfg: Config{Store: d, Clock: clock.Runtime(), Log: log}, ctx: ctx,

@@ -82,24 +82,24 @@ func TestFencingWhenTheListActionFails(t *testing.T) {
 		cause   fencing.Cause
 		fails   bool
 	}{
-		"is asked again": {info: all, answers: queue{"list": {broken, listed}}, want: "list list reboot"},
-		"is asked for the target's state": {
+		"list is retried": {info: all, answers: queue{"list": {broken, listed}}, want: "list list reboot"},
+		"falls back to status": {
 			info: all, answers: queue{"list": {broken}, "status": {{Exit: agents.InvalidParam}}}, want: "list list status reboot",
 		},
-		"and knows no state has to try": {info: fence.Info{Actions: []string{"list", "reboot"}}, answers: queue{"list": {broken}}, want: "list list reboot"},
-		"and does not answer at all":    {info: all, answers: queue{"list": {broken}, "status": {broken}}, want: "list list status status", fails: true},
-		"by hanging leaves time to act": {info: all, takes: map[string]time.Duration{"list": time.Hour}, want: "list status reboot"},
-		"as all hangs says so": {
+		"fences anyway without a status action": {info: fence.Info{Actions: []string{"list", "reboot"}}, answers: queue{"list": {broken}}, want: "list list reboot"},
+		"fails if status fails too":             {info: all, answers: queue{"list": {broken}, "status": {broken}}, want: "list list status status", fails: true},
+		"hung list leaves time to fence":        {info: all, takes: map[string]time.Duration{"list": time.Hour}, want: "list status reboot"},
+		"times out if list and status hang": {
 			info: all, takes: map[string]time.Duration{"list": time.Hour, "status": time.Hour}, want: "list status", fails: true, cause: fencing.TimedOut,
 		},
-		"after a slow description has what is left": {
+		"slow metadata shortens the timeout": {
 			info: all, answers: queue{"list": {listed}}, takes: map[string]time.Duration{"metadata": 40 * time.Second, "reboot": 30 * time.Second},
 			want: "list reboot", fails: true, cause: fencing.TimedOut,
 		},
-		"after too slow a description is not asked at all": {
+		"nothing runs after a metadata timeout": {
 			info: all, takes: map[string]time.Duration{"metadata": time.Minute}, fails: true, cause: fencing.TimedOut,
 		},
-		"to name the target cannot fence it": {
+		"fails if the list lacks the target": {
 			info: all, answers: queue{"list": {{Stdout: []byte("node1\n")}}}, want: "list", fails: true, cause: fencing.NotItsTarget,
 		},
 	} {
@@ -131,11 +131,11 @@ func TestFencingWithoutAgentMetadata(t *testing.T) {
 		action string
 		want   string
 	}{
-		"switches off whom its configuration names": {broken, map[string]string{"pcmk_host_list": "node2"}, "reboot", "off"},
-		"lets nobody in":                           {broken, map[string]string{"pcmk_host_list": "node2"}, "on", ""},
-		"fences nobody else":                       {broken, map[string]string{"pcmk_host_list": "node1"}, "reboot", ""},
-		"and is to know its nodes itself does not": {broken, nil, "reboot", ""},
-		"since there is none does nothing":         {fence.ErrNotFound, map[string]string{"pcmk_host_list": "node2"}, "reboot", ""},
+		"powers off a listed target":      {broken, map[string]string{"pcmk_host_list": "node2"}, "reboot", "off"},
+		"refuses to unfence":              {broken, map[string]string{"pcmk_host_list": "node2"}, "on", ""},
+		"refuses an unlisted target":      {broken, map[string]string{"pcmk_host_list": "node1"}, "reboot", ""},
+		"refuses without a host list":     {broken, nil, "reboot", ""},
+		"refuses if the agent is missing": {fence.ErrNotFound, map[string]string{"pcmk_host_list": "node2"}, "reboot", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := &fakeAgents{mute: c.mute}

@@ -10,7 +10,7 @@ import (
 
 // An abandoned operation counts as a success only if its device forms a whole level, and
 // the target is known not to have rebooted before the device reset it.
-func TestNewDCCountsAbandonedFencingOnlyIfItIsConclusive(t *testing.T) {
+func TestNewDCAcceptsOnlyConclusiveAbandonedFencing(t *testing.T) {
 	a, b := Device{ID: "a"}, Device{ID: "b"}
 	tests := []struct {
 		name                 string

@@ -25,7 +25,7 @@ func device(t *testing.T, params, topology string) *etree.Element {
 	return root
 }
 
-func TestProblems(t *testing.T) {
+func TestProblemsReportsConfigurationMistakes(t *testing.T) {
 	for _, c := range []struct{ name, params, topology, want string }{
 		{name: "all is well", params: `<nvpair id="a" name="pcmk_host_map" value="node1=1;NODE2:2 rem1:3"/>`},
 		{

@@ -12,8 +12,9 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TestTable compares the whole table with a golden file, so that any change shows up in review.
-func TestTable(t *testing.T) {
+// TestTransitionTableMatchesGoldenFile compares the whole table with a golden file, so that any
+// change shows up in review.
+func TestTransitionTableMatchesGoldenFile(t *testing.T) {
 	datadriven.RunTest(t, "testdata/table", func(_ *testing.T, _ *datadriven.TestData) string {
 		var b strings.Builder
 		for _, s := range States() {

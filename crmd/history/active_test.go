@@ -52,18 +52,18 @@ func TestResourceMayBeRunningAfterAFailedProbe(t *testing.T) {
 		results []lrmd.Result
 		runs    bool
 	}{
-		"it runs":             {[]lrmd.Result{result(probe, 1, 0, 0)}, true},
-		"promoted and failed": {[]lrmd.Result{result(probe, 1, 9, 0)}, true},
-		"degraded":            {[]lrmd.Result{result(probe, 1, 190, 0)}, true},
-		"it does not run":     {[]lrmd.Result{result(probe, 1, 7, 0)}, false},
-		"not installed":       {[]lrmd.Result{result(probe, 1, 5, 0)}, false},
-		"no agent":            {[]lrmd.Result{result(probe, 1, 5, lrmd.StatusNotInstalled)}, false},
-		"an error":            {[]lrmd.Result{result(probe, 1, 1, 0)}, true},
-		"no time":             {[]lrmd.Result{result(probe, 1, 1, lrmd.StatusTimeout)}, true},
-		"could not be run":    {[]lrmd.Result{result(probe, 1, 1, lrmd.StatusError)}, true},
-		"has not ended":       {[]lrmd.Result{Pending(probe, time.Unix(1, 0))}, false},
-		"an error, and the stop does not run also": {[]lrmd.Result{result(probe, 1, 1, 0), result(stop, 2, 1, 0)}, false},
-		"it runs, and the stop fails":              {[]lrmd.Result{result(probe, 1, 0, 0), result(stop, 2, 1, 0)}, true},
+		"it runs":                     {[]lrmd.Result{result(probe, 1, 0, 0)}, true},
+		"promoted and failed":         {[]lrmd.Result{result(probe, 1, 9, 0)}, true},
+		"degraded":                    {[]lrmd.Result{result(probe, 1, 190, 0)}, true},
+		"it does not run":             {[]lrmd.Result{result(probe, 1, 7, 0)}, false},
+		"not installed":               {[]lrmd.Result{result(probe, 1, 5, 0)}, false},
+		"no agent":                    {[]lrmd.Result{result(probe, 1, 5, lrmd.StatusNotInstalled)}, false},
+		"an error":                    {[]lrmd.Result{result(probe, 1, 1, 0)}, true},
+		"timed out":                   {[]lrmd.Result{result(probe, 1, 1, lrmd.StatusTimeout)}, true},
+		"could not be run":            {[]lrmd.Result{result(probe, 1, 1, lrmd.StatusError)}, true},
+		"has not ended":               {[]lrmd.Result{Pending(probe, time.Unix(1, 0))}, false},
+		"probe and stop both fail":    {[]lrmd.Result{result(probe, 1, 1, 0), result(stop, 2, 1, 0)}, false},
+		"it runs, and the stop fails": {[]lrmd.Result{result(probe, 1, 0, 0), result(stop, 2, 1, 0)}, true},
 	} {
 		n := NewNode("1", "node1")
 		for _, r := range tc.results {

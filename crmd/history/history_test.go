@@ -93,12 +93,12 @@ func TestRecordIDs(t *testing.T) {
 		{"a timeout is a failure whatever the code", result(op("stop", 0, "4:2:0:"+uuid), 7, 0, lrmd.StatusTimeout), "web_last_failure_0=web_stop_0 web_last_0=web_stop_0"},
 		{"a probe that finds the resource active is not what was expected", result(op("monitor", 0, "4:2:7:"+uuid), 7, 0, 0), "web_last_failure_0=web_monitor_0 web_last_0=web_monitor_0"},
 		{"a recurring operation has its own record", result(op("monitor", 10*time.Second, "4:2:0:"+uuid), 8, 0, 0), "web_monitor_10000=web_monitor_10000"},
-		{"its failure leaves that alone", result(op("monitor", 10*time.Second, "4:2:0:"+uuid), 8, 7, 0), "web_last_failure_0=web_monitor_10000"},
+		{"a failed recurring operation writes only the failure record", result(op("monitor", 10*time.Second, "4:2:0:"+uuid), 8, 7, 0), "web_last_failure_0=web_monitor_10000"},
 		{"migrations are kept apart", result(op("migrate_to", 0, "4:2:0:"+uuid), 9, 0, 0), "web_migrate_to_0=web_migrate_to_0"},
 		{"a reload counts as a start", result(op("reload-agent", 0, "4:2:0:"+uuid), 9, 0, 0), "web_last_0=web_start_0"},
-		{"and a failed one as a failed monitor", result(op("reload-agent", 0, "4:2:0:"+uuid), 9, 1, lrmd.StatusError), "web_last_failure_0=web_monitor_0 web_last_0=web_monitor_0"},
+		{"a failed reload counts as a failed monitor", result(op("reload-agent", 0, "4:2:0:"+uuid), 9, 1, lrmd.StatusError), "web_last_failure_0=web_monitor_0 web_last_0=web_monitor_0"},
 		{"a notification never fails", result(notify, 9, 1, 0), "web_post_notify_start_0=web_notify_0"},
-		{"what is about to run", Pending(op("start", 0, "4:2:0:"+uuid), time.Unix(1, 0)), "web_last_0=web_start_0"},
+		{"a pending operation", Pending(op("start", 0, "4:2:0:"+uuid), time.Unix(1, 0)), "web_last_0=web_start_0"},
 	} {
 		if got := ids(NewNode("1", "node1"), tc.res); got != tc.want {
 			t.Errorf("%s: got %q, want %q", tc.why, got, tc.want)
@@ -160,7 +160,7 @@ func TestMetadata(t *testing.T) {
 			Metadata{Reloads: true, Restart: []string{"b", "c"}, Private: []string{"c"}},
 		},
 		{
-			"OCF 1.0: unique ones do, and the usual names are private",
+			"OCF 1.0: unique parameters force a restart, and passwords are private",
 			`<resource-agent name="x"><version>1.0</version><parameters><parameter name="a" unique="1"/><parameter name="passwd"/></parameters><actions><action name="reload"/></actions></resource-agent>`,
 			Metadata{Reloads: true, Restart: []string{"a"}, Private: []string{"passwd"}},
 		},
@@ -178,7 +178,7 @@ func TestMetadata(t *testing.T) {
 		}
 	}
 	if _, err := ParseMetadata("not xml"); err == nil {
-		t.Error("text that is no XML was taken")
+		t.Error("text that is not XML was accepted")
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/lrmd"
 )
 
-const shedding = `<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="%s"/>
+const quorumLossConfig = `<cib><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="%s"/>
 <nvpair id="o2" name="no-quorum-policy" value="%s"/></cluster_property_set></crm_config><nodes/><resources>
 <group id="g"><primitive id="fs" class="ocf" provider="heartbeat" type="Filesystem"><operations><op id="fss" name="stop" interval="0" timeout="5 minutes"/></operations></primitive>
 <primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"/></group>
@@ -24,8 +24,8 @@ const shedding = `<cib><configuration><crm_config><cluster_property_set id="o"><
 <clone id="c"><meta_attributes id="cm"><nvpair id="cm1" name="requires" value="nothing"/></meta_attributes><primitive id="dlm" class="ocf" provider="pacemaker" type="controld"/></clone>
 </resources></configuration></cib>`
 
-// running returns a node on which the given resources were started in the given order.
-func running(t *testing.T, cib string, resources ...string) *Node {
+// nodeRunning returns a node on which the given resources were started in the given order.
+func nodeRunning(t *testing.T, cib string, resources ...string) *Node {
 	t.Helper()
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
 	root, err := document.Parse([]byte(cib))
@@ -49,7 +49,7 @@ func running(t *testing.T, cib string, resources ...string) *Node {
 // DC, its plan stops the same resources. The second result for one resource must not start another stop
 // early.
 func TestDuplicateStopOrdersKeepTheStopSequence(t *testing.T) {
-	l := running(t, fmt.Sprintf(shedding, "false", "stop"), "fs", "ip", "web")
+	l := nodeRunning(t, fmt.Sprintf(quorumLossConfig, "false", "stop"), "fs", "ip", "web")
 	next := func() (x step.Execute) {
 		t.Helper()
 		for _, a := range l.Take() {
@@ -82,9 +82,9 @@ func TestDuplicateStopOrdersKeepTheStopSequence(t *testing.T) {
 	}
 }
 
-// stops acts as the node's executor, and returns the requested operations
+// runStops acts as the node's executor, and returns the requested operations
 // with their timeouts.
-func stops(l *Node) []string {
+func runStops(l *Node) []string {
 	var list []string
 	for actions := l.Take(); len(actions) > 0; actions = l.Take() {
 		for _, a := range actions {
@@ -111,9 +111,9 @@ func TestQuorumLossStopsResourcesOnlyWithoutFencing(t *testing.T) {
 		{"false", "ignore", nil},
 		{"false", "freeze", nil},
 	} {
-		l := running(t, fmt.Sprintf(shedding, tc.fencing, tc.policy), "fs", "free", "dlm:0", "ip")
+		l := nodeRunning(t, fmt.Sprintf(quorumLossConfig, tc.fencing, tc.policy), "fs", "free", "dlm:0", "ip")
 		l.QuorumLost()
-		if got := stops(l); !slices.Equal(got, tc.want) {
+		if got := runStops(l); !slices.Equal(got, tc.want) {
 			t.Errorf("stonith-enabled=%s no-quorum-policy=%s: %q, want %q", tc.fencing, tc.policy, got, tc.want)
 		}
 	}
@@ -123,7 +123,7 @@ func TestQuorumLossStopsResourcesOnlyWithoutFencing(t *testing.T) {
 // its node. It must wait for the executor's snapshot before it leaves.
 func TestShutdownWaitsForTheExecutorSnapshot(t *testing.T) {
 	v := view.New(view.DefaultConfig(1, "node1", func() string { return "0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f" }))
-	root, err := document.Parse([]byte(shedding))
+	root, err := document.Parse([]byte(quorumLossConfig))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,7 +138,7 @@ func TestShutdownWaitsForTheExecutorSnapshot(t *testing.T) {
 	ip := lrmd.Op{Resource: "ip", Agent: lrmd.Agent{Class: "ocf", Provider: "heartbeat", Type: "IPaddr2"}, Action: "start", UserData: "1:1:0:0ff25b6c-8ee4-4878-b36a-99f2d58b0d9f"}
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Results: []lrmd.Result{{Op: ip, CallID: 3}}})
 	l.Timer(timerAlone) // no DC appears in time
-	if got, want := stops(l), []string{"stop ip " + time.Minute.String()}; !slices.Equal(got, want) || !l.Left() {
+	if got, want := runStops(l), []string{"stop ip " + time.Minute.String()}; !slices.Equal(got, want) || !l.Left() {
 		t.Errorf("%q, want %q; left %v", got, want, l.Left())
 	}
 	// If the executor never answers, the node leaves without its snapshot.

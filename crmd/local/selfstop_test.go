@@ -16,7 +16,7 @@ import (
 
 // In this configuration, the resource "app" must start after "fs", and merely prefers to
 // start after "log".
-const ordered = `<cib><configuration><crm_config><cluster_property_set id="o">
+const orderedConfig = `<cib><configuration><crm_config><cluster_property_set id="o">
 <nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes/><resources>
 <template id="dummy" class="ocf" provider="pacemaker" type="Dummy"/>
 <primitive id="fs" template="dummy">
@@ -50,15 +50,15 @@ func runOperations(l *Node, failing string) (ops []lrmd.Op, names []string) {
 }
 
 func TestFailedStopBlocksOnlyStopsWithAMandatoryOrder(t *testing.T) {
-	ignored := strings.Replace(ordered, `timeout="9s"`, `on-fail="ignore"`, 1)
+	ignored := strings.Replace(orderedConfig, `timeout="9s"`, `on-fail="ignore"`, 1)
 	for name, tc := range map[string]struct {
 		config string
 		want   []string
 	}{
-		"default":        {ordered, []string{"stop app", "stop log"}},
+		"default":        {orderedConfig, []string{"stop app", "stop log"}},
 		"on-fail=ignore": {ignored, []string{"stop app", "stop fs", "stop log"}},
 	} {
-		l := running(t, tc.config, "fs", "log", "app")
+		l := nodeRunning(t, tc.config, "fs", "log", "app")
 		l.Now.Wall = time.Unix(1600000000, 0)
 		l.QuorumLost()
 		_, got := runOperations(l, "app")
@@ -70,7 +70,7 @@ func TestFailedStopBlocksOnlyStopsWithAMandatoryOrder(t *testing.T) {
 }
 
 func TestNodeWithoutADCAlsoStopsUnprobedResources(t *testing.T) {
-	l := running(t, ordered)
+	l := nodeRunning(t, orderedConfig)
 	l.Now.Wall = time.Unix(1600000000, 0)
 	l.LRMSnapshot(lrmd.Snapshot{Boot: "1", Strays: []string{"fs", "app", "deleted"}})
 	l.QuorumLost()

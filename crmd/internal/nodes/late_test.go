@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/messaging"
 )
 
-func TestLateFencingResultAppliesOnlyToAnIdleNodeLostAtThatTime(t *testing.T) {
+func TestLateFencingCountsOnlyForIdleLostNode(t *testing.T) {
 	const ordered, joined, answered = 10, 20, 30 // seconds
 	tests := []struct {
 		name                string

@@ -21,11 +21,11 @@ func (c *cluster) killMessaging(i int, back time.Duration) {
 	c.tracef("messaging daemon of %s killed", n.name)
 	n.inGroup, n.noBus = false, true
 	c.part = map[int]int{i: 9}
-	n.do(step.GroupLost{})
+	n.handleEvent(step.GroupLost{})
 	c.ringWaits = true
 	if back > time.Second { // The outage exceeds the token timeout.
 		c.after(time.Second, func() {
-			c.ringGoesOn()
+			c.resumeRing()
 			c.membership()
 		})
 	}
@@ -55,13 +55,13 @@ func (c *cluster) attrOf(node, name string) string {
 // A node keeps its transient attributes as long as its controller keeps running, whatever happens to the ring.
 func TestAttributesSurviveARestartOfTheMessagingDaemon(t *testing.T) {
 	for i := range 3 {
-		c := formed(t, 900+uint64(i), plain())
+		c := formedCluster(t, 900+uint64(i), unfencedConfig())
 		n := c.nodes[i]
 		c.setAttr(n.name, "pingd", "1")
 		starts := c.check.starts
 		c.killMessaging(i, 300*time.Millisecond)
 		c.runFor(400 * time.Millisecond)
-		c.waitFor("rest", 10*time.Second, func() bool { return c.idle() && c.allRunning() && c.allJoined() })
+		c.waitFor("rest", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() && c.allJoined() })
 		c.runFor(10 * time.Second)
 		if got := c.attrOf(n.name, "pingd"); got != "1" {
 			c.fatalf("pingd of %s is %q", n.name, got)
@@ -73,14 +73,14 @@ func TestAttributesSurviveARestartOfTheMessagingDaemon(t *testing.T) {
 }
 
 func TestTransientAttributesAreDeletedAfterAReboot(t *testing.T) {
-	c := formed(t, 910, plain())
+	c := formedCluster(t, 910, unfencedConfig())
 	i := (c.dc().i + 1) % 3
 	n := c.nodes[i]
 	c.setAttr(n.name, "pingd", "1")
 	c.crash(i)
 	c.runFor(1200 * time.Millisecond)
 	c.boot(i)
-	c.waitFor("return", 10*time.Second, func() bool { return c.idle() && c.allJoined() })
+	c.waitFor("return", 10*time.Second, func() bool { return c.isIdle() && c.allJoined() })
 	if got := c.attrOf(n.name, "pingd"); got != "" {
 		c.fatalf("pingd of %s is %q after a reboot", n.name, got)
 	}
@@ -95,13 +95,13 @@ func TestTransientAttributesAreDeletedAfterAReboot(t *testing.T) {
 // The next DC has to notice that the previous DC's machine has rebooted.
 func TestDCRebootDeletesTransientAttributes(t *testing.T) {
 	for seed := range uint64(10) {
-		c := formed(t, 911+seed, plain())
+		c := formedCluster(t, 911+seed, unfencedConfig())
 		dc := c.dc()
 		c.setAttr(dc.name, "pingd", "1")
 		c.crash(dc.i)
 		c.runFor(1100*time.Millisecond + time.Duration(seed)*10*time.Millisecond)
 		c.boot(dc.i)
-		c.waitFor("return", 10*time.Second, func() bool { return c.idle() && c.allJoined() })
+		c.waitFor("return", 10*time.Second, func() bool { return c.isIdle() && c.allJoined() })
 		if got := c.attrOf(dc.name, "pingd"); got != "" {
 			c.fatalf("pingd of %s is %q after a reboot", dc.name, got)
 		}
@@ -111,12 +111,12 @@ func TestDCRebootDeletesTransientAttributes(t *testing.T) {
 // A monitor that is canceled before its first result must not stay pending. This happens if the DC that started
 // the monitor is gone, because the next DC does not wait for it.
 func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
-	c := formed(t, 920, plain())
+	c := formedCluster(t, 920, unfencedConfig())
 	on := c.runningOn("r0")
 	if c.dc().name == on {
 		t.Fatalf("r0 runs on the dc")
 	}
-	c.dies("r0")
+	c.crashResource("r0")
 	c.waitFor("the next start", 20*time.Second, c.runsOnce("r0"))
 	c.slow["r0 monitor"] = 30 * time.Second
 	c.runFor(100 * time.Millisecond)
@@ -124,35 +124,35 @@ func TestInterruptedMonitorDoesNotStayPending(t *testing.T) {
 	c.killCRM(c.dc().i, time.Second)
 	c.waitFor("move", 45*time.Second, func() bool { return c.runningOn("r0") != on && len(c.check.where("r0")) == 1 })
 	delete(c.slow, "r0 monitor")
-	c.waitFor("rest", time.Minute, c.idle)
+	c.waitFor("rest", time.Minute, c.isIdle)
 	c.runFor(time.Minute)
-	c.historiesAreTrue()
+	c.checkHistoriesMatchCIB()
 }
 
 // The CIB cannot tell whether it has stored the record of a resource failure. The failure
 // must still be handled.
 func TestResultSurvivesAnUnconfirmedCIBWrite(t *testing.T) {
-	c := formed(t, 930, plain())
-	c.dies("r0")
+	c := formedCluster(t, 930, unfencedConfig())
+	c.crashResource("r0")
 	on := 0
-	c.uncertain = func(n *simNode, req cib.Request) bool {
+	c.dropWrite = func(n *simNode, req cib.Request) bool {
 		if on++; on > 2 || n != c.nodes[n.i] || req.Section != "status" {
 			return false
 		}
 		return true
 	}
 	c.waitFor("recovery", 30*time.Second, c.runsOnce("r0"))
-	c.waitFor("rest", 30*time.Second, c.idle)
-	c.historiesAreTrue()
+	c.waitFor("rest", 30*time.Second, c.isIdle)
+	c.checkHistoriesMatchCIB()
 }
 
 // A replacement machine with the same name and another ID ends up with exactly one node entry.
 func TestReplacementNodeReusesTheOldNodeEntry(t *testing.T) {
-	c := newCluster(t, 940, 3, plain())
+	c := newCluster(t, 940, 3, unfencedConfig())
 	c.boot(0)
 	c.boot(1)
 	c.boot(2)
-	c.waitFor("start", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+	c.waitFor("start", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	i := (c.dc().i + 1) % 3
 	n := c.nodes[i]
 	c.dc().write(0, func(o *simNode) (cib.Version, error) {
@@ -161,10 +161,10 @@ func TestReplacementNodeReusesTheOldNodeEntry(t *testing.T) {
 	})
 	c.runFor(100 * time.Millisecond)
 	c.crash(i)
-	c.waitFor("failover", 5*time.Second, func() bool { return c.idle() && c.allRunning() })
+	c.waitFor("failover", 5*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	n.id = 17
 	c.boot(i)
-	c.waitFor("return", 10*time.Second, func() bool { return c.idle() && c.allJoined() })
+	c.waitFor("return", 10*time.Second, func() bool { return c.isIdle() && c.allJoined() })
 	root := c.dc().root
 	entries := 0
 	for e := range document.Children(document.Section(root, "nodes"), "node") {
@@ -184,13 +184,13 @@ func TestReplacementNodeReusesTheOldNodeEntry(t *testing.T) {
 		c.fatalf("%d entries, %d peers", entries, len(c.dc().core.Peers()))
 	}
 	n.shutDown()
-	c.waitFor("shutdown", 10*time.Second, n.left)
+	c.waitFor("shutdown", 10*time.Second, n.hasLeft)
 }
 
 // Without fencing, a node whose messaging daemon stays away must stop its own resources, or they would run twice.
 func TestNodeWithoutMessagingStopsResourcesInTime(t *testing.T) {
 	for i := range 3 {
-		c := formed(t, 950+uint64(i), plain())
+		c := formedCluster(t, 950+uint64(i), unfencedConfig())
 		c.killMessaging(i, 20*time.Second)
 		c.runFor(1500 * time.Millisecond)
 		c.waitFor("majority", 10*time.Second, c.allRunning)
@@ -198,15 +198,15 @@ func TestNodeWithoutMessagingStopsResourcesInTime(t *testing.T) {
 			c.fatalf("%s still has %v", n.name, n.lrm.active)
 		}
 		c.runFor(20 * time.Second)
-		c.waitFor("whole", 10*time.Second, func() bool { return c.idle() && c.allRunning() && c.allJoined() })
-		c.historiesAreTrue()
+		c.waitFor("whole", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() && c.allJoined() })
+		c.checkHistoriesMatchCIB()
 	}
 }
 
 // The DC records that an operation has timed out. The node that ran the operation is
 // unaware of that record, but a cleanup must still remove it.
 func TestCleanupRemovesTimeoutsRecordedByTheDC(t *testing.T) {
-	c := formed(t, 990, plain())
+	c := formedCluster(t, 990, unfencedConfig())
 	on := c.runningOn("r0")
 	n := c.nodes[on[4]-'1']
 	c.dc().write(0, func(o *simNode) (cib.Version, error) {
@@ -216,9 +216,9 @@ func TestCleanupRemovesTimeoutsRecordedByTheDC(t *testing.T) {
 	})
 	c.runFor(time.Second)
 	d := c.dc()
-	d.do(step.Cleanup{Token: 7777, Req: crmd.CleanupRequest{Resource: "r0", FailuresOnly: true}})
+	d.handleEvent(step.Cleanup{Token: 7777, Req: crmd.CleanupRequest{Resource: "r0", FailuresOnly: true}})
 	c.waitFor("the answer", 10*time.Second, func() bool { _, ok := d.replies[7777]; return ok })
-	c.waitFor("rest", 10*time.Second, func() bool { return c.idle() && c.allRunning() })
+	c.waitFor("rest", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() })
 	for o := range document.All(document.Section(d.root, "status"), "lrm_rsc_op") {
 		if document.Get(o, "op-status") == "2" {
 			c.fatalf("the failure is still there")
@@ -228,20 +228,20 @@ func TestCleanupRemovesTimeoutsRecordedByTheDC(t *testing.T) {
 
 // A DC whose disk fails hands its role to a node that can store the CIB, and no resource stops.
 func TestDiskFailureMovesTheDCRole(t *testing.T) {
-	c := formed(t, 995, plain())
+	c := formedCluster(t, 995, unfencedConfig())
 	starts, was := c.check.starts, c.dc()
 	c.setAttr(was.name, cib.AttrStorage, "disk full")
-	c.waitFor("another dc", 5*time.Second, func() bool { return c.dc() != nil && c.dc() != was && c.idle() && c.allJoined() })
+	c.waitFor("another dc", 5*time.Second, func() bool { return c.dc() != nil && c.dc() != was && c.isIdle() && c.allJoined() })
 	c.runFor(10 * time.Second)
-	if !c.idle() || c.check.starts != starts {
-		c.fatalf("%d starts, idle %v", c.check.starts-starts, c.idle())
+	if !c.isIdle() || c.check.starts != starts {
+		c.fatalf("%d starts, idle %v", c.check.starts-starts, c.isIdle())
 	}
 	for _, n := range c.nodes { // The cluster must also stay calm if no node can store the CIB.
 		c.setAttr(n.name, cib.AttrStorage, "disk full")
 	}
 	c.runFor(10 * time.Second)
-	if !c.idle() || c.check.starts != starts {
-		c.fatalf("%d starts, idle %v", c.check.starts-starts, c.idle())
+	if !c.isIdle() || c.check.starts != starts {
+		c.fatalf("%d starts, idle %v", c.check.starts-starts, c.isIdle())
 	}
 }
 
@@ -251,12 +251,12 @@ func (c *cluster) configure(section, xml string) {
 		return o.apply(cib.Request{Op: cib.OpModify, Section: section, CanCreate: true, Data: []byte(xml)})
 	})
 	c.runFor(100 * time.Millisecond)
-	c.waitFor("rest", 10*time.Second, c.idle)
+	c.waitFor("rest", 10*time.Second, c.isIdle)
 }
 
 func TestNodeWithoutMessagingLeavesUnmanagedResourcesRunning(t *testing.T) {
 	for i := range 3 {
-		c := formed(t, 960+uint64(i), plain())
+		c := formedCluster(t, 960+uint64(i), unfencedConfig())
 		c.configure("resources", unmanagedR0)
 		n := c.nodes[c.runningOn("r0")[4]-'1']
 		c.killMessaging(n.i, 20*time.Second)
@@ -265,6 +265,6 @@ func TestNodeWithoutMessagingLeavesUnmanagedResourcesRunning(t *testing.T) {
 			c.fatalf("r0 was stopped")
 		}
 		c.runFor(20 * time.Second)
-		c.waitFor("whole", 10*time.Second, func() bool { return c.idle() && c.allRunning() && c.allJoined() })
+		c.waitFor("whole", 10*time.Second, func() bool { return c.isIdle() && c.allRunning() && c.allJoined() })
 	}
 }

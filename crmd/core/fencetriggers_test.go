@@ -11,7 +11,7 @@ import (
 
 func TestTerminateAttributeFencesANodeOnce(t *testing.T) {
 	for i := range 3 {
-		c := formed(t, 2630, withOption(fencing3(), "stonith-action", "off"))
+		c := formedCluster(t, 2630, withOption(fencedConfig(), "stonith-action", "off"))
 		c.reboots = true
 		c.setAttr(c.nodes[i].name, "terminate", "true")
 		c.runFor(time.Minute)
@@ -20,10 +20,10 @@ func TestTerminateAttributeFencesANodeOnce(t *testing.T) {
 }
 
 func TestOnFailFenceAppliesToAFailedMonitor(t *testing.T) {
-	c := formed(t, 2631, strings.Replace(fencing3(), `id="r0m"`, `id="r0m" on-fail="fence"`, 1))
+	c := formedCluster(t, 2631, strings.Replace(fencedConfig(), `id="r0m"`, `id="r0m" on-fail="fence"`, 1))
 	n := c.nodes[c.runningOn("r0")[4]-'1']
-	c.dies("r0")
-	c.waitFor("recovery", time.Minute, func() bool { return c.idle() && c.allRunning() })
+	c.crashResource("r0")
+	c.waitFor("recovery", time.Minute, func() bool { return c.isIdle() && c.allRunning() })
 	c.wantRuns(n, "fence reboot")
 }
 
@@ -32,7 +32,7 @@ func TestUnseenNodesAreFencedConcurrentlyIfAllowed(t *testing.T) {
 		option, limit string // the option to turn off
 		first, all    int
 	}{{"maintenance-mode", "-1", 2, 2}, {"maintenance-mode", "1", 1, 2}, {"concurrent-fencing", "-1", 1, 2}, {"startup-fencing", "-1", 0, 0}} {
-		config := strings.Replace(fencing3(), `<nvpair id="fi1"`, `<nvpair id="l" name="pcmk_action_limit" value="`+row.limit+`"/><nvpair id="fi1"`, 1)
+		config := strings.Replace(fencedConfig(), `<nvpair id="fi1"`, `<nvpair id="l" name="pcmk_action_limit" value="`+row.limit+`"/><nvpair id="fi1"`, 1)
 		config = strings.Replace(config, "<nodes/>", `<nodes><node id="4" uname="node4"/><node id="5" uname="node5"/></nodes>`, 1)
 		c := newCluster(t, 2632, 5, withOption(config, row.option, "false"))
 		for i := range 3 {
@@ -49,7 +49,7 @@ func TestUnseenNodesAreFencedConcurrentlyIfAllowed(t *testing.T) {
 
 func TestAPartitionWithoutQuorumFencesOnlyItself(t *testing.T) {
 	for policy, survives := range map[string]bool{"stop": true, "suicide": false} {
-		c := newCluster(t, 2633, 4, withOption(fencing3(), "no-quorum-policy", policy)).bootAndRest()
+		c := newCluster(t, 2633, 4, withOption(fencedConfig(), "no-quorum-policy", policy)).bootAndSettle()
 		c.crash(2)
 		c.crash(3)
 		c.runFor(2 * time.Minute)
@@ -61,7 +61,7 @@ func TestAPartitionWithoutQuorumFencesOnlyItself(t *testing.T) {
 }
 
 func TestStartupAndShutdownAreNotQuorumLoss(t *testing.T) {
-	c := newCluster(t, 2634, 3, withOption(fencing3(), "no-quorum-policy", "fence"))
+	c := newCluster(t, 2634, 3, withOption(fencedConfig(), "no-quorum-policy", "fence"))
 	c.boot(0)
 	c.runFor(time.Minute)
 	c.boot(1)

@@ -16,30 +16,30 @@ import (
 
 // The limits on what is tolerated during faults.
 const (
-	// unknownLasts is how long a resource may run while the CIB shows it as stopped. A probe may hang for its
-	// whole timeout before it corrects the CIB.
-	unknownLasts = 25 * time.Second
-	lookEvery    = 250 * time.Millisecond
+	// maxUnrecordedTime is how long a resource may run while the CIB shows it as stopped. A
+	// probe may hang for its whole timeout before it corrects the CIB.
+	maxUnrecordedTime = 25 * time.Second
+	checkInterval     = 250 * time.Millisecond
 )
 
-// look periodically checks that the CIB matches the resources that really run
+// checkPeriodically periodically checks that the CIB matches the resources that really run
 // on the members.
-func (c *cluster) look() {
+func (c *cluster) checkPeriodically() {
 	for _, n := range c.nodes {
-		n.longWithoutQuorum()
+		n.hasLongLackedQuorum()
 		joined := n.up && n.crm && n.inGroup && n.core.node.Joined() && n.core.View().Quorate
 		for _, r := range all {
 			key := r + " on " + n.name
-			if c.lasts(key, joined && n.lrm.active[r] && !n.saysRuns(r), unknownLasts) {
-				c.check.violation = key + " is active since long, and the CIB calls it stopped"
+			if c.hasLasted(key, joined && n.lrm.active[r] && !n.cibShowsRunning(r), maxUnrecordedTime) {
+				c.check.violation = key + " has been active for a long time, but the CIB shows it as stopped"
 			}
 		}
 	}
-	c.oneDCInEachRing()
-	c.after(lookEvery, c.look)
+	c.checkOneDCPerRing()
+	c.after(checkInterval, c.checkPeriodically)
 }
 
-func (n *simNode) saysRuns(rsc string) bool {
+func (n *simNode) cibShowsRunning(rsc string) bool {
 	state := n.core.view.NodeState(n.core.view.UUID())
 	for r := range document.All(state, "lrm_resource") {
 		if document.ID(r) == rsc {
@@ -49,10 +49,10 @@ func (n *simNode) saysRuns(rsc string) bool {
 	return false
 }
 
-// reads scans a log message for reasons to fence a node, and records the
+// scanLog scans a log message for reasons to fence a node, and records the
 // affected nodes.
-func (c *cluster) reads(l step.Log) {
-	c.watchRefusals(l)
+func (c *cluster) scanLog(l step.Log) {
+	c.checkNoRefusal(l)
 	if l.Msg != "policy engine warning" {
 		return
 	}
@@ -60,29 +60,30 @@ func (c *cluster) reads(l step.Log) {
 		text, _ := a.(string)
 		node, why, is := strings.Cut(strings.TrimPrefix(text, "Cluster node "), " will be fenced: ")
 		if is && why != "" && why != "no reason given" {
-			c.named[node] = c.now
+			c.causeLoggedAt[node] = c.now
 		}
 	}
 }
 
-// judge fails the test if a node is fenced without a cause, or if the cause was
+// checkFencingJustified fails the test if a node is fenced without a cause, or if the cause was
 // never logged.
-func (c *cluster) judge(node string) {
+func (c *cluster) checkFencingJustified(node string) {
 	recent := func(m map[string]time.Duration) bool {
 		at, known := m[node]
-		return known && c.now-at <= reasonLasts
+		return known && c.now-at <= causeLifetime
 	}
 	switch {
-	case !c.judged:
-	case !recent(c.reasons):
+	case !c.checksFencingCauses:
+	case !recent(c.fenceCauseAt):
 		c.check.violation = node + " was fenced without a cause"
-	case !recent(c.named):
-		c.check.violation = node + " was fenced, and no log says why; named were " + strings.Join(slices.Sorted(maps.Keys(c.named)), " ")
+	case !recent(c.causeLoggedAt):
+		c.check.violation = node + " was fenced, and no log says why; named were " + strings.Join(slices.Sorted(maps.Keys(c.causeLoggedAt)), " ")
 	}
 }
 
-// membersAreWhole checks that the CIB shows each node as a listed, joined member without a shutdown request.
-func (c *cluster) membersAreWhole() {
+// checkMemberStates checks that the CIB shows each node as a listed, joined member without a
+// shutdown request.
+func (c *cluster) checkMemberStates() {
 	d := c.dc()
 	nodes := document.Section(d.root, "nodes")
 	for _, n := range c.nodes {
