@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/crmd/step"
 )
 
-// console returns the node on which the administrator runs the command of a step. If a
+// adminNode returns the node on which the administrator runs the command of a step. If a
 // daemon that the command needs is not running there, the administrator uses another node.
-func (w *world) console(l Line, needs daemon) *machine {
+func (w *world) adminNode(l Line, needs daemon) *machine {
 	for _, m := range append([]*machine{w.pickNode(l.text("via", "dc"))}, w.nodes...) {
 		if m.procs[needs].running() && (needs != controllerDaemon || m.controller.core != nil) {
 			return m
@@ -26,7 +26,7 @@ func (w *world) console(l Line, needs daemon) *machine {
 // configure merges sections into the configuration. Each change carries a unique number,
 // so that the check for lost writes (G5) can recognize the change.
 func (w *world) configure(l Line, options, sections string) {
-	m := w.console(l, cibDaemon)
+	m := w.adminNode(l, cibDaemon)
 	if m == nil {
 		return
 	}
@@ -36,7 +36,7 @@ func (w *world) configure(l Line, options, sections string) {
 		`<nvpair id="%s" name="%[2]s" value="1"/></cluster_property_set></crm_config>%s</configuration>`,
 		options, note, sections)
 	req := cib.Request{Op: cib.OpModify, Section: "configuration", CanCreate: true, Data: []byte(data)}
-	w.submit(m.cib, req, func() { w.acknowledged(m, note) })
+	w.submit(m.cib, req, func() { w.onWriteAcknowledged(m, note) })
 }
 
 // configureFor changes the configuration, and undoes the change when the step's duration
@@ -70,8 +70,8 @@ func (w *world) writeNotes(l Line) {
 }
 
 func (w *world) command(l Line, call func(step.Token) step.Event, done func(error)) {
-	if m := w.console(l, controllerDaemon); m != nil {
-		m.controller.ask(call, func(err error) {
+	if m := w.adminNode(l, controllerDaemon); m != nil {
+		m.controller.callAPI(call, func(err error) {
 			w.logf(m, "%s ends: %v", l.Verb, err)
 			if done != nil {
 				done(err)
@@ -103,7 +103,7 @@ func (w *world) fenceByHand(l Line) {
 	if target.remote != nil && target.remote.container != "" {
 		return
 	}
-	check := w.fencingRequested(target)
+	check := w.onFencingRequested(target)
 	w.command(l, func(t step.Token) step.Event {
 		return step.Fence{Token: t, Node: target.name, Action: "reboot"}
 	}, check)
@@ -131,7 +131,7 @@ func (w *world) standby(l Line) {
 // move makes a resource, or its promoted role, prefer a node.
 func (w *world) move(l Line) {
 	if r := w.pickResource(l); r != nil {
-		w.locate(l, r, "move", w.pick(l.text("to", "node1")), "INFINITY")
+		w.addLocation(l, r, "move", w.pick(l.text("to", "node1")), "INFINITY")
 	}
 }
 
@@ -139,11 +139,11 @@ func (w *world) move(l Line) {
 // the resource runs.
 func (w *world) ban(l Line) {
 	if r := w.pickResource(l); r != nil {
-		w.locate(l, r, "ban", w.pick(l.text("node", "host:"+r.name)), "-INFINITY")
+		w.addLocation(l, r, "ban", w.pick(l.text("node", "host:"+r.name)), "-INFINITY")
 	}
 }
 
-func (w *world) locate(l Line, r *resource, id string, m *machine, score string) {
+func (w *world) addLocation(l Line, r *resource, id string, m *machine, score string) {
 	role := "Started"
 	if r.kind == "promotable" {
 		role = "Promoted"
@@ -154,7 +154,7 @@ func (w *world) locate(l Line, r *resource, id string, m *machine, score string)
 		}
 		return "", fmt.Sprintf(
 			`<constraints><rsc_location id="%s-%s" rsc="%s" role="%s" node="%s" score="%s"/></constraints>`,
-			id, r.name, r.top(), role, m.name, score)
+			id, r.name, r.topLevelID(), role, m.name, score)
 	})
 }
 
@@ -192,7 +192,7 @@ func (r *resource) attribute(tag, set, name, value string) string {
 	x.add(`</%s></primitive>`, tag)
 	text := x.String()
 	if r.cloned() {
-		text = fmt.Sprintf(`<clone id="%s">%s</clone>`, r.top(), text)
+		text = fmt.Sprintf(`<clone id="%s">%s</clone>`, r.topLevelID(), text)
 	}
 	if r.group != "" {
 		text = fmt.Sprintf(`<group id="%s">%s</group>`, r.group, text)
@@ -202,7 +202,7 @@ func (r *resource) attribute(tag, set, name, value string) string {
 
 // setTicket grants the ticket, or revokes it if the step has the argument "revoke".
 func (w *world) setTicket(l Line) {
-	m := w.console(l, cibDaemon)
+	m := w.adminNode(l, cibDaemon)
 	if m == nil {
 		return
 	}
@@ -223,8 +223,8 @@ func (w *world) joinNewNode(Line) {
 		return
 	}
 	m := w.addNode()
-	m.standing.cause = "the cluster has not seen it yet"
-	w.reconfigured()
+	m.fencingStatus.cause = "the cluster has not seen it yet"
+	w.onNodeListChanged()
 	m.powerOn()
 }
 
@@ -236,19 +236,19 @@ func (w *world) removeNode(l Line) {
 	m.stopStack(func() {
 		m.plans++
 		w.afterFault(2*time.Second, func() {
-			if w.isMajority(2) || m.enabled || len(m.services)+len(m.standing.ghosts) > 0 {
-				m.plugIn()
+			if w.isMajority(2) || m.enabled || len(m.services)+len(m.fencingStatus.lostServices) > 0 {
+				m.restorePower()
 				return
 			}
 			m.configured = false
-			w.reconfigured()
+			w.onNodeListChanged()
 			w.command(l, func(t step.Token) step.Event { return step.RemoveNode{Token: t, Node: m.name} }, nil)
 		})
 	})
 }
 
-func (w *world) reconfigured() {
-	w.disturb()
+func (w *world) onNodeListChanged() {
+	w.noteNewWork()
 	w.ledger.weakenAll()
 	for _, m := range w.nodes {
 		if m.procs[messagingDaemon].running() {

@@ -40,7 +40,7 @@ type service struct {
 	demoting  bool // a demotion has begun since the last promotion
 	forgotten bool // the administrator has erased the record of the service's parameters
 	leaked    bool // a stop with the wrong parameters has left the service running
-	waived    bool // the cluster was allowed to assume that the service had stopped
+	waived    bool // the cluster may assume that the service has stopped
 }
 
 func (s *service) active() bool  { return s != nil && !s.dead }
@@ -78,11 +78,11 @@ func (r *agentRun) begin() {
 		return
 	}
 	r.spec = w.cfg.resource(op.Resource)
-	takes := w.between(5*time.Millisecond, 50*time.Millisecond)
+	takes := w.randomBetween(5*time.Millisecond, 50*time.Millisecond)
 	if r.spec != nil && op.Interval == 0 {
 		w.logf(r.m, "agent: %s of %s begins", op.Action, op.Resource)
 		takes += r.spec.duration(op.Action)
-		r.prepare()
+		r.applyEarlyEffects()
 	}
 	fault := r.takeFault()
 	if fault.how == "" && takes > op.Timeout {
@@ -93,7 +93,7 @@ func (r *agentRun) begin() {
 	}
 	switch fault.how {
 	case "":
-		r.after(takes, func() { r.end(lrmd.Result{ExitCode: r.act()}) })
+		r.after(takes, func() { r.end(lrmd.Result{ExitCode: r.completeAction()}) })
 	case "error":
 		r.after(takes, func() {
 			r.interrupt()
@@ -105,22 +105,22 @@ func (r *agentRun) begin() {
 			r.end(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusTimeout})
 		})
 	default:
-		r.outlive(fault.lasts)
+		r.hangInKernel(fault.lasts)
 	}
 }
 
-// outlive models an agent that sleeps in the kernel: the executor abandons it, and the agent
+// hangInKernel models an agent that sleeps in the kernel: the executor abandons it, and the agent
 // does its work later.
-func (r *agentRun) outlive(lasts time.Duration) {
+func (r *agentRun) hangInKernel(lasts time.Duration) {
 	r.unkillable = true
 	r.after(r.op.Timeout+killGrace, func() {
 		r.done(lrmd.Result{ExitCode: outcome.GenericError, Status: lrmd.StatusTimeout})
 	})
-	r.w.afterFault(r.op.Timeout+killGrace+lasts, r.m.during(func() {
+	r.w.afterFault(r.op.Timeout+killGrace+lasts, r.m.untilPowerLoss(func() {
 		if r.op.Action == "start" && r.m.services[r.op.Resource] == nil {
-			r.prepare()
+			r.applyEarlyEffects()
 		}
-		r.act()
+		r.completeAction()
 		r.unkillable = false
 		r.exit()
 		if e := r.m.executor; e.alive() {
@@ -129,7 +129,7 @@ func (r *agentRun) outlive(lasts time.Duration) {
 	}))
 }
 
-// Method after runs f later, unless the agent has been killed or the machine has gone
+// after runs f after a delay, unless the agent has been killed or the machine has gone
 // down by then.
 func (r *agentRun) after(d time.Duration, f func()) {
 	if r.op.Interval == 0 && r.spec != nil {
@@ -163,7 +163,7 @@ func (r *agentRun) takeFault() agentFault {
 	}
 	f := faults[i]
 	r.w.agentFaults = slices.Delete(faults, i, i+1)
-	r.w.disturb()
+	r.w.noteNewWork()
 	return f
 }
 
@@ -175,14 +175,14 @@ func actionName(op lrmd.Op) string {
 	return op.Action
 }
 
-// prepare applies the effects that an action has as soon as it begins.
-func (r *agentRun) prepare() {
+// applyEarlyEffects applies the effects that an action has as soon as it begins.
+func (r *agentRun) applyEarlyEffects() {
 	w, op := r.w, r.op
 	s := r.m.services[op.Resource]
 	switch op.Action {
 	case "start":
 		w.checkStart(r.m, r.spec, op.Resource)
-		r.m.standing.needsTicket = r.m.standing.needsTicket || r.spec.line.text("ticket", "") == "fence"
+		r.m.fencingStatus.needsTicket = r.m.fencingStatus.needsTicket || r.spec.line.text("ticket", "") == "fence"
 		if !s.active() {
 			r.m.services[op.Resource] = &service{name: op.Resource, spec: r.spec, size: op.Params["size"]}
 		}
@@ -219,7 +219,7 @@ func (r *agentRun) interrupt() {
 	switch {
 	case r.spec == nil || r.op.Interval > 0:
 	case r.w.coin():
-		r.act()
+		r.completeAction()
 	case r.op.Action == "start" && s != nil && !s.started:
 		delete(r.m.services, r.op.Resource)
 	case r.op.Action == "promote" && s != nil:
@@ -227,10 +227,10 @@ func (r *agentRun) interrupt() {
 	}
 }
 
-// act completes the action and returns the agent's exit code.
-func (r *agentRun) act() lrmd.ExitCode {
+// completeAction completes the action and returns the agent's exit code.
+func (r *agentRun) completeAction() lrmd.ExitCode {
 	if r.spec == nil {
-		return r.actAsDevice()
+		return r.completeDeviceAction()
 	}
 	s := r.m.services[r.op.Resource]
 	switch r.op.Action {
@@ -248,20 +248,20 @@ func (r *agentRun) act() lrmd.ExitCode {
 	switch r.op.Action {
 	case "start":
 		s.started, s.stopping = true, false
-		r.spec.vanished = false
+		r.spec.endedWithoutStop = false
 		r.w.bootGuest(r.m, r.spec)
 		r.setScore(s)
 	case "demote":
 		s.promoted = false
 	case "migrate_to":
-		return r.handOver(s)
+		return r.migrateService(s)
 	}
 	return outcome.OK
 }
 
-// actAsDevice simulates the agent of a fence device. Starting or stopping the device only
+// completeDeviceAction simulates the agent of a fence device. Starting or stopping the device only
 // changes a flag.
-func (r *agentRun) actAsDevice() lrmd.ExitCode {
+func (r *agentRun) completeDeviceAction() lrmd.ExitCode {
 	switch name := r.op.Resource; {
 	case r.op.Action == "start" || r.op.Action == "stop":
 		r.m.holds[name] = r.op.Action == "start"
@@ -271,7 +271,7 @@ func (r *agentRun) actAsDevice() lrmd.ExitCode {
 	return outcome.OK
 }
 
-// Method stop stops the service only if the operation's parameters match the service.
+// stop stops the service only if the operation's parameters match the service.
 // Like many real agents, it reports success when it finds nothing to stop.
 func (r *agentRun) stop(s *service) {
 	if s == nil {
@@ -311,9 +311,9 @@ func (r *agentRun) monitor(s *service) lrmd.ExitCode {
 	return outcome.OK
 }
 
-// handOver moves a service to the target of a live migration, as a hypervisor does. It needs
+// migrateService moves a service to the target of a live migration, as a hypervisor does. It needs
 // only the target machine, not the cluster software there.
-func (r *agentRun) handOver(s *service) lrmd.ExitCode {
+func (r *agentRun) migrateService(s *service) lrmd.ExitCode {
 	target := r.w.machine(r.op.Params["CRM_meta_migrate_target"])
 	if target == nil || !target.on || target.bootedAt > r.began {
 		return outcome.GenericError
@@ -330,7 +330,7 @@ func (r *agentRun) handOver(s *service) lrmd.ExitCode {
 
 // setScore sets the promotion score of a promotable instance if the CIB lacks it.
 func (r *agentRun) setScore(s *service) {
-	via := r.m.manager()
+	via := r.m.managingNode()
 	if r.spec.kind != "promotable" || via == nil || !via.procs[cibDaemon].running() {
 		return
 	}

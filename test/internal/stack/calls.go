@@ -38,7 +38,7 @@ type writer struct {
 
 func (w *writer) add(a step.Action) {
 	if write, ok := a.(step.Write); ok && w.c.m.oldRelease && bytes.Contains(write.Req.Data, []byte("watchdog-note")) {
-		// The first release knows no watchdog, so it never writes the watchdog's state.
+		// The first release does not support watchdogs, so it never writes the watchdog's state.
 		w.c.deliver(answerStream, step.WriteDone{Token: write.Token})
 		return
 	}
@@ -158,7 +158,7 @@ func (c *controller) forget(a step.ForgetRsc) {
 }
 
 func (c *controller) metadata(a step.Metadata) {
-	c.after(c.w.between(time.Millisecond, 30*time.Millisecond), func() {
+	c.after(c.w.randomBetween(time.Millisecond, 30*time.Millisecond), func() {
 		got := step.GotMetadata{On: a.On, Agent: a.Agent, Text: agentMetadata}
 		if e := c.executorOf(a.On); e == nil || !e.running() {
 			got.Text, got.Err = "", errUnavailable

@@ -10,40 +10,40 @@ import "slices"
 
 // checkStart checks that an instance may start on a machine.
 func (w *world) checkStart(m *machine, r *resource, instance string) {
-	w.checkRivals(m, instance, r.limit(), "started", func(*service) bool { return true })
-	if r.first == nil || r.first.vanished || slices.ContainsFunc(w.machines, w.excusedWithoutFencing) {
+	w.checkInstanceLimit(m, instance, r.maxInstances(), "started", func(*service) bool { return true })
+	if r.first == nil || r.first.endedWithoutStop || slices.ContainsFunc(w.machines, w.isAssumedStopped) {
 		return
 	}
 	for _, o := range w.machines {
 		for _, s := range o.services {
 			ready := s.started && (s.promoted || r.first.kind != "promotable")
-			if s.spec == r.first && (ready && (!r.beside || o == m) || s.dead || o.standing.cause != "") {
+			if s.spec == r.first && (ready && (!r.beside || o == m) || s.dead || o.fencingStatus.cause != "") {
 				return
 			}
 		}
 	}
-	if w.undisturbed() {
+	if w.allMembersWorking() {
 		w.fail("G1", "a resource started before what it depends on", "%s on %s, without %s", instance, m.name, r.first.name)
 	}
 }
 
 func (w *world) checkPromote(m *machine, s *service) {
-	w.checkRivals(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
+	w.checkInstanceLimit(m, s.name, 1, "promoted", func(o *service) bool { return o.promoted })
 }
 
 // checkLeak handles a service that is still running after its stop. It checks that the
 // service is not also active elsewhere.
 func (w *world) checkLeak(m *machine, s *service) {
 	for _, o := range w.machines {
-		if o != m && s.spec.limit() == 1 && o.services[s.name].active() {
+		if o != m && s.spec.maxInstances() == 1 && o.services[s.name].active() {
 			w.fail("G1", "started twice after a stop with the wrong parameters", "%s on %s and %s", s.name, o.name, m.name)
 		}
 	}
 }
 
-// checkRivals counts the machines other than m on which the instance has the given role.
+// checkInstanceLimit counts the machines other than m on which the instance has the given role.
 // It checks that the count is below the limit.
-func (w *world) checkRivals(m *machine, instance string, limit int, role string, inRole func(*service) bool) {
+func (w *world) checkInstanceLimit(m *machine, instance string, limit int, role string, inRole func(*service) bool) {
 	rivals := 0
 	for _, o := range w.machines {
 		if o == m {
@@ -52,13 +52,13 @@ func (w *world) checkRivals(m *machine, instance string, limit int, role string,
 		s := o.services[instance]
 		ghost := !o.on || limit == 1 && !(s.active() && inRole(s)) && !sameRing(m, o)
 		if ghost {
-			s = o.standing.ghosts[instance]
+			s = o.fencingStatus.lostServices[instance]
 		}
 		if !s.active() || !inRole(s) || s.waived {
 			continue
 		}
-		deceived := o.standing.liedAbout && !together(m, o)
-		if !s.leaked && (deceived || w.excusedWithoutFencing(o) || w.excusedWithoutFencing(m)) {
+		deceived := o.fencingStatus.falselyFenced && !inSameGroup(m, o)
+		if !s.leaked && (deceived || w.isAssumedStopped(o) || w.isAssumedStopped(m)) {
 			s.waived = true
 			continue
 		}
@@ -72,7 +72,7 @@ func (w *world) checkRivals(m *machine, instance string, limit int, role string,
 			w.fail("G2", role+" although the lost node is not fenced", "%s on %s, after %s", instance, m.name, o.name)
 		case s.leaked:
 			w.fail("G1", role+" twice after a stop with the wrong parameters", "%s on %s and %s", instance, m.name, o.name)
-		case !together(m, o):
+		case !inSameGroup(m, o):
 			w.fail("G2", role+" although the lost node runs on", "%s on %s and %s", instance, m.name, o.name)
 		default:
 			w.fail("G1", role+" on too many nodes", "%s on %s and %s", instance, m.name, o.name)
@@ -80,20 +80,20 @@ func (w *world) checkRivals(m *machine, instance string, limit int, role string,
 	}
 }
 
-// excusedWithoutFencing reports whether the administrator has disabled fencing and the
+// isAssumedStopped reports whether the administrator has disabled fencing and the
 // cluster would otherwise be entitled to fence the machine.
-func (w *world) excusedWithoutFencing(m *machine) bool {
-	return w.cfg.fencing == "none" && m.standing.cause != ""
+func (w *world) isAssumedStopped(m *machine) bool {
+	return w.cfg.fencing == "none" && m.fencingStatus.cause != ""
 }
 
-// together reports whether the controllers that manage two machines are in one group.
-func together(a, b *machine) bool {
-	a, b = a.manager(), b.manager()
+// inSameGroup reports whether the controllers that manage two machines are in one group.
+func inSameGroup(a, b *machine) bool {
+	a, b = a.managingNode(), b.managingNode()
 	return a != nil && b != nil && a.inGroup() && b.inGroup() && a.bus.ring == b.bus.ring
 }
 
 func sameRing(a, b *machine) bool {
-	a, b = a.manager(), b.manager()
+	a, b = a.managingNode(), b.managingNode()
 	return a == nil || b == nil || a.bus == nil || b.bus == nil || a.bus.ring == b.bus.ring
 }
 
@@ -102,11 +102,11 @@ func (m *machine) inGroup() bool {
 	return m.procs[messagingDaemon].alive() && m.procs[controllerDaemon].alive() && m.bus.groups[controllerGroup] != nil
 }
 
-// Method undisturbed reports whether every running machine is a working member of the
+// allMembersWorking reports whether every running machine is a working member of the
 // cluster. Only then can the cluster enforce ordering constraints across machines.
-func (w *world) undisturbed() bool {
+func (w *world) allMembersWorking() bool {
 	for _, m := range w.machines {
-		if m.on && m.enabled && m.standing.lost {
+		if m.on && m.enabled && m.fencingStatus.lost {
 			return false
 		}
 	}
@@ -118,10 +118,10 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 	if !s.healthy() {
 		return
 	}
-	if w.calm {
+	if w.noCauseToStop {
 		w.fail("G3", "a healthy resource was stopped without a cause", "%s of %s on %s", action, s.name, m.name)
 	}
-	if s.waived || s.spec.vanished || s.spec.cloned() && action != "demote" {
+	if s.waived || s.spec.endedWithoutStop || s.spec.cloned() && action != "demote" {
 		return
 	}
 	for _, o := range w.machines {
@@ -130,7 +130,7 @@ func (w *world) checkStop(m *machine, s *service, action string) {
 			// If a resource is ordered after a clone, the order applies only to the clone
 			// instance that the resource is colocated with.
 			inTheWay = inTheWay && (then.spec.beside || !s.spec.cloned())
-			canWait := w.undisturbed() && together(m, o) && !m.stopping && !m.standing.liedAbout
+			canWait := w.allMembersWorking() && inSameGroup(m, o) && !m.stopping && !m.fencingStatus.falselyFenced
 			if inTheWay && (o == m || !then.spec.beside && canWait) {
 				w.fail("G1", "a resource was stopped under one that depends on it",
 					"%s of %s on %s, under %s on %s", action, s.name, m.name, then.name, o.name)

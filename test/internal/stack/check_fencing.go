@@ -14,98 +14,98 @@ import (
 // This file tracks the real state of each machine, and checks that no machine is fenced
 // without a cause (part of guarantee G3).
 
-// forgiveAfter is how long a machine must stay a healthy member after a fault. From then
+// causeExpiry is how long a machine must stay a healthy member after a fault. From then
 // on, the fault no longer justifies fencing.
-const forgiveAfter = 15 * time.Second
+const causeExpiry = 15 * time.Second
 
-// joinTakes is how long a node may need to join and write its history after rings have merged.
-const joinTakes = time.Second
+// maxJoinTime is how long a node may need to join and write its history after rings have merged.
+const maxJoinTime = time.Second
 
-// A standing holds the facts that decide whether the cluster may fence a machine.
-type standing struct {
-	cause       string        // why the machine may be fenced; "" if it is a healthy member
-	lost        bool          // the fault has separated the machine from other machines
-	wellSince   time.Duration // the start of its current healthy period; 0 if it is unhealthy
-	guilt       string        // a cause that lasts until the machine is reset, such as a failed stop
-	requests    int           // the number of unanswered requests by the administrator to fence it
-	recoveredAt time.Duration // when it last became healthy
-	liedAbout   bool          // a device has falsely reported fencing the machine since it booted
-	unplugged   bool          // a fence device cannot turn it on
-	// Field unaccounted is set when the machine goes down with active services. It is
+// A fencingStatus holds the facts that decide whether the cluster may fence a machine.
+type fencingStatus struct {
+	cause         string        // why the machine may be fenced; "" if it is a healthy member
+	lost          bool          // the fault has separated the machine from other machines
+	healthySince  time.Duration // since when the machine has been healthy, or 0 if it is not
+	lastingCause  string        // a cause for fencing that lasts until the machine is reset, such as a failed stop
+	requests      int           // the administrator's unanswered requests to fence the machine
+	recoveredAt   time.Duration // when the machine last became healthy
+	falselyFenced bool          // a device has falsely reported fencing the machine since it booted
+	unplugged     bool          // a fence device cannot power the machine on
+	// hasUnaccountedServices is set when the machine goes down with active services. It is
 	// cleared when the machine is fenced or probed.
-	unaccounted bool
+	hasUnaccountedServices bool
 	// needsTicket is set if a resource with loss-policy=fence has run or failed on the
 	// machine since it booted.
 	needsTicket bool
-	resets      int // how often a device has really fenced it
+	resets      int // how often a device has really fenced the machine
 
-	mergedAt      time.Duration              // when its ring last gained a member
+	mergedAt      time.Duration              // when the machine's ring last gained a member
 	probedAt      map[string]time.Duration   // when each resource was last probed in this boot
-	peerChangedAt map[*machine]time.Duration // when each other machine last entered or left its ring
+	peerChangedAt map[*machine]time.Duration // when each peer last entered or left this machine's ring
 
-	// These fields record which controllers know that the machine is safely down, and why
-	// the machine is down.
-	witnesses []*controller
-	downBy    string
-	claims    int // how often a cluster node has connected to the remote machine
-	// Field ghosts holds the services that were running when the machine was lost.
-	// They are kept until the machine is fenced or rejoins the cluster.
-	ghosts map[string]*service
+	// The following two fields record which controllers know that the machine is safely down,
+	// and why it is down.
+	knownDownBy []*controller
+	downBy      string
+	claims      int // how often a cluster node has connected to the remote machine
+	// lostServices holds the services that were running when the machine was lost. They are kept
+	// until the machine is fenced or rejoins the cluster.
+	lostServices map[string]*service
 }
 
-// suspect records a fault for which the cluster may fence a machine.
-func (w *world) suspect(m *machine, cause string) {
-	m.standing.cause, m.standing.wellSince = cause, 0
+// noteFencingCause records a fault for which the cluster may fence a machine.
+func (w *world) noteFencingCause(m *machine, cause string) {
+	m.fencingStatus.cause, m.fencingStatus.healthySince = cause, 0
 }
 
-func (w *world) booted(m *machine) {
-	st := &m.standing
-	st.ghosts, st.guilt, st.liedAbout, st.needsTicket = nil, "", false, false
+func (w *world) onBoot(m *machine) {
+	st := &m.fencingStatus
+	st.lostServices, st.lastingCause, st.falselyFenced, st.needsTicket = nil, "", false, false
 	st.probedAt, st.peerChangedAt = map[string]time.Duration{}, map[*machine]time.Duration{}
 	w.activeAt = w.now
 }
 
-func (w *world) wentDown(m *machine, why string) {
-	w.disturb()
-	w.suspect(m, why)
-	m.standing.lost = true
-	m.standing.unaccounted = m.standing.unaccounted || len(m.services) > 0
+func (w *world) onPowerLoss(m *machine, why string) {
+	w.noteNewWork()
+	w.noteFencingCause(m, why)
+	m.fencingStatus.lost = true
+	m.fencingStatus.hasUnaccountedServices = m.fencingStatus.hasUnaccountedServices || len(m.services) > 0
 	for _, s := range m.services {
-		s.spec.vanished = true
+		s.spec.endedWithoutStop = true
 	}
-	// Keep the lost services as ghosts only if a fence device has to act before their
-	// recovery. With watchdog fencing, the cluster only waits for a timeout. A guest is
-	// fenced by recovering its container.
-	if w.cfg.fencing == "device" && (m.remote == nil || m.remote.container == "") && !m.standing.liedAbout {
-		m.standing.ghosts = m.services
+	// Remember the lost services only if a fence device has to act before their recovery. With
+	// watchdog fencing, the cluster only waits for a timeout. A guest is fenced by recovering
+	// its container.
+	if w.cfg.fencing == "device" && (m.remote == nil || m.remote.container == "") && !m.fencingStatus.falselyFenced {
+		m.fencingStatus.lostServices = m.services
 	}
 }
 
-// ringFormed records which nodes a new ring has separated or brought together.
-func (w *world) ringFormed(r *ring, previous map[*bus]*ring) {
+// onRingFormed records which nodes a new ring has separated or brought together.
+func (w *world) onRingFormed(r *ring, previous map[*bus]*ring) {
 	w.activeAt = w.now
 	for _, b := range r.members {
 		old := previous[b]
 		if old == nil {
-			b.m.standing.witnesses = nil
-			w.suspect(b.m, "it has not joined yet")
+			b.m.fencingStatus.knownDownBy = nil
+			w.noteFencingCause(b.m, "it has not joined yet")
 			continue
 		}
 		for _, o := range old.members {
 			if !slices.Contains(r.members, o) && !o.left {
-				w.disturb()
-				w.suspect(o.m, "it left the ring")
-				o.m.standing.lost = true
+				w.noteNewWork()
+				w.noteFencingCause(o.m, "it left the ring")
+				o.m.fencingStatus.lost = true
 				w.rememberServices(o.m)
 			}
 		}
 		for _, o := range slices.Concat(old.members, r.members) {
 			if slices.Contains(old.members, o) != slices.Contains(r.members, o) {
-				b.m.standing.peerChangedAt[o.m] = w.now
+				b.m.fencingStatus.peerChangedAt[o.m] = w.now
 			}
 		}
 		if slices.ContainsFunc(r.members, func(o *bus) bool { return !slices.Contains(old.members, o) }) {
-			b.m.standing.mergedAt = w.now
+			b.m.fencingStatus.mergedAt = w.now
 		}
 		if old != previous[r.members[0]] {
 			w.trigger(moment{kind: "merge", node: b.m, peer: r.members[0].m})
@@ -116,14 +116,14 @@ func (w *world) ringFormed(r *ring, previous map[*bus]*ring) {
 // rememberServices records which services a node ran when the other nodes lost it. The
 // node may stop those services by itself, but the other nodes cannot know that.
 func (w *world) rememberServices(m *machine) {
-	if w.cfg.fencing != "device" || !m.on || m.bootedAt > w.now-2*w.cfg.token || m.standing.liedAbout {
+	if w.cfg.fencing != "device" || !m.on || m.bootedAt > w.now-2*w.cfg.token || m.fencingStatus.falselyFenced {
 		return
 	}
-	m.standing.ghosts = map[string]*service{}
+	m.fencingStatus.lostServices = map[string]*service{}
 	for name, s := range m.services {
-		if s.spec.limit() == 1 || s.promoted {
+		if s.spec.maxInstances() == 1 || s.promoted {
 			ghost := *s
-			m.standing.ghosts[name] = &ghost
+			m.fencingStatus.lostServices[name] = &ghost
 		}
 	}
 }
@@ -142,124 +142,124 @@ func controllersOf(b *bus) []*controller {
 	return list
 }
 
-// leftInOrder records that a controller has left its group on purpose.
-func (w *world) leftInOrder(b *bus) {
+// onCleanLeave records that a controller has left its group on purpose.
+func (w *world) onCleanLeave(b *bus) {
 	m := b.m
-	w.suspect(m, "its controller has left")
-	m.standing.ghosts = nil
+	w.noteFencingCause(m, "its controller has left")
+	m.fencingStatus.lostServices = nil
 	// The connection to a remote node is a resource too, and stays active in maintenance mode.
 	connected := slices.ContainsFunc(w.machines, func(far *machine) bool { return m.holds[far.name] })
 	// The other nodes know this node's resource state only if its CIB daemon was running
 	// to report the last stops, and the node did not leave in the middle of its join.
-	st := &m.standing
-	reported := m.procs[cibDaemon].running() && w.now > st.mergedAt+joinTakes && !st.unaccounted
-	if len(m.services) == 0 && !connected && st.guilt == "" && reported {
-		w.witness(m, b, "it was shut down in an orderly way")
+	st := &m.fencingStatus
+	reported := m.procs[cibDaemon].running() && w.now > st.mergedAt+maxJoinTime && !st.hasUnaccountedServices
+	if len(m.services) == 0 && !connected && st.lastingCause == "" && reported {
+		w.recordKnownDown(m, b, "it was shut down in an orderly way")
 	}
 }
 
-func (w *world) remoteLeftInOrder(m, holder *machine) {
-	w.suspect(m, "it has left")
-	if len(m.services) == 0 && m.standing.guilt == "" && holder.procs[controllerDaemon].running() {
-		w.witness(m, holder.bus, "it was shut down in an orderly way")
+func (w *world) onRemoteCleanLeave(m, holder *machine) {
+	w.noteFencingCause(m, "it has left")
+	if len(m.services) == 0 && m.fencingStatus.lastingCause == "" && holder.procs[controllerDaemon].running() {
+		w.recordKnownDown(m, holder.bus, "it was shut down in an orderly way")
 	}
 }
 
-// Method claimed records that a cluster node has connected to a remote machine.
-func (w *world) claimed(m *machine) {
-	m.standing.witnesses = nil
-	m.standing.claims++
+// onRemoteConnected records that a cluster node has connected to a remote machine.
+func (w *world) onRemoteConnected(m *machine) {
+	m.fencingStatus.knownDownBy = nil
+	m.fencingStatus.claims++
 }
 
-// Method fenced records that a fence device has reported success. The conclusive
+// onFenced records that a fence device has reported success. The conclusive
 // argument is true if that success proves to the cluster that the machine is down.
-func (w *world) fenced(by *controller, target *machine, conclusive bool) {
-	target.standing.ghosts = nil
-	target.standing.resets++
-	target.standing.unaccounted = target.standing.unaccounted && !conclusive
+func (w *world) onFenced(by *controller, target *machine, conclusive bool) {
+	target.fencingStatus.lostServices = nil
+	target.fencingStatus.resets++
+	target.fencingStatus.hasUnaccountedServices = target.fencingStatus.hasUnaccountedServices && !conclusive
 	if conclusive && by.running() {
-		w.witness(target, by.m.bus, "it has been fenced already")
+		w.recordKnownDown(target, by.m.bus, "it has been fenced already")
 	}
 }
 
-// Method witness records that the controllers in a ring know that a machine is down.
+// recordKnownDown records that the controllers in a ring know that a machine is down.
 // This takes effect only if the ring lasts long enough to deliver the message.
-func (w *world) witness(m *machine, via *bus, why string) {
+func (w *world) recordKnownDown(m *machine, via *bus, why string) {
 	present, boots, plans := controllersOf(via), m.boots, m.bus
-	claims := m.standing.claims
+	claims := m.fencingStatus.claims
 	w.after(time.Second, func() {
-		if m.boots != boots || m.bus != plans || m.standing.claims != claims {
+		if m.boots != boots || m.bus != plans || m.fencingStatus.claims != claims {
 			return
 		}
 		for _, c := range present {
-			if c.m != m && !(c.running() && c.m.complete() && c.m.bus.ring == present[0].m.bus.ring) && present[0].m != m {
+			if c.m != m && !(c.running() && c.m.allDaemonsRunning() && c.m.bus.ring == present[0].m.bus.ring) && present[0].m != m {
 				return
 			}
 		}
-		m.standing.witnesses, m.standing.downBy = present, why
+		m.fencingStatus.knownDownBy, m.fencingStatus.downBy = present, why
 	})
 }
 
-// Method reported records the resource failures that an executor reports.
-func (w *world) reported(m *machine, res lrmd.Result) {
+// onResult records the resource failures that an executor reports.
+func (w *world) onResult(m *machine, res lrmd.Result) {
 	op := res.Op
 	w.activeAt = w.now
 	ok := res.ExitCode == outcome.OK || res.ExitCode == outcome.RunningPromoted ||
 		res.ExitCode == outcome.NotRunning && actionName(op) == "probe"
 	if actionName(op) == "probe" {
-		m.standing.probedAt[op.Resource], m.standing.unaccounted = w.now, false
+		m.fencingStatus.probedAt[op.Resource], m.fencingStatus.hasUnaccountedServices = w.now, false
 	}
 	r := w.cfg.resource(op.Resource)
 	if r != nil && r.line.text("ticket", "") == "fence" && (!ok || op.Action != "monitor") {
-		m.standing.needsTicket = true
+		m.fencingStatus.needsTicket = true
 	}
 	if ok && res.Status == lrmd.StatusDone || res.Status == lrmd.StatusCancelled {
 		return
 	}
-	w.calm = false
+	w.noCauseToStop = false
 	w.recovery.failed(m, r, op)
 	switch {
 	case op.Action == "stop":
-		m.standing.guilt = "a stop failed"
+		m.fencingStatus.lastingCause = "a stop failed"
 	case r != nil && r.line.text("on-fail", "") == "fence":
-		m.standing.guilt = "a resource with on-fail=fence failed"
+		m.fencingStatus.lastingCause = "a resource with on-fail=fence failed"
 	}
 	if far := w.machine(op.Resource); far != nil {
-		w.suspect(far, "its connection failed")
+		w.noteFencingCause(far, "its connection failed")
 		w.recovery.failed(m, w.cfg.resource(far.remote.container), lrmd.Op{})
 	}
 }
 
-// healthy reports whether a machine is a working member of a partition with quorum.
-func (m *machine) healthy() bool {
-	if !m.on || !m.complete() {
+// isHealthy reports whether a machine is a working member of a partition with quorum.
+func (m *machine) isHealthy() bool {
+	if !m.on || !m.allDaemonsRunning() {
 		return false
 	}
 	if m.remote != nil {
-		holder := m.manager()
-		return holder != nil && holder.healthy()
+		holder := m.managingNode()
+		return holder != nil && holder.isHealthy()
 	}
-	return m.inGroup() && m.bus.working() && m.bus.quorate()
+	return m.inGroup() && m.bus.isWorking() && m.bus.quorate()
 }
 
-func (w *world) updateStandings() {
+func (w *world) updateFencingStatus() {
 	for _, m := range w.machines {
-		st := &m.standing
-		if m.healthy() || m.on && !m.enabled {
-			st.ghosts = nil
+		st := &m.fencingStatus
+		if m.isHealthy() || m.on && !m.enabled {
+			st.lostServices = nil
 		}
 		switch {
-		case !m.healthy() || m.remote == nil && w.cfg.twoNode() && w.nodes[0].side != w.nodes[1].side:
-			st.wellSince = 0
+		case !m.isHealthy() || m.remote == nil && w.cfg.twoNode() && w.nodes[0].side != w.nodes[1].side:
+			st.healthySince = 0
 			if st.cause == "" {
 				st.cause = "it is not a working member of a partition with quorum"
 			}
 			st.lost = true
-		case st.wellSince == 0:
-			st.wellSince, st.recoveredAt = w.now, w.now
-		case w.now >= st.wellSince+forgiveAfter && !st.liedAbout:
+		case st.healthySince == 0:
+			st.healthySince, st.recoveredAt = w.now, w.now
+		case w.now >= st.healthySince+causeExpiry && !st.falselyFenced:
 			st.cause = ""
-		case w.now >= st.wellSince+2*time.Second:
+		case w.now >= st.healthySince+2*time.Second:
 			st.lost = false
 		}
 	}
@@ -267,15 +267,15 @@ func (w *world) updateStandings() {
 
 // causeToFence returns why a machine may be fenced, or "".
 func (w *world) causeToFence(m *machine) string {
-	st := &m.standing
+	st := &m.fencingStatus
 	switch {
 	case st.cause != "":
 		return st.cause
-	case st.guilt != "":
-		return st.guilt
+	case st.lastingCause != "":
+		return st.lastingCause
 	case st.requests > 0:
 		return "the administrator asked for it"
-	case !m.healthy():
+	case !m.isHealthy():
 		return "it is not a working member"
 	case st.needsTicket && (w.ledger.revoked || w.ledger.ticket == 0):
 		return "it has run a resource whose ticket is not granted"
@@ -286,13 +286,13 @@ func (w *world) causeToFence(m *machine) string {
 // checkFencing checks that fencing is justified. It runs just as the fence agent starts,
 // after any delay. That is the cluster's last chance to cancel the fencing.
 func (w *world) checkFencing(by, target *machine) {
-	st := &target.standing
+	st := &target.fencingStatus
 	if st.requests > 0 {
 		return
 	}
 	informed := controllersOf(by.bus)
 	known := len(informed) > 0 && !slices.ContainsFunc(informed, func(c *controller) bool {
-		return !slices.Contains(st.witnesses, c)
+		return !slices.Contains(st.knownDownBy, c)
 	})
 	noun := "a node"
 	if target.remote != nil {
@@ -301,7 +301,7 @@ func (w *world) checkFencing(by, target *machine) {
 	switch {
 	case known:
 		w.fail("G3", noun+" was fenced although "+st.downBy, "%s by %s", target.name, by.name)
-	case w.causeToFence(target) == "" && together(by, target):
+	case w.causeToFence(target) == "" && inSameGroup(by, target):
 		w.fail("G3", noun+" was fenced without a cause", "%s by %s", target.name, by.name)
 	}
 }
@@ -313,18 +313,18 @@ func (w *world) checkReset(m *machine) {
 	}
 }
 
-// fencingRequested records an administrator's request to fence a machine. It returns a
+// onFencingRequested records an administrator's request to fence a machine. It returns a
 // function that checks the cluster's answer.
-func (w *world) fencingRequested(target *machine) func(error) {
-	st := &target.standing
+func (w *world) onFencingRequested(target *machine) func(error) {
+	st := &target.fencingStatus
 	st.requests++
 	boots, resets := target.boots, st.resets
 	return func(err error) {
 		// A failed fencing request may still have effects, such as a watchdog that is no
 		// longer fed.
-		w.suspect(target, "the administrator asked for it")
+		w.noteFencingCause(target, "the administrator asked for it")
 		st.requests--
-		untouched := target.enabled && target.boots == boots && st.resets == resets && w.now-target.bootedAt > forgiveAfter
+		untouched := target.enabled && target.boots == boots && st.resets == resets && w.now-target.bootedAt > causeExpiry
 		// A watchdog does not reset a node that runs no resources. Watchdog fencing
 		// promises only that nothing runs on the node.
 		spared := w.cfg.fencing == "watchdog" && len(target.services) == 0

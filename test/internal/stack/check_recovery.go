@@ -21,15 +21,16 @@ import (
 // attempts to reach remote nodes extend the limit.
 const recoveryTime = 3 * time.Minute
 
-// A recovery holds the state of the check that resources are recovered in time (G4).
+// A recovery holds the state of the checker for guarantee G4, which requires that resources are
+// recovered in time.
 type recovery struct {
 	since    time.Duration // when a recovery became outstanding; 0 if none is
-	waited   time.Duration // the time since then that counts toward recoveryTime
+	waited   time.Duration // the waiting time that counts toward recoveryTime
 	settled  bool          // at the last tick, everything ran as configured
 	failures map[placement]int
 	anyFault bool // some operation has failed
 	stopping []*machine
-	of       *etree.Element // the configuration that settings was read from
+	of       *etree.Element // the configuration from which the settings map was built
 	settings map[string]*etree.Element
 }
 
@@ -38,8 +39,8 @@ type placement struct {
 	r *resource
 }
 
-// fatal is the weight of a failure that bans a resource from a node.
-const fatal = 1_000_000
+// fatalWeight is the weight of a failure that bans a resource from a node.
+const fatalWeight = 1_000_000
 
 func (rc *recovery) failed(m *machine, r *resource, op lrmd.Op) {
 	rc.anyFault = true
@@ -49,31 +50,30 @@ func (rc *recovery) failed(m *machine, r *resource, op lrmd.Op) {
 	if op.Interval > 0 {
 		rc.failures[placement{m, r}]++
 	} else {
-		rc.failures[placement{m, r}] += fatal
+		rc.failures[placement{m, r}] += fatalWeight
 	}
 }
 
 func (rc *recovery) stopRequested(m *machine) { rc.stopping = append(rc.stopping, m) }
 
-// disturb records that something has happened which gives the cluster new work.
-func (w *world) disturb() {
-	w.calm, w.recovery.settled = false, false
+// noteNewWork records that something has happened which gives the cluster new work.
+func (w *world) noteNewWork() {
+	w.noCauseToStop, w.recovery.settled = false, false
 	w.recovery.waited = 0
 }
 
-// beforeStep decides whether a scenario step can justify stopping a healthy service. The
-// steps that it treats as harmless never justify a stop if all resources were running as
-// configured beforehand.
+// beforeStep decides whether a scenario step can justify stopping a healthy service. A harmless
+// step, such as a refresh, never justifies a stop if all resources were running as configured.
 func (w *world) beforeStep(l Line) {
 	harmless := slices.Contains([]string{"write", "refresh", "cleanup", "clear-history", "step-clock"}, l.Verb)
 	if l.Verb == "kill" && !l.has("for") {
 		m, d := w.pickDaemon(l)
-		harmless = d != messagingDaemon && m.remote == nil && w.quietFor(restTime)
+		harmless = d != messagingDaemon && m.remote == nil && w.isQuietFor(restTime)
 	}
 	rc := &w.recovery
-	calm := harmless && !rc.anyFault && (w.calm || rc.settled && w.quietFor(restTime))
-	w.disturb()
-	w.calm, w.activeAt = calm, w.now
+	calm := harmless && !rc.anyFault && (w.noCauseToStop || rc.settled && w.isQuietFor(restTime))
+	w.noteNewWork()
+	w.noCauseToStop, w.activeAt = calm, w.now
 	w.faultsUntil = max(w.faultsUntil, w.now)
 }
 
@@ -84,14 +84,14 @@ func (w *world) checkRecovery() bool {
 	rc.stopping = slices.DeleteFunc(rc.stopping, func(m *machine) bool { return !m.stopping })
 	rc.settled = false
 	kind, what := "", ""
-	if able := w.ableNodes(); len(able) > 0 {
+	if able := w.healthyQuorateNodes(); len(able) > 0 {
 		root := able[0].cib.core.Root()
-		rc.read(root)
+		rc.indexSettings(root)
 		rc.settled = len(rc.stopping) == 0 && !slices.ContainsFunc(w.machines, func(m *machine) bool {
-			return m.enabled && m.standing.lost
+			return m.enabled && m.fencingStatus.lost
 		})
-		if !w.blocked(able) {
-			kind, what = w.owed(root, able)
+		if !w.isRecoveryBlocked(able) {
+			kind, what = w.missingRecovery(root, able)
 		}
 	}
 	if kind == "" {
@@ -103,7 +103,7 @@ func (w *world) checkRecovery() bool {
 		rc.since = w.now
 	}
 	if w.now > w.busyUntil {
-		rc.waited += tickEvery
+		rc.waited += tickInterval
 	}
 	limit := recoveryTime + 5*w.cfg.token + time.Duration(len(w.remotes)*len(w.nodes))*time.Minute
 	if rc.waited > limit {
@@ -112,32 +112,33 @@ func (w *world) checkRecovery() bool {
 	return true
 }
 
-// ableNodes returns the healthy nodes of the partition with quorum.
-func (w *world) ableNodes() []*machine {
+// healthyQuorateNodes returns the healthy nodes of the partition with quorum.
+func (w *world) healthyQuorateNodes() []*machine {
 	var able []*machine
 	for _, m := range w.nodes {
-		if m.healthy() && (len(able) == 0 || m.bus.ring == able[0].bus.ring) {
+		if m.isHealthy() && (len(able) == 0 || m.bus.ring == able[0].bus.ring) {
 			able = append(able, m)
 		}
 	}
 	return able
 }
 
-// blocked reports whether something beyond the cluster's control keeps it from recovering.
-func (w *world) blocked(able []*machine) bool {
+// isRecoveryBlocked reports whether something beyond the cluster's control keeps it from
+// recovering.
+func (w *world) isRecoveryBlocked(able []*machine) bool {
 	if w.recovery.setting("option-maintenance-mode") == "true" || w.recovery.settings["defaults"] == nil {
 		w.recovery.settled = false
 		return true
 	}
 	canFence := w.cfg.fencing != "none" && w.device.faultAt(w.now) == ""
 	for _, m := range w.machines {
-		troubled := m.standing.guilt != "" || !m.healthy() && (m.configured || m.remote != nil)
+		troubled := m.fencingStatus.lastingCause != "" || !m.isHealthy() && (m.configured || m.remote != nil)
 		gone := m.remote == nil && (!m.on || !m.enabled || m.side != able[0].side)
 		// A node that shuts down with unmanaged services disarms its watchdog, and the services keep running.
 		detached := m.on && !m.enabled && len(m.services) > 0
 		switch {
 		case !troubled:
-		case w.cfg.fencing == "none" && m.standing.guilt == "" && gone:
+		case w.cfg.fencing == "none" && m.fencingStatus.lastingCause == "" && gone:
 			// Without fencing, the cluster assumes that a lost node has stopped its
 			// resources.
 		case !canFence, w.cfg.fencing == "watchdog" && (m.oldRelease || m.remote != nil || detached):
@@ -148,8 +149,8 @@ func (w *world) blocked(able []*machine) bool {
 	return false
 }
 
-// read indexes the settings that the administrator's steps change.
-func (rc *recovery) read(root *etree.Element) {
+// indexSettings indexes the settings that the administrator's steps change.
+func (rc *recovery) indexSettings(root *etree.Element) {
 	conf := document.Child(root, "configuration")
 	if conf == rc.of {
 		return
@@ -164,15 +165,15 @@ func (rc *recovery) read(root *etree.Element) {
 
 func (rc *recovery) setting(id string) string { return document.Get(rc.settings[id], "value") }
 
-// Method owed returns the first recovery action that the cluster should have taken but
+// missingRecovery returns the first recovery action that the cluster should have taken but
 // has not.
-func (w *world) owed(root *etree.Element, able []*machine) (kind, what string) {
+func (w *world) missingRecovery(root *etree.Element, able []*machine) (kind, what string) {
 	rc := &w.recovery
-	if slices.ContainsFunc(w.cfg.resources, w.leftAlone) {
+	if slices.ContainsFunc(w.cfg.resources, w.isLeftFailed) {
 		return "", "" // a blocked resource can hold up all resources that are ordered with it
 	}
 	for _, r := range w.cfg.resources {
-		if kind := w.owedFor(r, root, able); kind != "" {
+		if kind := w.missingRecoveryOf(r, root, able); kind != "" {
 			return kind, r.name
 		}
 	}
@@ -184,20 +185,20 @@ func (w *world) owed(root *etree.Element, able []*machine) (kind, what string) {
 	return "", ""
 }
 
-// leftAlone reports whether the resource has failed and is configured not to be recovered
+// isLeftFailed reports whether the resource has failed and is configured not to be recovered
 // from that failure.
-func (w *world) leftAlone(r *resource) bool {
+func (w *world) isLeftFailed(r *resource) bool {
 	if !slices.Contains([]string{"block", "stop", "ignore"}, r.line.text("on-fail", "")) {
 		return false
 	}
 	return slices.ContainsFunc(w.machines, func(m *machine) bool { return w.recovery.failures[placement{m, r}] > 0 })
 }
 
-func (w *world) owedFor(r *resource, root *etree.Element, able []*machine) string {
+func (w *world) missingRecoveryOf(r *resource, root *etree.Element, able []*machine) string {
 	rc := &w.recovery
 	disabled := rc.setting(r.name+"-target-role") == "Stopped"
 	for _, m := range w.machines {
-		if !m.healthy() || m.manager().bus.ring != able[0].bus.ring {
+		if !m.isHealthy() || m.managingNode().bus.ring != able[0].bus.ring {
 			continue
 		}
 		for _, s := range m.services {
@@ -212,23 +213,23 @@ func (w *world) owedFor(r *resource, root *etree.Element, able []*machine) strin
 			}
 		}
 	}
-	if disabled || w.runs(r, able, nil) || r.line.has("ticket") && document.Get(ticketOf(root), "granted") != "true" {
+	if disabled || w.isRunning(r, able, nil) || r.line.has("ticket") && document.Get(ticketOf(root), "granted") != "true" {
 		return ""
 	}
-	if r.first != nil && (!w.runs(r.first, able, nil) || rc.setting(r.first.name+"-target-role") == "Stopped") {
+	if r.first != nil && (!w.isRunning(r.first, able, nil) || rc.setting(r.first.name+"-target-role") == "Stopped") {
 		return ""
 	}
 	for _, m := range able {
-		if w.eligible(m, r) && (!r.beside || w.runs(r.first, able, m)) && !w.pinned(r, able) {
+		if w.isEligible(m, r) && (!r.beside || w.isRunning(r.first, able, m)) && !w.mayBeUnpromotable(r, able) {
 			return "a resource is not started"
 		}
 	}
 	return ""
 }
 
-// Method runs reports whether the resource is running. A promotable resource must also
+// isRunning reports whether the resource is running. A promotable resource must also
 // be promoted. If a machine is given, only that machine is considered.
-func (w *world) runs(r *resource, able []*machine, on *machine) bool {
+func (w *world) isRunning(r *resource, able []*machine, on *machine) bool {
 	for _, m := range w.machines {
 		if on != nil && m != on || m.remote == nil && m.side != able[0].side {
 			continue
@@ -242,9 +243,9 @@ func (w *world) runs(r *resource, able []*machine, on *machine) bool {
 	return false
 }
 
-// eligible reports whether the resource may run on a node. A failure never expires here,
+// isEligible reports whether the resource may run on a node. A failure never expires here,
 // because the checker does not track cleanups or failure timeouts.
-func (w *world) eligible(m *machine, r *resource) bool {
+func (w *world) isEligible(m *machine, r *resource) bool {
 	rc := &w.recovery
 	if m.stopping || rc.setting(m.name+"-standby") == "true" {
 		return false
@@ -259,21 +260,21 @@ func (w *world) eligible(m *machine, r *resource) bool {
 		}
 		ban := rc.settings["ban-"+o.name]
 		banned := document.Get(ban, "node") == m.name && document.Get(ban, "score") != "0"
-		if banned || failures >= o.line.number("migration-threshold", fatal) {
+		if banned || failures >= o.line.number("migration-threshold", fatalWeight) {
 			return false
 		}
 	}
 	return true
 }
 
-// Method pinned reports whether a promotable clone may be impossible to promote. This
+// mayBeUnpromotable reports whether a promotable clone may be impossible to promote. This
 // can happen if the number of instances is limited and an instance stays on a node that
 // cannot promote it.
-func (w *world) pinned(r *resource, able []*machine) bool {
+func (w *world) mayBeUnpromotable(r *resource, able []*machine) bool {
 	if r.kind != "promotable" || !r.line.has("max") {
 		return false
 	}
 	return slices.ContainsFunc(w.machines, func(m *machine) bool {
-		return m.services[r.name].active() && (!slices.Contains(able, m) || !w.eligible(m, r))
+		return m.services[r.name].active() && (!slices.Contains(able, m) || !w.isEligible(m, r))
 	})
 }

@@ -15,8 +15,8 @@ import (
 
 // This file checks that acknowledged configuration writes are never lost (guarantee G5).
 
-// A ledger records the administrator's CIB writes that were acknowledged with quorum.
-type ledger struct {
+// A writeLog records the administrator's CIB writes that were acknowledged with quorum.
+type writeLog struct {
 	last    int // the serial number of the last write
 	notes   []*note
 	ticket  int  // the serial number of the last change of the ticket
@@ -27,9 +27,10 @@ type ledger struct {
 
 type note struct {
 	id string
-	// Field weak is set when the administrator has replaced disks or changed the set
-	// of nodes. A majority can then form in which no node has the write.
-	weak bool
+	// mayBeLost is set if the write may legitimately be lost, because the administrator has
+	// replaced disks or changed the set of nodes. A majority can then form in which no node has
+	// the write.
+	mayBeLost bool
 }
 
 func noteID(n int) string { return "note-" + strconv.Itoa(n) }
@@ -52,13 +53,13 @@ func ticketSerial(root *etree.Element) int {
 
 // hasQuorum reports whether a majority of the configured nodes have replicas in m's group.
 func (w *world) hasQuorum(m *machine) bool {
-	return m.bus.working() && w.isMajority(len(m.bus.ring.membersOf(cibGroup)))
+	return m.bus.isWorking() && w.isMajority(len(m.bus.ring.membersOf(cibGroup)))
 }
 
-func (w *world) acknowledged(m *machine, id string) {
+func (w *world) onWriteAcknowledged(m *machine, id string) {
 	if w.hasQuorum(m) {
 		// Configuring an empty document creates a second configuration that competes with the real one.
-		w.ledger.notes = append(w.ledger.notes, &note{id: id, weak: !isConfigured(m.cib.core.Root())})
+		w.ledger.notes = append(w.ledger.notes, &note{id: id, mayBeLost: !isConfigured(m.cib.core.Root())})
 	}
 	if !isConfigured(m.cib.core.Root()) {
 		w.ledger.rival = true
@@ -71,14 +72,14 @@ func (w *world) ticketAcknowledged(m *machine, serial int) {
 	}
 }
 
-func (l *ledger) weakenAll() {
+func (l *writeLog) weakenAll() {
 	for _, n := range l.notes {
-		n.weak = true
+		n.mayBeLost = true
 	}
 }
 
-// wipe replaces a machine with a new machine that has an empty disk.
-func (w *world) wipe(m *machine) {
+// replaceDisk replaces a machine with a new machine that has an empty disk.
+func (w *world) replaceDisk(m *machine) {
 	m.powerOff("it is replaced")
 	m.disk = cibDisk{}
 	w.ledger.wiped = true
@@ -89,13 +90,13 @@ func (w *world) wipe(m *machine) {
 				holders++
 			}
 		}
-		n.weak = n.weak || !w.isMajority(holders)
+		n.mayBeLost = n.mayBeLost || !w.isMajority(holders)
 	}
 }
 
-// Method published runs when a replica replaces its CIB. It checks that the new
+// onPublish runs when a replica replaces its CIB. It checks that the new
 // document contains the acknowledged writes.
-func (w *world) published(m *machine, p *replica.Publish) {
+func (w *world) onPublish(m *machine, p *replica.Publish) {
 	if document.Child(p.Old, "configuration") != document.Child(p.New, "configuration") {
 		w.activeAt = w.now
 	}
@@ -106,7 +107,7 @@ func (w *world) published(m *machine, p *replica.Publish) {
 		w.fail("G5", "an empty configuration replaced the real one", "on %s", m.name)
 	}
 	for _, n := range w.ledger.notes {
-		if !n.weak && hasNote(p.Old, n.id) && !hasNote(p.New, n.id) {
+		if !n.mayBeLost && hasNote(p.Old, n.id) && !hasNote(p.New, n.id) {
 			w.fail("G5", "a merge lost an acknowledged write", "%s on %s", n.id, m.name)
 		}
 	}
@@ -119,13 +120,13 @@ func (w *world) published(m *machine, p *replica.Publish) {
 // checkWritesAtEnd checks that every replica has every write. The check applies only if
 // all nodes are in one partition with quorum.
 func (w *world) checkWritesAtEnd() {
-	away := func(m *machine) bool { return m.configured && !m.healthy() }
+	away := func(m *machine) bool { return m.configured && !m.isHealthy() }
 	if w.ledger.rival || slices.ContainsFunc(w.nodes, away) {
 		return
 	}
 	for _, m := range w.nodes {
 		for _, n := range w.ledger.notes {
-			if m.configured && !n.weak && !hasNote(m.cib.core.Root(), n.id) {
+			if m.configured && !n.mayBeLost && !hasNote(m.cib.core.Root(), n.id) {
 				w.fail("G5", "an acknowledged write is gone", "%s on %s", n.id, m.name)
 			}
 		}

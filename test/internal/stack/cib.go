@@ -80,7 +80,7 @@ func (s *cibServer) load() replica.Config {
 func (s *cibServer) joinGroup() {
 	b := s.m.bus
 	if b == nil || !b.running() {
-		s.after(s.w.between(20*time.Millisecond, 250*time.Millisecond), s.joinGroup)
+		s.after(s.w.randomBetween(20*time.Millisecond, 250*time.Millisecond), s.joinGroup)
 		return
 	}
 	s.member = &member{
@@ -115,13 +115,13 @@ func (s *cibServer) act(a replica.Action) {
 	case *replica.Multicast:
 		s.member.multicast(a.Body)
 	case *replica.Publish:
-		s.w.published(s.m, a)
+		s.w.onPublish(s.m, a)
 		if s.watcher != nil {
 			s.watcher(a)
 		}
 	case *replica.Persist:
 		s.unsaved = a
-		s.saveAfter(s.w.between(time.Millisecond, 10*time.Millisecond))
+		s.saveAfter(s.w.randomBetween(time.Millisecond, 10*time.Millisecond))
 	case *replica.Answer:
 		if done := s.calls[a.ID]; done != nil {
 			delete(s.calls, a.ID)

@@ -25,11 +25,11 @@ type event struct {
 
 func (e *event) before(o *event) bool { return e.at < o.at || e.at == o.at && e.serial < o.serial }
 
-// Method after schedules an event that happens outside the simulated processes.
+// after schedules an event that happens outside the simulated processes.
 func (c *clock) after(d time.Duration, run func()) { c.schedule(c.now+d, nil, run) }
 
-// Method between returns a random duration within the given bounds.
-func (c *clock) between(least, most time.Duration) time.Duration {
+// randomBetween returns a random duration within the given bounds.
+func (c *clock) randomBetween(least, most time.Duration) time.Duration {
 	return least + time.Duration(c.rng.Int64N(int64(most-least)+1))
 }
 

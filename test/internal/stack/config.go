@@ -34,9 +34,9 @@ type resource struct {
 	first  *resource // the resource that must be started or promoted first
 	beside bool      // the resource must run on the same node as the one in the first field
 
-	// Field vanished is set when an instance ended without being stopped. The cluster
+	// endedWithoutStop is set when an instance ended without being stopped. The cluster
 	// cannot notice that at once, so dependent resources may keep running for a while.
-	vanished bool
+	endedWithoutStop bool
 }
 
 func readConfig(s Scenario) *config {
@@ -97,16 +97,16 @@ func (c *config) twoNode() bool { return c.nodes == 2 }
 
 func (r *resource) cloned() bool { return r.kind != "primitive" && r.kind != "vm" }
 
-// top returns the ID that constraints use for the resource.
-func (r *resource) top() string {
+// topLevelID returns the ID that constraints use for the resource.
+func (r *resource) topLevelID() string {
 	if r.cloned() {
 		return r.name + "-clone"
 	}
 	return r.name
 }
 
-// Method limit returns how many nodes may run an instance with the same name at once.
-func (r *resource) limit() int {
+// maxInstances returns how many nodes may run an instance with the same name at once.
+func (r *resource) maxInstances() int {
 	if r.kind == "clone" || r.kind == "promotable" {
 		return r.line.number("max", 100)
 	}
@@ -199,16 +199,16 @@ func (c *config) writeResources(x *xmlText) {
 
 func (r *resource) write(x *xmlText) {
 	if r.cloned() {
-		x.add(`<clone id="%s"><meta_attributes id="%[1]s-meta">`, r.top())
-		x.pair(r.top(), "promotable", fmt.Sprint(r.kind == "promotable"))
-		x.pair(r.top(), "notify", r.line.text("notify", ""))
-		x.pair(r.top(), "priority", r.line.text("priority", ""))
+		x.add(`<clone id="%s"><meta_attributes id="%[1]s-meta">`, r.topLevelID())
+		x.pair(r.topLevelID(), "promotable", fmt.Sprint(r.kind == "promotable"))
+		x.pair(r.topLevelID(), "notify", r.line.text("notify", ""))
+		x.pair(r.topLevelID(), "priority", r.line.text("priority", ""))
 		if r.kind == "unique" {
-			x.pair(r.top(), "globally-unique", "true")
-			x.pair(r.top(), "clone-node-max", "2")
-			x.pair(r.top(), "clone-max", "2")
+			x.pair(r.topLevelID(), "globally-unique", "true")
+			x.pair(r.topLevelID(), "clone-node-max", "2")
+			x.pair(r.topLevelID(), "clone-max", "2")
 		} else {
-			x.pair(r.top(), "clone-max", r.line.text("max", ""))
+			x.pair(r.topLevelID(), "clone-max", r.line.text("max", ""))
 		}
 		x.add(`</meta_attributes>`)
 		defer x.add(`</clone>`)
@@ -252,7 +252,7 @@ func (c *config) writeConstraints(x *xmlText, r *resource) {
 		x.add(`<rsc_location id="prefer-%s" rsc="%[1]s" node="%s" score="200"/>`, r.name, node)
 	}
 	if policy := r.line.text("ticket", ""); policy != "" {
-		x.add(`<rsc_ticket id="ticket-%s" rsc="%s" ticket="site" loss-policy="%s"/>`, r.name, r.top(), policy)
+		x.add(`<rsc_ticket id="ticket-%s" rsc="%s" ticket="site" loss-policy="%s"/>`, r.name, r.topLevelID(), policy)
 	}
 	if r.first == nil || r.group != "" {
 		return
@@ -262,9 +262,9 @@ func (c *config) writeConstraints(x *xmlText, r *resource) {
 		action, role = "promote", "Promoted"
 	}
 	x.add(`<rsc_order id="order-%s" first="%s" first-action="%s" then="%[1]s" then-action="start"/>`,
-		r.name, r.first.top(), action)
+		r.name, r.first.topLevelID(), action)
 	if r.beside {
 		x.add(`<rsc_colocation id="beside-%s" rsc="%[1]s" with-rsc="%s" with-rsc-role="%s" score="INFINITY"/>`,
-			r.name, r.first.top(), role)
+			r.name, r.first.topLevelID(), role)
 	}
 }

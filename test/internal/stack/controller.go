@@ -189,15 +189,15 @@ func (c *controller) step(ev step.Event) {
 	}
 }
 
-// ask makes a call of the controller's API.
-func (c *controller) ask(call func(step.Token) step.Event, done func(error)) {
+// callAPI makes a call of the controller's API.
+func (c *controller) callAPI(call func(step.Token) step.Event, done func(error)) {
 	c.calls++
 	c.replies[c.calls] = done
 	c.deliver(requestStream, call(c.calls))
 }
 
 func (c *controller) shutDown() {
-	c.ask(func(t step.Token) step.Event { return step.Shutdown{Token: t} }, func(error) {})
+	c.callAPI(func(t step.Token) step.Event { return step.Shutdown{Token: t} }, func(error) {})
 }
 
 func (c *controller) act(a step.Action) {
@@ -209,7 +209,7 @@ func (c *controller) act(a step.Action) {
 		c.leave(a, c.w.now+flushTimeout)
 	case step.Send:
 		if c.member != nil {
-			body, err := wire.Encode(c.asItsRelease(a.Msg))
+			body, err := wire.Encode(c.asSentByRelease(a.Msg))
 			must(err)
 			c.member.multicast(body)
 		}
@@ -236,17 +236,17 @@ func (c *controller) act(a step.Action) {
 		c.w.checkReset(c.m)
 		c.m.reset("its controller reset it")
 	case step.Exit:
-		c.w.suspect(c.m, "its controller gave up")
+		c.w.noteFencingCause(c.m, "its controller gave up")
 		c.end(a.Err)
 	case step.RunEnded, step.Note, step.Draining, step.Alert:
 	default:
-		c.delegate(a)
+		c.delegateAction(a)
 	}
 }
 
-// asItsRelease converts a message to the form that the node's release would send. The
+// asSentByRelease converts a message to the form that the node's release would send. The
 // first release announces only version 1 of the protocol.
-func (c *controller) asItsRelease(m *wire.Message) *wire.Message {
+func (c *controller) asSentByRelease(m *wire.Message) *wire.Message {
 	if !c.m.oldRelease {
 		return m
 	}
@@ -268,8 +268,8 @@ func (c *controller) asItsRelease(m *wire.Message) *wire.Message {
 	return &old
 }
 
-// delegate runs the actions that need another daemon or a device.
-func (c *controller) delegate(a step.Action) {
+// delegateAction runs the actions that need another daemon or a device.
+func (c *controller) delegateAction(a step.Action) {
 	switch a := a.(type) {
 	case step.Compute:
 		c.compute(a)
@@ -280,7 +280,7 @@ func (c *controller) delegate(a step.Action) {
 	case step.Begin:
 		c.begin(a)
 	case step.Confirm, step.Abort:
-		c.run.tell(a)
+		c.run.forward(a)
 	case step.Attach:
 		c.attach(a)
 	case step.Detach:
@@ -342,7 +342,7 @@ func (c *controller) leave(a step.LeaveGroup, deadline time.Duration) {
 		c.after(5*time.Millisecond, func() { c.leave(a, deadline) })
 		return
 	}
-	c.after(c.w.between(time.Millisecond, 5*time.Millisecond), func() {
+	c.after(c.w.randomBetween(time.Millisecond, 5*time.Millisecond), func() {
 		if c.m.procs[executorDaemon].running() {
 			if a.Disarm {
 				c.m.feedWatchdog(0)

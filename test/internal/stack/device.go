@@ -50,21 +50,21 @@ func (c *controller) runFence(a step.RunFence) {
 		w.logf(c.m, "the fence agent starts: %s %s %s", a.Run.Action, target.name, fault)
 		w.checkFencing(c.m, target)
 		w.trigger(moment{kind: "fence", node: target, peer: c.m})
-		takes := w.cfg.fenceTime + w.between(0, 300*time.Millisecond)
+		takes := w.cfg.fenceTime + w.randomBetween(0, 300*time.Millisecond)
 		if fault == "hangs" || takes > a.Run.Timeout {
 			w.busyUntil = max(w.busyUntil, w.now+a.Run.Timeout)
 			c.after(a.Run.Timeout, func() { answer(&fencing.Failure{Cause: fencing.TimedOut, Err: errDevice}) })
 			return
 		}
 		w.busyUntil = max(w.busyUntil, w.now+takes)
-		w.after(takes, c.m.during(func() {
+		w.after(takes, c.m.untilPowerLoss(func() {
 			if fault == "fails" {
 				answer(errDevice)
 				return
 			}
-			conclusive := fault != "lies" && !w.hidesOutcome(run)
+			conclusive := fault != "lies" && !w.isFencingInconclusive(run)
 			w.switchOff(target, a.Run.Action, fault == "lies")
-			w.fenced(c, target, conclusive)
+			w.onFenced(c, target, conclusive)
 			answer(nil)
 		}))
 	})
@@ -77,9 +77,9 @@ type agentStart struct {
 	controller *controller // the target's controller at that moment
 }
 
-// hidesOutcome reports whether the cluster must still doubt that the target is down after
-// a fence agent has succeeded. That is possible only if the target has rejoined since the
-// agent began. There are two cases.
+// isFencingInconclusive reports whether a fence agent's success leaves the cluster unsure that
+// the target is down. That is possible only if the target has rejoined since the agent began.
+// There are two cases.
 //
 // If nodes other than the target joined or left as well, the DC may never have seen the
 // operation, or may have closed it.
@@ -87,14 +87,14 @@ type agentStart struct {
 // If the target has a new controller, the agent may have acted before the target rebooted.
 // The target then has to be fenced again, unless the cluster is in contact with it and has
 // probed every resource on it.
-func (w *world) hidesOutcome(run agentStart) bool {
+func (w *world) isFencingInconclusive(run agentStart) bool {
 	const bootToJoin = 10 * time.Second
-	m, st := run.target, &run.target.standing
-	returned := st.recoveredAt > run.at || st.wellSince == 0 && m.healthy()
+	m, st := run.target, &run.target.fencingStatus
+	returned := st.recoveredAt > run.at || st.healthySince == 0 && m.isHealthy()
 	if m.remote != nil || !returned {
 		return false
 	}
-	for peer, at := range run.by.standing.peerChangedAt {
+	for peer, at := range run.by.fencingStatus.peerChangedAt {
 		if peer != m && at > run.at {
 			return true
 		}
@@ -102,21 +102,21 @@ func (w *world) hidesOutcome(run agentStart) bool {
 	if m.controller == run.controller && m.bootedAt <= run.at-bootToJoin {
 		return false
 	}
-	for resource := range run.by.standing.probedAt {
+	for resource := range run.by.fencingStatus.probedAt {
 		if at := st.probedAt[resource]; at <= run.at || w.now <= at+time.Second {
 			return true
 		}
 	}
-	return !m.healthy() || len(run.by.standing.probedAt) == 0
+	return !m.isHealthy() || len(run.by.fencingStatus.probedAt) == 0
 }
 
 func (w *world) switchOff(target *machine, action string, lie bool) {
-	w.disturb()
+	w.noteNewWork()
 	switch {
 	case lie:
-		target.standing.liedAbout = true
-		w.suspect(target, "a device claimed to have fenced it")
-	case action == "off" || !target.on && target.standing.unplugged:
+		target.fencingStatus.falselyFenced = true
+		w.noteFencingCause(target, "a device claimed to have fenced it")
+	case action == "off" || !target.on && target.fencingStatus.unplugged:
 		target.powerOff("it was fenced")
 	default:
 		target.reset("it was fenced")

@@ -30,7 +30,7 @@ func (c *controller) compute(a step.Compute) {
 	c.cancelCompute = func() { c.post(answerStream, func() { finish(step.Computed{Err: context.Canceled}) }) }
 	server := c.m.procs[schedulerDaemon]
 	c.call(server, func(answer func(func())) {
-		server.after(c.w.between(time.Millisecond, c.w.cfg.computeTime), func() {
+		server.after(c.w.randomBetween(time.Millisecond, c.w.cfg.computeTime), func() {
 			if answered {
 				answer(func() {})
 				return
@@ -102,8 +102,8 @@ func (r *transitionRun) report(ev step.Event) {
 	})
 }
 
-// tell passes a confirmation or an abort to the transition state machine.
-func (r *transitionRun) tell(a step.Action) {
+// forward passes a confirmation or an abort to the transition state machine.
+func (r *transitionRun) forward(a step.Action) {
 	if r == nil || !r.server.alive() {
 		return
 	}

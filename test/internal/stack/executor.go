@@ -187,7 +187,7 @@ func (e *executor) report(res lrmd.Result) {
 			fmt.Sprint("exit ", int(res.ExitCode), " ", res.Status, " ", res.ExitReason))
 	}
 	activeAt := e.w.activeAt
-	e.w.reported(e.m, res)
+	e.w.onResult(e.m, res)
 	if e.w.isEndlessReconnect(res.Op) {
 		e.w.activeAt = activeAt
 	}

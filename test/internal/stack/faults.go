@@ -100,7 +100,7 @@ func (w *world) freezeMachine(l Line) {
 		return
 	}
 	m.frozen++
-	w.afterFault(length(l), m.during(func() { m.frozen-- }))
+	w.afterFault(length(l), m.untilPowerLoss(func() { m.frozen-- }))
 	for d := range daemons {
 		m.pause(d, length(l))
 	}
@@ -108,9 +108,9 @@ func (w *world) freezeMachine(l Line) {
 
 func (w *world) cutPower(l Line) {
 	for _, m := range w.pickAll(l.text("node", "dc")) {
-		m.standing.unplugged = true
+		m.fencingStatus.unplugged = true
 		m.powerOff("its power failed")
-		w.bringBack(m, length(l), l)
+		w.restartLater(m, length(l), l)
 	}
 }
 
@@ -118,13 +118,13 @@ func (w *world) cutPower(l Line) {
 func (w *world) shutDown(l Line) {
 	for _, m := range w.pickAll(l.text("node", "dc")) {
 		w.recovery.stopRequested(m)
-		m.stopStack(func() { w.bringBack(m, length(l), l) })
+		m.stopStack(func() { w.restartLater(m, length(l), l) })
 	}
 }
 
-// bringBack starts a machine again after a delay, unless a later step has set a different
+// restartLater starts a machine again after a delay, unless a later step has set a different
 // start time.
-func (w *world) bringBack(m *machine, after time.Duration, l Line) {
+func (w *world) restartLater(m *machine, after time.Duration, l Line) {
 	m.plans++
 	plan := m.plans
 	w.afterFault(after, func() {
@@ -132,12 +132,12 @@ func (w *world) bringBack(m *machine, after time.Duration, l Line) {
 			return
 		}
 		if l.text("disk", "") == "empty" && !m.enabled {
-			w.wipe(m)
+			w.replaceDisk(m)
 		}
 		if !m.enabled && m.remote == nil {
 			m.oldRelease = l.text("release", "") == "first"
 		}
-		m.plugIn()
+		m.restorePower()
 	})
 }
 
@@ -155,9 +155,9 @@ func (w *world) coldStart(l Line) {
 		for i := range w.nodes {
 			var how Line
 			if i < min(l.number("empty", 0), len(w.nodes)-1) {
-				how = how.with("disk", "empty")
+				how = how.withArg("disk", "empty")
 			}
-			w.bringBack(w.nodes[(first+i)%len(w.nodes)], time.Second+time.Duration(i)*l.duration("gap", 0), how)
+			w.restartLater(w.nodes[(first+i)%len(w.nodes)], time.Second+time.Duration(i)*l.duration("gap", 0), how)
 		}
 	}
 	for _, m := range w.nodes {
@@ -178,22 +178,22 @@ func (w *world) partition(l Line) {
 	side := w.script.next
 	for _, m := range w.pickAll(l.text("node", "dc")) {
 		if r := m.remote; r != nil {
-			w.suspect(m, "it was cut off")
+			w.noteFencingCause(m, "it was cut off")
 			r.cut++
 			r.session = nil
 			w.afterFault(length(l), func() { r.cut-- })
 			continue
 		}
-		m.side, m.hears = side, l.has("one-way")
+		m.side, m.receivesPackets = side, l.has("one-way")
 	}
-	w.network.changed()
+	w.network.updateRings()
 	w.afterFault(length(l), func() {
 		for _, m := range w.nodes {
 			if m.side == side {
 				m.side = 0
 			}
 		}
-		w.network.changed()
+		w.network.updateRings()
 	})
 }
 
@@ -230,7 +230,7 @@ func (w *world) breakService(l Line) {
 }
 
 func (w *world) crashService(s *service) {
-	s.dead, s.promoted, s.spec.vanished = true, false, true
+	s.dead, s.promoted, s.spec.endedWithoutStop = true, false, true
 }
 
 func (w *world) failAction(l Line) {

@@ -5,9 +5,9 @@ package stack
 
 import "slices"
 
-// An episode has up to three steps. The first sets a condition that does no harm by itself,
-// the second gives the cluster work, and the third interferes with that work. A verb that is
-// listed twice is drawn twice as often.
+// A generated scenario consists of episodes of up to three steps. The first step sets up a
+// condition that is harmless by itself. The second gives the cluster work, and the third
+// interferes with that work. A verb that is listed twice is drawn twice as often.
 var (
 	conditions = []string{
 		"write", "write", "refresh", "refresh", "cleanup", "clear-history", "maintenance", "step-clock", "fill-disk",
@@ -26,9 +26,9 @@ var (
 	}
 )
 
-// The provoked table lists the events that usually follow an outage, such as a fencing or
-// a join.
-var provoked = map[string][]string{
+// eventsAfterOutage lists, for each kind of outage, the events that usually follow it, such as a
+// fencing or a join.
+var eventsAfterOutage = map[string][]string{
 	"power-off":  {"fence", "fence", "start", "join", "merge"},
 	"partition":  {"fence", "fence", "stop", "merge"},
 	"freeze":     {"fence", "merge"},
@@ -36,8 +36,8 @@ var provoked = map[string][]string{
 	"cold-start": {"merge", "join", "probe", "start"},
 }
 
-// The "some" method picks one or two step verbs from a list, for use in a scenario.
-func (g *generator) some(verbs []string) []string {
+// pickVerbs picks one or two step verbs from a list, for use in a scenario.
+func (g *generator) pickVerbs(verbs []string) []string {
 	first := oneOf(g, verbs...)
 	if g.percent(40) {
 		return []string{first}
@@ -46,10 +46,10 @@ func (g *generator) some(verbs []string) []string {
 }
 
 func (g *generator) drawSteps() {
-	first, second, third := g.some(conditions), g.some(outages), g.some(interferences)
+	first, second, third := g.pickVerbs(conditions), g.pickVerbs(outages), g.pickVerbs(interferences)
 	switch busy := g.has("vm") || g.has("promotable") || g.has("many") || g.has("slow"); {
 	case g.percent(25) || busy && g.percent(50):
-		second = g.some(changes)
+		second = g.pickVerbs(changes)
 	case g.percent(40):
 		second = append(second, oneOf(g, changes...))
 	}
@@ -64,7 +64,7 @@ func (g *generator) drawSteps() {
 	g.daemon = oneOf(g, "crmd", "crmd", "crmd", "crmd", "lrmd", "lrmd",
 		"cibd", "cibd", "messagingd", "pengined", "transitiond")
 	for episode := range oneOf(g, 1, 2, 2, 3, 3) {
-		g.drawEpisode(g.maybe(65, first...), oneOf(g, second...), third, episode > 0 && g.percent(50))
+		g.drawEpisode(g.maybeOneOf(65, first...), oneOf(g, second...), third, episode > 0 && g.percent(50))
 	}
 }
 
@@ -73,34 +73,34 @@ func (g *generator) drawEpisode(condition, work string, interferences []string, 
 	l := g.drawStep(work, false)
 	if condition != "" {
 		g.scenario = append(g.scenario, g.drawStep(condition, false))
-		l = l.with("after", g.maybe(35, "0s", "20ms", "300ms", "2s"))
+		l = l.withArg("after", g.maybeOneOf(35, "0s", "20ms", "300ms", "2s"))
 	}
 	g.scenario = append(g.scenario, l)
 	switch opening := &g.scenario[begin]; {
 	case healed:
-		*opening = opening.with("healed", "yes")
+		*opening = opening.withArg("healed", "yes")
 	case g.percent(8):
-		*opening = opening.with("after", oneOf(g, "0s", "300ms", "2s", "10s"))
+		*opening = opening.withArg("after", oneOf(g, "0s", "300ms", "2s", "10s"))
 	}
 	for i := range oneOf(g, 0, 1, 1, 1, 2) {
 		on := ""
 		if i == 0 && g.percent(70) {
-			on = g.moment(work)
+			on = g.pickMoment(work)
 		}
-		l := g.drawStep(oneOf(g, interferences...), on != "" || i > 0).with("on", on)
+		l := g.drawStep(oneOf(g, interferences...), on != "" || i > 0).withArg("on", on)
 		if on != "" {
-			l = l.with("after", g.maybe(75, "2ms", "20ms", "1s", "1s", "1s"))
+			l = l.withArg("after", g.maybeOneOf(75, "2ms", "20ms", "1s", "1s", "1s"))
 		} else {
-			l = l.with("after", g.maybe(60, "0s", "20ms", "300ms", "2s", "2s", "10s"))
+			l = l.withArg("after", g.maybeOneOf(60, "0s", "20ms", "300ms", "2s", "2s", "10s"))
 		}
 		g.scenario = append(g.scenario, l)
 	}
 }
 
-// Method moment returns an event for the next step to wait for. It picks an event that
+// pickMoment returns an event for the next step to wait for. It picks an event that
 // is likely to follow the given step, and prefers slow actions.
-func (g *generator) moment(verb string) string {
-	if moments := provoked[verb]; moments != nil {
+func (g *generator) pickMoment(verb string) string {
+	if moments := eventsAfterOutage[verb]; moments != nil {
 		return oneOf(g, moments...)
 	}
 	moments := []string{"start", "stop"}
@@ -123,9 +123,9 @@ func (g *generator) moment(verb string) string {
 	return oneOf(g, moments...)
 }
 
-// target returns a selector for a machine. If atMoment is true, the selector may name a
+// pickTarget returns a selector for a machine. If atMoment is true, the selector may name a
 // machine that was involved in the last awaited event.
-func (g *generator) target(atMoment bool) string {
+func (g *generator) pickTarget(atMoment bool) string {
 	switch {
 	case atMoment && g.percent(70):
 		return oneOf(g, "it", "peer", "dc")
@@ -135,14 +135,14 @@ func (g *generator) target(atMoment bool) string {
 	return oneOf(g, g.machine, g.machine, g.node(), "dc", "host:"+g.resource, "host:"+g.resource)
 }
 
-// targets returns a list of selectors that usually has one entry.
-func (g *generator) targets(atMoment bool) string {
-	first := g.target(atMoment)
+// pickTargets returns a list of selectors that usually has one entry.
+func (g *generator) pickTargets(atMoment bool) string {
+	first := g.pickTarget(atMoment)
 	switch {
 	case slices.Contains(g.others, first) && g.percent(40):
 		return "host:" + first + "," + first
 	case g.percent(12):
-		return first + "," + g.target(false)
+		return first + "," + g.pickTarget(false)
 	}
 	return first
 }
@@ -161,9 +161,9 @@ func (g *generator) anyDaemon() string {
 	return oneOf(g, daemonNames...)
 }
 
-// length returns how long a fault lasts. The longest duration exceeds the deadline for
+// pickDuration returns how long a fault lasts. The longest duration exceeds the deadline for
 // recovery (G4).
-func (g *generator) length() string {
+func (g *generator) pickDuration() string {
 	long := "4m"
 	if len(g.others) > 0 || g.has("token") {
 		long = "10m"
@@ -175,39 +175,39 @@ func (g *generator) drawStep(verb string, atMoment bool) Line {
 	l := Line{Verb: verb}
 	switch verb {
 	case "kill":
-		return l.with("node", g.target(atMoment)).with("daemon", g.anyDaemon()).with("for", g.maybe(25, g.length()))
+		return l.withArg("node", g.pickTarget(atMoment)).withArg("daemon", g.anyDaemon()).withArg("for", g.maybeOneOf(25, g.pickDuration()))
 	case "hang":
-		return l.with("node", g.target(atMoment)).with("daemon", g.anyDaemon()).
-			with("for", oneOf(g, "500ms", "3s", "10s", "30s"))
+		return l.withArg("node", g.pickTarget(atMoment)).withArg("daemon", g.anyDaemon()).
+			withArg("for", oneOf(g, "500ms", "3s", "10s", "30s"))
 	case "crash-loop":
-		return l.with("node", g.target(atMoment)).with("daemon", g.anyDaemon()).
-			with("lives", g.maybe(50, "20ms", "1s", "10s")).with("down", g.maybe(20, "0s", "5s")).
-			with("for", oneOf(g, "5s", "20s", "5m"))
+		return l.withArg("node", g.pickTarget(atMoment)).withArg("daemon", g.anyDaemon()).
+			withArg("lives", g.maybeOneOf(50, "20ms", "1s", "10s")).withArg("down", g.maybeOneOf(20, "0s", "5s")).
+			withArg("for", oneOf(g, "5s", "20s", "5m"))
 	case "freeze":
-		return l.with("node", g.target(atMoment)).with("for", g.length())
+		return l.withArg("node", g.pickTarget(atMoment)).withArg("for", g.pickDuration())
 	case "power-off", "shutdown":
-		l = l.with("node", g.targets(atMoment)).with("for", g.length()).with("disk", g.maybe(4, "empty"))
-		return l.with("release", g.given("watchdog", "", "", "first"))
+		l = l.withArg("node", g.pickTargets(atMoment)).withArg("for", g.pickDuration()).withArg("disk", g.maybeOneOf(4, "empty"))
+		return l.withArg("release", g.oneOfIfFeature("watchdog", "", "", "first"))
 	case "cold-start":
-		return l.with("first", oneOf(g, g.machine, g.node())).with("gap", g.maybe(80, "1s", "5s", "30s")).
-			with("orderly", g.maybe(50, "yes")).with("empty", g.maybe(15, "1", "2"))
+		return l.withArg("first", oneOf(g, g.machine, g.node())).withArg("gap", g.maybeOneOf(80, "1s", "5s", "30s")).
+			withArg("orderly", g.maybeOneOf(50, "yes")).withArg("empty", g.maybeOneOf(15, "1", "2"))
 	case "partition":
-		return l.with("node", g.targets(atMoment)).with("one-way", g.maybe(40, "yes")).with("for", g.length())
+		return l.withArg("node", g.pickTargets(atMoment)).withArg("one-way", g.maybeOneOf(40, "yes")).withArg("for", g.pickDuration())
 	case "step-clock":
-		return l.with("node", g.maybe(50, g.target(atMoment))).with("by", oneOf(g, "-1h", "-1h", "-30s", "30s", "1h"))
+		return l.withArg("node", g.maybeOneOf(50, g.pickTarget(atMoment))).withArg("by", oneOf(g, "-1h", "-1h", "-30s", "30s", "1h"))
 	case "fill-disk":
-		return l.with("node", g.maybe(50, g.target(atMoment))).with("of", g.maybe(35, "cib")).
-			with("for", oneOf(g, "3s", "20s", "1m"))
+		return l.withArg("node", g.maybeOneOf(50, g.pickTarget(atMoment))).withArg("of", g.maybeOneOf(35, "cib")).
+			withArg("for", oneOf(g, "3s", "20s", "1m"))
 	case "crash-service":
-		return l.with("resource", g.anyResource()).with("sick", g.maybe(30, "yes"))
+		return l.withArg("resource", g.anyResource()).withArg("sick", g.maybeOneOf(30, "yes"))
 	case "fail-action":
-		return l.with("resource", g.anyResource()).with("action", g.action()).
-			with("how", oneOf(g, "error", "error", "error", "timeout", "timeout", "unkillable")).
-			with("times", g.maybe(20, "2", "3"))
+		return l.withArg("resource", g.anyResource()).withArg("action", g.action()).
+			withArg("how", oneOf(g, "error", "error", "error", "timeout", "timeout", "unkillable")).
+			withArg("times", g.maybeOneOf(20, "2", "3"))
 	case "break-device":
-		return l.with("how", oneOf(g, "fails", "fails", "hangs", "hangs", "lies")).with("for", oneOf(g, "20s", "1m", "3m"))
+		return l.withArg("how", oneOf(g, "fails", "fails", "hangs", "hangs", "lies")).withArg("for", oneOf(g, "20s", "1m", "3m"))
 	}
-	return g.drawCommand(l, atMoment).with("via", g.maybe(50, g.machine, g.node()))
+	return g.drawCommand(l, atMoment).withArg("via", g.maybeOneOf(50, g.machine, g.node()))
 }
 
 func (g *generator) action() string {
@@ -228,26 +228,26 @@ func (g *generator) drawCommand(l Line, atMoment bool) Line {
 	}
 	switch l.Verb {
 	case "write":
-		return l.with("times", g.maybe(50, "2", "5"))
+		return l.withArg("times", g.maybeOneOf(50, "2", "5"))
 	case "refresh", "cleanup":
-		return l.with("resource", g.maybe(50, resource)).with("node", g.maybe(25, g.target(atMoment)))
+		return l.withArg("resource", g.maybeOneOf(50, resource)).withArg("node", g.maybeOneOf(25, g.pickTarget(atMoment)))
 	case "fence", "remove-node":
-		return l.with("node", g.target(atMoment))
+		return l.withArg("node", g.pickTarget(atMoment))
 	case "maintenance":
-		return l.with("for", oneOf(g, "3s", "20s", "1m"))
+		return l.withArg("for", oneOf(g, "3s", "20s", "1m"))
 	case "standby":
-		return l.with("node", g.target(atMoment)).with("for", g.maybe(60, g.length()))
+		return l.withArg("node", g.pickTarget(atMoment)).withArg("for", g.maybeOneOf(60, g.pickDuration()))
 	case "move":
-		return l.with("resource", resource).with("to", oneOf(g, g.node(), g.node(), g.target(atMoment)))
+		return l.withArg("resource", resource).withArg("to", oneOf(g, g.node(), g.node(), g.pickTarget(atMoment)))
 	case "ban":
-		return l.with("resource", resource).with("node", g.maybe(30, g.target(atMoment))).
-			with("for", g.maybe(30, g.length()))
+		return l.withArg("resource", resource).withArg("node", g.maybeOneOf(30, g.pickTarget(atMoment))).
+			withArg("for", g.maybeOneOf(30, g.pickDuration()))
 	case "disable":
-		return l.with("resource", resource).with("for", g.maybe(80, g.length()))
+		return l.withArg("resource", resource).withArg("for", g.maybeOneOf(80, g.pickDuration()))
 	case "set":
-		return l.with("resource", resource).with("reload", g.maybe(30, "yes"))
+		return l.withArg("resource", resource).withArg("reload", g.maybeOneOf(30, "yes"))
 	case "ticket":
-		return l.with("revoke", g.maybe(60, "yes"))
+		return l.withArg("revoke", g.maybeOneOf(60, "yes"))
 	}
 	return l
 }

@@ -40,7 +40,7 @@ func (b *bus) join(m *member, lost func()) {
 		m.leave(messaging.ReasonProcDown)
 		lost, m.changed, m.deliver = nil, nil, nil // Do not keep the dead client in memory.
 	})
-	b.order(func() {
+	b.deliverInOrder(func() {
 		b.groups[m.group] = m
 		b.ring.announce(m.group, nil, nil)
 	})
@@ -51,11 +51,11 @@ func (m *member) leave(reason messaging.Reason) {
 		return
 	}
 	m.ended = true
-	m.bus.order(func() {
+	m.bus.deliverInOrder(func() {
 		m.bus.groups[m.group] = nil
 		m.bus.ring.announce(m.group, nil, &messaging.MemberChange{Member: m.id, Reason: reason})
 		if m.group == controllerGroup && reason == messaging.ReasonLeave {
-			m.bus.w.leftInOrder(m.bus)
+			m.bus.w.onCleanLeave(m.bus)
 		}
 	})
 }
@@ -64,7 +64,7 @@ func (m *member) multicast(body []byte) {
 	if m.ended {
 		return
 	}
-	m.bus.order(func() {
+	m.bus.deliverInOrder(func() {
 		for _, b := range m.bus.ring.members {
 			if to := b.groups[m.group]; to != nil {
 				to.client.post(groupStream, func() { to.deliver(m.id, body) })

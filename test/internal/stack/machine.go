@@ -33,20 +33,20 @@ type machine struct {
 	id   messaging.NodeID // 0 for remote nodes and guests
 	cpus int
 
-	configured bool // the ring's configuration lists the node
-	on         bool
-	boots      int
-	bootedAt   time.Duration
-	skew       time.Duration // the offset of the machine's wall clock
-	side       int           // the side of a partition that the machine is on; 0 is the main network
-	hears      bool          // the machine is cut off but still receives packets
-	frozen     int
-	oldRelease bool
+	configured      bool // the ring's configuration lists the node
+	on              bool
+	boots           int
+	bootedAt        time.Duration
+	skew            time.Duration // the offset of the machine's wall clock
+	side            int           // the side of a partition that the machine is on; 0 is the main network
+	receivesPackets bool          // the machine is cut off but still receives packets
+	frozen          int
+	oldRelease      bool
 
 	enabled  bool // the service manager keeps the daemons running
 	stopping bool
 	stopped  func()                 // runs when an orderly stop of the stack is complete
-	plans    int                    // the number of steps that have set when the machine starts again
+	plans    int                    // counts the scheduled restarts; only the latest takes effect
 	absent   [daemons]time.Duration // the earliest time at which each daemon can start
 	looping  [daemons]crashLoop
 	procs    [daemons]*process
@@ -57,14 +57,14 @@ type machine struct {
 	controller *controller
 	remote     *remoteSide // nil for cluster nodes
 
-	disk     cibDisk
-	snapshot cibSnapshot
-	journal  journalFile
-	watchdog int         // counts the times that the watchdog was fed or disarmed
-	agents   []*agentRun // the running agents, including those whose executor has died
-	services map[string]*service
-	holds    map[string]bool // the connections to remote nodes that were started here
-	standing standing
+	disk          cibDisk
+	snapshot      cibSnapshot
+	journal       journalFile
+	watchdog      int         // counts the times that the watchdog was fed or disarmed
+	agents        []*agentRun // the running agents, including those whose executor has died
+	services      map[string]*service
+	holds         map[string]bool // the connections to remote nodes that were started here
+	fencingStatus fencingStatus
 }
 
 // A crashLoop kills a daemon a fixed time after each start, and then keeps it down for a time.
@@ -77,9 +77,9 @@ func (m *machine) wall() time.Time { return epoch.Add(m.w.now + m.skew) }
 // bootID returns the kernel's ID of the current boot.
 func (m *machine) bootID() string { return fmt.Sprintf("%s-boot-%d", m.name, m.boots) }
 
-// Method during wraps f. The wrapper does nothing if the machine has lost power since
-// the wrapper was created.
-func (m *machine) during(f func()) func() {
+// untilPowerLoss returns a function that calls f only if the machine has not lost power in the
+// meantime.
+func (m *machine) untilPowerLoss(f func()) func() {
 	boots := m.boots
 	return func() {
 		if m.on && m.boots == boots {
@@ -97,7 +97,7 @@ func (m *machine) powerOn() {
 	m.boots++
 	m.services, m.holds = map[string]*service{}, map[string]bool{}
 	m.journal, m.snapshot, m.agents = journalFile{clock: &m.w.clock}, cibSnapshot{}, nil
-	m.w.booted(m)
+	m.w.onBoot(m)
 	m.startStack()
 }
 
@@ -107,7 +107,7 @@ func (m *machine) powerOff(why string) {
 		return
 	}
 	m.w.logf(m, "goes down: %s", why)
-	m.w.wentDown(m, why)
+	m.w.onPowerLoss(m, why)
 	m.on, m.enabled, m.stopping, m.frozen = false, false, false, 0
 	m.absent, m.looping = [daemons]time.Duration{}, [daemons]crashLoop{}
 	m.services = nil
@@ -128,8 +128,8 @@ func (m *machine) powerOff(why string) {
 // reset restarts the machine, as a fence device or a watchdog does.
 func (m *machine) reset(why string) {
 	m.powerOff(why)
-	m.w.afterFault(m.w.cfg.bootTime+m.w.between(0, time.Second), func() {
-		if !m.standing.unplugged {
+	m.w.afterFault(m.w.cfg.bootTime+m.w.randomBetween(0, time.Second), func() {
+		if !m.fencingStatus.unplugged {
 			m.powerOn()
 		}
 	})
@@ -143,13 +143,13 @@ func (m *machine) startStack() {
 	m.enabled = true
 	for d := range daemons {
 		if m.remote == nil || d == executorDaemon {
-			m.startLater(d, m.w.between(0, m.w.cfg.startSpread))
+			m.startLater(d, m.w.randomBetween(0, m.w.cfg.startSpread))
 		}
 	}
 }
 
 func (m *machine) startLater(d daemon, delay time.Duration) {
-	m.w.after(delay, m.during(func() {
+	m.w.after(delay, m.untilPowerLoss(func() {
 		switch {
 		case !m.enabled || m.stopping || m.procs[d].alive():
 		case m.frozen > 0 || m.absent[d] > m.w.now:
@@ -189,9 +189,9 @@ func (m *machine) kill(d daemon) {
 		return
 	}
 	m.w.logf(m, "%v is killed", d)
-	m.w.suspect(m, d.String()+" died")
+	m.w.noteFencingCause(m, d.String()+" died")
 	m.procs[d].exit()
-	m.startLater(d, restartDelay+m.w.between(10*time.Millisecond, 100*time.Millisecond))
+	m.startLater(d, restartDelay+m.w.randomBetween(10*time.Millisecond, 100*time.Millisecond))
 	// An orderly stop continues once the controller has ended. On a remote node, it
 	// continues once the only daemon has ended.
 	if m.stopping && (d == controllerDaemon || m.remote != nil) {
@@ -205,12 +205,12 @@ func (m *machine) pause(d daemon, lasts time.Duration) {
 	if !p.alive() {
 		return
 	}
-	m.w.suspect(m, d.String()+" hung")
+	m.w.noteFencingCause(m, d.String()+" hung")
 	p.paused++
-	m.w.network.changed()
+	m.w.network.updateRings()
 	m.w.afterFault(lasts, func() {
 		p.resume()
-		m.w.network.changed()
+		m.w.network.updateRings()
 	})
 }
 
@@ -235,11 +235,11 @@ func (m *machine) stopStack(done func()) {
 func (m *machine) stopDaemons() {
 	m.enabled, m.stopping = false, true
 	m.procs[controllerDaemon].exit()
-	rest := m.during(func() {
+	rest := m.untilPowerLoss(func() {
 		if m.procs[cibDaemon].alive() {
 			m.cib.close()
 		}
-		m.w.after(20*time.Millisecond, m.during(func() {
+		m.w.after(20*time.Millisecond, m.untilPowerLoss(func() {
 			for _, p := range m.procs {
 				p.exit()
 			}
@@ -262,8 +262,8 @@ func (m *machine) finishStop() {
 	}
 }
 
-// complete reports whether all daemons of the machine are running.
-func (m *machine) complete() bool {
+// allDaemonsRunning reports whether all daemons of the machine are running.
+func (m *machine) allDaemonsRunning() bool {
 	for d := range daemons {
 		expected := m.remote == nil || d == executorDaemon
 		if expected && (!m.procs[d].running() || m.looping[d].until > m.w.now) {
@@ -281,7 +281,7 @@ func (m *machine) feedWatchdog(timeout time.Duration) {
 		return
 	}
 	fed := m.watchdog
-	m.w.after(timeout, m.during(func() {
+	m.w.after(timeout, m.untilPowerLoss(func() {
 		if m.watchdog == fed {
 			m.w.checkReset(m)
 			m.reset("its watchdog expired")
@@ -305,9 +305,9 @@ func (w *world) addRemote(name, container string) {
 	w.remotes, w.machines = append(w.remotes, m), append(w.machines, m)
 }
 
-// plugIn restores the power of a machine and starts its stack.
-func (m *machine) plugIn() {
-	m.standing.unplugged = false
+// restorePower restores the power of a machine and starts its stack.
+func (m *machine) restorePower() {
+	m.fencingStatus.unplugged = false
 	m.powerOn()
 	m.startStack()
 }

@@ -65,19 +65,18 @@ func (p *process) alive() bool { return p != nil && !p.dead }
 // running reports whether the process exists and is not paused.
 func (p *process) running() bool { return p.alive() && p.paused == 0 }
 
-// Method after runs f in the process when the duration d has passed.
+// after runs f in the process when the duration d has passed.
 func (p *process) after(d time.Duration, f func()) { p.w.schedule(p.w.now+d, p, f) }
 
 // post runs f in the process after a short delay, behind the earlier events of the stream.
 func (p *process) post(s stream, f func()) {
-	p.last[s] = max(p.last[s], p.w.now+p.w.between(50*time.Microsecond, p.w.cfg.latency))
+	p.last[s] = max(p.last[s], p.w.now+p.w.randomBetween(50*time.Microsecond, p.w.cfg.latency))
 	p.w.schedule(p.last[s], p, f)
 }
 
-// Method call simulates a request to a server process. The "handle" function runs in
-// the server. It replies by passing a callback to "answer", and that callback runs in the
-// caller. If the server is absent or dies before replying, the "lost" function runs
-// instead.
+// call simulates a request to a server process. The callback handle runs in the server,
+// and replies by calling its argument with a function that then runs in the client. If the
+// server is down or dies before replying, the callback lost runs instead.
 func (p *process) call(server *process, handle func(answer func(func())), lost func()) {
 	if !server.alive() {
 		p.post(answerStream, lost)

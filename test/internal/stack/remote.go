@@ -60,8 +60,8 @@ func (r *remoteSide) shutDown() {
 	}
 }
 
-// manager returns the cluster node whose controller manages the machine, or nil.
-func (m *machine) manager() *machine {
+// managingNode returns the cluster node whose controller manages the machine, or nil.
+func (m *machine) managingNode() *machine {
 	if m.remote == nil {
 		return m
 	}
@@ -87,7 +87,7 @@ func (w *world) haltGuest(host *machine, container *resource) {
 // connect simulates the agent of a connection resource. It waits for the remote machine
 // until the deadline.
 func (r *agentRun) connect(deadline time.Duration) {
-	r.after(r.w.between(5*time.Millisecond, 50*time.Millisecond), func() {
+	r.after(r.w.randomBetween(5*time.Millisecond, 50*time.Millisecond), func() {
 		code, answered := r.askRemote()
 		switch {
 		case answered:
@@ -112,7 +112,7 @@ func (r *agentRun) askRemote() (code lrmd.ExitCode, answered bool) {
 		}
 		if side.answers() && !holds {
 			side.holder, side.session = r.m, nil
-			r.w.claimed(far)
+			r.w.onRemoteConnected(far)
 		}
 		return outcome.OK, side.answers()
 	case "stop":
@@ -142,7 +142,7 @@ func (r *remoteSide) release() {
 	r.holder, r.session = nil, nil
 	r.m.executor.forget("")
 	if r.m.stopping {
-		r.m.w.remoteLeftInOrder(r.m, holder)
+		r.m.w.onRemoteCleanLeave(r.m, holder)
 		r.m.stopDaemons()
 	}
 }
@@ -150,7 +150,7 @@ func (r *remoteSide) release() {
 func (c *controller) attach(a step.Attach) {
 	s := &session{c: c, on: a.On, to: c.w.machine(a.Node)}
 	c.sessions[a.On] = s
-	c.after(c.w.between(time.Millisecond, 20*time.Millisecond), s.poll)
+	c.after(c.w.randomBetween(time.Millisecond, 20*time.Millisecond), s.poll)
 }
 
 func (s *session) wanted() bool { return s.c.alive() && s.c.sessions[s.on] == s }

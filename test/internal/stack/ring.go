@@ -20,7 +20,7 @@ type network struct {
 	w       *world
 	seq     uint64 // the sequence number of the last ring
 	clients uint64 // the last client number
-	forming []*formation
+	forming []*pendingRing
 }
 
 // A ring is a set of messaging daemons that order messages together. A change of members
@@ -33,8 +33,8 @@ type ring struct {
 	since    time.Duration // when the ring stalled
 }
 
-// A formation is a ring that will be installed unless the network changes first.
-type formation struct{ members []*bus }
+// A pendingRing is a ring that will be installed unless the network changes first.
+type pendingRing struct{ members []*bus }
 
 // A bus is a messaging daemon.
 type bus struct {
@@ -51,21 +51,21 @@ func startBus(p *process) *bus {
 	b := &bus{process: p}
 	p.onExit(func() {
 		b.left = p.m.on && !p.m.enabled
-		p.w.network.changed()
+		p.w.network.updateRings()
 	})
-	p.after(p.w.between(time.Millisecond, 30*time.Millisecond), func() {
+	p.after(p.w.randomBetween(time.Millisecond, 30*time.Millisecond), func() {
 		p.w.network.install([]*bus{b})
-		p.w.network.changed()
+		p.w.network.updateRings()
 	})
 	return b
 }
 
-// working reports whether the daemon is in a ring that orders messages.
-func (b *bus) working() bool { return b != nil && b.running() && b.ring != nil && !b.ring.stalled }
+// isWorking reports whether the daemon is in a ring that orders messages.
+func (b *bus) isWorking() bool { return b != nil && b.running() && b.ring != nil && !b.ring.stalled }
 
-// order runs f at the next place in the ring's total order.
-func (b *bus) order(f func()) {
-	if b.working() && len(b.waiting) == 0 {
+// deliverInOrder runs f at the next place in the ring's total order.
+func (b *bus) deliverInOrder(f func()) {
+	if b.isWorking() && len(b.waiting) == 0 {
 		f()
 		return
 	}
@@ -111,8 +111,8 @@ func (b *bus) quorate() bool {
 	return b.w.isMajority(len(b.ring.members))
 }
 
-// changed stalls, resumes and replaces rings after a change of processes or connectivity.
-func (n *network) changed() {
+// updateRings stalls, resumes and replaces rings after a change of processes or connectivity.
+func (n *network) updateRings() {
 	var sides [][]*bus
 	for _, m := range n.w.nodes {
 		b := m.bus
@@ -137,11 +137,11 @@ func (n *network) changed() {
 		if r := side[0].ring; !r.stalled && len(r.members) == len(side) {
 			continue
 		}
-		if i := slices.IndexFunc(before, func(f *formation) bool { return slices.Equal(f.members, side) }); i >= 0 {
+		if i := slices.IndexFunc(before, func(f *pendingRing) bool { return slices.Equal(f.members, side) }); i >= 0 {
 			n.forming = append(n.forming, before[i])
 			continue
 		}
-		n.form(side)
+		n.scheduleRing(side)
 	}
 }
 
@@ -160,10 +160,10 @@ func (n *network) stallOrResume(r *ring) {
 	}
 }
 
-// form schedules a new ring for one side of a partition, at the time when all missing
+// scheduleRing schedules a new ring for one side of a partition, at the time when all missing
 // nodes will have timed out.
-func (n *network) form(side []*bus) {
-	at := n.w.now + n.w.between(10*time.Millisecond, 300*time.Millisecond)
+func (n *network) scheduleRing(side []*bus) {
+	at := n.w.now + n.w.randomBetween(10*time.Millisecond, 300*time.Millisecond)
 	var seen *ring
 	for _, b := range side {
 		if b.ring == seen {
@@ -176,12 +176,12 @@ func (n *network) form(side []*bus) {
 			}
 		}
 	}
-	f := &formation{side}
+	f := &pendingRing{side}
 	n.forming = append(n.forming, f)
 	n.w.schedule(at, nil, func() {
 		if slices.Contains(n.forming, f) {
 			n.install(side)
-			n.changed()
+			n.updateRings()
 		}
 	})
 }
@@ -190,14 +190,14 @@ func (n *network) form(side []*bus) {
 func (n *network) timeToNotice(b, missing *bus) time.Duration {
 	token := n.w.cfg.token
 	switch {
-	case b.m.side != 0 && b.m.hears: // the node keeps trying to form a ring with the nodes that it hears
-		return n.w.between(4*token, token*9/2)
+	case b.m.side != 0 && b.m.receivesPackets: // the node keeps trying to form a ring with the nodes that it hears
+		return n.w.randomBetween(4*token, token*9/2)
 	case b.m.side == missing.m.side && missing.left:
 		return 0
 	case b.m.side == missing.m.side && missing.dead && missing.m.on:
 		return restartGrace
 	}
-	return n.w.between(token, token*5/4)
+	return n.w.randomBetween(token, token*5/4)
 }
 
 // install makes the daemons members of a new ring.
@@ -208,7 +208,7 @@ func (n *network) install(members []*bus) {
 	for _, b := range members {
 		previous[b] = b.ring
 	}
-	n.w.ringFormed(r, previous)
+	n.w.onRingFormed(r, previous)
 	for _, b := range members {
 		b.ring = r
 		b.sawAll = b.sawAll || len(members) == 2

@@ -73,8 +73,8 @@ func (l Line) String() string {
 
 func (l Line) isStep() bool { return !slices.Contains(configVerbs, l.Verb) }
 
-// The "with" method returns the line with one more argument. An empty value adds nothing.
-func (l Line) with(name string, value any) Line {
+// withArg returns the line with one more argument. An empty value adds nothing.
+func (l Line) withArg(name string, value any) Line {
 	if text := fmt.Sprint(value); text != "" {
 		l.Args = append(slices.Clip(l.Args), Arg{name, text})
 	}

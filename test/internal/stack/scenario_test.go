@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Each file in testdata is a scenario that broke a guarantee once.
+// Each file in testdata is a scenario that once exposed a violation of a guarantee.
 func TestStoredScenariosKeepTheGuarantees(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {

@@ -36,8 +36,8 @@ type moment struct {
 func (s *script) done() bool { return s.next == len(s.steps) }
 
 // nextStep waits until the next step is due. A step with the argument "on" waits for a
-// [moment], a step with "after" waits for that duration, and any other step waits until
-// the cluster is idle. A step with "healed" first waits for the end of all faults.
+// [pickMoment], a step with "after" waits for that duration, and any other step waits until the
+// cluster is idle. A step with "healed" first waits for the end of all faults.
 func (w *world) nextStep() {
 	s := &w.script
 	if s.done() {
@@ -54,7 +54,7 @@ func (w *world) nextStep() {
 		})
 	case l.has("healed"):
 		w.activeAt = w.now
-		w.awaitHealing(w.now + maxAftermath)
+		w.awaitHealing(w.now + maxSettleTime)
 	case l.has("after"):
 		w.after(l.duration("after", 0), w.runStep)
 	default:
@@ -64,7 +64,7 @@ func (w *world) nextStep() {
 }
 
 func (w *world) awaitRest(deadline time.Duration) {
-	if w.quietFor(restTime) && w.recovery.since == 0 || w.now > deadline {
+	if w.isQuietFor(restTime) && w.recovery.since == 0 || w.now > deadline {
 		w.runStep()
 		return
 	}
@@ -72,7 +72,7 @@ func (w *world) awaitRest(deadline time.Duration) {
 }
 
 func (w *world) awaitHealing(deadline time.Duration) {
-	if w.now > w.faultsUntil && w.quietFor(restTime) || w.now > deadline {
+	if w.now > w.faultsUntil && w.isQuietFor(restTime) || w.now > deadline {
 		w.awaitRest(w.now + maxRestWait)
 		return
 	}

@@ -57,7 +57,7 @@ func TestRandomScenariosKeepTheGuarantees(t *testing.T) {
 	t.Logf("%d seeds from %d, %d failed, %v of CPU time per seed",
 		count, *firstSeed, len(failed), perSeed.Round(100*time.Microsecond))
 	for _, signature := range slices.Sorted(maps.Keys(groups)) {
-		t.Errorf("%s\n%s", signature, describe(groups[signature]))
+		t.Errorf("%s\n%s", signature, describeFailures(groups[signature]))
 	}
 }
 
@@ -102,9 +102,9 @@ func runSeeds(seeds []uint64) []failedSeed {
 	return slices.DeleteFunc(results, func(f failedSeed) bool { return f.failure == nil })
 }
 
-// describe lists the seeds that failed with the same signature, and shrinks the scenarios
+// describeFailures lists the seeds that failed with the same signature, and shrinks the scenarios
 // of the first few.
-func describe(group []failedSeed) string {
+func describeFailures(group []failedSeed) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d seeds:", len(group))
 	for _, f := range group {

@@ -18,7 +18,7 @@ import (
 const (
 	maxTransitions = 1000
 	maxEvents      = 2_000_000
-	maxAftermath   = time.Hour // how long a run may continue after the last fault
+	maxSettleTime  = time.Hour // how long a run may continue after the last fault
 )
 
 // A Failure is a broken guarantee.
@@ -56,9 +56,9 @@ type world struct {
 	busyUntil   time.Duration // when the last running agent or fence device finishes
 	activeAt    time.Duration // when the cluster last did something
 
-	recovery recovery
-	ledger   ledger
-	calm     bool // nothing has happened that could be a reason to stop a healthy service
+	recovery      recovery
+	ledger        writeLog
+	noCauseToStop bool // nothing has happened that could be a reason to stop a healthy service
 
 	ids         int
 	transitions int
@@ -115,39 +115,39 @@ func newWorld(s Scenario, trace io.Writer) *world {
 
 func (w *world) begin() {
 	for _, m := range w.machines {
-		m.standing.cause = "the cluster has not seen it yet"
+		m.fencingStatus.cause = "the cluster has not seen it yet"
 		if m.name != w.cfg.line.text("unplugged", "") {
 			m.powerOn()
 		} else {
-			m.standing.unplugged = true
-			w.afterFault(5*time.Minute, m.plugIn)
+			m.fencingStatus.unplugged = true
+			w.afterFault(5*time.Minute, m.restorePower)
 		}
 	}
 	w.nextStep()
 	w.tick()
 }
 
-// tickEvery is the interval of the periodic checks. The other checks are triggered by
+// tickInterval is the interval of the periodic checks. The other checks are triggered by
 // events.
-const tickEvery = time.Second
+const tickInterval = time.Second
 
 func (w *world) tick() {
-	w.updateStandings()
+	w.updateFencingStatus()
 	owed := w.checkRecovery()
 	if w.script.done() && w.now > w.faultsUntil {
 		switch {
-		case !owed && w.quietFor(25*time.Second+5*w.cfg.token) && w.now > w.faultsUntil+25*time.Second:
+		case !owed && w.isQuietFor(25*time.Second+5*w.cfg.token) && w.now > w.faultsUntil+25*time.Second:
 			w.checkWritesAtEnd()
 			w.finished = true
-		case w.now > w.faultsUntil+maxAftermath:
-			w.fail("G4", "the cluster never comes to rest", "%v after the last fault", maxAftermath)
+		case w.now > w.faultsUntil+maxSettleTime:
+			w.fail("G4", "the cluster never comes to rest", "%v after the last fault", maxSettleTime)
 		}
 	}
-	w.after(tickEvery, w.tick)
+	w.after(tickInterval, w.tick)
 }
 
-// quietFor reports whether the cluster has done nothing for a time, and no ring is forming.
-func (w *world) quietFor(d time.Duration) bool {
+// isQuietFor reports whether the cluster has done nothing for a time, and no ring is forming.
+func (w *world) isQuietFor(d time.Duration) bool {
 	return w.now > max(w.activeAt, w.busyUntil)+d && len(w.network.forming) == 0
 }
 
@@ -156,7 +156,7 @@ func (w *world) afterFault(d time.Duration, end func()) {
 	w.faultsUntil = max(w.faultsUntil, w.now+d)
 	w.after(d, func() {
 		w.activeAt = w.now
-		w.disturb()
+		w.noteNewWork()
 		end()
 	})
 }
