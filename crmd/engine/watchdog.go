@@ -72,7 +72,7 @@ func (e *Engine) vouch(x step.Vouch) {
 	e.post(step.Vouched{Watcher: watcher, Err: err})
 }
 
-// releaseSBDWatcher tells the executor's SBD watcher that this node is leaving. The executor
+// releaseSBDWatcher notifies the executor's SBD watcher that this node is leaving. The executor
 // may then disarm the watchdog when it stops.
 func (e *Engine) releaseSBDWatcher() {
 	e.vouching.Lock()
