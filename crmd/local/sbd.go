@@ -36,7 +36,7 @@ const (
 type sbdState struct {
 	timerSet          bool
 	wanted            bool          // a fence device that sends poison pills is configured
-	answered          bool // the executor has reported whether a program watches the SBD disks
+	answered          bool          // the executor has reported whether a program watches the SBD disks
 	watcher           string        // the value for the MailboxWatcher attribute of this node's node_state
 	fencingUntil      time.Duration // the time until which a device may be fencing this node
 	lastPartitionRisk time.Duration // the last time at which this node could have missed a fencing order against it
