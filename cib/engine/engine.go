@@ -262,6 +262,11 @@ func (e *Engine) run() {
 			return
 		case ev := <-e.events:
 			e.handle(ev)
+			// Handle the events that are already queued before waking the disk writer, so
+			// that a batch of writes shares one sync and one echo.
+			for range len(e.events) {
+				e.handle(<-e.events)
+			}
 			e.publishState()
 		}
 	}
