@@ -6,6 +6,7 @@ package quick
 import (
 	"context"
 	"os/signal"
+	"runtime"
 	"slices"
 	"syscall"
 
@@ -48,7 +49,11 @@ func CarryOut(ctx context.Context, tool cli.Tool, stdio *cli.IO, args []string) 
 	if tool.Computes {
 		signal.Reset(syscall.SIGTERM, syscall.SIGINT)
 	}
-	if !tool.Brief {
+	if tool.Brief {
+		// A brief tool does one thing at a time. With a single processor, gRPC's goroutines
+		// hand over to each other without waking threads, which saves a tenth of the CPU time.
+		runtime.GOMAXPROCS(1)
+	} else {
 		delayFirstGC()
 	}
 	stdio.Objects = func(kind string) []string { return objectNames(ctx, stdio, kind) }
