@@ -42,7 +42,7 @@ func (s *Scene) Notices() []Notice {
 		list = append(list, s.fencingOf(n)...)
 	}
 	if s.Controller.DC == "" {
-		list = append(list, Notice{Mark: Mark{Busy, "The nodes are electing a designated coordinator (DC).", s.Seen[NoDC]}, Detail: "Actions are delayed until the election ends."})
+		list = append(list, Notice{Mark: Mark{Busy, "The nodes are electing a designated controller (DC).", s.Seen[NoDC]}, Detail: "Actions are delayed until the election ends."})
 	}
 	if s.Options.Maintenance {
 		n := Notice{Mark: Mark{Tone: Warn, Word: "Maintenance mode is on. The cluster does not recover from failures."}}

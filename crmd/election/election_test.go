@@ -106,7 +106,10 @@ func TestElectionIsDeterministic(t *testing.T) {
 				time.Duration(rapid.IntRange(0, 3).Draw(t, "up")), rapid.Bool().Draw(t, "dc"))
 			var got []messaging.MemberID
 			for _, e := range both {
-				e.Add(m, rapid.SampledFrom([]string{"r"}).Draw(t, "round"), v)
+				if rapid.Bool().Draw(t, "late vote of the earlier round") {
+					e.Add(m, "past", vote("late", "3.0.0", time.Hour, true))
+				}
+				e.Add(m, "r", v)
 				dc, changed := e.Decide()
 				if changed {
 					got = append(got, dc)

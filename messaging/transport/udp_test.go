@@ -127,7 +127,14 @@ func TestBroadcastReachesTheNetwork(t *testing.T) {
 }
 
 func TestSocketOpensBeforeAddressExists(t *testing.T) {
-	openAt(t, newSink(), LinkConfig{Bind: netip.MustParseAddrPort("192.0.2.250:15405")})
+	link := LinkConfig{Bind: netip.MustParseAddrPort("192.0.2.250:15405")}
+	u, err := Open([]LinkConfig{link}, newSink(), slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := u.Close(); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestOnlyTheLastPacketOfASegmentedSendMayBeShorter(t *testing.T) {

@@ -40,9 +40,9 @@ func newBoothSites(t *testing.T) *cluster {
 	c.onAll("crm cluster geo_join -y -c node1" + siteList)
 	for line, want := range map[string]string{
 		geoInit + " -t other":                                      "has another /etc/booth/booth.conf",
-		strings.Replace(geoInit, ".102", ".12", 1):                 "a site needs a free address",
-		"crm cluster geo_join -y -c node1 -s west=198.51.100.102":  "this cluster is called node2",
-		"crm cluster geo_join -y -c node1 -s node2=198.51.100.104": "none of the sites",
+		strings.Replace(geoInit, ".102", ".12", 1):                 "give the site an unused address",
+		"crm cluster geo_join -y -c node1 -s west=198.51.100.102":  "this cluster is named node2",
+		"crm cluster geo_join -y -c node1 -s node2=198.51.100.104": "is not a site in booth.conf",
 		"crm cluster geo_init_arbitrator -y -c node1":              "is a cluster node",
 	} {
 		if r := c.runAs(two, "root", line); r.Code == 0 || !strings.Contains(r.Stderr, want) {

@@ -11,6 +11,8 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"runtime"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -93,6 +95,7 @@ func TestHungCheckIsKilledAtTimeout(t *testing.T) {
 	if d := time.Since(start); d > 10*time.Second {
 		t.Errorf("took %v", d)
 	}
+	time.Sleep(2 * time.Second) // a surviving child would create the file after one second
 	if _, err := os.Stat(mark); err == nil {
 		t.Error("the program's child kept running")
 	}
@@ -107,9 +110,17 @@ func TestLoopbackAddressAnswersEchoRequest(t *testing.T) {
 	if err := Echo(ctx, netip.MustParseAddr("127.0.0.1")); err != nil {
 		t.Error(err)
 	}
-	short, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+}
+
+func TestUnreachableAddressFailsEchoRequest(t *testing.T) {
+	// The thread is never unlocked, so it ends with the test, and its namespace with it.
+	runtime.LockOSThread()
+	if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
+		t.Skipf("cannot create a network namespace: %v", err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	if err := Echo(short, netip.MustParseAddr("198.51.100.254")); err == nil {
-		t.Error("an address that nobody has answers")
+	if err := Echo(ctx, netip.MustParseAddr("198.51.100.254")); err == nil {
+		t.Error("Echo succeeded in an empty network namespace")
 	}
 }

@@ -37,7 +37,7 @@ func TestMulticastOutageCausesNoMembershipChange(t *testing.T) {
 	tr.run(t, time.Second, 20_000)
 	checkSameRing(t, c, ring, "no multicast to node3")
 	t.Logf("%d messages were sent, and the slowest took %v", tr.count, tr.worst)
-	if !strings.Contains(one.Log(), "node3 hears no multicast of this node on link 0 (239.") {
+	if !strings.Contains(one.Log(), "node3 does not receive multicast from this node on link 0 (239.") {
 		t.Error("the log does not report that node3 receives no multicast")
 	}
 	three.Kill()
