@@ -72,11 +72,20 @@ func (f *Fencer) Fence(ctx context.Context, d fencing.Device, action, target str
 	if action == "status" {
 		return f.checkPoweredOn(ctx, j)
 	}
-	res := f.runAction(ctx, j, d.Options.Remap(action, j.info), j.deadline-f.Clock.Now())
+	res := f.runAction(ctx, j, j.remap(action), j.deadline-f.Clock.Now())
 	if succeeded(res) {
 		return nil
 	}
 	return resultError(res, "device %s: %s of %s: %s", d.ID, action, target, describeResult(res))
+}
+
+// remap returns the action that the agent runs. A device that only cuts nodes off must not run "reboot", which
+// would restore the access of a machine that is still running.
+func (j *job) remap(action string) string {
+	if action == "reboot" && j.device.Options.Verb(action) == action && (j.device.Unfences || j.info.OnAutomatic) {
+		return "off"
+	}
+	return j.device.Options.Remap(action, j.info)
 }
 
 // prepare checks that this node can use the device to run the action against the target.
