@@ -41,7 +41,7 @@ func (r *Record) Report() Report { return r.report }
 
 // Fence applies a successful fencing of the node's current incarnation.
 func (r *Record) Fence(report Report, now time.Duration) {
-	r.AwaitsUnfencing = report.CutsOff
+	r.AwaitsUnfencing = r.AwaitsUnfencing || report.CutsOff
 	in := fenceReported
 	switch {
 	case report.Event.Manual() && r.hasController() && r.inRing:

@@ -1,0 +1,24 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package nodes
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/messaging"
+)
+
+// A node that forgets that it was cut off is unfenced although services from before the fencing still run on it.
+func TestFalseReportDoesNotClearAnEarlierCutOff(t *testing.T) {
+	var g Registry
+	r := g.Get("1")
+	r.Fence(Report{CutsOff: true}, 1)
+	r.Apply(RingEntered, 2)
+	r.SetController(messaging.MemberID{Node: 1, Client: 1}, 2)
+	r.Fence(Report{}, 3)
+	r.Apply(FenceFailed, 4)
+	if !r.AwaitsUnfencing {
+		t.Error("the node no longer counts as cut off")
+	}
+}
