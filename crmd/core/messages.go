@@ -60,6 +60,7 @@ func (c *Core) onMessage(from messaging.MemberID, m *wire.Message) {
 		c.onAsk(m.Ask)
 	case m.Answer != nil:
 		c.calls.OnAnswer(m.Answer)
+		c.node.OnAnswer(from, m.Answer)
 	case m.Forgotten != nil:
 		c.calls.OnForgotten(m.Forgotten)
 	default:

@@ -21,7 +21,7 @@ import (
 )
 
 func newFencer(c *view.Cluster) *fencer {
-	f := &fencer{Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID)}
+	f := &fencer{Cluster: c, coordinator: c.Fences.Coordinator(c.Cfg.NewID), postponed: map[string]string{}}
 	f.coordinator.Observe = f.describeTarget
 	return f
 }
@@ -102,16 +102,7 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		f.Log(step.Info, "the node has just been fenced; waiting for it to leave the ring", "target", target)
 		return // this action is confirmed when the earlier fencing is confirmed
 	}
-	if action == "on" && !f.MayUnfence() {
-		f.Log(step.Info, "postponing unfencing until this partition has quorum", "target", target)
-		f.transitions.skipAction(a)
-		return
-	}
-	if n := f.Peers.ByName(target); action == "on" && n != nil && f.joins.phase(n.Member) != join.Confirmed {
-		// Resources may still run on the node. They must stop before the node regains
-		// access to the disks.
-		f.Log(step.Info, "postponing unfencing until the node has joined", "target", target)
-		f.transitions.skipAction(a)
+	if action == "on" && f.postponeUnfencing(a) {
 		return
 	}
 	n := f.Peers.ByName(target)
@@ -142,6 +133,26 @@ func (f *fencer) fireFencing(a *graph.Action) {
 		// If the node has to be fenced for another reason too, the next plan asks again.
 		IfNoQuorum: action != "on" && !f.Quorum.Quorate,
 	})
+}
+
+// postponeUnfencing skips an unfencing action that is not safe now, and reports whether it has done so. A reason that
+// may need an administrator is also entered in the fencing history, once, so that the status shows it.
+func (f *fencer) postponeUnfencing(a *graph.Action) bool {
+	target := a.OnNode
+	why, lasting := f.whyNotUnfence(a)
+	if why == "" {
+		delete(f.postponed, target)
+		return false
+	}
+	f.Log(step.Info, "postponing unfencing", "target", target, "why", why)
+	f.transitions.skipAction(a)
+	if lasting && f.postponed[target] != why {
+		f.postponed[target] = why
+		f.sendOutput(fencing.Postpone(fencing.Request{
+			ID: f.Cfg.NewID(), Target: target, Action: "on", Client: fencing.Controller + "." + f.UUID(), Origin: f.Cfg.Name,
+		}, why, f.Now.Wall))
+	}
+	return true
 }
 
 func delayOf(a *graph.Action) time.Duration {
@@ -196,7 +207,7 @@ func (f *fencer) dropUnfencings(target string) {
 func (f *fencer) startFencing(req fencing.Request) {
 	if req.Action != "on" {
 		f.dropUnfencings(req.Target)
-	} else if f.FenceAgents.Awaited() && len(f.unfencings) < maxUnfencings {
+	} else if f.FenceAgents.Awaited() && !f.coordinator.TakesDown(req.Target) && len(f.unfencings) < maxUnfencings {
 		f.unfencings = append(f.unfencings, req)
 		return
 	}

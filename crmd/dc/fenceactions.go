@@ -14,12 +14,13 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
+// firedFencing reports whether the current transition is waiting for a target to be taken down.
 func (t *transitions) firedFencing(target string) bool {
 	if t.run == nil {
 		return false
 	}
 	for _, f := range t.run.flights {
-		if f.action.Operation == "stonith" && strings.EqualFold(f.action.OnNode, target) {
+		if a := f.action; a.Operation == "stonith" && a.Attr("CRM_meta_stonith_action") != "on" && strings.EqualFold(a.OnNode, target) {
 			return true
 		}
 	}

@@ -25,6 +25,7 @@ type fencer struct {
 	coordinator   *fencing.Coordinator
 	unfencings    []fencing.Request // requests that wait for the metadata of fence agents
 	cutOffTargets []string          // nodes that an unfinished fencing has already cut off from storage
+	postponed     map[string]string // for each target, the reason for postponing its unfencing that was last announced
 }
 
 // fenceJoins is what a [fencer] needs from the join protocol.

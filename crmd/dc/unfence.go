@@ -11,8 +11,54 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/attrs"
 	"github.com/quorate/quorate/crmd/fencing"
+	"github.com/quorate/quorate/crmd/internal/nodes"
+	"github.com/quorate/quorate/crmd/join"
 	"github.com/quorate/quorate/crmd/step"
+	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
 )
+
+// whyNotUnfence returns why an unfencing action must not run now, or "". The second result is true if the
+// reason may last until an administrator acts, and the status does not show it otherwise.
+func (f *fencer) whyNotUnfence(a *graph.Action) (why string, lasting bool) {
+	n, rival := f.Peers.ByName(a.OnNode), f.Rival()
+	switch {
+	case rival != "":
+		return rival + " is absent and may have fenced " + a.OnNode + "; if it is off, run stonith_admin --confirm " + rival, true
+	case !f.MayUnfence():
+		return "this partition has no quorum", false
+	case n != nil && f.joins.phase(n.Member) != join.Confirmed:
+		return "the node has not joined, so its resources are unknown", false
+	case f.coordinator.TakesDown(a.OnNode), n != nil && f.Record(n).Is(nodes.Unconfirmed, nodes.CutOff):
+		return "the node is being fenced", false
+	}
+	if id := f.staleResource(a, n != nil && f.Record(n).AwaitsUnfencing); id != "" {
+		return id + " is still active on " + a.OnNode + " and must not regain the disks; stop it there, or reboot the node", true
+	}
+	return "", false
+}
+
+// staleResource returns a resource that an unfencing action would reconnect to disks that another node may have used
+// in the meantime, or "". The scheduler stops such a resource first, unless it is unmanaged.
+func (f *fencer) staleResource(a *graph.Action, wasCutOff bool) string {
+	if !f.Runs(a.OnNodeUUID) {
+		return ""
+	}
+	c, err := status.Unpack(f.Root, status.Settings{Now: f.Now.Wall})
+	if err != nil {
+		return "" // The scheduler has just read this CIB.
+	}
+	n := c.FindNode(a.OnNode)
+	for todo := slices.Clone(c.Resources); len(todo) > 0; todo = todo[1:] {
+		r := todo[0]
+		todo = append(todo, r.Children...)
+		if r.Variant == status.Primitive && r.Is(status.NeedsUnfencing) && slices.Contains(r.ActiveOn, n) &&
+			(wasCutOff || len(r.ActiveOn) > 1) {
+			return r.ID
+		}
+	}
+	return ""
+}
 
 // A node can lose access to its disks although its fencing does not complete: the next device of the
 // level may fail, or the DC may be gone by the time the device acts. Unless it is unfenced, the node

@@ -148,12 +148,10 @@ func (c *Coordinator) begin(m callContext, req Request, levels [][]Device) *op {
 	c.begun++
 	o := newOp(c.begun, req, levels, m.runners)
 	o.began, o.bootIDSetAt = m.now, m.now
-	for _, other := range c.ops {
-		if req.Action != "on" && other.req.Action == "on" && strings.EqualFold(other.req.Target, req.Target) {
-			other.superseded = true
-		}
-	}
 	c.ops[req.ID] = o
+	if c.TakesDown(req.Target) {
+		c.supersedeUnfencings(req.Target)
+	}
 	return o
 }
 
@@ -206,14 +204,17 @@ func (c *Coordinator) recentSuccess(req Request) (Event, bool) {
 }
 
 // advance advances an operation in one of four ways. It runs the current step on
-// the best untried node, waits for a busy device, moves to the next level, or finishes the
+// the best untried node, waits for another agent, moves to the next level, or finishes the
 // operation.
 func (c *Coordinator) advance(m callContext, o *op) {
-	o.waits = false
+	o.waits, o.recheckAt = false, 0
 	for len(o.levels) > 0 {
 		l := o.levels[0]
 		st := l.currentStep()
 		switch {
+		case st == nil && o.superseded:
+			c.withdraw(m, o, supersededWhy(o.req.Target)) // The target must not be recorded as unfenced.
+			return
 		case st == nil && l.worked && !l.incomplete:
 			c.finish(m, o, "")
 			return
@@ -236,6 +237,9 @@ func (c *Coordinator) advance(m callContext, o *op) {
 			o.skipStep()
 		case !ok:
 			o.skipStep()
+		case c.log.mayBeUndone(m.now, st, o.req.Target):
+			o.waits, o.recheckAt = true, m.now+recheckInterval
+			return
 		case c.isDeviceBusy(st.device):
 			o.waits = true
 			return
@@ -261,7 +265,7 @@ func (c *Coordinator) isDeviceBusy(d Device) bool {
 	return d.Options.ActionLimit >= 0 && running >= max(1, d.Options.ActionLimit)
 }
 
-// resumeWaiting resumes the operations that were waiting for a busy device.
+// resumeWaiting resumes the operations that were waiting for another agent.
 func (c *Coordinator) resumeWaiting(m callContext) {
 	for _, o := range c.sortedOps() {
 		if o.waits {
@@ -284,6 +288,10 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 		o.req.Delay = 0
 	}
 	o.recordRun(node, r.ID, m.now+r.DelayLimit+r.Timeout+answerGrace)
+	if r.Action == "on" {
+		// A fencing may be requested before the group has delivered this order.
+		c.log.noteSwitchOn(m.now, switchOn{r.ID, r.Device.ID, r.Target, o.deadline})
+	}
 	m.out.Runs = append(m.out.Runs, r)
 }
 
@@ -291,6 +299,7 @@ func (c *Coordinator) run(m callContext, o *op, st *step, node string) {
 func (c *Coordinator) Answered(now time.Duration, wall time.Time, a Answer, runners []Runner) Output {
 	var out Output
 	m := callContext{now, wall, runners, &out}
+	c.log.endSwitchOn(a.ID)
 	for _, o := range c.sortedOps() {
 		if o.runID != "" && o.runID == a.ID {
 			c.answer(m, o, a)
@@ -321,6 +330,7 @@ func (c *Coordinator) Tick(now time.Duration, wall time.Time, runners []Runner) 
 			c.answer(m, o, Answer{ID: o.runID, Why: "no answer from " + o.node + " in time", Cause: TimedOut})
 		}
 	}
+	c.resumeWaiting(m)
 	c.expireInheritedOps(m)
 	return out
 }
@@ -347,6 +357,9 @@ func (c *Coordinator) Deadline() (at time.Duration, ok bool) {
 	for _, o := range c.ops {
 		if o.runID != "" {
 			due(o.deadline)
+		}
+		if o.recheckAt > 0 {
+			due(o.recheckAt)
 		}
 	}
 	for _, l := range c.left {
@@ -388,16 +401,6 @@ func (c *Coordinator) Busy(target string) bool {
 // Running reports whether any device is running.
 func (c *Coordinator) Running() bool {
 	return slices.ContainsFunc(c.sortedOps(), func(o *op) bool { return o.runID != "" })
-}
-
-// TakesDown reports whether a target is being switched off or rebooted. That includes an operation whose result
-// the group has not delivered yet.
-func (c *Coordinator) TakesDown(target string) bool {
-	open := c.log.pendingOps()
-	for _, o := range c.ops {
-		open = append(open, eventOf(o.req, StatePending))
-	}
-	return slices.ContainsFunc(open, func(e Event) bool { return e.Action != "on" && strings.EqualFold(e.Target, target) })
 }
 
 // Endangers reports whether a fence device is still running against a target that has

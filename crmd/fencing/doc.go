@@ -15,6 +15,9 @@
 // times out is tried from other nodes only after all other levels have failed. A request that is equivalent to an
 // operation in progress shares its result.
 //
+// A target is never switched on and off at the same time: an "on" is refused during a fencing, and a fencing waits
+// for any agent that could still undo it.
+//
 // An operation succeeds only if a device or an administrator confirms it. Each operation applies
 // to one boot of its target. It is withdrawn if the target reboots, or if it was requested only
 // because of an absence or a daemon outage that has ended. The history, which users can clear,

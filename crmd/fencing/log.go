@@ -108,6 +108,8 @@ type Log struct {
 
 	// inTransit holds the results that this node's coordinator has sent and the group has not delivered yet.
 	inTransit []Event
+	// switchOns holds the "on" actions that may still be running.
+	switchOns []switchOn
 	// results holds the latest results, so that a repeated request is answered and not executed again.
 	results []Event
 }
@@ -122,7 +124,11 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 	if slices.ContainsFunc(l.attempts, func(b attempt) bool { return b.ID == a.ID }) {
 		return
 	}
-	l.attempts = append(l.attempts, attempt{Attempt: a, began: now, overdue: now + a.Delay + a.Timeout + answerGrace})
+	overdue := now + a.Delay + a.Timeout + answerGrace
+	if a.Action == "on" {
+		l.noteSwitchOn(now, switchOn{a.ID, a.Device, a.Target, overdue})
+	}
+	l.attempts = append(l.attempts, attempt{Attempt: a, began: now, overdue: overdue})
 	if over := len(l.attempts) - maxAttempts; over > 0 {
 		l.attempts = slices.Delete(l.attempts, 0, over)
 	}
@@ -130,6 +136,7 @@ func (l *Log) Began(now time.Duration, a Attempt) {
 
 // Ended records the result of running a fence device.
 func (l *Log) Ended(a Answer) {
+	l.endSwitchOn(a.ID)
 	for i := range l.attempts {
 		if l.attempts[i].ID == a.ID && l.attempts[i].answer == nil {
 			l.attempts[i].answer = &a
@@ -145,20 +152,6 @@ func (l *Log) Outdate(target string) {
 			a.isOutdated = true
 		}
 	}
-}
-
-// NeedsQuorum reports whether a device's "on" action needs quorum. It does if the cluster
-// itself requested the unfencing.
-//
-// A DC of an older release starts the device before it announces the operation. The
-// requester is then unknown, so the action needs quorum on every unfencing device.
-func (l *Log) NeedsQuorum(op string, device Device) bool {
-	for _, e := range l.pendingOps() {
-		if e.ID == op {
-			return e.Action == "on" && Request{Client: e.Client}.isFromCluster()
-		}
-	}
-	return device.Unfences
 }
 
 // OrderedAt returns when a device was first ordered to take down the target of the given

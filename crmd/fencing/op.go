@@ -42,8 +42,8 @@ type op struct {
 	// abandoned is set if the operation only waits for the device that is running, and
 	// starts no other device.
 	abandoned bool
-	// superseded is set on an unfencing operation if fencing of the same target
-	// was ordered after the operation began. The remaining steps would undo that fencing.
+	// superseded is set on an unfencing operation that overlaps with a fencing of the same
+	// target. The remaining steps would undo that fencing.
 	superseded bool
 	req        Request
 	joined     []Request // later requests that share the result
@@ -51,8 +51,9 @@ type op struct {
 	runID      string    // the ID of the current run, or ""
 	device     string    // the device of the current run
 	node       string    // the node of the current or the last run
-	waits      bool      // the operation is waiting for a busy device
+	waits      bool      // the operation is waiting for a busy device, or for an "on" action to end
 	deadline   time.Duration
+	recheckAt  time.Duration // when an operation that waits for an "on" action is resumed, or 0
 	lastWhy    string
 	cause      Cause // the cause of the failure that lastWhy describes
 }

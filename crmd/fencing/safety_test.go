@@ -36,10 +36,12 @@ func TestFencingCancelsPendingUnfencing(t *testing.T) {
 	c := NewLog().Coordinator(ids("run"))
 	on := c.Start(0, time.Time{}, Request{ID: "1", Target: "n1", Action: "on", Client: Controller}, [][]Device{{a, b}}, runners)
 	off := c.Start(0, time.Time{}, Request{ID: "2", Target: "n1", Action: "off"}, [][]Device{{b}}, runners)
-	c.Answered(0, time.Time{}, Answer{ID: off.Runs[0].ID, OK: true}, runners)
+	if len(off.Runs) > 0 {
+		t.Fatalf("the fencing did not wait for the unfencing agent: %+v", off)
+	}
 	out := c.Answered(0, time.Time{}, Answer{ID: on.Runs[0].ID, OK: true}, runners)
-	if len(out.Runs) > 0 || len(out.Events) != 1 || !out.Events[0].Withdrawn() {
-		t.Errorf("the unfencing continued with %+v", out)
+	if len(out.Runs) != 1 || out.Runs[0].Action != "off" || len(out.Events) != 1 || !out.Events[0].Withdrawn() {
+		t.Errorf("got %+v, want the end of the unfencing and the start of the fencing", out)
 	}
 }
 

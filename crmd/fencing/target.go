@@ -143,7 +143,7 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	case o.abandoned:
 		return abandonedWhy
 	case o.superseded:
-		return o.req.Target + " is being fenced"
+		return supersededWhy(o.req.Target)
 	case l.currentStep().lenient:
 		return "" // The step only restores power.
 	case c.hasRebooted(m, o) && !o.isClientPowerOff():
@@ -157,6 +157,8 @@ func (c *Coordinator) whyObsolete(m callContext, o *op) string {
 	}
 	return o.req.whyUnneeded(t)
 }
+
+func supersededWhy(target string) string { return target + " is being fenced" }
 
 // withdraw ends an obsolete operation. The operation counts as failed, because no device
 // has confirmed it.

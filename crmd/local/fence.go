@@ -41,34 +41,50 @@ func (l *Node) OnFenceRun(from messaging.MemberID, f *wire.FenceRun) {
 		return
 	}
 	l.Log(step.Warn, "fencing", "target", f.Target, "device", f.Device, "action", f.Action, "delay", f.Delay)
-	l.delayed = append(l.delayed, delayedRun{step.RunFence{Run: *f, Device: devices[at]}, l.Now.Mono + f.Delay})
+	d := delayedRun{action: step.RunFence{Run: *f, Device: devices[at]}, due: l.Now.Mono + f.Delay}
+	if d.unfences() {
+		d.witnesses = l.askWitnesses(f)
+	}
+	l.delayed = append(l.delayed, d)
 	l.runDelayed()
 }
 
 const timerFenceDelay = "fence delay"
 
-// A delayedRun is an order to run a fence device whose delay has not passed yet. The DC
+// A delayedRun is an order to run a fence device that waits for its delay or its witnesses. The DC
 // limits the number of such orders.
 type delayedRun struct {
-	action step.RunFence
-	due    time.Duration
+	action    step.RunFence
+	due       time.Duration
+	witnesses []messaging.MemberID // the controllers that have yet to acknowledge an unfencing
 }
+
+func (d delayedRun) unfences() bool { return d.action.Device.Unfences && d.action.Run.Action == "on" }
 
 // runDelayed starts the fence devices that are due, and withdraws the orders that are no
 // longer needed. The delay is handled here and not in crmd/engine, so that an order can be
 // withdrawn until the moment its agent starts.
 func (l *Node) runDelayed() {
 	var waiting []delayedRun
+	var wakeups []time.Duration
 	for _, d := range l.delayed {
 		run := &d.action.Run
-		switch why := l.whyObsolete(run, d.action.Device); {
+		why := l.whyObsolete(run, d.action.Device)
+		if why == "" && d.unfences() {
+			why = l.whyNotUnfence(d)
+		}
+		switch {
 		case why != "":
 			l.Log(step.Warn, "fencing withdrawn", "target", run.Target, "device", run.Device, "why", why)
 			l.FenceRan(run.ID, run.Op, &fencing.Failure{Cause: fencing.Withdrawn, Err: errors.New(why)})
 		case l.Now.Mono < d.due:
-			waiting = append(waiting, d)
+			waiting, wakeups = append(waiting, d), append(wakeups, d.due)
+		case len(d.witnesses) > 0:
+			waiting, wakeups = append(waiting, d), append(wakeups, d.due+run.Timeout)
 		default:
-			if d.action.Device.Unfences && run.Action != "on" {
+			if d.unfences() {
+				run.Timeout -= l.Now.Mono - d.due // The other nodes count the timeout from the order.
+			} else if d.action.Device.Unfences {
 				l.cutOffTargets[run.ID] = run.Target
 			}
 			run.Delay = 0
@@ -77,8 +93,7 @@ func (l *Node) runDelayed() {
 	}
 	l.delayed = waiting
 	if len(waiting) > 0 {
-		next := slices.MinFunc(waiting, func(a, b delayedRun) int { return cmp.Compare(a.due, b.due) })
-		l.Emit(step.SetTimer{Name: timerFenceDelay, At: next.due})
+		l.Emit(step.SetTimer{Name: timerFenceDelay, At: slices.Min(wakeups)})
 	}
 }
 
@@ -87,7 +102,7 @@ func (l *Node) whyObsolete(run *wire.FenceRun, device fencing.Device) string {
 	n := l.Peers.ByName(run.Target)
 	switch {
 	case run.Action == "on" && !l.MayUnfence() && l.Fences.NeedsQuorum(run.Op, device):
-		return "this partition has no quorum, so it must not unfence " + run.Target
+		return "another partition may have fenced " + run.Target
 	case n == nil:
 	case l.Record(n).Working() && l.Record(n).Outlived(run.BootID):
 		return run.Target + " has rebooted since the request"

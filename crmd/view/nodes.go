@@ -45,13 +45,6 @@ func (c *Cluster) Recovered(n *peer.Node) string {
 	return ""
 }
 
-// MayUnfence reports whether this partition may unfence nodes on its own initiative. A
-// partition without quorum may not, because it could restore a node that the quorate
-// partition has fenced.
-func (c *Cluster) MayUnfence() bool {
-	return c.HaveQuorum && c.Quorum.Quorate || c.Options.Text("no-quorum-policy") == "ignore"
-}
-
 // AwaitingUnfencing lists the cluster nodes that a device has cut off and that have not been unfenced since.
 func (c *Cluster) AwaitingUnfencing() []string {
 	var names []string

@@ -48,6 +48,8 @@ type Record struct {
 	// isUnverified is set if the node may have joined another partition since the
 	// last change of state.
 	isUnverified bool
+	// goneAt is when the node's last controller left the group, or 0 if this controller has not seen that.
+	goneAt time.Duration
 	// recordedAsDown is set if the CIB has shown the node as down since the last
 	// change of state.
 	recordedAsDown bool
@@ -85,6 +87,9 @@ func (r *Record) Clean() bool { return !r.hasController() && r.Is(Stopped, Fence
 // IsStopped reports whether this controller has seen the node shut down with no active
 // resource, and the node cannot have joined another partition since.
 func (r *Record) IsStopped() bool { return r.Is(Stopped) && !r.hasController() && !r.isUnverified }
+
+// SawLeave reports whether this node's controller was in the group when the other node's last controller left it.
+func (r *Record) SawLeave(other *Record) bool { return r.crashes.startedAt < other.goneAt }
 
 // Apply updates the record for an input.
 func (r *Record) Apply(in Input, now time.Duration) {
@@ -136,15 +141,15 @@ func (r *Record) updateFacts(in Input, now time.Duration) {
 		r.VitalOutage = false
 		r.crashes.startedAt = now
 	case ControllerDied:
-		r.controller = messaging.MemberID{}
+		r.controller, r.goneAt = messaging.MemberID{}, now
 		r.crashes.died(now)
 	case ControllerUnreachable:
-		r.controller = messaging.MemberID{}
+		r.controller, r.goneAt = messaging.MemberID{}, now
 		r.Isolated = MarkAt(now)
 		r.identity.departed()
 		r.crashes.beginGrace(now)
 	case ControllerExited:
-		r.controller = messaging.MemberID{}
+		r.controller, r.goneAt = messaging.MemberID{}, now
 		r.identity.isAway = true
 		r.crashes = crashHistory{}
 	case GroupLost:

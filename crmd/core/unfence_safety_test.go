@@ -1,0 +1,212 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/attrs"
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/crmd"
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// diskCluster returns a running cluster whose only fence device behaves like fence_scsi. The resources have no
+// monitors, so a node that is cut off does not notice it.
+func diskCluster(t *testing.T, nodes int, policy string) *cluster {
+	t.Helper()
+	config := strings.Replace(withStorageFencing(fencedConfig()), "fence_sim", "fence_disk", 1)
+	config = regexp.MustCompile(`<operations>.*</operations>`).ReplaceAllString(config, "")
+	return newCluster(t, 985, nodes, withOption(config, "no-quorum-policy", policy)).bootAndSettle()
+}
+
+// prefer moves r0 to a node.
+func (c *cluster) prefer(n *simNode) {
+	c.modify("constraints", `<rsc_location id="at" rsc="r0" node="`+n.name+`" score="1000"/>`)
+	c.runFor(5 * time.Second)
+}
+
+// unfencings returns how often an agent was started to unfence a node.
+func (c *cluster) unfencings(n *simNode) (count int) {
+	for _, e := range c.fenceRuns {
+		if e.Run.Action == "on" && e.Run.Target == n.name {
+			count++
+		}
+	}
+	return count
+}
+
+// changeDevice changes a parameter of the fence device in the node's partition, which calls for unfencing.
+func (n *simNode) changeDevice() {
+	n.write(0, func(o *simNode) (cib.Version, error) {
+		return o.apply(cib.Request{
+			Op: cib.OpModify, Section: "resources", CanCreate: true, Data: []byte(deviceParameter("verbose", "1")),
+		})
+	})
+}
+
+// restartWithoutStatus restarts the stack of an isolated node, whose new cibd has no status section.
+func (n *simNode) restartWithoutStatus() {
+	n.c.killCRM(n.i, time.Hour)
+	n.table = attrs.Table{}
+	if _, err := n.apply(cib.Request{Op: cib.OpReplace, Section: "status", Data: []byte("<status/>")}); err != nil {
+		n.c.t.Fatal(err)
+	}
+	n.c.restartStack(n.i)
+}
+
+// wantRefusal checks that the node's fencing history explains a postponed unfencing exactly once.
+func (n *simNode) wantRefusal(text string) {
+	n.c.t.Helper()
+	refusals := slices.DeleteFunc(n.core.FenceHistory(n.name), func(e crmd.FenceEvent) bool {
+		return e.Action != "on" || !strings.Contains(e.Reason, text)
+	})
+	if len(refusals) != 1 {
+		n.c.fatalf("%d entries of the history say %q, want 1", len(refusals), text)
+	}
+}
+
+func TestLoserOfASplitDoesNotUnfenceItself(t *testing.T) {
+	for name, provoke := range map[string]func(*simNode){
+		"device is changed": (*simNode).changeDevice,
+		"stack restarts":    (*simNode).restartWithoutStatus,
+		"machine reboots": func(n *simNode) {
+			n.c.crash(n.i)
+			n.c.boot(n.i)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := diskCluster(t, 2, "ignore")
+			loser := c.nodes[1]
+			// A node without a key cannot remove another key. The delay stands in for that.
+			c.configure("resources", deviceParameter("pcmk_delay_base", "node1:50s"))
+			c.configure("resources", deviceParameter("pcmk_action_limit", "-1"))
+			c.config = string(document.Compact(document.Child(loser.root, "configuration"))) // for the next boot
+			c.prefer(loser)
+			c.split(map[int]int{1: 1})
+			c.runFor(5 * time.Second)
+			c.wantFencings("node2", 1)
+			c.fenceRuns = nil
+			provoke(loser)
+			c.runFor(40 * time.Second)
+			if c.unfencings(loser) > 0 {
+				c.fatalf("node2 has unfenced itself")
+			}
+			loser.wantRefusal("node1 is absent")
+		})
+	}
+}
+
+func TestSurvivorOfTwoNodesIsUnfenced(t *testing.T) {
+	for name, remove := range map[string]func(*cluster){
+		"peer is lost": func(c *cluster) { c.crash(1) },
+		"peer is lost as the device changes": func(c *cluster) {
+			c.crash(1)
+			c.runFor(1010 * time.Millisecond)
+			c.modify("resources", `<primitive id="fence"><instance_attributes id="fi"><nvpair id="x" name="x" value="1"/></instance_attributes></primitive>`)
+		},
+		"peer shuts down": func(c *cluster) {
+			c.nodes[1].shutDown()
+			c.waitFor("shutdown", time.Minute, c.nodes[1].hasLeft)
+			c.crash(1)
+		},
+		"peer is confirmed to be down": func(c *cluster) {
+			c.crash(1)
+			c.runFor(10 * time.Second)
+			c.nodes[0].restartWithoutStatus()
+			c.runFor(time.Minute)
+			c.nodes[0].handleEvent(step.ConfirmFenced{Token: 7777, Node: "node2"})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := diskCluster(t, 2, "ignore")
+			remove(c)
+			c.runFor(10 * time.Second)
+			c.awaitRecovery(time.Second)
+			c.fenceRuns = nil
+			c.nodes[0].changeDevice()
+			c.runFor(10 * time.Second)
+			c.awaitRecovery(time.Second)
+			c.boot(1)
+			c.runFor(10 * time.Second)
+			c.awaitRecovery(time.Second)
+			for _, n := range c.nodes {
+				c.wantRuns(n, "fence on by itself")
+			}
+		})
+	}
+}
+
+// The agent that unfences a node is slow, and acts only after the node has been isolated.
+func TestSlowUnfencingDoesNotUndoAFencing(t *testing.T) {
+	for name, splitFirst := range map[string]bool{"the others know of the agent": false, "only the node knows of the order": true} {
+		t.Run(name, func(t *testing.T) {
+			c := diskCluster(t, 3, "freeze")
+			n := c.dc()
+			c.prefer(n)
+			c.fenceRuns, c.deadDevice = nil, "fence"
+			if splitFirst {
+				c.split(map[int]int{n.i: 1})
+			}
+			n.handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "on"})
+			c.runFor(100 * time.Millisecond)
+			c.deadDevice = ""
+			if !splitFirst {
+				c.split(map[int]int{n.i: 1})
+			}
+			c.runFor(30 * time.Second)
+			if c.unfencings(n) > 0 {
+				c.setDiskCutOff(n.name, false)
+			}
+			c.runFor(time.Minute)
+			c.wantFencings(n.name, 1)
+			if on := c.runningOn("r0"); on == "" || on == n.name {
+				c.fatalf("r0 runs on %q", on)
+			}
+		})
+	}
+}
+
+func TestNodeIsNotUnfencedWhileItIsBeingFenced(t *testing.T) {
+	c := diskCluster(t, 3, "stop")
+	n := c.nodes[(c.dc().i+1)%3]
+	c.fenceRuns, c.fenceAnswerDelay = nil, 10*time.Second
+	c.dc().handleEvent(step.Fence{Token: 7777, Node: n.name, Action: "off"})
+	c.runFor(time.Second)
+	c.dc().handleEvent(step.Fence{Token: 7778, Node: n.name, Action: "on"})
+	c.runFor(time.Minute)
+	c.wantRuns(n, "fence off")
+}
+
+// A node that was cut off returns with r0, which has been recovered elsewhere and which the cluster may not stop.
+func TestNodeIsNotUnfencedUnderARecoveredResource(t *testing.T) {
+	for name, meta := range map[string]string{
+		"control":   `name="multiple-active" value="stop_start"`,
+		"unmanaged": `name="is-managed" value="false"`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := diskCluster(t, 3, "freeze")
+			n := c.nodes[2]
+			c.prefer(n)
+			c.split(map[int]int{2: 1})
+			c.runFor(20 * time.Second)
+			c.wantFencings(n.name, 1)
+			c.modify("resources", `<primitive id="r0"><meta_attributes id="m"><nvpair id="m1" `+meta+`/></meta_attributes></primitive>`)
+			c.fenceRuns = nil
+			c.heal()
+			c.runFor(time.Minute)
+			if name == "control" {
+				c.wantRuns(n, "fence on by itself")
+				return
+			}
+			c.wantRuns(n, "")
+			n.wantRefusal("r0 is still active")
+		})
+	}
+}

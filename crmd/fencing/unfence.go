@@ -1,0 +1,86 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package fencing
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// An "on" action that takes effect after an "off" undoes a fencing that the cluster relies on. The two actions
+// therefore never overlap. No "on" begins while its target is being fenced, and an "off" waits for the agents
+// that may still be running an "on". Those agents cannot be killed, because they usually run on the lost node.
+
+// recheckInterval is how often an operation that waits for an "on" action checks that it is still needed.
+const recheckInterval = time.Second
+
+// A switchOn is a run of the action "on" whose agent has not answered. It outlasts its operation and the loss of its
+// node, because neither ends the agent.
+type switchOn struct {
+	id, device, target string
+	overdue            time.Duration // the agent has been killed by this time
+}
+
+// noteSwitchOn records that an agent may be running the action "on".
+func (l *Log) noteSwitchOn(now time.Duration, s switchOn) {
+	l.switchOns = slices.DeleteFunc(l.switchOns, func(o switchOn) bool { return o.id == s.id || o.overdue <= now })
+	l.switchOns = append(l.switchOns, s)
+}
+
+// endSwitchOn records that the agent of a run has ended.
+func (l *Log) endSwitchOn(id string) {
+	l.switchOns = slices.DeleteFunc(l.switchOns, func(s switchOn) bool { return s.id == id })
+}
+
+// mayBeUndone reports whether a running agent could undo a step. Several unfencing devices may
+// control the same disk, so such a device waits for the agents of all devices.
+func (l *Log) mayBeUndone(now time.Duration, st *step, target string) bool {
+	return st.action != "on" && slices.ContainsFunc(l.switchOns, func(s switchOn) bool {
+		return now < s.overdue && strings.EqualFold(s.target, target) && (st.device.Unfences || s.device == st.device.ID)
+	})
+}
+
+// TakesDown reports whether the DC has announced a fencing of the target and no result yet.
+func (l *Log) TakesDown(target string) bool {
+	return slices.ContainsFunc(l.pendingOps(), func(e Event) bool { return e.Action != "on" && strings.EqualFold(e.Target, target) })
+}
+
+// TakesDown reports whether a target is being switched off or rebooted. That includes an operation whose result
+// the group has not delivered yet.
+func (c *Coordinator) TakesDown(target string) bool {
+	return c.log.TakesDown(target) || slices.ContainsFunc(c.sortedOps(), func(o *op) bool {
+		return o.req.Action != "on" && strings.EqualFold(o.req.Target, target)
+	})
+}
+
+// supersedeUnfencings marks the operations that would undo a fencing of the target.
+func (c *Coordinator) supersedeUnfencings(target string) {
+	for _, o := range c.ops {
+		if o.req.Action == "on" && strings.EqualFold(o.req.Target, target) {
+			o.superseded = true
+		}
+	}
+}
+
+// Postpone ends a request without starting an operation. Unlike [Refuse], it causes no backoff.
+func Postpone(req Request, why string, wall time.Time) Output {
+	e := failure(req, why, wall)
+	e.Cause = string(Withdrawn)
+	return Output{Events: []Event{e}}
+}
+
+// NeedsQuorum reports whether a device's "on" action needs quorum. It does if the cluster
+// itself requested the unfencing.
+//
+// A DC of an older release starts the device before it announces the operation. The
+// requester is then unknown, so the action needs quorum on every unfencing device.
+func (l *Log) NeedsQuorum(op string, device Device) bool {
+	for _, e := range l.pendingOps() {
+		if e.ID == op {
+			return e.Action == "on" && Request{Client: e.Client}.isFromCluster()
+		}
+	}
+	return device.Unfences
+}
