@@ -33,15 +33,15 @@ const (
 type Tool struct {
 	Name  string
 	Short string // one line, for the list of tools
-	// Dir is where make install puts the tool's symbolic link. An empty Dir selects the default
-	// directory for operator tools, [NoLink] installs no link, and any other value is a directory
-	// under /usr.
+	// Dir is the directory under /usr in which "make install" puts the tool's symbolic link. If Dir
+	// is empty, the default directory for operator tools is used. If Dir is [NoLink], no link is
+	// installed.
 	Dir string
 	// Computes is true if the tool runs long computations without checking its context. For such
 	// a tool, a signal such as SIGINT terminates the process immediately.
 	Computes bool
-	// Brief is true if the tool usually finishes within milliseconds on a live cluster and is
-	// safe to kill. A tool is safe to kill if it cannot leave a change half applied.
+	// Brief marks a tool that usually finishes within milliseconds on a live cluster. Such a tool
+	// must be safe to kill: it must never leave a change half applied.
 	Brief bool
 	// Run runs the tool and returns its exit code. The arguments do not include the tool's name.
 	Run func(ctx context.Context, io *IO, args []string) int

@@ -5,10 +5,9 @@
 // the [IO] through which a tool accesses its process, and command-line parsing
 // with the option syntax, error messages and exit codes of Pacemaker's tools.
 //
-// Each family of tools has its own subdirectory and exports a Tools function, and
-// cmd/quorate lists them all in one table. The packages below this one belong to
-// the cmd layer: they may import the clients of any layer, but not the internals
-// of its core.
+// Each family of tools has its own subdirectory, which exports a Tools function. cmd/quorate
+// combines the results into one table. These packages belong to the cmd layer. They may import any
+// layer's client package, but not that layer's internals.
 //
 // # Tools with the names of Pacemaker, corosync and crmsh
 //

@@ -12,9 +12,9 @@ type verbFlag struct {
 	hasArg    bool
 }
 
-// AddVerb adds an option that selects the tool's command. When the user gives the option, its
-// name is stored in *verb. If hasArg is true, the option has an argument, which is stored in
-// *arg. If several such options are given, the last one wins.
+// AddVerb defines an option that selects the tool's command, such as --query. Parsing the option
+// stores its name in *verb. If hasArg is true, the option's argument is stored in *arg. If the user
+// gives several such options, the last one wins.
 func AddVerb(fs *pflag.FlagSet, verb, arg *string, name, short string, hasArg bool, usage string) *pflag.Flag {
 	f := fs.VarPF(&verbFlag{verb, arg, name, hasArg}, name, short, usage)
 	if !hasArg {

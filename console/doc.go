@@ -3,10 +3,16 @@
 
 // Package console documents the web console. All of its code is in subpackages.
 //
-// Three packages are pure: view turns a CIB into the content of the pages, form defines and
-// validates forms, and plan works out what an action would do.
+// Three subpackages do no I/O. Package view turns a CIB into the content of the pages. Package form
+// defines and validates forms. Package plan predicts what an action would do.
 //
-// The others do I/O: login checks passwords and connects to the daemons as the user, feed tracks
-// the cluster's state, job executes plans, support creates reports, peers queries other clusters,
-// cert manages the certificate, web serves the pages, and program assembles consoled.
+// The other subpackages do I/O:
+//   - login checks passwords and connects to the daemons as the user.
+//   - feed tracks the cluster's state.
+//   - job executes plans.
+//   - support creates reports.
+//   - peers queries other clusters.
+//   - cert manages the certificate.
+//   - web serves the pages.
+//   - program assembles consoled.
 package console

@@ -8,7 +8,7 @@
 // maintenance mode, the old stack is stopped on all nodes, and the new stack finds the services by
 // probing. Maintenance mode is turned off only if the scheduler would then take no action.
 //
-// Nothing is rolled back after a failure. Every intermediate state leaves the services running, and
-// a new run can continue from it in either direction. Package handover analyzes the CIB for the
-// migration.
+// Nothing is rolled back after a failure. The services keep running at every stage, so the user can
+// run the command again, either to finish the migration or to return to the old stack. Package
+// handover analyzes the CIB for the migration.
 package adopt

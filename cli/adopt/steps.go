@@ -39,8 +39,7 @@ func (s step) run(ctx context.Context) error {
 	return remote.Each(s.nodes, func(_ int, node string) error { return s.do(ctx, node) })
 }
 
-// remainingNodes returns the nodes that will still run the old stack after this run
-// of the command.
+// remainingNodes returns the nodes that will still be unmigrated when this command finishes.
 func (j *job) remainingNodes() []string { return without(without(j.nodes, j.done), j.chosen) }
 
 func (j *job) plan() []step {

@@ -24,7 +24,7 @@ const short = "migrate a running cluster from corosync and Pacemaker to Quorate,
 
 type options struct{ back, check, yes bool }
 
-// Tools lists the tools of this package.
+// Tools returns the "quorate adopt" command.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "adopt", Short: short, Dir: cli.NoLink, Run: run}}
 }

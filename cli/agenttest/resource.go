@@ -113,9 +113,9 @@ func (t *testRun) callResource(ctx context.Context, s step, limit time.Duration)
 	return t.class.Run(ctx, req)
 }
 
-// findDuplicate returns the ID of a running cluster resource that the test could interfere
-// with, or "". Such a resource uses the same agent as the tested resource. It also has the
-// same name, the same parameters, or the same value for a unique parameter.
+// findDuplicate returns the ID of a running cluster resource that the agent test could interfere
+// with, or "". A resource is a duplicate if it uses the agent under test and shares one of these
+// with the test: its name, all its parameters, or the value of a unique parameter.
 func (t *testRun) findDuplicate(ctx context.Context) string {
 	root, err := cibsource.Load(ctx, t.io)
 	if err != nil {

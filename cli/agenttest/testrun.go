@@ -37,8 +37,8 @@ type testRun struct {
 	took           map[step]time.Duration
 }
 
-// A step is one check of an agent. It consists of an action, a description of the state in
-// which the action runs, and the exit code that a cluster expects.
+// A step is one check of an agent: for example, monitor on a stopped resource must exit with "not
+// running". The field "when" describes the resource's state before the action.
 type step struct {
 	action, when string
 	want         agents.ExitCode
@@ -61,8 +61,8 @@ func (t *testRun) runSteps(ctx context.Context, list ...step) bool {
 	return true
 }
 
-// runIfAdvertised runs a step for an optional action, and then runs the given follow-up steps.
-// It skips all of these steps if the agent does not advertise the action.
+// runIfAdvertised runs step s and then the follow-up steps. If the agent's metadata does not list
+// the action of s, all of the steps are skipped.
 func (t *testRun) runIfAdvertised(ctx context.Context, s step, then ...step) bool {
 	if !t.meta.Supports(s.action) {
 		t.printLine("skip", s.String(), "the agent does not support this action")
@@ -125,9 +125,9 @@ func (t *testRun) printLine(word, what, text string) {
 	t.io.Printf("%-4s  %-26s  %s\n", word, what, text)
 }
 
-// forceTimeout tries to make a step time out, and reports whether the step did time out.
-// It reruns the step with a timeout of half the step's previous duration. If the step
-// finishes in time, forceTimeout calls undo, halves the timeout and tries again.
+// forceTimeout tries to make an agent action time out, and reports whether it succeeded. The first
+// attempt gets half the time that the action took earlier. Each time the action still finishes,
+// forceTimeout calls undo and retries with half the previous timeout.
 func (t *testRun) forceTimeout(ctx context.Context, s step, undo func()) bool {
 	what := s.action + " that times out"
 	for limit := t.took[s] / 2; limit >= time.Millisecond && ctx.Err() == nil; limit /= 2 {

@@ -31,7 +31,7 @@ type settings struct {
 	promotable, powerCycle, verbose bool
 }
 
-// Tools lists the tools of this package.
+// Tools returns the "quorate agent" command.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "agent", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		t := &testRun{io: io, took: map[step]time.Duration{}}

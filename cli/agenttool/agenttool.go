@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// Tools lists the tools of this package.
+// Tools returns the "quorate ocf" command.
 func Tools() []cli.Tool {
 	return []cli.Tool{
 		{Name: "ocf", Short: "run one of the agents that Quorate ships", Dir: cli.NoLink, Run: ocf},

@@ -23,7 +23,7 @@ import (
 
 const short = "list and undo configuration changes, and show earlier configurations"
 
-// Tools lists the tools of this package.
+// Tools returns the "quorate cib" command.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "cib", Short: short, Dir: cli.NoLink, Run: Run}}
 }

@@ -72,7 +72,7 @@ func (c *invocation) receiveUpdate() error {
 	return nil
 }
 
-// sync replaces the secrets on all other nodes with those on this node.
+// sync copies this node's secrets to all other nodes, and deletes any other secrets that they have.
 func (c *invocation) sync(ctx context.Context) error {
 	keys, err := c.store.Keys()
 	if err != nil {

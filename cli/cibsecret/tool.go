@@ -18,13 +18,13 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// Options holds the other tools that cibsecret calls.
+// Options holds the entry points of the tools that cibsecret depends on.
 type Options struct {
-	// Resource is crm_resource, which reads and writes a resource's parameters.
+	// Resource runs crm_resource. cibsecret uses that tool to read and write resource parameters.
 	Resource func(ctx context.Context, io *cli.IO, args []string) int
 }
 
-// Tools lists the tools of this package.
+// Tools returns the cibsecret tool.
 func Tools(o Options) []cli.Tool {
 	return []cli.Tool{{
 		Name: "cibsecret", Short: "keep passwords out of the configuration",

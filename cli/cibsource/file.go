@@ -178,9 +178,9 @@ func attrWrites(root *etree.Element, up cib.AttrUpdate, id string) ([]cib.Reques
 	return writes, nil
 }
 
-// transientWrites returns one write for each attribute that an update matches. A live cluster
-// batches such writes, but scripts that test against a file expect one version increment per
-// attribute.
+// transientWrites converts an update of transient attributes into CIB writes, one per attribute. A
+// live cluster would batch the writes. They are kept separate here because test scripts expect the
+// version of a CIB file to increase once per attribute.
 func transientWrites(root *etree.Element, up attrs.Update) ([]cib.Request, error) {
 	var table attrs.Table
 	if _, err := table.Take(root, up); err != nil {

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 )
 
-// Overwrite replaces the content of a file in place, so that the file keeps its owner and
-// links, and processes that have it open see the change. Overwrite first saves the new
-// content to a backup file, which is left behind if the write fails.
+// Overwrite replaces the content of a file in place. The file therefore keeps its owner and links,
+// and processes that have it open see the change. The new content is first saved to a backup file.
+// If the write fails, the backup file is kept.
 func Overwrite(path string, text []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {

@@ -51,7 +51,7 @@ func Load(ctx context.Context, sys *cli.IO) (*etree.Element, error) {
 // Parse reads a document that a user supplies.
 func Parse(r io.Reader) (*etree.Element, error) { return parse(r) }
 
-// Words returns Pacemaker's message for a CIB error.
+// Words converts a CIB error into the message that Pacemaker's tools print for it.
 func Words(err error) string {
 	if refused, ok := errors.AsType[*cib.Error](err); ok {
 		return refused.Msg

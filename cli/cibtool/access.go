@@ -32,9 +32,9 @@ var accessNames = [3]struct{ word, banner, colour string }{
 	acl.Write: {"writable", "WRITABLE", "\x1b[32m"},
 }
 
-// checkShowAccess validates the options for --show-access. A caller who is subject to ACLs
-// must pass --force. Such a caller may be unable to read parts of the CIB, including the
-// ACLs, so the permissions shown could be wrong.
+// checkShowAccess validates the options for --show-access. ACLs may hide parts of the CIB from the
+// caller, so the permissions shown could be wrong. A caller who is subject to ACLs must therefore
+// pass --force.
 func (f *adminFlags) checkShowAccess(io *cli.IO) error {
 	switch {
 	case f.access == "":
@@ -119,7 +119,7 @@ func (a *accessPrinter) writeElement(e *etree.Element, depth, above int) {
 	a.line(depth, before+"</"+shown.FullTag()+">"+after)
 }
 
-// accessPrefix is the start of every XML namespace prefix that marks a permission.
+// accessPrefix starts the XML namespaces that show permissions, as in pcmk-access-readable.
 const accessPrefix = "pcmk-access-"
 
 // declareNamespaces adds XML namespace declarations to the root element, one for each

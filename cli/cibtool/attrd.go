@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// attrdFlags are the options of attrd_updater.
+// attrdFlags holds the parsed command line of attrd_updater.
 type attrdFlags struct {
 	name, update, both, delay, set, node, lifetime, section, as, wait, pattern string
 	delayOnly, query, remove, refresh, all, private, quiet, utilization        bool

@@ -26,7 +26,7 @@ import (
 	"github.com/quorate/quorate/cli/settings"
 )
 
-// attrFlags are the options of crm_attribute.
+// attrFlags holds the parsed command line of crm_attribute.
 type attrFlags struct {
 	name, id, pattern, set, update, fallback, lifetime, node, scope, as, promotion, old string
 	remove, query, quiet, utilization, oldQuiet, all                                    bool
@@ -49,8 +49,8 @@ func crmAttribute(ctx context.Context, io *cli.IO, args []string) int {
 	return cli.Execute(ctx, io, cmd, joinOptional(args, "-p", "--promotion"))
 }
 
-// joinOptional makes an option with an optional value take the next word as its value,
-// unless that word is another option.
+// joinOptional rewrites "--option word" as "--option=word", for an option whose value is optional.
+// It leaves the arguments alone if the next word is another option.
 func joinOptional(args []string, short, long string) []string {
 	var out []string
 	for i := 0; i < len(args); i++ {
@@ -101,7 +101,7 @@ func (f *attrFlags) declare(fs *pflag.FlagSet) {
 	}
 }
 
-// An queryResult is one attribute in the result of a query.
+// A queryResult is one attribute that a crm_attribute query found.
 type queryResult struct {
 	scope, id, name, value string
 }
@@ -278,8 +278,7 @@ func (f *attrFlags) place(ctx context.Context, io *cli.IO, root *etree.Element) 
 	return p, nil
 }
 
-// match returns the name-value pairs that the options select, by name or by pattern, at
-// the given location in the CIB.
+// match returns the nvpair elements at one place in the CIB whose names match --name or --pattern.
 func (f *attrFlags) match(root *etree.Element, place attrs.Place) ([]*etree.Element, error) {
 	if f.pattern == "" {
 		return attrs.Find(root, place), nil
@@ -294,7 +293,7 @@ func (f *attrFlags) match(root *etree.Element, place attrs.Place) ([]*etree.Elem
 	}), nil
 }
 
-// sectionOf returns the section of the CIB that contains the given attribute location.
+// sectionOf returns the CIB section, such as "nodes", in which an attribute is stored.
 func sectionOf(place attrs.Place) string {
 	if place.Scope == attrs.ScopeUtilization {
 		return "nodes"
@@ -376,8 +375,8 @@ func (f *attrFlags) updateError(io *cli.IO, place attrs.Place, err error) error 
 	return operationError("crm_attribute", err)
 }
 
-// dropRuleBasedPairs drops the name-value pairs that are in a set with a rule. Such a pair must
-// not be updated, because the new value would apply only while the rule is true.
+// dropRuleBasedPairs filters out the nvpair elements whose attribute set has a rule. Updating such
+// an element would be wrong, because the new value would apply only while the rule is true.
 func dropRuleBasedPairs(pairs []*etree.Element) []*etree.Element {
 	return slices.DeleteFunc(slices.Clone(pairs), func(nv *etree.Element) bool { return !attrs.Always(nv.Parent()) })
 }

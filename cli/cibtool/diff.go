@@ -90,7 +90,8 @@ func (f *diffFlags) run(io *cli.IO) error {
 	return exit.Silent(exit.Error) // this exit code means that there are differences
 }
 
-// show adds an XML document to both the text and the XML output of crm_diff.
+// show outputs an XML document. In text mode the document is printed. In XML mode it is wrapped in
+// an element with the given name.
 func (f *diffFlags) show(name string, root *etree.Element) {
 	text := string(document.Format(root))
 	f.out.Printf("%s", text)

@@ -17,8 +17,9 @@ import (
 	"github.com/quorate/quorate/cli/cibsource"
 )
 
-// fetchCIB returns the attribute's location and as much of the CIB as the command needs. Agents call
-// crm_attribute on every monitor, so fetchCIB avoids fetching the whole document if possible.
+// fetchCIB returns as much of the CIB as the command needs, and the place where the attribute is
+// stored. Agents call crm_attribute on every monitor, so fetchCIB avoids fetching the whole
+// document if possible.
 func (f *attrFlags) fetchCIB(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, error) {
 	if root, place, ok := f.fetchPartialCIB(ctx, io, store); ok {
 		return root, place, nil
@@ -31,9 +32,9 @@ func (f *attrFlags) fetchCIB(ctx context.Context, io *cli.IO, store cib.Store) (
 	return root, place, err
 }
 
-// fetchPartialCIB returns a partial CIB that contains only the attribute's location, and reports
-// whether the partial CIB is enough for the command. In unusual cases, including errors,
-// it reports false, and the caller reads the whole document.
+// fetchPartialCIB fetches only the part of the CIB that holds the attribute. It reports false if
+// the command needs more than that part, or if an error occurs. The caller then reads the whole
+// CIB.
 func (f *attrFlags) fetchPartialCIB(ctx context.Context, io *cli.IO, store cib.Store) (*etree.Element, attrs.Place, bool) {
 	fetch := func(into *etree.Element, tag string, req cib.Request) bool {
 		req.Op = cib.OpQuery

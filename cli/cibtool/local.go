@@ -14,10 +14,10 @@ import (
 	"github.com/quorate/quorate/messaging/client"
 )
 
-// attributeNode resolves the node name given to a tool. The names "", "auto" and
-// "localhost" mean the node that the calling resource agent acts for. If
-// container-attribute-target is "host", these names mean the bundle's host instead. An
-// empty result means the local node.
+// attributeNode resolves the node name on a tool's command line. The names "", "auto" and
+// "localhost" are resolved from the environment of the calling resource agent. They normally mean
+// the node on which the resource runs. If container-attribute-target is "host", they mean the host
+// of the resource's bundle. An empty result means the local node.
 func attributeNode(io *cli.IO, given string) string {
 	switch strings.ToLower(given) {
 	case "", "auto", "localhost":

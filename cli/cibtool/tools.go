@@ -18,14 +18,14 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// Options holds the tools' dependencies on layers that this package does not import.
+// Options lets the program supply the scheduler, so that this package need not import it.
 type Options struct {
 	// Schedule returns the errors and warnings that the scheduler would log for a configuration. If
 	// it is nil, crm_verify skips that check.
 	Schedule func(root *etree.Element) (errors, warnings []string)
 }
 
-// Tools lists the tools.
+// Tools returns cibadmin, crm_attribute and the other tools that read and change the CIB.
 func Tools(opts Options) []cli.Tool {
 	return []cli.Tool{
 		{Name: "cibadmin", Short: "query and edit the cluster configuration", Brief: true, Run: cibadmin},

@@ -180,9 +180,8 @@ func (f *verifyFlags) semanticProblems(root *etree.Element, lines document.Lines
 // likelyMistakes lists settings that are valid but probably unintended. Pacemaker's crm_verify
 // accepts such settings, so they do not affect the exit code.
 //
-// With -p, -VVV or XML output, the list has only clear mistakes and omits settings that
-// may be deliberate. Cluster shells run crm_verify with those options before each change,
-// and treat every line of output as a problem.
+// With -p, -VVV or XML output, only clear mistakes are listed. Cluster shells pass those options
+// when they check a change, and they treat every line of output as a problem.
 func (f *verifyFlags) likelyMistakes(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []string {
 	hints := advice.Check(root, lines, time.Now())
 	if f.pipe || f.verbose > 2 || f.as == string(output.XML) {
@@ -198,9 +197,9 @@ func (f *verifyFlags) likelyMistakes(ctx context.Context, io *cli.IO, root *etre
 	return notes
 }
 
-// ineffectiveSettings lists settings that do not have the effect they appear to have. It omits
-// settings that were already reported as problems. Pacemaker's crm_verify does not treat
-// such settings as errors, so they do not affect the exit code.
+// ineffectiveSettings returns a notice for each setting that will not have the expected effect,
+// unless the setting is already listed in problems. The notices do not affect the exit code,
+// because Pacemaker's crm_verify accepts such settings.
 func ineffectiveSettings(root *etree.Element, problems []string) []string {
 	var notes []string
 	for _, p := range options.Problems(root, time.Now()) {

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// unknownAgents lists the resources whose agent is not installed on this machine. On a machine that
-// is not a cluster node, it checks only the OCF providers that have at least one agent installed.
+// unknownAgents lists the resources whose agent is not installed on this machine. If this machine
+// is not a cluster node, only OCF agents are checked, and only if their provider is installed.
 func unknownAgents(ctx context.Context, io *cli.IO, root *etree.Element, lines document.Lines) []advice.Hint {
 	table := classes.Local(io.Paths)
 	type source struct{ class, provider string }

@@ -186,13 +186,15 @@ func (f *nodeFlags) matches(name string) bool {
 	return op == f.operation && (f.interval == "" || f.milliseconds() == interval)
 }
 
-// parsedInterval returns the interval, which has already been validated.
+// parsedInterval returns the --interval option as a duration. The option has already been
+// validated.
 func (f *nodeFlags) parsedInterval() time.Duration {
 	d, _ := value.Duration(f.interval)
 	return d
 }
 
-// milliseconds returns the interval as it appears in the name of a fail count attribute.
+// milliseconds returns the --interval option in milliseconds, the unit used in the names of fail
+// count attributes.
 func (f *nodeFlags) milliseconds() string {
 	return strconv.FormatInt(f.parsedInterval().Milliseconds(), 10)
 }

@@ -107,9 +107,9 @@ func (v view) peers() []peer {
 		peers = append(peers, p)
 	}
 	for e := range document.All(document.Section(v.Root, "resources"), "primitive") {
-		// "quorate convert" turns each ping node into a resource. The resource's
-		// description is heartbeat's name for the ping node. The resource sets a node
-		// attribute that is named after the resource's ID.
+		// "quorate convert" turns each of heartbeat's ping nodes into a ping resource, and stores
+		// the ping node's name as the description. The resource reports its result in a node
+		// attribute whose name is the resource ID.
 		if name := document.Get(e, "description"); name != "" && document.Get(e, "type") == "ping" {
 			p := peer{name: name, kind: "ping", state: "dead"}
 			if n := v.FindNode(v.self); n != nil && cmp.Or(n.Attrs[document.ID(e)], "0") != "0" {
@@ -121,7 +121,7 @@ func (v view) peers() []peer {
 	return peers
 }
 
-// describe answers a query about a node, or about one of the node's links or clients.
+// describe answers a cl_status query about one node, such as nodestatus or clientstatus.
 func (c *cluster) describe(ctx context.Context, question, node, detail string) error {
 	peers := c.peers()
 	i := slices.IndexFunc(peers, func(p peer) bool { return strings.EqualFold(p.name, node) })

@@ -20,7 +20,7 @@ import (
 // requestTimeout limits a command that does not wait for resources to move.
 const requestTimeout = 30 * time.Second
 
-// Tools returns the package's entries for the table of tools.
+// Tools returns the heartbeat and rgmanager commands, such as cl_status and clusvcadm.
 func Tools() []cli.Tool {
 	return []cli.Tool{
 		{Name: "cl_status", Short: clStatusShort, Run: runClStatus},

@@ -29,8 +29,8 @@ const (
 	// and start timeouts that quorate convert gives a service.
 	moveTimeout  = 30 * time.Minute
 	pollInterval = 100 * time.Millisecond
-	// giveUpAfter limits how long the cluster may stay idle without executing a request.
-	// After that time, the request counts as refused.
+	// giveUpAfter is how long clusvcadm waits for an idle cluster to act on a command. After that
+	// time, clusvcadm assumes that the cluster has refused the command.
 	giveUpAfter = 3 * time.Second
 )
 
@@ -166,9 +166,9 @@ func (o *adminCommand) disable(ctx context.Context) error {
 	return o.await(ctx, "disabled", "")
 }
 
-// relocate moves the service to the requested member. If no member was requested, it tries each
-// available node in turn, except the service's original node. If the service starts on none of
-// them, relocate makes it prefer its original node.
+// relocate moves the service to the node that the user named. If the user named none, relocate
+// tries each other available node in turn. If the service does not start on any of these nodes, it
+// is sent back to its original node.
 func (o *adminCommand) relocate(ctx context.Context, from string) error {
 	targets := []string{o.member}
 	if o.member == "" {
@@ -188,8 +188,8 @@ func (o *adminCommand) relocate(ctx context.Context, from string) error {
 	return errors.Join(errNotDone, o.preferNode(ctx, from))
 }
 
-// preferNode makes the service prefer a node until that node restarts. An empty node
-// name removes the preference.
+// preferNode makes the service prefer a node. The preference lasts until that node restarts. An
+// empty node name removes the preference.
 func (o *adminCommand) preferNode(ctx context.Context, node string) error {
 	id := "clusvcadm-" + o.name
 	if node != "" {

@@ -61,9 +61,8 @@ func (v view) preferredNodes() map[string]string {
 	return homes
 }
 
-// handOverUpdates returns the attribute updates that move the selected services (all, local or
-// foreign). The services move away from this node if the "give" argument is true, and to
-// this node otherwise.
+// handOverUpdates returns the node attribute updates for hb_standby (give is true) or hb_takeover
+// (give is false). The first argument selects the services to move: "all", "local" or "foreign".
 func (v view) handOverUpdates(which string, give bool) ([]cib.AttrUpdate, error) {
 	homes := slices.Compact(slices.Sorted(maps.Values(v.preferredNodes())))
 	if len(homes) == 0 {

@@ -42,9 +42,9 @@ func (c *conversion) checksumFile() file {
 	return file{c.io.Paths.Abs("/etc/corosync/converted.sha256"), sums, 0o600}
 }
 
-// isConfigured reports whether the node already has a configuration, and warns if the source files
-// have changed since they were converted. The configuration is never replaced automatically,
-// because it may have been changed with crm in the meantime.
+// isConfigured reports whether the node already has a corosync.conf. If the old stack's files have
+// changed since they were converted, it prints a warning. It does not convert them again, because
+// that would overwrite any changes made with crm.
 func (c *conversion) isConfigured() (bool, error) {
 	if _, err := os.Stat(c.io.Paths.CorosyncConf()); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -106,8 +106,8 @@ func (c *conversion) installStopped(files []file, root *etree.Element) error {
 	// does not override a running cluster. A conversion that replaces a CIB gets a higher
 	// admin_epoch, so that it overrides the other nodes' copies.
 	//
-	// With --at-start, ignore an existing CIB that has no resources. Such a CIB was left
-	// behind by a daemon that ran without a configuration.
+	// With --at-start, ignore an existing CIB that has no resources. Such a CIB only shows that the
+	// daemons once started before the node was configured.
 	if data, err := os.ReadFile(path); err == nil {
 		if old, err := document.Parse(data); err == nil && (!c.atStart || hasResources(old)) {
 			admin, _, _ := document.Versions(old)
@@ -180,9 +180,8 @@ func (c *conversion) installRunning(ctx context.Context, files []file, root *etr
 	return nil
 }
 
-// backUp saves the files that an installation replaces. If the running cluster's CIB is
-// given, backUp saves that CIB. Otherwise it saves the CIB file on disk and its change
-// logs.
+// backUp saves the files that the converted configuration will replace. If the cluster is running,
+// the caller passes the live CIB to save. Otherwise backUp saves the CIB file and its change logs.
 func (c *conversion) backUp(running *etree.Element) error {
 	paths, kept := []string{c.io.Paths.CorosyncConf(), c.io.Paths.Authkey()}, map[string][]byte{}
 	if running != nil {

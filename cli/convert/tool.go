@@ -24,7 +24,7 @@ import (
 
 const short = "convert a heartbeat or cman configuration"
 
-// Tools returns the package's entry for the table of tools.
+// Tools returns the "quorate convert" command.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "convert", Short: short, Dir: cli.NoLink, Run: run}}
 }

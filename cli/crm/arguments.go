@@ -14,9 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// withArgumentChecks turns on argument validation for the given commands. The shell compares the
-// arguments with a command's usage line before running it, so the handler can assume that the
-// required arguments are present.
+// withArgumentChecks makes the shell validate each command's arguments against its usage line. The
+// handlers of these commands can then assume that the required arguments are present.
 func withArgumentChecks(commands []command) []command {
 	for i := range commands {
 		commands[i].checkArgs = true
@@ -77,7 +76,8 @@ func argument(args []string, i int) string {
 	return ""
 }
 
-// takeWord removes every given spelling of a word from args and reports whether it found one.
+// takeWord removes a keyword from args and reports whether it was present. The keyword may have
+// several spellings, such as "force" and "--force".
 func takeWord(args []string, spellings ...string) (rest []string, found bool) {
 	rest = slices.DeleteFunc(slices.Clone(args), func(a string) bool { return slices.Contains(spellings, a) })
 	return rest, len(rest) < len(args)

@@ -26,7 +26,7 @@ import (
 // findings holds the errors and warnings from checking a configuration.
 type findings struct{ errors, warnings []string }
 
-// without returns the findings in f that are not among the given findings.
+// without removes from f every error and warning that the other findings also contain.
 func (f findings) without(other findings) findings {
 	known := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
 	return findings{
@@ -56,7 +56,8 @@ func checkDocument(root *etree.Element) findings {
 	for _, w := range wrong {
 		switch {
 		case strings.Contains(w, " is duplicate of "), strings.HasSuffix(w, " cannot be recurring"):
-			// Only a warning, because the resource still runs without that operation.
+			// Report this as a warning instead of an error, because the resource can still run
+			// without the operation.
 			f.warnings = append(f.warnings, w)
 		case !slices.Contains(f.errors, w):
 			f.errors = append(f.errors, w)
@@ -68,7 +69,8 @@ func checkDocument(root *etree.Element) findings {
 
 var unknownID = lazy.Regexp(`references an unknown ID "([^"]*)"`)
 
-// faultText describes a schema violation, naming the object and the part of it that is invalid.
+// faultText describes a schema violation. The text names the invalid object and the invalid element
+// inside it.
 func faultText(root *etree.Element, f schema.Fault) string {
 	steps := strings.Split(strings.TrimPrefix(f.Path, "/cib/configuration/"), "/")
 	id, at := "", 0

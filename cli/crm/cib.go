@@ -107,8 +107,8 @@ func (sh *shell) useShadow(ctx context.Context, name string) error {
 	return sh.switchCIB(ctx, name, sh.beginConfigure)
 }
 
-// switchCIB switches the shell between the live CIB and a shadow copy. If a configure session is
-// open, switchCIB calls the given callback to move the session to the new CIB.
+// switchCIB makes the shell work on a shadow copy or on the live CIB. If a configure session is
+// open, switchCIB calls follow to switch the session too.
 func (sh *shell) switchCIB(ctx context.Context, shadow string, follow func(context.Context) error) error {
 	before := sh.io
 	sh.setEnv("CIB_shadow", shadow)
@@ -122,8 +122,7 @@ func (sh *shell) switchCIB(ctx context.Context, shadow string, follow func(conte
 	return nil
 }
 
-// runShadowTool runs crm_shadow in batch mode and discards the instructions that crm_shadow
-// prints for setting up a shell.
+// runShadowTool runs crm_shadow in batch mode. The tool's output is shown only if the tool fails.
 func (sh *shell) runShadowTool(ctx context.Context, args ...string) error {
 	if output, err := sh.runToolQuietly(ctx, "crm_shadow", append([]string{"-b"}, args...)...); err != nil {
 		return errors.New(output)

@@ -27,7 +27,8 @@ import (
 // simulateUsage describes the arguments of the commands that run the scheduler.
 const simulateUsage = "[scores|utilization|actions|nograph|v|vv|vvv|vvvv|vvvvv]…"
 
-// A simulatedStatus is a simulated cluster status.
+// A simulatedStatus is a copy of the cluster status that the user changes with the cibstatus
+// commands, for example by injecting a node failure.
 type simulatedStatus struct {
 	origin string // live, shadow:NAME or a file
 	root   *etree.Element
@@ -312,8 +313,8 @@ func operationKey(r *status.Resource, text string) (string, error) {
 	return fmt.Sprintf("%s_%d", name, d.Milliseconds()), nil
 }
 
-// simulateHandler returns a handler that shows the scheduler's decisions. If the argument apply is
-// true, the handler also simulates the actions and shows the resulting status.
+// simulateHandler returns a handler that shows the actions that the scheduler would take. If apply
+// is true, the handler also shows the cluster status after those actions.
 func simulateHandler(apply bool) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		root := sh.simulationInput()

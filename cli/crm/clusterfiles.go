@@ -61,8 +61,9 @@ func (e *hostCommand) copyFile(ctx context.Context, args []string) error {
 	return nil
 }
 
-// compareFile compares the first node's copy of a file with the other nodes' copies. If only one
-// node is named, it is compared with the local node. Like diff(1), it fails if the files differ.
+// compareFile compares a file across nodes, using the first node's copy as the reference. If the
+// user names only one node, the local copy is the reference. Like diff(1), compareFile fails if the
+// copies differ.
 func (e *hostCommand) compareFile(ctx context.Context, args []string) error {
 	sums := e.flags.Bool("checksum", false, "")
 	path, nodes, err := e.fileAndNodes(ctx, args)

@@ -17,8 +17,8 @@ import (
 const initUsage = `[-y] [-n NAME] [-N HOST]… [-i INTERFACE]… [-I] [-U] [-A ADDRESS] [-s DISK]… [-S] [-w WATCHDOG]
        [--qnetd-hostname HOST [--qdevice-{port|algo|tie-breaker|tls} VALUE]…] [admin|qdevice|sbd]`
 
-// runPlan shows a setup plan, asks for confirmation and runs the plan. The argument err is the
-// error from creating the plan. If it is not nil, runPlan only returns it.
+// runPlan shows a setup plan, asks for confirmation and runs the plan. Callers pass in the error
+// from creating the plan. If that error is not nil, runPlan returns it immediately.
 func (e *hostCommand) runPlan(ctx context.Context, plan setup.Plan, err error) error {
 	if err != nil {
 		return err

@@ -42,8 +42,8 @@ type commitMode struct {
 }
 
 func commit(ctx context.Context, sh *shell, args []string) error {
-	// Block the automatic commit at the end of a script before parsing the options. Otherwise a
-	// script with a mistyped --dry-run would commit its changes when it ends.
+	// A script normally commits its pending changes when it ends. Turn that off now, because
+	// parsing the options may fail. Otherwise a mistyped --dry-run would lead to a real commit.
 	careful, _ := takeWord(args, "force", "--force", "replace", "--replace")
 	sh.session.noAutoCommit = len(careful) > 0 && sh.hasPendingChanges()
 	args, err := sh.checkArguments(&command{name: "commit", usage: commitUsage}, args)
@@ -92,8 +92,9 @@ func (sh *shell) commitAs(ctx context.Context, mode commitMode) error {
 	return sh.awaitAndExplain(ctx, changed)
 }
 
-// submit merges the changes with any concurrent ones, checks the result, shows its effect on the
-// cluster, and sends it. It returns the IDs of the objects that changed.
+// submit commits the changes in conf. It merges them with any concurrent changes, validates the
+// result, previews the cluster's reaction, and writes the CIB. It returns the IDs of the changed
+// objects.
 func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMode) ([]string, error) {
 	for range commitTries {
 		now, err := sh.loadCIB(ctx)
@@ -126,7 +127,7 @@ func (sh *shell) submit(ctx context.Context, conf *config.Config, mode commitMod
 	return nil, errConcurrentChange
 }
 
-// mergeChanges rebases the uncommitted changes onto the given current CIB. Conflicts are errors
+// mergeChanges rebases the uncommitted changes in conf onto the latest CIB. A conflict is an error
 // unless the commit is forced.
 func (sh *shell) mergeChanges(conf *config.Config, now *etree.Element, mode commitMode) (*config.Config, error) {
 	force := mode.force || sh.force
@@ -219,8 +220,8 @@ func (sh *shell) sendChanges(ctx context.Context, now, next *etree.Element) erro
 	if !sameConfiguration(now, newer) {
 		return errConcurrentChange
 	}
-	// Only the status section has changed since the CIB was read. On a busy cluster the
-	// status changes all the time, so send the patch again without a version.
+	// The patch was rejected only because the status section has changed. On a busy cluster that
+	// happens all the time, so resend the patch without the version check.
 	patch.WithoutVersions(diff)
 	return sh.sendPatch(ctx, diff)
 }

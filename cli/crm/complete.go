@@ -37,9 +37,9 @@ func splitPartialLine(line string) (list []string, begun string) {
 	return list, line[at:]
 }
 
-// complete returns the completions of the last word of a line. Some completions are
-// returned a second time with a description, as in "ip= (string) The address". The user
-// sees the descriptions after pressing Tab again.
+// complete returns the tab completions for the last word of a line. The list may also contain
+// described forms, such as "ip= (string) The address". The shell shows these when the user presses
+// Tab twice.
 func (sh *shell) complete(ctx context.Context, line string) []string {
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
@@ -66,7 +66,8 @@ func (sh *shell) complete(ctx context.Context, line string) []string {
 		if c.level != nil || !slices.Contains(list, "cd") {
 			names = append(names, c.name)
 		}
-		// Offer the aliases only if the main name does not match.
+		// Offer a command's aliases only if the typed prefix does not match the command's main
+		// name.
 		if !strings.HasPrefix(c.name, begun) {
 			names = append(names, c.aliases...)
 		}
@@ -109,7 +110,7 @@ func (sh *shell) configuration(ctx context.Context) *config.Config {
 	return config.View(trial.Without(root))
 }
 
-// A objectFilter selects the objects to offer as completions.
+// An objectFilter selects the objects to offer as completions.
 type objectFilter func(o grammar.Object) bool
 
 func everyObject(grammar.Object) bool   { return true }

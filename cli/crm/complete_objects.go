@@ -49,8 +49,8 @@ func (sh *shell) completeDefinition(ctx context.Context, kind string, args []str
 	return filterByPrefix(found, begun, used)
 }
 
-// completeDefinitionHead lists the completions for the nth word of an object's definition, in the part
-// before the first clause.
+// completeDefinitionHead lists the completions for word n in the head of a definition. The head is
+// the part before any clause, such as "primitive web apache".
 func (sh *shell) completeDefinitionHead(ctx context.Context, kind string, n int, begun string) []string {
 	// pick returns the list of completions for word number n. The last list also applies to all
 	// later words.
@@ -137,9 +137,8 @@ func (sh *shell) completePrimitive(ctx context.Context, args []string, clause st
 	return slices.Concat(out, clauseWords, filterByPrefix(optionWords(options.OfOperation, begun), begun, out))
 }
 
-// metadataByName returns the metadata of the named agent. If the name has the form @ID, it
-// returns the metadata of that object's agent. The metadata is empty if the agent is
-// unknown.
+// metadataByName returns the metadata of the named agent. The name may also be @ID, which stands
+// for the agent of the template or primitive with that ID. An unknown agent has empty metadata.
 func (sh *shell) metadataByName(ctx context.Context, name string) *metadata.Agent {
 	var a lrmd.Agent
 	if id, ok := strings.CutPrefix(name, "@"); ok {
@@ -157,9 +156,9 @@ func optionWords(kind options.Kind, begun string) []string {
 	return completeAssignments(asParameters(options.Of(kind)), begun)
 }
 
-// completeAssignments returns two completions for each parameter: "NAME=" alone, and "NAME="
-// followed by the parameter's description. If the user has started to type the value of a
-// boolean or an enumeration, it also returns the possible values.
+// completeAssignments completes NAME=VALUE arguments. It offers each parameter twice: as "NAME=",
+// and as "NAME=" with a description. Once the user has started typing a boolean or enumerated
+// value, it also offers the possible values.
 func completeAssignments(list []metadata.Parameter, begun string) []string {
 	var out []string
 	name, val, _ := strings.Cut(begun, "=")

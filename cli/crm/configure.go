@@ -23,8 +23,8 @@ import (
 // A session holds the copy of the configuration that the configure level edits.
 type session struct {
 	conf *config.Config
-	// noAutoCommit is true if a commit with --dry-run or --confirm has left changes pending.
-	// Such changes must not be committed automatically when a script ends.
+	// noAutoCommit stops a script from committing the pending changes when it ends. It is set when
+	// changes remain pending after "commit --dry-run" or "commit --confirm".
 	noAutoCommit bool
 	// awaitsConfirmation is true if the session's configuration includes a commit that awaits
 	// confirmation. The cluster may roll that commit back at any time.
@@ -148,9 +148,9 @@ func configureLevel() *level {
 	return l
 }
 
-// beginConfigure reads the configuration and starts a session. If a commit awaits
-// confirmation, the CIB holds a record of how to roll it back. That record is hidden from
-// the session, so that the user cannot show, save or delete it.
+// beginConfigure reads the configuration and starts a session. While a commit awaits confirmation,
+// the CIB contains a rollback record. The session omits the record, so that the user cannot show,
+// save or delete it.
 func (sh *shell) beginConfigure(ctx context.Context) error {
 	root, err := sh.loadCIB(ctx)
 	if err != nil {
@@ -284,8 +284,8 @@ func (sh *shell) removeOne(ctx context.Context, id string, active, force bool) e
 	return sh.session.conf.Delete(id)
 }
 
-// currentlyActive returns those of the given resources that are active according to the most
-// recent cluster status available.
+// currentlyActive filters a list of resource IDs, keeping the active resources. It uses the current
+// cluster status if the CIB can be read, and the session's copy otherwise.
 func (sh *shell) currentlyActive(ctx context.Context, ids []string) []string {
 	conf := sh.session.conf
 	ran := filterActive(conf.Base(), conf, ids)

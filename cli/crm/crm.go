@@ -20,14 +20,14 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// Options holds the shell's dependencies on the program that contains it.
+// Options lets the shell run the other tools in the quorate program.
 type Options struct {
 	// Find returns one of the program's tools by name. The shell implements most commands
 	// by running another tool, so that the command and the tool give the same results.
 	Find func(name string) (cli.Tool, bool)
 }
 
-// Tools lists the tools of this package.
+// Tools returns the crm shell.
 func Tools(o Options) []cli.Tool {
 	return []cli.Tool{{
 		Name: "crm", Short: "the cluster shell: status, configuration, resources and nodes",

@@ -21,7 +21,7 @@ import _ "embed"
 //go:embed help.txt
 var helpText string
 
-// A helpPage is one part of helpText.
+// A helpPage is the help for one topic or command, parsed from helpText.
 type helpPage struct{ name, summary, text string }
 
 func helpPages() []helpPage {
@@ -53,9 +53,9 @@ func topicNames() []string {
 	return out
 }
 
-// findCommand finds the command that a list of words names, without changing the shell's current
-// level. It returns a copy of the shell at the command's level, the command, and the command's
-// arguments. The command is nil if all the words are level names.
+// findCommand resolves a command line such as "configure show web" without changing the shell's
+// level. It returns a copy of the shell that has entered the command's level, along with the
+// command and its arguments. If the line contains only level names, the command is nil.
 func (sh *shell) findCommand(list []string) (there *shell, c *command, args []string, err error) {
 	there = &shell{io: sh.io, levels: slices.Clone(sh.levels), session: sh.session, prefs: sh.prefs, agents: sh.cachedAgents()}
 	for i, w := range list {
@@ -108,7 +108,8 @@ func (sh *shell) helpFor(args []string) (string, error) {
 	return helpOn(there.currentLevel(), c), nil
 }
 
-// helpFromOtherLevels returns the help for a command of another level, or for a cluster option.
+// helpFromOtherLevels returns the help for a name that the current level does not know. It searches
+// the commands of all levels, and then the cluster options.
 func helpFromOtherLevels(args []string) string {
 	var found []string
 	for _, above := range topLevel().commands {

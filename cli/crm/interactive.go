@@ -119,7 +119,8 @@ func (p *prompter) line(prompt string) (string, error) {
 		if p.plain != nil {
 			_ = p.plain.ApplyMode()
 		}
-		// A terminal delivers one line per read, so a temporary buffer loses no input.
+		// The buffered reader can be discarded safely. A terminal delivers one line per read, so
+		// the buffer never holds input beyond this line.
 		text, err = bufio.NewReader(os.Stdin).ReadString('\n')
 	}
 	return strings.TrimSuffix(text, "\n"), err
@@ -141,9 +142,9 @@ func (sh *shell) readAnswer(ctx context.Context, question string) string {
 	}
 }
 
-// formatCompletions formats tab completions for the interactive prompt. If there are several
-// candidates, each is listed once, with its description. If there is one complete word, it gets
-// a trailing space.
+// formatCompletions prepares tab completions for display. A single complete word gets a trailing
+// space. If there are several candidates, a candidate that also has a described form is listed only
+// in that form.
 func formatCompletions(found []string) []string {
 	if len(found) == 1 && !strings.ContainsAny(found[0][len(found[0])-1:], "=:/.") {
 		return []string{found[0] + " "}

@@ -36,7 +36,8 @@ func writeFile(path, text string) error {
 	return nil
 }
 
-// parse reads objects as text or XML.
+// parse reads configuration objects from r. The input is XML if xml is true, and the crm language
+// otherwise.
 func (sh *shell) parse(r io.Reader, xml bool) ([]grammar.Object, error) {
 	if xml {
 		return config.ReadXML(r)

@@ -30,7 +30,8 @@ type hostCommand struct {
 	yes   bool
 }
 
-// hostHandler returns a handler that creates a hostCommand and passes it to run.
+// hostHandler turns a hostCommand method into a command handler. The handler creates a new
+// hostCommand for each call.
 func hostHandler(run func(e *hostCommand, ctx context.Context, args []string) error) func(context.Context, *shell, []string) error {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		text, _ := os.ReadFile(sh.io.Paths.CorosyncConf()) // a machine that is not a node yet has no such file

@@ -83,8 +83,8 @@ func nodeAndLifetime(c *status.Cluster, args []string, now time.Time) (node, lif
 	return node, lifetime, nil
 }
 
-// endMove waits for a resource move to finish and then removes the move's constraints, unless
-// removing them would make resources move again. Bans that existed before the move are kept.
+// endMove waits for a resource move to finish and then removes the constraints that the move
+// created. If removing them would move resources again, it keeps them and returns an error.
 func (sh *shell) endMove(ctx context.Context, id string, before *config.Config) error {
 	if err := sh.waitUntilIdle(ctx); err != nil {
 		return fmt.Errorf("the move of %s has not finished; its constraint stays until you run 'crm resource clear "+

@@ -158,9 +158,9 @@ func didYouMean(name string, known []string) string {
 	return ""
 }
 
-// nodeModeHandler returns a handler that sets an attribute on nodes. The handler writes the
-// permanent values of all the nodes in one change. Otherwise a resource could move to a
-// node that is about to enter standby too.
+// nodeModeHandler returns a handler that sets a node attribute, such as standby, on one or more
+// nodes. The permanent values for all nodes are written in one CIB change. Otherwise a resource
+// could move to a node that is about to enter standby too.
 //
 // If the user turns an attribute off without giving a lifetime, the handler clears both
 // the permanent and the transient value.

@@ -55,9 +55,9 @@ func optionsLevel() *level {
 	return &level{name: "options", short: "settings of the shell", commands: withArgumentChecks(commands)}
 }
 
-// userFile returns the path of one of the shell's per-user files. The directory comes from the
-// given XDG environment variable or, if that is unset, is a default directory under $HOME. The
-// result is "" if HOME is unset too.
+// userFile returns the path of one of the shell's per-user files, such as ~/.config/crm/crm.conf.
+// The base directory comes from an XDG environment variable, or defaults to a directory under
+// $HOME. The result is "" if neither variable is set.
 func (sh *shell) userFile(variable, usual, name string) string {
 	switch dir, home := sh.io.Env(variable), sh.io.Env("HOME"); {
 	case dir != "":
@@ -133,9 +133,8 @@ func setOption(ctx context.Context, sh *shell, args []string) error {
 	return sh.saveOptionsIfOneShot(ctx)
 }
 
-// saveOptionsIfOneShot saves the shell's options if the shell is running a single command from
-// the command line. The shell exits after that command, so a changed option would otherwise be
-// lost.
+// saveOptionsIfOneShot saves the shell's options if crm was started with a single command as its
+// arguments. In that case crm exits right away, so an unsaved option would be lost.
 func (sh *shell) saveOptionsIfOneShot(ctx context.Context) error {
 	if !sh.oneShot {
 		return nil

@@ -147,9 +147,9 @@ func checkUnique(conf *config.Config, o grammar.Object, m *metadata.Agent) []str
 	return nil
 }
 
-// checkRequired returns an error for each required parameter that is missing. Fence agents mark
-// both the deprecated and the current name of a parameter as required, but accept either name.
-// Two parameters with identical descriptions are therefore treated as aliases.
+// checkRequired returns an error for each required parameter that is missing. A fence agent may
+// list a required parameter under both a deprecated and a current name, and accept either.
+// checkRequired recognizes such aliases by their identical descriptions.
 func checkRequired(conf *config.Config, o grammar.Object, m *metadata.Agent) []error {
 	given, foreign := parametersOf(conf, o.Element)
 	if foreign || !isPrimitive(o) {

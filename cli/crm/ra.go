@@ -102,7 +102,8 @@ func (sh *shell) resolveAgent(ctx context.Context, spec string) lrmd.Agent {
 }
 
 func raInfo(ctx context.Context, sh *shell, args []string) error {
-	// Reorder the words, so that the form "meta TYPE CLASS [PROVIDER]" is accepted too.
+	// The command also accepts the form "meta TYPE CLASS [PROVIDER]". Move the first word to the
+	// end to get CLASS[:PROVIDER]:TYPE.
 	name := strings.Join(append(slices.Clone(args[1:]), args[0]), ":")
 	m := daemonOptions(name)
 	if m == nil {
@@ -186,7 +187,8 @@ func describeAgent(name string, m *metadata.Agent) string {
 	return b.String()
 }
 
-// advisedAttributes returns the attributes that an agent advises for an operation.
+// advisedAttributes formats the timeout, interval and role that an agent's metadata recommends for
+// an operation, as NAME=VALUE words.
 func advisedAttributes(op metadata.Action) []string {
 	var out []string
 	for _, t := range [][2]string{{"timeout", formatDuration(op.Timeout)}, {"interval", formatDuration(op.Interval)}, {"role", op.Role}} {

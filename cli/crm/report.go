@@ -36,7 +36,8 @@ func makeReport(ctx context.Context, sh *shell, args []string) error {
 			args[i], args[i+1] = "--rsh", remote.Default+" "+args[i+1]
 		}
 	}
-	// Parse only the options that get a default here. crm_report validates the rest.
+	// Parse just enough options to decide which defaults to add. crm_report validates all the
+	// others.
 	fs := pflag.NewFlagSet("", pflag.ContinueOnError)
 	fs.ParseErrorsAllowlist.UnknownFlags = true
 	fs.Usage = func() {}

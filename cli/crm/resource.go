@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// valueUsage is the syntax of the commands that show, set or delete one value. It covers
-// the arguments after the resource or node.
+// valueUsage is the end of the usage line for commands that show, set or delete one attribute or
+// parameter. It follows the resource or node name.
 const valueUsage = "{show NAME|set NAME VALUE|delete NAME}"
 
 func resourceLevel() *level {
@@ -155,8 +155,8 @@ func resourceShow(ctx context.Context, sh *shell, args []string) error {
 	return eachResource("--query-xml")(ctx, sh, args)
 }
 
-// eachResource returns a handler that runs crm_resource with the given arguments for each named
-// resource.
+// eachResource returns a handler that runs crm_resource once for each resource that the user names.
+// The fixed arguments in tail are appended to each call.
 func eachResource(tail ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		ids, err := sh.expandTags(ctx, args)
@@ -172,8 +172,8 @@ func eachResource(tail ...string) handler {
 	}
 }
 
-// expandTags replaces each tag in ids with the resources that it refers to. Instance names such as
-// db:0 are returned unchanged.
+// expandTags replaces each tag in a list of IDs with the IDs of the tagged resources. Other IDs,
+// including instance names such as db:0, are unchanged.
 func (sh *shell) expandTags(ctx context.Context, ids []string) ([]string, error) {
 	c, err := sh.loadCluster(ctx, true)
 	if err != nil {
@@ -283,8 +283,8 @@ func whyResource(ctx context.Context, sh *shell, args []string) error {
 	return nil
 }
 
-// firstStoppedMember chooses the resource to explain. For a partly running group, it returns the
-// first stopped member. For any other resource, it returns the resource's own ID.
+// firstStoppedMember returns the first stopped member of a partly running group, because that
+// member explains why the rest are stopped. For any other resource, it returns id unchanged.
 func firstStoppedMember(c *status.Cluster, id string) string {
 	if r := c.FindResource(id, status.MatchExact); r != nil && r.Variant == status.Group {
 		if i := slices.IndexFunc(r.Children, func(m *status.Resource) bool { return len(m.ActiveOn) == 0 }); i > 0 {
@@ -343,7 +343,8 @@ func findPrimitive(c *status.Cluster, id string) (*status.Resource, error) {
 	return nil, wordErrorf(id, "%s is not a primitive; specify one of its primitives", id)
 }
 
-// resourceValueHandler returns a handler that shows, sets or deletes one value of a resource.
+// resourceValueHandler returns a handler that shows, sets or deletes one parameter or attribute of
+// a resource. The flags, such as --meta, are passed to crm_resource.
 func resourceValueHandler(flags ...string) handler {
 	return func(ctx context.Context, sh *shell, args []string) error {
 		call := append([]string{"-r", args[0]}, flags...)
@@ -365,8 +366,8 @@ func resourceSecret(ctx context.Context, sh *shell, args []string) error {
 	return sh.runTool(ctx, "cibsecret", append([]string{verb, args[0], args[2]}, args[3:]...)...)
 }
 
-// filterActive returns those of the given resources that are active according to the CIB. A
-// group or clone is active if any of its primitives is active.
+// filterActive filters a list of resource IDs, keeping those that the CIB shows as active. A group
+// or clone is active if any of its primitives is active.
 func filterActive(root *etree.Element, conf *config.Config, ids []string) []string {
 	c, err := status.Unpack(root, status.Settings{Now: time.Now(), Sanitized: true})
 	if err != nil {

@@ -33,7 +33,8 @@ type command struct {
 	short     string // a one-line description for the help
 	checkArgs bool   // whether the arguments are validated against usage before run is called
 	run       handler
-	// level creates the sublevel that the command enters. It is set instead of run.
+	// level is set if the command enters a sublevel, such as configure. It creates that sublevel.
+	// Such a command has no run function.
 	level func() *level
 }
 
@@ -105,8 +106,8 @@ func (sh *shell) confirm(format string, args ...any) bool {
 	return strings.HasPrefix(strings.ToLower(sh.ask(question+" (y/n)? ")), "y")
 }
 
-// dispatch runs one command at the current level. If the command is preceded by level
-// names, the shell enters those levels first and leaves them afterwards.
+// dispatch runs one command line. The line may start with level names, as in "configure show". The
+// shell then enters those levels only for the duration of the command.
 func (sh *shell) dispatch(ctx context.Context, list []string) error {
 	if topic, ok := sh.asksForHelp(list); ok { // entering a level may need the cluster, but help must work without one
 		return help(ctx, sh, topic)
@@ -154,12 +155,13 @@ func (sh *shell) enter(ctx context.Context, l *level) error {
 	return nil
 }
 
-// errStay keeps the shell in its current level because the user has unfinished work there.
+// errStay is returned when the user decides not to leave a level, for example to keep editing
+// uncommitted changes.
 var errStay = errors.New("")
 
-// leaveLevels leaves shell levels until only the given number remains. If the argument err is
-// not nil, the pending changes of those levels are discarded. If leaving a level fails in an
-// interactive session, the shell stays in that level.
+// leaveLevels leaves levels until the shell is at the given depth. If the caller passes an error,
+// pending changes are discarded instead of committed. In an interactive session, a failure to leave
+// a level keeps the shell in that level.
 func (sh *shell) leaveLevels(ctx context.Context, depth int, err error) error {
 	for len(sh.levels) > depth {
 		l := sh.currentLevel()
@@ -273,7 +275,8 @@ func (sh *shell) runTool(ctx context.Context, name string, args ...string) error
 	return nil
 }
 
-// runToolAndWait runs a tool that changes the cluster, and then waits if the wait option is set.
+// runToolAndWait runs a tool that changes the cluster. If the shell's "wait" option is set, it then
+// waits until the cluster is idle.
 func (sh *shell) runToolAndWait(ctx context.Context, name string, args ...string) error {
 	if err := sh.runTool(ctx, name, args...); err != nil {
 		return err

@@ -21,8 +21,8 @@ const document1 = `<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" 
 <nodes><node id="1" uname="alpha"/></nodes><resources><primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/></resources><constraints/>
 </configuration><status/></cib>`
 
-// newTestShell returns a shell whose CIB is a temporary file. The shell records its calls to other
-// tools in calls.
+// newTestShell returns a shell whose CIB is a temporary file. The shell does not run other tools.
+// Their command lines are collected in the third result instead.
 func newTestShell(t *testing.T) (sh *shell, out *bytes.Buffer, calls *[]string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "cib.xml")

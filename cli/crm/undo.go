@@ -25,8 +25,8 @@ import (
 const (
 	// maxUndos limits the number of commits that a session can undo.
 	maxUndos = 20
-	// maxSkipped limits how many automatic changes the "undo" command skips while it
-	// searches for a change made by a user.
+	// maxSkipped limits how far back "undo" looks for a change made by a user. It is the number
+	// of automatic changes that the search may pass over.
 	maxSkipped = 100
 )
 
@@ -35,9 +35,9 @@ func (sh *shell) pushUndo(done *config.Config) {
 	sh.undos = append(sh.undos[max(0, len(sh.undos)-maxUndos+1):], config.Between(done.Root(), done.Base()))
 }
 
-// withRollbackRecord returns the CIB that a commit should write. If the argument span is
-// positive, the user must confirm the commit within that time, so a rollback record is added to
-// the CIB. Otherwise the CIB keeps the rollback record of any earlier unconfirmed commit.
+// withRollbackRecord returns the CIB that a commit should write. If span is positive, the commit
+// must be confirmed within that time, and the CIB gets a record of how to roll the commit back. If
+// span is zero, any existing rollback record is preserved.
 func (sh *shell) withRollbackRecord(now *etree.Element, merged *config.Config, span time.Duration) (*etree.Element, error) {
 	_, pending := trial.Pending(now)
 	switch {

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/cli/output"
 )
 
-// Tools lists the tools of this package.
+// Tools returns the crm_error tool.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_error", Short: "explain an error code", Run: Run}}
 }
@@ -73,8 +73,8 @@ func explain(out *output.Report, f *family, codes []string, names bool) error {
 	return nil
 }
 
-// show prints the meaning of a code. The output is in columns if the tool prints a list or
-// if -V is given.
+// show prints the meaning of a code. The caller asks for columns when it prints a whole list of
+// codes, or when -V is given.
 func show(out *output.Report, code int, m codeInfo, name, columns bool) {
 	switch {
 	case columns && name:

@@ -127,8 +127,8 @@ func (r *resultTracker) apply(c cib.Change) (*etree.Element, error) {
 }
 
 func (r *resultTracker) compare(next *etree.Element) {
-	// The CIB records a failure twice and may rewrite a record, so remove duplicate
-	// notifications.
+	// Remove duplicate notifications. They arise because the CIB stores each failure in two history
+	// entries, and because an entry may be written again.
 	type record struct {
 		notice
 		call string
@@ -151,9 +151,9 @@ func (r *resultTracker) compare(next *etree.Element) {
 	}
 }
 
-// resultOf converts an operation history entry to a notice. It returns false for any other
-// element, for a pending operation, and for a probe that found the resource stopped as
-// expected.
+// resultOf converts an lrm_rsc_op element to a notification for the external agent. It returns
+// false if there is nothing to report: the element has another tag, the operation is pending, or a
+// probe found the resource stopped as expected.
 func resultOf(above document.Trail, e *etree.Element) (n notice, ok bool) {
 	node := slices.IndexFunc(above, func(e *etree.Element) bool { return e.Tag == "node_state" })
 	if e.Tag != "lrm_rsc_op" || node < 0 {

@@ -24,9 +24,9 @@ const (
 	reconnectTime = 500 * time.Millisecond
 )
 
-// followStatus passes the current status to a callback: at the start, after each
-// change, and at each interval. It keeps running while the cluster is unreachable, and
-// stops when the callback returns an error or ctx ends.
+// followStatus calls show with the current status. It does so once at the start, after each CIB
+// change, and periodically. It keeps running while the cluster is unreachable. It returns when show
+// fails or ctx ends.
 func (o *options) followStatus(ctx context.Context, io *cli.IO, show func(*statusview.View, error) error) error {
 	src, err := open(io)
 	if err != nil {

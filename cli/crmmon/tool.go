@@ -24,7 +24,7 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// Tools lists the tools of this package.
+// Tools returns the crm_mon tool.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_mon", Short: "show the state of the cluster", Run: Run}}
 }
@@ -160,7 +160,8 @@ func (f *sectionSwitch) Set(v string) error {
 	return nil
 }
 
-// A sectionListFlag collects the --include and --exclude options in order.
+// A sectionListFlag implements --include or --exclude. It records each use of the option in
+// command-line order.
 type sectionListFlag struct {
 	o       *options
 	exclude bool

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/ipc"
 )
 
-// Tools lists the tools of this package.
+// Tools returns crm_node and crmadmin.
 func Tools() []cli.Tool {
 	return []cli.Tool{
 		{Name: "crm_node", Short: "show the cluster's nodes and membership", Run: RunNode},

@@ -63,7 +63,7 @@ func (k *invocation) listProviders() error {
 	return nil
 }
 
-// listAgents lists the agents of class or class:provider.
+// listAgents implements --list-agents, whose argument is CLASS or CLASS:PROVIDER.
 func (k *invocation) listAgents() error {
 	class, provider, _ := strings.Cut(k.o.arg, ":")
 	names, err := classes.Local(k.io.Paths).Agents(k.ctx, class, provider)

@@ -33,7 +33,8 @@ func (k *invocation) reportProblem(format string, args ...any) {
 	k.io.Errorf(format+"\n", args...)
 }
 
-// setProperty changes an attribute of the resource's element.
+// setProperty sets an XML attribute of a resource's element, such as <primitive>. The user gives
+// the element's tag with -t.
 func (k *invocation) setProperty() error {
 	if k.o.typ == "" {
 		return exit.Errorf(exit.NoSuch, "crm_resource: Must specify -t with resource type\nError performing operation: %s", exit.NoSuch)
@@ -42,7 +43,8 @@ func (k *invocation) setProperty() error {
 	return k.write(cib.Request{Op: cib.OpModify, Section: "resources", Data: document.Compact(e)})
 }
 
-// setElement changes an attribute of the resource's element, or deletes it.
+// setElement implements the --element option. It sets or deletes an XML attribute of the resource's
+// element, such as <primitive>.
 func (k *invocation) setElement(remove bool) error {
 	e := document.Clone(k.configXML(k.r))
 	if e == nil {
@@ -62,8 +64,8 @@ func (k *invocation) setElement(remove bool) error {
 	return nil
 }
 
-// nvpairs returns the name-value pairs with the given name. It searches only the
-// resource's own attribute sets that have the given tag.
+// nvpairs returns a resource's nvpair elements that have the given name. The tag selects the kind
+// of set to search, such as meta_attributes. Values inherited from a parent are not included.
 func (k *invocation) nvpairs(r *status.Resource, tag, name string) []*etree.Element {
 	var out []*etree.Element
 	for set := range document.Children(k.configXML(r), tag) {
@@ -79,8 +81,8 @@ func (k *invocation) nvpairs(r *status.Resource, tag, name string) []*etree.Elem
 	return out
 }
 
-// printMatches warns about an ambiguous request. It lists the matching name-value pairs if
-// the requested name occurs several times in a resource and its descendants.
+// printMatches warns if the parameter name on the command line is ambiguous. If a resource and its
+// members set that name more than once, printMatches lists all the settings.
 func (k *invocation) printMatches(r *status.Resource) {
 	var found []*etree.Element
 	for nv := range document.All(k.configXML(r), "nvpair") {
@@ -98,9 +100,9 @@ func (k *invocation) printMatches(r *status.Resource) {
 	k.printProgress("")
 }
 
-// resourcesToChange returns the resources in which an attribute must be changed. For a clone, the
-// attribute is changed in the clone's child if it is already set there, and otherwise in the
-// clone. For a group, it is changed in the group and in each member that overrides it.
+// resourcesToChange decides which resources get an attribute change. For a clone, it picks the
+// clone's child if the child already sets the attribute, and the clone otherwise. For a group, it
+// picks the group and every member that has its own value.
 func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*status.Resource {
 	tag := k.setTag()
 	switch {
@@ -127,8 +129,8 @@ func (k *invocation) resourcesToChange(r *status.Resource, verb string) []*statu
 	return list
 }
 
-// descendantsWithAttribute returns the descendants of a resource that set the requested attribute
-// themselves.
+// descendantsWithAttribute returns the descendants of r that have their own value for the attribute
+// named on the command line.
 func (k *invocation) descendantsWithAttribute(r *status.Resource, tag string) []*status.Resource {
 	var out []*status.Resource
 	for _, c := range r.Children {
@@ -143,7 +145,8 @@ func (k *invocation) descendantsWithAttribute(r *status.Resource, tag string) []
 	return out
 }
 
-// setParameter updates a value in place, or adds it to a set that has no rule.
+// setParameter implements --set-parameter. It updates an existing value, or adds the value to an
+// attribute set that has no rule.
 func (k *invocation) setParameter() error {
 	if k.o.value == "" {
 		return exit.Errorf(exit.Usage, "crm_resource: You need to supply a value with the -v option")
@@ -197,7 +200,7 @@ func (k *invocation) checkNotMetaAttribute() error {
 	return exit.Errorf(exit.Multiple, "Error performing operation: %s", exit.Multiple)
 }
 
-// An attributeUpdate sets one value in several resources.
+// An attributeUpdate collects the CIB changes that set one attribute on several resources.
 type attributeUpdate struct {
 	k    *invocation
 	tag  string

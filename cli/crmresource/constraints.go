@@ -44,7 +44,8 @@ type relationLister struct {
 	recursive bool
 }
 
-// printHeader starts a list. A nested list's header is itself a list item.
+// printHeader prints the heading of a list. The heading of a nested list is printed as an item of
+// the enclosing list.
 func (l *relationLister) printHeader(depth int, text string) {
 	if depth == 0 {
 		l.text("%s:\n", text)

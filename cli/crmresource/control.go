@@ -24,9 +24,8 @@ const (
 	cleanupTimeout = 60 * time.Second
 	waitDefault    = time.Hour
 	idlePoll       = 100 * time.Millisecond
-	// settleTime is how long the cluster must stay idle before it counts as settled. The
-	// delay is needed because a change that was just written takes a moment to reach the
-	// DC.
+	// settleTime is how long the cluster must stay idle before a wait ends. A new CIB change takes
+	// a moment to reach the DC, so the cluster can briefly look idle before it reacts.
 	settleTime = 300 * time.Millisecond
 )
 
@@ -96,9 +95,9 @@ func (k *invocation) cleanup() error {
 	return nil
 }
 
-// cleanupName returns the resource name to send to the controller, which looks the name up
-// in the configuration. A bundle's implicit clone is not in the configuration, so
-// cleanupName uses the bundle's primitive instead.
+// cleanupName returns the resource name for a cleanup request. The controller accepts only names
+// from the configuration. A bundle's implicit clone has no such name, so the name of the bundle's
+// primitive is used instead.
 func cleanupName(r *status.Resource) string {
 	if isImplicitClone(r) && len(r.Children) > 0 {
 		return r.Children[0].XMLID()
@@ -109,9 +108,9 @@ func cleanupName(r *status.Resource) string {
 // isImplicitClone reports whether r is the implicit clone of a bundle's primitive.
 func isImplicitClone(r *status.Resource) bool { return r.Variant == status.Clone && r.Parent != nil }
 
-// canHaveHistoryOn reports whether a primitive can have operation history on a node. A primitive
-// inside a bundle replica has history only on that replica's bundle node. Primitives
-// outside bundles never have history on a bundle node.
+// canHaveHistoryOn reports whether a primitive can have operation history on a node. A primitive in
+// a bundle runs only on the bundle node of its own replica. Any other primitive runs only on nodes
+// that are not bundle nodes.
 func canHaveHistoryOn(p *status.Resource, n *status.Node) bool {
 	if n.Connection == nil || n.Connection.Parent == nil || n.Connection.Parent.Bundle == nil {
 		return !isImplicitClone(p.Top(false))
@@ -120,7 +119,8 @@ func canHaveHistoryOn(p *status.Resource, n *status.Node) bool {
 		func(rep *status.BundleReplica) bool { return rep.Node == n && rep.Child == p })
 }
 
-// cleanupMessages returns a "Cleaned up" message for each primitive and node that a cleanup of r affects.
+// cleanupMessages returns the lines to print after cleaning up r. There is one line, such as
+// "Cleaned up web on node1", for each affected primitive and node.
 func (k *invocation) cleanupMessages(r *status.Resource) []string {
 	var out []string
 	for _, p := range primitivesOf(r) {
@@ -163,8 +163,8 @@ func (k *invocation) wait() error {
 	})
 }
 
-// awaitIdle waits until the controllers are idle and the optional callback returns true.
-// It checks again after each change to the CIB.
+// awaitIdle waits until the cluster is idle. If done is not nil, it must also return true. Both
+// conditions are checked again after each CIB change.
 func (k *invocation) awaitIdle(ctx context.Context, c crmd.Controller, done func() bool) error {
 	changed := make(chan struct{}, 1)
 	w, err := k.store.Watch(ctx)

@@ -33,7 +33,8 @@ type agentCall struct {
 	operation string // the operation name to display
 }
 
-// namesAgent reports whether the command line names an agent instead of a resource.
+// namesAgent reports whether the user gave --class, --provider or --agent, which select an agent
+// instead of a configured resource.
 func (o *options) namesAgent() bool { return o.class != "" || o.provider != "" || o.agent != "" }
 
 // checkAgent rejects invalid combinations of --class, --provider, --agent and --option.
@@ -64,7 +65,7 @@ func (o *options) checkAgent() error {
 	return nil
 }
 
-// agentOfOptions builds the call for the agent that the command line names.
+// agentOfOptions builds an agentCall from --class, --provider, --agent and --option.
 func (k *invocation) agentOfOptions() (agentCall, error) {
 	params := map[string]string{}
 	for _, o := range k.o.option {
@@ -77,7 +78,7 @@ func (k *invocation) agentOfOptions() (agentCall, error) {
 	return agentCall{class: k.o.class, Request: agents.Request{Provider: k.o.provider, Type: k.o.agent, Params: params}}, nil
 }
 
-// agentOfResource builds the call for a resource's agent.
+// agentOfResource builds an agentCall from the agent and parameters of the configured resource.
 func (k *invocation) agentOfResource() (agentCall, error) {
 	r := k.r
 	for r.Variant != status.Primitive && len(r.Children) == 1 {

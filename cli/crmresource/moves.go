@@ -125,7 +125,8 @@ func (k *invocation) banFrom(n *status.Node) error {
 	return nil
 }
 
-// ruleIDs holds the IDs for a constraint's expiry rule and for the rule's two expressions.
+// ruleIDs holds the XML IDs for the rule in a constraint with a lifetime. The rule has two
+// expressions: one matches the node, and the other sets the end time.
 type ruleIDs struct{ rule, node, end string }
 
 // writeLocation writes the location constraint for a move or a ban, with the requested lifetime.
@@ -169,7 +170,7 @@ func (k *invocation) lifetime() (iso8601.Duration, error) {
 	return d, nil
 }
 
-// lifetimeEnd returns the time at which the constraint expires, formatted for a rule.
+// lifetimeEnd adds --lifetime to the current time, and formats the result for a date expression.
 func (k *invocation) lifetimeEnd() (string, error) {
 	d, err := k.lifetime()
 	if err != nil {
@@ -204,8 +205,8 @@ func (k *invocation) removeCLIConstraints(n *status.Node, tell bool) error {
 	return nil
 }
 
-// isCLIConstraint reports whether crm_resource created the constraint for the resource. If
-// n is not nil, the constraint must also be for that node.
+// isCLIConstraint reports whether a location constraint was created by --move or --ban for the
+// selected resource. If n is not nil, only constraints for that node match.
 func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	id := document.ID(loc)
 	if k.r == nil { // the user gave --clear --expired and named no resource
@@ -221,7 +222,7 @@ func (k *invocation) isCLIConstraint(loc *etree.Element, n *status.Node) bool {
 	return strings.HasPrefix(id, "cli-ban-"+subject+"-on-") && document.Get(loc, "rsc") == subject
 }
 
-// locationNode returns the node that a move or ban constraint names.
+// locationNode returns the name of the node in a constraint created by --move or --ban.
 func locationNode(loc *etree.Element) string {
 	if node := document.Get(loc, "node"); node != "" {
 		return node

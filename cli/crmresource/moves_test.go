@@ -40,7 +40,7 @@ func newRunningFixture(t *testing.T) fixture {
 	return b
 }
 
-// locations lists each location constraint as id, node and role.
+// locations formats the CIB's location constraints as a comma-separated list of "ID NODE ROLE".
 func (b fixture) locations() string {
 	var list []string
 	for loc := range document.All(b.root(), "rsc_location") {

@@ -40,7 +40,7 @@ func (k *invocation) getParameter() error {
 	return k.showValue(v, ok)
 }
 
-// getProperty shows an attribute of the resource's element.
+// getProperty prints an XML attribute of the resource's element, such as its class or type.
 func (k *invocation) getProperty() error {
 	v, ok := document.Lookup(k.r.XML, k.o.arg)
 	return k.showValue(v, ok)

@@ -47,8 +47,8 @@ func (k *invocation) restartTarget() (*status.Resource, *status.Node, error) {
 	return top, k.n, nil
 }
 
-// isActiveOn reports whether any part of r runs on a node. It ignores the connection to a bundle
-// replica, which can run on any node.
+// isActiveOn reports whether any part of r runs on a node. For a bundle, it ignores the replicas'
+// remote connection resources, because they can run on any node.
 func isActiveOn(r *status.Resource, node string) bool {
 	return slices.ContainsFunc(primitivesOf(r), func(p *status.Resource) bool {
 		return (r.Bundle == nil || p.Launcher == nil) &&

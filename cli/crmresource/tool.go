@@ -25,7 +25,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Tools lists the tools of this package.
+// Tools returns the crm_resource tool.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_resource", Short: "query and manage resources", Run: Run}}
 }
@@ -38,9 +38,8 @@ type verb struct {
 	needsNoCIB      bool // works without a CIB
 	rejectsInstance bool // cannot be applied to a single clone instance
 	agent           bool // accepts name=value arguments that override the configured parameters
-	// anyInstance is true if the command works equally on any instance of a clone. The
-	// command then accepts an ID without an instance number, even for a globally unique
-	// clone.
+	// anyInstance is true if it does not matter which clone instance the command acts on. The user
+	// may then write "db" instead of "db:0", even for a globally unique clone.
 	anyInstance bool
 }
 
@@ -55,10 +54,10 @@ type invocation struct {
 	r     *status.Resource // the resource named by --resource, or nil
 	n     *status.Node     // the node named by --node, or nil
 	body  []*etree.Element // the body of the XML result
-	// The XML result includes these nonfatal problems.
+	// errors collects nonfatal problems, which are reported in the XML output.
 	errors []string
-	// removed holds the IDs of constraints that this run has deleted from the cluster. The
-	// tool's copy of the CIB still contains them.
+	// removed holds the IDs of the constraints that this command has already deleted. They are
+	// tracked here because the tool's copy of the CIB is not updated.
 	removed []string
 }
 

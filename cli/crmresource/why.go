@@ -79,8 +79,8 @@ func (k *invocation) whyXML() *etree.Element {
 	return reason
 }
 
-// checkElement returns an XML element that lists the settings that prevent a resource
-// from running or being promoted.
+// checkElement returns the <check> element of the XML output. Its attributes say what keeps the
+// resource from running or being promoted.
 func (k *invocation) checkElement(r *status.Resource) *etree.Element {
 	e := document.New("check", "id", r.Top(false).ID)
 	switch role := status.ParseRole(r.Meta["target-role"]); {
@@ -101,7 +101,8 @@ func (k *invocation) checkElement(r *status.Resource) *etree.Element {
 	return e
 }
 
-// isUnhealthy reports whether node health bans resources from n or, if n is nil, from all nodes.
+// isUnhealthy reports whether a node's health score is so low that the node cannot run resources.
+// If n is nil, it reports whether that is true of every node.
 func (k *invocation) isUnhealthy(n *status.Node) bool {
 	if n != nil {
 		return k.c.HealthScore(n, 0) <= -status.Infinity
@@ -136,7 +137,8 @@ func (k *invocation) whyNot(r *status.Resource) {
 	}
 }
 
-// reasons returns the reasons why a resource cannot run anywhere, as far as the CIB shows them.
+// reasons explains why a resource cannot run, listing the causes that apply on every node. It uses
+// only information from the CIB.
 func (k *invocation) reasons(r *status.Resource) []string {
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }

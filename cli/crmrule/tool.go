@@ -22,7 +22,7 @@ import (
 	"github.com/quorate/quorate/internal/iso8601"
 )
 
-// Tools lists the tools of this package.
+// Tools returns the crm_rule tool.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_rule", Short: "check whether a rule is in effect", Run: Run}}
 }
@@ -116,7 +116,8 @@ func (o *options) show(id string, v verdict) {
 	o.out.Printf("Rule %s %s\n", id, v.text)
 }
 
-// A verdict is the result of checking a rule, or the problem that prevented the check.
+// A verdict is the result of checking one rule. If the rule could not be checked, the field problem
+// says why.
 type verdict struct {
 	code          exit.Code
 	text, problem string

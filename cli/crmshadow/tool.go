@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/cli/output"
 )
 
-// Tools lists the tools of this package.
+// Tools returns the crm_shadow tool.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_shadow", Short: "try changes on a copy of the configuration", Run: Run}}
 }
@@ -110,8 +110,8 @@ func (c *invocation) forceRequiredError(code exit.Code, reason, victim string) e
 		"%s.\nTo prevent accidental destruction of the %s, the --force flag is required in order to proceed.", reason, victim)
 }
 
-// withMismatchNote appends a note to the message if the command names a shadow copy
-// other than the active one.
+// withMismatchNote extends an error message. If the user named a shadow copy that is not the active
+// one, it appends a sentence that says so.
 func (c *invocation) withMismatchNote(reason string) string {
 	if c.active == "" || c.active == c.name {
 		return reason

@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// ticketChanges holds the requested changes to a ticket's attributes. The nth -S name is paired with the
-// nth -v value.
+// ticketChanges holds the changes to a ticket that the command line requests. The options -S and -v
+// come in pairs: names[i] is set to values[i].
 type ticketChanges struct {
 	grant, revoke, standby, activate bool
 	names, values, remove            []string
@@ -52,7 +52,7 @@ func (w *ticketChanges) check() error {
 	return nil
 }
 
-// update returns a ticket_state with the attributes to set.
+// update returns a ticket_state element that contains only the attributes to be set.
 func (w *ticketChanges) update(current *etree.Element, now time.Time) *etree.Element {
 	e := document.New("ticket_state", "id", document.ID(current))
 	for _, s := range []struct {
@@ -72,7 +72,7 @@ func (w *ticketChanges) update(current *etree.Element, now time.Time) *etree.Ele
 	return e
 }
 
-// needsForce reports whether the changes affect which site holds the ticket.
+// needsForce reports whether the changes grant or revoke the ticket. Such changes require --force.
 func (w *ticketChanges) needsForce() bool {
 	return w.grant || w.revoke || slices.Contains(w.names, "granted") || slices.Contains(w.remove, "granted")
 }

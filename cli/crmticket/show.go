@@ -177,8 +177,9 @@ func (c *invocation) showConstraints(context.Context) error {
 	return nil
 }
 
-// addResourceOnce adds a resource to the list unless it is already there. The output schema requires every
-// resource that a constraint names to be listed.
+// addResourceOnce adds a resource to the <resources> element of the XML output, unless it is
+// already there. The output schema requires that element to list every resource that a constraint
+// mentions.
 func addResourceOnce(resources *etree.Element, id string) {
 	if id != "" && document.ChildWith(resources, "resource", "id", id) == nil {
 		document.Add(resources, "resource", "id", id)

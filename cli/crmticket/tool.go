@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/cli/output"
 )
 
-// Tools lists the tools of this package.
+// Tools returns the crm_ticket tool.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_ticket", Short: "show, grant and revoke tickets", Run: Run}}
 }
@@ -75,8 +75,8 @@ func (c *invocation) flags(fs *pflag.FlagSet) {
 	c.out.Flags(fs)
 }
 
-// verbs maps each command to its implementation. The entry for "", used if no command is
-// given, changes ticket attributes.
+// verbs maps each command to its implementation. If the user gives no command, the entry with the
+// empty key is used. That entry changes a ticket's attributes.
 var verbs = map[string]struct {
 	run      func(*invocation, context.Context) error
 	noTicket exit.Code // the exit code if --ticket is required but missing

@@ -18,7 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/iso8601"
 )
 
-// Tools lists the tools of this package.
+// Tools returns the iso8601 tool.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "iso8601", Short: "show how dates and durations are interpreted", Run: Run}}
 }
@@ -135,7 +135,8 @@ func (o *options) show(label, tag, text string) {
 	o.out.Add(e)
 }
 
-// parseError logs the reason why a text cannot be parsed, and returns the error to report.
+// parseError handles an invalid date or duration. It logs the detailed reason, and returns a short
+// error such as "Invalid duration specified".
 func (o *options) parseError(what, text string, reason error) error {
 	o.out.Log("error", "%s", strings.TrimSuffix(reason.Error(), ": "+iso8601.ErrSyntax.Error()))
 	return exit.Errorf(exit.InvalidParam, "Invalid %s specified: %s", what, text)

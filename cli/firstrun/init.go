@@ -28,7 +28,7 @@ type options struct {
 	yes               bool
 }
 
-// Tools lists the tools of this package.
+// Tools returns the "quorate init" command.
 func Tools(find Finder) []cli.Tool {
 	return []cli.Tool{{Name: "init", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		var o options

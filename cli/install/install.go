@@ -28,8 +28,8 @@ type installer struct {
 	remove, list    bool
 }
 
-// Tools lists the tools of this package. The program supplies the embedded files of the source tree
-// and the names of the daemons that it contains.
+// Tools returns the "quorate install" command. The caller passes the source files that are embedded
+// in the program, and the names of the built-in daemons.
 func Tools(files fs.FS, daemons []string) []cli.Tool {
 	return []cli.Tool{{Name: "install", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		in := installer{files: files, daemons: daemons}
@@ -92,8 +92,8 @@ func (in installer) run(ctx context.Context, io *cli.IO) (err error) {
 	return nil
 }
 
-// unpack creates a directory that looks like a source tree after a build. Each program in
-// it is a link to the running program.
+// unpack creates the source tree that the install script expects. It extracts the embedded files,
+// and fills the bin directory with links to the running program.
 func (in installer) unpack(tree string) error {
 	self, err := os.Executable()
 	if err != nil {

@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/cli/settings"
 )
 
-// dir is where clients look for the daemons.
+// dir is the directory under /usr in which clients such as crmsh expect Pacemaker's daemons.
 const dir = "lib/pacemaker"
 
-// Tools lists the tools of this package.
+// Tools returns the stand-ins for pacemakerd and Pacemaker's other daemons.
 func Tools() []cli.Tool {
 	tools := []cli.Tool{{Name: "pacemakerd", Short: "report the version, or shut down the node, under Pacemaker's " +
 		"daemon name", Run: runPacemakerd}}
@@ -31,8 +31,8 @@ func Tools() []cli.Tool {
 	return tools
 }
 
-// A program stands in for one Pacemaker daemon and prints the metadata of the cluster
-// options that the daemon reads.
+// A program is a stand-in for one Pacemaker daemon. It prints the metadata for that daemon's
+// cluster options.
 type program struct {
 	name, short string
 	documents   options.Daemon

@@ -57,7 +57,7 @@ type Result struct {
 	API string
 }
 
-// Element builds the envelope.
+// Element returns the <pacemaker-result> element, with the tool's output and the exit status.
 func (r Result) Element() *etree.Element {
 	api := r.API
 	if api == "" {

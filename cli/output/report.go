@@ -78,9 +78,9 @@ func (r *Report) Log(level, format string, args ...any) {
 	fmt.Fprintf(r.stderr, "%s \t%s: %s\n", r.tool, level, fmt.Sprintf(format, args...))
 }
 
-// Run calls the given function and then completes the report. The function's error
-// determines the exit code. If the error has a message, the message is reported last,
-// prefixed with the tool's name.
+// Run calls work, which produces the tool's output, and then finishes the report. If work returns
+// an error, that error sets the exit code. Any error message is reported last, prefixed with the
+// tool's name.
 func (r *Report) Run(sys *cli.IO, work func() error) error {
 	var err error
 	if r.format, err = ParseFormat(r.as, Text, XML, None); err != nil {

@@ -17,7 +17,8 @@ import (
 	"github.com/quorate/quorate/cli/exit"
 )
 
-// report runs a tool that reports the same content in each format and then fails.
+// report runs a fake tool with the given output options. The tool produces one line of text, one
+// XML element and one warning, and then fails.
 func report(t *testing.T, args ...string) (stdout, stderr string, err error) {
 	t.Helper()
 	r := NewReport("tool", args)

@@ -70,9 +70,9 @@ func Apply(root, diff *etree.Element) (*etree.Element, error) {
 	return result, nil
 }
 
-// isNativeFormat reports whether a patchset uses the format of the cib/patch package.
-// Earlier versions of our crm_diff wrote that format. Only in that format can a deletion follow
-// another kind of change, so isNativeFormat looks for such a deletion.
+// isNativeFormat reports whether a patchset has the format of package cib/patch, which earlier
+// versions of our crm_diff wrote. Pacemaker's format lists all deletions first, so a deletion after
+// any other change indicates the native format.
 func isNativeFormat(diff *etree.Element) bool {
 	other := false
 	for change := range document.Children(diff, "change") {
@@ -92,8 +92,9 @@ type placement struct {
 	what     etree.Token
 }
 
-// applyChange applies a deletion or a modification immediately. For a creation or a move, it
-// returns the placement to apply later.
+// applyChange applies one change of a patchset. Deletions and modifications take effect
+// immediately. Creations and moves are deferred: applyChange returns a placement, which the caller
+// applies later.
 func applyChange(top, change *etree.Element) (placement, error) {
 	operation, path := document.Get(change, "operation"), document.Get(change, "path")
 	position, err := strconv.Atoi(document.Get(change, "position"))
@@ -137,8 +138,8 @@ func applyChange(top, change *etree.Element) (placement, error) {
 	return placement{}, ErrMismatch
 }
 
-// find returns the first XML node that matches a path of tags and IDs. If commentAt is not
-// negative, find returns the comment at that position.
+// find returns the first XML node at a path such as /cib/configuration/nodes/node[@id='1'].
+// Comments have no ID, so commentAt, if not negative, selects a comment by its position.
 func find(top *etree.Element, path string, commentAt int) etree.Token {
 	var found etree.Token = top
 	for rest := strings.TrimPrefix(path, "/"); ; {
@@ -162,7 +163,7 @@ func find(top *etree.Element, path string, commentAt int) etree.Token {
 	}
 }
 
-// cutStep splits the first step off a path. An ID may contain slashes.
+// cutStep splits a path after its first component. A slash inside an ID does not end the component.
 func cutStep(path string) (first, after string, more bool) {
 	end := strings.IndexAny(path, "/[")
 	if end >= 0 && path[end] == '[' {
@@ -190,9 +191,9 @@ func matchesStep(t etree.Token, want string) bool {
 // from the digest.
 var digestIgnoredAttrs = []string{"crm-debug-origin", "cib-last-written", "update-origin", "update-client", "update-user"}
 
-// Digest returns a document's digest for use in a patchset. Pacemaker releases escape
-// attribute values differently, so Digest follows the release that matches the document's
-// feature set.
+// Digest returns a document's digest for use in a patchset. The digest depends on how attribute
+// values are escaped, which changed between Pacemaker releases. The document's crm_feature_set
+// selects the escaping rules.
 func Digest(root *etree.Element) string {
 	ways := opdigest.Escapes()
 	if version := document.Get(root, "crm_feature_set"); version != "" && rule.CompareVersions(version, "3.19.5") < 0 {
@@ -236,8 +237,8 @@ func write(b *strings.Builder, e *etree.Element, escape escaper) {
 	b.WriteString("</" + e.FullTag() + ">")
 }
 
-// Native converts a patchset in Pacemaker's format to the format of cib/patch, which the cluster
-// accepts. It returns nil if the patchset does not change the document.
+// Native converts a patchset from Pacemaker's format to the format of package cib/patch, which the
+// cluster requires. It returns nil if the patchset would not change the document.
 func Native(root, diff *etree.Element) (*etree.Element, error) {
 	result, err := Apply(root, diff)
 	if err != nil {

@@ -4,11 +4,10 @@
 // Package patchset creates and applies patchsets in the same way as Pacemaker's tools, so that
 // users can exchange saved patchsets with them.
 //
-// These patchsets have the same syntax as those of cib/patch, but positions have a different
-// meaning. In cib/patch, changes are applied in order. Here, deletions and attribute changes are
-// applied first, wherever they appear. Elements are then created and moved in order of increasing
-// position, and a position refers to the final document. Applying a patchset with the wrong
-// semantics can reorder siblings, such as the members of a group.
+// These patchsets look like those of package cib/patch, but they are applied differently. Package
+// cib/patch applies the changes in the order listed. This package applies all deletions and
+// attribute changes first. It then creates and moves elements, ordered by their position in the
+// final document. Using the wrong method can reorder siblings, such as the members of a group.
 //
 // [Native] converts a patchset to the format of cib/patch.
 package patchset

@@ -45,7 +45,8 @@ func Make(a, b *etree.Element, anyOrder bool) *etree.Element {
 
 var versionNames = []string{"admin_epoch", "epoch", "num_updates"}
 
-// A state records how an element or comment of the new document relates to the old one.
+// A state records whether an element or comment in the new document was created, moved or left in
+// place.
 type state int
 
 const (
@@ -73,8 +74,8 @@ func appendStep(path string, t etree.Token) string {
 	return path
 }
 
-// An item is an attribute or a child in a list of siblings. Skipped items are not counted when the
-// positions of later items are computed.
+// An item is one attribute or child of an element. If skip is set, the item is ignored when
+// computing the positions of the items after it.
 type item[T any] struct {
 	it   T
 	skip bool
@@ -90,9 +91,9 @@ func position[T any](list []item[T], i int) int {
 	return n
 }
 
-// detectMove reports whether an item's position differs between the old and the
-// new list. If so, it marks the item as skipped in the list where the position is higher.
-// Without that mark, one moved item would make all its siblings appear moved too.
+// detectMove reports whether an item has moved from old[i] to a different position at now[j]. A
+// moved item is then marked as skipped in the list in which it comes later. Without that mark, the
+// siblings that it passed would appear to have moved too.
 func detectMove[O, N any](old []item[O], i int, now []item[N], j int) bool {
 	from, to := position(old, i), position(now, j)
 	if from > to {
@@ -214,7 +215,7 @@ func (m *maker) attributeChange(a, b *etree.Element, path string) *etree.Element
 	return change
 }
 
-// emit appends the changes to an element and its descendants, in the order of the new document.
+// emit adds the changes that affect e and its descendants to the patchset, in document order.
 func (m *maker) emit(e *etree.Element, path string) {
 	if change := m.modified[e]; change != nil {
 		m.others = append(m.others, change)

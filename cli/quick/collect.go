@@ -9,8 +9,8 @@ import (
 	"runtime/debug"
 )
 
-// lateGC is the GC percentage that lets the heap reach 32 MiB, instead of 4 MiB, before the first
-// collection.
+// lateGC is the GOGC value to use until the first collection. It lets the heap grow to 32 MiB
+// instead of the default 4 MiB.
 const lateGC = 800
 
 // delayFirstGC delays the first garbage collection, unless GOGC is set. Most of a tool's

@@ -26,7 +26,7 @@ const short = "create the keys for remote nodes"
 
 const authkeyBytes = 256
 
-// Tools lists the tools of this package.
+// Tools returns the "quorate remote" command.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "remote", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		cmd := &cobra.Command{Use: "remote authkey|fingerprint", Short: short, Args: cobra.ArbitraryArgs,

@@ -45,9 +45,8 @@ func (c *collector) addJournal(ctx context.Context) {
 	}
 }
 
-// addChanges adds the configuration changes in the report's time range to the
-// archive. They are formatted like journal lines, so that they can be merged with the
-// journal.
+// addChanges writes changes.log, which lists the configuration changes in the report's time range.
+// Its lines look like journal lines, so that the two files can be merged.
 func (c *collector) addChanges() {
 	var lines []string
 	for ch, err := range disk.Changes(c.io.Paths.CIBDir()) {

@@ -21,7 +21,7 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// Tools lists the tools of this package.
+// Tools returns the crm_report tool.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "crm_report", Short: "collect troubleshooting data from all nodes", Run: Run}}
 }

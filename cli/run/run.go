@@ -20,9 +20,9 @@ import (
 	"github.com/quorate/quorate/internal/paths"
 )
 
-// daemonOrder lists the daemons in start order. A daemon's metrics port is the base port plus
-// the offset in its entry. The controller uses the base port itself, because dashboards made for
-// ha_cluster_exporter scrape that port.
+// daemonOrder lists the daemons in start order, each with the offset of its metrics port from the
+// base port. The controller has offset 0, because dashboards made for ha_cluster_exporter scrape
+// the base port.
 var daemonOrder = []struct {
 	name   string
 	metric int
@@ -30,7 +30,7 @@ var daemonOrder = []struct {
 	{"messagingd", 1}, {"cibd", 2}, {"lrmd", 3}, {"pengined", 4}, {"transitiond", 5}, {"crmd", 0},
 }
 
-// Tools lists the tools of this package.
+// Tools returns the "quorate run" command.
 func Tools() []cli.Tool {
 	return []cli.Tool{{
 		Name:  "run",

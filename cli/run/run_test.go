@@ -40,8 +40,8 @@ func TestMain(m *testing.M) {
 	recordEvent("stop")
 }
 
-// recordEvent appends a line to a file that all fake daemons share. A shared file preserves the
-// order of events, whereas the daemons' standard output would not.
+// recordEvent appends a line to a file that all fake daemons share. Standard output is not used,
+// because it would not preserve the order of events across daemons.
 func recordEvent(word string) {
 	f, err := os.OpenFile(os.Getenv("RUN_TEST_NOTES"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -101,7 +101,8 @@ func runNode(t *testing.T, args ...string) (lines, notes []string, code int) {
 	return lines, strings.Split(strings.TrimSpace(string(text)), "\n"), code
 }
 
-// daemonsWithEvent returns the daemons that recorded the given word, in order.
+// daemonsWithEvent returns the names of the fake daemons that recorded an event, in the order in
+// which they recorded it.
 func daemonsWithEvent(lines []string, word string) []string {
 	var names []string
 	for _, l := range lines {

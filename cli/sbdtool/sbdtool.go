@@ -38,7 +38,7 @@ type tool struct {
 	force                             bool
 }
 
-// Tools lists the tools of this package.
+// Tools returns the "quorate sbd" command.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "sbd", Short: short, Dir: cli.NoLink, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		t, def := tool{IO: io}, sbd.DefaultTimeouts()

@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/cli"
 )
 
-// A List is a list of options that --list-options=NAME prints.
+// A List describes one output of --list-options=NAME, such as the list of cluster options.
 type List struct {
 	Name string // cluster, fencing or primitive
 	kind options.Kind
@@ -41,8 +41,8 @@ var (
 // OfResource lists the kinds of options that can appear in meta_attributes.
 var OfResource = []options.Kind{options.OfPrimitive, options.OfCollection}
 
-// Doubt returns a warning if setting an option to value will not have the apparent effect, and ""
-// otherwise.
+// Doubt checks a new value for an option. It returns a warning if the setting will not have the
+// expected effect, and "" otherwise.
 func Doubt(name, value string, kinds ...options.Kind) string {
 	if p, bad := options.Check("", name, value, kinds...); bad {
 		return p.Text
@@ -50,8 +50,7 @@ func Doubt(name, value string, kinds ...options.Kind) string {
 	return ""
 }
 
-// Text formats the list for users. If its argument is true, it includes the advanced
-// options.
+// Text formats the list for users. Text(true) includes the advanced options.
 func (l List) Text(all bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n%s\n", l.title, l.text)
@@ -102,8 +101,8 @@ func describeValuesAndDefault(o *options.Option) string {
 	return strings.Join(words, ", ")
 }
 
-// extraNotes returns additional sentences about an option: its name in Pacemaker 3, and whether it has
-// no effect.
+// extraNotes returns remarks to append to an option's description. They say if Pacemaker 3 renamed
+// the option, and if the option has no effect.
 func extraNotes(o *options.Option) string {
 	var list []string
 	if o.Newer != "" {
@@ -115,8 +114,8 @@ func extraNotes(o *options.Option) string {
 	return strings.Join(list, " ")
 }
 
-// Element returns the list as XML in the form of agent metadata. An option appears under each of
-// its names, so that programs that validate names accept them all.
+// Element formats the list as OCF agent metadata. An option with several names is listed once per
+// name, because clients use the metadata to decide which names are valid.
 func (l List) Element() *etree.Element {
 	root, params := newAgentMetadata(l.agent, l.title, l.text)
 	for _, o := range options.Of(l.kind) {

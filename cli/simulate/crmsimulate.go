@@ -26,7 +26,7 @@ import (
 // July 2026, whose behavior the scheduler follows.
 const apiVersion = "2.42"
 
-// Tools lists the tools of this package.
+// Tools returns the crm_simulate tool.
 func Tools() []cli.Tool {
 	return []cli.Tool{
 		{Name: "crm_simulate", Short: "show what the cluster would do", Computes: true, Run: runSimulate},

@@ -22,11 +22,10 @@ import (
 // timestamps in the test data.
 var timestampPattern = regexp.MustCompile(`\b(?:17[1-9]|18[0-9]|2[0-9]{2})[0-9]{7}\b`)
 
-// TestSimulateCommandLines checks the output of the command lines in testdata/runs, each written as "run
-// ARGS…". STATE stands for testdata/state.xml, PRIVATE for a state without private
-// parameters, and DIR for a directory that persists between commands. With the argument
-// "files", the content of DIR is printed after the output. The test case's input becomes
-// standard input.
+// TestSimulateCommandLines runs the commands in testdata/runs and checks their output. A command is
+// written as "run ARGS…", and the test case's input is its standard input. In ARGS, STATE stands
+// for testdata/state.xml, and PRIVATE for a state without private parameters. DIR stands for a
+// directory that all commands share. The argument "files" also prints the contents of DIR.
 func TestSimulateCommandLines(t *testing.T) {
 	t.Setenv("TZ", "UTC")
 	state, err := filepath.Abs("testdata/state.xml")

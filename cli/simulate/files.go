@@ -140,9 +140,9 @@ func writeCIB(path string, root *etree.Element) error {
 	return cibsource.Overwrite(path, text)
 }
 
-// withOriginalSchema returns the document to save. The scheduler works on a configuration that was
-// upgraded to the newest schema. The saved document has the configuration from before that
-// upgrade, so that older tools and nodes can still read it.
+// withOriginalSchema prepares a simulated CIB for saving. The configuration was upgraded to the
+// newest schema for the scheduler. withOriginalSchema restores the configuration from before the
+// upgrade, so that older tools and nodes can read the saved file.
 func (f *flags) withOriginalSchema(root *etree.Element) *etree.Element {
 	if f.original == nil || document.Get(f.original, "validate-with") == document.Get(root, "validate-with") || f.o.Inject.Watchdog != "" {
 		return root

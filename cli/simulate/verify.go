@@ -25,9 +25,9 @@ func Verify(root *etree.Element) (errors, warnings []string) {
 	if err != nil {
 		return []string{err.Error()}, nil
 	}
-	// Drop the schema upgrade's note about ACLs. The note is irrelevant, because ACLs are
-	// applied to the stored document rather than the upgraded one. It would also do harm,
-	// because crmsh refuses to commit while there is a warning.
+	// Drop the warning about ACLs that the schema upgrade produces. The warning does not apply,
+	// because the cluster enforces ACLs on the stored CIB and not on the upgraded copy. It would
+	// also make crmsh refuse to commit.
 	notes := slices.DeleteFunc(up.Notes, func(note string) bool { return note == schema.ACLNote })
 	return r.Errors, slices.Concat(notes, r.Warnings, fencing.Problems(up.CIB, now))
 }

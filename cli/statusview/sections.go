@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// A Section is a bit set of parts of the status output.
+// A Section is a bit mask that selects sections of the status output, such as the node list.
 type Section uint32
 
 // The individual sections.
@@ -57,8 +57,8 @@ const sectionWords = "all, attributes, bans[:PREFIX], counts, dc, default, failc
 	"fencing-failed, fencing-pending, fencing-succeeded, maint-mode, nodes, none, operations, options, " +
 	"resources, stack, summary, tickets, times"
 
-// Include adds the sections in a comma-separated list to s. If the list contains "bans:PREFIX", it returns
-// the prefix.
+// Include adds sections to s, given the comma-separated value of --include. If the value contains
+// "bans:PREFIX", Include returns PREFIX.
 func (s *Section) Include(list string, def Section) (banPrefix string, err error) {
 	for word := range strings.SplitSeq(list, ",") {
 		if prefix, ok := strings.CutPrefix(word, "bans:"); ok {

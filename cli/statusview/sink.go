@@ -13,13 +13,14 @@ import (
 	"github.com/quorate/quorate/pengine/status/show"
 )
 
-// A sink renders nested lists with headers, as text or as HTML. Headers and items contain
-// names and values from the configuration, so a sink escapes each header and item to keep
-// it on one line. A top-level list is a section.
+// A sink renders the status as text or as HTML. The status consists of nested lists with headers,
+// and each top-level list is a section. Headers and items are escaped, because they contain names
+// and values from the configuration that could include line breaks.
 type sink interface {
 	show.List
 
-	// line writes trusted text between sections without changing its line breaks.
+	// line writes text between two sections. Line breaks in the text are not escaped, so the text
+	// must be trusted.
 	line(text string)
 }
 

@@ -120,8 +120,7 @@ func (v *View) render(s sink) {
 	v.writeFencingHistory(s)
 }
 
-// showOptions converts the view's options for use by the show package, which several
-// tools share.
+// showOptions converts the view's options to a show.Options.
 func (v *View) showOptions() show.Options {
 	o := v.Options
 	return show.Options{

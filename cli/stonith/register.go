@@ -155,7 +155,8 @@ func (o *options) levels(root *etree.Element) []*etree.Element {
 	return found
 }
 
-// targetAttributes converts NODE, @PATTERN or ATTRIBUTE=VALUE to the attributes of a fencing level.
+// targetAttributes converts a target such as NODE, @PATTERN or ATTRIBUTE=VALUE to the XML
+// attributes of a fencing-level element.
 func targetAttributes(text string) []string {
 	if pattern, ok := strings.CutPrefix(text, "@"); ok {
 		return []string{"target-pattern", pattern}

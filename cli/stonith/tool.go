@@ -28,7 +28,7 @@ import (
 	"github.com/quorate/quorate/lrmd/classes"
 )
 
-// Tools lists the tools of this package.
+// Tools returns the stonith_admin tool.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "stonith_admin", Short: "fence nodes and manage fence devices", Run: Run}}
 }

@@ -33,7 +33,7 @@ type options struct {
 	all, json bool
 }
 
-// Tools lists the tools of this package.
+// Tools returns the "quorate survives" command.
 func Tools() []cli.Tool {
 	return []cli.Tool{{Name: "survives", Short: short, Dir: cli.NoLink, Computes: true, Run: func(ctx context.Context, io *cli.IO, args []string) int {
 		var o options
@@ -111,7 +111,8 @@ func (o *options) check(rep *survival.Report) error {
 	return nil
 }
 
-// print writes one paragraph for each set of resources that have the same outcomes.
+// print writes the report, with one paragraph per resource. Resources with identical results share
+// a paragraph.
 func (o *options) print(io *cli.IO, rep *survival.Report) {
 	var texts []string
 	ids := map[string][]string{}

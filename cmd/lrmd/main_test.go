@@ -296,8 +296,8 @@ func BenchmarkOperation(b *testing.B) {
 	}
 }
 
-// When lrmd stops, it kills any running fence agent. If lrmd crashes instead, it kills the
-// agent at its next start. The controller then runs the agent again.
+// A running fence agent must not outlive lrmd. On a clean stop, lrmd kills the agent. After a
+// crash, the restarted lrmd kills it. In both cases the controller then runs the agent again.
 func TestFenceAgentIsKilledAfterStopOrCrash(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		n := newNode(t)

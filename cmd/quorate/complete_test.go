@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/cli/quick"
 )
 
-// The shell completion scripts must ask for completions only from tools that support them.
-// Any other tool might treat the request as a command.
+// The shell completion scripts run a tool to get its completions. They must do so only for tools
+// that support completion, because any other tool might execute the request as a real command.
 func TestCompletionScriptsListOnlySupportedTools(t *testing.T) {
 	zsh, err := os.ReadFile("../../dist/completions/_quorate")
 	if err != nil {

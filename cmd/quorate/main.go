@@ -83,8 +83,8 @@ func list(w io.Writer) {
 	}
 }
 
-// printLinks prints the installation directory and the name of each tool, so that "make install"
-// can create the symbolic links.
+// printLinks prints one "DIRECTORY NAME" line for each tool. "make install" uses these lines to
+// create the symbolic links.
 func printLinks(w io.Writer) {
 	for _, t := range tools() {
 		dir := t.Dir

@@ -31,8 +31,8 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// tools returns all tools in the program. It calls the Tools function of each package
-// under cli, except for the packages that quick.Tools already includes.
+// tools returns all tools in the program. Some packages under cli are not named here, because
+// quick.Tools includes their tools.
 func tools() []cli.Tool {
 	return slices.Concat(
 		run.Tools(),

@@ -38,9 +38,8 @@ type Keeper struct {
 	Given string   // the directory in which the administrator may put cert.pem and key.pem
 	State string   // the directory of the self-signed certificate
 	Names []string // the host names and addresses that the certificate must cover
-	// Addresses holds extra IP addresses for a new certificate. Changing this list does
-	// not renew the certificate, because the list includes service addresses, which often
-	// move between nodes.
+	// Addresses lists extra IP addresses to include when a certificate is created. A change to the
+	// list does not trigger a new certificate, because service addresses often move between nodes.
 	Addresses []string
 	Now       func() time.Time
 	Log       *slog.Logger

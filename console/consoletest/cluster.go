@@ -48,7 +48,7 @@ type Cluster struct {
 	changed  chan struct{}
 }
 
-// New returns a cluster with a CIB.
+// New returns a simulated cluster whose initial CIB is root.
 func New(root *etree.Element) *Cluster {
 	return &Cluster{versions: []*etree.Element{root}, changed: make(chan struct{})}
 }

@@ -76,8 +76,8 @@ func CIB(t testing.TB, nodes int, text string) *etree.Element {
 	return Configure(t, root, text)
 }
 
-// Configure returns a copy of root with objects added or replaced, after the simulated cluster has
-// settled.
+// Configure applies text in the crm language to a copy of root, and lets the simulated cluster
+// react. It returns the resulting CIB.
 func Configure(t testing.TB, root *etree.Element, text string) *etree.Element {
 	conf := config.New(root, nil)
 	list, err := conf.ReadText(strings.NewReader(text))
@@ -152,5 +152,5 @@ const description = `<resource-agent name="y"><parameters>
 <actions><action name="start" timeout="40s"/><action name="promote" timeout="20s"/>
 <action name="monitor" interval="10s" role="Promoted"/><action name="monitor" interval="10s" role="Unpromoted"/></actions></resource-agent>`
 
-// Describe returns the same metadata for every agent.
+// Describe is a fake agent metadata lookup. It returns the same metadata for every agent.
 func Describe(string) (metadata.Agent, error) { return metadata.Parse([]byte(description)) }

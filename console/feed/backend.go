@@ -37,7 +37,7 @@ type Backend struct {
 	Records    records.Records
 	Bus        messaging.Bus
 	Agents     lrmd.Executor
-	// Collect returns this node's part of a report, as a tar archive.
+	// Collect runs crm_report on this node and returns the resulting tar archive.
 	Collect func(from time.Time) (io.ReadCloser, error)
 	Alive   func() bool // reports whether the backend can still connect to the daemons
 	Close   func()

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/console/view"
 )
 
-// An cibSnapshot is an immutable version of the CIB, as visible to one or more users.
+// A cibSnapshot is an immutable copy of the CIB. Users who see identical CIBs share one snapshot.
 type cibSnapshot struct {
 	root    *etree.Element
 	picture func() (*view.Picture, error)
@@ -36,8 +36,9 @@ type Shelf struct {
 	snapshots []weak.Pointer[cibSnapshot] // guarded by mu
 }
 
-// intern calls the given callback to build a CIB document, and returns the shared copy of that
-// document. Only one document is built at a time, to limit memory use.
+// intern calls build to create a CIB document, and returns a snapshot of it. If the cache already
+// has an equal document, the existing snapshot is returned. Calls to build are serialized to limit
+// memory use.
 func (s *Shelf) intern(build func() (*etree.Element, error)) (*cibSnapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,9 +22,9 @@ const (
 	pollPeriod = 500 * time.Millisecond
 	slowPolls  = 10 // the number of polls between two runs of the slow checks
 	askTimeout = 3 * time.Second
-	// maxBacklog limits the number of CIB patchsets that a feed queues. Applying a patchset
-	// requires copying the CIB, so the feed defers that work until a reader asks for the CIB or
-	// the cluster is idle.
+	// maxBacklog limits the number of CIB patchsets that a feed queues. Patchsets are queued
+	// because applying one requires copying the CIB. They are applied when a reader needs the CIB,
+	// or when the cluster is idle.
 	maxBacklog = 500
 )
 
@@ -48,7 +48,8 @@ type Feed struct {
 	answers  map[question]*answer
 }
 
-// New returns a feed for the named node. It is updated only while [Feed.Run] is running.
+// New returns a feed for the console on the named node. The feed receives no updates until
+// [Feed.Run] is called.
 func New(b Backend, node string, shelf *Shelf) *Feed {
 	return &Feed{
 		Backend: b, kick: make(chan struct{}, 1), ready: make(chan struct{}), changed: make(chan struct{}),
@@ -81,8 +82,8 @@ func (f *Feed) Run(ctx context.Context) {
 	}
 }
 
-// Pause waits until the given duration has passed, the given channel delivers a value, or ctx is
-// done. The channel may be nil. Pause reports whether ctx is still active.
+// Pause sleeps for d, but returns early if ctx is done or the signal channel delivers a value. The
+// channel may be nil. Pause returns false if ctx is done.
 func Pause(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
 	select {
 	case <-ctx.Done():

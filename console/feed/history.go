@@ -34,8 +34,8 @@ type past struct {
 	moments map[records.Input]*view.Moment // nil for an input that is not a valid CIB
 }
 
-// Inputs asks the nodes for their saved scheduler inputs. It returns the inputs, oldest
-// first, and the nodes that answered.
+// Inputs lists the scheduler inputs that the nodes have saved, oldest first. The second result
+// names the nodes that responded.
 func (f *Feed) Inputs(ctx context.Context) ([]records.Input, []string, error) {
 	p := &f.past
 	p.mu.Lock()
@@ -124,9 +124,9 @@ func (p *past) lookUp(inputs []records.Input) (list []*view.Moment, wanted []rec
 	return list, wanted
 }
 
-// loadInputsInBackground loads the saved scheduler inputs that pages have requested, newest
-// first. It spends only a short time on each request, so loading stops soon after the pages stop
-// asking.
+// loadInputsInBackground loads the saved scheduler inputs that pages have requested, newest first.
+// Each request gets only a short time slice, and a page repeats the request if it needs more.
+// Loading therefore stops soon after the user leaves the page.
 func (f *Feed) loadInputsInBackground(ctx context.Context) {
 	for {
 		select {

@@ -69,8 +69,8 @@ func (p *poller) poll(ctx context.Context) {
 	})
 }
 
-// storeOnSuccess returns a function that takes a value and an error. The function stores the value
-// in *to only if the error is nil.
+// storeOnSuccess returns a helper for calls that return a value and an error. The helper stores the
+// value in *to if the call succeeded, and passes the error on.
 func storeOnSuccess[T any](to *T) func(T, error) error {
 	return func(v T, err error) error {
 		if err == nil {

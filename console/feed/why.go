@@ -40,8 +40,9 @@ type explainRequest struct {
 	into  *answer
 }
 
-// Why explains a service's placement. It returns nil if the answer is not ready by the deadline. An
-// earlier answer is reused as long as the configuration and the service's state are unchanged.
+// Why explains why a service runs where it does, or why it is stopped. It returns nil if the
+// explanation is not ready by the deadline. Explanations are cached until the configuration or the
+// service's state changes.
 func (f *Feed) Why(ctx context.Context, s *view.Scene, v *view.Service, node string, deadline time.Time) (*view.Why, error) {
 	if s.Access.Blind {
 		return nil, errors.New("Your role hides parts of the configuration, so the console cannot determine the cause.")

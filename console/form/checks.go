@@ -19,7 +19,8 @@ import (
 	"github.com/quorate/quorate/internal/value"
 )
 
-// newValidator returns a validation function whose error describes the expected value.
+// newValidator turns the predicate ok into a validation function. The error for an invalid value is
+// "This must be WHAT."
 func newValidator(what string, ok func(string) bool) func(string) error {
 	return func(v string) error {
 		if ok(v) || v == secret.Placeholder {

@@ -6,7 +6,6 @@
 // the recipes of the crm shell.
 //
 // For each field, the browser submits both the new value and the value that was originally
-// displayed. A field is applied only if the two values differ. A form therefore never
-// reverts a concurrent change, and can leave a secret unchanged without knowing the
-// secret.
+// displayed. A field is applied only if the user changed it. An untouched field therefore cannot
+// revert another user's change, and a masked secret keeps its real value.
 package form

@@ -149,8 +149,8 @@ func (f *Field) fill(q url.Values, creates bool) {
 	}
 }
 
-// bindPair binds a field to a name-value pair of an element. It ignores attribute
-// sets that have rules. Such sets can be changed only in the text editor.
+// bindPair makes a form field read and write an nvpair of the owner element. Attribute sets with
+// rules are ignored; the user can change those only in the text editor.
 func (f *Form) bindPair(field *Field, owner *etree.Element, tag string, names ...string) *Field {
 	var nv *etree.Element
 	for _, set := range plainSets(owner, tag) {
@@ -189,8 +189,8 @@ func plainSets(owner *etree.Element, tag string) []*etree.Element {
 	})
 }
 
-// addRemainingFields adds a field for each of the element's name-value pairs that has no
-// field yet.
+// addRemainingFields creates a field for each nvpair of the owner element that the known fields do
+// not cover.
 func (f *Form) addRemainingFields(known []*Field, prefix string, owner *etree.Element, tag string) []*Field {
 	for _, set := range plainSets(owner, tag) {
 		for nv := range document.Children(set, "nvpair") {

@@ -147,7 +147,8 @@ func (f *Form) resourceFields(e *etree.Element, agent string, about metadata.Age
 		}, Group{Title: "More settings", Folded: true, Fields: unset})
 }
 
-// bindAttribute binds a field to the XML attribute whose name is the field's label.
+// bindAttribute makes a form field read and write an XML attribute of e. The field's label is the
+// attribute's name.
 func bindAttribute(field *Field, e *etree.Element) *Field {
 	field.Value = document.Get(e, field.Label)
 	field.set = func(v string) {

@@ -3,8 +3,7 @@
 
 // Package job executes a console plan and tracks the cluster's progress.
 //
-// A write takes effect only if the configuration is still the one for which the write was
-// computed. A job has three possible results: it is done, it has failed, or the console
-// stopped waiting while it was still running. A job counts as done only when every planned
-// action has been observed.
+// A job's write is rejected if the configuration has changed since the plan was made. A job ends in
+// one of three ways: it succeeds, it fails, or the console stops waiting for it. It succeeds only
+// once every planned action has been observed.
 package job

@@ -22,9 +22,9 @@ import (
 
 const (
 	tick = 200 * time.Millisecond
-	// stepTimeout is how long the console waits for one step. It also limits how long a
-	// move or a restart keeps its temporary configuration change. After this time the
-	// cluster rolls the change back, even if this node has died.
+	// stepTimeout is how long the console waits for one step. A move or a restart changes the
+	// configuration temporarily, and stepTimeout is also the rollback time for that change. The
+	// cluster performs the rollback even if the console's node has died.
 	stepTimeout = 30 * time.Minute
 	// gracePeriod is how long to wait for a planned action once the cluster is idle. If the
 	// action has not happened by then, it counts as failed.
@@ -55,9 +55,9 @@ type Job struct {
 	progress Progress // guarded by mu
 }
 
-// Begin starts a job. If the plan's first step is a write, Begin performs the write. If the
-// argument timer is not zero, the write must be confirmed within that time, or else the cluster
-// rolls it back. [Job.Run] runs the remaining steps.
+// Begin starts a job. If the plan starts with a CIB write, Begin performs that write, and [Job.Run]
+// runs the remaining steps. A nonzero timer makes the cluster roll the write back unless the user
+// confirms it within that time.
 func Begin(ctx context.Context, f *feed.Feed, s *view.Scene, p *plan.Plan, timer time.Duration) (*Job, error) {
 	p.After = nil // drop the resulting CIB to save memory
 	j := &Job{ID: rand.Text(), Plan: p, feed: f, before: s, epoch: p.Epoch, moves: map[*plan.Move]view.Mark{}}
@@ -164,8 +164,8 @@ func (j *Job) awaitStep(ctx context.Context, step int) error {
 	return ctx.Err()
 }
 
-// updateProgress updates the progress of a step's planned actions, and returns the rows of the
-// plan that are not done.
+// updateProgress checks which of a step's planned actions have happened. It returns the names of
+// the services and nodes that still have unfinished actions, and the first failure.
 func (j *Job) updateProgress(s *view.Scene, step int) (open []string, failure error) {
 	for _, row := range j.Plan.Rows {
 		for i := range row.Moves {

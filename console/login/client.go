@@ -17,7 +17,8 @@ import (
 // A Session is a connection to a login helper process. The process runs as the logged-in
 // user. A Session is safe for concurrent use.
 type Session struct {
-	// Identity is the same for sessions with the same user and groups.
+	// Identity identifies the user and the user's groups. Two sessions with the same Identity have
+	// the same permissions.
 	Identity string
 
 	mu   sync.Mutex // one request at a time
@@ -43,7 +44,8 @@ func Open(socket, name, password string) (*Session, error) {
 	return s, nil
 }
 
-// Summary returns what "consoled summary" prints. It needs no login.
+// Summary asks the login helper to run "consoled summary" and returns the output. No login is
+// required.
 func Summary(socket string) ([]byte, error) {
 	s, err := dial(socket)
 	if err != nil {

@@ -83,7 +83,8 @@ func (h Helper) authenticate(ctx context.Context, q request) (string, error) {
 	return h.Become(ctx, q.User)
 }
 
-// replyFunc returns a function that replies with a file descriptor or an error.
+// replyFunc returns a function that sends the result of a request to the client on c. The result is
+// either a file descriptor or an error.
 func replyFunc(c *net.UnixConn) func(*os.File, error) error {
 	return func(file *os.File, err error) error {
 		if err != nil {

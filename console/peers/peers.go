@@ -156,7 +156,8 @@ func Share(file string) (string, error) {
 	return token, atomicfile.WriteFile(file, fmt.Appendf(old, "%s %s\n", digest(token), time.Now().Format(time.DateOnly)), 0o644)
 }
 
-// Accepts reports whether token was created by [Share] for this file.
+// Accepts reports whether a token is valid, that is, whether [Share] has added its digest to the
+// file.
 func Accepts(file, token string) bool {
 	text, _ := os.ReadFile(file) // without the file, no token is accepted
 	return strings.Contains("\n"+string(text), "\n"+digest(token))

@@ -33,7 +33,7 @@ type Row struct {
 	Outage string
 }
 
-// A Move is one action of a transition.
+// A Move is one action that the scheduler plans, such as starting a resource or fencing a node.
 type Move struct {
 	sched.Change
 	Step int
@@ -178,8 +178,8 @@ func (b *builder) describeOutcome() {
 	}
 }
 
-// reportRegressions reports whether the plan weakens fault tolerance. It lists the single
-// failures that a service survives now but would not survive once the plan is applied.
+// reportRegressions adds warnings to the plan if the plan reduces fault tolerance. Each warning
+// names a failure that a service survives now but would not survive afterward.
 func (b *builder) reportRegressions() {
 	list, err := survival.Regressions(survival.Input{CIB: b.start, Now: b.Now, Canceled: b.Hurried}, b.simulated)
 	if err != nil && !errors.Is(err, survival.ErrNoNodes) {

@@ -45,8 +45,8 @@ func (b *builder) maintenance(verb, v string) error {
 	return err
 }
 
-// planRollingUpdateStep plans one round of a rolling update. It takes the given node out of
-// standby and puts the next healthy node into standby.
+// planRollingUpdateStep plans one step of a rolling update: node n leaves standby, and the next
+// healthy node enters standby.
 func (b *builder) planRollingUpdateStep(n *view.Node) error {
 	rest := b.Scene.Nodes[slices.Index(b.Scene.Nodes, n)+1:]
 	i := slices.IndexFunc(rest, func(o *view.Node) bool { return o.Tone == view.Good })

@@ -80,17 +80,17 @@ type Step struct {
 	Name   string
 }
 
-// Input is what a plan is made from.
+// Input holds the cluster state and the callbacks that [Make] needs to create a plan.
 type Input struct {
 	Scene    *view.Scene
 	Now      time.Time
 	Describe func(agent string) (metadata.Agent, error)
-	// Undo handles a request with do=undo. It looks up the change that the request names,
-	// and returns that change's title and its inverse.
+	// Undo is called for a request with do=undo. It finds the earlier change that the request
+	// refers to. It returns a title for that change, and the edit that reverses it.
 	Undo func(url.Values) (string, merge.Change, error)
-	// Canceled and Hurried are optional callbacks that limit the time spent on planning. If
-	// Canceled returns an error, planning stops with that error. If Hurried returns an error,
-	// planning skips the simulation of future node and resource failures.
+	// Canceled and Hurried are optional callbacks that limit the planning time. If Canceled returns
+	// an error, planning fails with that error. If Hurried returns an error, planning continues but
+	// skips the fault tolerance analysis.
 	Canceled, Hurried func() error
 }
 
@@ -168,8 +168,9 @@ func (b *builder) addWriteStep(kind Kind, next *etree.Element) error {
 	if change.Empty() && kind != TakeBack {
 		return nil
 	}
-	// The part of the CIB that ACLs let the user see may be invalid on its own. If that
-	// part was invalid before the change, leave validation to the CIB daemon.
+	// ACLs may hide so much that the user's view of the CIB is not a valid CIB. Report schema
+	// errors only if the view was valid before the change. Otherwise the CIB daemon does the
+	// validation.
 	if faults := schema.Validate(next, nil); len(faults) > 0 && len(schema.Validate(b.first, nil)) == 0 {
 		return fmt.Errorf("the configuration would not be valid: %s: %s",
 			strings.TrimPrefix(faults[0].Path, "/cib/configuration/"), faults[0].Msg)
@@ -186,8 +187,8 @@ func copyConfiguration(root, from *etree.Element) {
 	root.InsertChildAt(0, document.Clone(document.Child(schema.Current(from), "configuration")))
 }
 
-// addStep adds a step to the plan. The caller must already have applied the step's
-// direct effect to the simulated CIB.
+// addStep adds a step to the plan and simulates the cluster's reaction. The caller must first apply
+// the step itself, such as a configuration change, to the simulated CIB.
 func (b *builder) addStep(s Step) error {
 	b.Steps = append(b.Steps, s)
 	return b.simulateUntilStable()
@@ -232,8 +233,8 @@ func (b *builder) timer() {
 	b.Timer = 0
 }
 
-// MayTry reports whether a user is allowed to make a change with automatic rollback, that
-// is, a change that must be confirmed.
+// MayTry reports whether a user may make a change that is rolled back unless it is confirmed. That
+// requires unrestricted access to the CIB.
 func MayTry(a records.Access) bool { return !a.Hides && len(a.ReadOnly) == 0 }
 
 // describeDiff shows the change of the configuration, without secrets.

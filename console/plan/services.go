@@ -59,7 +59,8 @@ func (b *builder) cleanup(s *view.Service) error {
 	return b.applyEdits(e)
 }
 
-// addChoice adds a question to the dialog and returns the answer. The first choice is the default.
+// addChoice adds a multiple-choice field to the plan dialog. It returns the value that the request
+// selects, or the first choice if the request selects none.
 func (b *builder) addChoice(name, label string, choices ...string) (string, error) {
 	answer := cmp.Or(b.q.Get(name), choices[0])
 	b.Choices = append(b.Choices, form.Field{Name: name, Label: label, Choices: choices, Value: answer})
@@ -179,8 +180,9 @@ func (b *builder) servesOn(s *view.Service, node string) bool {
 	return err == nil && p.Service(s.ID) != nil && slices.Contains(primaryNodes(p.Service(s.ID)), node)
 }
 
-// preferNode makes a service's strongest location preference point to the chosen node. If the
-// service has no preference, preferNode creates one.
+// preferNode makes a service prefer the node that the user chose. It changes the node in the
+// service's highest-scoring location constraint. If there is no positive constraint, it creates
+// one.
 func (b *builder) preferNode(s *view.Service) error {
 	s = s.Top
 	node, err := b.chooseTargetNode(s)

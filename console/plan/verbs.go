@@ -176,8 +176,8 @@ func (b *builder) form() error {
 	return b.addWriteStep(Write, next)
 }
 
-// remove deletes an object. A running resource is stopped first, so that its ordering
-// constraints still apply to the stop.
+// remove plans the deletion of an object. A running resource is stopped in a separate step first.
+// Deleting it directly would also delete its ordering constraints, and the stop would ignore them.
 func (b *builder) remove() error {
 	id := b.q.Get("id")
 	o, ok := config.View(b.conf).Find(id)

@@ -20,8 +20,8 @@ import (
 
 const maxEvents = 32
 
-// An Event is an event that the user can simulate. Value has the form KIND:NAME, and Text
-// describes the event.
+// An Event is something that the user can try in a what-if simulation, such as a node failure.
+// Value identifies the event as KIND:NAME, and Text is its label.
 type Event struct{ Value, Text string }
 
 // Events lists the events that a what-if simulation offers.
@@ -52,8 +52,9 @@ func Events(p *view.Picture) []Event {
 	return list
 }
 
-// simulateEvents simulates the requested events. It applies the configuration edit first, then
-// each action in turn, and finally all failures at once.
+// simulateEvents runs a what-if simulation. It first applies the user's configuration edit. It then
+// applies the administrator actions, such as standby, one at a time. Finally it injects all
+// failures together.
 func (b *builder) simulateEvents() error {
 	asked, known := b.q["e"], Events(b.Scene.Picture)
 	if len(asked) > maxEvents {

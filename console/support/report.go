@@ -102,8 +102,8 @@ func Export(root *etree.Element) []byte {
 	return document.Format(masked)
 }
 
-// addLocalReport copies this node's part of the report into the archive, and reports whether that
-// part contains journal lines.
+// addLocalReport runs crm_report on this node and copies the output into the archive. It reports
+// whether the output includes journal entries.
 func addLocalReport(ctx context.Context, t *tar.Writer, f *feed.Feed, node string, from time.Time) (journal bool, err error) {
 	part, err := f.Collect(from)
 	if err != nil {
@@ -122,8 +122,8 @@ func addLocalReport(ctx context.Context, t *tar.Writer, f *feed.Feed, node strin
 		case err == nil && !strings.HasPrefix(head.Name, "pengine/"): // the scheduler inputs of all nodes are added later
 			data := bufio.NewReader(r)
 			if start, _ := data.Peek(len(time.DateOnly)); head.Name == "journal.log" {
-				// A file that does not start with a date holds an error message from
-				// journalctl instead of journal lines.
+				// If journalctl failed, the file holds its error message. Real journal lines start
+				// with a date.
 				_, errDate := time.Parse(time.DateOnly, string(start))
 				journal = errDate == nil
 			}

@@ -37,8 +37,8 @@ func (p *Picture) watchdog() bool {
 	return p.Options.Bool("have-watchdog") && p.Options.Duration("stonith-watchdog-timeout") != 0
 }
 
-// Proofs returns the evidence for each device that can fence a node, in the order in which
-// the devices are tried.
+// Proofs returns a [Proof] for each device that can fence a node, in the order in which the devices
+// are tried.
 func (s *Scene) Proofs(node string) []Proof {
 	var list []Proof
 	for i, level := range s.levels[node] {
@@ -70,8 +70,8 @@ func (s *Scene) proof(device, node string, level []fencing.Device) Proof {
 		}
 	}
 	for _, e := range s.Fences {
-		// A successful fencing event names one device of the fencing level that worked. A
-		// failure event names no device, and means that all levels have failed.
+		// A successful event names only one device, but proves that the device's whole fencing
+		// level works. A failed event names no device, because it means that every level failed.
 		switch {
 		case e.Target != node || e.Action == "on":
 		case e.State == fencing.StateSuccess && slices.ContainsFunc(level, func(d fencing.Device) bool { return d.ID == e.Device }):

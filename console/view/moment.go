@@ -18,8 +18,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Moment is the summary of a saved scheduler input. It holds no reference to the input's
-// CIB.
+// A Moment summarizes one saved scheduler run: the cluster's state and the scheduler's decisions.
+// To save memory, it does not keep the CIB.
 type Moment struct {
 	records.Input
 	At       time.Time
@@ -88,8 +88,8 @@ func (m *Moment) add(c sched.Change, of *Service, text string) {
 	}
 }
 
-// Outcome uses a later state of the cluster to determine whether the scheduler's decisions
-// were executed.
+// Outcome reports whether the decisions of this scheduler run were executed. It compares them with
+// a later state of the cluster.
 func (m *Moment) Outcome(later *Picture) Mark {
 	var missed []string
 	end := m.At
@@ -136,9 +136,9 @@ type Chapter struct {
 // Story converts summaries of scheduler runs into entries for the History page. The runs must be
 // sorted oldest first. The entries are returned newest first.
 //
-// A run that adds nothing new is omitted, unless the user has selected it. A configuration
-// change that caused no action has no saved scheduler input, so its entry has no input name. If
-// toNow is true, the entries include the changes made after the last run.
+// A scheduler run with nothing new to report is omitted, unless it is the chosen run. A
+// configuration change that caused no action gets an entry of its own, without a scheduler input.
+// If toNow is true, changes made after the last run are included.
 func (s *Scene) Story(moments []*Moment, chosen string, toNow bool) []Chapter {
 	var story []Chapter
 	changes := s.Recent(len(s.Changes))
@@ -236,8 +236,7 @@ type Span struct {
 	Promoted bool
 }
 
-// Strip returns the periods during which a service was placed on a node, within the given
-// time range.
+// Strip returns the periods between from and to during which a service ran on one node.
 func Strip(moments []*Moment, service, node string, from, to time.Time) []Span {
 	percent := func(t time.Time) float64 {
 		return math.Round(1000*min(1, max(0, t.Sub(from).Seconds()/max(1, to.Sub(from).Seconds())))) / 10

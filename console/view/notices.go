@@ -72,7 +72,7 @@ func (s *Scene) Notices() []Notice {
 	return append(list, add)
 }
 
-// partitionNotices returns a notice about nodes that are unreachable and not known to be off.
+// partitionNotices returns a notice if some nodes are unreachable but may still be running.
 func (s *Scene) partitionNotices() []Notice {
 	var here, away []string
 	for _, m := range s.Ring.View.Nodes {

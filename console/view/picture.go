@@ -26,7 +26,7 @@ import (
 // A Tone classifies how healthy a state is. Each tone has its own shape as well as its own color.
 type Tone string
 
-// These are the tones.
+// These are the values of [Tone].
 const (
 	Good Tone = "good"
 	Lead Tone = "lead" // promoted
@@ -52,8 +52,8 @@ type Node struct {
 	Attrs                                             map[string]string
 }
 
-// Is reports whether this CIB node and the given member of the messaging layer are the same
-// node. If the messaging layer does not know the node's name, the IDs are compared.
+// Is reports whether m, a node as the messaging layer knows it, is the same node as n. Nodes are
+// compared by name, or by ID if m has no name.
 func (n *Node) Is(m messaging.Node) bool {
 	return m.Name == n.Name || m.Name == "" && fmt.Sprint(m.ID) == n.ID
 }

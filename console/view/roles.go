@@ -33,7 +33,7 @@ func (p *Picture) Grants() []Grant {
 	return list
 }
 
-// A Right is what a user may do with a part of the CIB.
+// A Right describes a user's permission (May) for one part of the CIB (Part).
 type Right struct{ Part, May string }
 
 // Rights lists what a user may do with each part of the CIB, assuming that ACLs are enabled.

@@ -17,8 +17,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// Facts holds information that is not in the CIB. The information comes from the node that
-// serves the console.
+// Facts holds the cluster state that is not stored in the CIB. It comes from the daemons on the
+// node that serves the console.
 type Facts struct {
 	Self       string
 	Ring       messaging.Status
@@ -35,7 +35,7 @@ type Facts struct {
 	Seen map[string]time.Time
 }
 
-// These are the special keys of [Facts.Seen].
+// These keys of [Facts.Seen] stand for conditions that have no name or ID of their own.
 const (
 	NoDC   = "#no-dc"   // there is no DC
 	Joined = "#joined " // a node has joined; the node's name follows this prefix
@@ -55,7 +55,8 @@ type Action struct {
 	Off          string // if not empty, why the button is disabled
 }
 
-// Act returns the button for a plan that writes to a section of the CIB.
+// Act returns a button that opens a plan. The button is disabled if the given CIB section cannot be
+// changed now.
 func (s *Scene) Act(label, section string, query ...string) Action {
 	return Action{label, Query(query...), s.Refusal(section)}
 }
@@ -177,8 +178,8 @@ func (s *Scene) Trial() *trial.Trial {
 	return nil
 }
 
-// Author returns the latest change that set the named attribute of an object, or nil. An empty id
-// stands for the cluster properties.
+// Author returns the latest configuration change that set an attribute of the object with the given
+// ID, or nil. If id is empty, the attribute is a cluster property.
 func (s *Scene) Author(id, name string) *records.Change {
 	prefix := strings.TrimPrefix(id+": "+name+"=", ": ")
 	for i, c := range s.Changes {

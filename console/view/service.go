@@ -17,8 +17,8 @@ type Cell struct {
 	Active bool
 }
 
-// A Service is a top-level resource, or one primitive inside a top-level resource. In the
-// second case, the Service covers all instances of the primitive.
+// A Service is either a top-level resource or a primitive inside one. A cloned primitive is a
+// single Service that covers all instances.
 type Service struct {
 	Mark
 	ID, Kind, Description         string

@@ -15,7 +15,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// A Why is an explanation from package pengine/explain, arranged for display on a page.
+// A Why explains a resource's placement, in a form that a page can display. It is built from the
+// answer of package pengine/explain.
 type Why struct {
 	Outcome            string
 	Causes, MoreCauses []Cause
@@ -24,8 +25,8 @@ type Why struct {
 	Waits              string // the other resource that this one is waiting for
 }
 
-// A Cause is one reason for a resource's placement. If the change log shows which
-// configuration change was responsible, the Cause includes that change.
+// A Cause is one reason for a resource's placement. By is the configuration change that introduced
+// the reason, or nil if that change is unknown.
 type Cause struct {
 	Text string
 	By   *records.Change
@@ -38,8 +39,8 @@ type Remedy struct {
 	Effect string
 }
 
-// Question builds a query about the service's placement, to be answered by the explain
-// package. If a node is given, the query is about that node.
+// Question returns the query with which package explain answers "why does this service run where it
+// does?" If node is not empty, the query asks about that node.
 func (s *Service) Question(node string) explain.Question {
 	return explain.Question{Resource: s.Subject(), Node: node, Promoted: s.Promotable && (!s.Up || node != "")}
 }
@@ -47,8 +48,8 @@ func (s *Service) Question(node string) explain.Question {
 // leadingCauses is how many causes are shown without expanding the list.
 const leadingCauses = 2
 
-// Why arranges an explanation of a resource's placement for display. If the question names no
-// node, Why drops suggestions that would only move or demote the service.
+// Why prepares an answer from package explain for display. Unless the user asked about a specific
+// node, it drops the suggestions that would only move or demote the service.
 func (s *Scene) Why(a *explain.Answer) *Why {
 	w := &Why{Outcome: a.Outcome, Trials: a.Trials}
 	for _, c := range a.Causes {
@@ -61,8 +62,8 @@ func (s *Scene) Why(a *explain.Answer) *Why {
 		case c.Kind == explain.KindAction:
 			w.Waits = cmp.Or(w.Waits, status.StripInstance(c.With))
 		}
-		// Do not show "the clone has all its instances" among the first causes, because it
-		// is true of nearly every clone.
+		// Move the cause "the clone has all its instances" to the collapsed list. It is true of
+		// nearly every clone, so it is rarely the interesting one.
 		if len(w.Causes) == 0 || len(w.Causes) < leadingCauses && c.Kind != string(sched.CauseInstances) ||
 			c.Kind == string(sched.CauseTargetRole) {
 			w.Causes = append(w.Causes, cause)

@@ -31,7 +31,7 @@ func List(names []string) string {
 	return strings.Join(names, "")
 }
 
-// Count returns a number with its noun.
+// Count formats a quantity, such as "1 node" or "3 nodes".
 func Count(n int, noun string) string { return strconv.Itoa(n) + " " + pluralize(n, noun, noun+"s") }
 
 func pluralize(n int, one, many string) string {
@@ -61,8 +61,8 @@ func Query(pairs ...string) string {
 	return q.Encode()
 }
 
-// Decision describes one action of a transition, without naming the resource that it
-// affects. It returns "" if nothing happens.
+// Decision describes a scheduler action in a phrase without a subject, such as "starts on node1".
+// It returns "" if the change involves no action.
 func Decision(cluster *status.Cluster, c sched.Change) string {
 	from := cluster.FindNode(c.From)
 	lost := from != nil && !from.Online
@@ -143,7 +143,7 @@ func nodeLabel(e explain.Edit) string {
 	return fmt.Sprintf("Set %s=%s for %s", e.Name, e.Value, e.Node)
 }
 
-// Labels returns one label for several edits that are applied together.
+// Labels joins the labels of several edits into one button label.
 func Labels(edits []explain.Edit) string {
 	var list []string
 	for i, e := range edits {

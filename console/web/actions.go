@@ -68,7 +68,8 @@ func (c *call) makePlan(s *view.Scene, q url.Values, ahead time.Duration) (*plan
 	return plan.Make(in, q)
 }
 
-// findInverseChange returns the change that undoes a job or an entry of the history.
+// findInverseChange returns the edit that undoes an earlier change. The request identifies that
+// change by a job ID or by a CIB epoch.
 func (c *call) findInverseChange(q url.Values) (title string, change merge.Change, err error) {
 	if q.Has("job") {
 		j, err := c.findJob(q.Get("job"))
@@ -190,8 +191,8 @@ func (c *call) showJob() error {
 	return c.render(http.StatusOK, "job", c.viewJob(j))
 }
 
-// handleKeep dismisses a finished job. If the request names an unconfirmed change, it also
-// confirms that change.
+// handleKeep confirms a change that would otherwise be rolled back, if the request names one. It
+// also removes the finished job from the page.
 func (c *call) handleKeep() error {
 	id := c.get("trial")
 	if id != "" {

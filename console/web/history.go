@@ -19,8 +19,8 @@ import (
 	"github.com/quorate/quorate/crmd/records"
 )
 
-// inputsPerHistoryPage is the number of saved scheduler inputs that one History page describes. The
-// page's slider can reach the other inputs too.
+// inputsPerHistoryPage is the number of scheduler runs that one History page lists. The page's
+// slider still covers all runs.
 const inputsPerHistoryPage = 60
 
 type historyView struct {

@@ -32,9 +32,9 @@ type attempt struct {
 	from netip.Addr
 }
 
-// A loginLimiter limits the rate of password guesses. Failed guesses from one address do not stop
-// the user from logging in from another. Memory use is bounded, because only a limited
-// number of attempts can be checked within failureWindow.
+// A loginLimiter limits the rate of password guesses. An attacker at one address cannot lock out
+// the real user at another address. The limiter's memory use is bounded, because it forgets
+// attempts after failureWindow and only so many passwords can be checked in that time.
 type loginLimiter struct {
 	mu      sync.Mutex
 	tries   map[attempt][]time.Time // the fields tries and running are guarded by mu

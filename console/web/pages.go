@@ -158,7 +158,8 @@ func (c *call) reportFile() error {
 	if r.Tone != view.Good {
 		return refuse(http.StatusNotFound, "No report is ready.")
 	}
-	// If the deadline cannot be extended, the default deadline applies.
+	// Allow more time for the download. Ignore any error, because the default deadline then
+	// applies.
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(reportTimeout))
 	c.attachment("report-"+r.Since.Format("20060102-150405")+".tar.gz", "application/gzip")
 	http.ServeContent(c.w, c.r, "", r.Since, io.NewSectionReader(r.file, 0, r.size))

@@ -64,9 +64,9 @@ func address(path string, pairs ...string) string {
 	return strings.TrimSuffix(path+"?"+view.Query(pairs...), "?")
 }
 
-// timeTag formats a time in the node's time zone. In the browser, the page's script then
-// replaces the text. The first argument selects the replacement: "at" for the browser's
-// local time, "since" for the elapsed time, or "until" for a countdown.
+// timeTag returns a <time> element that shows t in the node's time zone. The page's script later
+// rewrites the text, depending on the first argument: "at" shows the browser's local time, "since"
+// shows the elapsed time, and "until" shows a countdown.
 func timeTag(as string, t time.Time) template.HTML {
 	if t.IsZero() {
 		return ""
@@ -91,7 +91,7 @@ func (c *call) page(title string, data any) *page {
 		if p.OnTrial != nil && p.OnTrial.ID == j.Trial {
 			p.OnTrial = nil
 		}
-		// Hide jobs that have succeeded and offer no further action.
+		// Hide a successful job unless the user can still undo or confirm it.
 		if v.State.Tone != view.Good || v.Undo != nil || v.OnTrial != nil {
 			p.Jobs = append(p.Jobs, v)
 		}

@@ -66,7 +66,7 @@ type Server struct {
 	accounts map[string]*account
 }
 
-// A authLevel is the set of credentials that a route requires.
+// An authLevel says which credentials a route requires.
 type authLevel int
 
 const (
@@ -264,7 +264,7 @@ func (c *call) fail(err error) {
 	}
 }
 
-// cacheAge is how long answers from other programs are cached.
+// cacheAge is how long the console caches the replies of other programs.
 const cacheAge = 4 * time.Second
 
 type cached[T any] struct {

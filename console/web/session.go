@@ -105,8 +105,8 @@ func (c *call) setCookie(v string, maxAge int) {
 	})
 }
 
-// createSession creates a session and takes ownership of the backend. It returns the
-// session's action key, which is the secret that allows changes.
+// createSession creates a login session and returns its action key, the secret that allows changes.
+// The caller must not close b afterward.
 func (c *call) createSession(name string, b feed.Backend) (string, error) {
 	c.mu.Lock()
 	a := c.accounts[b.Identity]
@@ -180,9 +180,8 @@ func (s *Server) releaseLocked(a *account) {
 	maps.DeleteFunc(s.accounts, func(_ string, other *account) bool { return other == a })
 }
 
-// startBackgroundTask obtains a task from the start callback and runs the task in the
-// background. Logging out does not cancel the task, because a resource move must still
-// remove its temporary constraint.
+// startBackgroundTask calls start, and runs the function that start returns in the background. The
+// task survives a logout, so that a resource move can still remove its temporary constraint.
 func (c *call) startBackgroundTask(start func() (func(context.Context), error)) error {
 	s, a, room := c.Server, c.account, false
 	s.locked(func() {

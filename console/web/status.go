@@ -79,8 +79,8 @@ func (c *call) board(s *view.Scene) *board {
 	return b
 }
 
-// buildGrid lists the services that match the filter. In a large cluster, it moves the given
-// services to the top of the list.
+// buildGrid builds the status grid for the services that match the user's filter. The caller passes
+// the most important services, which are moved to the top if the cluster is large.
 func (c *call) buildGrid(s *view.Scene, first []*view.Service) *board {
 	b := &board{Scene: s, Input: c.get("at"), Narrow: len(s.Nodes) > maxColumns}
 	list := slices.Clone(s.Services)

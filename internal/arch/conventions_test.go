@@ -77,8 +77,8 @@ func uncommentedExports(d ast.Decl) []string {
 	return bare
 }
 
-// needsDocComment reports whether d needs a doc comment. Every function does. A method does if
-// its type is exported, unless it implements a well-known interface.
+// needsDocComment reports whether the exported function or method d must have a doc comment.
+// Methods of unexported types are exempt, and so are well-known methods such as String.
 func needsDocComment(d *ast.FuncDecl) bool {
 	if d.Recv == nil {
 		return true

@@ -44,9 +44,9 @@ func keysOf(m map[[2]string][]string) func(yield func([2]string) bool) {
 
 func comparePairs(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
 
-// callsBetweenFiles returns, for each pair of files in a package, the functions that the first file
-// calls in the second. Methods are matched by name only, so a name that several types
-// share is ignored.
+// callsBetweenFiles maps each pair {caller's file, callee's file} in a package to the names of the
+// called functions. It does not resolve types, so it ignores a method name that several types
+// share.
 func callsBetweenFiles(t *testing.T, dir string) map[[2]string][]string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// A layer is a directory together with the directories that its packages may import. A
-// package belongs to the first layer in the list whose directory contains the package.
+// A layer is an import rule: the packages under a directory may import only the listed directories.
+// If several layers match a package, the first one applies.
 type layer struct {
 	prefix string
 	may    []string

@@ -69,9 +69,9 @@ func isPerActionParam(name string) bool {
 		(strings.HasSuffix(name, "_action") || strings.HasSuffix(name, "_timeout") || strings.HasSuffix(name, "_retries"))
 }
 
-// TestOptionPagesAreUpToDate checks the generated documentation of the options. It is in
-// this package because a developer who changes the options table runs these tests, but may
-// not run the tests of the command-line tools.
+// TestOptionPagesAreUpToDate checks that the generated option pages match the options table. The
+// test lives here, and not under cli, because a developer who changes the table is more likely to
+// run this package's tests.
 func TestOptionPagesAreUpToDate(t *testing.T) {
 	read := func(name string) string {
 		text, err := os.ReadFile(filepath.Join(root, "docs", name))

@@ -74,9 +74,8 @@ func TestUnitKillSettingsAllowRestart(t *testing.T) {
 	}
 }
 
-// According to systemd.exec(5), systemd makes a unit's user the owner of its
-// RuntimeDirectory and of everything in it. No unit may therefore claim the socket
-// directory, which the daemons share.
+// No unit may use /run/quorate as its RuntimeDirectory. systemd would give that unit's user every
+// file in the directory, including the other daemons' sockets (see systemd.exec(5)).
 func TestNoUnitOwnsSocketDirectory(t *testing.T) {
 	for name, u := range parseUnits(t) {
 		if slices.Contains(u["RuntimeDirectory"], "quorate") {

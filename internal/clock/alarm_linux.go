@@ -92,9 +92,9 @@ func (a *alarms) runWorker(f func()) {
 	}
 }
 
-// hasExpired reports whether the timerfd's deadline has passed. If it returns false, the
-// runtime waits for the descriptor to become readable. The timerfd itself is never read,
-// because its expiration count is not needed.
+// hasExpired is the read callback for the timerfd. It reports whether the deadline has passed. If
+// it returns false, Go's poller waits until the timerfd fires and then calls it again. The timerfd
+// is never read, because its expiration count is not needed.
 func (a *alarms) hasExpired(uintptr) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -115,9 +115,8 @@ func (a *alarms) popExpired() []func() {
 	return fs
 }
 
-// armLocked rearms the timerfd if the next alarm is due before the timerfd would fire. It
-// never moves the timerfd to a later time, because firing too early costs only an extra
-// wakeup.
+// armLocked moves the timerfd's deadline earlier if the next alarm requires that. The deadline is
+// never moved later, because an early wakeup is cheap and harmless.
 func (a *alarms) armLocked() {
 	if len(a.queue) == 0 || a.queue[0].at >= a.armed {
 		return

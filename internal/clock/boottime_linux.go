@@ -18,8 +18,8 @@ import (
 // counting while the machine is suspended. After a resume, the Now method catches up
 // within offsetInterval.
 //
-// Timers use the monotonic clock, so a suspend delays them. The caller can detect such a
-// delay by calling Now.
+// This clock's timers do not advance while the machine is suspended, so they fire late after a
+// resume. Now does include the suspended time, so callers can detect the delay.
 func Boottime() Clock {
 	b := &boottime{start: time.Now(), alarms: sync.OnceValue(func() *alarms {
 		a, _ := newAlarms() // on error, fall back to Go's timers
@@ -38,8 +38,8 @@ const (
 	// minSuspend is the smallest change of the offset that counts as a suspend. Smaller
 	// changes are noise, because the two clocks are not read at the same instant.
 	minSuspend = time.Millisecond
-	// offsetTries is how many measurements must agree that the machine was suspended. One
-	// is not enough, because the thread may be preempted between reading the two clocks.
+	// offsetTries is how many times the offset is measured before a suspend is assumed. A single
+	// measurement can be wrong, because the thread may be preempted between reading the two clocks.
 	offsetTries = 3
 )
 

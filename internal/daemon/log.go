@@ -17,7 +17,7 @@ import (
 // each line starts with an sd-daemon(3) priority prefix and has no timestamp, because the
 // journal adds one.
 //
-// The returned level can be changed while the daemon runs.
+// The second result lets the caller change the log level while the daemon runs.
 func newLogger(w io.Writer, name, level string, journal bool) (*slog.Logger, *slog.LevelVar, error) {
 	var lv slog.Level
 	if err := lv.UnmarshalText([]byte(level)); err != nil {
@@ -32,9 +32,9 @@ func newLogger(w io.Writer, name, level string, journal bool) (*slog.Logger, *sl
 	return slog.New(newJournalHandler(w, lowest)), lowest, nil
 }
 
-// isJournal reports whether w is the journal stream whose device and inode systemd put in
-// JOURNAL_STREAM. The variable alone is not enough, because a daemon whose output is
-// redirected still inherits it.
+// isJournal reports whether w is connected to the systemd journal. It compares the device and inode
+// of w with the value of $JOURNAL_STREAM. Checking that the variable is set would not be enough,
+// because a daemon with redirected output also inherits it.
 func isJournal(w io.Writer, stream string) bool {
 	f, ok := w.(*os.File)
 	if !ok || stream == "" {

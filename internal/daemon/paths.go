@@ -8,6 +8,6 @@ import "github.com/quorate/quorate/internal/paths"
 // Paths locates the files of a node.
 type Paths = paths.Tree
 
-// RootVariable is the environment variable that sets the root of [Paths] if the root is
-// not given as a flag.
+// RootVariable is the environment variable that sets a node's root directory. The --root flag
+// overrides it.
 const RootVariable = paths.RootVariable

@@ -66,8 +66,8 @@ func (s *site) renderManPage(name string, source []byte) (*page, error) {
 	return p, nil
 }
 
-// applyFonts converts the arguments of a font request to inline font escapes. With two
-// fonts, the arguments alternate between them.
+// applyFonts converts a roff font request, such as ".BR crm (8)", to inline font escapes. If the
+// request names two fonts, they are used alternately.
 func applyFonts(fonts, arguments string) string {
 	list := roffWord.FindAllString(arguments, -1)
 	for i, word := range list {

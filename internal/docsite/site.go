@@ -26,7 +26,8 @@ var style []byte
 // contentsPage is the page whose headings and links form the navigation menu.
 const contentsPage = "docs/README.md"
 
-// A page is one file of the site. All paths are relative to the root of the source tree.
+// A page is one rendered page of the site. The paths of pages and links are relative to the root of
+// the source tree.
 type page struct {
 	Title   string
 	Body    template.HTML

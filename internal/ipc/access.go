@@ -32,8 +32,8 @@ const (
 	AccessAdmin
 )
 
-// The user and group names that Pacemaker installations use. Daemons may run as this user,
-// and operators are members of this group.
+// These are the user and group of a Pacemaker installation. Daemons may run as UserName, and
+// operators are members of GroupName.
 const (
 	UserName  = "hacluster"
 	GroupName = "haclient"

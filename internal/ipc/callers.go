@@ -30,7 +30,8 @@ func newCallers(lis net.Listener, log *slog.Logger, exempt func(Cred) bool) *cal
 	return &callers{Listener: lis, log: log, exempt: exempt, open: map[uint32]int{}, refused: map[uint32]bool{}}
 }
 
-// Accept returns the next connection from a user who is below the limit.
+// Accept returns the next connection. It closes and skips connections from users who have reached
+// their connection limit.
 func (l *callers) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()

@@ -87,7 +87,7 @@ func open(t *testing.T, path string) grpc.ClientStream {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	// Pass the same option as generated code.
+	// Pass grpc.StaticMethod, as generated gRPC clients do.
 	s, err := conn.NewStream(t.Context(), &echo.Streams[0], echoMethod, grpc.StaticMethod())
 	if err != nil {
 		t.Fatal(err)

@@ -57,9 +57,9 @@ func (t ErrorTable) ToStatus(err error) error {
 	return status.Error(codes.Unknown, err.Error())
 }
 
-// FromStatus is the inverse of ToStatus. The returned error has the server's text and
-// matches the original sentinel, [ErrUnavailable], [ErrDenied] or a context error
-// according to errors.Is.
+// FromStatus converts a gRPC status back into an error with the server's text. It is the inverse of
+// ToStatus. errors.Is works on the result for the table's sentinel errors, [ErrUnavailable],
+// [ErrDenied] and the context errors.
 func (t ErrorTable) FromStatus(err error) error {
 	if err == nil {
 		return nil

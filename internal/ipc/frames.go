@@ -40,14 +40,14 @@ const (
 	frameDone           // empty; the client will send no more messages
 )
 
-// Buffering of a direct connection.
+// These constants control the buffering on a direct connection.
 const (
 	readAhead = 64 << 10
 	// maxPending limits the bytes that are queued while a write is in progress. The limit
 	// can be exceeded by one message.
 	maxPending = 1 << 20
-	// maxKept is the capacity of the largest buffer that is kept for reuse. It exceeds
-	// maxPending because append allocates more capacity than it needs.
+	// maxKept is the largest write buffer that is reused. It is larger than maxPending because
+	// append over-allocates, so a full buffer's capacity exceeds maxPending.
 	maxKept = 3 * maxPending
 	// burst is the maximum gap between two messages that are batched into one write.
 	burst = 20 * time.Microsecond
@@ -77,9 +77,8 @@ func readGreeting(r io.Reader) (string, error) {
 	return string(name), nil
 }
 
-// A Framed is a message that encodes and decodes itself. On a direct stream, it can
-// replace the method's protobuf message. Its wire encoding must match that protobuf
-// message.
+// A Framed is a message with its own encoder and decoder. A direct stream accepts it in place of a
+// generated protobuf message. Both must produce the same wire format.
 type Framed interface {
 	AppendFrame(b []byte) ([]byte, error)
 	// ParseFrame decodes b. The message may retain b.
@@ -128,9 +127,8 @@ func newFrameReader(r io.Reader) frameReader { return frameReader{bufio.NewReade
 // errEnd means that a stream ended normally.
 var errEnd = errors.New("ipc: end of stream")
 
-// Method next reads one frame into m. When the stream ends, it returns errEnd for an
-// OK status and the status error otherwise. It returns io.EOF if the connection was
-// closed.
+// next reads one frame into m. At the end of the stream, it returns errEnd if the final status is
+// OK, and the status as an error otherwise. It returns io.EOF if the connection was closed.
 func (f frameReader) next(m any) error {
 	head, err := f.r.Peek(frameHead)
 	if err != nil {
@@ -179,7 +177,8 @@ func (f frameReader) next(m any) error {
 	return decodeFrame(kind, *buf, m)
 }
 
-// Method framed reads a frame's body into a buffer. The message may keep that buffer.
+// framed reads the body of a frame for a [Framed] message. The reader does not reuse the buffer, so
+// the message may keep it.
 func (f frameReader) framed(m Framed, size int) ([]byte, error) {
 	if l, ok := m.(Lender); ok && size <= maxPrealloc {
 		b := l.FrameMemory(size)
@@ -314,7 +313,7 @@ func (w *frameWriter) hasPending() bool {
 	return (w.partial != nil || len(w.pending) > 0) && w.err == nil
 }
 
-// Method written records the result of a write and recycles the buffer.
+// written is called after each write. It records any error and keeps the buffer for reuse.
 func (w *frameWriter) written(b []byte, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -378,9 +377,9 @@ func (w *frameWriter) send(ctx context.Context, kind byte, m any) error {
 		w.mu.Unlock()
 		w.try()
 		w.mu.Lock()
-		// Take the timestamp after the write, because a high-priority reader can preempt
-		// this thread during the write. The time spent preempted must not count as a gap
-		// between two messages.
+		// Record the time after the write instead of before it. The write can wake a high-priority
+		// reader that preempts this thread, and that delay would make a burst look like isolated
+		// messages.
 		w.last = time.Now()
 	}
 	defer w.mu.Unlock()

@@ -26,8 +26,8 @@ type quickConn struct {
 	blocking bool // the current write waits until the socket has room
 }
 
-// The "short" constant is the largest transfer size that uses a raw system call. The size
-// of a read is not known in advance, so it is estimated from the previous read.
+// short is the size limit, in bytes, for reads and writes that use a raw system call. A read is
+// assumed to be as long as the previous one.
 const short = 16 << 10
 
 // A transfer is a read or write in progress.
@@ -53,7 +53,7 @@ func newQuickConn(c net.Conn) (*quickConn, error) {
 	return q, nil
 }
 
-// move makes one system call to read or write the rest of the buffer.
+// move reads or writes as much of the remaining buffer as one system call can.
 func (t *transfer) move(trap, fd, flags uintptr) {
 	b := t.buf[t.n:]
 	start, size := unsafe.Pointer(unsafe.SliceData(b)), uintptr(len(b)) //nolint:gosec // the system call takes a pointer

@@ -25,7 +25,7 @@ import (
 // largest multicast or CIB (64 MiB) plus overhead.
 const MaxMessage = 65 << 20
 
-// Limits of a server.
+// These constants configure the gRPC server.
 const (
 	maxStreams  = 1024
 	workers     = 24 // number of reused goroutines; calls beyond that number start new goroutines

@@ -9,9 +9,8 @@ import (
 	"sync"
 )
 
-// The tunneled type marks a connection that was authenticated before it reached this
-// package, so it needs no socket credentials. The peer is treated as the user who runs
-// this process, and may call every method of the server.
+// tunneled marks a connection that the caller has already authenticated, so its socket credentials
+// are not checked. The peer acts as the user who runs this process, and may call every method.
 type tunneled struct{ net.Conn }
 
 // A Tunnel serves gRPC on connections that do not come from a Unix socket. The caller
@@ -70,7 +69,8 @@ func (l tunnelListener) Close() error {
 
 func (tunnelListener) Addr() net.Addr { return &net.UnixAddr{Name: "tunnel", Net: "unix"} }
 
-// ThroughTunnel makes a client connect to a [Tunnel] with the given function.
+// ThroughTunnel is a dial option for reaching a server behind a [Tunnel]. The client calls open to
+// get each connection.
 func ThroughTunnel(open func(context.Context) (net.Conn, error)) DialOption {
 	return Through(func(ctx context.Context, _ string) (net.Conn, error) {
 		c, err := open(ctx)

@@ -49,8 +49,9 @@ func Decode(b []byte, v any) (err error) {
 // decoder takes more memory than most messages.
 var decoders [bits.UintSize]sync.Pool
 
-// handles holds one codec handle per power-of-two input size. Handles are reused because
-// they cache type information.
+// handles caches the codec's configurations. A configuration includes an allocation limit, so there
+// is one for each power-of-two input size. They are cached because they accumulate type
+// information.
 var handles [bits.UintSize]atomic.Pointer[codec.MsgpackHandle]
 
 // handleFor returns the handle for an input of the given size.
@@ -92,7 +93,7 @@ func parseHeader(b []byte) (head, size, values uint64) {
 		return 0, 0, 0
 	}
 	c := b[0]
-	// number reads the length field of 1, 2 or 4 bytes that follows the first byte.
+	// number reads the length that follows the type byte. The length is 1, 2 or 4 bytes wide.
 	number := func(width int) (head, n uint64) {
 		if len(b) <= width {
 			return 0, 0

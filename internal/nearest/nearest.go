@@ -5,7 +5,7 @@
 // you mean "stonith-enabled"?
 package nearest
 
-// maxLength is the length of the longest word for which a suggestion is made.
+// maxLength limits the length of a misspelled word. Longer words get no suggestion.
 const maxLength = 64
 
 // Word returns the candidate that is most similar to name, or "" if none is similar

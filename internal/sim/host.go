@@ -31,7 +31,8 @@ type queuedEvent struct {
 // A Clock is a host's local clock, which has its own origin and can run fast or slow.
 type Clock struct {
 	Origin time.Duration
-	// Drift is how much the clock runs fast, in parts per million.
+	// Drift is the clock's rate error in parts per million. A positive value makes the clock run
+	// fast.
 	Drift int64
 }
 

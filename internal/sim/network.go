@@ -5,14 +5,15 @@ package sim
 
 import "time"
 
-// Faults describes how a network mistreats packets. Probabilities are per packet.
+// Faults describes the packet loss, delay and other faults of a network. Probabilities are per
+// packet.
 type Faults struct {
 	Loss      float64
 	Duplicate float64
 	// MinDelay and MaxDelay are the range of the normal delay. Packets with different
 	// delays can overtake each other.
 	MinDelay, MaxDelay time.Duration
-	// Late is the probability of an additional delay of up to LateBy.
+	// Late is the probability that a packet gets an extra delay. LateBy is the maximum extra delay.
 	Late   float64
 	LateBy time.Duration
 	// Corrupt is the probability that a packet has bits flipped, is truncated or is
@@ -121,8 +122,7 @@ func (n *Network) Passes(from, to int) bool { return !n.cut[from][to] }
 // Reachable reports whether packets can pass in both directions.
 func (n *Network) Reachable(a, b int) bool { return !n.cut[a][b] && !n.cut[b][a] }
 
-// Partition splits the network, so that host i can reach only hosts with the same value
-// of side[i].
+// Partition splits the network. Hosts a and b can communicate only if side[a] == side[b].
 func (n *Network) Partition(side []int) {
 	for a := range n.cut {
 		for b := range n.cut {

@@ -17,7 +17,7 @@ func Worked(tb testing.TB) time.Duration {
 	return time.Duration(usage(tb).Utime.Nano())
 }
 
-// Used is like [Worked], but includes system CPU time.
+// Used returns the user and system CPU time that this process has consumed so far.
 func Used(tb testing.TB) time.Duration {
 	tb.Helper()
 	u := usage(tb)

@@ -5,6 +5,6 @@
 // the CIB. All layers use this package, so they cannot interpret the same text
 // differently.
 //
-// The functions accept exactly what Pacemaker accepts. For any other text, they report
-// failure, and the caller uses its default.
+// The functions accept exactly the spellings that Pacemaker accepts. If a function rejects a value,
+// its caller falls back to a default.
 package value

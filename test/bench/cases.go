@@ -14,7 +14,7 @@ import (
 // generator is the path of the CIB generator, relative to the module's parent directory.
 const generator = "shared/bench/gen-cib"
 
-// A Case is a synthetic cluster.
+// A Case describes a generated cluster configuration to benchmark.
 type Case struct {
 	Name string
 	Args string // the command-line arguments for the generator

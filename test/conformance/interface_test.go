@@ -35,8 +35,8 @@ func TestXMLOutputMatchesAPISchema(t *testing.T) {
 	for i, file := range files {
 		s := newSubject(t, file, i)
 		for k := range optionSets {
-			// Skip the output that cannot be validated. The schema allows neither fail
-			// counts in the revised cluster status nor attributes that are set during the
+			// Skip the option sets whose output violates the schema. The schema has no place for
+			// fail counts in the revised cluster status, or for attributes set during the
 			// transition.
 			set := &optionSets[k]
 			line := set.args(s)

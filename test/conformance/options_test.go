@@ -30,8 +30,8 @@ import (
 // pacemakerVariable is the environment variable that names Pacemaker's crm_simulate.
 const pacemakerVariable = "QUORATE_REAL_SIMULATE"
 
-// everyVariable is the environment variable that makes the tests run every set of options
-// on every cluster state. By default, each state is run with one or two sets of options.
+// everyVariable names an environment variable. If it is set, every cluster state is tested with
+// every option set, instead of with only one or two.
 const everyVariable = "QUORATE_EVERY_OPTION"
 
 // corpusXML is the location of the optional corpus of cluster states, outside the module.
@@ -47,8 +47,8 @@ func requirePacemaker(t *testing.T) string {
 	return path
 }
 
-// A testState is a cluster state, together with the node and resource names that command-line
-// options can refer to.
+// A testState is a saved CIB to test with. It also lists the CIB's nodes, resources and tickets,
+// for use in options such as --node-down.
 type testState struct {
 	path, name       string
 	nodes, resources []string
@@ -68,8 +68,8 @@ func (s *testState) node() string     { return s.pick(s.nodes, "") }
 func (s *testState) resource() string { return s.pick(s.resources, "") }
 func (s *testState) ticket() string   { return s.pick(s.tickets, "ticketX") }
 
-// An optionSet builds a command line for a state. Its args function returns nil if the state lacks
-// a required node or resource.
+// An optionSet is one combination of crm_simulate options. Its args function returns the command
+// line for a cluster state, or nil if the state has no suitable node or resource.
 type optionSet struct {
 	name string
 	args func(s *testState) []string
@@ -79,7 +79,8 @@ func fixed(args ...string) func(*testState) []string {
 	return func(*testState) []string { return args }
 }
 
-// onNode builds a command line that needs the name of a node in the cluster state.
+// onNode returns an args function for options that take a node name. The function calls f with the
+// name of one of the state's nodes.
 func onNode(f func(node string) []string) func(*testState) []string {
 	return func(s *testState) []string {
 		if s.node() == "" {
@@ -274,10 +275,9 @@ func compareSet(t *testing.T, real string, s *testState, set *optionSet) verdict
 	return sameAnswer
 }
 
-// normalizeSavedCIB removes from a saved CIB the details that are peculiar to
-// Pacemaker's crm_simulate. That program adds XML attributes to failed operations and
-// creates resources for guest nodes. It also reuses the ID of an injected node attribute
-// on different nodes.
+// normalizeSavedCIB removes expected differences from a saved CIB before it is compared. Unlike our
+// crm_simulate, Pacemaker's adds extra XML attributes to failed operations, and saves the implicit
+// resources of guest nodes. It also gives injected node attributes the same ID on different nodes.
 func normalizeSavedCIB(text string) string {
 	root, err := document.Parse([]byte(text))
 	if err != nil || root.Tag != "cib" {
@@ -373,7 +373,8 @@ var (
 
 func maskRequest(s string) string { return requestPattern.ReplaceAllString(s, `request=""`) }
 
-// A timestamp within timestampTolerance of the start of a run is assumed to come from that run.
+// A timestamp is masked if it is within timestampTolerance of the program's start time, because the
+// program probably generated it.
 const timestampTolerance = 10 * time.Minute
 
 // maskTimes replaces the timestamps that this run produced with "NOW".

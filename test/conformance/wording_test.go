@@ -26,8 +26,9 @@ type messageDifference struct {
 	tests  int // number of cts-cli tests that fail only because of this difference
 }
 
-// messageDifferences lists all messages that intentionally differ from Pacemaker's. docs/testing.md
-// explains how the affected cts-cli tests are counted.
+// messageDifferences lists all messages that intentionally differ from Pacemaker's. Some of
+// Pacemaker's cts-cli tests check these messages; docs/testing.md explains how such tests are
+// counted.
 var messageDifferences = []messageDifference{
 	{
 		"crm_verify -x cib.xml -V", "(verify) \terror: resource start-up disabled since no fencing resources",

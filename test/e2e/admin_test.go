@@ -37,9 +37,8 @@ func TestStandbyAndMoveCommandsWorkAsInTutorial(t *testing.T) {
 	c.awaitOnline(c.members()...)
 	c.checkStaysOn(second, 2*time.Second)
 
-	// The group's stickiness is the sum over its three members. A location score equal to
-	// the stickiness of one member is therefore too low to move the group. A much higher
-	// score does move it.
+	// A group's stickiness is the sum of its three members' stickiness. A location score of 50 is
+	// below that sum, so the group stays. A score of 1000 moves it.
 	c.setLocationScore(one, first, 50)
 	c.checkStaysOn(second, 2*time.Second)
 	c.setLocationScore(one, first, 1000)

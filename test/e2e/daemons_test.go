@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/test/e2e/lab"
 )
 
-// A daemonName identifies a daemon to kill. Its keepsGoing field is true if the node's
-// resources must run without interruption when that daemon dies.
+// A daemonName names a daemon that the test kills. If keepsGoing is true, killing the daemon must
+// not interrupt the node's resources.
 type daemonName struct {
 	name       string
 	keepsGoing bool

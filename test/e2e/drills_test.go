@@ -148,9 +148,9 @@ func (c *cluster) killWebServerAndAwaitRestart(active *lab.Node, what string) {
 	c.run(active, "crm_resource", "-C", "-r", "webserver")
 }
 
-// parseRecoveryTimes reads two durations from a controller's journal. The first is the
-// time from the web server's failed monitor to the end of its restart. The second is the
-// part of that time that was spent in the resource agent.
+// parseRecoveryTimes measures a web server restart from a controller's journal. It returns the
+// total time from the failed monitor to the completed start, and how much of that time the resource
+// agent used.
 func parseRecoveryTimes(journal string) (took, agents time.Duration, err error) {
 	var noticed float64
 	for _, m := range serverResult.FindAllStringSubmatch(journal, -1) {

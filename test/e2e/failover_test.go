@@ -22,9 +22,9 @@ import (
 // scaleTimeout extends a time limit for a slower stack or a busy machine. It
 // multiplies the limit by $E2E_PATIENCE or by a load factor, whichever is larger.
 //
-// Agents are short-lived processes, so they slow down in proportion to the load. The test
-// nodes alone can raise the load average to twice the number of CPUs, so only a higher
-// load extends the limit.
+// The load factor is the load average divided by twice the number of CPUs. The test nodes alone can
+// cause that much load, so only additional load extends the limit. Agents slow down in proportion
+// to the load.
 func scaleTimeout(d time.Duration) time.Duration {
 	factor := 1.0
 	if f, err := strconv.ParseFloat(os.Getenv("E2E_PATIENCE"), 64); err == nil {
@@ -68,10 +68,9 @@ func TestPowerLossCausesFailoverWithinFourSeconds(t *testing.T) {
 	}
 }
 
-// slowAgentAllowance returns the extra failover time to allow on a busy machine. It measures how much
-// longer than usual the web group's agents took to start. It returns three times that excess:
-// once for the start itself, and twice for the time that a disconnected node is given to stop
-// its resources.
+// slowAgentAllowance returns the extra failover time to allow on a busy machine. It measures how
+// much longer than usual the web group took to start, and triples that delay. One share covers the
+// start itself. The other two cover the time that a disconnected node gets to stop its resources.
 func (c *cluster) slowAgentAllowance(n *lab.Node) time.Duration {
 	c.t.Helper()
 	const usual = 300 * time.Millisecond
@@ -306,8 +305,8 @@ func TestKilledServiceRestartsOnTheSameNode(t *testing.T) {
 func TestServiceMovesAfterPortConflict(t *testing.T) {
 	c := startedCluster(t, 3)
 	active := c.startWeb(noFencing)
-	// Start a second server that listens on port 80 of the loopback address. That is enough to keep the real server
-	// from binding to all addresses.
+	// Prepare a second server that occupies port 80 on the loopback address. The real server binds
+	// to all addresses, so it cannot start while the second server runs.
 	c.run(active, "sh", "-c", `sed 's/listen 80/listen 127.0.0.1:80/; s#/run/labweb#/run/squatter#' /etc/labweb.conf >/etc/squatter.conf`)
 	client := c.Fetch(floatingIP)
 	defer client.Stop()

@@ -50,8 +50,8 @@ func newPair(t *testing.T) legacyPair {
 	return p
 }
 
-// heartbeatPair starts a pair from ha.cf, haresources and authkeys. Each node's ha.cf lists only its peer's
-// address.
+// heartbeatPair starts a two-node cluster from heartbeat's files ha.cf, haresources and authkeys.
+// Each node's ha.cf lists only the other node's address.
 func heartbeatPair(t *testing.T, settings string) legacyPair {
 	t.Helper()
 	p := newPair(t)
@@ -181,9 +181,8 @@ func TestHeartbeatAcceptanceTests(t *testing.T) {
 		p.settleWithPings()
 	})
 
-	// The next step causes a split brain, which is expected because the cluster has no
-	// fencing. So check now that no resource has run on two nodes. The witness is
-	// restarted after the split brain.
+	// Check now that no resource has run on two nodes, because the next step deliberately causes a
+	// split brain. The cluster has no fencing to prevent one. A new witness is started afterward.
 	if twice := p.witness.Doubles(); len(twice) > 0 {
 		t.Errorf("these resources were active on more than one node: %v", twice)
 	}
@@ -226,8 +225,8 @@ func TestHeartbeatServicesDoNotFailBackWhenDisabled(t *testing.T) {
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")
 	p.awaitText(p.two, "crm_resource -r flag-green --locate", "is running on")
 
-	// Apply new configuration files on a node while its daemons are stopped. The files
-	// must take precedence over the CIB of the node that kept running.
+	// Stop one node, change its haresources and convert the file again. When the node rejoins, its
+	// new configuration must replace the CIB of the node that kept running.
 	p.service("heartbeat", "stop", p.one)
 	p.run(p.one, "sed", "-i", "s/flag::green/flag::red/", "/etc/ha.d/haresources")
 	p.run(p.one, "quorate", "convert", "heartbeat", "--apply")

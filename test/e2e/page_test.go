@@ -17,9 +17,9 @@ import (
 // database.
 const pageTimeout = 2 * time.Minute
 
-// runManualPage runs the commands on a page of the manual in order. Each command must succeed and
-// print the text given in its "# shows:" comments. docs/README.md explains the comments and the
-// prompts. The optional arguments are pairs of old and new strings to replace in the page.
+// runManualPage runs the commands on a page of the manual, in order. Each command must succeed and
+// print the text in its "# shows:" comments. docs/README.md explains that notation. Any further
+// arguments are old/new pairs of strings to substitute in the page first.
 func (c *cluster) runManualPage(name string, swaps ...string) {
 	c.t.Helper()
 	page, err := os.ReadFile("../../docs/operations/" + name + ".md")
@@ -72,8 +72,8 @@ func (c *cluster) runManualCommand(n *lab.Node, user, line string) error {
 	return r.Err()
 }
 
-// annotations finds the shell comments that start with the given words. For each of them,
-// it returns the text after those words.
+// annotations extracts the shell comments that start with a marker. For example, with the marker
+// "shows:", the comment "# shows: Online" yields "Online".
 func annotations(text, words string) []string {
 	var list []string
 	for line := range strings.Lines(text) {

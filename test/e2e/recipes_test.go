@@ -103,7 +103,8 @@ func TestDRBDRecipeWorksWithSimulatedDRBD(t *testing.T) {
 	c.installProgram(agent, `case $1 in meta-data) exec $0.real $1 ;; *) exec quorate ocf Stateful $1 ;; esac`)
 	c.run(c.Node(1), "mkfs.ext4", "-q", "/dev/drbd0")
 	c.runManualPage("recipes/drbd")
-	// The fence-peer handler reads the local disk's state from /proc/drbd. Point it at an ordinary file instead.
+	// DRBD's fence-peer handler reads the disk state from /proc/drbd. Give the handler a fake state
+	// in an ordinary file instead.
 	const handler = `echo ' 0: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C r-----' >/run/drbd-state
 sed s,/proc/drbd,/run/drbd-state,g /usr/lib/drbd/$0 >/run/$0
 DRBD_RESOURCE=r0 DRBD_PEER=node1 DRBD_MINOR=0 DRBD_CONF=/etc/drbd.conf bash /run/$0`

@@ -90,8 +90,9 @@ func TestDatabaseStaysPromotedWhileAllDaemonsRestart(t *testing.T) {
 	c.checkBlockedShutdown("plain")
 }
 
-// checkBlockedShutdown shuts down a node on which a resource fails to stop. Until the failure is cleaned up,
-// crm_mon and the controller's systemd status must show what blocks the shutdown.
+// checkBlockedShutdown shuts down a node on which a resource fails to stop, which blocks the
+// shutdown. Both crm_mon and the controller's systemd status must show the reason until the failure
+// is cleaned up.
 func (c *cluster) checkBlockedShutdown(id string) {
 	c.t.Helper()
 	s, err := c.Node(1).Status(c.t.Context())

@@ -116,9 +116,9 @@ func TestHeuristicsRunAsRoot(t *testing.T) {
 	}
 }
 
-// A new release is installed while the old daemons are running, and the controllers die before the nodes are
-// restarted. The old executors cannot run fence agents, so the new controllers must run them directly, without root
-// privileges.
+// This test covers a half-finished upgrade: the new release is installed, but the old daemons still
+// run. The controllers then die and restart as the new release. The old executors cannot run fence
+// agents, so the new controllers must run the agents themselves, without root privileges.
 func TestFencingWorksDuringUnfinishedUpgrade(t *testing.T) {
 	old, present := installBuilds(t, release.First)
 	c := newCluster(t, 3)

@@ -58,7 +58,8 @@ func startBare(t *testing.T) *bareCluster {
 	return startBareOf(t, 3, "../..")
 }
 
-// startBareOf starts a cluster that uses the agents of the given source tree.
+// startBareOf starts a cluster without root privileges. The resource agents are taken from the
+// given source tree.
 func startBareOf(t *testing.T, nodes int, tree string) *bareCluster {
 	t.Helper()
 	if testing.Short() {
@@ -146,7 +147,7 @@ func (b *bareCluster) run(n *bare.Node, argv ...string) string {
 	return out
 }
 
-// startSite configures a web server and returns the node that runs it.
+// startSite adds a web server resource to the cluster and returns the node on which it starts.
 func (b *bareCluster) startSite() *bare.Node {
 	b.t.Helper()
 	at := b.Service()

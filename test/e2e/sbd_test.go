@@ -179,7 +179,8 @@ func (c sbdCluster) sameListings() {
 	}
 }
 
-// This test combines each SBD fence agent with each disk watcher (sbd and lrmd), on a disk that Quorate formatted.
+// This test checks that Quorate's SBD works with Debian's sbd. Each fence agent must be able to
+// fence a node, whether sbd or lrmd watches that node's slot. Quorate formats the disk.
 func TestDebianSBDInteroperatesWithQuorateSBD(t *testing.T) {
 	c := newDebianSBDCluster(t)
 	c.onAll("echo SBD_DEVICE=" + sbdDisk + " >>/etc/default/sbd")

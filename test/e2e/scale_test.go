@@ -60,7 +60,7 @@ monitor) [ -s "$state" ] || exit 7 ;;
 esac
 `
 
-// lightTree returns a source tree whose only agent is ocf:test:light.
+// lightTree creates a temporary source tree that contains only the resource agent ocf:test:light.
 func lightTree(t *testing.T) string {
 	t.Helper()
 	tree := t.TempDir()

@@ -25,7 +25,8 @@ case "$in" in
 esac
 `
 
-// The configuration has lrm:// in place of the password, which is stored in a file on each node.
+// The fence device's password is stored in a file on each node. The CIB holds only the placeholder
+// lrm://, and fencing must still work.
 func TestFencingUsesTheStoredPassword(t *testing.T) {
 	b := startBare(t)
 	sum := md5.Sum([]byte("geheim")) //nolint:gosec // cibsecret uses MD5 checksums

@@ -243,8 +243,8 @@ func (p shellSession) failWebServer() {
 	p.typeLine("op monitor interval=1s timeout=20s", "changes pending")
 	p.typeLine("c", `\+ primitive webserver lsb:httpd op monitor`)
 	lab.Until(p.t, settleTimeout, "the restart", func() error { return p.try(n, "/etc/init.d/httpd", "status").Err() })
-	// Hand the server's PID file over to another init script, named "squatter". The httpd
-	// service then appears stopped, but its port stays in use.
+	// Rename the server's PID file, so that the running server now belongs to the init script
+	// "squatter". The httpd service then appears stopped, but its port stays in use.
 	p.run(n, "mv", "/run/httpd.pid", "/run/squatter.pid")
 	p.runOn("node2", "webip", "webserver")
 	p.typeLine("status", "Failed Resource Actions", "webserver.start.* on node1")

@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/test/release"
 )
 
-// moveLimit is the downtime that a planned move of the service may cause on a busy machine.
+// moveLimit is the longest acceptable downtime for a planned move of the service. It allows for a
+// busy machine.
 const moveLimit = 10 * time.Second
 
 // A build is one release, installed in a directory.

@@ -74,8 +74,8 @@ func (c *cluster) checkUndisturbed(do func()) {
 	c.awaitProgress(formLimit, c.nodes...)
 }
 
-// An impostor joins the network. It either uses a node's ID, or has the node's address and
-// a copy of its disk. The cluster must keep working.
+// A machine impersonates a node, and the cluster must keep working. In one case the impostor uses
+// the node's ID. In the other it uses the node's address and a copy of the node's disk.
 func TestN12ClusterSurvivesImpostorNode(t *testing.T) {
 	skipUnlessRequested(t)
 	t.Run("same id, another address", func(t *testing.T) {
@@ -105,9 +105,9 @@ func TestN12ClusterSurvivesImpostorNode(t *testing.T) {
 			began := time.Now()
 			x.start()
 			<-time.After(5 * time.Second)
-			// The node and its copy have the same identity and key, so their peers cannot
-			// tell them apart. Those peers must keep working, and the original node must
-			// recover when the copy stops.
+			// The other nodes cannot tell the original node from its copy, because both have the
+			// same identity and key. The other nodes must keep working anyway. The original node
+			// must recover once the copy stops.
 			c.checkQuorateSince(began, c.others(n)...)
 			x.powerOff()
 			t.Log("the ring merged after ", c.awaitRing(20*time.Second, c.nodes...))

@@ -185,7 +185,7 @@ func TestT8DaemonSurvivesFileDescriptorExhaustion(t *testing.T) {
 func cpuTime(t *testing.T, pid int) time.Duration {
 	t.Helper()
 	var clock unix.Timespec
-	// This is how the kernel encodes the ID of another process's CPU clock.
+	// Compute the ID of the process's CPU-time clock from its PID, as clock_getcpuclockid(3) does.
 	must(t, unix.ClockGettime(int32(^pid<<3|2), &clock))
 	return time.Duration(clock.Nano())
 }

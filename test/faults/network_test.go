@@ -99,8 +99,8 @@ func (c *cluster) checkStableRings(nodes []*node, hears func(a, b int) bool, res
 // it displaces a member, so this duration has to be longer than that.
 const stablePeriod = 3*time.Second + 2*tokenTimeout
 
-// checkOneWayCuts blocks the traffic between the given pairs of nodes, in one direction each. It
-// checks that the rings become stable with at least the given number of quorate nodes.
+// checkOneWayCuts blocks the traffic from node a to node b for each pair {a, b} in the set. It then
+// checks that the rings become stable, and that at least the given number of nodes have quorum.
 func (c *cluster) checkOneWayCuts(deaf map[[2]int]bool, quorate int) {
 	c.t.Helper()
 	for d := range deaf {
@@ -132,10 +132,9 @@ func (c *cluster) checkOneWayCuts(deaf map[[2]int]bool, quorate int) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// A link works in one direction only. The longer test
-// TestN3RingsStabilizeWithAnyOneWayLinks covers every way to block one or two directions
-// among three nodes. It also covers a node that cannot send and a node that cannot
-// receive.
+// One link works in only one direction. The longer test TestN3RingsStabilizeWithAnyOneWayLinks
+// covers more cases: every way to block one or two directions among three nodes, a node that cannot
+// send, and a node that cannot receive.
 func TestN3RingsStabilizeWithOneWayLink(t *testing.T) {
 	c := newCluster(t, options{nodes: 3})
 	c.checkOneWayCuts(map[[2]int]bool{{1, 3}: true}, 2)
@@ -147,8 +146,8 @@ func TestN3RingsStabilizeWithAnyOneWayLinks(t *testing.T) {
 	for i, a := range pairs {
 		for _, b := range pairs[i:] {
 			t.Run(fmt.Sprint(a, b), func(t *testing.T) {
-				// At most two of the three pairs are broken, so two nodes can still
-				// reach each other.
+				// Three nodes form three pairs, and at most two pairs are cut. The remaining pair
+				// can form a quorate ring.
 				newCluster(t, options{nodes: 3}).checkOneWayCuts(map[[2]int]bool{a: true, b: true}, 2)
 			})
 		}
@@ -161,7 +160,7 @@ func TestN3RingsStabilizeWithAnyOneWayLinks(t *testing.T) {
 	})
 }
 
-// bothDirections returns a set that contains each given pair of nodes in both orders.
+// bothDirections returns a set that contains {a, b} and {b, a} for each pair of nodes.
 func bothDirections(pairs ...[2]int) map[[2]int]bool {
 	out := map[[2]int]bool{}
 	for _, p := range pairs {

@@ -153,8 +153,8 @@ func (n *node) environment() []string {
 	}
 }
 
-// start empties /run, as a boot does, and starts the node's messaging daemon. A cluster
-// option makes it start all daemons instead.
+// start empties /run, as a boot does, and starts the node's messaging daemon. If the test cluster's
+// "all" option is set, it starts all daemons.
 func (n *node) start() {
 	n.c.t.Helper()
 	if err := os.RemoveAll(filepath.Join(n.root, "run")); err != nil {

@@ -66,10 +66,9 @@ func TestP1KilledDaemonRejoins(t *testing.T) {
 	c.runFinalChecks(c.nodes...)
 }
 
-// checkAfterPause checks the cluster after node n was paused. The "began" argument is the
-// start of the pause. The "share" argument is the length of the pause as a multiple of the
-// token timeout. After a pause shorter than the timeout, no node may have left the ring.
-// After any pause, all nodes except n must have kept quorum.
+// checkAfterPause checks the cluster after node n was paused. The other nodes must have kept quorum
+// since the pause began. The last argument is the length of the pause divided by the token timeout.
+// If it is less than 1, no node may have left the ring.
 func (c *cluster) checkAfterPause(n *node, began time.Time, share float64) {
 	c.t.Helper()
 	c.t.Log("the ring merged after ", c.awaitRing(healLimit, c.nodes...))

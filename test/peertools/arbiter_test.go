@@ -105,7 +105,8 @@ func (s *site) certify() {
 	s.run(s.second, tool, "-m", "-c", "/root/qdevice-net-node.p12")
 }
 
-// start starts both nodes with the given lines added to the device section.
+// start starts corosync and corosync-qdevice on both nodes. The arguments are extra lines for the
+// quorum device settings in corosync.conf.
 func (s *site) start(device ...string) {
 	s.t.Helper()
 	lines := append([]string{"device {", "model: net", "votes: 1", "timeout: 3000", "sync_timeout: 6000", "net {", "host: " + s.server.Address().String(), "tls: required"}, device...)

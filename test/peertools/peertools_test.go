@@ -77,7 +77,7 @@ func readTable(t *testing.T) []step {
 	return out
 }
 
-// A stack is a cluster stack whose tools are run.
+// A stack identifies one of the two cluster stacks under comparison, corosync or Quorate.
 type stack struct{ name, image, unit string }
 
 // run forms a ring, executes each step on the first node, and returns the output of

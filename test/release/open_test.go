@@ -37,8 +37,8 @@ func eachRelease(t *testing.T, test func(t *testing.T, dir string)) {
 	}
 }
 
-// hasLogs reports whether the release under test wrote a change log and a journal that
-// later releases can read. That is true of every release except the first.
+// hasLogs reports whether the release under test wrote a CIB change log and an executor journal
+// that this build can read. Only the first release did not.
 func hasLogs(t *testing.T) bool { return path.Base(t.Name()) != First }
 
 func TestEveryTestdataDirectoryMatchesARelease(t *testing.T) {
@@ -78,9 +78,9 @@ func TestCIBOfEachReleaseCanBeRead(t *testing.T) {
 			if root == nil {
 				t.Fatalf("no CIB was loaded: %v", notes)
 			}
-			// Loading from the backup normally gives an older configuration. But if the
-			// release has a change log, the log is replayed on top of the backup, and the
-			// result must be the latest configuration.
+			// The backup normally holds an older configuration, so the comparison is skipped. If
+			// the release wrote a change log, however, replaying the log on the backup must give
+			// the latest configuration.
 			complete := len(notes) == 0 || hasLogs(t)
 			if got := document.Child(root, "configuration"); complete && !document.Equal(got, want) {
 				t.Errorf("loaded configuration:\n%s\nwant the one that the release reported:\n%s", document.Format(got), document.Format(want))

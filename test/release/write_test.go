@@ -20,7 +20,7 @@ import (
 	"github.com/quorate/quorate/messaging/qdevice/disk"
 )
 
-// conf configures a single node that needs the quorum disk's vote.
+// conf is the corosync.conf of a one-node cluster that has quorum only with the quorum disk's vote.
 const conf = `totem {
 	version: 2
 	cluster_name: state
@@ -45,8 +45,8 @@ quorum {
 }
 `
 
-// These two resources fill the executor's journal with operation results, a recurring
-// operation and an operation in progress.
+// These two resources put several kinds of record into the executor's journal: completed
+// operations, a recurring monitor, and a start that is still in progress.
 const (
 	monitoredResource = `<primitive id="monitored" class="ocf" provider="heartbeat" type="Dummy">
   <instance_attributes id="monitored-params"><nvpair id="monitored-fake" name="fake" value="kept"/></instance_attributes>

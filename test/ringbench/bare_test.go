@@ -58,8 +58,8 @@ type bareNode struct {
 	watcher *watcher // nil if no client was started
 }
 
-// namespaces is a set of namespaces that exists as long as its first process does. That process
-// waits on a pipe from this program, so it exits when this program exits.
+// namespaces holds the Linux namespaces of one machine. A helper process keeps them alive. The
+// helper waits on a pipe from this program, so the namespaces disappear when this program exits.
 type namespaces struct {
 	cmd    *exec.Cmd
 	stdin  io.Closer
@@ -67,9 +67,8 @@ type namespaces struct {
 	pid    int // PID of the first process in the namespaces
 }
 
-// bareInit is the script that sets up a machine inside its namespaces. It overlays the
-// machine's persistent files on the host's files, and mounts empty file systems for
-// temporary files.
+// bareInit is the script that sets up a machine's file systems inside its namespaces. It mounts
+// private overlays on /etc, /var/lib and /var/log, and empty file systems on /run and /dev/shm.
 const bareInit = `set -e
 mount --make-rprivate /
 for p in etc var/lib var/log; do

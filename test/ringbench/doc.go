@@ -7,8 +7,8 @@
 //
 //	go test ./test/ringbench -run - -bench . -benchtime 1x
 //
-// $BENCH_PEER names a directory that contains corosync and its libraries and is
-// overlaid on the machines' root file system. The benchmark client for corosync is
-// compiled from cpgbench.c, which is outside the repository. If either is missing, only
-// Quorate is measured and the benchmark logs that.
+// To measure corosync too, set $BENCH_PEER to a directory with corosync and its libraries. That
+// directory is overlaid on the machines' root file system. Corosync's benchmark client is compiled
+// from cpgbench.c, which is outside the repository. If the directory or that file is missing, the
+// benchmark logs a message and measures only Quorate.
 package ringbench

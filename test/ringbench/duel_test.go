@@ -21,11 +21,10 @@ import (
 // stack.
 const turnLength = time.Second
 
-// BenchmarkDuel compares throughput and latency on a machine whose speed varies because
-// of other work. The rings of all stacks run at the same time and are measured in
-// turns, b.N times each. It reports the medians of Quorate's results, and the medians
-// of the per-turn ratios to corosync, both with default settings and with aes256 and
-// sha256.
+// BenchmarkDuel compares Quorate's throughput and latency with corosync's on a machine whose speed
+// varies. All rings stay up, and each is measured in turn, b.N times. The benchmark reports
+// Quorate's median results and its median ratio to corosync. Corosync is measured twice: with
+// default settings, and with aes256 and sha256.
 //
 //	BENCH_PEER=… go test ./test/ringbench -run - -bench Duel -benchtime 7x
 func BenchmarkDuel(b *testing.B) {

@@ -100,7 +100,8 @@ func newCPUCgroup(tb testing.TB, name string, values map[string]string) string {
 	return dir
 }
 
-// formLoaded forms a three-node ring whose daemons cannot raise their priority.
+// formLoaded starts a three-node ring for the load test. The daemons are not allowed to raise their
+// scheduling priority.
 func formLoaded(t *testing.T, k stackKind, group, title string) *loadedRing {
 	t.Helper()
 	k.argv = append([]string{"setpriv", "--bounding-set=-sys_nice", "--inh-caps=-sys_nice", "--"}, k.argv...)
@@ -190,8 +191,8 @@ func (l *loadedRing) sample(t *testing.T, at time.Duration) {
 	}
 }
 
-// countChanges returns the number of new rings and the number of gather phases since
-// the load began. Each is the maximum over all nodes.
+// countChanges returns how many new rings were formed since the load began, and how often the
+// membership protocol entered its gather state. Each result is the highest count of any node.
 func (l *loadedRing) countChanges() (rings, gathers int64) {
 	for i := range l.nodes {
 		rings = max(rings, l.last[i].rings-l.baseline[i].rings)

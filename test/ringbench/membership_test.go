@@ -24,7 +24,7 @@ import (
 //
 //	go test ./test/ringbench -run - -bench Membership -benchtime 5x
 //
-// Each result is the median and the maximum of b.N events.
+// Each event is repeated b.N times, and the median and maximum times are reported.
 func BenchmarkMembership(b *testing.B) {
 	if why := lab.Missing(); why != "" {
 		b.Skip(why)
@@ -54,7 +54,7 @@ func availableStacks(tb testing.TB) []stackKind {
 	return all
 }
 
-// withTotem adds an option to the totem section.
+// withTotem returns a copy of k whose corosync.conf sets one more option in the totem section.
 func withTotem(k stackKind, key, value string) stackKind {
 	if value == "" {
 		return k

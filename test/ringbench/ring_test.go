@@ -82,7 +82,7 @@ func must(tb testing.TB, cmd *exec.Cmd) {
 	}
 }
 
-// A ring is a running stack.
+// A ring is a set of lab nodes that run one cluster stack.
 type ring struct {
 	stack
 	nodes []*lab.Node

@@ -126,8 +126,8 @@ func (l *bareLab) measureStream(tb testing.TB, size int, period time.Duration) (
 
 const interval = 400 * time.Millisecond
 
-// rotations returns the number of tokens that a node's daemon has received, and the time
-// at which that counter was read.
+// rotations returns how many times the token has passed through this node, and the time at which
+// the count was read.
 func (m *bareNode) rotations(ctx context.Context) (int64, time.Time, error) {
 	began := time.Now()
 	out, err := m.command(ctx, append(append([]string{}, m.lab.stack.cmap...), "-m", "stats", "-g", "stats.srp.orf_token_rx")...).Output()

@@ -82,8 +82,8 @@ func (w *watcher) last() (view, <-chan struct{}) {
 	return w.views[len(w.views)-1], w.changed
 }
 
-// changedAt returns the time at which the client's view last changed to the given one.
-// It ignores views from before the given moment.
+// changedAt returns the time at which the client's view most recently became equal to v. It
+// considers only the views received since moment.
 func (w *watcher) changedAt(moment time.Time, v view) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()

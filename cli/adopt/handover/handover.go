@@ -56,7 +56,8 @@ func Read(text string, now time.Time) (*State, error) {
 // Schema returns the name of the document's schema.
 func (s *State) Schema() string { return document.Get(s.root, "validate-with") }
 
-// Absent returns those of the given nodes that are offline, pending, unclean or unknown.
+// Absent filters a list of node names. It keeps the nodes that are offline, pending, unclean or
+// unknown.
 func (s *State) Absent(nodes []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		n := s.result.Cluster.FindNode(name)
@@ -91,8 +92,7 @@ func (s *State) Agents() map[string][]string {
 	return agents
 }
 
-// Obstacles lists the problems that prevent the cluster from being migrated to the other
-// stack.
+// Obstacles lists the problems that prevent a migration between corosync/Pacemaker and Quorate.
 func (s *State) Obstacles() []string {
 	var out []string
 	for _, r := range s.primitives() {
@@ -129,9 +129,9 @@ func (s *State) Remarks() []string {
 	return out
 }
 
-// Restore returns the commands that restore the parts of an earlier cluster status that probes
-// cannot rediscover: tickets, promotion scores, fail counts and other transient attributes. The
-// commands do not overwrite values that have been set since then.
+// Restore returns commands that copy tickets and transient node attributes, such as promotion
+// scores and fail counts, from an earlier cluster status. Probes cannot rediscover these values.
+// The commands do not overwrite a value that the current status already has.
 func (s *State) Restore(earlier *State) [][]string {
 	var commands [][]string
 	now, then := s.transientAttributes(), earlier.transientAttributes()

@@ -17,9 +17,9 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// agentMappings maps each rgmanager resource type to a list of words. The first word is the
-// equivalent OCF agent. Each further word maps an XML attribute to an agent parameter, as
-// ATTRIBUTE=PARAMETER. An exclamation mark indicates a required attribute.
+// agentMappings maps each rgmanager resource type to an OCF agent and its parameters. For example,
+// "LVM-activate !vg_name=vgname" selects the agent LVM-activate and copies the XML attribute
+// vg_name to the parameter vgname. An exclamation mark means that the attribute is required.
 func agentMappings() map[string]string {
 	const mount = " !mountpoint=directory fstype options"
 	return map[string]string{
@@ -39,7 +39,8 @@ func agentMappings() map[string]string {
 	}
 }
 
-// convertResource returns the resource for an element, or nil if the element does not become a resource.
+// convertResource converts a resource element of cluster.conf. It returns nil if the element has no
+// equivalent resource, as with <nfsexport>.
 func (c *converter) convertResource(e *etree.Element, in scope) *plan.Resource {
 	switch e.Tag {
 	case "ip":

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/cli/convert/plan"
 )
 
-// A device is a <fencedevice> element together with a set of nodes that it fences using the same
-// parameters.
+// A device is a fence device of the converted cluster. One <fencedevice> element yields several
+// devices if its target nodes need different parameters.
 type device struct {
 	*plan.Fence
 	source  *etree.Element
@@ -127,9 +127,9 @@ func (f *fencer) mergeAttributes(elements ...*etree.Element) (all plan.Settings)
 	return all
 }
 
-// addTarget handles a <device> element of cluster.conf: it adds the node to the targets of the
-// referenced fence device. It returns nil if there is no such device, or if the device is
-// fence_manual.
+// addTarget converts a <device> element of cluster.conf. It adds the node to the targets of the
+// fence device that the element names, and returns that device. It returns nil if the device is
+// unknown or is fence_manual.
 func (f *fencer) addTarget(node string, use *etree.Element, cycles bool) *device {
 	name := f.requiredText(use, "name")
 	source := find(f.findAll(f.root, "fencedevices", "fencedevice"), "name", name)

@@ -18,13 +18,13 @@ import (
 // had no timeout.
 const timeout = 10 * time.Minute
 
-// These are the values of __independent_subtree.
+// These are the values of rgmanager's resource attribute __independent_subtree.
 const (
 	restartsAlone = 1
 	nonCritical   = 2
 )
 
-// A scope holds what a resource inherits from its enclosing elements.
+// A scope holds the settings that a resource in cluster.conf inherits from its enclosing elements.
 type scope struct {
 	service      string
 	independence int
@@ -57,8 +57,8 @@ func (c *converter) members(service string, e *etree.Element) []*plan.Resource {
 	return out
 }
 
-// startOrder returns the start order of a resource type among the children of a parent. Lower levels
-// start first.
+// startOrder returns the rank of a child resource type under a parent type. rgmanager starts
+// children with a lower rank first: in a service, for example, lvm starts before fs.
 func startOrder(parent, child string) int {
 	var order []string
 	switch parent {

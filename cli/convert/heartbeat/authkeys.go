@@ -17,8 +17,8 @@ const (
 	maxKeyNumber = 15
 	shortSecret  = 16 // in characters
 	keySize      = 256
-	// keyLabel is an input to the derivation of the cluster key. It must never change, because
-	// nodes that are converted by different releases must derive the same key.
+	// keyLabel is a fixed string that is mixed into the cluster key. It must never change.
+	// Otherwise different Quorate releases would derive different keys from the same authkeys file.
 	keyLabel = "quorate authkey from heartbeat authkeys"
 )
 
@@ -28,7 +28,8 @@ type secret struct {
 	method, text string
 }
 
-// deriveClusterKey derives the cluster key from the secret that authkeys selects.
+// deriveClusterKey derives the cluster key from heartbeat's authkeys file. It uses the secret that
+// the file's "auth" line names.
 func (c *converter) deriveClusterKey() {
 	text, ok := c.read(keysFile)
 	if !ok {

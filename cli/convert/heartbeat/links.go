@@ -71,7 +71,8 @@ func (c *converter) linkByNames(at plan.Place) {
 	}
 }
 
-// linkName returns the name in /etc/hosts for a node's address on an additional device.
+// linkName returns the /etc/hosts name, such as "node1-eth1", for a node's address on an additional
+// network device.
 func linkName(node, device string) string {
 	short, _, _ := strings.Cut(node, ".")
 	return short + "-" + device

@@ -20,16 +20,15 @@ const (
 	maxPings      = 9 // with any more ping nodes, their location scores would add up to INFINITY
 )
 
-// hb_standby and hb_takeover move services with transient node attributes. All services that
-// prefer the same node share one attribute.
+// hb_standby and hb_takeover move services by setting transient node attributes. There is one
+// attribute for each preferred node, and it moves all services that prefer that node.
 const (
-	// HandOver is the prefix of the node attribute that hb_standby and hb_takeover set.
-	// The rest of the attribute's name is the node that the services prefer.
+	// HandOver is the prefix of these attributes. For example, heartbeat-node1 moves the services
+	// that prefer node1.
 	HandOver = "heartbeat-"
 	// Gives is the value of a [HandOver] attribute on the node that gives the services up.
 	Gives = "gives"
-	// Takes is the value of a [HandOver] attribute on the node that takes the services
-	// over.
+	// Takes is the value of a [HandOver] attribute on the node that receives the services.
 	Takes = "takes"
 )
 
@@ -46,13 +45,13 @@ func (c *converter) failback() bool {
 	return choice == on
 }
 
-// addPlacement adds the constraints that make a service prefer the node that haresources names
-// for it.
+// addPlacement adds location constraints for a service. The service prefers its home node, which is
+// the node that haresources lists for it.
 //
-// The rule for hb_standby and hb_takeover only raises scores, because a node with a negative
-// score could not take over if its peer died. With automatic failback, a handover lasts until
-// the node that gave the services up restarts. Without failback, it lasts until the node that
-// took them over restarts.
+// The rule for hb_standby and hb_takeover never lowers a score, because a node with a negative
+// score could not take over from a dead peer. A restart ends a handover. With automatic failback,
+// the node that released the services must restart. Without failback, the node that received them
+// must restart.
 func addPlacement(s *plan.Service, home string, failback bool) {
 	handOver := plan.Location{Score: handOverScore, Attribute: HandOver + home, Why: "hb_standby and hb_takeover set this attribute"}
 	if failback {

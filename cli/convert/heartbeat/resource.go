@@ -28,9 +28,9 @@ const timeout = 2 * time.Minute
 const packagedServices = `apache2 bind9 cron crond dhcpd dovecot exim4 haproxy httpd lighttpd mariadb memcached mysql mysqld named nfs
 	nfs-kernel-server nfs-server nfslock nginx nmb openvpn postfix postgresql proftpd redis samba sendmail slapd smb smbd squid tomcat vsftpd`
 
-// agentParameters looks up a heartbeat resource script that wraps an OCF agent of the same name.
-// It returns the agent's parameter names in the order of the script's arguments, and the number
-// of required parameters.
+// agentParameters returns the OCF parameter names that correspond to the positional arguments of a
+// heartbeat resource script, such as Filesystem. It also returns how many of the arguments are
+// required.
 func agentParameters(name string) (params []string, required int) {
 	needed, optional, _ := strings.Cut(map[string]string{
 		"Filesystem": "device directory | fstype options", "LVM": "volgrpname", "MailTo": "email | subject",
@@ -91,8 +91,8 @@ func (c *converter) agent(w word) (*plan.Resource, error) {
 	return r, nil
 }
 
-// isCustomScript reports whether heartbeat's resource.d directory has a user-written script with
-// the given name, as opposed to one of heartbeat's wrappers for OCF agents.
+// isCustomScript reports whether the named script in heartbeat's resource.d directory was written
+// by the user. It returns false for heartbeat's own wrappers around OCF agents.
 func (c *converter) isCustomScript(name string) bool {
 	text, err := fs.ReadFile(c.in.Dir, "resource.d/"+name)
 	return err == nil && !bytes.Contains(text, []byte("hto-mapfuncs"))

@@ -135,7 +135,8 @@ func (c *converter) convertLogging() {
 	}
 }
 
-// checkRespawnPrograms checks the programs that heartbeat started, and returns the directive for ipfail.
+// checkRespawnPrograms warns about helper programs in ha.cf that the new cluster will not run. It
+// returns the directive that starts ipfail, if there is one.
 func (c *converter) checkRespawnPrograms() (ipfail directive) {
 	for _, d := range c.config.all("respawn", "failfast") {
 		if len(d.args) < 2 {

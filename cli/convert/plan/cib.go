@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/cib/schema"
 )
 
-// CIB returns the validated CIB. If the argument explain is true, the reasons for the
-// settings are included as XML comments.
+// CIB returns the converted cluster's CIB, after validating it. If explain is true, each setting
+// gets an XML comment that says why its value was chosen.
 func (p *Plan) CIB(explain bool) (*etree.Element, error) {
 	root := p.Existing
 	if root == nil {

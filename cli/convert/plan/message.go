@@ -65,8 +65,8 @@ func (p *Plan) Refused() bool {
 	return slices.ContainsFunc(p.Messages, func(m Message) bool { return m.Level == Error })
 }
 
-// Meant returns " (did you mean …?)" with the candidate that is most similar to word, or "" if none
-// is similar.
+// Meant suggests a correction for a misspelled word. It returns " (did you mean X?)", where X is
+// the most similar candidate, or "" if no candidate is similar.
 func Meant(word string, candidates []string) string {
 	if best := nearest.Word(strings.ToLower(word), candidates); best != "" {
 		return fmt.Sprintf(" (did you mean %q?)", best)

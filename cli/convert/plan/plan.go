@@ -15,8 +15,8 @@ import (
 // A Plan describes a converted cluster. The zero value is ready to be filled in.
 type Plan struct {
 	Messages []Message
-	// Obstacle, if not empty, explains why the result can be inspected but not installed on this
-	// machine.
+	// Obstacle says why the converted configuration cannot be installed on this machine. It is
+	// empty if there is no such problem. The configuration can be printed in either case.
 	Obstacle string
 
 	Nodes []Node
@@ -30,8 +30,8 @@ type Plan struct {
 	Fences   []*Fence
 	Levels   []FenceLevel
 	Slots    int // the number of services that each node can run; 0 means unlimited
-	// Existing is the CIB of the old cluster, if it had one. It is then reused, and no CIB is
-	// generated from the plan.
+	// Existing is the old cluster's CIB, or nil. If it is set, that CIB is used instead of a
+	// generated one.
 	Existing *etree.Element
 
 	ids idSet
@@ -83,7 +83,8 @@ type Node struct {
 	Links     Settings // the node's ringN_addr settings in corosync.conf
 }
 
-// AddLink sets the node's address on the next link.
+// AddLink adds an address to the node. The first call sets ring0_addr, the second sets
+// ring1_addr, and so on.
 func (n *Node) AddLink(address, why string) {
 	n.Links.Set(fmt.Sprintf("ring%d_addr", len(n.Links)), address, why)
 }
@@ -124,8 +125,8 @@ type Service struct {
 	Slots     int
 }
 
-// A Location is a location constraint. Its score applies to one node or, if Node is empty,
-// to the nodes on which an attribute comparison is true.
+// A Location is a location constraint. If Node is set, the score applies to that node. Otherwise
+// the score applies to every node whose attribute matches Attribute, Operation and Value.
 type Location struct {
 	Score, Why                  string
 	Node                        string
@@ -145,7 +146,7 @@ type FenceLevel struct {
 	Devices     []string
 }
 
-// ID returns an unused ID built from the words.
+// ID joins its arguments into an XML ID that the plan has not used yet.
 func (p *Plan) ID(words ...string) string {
 	if p.ids == nil {
 		p.ids = idSet{}

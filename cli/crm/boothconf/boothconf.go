@@ -22,9 +22,9 @@ const (
 
 const (
 	minVoters = 3
-	// These lease lengths are in seconds. Booth requires all retries to fit into half a
-	// lease. Its default retries fit if the lease is at least longLease. For leases
-	// between minLease and longLease, [Config.Text] configures faster retries.
+	// These are ticket lease lengths in seconds. Booth requires all of its retries to fit into half
+	// a lease. With booth's default retry settings, a lease must therefore be at least longLease.
+	// [Config.Text] supports leases as short as minLease by configuring faster retries.
 	minLease, longLease = 20, 120
 )
 

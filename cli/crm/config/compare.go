@@ -89,8 +89,9 @@ func (c *Config) Diff(hide func(string) bool) []string {
 	return out
 }
 
-// Concerned returns the top-level resources that the given objects affect. A resource is
-// affected by itself, by its members, and by any object that refers to it.
+// Concerned returns the top-level resources that are affected when the listed objects change. For
+// example, changing a group member affects the group, and changing a constraint affects the
+// resources that the constraint names.
 func (c *Config) Concerned(ids []string) []string {
 	var out []string
 	for _, id := range ids {

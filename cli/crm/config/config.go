@@ -16,7 +16,8 @@ import (
 	"github.com/quorate/quorate/internal/nearest"
 )
 
-// A Config is a configuration that is being changed.
+// A Config is an editable copy of the cluster configuration. It also keeps the original version, so
+// that the changes can be computed.
 type Config struct {
 	base *etree.Element // the document as it was read
 	root *etree.Element
@@ -137,9 +138,9 @@ func Sort(list []grammar.Object) {
 	})
 }
 
-// Document returns a CIB that contains only the listed objects. For a nested resource, it
-// includes the whole top-level resource. If the argument all is true, the whole
-// configuration is included.
+// Document returns a CIB that contains only the listed objects. A nested resource is included
+// together with its enclosing group or clone. If the second argument is true, Document includes the
+// whole configuration.
 func (c *Config) Document(list []grammar.Object, all bool) *etree.Element {
 	root := document.New("cib")
 	root.Attr = slices.Clone(c.root.Attr)
@@ -204,8 +205,8 @@ func (c *Config) Find(id string) (grammar.Object, bool) {
 	return c.findNode(id)
 }
 
-// findCounterpart returns the object in this configuration that corresponds to an object from
-// another configuration. Nodes are matched by name, and all other objects by ID.
+// findCounterpart takes an object from another configuration and finds the same object in c. Nodes
+// are matched by name, and all other objects by ID.
 func (c *Config) findCounterpart(o grammar.Object) (grammar.Object, bool) {
 	if o.Kind.Name == "node" {
 		return c.findNode(document.Get(o.Element, "uname"))
@@ -223,7 +224,7 @@ func (c *Config) findNode(name string) (grammar.Object, bool) {
 	return grammar.Object{}, false
 }
 
-// Missing is the type of the error for a reference to an object that does not exist.
+// Missing is the error for a reference to an object that does not exist.
 type Missing struct {
 	ID, Nearest string
 	Kind        string // the kind of object expected, or "" for any

@@ -50,8 +50,8 @@ func isOptions(o grammar.Object) bool {
 	return o.Kind.Name == "property" || o.Kind.Name == "rsc_defaults" || o.Kind.Name == "op_defaults"
 }
 
-// put adds an object to the configuration, replacing the old element if one is given. The
-// object's member resources become its XML children.
+// put adds an object to the configuration. If old is not nil, the object replaces that element. The
+// members of a group or clone are moved inside the object's XML element.
 func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	e := o.Element
 	members, err := c.members(o, old)
@@ -83,8 +83,9 @@ func (c *Config) put(o grammar.Object, old *etree.Element) error {
 	return nil
 }
 
-// replace swaps an old element for the new element e, and reuses the IDs of the old element's
-// descendants. Member resources that e no longer contains become top-level resources.
+// replace puts the element e in the place of old. The descendants of e inherit the IDs of their
+// predecessors. If a member of the old group or clone is not listed in e, that member becomes a
+// top-level resource.
 func (c *Config) replace(old, e *etree.Element) {
 	parent, at := old.Parent(), old.Index()
 	parent.RemoveChildAt(at)
@@ -121,9 +122,9 @@ func (c *Config) members(o grammar.Object, old *etree.Element) ([]*etree.Element
 	return out, nil
 }
 
-// resolveIDRefs fixes each id-ref that names a whole object, such as a primitive, instead of an
-// element inside the object. The id-ref is changed to the object's first descendant that has the
-// same tag as the referring element.
+// resolveIDRefs lets the user refer to a set by the ID of the object that contains the set. For
+// example, <meta_attributes id-ref="web"/> names the primitive web. resolveIDRefs changes the
+// id-ref to the ID of web's first meta_attributes element.
 func (c *Config) resolveIDRefs(e *etree.Element) {
 	for x := range document.All(e, "") {
 		ref := document.Get(x, "id-ref")
@@ -180,8 +181,9 @@ func (c *Config) mergeNode(o grammar.Object) error {
 	return nil
 }
 
-// findMatchingSet returns the node's attribute set that has the same rule as the given set, or
-// nil if there is none. Merging into that set makes it harmless to repeat a node's definition.
+// findMatchingSet finds the node's existing attribute set into which a new set should be merged.
+// The two sets must have the same rule. It returns nil if no set matches. Merging ensures that
+// defining a node twice does not duplicate its sets.
 func findMatchingSet(node, set *etree.Element) *etree.Element {
 	for have := range document.Children(node, set.Tag) {
 		if document.Get(have, "id-ref") == document.Get(set, "id-ref") &&

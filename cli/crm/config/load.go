@@ -179,12 +179,12 @@ func (c *Config) Replace(list []grammar.Object) error {
 	return nil
 }
 
-// Push makes the configuration consist of exactly the listed objects. It does not touch
-// unchanged objects, so their resources keep running. Option sets keep the values that the
-// list does not mention.
+// Push makes the configuration contain exactly the listed objects. Unchanged objects are not
+// touched, so their resources keep running. Option sets, such as the cluster properties, are
+// merged: an option that the list omits keeps its value.
 //
-// Push deletes unlisted nodes only if the "nodes" argument is true. The cluster would add
-// a deleted node again, but the node's attributes would be lost.
+// Nodes that the list omits are deleted only if the second argument is true. Deleting a node is
+// rarely wanted: the cluster adds the node again, without its attributes.
 func (c *Config) Push(list []grammar.Object, nodes bool) error {
 	before := document.Clone(c.root)
 	old := slices.DeleteFunc(c.Objects(), func(o grammar.Object) bool { return o.Kind.Name == "node" && !nodes })
@@ -222,8 +222,8 @@ func (c *Config) deleteUnlisted(old, list []grammar.Object) error {
 	return nil
 }
 
-// Exchange replaces the old objects with the new list that an editor or a filter returned.
-// Old objects that are missing from the new list are deleted.
+// Exchange applies the result of an editor or a filter. The first list is what the editor received,
+// and the second list is what it returned. Objects that are only in the first list are deleted.
 func (c *Config) Exchange(old, list []grammar.Object) error {
 	before := document.Clone(c.root)
 	if err := c.apply(list, false); err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/grammar"
 )
 
-// resourceAttributes lists the constraint attributes that name a resource. Each entry also
-// lists the related attributes, such as rsc-role, that apply to that resource.
+// resourceAttributes lists the constraint attributes that name a resource, such as rsc. Each entry
+// includes the attributes that qualify the resource, such as rsc-role.
 var resourceAttributes = []struct {
 	tag, attr string
 	more      []struct{ set, attr string } // each related attribute's name in a resource set and in the constraint
@@ -77,7 +77,7 @@ func (c *Config) simplifyConstraint(con *etree.Element) {
 			ends++
 		}
 	}
-	// setsOnly is true if the constraint names no resource outside its resource sets.
+	// setsOnly is true if the constraint lists all of its resources in resource sets.
 	setsOnly := first == "" && second == "" && document.Get(con, "rsc-pattern") == ""
 	switch {
 	case setsOnly && len(refs) >= ends && len(refs) > 0:
@@ -117,8 +117,8 @@ func (c *Config) removeResourceSets(con *etree.Element, refs []*etree.Element) {
 	c.invalidate()
 }
 
-// dropDangling deletes an object whose referenced resources are gone, and records a note for the
-// user.
+// dropDangling deletes an object, such as a constraint, because the resources that it refers to
+// have been deleted. It records a message that tells the user about the deletion.
 func (c *Config) dropDangling(e *etree.Element) {
 	o := grammar.ObjectOf(e, "")
 	e.Parent().RemoveChild(e)
@@ -169,7 +169,8 @@ func (c *Config) Delete(id string) error {
 	return nil
 }
 
-// remove deletes an element, and any constraint, tag or parent that cannot exist without it.
+// remove deletes an element and cleans up after it. Constraints and tags stop referring to the
+// element, and a group or clone that is left empty is deleted too.
 func (c *Config) remove(e *etree.Element) {
 	id, parent := document.ID(e), e.Parent()
 	parent.RemoveChild(e)
@@ -225,8 +226,8 @@ func (c *Config) untag(id string) {
 	}
 }
 
-// Erase removes all objects except the nodes. If its argument is true, it removes only the
-// nodes instead.
+// Erase removes all objects except the nodes. Erase(true) does the opposite and removes only the
+// nodes.
 func (c *Config) Erase(nodes bool) {
 	for _, s := range c.configuration().ChildElements() {
 		if (s.Tag == "nodes") != nodes {

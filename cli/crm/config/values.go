@@ -39,9 +39,9 @@ func (c *Config) Resources(ids []string) ([]*etree.Element, error) {
 	return out, nil
 }
 
-// SetMeta sets a meta attribute of a resource. If a nested resource sets the same
-// attribute to the same value, SetMeta removes the nested setting. If the nested value
-// differs, SetMeta removes it only if the overrule callback returns true.
+// SetMeta sets a meta attribute of a resource. A member of a group or clone may have its own value
+// for the attribute. SetMeta removes the member's value if it equals the new value. If the values
+// differ, SetMeta calls overrule to ask whether to remove the member's value.
 func (c *Config) SetMeta(rsc *etree.Element, name, value string, overrule func(id, has string) bool) {
 	c.setPair(rsc, "meta_attributes", "", name, value)
 	for _, inner := range slices.Collect(document.All(rsc, "")) {
@@ -68,9 +68,9 @@ func (c *Config) SetNodeAttribute(node, name, value string) {
 	c.setPair(e, "instance_attributes", "nodes-"+document.ID(e), name, value)
 }
 
-// Trace enables tracing for operations of a primitive, writing to the directory dir if it is not
-// empty. An empty name selects start, stop and all configured operations. An empty interval matches
-// any interval.
+// Trace enables agent tracing for a primitive's operations, selected by name and interval. An empty
+// name selects start, stop and all configured operations. An empty interval matches any interval.
+// If dir is not empty, the traces are written there.
 func (c *Config) Trace(rsc *etree.Element, name, interval, dir string) error {
 	needed := []string{name}
 	if name == "" {
@@ -95,7 +95,7 @@ func (c *Config) Trace(rsc *etree.Element, name, interval, dir string) error {
 	return nil
 }
 
-// Untrace undoes Trace, and removes operations that are left without any settings.
+// Untrace undoes Trace. It also removes any operation that existed only to hold the trace settings.
 func (c *Config) Untrace(rsc *etree.Element, name, interval string) {
 	for _, op := range operations(rsc, name, interval) {
 		traced := slices.Concat(pairs(op, "instance_attributes", "trace_ra"), pairs(op, "instance_attributes", "trace_dir"))
@@ -141,8 +141,8 @@ func pairs(e *etree.Element, tag, name string) []*etree.Element {
 // without a rule or an id-ref. It updates the pair wherever it exists, and otherwise adds it to
 // the first such set.
 //
-// If there is no such set, setPair creates one, using setID as its ID if that ID is free. The
-// new set goes before the other sets, so that it takes precedence.
+// If the element has no unconditional set, setPair creates one. The set gets the ID setID, unless
+// that ID is taken. It is inserted before the other sets, so that it takes precedence.
 func (c *Config) setPair(e *etree.Element, tag, setID, name, value string) {
 	if found := pairs(e, tag, name); len(found) > 0 {
 		for _, nv := range found {

@@ -34,8 +34,9 @@ type Forecast struct {
 	Unmanaged []string // running resources that the cluster will no longer recover after a failure
 }
 
-// Of returns the forecast for a change. It compares the scheduler's decisions for the CIBs
-// before and after the change, which must have the same status section.
+// Of predicts how the cluster will react to a configuration change. It runs the scheduler on the
+// old CIB and on the new CIB, and compares the results. Both CIBs must have the same status
+// section.
 func Of(before, after *etree.Element, now time.Time) (Forecast, error) {
 	var f Forecast
 	if !hasStatus(after) {
@@ -134,9 +135,9 @@ func ExitReasons(c *status.Cluster, id string) string {
 
 func hasStatus(root *etree.Element) bool { return document.At(root, "status", "node_state") != nil }
 
-// Answered returns the CIB with have-watchdog set to true if stonith-watchdog-timeout is set,
-// because the DC will make the same change. Without have-watchdog, the forecast would assume
-// that the cluster cannot fence.
+// Answered anticipates a change that the DC makes after a commit: if stonith-watchdog-timeout is
+// set, the DC sets have-watchdog to true. Answered returns the CIB with that change applied.
+// Without the change, the forecast would assume that the cluster cannot fence.
 func Answered(root *etree.Element, now time.Time) *etree.Element {
 	if o := options.Read(root, now); o.Bool("have-watchdog") || fencing.WatchdogWait(o) == 0 {
 		return root
@@ -158,8 +159,8 @@ func input(root *etree.Element, now time.Time) (sched.Input, error) {
 	if err != nil {
 		return sched.Input{}, err
 	}
-	// Input.Sanitized stays false, because a changed password restarts a resource just as
-	// any other changed parameter does.
+	// Leave Input.Sanitized false, so that the scheduler compares passwords too. Changing a
+	// password restarts a resource, and the forecast must show that.
 	return sched.Input{CIB: up.CIB, Now: now}, nil
 }
 
@@ -171,8 +172,8 @@ func runScheduler(root *etree.Element, now time.Time) (*sched.Result, error) {
 	return sched.Schedule(in)
 }
 
-// An outcome summarizes the scheduler's result for a primitive. Each field is true if it
-// applies to at least one instance of the primitive.
+// An outcome summarizes the scheduler's result for a primitive. For a cloned primitive, a field is
+// true if it is true of any instance.
 type outcome struct{ active, willRun, managed bool }
 
 func outcomes(r *sched.Result) map[string]outcome {

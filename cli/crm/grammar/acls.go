@@ -13,9 +13,9 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// A shortcut is an abbreviation for an XPath expression in an ACL, such as meta:RESOURCE:NAME.
-// The names after the keyword fill the placeholders in the XPath template. If the user types one
-// extra name, the template in the field "more" is appended.
+// A shortcut abbreviates an XPath expression in an ACL. For example, in meta:RESOURCE:NAME the
+// keyword "meta" selects the shortcut. RESOURCE is inserted into the XPath template "path". The
+// optional NAME is inserted into the template "more", which is then appended.
 type shortcut struct{ word, path, more string }
 
 const pairNamed = "/nvpair[@name='@']"
@@ -126,9 +126,9 @@ func (r *reader) permissions(e *etree.Element) error {
 	return nil
 }
 
-// permissionTargets lists the keywords that select the target of a permission. Each keyword maps to an
-// XML attribute. The "attr" field is the attribute's name since schema 2.0, and the "old"
-// field is its name in earlier schemas.
+// permissionTargets maps the keywords in an ACL permission, such as xpath and ref, to XML
+// attributes. Schema 2.0 renamed some of the attributes, so each entry has a current and an old
+// name.
 var permissionTargets = []struct{ word, attr, old string }{
 	{"xpath", "xpath", "xpath"},
 	{"ref", "reference", "ref"},

@@ -15,8 +15,8 @@ import (
 
 // A Context holds the facts about a configuration that affect how words are interpreted.
 type Context struct {
-	// Provider returns the provider of an OCF agent for which only the type is given. If Provider
-	// is nil, the provider is heartbeat.
+	// Provider completes an OCF agent name: given a type such as "apache", it returns a provider
+	// such as "heartbeat". If Provider is nil, "heartbeat" is used.
 	Provider func(typ string) string
 	// Nodes holds the names of the cluster's nodes. It is needed for fencing topologies that apply
 	// to all nodes.
@@ -25,7 +25,8 @@ type Context struct {
 	OldACL bool
 }
 
-// An Object is one object of the configuration.
+// An Object is a part of the configuration that one crm command defines, such as a primitive or a
+// constraint.
 type Object struct {
 	Kind    *Kind
 	ID      string

@@ -23,7 +23,8 @@ const (
 	Score
 )
 
-// highlight returns the clauses of an object with each word passed through paint.
+// highlight applies syntax highlighting to an object's formatted clauses. It classifies each word
+// and calls paint to color it.
 func highlight(o Object, clauses []string, paint func(Part, string) string) []string {
 	mentioned := Mentions(o)
 	out := make([]string, len(clauses))

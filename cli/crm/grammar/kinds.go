@@ -183,9 +183,9 @@ func Names() []string {
 	return out
 }
 
-// ObjectOf returns the object that an element represents. The object's Kind is nil if the
-// element is not an object. The argument section distinguishes rsc_defaults from
-// op_defaults. If it is empty, the name of the element's parent is used.
+// ObjectOf wraps an XML element in an Object. The Kind is nil if the element is not a crm object.
+// The section name is needed to tell rsc_defaults from op_defaults. If section is empty, the tag of
+// the element's parent is used.
 func ObjectOf(e *etree.Element, section string) Object {
 	if section == "" && e.Parent() != nil {
 		section = e.Parent().Tag

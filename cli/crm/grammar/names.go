@@ -11,10 +11,10 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// Name assigns an ID to each descendant of e that needs one. It reuses the IDs from the
-// element's previous version, if one is given, and otherwise derives each ID from the enclosing
-// elements. It calls isTaken to check whether an ID is in use, and reserve for each ID that it
-// assigns.
+// Name assigns IDs to the descendants of e that lack one. If old is not nil, it is the previous
+// version of e, and its IDs are reused. New IDs are derived from the parent's ID, as in
+// web-meta_attributes. Name calls isTaken to avoid duplicates, and calls reserve with each ID that
+// it assigns.
 func Name(e, old *etree.Element, isTaken func(string) bool, reserve func(string)) {
 	n := namer{isTaken: isTaken, reserve: reserve}
 	owner := document.ID(e)
@@ -71,8 +71,8 @@ func (n *namer) name(e, was *etree.Element, base string) {
 	n.reserve(id)
 }
 
-// idBase returns the base of an element's generated ID, and reports whether the element needs an
-// ID.
+// idBase proposes an ID for an element, such as web-monitor-10s. The caller makes the ID unique.
+// The second result is false if the element needs no ID.
 func idBase(e *etree.Element, owner string) (base string, needs bool) {
 	switch e.Tag {
 	case "instance_attributes", "meta_attributes", "utilization", "rule", "duration", "date_spec",
@@ -90,7 +90,8 @@ func idBase(e *etree.Element, owner string) (base string, needs bool) {
 	return "", false
 }
 
-// A previousChildren holds the children of an element's previous version, indexed by partKey.
+// A previousChildren holds the children that an element had before it was edited, so that their IDs
+// can be reused. The keys come from partKey.
 type previousChildren map[string][]*etree.Element
 
 func indexChildren(e *etree.Element) previousChildren {
@@ -101,7 +102,8 @@ func indexChildren(e *etree.Element) previousChildren {
 	return out
 }
 
-// take removes and returns the previous version of an element, or nil if there is none.
+// take finds the old child that corresponds to the new child e, removes it from the map and returns
+// it. It returns nil if e has no counterpart.
 func (o previousChildren) take(e *etree.Element) *etree.Element {
 	key := partKey(e)
 	if len(o[key]) == 0 {

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// defaultSets maps each command that sets options to the ID of the attribute set that it
-// uses if the user does not name one.
+// defaultSets holds the default attribute set ID for each of the commands property, rsc_defaults
+// and op_defaults.
 var defaultSets = map[string]string{"property": "cib-bootstrap-options", "rsc_defaults": "rsc-options", "op_defaults": "op-options"}
 
 // readProperties parses [$id=SET|SET:] [rule …] NAME=VALUE….
@@ -61,8 +61,8 @@ func writeProperties(w *writer, e *etree.Element) {
 // FencingTopology is both the kind and the ID of the single object that holds all fencing levels.
 const FencingTopology = "fencing_topology"
 
-// A target identifies the nodes that a fencing level applies to. It holds the XML attribute, its
-// value, and the form in which the user types it.
+// A target identifies the nodes that a fencing level applies to. The fields attr and value hold the
+// XML form, such as target="node1". The field name holds the form that the user types.
 type target struct{ attr, value, name string }
 
 func targetOf(level *etree.Element) target {
@@ -139,8 +139,8 @@ func writeTopology(w *writer, e *etree.Element) {
 	}
 }
 
-// isUniformTopology reports whether the targets are exactly the given nodes, and all of
-// them have identical fencing levels.
+// isUniformTopology reports whether every cluster node has the same fencing levels, and the
+// topology has no other targets.
 func isUniformTopology(order []target, levels map[target][]string, nodes []string) bool {
 	if len(order) == 0 || len(order) != len(nodes) {
 		return false

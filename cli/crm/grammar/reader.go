@@ -72,8 +72,8 @@ func (r *reader) takeID() (string, error) {
 	return r.takeName("an id")
 }
 
-// takeVariable consumes a word of the form $NAME=VALUE. The argument bare makes the dollar sign
-// optional.
+// takeVariable consumes a word of the form $NAME=VALUE and returns the value. If bare is true, it
+// also accepts NAME=VALUE.
 func (r *reader) takeVariable(name string, bare bool) (string, bool) {
 	w := r.peek()
 	if rest, ok := strings.CutPrefix(w, "$"); ok {
@@ -89,7 +89,7 @@ func (r *reader) takeVariable(name string, bare bool) (string, bool) {
 	return value, true
 }
 
-// takeDescription consumes the optional description that follows the head of an object.
+// takeDescription consumes an optional description=TEXT word and stores the text in e.
 func (r *reader) takeDescription(e *etree.Element) {
 	if text, ok := strings.CutPrefix(r.peek(), "description="); ok {
 		r.at++
@@ -148,9 +148,9 @@ func parseScore(word string) (text string, ok bool) {
 	return word, digits
 }
 
-// takeScore consumes "SCORE:" and sets the score attribute. If the word is not a score,
-// takeScore treats it as the name of a node attribute and sets score-attribute instead.
-// Schema validation later checks whether score-attribute is allowed.
+// takeScore consumes a word that ends in a colon. A score such as "100:" sets the XML attribute
+// score. Any other word names a node attribute and sets score-attribute. Schema validation later
+// rejects score-attribute if the object does not allow it.
 func (r *reader) takeScore(e *etree.Element) bool {
 	w, ok := strings.CutSuffix(r.peek(), ":")
 	if !ok || w == "" || strings.ContainsAny(w, "=$") {

@@ -13,20 +13,19 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// forceSetsKeyword is a keyword that makes a constraint use resource sets even if it could name
-// its resources in attributes.
+// forceSetsKeyword forces a constraint to be stored with resource_set elements, even if the simple
+// form with rsc and with-rsc attributes would do.
 const forceSetsKeyword = "_rsc_set_"
 
-// A refSyntax describes how one kind of constraint refers to resources. It lists the allowed
-// suffixes of a resource name, such as :Promoted. It also lists the XML attributes, such as rsc,
-// that name the resources in a constraint without resource sets.
+// A refSyntax describes how one kind of constraint names its resources, both in the crm language
+// (as in db:Promoted) and in XML (as in rsc="db").
 type refSyntax struct {
 	suffix string   // the resource set attribute that the suffix sets: role or action
 	values []string // the allowed suffixes
 	simple []string // the attributes that name resources outside sets, such as rsc and with-rsc
 	tail   func(attr, suffix string) string
-	// options maps each constraint attribute that may appear among the resources to its allowed
-	// values. A nil list allows any value.
+	// options lists the constraint attributes, such as symmetrical, that the user may type among
+	// the resources. Each maps to its allowed values, or to nil if any value is allowed.
 	options map[string][]string
 }
 
@@ -165,7 +164,8 @@ func (s *refReader) token(w string) error {
 	return s.resource(w)
 }
 
-// parseOption handles NAME=VALUE, which applies either to the constraint or to the current set.
+// parseOption parses a NAME=VALUE word in a constraint. The options sequential and require-all
+// apply to the current resource set. Other options apply to the whole constraint.
 func (s *refReader) parseOption(name, value string) error {
 	truth := truths[strings.ToLower(value)]
 	if allowed, ok := s.options[name]; ok {

@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/cli/crm/words"
 )
 
-// Member is the tag of a placeholder element for a nested resource. The code that adds the object
-// to a configuration replaces the placeholder with the resource.
+// Member is the tag of a placeholder element that stands for a member of a group or clone. The
+// placeholder is replaced by the real resource when the group or clone is added to a configuration.
 const Member = "member"
 
 // operationAttributes are the attributes of an op element. Any other name is a parameter for the

@@ -31,7 +31,8 @@ var (
 	}
 	// dateFields are the fields of durations and of date specifications.
 	dateFields = []string{"seconds", "minutes", "hours", "monthdays", "weekdays", "yearsdays", "yeardays", "months", "weeks", "years", "weekyears", "moon", "days"}
-	// sources matches a value with an explicit value-source, such as param{name}.
+	// sources matches a rule operand that specifies its value-source: literal{…}, param{…} or
+	// meta{…}.
 	sources = lazy.Regexp(`^(literal|param|meta)\{(.*)\}$`)
 )
 

@@ -21,11 +21,10 @@ const maskedValue = "******"
 type Style struct {
 	// Hide reports whether the value of the named attribute is sensitive and must be hidden.
 	Hide func(name string) bool
-	// Refs is the set of IDs that are the target of an id-ref in the configuration.
+	// Refs holds every ID that an id-ref in the configuration points to.
 	Refs map[string]bool
-	// If IDs is true, the text includes the IDs of sets and pairs that are the target of
-	// an id-ref. crmsh omits these IDs, which breaks the references when the text is
-	// loaded elsewhere.
+	// If IDs is true, a set or pair is printed with its ID if an id-ref points to it. crmsh omits
+	// these IDs, so the references break when its output is loaded into another cluster.
 	IDs bool
 	// OneLine separates clauses with spaces instead of line breaks.
 	OneLine bool
@@ -54,9 +53,9 @@ func (w *writer) writeHead(e *etree.Element, list []string) {
 	}
 }
 
-// formatIDPrefix formats an ID that precedes a colon, as in "node 1: alpha". Other parsers of
-// the crm language accept only simple IDs there, so any other ID causes the object to be printed
-// as XML.
+// formatIDPrefix formats an ID followed by a colon, as in "node 1: alpha". Other parsers of the crm
+// language accept only simple IDs in that position. If the ID is not simple, the whole object is
+// therefore printed as XML.
 func (w *writer) formatIDPrefix(id string) string {
 	w.needsXML = w.needsXML || !words.Plain(id) || strings.Contains(id, ".")
 	return id + ":"
@@ -121,9 +120,9 @@ func isDefault(tag string, a etree.Attr) bool {
 	return false
 }
 
-// Alike reports whether e is equivalent to another element that was parsed from text. It
-// ignores details that the text does not record: most IDs, and whether a group's members
-// come before or after its attribute sets.
+// Alike reports whether two elements are equivalent. The first is an original, and the second was
+// parsed from crm text. Alike ignores what the text cannot record: most IDs, and the position of a
+// group's members relative to its attribute sets.
 func Alike(e, read *etree.Element) bool {
 	n := 0
 	for _, a := range e.Attr {
@@ -147,9 +146,9 @@ func Alike(e, read *etree.Element) bool {
 		slices.EqualFunc(members, readMembers, func(a, b *etree.Element) bool { return document.ID(a) == document.ID(b) })
 }
 
-// splitChildren splits an element's children into nested resources and all other children. The
-// crm language cannot express an XML comment that is nested inside an object. Such a comment is
-// returned as a dummy element, so that comparing the object with its parsed text fails.
+// splitChildren splits an element's children into nested resources and all other children. A nested
+// XML comment is returned as a dummy element. The crm language cannot express such a comment, and
+// the dummy element makes [Alike] detect the loss.
 func splitChildren(e *etree.Element) (members, others []*etree.Element) {
 	for _, c := range e.Child {
 		switch c := c.(type) {
@@ -182,7 +181,8 @@ func rulesFirstKey(e *etree.Element) int {
 // rawText formats an object as an xml command.
 func rawText(e *etree.Element, style Style) string {
 	shown := Shown(e, style.Hide)
-	// Wrap the set in <op_defaults>. Otherwise it would be parsed as part of rsc_defaults.
+	// Wrap the set in <op_defaults>, because the parser reads a bare meta_attributes element as
+	// rsc_defaults.
 	if style.IDs && e.Parent() != nil && e.Parent().Tag == "op_defaults" {
 		above := document.New("op_defaults")
 		above.AddChild(shown)

@@ -62,7 +62,8 @@ func (f *Findings) warn(format string, args ...any) {
 	f.Warnings = append(f.Warnings, fmt.Sprintf(format, args...))
 }
 
-// OfMachines checks each node and compares it with the first node that answered.
+// OfMachines looks for problems in the facts that each node reported. It also looks for differences
+// between nodes, using the first node that answered as the reference.
 func OfMachines(answers []Answer) Findings {
 	var f Findings
 	var first *Answer

@@ -22,7 +22,7 @@ type Option struct {
 	Default string
 	Values  []string // the allowed values, or nil if any text is allowed
 	Text    string
-	// Idle explains why the option has no effect. It is empty for options that work.
+	// Idle is set for an option that is accepted but has no effect. The text explains why.
 	Idle string
 }
 

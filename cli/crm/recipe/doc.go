@@ -4,6 +4,6 @@
 // Package recipe generates the configuration of a common service from a few parameters, as
 // text in the crm language. It does no I/O.
 //
-// The parameters of an auxiliary resource are prefixed with that resource's name, as in
-// virtual-ip:ip. Without the prefix, a name refers to the first parameter that matches.
+// A recipe may create auxiliary resources, such as an IP address. Their parameters have a prefix,
+// as in virtual-ip:ip. If the user omits the prefix, the first parameter with that name is used.
 package recipe

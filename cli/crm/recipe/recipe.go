@@ -65,7 +65,7 @@ func unknownNameError(kind, name string, known []string) error {
 
 func (p part) key(param string) string { return strings.TrimPrefix(p.name+":"+param, ":") }
 
-// Params returns the parameters under their full names.
+// Params returns the recipe's parameters. The names include any prefix, as in virtual-ip:ip.
 func (r Recipe) Params() []Param {
 	var list []Param
 	for _, p := range r.parts {
@@ -180,7 +180,8 @@ func check(p part, param Param, value string) error {
 	return nil
 }
 
-// asGroup returns a callback that puts the named primitives of a recipe into a group, in order.
+// asGroup returns a writeRelations function that puts the named primitives into one group, in
+// order.
 func asGroup(parts ...string) func(*builder) {
 	return func(b *builder) {
 		var members []string
@@ -193,8 +194,8 @@ func asGroup(parts ...string) func(*builder) {
 	}
 }
 
-// asPromotableClone returns a callback that makes a recipe's service a promotable clone. The
-// auxiliary resource named by the argument follower is colocated with the promoted instance.
+// asPromotableClone returns a writeRelations function that makes the recipe's main resource a
+// promotable clone. The follower, such as an IP address, runs with the promoted instance.
 func asPromotableClone(meta, follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s meta promotable=true notify=true %s", b.ids[""], meta)
@@ -205,8 +206,8 @@ func asPromotableClone(meta, follower string) func(*builder) {
 	}
 }
 
-// asClone returns a callback that clones a recipe's service. The auxiliary resource named by the
-// argument follower is colocated with a running instance.
+// asClone returns a writeRelations function that clones the recipe's main resource. The follower,
+// such as an IP address, runs with one of the instances.
 func asClone(follower string) func(*builder) {
 	return func(b *builder) {
 		b.line("clone %s-clone %[1]s", b.ids[""])

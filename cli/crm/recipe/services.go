@@ -114,9 +114,9 @@ func ops(start, stop, monitor int) string {
 	return fmt.Sprintf("op start timeout=%ds op stop timeout=%ds op monitor interval=10s timeout=%ds", start, stop, monitor)
 }
 
-// roleOps is appended to the result of ops for a promotable resource. It adds a monitor for each
-// role, and the promote, demote and notify operations. The two monitors must have different
-// intervals.
+// roleOps completes the text from the ops function for a promotable resource. It restricts the
+// existing monitor to the promoted role, and adds a monitor for the unpromoted role. The two
+// monitors must have different intervals. It also adds promote, demote and notify.
 const roleOps = " role=Promoted op monitor interval=15s timeout=30s role=Unpromoted op promote timeout=120s op demote timeout=120s op notify timeout=90s"
 
 func address() part {

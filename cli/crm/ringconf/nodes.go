@@ -128,8 +128,9 @@ func (f *File) SetArbiter(a Arbiter) {
 	f.adjustQuorum()
 }
 
-// adjustQuorum removes expected_votes, so that the votes are derived from the node list. It sets
-// two_node if there are two nodes and no other tie breaker.
+// adjustQuorum updates the quorum section after a change to the nodes. It removes expected_votes,
+// so that the node list determines the votes. It sets two_node for a two-node cluster, unless a
+// quorum device or auto_tie_breaker is configured.
 func (f *File) adjustQuorum() {
 	f.Delete("quorum.expected_votes")
 	if len(f.Nodes()) == 2 && f.Value("quorum.device.model") == "" && f.Value("quorum.auto_tie_breaker") != "1" {

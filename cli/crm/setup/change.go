@@ -163,8 +163,8 @@ func (c Cluster) SetArbiter(ctx context.Context, a ringconf.Arbiter) (Plan, erro
 	return append(plan, serve, write), nil
 }
 
-// certificateSteps returns the steps that have the arbitration server sign a certificate for the
-// nodes.
+// certificateSteps returns the steps that create the nodes' qdevice certificate, which the
+// arbitration server signs.
 func (c Cluster) certificateSteps(cluster, server string, hosts []string) Plan {
 	const dir = `d=$QUORATE_ROOT/etc/corosync/qdevice/net/nssdb; `
 	return Plan{{

@@ -66,8 +66,8 @@ func (c Cluster) Add(ctx context.Context, hosts []string) (Plan, error) {
 	return c.addNodes(ctx, machines[0], machines[1:], Options{})
 }
 
-// probeWithSelf probes this machine and the given hosts. It returns one entry for each distinct
-// machine.
+// probeWithSelf collects facts about this machine and the given hosts. If several host names lead
+// to the same machine, that machine is returned only once.
 func (c Cluster) probeWithSelf(ctx context.Context, hosts []string) ([]machine, error) {
 	all, err := c.probe(ctx, append([]string{c.Fleet.Self}, hosts...))
 	if err != nil {
@@ -156,8 +156,8 @@ func (c Cluster) start(hosts []string) Step {
 	return Step{what: "start the cluster services and enable them at boot", nodes: hosts, do: c.switchOn, undo: c.switchOff}
 }
 
-// addNodes returns a plan that adds machines to the cluster that the given member belongs to.
-// It adds them one at a time, so that the cluster keeps quorum.
+// addNodes returns a plan that adds machines to an existing cluster. The argument member is any
+// node of that cluster. The machines are added one at a time, so that the cluster keeps quorum.
 func (c Cluster) addNodes(ctx context.Context, member machine, machines []machine, o Options) (Plan, error) {
 	if !member.running {
 		return nil, fmt.Errorf("no cluster runs on %s: run crm cluster init or crm cluster start on that host", member.host)
@@ -198,9 +198,9 @@ func (c Cluster) addNodes(ctx context.Context, member machine, machines []machin
 	return plan, nil
 }
 
-// addNodeSteps returns the steps that add one machine to the cluster, and adds the machine to
-// the given copies of corosync.conf. A machine that is already listed, for example after a
-// reinstallation, keeps its entry.
+// addNodeSteps returns the steps that add one machine to the cluster. It also updates the in-memory
+// copies of corosync.conf, r and f. If corosync.conf already lists the machine, as after a
+// reinstallation, that entry is reused.
 func (c Cluster) addNodeSteps(r *memberConfigs, f *ringconf.File, via string, m machine, o Options) (Plan, error) {
 	var announce Plan
 	if i := f.Index(m.name); i >= 0 {

@@ -21,8 +21,8 @@ import (
 // Booth holds the booth configuration and key, which are identical on all sites and arbitrators.
 type Booth struct{ conf, keyPath, key string }
 
-// NewBooth returns the booth files for the first site. It reuses this machine's key if there is
-// one.
+// NewBooth generates booth.conf and the booth key for the first site of a geo cluster. If this
+// machine already has a booth key, that key is reused.
 func (c Cluster) NewBooth(ctx context.Context, cfg boothconf.Config) (Booth, error) {
 	text, err := cfg.Text()
 	if err != nil {
@@ -64,8 +64,8 @@ func (b Booth) hasMember(kind string, addr netip.Addr) bool {
 	})
 }
 
-// Site returns a plan that installs the booth files on all nodes. It also returns this
-// cluster's address, which it looks up in the list of sites.
+// Site returns a plan that installs the booth files on all nodes of this cluster. It also returns
+// the cluster's booth address, taken from sites.
 func (c Cluster) Site(ctx context.Context, b Booth, sites []boothconf.Site) (plan Plan, addr netip.Addr, err error) {
 	f, err := c.conf(ctx, c.Fleet.Self)
 	if err != nil {
@@ -123,9 +123,9 @@ const (
 esac`
 )
 
-// installBooth returns a plan that writes the booth files to the hosts that lack them. It
-// never replaces a file. If the sites and arbitrators had different lists of members, they
-// could form two majorities.
+// installBooth returns a plan that writes the booth files to the hosts that lack them. If a host
+// has a different version, installBooth fails instead of replacing it. All sites and arbitrators
+// must keep the same member list, because different lists would allow two majorities.
 func (c Cluster) installBooth(ctx context.Context, b Booth, hosts []string, program, pkg string) (Plan, error) {
 	if err := (Step{nodes: hosts}).each(ctx, c.command(remote.Script(needProgram, program, pkg)...)); err != nil {
 		return nil, err

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/cli/remote"
 )
 
-// A machine holds the facts that the probe function collects about a host.
+// A machine holds the facts about a host that setup needs, such as its name and addresses.
 type machine struct {
 	host    string // the name or address used to reach it
 	name    string // its own host name
@@ -71,8 +71,9 @@ func (m machine) lacksAddress(addr string) bool {
 	return err == nil && !slices.ContainsFunc(m.addrs, func(a address) bool { return a.prefix.Addr() == ip })
 }
 
-// chooseAddress chooses the machine's address for one link. It takes the interface or address
-// that the user requested, and another node's address on the link. Either may be empty.
+// chooseAddress chooses the machine's address for one link. The argument wanted is an interface or
+// address that the user requested. The argument peer is another node's address on the same link.
+// Both are optional.
 func (m machine) chooseAddress(wanted, peer string, ipv6 bool) (string, error) {
 	other, err := netip.ParseAddr(peer)
 	if err == nil {
@@ -97,8 +98,8 @@ func (m machine) chooseAddress(wanted, peer string, ipv6 bool) (string, error) {
 	return "", fmt.Errorf("%s: cannot choose an address for the cluster link: specify an interface or address with -i; the machine has [%s]", m.host, strings.Join(has, ", "))
 }
 
-// chooseLinkAddresses chooses the machine's address for each link. If a peer's addresses are
-// given, it chooses addresses in the same networks.
+// chooseLinkAddresses chooses the machine's address for each link. If peer holds an existing node's
+// link addresses, addresses in the same networks are preferred.
 func (m machine) chooseLinkAddresses(wanted, peer []string, ipv6 bool) ([]string, error) {
 	if len(peer) > 0 && len(wanted) > len(peer) {
 		return nil, fmt.Errorf("%s: %d interfaces were given, but the cluster has only %d link(s)", m.host, len(wanted), len(peer))

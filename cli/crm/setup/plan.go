@@ -44,15 +44,16 @@ func (p Plan) Run(ctx context.Context, begin func(Step)) error {
 	for i, s := range p {
 		begin(s)
 		if err := s.each(ctx, s.do); err != nil {
-			// Undo the plan even if the user interrupted it. Ignoring the cancellation is
-			// safe, because each command has its own timeout.
+			// Undo the plan even if the user pressed Ctrl-C. The undo cannot hang, because each
+			// command has its own timeout.
 			return errors.Join(fmt.Errorf("%s: %w", s.what, err), p[:i+1].undo(context.WithoutCancel(ctx)))
 		}
 	}
 	return nil
 }
 
-// undo reverts the steps, and returns an error that describes the resulting state.
+// undo reverts the steps in reverse order. It always returns an error, whose text tells the user
+// whether everything was undone.
 func (p Plan) undo(ctx context.Context) error {
 	if slices.ContainsFunc(p, func(s Step) bool { return s.final }) {
 		return errors.New("the earlier steps were not undone")

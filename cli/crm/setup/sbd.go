@@ -16,15 +16,16 @@ import (
 // These shell scripts read and edit /etc/default/quorate, the settings file of a node's daemons.
 const (
 	defaultsFile = "f=$QUORATE_ROOT/etc/default/quorate\n"
-	// checkSBD takes the requested watchdog as $1 and the requested devices as $2. Either may be
-	// empty.
+	// checkSBD checks that a node can use SBD. $1 is the watchdog device and $2 lists the disks.
+	// Either may be empty.
 	checkSBD = defaultsFile + `fail() { echo "$1" >&2; exit 1; }
 setting() { sed -n "s/^$1=//p" "$f" 2>/dev/null | tail -n 1 | tr -d "\"'"; }
 dog=${1:-$(setting WATCHDOG_DEVICE)} has=$(setting SBD_DEVICE)
 [ "$dog" = software ] || [ -c "${dog:=/dev/watchdog}" ] || fail "there is no watchdog $dog: load its driver or the softdog module, or specify another device with -w"
 [ -z "$has" ] || [ "$has" = "${2:-$has}" ] || fail "SBD_DEVICE is already set to $has: change it in $f while the cluster is stopped"
 if systemctl --quiet is-active sbd.service; then fail "sbd.service is running and holds the watchdog open: stop and disable it first"; fi`
-	// setVariables backs up the file with the suffix $1 and then sets the variables listed in $2.
+	// setVariables sets the variables listed in $2. It first makes a backup of the settings file,
+	// using $1 as the suffix of the backup's name.
 	setVariables = defaultsFile + `[ -n "$2" ] || exit 0
 touch "$f"; cp -p "$f" "$f.$1"
 printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\' "$f"; printf '%s\n' "$line" >>"$f"; done`
@@ -35,9 +36,9 @@ printf '%s\n' "$2" | while read -r line; do sed -i -e "/^${line%%=*}=/d" -e '$a\
 	restartLRM    = "\nsystemctl restart quorate-lrmd.service"
 )
 
-// SetSBD returns a plan that enables SBD on all nodes with the given disks or, if there are none,
-// watchdog-only fencing. If watchdog is empty, each node keeps its current watchdog. The caller
-// must add the fence device and enable fencing.
+// SetSBD returns a plan that enables SBD on all nodes. If no disks are given, SBD uses only the
+// watchdog. If watchdog is empty, each node keeps its current watchdog device. The caller must add
+// the fence device and enable fencing.
 func (c Cluster) SetSBD(ctx context.Context, devices []string, watchdog string) (Plan, error) {
 	list := strings.Join(devices, ";")
 	f, err := c.conf(ctx, c.Fleet.Self)

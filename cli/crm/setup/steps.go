@@ -27,7 +27,7 @@ const (
 	authkey     = "/etc/corosync/authkey"
 )
 
-// A Cluster creates plans that act on the machines of a Fleet.
+// A Cluster creates setup plans, such as adding a node. The plans reach the machines through Fleet.
 type Cluster struct {
 	Fleet remote.Fleet
 	Now   time.Time // used in the name of the backup directory
@@ -65,8 +65,8 @@ func (c Cluster) switchOn(ctx context.Context, node string) error {
 	return c.command("systemctl", "start", Unit)(ctx, node)
 }
 
-// Enable makes a node start the cluster at boot. It enables the units that crmsh and pcs know how
-// to show and disable.
+// Enable makes a node start the cluster at boot. It enables corosync.service and pacemaker.service,
+// because crmsh and pcs check and disable those unit names.
 func (c Cluster) Enable(ctx context.Context, node string) error {
 	return c.command("systemctl", "enable", "corosync.service", "pacemaker.service")(ctx, node)
 }
@@ -78,7 +78,8 @@ func (c Cluster) switchOff(ctx context.Context, node string) error {
 	return c.command("systemctl", "disable", Unit, "pacemaker.service", "corosync.service")(ctx, node)
 }
 
-// AwaitOnline waits until the CIB on host shows that all the named nodes have joined.
+// AwaitOnline waits until all the named nodes have joined the cluster. It checks by querying the
+// CIB on the given host.
 func (c Cluster) AwaitOnline(ctx context.Context, host string, names []string, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -139,8 +140,8 @@ func (c Cluster) backUpFilesStep(hosts []string) Step {
 // packSecrets writes a tar archive of the given files, skipping those that do not exist.
 const packSecrets = `cd "$QUORATE_ROOT/"; for f; do if [ -e ".$f" ]; then echo ".$f"; fi; done | tar -cf - -T -`
 
-// copySecrets copies the cluster key, the arbitration certificates and the cibsecret files from one
-// node to hosts.
+// copySecrets returns a step that copies secrets from one node to other hosts. The secrets are the
+// cluster key, the qdevice certificates and the cibsecret files.
 func (c Cluster) copySecrets(from, keyfile string, hosts []string) Step {
 	return Step{what: "copy the keys from " + from, nodes: hosts, do: func(ctx context.Context, host string) error {
 		archive, err := c.Fleet.Output(ctx, from,
@@ -177,9 +178,9 @@ func (c Cluster) readMemberConfigs(ctx context.Context, hosts []string) (*member
 	})
 }
 
-// editConfStep returns a step that applies the same edit to every member's corosync.conf, and
-// stores the edited texts in r. If the argument via names a node, the step then runs
-// corosync-cfgtool -R on that node to reload the configuration.
+// editConfStep returns a step that applies one edit to corosync.conf on every member. It also
+// updates the copies in r. If via is not empty, the step then reloads the configuration by running
+// corosync-cfgtool -R on that node.
 func (c Cluster) editConfStep(r *memberConfigs, via, what string, edit func(*ringconf.File)) (Step, error) {
 	hosts, before, after := r.hosts, r.texts, make([]string, len(r.texts))
 	for i, text := range before {

@@ -22,7 +22,8 @@ func IsPlaceholder(term string) bool {
 	return !strings.HasPrefix(term, "-") && strings.ContainsFunc(term, unicode.IsUpper)
 }
 
-// Next returns the words and placeholders that may follow the arguments.
+// Next returns the words and placeholders that the usage line allows after the arguments typed so
+// far.
 func Next(usage string, args []string) []string {
 	m := matcher{args, map[int][]string{}}
 	m.alternatives(usage, []int{0})
@@ -39,9 +40,9 @@ func Check(usage string, args []string) (at int, expected []string, ok bool) {
 	return at, m.wanted[at], slices.Contains(ends, len(args))
 }
 
-// A matcher matches arguments against a usage line, tracking all possible parses at once. Each
-// method handles one part of the usage line. It takes the argument positions at which that part
-// may start, and returns the positions at which it may end.
+// A matcher matches arguments against a usage line. Optional and repeated parts make several parses
+// possible, so the matcher tracks them all. Each method matches one part of the line: it takes a
+// list of possible start positions in the arguments, and returns the possible end positions.
 type matcher struct {
 	args   []string
 	wanted map[int][]string

@@ -4,7 +4,7 @@
 // Package timeline merges the records of a cluster's nodes in chronological order: their journals,
 // the configuration changes, and the saved scheduler inputs.
 //
-// It reads a report written by crm_report, which has one directory per node. Transitions are found
-// from the saved inputs rather than from the log, so no journal is needed. A transition's decisions
-// are recomputed from its input, using its original time.
+// The input is a report from crm_report, which has one directory per node. Each saved scheduler
+// input becomes one transition, so the package works even without journals. To find a transition's
+// actions, the scheduler is rerun on the saved input, with the clock set to the original time.
 package timeline

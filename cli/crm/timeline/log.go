@@ -61,8 +61,8 @@ func relabelProbes(log []Entry) {
 	}
 }
 
-// Events returns the log entries that report fencing or a change. The change may concern
-// the configuration, the membership, quorum, the DC or a resource's state.
+// Events returns the log entries that report cluster events. These are fencing, and changes to the
+// configuration, the membership, quorum, the DC or a resource's state.
 func Events(log []Entry) []Entry {
 	return matching(log, `^(configuration (\d|reloaded)|node (entered|left) the ring|quorum changed|link changed|this node is the dc now|`+
 		`Requesting fencing|Operation '|fencing is|policy engine (error|failed)|Transition \d+ action .* failed|`+

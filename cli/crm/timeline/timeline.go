@@ -23,7 +23,7 @@ type Timeline struct {
 	Unreadable  []error // one error for each file that was skipped
 }
 
-// Read reads a report.
+// Read builds a timeline from an unpacked crm_report archive.
 func Read(report fs.FS) (*Timeline, error) {
 	t := &Timeline{}
 	changes := map[string]bool{} // every node logs each change, so remove duplicates
@@ -134,9 +134,8 @@ func (t *Timeline) Latest(resources ...string) (*Transition, error) {
 	return nil, errors.New("no such transition in this period; use 'history limit' to choose a longer period")
 }
 
-// Around returns two lists of log entries for a transition. The first list covers the time since
-// the previous transition, and so includes the transition's causes. The second list covers the
-// time during which the transition ran.
+// Around returns the log entries before and during a transition. The entries before it go back to
+// the previous transition, so they show what triggered this one.
 func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 	i := slices.Index(t.Transitions, tr)
 	var since time.Time
@@ -150,7 +149,7 @@ func (t *Timeline) Around(tr *Transition) (before, during []Entry) {
 	if end.IsZero() && i+1 < len(t.Transitions) {
 		end = t.Transitions[i+1].At
 	}
-	// Configuration changes have timestamps in whole seconds.
+	// Round the start time down, because configuration changes are timestamped in whole seconds.
 	before = slices.DeleteFunc(t.Within(since.Truncate(time.Second), tr.At).Log, func(e Entry) bool {
 		return e.At.Before(since) && e.Program != "cib"
 	})

@@ -57,7 +57,7 @@ func (t *Timeline) addInput(node, file string, packed []byte) error {
 // String returns the transition's name in the form NODE/NAME.
 func (t *Transition) String() string { return t.Node + "/" + t.Name }
 
-// Input returns the CIB that the scheduler was given.
+// Input returns the scheduler's input CIB for this transition.
 func (t *Transition) Input() (*etree.Element, error) {
 	text, err := t.unpack(maxInput)
 	var root *etree.Element
@@ -116,8 +116,8 @@ func (t *Transition) number() int {
 	return n
 }
 
-// Members returns the given resource IDs and the IDs of the primitives inside those
-// resources, according to the last scheduler input.
+// Members expands a list of resource IDs by adding the primitives inside each group or clone. It
+// uses the configuration in the last scheduler input.
 func (t *Timeline) Members(ids []string) []string {
 	all := slices.Clone(ids)
 	if len(t.Transitions) == 0 {
@@ -135,7 +135,7 @@ func (t *Timeline) Members(ids []string) []string {
 	return all
 }
 
-// Story returns the events and the scheduler's decisions in chronological order.
+// Story merges the logged cluster events with the scheduler's decisions, in chronological order.
 func (t *Timeline) Story() []Entry {
 	story := Events(t.Log)
 	for _, tr := range t.Transitions {

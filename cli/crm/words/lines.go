@@ -57,7 +57,7 @@ type Joiner struct {
 // More reports whether the current command continues on the next line.
 func (j *Joiner) More() bool { return j.more }
 
-// Begun returns the text of the unfinished command that has been read so far.
+// Begun returns the lines read so far of a command that is still incomplete.
 func (j *Joiner) Begun() string { return j.cmd.Text }
 
 // Add adds the next line and returns the commands that the line completes.
@@ -109,7 +109,7 @@ func (j *Joiner) extend(text string) []Command {
 	return j.End()
 }
 
-// End returns the unfinished command, if there is one.
+// End must be called at the end of the input. If the last command was incomplete, End returns it.
 func (j *Joiner) End() []Command {
 	cmd := j.cmd
 	j.cmd, j.more, j.skipped = Command{}, false, false

@@ -12,9 +12,8 @@ import (
 // keeps the lines from wrapping.
 const contextWords = 5
 
-// Mark returns two lines of text. The first line shows the words, and the second has
-// carets under the word with the given index. If the index is len(list), the caret follows
-// the last word.
+// Mark formats a command line for an error message, with a second line of carets under the word
+// list[at]. If at is len(list), a caret marks the end of the command.
 func Mark(list []string, at int) string {
 	at = max(0, min(at, len(list)))
 	first, end := max(0, at-contextWords), min(len(list), at+contextWords)

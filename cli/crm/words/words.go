@@ -87,9 +87,8 @@ func Plain(s string) bool {
 	return s != ""
 }
 
-// Quote returns a value in double quotes, unless it is plain. A backslash is doubled only if it
-// would otherwise escape the next character, so that regular expressions and Windows paths stay
-// readable.
+// Quote encloses s in double quotes if s needs quoting (see [Plain]). It escapes a backslash only
+// where necessary, so that regular expressions and Windows paths stay readable.
 func Quote(s string) string {
 	if Plain(s) {
 		return s

@@ -38,8 +38,8 @@ func setPriority(log *slog.Logger, u conf.Urgency) {
 	node.RaisePriority(log, u.Nice)
 }
 
-// maxPasses limits how often the thread list is scanned. Several passes are needed
-// because a thread that has not been handled yet can create new threads.
+// maxPasses limits the number of scans of the thread list. One scan is not enough, because new
+// threads can be created during a scan.
 const maxPasses = 8
 
 // eachThread calls f for every thread, rescanning until it finds no new ones.

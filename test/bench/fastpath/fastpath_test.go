@@ -136,8 +136,8 @@ func readWithReplacements(b *testing.B, tree, path string, pairs ...string) stri
 	return text
 }
 
-// build runs a go command that produces one program, and returns the program's path. The
-// overlay argument maps paths in the source tree to the text that replaces those files.
+// build compiles a program and returns its path. The overlay map replaces source files for this
+// build only: each key is a file's path, and its value is the replacement text.
 func build(b *testing.B, tree, name string, overlay map[string]string, verb string, args ...string) string {
 	dir := b.TempDir()
 	replace := map[string]string{}

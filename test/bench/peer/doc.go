@@ -6,6 +6,6 @@
 // $QUORATE_REAL_SIMULATE and then in $PATH, and skips all benchmarks if the program is not
 // found.
 //
-// The measurements come from the kernel's resource accounting. A child process inherits
-// the peak memory use of its parent, so this package must keep its own process small.
+// The measurements come from the kernel's resource accounting. The kernel reports a child's peak
+// memory use as at least that of its parent. The benchmark process must therefore stay small.
 package peer

@@ -76,10 +76,12 @@ func (t *trial) mutatedState(keep []bool) (*etree.Element, []mutate.Change) {
 	return root, mutate.Mutate(root, t.seed+uint64(t.round)<<roundBits, t.h.maxChanges, t.now, keep) //nolint:gosec // the round number is small
 }
 
-// The round number is shifted by roundBits to give each round a distinct seed.
+// roundBits is how far the round number is shifted left before it is combined with the seed. Each
+// round thus gets its own seed.
 const roundBits = 40
 
-// runSeed runs all rounds for one seed.
+// runSeed compares the two programs on the states generated from one seed. Each round starts from
+// the result of the previous round.
 func (h *comparison) runSeed(seed uint64, worker int) {
 	b := h.bases[seed%uint64(len(h.bases))]
 	start := b.text

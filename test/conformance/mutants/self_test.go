@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// selfComparison returns a comparison in which the given function stands in for
-// Pacemaker's crm_simulate. It uses the test CIB from the mutate package.
+// selfComparison sets up a comparison that needs no Pacemaker. The given function replaces
+// Pacemaker's crm_simulate, and the only cluster state is the test CIB of package mutate.
 func selfComparison(t *testing.T, real crmSimulate) *comparison {
 	t.Helper()
 	text, err := os.ReadFile("../mutate/testdata/cluster.xml")

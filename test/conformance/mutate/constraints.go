@@ -208,7 +208,7 @@ func changeConstraint(s *state) string {
 	return document.ID(c) + " " + name + "=" + value
 }
 
-// setKinds add and modify constraints with resource sets.
+// setKinds lists the mutations that add or modify constraints with resource sets.
 var setKinds = []Kind{
 	{"order-set", func(s *state) string {
 		c := document.New("rsc_order", "id", s.id())
@@ -316,7 +316,7 @@ func (s *state) addResourceSet(c *etree.Element) *etree.Element {
 	return set
 }
 
-// ruleKinds add and modify rules.
+// ruleKinds lists the mutations that add and modify rules.
 var ruleKinds = []Kind{
 	{"location-rule", func(s *state) string {
 		c := document.New("rsc_location", "id", s.id(), "rsc", s.topID())

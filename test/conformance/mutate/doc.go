@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: The Quorate authors
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-// Package mutate makes random changes to a CIB, like those caused by administrators, failures and
-// the passage of time: nodes leave, options change, constraints are added, operations fail or age,
-// tickets are revoked and references become invalid.
+// Package mutate makes random changes to a CIB, imitating administrators, failures and the passage
+// of time. For example, it takes nodes offline, changes options, adds constraints, makes operations
+// fail, revokes tickets and breaks references.
 //
 // Mutate makes a few changes based on a seed. Each change uses its own random generator, so one
 // change can be omitted with little effect on the others. This is how a failing state is minimized.

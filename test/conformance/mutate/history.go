@@ -19,7 +19,7 @@ const uuid = "00000000-0000-4000-8000-000000000000"
 func (s *state) histories() []*etree.Element { return descendants(s.status, "lrm_resource") }
 func (s *state) results() []*etree.Element   { return descendants(s.status, "lrm_rsc_op") }
 
-// historyKinds modify the operation history.
+// historyKinds lists the mutations that modify the operation history.
 var historyKinds = []Kind{
 	{"result-code", func(s *state) string {
 		op := pick(s, s.results())
@@ -93,7 +93,8 @@ var historyKinds = []Kind{
 		return document.ID(op) + " " + name
 	}},
 	{"result-interval", func(s *state) string {
-		// Turn an entry into a recurring operation that is not configured.
+		// Make the history show a recurring operation that the configuration does not have, by
+		// using a different interval.
 		op := pick(s, s.results())
 		if op == nil || document.Get(op, "interval") == "0" {
 			return ""
@@ -218,8 +219,8 @@ func (s *state) historyList(n *etree.Element) *etree.Element {
 	return ensure(lrm, "lrm_resources")
 }
 
-// addEmptyHistory picks a random primitive and a random node, and gives the primitive an
-// empty history on that node. It returns the new history and the node.
+// addEmptyHistory adds an empty lrm_resource element for a random primitive on a random node,
+// replacing any existing one. It returns that element and the node's node_state element.
 func (s *state) addEmptyHistory() (h, node *etree.Element) {
 	r, n := pick(s, s.primitives()), pick(s, s.nodeStates())
 	if r == nil || n == nil || r.SelectAttr("type") == nil {
@@ -300,7 +301,8 @@ func addMigration(s *state) string {
 	return id + " from " + source + " to " + target
 }
 
-// failureKinds add failures in the form in which a cluster records them.
+// failureKinds lists the mutations that add failed operations and fail counts to the status
+// section.
 var failureKinds = []Kind{
 	{"failed-monitor", func(s *state) string { return s.addFailure("monitor", s.oneOf("1", "7", "5", "9", "2"), 10000) }},
 	{"failed-start", func(s *state) string { return s.addFailure("start", s.oneOf("1", "5", "6"), 0) }},

@@ -19,7 +19,7 @@ import (
 // DefaultSteps is the default maximum number of changes for one seed.
 const DefaultSteps = 4
 
-// maxTries limits how many kinds of change are tried until one of them applies to the CIB.
+// maxTries limits the attempts to find a random mutation that is applicable to the CIB.
 const maxTries = 40
 
 // A Kind is one type of change to a CIB.
@@ -115,8 +115,8 @@ func ensure(e *etree.Element, tag string) *etree.Element {
 	return document.Add(e, tag)
 }
 
-// ensureID returns the child element with the given tag. If there is none, it adds one with a
-// unique ID.
+// ensureID returns the child of e with the given tag. If that child is missing, ensureID creates it
+// with a unique ID.
 func (s *state) ensureID(e *etree.Element, tag string) *etree.Element {
 	if k := document.Child(e, tag); k != nil {
 		return k
@@ -231,8 +231,8 @@ func (s *state) randomPastTime() string {
 	return strconv.FormatInt(s.now.Unix()-back, 10)
 }
 
-// setPair picks a random child of the owner element that has the given tag, and sets a
-// name-value pair in that child.
+// setPair sets an nvpair in one of the owner's attribute sets. The set is chosen at random among
+// those with the given tag, such as meta_attributes.
 func (s *state) setPair(owner *etree.Element, tag, name, value string) string {
 	sets := children(owner, tag)
 	set := pick(s, sets)
@@ -257,8 +257,8 @@ func (s *state) setPair(owner *etree.Element, tag, name, value string) string {
 	return document.ID(owner) + " " + tag + " " + name + "=" + value
 }
 
-// dropPair removes a random name-value pair from the owner element. It considers only the
-// child blocks that have the given tag.
+// dropPair removes a random nvpair from the owner's attribute sets with the given tag, such as
+// meta_attributes.
 func (s *state) dropPair(owner *etree.Element, tag string) string {
 	var pairs []*etree.Element
 	for _, set := range children(owner, tag) {

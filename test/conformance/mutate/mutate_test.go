@@ -31,7 +31,8 @@ func parse(t *testing.T) *etree.Element {
 	return root
 }
 
-// Each kind of change must modify the CIB within this number of seeds.
+// maxSeeds is the number of seeds after which the test gives up on a mutation that has never
+// changed the CIB.
 const maxSeeds = 200
 
 // Each kind of change is tested with at least this number of seeds.

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// nodeKinds change the configuration of nodes.
+// nodeKinds lists the mutations that change the configuration of nodes.
 var nodeKinds = []Kind{
 	{
 		"node-standby",
@@ -116,7 +116,7 @@ func addNode(s *state) string {
 	return name
 }
 
-// stateKinds change the membership and status of nodes.
+// stateKinds lists the mutations that change the membership and status of nodes.
 var stateKinds = []Kind{
 	{"node-down", func(s *state) string { return s.setState("false", "offline", "down", "down") }},
 	{"node-lost", func(s *state) string { return s.setState("false", "offline", s.oneOf("member", "down"), "member") }},

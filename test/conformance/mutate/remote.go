@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// remoteKinds change remote nodes, guest nodes and the fencing topology.
+// remoteKinds lists the mutations that change remote nodes, guest nodes and the fencing topology.
 var remoteKinds = []Kind{
 	{"guest-made", func(s *state) string {
 		r := pick(s, children(s.resources, "primitive"))

@@ -17,7 +17,7 @@ func (s *state) defaults(tag string) *etree.Element {
 	return d
 }
 
-// resourceKinds change individual resources.
+// resourceKinds lists the mutations that change individual resources.
 var resourceKinds = []Kind{
 	{"meta", func(s *state) string { return s.setMeta(pick(s, s.anyResources()), metaOptions) }},
 	{"meta-stickiness", func(s *state) string {
@@ -201,7 +201,7 @@ func makeTemplate(s *state) string {
 	return document.ID(r)
 }
 
-// collectiveKinds change groups and clones.
+// collectiveKinds lists the mutations that change groups and clones.
 var collectiveKinds = []Kind{
 	{"clone-option", func(s *state) string {
 		var list []*etree.Element
@@ -346,7 +346,7 @@ func replace(old, e *etree.Element) {
 	p.InsertChildAt(i, e)
 }
 
-// operationKinds change configured operations.
+// operationKinds lists the mutations that change configured operations.
 var operationKinds = []Kind{
 	{"operation-option", func(s *state) string {
 		op := pick(s, descendants(s.resources, "op"))

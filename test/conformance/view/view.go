@@ -31,8 +31,8 @@ func Set(s string) []string {
 
 var functionName = regexp.MustCompile(`^\*?\w+:`)
 
-// Scores returns the sorted score lines of a text, without their function name prefixes. All other
-// lines are dropped.
+// Scores extracts the score lines from crm_simulate's output and sorts them. It strips the name of
+// the C function that starts each line.
 func Scores(s string) []string {
 	out := slices.DeleteFunc(Squeeze(s), func(l string) bool {
 		return !strings.Contains(l, "scoreon") && !strings.Contains(l, "score(inactive)")
@@ -47,8 +47,8 @@ func Scores(s string) []string {
 // scoresHead is the header of the scores section in the output of crm_simulate -S -s.
 const scoresHead = "Assignment Scores:\n"
 
-// Split separates the output of crm_simulate -S -s into the scores and the rest, which is the same
-// as the output of crm_simulate -S.
+// Split divides the output of "crm_simulate -S -s" into a summary and the scores. The summary
+// equals what "crm_simulate -S" would print.
 func Split(out string) (summary, scores string) {
 	before, after, ok := strings.Cut(out, scoresHead)
 	if !ok {

@@ -20,8 +20,8 @@ import (
 	"github.com/quorate/quorate/internal/testkit"
 )
 
-// If the test runs as root, the nodes run with this UID and GID, which belong to the user
-// "nobody".
+// nobody is the UID and GID of the user "nobody". If the test runs as root, the nodes run as this
+// user.
 const nobody = 65534
 
 // A Cluster is a set of nodes on this machine.

@@ -30,9 +30,8 @@ property enable-acl=true`)
 			b.t.Errorf("%s: %d", q, got)
 		}
 	}
-	// The console does not check permissions for this request; only the controller does. A
-	// rejection therefore proves that the console tells the daemons which user is logged
-	// in.
+	// Only the controller checks permissions for this request. A rejection therefore proves that
+	// the console passes the user's identity to the daemons.
 	if got := b.post("/check-device", "id=power"); got != http.StatusForbidden {
 		b.t.Errorf("device check: got status %d, want 403", got)
 	}

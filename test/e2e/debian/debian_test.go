@@ -82,7 +82,8 @@ type session struct {
 
 type command = func(ts *testscript.TestScript, neg bool, args []string)
 
-// commands returns the commands that scripts can use. A COMMAND that is a single argument is run by a shell.
+// commands returns the custom testscript commands. Several of them take a COMMAND to run on a node.
+// If COMMAND is a single argument, it is passed to a shell.
 //
 //	boot                    boot fresh nodes, with the script's files in /root
 //	node1 COMMAND           run COMMAND on node1; likewise node2, node3 and all
@@ -159,7 +160,8 @@ func (s *session) on(nodes ...*lab.Node) command {
 	}
 }
 
-// scriptT reports a timeout as a failure of the current script line.
+// scriptT adapts a test script to testing.TB, so that a timeout in a polling helper fails the
+// current script line.
 type scriptT struct {
 	testing.TB
 	ts *testscript.TestScript

@@ -136,8 +136,8 @@ func (c *Client) fetchOnce() (string, error) {
 	return strings.TrimSpace(string(body)), err
 }
 
-// AnsweredSince looks at the requests made after t and returns the first node that
-// responded. It returns "" if no node responded.
+// AnsweredSince returns the first node that answered a request sent after t, or "" if there is
+// none.
 func (c *Client) AnsweredSince(t time.Time) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,9 +149,9 @@ func (c *Client) AnsweredSince(t time.Time) string {
 	return ""
 }
 
-// Outages returns every gap between responses that is longer than the given minimum. It
-// ignores the time before the first response. If there has been no response at all, the
-// whole time since the client started is one gap.
+// Outages returns the gaps between responses that are longer than the given minimum. The time
+// before the first response is not an outage. However, if no response has arrived at all, the
+// client's whole run counts as one outage.
 func (c *Client) Outages(least time.Duration) []Outage {
 	c.mu.Lock()
 	defer c.mu.Unlock()

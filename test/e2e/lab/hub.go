@@ -130,8 +130,8 @@ func (h *hub) setCarrier(name string, on bool) error {
 	return h.links.LinkSetDown(link)
 }
 
-// setBridged attaches a node's veth pair to the bridge or detaches it. A detached node loses all
-// traffic, but its interface keeps its carrier.
+// setBridged connects a node to the bridge or disconnects it. A disconnected node cannot send or
+// receive, but its link still appears to be up.
 func (h *hub) setBridged(name string, on bool) error {
 	link, err := h.links.LinkByName(name)
 	if err != nil {

@@ -124,9 +124,9 @@ func (n *Node) disableHostServices() error {
 	return relink("/lib/systemd/system/multi-user.target", filepath.Join(units, "default.target"))
 }
 
-// disableAtBoot removes the symbolic link that starts a service at boot. For an
-// init script, it renames the link instead, as update-rc.d does. Removing that link would
-// make update-rc.d fail later.
+// disableAtBoot keeps a service from starting at boot, given the service's symbolic link. A systemd
+// link is removed. An init script's link is renamed from S… to K…, because update-rc.d would later
+// fail if the link were missing.
 func disableAtBoot(link string) error {
 	if filepath.Ext(link) == ".service" {
 		return os.Remove(link)

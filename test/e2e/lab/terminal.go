@@ -54,8 +54,8 @@ func (t *Terminal) Type(keys string) error {
 	return err
 }
 
-// Take returns and consumes the unread output, without control sequences, if that output matches a pattern.
-// Otherwise it returns an error and leaves the output unread.
+// Take checks the unread terminal output against a pattern, ignoring control sequences. On a match,
+// it consumes and returns the output. Otherwise it returns an error and consumes nothing.
 func (t *Terminal) Take(pattern string) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -13,17 +13,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The ioctl ioctlShutdown with the flag noLogFlush shuts down ext4 or xfs without flushing.
-// loopMajor is the major device number of loop devices.
+// ioctlShutdown is the ioctl that shuts down an ext4 or xfs file system, and its flag noLogFlush
+// discards unwritten data. loopMajor is the major device number of loop devices.
 const (
 	ioctlShutdown = 0x8004587d
 	noLogFlush    = 2
 	loopMajor     = 7
 )
 
-// A Volume is a file system on a loop device that can lose unsynced data in a simulated
-// power loss. A node's other file systems cannot: their writes go to the host's page cache
-// and survive [Node.Kill] even if they were not synced.
+// A Volume is a file system on a loop device. It loses unsynced data in a simulated power loss. A
+// node's ordinary file systems do not, because their writes stay in the host's page cache after
+// [Node.Kill].
 type Volume struct {
 	kind, image, at string
 }

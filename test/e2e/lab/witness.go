@@ -40,8 +40,8 @@ func ListeningOn(port uint16) Thing {
 	return Thing{"port " + strconv.Itoa(int(port)), func(n *Node) bool { return n.isListening(port) }}
 }
 
-// A Sighting is an interval during which the same set of nodes held a [Thing], such as an
-// address or a mount.
+// A Sighting records which nodes held a [Thing], such as an address or a mount, during a time
+// interval. A new Sighting begins whenever that set of nodes changes.
 type Sighting struct {
 	Thing    string
 	From, To time.Time // the times of the first and the last sample
@@ -170,9 +170,9 @@ func (w *Witness) Holders(thing Thing) []string {
 	return nil
 }
 
-// FirstHeld returns the first time at which a node held the given address, mount or port.
-// It ignores samples before the given time. An empty node name matches any node. If no
-// sample matches, the result is the zero time.
+// FirstHeld returns the first time at which the named node held an address, mount or port. The
+// search starts at the time in the last argument. An empty node name matches any node. If there is
+// no match, the result is the zero time.
 func (w *Witness) FirstHeld(thing Thing, node string, after time.Time) time.Time {
 	for _, s := range w.Timeline() {
 		if s.Thing != thing.Name || s.To.Before(after) || len(s.Holders) == 0 {

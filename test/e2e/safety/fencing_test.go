@@ -68,7 +68,8 @@ func (c *cluster) fenceNode3(beforeConfirming func()) *exec.Cmd {
 	return request
 }
 
-// fencingCluster starts a cluster whose DC and fence device are not on node3.
+// fencingCluster starts a three-node cluster in which node3 can be fenced without losing the DC or
+// the fence device.
 func fencingCluster(t *testing.T, totem ...string) *cluster {
 	t.Helper()
 	c := newCluster(t, 3, totem...)
@@ -101,8 +102,8 @@ func TestNodeIsFencedAgainAfterFencingHistoryIsCleared(t *testing.T) {
 
 func TestFastRebootCountsAsSuccessfulFencing(t *testing.T) {
 	c := fencingCluster(t, "token: 40000", "consensus: 48000")
-	// Let node3 rejoin the ring before the other nodes learn that the fencing succeeded.
-	// Start its controller only afterwards.
+	// Let node3 rejoin the ring before the fencing is confirmed, but start node3's controller only
+	// after the confirmation.
 	request := c.fenceNode3(func() {
 		c.startDaemons(3, "messagingd")
 		c.awaitOutput(3, "corosync-quorumtool -s", "Total votes:      3")

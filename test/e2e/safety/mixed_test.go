@@ -25,7 +25,8 @@ func TestMixedReleases(t *testing.T) {
 	if err := release.Install(t.Context(), "../../..", release.Latest, image); err != nil {
 		t.Fatal(err)
 	}
-	// The harness expects all programs in one directory.
+	// Link the old quorate program into the directory of the old daemons, because the test helpers
+	// expect all programs in one directory.
 	old := filepath.Join(image, "usr/libexec/quorate")
 	if err := os.Link(filepath.Join(image, "usr/sbin/quorate"), filepath.Join(old, "quorate")); err != nil {
 		t.Fatal(err)
@@ -49,9 +50,9 @@ func (c *cluster) startFrom(bin string, nodes ...int) {
 	c.start(nodes...)
 }
 
-// remoteCluster starts three cluster nodes and the remote node node4. The DC node1 and
-// node2 run this build, and node3 runs the old release. The connection to node4 runs on
-// node2.
+// remoteCluster starts three cluster nodes and one remote node, node4. This build runs on node1
+// (the DC) and node2, and the old release runs on node3. The remote connection resource for node4
+// runs on node2.
 func remoteCluster(t *testing.T, old string) *cluster {
 	c := newCluster(t, 3)
 	key := string(lab.NewKey())
@@ -196,9 +197,9 @@ func mixedPowerLoss(t *testing.T, old string) {
 	}
 }
 
-// This scenario is like mixedRemoteFailure, but it changes the monitor interval after the
-// first failure. As a result, the remote executor still remembers the old monitor's
-// failure.
+// This scenario is like mixedRemoteFailure, but the monitor interval is changed after a first
+// failure. The remote executor then still holds a failed result for a monitor that no longer
+// exists.
 func mixedRemoteFailureAfterNewInterval(t *testing.T, old string) {
 	c := remoteCluster(t, old)
 	c.loadConfig(1, service+" op monitor interval=1s\nlocation home svc inf: node4")

@@ -15,8 +15,8 @@ func TestConfigurationSurvivesTemporaryNodeListChange(t *testing.T) {
 	c.stop(3)
 	c.addResources(1)
 
-	// Shorten the node list of node 3, so that it runs as a one-node cluster. Nothing
-	// writes to its CIB during that time.
+	// Remove the other nodes from node 3's node list, so that node 3 runs as a one-node cluster.
+	// The test makes no CIB changes while node 3 runs alone.
 	full := c.read(conf)
 	head, rest, _ := strings.Cut(full, "node {\nname: node1")
 	_, tail, _ := strings.Cut(rest, "node {\nname: node3")

@@ -72,9 +72,9 @@ func New(seed uint64) (*Hub, error) {
 // Now returns the current time on the model's clock.
 func (h *Hub) Now() time.Duration { return time.Since(h.began) }
 
-// Plug creates a TAP device in a network namespace and connects it to a new port. Only
-// ports in the same group can reach each other. Frames addressed to mac are forwarded
-// to this port.
+// Plug creates a TAP device in a network namespace, connects the device to a new switch port, and
+// returns the port. The port receives the frames addressed to mac. Like a VLAN, the group number
+// limits which ports can reach each other.
 func (h *Hub) Plug(ns netns.NsHandle, name string, group int, mac net.HardwareAddr) (Port, error) {
 	fd, err := openTAP(ns, name)
 	if err != nil {
@@ -88,8 +88,8 @@ func (h *Hub) Plug(ns netns.NsHandle, name string, group int, mac net.HardwareAd
 	return p, nil
 }
 
-// Alias makes the switch also forward frames for the given MAC address to port p. It
-// simulates a machine that uses another machine's address.
+// Alias adds another MAC address to port p, so that p also receives the frames for that address.
+// Tests use it to impersonate a machine.
 func (h *Hub) Alias(p Port, mac net.HardwareAddr) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

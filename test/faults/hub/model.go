@@ -12,11 +12,12 @@ import (
 // A Port identifies a port of the switch.
 type Port int
 
-// A Pair is one direction between two ports.
+// A Pair identifies the traffic from one port to another. The reverse direction is a different
+// Pair.
 type Pair struct{ From, To Port }
 
-// Faults describes what happens to the frames in one direction. The zero value forwards
-// every frame immediately.
+// Faults describes the faults to inject into the traffic from one port to another. The zero value
+// forwards every frame immediately.
 type Faults struct {
 	// Cut drops all frames.
 	Cut bool
@@ -28,8 +29,8 @@ type Faults struct {
 	// overtake each other unless Ordered is set.
 	Delay, Jitter time.Duration
 	Ordered       bool
-	// Reorder is the probability that a frame is delayed further, by the duration in the
-	// Late field.
+	// Reorder is the probability that a frame gets an extra delay. Late is the length of that
+	// delay.
 	Reorder float64
 	Late    time.Duration
 	// IP packets larger than MTU are dropped silently. Zero means no limit.
@@ -37,13 +38,12 @@ type Faults struct {
 	// Rate limits the bandwidth in bytes per second. Zero means no limit. Up to Queue
 	// bytes are buffered, and further frames are dropped.
 	Rate, Queue int
-	// If both the Down and Up fields are set, the link flaps. It alternates between
-	// dropping all frames (for Down) and working (for Up). The first outage starts at time
-	// zero on the model's clock.
+	// If both Down and Up are set, the link flaps: it drops all frames for the duration Down, works
+	// for the duration Up, and repeats. The first outage starts at time zero on the model's clock.
 	Down, Up time.Duration
 }
 
-// A Fate is what happened to a frame on its way to one port.
+// A Fate records what the switch did with a frame for one destination port, such as dropping it.
 type Fate string
 
 // The possible outcomes.

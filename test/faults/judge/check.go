@@ -117,8 +117,8 @@ func (c *checker) checkAccepted() {
 			if e.Change != nil {
 				continue
 			}
-			// The last Multicast call may not have returned yet, so one delivered message
-			// may be missing from the count of accepted messages.
+			// Allow one more message than the sender has counted. A message can be delivered before
+			// its Multicast call returns.
 			if n, known := sent[e.Message.From]; !known || e.Message.Seq == 0 || e.Message.Seq > n+1 {
 				c.report("E1 node %d: message %d from %v was never sent (%d were sent)", node, e.Message.Seq, e.Message.From, n)
 			}
@@ -178,8 +178,9 @@ func (c *checker) checkTotalOrder() {
 	}
 }
 
-// checkVirtualSynchrony checks that two members deliver the same messages between two
-// consecutive configuration changes, provided that both members see both changes.
+// checkVirtualSynchrony checks that members agree on the messages in each configuration. If two
+// members both go from configuration A to configuration B, they must deliver the same messages in
+// between.
 func (c *checker) checkVirtualSynchrony() {
 	type period struct {
 		node     messaging.NodeID
@@ -251,8 +252,8 @@ type Reign struct {
 	From, To time.Time
 }
 
-// Reigns returns all quorate periods, sorted by start time. A period that has not ended
-// is given the current time as its end.
+// Reigns returns the periods during which each node had quorum, sorted by start time. If a node
+// still has quorum, its last period ends now.
 func Reigns(recs []Recording) []Reign {
 	var out []Reign
 	for _, r := range recs {

@@ -32,16 +32,16 @@ type Delivery struct {
 	Message Message
 }
 
-// A Message identifies a message that a recorder sent. If the content arrived corrupted,
-// the Broken field describes the damage.
+// A Message identifies a test message by its sender and sequence number. If the message arrived
+// corrupted, Broken describes the damage.
 type Message struct {
 	From   messaging.MemberID
 	Seq    uint64
 	Broken string
 }
 
-// A Membership holds the events that a client received while it was in the group,
-// starting with its first configuration change.
+// A Membership holds the events that a client received between joining the process group and
+// leaving it. The first event is a configuration change.
 type Membership struct {
 	Self   messaging.MemberID
 	Events []Delivery
@@ -60,8 +60,8 @@ type View struct {
 	messaging.QuorumView
 }
 
-// A Recording holds everything that a recorder saw. The last membership may not have
-// ended yet.
+// A Recording holds the events and quorum views that one node's Recorder has received. The last
+// entry of Memberships may still be in progress.
 type Recording struct {
 	Node        messaging.NodeID
 	Memberships []Membership

@@ -103,7 +103,8 @@ func newCluster(ctx context.Context, l *lab.Lab) (*cluster, error) {
 	if err := await(ctx, stackTimeout, func() error { return c.checkOnline(ctx, layout.Nodes) }); err != nil {
 		return nil, fmt.Errorf("soak: form the cluster: %w", err)
 	}
-	// Resources may move at first, while the nodes are still reporting their scores.
+	// Allow stops during setup, because resources may move until all nodes have reported their
+	// scores.
 	for _, n := range l.Nodes() {
 		w.record(judge.MayStop, n.Name, judge.None, "setup")
 	}

@@ -36,7 +36,8 @@ func (c *cluster) runRound(ctx context.Context, r round) {
 		})
 	}
 	steps.Wait()
-	// After a single fault, the services must recover before the test repairs anything.
+	// If the round had only one fault, the cluster must recover the services by itself, before the
+	// test repairs the fault.
 	if len(r) == 1 && r[0].kind != "blackout" {
 		c.expectServices(ctx, recoveryLimit)
 	}

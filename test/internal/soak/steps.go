@@ -13,8 +13,8 @@ import (
 	"github.com/quorate/quorate/test/internal/soak/judge"
 )
 
-// An action performs one fault or administrator action. It first logs how the cluster is
-// allowed to react.
+// An action executes one step of a test round: a fault or an administrator's command. Before it
+// acts, it tells the judge how the cluster is allowed to react.
 type action func(c *cluster, ctx context.Context, s step)
 
 // faultInjectors maps each fault name to the function that injects the fault. A cluster must

@@ -106,7 +106,8 @@ func (w *witness) checkServicesRunning() error {
 	return nil
 }
 
-// endRound returns the violations since the last call.
+// endRound marks the end of a test round in the event log, and returns the violations found in that
+// round.
 func (w *witness) endRound() []judge.Violation {
 	w.record(judge.Rest, judge.None, judge.None, judge.None)
 	w.mu.Lock()

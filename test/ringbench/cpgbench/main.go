@@ -11,10 +11,10 @@
 // delivery, and repeats. A run ends when every sender's last message has been
 // delivered.
 //
-// Cpgbench prints one line of JSON with the messages and megabytes (10⁶ bytes) per
-// second that were delivered locally, the latency from send to delivery in µs over all
-// senders, and a hash of the sender and sequence number of every delivery. Equal hashes
-// mean equal order. The latencies require that the nodes share one clock.
+// Cpgbench prints one line of JSON. The line holds the local delivery rate in messages and in
+// megabytes (10⁶ bytes) per second, and the latency from send to delivery in µs. The latency covers
+// all senders, so it is valid only if the nodes share one clock. The line also holds a hash of the
+// delivery order, which must be equal on all nodes.
 package main
 
 import (
@@ -144,9 +144,9 @@ func (b *bench) run(ctx context.Context, d time.Duration) (*result, error) {
 		}
 		switch ev := ev.(type) {
 		case *messaging.ConfigChange:
-			// The participants of this run announce themselves with hello messages,
-			// because the group may still contain members of the previous run. Send the
-			// hello message again whenever a member joins.
+			// Repeat the hello message whenever a member joins. The member list alone cannot
+			// identify the participants of this run, because it may still include processes from
+			// the previous run.
 			if len(ev.Joined) > 0 && started != nil {
 				if err := b.multicast(ctx, headSize, hello, sender); err != nil {
 					return nil, err

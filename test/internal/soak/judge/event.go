@@ -29,16 +29,16 @@ const (
 const (
 	// A Fault event allows the cluster to fence the node and to stop its resources.
 	Fault Kind = "fault"
-	// A Disturb event is a minor fault. It does not justify fencing the node unless
-	// another fault occurs at the same time.
+	// A Disturb event records a minor fault. A minor fault alone does not allow the cluster to
+	// fence the node, but it does if another fault occurs at the same time.
 	Disturb Kind = "disturb"
 	// A MayStop event allows the cluster to stop the resource, or all resources on the
 	// node.
 	MayStop Kind = "may-stop"
 	// A Deadline event marks the time by which every service must be running.
 	Deadline Kind = "deadline"
-	// A Rest event ends a test round. Faults from that round no longer justify fencing or
-	// stops.
+	// A Rest event ends a test round. After this event, the cluster may no longer fence nodes or
+	// stop resources because of that round's faults.
 	Rest Kind = "rest"
 )
 

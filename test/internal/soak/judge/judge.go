@@ -17,8 +17,8 @@ type Config struct {
 	// Chains lists all resources, grouped into chains of dependent resources. The members
 	// of a chain run on one node, start in the given order and stop in reverse order.
 	Chains [][]string
-	// Promotable names the promotable clone, which runs on all cluster nodes. Within a
-	// chain, this name refers to the promoted instance.
+	// Promotable is the name of the promotable clone, which runs on all cluster nodes. If the name
+	// appears in Chains, it stands for the promoted instance.
 	Promotable string
 	// OnRemote is the resource that prefers the remote node.
 	OnRemote string
@@ -37,9 +37,8 @@ type instance struct{ resource, node string }
 type Judge struct {
 	cfg Config
 
-	// held contains the instances that may be active. For the promotable clone, it contains the
-	// instances that may be promoted. The value is true once the start or promotion has
-	// completed.
+	// held has an entry for each resource instance whose start has begun. The value becomes true
+	// when the start completes. For the promotable clone, held tracks promotion instead of start.
 	held     map[instance]bool
 	clones   map[instance]bool // active instances of the promotable clone
 	unfenced map[instance]bool // instances on a lost node that has been neither fenced nor probed
@@ -50,8 +49,8 @@ type Judge struct {
 	violations []Violation
 }
 
-// A round records which fencing and stops are justified by the events of the current test
-// round.
+// A round holds the faults of the current test round. They determine which nodes the cluster may
+// fence and which resources it may stop.
 type round struct {
 	faults   int             // number of major and minor faults on cluster nodes
 	faulty   map[string]bool // nodes that had a major fault
@@ -185,8 +184,8 @@ func (j *Judge) checkStart(action string, i instance) {
 		}
 	}
 	chain, k := j.chain(i.resource)
-	// Allow the start if the resource's predecessor in the chain has just died, because
-	// the cluster cannot know that immediately.
+	// A resource may start only after its predecessor in the chain. Make an exception if the
+	// predecessor has just died, because the cluster needs time to notice that.
 	if k > 0 && !j.held[instance{chain[k-1], i.node}] && !j.round.vanished[chain[k-1]] {
 		j.report("G1", "%s of %s on %s began before %s was ready", action, i.resource, i.node, chain[k-1])
 	}
@@ -254,8 +253,8 @@ func (j *Judge) onFault(e Event) {
 	if e.Kind == Fault {
 		j.round.faulty[e.Node] = true
 		j.round.mayStop[e.Node] = true
-		// Allow the remote node's resource to stop, because the faulty node may hold the
-		// connection to the remote node.
+		// The faulty node may be running the remote connection resource, so the resource on the
+		// remote node is allowed to stop too.
 		j.allowStops(j.cfg.OnRemote)
 	}
 }
