@@ -162,21 +162,28 @@ func findAddressOwner(ctx context.Context, link *netlink.LinkAttrs, ip netip.Add
 		if err := unix.Sendto(fd, probePacket, 0, to); err != nil {
 			return "", err
 		}
-		for until := time.Now().Add(arpProbeTimeout); ctx.Err() == nil; {
-			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(time.Until(until).Milliseconds()))
-			if errors.Is(err, unix.EINTR) {
-				continue
-			}
-			if err != nil || n == 0 {
-				break
-			}
-			n, _, err = unix.Recvfrom(fd, buf, unix.MSG_DONTWAIT)
+		for until := time.Now().Add(arpProbeTimeout); ctx.Err() == nil && awaitReadable(fd, until); {
+			n, _, err := unix.Recvfrom(fd, buf, unix.MSG_DONTWAIT)
 			if err == nil && n >= len(probePacket) && bytes.Equal(buf[14:18], want[:]) && !bytes.Equal(buf[8:14], link.HardwareAddr) {
 				return net.HardwareAddr(buf[8:14]).String(), nil
 			}
 		}
 	}
 	return "", ctx.Err()
+}
+
+// awaitReadable reports whether a file descriptor became readable before the deadline.
+func awaitReadable(fd int, deadline time.Time) bool {
+	for {
+		left := time.Until(deadline).Milliseconds()
+		if left <= 0 {
+			return false // poll would treat a negative timeout as infinite
+		}
+		n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(left))
+		if !errors.Is(err, unix.EINTR) {
+			return err == nil && n > 0
+		}
+	}
 }
 
 func sendARP(index int, mac net.HardwareAddr, ip netip.Addr) error {
