@@ -74,7 +74,7 @@ type Done struct {
 	// for the abort, if there was one.
 	Follow Completion
 	Why    string
-	// The number of actions in each state.
+	// The number of synapses in each state. Fired includes those that have completed.
 	Completed, Pending, Fired, Skipped, Incomplete int
 }
 

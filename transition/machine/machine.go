@@ -399,7 +399,7 @@ func (m *Machine) timeout(a *graph.Action) (time.Duration, bool) {
 
 func (m *Machine) finishRun() {
 	d := &transition.Done{
-		Completed: m.done, Pending: m.pending, Follow: m.follow, Why: m.why,
+		Completed: m.done, Pending: m.pending, Fired: m.fired, Follow: m.follow, Why: m.why,
 		Aborted: m.abortPriority > 0,
 	}
 	for _, syn := range m.synapses {

@@ -89,8 +89,8 @@ func show(m *Machine, out Output) string {
 		fmt.Fprintf(&b, "deadline %v\n", at)
 	}
 	if d := out.Done; d != nil {
-		fmt.Fprintf(&b, "%s complete=%v completed=%d pending=%d skipped=%d incomplete=%d follow=%d why=%q\n",
-			d.Status, d.Complete, d.Completed, d.Pending, d.Skipped, d.Incomplete, d.Follow, d.Why)
+		fmt.Fprintf(&b, "%s complete=%v completed=%d pending=%d fired=%d skipped=%d incomplete=%d follow=%d why=%q\n",
+			d.Status, d.Complete, d.Completed, d.Pending, d.Fired, d.Skipped, d.Incomplete, d.Follow, d.Why)
 	}
 	return b.String()
 }
