@@ -73,6 +73,7 @@ func nvpairsXML(tag, id string, kv ...string) string {
 func (w *clusterGenerator) options() string {
 	t := w.t
 	return nvpairsXML("cluster_property_set", "options",
+		"dc-version", pick(t, "dc-version", "", "2.1.5-quorate"),
 		"fencing-enabled", pick(t, "fencing", "true", "true", "false"),
 		"symmetric-cluster", pick(t, "symmetric", "", "", "", "", "false"),
 		"no-quorum-policy", pick(t, "no-quorum-policy", "", "", "freeze", "ignore", "demote", "fence"),

@@ -33,7 +33,11 @@ func (r *Resource) annotate(res lrmd.Result, records []*etree.Element) {
 		sequence = max(sequence, n)
 	}
 	previous := r.Records[r.ID+"_last_0"]
+	recovered := status.RecoveredAfter(previous, r.Records[r.ID+"_last_failure_0"])
 	for _, e := range records {
+		if recovered != "" && document.ID(e) == r.ID+"_last_0" {
+			document.Set(e, status.RecoveredAttr, recovered)
+		}
 		document.Set(e, status.SequenceAttr, strconv.Itoa(sequence+1))
 		status.BindAnnotations(e)
 		// The CIB merges a record into the one that it replaces, so a value that no longer

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib/document"
 	"github.com/quorate/quorate/cib/opdigest"
+	"github.com/quorate/quorate/pengine/status"
 	"github.com/quorate/quorate/transition/graph"
 )
 
@@ -152,15 +153,15 @@ func copyForEditing(cib *etree.Element, running []*trackedAction) *etree.Element
 	}
 	root := shallowCopy(cib)
 	for i, t := range root.Child {
-		status, ok := t.(*etree.Element)
-		if !ok || status.Tag != "status" {
+		section, ok := t.(*etree.Element)
+		if !ok || section.Tag != "status" {
 			continue
 		}
-		status = shallowCopy(status)
-		root.Child[i] = status
-		for j, t := range status.Child {
+		section = shallowCopy(section)
+		root.Child[i] = section
+		for j, t := range section.Child {
 			if state, ok := t.(*etree.Element); ok && busy[document.Get(state, "uname")] {
-				status.Child[j] = document.Clone(state)
+				section.Child[j] = document.Clone(state)
 			}
 		}
 	}
@@ -211,7 +212,12 @@ func (a *trackedAction) addPendingEntry(cib *etree.Element) {
 	if keyOf(e) == a.key {
 		return
 	}
+	sequence := lastSequence(h)
 	e.Attr = e.Attr[:0]
+	if sequence > 0 {
+		// Without a sequence number, an earlier failed start would count as the result of this one.
+		document.Set(e, status.SequenceAttr, strconv.Itoa(sequence+1))
+	}
 	for _, at := range [][2]string{
 		{"id", recordID(a.src)},
 		{"operation_key", a.src.OperationKey},
@@ -227,6 +233,16 @@ func (a *trackedAction) addPendingEntry(cib *etree.Element) {
 	} {
 		document.Set(e, at[0], at[1])
 	}
+}
+
+// lastSequence returns the highest sequence number in a resource's history, or 0 if it has none.
+func lastSequence(history *etree.Element) int {
+	last := 0
+	for e := range document.Children(history, "lrm_rsc_op") {
+		n, _ := strconv.Atoi(document.Get(e, status.SequenceAttr))
+		last = max(last, n)
+	}
+	return last
 }
 
 func child(e *etree.Element, tag string, attrs ...string) *etree.Element {

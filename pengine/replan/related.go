@@ -32,7 +32,7 @@ const capacityResource = "\x00capacity"
 
 // findRelations computes the sets of related resources. The members of a group, clone or bundle
 // are related, and so are the resources in one order or colocation constraint. A guest
-// node is related to its container. If the placement strategy uses utilization, all
+// node or a resource is related to its container. If the placement strategy uses utilization, all
 // resources that have utilization are also related.
 func findRelations(cib *etree.Element) *relations {
 	r := &relations{parent: map[string]string{}, expansions: map[string][]string{}}
@@ -58,6 +58,7 @@ func findRelations(cib *etree.Element) *relations {
 			}
 		}
 	}
+	r.readContainers(document.Child(conf, "resources"))
 	for t := range document.Children(document.Child(conf, "tags"), "tag") {
 		for ref := range document.Children(t, "obj_ref") {
 			r.expansions[document.ID(t)] = append(r.expansions[document.ID(t)], document.ID(ref))
@@ -83,12 +84,38 @@ func (r *relations) readResource(top *etree.Element, capacityCounts bool) {
 			if capacityCounts {
 				r.join(document.ID(top), capacityResource)
 			}
-		case "nvpair":
-			if document.Get(e, "name") == "remote-node" {
-				r.join(document.ID(top), document.Get(e, "value"))
+		}
+	}
+}
+
+// readContainers joins each container with its guest node and with the resources that run in it.
+// The meta-attributes that say so may come from a template or from an id-ref.
+func (r *relations) readContainers(resources *etree.Element) {
+	for top := range document.Children(resources, "") {
+		owners := []string{document.ID(top)}
+		if top.Tag == "template" {
+			owners = r.expansions[document.ID(top)]
+		}
+		for set := range document.All(top, "meta_attributes") {
+			for pair := range document.Children(dereference(resources, set), "nvpair") {
+				pair = dereference(resources, pair)
+				if name := document.Get(pair, "name"); name != "remote-node" && name != "container" {
+					continue
+				}
+				for _, owner := range owners {
+					r.join(owner, document.Get(pair, "value"))
+				}
 			}
 		}
 	}
+}
+
+// dereference returns the element that e refers to with id-ref, or e if it has no such attribute.
+func dereference(resources, e *etree.Element) *etree.Element {
+	if id := document.Get(e, "id-ref"); id != "" {
+		return document.ByID(resources, e.Tag, id)
+	}
+	return e
 }
 
 // readConstraint puts all resources that a constraint refers to into the same set.

@@ -12,7 +12,9 @@ import (
 func TestRelatedResourcesAreInTheSameSet(t *testing.T) {
 	const resources = `<template id="heavy"><utilization id="u3"/></template><primitive id="h" template="heavy"/><template id="tpl" class="ocf" type="T"/><primitive id="a" template="tpl"/><primitive id="b" template="tpl"/><primitive id="c"/><primitive id="d"/>` +
 		`<group id="g"><primitive id="g1"/><primitive id="g2"/></group><clone id="cl"><primitive id="i"/></clone><bundle id="web"><primitive id="inner"/></bundle>` +
-		`<primitive id="vm"><meta_attributes id="m"><nvpair id="m1" name="remote-node" value="guest"/></meta_attributes><utilization id="u"/></primitive><primitive id="big"><utilization id="u2"/></primitive>`
+		`<primitive id="vm"><meta_attributes id="m"><nvpair id="m1" name="remote-node" value="guest"/></meta_attributes><utilization id="u"/></primitive><primitive id="big"><utilization id="u2"/></primitive>` +
+		`<primitive id="check"><meta_attributes id="in"><nvpair id="in1" name="container" value="vm"/></meta_attributes></primitive>` +
+		`<template id="checks"><meta_attributes id-ref="in"/></template><primitive id="check2" template="checks"/>`
 	for _, tc := range []struct {
 		why, options, constraints, tags string
 		x, y                            string
@@ -24,6 +26,8 @@ func TestRelatedResourcesAreInTheSameSet(t *testing.T) {
 		{"an instance and its clone", "", "", "", "i:1", "cl", true},
 		{"a bundle's container and primitive", "", "", "", "web-docker-0", "inner", true},
 		{"a guest node and its container", "", "", "", "guest", "vm", true},
+		{"a resource and its container", "", "", "", "check", "vm", true},
+		{"a container from a template and an id-ref", "", "", "", "check2", "vm", true},
 		{"an order", "", `<rsc_order id="o" first="a" then="g"/>`, "", "a", "g2", true},
 		{"a colocation", "", `<rsc_colocation id="o" rsc="c" with-rsc="cl" score="-5"/>`, "", "c", "i", true},
 		{"a chain of constraints", "", `<rsc_order id="o" first="a" then="b"/><rsc_order id="p" first="b" then="c"/>`, "", "a", "c", true},

@@ -30,6 +30,7 @@ const (
 	detectLoop
 	deduplicated
 	onDC
+	beforeReconnect // a probe that uses the present connection to its remote or guest node
 )
 
 // Task names of actions.

@@ -3,7 +3,11 @@
 
 package sched
 
-import "github.com/quorate/quorate/pengine/status"
+import (
+	"slices"
+
+	"github.com/quorate/quorate/pengine/status"
+)
 
 func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 	if k := b.bundle.child; k != nil {
@@ -16,7 +20,33 @@ func (b bundleVariant) actionFlags(a *action, n *node) actionFlags {
 }
 
 func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter actionFlags, rel relation) changedActions {
-	return b.s.updateInstances(first, then, n, flags, filter, rel)
+	return b.s.updateInstances(first, then, n, flags, filter, rel) | b.blockPromotions(first, then, flags, rel)
+}
+
+// blockPromotions makes the promotions inside a bundle unrunnable if the bundle's promotion is
+// ordered after an unrunnable action. Pacemaker applies such an order only to the containers,
+// which have no promotions.
+func (b bundleVariant) blockPromotions(first, then *action, flags actionFlags, rel relation) changedActions {
+	if then.task != taskPromote || then.rsc != b.rsc || b.bundle.child == nil {
+		return 0
+	}
+	if !rel.is(relUnrunnableFirstBlocks) || flags.is(runnable) || !b.s.c.IsRunByQuorate() {
+		return 0
+	}
+	var ch changedActions
+	for _, instance := range b.bundle.child.primitives() {
+		for _, a := range instance.findTask(taskPromote, nil, false) {
+			if !a.is(runnable) {
+				continue
+			}
+			a.clearFlagDueTo(runnable, first)
+			ch |= changedThen
+			for _, out := range slices.Backward(a.after) {
+				b.s.update(out.action)
+			}
+		}
+	}
+	return ch
 }
 
 func (b bundleVariant) applyLocation(l *location) {

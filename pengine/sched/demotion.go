@@ -14,14 +14,18 @@ import (
 // once A has restarted. Pacemaker differs: it orders B's demotion before A's stop, but
 // schedules the demotion only if a colocation requires it.
 func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
-	if !first.rsc.isVariant(status.Clone) || instanceTask(first) != taskDemote && instanceTask(first) != taskDemoted {
+	clone := first.rsc
+	if clone.bundle != nil {
+		clone = clone.bundle.child
+	}
+	if !clone.isVariant(status.Clone) || instanceTask(first) != taskDemote && instanceTask(first) != taskDemoted {
 		return 0
 	}
-	if then.rsc == nil || then.rsc.top() == first.rsc.top() || !then.removesRole() || !s.hasQuorateHistory() {
+	if then.rsc == nil || then.rsc.Top(true) == clone.Top(true) || !then.removesRole() || !s.c.IsRunByQuorate() {
 		return 0
 	}
 	var ch changedActions
-	for _, instance := range first.rsc.primitives() {
+	for _, instance := range clone.primitives() {
 		if instance.Role != status.RolePromoted || !instance.Is(status.Managed) {
 			continue
 		}

@@ -10,13 +10,13 @@ import "github.com/quorate/quorate/pengine/status"
 // runs on none of its possible hosts. An empty operation history does not prove any of
 // these conditions.
 //
-// Pacemaker does not have these rules. For compatibility, they are skipped if all entries in
-// the operation history were written by Pacemaker.
+// Pacemaker does not have these rules. For compatibility, they are skipped for a CIB that
+// comes from Pacemaker.
 
 // awaitContainer delays the fencing action of a guest node until the guest's container is
 // known to be down.
 func (s *scheduler) awaitContainer(l *rsc, f *action) {
-	if !s.hasQuorateHistory() {
+	if !s.c.IsRunByQuorate() {
 		return
 	}
 	const rel = relOrdered | relUnrunnableFirstBlocks
@@ -74,27 +74,28 @@ func (r *rsc) isUnrelatedToGuest(n *node) bool {
 	if !n.IsGuest() || r.Resource == n.Connection || r.Resource == n.Connection.Launcher {
 		return false
 	}
-	return r.cannotRunInGuest() && r.s.hasQuorateHistory()
+	return r.cannotRunInGuest() && r.s.c.IsRunByQuorate()
 }
 
-// awaitUnknownGuests delays the start of a resource that might already be running in a
+// awaitUnknownGuests delays the start or promotion of a resource that might already be running in a
 // guest node. The resource might be running there if the guest has no operation history
 // for it. No such delay is needed if the cluster can connect to the guest, because it can
 // then probe the resource there.
 func (s *scheduler) awaitUnknownGuests() {
 	for _, n := range s.nodes {
-		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.hasQuorateHistory() {
+		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.c.IsRunByQuorate() {
 			continue
 		}
 		if n.RemoteFenced {
 			continue
 		}
 		proofs := s.actionsProvingGuestDown(n)
-		if len(proofs) == 0 {
+		unreachable := s.keepsRunningUnconnected(n)
+		if len(proofs) == 0 && !unreachable {
 			continue
 		}
-		starts := startsOfUnprobedResources(s.rscs, n, nil)
-		if len(starts) == 0 {
+		waiting := activationsOfUnprobed(s.rscs, n, nil)
+		if len(waiting) == 0 {
 			continue
 		}
 		// Use one pseudo action per guest as a barrier, so that the number of graph inputs
@@ -103,10 +104,26 @@ func (s *scheduler) awaitUnknownGuests() {
 		for _, proof := range proofs {
 			order(proof, barrier, relFirstImpliesThen|relUnrunnableFirstBlocks)
 		}
-		for _, start := range starts {
-			order(barrier, start, relOrdered|relUnrunnableFirstBlocks)
+		for _, a := range waiting {
+			order(barrier, a, relOrdered|relUnrunnableFirstBlocks)
+		}
+		if unreachable {
+			barrier.clear(runnable)
+			s.c.Warnings = append(s.c.Warnings, "resources that may be running on guest node "+n.Name+
+				" are blocked until it is connected, or until its unmanaged container "+n.Connection.Launcher.ID+" has stopped")
 		}
 	}
+}
+
+// keepsRunningUnconnected reports whether a guest node is running, and the cluster will neither
+// connect to it nor stop it.
+func (s *scheduler) keepsRunningUnconnected(n *node) bool {
+	l, conn := s.of[n.Connection.Launcher], s.of[n.Connection]
+	if len(l.ActiveOn) == 0 || l.Is(status.Managed) {
+		return false
+	}
+	willConnect := conn.Is(status.Managed) && conn.assigned != nil
+	return !n.Online || len(conn.ActiveOn) == 0 && !willConnect
 }
 
 // actionsProvingGuestDown returns the actions that must succeed to prove that a guest node is
@@ -130,22 +147,28 @@ func (s *scheduler) actionsProvingGuestDown(n *node) []*action {
 	return proofs
 }
 
-// startsOfUnprobedResources finds resources that appear inactive but might be running in the
-// guest node. It appends their start actions to the starts slice.
-func startsOfUnprobedResources(list []*rsc, guest *node, starts []*action) []*action {
+// activationsOfUnprobed finds resources that might be running in the guest node. It appends the
+// starts of the inactive ones and the promotions of the unpromoted ones to actions.
+func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*action {
 	for _, r := range list {
 		if len(r.children) > 0 {
-			starts = startsOfUnprobedResources(r.children, guest, starts)
+			actions = activationsOfUnprobed(r.children, guest, actions)
 			continue
 		}
-		if len(r.ActiveOn) > 0 || r.knownOn(guest) || r.cannotRunInGuest() || r.InBundle() {
+		if r.knownOn(guest) || r.cannotRunInGuest() || r.InBundle() || r.s.c.IsRecordedStopped(r.Resource, guest) {
 			continue
 		}
-		if a := r.allowed.get(guest); a != nil && a.probe != status.ProbeNever {
-			starts = append(starts, r.findTask(taskStart, nil, false)...)
+		if a := r.allowed.get(guest); a == nil || a.probe == status.ProbeNever {
+			continue
+		}
+		if len(r.ActiveOn) == 0 {
+			actions = append(actions, r.findTask(taskStart, nil, false)...)
+		}
+		if r.Role != status.RolePromoted {
+			actions = append(actions, r.findTask(taskPromote, nil, false)...)
 		}
 	}
-	return starts
+	return actions
 }
 
 // reconnectsAllNodes reports whether the graph starts the connection of every node marked

@@ -5,31 +5,43 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// awaitPendingStarts handles a group, clone or bundle in which a member's start is
-// pending. It adds the parent's "start" and "running" pseudo actions to the graph.
-// Resources ordered after the parent wait for these pseudo actions, and would otherwise
-// start before the member is up. The pseudo actions stay optional, so they do not restart
-// anything.
+// awaitPendingStarts keeps the pseudo actions that follow a pending start in the graph. Examples
+// are the "running" action of a group, clone or bundle, and the action that stands for clone-min or
+// require-all=false. Ordered resources wait for these pseudo actions, and would otherwise start
+// too early. The pseudo actions stay optional, so they do not restart anything.
 //
-// Pacemaker does not have this rule. For compatibility, the rule is skipped if all entries in
-// the operation history were written by Pacemaker.
+// Pacemaker does not have this rule. For compatibility, the rule is skipped for a CIB that
+// comes from Pacemaker.
 func (s *scheduler) awaitPendingStarts() {
-	var pending []*rsc
+	s.walk++
 	for _, a := range s.actions {
-		if a.task == taskStart && a.rsc != nil && a.rsc.parent != nil && a.rsc.Is(status.StartPending) && a.belongsInGraph() {
-			pending = append(pending, a.rsc)
+		if a.task != taskStart || a.rsc == nil || !a.rsc.Is(status.StartPending) || !a.belongsInGraph() {
+			continue
 		}
-	}
-	if len(pending) == 0 || !s.hasQuorateHistory() {
-		return
-	}
-	for _, member := range pending {
-		for collective := member.parent; collective != nil; collective = collective.parent {
-			for _, a := range collective.actions {
-				if a.task == taskStart || a.task == taskStarted {
-					a.set(alwaysInGraph)
+		if !s.c.IsRunByQuorate() {
+			return
+		}
+		s.keepFollowingPseudoActions(a)
+		for collective := a.rsc.parent; collective != nil; collective = collective.parent {
+			for _, own := range collective.actions {
+				if own.task == taskStart || own.task == taskStarted {
+					own.set(alwaysInGraph)
 				}
 			}
+		}
+	}
+}
+
+// keepFollowingPseudoActions adds the pseudo actions to the graph that would be there if the
+// action were required.
+func (s *scheduler) keepFollowingPseudoActions(a *action) {
+	for _, out := range a.after {
+		then := out.action
+		notifies := then.rsc == a.rsc && isNotify(then.task) && out.rel.is(relFirstImpliesThen)
+		if then.is(pseudo) && then.walk != s.walk && (notifies || out.rel.is(relFirstImpliesThenGraphed)) {
+			then.walk = s.walk
+			then.set(alwaysInGraph)
+			s.keepFollowingPseudoActions(then)
 		}
 	}
 }

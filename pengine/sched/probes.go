@@ -89,7 +89,7 @@ func (p primitive) createProbe(n *node) bool {
 		a == nil && n.BaseProbe == status.ProbeNever {
 		return false
 	}
-	if n.IsGuest() && !r.checkGuestProbe(n, top) {
+	if n.IsGuest() && !s.canProbeAtOnce(n) && !r.checkGuestProbe(n, top) {
 		return false
 	}
 	r.scheduleProbe(n, top)
@@ -109,6 +109,9 @@ func (r *rsc) checkGuestProbe(n *node, top *rsc) bool {
 	moves := guest.Role > status.RoleStopped && guest.assigned != nil && !guest.activeOn(guest.node())
 	if n.RemoteReset || n.Unclean || guest.Is(status.Failed) || guest.NextRole == status.RoleStopped || moves {
 		orderTasks(guest, taskStop, top, taskStart, relOrdered)
+		if top.Is(status.Promotable) && !guest.Is(status.Migratable) && r.s.c.IsRunByQuorate() {
+			orderTasks(guest, taskStop, top, taskPromote, relOrdered)
+		}
 		return false
 	}
 	return true
@@ -118,6 +121,9 @@ func (r *rsc) checkGuestProbe(n *node, top *rsc) bool {
 func (r *rsc) scheduleProbe(n *node, top *rsc) {
 	a := r.taskAction(taskMonitor, n, false)
 	a.clear(optional)
+	if r.s.canProbeAtOnce(n) {
+		a.set(beforeReconnect)
+	}
 	r.orderAfterUnfencing(n, a, relOrdered)
 	if !r.activeOn(n) {
 		a.meta.set("op_target_rc", "7")

@@ -125,7 +125,7 @@ func (r *rsc) recurActive(start *action, n *node, op recurringOp) {
 	s.addOrdering(ordering{first: r, firstKey: r.key(taskReload), thenKey: m.key, thenAction: m, rel: rel})
 	if r.NextRole == status.RolePromoted {
 		afterPromotion := relOrdered | relUnrunnableFirstBlocks
-		if s.hasQuorateHistory() {
+		if s.c.IsRunByQuorate() {
 			afterPromotion |= relFirstImpliesThen // the controller cancels monitors when it promotes an instance again
 		}
 		s.addOrdering(ordering{

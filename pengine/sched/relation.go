@@ -240,7 +240,10 @@ func (a *action) completionAction() *action {
 		return a
 	}
 	key := graph.OpKey(id, done, 0)
-	if r.Is(status.Notify) && (r.Variant >= status.Clone || r.InBundle()) {
+	// A bundle has no notification actions, because they belong to its clone. Pacemaker looks for
+	// them anyway, and then does not wait for the bundle's action to complete.
+	hasNotifications := r.Variant == status.Clone || r.InBundle() || r.bundle != nil && !r.s.c.IsRunByQuorate()
+	if r.Is(status.Notify) && hasNotifications {
 		key = graph.NotifyKey(id, "confirmed-post", done)
 	}
 	if b := r.latestAction(key, "", nil); b != nil {

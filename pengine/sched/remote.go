@@ -88,7 +88,7 @@ func (s *scheduler) orderRemoteConnections() {
 			})
 			continue
 		}
-		if a.node == nil || !a.node.Remote || a.is(pseudo) || a.node.Connection == nil {
+		if a.node == nil || !a.node.Remote || a.is(pseudo) || a.is(beforeReconnect) || a.node.Connection == nil {
 			continue
 		}
 		conn := s.of[a.node.Connection]
@@ -123,15 +123,15 @@ func (s *scheduler) orderRemoteConnections() {
 // has started. The connection fails to start if resources are still running on the fenced
 // node.
 //
-// Pacemaker does not have this rule. For compatibility, the rule is skipped if all entries in
-// the operation history were written by Pacemaker.
+// Pacemaker does not have this rule. For compatibility, the rule is skipped for a CIB that
+// comes from Pacemaker.
 func (s *scheduler) connectBeforeUnfencing() {
 	for _, n := range s.nodes {
 		if !n.IsRemote() || n.Connection == nil || len(n.Connection.ActiveOn) > 0 {
 			continue
 		}
 		on := s.singletons["stonith-"+n.Name+"-on"]
-		if on == nil || !s.hasQuorateHistory() {
+		if on == nil || !s.c.IsRunByQuorate() {
 			continue
 		}
 		if start := s.of[n.Connection].latestAction("", taskStart, nil); start != nil {
@@ -251,7 +251,7 @@ func (s *scheduler) orderInGuest(a *action, conn *rsc) {
 			orderBeforeStop(a, conn, 0)
 		}
 	default:
-		if a.isProbe() && conn.CurrentNode() != nil && s.remoteState(a.node) == remoteStopped && s.hasQuorateHistory() {
+		if a.isProbe() && conn.CurrentNode() != nil && s.remoteState(a.node) == remoteStopped && s.c.IsRunByQuorate() {
 			// The connection is about to stop, so probe first. This is the last chance to
 			// learn whether the resource is running on the node.
 			orderBeforeStop(a, conn, relUnrunnableFirstBlocks)
@@ -281,7 +281,7 @@ func (s *scheduler) routerNode(a *action) *node {
 	switch {
 	case began == nil:
 		return ended
-	case ended == nil, began == ended:
+	case ended == nil, began == ended, a.is(beforeReconnect):
 		return began
 	}
 	task := a.task

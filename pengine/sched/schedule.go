@@ -85,6 +85,8 @@ func runStages(in Input, set status.Settings) (*scheduler, error) {
 		s.connectBeforeUnfencing,
 		s.applyOrderings,
 		s.awaitPendingStarts,
+		s.probeBeforeDisconnecting,
+		s.probeBeforePromoting,
 		s.awaitRelatedProbes,
 		s.makeGraph,
 	} {

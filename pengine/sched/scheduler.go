@@ -21,8 +21,6 @@ const infinity = status.Infinity
 
 // scheduler holds the state of one scheduler run.
 type scheduler struct {
-	quorateHistory *bool // caches the result of hasQuorateHistory
-
 	in              Input
 	c               *status.Cluster
 	nodes           []*node // sorted by name

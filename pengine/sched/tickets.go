@@ -116,7 +116,7 @@ func (r *rsc) applyTicket(t *ticketRef) {
 		r.adjustScore(nil, -infinity, why)
 	case t.loss == lossFence && roleMatches:
 		r.adjustScore(nil, -infinity, why)
-		if len(t.ticket.State) == 0 && r.s.hasQuorateHistory() {
+		if len(t.ticket.State) == 0 && r.s.c.IsRunByQuorate() {
 			return // do not fence: the ticket's state is unknown, and the ticket was not revoked
 		}
 		for _, n := range r.ActiveOn {

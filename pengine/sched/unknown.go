@@ -3,10 +3,7 @@
 
 package sched
 
-import (
-	"github.com/quorate/quorate/cib/document"
-	"github.com/quorate/quorate/pengine/status"
-)
+import "github.com/quorate/quorate/pengine/status"
 
 // awaitRelatedProbes makes the stops, demotions, promotions and migrations of a resource
 // wait for the probes of all resources that are connected to it by constraints.
@@ -16,8 +13,8 @@ import (
 // its dependents. With this ordering, the unexpected probe result aborts the transition
 // before any harm is done.
 //
-// Pacemaker does not have this rule. For compatibility, the rule is skipped if all entries in
-// the operation history were written by Pacemaker.
+// Pacemaker does not have this rule. For compatibility, the rule is skipped for a CIB that
+// comes from Pacemaker.
 func (s *scheduler) awaitRelatedProbes() {
 	var probes, waiting []*action
 	for _, a := range s.actions {
@@ -33,7 +30,7 @@ func (s *scheduler) awaitRelatedProbes() {
 			waiting = append(waiting, a)
 		}
 	}
-	if len(probes) == 0 || len(waiting) == 0 || !s.hasQuorateHistory() {
+	if len(probes) == 0 || len(waiting) == 0 || !s.c.IsRunByQuorate() {
 		return
 	}
 	sets := s.relatedSets()
@@ -84,25 +81,6 @@ func (s *scheduler) appendProbesWithoutInputs(a *action, list []*action) []*acti
 		list = append(list, a)
 	}
 	return list
-}
-
-// hasQuorateHistory reports whether any history entry was written by Quorate rather than by
-// Pacemaker.
-func (s *scheduler) hasQuorateHistory() bool {
-	if s.quorateHistory == nil {
-		found := hasSequence(s.c)
-		s.quorateHistory = &found
-	}
-	return *s.quorateHistory
-}
-
-func hasSequence(c *status.Cluster) bool {
-	for op := range document.All(document.Child(c.Root, "status"), "lrm_rsc_op") {
-		if document.Get(op, status.SequenceAttr) != "" {
-			return true
-		}
-	}
-	return false
 }
 
 // resourceSets is a union-find forest of top-level resources.

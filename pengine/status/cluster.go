@@ -55,6 +55,7 @@ type Cluster struct {
 	resourcesXML            *etree.Element
 	statusXML               *etree.Element
 	pendingMigrations       []pendingMigration
+	runByQuorate            *bool // caches the result of IsRunByQuorate
 	stopNeeded              []*Resource
 	histories               map[string]map[string]*etree.Element // lrm_resource by node name and resource ID
 	digests                 map[digestKey]*Digest

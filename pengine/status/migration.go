@@ -12,6 +12,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
+// historyID returns the ID under which the nodes record the entry's resource. For an instance of
+// an anonymous clone, that ID has no instance number.
+func (h *entry) historyID() string { return document.ID(h.xml.Parent()) }
+
 // findUniqueOp returns the history entry for a task of a resource on a node. It returns nil if
 // several entries match, as can happen with recurring monitors, because it cannot tell which
 // one is reliable. If peer is not empty, a migration entry matches only if its other node has
@@ -41,7 +45,7 @@ func (c *Cluster) findUniqueOp(rsc, task, node, peer string, wantExit ExitCode) 
 
 // isUnknownOn reports whether the resource has no completed operation in the node's history.
 func (h *entry) isUnknownOn(node string) bool {
-	for op := range document.Children(h.c.History(node, h.r.ID), "lrm_rsc_op") {
+	for op := range document.Children(h.c.History(node, h.historyID()), "lrm_rsc_op") {
 		if rc, has := document.Lookup(op, "rc-code"); has && rc != "193" {
 			return false
 		}
@@ -50,13 +54,13 @@ func (h *entry) isUnknownOn(node string) bool {
 }
 
 func (h *entry) stoppedAfter(node string, op *etree.Element) bool {
-	m := h.c.findUniqueOp(h.r.ID, "monitor", node, "", ExitNotRunning)
+	m := h.c.findUniqueOp(h.historyID(), "monitor", node, "", ExitNotRunning)
 	return m != nil && NewerOp(m, op) > 0
 }
 
 // changedAfter reports whether a start, stop or migration of the resource ran on the node after op.
 func (h *entry) changedAfter(node string, op *etree.Element) bool {
-	for o := range document.Children(h.c.History(node, h.r.ID), "lrm_rsc_op") {
+	for o := range document.Children(h.c.History(node, h.historyID()), "lrm_rsc_op") {
 		if o != op && changesState(o) && NewerOp(o, op) > 0 {
 			return true
 		}
@@ -96,7 +100,7 @@ func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 // It ignores a migrate_from entry that remains on the target from an earlier migration
 // between the same nodes.
 func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Element {
-	from := h.c.findUniqueOp(h.r.ID, "migrate_from", target, source, done)
+	from := h.c.findUniqueOp(h.historyID(), "migrate_from", target, source, done)
 	if from == nil || h.changedAfter(source, h.xml) {
 		return from
 	}
@@ -126,7 +130,7 @@ func (h *entry) hasTargetActed(source, target string, from *etree.Element) bool 
 		// The resource has to be stopped on the source anyway, so an extra stop on the
 		// target is harmless. Compare transitions instead of timestamps, because the
 		// timestamps come from two different clocks.
-		for op := range document.Children(h.c.History(target, h.r.ID), "lrm_rsc_op") {
+		for op := range document.Children(h.c.History(target, h.historyID()), "lrm_rsc_op") {
 			if order, known := compareTransitions(op, h.xml); known && order > 0 && changesState(op) {
 				return true
 			}
@@ -264,7 +268,7 @@ func (h *entry) handleMigrateFromFailure() {
 	}
 	r := h.r
 	r.Role = RoleStarted
-	to := h.c.findUniqueOp(r.ID, "migrate_to", source, target, ExitOK)
+	to := h.c.findUniqueOp(h.historyID(), "migrate_to", source, target, ExitOK)
 	if !h.isUnknownOn(source) && !h.newerStateAfterMigrate(source, to, h.xml) {
 		if s := h.c.FindNode(source); s != nil && s.Online {
 			h.c.addRunning(r, s, true)
@@ -279,7 +283,7 @@ func (h *entry) isImpliedBySource() bool {
 	if source == nil || !source.Online || !h.n.Online {
 		return false
 	}
-	to := h.c.findUniqueOp(h.r.ID, "migrate_to", source.Name, h.n.Name, ExitOK)
+	to := h.c.findUniqueOp(h.historyID(), "migrate_to", source.Name, h.n.Name, ExitOK)
 	return to != nil && !h.changedAfter(source.Name, to) && !h.isUnknownOn(h.n.Name)
 }
 
@@ -289,7 +293,7 @@ func (h *entry) isImpliedBySource() bool {
 // compared, because they are whole seconds from two different clocks.
 func (h *entry) isMigrationObsolete(source, target string, targetNewer bool) bool {
 	last := func(node string) (*etree.Element, graph.Key) {
-		op := document.ChildWith(h.c.History(node, h.r.ID), "lrm_rsc_op", "id", h.r.ID+"_last_0")
+		op := document.ChildWith(h.c.History(node, h.historyID()), "lrm_rsc_op", "id", h.historyID()+"_last_0")
 		key, _ := graph.ParseKey(document.Get(op, "transition-key"))
 		return op, key
 	}

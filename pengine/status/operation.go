@@ -222,7 +222,7 @@ func (c *Cluster) checkOnFail(r *Resource, task string, op *etree.Element, meta 
 		if !has {
 			for o := range document.Children(r.ops, "op") {
 				f, ok := document.Lookup(o, "on-fail")
-				if ok && isPromotedMonitor(o) && Enabled(o) && !strings.EqualFold(f, "demote") {
+				if ok && isPromotedMonitor(o) && Enabled(o) && isInheritedByDemote(f) {
 					meta["on-fail"] = f
 				}
 			}
@@ -237,6 +237,17 @@ func (c *Cluster) checkOnFail(r *Resource, task string, op *etree.Element, meta 
 			task)
 		delete(meta, "on-fail")
 	}
+}
+
+// isInheritedByDemote reports whether the on-fail value of a monitor of the promoted role also
+// applies to demotions. Pacemaker passes "ignore" on too, and then promotes a second instance
+// after a failed demotion.
+func isInheritedByDemote(onFail string) bool {
+	switch strings.ToLower(onFail) {
+	case "demote", "ignore", "nothing":
+		return false
+	}
+	return true
 }
 
 func isPromotedMonitor(op *etree.Element) bool {

@@ -6,6 +6,8 @@ package status
 import (
 	"slices"
 
+	"github.com/beevik/etree"
+
 	"github.com/quorate/quorate/cib/document"
 )
 
@@ -28,21 +30,22 @@ func (n *Node) awaitsConnection(connection *Resource) bool {
 // section does not show. That is the case if the node was once connected, but the CIB
 // records no operation history, fencing or shutdown for the node.
 //
-// Pacemaker does not have this rule. For compatibility, the rule is skipped if all entries in
-// the operation history were written by Pacemaker.
+// Pacemaker does not have this rule. For compatibility, the rule is skipped for a CIB that
+// comes from Pacemaker.
 func (n *Node) HistoryLost(c *Cluster) bool {
 	if !n.IsRemote() || n.RemoteTracked || n.RemoteFenced || c.wasNeverUsed(n) {
 		return false
 	}
-	if document.Child(document.ChildWith(c.statusXML, "node_state", "uname", n.Name), "lrm") != nil {
-		return false
-	}
-	for op := range document.All(c.statusXML, "lrm_rsc_op") {
-		if document.Get(op, SequenceAttr) != "" {
-			return true
-		}
-	}
-	return false
+	return document.Child(document.ChildWith(c.statusXML, "node_state", "uname", n.Name), "lrm") == nil && c.IsRunByQuorate()
+}
+
+// IsRecordedStopped reports whether a node's history shows that a primitive is not running there.
+// It also works for a node whose history was not unpacked.
+func (c *Cluster) IsRecordedStopped(r *Resource, n *Node) bool {
+	ops, _, stop := SortedHistory(c.History(n.Name, r.PrintableID()))
+	return len(ops) > 0 && !slices.ContainsFunc(ops[stop+1:], func(op *etree.Element) bool {
+		return !isProbeEntry(op) || ExitCode(intAttr(op, "rc-code", 0)) != ExitNotRunning
+	})
 }
 
 // hasActiveHistory reports whether a resource may be active on a remote node whose history

@@ -5,7 +5,6 @@ package status
 
 import (
 	"strings"
-	"time"
 
 	"github.com/beevik/etree"
 
@@ -80,10 +79,13 @@ func (c *Cluster) unpackOp(r *Resource, n *Node, op *etree.Element, lastFailure 
 	if h.task == "start" && r.Is(IsConnection) && h.status != ExecPending && h.exit != ExitOK {
 		r.Set(ConnectFailed)
 	}
+	if h.followsRecoveryFrom(*lastFailure) {
+		h.clearFailures(onFail)
+	}
 	expired := h.checkExpiry()
 	old := h.exit
 	h.remap(onFail, expired)
-	if expired && h.handleExpiredFailure(old) {
+	if expired && h.handleExpiredFailure(old, lastFailure, onFail) {
 		return
 	}
 	if h.isMasked() {
@@ -188,9 +190,27 @@ func (h *entry) handleFailure(strategy OnFail, role Role, lastFailure **etree.El
 		h.recordFailure()
 	}
 	*onFail = max(*onFail, strategy)
-	switch h.task {
-	case "stop":
+	if h.task == "stop" {
 		r.Ban(h.n, -Infinity, "the resource failed to stop on this node")
+	}
+	h.applyFailedState(strategy)
+	if role != RoleStarted && r.NextRole < role {
+		r.SetNextRole(role, "failure")
+	}
+	if role == RoleStopped {
+		b := r
+		if top := r.Top(false); r.Parent != nil && top.IsAnonymousClone() {
+			b = top
+		}
+		b.banEverywhere("operation " + h.id + " failed with on-fail=stop")
+	}
+}
+
+// applyFailedState sets the role that the resource may have after the entry's operation has
+// failed. After a failed migration, the resource may also be active on the other node.
+func (h *entry) applyFailedState(strategy OnFail) {
+	r := h.r
+	switch h.task {
 	case "migrate_to":
 		h.handleMigrateToFailure()
 	case "migrate_from":
@@ -204,6 +224,8 @@ func (h *entry) handleFailure(strategy OnFail, role Role, lastFailure **etree.El
 			r.SetNextRole(RoleStopped, "demote with on-fail=block")
 		case h.exit == ExitNotRunning:
 			r.Role = RoleStopped
+		case !r.Is(Managed) || h.n.Maintenance:
+			r.Role = RolePromoted // the stop that would end the promoted role cannot run
 		default:
 			r.Role = RoleUnpromoted
 		}
@@ -212,16 +234,6 @@ func (h *entry) handleFailure(strategy OnFail, role Role, lastFailure **etree.El
 		r.Role = RoleStopped
 	} else if r.Role < RoleStarted {
 		r.setActive()
-	}
-	if role != RoleStarted && r.NextRole < role {
-		r.SetNextRole(role, "failure")
-	}
-	if role == RoleStopped {
-		b := r
-		if top := r.Top(false); r.Parent != nil && top.IsAnonymousClone() {
-			b = top
-		}
-		b.banEverywhere("operation " + h.id + " failed with on-fail=stop")
 	}
 }
 
@@ -312,114 +324,6 @@ func (h *entry) remapExit(onFail *OnFail, expired bool) {
 	}
 }
 
-// checkExpiry reports whether the entry is a failure that has outlived its failure timeout. It also
-// schedules the clearing of expired fail counts. A pending operation never expires.
-func (h *entry) checkExpiry() bool {
-	c, r := h.c, h.r
-	if h.status == ExecNotInstalled || h.status == ExecPending {
-		return false
-	}
-	isLast := strings.HasSuffix(h.id, "_last_failure_0")
-	expired, clear := false, ""
-	var unexpired Score
-	if limit := h.failureTimeout(); limit > 0 {
-		if ran, ok := unixAttr(h.xml, "last-rc-change"); ok {
-			expired = !c.Now.Before(ran.Add(limit)) && !h.waitsForFencing()
-			var last time.Time
-			unexpired, last = c.FailCount(h.n, r, FailEffective, h.xml)
-			due := last.Add(limit + time.Second)
-			if last.IsZero() {
-				due = time.Unix(0, 0).Add(limit + time.Second)
-			}
-			if unexpired != 0 && c.Now.Before(due) {
-				c.recheck(due)
-			}
-		}
-	}
-	if expired {
-		if n, _ := c.FailCount(h.n, r, FailAll, h.xml); n != 0 {
-			if unexpired == 0 {
-				clear = "it expired"
-			} else {
-				expired = false
-			}
-		} else if isLast && r.ReconnectMS > 0 {
-			clear = "reconnect interval is set"
-		}
-	}
-	if !expired && isLast && h.paramsChanged() {
-		clear = "resource parameters have changed"
-	}
-	if clear != "" {
-		c.addIntent(Intent{
-			Kind:               IntentClearFailCount,
-			Rsc:                r,
-			Node:               h.n,
-			Reason:             clear,
-			AfterRemoteFencing: c.Options.FencingEnabled && r.ReconnectMS > 0,
-		})
-	}
-	if expired && IsProbe(h.task, h.intervalMS) {
-		switch h.exit {
-		case ExitOK, ExitNotRunning, ExitPromoted, ExitDegraded, ExitDegradedPromoted:
-			return false
-		}
-	}
-	return expired
-}
-
-// waitsForFencing reports whether a remote node has to be fenced before the failure of its
-// connection can expire.
-func (h *entry) waitsForFencing() bool {
-	if h.r.ReconnectMS == 0 || !h.c.Options.FencingEnabled || h.intervalMS == 0 || h.task != "monitor" {
-		return false
-	}
-	n := h.c.FindNode(h.r.ID)
-	return n != nil && !n.RemoteFenced
-}
-
-// paramsChanged reports whether the resource's parameters have changed since the entry was
-// recorded.
-func (h *entry) paramsChanged() bool {
-	if h.task != "start" && h.task != "monitor" {
-		return false
-	}
-	if h.c.NeedsRemoteName(h.r) {
-		h.c.ParamChecks = append([]ParamCheck{{Op: h.xml, Rsc: h.r, Node: h.n, LastFailure: true}}, h.c.ParamChecks...)
-		return false
-	}
-	switch h.c.CompareDigest(h.r, h.xml, h.n).Result {
-	case DigestChanged, DigestRestart:
-		return true
-	}
-	return false
-}
-
-// handleExpiredFailure handles an expired failure. It returns false if the entry still has to be
-// processed.
-func (h *entry) handleExpiredFailure(old ExitCode) bool {
-	if h.isMasked() && old != h.target {
-		if h.r.Role <= RoleStopped {
-			h.r.Role = RoleUnknown
-		}
-		return true
-	}
-	if h.exit == h.target {
-		return false
-	}
-	if h.intervalMS == 0 {
-		return true
-	}
-	if h.n.Online && !h.n.Unclean {
-		if h.c.restarts == nil {
-			h.c.restarts = map[*etree.Element]bool{}
-		}
-		h.c.restarts[h.xml] = true
-		return true
-	}
-	return false
-}
-
 // handleMaskedProbe bans the resource from a node after a probe has shown that the resource cannot
 // run there.
 func (h *entry) handleMaskedProbe(lastFailure *etree.Element, onFail *OnFail) {
@@ -463,9 +367,15 @@ func (h *entry) handleSuccess(exit ExitCode, lastFailure *etree.Element, onFail 
 	case r.Role < RoleStarted:
 		r.setActive()
 	}
-	if !clear {
-		return
+	if clear {
+		h.clearFailures(onFail)
 	}
+}
+
+// clearFailures cancels the recovery that earlier failures require, because it has taken place.
+// Policies that keep the resource off the node stay in force.
+func (h *entry) clearFailures(onFail *OnFail) {
+	r := h.r
 	switch *onFail {
 	case OnFailStop, OnFailBan, OnFailStandby, OnFailFence:
 	case OnFailResetRemote:

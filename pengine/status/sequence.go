@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/beevik/etree"
 
@@ -23,6 +24,8 @@ const (
 	SequenceAttr = "op-sequence"
 	// RoleAttr records the role that an instance had during a reload.
 	RoleAttr = "op-role"
+	// RecoveredAttr identifies a failure that was recovered before the operation began.
+	RecoveredAttr = "op-recovered"
 	// StartedPrefix is a prefix for attribute names. A promote or demote entry overwrites
 	// the start entry. It keeps the start's operation name and digests in attributes with
 	// this prefix.
@@ -31,6 +34,26 @@ const (
 	// checksum of that operation's transition key.
 	runAttr = "op-run"
 )
+
+// IsRunByQuorate reports whether the CIB comes from a cluster that Quorate runs. The scheduler
+// applies its additional safety rules only to such a CIB, and decides like Pacemaker otherwise.
+// The dc-version property is checked first, because it survives the loss of the status section.
+func (c *Cluster) IsRunByQuorate() bool {
+	if c.runByQuorate == nil {
+		found := strings.Contains(c.Options.Text("dc-version"), "quorate") || hasSequence(c.statusXML)
+		c.runByQuorate = &found
+	}
+	return *c.runByQuorate
+}
+
+func hasSequence(status *etree.Element) bool {
+	for op := range document.All(status, "lrm_rsc_op") {
+		if document.Get(op, SequenceAttr) != "" {
+			return true
+		}
+	}
+	return false
+}
 
 // BindAnnotations records which operation a history entry's annotations belong to, so that
 // readers can detect stale annotations.

@@ -1,0 +1,159 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package status
+
+import (
+	"strings"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"github.com/quorate/quorate/cib/document"
+)
+
+// checkExpiry reports whether the entry is a failure that has outlived its failure timeout. It also
+// schedules the clearing of expired fail counts. A pending operation never expires.
+func (h *entry) checkExpiry() bool {
+	c, r := h.c, h.r
+	if h.status == ExecNotInstalled || h.status == ExecPending {
+		return false
+	}
+	isLast := strings.HasSuffix(h.id, "_last_failure_0")
+	expired, clear := false, ""
+	var unexpired Score
+	if limit := h.failureTimeout(); limit > 0 {
+		if ran, ok := unixAttr(h.xml, "last-rc-change"); ok {
+			expired = !c.Now.Before(ran.Add(limit)) && !h.waitsForFencing()
+			var last time.Time
+			unexpired, last = c.FailCount(h.n, r, FailEffective, h.xml)
+			due := last.Add(limit + time.Second)
+			if last.IsZero() {
+				due = time.Unix(0, 0).Add(limit + time.Second)
+			}
+			if unexpired != 0 && c.Now.Before(due) {
+				c.recheck(due)
+			}
+		}
+	}
+	if expired {
+		if n, _ := c.FailCount(h.n, r, FailAll, h.xml); n != 0 {
+			if unexpired == 0 {
+				clear = "it expired"
+			} else {
+				expired = false
+			}
+		} else if isLast && r.ReconnectMS > 0 {
+			clear = "reconnect interval is set"
+		}
+	}
+	if !expired && isLast && h.paramsChanged() {
+		clear = "resource parameters have changed"
+	}
+	if clear != "" {
+		c.addIntent(Intent{
+			Kind:               IntentClearFailCount,
+			Rsc:                r,
+			Node:               h.n,
+			Reason:             clear,
+			AfterRemoteFencing: c.Options.FencingEnabled && r.ReconnectMS > 0,
+		})
+	}
+	if expired && IsProbe(h.task, h.intervalMS) {
+		switch h.exit {
+		case ExitOK, ExitNotRunning, ExitPromoted, ExitDegraded, ExitDegradedPromoted:
+			return false
+		}
+	}
+	return expired
+}
+
+// waitsForFencing reports whether a remote node has to be fenced before the failure of its
+// connection can expire.
+func (h *entry) waitsForFencing() bool {
+	if h.r.ReconnectMS == 0 || !h.c.Options.FencingEnabled || h.intervalMS == 0 || h.task != "monitor" {
+		return false
+	}
+	n := h.c.FindNode(h.r.ID)
+	return n != nil && !n.RemoteFenced
+}
+
+// paramsChanged reports whether the resource's parameters have changed since the entry was
+// recorded.
+func (h *entry) paramsChanged() bool {
+	if h.task != "start" && h.task != "monitor" {
+		return false
+	}
+	if h.c.NeedsRemoteName(h.r) {
+		h.c.ParamChecks = append([]ParamCheck{{Op: h.xml, Rsc: h.r, Node: h.n, LastFailure: true}}, h.c.ParamChecks...)
+		return false
+	}
+	switch h.c.CompareDigest(h.r, h.xml, h.n).Result {
+	case DigestChanged, DigestRestart:
+		return true
+	}
+	return false
+}
+
+// handleExpiredFailure handles an expired failure. It returns false if the entry still has to be
+// processed.
+func (h *entry) handleExpiredFailure(old ExitCode, lastFailure **etree.Element, onFail *OnFail) bool {
+	if h.isMasked() && old != h.target {
+		if h.r.Role <= RoleStopped {
+			h.r.Role = RoleUnknown
+		}
+		return true
+	}
+	if h.exit == h.target {
+		return false
+	}
+	if h.intervalMS == 0 {
+		h.keepEffectOfExpired(lastFailure, onFail)
+		return true
+	}
+	if h.n.Online && !h.n.Unclean {
+		if h.c.restarts == nil {
+			h.c.restarts = map[*etree.Element]bool{}
+		}
+		h.c.restarts[h.xml] = true
+		return true
+	}
+	return false
+}
+
+// keepEffectOfExpired applies what an expired failure of a one-shot operation says about the
+// resource's state. Expiry ends the bans and the on-fail policy, but the operation may still have
+// taken effect. The resource therefore counts as failed until it has been recovered.
+//
+// Pacemaker skips the entry, and infers the state from older entries. For compatibility, so does
+// this function for a CIB that comes from Pacemaker.
+func (h *entry) keepEffectOfExpired(lastFailure **etree.Element, onFail *OnFail) {
+	if !h.c.IsRunByQuorate() {
+		return
+	}
+	if h.r.Role == RoleUnknown && (isProbeEntry(h.xml) || h.isStopOfNeverActive()) {
+		return // the resource will be probed again
+	}
+	strategy, _ := h.failurePolicy()
+	switch {
+	case strategy == OnFailIgnore:
+		h.handleSuccess(h.target, *lastFailure, onFail)
+	case !h.isSuperseded():
+		*lastFailure = h.xml
+		*onFail = max(*onFail, min(strategy, OnFailRestart))
+		h.recordFailure()
+		h.applyFailedState(OnFailRestart)
+	case h.task == "migrate_to" || h.task == "migrate_from":
+		h.applyFailedState(OnFailRestart) // the other node may not have been recovered yet
+	}
+}
+
+// isSuperseded reports whether the node has begun a later one-shot operation on the resource.
+func (h *entry) isSuperseded() bool {
+	for op := range document.Children(h.xml.Parent(), "lrm_rsc_op") {
+		if uintAttr(op, "interval") == 0 && document.Get(op, "operation") != "notify" && NewerOp(op, h.xml) > 0 {
+			return true
+		}
+	}
+	return false
+}
