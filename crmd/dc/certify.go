@@ -114,7 +114,7 @@ func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kin
 		if ce.writer.isErasing(uuid) {
 			return certificate.Fenced, ""
 		}
-		if ce.allowsPromotion(rsc, name, history.IsPending(last)) {
+		if ce.allowsPromotion(rsc, name, last) {
 			return certificate.Waived, ""
 		}
 		return certificate.MayRun, document.Get(last, "operation_key")
@@ -123,9 +123,10 @@ func (ce *certifier) unpromotedEvidence(rsc, uuid, name string) (certificate.Kin
 }
 
 // allowsPromotion reports whether the configuration allows a promotion while the history
-// still shows the resource as promoted on the given node. A pending operation on an online
-// node always blocks the promotion.
-func (ce *certifier) allowsPromotion(rsc, node string, pending bool) bool {
+// still shows the resource as promoted on the given node. The argument last is the record
+// that shows it. If that record leaves the role on an online node open, the promotion is not
+// allowed, whatever role the scheduler assumes.
+func (ce *certifier) allowsPromotion(rsc, node string, last *etree.Element) bool {
 	c := ce.clusterState()
 	if c == nil {
 		return false
@@ -134,13 +135,31 @@ func (ce *certifier) allowsPromotion(rsc, node string, pending bool) bool {
 	if n == nil {
 		return true
 	}
-	if pending && n.Online && !n.Unclean {
+	if n.Online && !n.Unclean && leavesRoleOpen(c, n, last) {
 		return false
 	}
 	return !slices.ContainsFunc(n.Running, func(r *status.Resource) bool {
 		guarded := n.Online && !n.Unclean || r.Is(status.NeedsFencing)
 		return status.StripInstance(r.ID) == status.StripInstance(rsc) && r.Role == status.RolePromoted && guarded
 	})
+}
+
+// leavesRoleOpen reports whether a record is a pending operation, a failed promotion, or a failed
+// demotion that the configuration does not ignore.
+func leavesRoleOpen(c *status.Cluster, n *status.Node, last *etree.Element) bool {
+	switch task := document.Get(last, "operation"); {
+	case history.IsPending(last):
+		return true
+	case task == "promote":
+		return document.Get(last, "rc-code") != "0"
+	case task == "demote":
+		id := status.StripInstance(document.ID(last.Parent()))
+		return !slices.ContainsFunc(n.Running, func(r *status.Resource) bool {
+			meta := c.OpMeta(r, n, task, 0, r.Operation(task, 0, true))
+			return status.StripInstance(r.ID) == id && c.OnFailOf(r, task, 0, meta) == status.OnFailIgnore
+		})
+	}
+	return false
 }
 
 // findMigrationTo returns the record of a resource's migration to an online node, if the

@@ -124,11 +124,13 @@ type event struct {
 
 func (e *event) failed() bool { return e.rc != e.key.TargetRC || (e.status > 1) }
 
+func (e *event) isProbe() bool { return e.op == "monitor" && e.interval == "0" }
+
 // isActiveProbe reports whether the event is a probe that found its resource running. Such a
 // result makes the current transition graph outdated, but is not a failure.
 func (e *event) isActiveProbe() bool {
 	const running, promoted = 0, 8
-	return e.op == "monitor" && e.interval == "0" && e.status == 0 && (e.rc == running || e.rc == promoted)
+	return e.isProbe() && e.status == 0 && (e.rc == running || e.rc == promoted)
 }
 
 // normalizeExitCode maps a degraded exit code to the corresponding successful one.
@@ -212,7 +214,8 @@ func (e *event) sameAs(o event) bool { return e.rc == o.rc && e.status == o.stat
 // operation.
 func (t *transitions) onActionResult(r *run, id int, e event) {
 	a := r.actions[id]
-	canFail := a.Attr("CRM_meta_on_fail") == "ignore"
+	// The graph assumes the expected result of a probe, so on-fail cannot excuse another result.
+	canFail := a.Attr("CRM_meta_on_fail") == "ignore" && !e.isProbe()
 	level, verdict := step.Info, "confirmed"
 	if e.failed() {
 		level, verdict = step.Warn, "failed"

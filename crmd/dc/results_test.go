@@ -1,0 +1,58 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package dc
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/cib/document"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pengine/replan"
+	"github.com/quorate/quorate/pengine/status"
+	"github.com/quorate/quorate/transition/graph"
+)
+
+// A graph that is being computed assumes that a probed resource is stopped. If the ledger recorded
+// the probe as done, that graph would start the resource a second time.
+func TestOnFailIgnoreDoesNotExcuseAProbe(t *testing.T) {
+	for op, want := range map[string]replan.State{"monitor": replan.Failed, "start": replan.Done} {
+		d := controllerWith(t, "")
+		d.transitions.startTransition(graphOf(graph.Action{
+			Kind: graph.RscOp, Operation: op, OnNode: "node2", Primitive: &graph.Primitive{ID: "web"},
+			Attributes: []graph.Attr{{Name: "CRM_meta_on_fail", Value: "ignore"}},
+		}), pengine.Reply{}, nil)
+		r, key := d.transitions.run, graph.Key{ActionID: 1, TargetRC: 7}
+		r.ledger.Fired(1, key, d.Root)
+		d.transitions.onActionResult(r, 1, event{uuid: "2", rsc: "web", op: op, interval: "0", key: key})
+		if got := r.ledger.State(1); got != want {
+			t.Errorf("%s: the ledger has state %v, want %v", op, got, want)
+		}
+	}
+}
+
+func TestFailedRoleChangeIsNeverWaived(t *testing.T) {
+	for _, tc := range []struct {
+		task, rc, onFail string
+		open             bool
+	}{
+		{"promote", "0", "restart", false},
+		{"promote", "1", "restart", true},
+		{"demote", "1", "restart", true},
+		{"demote", "1", "ignore", false},
+	} {
+		root := cibWith(t, `<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member">`+
+			`<lrm><lrm_resources><lrm_resource id="db"><lrm_rsc_op id="db_last_0" operation="`+tc.task+`" rc-code="`+tc.rc+
+			`" op-status="0" call-id="1" interval="0" transition-key="1:1:0:dc"/></lrm_resource></lrm_resources></lrm></node_state>`)
+		db := document.Add(document.Section(root, "resources"), "primitive", "id", "db", "class", "ocf", "provider", "p", "type", "T")
+		document.Add(document.Add(db, "operations"), "op", "id", "o", "name", tc.task, "interval", "0", "on-fail", tc.onFail)
+		c, err := status.Unpack(root, status.Settings{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		last := document.ByID(root, "lrm_rsc_op", "db_last_0")
+		if got := leavesRoleOpen(c, c.FindNode("node2"), last); got != tc.open {
+			t.Errorf("%+v: the role is open: %v", tc, got)
+		}
+	}
+}
