@@ -87,7 +87,7 @@ var mutants = map[string][]edit{
 	},
 	"migration-target-shuts-down": {
 		{"pengine/status/migration.go", "target.MigrationPending = true", "$0 && !MUTANT"},
-		{"pengine/replan/next.go", `if target != "" && a.unseen`, "$0 && !MUTANT"},
+		{"pengine/replan/next.go", `if target != "" && a.outcomeUnknown`, "$0 && !MUTANT"},
 		overlookArrivals,
 	},
 	"journal-misses-a-start": {
@@ -108,7 +108,7 @@ var mutants = map[string][]edit{
 			"crmd/dc/down.go", "markRemoteDown(name string, then func(error)) {",
 			"$0\nif MUTANT && s.NodeState(name) == nil { if then != nil { s.writer.eraseHistory(name, then) }; return }",
 		},
-		{"pengine/status/node.go", "neverThere(n *Node) bool {", "$0\nif MUTANT { return false }"},
+		{"pengine/status/node.go", "wasNeverUsed(n *Node) bool {", "$0\nif MUTANT { return false }"},
 	},
 	"remote-node-shuts-down": {
 		{"pengine/status/node.go", "case n.IsRemote() && n.RemoteAbsent", "$0 && !MUTANT"},
