@@ -90,13 +90,14 @@ type Result struct {
 	Stuck bool
 }
 
-// Failed returns a failure result for an error that did not come from the agent itself.
+// Failed returns the Result of an action that failed outside the agent, for example because the
+// agent could not be started.
 func Failed(exit ExitCode, status Status, format string, args ...any) Result {
 	return Result{Exit: exit, Status: status, Reason: fmt.Sprintf(format, args...)}
 }
 
-// NoSuchName returns the result of an action whose agent name is invalid. Such an agent
-// cannot have started anything, so a stop succeeds. Every other action fails with "not
+// NoSuchName returns the Result for a request that has an invalid agent name. A stop succeeds,
+// because such an agent cannot have started anything. Every other action fails with "not
 // installed".
 func NoSuchName(action, format string, args ...any) Result {
 	if action == "stop" {

@@ -10,9 +10,9 @@
 // agents/metadata parses and generates agent metadata, and agents/shipped contains the
 // agents that come with Quorate.
 //
-// Running an action never returns a Go error. Every failure is expressed as an exit code,
-// a status and a reason, because the cluster bases its decisions on those. Listing agents
-// and reading metadata do return errors.
+// Running an action never returns a Go error. The cluster bases its decisions on an exit code, a
+// status and a reason, so every failure is reported in that form. The methods that list agents or
+// read metadata do return errors.
 //
 // These packages know nothing about the cluster, the CIB or the operation queue.
 package agents

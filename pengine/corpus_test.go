@@ -139,8 +139,8 @@ func (c *corpusCase) run(t *testing.T) []string {
 
 var functionName = regexp.MustCompile(`^\w+:`)
 
-// scoreLines normalizes and sorts the lines of a scores section, including the lines about
-// node capacities. Unlike view.Scores, it takes only that section, not the whole output.
+// scoreLines normalizes and sorts the lines about node scores and node capacities. Its argument is
+// only the scores section of the simulator's output, whereas view.Scores takes the whole output.
 func scoreLines(s string) []string {
 	out := view.Squeeze(s)
 	for i := range out {

@@ -303,8 +303,9 @@ func (w *clusterGenerator) constraints() string {
 	return b.String()
 }
 
-// maybeRole returns the given role attribute for half of the calls if the resource is promotable.
-// Otherwise, it returns "".
+// maybeRole randomly decides whether a constraint on the resource gets a role attribute. For a
+// promotable resource, it returns the attribute's text half of the time. In all other cases, it
+// returns "".
 func (w *clusterGenerator) maybeRole(rsc, text string) string {
 	if w.promoted[rsc] && oneIn(w.t, 2, "role") {
 		return text

@@ -101,9 +101,9 @@ func checkBan(w *walk, a *graph.Action, r *status.Resource) string {
 		return ""
 	}
 	for x := r; x != nil; x = x.Parent {
-		// Check the resource and its ancestors. A ban that names a clone's child applies
-		// only to the first instance. Skip bundles, because a bundle's ban applies only to
-		// its containers.
+		// Check the bans of the resource and of its ancestors. A ban that names a clone's child
+		// applies only to the first clone instance. Skip bundles, because a ban on a bundle applies
+		// only to the bundle's containers.
 		if w.plan.bans[x.ID][a.OnNode] && x.Variant != status.BundleVariant {
 			return r.ID + " is banned from " + a.OnNode
 		}

@@ -26,7 +26,7 @@ type Request struct {
 	Now time.Time
 	// Reference identifies the request in log messages.
 	Reference string
-	// Trial marks a what-if request, whose input is not archived.
+	// The Trial field is true for a what-if request. The input of such a request is not archived.
 	Trial bool
 }
 

@@ -114,8 +114,9 @@ func (d *simulatedDC) begin(res *sched.Result) {
 	d.fireActions(m.Start(0))
 }
 
-// copyRunningState copies the state of resources that have running actions from the previous
-// transition's model into the new one. The CIB does not show that state.
+// copyRunningState carries state over from the previous transition's model to the new model. It
+// copies the state of each resource that has a running action, because the CIB does not show that
+// state.
 func (d *simulatedDC) copyRunningState(w *walk) {
 	busy := map[string]bool{}
 	for _, a := range d.inFlight {
@@ -318,9 +319,9 @@ func TestReplanningKeepsInvariants(t *testing.T) {
 	})
 }
 
-// activeResources returns the active resources and their roles. It omits their nodes, because the
-// choice between nodes with equal scores depends on the order in which resources are
-// assigned.
+// activeResources returns the active resources and their roles, but not their nodes. Nodes are not
+// comparable between runs, because ties between equal scores depend on the order in which resources
+// are assigned.
 func (d *simulatedDC) activeResources() string {
 	var list []string
 	for p, role := range d.w.roles {

@@ -125,8 +125,8 @@ func smallCluster(t *testing.T, resources, constraints string) *etree.Element {
 		`<node_state id="2" uname="node2" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>`, resources, constraints))
 }
 
-// runUntil executes transitions until the given operation is the only running action. If an edit
-// is given, it is applied once the cluster is stable, to trigger that operation.
+// runUntil executes transitions until the operation op (KEY@NODE) is the only running action. The
+// optional edit triggers that operation, and is applied once the cluster is stable.
 func (d *simulatedDC) runUntil(op string, first edit) {
 	for range 5 {
 		d.replan()

@@ -114,10 +114,10 @@ func (w *walk) checkLiveness() error {
 	if w.aborted {
 		return nil
 	}
-	// As in Pacemaker, the remaining synapses may wait for an unrunnable action that is
-	// not in the graph. However, they must not wait for each other in a loop. Loops
-	// through a guest node or a live migration are tolerated. The reason is that Pacemaker
-	// lets a resource inside a guest be ordered before the guest's own launcher.
+	// Check that the unfired synapses do not wait for each other in a loop. As in Pacemaker, they
+	// may wait for an unrunnable action that is not in the graph. Loops through a guest node or a
+	// live migration are tolerated, because Pacemaker lets a resource inside a guest be ordered
+	// before the guest's own launcher.
 	left := w.unfiredSynapses()
 	for more := true; more; {
 		more = false
@@ -367,8 +367,8 @@ func (w *walk) takeDown(node string) {
 	w.gone[node] = true
 }
 
-// emptyNode removes a node's resources from the model and its history from the CIB, as the
-// controller does for remote nodes.
+// emptyNode removes a node's resources from the model, and removes the node's history from the CIB.
+// The real controller erases a remote node's history in the same way.
 func (w *walk) emptyNode(node string) {
 	for _, p := range w.placesOn(node) {
 		delete(w.roles, p)

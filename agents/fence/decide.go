@@ -21,9 +21,9 @@ type Info struct {
 	Target string
 	// Actions lists the actions that the agent supports.
 	Actions []string
-	// OnAutomatic and OnTarget come from the metadata of the "on" (unfence) action.
-	// OnAutomatic means that a node must be unfenced when it joins. OnTarget means that
-	// the action must run on the node that is being unfenced.
+	// OnAutomatic is set if a node must be unfenced when it joins. OnTarget is set if the unfencing
+	// must run on the node that is being unfenced. Both fields come from the agent's metadata for
+	// the "on" (unfence) action.
 	OnAutomatic, OnTarget bool
 	// Undescribed is set if the agent's metadata is unavailable. The node to fence is then
 	// passed in both the "plug" and the "port" parameter.
@@ -105,9 +105,9 @@ func containsFold(list []string, s string) bool {
 	return slices.ContainsFunc(list, func(e string) bool { return strings.EqualFold(e, s) })
 }
 
-// Answers reports whether r, the result of a status action for a node, shows that the
-// device can fence that node. The device can if it found the node powered on (exit code 0)
-// or powered off (exit code 2).
+// Answers reports whether the result of a status action shows that the device can fence the queried
+// node. That is true if the device reported the node as powered on (exit code 0) or powered off
+// (exit code 2).
 func Answers(r agents.Result) bool {
 	return r.Status == agents.StatusDone && (r.Exit == agents.OK || r.Exit == agents.InvalidParam)
 }
@@ -129,9 +129,9 @@ func (o Options) Verb(action string) string {
 	return action
 }
 
-// Timeout returns the configured timeout of an action on this device, or def if there is
-// none. For a reboot, the fallback is the longer of def and the "off" timeout, because
-// "off" may be run in place of the reboot.
+// Timeout returns the configured timeout of an action on this device. If none is configured, it
+// returns the default timeout def. The "off" action may run in place of a reboot, so the default
+// for a reboot is at least the timeout of "off".
 func (o Options) Timeout(action string, def time.Duration) time.Duration {
 	if d := o.timeouts[action]; d > 0 {
 		return d

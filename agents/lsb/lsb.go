@@ -42,8 +42,8 @@ func New(cfg Config) *Class {
 	return &Class{cfg: cfg}
 }
 
-// Has reports whether the named script exists. If an I/O error prevents the check, Has
-// returns true, so that the caller goes on to [Class.Run], which reports the error.
+// Has reports whether the named script exists. Has also returns true if an I/O error prevents the
+// check. The caller then goes on to [Class.Run], and Run reports the error.
 func (c *Class) Has(name string) bool {
 	_, err := c.find(name)
 	return err == nil || !errors.Is(err, ErrNotFound) && !exec.Absent(err)

@@ -48,8 +48,8 @@ func NewCache(ck clock.Clock) *Cache {
 	return &Cache{clock: ck, files: map[string]*entry{}}
 }
 
-// Get returns the metadata of the agent at path. If the metadata is not cached, Get
-// fetches it by calling the given function.
+// Get returns the metadata of an agent, which is identified by its file path. On a cache miss, Get
+// calls the ask function to fetch the metadata.
 func (c *Cache) Get(ctx context.Context, path string, ask func(context.Context) (string, error)) (string, error) {
 	st, err := os.Stat(path)
 	if err != nil {

@@ -134,15 +134,15 @@ func parseInitInfo(script []byte) lsbInfo {
 
 func escape(s string) string {
 	var b strings.Builder
-	// EscapeText replaces characters that are invalid in XML. Writing to a Builder cannot
-	// fail.
+	// xml.EscapeText also replaces characters that are invalid in XML. Its error is ignored,
+	// because writing to a strings.Builder cannot fail.
 	_ = xml.EscapeText(&b, []byte(s))
 	return b.String()
 }
 
-// Fence adjusts a fence agent's metadata to what configuration tools expect. It adds the
-// start and stop actions, and marks the parameters that the cluster fills in as not
-// required.
+// Fence adapts a fence agent's metadata for configuration tools. It adds the start and stop
+// actions. It also marks the parameters "action", "port" and "plug" as optional, because the
+// cluster supplies their values.
 func Fence(text string) (string, error) {
 	if _, err := Parse([]byte(text)); err != nil {
 		return "", err

@@ -29,7 +29,7 @@ var (
 	ErrNotMetadata = errors.New("metadata: no resource-agent element")
 )
 
-// An Agent is the parsed metadata of an agent.
+// An Agent holds parsed agent metadata, including the supported parameters and actions.
 type Agent struct {
 	Name       string
 	OCFVersion string // OCF version that the metadata declares: 1.0 or 1.1

@@ -16,10 +16,10 @@ const (
 	shippedDir   = "/usr/lib/quorate/ocf"
 )
 
-// Dirs returns the directories to search for agents on a node with the given root
-// directory ("" means /). agentPath is an optional colon-separated list, like OCF_RA_PATH,
-// that replaces the distribution's directory. If root is not /, the host machine's agent
-// directories are added as a fallback.
+// Dirs returns the directories to search for agents. The root argument is the node's root
+// directory, where "" means /. If the node's root is not /, the host machine's agent directories
+// are added as a fallback. The optional agentPath argument replaces the distribution's agent
+// directory with a colon-separated list, like OCF_RA_PATH.
 func Dirs(root, agentPath string) []string {
 	var dirs []string
 	if agentPath != "" {

@@ -45,9 +45,9 @@ var (
 type Config struct {
 	// Dirs are the resource.d directories, in order of preference.
 	Dirs []string
-	// Root is the fallback value of OCF_ROOT. It is used if there is no OCF shell library next
-	// to the agent's resource.d directory. If Root does not contain that library either,
-	// /usr/lib/ocf is used.
+	// Root is the fallback value of OCF_ROOT. Normally, OCF_ROOT is the parent of the agent's
+	// resource.d directory. If the OCF shell library is not installed there, Root is used. If Root
+	// lacks the library too, /usr/lib/ocf is used.
 	Root string
 	// Env is the base environment of every agent. See [BaseEnv].
 	Env []string
@@ -113,9 +113,9 @@ func (c *Class) Run(ctx context.Context, req agents.Request) agents.Result {
 	params, left := passableParams(params)
 	req.Params = params
 	if len(left) > 0 && req.Action != "monitor" && req.Action != "stop" {
-		// Some parameters cannot be passed to the agent, so fail the action. Monitors and
-		// stops run anyway, without those parameters. That is safe because no start can have
-		// succeeded with this configuration.
+		// Fail the action, because some parameters cannot be passed to the agent. Monitors and
+		// stops run without those parameters instead. That is safe, because the resource cannot
+		// have started with this configuration.
 		return agents.Failed(agents.InvalidParam, agents.StatusInvalid,
 			"cannot pass %s to the agent: the value contains a NUL byte or is too long", strings.Join(left, ", "))
 	}
@@ -149,12 +149,12 @@ func (c *Class) agentAction(ctx context.Context, req agents.Request) string {
 	return req.Action
 }
 
-// ocfRoot returns OCF_ROOT for the agent at path. That is the parent of the
-// agent's resource.d directory if the OCF shell library is installed there, and
-// Config.Root otherwise.
+// ocfRoot returns the value of OCF_ROOT for an agent file. It returns the parent of the agent's
+// resource.d directory if the OCF shell library is installed there. Otherwise, it returns
+// Config.Root.
 //
-// The value can differ between agents, because a node that has its own root directory runs
-// both its own agents and the host machine's.
+// OCF_ROOT can differ between agents on one node. A node with a private root directory runs agents
+// both from that directory and from the host machine.
 func (c *Class) ocfRoot(path string) string {
 	own := filepath.Dir(filepath.Dir(filepath.Dir(path)))
 	if hasLibrary(own) {

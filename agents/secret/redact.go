@@ -26,8 +26,9 @@ const (
 // A parameter is considered secret if its name contains one of the secretWords.
 var secretWords = []string{"passw", "passphrase", "secret", "token", "community", "credential"}
 
-// Named reports whether a parameter's name suggests that its value is a secret. Names
-// that refer to the location of a secret, such as password_file, do not match.
+// Named reports whether a parameter's name suggests that its value is a secret. For example, it
+// returns true for "password". It returns false for "password_file", because that parameter holds
+// only the location of a secret.
 func Named(name string) bool {
 	name = strings.ToLower(name)
 	for _, end := range []string{"file", "path", "script", "dir"} {
@@ -42,10 +43,10 @@ func Named(name string) bool {
 // A Blanker redacts secrets from text.
 type Blanker struct{ values [][]byte }
 
-// Among returns a Blanker that redacts an agent's secret parameters. The first map holds
-// the parameters as configured, and the second holds them with the secrets filled in. A
-// parameter is secret if [Named] accepts its name, or if its configured value is the
-// placeholder "lrm://".
+// Among returns a Blanker that redacts the values of an agent's secret parameters. The first
+// argument holds the parameters as configured. The second holds the same parameters with the
+// secrets filled in. A parameter is secret if its configured value is the placeholder "lrm://", or
+// if [Named] returns true for its name.
 func Among(given, whole map[string]string) Blanker {
 	var values []string
 	for name, value := range whole {
@@ -56,8 +57,8 @@ func Among(given, whole map[string]string) Blanker {
 	return Of(values)
 }
 
-// The Of function returns a Blanker for the given values. It ignores values that are too
-// short to be secrets.
+// The Of function returns a Blanker that redacts each string in the list. It ignores strings that
+// are too short to be secrets.
 func Of(values []string) Blanker {
 	var b Blanker
 	for _, v := range values {

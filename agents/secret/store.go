@@ -23,7 +23,7 @@ const Placeholder = placeholder
 // ErrDigest means that a secret does not match its stored checksum.
 var ErrDigest = errors.New("secret: the checksum does not match")
 
-// A Folder is the directory that holds a node's secrets.
+// A Folder is the path of the directory in which a node stores its secrets.
 type Folder string
 
 // A Key identifies a secret parameter.

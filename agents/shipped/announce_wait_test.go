@@ -16,7 +16,7 @@ func TestAwaitReadableEndsAtTheDeadline(t *testing.T) {
 	}
 	defer r.Close()
 	defer w.Close()
-	// This write ends a wait that has no timeout.
+	// If awaitReadable wrongly waits forever, this write unblocks it so that the test can fail.
 	rescue := time.AfterFunc(5*time.Second, func() { _, _ = w.WriteString("x") })
 	defer rescue.Stop()
 	for _, left := range []time.Duration{-time.Second, 5 * time.Millisecond} {

@@ -70,7 +70,8 @@ func attributeMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	case rc != agents.OK, started && value == m.active:
 		return rc
 	case started && value == "" && c.isProbe():
-		// The cluster restarted and lost the attribute while the resource stayed active.
+		// The resource stayed active during a cluster restart, but the restart erased the node
+		// attribute. Set the attribute again.
 		return c.setStateAttribute(ctx, m.active)
 	case !started && (value == "" || value == m.inactive):
 		return agents.NotRunning

@@ -38,8 +38,8 @@ func (c *Call) dummyState() string {
 	return c.param("state", file)
 }
 
-// stateFileExists reports whether a resource's state file exists. If that cannot be
-// determined, it returns the exit code for the failure.
+// stateFileExists reports whether a resource's state file exists. The second result is OK, or an
+// error exit code if the file could not be checked.
 func (c *Call) stateFileExists(file string) (bool, agents.ExitCode) {
 	_, err := os.Stat(file)
 	if err != nil && !exec.Absent(err) {

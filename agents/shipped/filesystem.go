@@ -30,9 +30,9 @@ type filesystem struct {
 	device, dir, fstype, options string
 }
 
-// parseFilesystem parses the parameters of the Filesystem agent. An error means that they are
-// invalid, so no start action can have mounted anything with them. The dir field, if not
-// empty, is valid even after an error.
+// parseFilesystem parses the parameters of the Filesystem agent. It returns an error if they are
+// invalid. In that case, no start action can have mounted anything with these parameters. Even
+// after an error, the result's dir field is either valid or empty.
 func (c *Call) parseFilesystem() (filesystem, error) {
 	f := filesystem{
 		device:  normalizeDevice(c.param("device", "")),
@@ -241,7 +241,8 @@ func runCommand(ctx context.Context, name string, args ...string) (string, error
 	return strings.TrimSpace(string(out)), err
 }
 
-// errorText returns a command's output on one line, or its error if it printed nothing.
+// errorText returns a one-line description of a failed command. It uses the command's output, or
+// the text of the error if there was no output.
 func errorText(out string, err error) string {
 	if out == "" {
 		return err.Error()

@@ -21,8 +21,8 @@ const (
 	// They get SIGTERM during the first half of that time and SIGKILL during the second
 	// half.
 	fastStopTimeout = 6 * time.Second
-	// defaultStopTimeout is the time allowed for a stop that has no timeout. stopMargin is the
-	// part of the timeout that is reserved for reporting a failure.
+	// defaultStopTimeout is used if the stop action has no configured timeout. stopMargin is the
+	// time that is reserved at the end of the timeout for reporting a failure.
 	defaultStopTimeout, stopMargin = 20 * time.Second, 2 * time.Second
 )
 
@@ -62,9 +62,9 @@ func filesystemStop(ctx context.Context, c *Call) agents.ExitCode {
 	}
 }
 
-// unmountAll unmounts everything at and below the mount point. It also unmounts bind
-// mounts of the same files, because they would keep the disk busy. On failure, it returns
-// the first mount point that could not be unmounted and the error message of umount.
+// unmountAll unmounts everything at and below the mount point. It also unmounts bind mounts of the
+// same files, because they would keep the disk busy. If umount fails, unmountAll stops and returns
+// umount's error message and the affected mount point.
 func (c *Call) unmountAll(ctx context.Context, f filesystem) (out, left string, err error) {
 	list, err := readMounts()
 	if err != nil {

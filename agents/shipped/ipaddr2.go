@@ -108,8 +108,8 @@ func (a address) findAssigned() ([]netlink.Addr, error) {
 	return found, nil
 }
 
-// matchesLink reports whether an address on the interface with the given index belongs to
-// the resource.
+// matchesLink reports whether the resource manages its IP address on a network interface. The
+// interface is identified by its kernel index.
 func (a address) matchesLink(index int) (bool, error) {
 	var link netlink.Link
 	var err error
@@ -407,8 +407,8 @@ func (c *Call) restoreLVS(ctx context.Context, a address) {
 	_ = os.Remove(note)
 }
 
-// updateAddrLabel adds or deletes the label that keeps this machine from using the IPv6 address
-// as a source address.
+// updateAddrLabel runs "ip addrlabel" to add or delete a label for the resource's IPv6 address. The
+// label keeps this machine from choosing that address as a source address.
 func (c *Call) updateAddrLabel(ctx context.Context, verb string, a address) {
 	out, err := runCommand(ctx, "ip", "addrlabel", verb, "prefix", a.ip.String(), "label", strconv.Itoa(a.addrLabel))
 	if err != nil {

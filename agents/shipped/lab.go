@@ -91,7 +91,8 @@ func labPower(ctx context.Context, c *Call) agents.ExitCode {
 	return agents.OK
 }
 
-// labStatus returns exit code 2 if the node is off.
+// labStatus asks the fencing service for a node's power state. It returns exit code 0 if the node
+// is on, and 2 if the node is off.
 func labStatus(ctx context.Context, c *Call) agents.ExitCode {
 	text, err := c.labRequest(ctx, http.MethodGet, "status", true)
 	switch {

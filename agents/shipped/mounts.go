@@ -61,9 +61,9 @@ func isUnder(path, dir string) bool {
 	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, "/")+"/")
 }
 
-// bindMountsOf finds the bind mounts that expose m's files elsewhere. It returns
-// them and their submounts in unmount order. It searches only mounts made after m, because
-// an earlier mount cannot be a bind mount of m.
+// bindMountsOf returns the bind mounts that expose the files of mount m elsewhere. The result
+// includes their submounts and is in unmount order. A bind mount is always newer than its source,
+// so only the mounts made after m are searched.
 func bindMountsOf(list []mount, m mount) []mount {
 	var found []mount
 	after := list[slices.IndexFunc(list, func(o mount) bool { return o.id == m.id })+1:]
@@ -89,10 +89,10 @@ func mountsUnder(list []mount, dir string) []mount {
 // processesUsing returns the processes that use a path at or below dir as an open file, a mapped
 // file, or their working or root directory.
 //
-// It compares paths instead of devices. If dir is a bind mount, comparing devices would
-// match every user of the underlying file system. For a process in another mount
-// namespace, such as a container, the device must match as well, because the same path may
-// name a different directory in that namespace.
+// The function compares paths instead of devices, because the directory may be a bind mount.
+// Comparing devices would then match every user of the underlying file system. In another mount
+// namespace, such as a container, the same path may name a different directory. For a process in
+// such a namespace, both the path and the device must therefore match.
 func processesUsing(dir string, self int) []int {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {

@@ -272,7 +272,7 @@ func TestIPaddr2DetectsDuplicateIPv6Address(t *testing.T) {
 	}
 }
 
-// listenOnPeer opens a packet socket on the other end of the veth pair.
+// listenOnPeer opens a packet socket on peer0, the far end of the test's veth pair.
 func listenOnPeer(t *testing.T, proto uint16) int {
 	t.Helper()
 	peer, err := netlink.LinkByName("peer0")

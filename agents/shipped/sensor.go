@@ -23,7 +23,7 @@ import (
 type sensor struct {
 	// state returns the path of the file that records that the resource is started.
 	state func(*Call) string
-	// dampen is the default value of the dampen parameter.
+	// dampen is the default for the agent's "dampen" parameter, which delays attribute updates.
 	dampen string
 	// prepare validates the parameters and returns the function that takes the
 	// measurement.

@@ -35,10 +35,11 @@ type Call struct {
 	name, action string
 }
 
-// An action implements one agent action and returns its exit code.
+// An action is the function that implements one operation of an agent, such as start or monitor. It
+// returns the agent's exit code.
 type action func(context.Context, *Call) agents.ExitCode
 
-// An agent describes one shipped agent.
+// An agent holds the name and the action functions of an agent that comes with Quorate.
 type agent struct {
 	name    string
 	actions map[string]action

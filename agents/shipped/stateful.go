@@ -87,8 +87,9 @@ func statefulStop(ctx context.Context, c *Call) agents.ExitCode {
 	return dummyStop(ctx, c)
 }
 
-// statefulMonitor reports the instance's role. A probe also sets the promotion score
-// again, because a node loses its transient attributes when it rejoins.
+// statefulMonitor returns the exit code for the instance's current role. During a probe, it also
+// restores the promotion score. The score is a transient attribute, so a node loses it when the
+// node rejoins the cluster.
 func statefulMonitor(ctx context.Context, c *Call) agents.ExitCode {
 	_, _, rc := c.role()
 	if c.isProbe() {

@@ -35,8 +35,8 @@ const (
 )
 
 const (
-	// Most is the maximum number of files in a series that is configured as unlimited (a
-	// negative limit). Pacemaker lets such a series grow until the disk is full.
+	// Most is the file limit for a series that is configured as unlimited (with a negative number).
+	// Pacemaker lets such a series grow until the disk is full.
 	Most = 5000
 
 	queueSize = 16 // maximum number of inputs waiting to be written
@@ -54,12 +54,12 @@ type Item struct {
 	CIB    []byte    // XML text; must not be modified afterward
 	Graph  []byte    // the resulting transition graph
 	At     time.Time // the current time that was passed to the scheduler
-	// Idle marks a scheduler input that resulted in no actions. Such inputs are dropped first
-	// if inputs arrive faster than they can be written.
+	// Idle is true if the scheduler produced no actions for this input. If the archive cannot keep
+	// up, it drops idle inputs first.
 	Idle bool
-	// Private makes this input and all earlier ones readable only by root and the daemons,
-	// like the CIB itself. If Private is false, the operators' group can also read the
-	// input.
+	// Private restricts read access to root and the daemons, as for the CIB itself. The restriction
+	// covers this input and all previously archived inputs. If Private is false, the operators'
+	// group can also read this input.
 	Private bool
 }
 
@@ -156,8 +156,8 @@ func (a *Archive) Save(in Item) string {
 	return j.path
 }
 
-// restrictAccess removes group access from the existing files when [Item.Private]
-// becomes true.
+// restrictAccess removes group access from the archived files. It does so only when [Item.Private]
+// changes from false to true.
 func (a *Archive) restrictAccess(private bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -56,5 +56,5 @@ func (c *Client) Compute(ctx context.Context, req pengine.Request) (pengine.Repl
 	return out, nil
 }
 
-// Close closes the connection.
+// Close closes the connection to the policy engine daemon.
 func (c *Client) Close() error { return c.conn.Close() }

@@ -24,7 +24,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Config configures an Engine.
+// Config holds the settings and dependencies that [New] needs.
 type Config struct {
 	Dir     string // directory for archived inputs; empty disables the archive
 	Clock   clock.Clock
@@ -32,7 +32,8 @@ type Config struct {
 	Metrics prometheus.Registerer // may be nil
 }
 
-// An Engine implements [pengine.Engine].
+// An Engine runs the scheduler in this process and archives its inputs. It implements
+// [pengine.Engine].
 type Engine struct {
 	cfg     Config
 	archive *archive.Archive

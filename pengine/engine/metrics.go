@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/pengine/sched"
 )
 
-// metrics holds the engine's Prometheus metrics.
 type metrics struct {
 	computations, failures prometheus.Counter
 	duration               prometheus.Histogram

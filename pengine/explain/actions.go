@@ -91,9 +91,9 @@ func (x *search) explainClearedFlag(t *sched.ResourceTrace, a *sched.ActionTrace
 	}
 }
 
-// explainViaOwnAction continues the search for the reason why an action is required or
-// unrunnable. It handles the case in which the responsible action belongs to the same resource
-// or to one of its ancestors, by examining that action in turn.
+// explainViaOwnAction follows a chain of actions within one resource. An action can be required or
+// unrunnable because of a second action of the same resource or of an ancestor. explainViaOwnAction
+// looks up that second action and explains it in turn.
 func (x *search) explainViaOwnAction(other *sched.ResourceTrace, l sched.LossTrace, flag string, depth int) {
 	for i := range other.Actions {
 		if b := &other.Actions[i]; b.Task == l.Task && (l.Node == "" || b.Node == l.Node) {
@@ -126,8 +126,8 @@ func (x *search) lossText(t *sched.ResourceTrace, a *sched.ActionTrace, l sched.
 	return what + " is required because of the " + task + " of " + l.Resource
 }
 
-// explainDependencyActions finds out why actions are scheduled for a resource that the queried
-// resource depends on.
+// explainDependencyActions finds out why a dependency of the queried resource has actions
+// scheduled.
 func (x *search) explainDependencyActions(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.shouldSkip("touched "+t.Resource.ID, depth) {
 		return
@@ -238,8 +238,8 @@ func (x *search) addDefinitionChange(r *status.Resource, node string) {
 	})
 }
 
-// explainPlacement finds out why a resource prefers the given node, and what keeps it off the
-// other nodes.
+// explainPlacement finds out why a resource is placed on a node. It records why the resource
+// prefers that node and what keeps the resource off the other nodes.
 func (x *search) explainPlacement(t *sched.ResourceTrace, node string) {
 	if x.explainIfUnmanaged(t) {
 		return

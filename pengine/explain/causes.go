@@ -88,9 +88,9 @@ func (x *search) pendingFencingCauses(t *sched.ResourceTrace) []finding {
 	return list
 }
 
-// shouldSkip reports whether the search for causes should skip the step with the given key. A step
-// is skipped if it has already been taken or if a search limit has been reached. Otherwise,
-// the step is recorded as taken.
+// shouldSkip keeps the search for causes from repeating itself or growing too large. It returns
+// true if the search step with this key was already taken, or if a search limit has been reached.
+// Otherwise, it marks the step as taken and returns false.
 func (x *search) shouldSkip(key string, depth int) bool {
 	if depth > maxDepth || x.seen[key] || len(x.found) >= maxFound {
 		return true
@@ -147,8 +147,8 @@ func (x *search) findGlobalCauses(t *sched.ResourceTrace) bool {
 	return false
 }
 
-// otherResourceID returns the ID of a resource, or "" if it is the resource that the user
-// asked about.
+// otherResourceID returns the value of Cause.With for a resource. The value is "" for the queried
+// resource, and the resource's ID for any other.
 func (x *search) otherResourceID(r *status.Resource) string {
 	if x.subject != nil && r != nil {
 		for _, t := range x.subject.prims {
@@ -245,8 +245,8 @@ func (x *search) cleanupEdits(r *status.Resource, node string) []Edit {
 	return []Edit{{Kind: CleanUp, Resource: id}}
 }
 
-// addFailures records a resource's failed operations on a node. An empty node name
-// means all nodes. The result is true if any operation has failed.
+// addFailures records a cause for each failed operation of a resource on a node, and reports
+// whether there was any. An empty node name means all nodes.
 func (x *search) addFailures(r *status.Resource, node string) bool {
 	any := false
 	for _, f := range x.v.c.Failed {
@@ -361,8 +361,8 @@ func (x *search) fencingReason(n *status.Node) string {
 	return ""
 }
 
-// explainDependency examines a resource that the queried resource depends on. It finds out why that
-// resource is stopped or is being disrupted.
+// explainDependency finds out why a dependency of the queried resource is stopped or is being
+// disrupted.
 func (x *search) explainDependency(t *sched.ResourceTrace, depth int) {
 	if t == nil || x.shouldSkip("down "+t.Resource.ID, depth) {
 		return

@@ -12,8 +12,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// constraint holds a configured constraint and the resources that it refers to, with tags
-// and templates expanded.
+// constraint holds a constraint's XML element and the IDs of the resources that the constraint
+// refers to. References to tags and templates are expanded.
 type constraint struct {
 	id, tag string
 	e       *etree.Element
@@ -63,8 +63,8 @@ func (k *constraint) mentions(r *status.Resource) bool {
 	return false
 }
 
-// constraintsBetween returns the IDs of the constraints that refer to both resources. It
-// considers only constraints with the given XML tag.
+// constraintsBetween returns the IDs of the constraints of one type that refer to both resources.
+// The type is an XML tag such as "rsc_colocation".
 func (x *search) constraintsBetween(tag string, a, b *status.Resource) []string {
 	var out []string
 	for i := range x.constraints {
@@ -98,9 +98,9 @@ func configID(r *status.Resource) string {
 	return r.ID
 }
 
-// findMetaOwner finds the resource that explicitly sets the named meta-attribute. It
-// checks r first and then r's ancestors, nearest first. If none sets the attribute, the
-// result is r.
+// findMetaOwner returns the resource whose configuration sets the named meta-attribute for r. It
+// checks r first and then r's ancestors, nearest first. If none of them sets the attribute, it
+// returns r.
 func findMetaOwner(r *status.Resource, name string) *status.Resource {
 	for h := r; h != nil; h = h.Parent {
 		for b := range document.Children(h.XML, "meta_attributes") {

@@ -25,8 +25,8 @@ const (
 	wantChanges = 90 // questions that get a change
 )
 
-// The corpus test asks only every nth question. These are the values of n for normal runs and
-// for -short. The environment variable EXPLAIN_EVERY overrides them.
+// The corpus test asks only a sample of the questions: one in sampleEvery normally, and one in
+// sampleShort with -short. The environment variable EXPLAIN_EVERY overrides both values.
 const sampleEvery, sampleShort = 61, 401
 
 type corpusCase struct {

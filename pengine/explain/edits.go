@@ -12,7 +12,7 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// An EditKind is the type of an Edit.
+// An EditKind identifies what an [Edit] does, such as setting an option or banning a resource.
 type EditKind string
 
 // The types of edit. Each comment lists the fields of Edit that the type uses.
@@ -30,7 +30,8 @@ const (
 	RegainQuorum     EditKind = "regain-quorum"      //
 	Prefer           EditKind = "prefer"             // Resource, Node: add a location score of INFINITY
 	Ban              EditKind = "ban"                // Resource, Node: add a location score of -INFINITY
-	// Resource, Node, Value (resource-discovery): add a location score of 0
+	// Allow adds a location constraint with a score of 0. It uses the fields Resource, Node and
+	// Value. The Value field holds the constraint's resource-discovery setting.
 	Allow EditKind = "allow"
 )
 
@@ -96,9 +97,9 @@ func (e Edit) setScore(cib *etree.Element) bool {
 	return true
 }
 
-// setPair sets a name-value pair and reports whether anything changed. An empty
-// value deletes the pair. The pair goes into the first child element that has the given
-// tag and no rule.
+// setPair sets an nvpair in an attribute block of an element, and reports whether anything changed.
+// The tag argument selects the type of block, such as "meta_attributes". The nvpair goes into the
+// first such block that has no rule. An empty value deletes the nvpair.
 func setPair(parent *etree.Element, tag, name, value string) bool {
 	if parent == nil {
 		return false

@@ -45,8 +45,8 @@ type Cause struct {
 	Text  string // human-readable description
 }
 
-// A Change is a set of edits that would alter the outcome, together with their effect. It has
-// several edits only if no single edit is enough.
+// A Change is a suggestion for altering the scheduler's decision. It consists of edits and their
+// predicted effect. A Change has several edits only if no single edit is enough.
 type Change struct {
 	Edits  []Edit
 	Effect Effect
@@ -151,8 +151,8 @@ func (e *Explainer) Ask(q Question) (*Answer, error) {
 	return a, nil
 }
 
-// defaultNode returns the default node for a question: the instance's current node, or its
-// next node if the instance is not running yet.
+// defaultNode returns the node to use if a question names none. That is the instance's current node
+// or, if the instance is not running yet, its node after the transition.
 func defaultNode(f Fate) string {
 	if f.Now != "" && f.Verb != "Start" {
 		return f.Now
@@ -206,8 +206,8 @@ func rankOf(f Fate, name, node string) int {
 	return rank
 }
 
-// outcomesAt returns the outcomes to include in the answer. The given outcome comes first,
-// followed by those of the other instances on the given node.
+// outcomesAt returns the instance outcomes to include in the answer. The list starts with f, and
+// continues with the other instances that are on the node before or after the transition.
 func (x *search) outcomesAt(f Fate, node string) []Fate {
 	out := []Fate{f}
 	for _, o := range x.outcomes {
@@ -231,5 +231,5 @@ func (x *search) add(f finding) {
 	x.found = append(x.found, f)
 }
 
-// instance returns the scheduler's trace of the instance that the outcome describes.
+// instance looks up the scheduler trace for the resource instance named in f.
 func (x *search) instance(f Fate) *sched.ResourceTrace { return x.v.byID[f.Instance] }

@@ -12,7 +12,7 @@ import (
 // An EffectKind describes how a change alters the outcome.
 type EffectKind string
 
-// The types of effect. Node and To refer to the fields of [Effect].
+// The types of effect. In the comments below, "Node" and "To" are fields of [Effect].
 const (
 	EffectRuns        EffectKind = "runs"         // the resource runs on Node
 	EffectLeaves      EffectKind = "leaves"       // the resource leaves Node, and moves to To if that is set
@@ -90,8 +90,8 @@ func outcomeOnNode(outcomes []Fate, node string) (a nodeOutcome) {
 	return a
 }
 
-// isMet reports whether the result of a what-if scheduler run achieves the goal. It also returns
-// an [Effect] that describes that result.
+// isMet reports whether the outcomes of a what-if scheduler run achieve the goal. It also returns
+// an [Effect] that describes what happens to the resource in that run.
 func (g goal) isMet(name string, outcomes []Fate) (Effect, bool) {
 	a := outcomeOnNode(outcomes, g.node)
 	e := Effect{Resource: name, Node: g.node}
@@ -128,8 +128,8 @@ func (g goal) isMet(name string, outcomes []Fate) (Effect, bool) {
 	}
 }
 
-// goalOf returns the goal that a suggested change must achieve to alter the outcome that
-// the user asked about.
+// goalOf returns the goal for the suggested changes, which is the opposite of what the scheduler
+// decided. For example, if the resource stops, the goal is to keep it running.
 func goalOf(f Fate, node string, outcomes []Fate) goal {
 	a := outcomeOnNode(outcomes, node)
 	switch {

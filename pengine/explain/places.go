@@ -84,9 +84,9 @@ func (x *search) explainUnassigned(t *sched.ResourceTrace, depth int) {
 	x.explainDependency(other, depth+1)
 }
 
-// explainViaContainer explains the placement of a bundled resource by explaining the
-// placement of its container. It returns true if there is no need to look for further
-// causes.
+// explainViaContainer explains the placement of a resource inside a bundle. Such a resource follows
+// its container, so the function examines the container's placement. It returns true if no further
+// causes are needed.
 func (x *search) explainViaContainer(t *sched.ResourceTrace, n *status.Node, depth int) bool {
 	r := t.Resource
 	if !r.InBundle() || r.Is(status.ReplicaContainer) {
@@ -185,8 +185,8 @@ func (x *search) explainNegativeScore(t *sched.ResourceTrace, p *sched.PlaceTrac
 	}
 }
 
-// explainLowerScore finds out why the scheduler chose the resource's assigned node instead of
-// the given node.
+// explainLowerScore finds out why a node lost to the resource's assigned node. The argument p is
+// the score trace of the losing node.
 func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, depth int) {
 	best := scoreOnNode(t, t.Assigned)
 	if best == nil || best == p || x.shouldSkip("worse "+t.Resource.ID+" "+p.Node, depth) {
@@ -220,8 +220,9 @@ func (x *search) explainLowerScore(t *sched.ResourceTrace, p *sched.PlaceTrace, 
 	x.addUtilizationCause(t.Resource, p.Node)
 }
 
-// suggestHigherScore suggests raising the score of a location constraint, so that the given
-// node outranks the node that currently has the best score.
+// suggestHigherScore suggests raising the score of a location constraint, so that a losing node
+// outranks the winning node. The two arguments of type PlaceTrace describe those nodes, in that
+// order.
 func (x *search) suggestHigherScore(t *sched.ResourceTrace, p, best *sched.PlaceTrace) {
 	need := best.Score - p.Score + 1
 	for i := range p.Steps {
@@ -437,7 +438,8 @@ func (x *search) failCount(f finding, r *status.Resource, node string) finding {
 	return f
 }
 
-// explainHistoryScore explains a node score that the resource's operation history caused.
+// explainHistoryScore completes the finding for a node score that comes from the resource's
+// operation history. It fills in the finding's text and suggested edits.
 func (x *search) explainHistoryScore(f finding, r *status.Resource, node string) finding {
 	f.Text = f.ID
 	switch {

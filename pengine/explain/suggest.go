@@ -25,11 +25,12 @@ func (c *Change) Apply(cib *etree.Element) bool {
 // Single reports whether the change consists of one edit.
 func (c *Change) Single() bool { return len(c.Edits) == 1 }
 
-// suggestChanges returns the changes that would alter the outcome. It tries four kinds of change
-// in order, and stops at the first kind that works. First, it tries single edits that
-// remove a cause. Second, it tries single edits that override all causes. Third, it tries
-// combinations of edits. Last, it tries edits that only lift a ban or make the resource
-// managed.
+// suggestChanges returns the changes that would alter the scheduler's decision. It tries four kinds
+// of change in this order, and stops at the first kind that works:
+//   - single edits that remove a cause
+//   - single edits that override all causes
+//   - combinations of edits
+//   - edits that only lift a ban or make the resource managed
 func (x *search) suggestChanges() []Change {
 	edits := x.candidateEdits()
 	out := x.trySingleEdits(edits, false)
@@ -48,9 +49,9 @@ func (x *search) suggestChanges() []Change {
 	return out
 }
 
-// candidateEdits returns the edits of all causes, without duplicates. They are sorted by
-// [Edit.invasiveness], least invasive first. Equally invasive edits are taken from the causes in
-// round-robin order.
+// candidateEdits collects the edits that were suggested for all causes, without duplicates. It
+// sorts them by [Edit.invasiveness], least invasive first. Among equally invasive edits, the first
+// edit of each cause comes before the second edit of any cause.
 func (x *search) candidateEdits() []Edit {
 	var out []Edit
 	for rank, more := 0, true; more; rank++ {
@@ -137,8 +138,8 @@ func (x *search) tryCombinedEdits(edits []Edit) []Change {
 	return []Change{{Edits: list, Effect: effect}}
 }
 
-// tryEdits applies edits to a copy of the CIB, runs the scheduler on the copy, and reports whether
-// the result is the desired outcome.
+// tryEdits applies edits to a copy of the CIB and runs the scheduler on the copy. It reports
+// whether the result meets the search's goal.
 func (x *search) tryEdits(edits ...Edit) (Effect, bool) {
 	v := x.scheduleWithEdits(edits...)
 	if v == nil {
@@ -165,8 +166,8 @@ func (x *search) scheduleWithEdits(edits ...Edit) *view {
 	return newView(r)
 }
 
-// changesToManage returns changes that make the queried resource managed again, even if they
-// would not affect where it runs.
+// changesToManage returns changes that make the queried resource managed again. These changes do
+// not have to affect where the resource runs.
 func (x *search) changesToManage(edits []Edit) []Change {
 	isManaged := func(s *subject) bool {
 		return !slices.ContainsFunc(s.prims,

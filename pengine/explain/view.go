@@ -110,7 +110,8 @@ func (v *view) outcome(r *status.Resource, assigned string) Fate {
 	return f
 }
 
-// subject is what a question refers to: one primitive, or a set of equivalent instances.
+// subject is the resource that a question asks about. It is either one primitive or a set of
+// equivalent clone instances.
 type subject struct {
 	name      string // the name by which the user refers to the subject
 	anonymous bool   // the instances are interchangeable
@@ -201,7 +202,8 @@ func (v *view) addSubject(list []subject, r *status.Resource) []subject {
 	return append(list, s)
 }
 
-// addBundle appends a subject that consists of the containers of a bundle.
+// addBundle appends a bundle to the list as a single subject. The bundle's containers are the
+// subject's instances.
 func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 	if slices.ContainsFunc(list, func(s subject) bool { return s.name == b.ID }) {
 		return list
@@ -213,9 +215,9 @@ func (v *view) addBundle(list []subject, b *status.Resource) []subject {
 	return append(list, s)
 }
 
-// replaceWithContainers replaces each bundled resource in the list with the bundle's
-// containers. This is needed if the user asks about a host node, because only the containers
-// run there.
+// replaceWithContainers adapts a list of subjects for a question about a host node. It replaces
+// each resource inside a bundle with the bundle's containers, because only the containers run on
+// host nodes.
 func (v *view) replaceWithContainers(list []subject) []subject {
 	var out []subject
 	for _, s := range list {
@@ -236,7 +238,7 @@ func (v *view) areEquivalent(a, b *status.Resource) bool {
 	return status.StripInstance(a.ID) == status.StripInstance(b.ID) && a.Top(false) == b.Top(false)
 }
 
-// outcomes returns the outcome for each instance of a subject.
+// outcomes returns what the transition does to each instance of the queried resource.
 func (v *view) outcomes(s *subject) []Fate {
 	var out []Fate
 	for _, t := range s.prims {

@@ -14,17 +14,16 @@
 //	engine.Begin(plan.Graph, transition.Options{Running: plan.Running…})
 //	ledger = plan.Ledger
 //
-// The scheduler sees the cluster as it was before each running action, except that
-// a running start appears as pending. The new graph therefore contains each running
-// action that is still wanted. Next handles each set of related resources in one of
-// two ways:
+// The scheduler's input shows a running start as pending, and shows every other running action as
+// not yet begun. The new graph therefore contains each running action that is still wanted.
+// [Ledger.Next] then handles each set of related resources in one of two ways:
 //
-//   - The new graph contains all running actions of the set, and orders nothing
-//     unfinished before them. The graph could then have reached the current state by
-//     itself, so it takes those actions over and continues from there.
+//   - If the new graph contains all running actions of the set, and orders no unfinished
+//     action before them, the new graph takes those actions over. This is safe because the
+//     new graph could have reached the current state by itself.
 //   - Otherwise, the set only finishes its running actions and the notifications that
-//     follow them. It gets no new actions until those have ended, and [Ledger.Ended]
-//     then asks for another plan.
+//     follow them. The set gets no new actions in the meantime. When the last of them has
+//     finished, [Ledger.Ended] requests another plan.
 //
 // See docs/adr/0012-plan-again-while-actions-run.md for the safety argument.
 package replan

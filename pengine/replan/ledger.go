@@ -31,8 +31,8 @@ type Ledger struct {
 	graph *graph.Graph
 	acts  map[int]*trackedAction
 	keys  map[graph.Key]int // the IDs of the fired actions, by transition key
-	// unfinishedBySet holds the number of unfinished actions from earlier transitions, with
-	// one counter for each affected set of related resources.
+	// unfinishedBySet counts the actions of earlier transitions that have not finished yet. It has
+	// one counter for each set of related resources that has such actions.
 	unfinishedBySet []int
 }
 
@@ -44,8 +44,8 @@ type trackedAction struct {
 	// previousEntry is the operation history entry that this action overwrites, or nil if there is
 	// none.
 	previousEntry *etree.Element
-	// outcomeUnknown is true if the action's outcome was unknown when [Ledger.Show] was
-	// last called.
+	// outcomeUnknown is true if the last call to [Ledger.Show] came before the action's result. The
+	// scheduler's input then lacks that result.
 	outcomeUnknown bool
 	set            int // 1-based index into Ledger.unfinishedBySet; 0 for an action of the current plan
 }
@@ -61,8 +61,8 @@ func NewLedger(g *graph.Graph) *Ledger {
 	return l
 }
 
-// Fired records that an action was fired with a transition key. The argument cib is the DC's current copy
-// of the CIB.
+// Fired records that the DC has fired an action, and stores the action's transition key. The cib
+// argument is the DC's current copy of the CIB.
 func (l *Ledger) Fired(id int, key graph.Key, cib *etree.Element) {
 	a := l.acts[id]
 	if a == nil || a.state != Waiting {
@@ -81,16 +81,16 @@ func (l *Ledger) Fired(id int, key graph.Key, cib *etree.Element) {
 	}
 }
 
-// Find returns the ID of the action that was fired with a transition key, even if an earlier transition
-// fired it.
+// Find looks up a fired action by its transition key and returns the action's ID. It also finds
+// actions that an earlier transition fired.
 func (l *Ledger) Find(key graph.Key) (id int, ok bool) {
 	id, ok = l.keys[key]
 	return id, ok
 }
 
-// Ended records the result of an action. It reports whether the result unblocks actions
-// that were omitted from the plan. If it does, the DC must run the scheduler again. An
-// action that was never fired is recorded as failed.
+// Ended records the result of an action, and reports whether the DC must run the scheduler again. A
+// new run is needed if the result unblocks actions that were omitted from the plan. An action that
+// was never fired is recorded as failed.
 func (l *Ledger) Ended(id int, failed bool) (again bool) {
 	a := l.acts[id]
 	if a == nil || a.state >= Done {
@@ -116,9 +116,9 @@ func (l *Ledger) State(id int) State {
 	return Waiting
 }
 
-// Show returns the CIB to use as the scheduler's input. In that CIB, running starts appear
-// as pending, and all other running actions appear not to have begun. The result shares
-// elements with the argument, so the caller may only serialize or clone the result.
+// Show returns the CIB to use as the scheduler's input. In that CIB, a running start appears as
+// pending, and every other running action appears as not yet begun. The returned CIB shares
+// elements with the original, so the caller may only serialize or clone it.
 func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 	var running []*trackedAction
 	for _, s := range l.graph.Synapses {
@@ -144,8 +144,9 @@ func (l *Ledger) Show(cib *etree.Element) *etree.Element {
 	return cib
 }
 
-// copyForEditing returns a shallow copy of the CIB. Only the node_state elements of nodes
-// with a running action are copied deeply.
+// copyForEditing returns a copy of the CIB in which the histories of running actions can be
+// modified. It clones the node_state of each node that has a running action, and shares the other
+// nodes and sections with the original.
 func copyForEditing(cib *etree.Element, running []*trackedAction) *etree.Element {
 	busy := map[string]bool{}
 	for _, a := range running {
@@ -172,7 +173,8 @@ func shallowCopy(e *etree.Element) *etree.Element {
 	return &etree.Element{Space: e.Space, Tag: e.Tag, Attr: e.Attr, Child: slices.Clone(e.Child)}
 }
 
-// restoreHistoryEntry puts back the history record that a running action has replaced.
+// restoreHistoryEntry hides a running action from the scheduler. It replaces the action's pending
+// history entry with the entry that was there before.
 func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 	h := historyOf(cib, a.src)
 	e := document.ChildWith(h, "lrm_rsc_op", "id", recordID(a.src))
@@ -188,8 +190,8 @@ func (a *trackedAction) restoreHistoryEntry(cib *etree.Element) {
 	}
 }
 
-// addPendingEntry adds the history record of a pending start, if the node has not written that
-// record yet.
+// addPendingEntry makes a running start appear as pending in the operation history. It does nothing
+// if the node has already written the pending entry.
 func (a *trackedAction) addPendingEntry(cib *etree.Element) {
 	state := document.ChildWith(document.Child(cib, "status"), "node_state", "uname", a.src.OnNode)
 	if state == nil {
@@ -215,7 +217,8 @@ func (a *trackedAction) addPendingEntry(cib *etree.Element) {
 	sequence := lastSequence(h)
 	e.Attr = e.Attr[:0]
 	if sequence > 0 {
-		// Without a sequence number, an earlier failed start would count as the result of this one.
+		// Number the pending entry. Otherwise, an earlier failed start would be mistaken for the
+		// result of this start.
 		document.Set(e, status.SequenceAttr, strconv.Itoa(sequence+1))
 	}
 	for _, at := range [][2]string{
@@ -266,7 +269,7 @@ func keyOf(record *etree.Element) graph.Key {
 	return k
 }
 
-// recordID returns the ID of the pending record that an operation writes when it begins.
+// recordID returns the ID of the history entry that marks the action as pending.
 func recordID(a *graph.Action) string {
 	if a.Primitive == nil {
 		return ""

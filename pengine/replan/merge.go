@@ -13,9 +13,9 @@ import (
 // infinity is the priority of the synapses that still fire after an abort.
 const infinity = 1000000
 
-// remainingSynapses returns the synapses that an aborted transition still executes.
-// These include the running actions. They also include pseudo events and notifications
-// that have infinite priority and follow a running or completed action.
+// remainingSynapses returns the synapses that the transition would still execute after an abort.
+// These are the running actions, plus some pseudo events and notifications. A pseudo event or
+// notification qualifies if it has infinite priority and follows a running or completed action.
 func (l *Ledger) remainingSynapses() map[*graph.Synapse]bool {
 	most := len(l.graph.Synapses)
 	left := map[*graph.Synapse]bool{}
@@ -95,8 +95,8 @@ func (n *planner) merge() *Plan {
 	return p
 }
 
-// countUnfinished counts the unfinished actions of the previous transition for each set of related
-// resources. No new actions are scheduled for a set until those actions have finished.
+// countUnfinished counts the previous transition's unfinished actions, with one counter for each
+// set of related resources. A set gets no new actions until its counter drops to zero.
 func (l *Ledger) countUnfinished(ids []int, rel *relations) {
 	index := map[string]int{}
 	for _, id := range ids {
@@ -117,7 +117,8 @@ func (l *Ledger) countUnfinished(ids []int, rel *relations) {
 	}
 }
 
-// A merger builds the graph of a plan.
+// A merger builds a plan's graph by combining the new graph with the unfinished actions of the
+// previous transition.
 type merger struct {
 	n        *planner
 	out      *graph.Graph
@@ -127,8 +128,8 @@ type merger struct {
 	carried  []int
 }
 
-// carryOver copies a synapse of the former transition into the plan, together with its
-// unfinished inputs.
+// carryOver copies a synapse from the previous transition into the plan. It also copies the
+// unfinished synapses that this synapse waits for.
 func (m *merger) carryOver(s *graph.Synapse) {
 	c := &graph.Synapse{ID: m.synapses, Priority: s.Priority}
 	m.synapses++

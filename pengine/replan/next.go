@@ -13,33 +13,35 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// A Plan replaces the former transition.
+// A Plan is a new transition that takes over while actions of the previous transition are still
+// running.
 type Plan struct {
 	// Graph contains the actions of the new graph, except those that have to wait for
 	// another plan. It also contains the remaining actions of the former transition.
 	Graph *graph.Graph
 	// Running lists the actions of Graph that are already running.
 	Running []Moved
-	// Ledger tracks the execution of Graph.
+	// The Ledger field tracks the actions of this plan's graph while they execute.
 	Ledger *Ledger
-	// The Again field tells the DC to rerun the scheduler at once. It is set if a result
-	// arrived after [Ledger.Show] and contradicts the new graph. The affected actions are
-	// omitted from Graph.
+	// The Again field is true if the DC must rerun the scheduler at once. That happens if an
+	// action's result arrives after [Ledger.Show] and contradicts the new graph. The plan's graph
+	// then omits the affected actions.
 	Again bool
 	// Held lists the sets of related resources that have to wait for running actions. Each set is
 	// represented by the name of one member.
 	Held []string
 }
 
-// Moved maps the ID of a running action in the former graph to its ID in the new one.
+// A Moved holds the old and new IDs of a running action that a plan takes over from the previous
+// transition.
 type Moved struct {
 	ID     int // the ID in the new graph
 	Former int // the ID in the former graph
 }
 
-// Next returns the plan that replaces the ledger's transition. The graph g must have been computed from
-// the result of the last [Ledger.Show]. Only the configuration section of cib is read. The ledger must not
-// be used afterward.
+// Next returns the plan that replaces the ledger's transition. The scheduler must have computed the
+// graph g from the CIB that [Ledger.Show] last returned. Next reads only the configuration section
+// of the cib argument. The caller must not use the ledger afterward.
 func (l *Ledger) Next(cib *etree.Element, g *graph.Graph) *Plan {
 	n := &planner{
 		l:              l,
@@ -79,8 +81,8 @@ type planner struct {
 	blocked        map[string]bool                  // the sets of related resources that get no new actions
 	blockedNodes   map[string]bool                  // nodes whose fencing or shutdown is in progress but not in the new graph
 	again          bool
-	// migrationNodes holds the source and target nodes of running migrations that the new graph
-	// does not take over.
+	// migrationNodes holds the source and target nodes of each migration that is running but is not
+	// taken over by the new graph.
 	migrationNodes map[string]bool
 }
 
@@ -107,8 +109,8 @@ func identityOf(a *graph.Action) actionIdentity {
 	return id
 }
 
-// findBlockedSets determines which sets of related resources get no new actions. These are the sets
-// whose running actions do not fit into the new graph.
+// findBlockedSets determines which sets of related resources get no new actions. A set is blocked
+// if the new graph cannot take over all of the set's running actions.
 func (n *planner) findBlockedSets() {
 	var begun []*graph.Action
 	for _, s := range n.l.graph.Synapses {
@@ -128,9 +130,9 @@ func (n *planner) findBlockedSets() {
 		}
 	}
 	for _, a := range begun {
-		// A running action does not fit into the new graph if that graph orders unfinished
-		// actions before it. Fencing is exempt, because fencing a node earlier than planned
-		// does no harm.
+		// The new graph cannot take over a running action if it orders an unfinished action before
+		// the running one. Fencing is exempt, because fencing a node earlier than planned does no
+		// harm.
 		if !isFencing(a) && !n.areInputsSatisfied(n.synapse[a.ID], map[int]bool{}) {
 			n.block(n.counterparts[a.ID])
 		}
@@ -156,8 +158,8 @@ func (n *planner) block(a *trackedAction) {
 	}
 }
 
-// isBlocked reports whether an action affects a set of related resources, or a node, that
-// must not get new actions.
+// isBlocked reports whether an action affects a blocked node or a blocked set of related resources.
+// Blocked nodes and sets get no new actions.
 func (n *planner) isBlocked(a *graph.Action) bool {
 	return a.Primitive == nil && n.blockedNodes[a.OnNode] ||
 		slices.ContainsFunc(n.rel.affectedSets(a), func(s string) bool { return n.blocked[s] })
@@ -173,8 +175,8 @@ func (n *planner) isAlreadyRunning(a *graph.Action) bool {
 	return n.counterparts[a.ID] != nil && n.isAdopted(n.counterparts[a.ID])
 }
 
-// isCarriedOver reports whether an action from the former transition continues without
-// being part of the new graph.
+// isCarriedOver reports whether the plan keeps an action of the previous transition even though the
+// new graph does not take the action over.
 func (n *planner) isCarriedOver(a *trackedAction) bool {
 	switch {
 	case a.src.Kind == graph.PseudoEvent || !n.remaining[a.syn] || a.state >= Done || n.isAdopted(a):
@@ -185,9 +187,9 @@ func (n *planner) isCarriedOver(a *trackedAction) bool {
 	return n.isBlocked(a.src)
 }
 
-// haveSameParams reports whether two actions have the same parameters. It ignores notification
-// data, except in a notify action. It also ignores the instance number, because the next plan
-// may number the instances of an anonymous clone differently.
+// haveSameParams reports whether two actions have the same parameters. Notification data is
+// compared only for notify actions. The clone instance number is ignored, because the next plan may
+// renumber the instances of an anonymous clone.
 func haveSameParams(a, b *graph.Action) bool { return maps.Equal(params(a), params(b)) }
 
 func params(a *graph.Action) map[string]string {
@@ -201,10 +203,10 @@ func params(a *graph.Action) map[string]string {
 
 func isFencing(a *graph.Action) bool { return a.Operation == "stonith" }
 
-// areInputsSatisfied reports whether all inputs of a synapse of the new graph are satisfied.
-// An input is satisfied if its action has completed since the graph was computed, or if it is
-// a pseudo event whose own inputs are satisfied. The argument seen holds the pseudo events on
-// the current search path.
+// areInputsSatisfied reports whether a synapse of the new graph has nothing left to wait for. Each
+// input must be either an action that has completed since the graph was computed, or a pseudo event
+// with nothing left to wait for. To detect cycles, the map "seen" holds the pseudo events on the
+// current search path.
 func (n *planner) areInputsSatisfied(s *graph.Synapse, seen map[int]bool) bool {
 	for _, in := range s.Inputs {
 		if a := n.counterparts[in.ActionID]; a != nil && a.state == Done {
@@ -232,10 +234,9 @@ func (n *planner) mustWait(a *graph.Action) bool {
 		// A fencing action waits only for another fencing action against the same node.
 		return n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) && n.isCarriedOver(o) })
 	case isProbe(a) && n.hasRunningAction(a.OnNode, func(o *trackedAction) bool { return isFencing(o.src) }):
-		// The node rejoined while it was being fenced. Probe it without waiting for the
-		// fencing to end, so that the DC learns which resources run there. The fence
-		// device may still take the node down. Without the probe results, the DC would
-		// then have to fence the node a second time.
+		// The node rejoined while it was being fenced, and the fence device may still take it down.
+		// Probe the node right away, so that the DC learns which resources run there. If the node
+		// went down before it was probed, the DC would have to fence it a second time.
 		return n.isBlocked(a)
 	case a.Operation == "do_shutdown":
 		return n.isBlocked(a) || n.migrationNodes[a.OnNode] || n.hasRunningAction(a.OnNode, n.isCarriedOver)

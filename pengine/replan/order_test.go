@@ -20,7 +20,8 @@ import (
 	"github.com/quorate/quorate/transition/machine"
 )
 
-// ownCIB builds a CIB whose history has the sequence numbers that Quorate writes.
+// ownCIB builds a CIB from terse notation and adds sequence numbers to the history entries, as
+// Quorate does.
 func ownCIB(t *testing.T, text string) *etree.Element {
 	t.Helper()
 	root, err := terse.CIB(text)
@@ -64,8 +65,8 @@ func namesOf(actions []*graph.Action) []string {
 	return names
 }
 
-// planTwice begins a transition and plans again before any result has arrived. It returns
-// the actions that each of the two transitions fires.
+// planTwice begins a transition and replans before any action has finished. It returns the actions
+// that the first transition fires and the actions that the second one fires.
 func planTwice(t *testing.T, root *etree.Element) (first, second []string) {
 	t.Helper()
 	g := graphOf(t, root)
@@ -116,8 +117,9 @@ ran n2 app monitor rc=7`))
 	}
 }
 
-// The promoted instance runs on a remote node that is in maintenance, and its history there
-// has just been refreshed. The promotion elsewhere has to wait for the probe.
+// A promoted instance runs on a remote node in maintenance mode. A refresh has just erased the
+// instance's history, so the scheduler does not know about the instance. A promotion on another
+// node must therefore wait for the probe on the remote node.
 func TestPromotionWaitsForProbeBehindMovingConnection(t *testing.T) {
 	for _, tc := range []struct{ name, holder string }{
 		{"control with a connection that stays", "attr.standby=false"},
@@ -147,7 +149,8 @@ ran n2 db start`)
 	}
 }
 
-// The start that the ledger adds to the history overwrites the stop that recovered a failure.
+// A resource fails and is recovered by a stop. The ledger then adds a pending start, which
+// overwrites the stop's history entry. The failure must still count as recovered.
 func TestRunningStartDoesNotReviveRecoveredFailure(t *testing.T) {
 	for _, failure := range []string{"monitor interval=10s rc=1", "start rc=1 last-rc-change=1700000000"} {
 		root := ownCIB(t, `option fencing-enabled=false start-failure-is-fatal=false

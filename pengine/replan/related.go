@@ -12,22 +12,22 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// relations is a union-find forest that groups resources into sets. Two resources are in
-// the same set if one affects the placement or order of the other. A set also contains the
-// remote nodes, guest nodes and containers that its resources create.
+// relations groups resources into sets of related resources, using a union-find forest. Two
+// resources are related if one affects the placement or order of the other. A remote node, guest
+// node or container is in the same set as the resource that creates it.
 type relations struct {
 	parent map[string]string
-	// bundles holds the IDs of all bundles. They are needed to recognize a bundle's
-	// implicit resources, whose names begin with the bundle's ID.
+	// bundles holds the IDs of all bundles. The name of a bundle's implicit resource begins with
+	// the bundle's ID, so these IDs are used to recognize such resources.
 	bundles []string
 	// expansions maps each template and tag to the resources that it expands to in a
 	// constraint.
 	expansions map[string][]string
 }
 
-// capacityResource is the name of a dummy resource. If the placement strategy considers
-// utilization, all resources with utilization attributes are linked to the dummy. They then
-// form one set, because they compete for node capacity.
+// capacityResource is the name of a dummy resource that links all resources with utilization
+// attributes into one set. Those resources are related because they compete for node capacity. The
+// dummy is used only if the placement strategy considers utilization.
 const capacityResource = "\x00capacity"
 
 // findRelations computes the sets of related resources. The members of a group, clone or bundle
@@ -88,8 +88,9 @@ func (r *relations) readResource(top *etree.Element, capacityCounts bool) {
 	}
 }
 
-// readContainers joins each container with its guest node and with the resources that run in it.
-// The meta-attributes that say so may come from a template or from an id-ref.
+// readContainers puts each container into one set with its guest node and the resources that it
+// hosts. It reads the meta-attributes "remote-node" and "container", including those that come from
+// a template or an id-ref.
 func (r *relations) readContainers(resources *etree.Element) {
 	for top := range document.Children(resources, "") {
 		owners := []string{document.ID(top)}
@@ -159,8 +160,8 @@ func (r *relations) root(name string) string {
 	}
 }
 
-// setOf returns the name of the set that contains the named resource, remote node or guest
-// node.
+// setOf returns the name that identifies a set of related resources. The argument names any member
+// of the set: a resource, a remote node or a guest node.
 func (r *relations) setOf(name string) string {
 	name, _, _ = strings.Cut(name, ":")
 	if _, has := r.parent[name]; !has {
@@ -173,9 +174,9 @@ func (r *relations) setOf(name string) string {
 	return r.root(name)
 }
 
-// affectedSets returns the sets of related resources that an action affects. One set
-// contains the action's resource. If the action runs on a remote or guest node, the set
-// containing that node is also returned.
+// affectedSets returns the sets of related resources that an action affects. The result includes
+// the set of the action's resource. If the action runs on a remote or guest node, the result also
+// includes that node's set.
 func (r *relations) affectedSets(a *graph.Action) []string {
 	var list []string
 	if a.Primitive != nil {

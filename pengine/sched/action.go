@@ -76,14 +76,13 @@ type action struct {
 	config     *etree.Element
 	before     []*orderingEdge // in the order of creation
 	after      []*orderingEdge
-	// runnableBefore counts the runnable actions that are ordered before this one. If
-	// minRunnable is not zero, this action is runnable only when runnableBefore is at
-	// least minRunnable.
+	// runnableBefore counts this action's runnable predecessors. If minRunnable is not zero, the
+	// action needs at least that many runnable predecessors to be runnable itself.
 	runnableBefore, minRunnable int
 	walk                        int // number of the last graph traversal that visited this action
 }
 
-// orderingEdge is one end of an ordering between two actions.
+// orderingEdge links an action to another action that is ordered before or after it.
 type orderingEdge struct {
 	action *action
 	rel    relation
@@ -103,8 +102,8 @@ func (a *action) setReason(why string, force bool) {
 	}
 }
 
-// describeAsCause describes this action as the reason for clearing flag f on another action. An
-// example result is "unrunnable db start".
+// describeAsCause returns a phrase such as "unrunnable db start". The phrase names this action as
+// the reason why another action lost the flag f.
 func (a *action) describeAsCause(f actionFlags) string {
 	word := "required"
 	switch f {
@@ -119,7 +118,8 @@ func (a *action) describeAsCause(f actionFlags) string {
 	return word + " " + a.task
 }
 
-// clearFlagDueTo clears the action's flag f and records which other action was the cause.
+// clearFlagDueTo clears a flag of this action. It also records the other action that caused the
+// change.
 func (a *action) clearFlagDueTo(f actionFlags, cause *action) {
 	if a.is(f) {
 		a.clear(f)
@@ -164,7 +164,7 @@ func (s *scheduler) opAction(r *rsc, key, task string, on *node, isOptional bool
 	return a
 }
 
-// plainAction finds or creates an action that does not belong to a resource.
+// plainAction finds or creates an action that has no resource, such as a fencing action.
 func (s *scheduler) plainAction(key, task string, on *node, isOptional bool) *action {
 	a := s.singletons[key]
 	if a == nil {
@@ -176,8 +176,8 @@ func (s *scheduler) plainAction(key, task string, on *node, isOptional bool) *ac
 	return a
 }
 
-// pseudoAction finds or creates a pseudo action that does not belong to a resource. Such
-// an action serves only to order other actions.
+// pseudoAction finds or creates a named pseudo action that has no resource. A pseudo action
+// executes nothing and exists only to order other actions.
 func (s *scheduler) pseudoAction(name string) *action {
 	a := s.singletons[name]
 	if a == nil {
@@ -219,8 +219,8 @@ func (s *scheduler) newAction(key, task string, r *rsc, on *node, isOptional boo
 	return a
 }
 
-// findOldestAction returns the oldest action with the given key on the given node. As a
-// side effect, it binds matching actions that have no node yet to the given node.
+// findOldestAction returns the resource's oldest action that matches a key and a node. An action
+// that has no node yet matches too, and is assigned to the node as a side effect.
 func (r *rsc) findOldestAction(key string, on *node) *action {
 	var oldest *action
 	for _, a := range r.actions {
@@ -231,8 +231,8 @@ func (r *rsc) findOldestAction(key string, on *node) *action {
 	return oldest
 }
 
-// bind reports whether the action is on the given node. A nil node matches any node. If
-// the action has no node yet, bind assigns the given node to it.
+// bind assigns the action to a node, unless the action already has one. It reports whether the
+// action is now on that node. If the node is nil, bind changes nothing and returns true.
 func (a *action) bind(on *node) bool {
 	if on != nil && a.node == nil {
 		a.node = on
@@ -245,8 +245,9 @@ func equalIgnoringCase(a, b string) bool {
 	return len(a) == len(b) && (a == b || strings.EqualFold(a, b))
 }
 
-// find returns the actions with the given key on a node, oldest first. A nil node matches
-// any node. If a matching action has no node yet, find assigns the given node to it.
+// find returns the resource's actions that match a key and a node, oldest first. A nil node matches
+// every action. An action that has no node yet matches too, and is assigned to the node as a side
+// effect.
 func (r *rsc) find(key string, on *node) []*action {
 	var out []*action
 	for _, a := range r.actions {
@@ -257,7 +258,8 @@ func (r *rsc) find(key string, on *node) []*action {
 	return out
 }
 
-// findExact returns the actions with the given key that are already bound to the node.
+// findExact returns the resource's actions that match a key and a node. Unlike [rsc.find], it skips
+// actions that have no node yet.
 func (r *rsc) findExact(key string, on *node) []*action {
 	var out []*action
 	for _, a := range r.actions {
@@ -288,7 +290,7 @@ func (r *rsc) latestAction(key, task string, on *node) *action {
 	return nil
 }
 
-// key returns the action key of a non-recurring task.
+// key returns the action key for a non-recurring task of the resource, such as "db_start_0".
 func (r *rsc) key(task string) string {
 	for i := range r.keys {
 		if r.keys[i].task == task {
@@ -315,7 +317,8 @@ func (r *rsc) taskAction(task string, on *node, isOptional bool) *action {
 	return r.s.opAction(r, r.key(task), task, on, isOptional)
 }
 
-// pseudoOp finds or creates a pseudo action of the resource.
+// pseudoOp finds or creates a pseudo action that belongs to the resource, such as the "running"
+// action of a group.
 func (r *rsc) pseudoOp(task string, isOptional, isRunnable bool) *action {
 	a := r.taskAction(task, nil, isOptional)
 	a.set(pseudo)
@@ -409,8 +412,9 @@ func (s *scheduler) newEdge(a *action, rel relation) *orderingEdge {
 	return r
 }
 
-// processIntents creates the actions that the operation history requires. Package status records
-// them as intents while it unpacks the history.
+// processIntents creates the actions that the operation history calls for, such as a stop after a
+// failure. Package status lists these actions as [status.Intent] values while it unpacks the
+// history.
 func (s *scheduler) processIntents() {
 	list := s.c.Intents
 	s.c.Intents = nil // processing an intent may add new ones, which a nested call handles
@@ -429,8 +433,8 @@ func (s *scheduler) processIntents() {
 	}
 }
 
-// processIntent processes one [status.Intent], which requests an action because of the
-// operation history. If this creates a resource action, processIntent returns the action.
+// processIntent creates or updates the action that one [status.Intent] asks for. If it creates a
+// resource action, it returns that action. Otherwise, it returns nil.
 func (s *scheduler) processIntent(i status.Intent, r *rsc) *action {
 	switch i.Kind {
 	case status.IntentFence:

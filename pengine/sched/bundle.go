@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// bundle holds the scheduler's state for a bundle.
+// bundle holds the replicas of a bundle resource during scheduling.
 type bundle struct {
 	limit    int  // maximum number of replicas per node
 	child    *rsc // the clone that runs inside the containers, or nil
@@ -78,8 +78,8 @@ func (r *rsc) containedResource() *rsc {
 	return nil
 }
 
-// isInBundleOn reports whether the resource runs inside a bundle's containers and the node is the
-// guest node of a bundle.
+// isInBundleOn reports whether two things are true: the resource runs inside a bundle's containers,
+// and node n is the guest node of some bundle.
 func (r *rsc) isInBundleOn(n *node) bool {
 	b := r.bundleOf()
 	return b != nil && b.child != nil && r.top() == b.child && n.Connection != nil && n.Connection.InBundle()
@@ -227,8 +227,9 @@ func (b bundleVariant) replicaConstraints(rep *replica) {
 	}
 }
 
-// compatibleContainer selects a container of the primary bundle for a colocation. It looks
-// on the dependent resource's node, or on the best node that the dependent could use.
+// compatibleContainer selects the container with which a dependent resource is colocated when the
+// primary is a bundle. It returns the container on the dependent's assigned node. If the dependent
+// has no node yet, it tries the dependent's allowed nodes, best first.
 func compatibleContainer(dependent, primary *rsc) *rsc {
 	host := func(n *node) *node {
 		if n != nil && n.IsGuest() && n.Connection.InBundle() {
@@ -292,8 +293,8 @@ func (b bundleVariant) applyColocation(dependent, primary *rsc, col *colocation,
 	return sum
 }
 
-// colocationsApplyTo reports whether the bundle's colocations apply to the given resource,
-// which is the bundle or one of its parts.
+// colocationsApplyTo reports whether the bundle's colocations apply to a resource. The resource
+// must be the bundle itself or one of the bundle's parts.
 func (b bundleVariant) colocationsApplyTo(orig *rsc) bool {
 	r := b.rsc
 	if orig == r || orig.Is(status.ReplicaContainer) {

@@ -23,9 +23,9 @@ func (b bundleVariant) updateOrdered(first, then *action, n *node, flags, filter
 	return b.s.updateInstances(first, then, n, flags, filter, rel) | b.blockPromotions(first, then, flags, rel)
 }
 
-// blockPromotions makes the promotions inside a bundle unrunnable if the bundle's promotion is
-// ordered after an unrunnable action. Pacemaker applies such an order only to the containers,
-// which have no promotions.
+// blockPromotions handles a bundle whose promotion is ordered after an unrunnable action. It makes
+// the promotions of the instances inside the bundle unrunnable too. Pacemaker misses those
+// promotions, because it applies the ordering only to the containers, which are never promoted.
 func (b bundleVariant) blockPromotions(first, then *action, flags actionFlags, rel relation) changedActions {
 	if then.task != taskPromote || then.rsc != b.rsc || b.bundle.child == nil {
 		return 0
@@ -107,8 +107,8 @@ func (b bundleVariant) createProbe(n *node) bool {
 	return any
 }
 
-// orderStartsAfterProbe orders the probe of one container before the starts of the bundle's other
-// containers on the same node.
+// orderStartsAfterProbe makes a bundle's other containers wait for the probe of one replica's
+// container. The wait applies only to starts on the node that is being probed.
 func (b bundleVariant) orderStartsAfterProbe(probed *replica) {
 	for _, rep := range b.bundle.replicas {
 		if rep != probed {

@@ -69,8 +69,9 @@ func orderAntiColocation(first *rsc, firstRole status.Role, then *rsc, thenRole 
 	}
 }
 
-// insertSorted inserts a colocation into a sorted list. The list is sorted by the resource on the
-// other side of each colocation: higher priority first, then clones before groups and primitives.
+// insertSorted inserts a colocation into a sorted list. The sort key is the colocation's dependent
+// resource if the boolean argument is true, and its primary resource otherwise. Higher priorities
+// come first. At equal priority, clones come before groups and primitives.
 func insertSorted(list *[]*colocation, c *colocation, dependent bool) {
 	side := func(x *colocation) *rsc {
 		if dependent {
@@ -99,9 +100,9 @@ func compareSides(a, b *rsc) int {
 	return strings.Compare(a.ID, b.ID)
 }
 
-// addColocations adds colocations to a list. It reproduces a quirk of Pacemaker that
-// affects scores: if the list is not empty, only the first new colocation is inserted, and
-// it is inserted as many times as there are new colocations.
+// addColocations adds colocations to a list. If the list is not empty, it reproduces a Pacemaker
+// quirk that affects scores: it inserts the first new colocation in place of each new one. For
+// example, adding A, B and C inserts A three times.
 func addColocations(list *[]*colocation, more []*colocation, dependent bool) {
 	if len(*list) == 0 {
 		*list = append([]*colocation(nil), more...)
@@ -124,8 +125,8 @@ func (r *rsc) thisWithColocations() []*colocation {
 	return list
 }
 
-// hasInfluence reports whether the dependent's node preferences affect the placement of r. If r is
-// nil, the colocation's primary resource is used.
+// hasInfluence reports whether the node preferences of the colocation's dependent resource affect
+// where resource r is placed. A nil r stands for the colocation's primary resource.
 func (c *colocation) hasInfluence(r *rsc) bool {
 	if r == nil {
 		r = c.primary
@@ -165,8 +166,8 @@ const (
 	affectsRole
 )
 
-// roleRsc returns the resource whose role a colocation checks. For a bundle's container, that is
-// the resource inside the container.
+// roleRsc returns the resource whose role matters in a colocation. That is normally r itself. If r
+// is a bundle's container, it is the resource inside the container.
 func (r *rsc) roleRsc() *rsc {
 	if r.Is(status.ReplicaContainer) {
 		if k := r.containedResource(); k != nil {
@@ -197,8 +198,8 @@ func (c *colocation) effect(dependent, primary *rsc, preview bool) colocationEff
 	return affectsLocation
 }
 
-// blockDependents handles a start or promote action that is unrunnable. It makes the
-// actions of the dependent colocated resources unrunnable too.
+// blockDependents propagates an unrunnable start or promotion along mandatory colocations. The
+// start or promotion of each dependent resource becomes unrunnable too.
 func (s *scheduler) blockDependents(a *action) {
 	if a.is(runnable) || a.task != taskStart && a.task != taskPromote || a.rsc == nil {
 		return

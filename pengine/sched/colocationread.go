@@ -60,7 +60,8 @@ func (s *scheduler) colocateTwo(e *etree.Element, c colocation, inf optionalAttr
 	s.colocate(c, optionalAttr{r1, has1}, optionalAttr{r2, has2}, inf, c.dependent)
 }
 
-// colocate fills in the roles and the influence of a colocation and records it.
+// colocate parses the role and influence attributes of a colocation constraint, and then records
+// the colocation.
 func (s *scheduler) colocate(c colocation, role1, role2, inf optionalAttr, critical *rsc) {
 	var ok bool
 	if c.dependentRole, ok = s.constraintRole(c.id, role1.value, role1.has); !ok {
@@ -147,9 +148,9 @@ func (s *scheduler) colocateSets(set1, set2 *etree.Element, c colocation, inf op
 	}
 }
 
-// boundaryMembers returns the members of a set that are colocated with an adjacent set. For a
-// sequential set, it returns only the first or the last member. For any other set, it
-// returns all members that exist.
+// boundaryMembers returns the members through which a resource set is colocated with a neighboring
+// set. For a sequential set, that is only the first or the last member. For any other set, it is
+// every member that exists.
 func (s *scheduler) boundaryMembers(set *etree.Element, last bool) (list []*rsc, ok bool) {
 	var ids []string
 	for ref := range document.Children(set, "resource_ref") {

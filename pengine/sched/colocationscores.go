@@ -65,7 +65,7 @@ func (c *colocation) applyToPriority(dependent, primary *rsc) score {
 	return delta
 }
 
-// restrictToNodes bans the dependent from all nodes that are not in the given list.
+// restrictToNodes bans the dependent resource from every node except those in the list.
 func (c *colocation) restrictToNodes(dependent *rsc, nodes []*nodeScore, merge bool) {
 	for _, a := range dependent.allowed.list() {
 		var found *nodeScore
@@ -87,9 +87,9 @@ func (c *colocation) restrictToNodes(dependent *rsc, nodes []*nodeScore, merge b
 // colocations. It means that a negative score has canceled out a positive one.
 const canceledScore = infinity * -100
 
-// colocationScores returns the node scores that r contributes through a colocation. If r
-// is a group member that the colocation names explicitly, the scores include the group's
-// location constraints.
+// colocationScores returns the node scores that resource r passes on through a colocation. These
+// are normally r's own scores. If r is a group member and the colocation names it explicitly, the
+// group's location constraints are added.
 func (r *rsc) colocationScores(c *colocation) scoreTable {
 	if r != c.dependent || !c.explicit || !r.parent.isVariant(status.Group) || r == r.parent.children[0] {
 		return r.allowed
@@ -104,8 +104,9 @@ func (r *rsc) colocationScores(c *colocation) scoreTable {
 	return preferred
 }
 
-// bestMatchingScore returns the highest score in the table among the nodes that match n. A node
-// matches if it is available and its value for the given attribute equals n's value.
+// bestMatchingScore returns the highest score in a table, considering only the nodes that match
+// node n. A node matches if it is available and has the same value as n for the colocation's node
+// attribute.
 func (s *scheduler) bestMatchingScore(preferred scoreTable, r *rsc, attr string, n *node, target *rsc) score {
 	if attr == status.AttrName && s.simpleNodeNames {
 		if a := preferred.get(n); a != nil && isAvailable(n) {
@@ -136,9 +137,9 @@ func (r *rsc) allowedOnOne() bool {
 	return n == 1
 }
 
-// addMatchingScores adds a fraction of the source resource's node scores to the table t. For
-// each node in t, it uses the source's best score among the matching nodes. Nodes match if
-// they have the same value for the colocation's node attribute.
+// addMatchingScores adds the source resource's node scores, scaled by a factor, to a score table.
+// Each node in the table gets the source's best score on any matching node. Two nodes match if they
+// have the same value for the colocation's node attribute.
 func (s *scheduler) addMatchingScores(t scoreTable, source, target *rsc, c *colocation, factor float32, onlyPositive bool) {
 	preferred := source.colocationScores(c)
 	for _, a := range t {
@@ -186,9 +187,9 @@ func scaleScore(factor float32, v score) score {
 	return d
 }
 
-// propagateScores adds the node preferences of r, and of all resources colocated with r, to the
-// target's node table. If the target's table is nil, it is first initialized with a copy
-// of r's table.
+// propagateScores adds node preferences to the score table of a target resource. The preferences
+// come from resource r and from all resources that are colocated with r. A nil table starts as a
+// copy of r's table.
 func (r *rsc) propagateScores(target *rsc, nodes *scoreTable, c *colocation, factor float32, flags selectFlags) {
 	if r.has(updatingScores) {
 		return
@@ -232,7 +233,8 @@ func (r *rsc) propagateScores(target *rsc, nodes *scoreTable, c *colocation, fac
 	*nodes = work
 }
 
-// addDependentScores adds the dependent's node preferences to the primary's scores.
+// addDependentScores adds the node preferences of the colocation's dependent resource to the node
+// scores of its primary resource.
 func (c *colocation) addDependentScores(primary *rsc) {
 	if !c.hasInfluence(nil) {
 		return

@@ -51,8 +51,9 @@ func (s *scheduler) errorf(text string) {
 	}
 }
 
-// resource returns the resource that a constraint refers to by ID. If the ID is the history ID of
-// an anonymous clone instance, it returns the clone.
+// resource looks up a resource ID from a constraint. The ID may also be the name under which the
+// operation history records the instances of an anonymous clone. In that case, the clone is
+// returned.
 func (s *scheduler) resource(id string) *rsc {
 	if id == "" {
 		return nil
@@ -76,9 +77,9 @@ func (s *scheduler) tagRefs(id string) []string {
 // each other in a loop.
 const maxSetRefs = 100_000
 
-// expandSets returns a copy of a constraint with the tags in its resource sets expanded.
-// It returns nil if there are no tags to expand, or if a set refers to an unknown ID. The
-// caller then uses the original constraint.
+// expandSets returns a copy of a constraint in which each tag in a resource set is replaced by the
+// tagged resources. It returns nil if no set contains a tag, or if a set refers to an unknown ID.
+// After a nil result, the caller uses the original constraint.
 func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	if document.Child(e, "resource_set") == nil {
 		return nil
@@ -117,9 +118,9 @@ func (s *scheduler) expandSets(e *etree.Element) *etree.Element {
 	return cp
 }
 
-// convertToSet converts a constraint attribute into an equivalent resource set. Normally only a
-// reference to a tag is converted. If the convert argument is true, a reference to a
-// resource is converted too.
+// convertToSet replaces a constraint attribute, such as "rsc", with an equivalent resource set. An
+// attribute that names a tag is always replaced. An attribute that names a resource is replaced
+// only if the boolean argument is true.
 func (s *scheduler) convertToSet(e *etree.Element, attr string, convert bool) *etree.Element {
 	id, has := document.Lookup(e, attr)
 	if !has {
@@ -306,7 +307,7 @@ func (s *scheduler) unpackLocation(e *etree.Element) {
 	}
 }
 
-// optionalAttr is an optional attribute value.
+// optionalAttr holds the value of an XML attribute and records whether the attribute is present.
 type optionalAttr struct {
 	value string
 	has   bool
@@ -420,7 +421,8 @@ func (s *scheduler) addRuleLocation(e *etree.Element, r *rsc, sub []string) {
 	s.newLocation(id, r, document.Get(e, "resource-discovery"), places).role = role
 }
 
-// applyOwnLocation applies a location to the resource but not to its children.
+// applyOwnLocation applies the scores of a location constraint to the resource itself, but not to
+// the resource's children.
 func (r *rsc) applyOwnLocation(l *location) {
 	if l.role > status.RoleUnknown && l.role != r.NextRole {
 		return

@@ -89,8 +89,9 @@ func (r *rsc) applyThreshold(n *node) {
 	}
 }
 
-// resourceOverThreshold checks whether r has reached its migration threshold on the node. If
-// so, it returns the resource to ban from the node. Otherwise, it returns nil.
+// resourceOverThreshold returns the resource to ban from a node because r has reached its migration
+// threshold there. That is r itself or its top-level ancestor. The result is nil if the threshold
+// has not been reached.
 func (r *rsc) resourceOverThreshold(n *node) *rsc {
 	if r.MigrationThreshold == 0 || r.Is(status.IgnoreFailure) {
 		return nil

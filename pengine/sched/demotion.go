@@ -44,9 +44,9 @@ func (s *scheduler) demoteBeforeStop(first, then *action) changedActions {
 	return ch
 }
 
-// removesRole reports whether the action takes away a role that dependent resources need.
-// Only a stop or a demotion can do so. The result is false for a live migration, and for a
-// clone that keeps at least one instance in the role.
+// removesRole reports whether a stop or demote action leaves dependent resources without the role
+// that they need. It returns false for all other actions and for a live migration. It also returns
+// false if a clone keeps at least one instance in the role.
 func (a *action) removesRole() bool {
 	if a.task != taskStop && a.task != taskDemote || a.is(migratable) || !a.is(runnable) {
 		return false

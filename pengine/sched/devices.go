@@ -49,7 +49,8 @@ func FenceDevices(root *etree.Element, now time.Time, on string) ([]FenceDevice,
 	return list, nil
 }
 
-// fenceDevices appends the fence devices in rscs to list. A cloned device is added only once.
+// fenceDevices searches resources recursively for fence devices and appends the devices to a list.
+// A cloned device is added only once.
 func fenceDevices(rscs []*rsc, on *node, list []FenceDevice) []FenceDevice {
 	for _, r := range rscs {
 		list = fenceDevices(r.children, on, list)

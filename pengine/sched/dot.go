@@ -21,9 +21,9 @@ type DotNode struct {
 // A DotEdge is an ordering in the Graphviz drawing of a transition.
 type DotEdge struct{ From, Style string }
 
-// Picture returns the actions and orderings of the transition for drawing with Graphviz.
-// If the argument all is true, optional actions are included. If ids is true, each
-// action's name ends with its ID.
+// Picture returns the transition's actions and orderings for drawing with Graphviz. The "all"
+// argument includes optional actions in the drawing. The "ids" argument appends each action's ID to
+// its name.
 func (r *Result) Picture(all, ids bool) []DotNode {
 	title := func(a *action) string {
 		if ids {

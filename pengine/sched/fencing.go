@@ -50,8 +50,8 @@ func (s *scheduler) fenceOp(n *node, op string, isOptional bool, reason string, 
 	return a
 }
 
-// addUnfencingDigests adds parameter digests to the action, covering each fence device that
-// unfences nodes. It reports whether any digest has changed.
+// addUnfencingDigests stores the parameter digests of all unfencing devices in the action's
+// meta-attributes. It reports whether any device's digest has changed since the node was unfenced.
 func (s *scheduler) addUnfencingDigests(a *action, n *node) bool {
 	changed := false
 	var all, secure strings.Builder
@@ -101,7 +101,8 @@ func seconds(ms uint) uint {
 	return max(1, (ms+500)/1000)
 }
 
-// unfence schedules unfencing, for example after the definition of a fence device has changed.
+// unfence schedules the unfencing of a node. This is needed, for example, after the definition of a
+// fence device has changed.
 func (s *scheduler) unfence(r *rsc, n *node, reason string) {
 	if !s.c.EnableUnfencing || r != nil && !r.Is(status.FenceDevice) {
 		return

@@ -93,8 +93,8 @@ func (a *action) belongsInGraph() bool {
 	return n.Online && !n.Unclean
 }
 
-// isRequiredInput reports whether action a has to wait for the given input. It also clears
-// orderings that turn out not to apply.
+// isRequiredInput reports whether an action has to wait for one of its predecessors. If the
+// ordering between the two turns out not to apply, the ordering is cleared.
 func (s *scheduler) isRequiredInput(a *action, in *orderingEdge) bool {
 	if in.graph {
 		return true
@@ -137,8 +137,8 @@ func (s *scheduler) isRequiredInput(a *action, in *orderingEdge) bool {
 	return true
 }
 
-// hasLoop reports whether the given input depends, directly or indirectly, on the action
-// passed as the first argument.
+// hasLoop reports whether an ordering is part of a cycle. It follows the ordering's predecessors
+// recursively, and returns true if it reaches the action at which the search started.
 func (s *scheduler) hasLoop(start, a *action, in *orderingEdge) bool {
 	if in.action.is(detectLoop) || !s.isRequiredInput(a, in) {
 		return false
@@ -262,7 +262,7 @@ func (a *action) hasNodeInGraph() bool {
 		(!a.is(pseudo) || a.task == taskFence || a.task == taskShutdown || a.task == taskClear || a.task == taskLRMDelete)
 }
 
-// fillGraphAction fills in the graph element g from the scheduler's action.
+// fillGraphAction converts one of the scheduler's actions to a [graph.Action].
 func (s *scheduler) fillGraphAction(a *action, g *graph.Action) {
 	in := s.graphInput(a)
 	*g = graph.Action{

@@ -202,8 +202,8 @@ func (g group) actionFlags(a *action, n *node) actionFlags {
 	return f
 }
 
-// primitiveTask maps the task of a group, clone or bundle to the corresponding task of the
-// given child resource.
+// primitiveTask translates a task of a group, clone or bundle into the task of a child resource.
+// For example, "running" becomes "start" if the child is a primitive.
 func primitiveTask(r *rsc, task string) string {
 	if r.Variant != status.Primitive {
 		switch task {

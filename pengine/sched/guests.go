@@ -10,8 +10,8 @@ import "github.com/quorate/quorate/pengine/status"
 // runs on none of its possible hosts. An empty operation history does not prove any of
 // these conditions.
 //
-// Pacemaker does not have these rules. For compatibility, they are skipped for a CIB that
-// comes from Pacemaker.
+// Pacemaker does not check these conditions. For compatibility, the checks are skipped for a CIB
+// that comes from Pacemaker.
 
 // awaitContainer delays the fencing action of a guest node until the guest's container is
 // known to be down.
@@ -34,9 +34,10 @@ func (s *scheduler) awaitContainer(l *rsc, f *action) {
 	}
 }
 
-// actionsProvingStopped returns the probes and fencing actions that must succeed to prove that a
-// container is stopped. A container that is known to be active needs none. The second
-// result is false if a possible host can be neither probed nor fenced.
+// actionsProvingStopped returns the probes and fencing actions whose success proves that a
+// container is stopped. It returns no actions if the container is known to be active. The second
+// result is false if no proof is possible, because one of the container's possible hosts can be
+// neither probed nor fenced.
 func (r *rsc) actionsProvingStopped() (proofs []*action, possible bool) {
 	if len(r.ActiveOn) > 0 {
 		return nil, true
@@ -57,7 +58,7 @@ func (r *rsc) actionsProvingStopped() (proofs []*action, possible bool) {
 	return proofs, possible
 }
 
-// allowsNesting reports whether r is the container of a guest node and may itself run on a remote
+// allowsNesting reports whether r is a guest node's container that is allowed to run on a remote
 // node.
 func (r *rsc) allowsNesting() bool {
 	conn := r.guestConnection()
@@ -69,7 +70,8 @@ func (r *rsc) cannotRunInGuest() bool {
 	return r.Any(status.FenceDevice|status.IsConnection) || r.guestConnection() != nil && !r.allowsNesting()
 }
 
-// isUnrelatedToGuest reports whether n is a guest whose fencing cannot affect the resource.
+// isUnrelatedToGuest reports whether the resource is unaffected by the fencing of guest node n. It
+// returns false if n is not a guest node.
 func (r *rsc) isUnrelatedToGuest(n *node) bool {
 	if !n.IsGuest() || r.Resource == n.Connection || r.Resource == n.Connection.Launcher {
 		return false
@@ -77,10 +79,10 @@ func (r *rsc) isUnrelatedToGuest(n *node) bool {
 	return r.cannotRunInGuest() && r.s.c.IsRunByQuorate()
 }
 
-// awaitUnknownGuests delays the start or promotion of a resource that might already be running in a
-// guest node. The resource might be running there if the guest has no operation history
-// for it. No such delay is needed if the cluster can connect to the guest, because it can
-// then probe the resource there.
+// awaitUnknownGuests keeps a resource from becoming active twice. If a guest node has no operation
+// history for a resource, the resource might already be running in that guest. The resource's start
+// or promotion therefore waits until the guest is known to be down. No wait is needed if the
+// cluster can connect to the guest and probe the resource there.
 func (s *scheduler) awaitUnknownGuests() {
 	for _, n := range s.nodes {
 		if !n.IsGuest() || n.Connection.Launcher.Is(status.ReplicaContainer) || !s.c.IsRunByQuorate() {
@@ -115,8 +117,8 @@ func (s *scheduler) awaitUnknownGuests() {
 	}
 }
 
-// keepsRunningUnconnected reports whether a guest node is running, and the cluster will neither
-// connect to it nor stop it.
+// keepsRunningUnconnected reports whether a guest node stays out of reach during the transition.
+// Such a guest is running, but the cluster will neither connect to it nor stop it.
 func (s *scheduler) keepsRunningUnconnected(n *node) bool {
 	l, conn := s.of[n.Connection.Launcher], s.of[n.Connection]
 	if len(l.ActiveOn) == 0 || l.Is(status.Managed) {
@@ -147,8 +149,9 @@ func (s *scheduler) actionsProvingGuestDown(n *node) []*action {
 	return proofs
 }
 
-// activationsOfUnprobed finds resources that might be running in the guest node. It appends the
-// starts of the inactive ones and the promotions of the unpromoted ones to actions.
+// activationsOfUnprobed collects the start and promote actions of resources that might already be
+// running in a guest node. It collects a start only if the resource is inactive, and a promotion
+// only if the resource is not promoted yet.
 func activationsOfUnprobed(list []*rsc, guest *node, actions []*action) []*action {
 	for _, r := range list {
 		if len(r.children) > 0 {

@@ -115,8 +115,8 @@ func (r *rsc) scheduleCancel(op *etree.Element, task string, interval uint, n *n
 	r.s.addOrdering(ordering{first: r, firstKey: r.key(taskStop), then: r, thenAction: c, rel: relOrdered})
 }
 
-// checkConfig reports whether the configuration of an active operation has changed, and schedules
-// the resulting restart, reload or cancellation.
+// checkConfig reports whether the configuration of an active operation has changed. If so, it
+// schedules a restart or reload of the resource, or cancels the operation.
 func (r *rsc) checkConfig(n *node, op *etree.Element) bool {
 	s := r.s
 	task, interval := document.Get(op, "operation"), status.HistoryInterval(op)

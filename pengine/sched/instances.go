@@ -96,8 +96,8 @@ func compareInstances(x, y *rsc) int {
 	return x.number - y.number
 }
 
-// isAllowedOn reports whether the resource is allowed on the node that n points to. If not, it
-// sets *n to nil.
+// isAllowedOn reports whether the resource is allowed on a node. The node is passed by reference,
+// and is set to nil if the resource is not allowed there.
 func (r *rsc) isAllowedOn(n **node) bool {
 	if *n == nil {
 		return true
@@ -144,9 +144,9 @@ func (b backup) restore(r *rsc) {
 	}
 }
 
-// tryKeepOnNode tries to keep a clone instance on its current node. If the instance prefers
-// another node, the preferred node is reserved for one of the remaining instances, and the
-// assignment is retried.
+// tryKeepOnNode tries to assign a clone instance to the node on which it already runs. If another
+// node scores higher, tryKeepOnNode reserves that node for one of the remaining instances and tries
+// again.
 func (r *rsc) tryKeepOnNode(current *node, perNode, left int) bool {
 	if !r.allowed.get(current).isUsable() {
 		return false
@@ -312,8 +312,9 @@ func (r *rsc) hasRoleOn(n *node, role status.Role, current bool, attr string) bo
 	return sameAttr(a, okA, b, okB)
 }
 
-// findPairedInstance returns the instance of a clone or bundle that is paired with r for
-// interleaving, or nil if no instance matches.
+// findPairedInstance finds the partner of resource r in an interleaved constraint. The partner is
+// the instance of a clone or bundle on the same node as r. The result is nil if no instance
+// matches.
 func findPairedInstance(r, collective *rsc, role status.Role, current bool, attr string) *rsc {
 	on := func(n *node) *rsc {
 		for _, k := range collective.instances() {
@@ -357,8 +358,7 @@ func instanceTask(a *action) string {
 	return primitiveTask(list[0], task)
 }
 
-// instanceAction takes an action of a clone or bundle and returns the corresponding action
-// of instance k.
+// instanceAction maps an action of a clone or bundle to the corresponding action of one instance.
 func instanceAction(a *action, k *rsc, task string, n *node, first bool) *action {
 	inside := first && a.task != taskStop && a.task != taskStopped
 	if !first {

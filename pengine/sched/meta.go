@@ -72,8 +72,8 @@ func (m *metaAttrs) addFrom(o *metaAttrs) {
 	}
 }
 
-// A metaKey contains everything that the configured meta-attributes of an operation depend on. The
-// node is set only for fence devices.
+// A metaKey is the cache key for an operation's configured meta-attributes. It contains every input
+// of their evaluation. The node field is set only for fence devices.
 type metaKey struct {
 	xml, op    *etree.Element
 	task       string
@@ -99,9 +99,8 @@ func (s *scheduler) opMeta(r *rsc, on *node, task string, intervalMS uint, op *e
 		}
 	}
 	m.attrs = t.list
-	// Do not cache meta-attributes whose evaluation reported errors. Each error message
-	// names the resource, so every clone instance has to repeat the evaluation to report
-	// its own errors.
+	// Cache the meta-attributes only if their evaluation reported no errors. An error message names
+	// the resource, so each clone instance must repeat the evaluation to report its own errors.
 	if errorCount == len(s.c.Errors) {
 		s.metas[key] = m
 	}

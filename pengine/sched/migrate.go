@@ -64,10 +64,10 @@ func (r *rsc) createMigrationActions(current *node) {
 	}
 }
 
-// finishConnectionMigration completes the migration of a remote connection resource, even
-// though the resource is no longer assigned to the migration's target. At this point, the
-// source has disconnected from the remote node and the target has not connected yet. Without
-// the migrate_from action, no cluster node could stop the resources on the remote node.
+// finishConnectionMigration schedules the migrate_from for a half-migrated remote connection
+// resource that is no longer assigned to the migration's target. The source node has already
+// disconnected from the remote node, and the target has not connected yet. Without the
+// migrate_from, no cluster node could stop the resources on the remote node.
 func (r *rsc) finishConnectionMigration() {
 	remote := r.s.findNode(r.ID)
 	if remote == nil || !remote.RemoteTracked || len(remote.Running) == 0 || r.Is(status.Failed) || r.HandedTo.Unclean {

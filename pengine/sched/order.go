@@ -153,8 +153,8 @@ func (s *scheduler) orderTwo(e *etree.Element, kind orderKind, sym symmetry) {
 	}
 }
 
-// minRunnableInstances returns how many clone instances must be runnable to satisfy an
-// ordering (clone-min). Zero means that the ordering applies to the clone as a whole.
+// minRunnableInstances returns the clone-min value for an ordering, which is the number of clone
+// instances that must be runnable. It returns 0 if the ordering applies to the clone as a whole.
 func (r *rsc) minRunnableInstances(e *etree.Element) int {
 	if r.Variant != status.Clone {
 		return 0

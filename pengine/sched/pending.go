@@ -5,13 +5,14 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// awaitPendingStarts keeps the pseudo actions that follow a pending start in the graph. Examples
-// are the "running" action of a group, clone or bundle, and the action that stands for clone-min or
-// require-all=false. Ordered resources wait for these pseudo actions, and would otherwise start
-// too early. The pseudo actions stay optional, so they do not restart anything.
+// awaitPendingStarts makes ordered resources wait for a start that is still pending. Those
+// resources wait for pseudo actions that follow the start, so the pseudo actions are kept in the
+// graph. Examples are the "running" action of a group, clone or bundle, and the pseudo action for
+// clone-min or require-all=false. The pseudo actions stay optional, so they do not restart
+// anything.
 //
-// Pacemaker does not have this rule. For compatibility, the rule is skipped for a CIB that
-// comes from Pacemaker.
+// Pacemaker does not keep these pseudo actions. For compatibility, this step is skipped for a CIB
+// that comes from Pacemaker.
 func (s *scheduler) awaitPendingStarts() {
 	s.walk++
 	for _, a := range s.actions {
@@ -32,8 +33,8 @@ func (s *scheduler) awaitPendingStarts() {
 	}
 }
 
-// keepFollowingPseudoActions adds the pseudo actions to the graph that would be there if the
-// action were required.
+// keepFollowingPseudoActions keeps the pseudo actions after an optional action in the graph, as if
+// that action were required.
 func (s *scheduler) keepFollowingPseudoActions(a *action) {
 	for _, out := range a.after {
 		then := out.action

@@ -14,8 +14,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// pendingStartCIB has a parent resource named "first", whose member "db" is starting. The
-// resource "ip" is ordered after "first".
+// pendingStartCIB is a CIB in which the resource "db" has a pending start. The parent of "db" is
+// named "first", and the resource "ip" is ordered after that parent.
 const pendingStartCIB = `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o">
 <nvpair id="o1" name="stonith-enabled" value="false"/><nvpair id="o2" name="enable-startup-probes" value="false"/>
 </cluster_property_set></crm_config><nodes><node id="1" uname="node1"/></nodes><resources>

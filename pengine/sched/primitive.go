@@ -9,7 +9,8 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// primitive implements variant for primitive resources. The other variants embed it.
+// primitive implements the [variant] interface for primitive resources. The implementations for
+// groups, clones and bundles embed it.
 type primitive struct{ *rsc }
 
 func (p primitive) assign(prefer *node, stopIfFail bool) *nodeScore {
@@ -80,8 +81,9 @@ func (s *scheduler) connectionAssigned(r *rsc) {
 	}
 }
 
-// applyThisWith applies a colocation in which r is the dependent. An optional colocation that
-// leaves no usable node is rolled back.
+// applyThisWith applies a colocation to its dependent resource r. Some colocations must not leave r
+// without a usable node: optional anti-colocations, and colocations of r's promoted role. If such a
+// colocation does, the previous scores are restored.
 func (r *rsc) applyThisWith(c *colocation) {
 	var backup scoreTable
 	if c.dependentRole >= status.RolePromoted || c.score < 0 && c.score > -infinity {

@@ -96,8 +96,9 @@ func (p primitive) createProbe(n *node) bool {
 	return true
 }
 
-// checkGuestProbe reports whether the resource can be probed on a guest node. If not, it makes
-// the resource's start wait until the guest's launcher has been probed or stopped.
+// checkGuestProbe reports whether the resource can be probed on a guest node. If it cannot,
+// checkGuestProbe orders the resource's start after the probe or stop of the guest's launcher (its
+// VM or container resource).
 func (r *rsc) checkGuestProbe(n *node, top *rsc) bool {
 	guest := r.s.of[n.Connection.Launcher]
 	if guest.Role == status.RoleStopped {
@@ -182,9 +183,9 @@ func orderProbeBeforeStarts(probe *action, after *orderingEdge) {
 	}
 }
 
-// orderProbeBeforeRestarts finds the resources that restart because of the probed resource, and
-// makes their stops wait for the probe. The probe's result may show that the restarts are
-// unnecessary.
+// orderProbeBeforeRestarts delays restarts that a probe's result might make unnecessary. It finds
+// the resources that restart because of the probed resource, and orders their stops after the
+// probe.
 func orderProbeBeforeRestarts(probe, after *action, walk int) {
 	if probe.rsc == nil || probe.rsc.Variant != status.Primitive || probe.task != taskMonitor || after.walk == walk {
 		return

@@ -345,7 +345,8 @@ func (r *rsc) orderPromotable() {
 	}
 }
 
-// applyWithPromotable applies a colocation whose primary is a specific role of a promotable clone.
+// applyWithPromotable colocates a dependent resource with those instances of a promotable clone
+// that have the colocation's role, such as Promoted.
 func (c *colocation) applyWithPromotable(dependent, primary *rsc) {
 	var affected []*nodeScore
 	for _, k := range primary.children {

@@ -104,8 +104,8 @@ func (s *scheduler) applyOrderings() {
 	s.breakConnectionCycles()
 }
 
-// findByTask returns the resource's actions whose task and interval match the given action
-// key. The resource ID in the key is ignored.
+// findByTask returns the resource's actions that have the same task and interval as an action key.
+// For example, the key "other_start_0" finds this resource's start actions.
 func (r *rsc) findByTask(key string) []*action {
 	if list := r.find(key, nil); len(list) > 0 {
 		return list
@@ -203,7 +203,8 @@ const (
 	changedThen
 )
 
-// flagsFor returns the flags of an action for evaluating an ordering on node n.
+// flagsFor returns the action flags to use when an ordering is evaluated on node n. The node
+// matters only for the actions of a clone.
 func (a *action) flagsFor(n *node) actionFlags {
 	if a.rsc == nil {
 		return a.flags
@@ -240,8 +241,9 @@ func (a *action) completionAction() *action {
 		return a
 	}
 	key := graph.OpKey(id, done, 0)
-	// A bundle has no notification actions, because they belong to its clone. Pacemaker looks for
-	// them anyway, and then does not wait for the bundle's action to complete.
+	// A bundle has no notification actions, because they belong to the clone inside the bundle.
+	// Pacemaker looks for them on the bundle anyway and finds none. As a result, Pacemaker does not
+	// wait for the bundle's action to complete.
 	hasNotifications := r.Variant == status.Clone || r.InBundle() || r.bundle != nil && !r.s.c.IsRunByQuorate()
 	if r.Is(status.Notify) && hasNotifications {
 		key = graph.NotifyKey(id, "confirmed-post", done)
@@ -289,8 +291,8 @@ func (s *scheduler) update(then *action) {
 	}
 }
 
-// groupNode returns the action's node or, for the start of a group, the node that the group is
-// assigned to.
+// groupNode returns the node on which the action runs. A group's start has no node, so the group's
+// assigned node is returned for it.
 func (a *action) groupNode() *node {
 	if a.rsc.isVariant(status.Group) && a.task == taskStart {
 		return a.rsc.assignedTo().on()
@@ -329,8 +331,8 @@ func (s *scheduler) updateFrom(then *action, in *orderingEdge, ch *changedAction
 	}
 }
 
-// updatePair updates two ordered actions according to each flag of the relation between
-// them.
+// updatePair propagates flags such as "optional" and "runnable" between two ordered actions. The
+// relation between the actions determines which flags are propagated.
 func (s *scheduler) updatePair(first, then *action, ff, tf actionFlags, in *orderingEdge) changedActions {
 	var ch changedActions
 	n := then.node
@@ -422,8 +424,8 @@ func (s *scheduler) updateGraphed(first, then *action, ff, tf actionFlags, in *o
 	return ch
 }
 
-// updateOrdered updates the flags of two ordered actions. It contains the logic that all resource
-// variants share.
+// updateOrdered is the default way to propagate flags between two ordered actions. Primitives,
+// groups, clones and bundles all use it.
 func (s *scheduler) updateOrdered(first, then *action, flags, filter actionFlags, rel relation) changedActions {
 	ff, tf := first.flags, then.flags
 	if rel.is(relAsymmetric) {
@@ -499,8 +501,8 @@ func updateAsymmetric(first, then *action) {
 	then.clearFlagDueTo(runnable, first)
 }
 
-// updateRestartStop updates the stop of a restarting resource. If the start is required, the stop
-// becomes required too. The argument "first" is the stop, and "then" is the start.
+// updateRestartStop propagates flags between the stop (first argument) and the start (second
+// argument) of a restarting resource. If the start is required, the stop becomes required too.
 func updateRestartStop(first, then *action, filter actionFlags) {
 	needed := filter.is(optional) && !then.is(optional)
 	stop := filter.is(runnable) && !then.is(runnable) && then.rsc.Is(status.Managed) && first.rsc == then.rsc

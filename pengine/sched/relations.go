@@ -51,7 +51,8 @@ type Colocation struct {
 	NodeAttribute              string
 }
 
-// With returns the colocations in which the resource is the dependent.
+// With returns the colocations that place a resource relative to other resources. The resource is
+// the dependent in each of them.
 func (r Relations) With(of *status.Resource) []Colocation { return colocationsOf(r.s.of[of].thisWith) }
 
 // Dependents returns the colocations in which the resource is the primary.

@@ -95,9 +95,9 @@ func (s *scheduler) orderRemoteConnections() {
 		if conn.migrateFrom != nil {
 			order(conn.migrateFrom, a, relOrdered)
 		}
-		// Make the resource's stops on other nodes wait for the connection to start. Skip
-		// this if the resource is also active on the remote node, because a moving
-		// connection waits for the resource to stop there.
+		// The resource is moving to the remote node, so stop it on other nodes only after the
+		// connection has started. Do not add this ordering if the resource is already active on the
+		// remote node. In that case, a moving connection itself waits for the resource to stop.
 		if a.task == taskStart && !a.rsc.activeOn(a.node) {
 			for _, v := range slices.Backward(a.rsc.actions) {
 				if b := v; b.node != a.node && b.task == taskStop {
@@ -119,11 +119,11 @@ func (s *scheduler) orderRemoteConnections() {
 	}
 }
 
-// connectBeforeUnfencing delays the unfencing of a remote node until the node's connection
-// has started. The connection fails to start if resources are still running on the fenced
-// node.
+// connectBeforeUnfencing delays the unfencing of a remote node until the node's connection has
+// started. A successful start shows that unfencing is safe, because the start fails if resources
+// are still running on the fenced node.
 //
-// Pacemaker does not have this rule. For compatibility, the rule is skipped for a CIB that
+// Pacemaker does not add this ordering. For compatibility, the ordering is omitted for a CIB that
 // comes from Pacemaker.
 func (s *scheduler) connectBeforeUnfencing() {
 	for _, n := range s.nodes {
@@ -167,9 +167,9 @@ func (s *scheduler) breakConnectionCycles() {
 	}
 }
 
-// waitsFor reports whether one action waits for another, directly or indirectly. The search
-// does not follow migrations, because a migration's target may be the node that is about to
-// stop.
+// waitsFor reports whether the first action waits for the second, directly or indirectly. The
+// search ignores paths through migration actions, because a migration's target may be the node that
+// is about to stop.
 func (s *scheduler) waitsFor(a, other *action, seen map[*action]bool) bool {
 	if a == other {
 		return true

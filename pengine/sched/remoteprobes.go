@@ -5,15 +5,15 @@ package sched
 
 import "github.com/quorate/quorate/pengine/status"
 
-// This file orders the probes on remote and guest nodes. Pacemaker runs such a probe after the
-// node's connection has moved or restarted, and meanwhile acts as if the resource were stopped.
+// This file makes other actions wait for the probes on remote and guest nodes. Pacemaker instead
+// delays such a probe until the node's connection has moved or restarted. In the meantime,
+// Pacemaker treats the unprobed resource as stopped.
 //
-// Pacemaker does not have these rules. For compatibility, they are skipped for a CIB that
-// comes from Pacemaker.
+// For compatibility, the orderings in this file are omitted for a CIB that comes from Pacemaker.
 
-// canProbeAtOnce reports whether n is a remote or guest node with a working connection. Such a
-// node is probed before its connection changes, so that other actions can wait for the probes
-// without creating a cycle.
+// canProbeAtOnce reports whether n is a remote or guest node with a working connection. Such a node
+// is probed before its connection moves or restarts. Other actions can then wait for those probes
+// without creating an ordering cycle.
 func (s *scheduler) canProbeAtOnce(n *node) bool {
 	conn := n.Connection
 	if conn == nil || n.Unclean || n.RemoteReset || len(conn.ActiveOn) != 1 {
@@ -44,9 +44,9 @@ func (s *scheduler) probeBeforeDisconnecting() {
 	}
 }
 
-// probeBeforePromoting makes a promotion wait for the probes of its clone on nodes that still have
-// to be connected, because another instance may be promoted there. The exception is a connection
-// that itself waits for the promotion.
+// probeBeforePromoting makes the promotion of a clone instance wait for the clone's probes on
+// remote nodes that are not connected yet. Another instance may already be promoted on such a node.
+// The ordering is omitted if the node's connection itself waits for the promotion.
 func (s *scheduler) probeBeforePromoting() {
 	probes := map[*rsc][]*action{}
 	for _, a := range s.actions {
@@ -69,8 +69,8 @@ func (s *scheduler) probeBeforePromoting() {
 	}
 }
 
-// dependsOn reports whether one action waits for another, directly or indirectly. Unlike
-// [scheduler.waitsFor], it also follows migrations.
+// dependsOn reports whether the first action waits for the second, directly or indirectly. Unlike
+// [scheduler.waitsFor], it also considers paths through migration actions.
 func (s *scheduler) dependsOn(a, other *action, seen map[*action]bool) bool {
 	if a == other {
 		return true

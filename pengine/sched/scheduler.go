@@ -19,7 +19,7 @@ type (
 
 const infinity = status.Infinity
 
-// scheduler holds the state of one scheduler run.
+// scheduler holds the nodes, resources and actions while one transition is being computed.
 type scheduler struct {
 	in              Input
 	c               *status.Cluster
@@ -39,7 +39,7 @@ type scheduler struct {
 	graph           *graph.Graph
 	attrs           attrSet // scratch space for the action being added to the graph
 
-	// Slabs from which small objects are allocated.
+	// Small objects are taken from these preallocated slices to reduce the number of allocations.
 	relatedSlab  []orderingEdge
 	orderingSlab []ordering
 	actionSlab   []action
@@ -66,7 +66,7 @@ const (
 	nestingAllowed // the resource is a connection whose container may run on a remote node
 )
 
-// rsc holds the scheduler's state for a resource.
+// rsc extends a [status.Resource] with scheduling state, such as its node scores and actions.
 type rsc struct {
 	*status.Resource
 	s        *scheduler
@@ -170,7 +170,8 @@ func (s *scheduler) wrap(r *status.Resource, parent *rsc) *rsc {
 	return w
 }
 
-// variant is the behavior that differs between primitives, groups, clones and bundles.
+// variant is the interface for the scheduling steps that differ between primitives, groups, clones
+// and bundles.
 type variant interface {
 	// assign assigns the resource, or each of its children, to a node.
 	assign(prefer *node, stopIfFail bool) *nodeScore
@@ -178,11 +179,11 @@ type variant interface {
 	// createProbe schedules a probe on node n if one is needed, and reports whether it did.
 	createProbe(n *node) bool
 	internalConstraints()
-	// applyColocation applies a colocation between the dependent resource and the primary
-	// resource. The receiver is the dependent if forDependent is true, and the primary
-	// otherwise.
+	// applyColocation applies a colocation to one of its two resources. The receiver is the
+	// dependent resource if forDependent is true, and the primary resource otherwise.
 	applyColocation(dependent, primary *rsc, c *colocation, forDependent bool) score
-	// colocated adds to list the resources that must run on the same node as this one.
+	// colocated appends the resources that must run on the same node as the receiver, and returns
+	// the extended list.
 	colocated(orig *rsc, list []*rsc) []*rsc
 	collectWithThis(orig *rsc, list *[]*colocation)
 	collectThisWith(orig *rsc, list *[]*colocation)
@@ -197,8 +198,8 @@ type variant interface {
 	changes() []Change
 }
 
-// top returns the resource's outermost ancestor, not counting bundles. If the resource has
-// no such ancestor, top returns the resource itself.
+// top returns the resource's outermost group or clone ancestor, or the resource itself if there is
+// none. It never returns an enclosing bundle.
 func (r *rsc) top() *rsc {
 	for r.parent != nil && r.parent.Variant != status.BundleVariant {
 		r = r.parent
@@ -284,8 +285,8 @@ func (r *rsc) hasFlagInTree(f status.Flags) bool {
 	return false
 }
 
-// adjustScore adds a value to the node score of the resource and its descendants. A nil node
-// means all nodes.
+// adjustScore adds an amount to the score that the resource and its descendants have on a node. If
+// the node is nil, the scores on all nodes are adjusted.
 func (r *rsc) adjustScore(n *node, v score, why *Cause) {
 	if n != nil {
 		r.addScore(n, v, why)

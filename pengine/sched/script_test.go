@@ -36,8 +36,9 @@ const realSimulateEnv = "QUORATE_REAL_SIMULATE"
 // utilization, graph (actions with their inputs, and the attributes listed in attrs), errors and
 // recheck.
 //
-// If QUORATE_REAL_SIMULATE names a crm_simulate, its graph is compared too, except in cases marked
-// "invalid" (the CIB violates the schema) or "own" (Pacemaker decides differently).
+// If QUORATE_REAL_SIMULATE holds the path of Pacemaker's crm_simulate, each graph is also compared
+// with Pacemaker's graph. The comparison is skipped for cases marked "invalid" (the CIB violates
+// the schema) or "own" (Pacemaker decides differently).
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
@@ -106,9 +107,8 @@ func writeScores(b *strings.Builder, res *sched.Result, names []string) {
 	}
 }
 
-// writeGraph writes each action with its inputs and the attributes listed in attrs. If the
-// argument words is not empty, only actions whose key contains one of its strings are
-// written.
+// writeGraph writes each action of a graph with its inputs and selected attributes. A non-empty
+// word list acts as a filter: an action is written only if its key contains one of the words.
 func writeGraph(b *strings.Builder, g *graph.Graph, words, attrs []string) {
 	name := map[int]string{}
 	for _, s := range g.Synapses {

@@ -114,8 +114,8 @@ func (t scoreTable) anyUsable() bool {
 	return false
 }
 
-// parentScoreOn looks up a node among the allowed nodes of the resource's parent. If the resource
-// has no parent, its own allowed nodes are used.
+// parentScoreOn returns the score that the resource's parent has on a node. If the resource has no
+// parent, it returns the resource's own score.
 func (r *rsc) parentScoreOn(n *node) *nodeScore {
 	if r.parent == nil {
 		return r.allowed.get(n)

@@ -11,13 +11,14 @@ package sched
 // minShift is the base-2 logarithm of the initial table size.
 const minShift = 3
 
-// maxShift is the base-2 logarithm of the largest table size. Longer lists are not reordered.
+// maxShift limits the hash table to 1<<maxShift slots. A node list that is too long for the table
+// keeps its original order.
 const maxShift = 16
 
 // primes[n] is the largest prime below 2^n.
 var primes = [maxShift + 1]uint32{1, 2, 3, 7, 13, 31, 61, 127, 251, 509, 1021, 2039, 4093, 8191, 16381, 32749, 65521}
 
-// hashTable is a hash table with open addressing.
+// hashTable imitates the slot layout of a GLib hash table, which uses open addressing.
 type hashTable struct {
 	shift int
 	slots []hashSlot
@@ -41,7 +42,7 @@ func stringHash(s string) uint32 {
 
 func (t *hashTable) slot(hash uint32) uint32 { return hash * 11 % primes[t.shift] }
 
-// put adds a key that has index i in the input list.
+// put inserts a node ID into the table, together with the node's position i in the original list.
 func (t *hashTable) put(key string, i int) {
 	hash := stringHash(key)
 	n := t.slot(hash)
@@ -55,9 +56,9 @@ func (t *hashTable) put(key string, i int) {
 	}
 }
 
-// grow resizes the table to hold a third more entries and rehashes it in place, starting
-// with the first slot. When an entry displaces another, the displaced entry is the next to
-// be moved.
+// grow enlarges the table so that it can hold a third more entries. It then rehashes the entries in
+// place, starting with the first slot. If an entry lands in an occupied slot, the displaced entry
+// is moved next.
 func (t *hashTable) grow() {
 	shift := minShift
 	for n := int(float64(t.used) * 1.333); n >= 1<<shift; {

@@ -73,7 +73,7 @@ func newCause(kind CauseKind, id string, with *rsc) *Cause {
 	return c
 }
 
-// cause returns the Cause for a score that the colocation contributes.
+// cause returns a [Cause] that attributes a score change to this colocation.
 func (c *colocation) cause(kind CauseKind, with *rsc) *Cause {
 	return c.dependent.s.cause(kind, c.id, with)
 }
@@ -83,8 +83,8 @@ func (a *nodeScore) recordContribution(v score, c *Cause, set bool) {
 	a.why = &scoreHistory{previous: a.why, step: Contribution{Cause: *c, Score: v, Set: set}}
 }
 
-// traceAllowed copies into the trace the score changes that were made while the CIB's status
-// section was unpacked.
+// traceAllowed records the initial contributions to a node score in the trace. Package status made
+// these contributions while it unpacked the CIB.
 func traceAllowed(a *nodeScore, from *status.Allowed) {
 	if a.node.Base != 0 {
 		a.recordContribution(a.node.Base, &Cause{Kind: CauseNode}, false)
@@ -139,9 +139,9 @@ type PlaceTrace struct {
 	Steps     []Contribution
 }
 
-// A LossTrace records why a flag of an action was cleared. Without the flag "optional", an
-// action is required. Without "runnable", it cannot run. Without "migratable", it cannot
-// be part of a live migration.
+// A LossTrace records why the scheduler cleared a flag of an action. Clearing "optional" makes the
+// action required. Clearing "runnable" keeps the action from running. Clearing "migratable" keeps
+// the action from being part of a live migration.
 type LossTrace struct {
 	Flag           string
 	Resource, Task string // the action that caused the flag to be cleared
@@ -166,8 +166,8 @@ type ResourceTrace struct {
 	Places      []PlaceTrace
 	Actions     []ActionTrace
 	Reloading   bool
-	// Unplaced is the reason why the scheduler unassigned the resource from its node, or
-	// nil if the resource was not unassigned.
+	// Unplaced is the reason why the scheduler withdrew the resource's node assignment. It is nil
+	// if no assignment was withdrawn.
 	Unplaced *Cause
 }
 

@@ -8,12 +8,12 @@ import "github.com/quorate/quorate/pengine/status"
 // awaitRelatedProbes makes the stops, demotions, promotions and migrations of a resource
 // wait for the probes of all resources that are connected to it by constraints.
 //
-// The scheduler assumes that an unprobed resource is stopped. If the resource is in fact
-// running, the transition might stop one of its dependencies, or needlessly stop one of
-// its dependents. With this ordering, the unexpected probe result aborts the transition
-// before any harm is done.
+// The scheduler assumes that an unprobed resource is stopped. If that resource is in fact running,
+// the transition might stop a resource that it depends on, or needlessly stop a resource that
+// depends on it. Waiting for the probes prevents this, because an unexpected probe result aborts
+// the transition.
 //
-// Pacemaker does not have this rule. For compatibility, the rule is skipped for a CIB that
+// Pacemaker does not wait for these probes. For compatibility, this step is skipped for a CIB that
 // comes from Pacemaker.
 func (s *scheduler) awaitRelatedProbes() {
 	var probes, waiting []*action
@@ -40,8 +40,8 @@ func (s *scheduler) awaitRelatedProbes() {
 		s.walk++
 		open[set] = s.appendProbesWithoutInputs(probe, open[set])
 	}
-	// Use one pseudo action as a barrier for each set of related resources, so that the
-	// number of inputs grows linearly rather than quadratically.
+	// Order the probes and the waiting actions through one pseudo action for each set of related
+	// resources. Ordering them pairwise would need a quadratic number of graph inputs.
 	barriers := map[*status.Resource]*action{}
 	for _, a := range waiting {
 		set := sets.find(a.rsc)
@@ -61,10 +61,10 @@ func (s *scheduler) awaitRelatedProbes() {
 
 func (a *action) isProbe() bool { return a.task == taskMonitor && a.intervalMS() == 0 }
 
-// appendProbesWithoutInputs searches an action and its predecessors for probes that have no inputs,
-// and appends those probes to the list. Waiting for such a probe is safe: the wait cannot
-// create a cycle, and an unreachable remote node cannot prolong it. A probe on a remote
-// node is replaced by the probes of the node's connection resource.
+// appendProbesWithoutInputs collects the probes that can run immediately, because they have no
+// inputs. It searches an action and all of its predecessors. For a probe on a remote node, the
+// search therefore finds the probes of that node's connection resource. Waiting for the collected
+// probes cannot create a cycle, and an unreachable remote node cannot prolong the wait.
 func (s *scheduler) appendProbesWithoutInputs(a *action, list []*action) []*action {
 	if a.walk == s.walk {
 		return list

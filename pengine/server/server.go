@@ -32,7 +32,7 @@ func Errors() ipc.ErrorTable {
 	}
 }
 
-// New returns a gRPC server for the engine.
+// New returns a gRPC server that passes requests to a policy engine.
 func New(e pengine.Engine, log *slog.Logger) *ipc.Server {
 	s := ipc.NewServer(Methods(), Errors(), log)
 	penginev1.RegisterEngineServer(s, &service{e: e, administers: s.Administers})

@@ -87,8 +87,8 @@ func (n *nodeHistory) drop(cib *etree.Element) {
 	clear(n.duplicates)
 }
 
-// resource returns the history of a resource and its next call ID. It creates the history if
-// necessary.
+// resource returns the operation history of a resource on this node, and the call ID to use for the
+// next operation. It creates the history if necessary.
 func (n *nodeHistory) resource(name string, p *graph.Primitive) (history *etree.Element, call int) {
 	for _, id := range []string{name, p.ID} {
 		if e := n.of[id]; e != nil && !n.duplicates[id] {

@@ -30,7 +30,7 @@ type Injections struct {
 // ErrNoNode is returned for an event on a node that is not in the cluster.
 var ErrNoNode = errors.New("simulate: there is no such node")
 
-// Any reports whether there is any injection other than Quorum.
+// Any reports whether there is anything to inject. The Quorum field is ignored.
 func (i *Injections) Any() bool {
 	return i.Watchdog != "" ||
 		len(i.Up)+len(i.Down)+len(i.Fail)+len(i.Grant)+len(i.Revoke)+len(i.TicketStandby)+len(i.TicketOn)+len(i.Ops) > 0
@@ -41,13 +41,13 @@ type injector struct {
 	cib *etree.Element
 	c   *status.Cluster
 	now time.Time
-	// newNodes allows unknown nodes to be added to the configuration.
+	// If newNodes is true, an event on an unknown node adds that node to the configuration.
 	newNodes    bool
 	report      func(Item)
 	reportError func(string)
 }
 
-// apply applies the injections.
+// apply writes the injected events into the CIB and reports each one.
 func (j *injector) apply(i *Injections) error {
 	if i.Quorum != "" {
 		j.report(settingChange{"quorum", i.Quorum})

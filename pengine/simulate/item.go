@@ -20,8 +20,8 @@ type settingChange struct{ name, value string }
 
 func (s settingChange) Text() string { return "Setting " + s.name + ": " + s.value }
 
-// XML exists only to implement [Item]. The XML output writes settings as attributes of the
-// enclosing list instead.
+// XML exists only to implement [Item]. The XML output does not use it, and writes each setting as
+// an attribute of the enclosing list element.
 func (s settingChange) XML() *etree.Element { return document.New("setting", s.name, s.value) }
 
 // nodeChange reports that a node is brought up, taken down or failed.
@@ -55,7 +55,7 @@ func (t ticketChange) XML() *etree.Element {
 	return document.New("modify_ticket", "action", t.action, "ticket", t.ticket)
 }
 
-// opSpec reports an operation result that the user injects.
+// opSpec is an output item that reports an injected operation result.
 type opSpec string
 
 func (s opSpec) Text() string { return "Injecting " + string(s) + " into the configuration" }
@@ -65,7 +65,8 @@ func (s opSpec) XML() *etree.Element { return document.New("inject_spec", "spec"
 // attrChange reports that a node attribute is set.
 type attrChange struct{ name, value, node string }
 
-// statePath is the path that is shown for injected attributes. It is relative to the node_state.
+// statePath is the XML path that the output shows for an injected node attribute. The path starts
+// at the node_state element.
 const statePath = "/node_state"
 
 func (a attrChange) Text() string {
@@ -244,8 +245,8 @@ func changeXML(c sched.Change) *etree.Element {
 	return e
 }
 
-// placeXML returns the XML attributes for the nodes and roles of a resource before and after a
-// change.
+// placeXML returns the XML attributes that describe a resource's change: its node and role before
+// the transition, and its node and role afterward.
 func placeXML(c sched.Change) [][2]string {
 	roles := c.Role > status.RoleStarted || c.Next > status.RoleUnpromoted
 	sameHost, sameRole := c.From == c.To, c.Role == c.Next

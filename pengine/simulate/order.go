@@ -29,9 +29,8 @@ func newUtilizationOrder(cib *etree.Element) utilizationOrder {
 	return o
 }
 
-// minSlots is the minimum size of the hash table, whose size is always a power of two. The
-// first slot that is tried for a name is the name's hash modulo the largest prime below
-// the table size.
+// minSlots is the minimum size of the hash table. The size is always a power of two. A lookup
+// starts at slot hash % p, where p is the largest prime below the size.
 const minSlots = 8
 
 var primes = map[int]uint32{

@@ -141,7 +141,7 @@ func (s *simulation) run(rep *Report) error {
 	return nil
 }
 
-// unpack unpacks the CIB at the effective time.
+// unpack returns the cluster state from the CIB, evaluated at the simulation's time.
 func (s *simulation) unpack() (*status.Cluster, error) {
 	s.setEffectiveTime()
 	c, err := status.Unpack(s.cib, status.Settings{Now: s.now, Sanitized: s.Sanitized})

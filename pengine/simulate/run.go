@@ -28,8 +28,8 @@ type Run struct {
 	// Failures lists the operations that should fail, in the form RSC_OP_INTERVAL@NODE=RC.
 	Failures []string
 
-	// Tell is a callback that is called for each simulated action. Complain is called for
-	// each invalid entry in Failures. Both may be nil.
+	// Tell and Complain are optional callbacks. Tell receives each simulated action. Complain
+	// receives an error message for each invalid entry in the Failures field.
 	Tell     func(Item)
 	Complain func(string)
 
@@ -171,8 +171,8 @@ func (r *Run) runResourceAction(a *graph.Action) {
 	bumpNumUpdates(r.CIB)
 }
 
-// recordedParams returns the attributes of an action that go into its history entry: all
-// parameters, and the meta-attributes in recordedMeta.
+// recordedParams returns the attributes to record in an action's history entry. These are all of
+// the action's parameters and the meta-attributes that recordedMeta lists.
 func recordedParams(a *graph.Action) map[string]string {
 	params := map[string]string{}
 	for _, list := range [][]graph.Attr{a.Attributes, a.Params} {

@@ -54,8 +54,8 @@ func (rep *BundleReplica) Parts() []*Resource {
 	return out
 }
 
-// isActive reports whether any resource of the bundle is active. If the argument all is
-// true, every resource must be active.
+// isActive reports whether the bundle is active. If the argument is true, all of the bundle's
+// resources must be active. Otherwise, one is enough.
 func (b *Bundle) isActive(all bool) bool {
 	for _, rep := range b.Replicas {
 		for _, r := range rep.Parts() {
@@ -123,21 +123,22 @@ func (r *Resource) replicaOf() *BundleReplica {
 	return nil
 }
 
-// NeedsRemoteName reports whether r is a remote connection whose address is known only after its
-// container has been assigned to a host.
+// NeedsRemoteName reports whether r is a remote connection resource with addr="#uname". The address
+// of such a connection is known only after its container has been assigned to a host.
 func (c *Cluster) NeedsRemoteName(r *Resource) bool {
 	is := isConnection(r.XML)
 	if !is && !r.paramsVary() {
 		return false
 	}
-	// Like Pacemaker, evaluate the rules in the resource's parameters even if r is not a
-	// connection. The evaluation has a side effect: it updates the time at which the
-	// cluster has to be rechecked.
+	// Like Pacemaker, evaluate the rules in the resource's parameters even if r is not a remote
+	// connection resource. The evaluation is needed for its side effect, which is to update the
+	// cluster's next recheck time.
 	return strings.EqualFold(c.Params(r, nil)["addr"], "#uname") && is
 }
 
-// BundleAddress returns the name of the host through which the connection r reaches its container.
-// It returns "" if the host is unknown or the connection has a fixed address.
+// BundleAddress returns the address for the remote connection resource of a bundle replica. The
+// address is the name of the node that hosts the replica's container. The result is "" if that node
+// is unknown or the connection has a fixed address.
 func (c *Cluster) BundleAddress(r *Resource) string {
 	if !c.NeedsRemoteName(r) {
 		return ""

@@ -71,10 +71,11 @@ type Ticket struct {
 	State            map[string]string
 }
 
-// IntentKind is the type of an Intent.
+// IntentKind identifies the action that an [Intent] asks for, such as fencing or a stop.
 type IntentKind int
 
-// The types of Intent. Node, Rsc, Task and IntervalMS refer to the fields of [Intent].
+// The types of Intent. In the comments below, "Node", "Rsc", "Task" and "IntervalMS" are fields of
+// [Intent].
 const (
 	IntentFence          IntentKind = iota // fence Node
 	IntentAction                           // a recurring operation (Task, IntervalMS) is already active
@@ -85,7 +86,8 @@ const (
 	IntentDeleteHistory                    // delete the history of Rsc on Node
 )
 
-// An Intent is an action that the scheduler has to create because of the operation history.
+// An Intent asks the scheduler to create an action that the operation history calls for. An example
+// is the stop of a failed resource.
 type Intent struct {
 	Kind       IntentKind
 	Node       *Node
@@ -93,25 +95,28 @@ type Intent struct {
 	Task       string
 	IntervalMS uint
 	Reason     string
-	// PriorityDelay applies priority-fencing-delay to a fencing intent. AfterRemoteFencing
-	// is for an intent that clears the fail count of a remote connection. It delays the
-	// clearing until the remote node has been fenced.
+	// PriorityDelay is set on a fencing intent if priority-fencing-delay applies.
+	// AfterRemoteFencing is set on an intent that clears the fail count of a remote connection
+	// resource, if the clearing must wait until the remote node has been fenced.
 	PriorityDelay, AfterRemoteFencing bool
-	// Managed is true if Rsc was managed when the intent was recorded. A resource becomes unmanaged
-	// later if it turns out to run on a node in maintenance mode.
+	// Managed is true if the resource was managed when the intent was recorded. Unpacking may mark
+	// the resource as unmanaged later, if the resource turns out to run on a node in maintenance
+	// mode.
 	Managed bool
-	// Offline is true if Node could not run actions when the intent was recorded. The
-	// action then stays unrunnable, even if Node is a remote node that is later found to
-	// be online.
+	// Offline is true if the node could not run actions when the intent was recorded. The intent's
+	// action is then unrunnable, even if unpacking later finds that the node is an online remote
+	// node.
 	Offline bool
 }
 
-// A ParamCheck is a check for changed parameters that is deferred until resources are assigned.
+// A ParamCheck is a deferred comparison of a history entry's parameters with the configured ones.
+// The scheduler runs it after the resources have been assigned to nodes.
 type ParamCheck struct {
 	Op   *etree.Element
 	Rsc  *Resource
 	Node *Node
-	// LastFailure is true if Op is a failure, and false if it is an active operation.
+	// LastFailure is true if the history entry records a failure, and false if it records an active
+	// operation.
 	LastFailure bool
 }
 
@@ -135,7 +140,8 @@ type Settings struct {
 	// LocationOnly skips the status section, for callers that need only the configuration.
 	LocationOnly bool
 	Sanitized    bool
-	// NoReconnect treats a disconnected remote or guest node as lost even if it could be connected again.
+	// If NoReconnect is set, a disconnected remote or guest node counts as lost even if the cluster
+	// could reconnect to it.
 	NoReconnect bool
 }
 
@@ -222,7 +228,8 @@ func (c *Cluster) addIntent(i Intent) {
 	c.Intents = append(c.Intents, i)
 }
 
-// ruleInput returns the input for evaluating rules that depend only on the time.
+// ruleInput returns a context for evaluating configuration rules. The context holds the current
+// time, but no node attributes.
 func (c *Cluster) ruleInput() *rule.Input { return &rule.Input{Now: c.Now, Change: c.recheck} }
 
 // countInstances adds a resource to the instance counts that status tools show.

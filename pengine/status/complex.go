@@ -82,8 +82,8 @@ func (c *Cluster) unpackResources(locationOnly bool) {
 	}
 }
 
-// linkLauncher links a resource to its launcher, which is the resource that its
-// "container" meta-attribute names.
+// linkLauncher sets a resource's Launcher field. The launcher is the VM or container resource that
+// the "container" meta-attribute names.
 func (c *Cluster) linkLauncher(r *Resource) {
 	if len(r.Children) > 0 {
 		for _, k := range r.Children {
@@ -188,9 +188,13 @@ func (c *Cluster) unpackVariant(r *Resource, instance string) error {
 	return c.unpackPrimitive(r)
 }
 
-// collectMetaAttributes collects a resource's meta-attributes. In order of precedence, they
-// come from its XML attributes, its own meta_attributes blocks, the blocks of its ancestors,
-// the resource defaults and the other meta-attributes of its parent.
+// collectMetaAttributes collects a resource's meta-attributes from these sources, highest
+// precedence first:
+//   - the XML attributes of the resource's element
+//   - the resource's own meta_attributes blocks
+//   - the meta_attributes blocks of its ancestors
+//   - the resource defaults
+//   - the remaining meta-attributes of its parent
 func (c *Cluster) collectMetaAttributes(r *Resource) {
 	add := func(k, v string) {
 		if _, has := r.Meta[k]; !has && !strings.EqualFold(v, "#default") {

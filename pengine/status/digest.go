@@ -31,8 +31,8 @@ type Digest struct {
 	Result               DigestMatch
 	All, Restart, Secure string
 	restart              bool // the Restart field has been computed
-	// pacemakerDigests maps each digest that Pacemaker would compute to Quorate's digest of
-	// the same parameters.
+	// pacemakerDigests translates Pacemaker's digests to Quorate's. The two can compute different
+	// digests for the same parameters.
 	pacemakerDigests map[string]string
 }
 
@@ -48,8 +48,8 @@ func (d *Digest) sum(params map[string]string) string {
 	return own
 }
 
-// Same reports whether a recorded digest and a current digest represent the same
-// parameters. The current digest (the second argument) must be one of the digests in d.
+// Same reports whether a digest from the history and a current digest describe the same parameters.
+// The current digest is the second argument, and must be d.All, d.Restart or d.Secure.
 func (d *Digest) Same(recorded, now string) bool {
 	return recorded == now || d.pacemakerDigests[recorded] == now && now != ""
 }
@@ -60,9 +60,10 @@ type digestKey struct {
 	op   string
 }
 
-// digestParams returns two sets of parameters: all those that go into an operation's digest,
-// and those of the resource alone. The overrides take precedence over configured values.
-// The third result is true if the operation has instance attributes of its own.
+// digestParams returns the parameters for an operation's digest. The first result holds all of
+// them, and the second holds only the resource's own parameters. The third result is true if the
+// operation has instance attributes of its own. Values in the overrides map take precedence over
+// configured values.
 func (c *Cluster) digestParams(
 	r *Resource, n *Node, task string, intervalMS uint, overrides map[string]string,
 ) (all, own map[string]string, operation bool) {
@@ -92,7 +93,8 @@ func (c *Cluster) digestParams(
 	return opdigest.Filter(all), own, len(ofOp) > 0
 }
 
-// digest computes the digests of an operation. Its history entry op may be nil.
+// digest computes the digests of an operation's parameters. The op argument is the operation's
+// history entry, or nil if there is none.
 func (c *Cluster) digest(r *Resource, n *Node, task string, intervalMS uint, op *etree.Element, secure bool) *Digest {
 	all, own, operation := c.digestParams(r, n, task, intervalMS, nil)
 	d := &Digest{}
@@ -125,8 +127,9 @@ func restartParams(op *etree.Element, all map[string]string) map[string]string {
 	return out
 }
 
-// publicParams returns the parameters that are not private. For entries with a feature set older
-// than 3.16.0, it also omits the parameters that the fencer interprets.
+// publicParams returns an operation's parameters without the private ones, such as passwords. If
+// the history entry's feature set is older than 3.16.0, the parameters that the fencer interprets
+// are omitted too.
 func (c *Cluster) publicParams(r *Resource, op *etree.Element, all, own map[string]string) map[string]string {
 	private := "passwd password user"
 	if op != nil {
@@ -161,8 +164,8 @@ func copyMap(m map[string]string) map[string]string {
 	return out
 }
 
-// expiredRestart is a placeholder for the restart digest of an expired history entry. It
-// never matches a real digest.
+// expiredRestart replaces the restart digest of an expired history entry. It never matches a real
+// digest, so the entry looks as if the parameters had changed.
 const expiredRestart = "calculated-failure-timeout"
 
 // RestartDigest returns a history entry's digest of the non-reloadable parameters, and whether the
@@ -176,10 +179,10 @@ func (c *Cluster) RestartDigest(op *etree.Element) (string, bool) {
 
 // CompareDigest compares the parameters of a history entry with the configured ones.
 //
-// Like Pacemaker, it computes the digests of an operation only once, for the first entry
-// that it sees. This has two effects on later entries of the same operation. Their lists
-// of excluded parameters are ignored. Their restart digests are also ignored if the first
-// entry had none.
+// Like Pacemaker, it computes an operation's digests from the first history entry that it sees, and
+// reuses them for later entries of that operation. The lists of excluded parameters in later
+// entries are therefore ignored. If the first entry had no restart digest, the restart digests of
+// later entries are ignored too.
 func (c *Cluster) CompareDigest(r *Resource, op *etree.Element, n *Node) *Digest {
 	task, intervalMS := document.Get(op, "operation"), uintAttr(op, "interval")
 	key := digestKey{n, graph.OpKey(r.ID, task, intervalMS)}

@@ -12,8 +12,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// checkExpiry reports whether the entry is a failure that has outlived its failure timeout. It also
-// schedules the clearing of expired fail counts. A pending operation never expires.
+// checkExpiry reports whether the history entry is a failure that is older than its failure
+// timeout. It also schedules the clearing of expired fail counts. A pending operation never
+// expires.
 func (h *entry) checkExpiry() bool {
 	c, r := h.c, h.r
 	if h.status == ExecNotInstalled || h.status == ExecPending {
@@ -68,8 +69,8 @@ func (h *entry) checkExpiry() bool {
 	return expired
 }
 
-// waitsForFencing reports whether a remote node has to be fenced before the failure of its
-// connection can expire.
+// waitsForFencing reports whether this failure of a remote connection resource cannot expire yet,
+// because the remote node has to be fenced first.
 func (h *entry) waitsForFencing() bool {
 	if h.r.ReconnectMS == 0 || !h.c.Options.FencingEnabled || h.intervalMS == 0 || h.task != "monitor" {
 		return false
@@ -78,8 +79,8 @@ func (h *entry) waitsForFencing() bool {
 	return n != nil && !n.RemoteFenced
 }
 
-// paramsChanged reports whether the resource's parameters have changed since the entry was
-// recorded.
+// paramsChanged reports whether the resource's configured parameters differ from those recorded in
+// this history entry.
 func (h *entry) paramsChanged() bool {
 	if h.task != "start" && h.task != "monitor" {
 		return false
@@ -95,8 +96,8 @@ func (h *entry) paramsChanged() bool {
 	return false
 }
 
-// handleExpiredFailure handles an expired failure. It returns false if the entry still has to be
-// processed.
+// handleExpiredFailure updates the resource's state for a failure whose failure timeout has passed.
+// It returns false if the caller must still process the history entry as usual.
 func (h *entry) handleExpiredFailure(old ExitCode, lastFailure **etree.Element, onFail *OnFail) bool {
 	if h.isMasked() && old != h.target {
 		if h.r.Role <= RoleStopped {
@@ -121,12 +122,13 @@ func (h *entry) handleExpiredFailure(old ExitCode, lastFailure **etree.Element, 
 	return false
 }
 
-// keepEffectOfExpired applies what an expired failure of a one-shot operation says about the
-// resource's state. Expiry ends the bans and the on-fail policy, but the operation may still have
-// taken effect. The resource therefore counts as failed until it has been recovered.
+// keepEffectOfExpired updates the resource's state for an expired failure of a non-recurring
+// operation. Once the failure has expired, its bans and its on-fail policy no longer apply.
+// However, the failed operation may still have changed the resource. The resource therefore counts
+// as failed until it has been recovered.
 //
-// Pacemaker skips the entry, and infers the state from older entries. For compatibility, so does
-// this function for a CIB that comes from Pacemaker.
+// Pacemaker instead skips the expired history entry and infers the state from older entries. For
+// compatibility, this function does nothing for a CIB that comes from Pacemaker.
 func (h *entry) keepEffectOfExpired(lastFailure **etree.Element, onFail *OnFail) {
 	if !h.c.IsRunByQuorate() {
 		return
@@ -148,7 +150,8 @@ func (h *entry) keepEffectOfExpired(lastFailure **etree.Element, onFail *OnFail)
 	}
 }
 
-// isSuperseded reports whether the node has begun a later one-shot operation on the resource.
+// isSuperseded reports whether the resource's history on the node has a newer entry for a
+// non-recurring operation. Notifications are ignored.
 func (h *entry) isSuperseded() bool {
 	for op := range document.Children(h.xml.Parent(), "lrm_rsc_op") {
 		if uintAttr(op, "interval") == 0 && document.Get(op, "operation") != "notify" && NewerOp(op, h.xml) > 0 {

@@ -37,8 +37,9 @@ func (r *Resource) failName() string {
 	return StripInstance(name)
 }
 
-// isFailAttr reports whether attr has the form PREFIX-NAME[:N]#OP_INTERVAL, where prefix is
-// "fail-count" or "last-failure" and name is the resource's name.
+// isFailAttr reports whether a node attribute name has the form PREFIX-NAME[:N]#OP_INTERVAL. PREFIX
+// is "fail-count" or "last-failure", and NAME is the resource's name. An example is
+// "fail-count-db#monitor_10000".
 func isFailAttr(attr, prefix, name string, unique bool) bool {
 	rest, ok := strings.CutPrefix(attr, prefix+"-"+name)
 	if !ok {
@@ -56,8 +57,9 @@ func isFailAttr(attr, prefix, name string, unique bool) bool {
 	return ok && i > 0 && i+1 < len(op) && digits(op[i+1:]) == len(op)-i-1
 }
 
-// failAttrs returns the sorted names of the node's fail-count and last-failure attributes for
-// resources whose ID starts with name. The result is usually empty.
+// failAttrs returns the sorted names of the node's fail-count and last-failure attributes for a
+// resource. The resource's name is matched as a prefix, so "db" also finds the attributes of "db2".
+// The result is usually empty.
 func (n *Node) failAttrs(name string) []string {
 	var out []string
 	for k := range n.Attrs { // any order: the names are sorted below
@@ -87,10 +89,10 @@ func (n *Node) HasFailCounts() bool {
 	return false
 }
 
-// FailCount returns how often the resource has failed on the node, and the time of the
-// last failure. Failures do not expire if an operation with on-fail=block has failed. To
-// find such an operation, FailCount looks only at the history entry op, or at all entries
-// if op is nil.
+// FailCount returns how often the resource has failed on the node, and the time of the last
+// failure. The resource's failures never expire if an operation with on-fail=block has failed. If
+// the op argument is not nil, only that history entry is checked for such a failure. Otherwise, all
+// entries are checked.
 func (c *Cluster) FailCount(n *Node, r *Resource, f FailFlags, op *etree.Element) (count Score, last time.Time) {
 	name, unique := r.failName(), r.Is(Unique)
 	var lastUnix int64
@@ -172,7 +174,8 @@ func (c *Cluster) primitivesByID(id string) []*etree.Element {
 	return out
 }
 
-// isFailureOf reports whether the history entry op is a failure of the configured operation conf.
+// isFailureOf reports whether a history entry (op) records a failure of a configured operation
+// (conf).
 func isFailureOf(id string, conf, op *etree.Element) bool {
 	if IntervalMS(conf) != uintAttr(op, "interval") || document.Get(conf, "name") != document.Get(op, "operation") {
 		return false

@@ -17,7 +17,8 @@ const (
 	MatchAnonBasename
 )
 
-// Find returns r or its first descendant that matches id, or nil.
+// Find searches the resource and its descendants, depth first, for a resource ID. It returns the
+// first match, or nil.
 func (r *Resource) Find(id string, m Match) *Resource {
 	if r.matches(id, m) {
 		return r
@@ -110,7 +111,8 @@ func (c *Cluster) indexAs(name string, r *Resource) {
 	c.named[name] = slices.Insert(list, at, r)
 }
 
-// setHistoryID sets the ID that the resource has in the operation history. An empty name clears it.
+// setHistoryID sets the ID under which the operation history records the resource. An empty string
+// clears that ID.
 func (r *Resource) setHistoryID(name string) {
 	c, old := r.Cluster, r.HistoryID
 	if old == name {

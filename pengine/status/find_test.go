@@ -10,8 +10,9 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// findCIB has clone instances that share a history ID, priorities that change the order of
-// resources, and orphans, one of which is named like a clone instance.
+// findCIB is a CIB with the cases that make a resource lookup difficult. Several clone instances
+// share a history ID, and priorities change the order of resources. There are also orphaned
+// resources, one of which is named like a clone instance.
 const findCIB = `<cib have-quorum="1"><configuration><crm_config/><nodes>
 <node id="1" uname="a"/><node id="2" uname="b"/><node id="3" uname="c"/></nodes><resources>
 <primitive id="low" class="ocf" provider="pacemaker" type="Dummy"/>

@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// entry is one entry of a resource's operation history during unpacking.
+// entry holds the parsed form of one lrm_rsc_op element from a resource's operation history.
 type entry struct {
 	c          *Cluster
 	r          *Resource
@@ -157,8 +157,9 @@ func NewerOp(a, b *etree.Element) int {
 	return 1
 }
 
-// findLastStartAndStop returns two indexes into a sorted history: the entry that last activated the
-// resource, and the last successful stop. An index is -1 if there is no such entry.
+// findLastStartAndStop searches a sorted operation history. It returns the index of the entry that
+// last activated the resource, and the index of the last successful stop. An index is -1 if there
+// is no such entry.
 func findLastStartAndStop(ops []*etree.Element) (start, stop int) {
 	start, stop = -1, -1
 	monitor, role := -1, -1
@@ -237,8 +238,8 @@ func (c *Cluster) shutdownLock(e *etree.Element, r *Resource, n *Node) {
 	r.LockNode, r.LockTime = n, at
 }
 
-// resourceOfHistory returns the resource that a history ID refers to on a node. For an anonymous
-// clone, it selects an instance.
+// resourceOfHistory returns the resource that an lrm_resource ID in a node's history refers to. If
+// the ID belongs to an anonymous clone, it selects one of the clone's instances.
 func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 	var parent *Resource
 	r := c.FindResource(id, MatchHistory)
@@ -265,9 +266,9 @@ func (c *Cluster) resourceOfHistory(n *Node, id string) *Resource {
 	return r
 }
 
-// anonymousInstance decides which instance of an anonymous clone owns an operation history
-// on node n. It prefers an instance that is already on that node, and then an inactive
-// instance. If neither exists, it creates an instance that is marked as removed.
+// anonymousInstance selects the instance of an anonymous clone that gets the clone's operation
+// history on node n. The first choice is an instance that is already on that node, and the second
+// is an inactive instance. If neither exists, a new instance is created and marked as removed.
 func (c *Cluster) anonymousInstance(n *Node, clone *Resource, id string) *Resource {
 	var found, idle *Resource
 	skipIdle := false
@@ -453,8 +454,8 @@ func (c *Cluster) resetRemote(r *Resource, n *Node, active bool) {
 	}
 }
 
-// requestStop requests a stop. If the stop cannot run because the node is offline, the node is
-// fenced.
+// requestStop records an [Intent] to stop a resource on a node. If the stop cannot run because the
+// node is offline, the node is marked for fencing.
 func (c *Cluster) requestStop(r *Resource, n *Node) {
 	c.addIntent(Intent{Kind: IntentStop, Rsc: r, Node: n})
 	if !n.Online && (!n.IsGuest() || n.RemoteReset) && r.Is(Managed) && !n.Unclean {
@@ -531,8 +532,8 @@ func (h *entry) failureTimeout() time.Duration {
 	return time.Duration(seconds(h.r.FailureTimeoutMS)) * time.Second
 }
 
-// SortedHistory returns the entries of an lrm_resource element from oldest to newest. It
-// also returns two indexes: the entry that last activated the resource, and the last
+// SortedHistory returns the entries of an lrm_resource element from oldest to newest. It also
+// returns the index of the entry that last activated the resource, and the index of the last
 // successful stop. An index is -1 if there is no such entry.
 func SortedHistory(e *etree.Element) (ops []*etree.Element, start, stop int) {
 	ops = historyEntries(e)

@@ -16,11 +16,11 @@ import (
 // an anonymous clone, that ID has no instance number.
 func (h *entry) historyID() string { return document.ID(h.xml.Parent()) }
 
-// findUniqueOp returns the history entry for a task of a resource on a node. It returns nil if
-// several entries match, as can happen with recurring monitors, because it cannot tell which
-// one is reliable. If peer is not empty, a migration entry matches only if its other node has
-// that name. If wantExit is not negative, the operation must have completed with that exit
-// code.
+// findUniqueOp returns the history entry for a task of a resource on a node. Several entries can
+// match, for example for recurring monitors. The result is then nil, because there is no way to
+// tell which entry is reliable. Two optional arguments narrow the search. A non-empty peer names
+// the other node of a migration. A non-negative wantExit is the exit code with which the operation
+// must have completed.
 func (c *Cluster) findUniqueOp(rsc, task, node, peer string, wantExit ExitCode) *etree.Element {
 	var only *etree.Element
 	for op := range document.Children(c.History(node, rsc), "lrm_rsc_op") {
@@ -58,7 +58,8 @@ func (h *entry) stoppedAfter(node string, op *etree.Element) bool {
 	return m != nil && NewerOp(m, op) > 0
 }
 
-// changedAfter reports whether a start, stop or migration of the resource ran on the node after op.
+// changedAfter reports whether the resource's history on a node has a start, stop or migration that
+// is newer than the history entry op.
 func (h *entry) changedAfter(node string, op *etree.Element) bool {
 	for o := range document.Children(h.c.History(node, h.historyID()), "lrm_rsc_op") {
 		if o != op && changesState(o) && NewerOp(o, op) > 0 {
@@ -79,9 +80,10 @@ func (h *entry) newerStateAfterMigrate(node string, to, from *etree.Element) boo
 	return op != nil && (h.changedAfter(node, op) || h.stoppedAfter(node, op))
 }
 
-// migrationNodes returns the source and target nodes of a migration entry. The argument names
-// the attribute (migrate_source or migrate_target) that must refer to the node that recorded
-// the entry. If it refers to another node, the entry is invalid.
+// migrationNodes returns the source and target nodes of a migration's history entry. A migrate_to
+// entry is valid only on the source, and a migrate_from entry only on the target. The argument is
+// "migrate_source" or "migrate_target", and says which of the two nodes must have recorded this
+// entry.
 func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	source, ok1 := document.Lookup(h.xml, "migrate_source")
 	target, ok2 := document.Lookup(h.xml, "migrate_target")
@@ -96,9 +98,9 @@ func (h *entry) migrationNodes(mine string) (source, target string, ok bool) {
 	return source, target, true
 }
 
-// findMigrateFrom returns the migrate_from entry that belongs to this migrate_to entry, or nil.
-// It ignores a migrate_from entry that remains on the target from an earlier migration
-// between the same nodes.
+// findMigrateFrom returns the migrate_from history entry that belongs to the same migration as this
+// migrate_to entry, or nil. The target may still have a migrate_from entry from an earlier
+// migration between the same nodes. Such an entry is ignored.
 func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Element {
 	from := h.c.findUniqueOp(h.historyID(), "migrate_from", target, source, done)
 	if from == nil || h.changedAfter(source, h.xml) {
@@ -116,20 +118,20 @@ func (h *entry) findMigrateFrom(source, target string, done ExitCode) *etree.Ele
 	if sameTransition(from, h.xml) || !h.changedAfter(target, from) {
 		return from
 	}
-	// The migrate_from entry belongs to an earlier migration. The resource left the target
-	// after that entry was recorded, and the source has done nothing after its migrate_to.
-	// Treat the current migration as unfinished. At worst, this causes one extra stop.
+	// The migrate_from entry belongs to an earlier migration: the resource has left the target
+	// since then, and the source has done nothing since its migrate_to. Treat the current migration
+	// as unfinished. At worst, that causes one extra stop.
 	return nil
 }
 
 // hasTargetActed reports whether the migration's target node has run an operation on the resource
-// since this migrate_to entry. If it has, the target's own history shows whether the resource
-// is active there.
+// after this migrate_to. In that case, the target's own history shows whether the resource is
+// active there.
 func (h *entry) hasTargetActed(source, target string, from *etree.Element) bool {
 	if from == nil && !h.changedAfter(source, h.xml) && h.isRecordedByQuorate() {
-		// The resource has to be stopped on the source anyway, so an extra stop on the
-		// target is harmless. Compare transitions instead of timestamps, because the
-		// timestamps come from two different clocks.
+		// Order the entries by transition, because their timestamps come from two different clocks.
+		// If the order is unknown, assume that the target has not acted. That costs only an extra
+		// stop on the target, and the resource has to be stopped on the source anyway.
 		for op := range document.Children(h.c.History(target, h.historyID()), "lrm_rsc_op") {
 			if order, known := compareTransitions(op, h.xml); known && order > 0 && changesState(op) {
 				return true
@@ -276,8 +278,9 @@ func (h *entry) handleMigrateFromFailure() {
 	}
 }
 
-// isImpliedBySource reports whether the source node's history already implies that the
-// migrating resource is active on the target. The receiver must be a migrate_from entry.
+// isImpliedBySource reports whether this migrate_from entry adds nothing to the source node's
+// history. That is the case if the source's history already shows the resource as active on the
+// target.
 func (h *entry) isImpliedBySource() bool {
 	source := h.c.FindNode(document.Get(h.xml, "migrate_source"))
 	if source == nil || !source.Online || !h.n.Online {

@@ -9,15 +9,15 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// KnownActive is an attribute in the history entry of a failed stop. Its value is "false"
-// if three things are true: the node has never seen the resource active, has never tried
-// to start it, and was unable to probe it.
+// KnownActive is the name of an XML attribute in the history entry of a failed stop. The value
+// "false" means that the node has no evidence that the resource ever ran there. The node has never
+// seen the resource active, has never tried to start it, and was unable to probe it.
 const KnownActive = "known-active"
 
-// isStopOfNeverActive reports whether the history entry is a failed stop of a resource that is not
-// known to have run on any node. An example is a bundle whose container runtime is missing.
-// Pacemaker fences every node on which such a stop fails, and may thus fence the whole
-// cluster.
+// isStopOfNeverActive reports whether the history entry is a failed stop of a resource that has
+// never been seen running on any node. For example, the stop of a bundle fails if the container
+// runtime is missing. Pacemaker fences every node on which such a stop fails, so it may fence the
+// whole cluster.
 func (h *entry) isStopOfNeverActive() bool {
 	if h.task != "stop" || document.Get(h.xml, KnownActive) != "false" {
 		return false
@@ -34,9 +34,9 @@ func (h *entry) isStopOfNeverActive() bool {
 	return true
 }
 
-// mayHaveRun reports whether a history entry means that the resource may have been active.
-// Only two kinds of entry can rule that out: a stop, and a probe that did not find the
-// resource.
+// mayHaveRun reports whether a history entry suggests that the resource may have been active. It
+// returns false only for a successful stop, a failed stop with known-active="false", and a probe
+// that did not find the resource.
 func mayHaveRun(op *etree.Element) bool {
 	switch rc := ExitCode(intAttr(op, "rc-code", 0)); {
 	case document.Get(op, "operation") == "stop":

@@ -34,13 +34,13 @@ type Node struct {
 	NoProbes                  bool // a remote node with resource-discovery-enabled=false
 	RemoteReset, RemoteFenced bool
 	// RemoteAbsent is set if the remote node was fenced or has shut down. The node gets no
-	// resources until it is connected again. Pacemaker has no such flag, so it keeps a
-	// resource that prefers the node stopped until every cluster node has tried to
-	// connect.
+	// resources until it is connected again. Pacemaker has no such flag. In Pacemaker, a resource
+	// that prefers the absent node stays stopped until every cluster node has tried to connect to
+	// that node.
 	RemoteAbsent      bool
 	RemoteMaintenance bool
-	// RemoteTracked is set if the controller records whether this remote node is absent. It
-	// does so in the "absent" attribute of the node_state, which Pacemaker never writes.
+	// RemoteTracked is set if this remote node's node_state has an "absent" attribute. Quorate's
+	// controller maintains that attribute, but Pacemaker never writes it.
 	RemoteTracked bool
 	// Reconnecting is set if the connection to a remote or guest node is about to be
 	// started again. Such a node counts as online.
@@ -67,9 +67,9 @@ func (n *Node) IsRemote() bool {
 	return n != nil && n.Remote && (n.Connection == nil || n.Connection.Launcher == nil)
 }
 
-// Attr returns a node attribute on behalf of a resource. The target argument is the
-// resource's container-attribute-target. If the target is "host" and n is a guest node,
-// Attr reads the attribute from the guest's host.
+// Attr returns the value of a node attribute as a particular resource sees it. The second argument
+// is that resource's container-attribute-target meta-attribute. If its value is "host" and n is a
+// guest node, the attribute is read from the guest's host.
 func (n *Node) Attr(name, target string, host func(*Resource) *Node) (string, bool) {
 	if n == nil {
 		return "", false
@@ -192,7 +192,8 @@ func (c *Cluster) CanFence(n *Node) bool {
 	return true
 }
 
-// FenceNode marks a node for fencing. For a guest node, it marks the launcher for recovery instead.
+// FenceNode marks a node for fencing. A guest node is fenced by restarting its VM or container
+// resource, so that resource is marked for recovery instead.
 func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 	switch {
 	case n.IsGuest():
@@ -221,13 +222,13 @@ func (c *Cluster) FenceNode(n *Node, reason string, priorityDelay bool) {
 	}
 }
 
-// wasNeverUsed reports whether a remote node is configured but has never been used. Such a
-// node has never been connected, has no history, and has no entry in the nodes section.
-// Pacemaker fences such a node.
+// wasNeverUsed reports whether a remote node is configured but has never been used. Such a node has
+// never been connected, has no history, and has no entry in the nodes section. Unlike Pacemaker,
+// Quorate does not fence such a node.
 //
-// If the status section is erased, only the entry in the nodes section shows that the node
-// was used. The controller must therefore write that entry before it runs anything on a
-// remote node.
+// After the status section has been erased, the entry in the nodes section is the only evidence
+// that the node was used. The controller must therefore write that entry before it runs anything on
+// a remote node.
 func (c *Cluster) wasNeverUsed(n *Node) bool {
 	if n.Connection == nil ||
 		document.ChildWith(document.At(c.Root, "configuration", "nodes"), "node", "id", string(n.ID)) != nil {

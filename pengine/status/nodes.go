@@ -72,8 +72,8 @@ func (c *Cluster) unpackNodeAttrs(e *etree.Element, n *Node, overwrite bool) {
 	}
 }
 
-// unpackRemoteNodes creates the remote and guest nodes that resources define. Unless nodesOnly is
-// set, it also adds the connection resources of the guest nodes.
+// unpackRemoteNodes creates the remote and guest nodes that are defined in the resources section.
+// It also adds a connection resource for each guest node, unless the nodesOnly argument is true.
 func (c *Cluster) unpackRemoteNodes(nodesOnly bool) {
 	for _, e := range childList(c.resourcesXML) {
 		switch {

@@ -139,8 +139,8 @@ func splitRules(e *etree.Element) []*etree.Element {
 	return out
 }
 
-// foldLifetime removes a constraint's lifetime element. For a location constraint, the lifetime
-// becomes part of the constraint's rule.
+// foldLifetime removes the legacy <lifetime> element from a constraint. For a location constraint,
+// it merges the rules of that element into the constraint's own rule.
 func foldLifetime(e *etree.Element) *etree.Element {
 	life := document.Child(e, "lifetime")
 	if life == nil {

@@ -239,9 +239,9 @@ func (c *Cluster) checkOnFail(r *Resource, task string, op *etree.Element, meta 
 	}
 }
 
-// isInheritedByDemote reports whether the on-fail value of a monitor of the promoted role also
-// applies to demotions. Pacemaker passes "ignore" on too, and then promotes a second instance
-// after a failed demotion.
+// isInheritedByDemote reports whether a demote operation inherits an on-fail value from the monitor
+// of the promoted role. Unlike in Pacemaker, "ignore" is not inherited. Ignoring a failed demotion
+// would let the cluster promote a second instance.
 func isInheritedByDemote(onFail string) bool {
 	switch strings.ToLower(onFail) {
 	case "demote", "ignore", "nothing":

@@ -13,10 +13,10 @@ const (
 	ProbeExclusive
 )
 
-// Allowed holds a resource's score and probe mode on one node.
+// An Allowed holds a resource's placement data for one node: the score and the probe mode.
 type Allowed struct {
 	Score Score
-	// Why lists the contributions to the score, oldest first.
+	// The Why field lists the contributions to the score, oldest first.
 	Why   []Reason
 	Probe ProbeMode
 	known bool
@@ -34,8 +34,8 @@ type Places struct {
 	known int
 }
 
-// On returns the entry for a node, or nil if there is none. The pointer is valid until p is
-// modified.
+// On returns the resource's score and probe mode for a node, or nil if the node has no entry. The
+// returned pointer is valid until the Places value is modified.
 func (p *Places) On(n *Node) *Allowed {
 	if n == nil || n.serial >= len(p.list) || !p.list[n.serial].known {
 		return nil
@@ -75,7 +75,7 @@ func (s *NodeSet) Has(n *Node) bool {
 	return n != nil && n.serial/64 < len(s.bits) && s.bits[n.serial/64]&(1<<(n.serial%64)) != 0
 }
 
-// Empty reports whether the set is empty.
+// Empty reports whether the set contains no nodes.
 func (s *NodeSet) Empty() bool { return len(s.bits) == 0 }
 
 func (s *NodeSet) add(n *Node) {

@@ -8,10 +8,10 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// canReconnect reports whether a guest node was disconnected without a failure while its
-// container is still running. This happens when the guest's remote daemon restarts in
-// maintenance mode. The guest's host then stops the connection by itself, without a
-// request from the DC.
+// canReconnect reports whether the cluster can reconnect to a disconnected guest node instead of
+// treating it as lost. The connection must have stopped without a failure, and the guest's
+// container must still be running. This happens if the guest's remote daemon restarts in
+// maintenance mode, because the host then stops the connection without a request from the DC.
 func (c *Cluster) canReconnect(n *Node) bool {
 	if c.noReconnect || !n.IsGuest() || n.RemoteFenced || n.RemoteReset {
 		return false
@@ -32,11 +32,10 @@ func (c *Cluster) canReconnect(n *Node) bool {
 	return err == nil && key.TransitionID == -1 && n.hasActiveHistory(c)
 }
 
-// markReconnecting marks remote nodes that still run resources although their connection
-// is stopped, for example during a restart of the connection. When fencing is disabled,
-// the scheduler would otherwise ignore such a node's history and start its resources a
-// second time. The mark makes the cluster try to reconnect first. A node is not marked if
-// its connection has already failed to start.
+// markReconnecting makes the cluster reconnect to remote nodes that still run resources although
+// their connection is stopped. This state occurs, for example, while a connection restarts. Without
+// fencing, the scheduler would otherwise ignore such a node's history and start the node's
+// resources a second time. A node is not marked if its connection has already failed to start.
 func (c *Cluster) markReconnecting() {
 	if c.noReconnect || c.Options.FencingEnabled {
 		return

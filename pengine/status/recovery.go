@@ -9,12 +9,13 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// A failure stays in the history after its recovery, whereas the entry of the stop or start that
-// recovered it is overwritten by the next operation. That operation's entry therefore names the
-// recovered failure in [RecoveredAttr].
+// This file keeps track of which failures have been recovered. A failure stays in the history, but
+// the next operation overwrites the entry of the stop or start that recovered it. The new entry
+// therefore names the recovered failure in its [RecoveredAttr] attribute.
 
-// RecoveredAfter returns the value of [RecoveredAttr] for an entry that overwrites the entry
-// previous. The argument failure is the resource's last failure. Either entry may be nil.
+// RecoveredAfter computes the value of [RecoveredAttr] for a new history entry. The first argument
+// is the entry that is being overwritten, and the second is the resource's last failure. Either
+// argument may be nil.
 func RecoveredAfter(previous, failure *etree.Element) string {
 	if previous == nil || failure == nil {
 		return ""
@@ -39,9 +40,9 @@ func failureID(failure *etree.Element) string {
 	return document.Get(failure, "call-id") + ":" + runChecksum(failure)
 }
 
-// followsRecoveryFrom reports whether a failure, which may be nil, had been recovered before the
-// entry's operation began. A start needs no annotation, because it is requested only for a
-// resource that is stopped on the node.
+// followsRecoveryFrom reports whether a failure was recovered before this entry's operation began.
+// The failure may be nil. A pending start implies the recovery even without [RecoveredAttr],
+// because a start is requested only for a resource that is stopped on the node.
 func (h *entry) followsRecoveryFrom(failure *etree.Element) bool {
 	if failure == nil {
 		return false

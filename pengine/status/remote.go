@@ -15,9 +15,9 @@ import (
 // assigned resources. If the result is false, the scheduler assigns resources right away,
 // and their starts wait for the connection.
 //
-// Assigning early is safe only on the first attempt to reach a new node. The risk is that
-// the node is powered off. Resources that prefer the node then stay stopped for as long as
-// any cluster node keeps trying to connect.
+// Assigning resources before the node is connected is safe only on the first attempt to reach a new
+// node. If the node is powered off, the resources that prefer it stay stopped for as long as any
+// cluster node keeps trying to connect.
 func (n *Node) AwaitsConnection() bool {
 	return n.Connection != nil && n.awaitsConnection(n.Connection) && len(n.Running) == 0
 }
@@ -30,8 +30,8 @@ func (n *Node) awaitsConnection(connection *Resource) bool {
 // section does not show. That is the case if the node was once connected, but the CIB
 // records no operation history, fencing or shutdown for the node.
 //
-// Pacemaker does not have this rule. For compatibility, the rule is skipped for a CIB that
-// comes from Pacemaker.
+// Pacemaker does not detect a lost history. For compatibility, the result is always false for a CIB
+// that comes from Pacemaker.
 func (n *Node) HistoryLost(c *Cluster) bool {
 	if !n.IsRemote() || n.RemoteTracked || n.RemoteFenced || c.wasNeverUsed(n) {
 		return false
@@ -48,8 +48,8 @@ func (c *Cluster) IsRecordedStopped(r *Resource, n *Node) bool {
 	})
 }
 
-// hasActiveHistory reports whether a resource may be active on a remote node whose history
-// has not been unpacked yet.
+// hasActiveHistory reports whether a remote node's history shows that any resource may be active
+// there. It reads the XML directly, so it works before the history has been unpacked.
 func (n *Node) hasActiveHistory(c *Cluster) bool {
 	state := document.ChildWith(c.statusXML, "node_state", "uname", n.Name)
 	for history := range document.Children(document.At(state, "lrm", "lrm_resources"), "lrm_resource") {

@@ -106,7 +106,8 @@ type Resource struct {
 	Launcher             *Resource   // the resource that this one runs inside
 	Launched             []*Resource // the resources that run inside this one
 
-	// The instance limits of a clone and the XML element of the cloned resource.
+	// These fields are set only for a clone. They hold its instance limits and the XML element of
+	// the cloned resource.
 	CloneMax, CloneNodeMax, PromotedMax, PromotedNodeMax int
 	ChildXML                                             *etree.Element
 	Ordered                                              bool // clone instances or group members start in order
@@ -143,8 +144,8 @@ func (r *Resource) SetAll(f Flags) {
 	}
 }
 
-// Top returns the resource's outermost ancestor, or the resource itself if it has no parent. An
-// enclosing bundle is considered only if withBundle is set.
+// Top returns the resource's outermost ancestor, or the resource itself if it has no parent. A
+// bundle counts as an ancestor only if the withBundle argument is true.
 func (r *Resource) Top(withBundle bool) *Resource {
 	for r.Parent != nil && (withBundle || r.Parent.Variant != BundleVariant) {
 		r = r.Parent
@@ -192,8 +193,8 @@ func (r *Resource) Disabled() bool {
 	return false
 }
 
-// TargetRole returns the highest role that target-role allows. If target-role does not limit the
-// resource, ok is false.
+// TargetRole returns the highest role that the resource's target-role meta-attribute allows. The
+// second result is false if the meta-attribute sets no limit.
 func (r *Resource) TargetRole() (role Role, ok bool) {
 	v, has := r.Meta["target-role"]
 	if !has || strings.EqualFold(v, "Started") || strings.EqualFold(v, "default") {
@@ -222,8 +223,8 @@ func (r *Resource) SetNextRole(role Role, why string) {
 	}
 }
 
-// Active reports whether any primitive in the resource is active. If the argument all is
-// true, every primitive must be active.
+// Active reports whether the resource is active. If the argument is true, all primitives in the
+// resource must be active. Otherwise, one is enough.
 func (r *Resource) Active(all bool) bool {
 	if r.Variant == Primitive {
 		for _, n := range r.ActiveOn {
@@ -247,8 +248,8 @@ func (r *Resource) Active(all bool) bool {
 	return any || all && r.Variant == Clone
 }
 
-// State returns the highest role of the primitives in the resource. It compares their
-// current roles if the argument current is true, and their next roles otherwise.
+// State returns the highest role among the resource's primitives. If the argument is true, it uses
+// their current roles. Otherwise, it uses their roles after the transition.
 func (r *Resource) State(current bool) Role {
 	if r.Bundle != nil {
 		return RoleUnknown
@@ -266,8 +267,8 @@ func (r *Resource) State(current bool) Role {
 	return role
 }
 
-// Nodes returns the nodes on which the resource or its descendants are active. If pending is set,
-// it includes the nodes on which an operation is in progress.
+// Nodes returns the nodes on which the resource or its descendants are active. If the argument is
+// true, the result also includes nodes on which an operation is in progress.
 func (r *Resource) Nodes(pending bool) []*Node {
 	var out []*Node
 	add := func(n *Node) {
@@ -343,8 +344,9 @@ func (r *Resource) ActiveRequires() (*Node, int) {
 	return n, clean
 }
 
-// Ban adds a value to the node score of the resource and its descendants. A nil node means all
-// nodes. Despite the method's name, the value may be positive.
+// Ban adds an amount to the score that the resource and its descendants have on a node. If the node
+// is nil, the scores on all nodes are adjusted. Despite the method's name, the amount may be
+// positive.
 func (r *Resource) Ban(n *Node, s Score, why string) {
 	if n != nil {
 		r.addScore(n, s, why)

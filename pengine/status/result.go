@@ -206,8 +206,9 @@ func (h *entry) handleFailure(strategy OnFail, role Role, lastFailure **etree.El
 	}
 }
 
-// applyFailedState sets the role that the resource may have after the entry's operation has
-// failed. After a failed migration, the resource may also be active on the other node.
+// applyFailedState sets the resource's role after a failed operation. It assumes that the operation
+// may have taken effect, so a failed promotion counts as promoted. After a failed migration, the
+// resource may also be active on the other node.
 func (h *entry) applyFailedState(strategy OnFail) {
 	r := h.r
 	switch h.task {
@@ -372,8 +373,8 @@ func (h *entry) handleSuccess(exit ExitCode, lastFailure *etree.Element, onFail 
 	}
 }
 
-// clearFailures cancels the recovery that earlier failures require, because it has taken place.
-// Policies that keep the resource off the node stay in force.
+// clearFailures resets the on-fail policy of earlier failures, because the resource has been
+// recovered. Policies that keep the resource off the node, such as a ban, stay in force.
 func (h *entry) clearFailures(onFail *OnFail) {
 	r := h.r
 	switch *onFail {
@@ -416,8 +417,9 @@ func (h *entry) handlePending(lastFailure *etree.Element) {
 		r.Set(DemotePending)
 		r.Role = RolePromoted
 	case "migrate_from":
-		// The history of the migration's source usually shows that the resource is
-		// arriving on this node, but the source's entry may be missing or outdated.
+		// Make sure that the resource counts as starting on this node. The history of the
+		// migration's source node usually implies that, but the source's entry may be missing or
+		// outdated.
 		if !h.isImpliedBySource() {
 			r.Set(StartPending)
 			r.setActive()
@@ -430,8 +432,8 @@ func (h *entry) handlePending(lastFailure *etree.Element) {
 	}
 }
 
-// failedSince reports whether the given failure belongs to the same operation as this history
-// entry and is newer.
+// failedSince reports whether the failure entry f is for the same operation as this history entry,
+// and is the newer of the two.
 func (h *entry) failedSince(f *etree.Element) bool {
 	if f == nil || document.Get(f, "operation") != h.task || uintAttr(f, "interval") != h.intervalMS {
 		return false

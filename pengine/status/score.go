@@ -48,8 +48,8 @@ func ParseScore(s string, def Score) (score Score, ok bool) {
 	return Score(n), true
 }
 
-// parseIntAtLeast parses an integer and applies the lower bound least. It returns def if s is
-// not an integer.
+// parseIntAtLeast parses an integer and raises it to a minimum value if it is smaller. It returns
+// the default value def if the text is not an integer.
 func parseIntAtLeast(s string, def, least int) int {
 	n, ok := value.Int(s)
 	if !ok {

@@ -24,8 +24,8 @@ var testTime = time.Unix(1_800_000_000, 0).UTC()
 // resources, intents, failed, errors, warnings, options, tags, tickets or recheck, or the meta,
 // params, scores, failcount or xml of a resource (or resource@node).
 //
-// The command "each" unpacks the CIB once for every line that starts with a question mark, with
-// that line added to the input.
+// The "each" command runs variations of one CIB. Every input line that starts with a question mark
+// is one variation. The CIB is unpacked once per variation, with that line added.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

@@ -19,25 +19,28 @@ import (
 // These attributes annotate history entries with facts that Pacemaker does not record. Read them
 // with [Annotation].
 const (
-	// SequenceAttr numbers history entries in the order of writing. Each resource has a
-	// separate sequence on each node.
+	// SequenceAttr holds a history entry's sequence number, which shows the order in which entries
+	// were written. Each resource has a separate sequence on each node.
 	SequenceAttr = "op-sequence"
-	// RoleAttr records the role that an instance had during a reload.
+	// RoleAttr is set on the history entry of a reload. It holds the role that the clone instance
+	// had during the reload.
 	RoleAttr = "op-role"
-	// RecoveredAttr identifies a failure that was recovered before the operation began.
+	// RecoveredAttr holds the ID of a failure that had already been recovered when the entry's
+	// operation began.
 	RecoveredAttr = "op-recovered"
-	// StartedPrefix is a prefix for attribute names. A promote or demote entry overwrites
-	// the start entry. It keeps the start's operation name and digests in attributes with
-	// this prefix.
+	// StartedPrefix marks the attributes that preserve data about a resource's start. A promotion
+	// or demotion overwrites the start's history entry. The new entry therefore keeps the start's
+	// operation name and digests in attributes with this prefix.
 	StartedPrefix = "started-"
-	// runAttr identifies the operation that the annotations belong to. Its value is a
+	// runAttr ties the annotations to the operation for which they were written. It holds a
 	// checksum of that operation's transition key.
 	runAttr = "op-run"
 )
 
-// IsRunByQuorate reports whether the CIB comes from a cluster that Quorate runs. The scheduler
-// applies its additional safety rules only to such a CIB, and decides like Pacemaker otherwise.
-// The dc-version property is checked first, because it survives the loss of the status section.
+// IsRunByQuorate reports whether the CIB comes from a Quorate cluster rather than from Pacemaker.
+// The scheduler applies Quorate's additional safety rules only to such a CIB. For any other CIB,
+// the scheduler makes the same decisions as Pacemaker. The dc-version property is checked before
+// the history, because the property survives the loss of the status section.
 func (c *Cluster) IsRunByQuorate() bool {
 	if c.runByQuorate == nil {
 		found := strings.Contains(c.Options.Text("dc-version"), "quorate") || hasSequence(c.statusXML)
@@ -55,12 +58,12 @@ func hasSequence(status *etree.Element) bool {
 	return false
 }
 
-// BindAnnotations records which operation a history entry's annotations belong to, so that
-// readers can detect stale annotations.
+// BindAnnotations ties the annotations of a history entry, such as [SequenceAttr], to the entry's
+// operation. Readers can then detect stale annotations.
 //
-// Annotations can become stale because the CIB merges each new entry into the previous
-// one. A writer that does not know about annotations, such as an older release, leaves
-// those of the previous operation in the entry.
+// Annotations can become stale because the CIB merges each new history entry into the previous one.
+// An older release does not write annotations, so its entries keep the annotations of the previous
+// operation.
 func BindAnnotations(op *etree.Element) {
 	document.Set(op, runAttr, runChecksum(op))
 }
@@ -80,14 +83,15 @@ func runChecksum(op *etree.Element) string {
 	return strconv.FormatUint(uint64(sum), 16)
 }
 
-// StartedAttrs are the attributes that are preserved with [StartedPrefix].
+// StartedAttrs lists the attributes that a promotion or demotion copies from the start's history
+// entry. The copies have names that begin with [StartedPrefix].
 var StartedAttrs = []string{
 	"operation", "op-digest", "op-force-restart", "op-restart-digest", "op-secure-params", "op-secure-digest",
 }
 
-// StartedWith reconstructs the history entry that last set an instance's parameters. The
-// data comes from op, which is a promote or demote entry. The result is nil if op lacks
-// the data.
+// StartedWith takes the history entry of a promotion or demotion, and reconstructs the overwritten
+// entry that last set the instance's parameters. It returns nil if the argument has no
+// [StartedPrefix] attributes.
 func StartedWith(op *etree.Element) *etree.Element {
 	task := document.Get(op, "operation")
 	if task != "promote" && task != "demote" || Annotation(op, StartedPrefix+"operation") == "" {
@@ -122,9 +126,9 @@ func compareSequence(a, b *etree.Element) (order int, known bool) {
 	return cmp.Compare(sa, sb), sa > 0 && sb > 0 && sa != sb
 }
 
-// compareTransitions compares two history entries by the transitions that initiated them.
-// The order is known only for different transitions of the same DC. The result is positive
-// if the first entry is newer.
+// compareTransitions orders two history entries by the transitions that initiated them. The first
+// result is positive if the first entry is newer. The order is known only if the entries come from
+// two different transitions of the same DC.
 func compareTransitions(a, b *etree.Element) (order int, known bool) {
 	ta, tb, sameDC := transitions(a, b)
 	return cmp.Compare(ta, tb), sameDC && ta != tb && ta >= 0 && tb >= 0

@@ -6,10 +6,9 @@ package status
 // MergeSort is a stable merge sort that makes the same comparisons as GLib's list sort,
 // which Pacemaker's scheduler uses.
 //
-// With a consistent comparison function, every stable sort has the same result. However,
-// comparing history entries by age is not transitive if one of them is pending. A pending
-// entry can be older than an entry from its own controller and newer than an entry from
-// another controller. The result then depends on the sorting algorithm.
+// The algorithm matters because comparing history entries by age is not always transitive. A
+// pending entry can be older than an entry from its own controller and newer than an entry from
+// another controller. Different stable sorts can then produce different orders.
 func MergeSort[T any](list []T, cmp func(a, b T) int) {
 	if len(list) < 2 {
 		return

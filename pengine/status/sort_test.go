@@ -32,9 +32,9 @@ func TestSortingIsStable(t *testing.T) {
 	})
 }
 
-// The history has a promotion, a monitor and a pending notification. Comparing these
-// entries by age yields a cycle, but they must still be sorted in the same order as in
-// Pacemaker's scheduler.
+// The history has a promotion, a monitor and a pending notification whose ages cannot be ordered
+// consistently: the comparisons form a cycle. The entries must still be sorted in the same order as
+// in Pacemaker's scheduler.
 func TestPendingHistoryEntrySortsAsInPacemaker(t *testing.T) {
 	var ops []*etree.Element
 	add := func(id string, call, transition int, controller string) {

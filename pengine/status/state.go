@@ -92,8 +92,8 @@ func (c *Cluster) unpackNodeState(e *etree.Element) {
 	}
 	n := c.findNodeAny(id, document.Get(e, "uname"))
 	if n == nil {
-		// Do not warn about a node that is marked "absent". Every guest node that was
-		// stopped and deleted leaves such an entry behind.
+		// Warn about the leftover node_state, unless it is marked "absent". Every guest node that
+		// was stopped and deleted leaves an absent node_state behind.
 		if !value.True(document.Get(e, "absent")) {
 			c.warnf("ignoring recorded state for removed node %s", id)
 		}
@@ -259,9 +259,8 @@ func (c *Cluster) determineRemoteOnline(n *Node) {
 	if r.Role == RoleStarted {
 		n.Online = !r.Is(StartPending) || !n.awaitsConnection(r) || n.hasActiveHistory(c)
 		if n.RemoteAbsent && n.RemoteFenced && !n.hasActiveHistory(c) {
-			// The history shows the connection as started, but that entry is older than
-			// the fencing of the node. Keep the node offline, so that it is not unfenced
-			// yet.
+			// The history shows the connection as started, but the node has been fenced since then.
+			// Keep the node offline, so that the cluster does not unfence it yet.
 			n.Online = false
 		}
 		if r.NextRole == RoleStopped {
@@ -308,8 +307,9 @@ func (c *Cluster) unpackRemoteAttrs(n *Node, e *etree.Element) {
 	}
 }
 
-// unpackHistories unpacks the histories of the nodes that are ready, and reports whether there were
-// any. If fence is set, it also unpacks the histories of all remaining nodes.
+// unpackHistories unpacks the history of each node that is ready. For example, a remote node is
+// ready once its connection is known to be started. If the argument is true, all remaining nodes
+// are treated as ready. The result reports whether any history was unpacked.
 func (c *Cluster) unpackHistories(fence bool) bool {
 	any := false
 	for e := range document.Children(c.statusXML, "node_state") {
@@ -344,8 +344,8 @@ func (c *Cluster) historyReady(n *Node) bool {
 	return c.Options.FencingEnabled || c.Options.ShutdownLock || n.Online
 }
 
-// History returns the lrm_resource element of a resource on a node, or nil. Lookups are rare, so a
-// node's histories are indexed on first use.
+// History returns the lrm_resource element of a resource on a node, or nil. Most nodes are never
+// looked up, so a node's index of histories is built only on first use.
 func (c *Cluster) History(node, rsc string) *etree.Element {
 	of := c.histories[node]
 	if of == nil {

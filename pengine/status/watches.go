@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/cib/document"
 )
 
-// watchedAttrs lists the node attributes that the scheduler reads in every cluster, and
-// watchedPrefixes lists the prefixes of further such attributes.
+// The scheduler reads some node attributes regardless of the configuration. watchedAttrs lists
+// those that have fixed names, and watchedPrefixes lists the name prefixes of the others.
 var (
 	watchedAttrs = []string{
 		"standby",
@@ -25,8 +25,8 @@ var (
 	watchedPrefixes = []string{"#", "fail-count-", "last-failure-", "master-"}
 )
 
-// ProofPrefix starts the name of each node attribute that records the result of a fence
-// device check. The device's ID follows the prefix.
+// ProofPrefix is the name prefix of the node attributes that record the results of fence device
+// checks. The full name is the prefix followed by the device's ID.
 const ProofPrefix = "#fence-proof-"
 
 // Watches returns a function that reports whether the named node attribute can affect scheduling

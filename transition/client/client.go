@@ -17,7 +17,7 @@ import (
 	"github.com/quorate/quorate/transition/server/wire"
 )
 
-// A Client is a connection to transitiond.
+// A Client executes transition graphs by calling the transitiond daemon.
 type Client struct {
 	conn *grpc.ClientConn
 	svc  transitionv1.EngineClient

@@ -18,7 +18,7 @@ const (
 // An Attr is a name-value pair. Attributes are kept in slices to preserve their order.
 type Attr struct{ Name, Value string }
 
-// A Primitive identifies the resource and agent of an RscOp.
+// A Primitive identifies the resource that an [RscOp] action operates on, and the resource's agent.
 type Primitive struct {
 	ID, LongID            string
 	Class, Provider, Type string
@@ -121,8 +121,9 @@ func isPositive(ms string) bool {
 	return err == nil && n > 0
 }
 
-// An Input is an action that must complete before a synapse can fire. ActionID identifies the
-// action. The other fields are copies that the XML format requires.
+// An Input refers to an action that must complete before a synapse can fire. The ActionID field
+// identifies that action. The other fields repeat the action's own fields, because the XML format
+// requires them.
 type Input struct {
 	ActionID     int
 	Kind         Kind

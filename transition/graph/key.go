@@ -68,8 +68,8 @@ func ParseKey(s string) (Key, error) {
 	return Key{ActionID: n[0], TransitionID: n[1], TargetRC: n[2], UUID: uuid}, nil
 }
 
-// A Magic is a Key together with the operation's result. It is stored as transition-magic in the
-// operation history.
+// A Magic is the value of the transition-magic attribute in the operation history. It combines a
+// transition [Key] with the operation's result.
 type Magic struct {
 	OpStatus int
 	RC       int
@@ -111,8 +111,8 @@ func NotifyKey(rsc, typ, action string) string {
 	return rsc + "_" + typ + "_notify_" + action + "_0"
 }
 
-// These action names and notification prefixes contain underscores, so they need special
-// handling when an operation key is split.
+// An operation key is split at underscores. These action names and notification prefixes contain
+// underscores themselves, so they need special handling.
 var (
 	underscored    = []string{"_migrate_from", "_migrate_to"}
 	notifyPrefixes = []string{"_pre_notify", "_post_notify", "_confirmed-pre_notify", "_confirmed-post_notify"}

@@ -65,9 +65,9 @@ func isMigration(a *graph.Action) bool {
 	return a.Operation == "migrate_to" || a.Operation == "migrate_from"
 }
 
-// nodesOf returns the nodes whose concurrency limits apply to an action. If a cluster node
-// hosts the connection to a remote node, neither the connection's actions nor the remote
-// node's actions count toward the host's limit.
+// nodesOf returns the nodes whose concurrency limits apply to an action. A cluster node may host
+// the connection to a remote node. The host's limit then covers neither the connection resource's
+// actions nor the remote node's actions.
 func nodesOf(a *graph.Action) []string {
 	if a.OfConnection() {
 		return nil

@@ -16,9 +16,9 @@ import (
 // MaxActions is the maximum number of actions in a graph.
 const MaxActions = 1 << 20
 
-// Output is the result of one event. The caller executes the actions in the Fire field and
-// then handles those in the Timeouts field. If the Done field is set, the transition has
-// ended.
+// Output lists the work for the caller after the machine has handled an event. The caller first
+// executes the actions in the Fire field, and then handles the timed-out actions in the Timeouts
+// field. If the Done field is set, the transition has ended.
 type Output struct {
 	Fire     []*graph.Action
 	Timeouts []*graph.Action

@@ -57,9 +57,8 @@ func (r readyQueue) remove(s *synapse) {
 	}
 }
 
-// fireable iterates over the ready synapses in graph order, and yields those that the
-// concurrency limits allow. Once a limit holds a synapse back, the other synapses with the
-// same limits are skipped in this iteration.
+// fireable yields the ready synapses that the concurrency limits allow, in graph order. Once a
+// limit blocks one synapse, the iteration skips all other synapses that have the same limits.
 func (r readyQueue) fireable(may func(*synapse) bool) iter.Seq[*synapse] {
 	var groups [][]*synapse
 	for _, l := range r {

@@ -14,7 +14,8 @@ import (
 	"github.com/quorate/quorate/transition/graph"
 )
 
-// Metrics holds the engine's Prometheus metrics.
+// Metrics is an [Observer] that exports the counts and durations of transitions and actions to
+// Prometheus.
 type Metrics struct {
 	runs    *prometheus.CounterVec
 	took    prometheus.Histogram

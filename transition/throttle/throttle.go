@@ -27,8 +27,8 @@ var names = [...]string{"negligible", "low", "medium", "high"}
 // String returns the name of the level.
 func (l Level) String() string { return names[min(max(l, Negligible), High)] }
 
-// singleCore is the core count that is assumed for a single-core machine. It is less than
-// 1 because such a machine is already overloaded at a load average of 1.
+// singleCore replaces the core count of a single-core machine in the load calculation. The value is
+// less than 1, because such a machine is already overloaded at a load average of 1.
 const singleCore = 0.6
 
 // Of returns the level for a one-minute load average. The threshold is the load-threshold cluster
@@ -51,9 +51,9 @@ func Of(load float64, cores int, threshold float64) Level {
 	return High
 }
 
-// NodeLimit returns how many actions a node at this load level may have in flight. The
-// argument is the configured limit. A limit of 0 means unlimited, and is returned
-// unchanged if the load is negligible.
+// NodeLimit returns how many actions a node may have in flight at this load level. The first
+// argument is the configured limit, where 0 means unlimited. If the load is negligible, the
+// configured limit is returned unchanged.
 func (l Level) NodeLimit(most, cores int) int {
 	if l <= Negligible {
 		return most

@@ -19,7 +19,8 @@
 //	ran n1 p monitor rc=1 interval=10s
 //	xml constraints <rsc_location …/>
 //
-// A node is online unless it is marked offline (shut down cleanly), lost (unclean), pending or
-// unseen. A primitive uses ocf:pacemaker:Dummy unless its line names another agent. A "ran" line
-// records a successful operation without parameters, unless rc, target, status or op-digest is set.
+// A node is online by default. It can be marked "offline" (shut down cleanly), "lost" (unclean),
+// "pending" or "unseen". A primitive uses ocf:pacemaker:Dummy unless its line names another agent.
+// A "ran" line records a successful operation without parameters. The attributes "rc", "target",
+// "status" and "op-digest" override those defaults.
 package terse

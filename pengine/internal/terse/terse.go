@@ -19,7 +19,7 @@ import (
 // ErrWord is returned for a line that cannot be parsed.
 var ErrWord = errors.New("terse: cannot parse line")
 
-// A writer builds the CIB.
+// A writer holds the partly built CIB while the terse notation is parsed.
 type writer struct {
 	root, config, nodes, resources, constraints, status *etree.Element
 	stack                                               []*etree.Element // the enclosing groups and clones, by indentation depth

@@ -66,11 +66,12 @@ func ChooseResources(c *status.Cluster, name string) Choice {
 	return out
 }
 
-// selectsByID reports whether the filter selects the resource by its own ID.
+// selectsByID reports whether the filter names the resource itself, rather than an ancestor or a
+// descendant.
 func (c Choice) selectsByID(r *status.Resource) bool { return c.Has(r.PrintableID()) || c.Has(r.ID) }
 
-// Takes reports whether the filter selects the resource or one of its descendants. If
-// withAncestors is true, selecting an ancestor of the resource also counts.
+// Takes reports whether the filter selects the resource or one of its descendants. If the
+// withAncestors argument is true, it also returns true if the filter selects an ancestor.
 func (c Choice) Takes(r *status.Resource, withAncestors bool) bool {
 	if c.selectsByID(r) || r.Variant == status.Clone && c.Has(document.ID(r.ChildXML)) {
 		return true

@@ -166,7 +166,8 @@ func (in *instanceLists) write(t List, r *status.Resource, o Options) {
 	}
 }
 
-// stoppedOn returns the state to show for each node on which the clone has no active instance.
+// stoppedOn finds the nodes on which the clone has no active instance. It maps each of those nodes
+// to a state text such as "Stopped (disabled)".
 func stoppedOn(r *status.Resource, o Options) map[string]string {
 	out := map[string]string{}
 	for _, n := range r.Cluster.Nodes {
@@ -225,8 +226,8 @@ func bundle(t List, r *status.Resource, o Options) bool {
 	return l.finish()
 }
 
-// replicaParts returns the selected resources of a replica. The argument "whole" is true
-// if the bundle itself is selected.
+// replicaParts returns those resources of a bundle replica that pass the resource filter. The
+// boolean argument is true if the filter selects the whole bundle.
 func (o Options) replicaParts(rep *status.BundleReplica, whole bool) []*status.Resource {
 	return slices.DeleteFunc(rep.Parts(), func(k *status.Resource) bool { return !o.Resources.Takes(k, whole) })
 }

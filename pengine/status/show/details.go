@@ -14,7 +14,7 @@ import (
 	"github.com/quorate/quorate/pengine/status"
 )
 
-// An Attribute is a node attribute prepared for display.
+// An Attribute holds the name and value of a node attribute for the status output.
 type Attribute struct {
 	Name, Value string
 	// Ping is true if a ping resource sets the attribute. In that case, Expected is the
@@ -45,8 +45,8 @@ func Attributes(n *status.Node) []Attribute {
 	return out
 }
 
-// expectedPingScore looks for a ping resource on the node that sets the attribute, and returns
-// the value that the attribute has when all hosts are reachable.
+// expectedPingScore returns the value that a ping attribute has when all hosts are reachable. The
+// second result is false if no ping resource on the node sets the attribute.
 func expectedPingScore(n *status.Node, attr string) (expected int, ok bool) {
 	for _, r := range n.Running {
 		switch strings.ToLower(document.Get(r.XML, "type")) {
@@ -193,9 +193,9 @@ func MigrationSummary(t *Text, c *status.Cluster) {
 	t.End()
 }
 
-// ShownFailures returns the failed operations to show. It omits probes that failed only
-// because the resource cannot run on the node, since the resource list already shows such
-// failures.
+// ShownFailures returns the failed operations for the status output. It omits a probe that failed
+// only because the resource cannot run on the node. The resource list already shows that kind of
+// failure.
 func ShownFailures(c *status.Cluster) []*status.FailedOp {
 	var out []*status.FailedOp
 	for _, f := range c.Failed {

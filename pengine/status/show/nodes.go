@@ -17,13 +17,13 @@ type Options struct {
 	Implicit bool // include implicit resources
 	Brief    bool // show counts of primitives instead of their names
 	ByNode   bool // group resources by node
-	// The Descriptions option adds each resource's description to the output. The Alone option
-	// also adds descriptions, and omits the node on which each resource runs.
+	// The Descriptions option adds each resource's description to the output. The option named
+	// Alone does the same, and also omits the node on which each resource runs.
 	Alone, Descriptions bool
 	// Nodes and Resources limit the output to the selected nodes and resources.
 	Nodes, Resources Choice
-	// If Attributes is set, the output includes node attributes. If FailCounts is set, it
-	// includes fail counts and failed operations.
+	// The Attributes option adds node attributes to the output. The FailCounts option adds fail
+	// counts and failed operations.
 	Attributes, FailCounts bool
 }
 

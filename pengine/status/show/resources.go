@@ -93,7 +93,9 @@ var pendingWords = map[string]string{
 	"promote": "Promoting", "demote": "Demoting",
 }
 
-// State returns the resource's role or, if pending is set, the operation that is in progress.
+// State returns the text for a resource's state, which is normally its role. If the boolean
+// argument is true and an operation is in progress, the text describes that operation instead, such
+// as "Starting".
 func State(r *status.Resource, pending bool) string {
 	if w := pendingWords[r.PendingAction]; pending && w != "" {
 		return w

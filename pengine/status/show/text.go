@@ -64,7 +64,8 @@ func (t *Text) Take() string {
 	return s
 }
 
-// TakeItems is like Take, but leaves any text after the last item in the buffer.
+// TakeItems is like [Text.Take], but returns the text only up to the end of the last item. Any
+// later text stays in the buffer.
 func (t *Text) TakeItems() string {
 	s := t.b.String()
 	settled := t.itemsEnd

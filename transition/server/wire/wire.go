@@ -15,8 +15,8 @@ import (
 	"github.com/quorate/quorate/transition"
 )
 
-// Errors returns the table of sentinel errors that a client can still match with errors.Is
-// after they have crossed the socket.
+// Errors returns the table that maps the engine's sentinel errors to gRPC statuses. With this
+// table, errors.Is also works on the client side of the socket.
 func Errors() ipc.ErrorTable {
 	return ipc.ErrorTable{
 		{Err: transition.ErrInvalid, Code: codes.InvalidArgument, Reason: "TRANSITION_INVALID"},
