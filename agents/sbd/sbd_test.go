@@ -187,3 +187,28 @@ func FuzzVariables(f *testing.F) {
 		}
 	})
 }
+
+func TestRestartedWatcherIgnoresStalePoisonPillOnAReturningDisk(t *testing.T) {
+	w := newSimCluster(1, 3)
+	n := w.nodes[1]
+	wantError(t, w.deliver(Reset), "")
+	n.paths[2].lost = true
+	n.boot()
+	w.advance(time.Minute)
+	n.restart()
+	w.advance(time.Minute)
+	n.paths[2].lost = false
+	if w.advance(time.Minute); !n.runs || n.watcher.Faults(n.Now()) != nil {
+		t.Error(n.ends, n.watcher.Faults(n.Now()))
+	}
+}
+
+func TestHealthyNodeNeedsItsDisksIfMsgWaitIsShort(t *testing.T) {
+	for msgWait, fed := range map[time.Duration]bool{8 * second: false, 9 * second: true} {
+		w := NewWatcher(Settings{Devices: []string{"/a"}, OnTimeout: Reset}, 0)
+		w.Resume(Timeouts{Watchdog: 5 * second, Loop: second, MsgWait: msgWait})
+		if got := w.Order(second, true).Feed > 0; got != fed {
+			t.Errorf("msgwait %v: fed: %t, want %t", msgWait, got, fed)
+		}
+	}
+}

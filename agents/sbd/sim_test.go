@@ -82,6 +82,7 @@ func (n *node) restart() {
 	next := NewWatcher(n.settings, n.Now())
 	if n.runs {
 		next.Resume(n.watcher.Timeouts())
+		next.SetUnchecked(n.watcher.Unchecked())
 	}
 	n.watch(next)
 }

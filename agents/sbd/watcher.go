@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -17,6 +18,8 @@ const (
 	// senderGrace is extra time, added to msgwait, before a node clears a stale poison
 	// pill from its mailbox. The delay lets the sender read the pill back.
 	senderGrace = 2 * time.Second
+	// maxHealthAge is the maximum age of the cluster's evidence that a node is not being fenced.
+	maxHealthAge = 4 * time.Second
 )
 
 var (
@@ -69,12 +72,33 @@ func NewWatcher(s Settings, now time.Duration) *Watcher {
 }
 
 // Resume tells a new Watcher that it replaces an earlier one, and that the node may
-// already be running resources. The Watcher then obeys every poison pill and never treats
-// a pill as stale.
+// already be running resources. The Watcher then obeys every poison pill, except on the
+// disks that are passed to [Watcher.SetUnchecked].
 func (w *Watcher) Resume(t Timeouts) {
 	w.timeouts, w.started, w.lastFed = t, true, w.began
 	for i := range w.disks {
 		w.disks[i].seenEmpty = true
+	}
+}
+
+// Unchecked returns the devices on which the mailbox has not been seen empty since the node
+// started. A poison pill on such a disk may be left over from an earlier fencing.
+func (w *Watcher) Unchecked() []string {
+	var devices []string
+	for i, d := range w.disks {
+		if !d.seenEmpty {
+			devices = append(devices, w.settings.Devices[i])
+		}
+	}
+	return devices
+}
+
+// SetUnchecked passes the result of an earlier Watcher's [Watcher.Unchecked] to a Watcher that has
+// just resumed. An outdated list is safe, because a disk with a poison pill never allows the
+// watchdog to be fed.
+func (w *Watcher) SetUnchecked(devices []string) {
+	for i, path := range w.settings.Devices {
+		w.disks[i].seenEmpty = !slices.Contains(devices, path)
 	}
 }
 
@@ -156,8 +180,10 @@ func (w *Watcher) handlePoisonPill(d *diskState, r Reading, at int) (*Write, err
 
 // Order returns the action to take now. The healthy argument is true if the cluster has
 // just confirmed that the node is not being fenced. A healthy node keeps running even if
-// it loses its disks.
+// it loses its disks, unless msgwait is so short that a fencing could begin after the
+// confirmation and end before the watchdog fires.
 func (w *Watcher) Order(now time.Duration, healthy bool) Order {
+	healthy = healthy && w.timeouts.MsgWait >= w.timeouts.Watchdog+maxHealthAge
 	free := 0
 	for _, d := range w.disks {
 		if now < d.feedUntil {

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -38,6 +39,8 @@ type savedState struct {
 	Settings sbd.Settings
 	Timeouts sbd.Timeouts
 	ByQuorum time.Duration // watchdog timeout requested by the controller
+	// Unchecked lists the disks that may hold a poison pill from before this boot.
+	Unchecked []string `json:",omitempty"`
 }
 
 // A Guard monitors a node's SBD disks and feeds the watchdog. Both the disk monitoring and
@@ -56,6 +59,7 @@ type Guard struct {
 	watcher      *sbd.Watcher // guarded by mu; nil unless disks are being monitored
 	settings     sbd.Settings // guarded by mu
 	reliedOn     bool         // guarded by mu; stateFile exists
+	unchecked    []string     // guarded by mu; the unchecked disks that stateFile lists
 	loggedFaults string       // guarded by mu; the faults that were last logged
 }
 
@@ -111,7 +115,13 @@ func (g *Guard) isSBDRunning() bool {
 }
 
 func (g *Guard) saveLocked() error {
-	text, _ := json.Marshal(savedState{g.settings, g.watcher.Timeouts(), g.claims[controllerUser].timeout}) // cannot fail for strings and numbers
+	g.unchecked = g.watcher.Unchecked()
+	text, _ := json.Marshal(savedState{ // cannot fail for strings and numbers
+		Settings:  g.settings,
+		Timeouts:  g.watcher.Timeouts(),
+		ByQuorum:  g.claims[controllerUser].timeout,
+		Unchecked: g.unchecked,
+	})
 	err := atomicfile.WriteFile(g.Paths.Abs(stateFile), text, 0o600)
 	g.reliedOn = g.reliedOn || err == nil
 	return err
@@ -183,6 +193,8 @@ func (g *Guard) createWatcher(v sbd.Variables) (sbd.Settings, error) {
 	g.settings, g.watcher = d.Settings, sbd.NewWatcher(d.Settings, g.Clock.Now())
 	if g.reliedOn {
 		g.watcher.Resume(d.Timeouts)
+		g.watcher.SetUnchecked(d.Unchecked)
+		g.unchecked = d.Unchecked
 		// Treat both watchdog deadlines (the controller's and the SBD watcher's) as
 		// expired, so that restarting the executor cannot postpone a reset.
 		g.claims = claims{controllerUser: {timeout: d.ByQuorum}, sbdUser: {timeout: d.Timeouts.Watchdog}}
@@ -225,6 +237,9 @@ func (g *Guard) step(ctx context.Context, turns <-chan disks.Turn, tick clock.Ch
 		read.Then(g.watcher.Read(read.Reading), g.watcher.Pause())
 	}
 	err := g.applyLocked(false)
+	if g.reliedOn && !slices.Equal(g.unchecked, g.watcher.Unchecked()) {
+		err = errors.Join(err, g.saveLocked())
+	}
 	if faults := errors.Join(err, g.watcher.Faults(g.Clock.Now())); faults == nil && g.loggedFaults != "" {
 		g.loggedFaults = ""
 		g.Log.Info("all sbd disks are usable")

@@ -29,6 +29,8 @@ type machine struct {
 	stop  func()
 	timer *time.Timer
 	ended atomic.Value
+	// moreDisks is appended to SBD_DEVICE.
+	moreDisks string
 }
 
 func onMachine(t *testing.T, test func(m *machine)) {
@@ -65,7 +67,7 @@ func (m *machine) start() error {
 			return nil
 		},
 	}
-	stop, err := m.Watch(m.t.Context(), sbd.Variables{"SBD_DEVICE": m.disk(), "SBD_OPTS": "-n one"}, func(string) {})
+	stop, err := m.Watch(m.t.Context(), sbd.Variables{"SBD_DEVICE": m.disk() + m.moreDisks, "SBD_OPTS": "-n one"}, func(string) {})
 	if err == nil {
 		m.stop = stop
 	}
@@ -146,5 +148,31 @@ func TestWatchdogStaysDisarmedWhenDisksAreMissing(t *testing.T) {
 			t.Error(err)
 		}
 		m.advance(10*time.Second, nil)
+	})
+}
+
+func TestRestartedExecutorRemembersWhichDisksMayHoldAnOldPill(t *testing.T) {
+	onMachine(t, func(m *machine) {
+		m.stop()
+		late, away := m.tree.Abs("/late"), m.tree.Abs("/away")
+		poison := func() error {
+			return disks.Send(m.t.Context(), clock.Runtime(), sbd.Settings{Devices: []string{late}}, "one", sbd.Off)
+		}
+		m.moreDisks = ";" + late
+		m.must(os.WriteFile(late, make([]byte, 1<<20), 0o600), disks.Create(late, sbd.DefaultTimeouts(), false))
+		m.must(disks.Allocate(m.t.Context(), clock.Runtime(), late, "one"), poison(), os.Rename(late, away), m.start())
+		m.vouch()
+		m.stop()
+		m.must(m.start(), os.Rename(away, late))
+		m.advance(30*time.Second, nil)
+
+		// The disk has been seen empty by now, so the next executor obeys a pill on it.
+		m.stop()
+		sent := make(chan error, 1)
+		go func() { sent <- poison() }()
+		m.advance(time.Second, nil)
+		m.must(m.start())
+		m.advance(time.Second, "off")
+		m.must(<-sent)
 	})
 }
