@@ -44,7 +44,7 @@ var mutants = []struct{ name, file, old, planted string }{
 	{"a monitor runs once", "lrmd/queue/queue.go", "c.arm(e, now+e.op.Interval)", ""},
 	{"a monitor reports only its first result", "lrmd/queue/queue.go", "if e.reported && v == e.last && !e.op.Every {", "if e.reported {"},
 	{"results are not remembered", "lrmd/queue/queue.go", "c.history[KeyOf(res.Op)] = res", ""},
-	{"a lost operation counts as done", "lrmd/queue/state.go", "res := lost(p, wall)", "res := lrmd.Result{Op: p.Op, CallID: p.CallID}"},
+	{"a lost operation counts as done", "lrmd/queue/state.go", "res := lostResult(p, wall)", "res := lrmd.Result{Op: p.Op, CallID: p.CallID}"},
 	{"a restarted executor forgets its monitors and call ids", "lrmd/queue/state.go", "c.lastCall = s.LastCall", "s.Recurring = nil"},
 	{"any certificate is accepted", "lrmd/certificate/certificate.go", "if !needed || !slices", "if needed || !needed || !slices"},
 	{"an action waits for one of its inputs", "transition/machine/machine.go", "syn.waiting++", "syn.waiting = 1"},

@@ -35,6 +35,10 @@ func (l *machine) invoke(m *wire.Invoke) {
 		l.ack(m.Key, "with watchdog fencing, a node without quorum starts and promotes nothing", cib.Version{})
 	default:
 		op := history.Operation(a, m.Key)
+		if l.precedesProbe(op) {
+			l.ack(m.Key, "the resource has to be probed first", cib.Version{})
+			return
+		}
 		// Protocol version 2 added certificates for starts, and version 3 added them for promotions and
 		// migrations.
 		version := l.Speakers.Version()

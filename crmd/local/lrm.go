@@ -76,7 +76,7 @@ func (l *machine) recordMissedResults(snap lrmd.Snapshot) {
 func (l *machine) onExecutorRestart(snap lrmd.Snapshot) {
 	kept, lost := l.splitLostResults(snap)
 	known := map[string]bool{}
-	for _, op := range snap.InFlight {
+	for _, op := range slices.Concat(snap.InFlight, snap.Recurring) {
 		known[op.UserData] = true
 	}
 	for _, r := range snap.Results {

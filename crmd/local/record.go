@@ -78,7 +78,7 @@ func (l *machine) LRMResult(res lrmd.Result) {
 	if l.repeatIfLost(res) {
 		return
 	}
-	res = l.withOriginalKey(res)
+	res = l.cancelIfUnprobed(l.withOriginalKey(res))
 	if res.Status == lrmd.StatusCancelled {
 		l.dropCanceled(res.Op)
 		if waited { // a canceled operation leaves no record, so the DC needs an acknowledgment

@@ -89,6 +89,8 @@ func (l *machine) splitLostResults(snap lrmd.Snapshot) (kept lrmd.Snapshot, lost
 		_, again := l.repeated[r.Op.UserData]
 		switch {
 		case r.Lost && handed:
+		case precedesProbeIn(snap, r.Op):
+			lost = append(lost, r)
 		case again && waited:
 			// The result of a repeated operation must go through LRMResult, which restores the
 			// transition key that the DC is waiting for.

@@ -1,0 +1,45 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package core
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/crmd/step"
+)
+
+// The executor restarts while a recurring monitor is on its way, and the new executor accepts it.
+func TestMonitorSubmittedDuringAnExecutorRestartDoesNotReplaceTheProbe(t *testing.T) {
+	for name, watchDelay := range map[string]time.Duration{"result in the snapshot": time.Second, "result after it": 0} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, 2, 3, preferNode(fencedConfig(), "node3", "r0")).bootAndSettle()
+			n := c.nodes[2]
+			n.lrm.intercept = func(e step.Execute) bool {
+				if e.Op.Resource != "r0" || e.Op.Interval == 0 {
+					return false
+				}
+				n.lrm.intercept = nil
+				c.schedulerDelay = 500 * time.Millisecond
+				c.after(50*time.Millisecond, func() {
+					n.lrm.restartCleanly()
+					n.crm = false // The controller receives no results until it watches the new executor.
+					call := n.lrm.execute(e.Op)
+					c.after(watchDelay, func() {
+						n.crm = true
+						n.handleEvent(step.Accepted{Token: e.Token, CallID: call})
+						n.handleEvent(step.LRMSnapshot{Snapshot: n.lrm.snapshot()})
+					})
+				})
+				return true
+			}
+			c.modify("resources", `<primitive id="r0"><operations><op id="r0m" name="monitor" interval="5s"/></operations></primitive>`)
+			c.runWithoutFencing(time.Minute)
+			if r := n.core.node.History().Resource("r0"); r == nil || !r.Active() || c.countLogged("stopped r0") > 0 {
+				c.fatalf("r0 was not probed, or it was stopped")
+			}
+			c.checkMonitors()
+		})
+	}
+}

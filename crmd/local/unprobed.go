@@ -1,0 +1,50 @@
+// SPDX-FileCopyrightText: The Quorate authors
+// SPDX-License-Identifier: GPL-2.0-or-later
+
+package local
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/crmd/history"
+	"github.com/quorate/quorate/internal/outcome"
+	"github.com/quorate/quorate/lrmd"
+)
+
+// The scheduler probes a resource only if the node has no record of it. A recurring monitor can be
+// on its way while a refresh or a restart of the executor erases the history. Its record would then
+// suppress the probe, and the node would never learn that the resource is active. Such a monitor
+// is therefore canceled, and the scheduler orders it again after the probe.
+
+// expectsActive reports whether op is a recurring operation of a resource that the DC considers active.
+func expectsActive(op lrmd.Op) bool {
+	return op.Interval > 0 && targetRC(op) != int(outcome.NotRunning)
+}
+
+// precedesProbe reports whether op monitors an active resource that has no one-shot operation in
+// the history.
+func (l *machine) precedesProbe(op lrmd.Op) bool {
+	r := l.history.Resource(op.Resource)
+	return expectsActive(op) && (r == nil || r.Last() == nil)
+}
+
+// precedesProbeIn is like precedesProbe for the history in an executor's snapshot.
+func precedesProbeIn(snap lrmd.Snapshot, op lrmd.Op) bool {
+	isOneShot := func(o lrmd.Op) bool { return o.Resource == op.Resource && o.Interval == 0 && o.Action != "notify" }
+	return expectsActive(op) && !slices.ContainsFunc(snap.InFlight, isOneShot) &&
+		!slices.ContainsFunc(snap.Results, func(r lrmd.Result) bool { return isOneShot(r.Op) })
+}
+
+// cancelIfUnprobed cancels a monitor that precedes its probe, and marks its result as canceled.
+func (l *machine) cancelIfUnprobed(res lrmd.Result) lrmd.Result {
+	op := res.Op
+	if res.Status == lrmd.StatusCancelled || !l.precedesProbe(op) {
+		return res
+	}
+	l.cancelOp(op.Resource, op.Action, op.Interval, func(error, int) {})
+	if r := l.history.Resource(op.Resource); r != nil {
+		delete(r.Recurring, history.OpKey(op.Resource, op.Action, op.Interval))
+	}
+	res.Status = lrmd.StatusCancelled
+	return res
+}
